@@ -9,7 +9,7 @@
 
 #include <jansson.h>
 
-#include "access/acl_actions.h"
+#include "access/acls.h"
 #include "base/alloc.h"
 #include "base/nearest.h"
 #include "credentials/json_place.h"

@@ -7,12 +7,14 @@
  *
  * Among the rules of an action, the first one that matches both the principal and the
  * object decides. If none matches, "permissive" decides, which is true by default. The
- * first six keys in acl_actions.c are Muster's own.
+ * first six keys in acls.c are Muster's own.
  *
  * No I/O. The struct does not change after it was parsed, so any thread may read it.
  */
 #ifndef MU_ACCESS_ACLS_H
 #define MU_ACCESS_ACLS_H
+
+#include <stddef.h>
 
 #include <muster/error.h>
 
@@ -44,5 +46,31 @@ bool acls_has_match(const struct acls *a,
 bool acls_may_some(const struct acls *a, int action, const char *principal);
 /* Return whether the two files may give this principal different rights. */
 bool acls_differ_for(const struct acls *a, const struct acls *b, const char *principal);
+
+/* ---- actions ---- */
+
+/* The actions that the file of --acls can have rules for, such as "view_tasks", and the
+ * kind of object that each action applies to. */
+
+enum acl_objects {
+    ACL_NAMES,
+    /* The names are paths, so "a/%" in a rule means everything below "a". */
+    ACL_PATHS,
+    /* The objects have no names, so a rule may only use ANY or NONE. */
+    ACL_NO_NAMES,
+};
+
+struct acl_action {
+    const char *key;
+    const char *object; /* the JSON member of a rule that lists the objects */
+    enum acl_objects objects;
+};
+
+extern const struct acl_action acl_actions[];
+extern const size_t acl_action_count;
+
+/* Return the index of this key in acl_actions, or -1. Names from older versions of Mesos
+ * are accepted. */
+int acl_action_find(const char *key);
 
 #endif

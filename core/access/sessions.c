@@ -10,7 +10,6 @@
 #include <muster/json_writer.h>
 
 #include "access/gate.h"
-#include "access/sender.h"
 #include "access/token.h"
 #include "base/alloc.h"
 

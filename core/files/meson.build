@@ -1,5 +1,4 @@
 runtime_sources += files(
     'files.c',
-    'places.c',
     'reader.c',
 )

@@ -5,7 +5,10 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdbool.h>
+#include <stddef.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/random.h>
 #include <unistd.h>
 
@@ -14,8 +17,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/log_fields.h"
-#include "host/inbox.h"
-#include "host/metrics.h"
+#include "base/omap.h"
 #include "host/timers.h"
 #include "host/workers.h"
 #include "http/byte_dial.h"
@@ -27,6 +29,141 @@
 #include "journal/journal.h"
 #include "system/clock.h"
 #include "system/log_sinks.h"
+
+/* ---- inboxes ---- */
+
+/* The inbox: other threads use it to hand messages to the loop thread.
+ *
+ * It consists of a list with a mutex and one uv_async handle. libuv may merge several
+ * wake-ups into one, so the callback always takes the whole list. Items arrive in the
+ * order in which they were posted.
+ *
+ * Any thread may post. Only the loop thread opens and closes. The poster allocates an
+ * item, the receiver (or drop_cb) frees it. An item that is posted after close, but
+ * before the closed callback, goes to drop_cb. The owner must ensure that no thread posts
+ * after the closed callback, because the inbox is freed by then.
+ *
+ * The lock is held only to change the list and to send the wake-up, never
+ * during a callback. The wake-up is sent under the lock, so that the handle cannot be
+ * closed at the same time. */
+
+#define INBOX_MAGIC 0x494e4258u
+
+struct mu_inbox {
+    uint32_t magic;
+    bool closing; /* guarded by lock */
+    uv_async_t async;
+    uv_mutex_t lock;
+    struct mu_inbox_item *head, **tail; /* guarded by lock */
+    mu_inbox_cb cb;
+    mu_inbox_cb drop_cb;
+    void *arg;
+    mu_cb closed_cb;
+    void *closed_arg;
+};
+
+static struct mu_inbox_item *take_all(struct mu_inbox *in)
+{
+    uv_mutex_lock(&in->lock);
+    struct mu_inbox_item *items = in->head;
+    in->head = NULL;
+    in->tail = &in->head;
+    uv_mutex_unlock(&in->lock);
+    return items;
+}
+
+static void drop_list(struct mu_inbox *in, struct mu_inbox_item *items)
+{
+    while (items != NULL) {
+        struct mu_inbox_item *next = items->next;
+        if (in->drop_cb != NULL) {
+            in->drop_cb(in->arg, items);
+        }
+        items = next;
+    }
+}
+
+static void on_async(uv_async_t *async)
+{
+    struct mu_inbox *in = async->data;
+    struct mu_inbox_item *item = take_all(in);
+    while (item != NULL && !in->closing) { /* only this thread writes `closing` */
+        struct mu_inbox_item *next = item->next;
+        item->next = NULL;
+        in->cb(in->arg, item);
+        item = next;
+    }
+    drop_list(in, item);
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    struct mu_inbox *in = handle->data;
+    /* These items were posted during the close. */
+    drop_list(in, take_all(in));
+    uv_mutex_destroy(&in->lock);
+    mu_cb cb = in->closed_cb;
+    void *arg = in->closed_arg;
+    in->magic = 0;
+    free(in);
+    if (cb != NULL) {
+        cb(arg);
+    }
+}
+
+/* Returns NULL if the loop cannot create a handle (no file descriptor is left). drop_cb
+ * gets each item that is left at close. If drop_cb is NULL, these items are not freed. */
+static struct mu_inbox *
+rt_inbox_open(struct uv_loop_s *loop, mu_inbox_cb cb, mu_inbox_cb drop_cb, void *arg)
+{
+    struct mu_inbox *in = MU_NEW(struct mu_inbox);
+    in->magic = INBOX_MAGIC;
+    in->tail = &in->head;
+    in->cb = cb;
+    in->drop_cb = drop_cb;
+    in->arg = arg;
+    if (uv_mutex_init(&in->lock) != 0) {
+        free(in);
+        return NULL;
+    }
+    if (uv_async_init(loop, &in->async, on_async) != 0) {
+        uv_mutex_destroy(&in->lock);
+        free(in);
+        return NULL;
+    }
+    in->async.data = in;
+    return in;
+}
+
+static void rt_inbox_post(struct mu_inbox *in, struct mu_inbox_item *item)
+{
+    MU_ASSERT(in->magic == INBOX_MAGIC);
+    item->next = NULL;
+    uv_mutex_lock(&in->lock);
+    *in->tail = item;
+    in->tail = &item->next;
+    /* After the close, the handle must not be used. on_closed() drops the item. */
+    if (!in->closing) {
+        (void)uv_async_send(&in->async); /* cannot fail for a uv_async handle */
+    }
+    uv_mutex_unlock(&in->lock);
+}
+
+/* closed_cb runs from the loop after the last drop_cb. The inbox is already freed then.
+ * closed_cb may be NULL. */
+static void rt_inbox_close(struct mu_inbox *in, mu_cb closed_cb, void *arg)
+{
+    MU_ASSERT(in->magic == INBOX_MAGIC);
+    uv_mutex_lock(&in->lock);
+    MU_ASSERT(!in->closing);
+    in->closing = true;
+    uv_mutex_unlock(&in->lock);
+    in->closed_cb = closed_cb;
+    in->closed_arg = arg;
+    uv_close((uv_handle_t *)&in->async, on_closed);
+}
+
+/* ---- the host ---- */
 
 #define HOST_MAGIC 0x484f5354u
 #define RANDOM_POOL 64 /* random numbers per system call */
@@ -48,6 +185,11 @@ struct work {
     void *arg;
 };
 
+struct metric {
+    double value;
+    bool is_once; /* only the next listing has it */
+};
+
 struct rt_host {
     uint32_t magic;
     struct uv_loop_s *loop;
@@ -61,7 +203,7 @@ struct rt_host {
     void (*on_failed)(void *arg, const char *plugin, const struct mu_error *err);
     void *arg;
     struct rt_timers *timers;
-    struct rt_metrics *metrics;
+    struct mu_omap metrics;            /* struct metric by name */
     void (*metrics_source)(void *arg); /* NULL: none */
     void *metrics_source_arg;
     struct http_server *server;  /* NULL: no HTTP */
@@ -218,14 +360,24 @@ static int host_work(const struct mu_host *h, mu_cb work, mu_cb done, void *arg)
     return 0;
 }
 
+static struct metric *metric_of(struct rt_host *host, const char *name)
+{
+    struct metric *m = mu_omap_get(&host->metrics, name);
+    if (m == NULL) {
+        m = MU_NEW(struct metric);
+        (void)mu_omap_put(&host->metrics, name, m); /* the key is new */
+    }
+    return m;
+}
+
 static void host_counter_add(const struct mu_host *h, const char *name, double delta)
 {
-    rt_metrics_add(host_of(h)->metrics, name, delta);
+    metric_of(host_of(h), name)->value += delta;
 }
 
 static void host_gauge_set(const struct mu_host *h, const char *name, double value)
 {
-    rt_metrics_set(host_of(h)->metrics, name, value);
+    metric_of(host_of(h), name)->value = value;
 }
 
 static void host_metrics_each(const struct mu_host *h,
@@ -238,7 +390,13 @@ static void host_metrics_each(const struct mu_host *h,
     if (host->metrics_source != NULL) {
         host->metrics_source(host->metrics_source_arg);
     }
-    rt_metrics_each(host->metrics, cb, arg);
+    mu_omap_foreach_safe (e, &host->metrics) {
+        const struct metric *m = e->value;
+        cb(arg, e->key, m->value);
+        if (m->is_once) {
+            free(mu_omap_remove(&host->metrics, e->key));
+        }
+    }
 }
 
 /* A plugin that was built before ABI 0.9 cannot set is_vital, and neither can a caller of
@@ -576,7 +734,6 @@ int rt_host_open(const struct rt_host_config *config,
     host->on_failed = config->on_failed;
     host->arg = config->arg;
     host->timers = rt_timers_open(host->loop);
-    host->metrics = rt_metrics_create();
     byte_streams_init(&host->streams, host->loop, SEND_TIMEOUT_MS, on_stream_gone, host);
     /* Create the core's view before any other view. rt_host_get() relies on this
      * order. */
@@ -637,7 +794,10 @@ static void maybe_closed(struct rt_host *host)
         free(v);
     }
     byte_streams_release(&host->streams);
-    rt_metrics_destroy(host->metrics);
+    mu_omap_foreach (e, &host->metrics) {
+        free(e->value);
+    }
+    mu_omap_release(&host->metrics);
     free(host->work_dir);
     free(host->master_address);
     mu_cb cb = host->closed_cb;
@@ -709,13 +869,13 @@ void rt_host_set_metrics_source(struct rt_host *host,
 void rt_host_gauge(void *host, const char *name, double value)
 {
     struct rt_host *h = host;
-    rt_metrics_set(h->metrics, name, value);
+    metric_of(h, name)->value = value;
 }
 
 void rt_host_gauge_once(void *host, const char *name, double value)
 {
     struct rt_host *h = host;
-    rt_metrics_set_once(h->metrics, name, value);
+    *metric_of(h, name) = (struct metric){.value = value, .is_once = true};
 }
 
 int rt_host_log_level(const struct rt_host *host)

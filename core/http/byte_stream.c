@@ -16,14 +16,202 @@
 
 #include <uv.h>
 
+#include <muster/buf.h>
 #include <muster/time.h>
 
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/sm.h"
-#include "http/byte_output.h"
 #include "system/tcp_peer.h"
 #include "tls/tls_session.h"
+
+/* ---- unsent bytes ---- */
+
+/* The bytes that a byte stream has yet to send.
+ *
+ * Bytes that are written before there is a connection wait here. If the connection uses
+ * TLS, the bytes are encrypted as early as possible, so all sizes count encrypted bytes.
+ */
+struct byte_output {
+    uv_stream_t *io;         /* NULL: there is no connection yet */
+    struct tls_session *tls; /* belongs to the stream; NULL: none */
+    /* `flight` holds the bytes that libuv is sending. Later bytes wait in `out`. */
+    struct mu_buf out, flight;
+    uv_write_t req;
+    bool is_sending;
+    uint64_t given; /* bytes that were passed to libuv so far */
+    /* Called when the socket has taken all of `flight`, or with a negative status if the
+     * write has failed. The owner calls byte_output_go_on() to send the remaining
+     * bytes. */
+    void (*sent_cb)(void *arg, int status);
+    void *arg;
+};
+
+/* An idle stream keeps buffers up to this size. */
+enum { KEEP_BYTES = 4096 };
+
+static void
+byte_output_init(struct byte_output *o, void (*sent_cb)(void *arg, int status), void *arg)
+{
+    *o = (struct byte_output){.sent_cb = sent_cb, .arg = arg};
+    /* The owner limits what it writes. */
+    mu_buf_init(&o->out, SIZE_MAX / 4);
+    mu_buf_init(&o->flight, SIZE_MAX / 4);
+}
+
+static void byte_output_release(struct byte_output *o)
+{
+    mu_buf_release(&o->out);
+    mu_buf_release(&o->flight);
+}
+
+void byte_buffer_trim(struct mu_buf *b, size_t keep)
+{
+    if (b->cap > keep) {
+        size_t max = b->max;
+        mu_buf_release(b);
+        mu_buf_init(b, max);
+    }
+}
+
+/* The part of `flight` that the socket has not taken. */
+static size_t in_flight(const struct byte_output *o)
+{
+    return o->is_sending ? uv_stream_get_write_queue_size(o->io) : 0;
+}
+
+static size_t byte_output_unsent(const struct byte_output *o)
+{
+    return o->out.len + in_flight(o);
+}
+
+/* Bytes that the socket has taken since the stream began. */
+static uint64_t byte_output_taken(const struct byte_output *o)
+{
+    return o->given - in_flight(o);
+}
+
+/* Append all bytes that the socket has not taken. */
+static void byte_output_copy_unsent(const struct byte_output *o, struct mu_buf *to)
+{
+    size_t left = in_flight(o);
+    if (left > 0) {
+        (void)mu_buf_append(to, o->flight.data + o->flight.len - left, left);
+    }
+    (void)mu_buf_append(to, o->out.data, o->out.len); /* it has no limit */
+}
+
+static void on_written(uv_write_t *req, int status)
+{
+    struct byte_output *o = req->data;
+    o->is_sending = false;
+    mu_buf_clear(&o->flight);
+    o->sent_cb(o->arg, status);
+}
+
+static int byte_output_go_on(struct byte_output *o)
+{
+    if (o->io == NULL || o->is_sending) {
+        return 0;
+    }
+    if (o->out.len == 0) {
+        byte_buffer_trim(&o->out, KEEP_BYTES);
+        byte_buffer_trim(&o->flight, KEEP_BYTES);
+        return 0;
+    }
+    struct mu_buf spare = o->flight;
+    o->flight = o->out;
+    o->out = spare;
+    uv_buf_t buf = {.base = o->flight.data, .len = o->flight.len};
+    o->req.data = o;
+    int status = uv_write(&o->req, o->io, &buf, 1, on_written);
+    if (status == 0) {
+        o->is_sending = true;
+        o->given += o->flight.len;
+    }
+    return status;
+}
+
+/* Try to send data at once, which saves a copy and a loop iteration. The caller must not
+ * pass data that would overtake the bytes in o->out. Returns the number of bytes that the
+ * socket has taken, or a negative code. */
+static ssize_t try_now(struct byte_output *o, const char *data, size_t len)
+{
+    if (o->io == NULL || o->is_sending || len == 0) {
+        return 0;
+    }
+    uv_buf_t buf = {.base = (char *)(uintptr_t)data, .len = len};
+    int n = uv_try_write(o->io, &buf, 1);
+    if (n == UV_EAGAIN) {
+        return 0;
+    }
+    o->given += n > 0 ? (uint64_t)n : 0;
+    return n;
+}
+
+static int send_out(struct byte_output *o)
+{
+    ssize_t n = try_now(o, o->out.data, o->out.len);
+    if (n < 0) {
+        return (int)n;
+    }
+    mu_buf_consume(&o->out, (size_t)n);
+    return byte_output_go_on(o);
+}
+
+static int byte_output_write(struct byte_output *o, const char *data, size_t len)
+{
+    if (o->tls != NULL) {
+        int status = tls_session_send(o->tls, data, len, &o->out);
+        return status < 0 ? status : send_out(o);
+    }
+    ssize_t n = o->out.len == 0 ? try_now(o, data, len) : 0;
+    if (n < 0) {
+        return (int)n;
+    }
+    (void)mu_buf_append(&o->out, data + n, len - (size_t)n); /* it has no limit */
+    return byte_output_go_on(o);
+}
+
+/* Start sending on a new connection. unsent holds bytes that the previous owner of the
+ * socket has not sent, already encrypted if TLS is used. These bytes are sent first, and
+ * unsent is empty afterwards. The functions that send return 0 or a negative
+ * socket error. */
+static int byte_output_open(struct byte_output *o,
+                            uv_stream_t *io,
+                            struct tls_session *tls,
+                            struct mu_buf *unsent)
+{
+    /* The bytes that the user has written so far are not encrypted yet. */
+    struct mu_buf early = o->out;
+    o->out = *unsent;
+    *unsent = (struct mu_buf){0};
+    o->io = io;
+    o->tls = tls;
+    int status = tls != NULL ? tls_session_send(tls, early.data, early.len, &o->out)
+                             : mu_buf_append(&o->out, early.data, early.len);
+    mu_buf_release(&early);
+    return status < 0 ? status : byte_output_go_on(o);
+}
+
+/* For TLS: tell the other side that no more bytes follow. */
+static int byte_output_finish(struct byte_output *o)
+{
+    if (o->tls == NULL) {
+        return 0;
+    }
+    tls_session_finish(o->tls, &o->out);
+    return send_out(o);
+}
+
+/* Send bytes that the TLS session has produced itself. They are not encrypted again. */
+static int byte_output_add_wire(struct byte_output *o, const struct mu_buf *wire)
+{
+    (void)mu_buf_append(&o->out, wire->data, wire->len);
+    return send_out(o);
+}
+
+/* ---- the stream ---- */
 
 enum {
     READ_MAX = 64 * 1024,
@@ -251,7 +439,7 @@ size_t byte_stream_unsent(const struct mu_stream *s)
 static void on_send_failed(struct mu_stream *s, int status)
 {
     s->is_broken = true;
-    byte_output_drop(&s->output);
+    byte_buffer_trim(&s->output.out, 0);
     if (s->state != STREAM_OPEN) {
         end(s);
     } else if (!s->is_reading) {
@@ -720,15 +908,6 @@ void byte_stream_on_end(struct mu_stream *s, mu_cb cb, void *arg)
     s->end_arg = arg;
 }
 
-void byte_stream_set_events(struct mu_stream *s,
-                            const struct mu_stream_events *events,
-                            void *arg)
-{
-    MU_PRE(s->events != NULL);
-    s->events = events;
-    s->arg = arg;
-}
-
 void byte_stream_close(struct mu_stream *s)
 {
     MU_PRE(s->events != NULL);
@@ -796,4 +975,29 @@ void byte_streams_release(struct byte_streams *set)
     mu_buf_release(&set->plain);
     free(set->read_buf);
     set->read_buf = NULL;
+}
+
+/* ---- sockets between two owners ---- */
+
+/* struct byte_socket carries a socket from one owner to the next. */
+
+void byte_socket_init(struct byte_socket *k, int fd)
+{
+    k->fd = fd;
+    k->tls = NULL;
+    /* The previous owner has limited these bytes already. */
+    mu_buf_init(&k->early, SIZE_MAX / 4);
+    mu_buf_init(&k->unsent, SIZE_MAX / 4);
+}
+
+void byte_socket_release(struct byte_socket *k)
+{
+    if (k->fd >= 0) {
+        (void)close(k->fd); /* unsent data no longer matters */
+    }
+    k->fd = -1;
+    tls_session_destroy(k->tls);
+    k->tls = NULL;
+    mu_buf_release(&k->early);
+    mu_buf_release(&k->unsent);
 }

@@ -115,10 +115,9 @@ void byte_stream_on_end(struct mu_stream *s, mu_cb cb, void *arg);
 /* Keep the memory of the stream until byte_stream_let_go(). */
 void byte_stream_hold(struct mu_stream *s);
 void byte_stream_let_go(struct mu_stream *s);
-/* Replace the events of a stream, for example when its protocol has changed. */
-void byte_stream_set_events(struct mu_stream *s,
-                            const struct mu_stream_events *events,
-                            void *arg);
+
+/* Free a buffer that takes more than `keep` bytes of memory. It stays usable. */
+void byte_buffer_trim(struct mu_buf *b, size_t keep);
 
 /* The functions of struct mu_host. */
 int byte_stream_write(struct mu_stream *s, const void *data, size_t len);

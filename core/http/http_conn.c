@@ -18,13 +18,205 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "http/http_log.h"
 #include "http/http_parse.h"
 #include "http/http_share.h"
-#include "http/http_stop.h"
-#include "http/http_tls.h"
-#include "http/http_writes.h"
+#include "tls/tls_context.h"
 #include "tls/tls_session.h"
+
+/* ---- TLS ---- */
+
+/* The connection gets a TLS session as soon as it is accepted. The first byte from the
+ * client shows whether the client speaks TLS at all. If the server answers before this
+ * byte arrives (a 503, for example), the answer waits in the session. */
+
+enum http_tls_news {
+    HTTP_TLS_DATA,   /* server->decrypted has bytes for the parser, perhaps none */
+    HTTP_TLS_PLAIN,  /* plain HTTP: the port allows it, or an early answer is waiting */
+    HTTP_TLS_WRONG,  /* plain HTTP, which this port refuses */
+    HTTP_TLS_FAILED, /* TLS has failed; the reason is logged */
+};
+
+enum {
+    /* Up to this size, the head and the body of an answer are joined into one TLS
+     * record. */
+    RECORD_BYTES = 16 * 1024,
+    /* Any client can cause log lines about TLS errors, so at most TELL_MAX lines are
+     * written per second. */
+    TELL_MAX = 10,
+    TELL_EVERY_MS = 1000,
+};
+
+void http_tls_begin(struct http_conn *c, const struct tls_context *tls)
+{
+    if (tls != NULL) {
+        c->tls = tls_context_accept(tls);
+        c->first_byte = tls_context_allows_plain(tls) ? FIRST_BYTE_ANY : FIRST_BYTE_TLS;
+    }
+}
+
+static void tell(struct http_conn *c, const char *reason)
+{
+    struct http_server *s = c->server;
+    uint64_t now = uv_now(s->loop);
+    if (now >= s->tls_told_until) {
+        s->tls_told_until = now + TELL_EVERY_MS;
+        s->tls_told = 0;
+    }
+    if (s->tls_told++ < TELL_MAX) {
+        http_log(s, MU_INFO, "http client refused by TLS", "peer=%s reason=%s", c->peer,
+                 reason);
+    }
+}
+
+/* The client does not speak TLS, so drop the session. If the server has answered before
+ * the client's first byte (a 503, for example), that answer still waits in the session
+ * and is now sent unencrypted. */
+static enum http_tls_news become_plain(struct http_conn *c, bool is_allowed)
+{
+    struct http_server *s = c->server;
+    size_t waiting = tls_session_take_waiting(c->tls, &s->encrypted);
+    tls_session_destroy(c->tls);
+    c->tls = NULL;
+    if (!is_allowed) {
+        tell(c, "a plain request on a port that requires TLS");
+    }
+    return is_allowed || waiting > 0 ? HTTP_TLS_PLAIN : HTTP_TLS_WRONG;
+}
+
+/* Pass received bytes to c->tls. Afterwards, server->decrypted holds the decrypted input,
+ * and server->encrypted holds the bytes that the caller must send. */
+static enum http_tls_news
+http_tls_receive(struct http_conn *c, const char *data, size_t len)
+{
+    struct http_server *s = c->server;
+    enum http_first_byte expected = c->first_byte;
+    mu_buf_clear(&s->decrypted);
+    mu_buf_clear(&s->encrypted);
+    c->first_byte = FIRST_BYTE_SEEN;
+    if (expected != FIRST_BYTE_SEEN && !tls_is_first_byte(data[0])) {
+        return become_plain(c, expected == FIRST_BYTE_ANY);
+    }
+    if (tls_session_state(c->tls) == TLS_FAILED) {
+        return HTTP_TLS_DATA; /* TLS has already failed, so ignore further input */
+    }
+    if (tls_session_receive(c->tls, data, len, &s->decrypted, &s->encrypted) < 0) {
+        tell(c, tls_session_error(c->tls));
+        return HTTP_TLS_FAILED;
+    }
+    return HTTP_TLS_DATA;
+}
+
+/* Encrypt the parts. The result is server->encrypted. Returns 0 or a negative code. */
+static int http_tls_encrypt(struct http_conn *c, const uv_buf_t *parts, size_t count)
+{
+    struct http_server *s = c->server;
+    size_t total = 0;
+    mu_buf_clear(&s->encrypted);
+    for (size_t i = 0; i < count; i++) {
+        total += parts[i].len;
+    }
+    if (count > 1 && total <= RECORD_BYTES) {
+        mu_buf_clear(&s->record);
+        for (size_t i = 0; i < count; i++) {
+            (void)mu_buf_append(&s->record, parts[i].base, parts[i].len);
+        }
+        return tls_session_send(c->tls, s->record.data, total, &s->encrypted);
+    }
+    int status = 0;
+    for (size_t i = 0; i < count && status == 0; i++) {
+        status = tls_session_send(c->tls, parts[i].base, parts[i].len, &s->encrypted);
+    }
+    return status;
+}
+
+/* End the TLS session. Returns server->encrypted, with the last bytes to send. */
+static const struct mu_buf *http_tls_finish(struct http_conn *c)
+{
+    struct mu_buf *encrypted = &c->server->encrypted;
+    mu_buf_clear(encrypted);
+    tls_session_finish(c->tls, encrypted);
+    return encrypted;
+}
+
+/* ---- writes that wait ---- */
+
+/* Bytes that the socket of a connection could not take at once. libuv sends them when the
+ * socket is writable. */
+struct http_write {
+    uv_write_t req;
+    struct mu_list link; /* in conn->writes */
+    struct http_conn *conn;
+    struct http_share *client; /* the client that has to read the bytes */
+    size_t len;
+    char data[];
+};
+
+static void on_written(struct http_conn *c, int status);
+
+static void on_write_done(uv_write_t *req, int status)
+{
+    struct http_write *w = mu_container_of(req, struct http_write, req);
+    struct http_conn *c = w->conn;
+    c->server->unsent_held -= w->len;
+    http_share_sub(w->client, HTTP_RESOURCE_ANSWERS, w->len);
+    http_share_drop(w->client);
+    mu_list_remove(&w->link);
+    free(w);
+    on_written(c, status);
+}
+
+/* Skip the first `skip` bytes of bufs, copy the next `rest` bytes, and let libuv send the
+ * copy. Unless this fails, on_written() runs later, even after http_conn_close(). */
+static int http_writes_add(
+    struct http_conn *c, const uv_buf_t *bufs, size_t count, size_t skip, size_t rest)
+{
+    struct http_write *w = mu_xalloc(sizeof(*w) + rest);
+    w->conn = c;
+    w->len = rest;
+    size_t at = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (skip >= bufs[i].len) {
+            skip -= bufs[i].len;
+            continue;
+        }
+        memcpy(w->data + at, bufs[i].base + skip, bufs[i].len - skip);
+        at += bufs[i].len - skip;
+        skip = 0;
+    }
+    MU_ASSERT(at == rest);
+    uv_buf_t whole = uv_buf_init(w->data, (unsigned)rest);
+    int status = uv_write(&w->req, &c->io.stream, &whole, 1, on_write_done);
+    if (status < 0) {
+        free(w);
+        return status;
+    }
+    mu_list_init(&w->link);
+    mu_list_append(&c->writes, &w->link);
+    c->server->unsent_held += rest;
+    w->client = http_share_hold(c->client);
+    http_share_add(w->client, HTTP_RESOURCE_ANSWERS, rest);
+    c->queued_total += rest;
+    return 0;
+}
+
+/* Append all bytes that the socket has not taken. */
+static void http_writes_copy(const struct http_conn *c, struct mu_buf *to)
+{
+    size_t queued = 0;
+    mu_list_foreach (node, &c->writes) {
+        queued += mu_list_entry(node, struct http_write, link)->len;
+    }
+    /* The socket has taken the first bytes of the queue already. */
+    size_t skip = queued - uv_stream_get_write_queue_size(&c->io.stream);
+    mu_list_foreach (node, &c->writes) {
+        const struct http_write *w = mu_list_entry(node, struct http_write, link);
+        size_t sent = skip < w->len ? skip : w->len;
+        (void)mu_buf_append(to, w->data + sent, w->len - sent); /* it has no limit */
+        skip -= sent;
+    }
+}
+
+/* ---- the connection ---- */
 
 /* An idle stream keeps a buffer of at most this size for its next pieces. */
 #define IDLE_OUT_MAX 1024u
@@ -315,7 +507,7 @@ static void on_written(struct http_conn *c, int status)
 static int queue_rest(
     struct http_conn *c, const uv_buf_t *bufs, size_t count, size_t skip, size_t rest)
 {
-    int status = http_writes_add(c, bufs, count, skip, rest, on_written);
+    int status = http_writes_add(c, bufs, count, skip, rest);
     if (status == 0 && c->stall_at == MU_NEVER_MS) {
         /* The loop's cached time is stale if building a large answer took long. */
         uv_update_time(c->server->loop);
@@ -796,4 +988,28 @@ struct http_conn *http_conn_create(struct http_server *s,
     s->stats.connections_total++;
     move(c, CONN_IDLE);
     return c;
+}
+
+/* ---- the end of the last connection ---- */
+
+static void on_own_handle_closed(uv_handle_t *h)
+{
+    struct http_server *s = h->data;
+    if (--s->open_handles == 0) {
+        s->stopped = true;
+        s->stop_cb(s->stop_arg); /* the callback may free s */
+    }
+}
+
+void http_stop_check(struct http_server *s)
+{
+    /* The idle handle and the stop timer are two handles. A higher count means that a
+     * listening socket is still closing. */
+    if (!s->stopping || s->own_handles_closed || s->open_handles > 2 ||
+        !mu_list_empty(&s->conns) || !byte_streams_are_gone(&s->streams)) {
+        return;
+    }
+    s->own_handles_closed = true;
+    uv_close((uv_handle_t *)&s->idle, on_own_handle_closed);
+    uv_close((uv_handle_t *)&s->stop_timer, on_own_handle_closed);
 }

@@ -11,13 +11,17 @@
 #ifndef MU_HTTP_HTTP_CONN_H
 #define MU_HTTP_HTTP_CONN_H
 
+#include <stdarg.h>
+
 #include <llhttp.h>
 #include <uv.h>
 
 #include <muster/task.h>
 #include <muster/time.h>
 
+#include "base/alloc.h"
 #include "base/list.h"
+#include "base/log_fields.h"
 #include "base/map.h"
 #include "http/byte_stream.h"
 #include "http/http_gate.h"
@@ -128,7 +132,7 @@ struct http_conn {
         uv_pipe_t pipe;
     } io;
     bool has_io;           /* false: a sink instead of a socket */
-    struct mu_list writes; /* http_writes.c, oldest first */
+    struct mu_list writes; /* struct http_write, oldest first */
     http_sink_cb sink;
     void *sink_arg;
     struct tls_session *tls; /* NULL: a plain connection */
@@ -212,8 +216,6 @@ struct http_listener {
     struct mu_list link;
     char *name;
     struct http_router *router;
-    mu_http_handler_cb fallback;
-    void *fallback_arg;
     mu_cb guard;
     void *guard_arg;
     mu_http_error_body_cb error_body;
@@ -251,15 +253,32 @@ struct http_server {
     struct http_deflater *deflater;
     int64_t date_second;
     char body_limit_text[64]; /* "the body is larger than 8388608 bytes" */
-    char date[32];            /* "Tue, 06 May 2014 07:08:09 GMT" */
+    char date[80];            /* "Tue, 06 May 2014 07:08:09 GMT" */
     char read_buf[HTTP_READ_MAX];
 };
+
+/* message is a constant string. fmt formats the fields of the line, "key=value ...". */
+MU_PRINTF(4, 5)
+static inline void http_log(
+    const struct http_server *s, int level, const char *message, const char *fmt, ...)
+{
+    if (s->cfg.log == NULL) {
+        return;
+    }
+    va_list args;
+    va_start(args, fmt);
+    mu_auto_free char *pairs = log_line_format(fmt, args);
+    va_end(args);
+    s->cfg.log(s->cfg.log_arg, level, message, pairs);
+}
 
 /* ---- http_conn.c ---- */
 /* Create a connection without a socket. The caller adds one, or a sink. */
 struct http_conn *http_conn_create(struct http_server *s,
                                    struct http_listener *l,
                                    const struct http_conn_events *events);
+/* tls is NULL for a plain port. It must stay valid until the first byte has arrived. */
+void http_tls_begin(struct http_conn *c, const struct tls_context *tls);
 /* Start or stop reading from the socket, as the state and the waiting input require. */
 void http_conn_update_reading(struct http_conn *c);
 void http_conn_feed(struct http_conn *c, const char *data, size_t len);
@@ -292,5 +311,9 @@ bool http_conn_outlives_eof(const struct http_conn *c);
 /* Set the keeper, which is the id of a client for which this connection stays open (see
  * http_crowd_keep()). A connection with a keeper has no idle time-out. 0: no keeper. */
 void http_conn_set_keeper(struct http_conn *c, uint64_t keeper);
+/* If the server is stopping, and all its connections and listening sockets are closed,
+ * complete the stop. No other function completes the stop, so call this function whenever
+ * a connection or a listening socket has closed. */
+void http_stop_check(struct http_server *s);
 
 #endif

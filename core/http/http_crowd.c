@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "http/http_log.h"
 #include "http/http_share.h"
 
 #define RESERVE 8u /* an eighth of all connections is reserved */

@@ -11,18 +11,203 @@
 #include "http/http_exchange.h"
 
 #include <errno.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
+#include <time.h>
+
+#include <muster/buf.h>
+#include <muster/http.h>
 
 #include "base/alloc.h"
 #include "base/check.h"
 #include "http/http_conn.h"
 #include "http/http_crowd.h"
-#include "http/http_head.h"
-#include "http/http_log.h"
 #include "http/http_origin.h"
 #include "http/http_parse.h"
 #include "http/http_share.h"
+
+/* ---- the head of an answer ---- */
+
+enum {
+    HTTP_LENGTH_NONE = -1,    /* no body by definition: 1xx, 204, 304 */
+    HTTP_LENGTH_CHUNKED = -2, /* Transfer-Encoding: chunked */
+    HTTP_LENGTH_EOF = -3,     /* the body ends with the connection (HTTP/1.0) */
+};
+struct http_head {
+    int status;
+    const struct mu_http_header *headers;
+    size_t header_count;
+    int64_t body_len; /* or HTTP_LENGTH_* */
+    bool gzip;        /* the body is compressed */
+    bool vary;        /* other clients may get it compressed: send Vary */
+    bool close;       /* Connection: close */
+    bool keep_alive;  /* Connection: keep-alive (HTTP/1.0) */
+    bool is_secure;   /* the client uses TLS: rewrite our URLs to https:// */
+};
+
+static void put(struct mu_buf *b, const char *text, size_t len)
+{
+    (void)mu_buf_append(b, text, len); /* http_head_format() checks for errors */
+}
+
+#define PUT_LITERAL(b, text) put((b), "" text, sizeof(text) - 1)
+
+static void put_number(struct mu_buf *b, uint64_t n)
+{
+    char digits[20];
+    size_t at = sizeof(digits);
+    do {
+        digits[--at] = (char)('0' + n % 10);
+        n /= 10;
+    } while (n > 0);
+    put(b, digits + at, sizeof(digits) - at);
+}
+
+static void put_date(struct http_server *s, struct mu_buf *b)
+{
+    if (s->cfg.wall_ms == NULL) {
+        return;
+    }
+    time_t second = s->cfg.wall_ms(s->cfg.wall_arg) / 1000;
+    struct tm t;
+    /* Many answers share a second, so format the date only once for all of them. */
+    if (second < 0 || (second != s->date_second && gmtime_r(&second, &t) == NULL)) {
+        return;
+    }
+    if (second != s->date_second) {
+        s->date_second = second;
+        /* strftime() would follow the locale. */
+        (void)snprintf(s->date, sizeof(s->date),
+                       "%.3s, %02d %.3s %04d %02d:%02d:%02d GMT",
+                       &"SunMonTueWedThuFriSat"[3 * t.tm_wday], t.tm_mday % 100,
+                       &"JanFebMarAprMayJunJulAugSepOctNovDec"[3 * t.tm_mon],
+                       (t.tm_year + 1900) % 10000, t.tm_hour, t.tm_min, t.tm_sec);
+    }
+    PUT_LITERAL(b, "Date: ");
+    put(b, s->date, 29);
+    PUT_LITERAL(b, "\r\n");
+}
+
+/* Returns whether the server sets this header itself. */
+static bool is_ours(const char *name, size_t len)
+{
+    /* The length alone excludes most headers, which saves comparing their names. */
+    switch (len) {
+    case 4:
+        return strncasecmp(name, "date", 4) == 0;
+    case 10:
+        return strncasecmp(name, "connection", 10) == 0 ||
+               strncasecmp(name, "keep-alive", 10) == 0;
+    case 14:
+        return strncasecmp(name, "content-length", 14) == 0;
+    case 17:
+        return strncasecmp(name, "transfer-encoding", 17) == 0;
+    default:
+        return false;
+    }
+}
+
+/* Control characters become blanks. Otherwise a value from a user could add headers or
+ * begin a second answer. */
+static void put_clean(struct mu_buf *b, const char *text, size_t len)
+{
+    char *at = mu_buf_reserve(b, len);
+    if (at == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < len; i++) {
+        unsigned char c = (unsigned char)text[i];
+        at[i] = (c < 0x20 && c != '\t') || c == 0x7f ? ' ' : text[i];
+    }
+    b->len += len;
+}
+
+/* Returns whether the value is the address of a member of this cluster, with http://.
+ * Handlers write http://, because they do not know whether the client uses TLS. If the
+ * client uses TLS, the other members speak TLS too, so the caller changes the scheme to
+ * https://. */
+static bool is_plain_address(const char *name, size_t len, const char *value)
+{
+    bool is_address = (len == 8 && strncasecmp(name, "location", 8) == 0) ||
+                      (len == 17 && strncasecmp(name, "x-marathon-leader", 17) == 0);
+    return is_address && strncmp(value, "http://", 7) == 0;
+}
+
+static void put_headers(struct mu_buf *b, const struct http_head *h)
+{
+    for (size_t i = 0; i < h->header_count; i++) {
+        const char *name = h->headers[i].name;
+        const char *value = h->headers[i].value;
+        size_t len = strlen(name);
+        /* Only the server knows how the answer is framed, and whether the connection
+         * stays open. */
+        if (value == NULL || is_ours(name, len)) {
+            continue;
+        }
+        put_clean(b, name, len);
+        PUT_LITERAL(b, ": ");
+        if (h->is_secure && is_plain_address(name, len, value)) {
+            PUT_LITERAL(b, "https://");
+            value += 7;
+        }
+        put_clean(b, value, strlen(value));
+        PUT_LITERAL(b, "\r\n");
+    }
+}
+
+static void put_framing(struct mu_buf *b, const struct http_head *h)
+{
+    if (h->gzip) {
+        PUT_LITERAL(b, "Content-Encoding: gzip\r\n");
+    }
+    /* RFC 9110, section 12.5.5: this tells caches that a client without gzip needs
+     * another copy. */
+    if (h->vary) {
+        PUT_LITERAL(b, "Vary: Accept-Encoding\r\n");
+    }
+    if (h->body_len >= 0) {
+        PUT_LITERAL(b, "Content-Length: ");
+        put_number(b, (uint64_t)h->body_len);
+        PUT_LITERAL(b, "\r\n");
+    } else if (h->body_len == HTTP_LENGTH_CHUNKED) {
+        PUT_LITERAL(b, "Transfer-Encoding: chunked\r\n");
+    }
+    if (h->close) {
+        PUT_LITERAL(b, "Connection: close\r\n");
+    } else if (h->keep_alive) {
+        PUT_LITERAL(b, "Connection: keep-alive\r\n");
+    }
+}
+
+/* Write the head to out, with the blank line at its end. The old content of out is
+ * replaced. */
+static void
+http_head_format(struct http_server *s, const struct http_head *h, struct mu_buf *out)
+{
+    mu_buf_clear(out);
+    /* Most answers have this status, so its status line is a literal. */
+    if (h->status == 200) {
+        PUT_LITERAL(out, "HTTP/1.1 200 OK\r\n");
+    } else {
+        PUT_LITERAL(out, "HTTP/1.1 ");
+        put_number(out, (uint64_t)h->status);
+        PUT_LITERAL(out, " ");
+        const char *text = mu_http_status_text(h->status);
+        put(out, text, strlen(text));
+        PUT_LITERAL(out, "\r\n");
+    }
+    put_date(s, out);
+    put_headers(out, h);
+    put_framing(out, h);
+    PUT_LITERAL(out, "\r\n");
+    MU_ASSERT(mu_buf_ok(out)); /* only a handler's bug can overflow out */
+}
+
+/* ---- the exchange ---- */
 
 static struct http_conn *conn_of(struct mu_http_exchange *x)
 {
@@ -145,11 +330,7 @@ write_answer(struct http_conn *c, struct http_head *h, const void *body, size_t 
     bool send_body = with_body && len > 0 && !c->x.head_only;
     (void)http_conn_write(c, bufs, send_body ? 2 : 1); /* a failure closes c */
     /* Do not keep the memory that only a large answer needs. */
-    if (s->packed.cap > 256 * 1024) {
-        size_t max = s->packed.max;
-        mu_buf_release(&s->packed);
-        mu_buf_init(&s->packed, max);
-    }
+    byte_buffer_trim(&s->packed, 256 * 1024);
 }
 
 static void answer_error(struct http_conn *c,
@@ -491,8 +672,6 @@ static void dispatch(struct http_conn *c)
         call_handler(c, &m);
     } else if (found == HTTP_ROUTE_NO_METHOD) {
         answer_no_method(c, m.allow);
-    } else if (l->fallback != NULL) {
-        l->fallback(l->fallback_arg, &c->x, r);
     } else {
         answer_error(c, 404, NULL, NULL);
     }

@@ -9,6 +9,8 @@
 #ifndef MU_HTTP_HTTP_GATE_H
 #define MU_HTTP_HTTP_GATE_H
 
+#include <string.h>
+
 #include <muster/http.h>
 
 struct http_server;
@@ -63,6 +65,10 @@ void http_server_set_gate(struct http_server *s, const struct http_gate *gate);
 
 /* Return the action for a route that specifies no action, and for a path without a
  * route. */
-enum mu_action http_gate_default_action(const char *method);
+static inline enum mu_action http_gate_default_action(const char *method)
+{
+    bool is_read = strcmp(method, "GET") == 0 || strcmp(method, "HEAD") == 0;
+    return is_read ? MU_ACTION_READ : MU_ACTION_CHANGE;
+}
 
 #endif

@@ -41,7 +41,4 @@ struct http_server_config {
     void *log_arg;
 };
 
-/* Give each member that is 0 its default. */
-void http_limits_fill(struct http_server_config *cfg);
-
 #endif

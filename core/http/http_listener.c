@@ -10,10 +10,7 @@
 #include "http/http_conn.h"
 #include "http/http_crowd.h"
 #include "http/http_exchange.h"
-#include "http/http_log.h"
 #include "http/http_share.h"
-#include "http/http_stop.h"
-#include "http/http_tls.h"
 
 /* After a failover, all agents connect at the same time. */
 enum { BACKLOG = 1024 };

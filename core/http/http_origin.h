@@ -9,6 +9,9 @@
 #ifndef MU_HTTP_HTTP_ORIGIN_H
 #define MU_HTTP_HTTP_ORIGIN_H
 
+#include <stdbool.h>
+#include <stddef.h>
+
 #include <muster/http.h>
 #include <muster/task.h>
 
@@ -16,7 +19,7 @@ enum http_origin_verdict {
     HTTP_ORIGIN_OK,
     HTTP_ORIGIN_FOREIGN, /* a page of another site */
     /* The page has the same name as this server, but an attacker may control the name:
-     * see http_names.h. */
+     * see http_name_is_ours(). */
     HTTP_ORIGIN_UNKNOWN_NAME,
 };
 
@@ -27,5 +30,22 @@ enum http_origin_verdict http_origin_judge(const struct mu_http_request *req,
                                            const struct mu_strings *allowed,
                                            const char *hostname,
                                            const char **out_site);
+
+/* ---- names of hosts ---- */
+
+/* Decides whether an outside attacker could control a host name.
+ *
+ * After a browser has loaded a page from a site, the owner of the site can point the
+ * site's name at 127.0.0.1 or at a master (DNS rebinding). For the browser, this server
+ * is then the same site as the page. Only the host name in the request reveals the
+ * attack. So a page may send changes only if no attacker can control the page's host
+ * name. */
+
+/* authority is HOST or HOST:PORT, of len bytes. hostname is the name of this process'
+ * host, or NULL. These names are ours: IP addresses, names without a dot, names that do
+ * not exist in the public DNS (localhost, *.internal ...), the host's own name, and all
+ * names in the same registered domain as the host. For example, muster.example.org is
+ * ours if the host is m1.example.org. */
+bool http_name_is_ours(const char *authority, size_t len, const char *hostname);
 
 #endif

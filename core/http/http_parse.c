@@ -284,8 +284,7 @@ static int refuse_long_body(struct http_conn *c)
                            : "the messages of this agent are too large");
 }
 
-/* Take the limits of the body from the request's route. Nothing else of the route is
- * kept, because it may be removed while the body arrives. */
+/* Take the limits of the body from the request's route. */
 static void limit_body(struct http_conn *c)
 {
     const struct http_server_config *cfg = &c->server->cfg;
@@ -455,22 +454,13 @@ void http_parse_release(struct http_conn *c)
     (void)http_parse_count_body(c); /* subtract the body from bodies_held */
 }
 
-static void trim_buf(struct mu_buf *b, size_t keep)
-{
-    if (b->cap > keep) {
-        size_t max = b->max;
-        mu_buf_release(b);
-        mu_buf_init(b, max);
-    }
-}
-
 void http_parse_trim(struct http_conn *c)
 {
     /* An idle connection may stay open for long, and there can be a thousand of them. */
-    trim_buf(&c->head, 8 * 1024);
-    trim_buf(&c->body, HTTP_BODY_SMALL);
-    trim_buf(&c->inflated, HTTP_BODY_SMALL);
-    trim_buf(&c->params_text, 4 * 1024);
+    byte_buffer_trim(&c->head, 8 * 1024);
+    byte_buffer_trim(&c->body, HTTP_BODY_SMALL);
+    byte_buffer_trim(&c->inflated, HTTP_BODY_SMALL);
+    byte_buffer_trim(&c->params_text, 4 * 1024);
     (void)http_parse_count_body(c); /* count only what is left */
 }
 

@@ -279,29 +279,6 @@ int http_router_add(struct http_router *router,
     return 0;
 }
 
-void http_router_remove(struct http_router *router, const void *arg)
-{
-    /* The other routes move up and keep their order, which is the order of priority. */
-    size_t kept = 0;
-    for (size_t i = 0; i < router->count; i++) {
-        struct route *r = router->routes[i];
-        bool used = false;
-        for (size_t m = 0; m < METHOD_COUNT; m++) {
-            if (r->targets[m].arg == arg) {
-                r->targets[m] = (struct http_target){0};
-            }
-            used = used || r->targets[m].handler != NULL;
-        }
-        /* Remove the route if it has no handler left for any method. */
-        if (used) {
-            router->routes[kept++] = r;
-        } else {
-            route_destroy(r);
-        }
-    }
-    router->count = kept;
-}
-
 /* ---- matching ---- */
 
 /* Returns whether a segment of the path matches the literal seg. The segment is

@@ -55,8 +55,6 @@ void http_router_destroy(struct http_router *r);
 MU_NODISCARD int http_router_add(struct http_router *r,
                                  const struct mu_http_route *route,
                                  struct mu_error *err);
-/* Remove all handlers that were added with this arg. */
-void http_router_remove(struct http_router *r, const void *arg);
 enum http_route_result http_router_match(const struct http_router *r,
                                          const char *method,
                                          const char *path,

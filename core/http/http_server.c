@@ -14,10 +14,30 @@
 #include "http/http_conn.h"
 #include "http/http_exchange.h"
 #include "http/http_listener.h"
-#include "http/http_log.h"
-#include "http/http_stop.h"
 
 /* ---- create, destroy ---- */
+
+#define DEFAULT(cfg, member, value)                                                      \
+    ((cfg)->member = (cfg)->member != 0 ? (cfg)->member : (value))
+
+static void fill_limits(struct http_server_config *cfg)
+{
+    DEFAULT(cfg, idle_timeout_ms, 60000);
+    DEFAULT(cfg, header_timeout_ms, 10000);
+    DEFAULT(cfg, body_timeout_ms, 30000);
+    DEFAULT(cfg, send_timeout_ms, 60000);
+    DEFAULT(cfg, max_connections, 1024);
+    /* This depends on max_connections, which must have its value already. */
+    DEFAULT(cfg, max_event_streams, cfg->max_connections / 3 + 1);
+    DEFAULT(cfg, max_header_bytes, 64 * 1024);
+    DEFAULT(cfg, max_headers, 128);
+    DEFAULT(cfg, max_url, 16 * 1024);
+    DEFAULT(cfg, max_body, MU_HTTP_BODY_MAX);
+    DEFAULT(cfg, max_agent_body, 64 * 1024 * 1024);
+    DEFAULT(cfg, max_bodies, 128 * 1024 * 1024);
+    DEFAULT(cfg, max_unsent, 256 * 1024 * 1024);
+    DEFAULT(cfg, stream_bound_bytes, 4 * 1024 * 1024);
+}
 
 static void on_stream_gone(void *arg)
 {
@@ -32,7 +52,7 @@ struct http_server *http_server_create(uv_loop_t *loop,
     if (cfg != NULL) {
         s->cfg = *cfg;
     }
-    http_limits_fill(&s->cfg);
+    fill_limits(&s->cfg);
     mu_list_init(&s->listeners);
     mu_list_init(&s->sockets);
     mu_list_init(&s->conns);
@@ -122,29 +142,6 @@ int http_server_serve(struct http_server *s,
     http_log(s, MU_TRACE, "route", "listener=%s method=%s pattern=%s action=%d",
              route->listener, route->method, route->pattern, (int)route->action);
     return 0;
-}
-
-void http_server_unroute(struct http_server *s, const void *arg)
-{
-    mu_list_foreach (node, &s->listeners) {
-        struct http_listener *l = mu_list_entry(node, struct http_listener, link);
-        http_router_remove(l->router, arg);
-        /* A request must not reach the handler of a plugin that has stopped. */
-        if (l->fallback_arg == arg) {
-            l->fallback = NULL;
-            l->fallback_arg = NULL;
-        }
-    }
-}
-
-void http_server_set_fallback(struct http_server *s,
-                              const char *listener,
-                              mu_http_handler_cb handler,
-                              void *arg)
-{
-    struct http_listener *l = http_listener_get(s, listener);
-    l->fallback = handler;
-    l->fallback_arg = arg;
 }
 
 void http_server_set_guard(struct http_server *s,

@@ -81,14 +81,6 @@ MU_NODISCARD int http_server_listen_unix(struct http_server *s,
 MU_NODISCARD int http_server_serve(struct http_server *s,
                                    const struct mu_http_route *route,
                                    struct mu_error *err);
-/* Remove all routes and fallbacks that were added with this arg. Exchanges that are under
- * way continue, and their handler has to end them. */
-void http_server_unroute(struct http_server *s, const void *arg);
-/* Set the handler for requests that match no route. NULL: they get a 404. */
-void http_server_set_fallback(struct http_server *s,
-                              const char *listener,
-                              mu_http_handler_cb handler,
-                              void *arg);
 /* Set a function that runs before each request on that listener is handled, even if the
  * server answers the request without a handler. NULL: none. */
 void http_server_set_guard(struct http_server *s,
@@ -102,7 +94,7 @@ void http_server_allow_origins(struct http_server *s,
                                const char *const *origins,
                                size_t count);
 /* Set the name of this host. Web pages that were loaded under this name, or under another
- * name in the same registered domain, may send changes: see http_names.h. The string is
+ * name in the same registered domain, may send changes: see http_origin.h. The string is
  * copied. */
 void http_server_set_hostname(struct http_server *s, const char *hostname);
 /* Set the function that writes the bodies of the server's own error answers. NULL: plain

@@ -8,7 +8,6 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "http/http_conn.h"
-#include "http/http_log.h"
 
 /* The last eighth of each limit is reserved for clients that hold little. */
 #define RESERVE 8u

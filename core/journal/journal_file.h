@@ -8,10 +8,17 @@
 #ifndef MU_JOURNAL_JOURNAL_FILE_H
 #define MU_JOURNAL_JOURNAL_FILE_H
 
+#include <sys/types.h>
+
 #include <muster/journal.h>
 
 #include "journal/journal_format.h"
-#include "journal/journal_place.h"
+
+/* The journal's directory, which is created again if it is deleted. */
+struct journal_place {
+    char *dir; /* without symbolic links; NULL: not known */
+    dev_t device;
+};
 
 struct journal_file {
     char *path, *tmp_path; /* a new file is written at tmp_path, then renamed */

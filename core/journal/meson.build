@@ -2,6 +2,5 @@ runtime_sources += files(
     'journal.c',
     'journal_file.c',
     'journal_format.c',
-    'journal_place.c',
     'journal_read.c',
 )

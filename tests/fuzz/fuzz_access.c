@@ -7,7 +7,7 @@
 
 #include "access/acl_review.h"
 #include "access/acls.h"
-#include "access/sender.h"
+#include "access/gate.h"
 #include "access/token.h"
 #include "credentials/credentials.h"
 #include "credentials/digest.h"

@@ -8,7 +8,6 @@
 #include "access/acls.h"
 #include "access/gate.h"
 #include "access/rate_limits.h"
-#include "access/sender.h"
 #include "access/token.h"
 #include "credentials/credentials.h"
 

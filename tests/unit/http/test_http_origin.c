@@ -5,7 +5,6 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
-#include "http/http_names.h"
 #include "http/http_origin.h"
 
 struct row {
@@ -105,7 +104,7 @@ static void allowed_origins_may_send_changes(void **state)
     mu_strings_release(&all);
 }
 
-/* The server refuses changes from other sites on every route and fallback, before it
+/* The server refuses changes from other sites on every route, before it
  * calls a handler. */
 static void a_change_from_another_site_gets_403_that_names_the_flag(void **state)
 {

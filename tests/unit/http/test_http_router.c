@@ -215,24 +215,6 @@ static void bad_patterns_and_methods_are_refused(void **state)
     http_router_destroy(r);
 }
 
-static void removed_routes_are_gone_and_others_stay(void **state)
-{
-    (void)state;
-    struct http_router *r = http_router_create();
-    struct http_route_match m;
-    int one;
-    int two;
-    assert_int_equal(add(r, "GET", "/a", handler, &one, NULL), 0);
-    assert_int_equal(add(r, "POST", "/a", handler, &two, NULL), 0);
-    assert_int_equal(add(r, "GET", "/b", handler, &one, NULL), 0);
-    http_router_remove(r, &one);
-    assert_int_equal(http_router_match(r, "GET", "/a", 2, &m), HTTP_ROUTE_NO_METHOD);
-    assert_int_equal(http_router_match(r, "POST", "/a", 2, &m), HTTP_ROUTE_FOUND);
-    assert_int_equal(http_router_match(r, "GET", "/b", 2, &m), HTTP_ROUTE_NO_PATH);
-    assert_int_equal(add(r, "GET", "/a", handler, &two, NULL), 0);
-    http_router_destroy(r);
-}
-
 static void a_key_is_taken_out_of_the_path(void **state)
 {
     (void)state;
@@ -269,7 +251,6 @@ int main(void)
         cmocka_unit_test(methods_of_all_matching_patterns_are_allowed),
         cmocka_unit_test(patterns_that_differ_only_in_parameter_names_conflict),
         cmocka_unit_test(bad_patterns_and_methods_are_refused),
-        cmocka_unit_test(removed_routes_are_gone_and_others_stay),
         cmocka_unit_test(a_key_is_taken_out_of_the_path),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

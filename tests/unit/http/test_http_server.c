@@ -537,8 +537,7 @@ static void compressed_requests_may_have_several_parts(void **state)
 
 /* ---- listeners ---- */
 
-static void
-on_fallback(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r)
+static void on_who(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r)
 {
     (void)arg;
     http_exchange_reply(x, 200, NULL, 0, r->listener, strlen(r->listener));
@@ -552,7 +551,7 @@ json_error(int status, const char *text, struct mu_buf *out, const char **out_ty
     mu_buf_printf(out, "{\"message\":\"%s\"}", text);
 }
 
-static void a_listener_can_have_its_own_error_bodies_and_fallback(void **state)
+static void a_listener_can_have_its_own_error_bodies(void **state)
 {
     (void)state;
     struct fx *f = fx_open(NULL);
@@ -566,15 +565,6 @@ static void a_listener_can_have_its_own_error_bodies_and_fallback(void **state)
     fx_ask(f, "GET / HTTP/1.1\r\n\r\n", &a);
     assert_string_equal(a.body, "{\"message\":\"no Host header\"}");
     fx_answer_release(&a);
-    int owner;
-    http_server_set_fallback(f->server, "test", on_fallback, &owner);
-    fx_ask(f, "GET /nope HTTP/1.1\r\n" HOST "\r\n", &a);
-    assert_string_equal(a.body, "test");
-    fx_answer_release(&a);
-    http_server_unroute(f->server, &owner);
-    assert_int_equal(fx_status_of(f, "GET /nope HTTP/1.1\r\n" HOST "\r\n"), 404);
-    http_server_unroute(f->server, f);
-    assert_int_equal(fx_status_of(f, "GET /hello HTTP/1.1\r\n" HOST "\r\n"), 404);
     fx_close(f);
 }
 
@@ -587,7 +577,7 @@ static void listeners_have_routes_of_their_own(void **state)
                                             test_tls(), &other, NULL),
                      0);
     assert_int_equal(
-        http_server_route(f->server, "other", "GET", "/who", on_fallback, NULL, NULL), 0);
+        http_server_route(f->server, "other", "GET", "/who", on_who, NULL, NULL), 0);
     assert_int_equal(fx_status_of(f, "GET /who HTTP/1.1\r\n" HOST "\r\n"), 404);
     f->port = other;
     struct fx_answer a;
@@ -704,7 +694,7 @@ int main(void)
         cmocka_unit_test(an_answer_is_not_compressed_if_small_or_gzip_is_not_accepted),
         cmocka_unit_test(compressed_requests_are_inflated_within_the_limit),
         cmocka_unit_test(compressed_requests_may_have_several_parts),
-        cmocka_unit_test(a_listener_can_have_its_own_error_bodies_and_fallback),
+        cmocka_unit_test(a_listener_can_have_its_own_error_bodies),
         cmocka_unit_test(listeners_have_routes_of_their_own),
         cmocka_unit_test(the_error_of_a_failed_listen_names_the_address),
         cmocka_unit_test(a_handler_cannot_inject_headers_or_change_the_framing),
