@@ -9,8 +9,8 @@
 #include <muster/buf.h>
 
 #include "base/alloc.h"
-#include "codec/disk_json.h"
 #include "codec/json_util.h"
+#include "codec/volume_json.h"
 
 #define TEXT_MAX (1024u * 1024)
 

@@ -90,7 +90,8 @@ void rt_host_set_metrics_source(struct rt_host *host,
  * as a callback. */
 void rt_host_gauge(void *host, const char *name, double value);
 /* Like rt_host_gauge(), but only the current metrics_each reports the metric. Only the
- * function that was set with rt_host_set_metrics_source() may call this function. */
+ * function that was set with rt_host_set_metrics_source() may call this function. No
+ * other metric may have the name. */
 void rt_host_gauge_once(void *host, const char *name, double value);
 
 /* The level of the log, from enum mu_log_level. Higher levels are not logged. */

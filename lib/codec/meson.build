@@ -1,13 +1,9 @@
 codec_sources = files(
     'check_json.c',
-    'command_json.c',
-    'disk_json.c',
-    'executor_json.c',
     'json_tree.c',
     'json_util.c',
     'kept_json.c',
     'message_json.c',
-    'operation_json.c',
     'recordio.c',
     'role_weights.c',
     'task_json.c',

@@ -7,8 +7,6 @@
 
 #include "base/alloc.h"
 #include "codec/check_json.h"
-#include "codec/executor_json.h"
-#include "codec/operation_json.h"
 #include "codec/task_json.h"
 
 /* Write a member, unless the list is empty. */

@@ -3,9 +3,9 @@
 
 #include <string.h>
 
+#include "base/alloc.h"
+#include "base/base64.h"
 #include "codec/check_json.h"
-#include "codec/command_json.h"
-#include "codec/executor_json.h"
 #include "codec/volume_json.h"
 #include "domain/task.h"
 
@@ -179,4 +179,325 @@ void task_status_decode(struct mu_jr *r,
     out->has_healthy = mu_jv_get(o, "healthy") != NULL;
     out->healthy = mu_jr_bool(r, o, "healthy");
     mu_jr_text(r, o, "ip", out->ip, sizeof(out->ip));
+}
+
+/* ---- commands and containers ---- */
+
+/* Members with the value 0, false or NULL are left out. */
+
+/* The members are those of CommandInfo in Mesos. */
+void command_encode(struct mu_jw *w, const struct mu_command *c)
+{
+    mu_jw_object_begin(w);
+    /* The value can be empty, so has_value decides whether the command has a value. */
+    if (c->has_value) {
+        mu_jw_kv_string(w, "value", c->value);
+    }
+    mu_jw_opt_true(w, "shell", c->shell);
+    if (c->args.count > 0) {
+        mu_jw_key(w, "args");
+        mu_strings_encode(w, &c->args);
+    }
+    if (c->env.count > 0) {
+        mu_jw_key(w, "env");
+        mu_pairs_encode(w, &c->env);
+    }
+    if (c->uris.count > 0) {
+        mu_jw_key(w, "uris");
+        mu_uris_encode(w, &c->uris);
+    }
+    mu_jw_opt_text(w, "user", c->user);
+    mu_jw_object_end(w);
+}
+
+void command_decode_without_env(struct mu_jr *r,
+                                const struct mu_jv *o,
+                                struct mu_command *c)
+{
+    c->value = mu_jr_strdup(r, o, "value");
+    /* command_encode() writes this member if and only if has_value is set, even for an
+     * empty value. */
+    c->has_value = c->value != NULL;
+    c->shell = mu_jr_bool(r, o, "shell");
+    mu_strings_decode(r, o, "args", &c->args);
+    mu_uris_decode(r, o, "uris", &c->uris);
+    c->user = mu_jr_strdup(r, o, "user");
+}
+
+void command_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_command *c)
+{
+    command_decode_without_env(r, o, c);
+    mu_pairs_decode(r, o, "env", &c->env);
+}
+
+static void port_mappings_encode(struct mu_jw *w, const struct mu_port_mappings *p)
+{
+    mu_jw_array_begin(w);
+    for (size_t i = 0; i < p->count; i++) {
+        mu_jw_object_begin(w);
+        mu_jw_kv_int(w, "host", p->v[i].host_port);
+        mu_jw_kv_int(w, "cont", p->v[i].container_port);
+        mu_jw_opt_string(w, "proto", p->v[i].protocol);
+        mu_jw_object_end(w);
+    }
+    mu_jw_array_end(w);
+}
+
+static void port_mappings_decode(struct mu_jr *r,
+                                 const struct mu_jv *o,
+                                 const char *key,
+                                 struct mu_port_mappings *out)
+{
+    const struct mu_jv *list = mu_jr_objects(r, o, key);
+    size_t n = mu_jv_count(list);
+    if (n == 0) {
+        return;
+    }
+    /* mu_jr_load() has limited the size of the JSON text, which also limits this
+     * allocation. */
+    out->v = mu_xcalloc(n, sizeof(*out->v));
+    /* Port mappings own no memory. So the list can be released even if some entries are
+     * not filled in. */
+    out->count = out->cap = n;
+    struct mu_port_mapping *x = out->v;
+    mu_jv_foreach(e, list)
+    {
+        x->host_port = (uint16_t)mu_jr_uint(r, e, "host", UINT16_MAX);
+        x->container_port = (uint16_t)mu_jr_uint(r, e, "cont", UINT16_MAX);
+        mu_jr_text(r, e, "proto", x->protocol, sizeof(x->protocol));
+        x++;
+    }
+}
+
+void container_encode(struct mu_jw *w, const struct mu_container_info *c)
+{
+    mu_jw_object_begin(w);
+    mu_jw_kv_int(w, "type", c->type);
+    mu_jw_opt_text(w, "image", c->image);
+    mu_jw_opt_uint(w, "net", c->network);
+    /* Networks of Docker containers have a name only in the mode USER. */
+    mu_jw_opt_text(w, "net_name", c->network_name);
+    mu_jw_opt_text(w, "hostname", c->hostname);
+    mu_jw_opt_true(w, "privileged", c->privileged);
+    mu_jw_opt_true(w, "pull", c->force_pull);
+    if (c->ports.count > 0) {
+        mu_jw_key(w, "ports");
+        port_mappings_encode(w, &c->ports);
+    }
+    if (c->parameters.count > 0) {
+        mu_jw_key(w, "params");
+        mu_pairs_encode(w, &c->parameters);
+    }
+    if (c->volumes.count > 0) {
+        mu_jw_key(w, "volumes");
+        mu_volumes_encode(w, &c->volumes);
+    }
+    mu_jw_object_end(w);
+}
+
+void container_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_container_info *c)
+{
+    /* Refuse numbers above the last value of each enum, so that no `switch` sees an
+     * unknown value. */
+    c->type = (uint32_t)mu_jr_uint(r, o, "type", MU_CONTAINER_MESOS);
+    c->image = mu_jr_strdup(r, o, "image");
+    c->network = (uint32_t)mu_jr_uint(r, o, "net", MU_NETWORK_USER);
+    c->network_name = mu_jr_strdup(r, o, "net_name");
+    c->hostname = mu_jr_strdup(r, o, "hostname");
+    c->privileged = mu_jr_bool(r, o, "privileged");
+    c->force_pull = mu_jr_bool(r, o, "pull");
+    port_mappings_decode(r, o, "ports", &c->ports);
+    mu_pairs_decode(r, o, "params", &c->parameters);
+    mu_volumes_decode(r, o, "volumes", &c->volumes);
+}
+
+/* ---- executors ---- */
+
+/* Members with the value 0, false or NULL are left out. */
+
+void bytes_encode(struct mu_jw *w, const char *key, const void *data, size_t len)
+{
+    if (len == 0) {
+        return;
+    }
+    struct mu_buf text;
+    mu_buf_init(&text, len * 2 + 4); /* base64 needs 4 characters for 3 bytes */
+    base64_append(&text, data, len, BASE64_PADDED);
+    mu_jw_kv_string(w, key, mu_buf_str(&text));
+    mu_buf_release(&text);
+}
+
+char *
+bytes_decode(struct mu_jr *r, const struct mu_jv *o, const char *key, size_t *out_len)
+{
+    *out_len = 0;
+    const char *text = mu_jr_string(r, o, key);
+    if (text == NULL || *text == '\0') {
+        return NULL;
+    }
+    struct mu_buf bytes;
+    mu_buf_init(&bytes, strlen(text));
+    if (base64_decode(text, strlen(text), BASE64_PADDED, &bytes) < 0) {
+        mu_jr_fail(r, key, "base64 was expected");
+        mu_buf_release(&bytes);
+        return NULL;
+    }
+    *out_len = bytes.len;
+    return mu_buf_take(&bytes);
+}
+
+/* Most members are those of ExecutorInfo in Mesos. */
+void executor_info_encode(struct mu_jw *w, const struct mu_executor_info *e)
+{
+    mu_jw_object_begin(w);
+    mu_jw_kv_string(w, "id", e->id.s);
+    mu_jw_kv_int(w, "type", e->type);
+    mu_jw_opt_string(w, "fw", e->framework_id.s);
+    mu_jw_opt_text(w, "name", e->name);
+    mu_jw_opt_text(w, "source", e->source);
+    mu_jw_key(w, "res");
+    mu_resources_encode(w, &e->resources);
+    mu_jw_key(w, "cmd");
+    command_encode(w, &e->command);
+    if (e->container.type != MU_CONTAINER_NONE) {
+        mu_jw_key(w, "cont");
+        container_encode(w, &e->container);
+    }
+    if (e->labels.count > 0) {
+        mu_jw_key(w, "labels");
+        mu_pairs_encode(w, &e->labels);
+    }
+    /* A grace period of 0 is not the same as no grace period, so 0 is written too. */
+    if (e->has_shutdown_grace) {
+        mu_jw_key(w, "grace");
+        mu_jw_uint(w, e->shutdown_grace_ms);
+    }
+    bytes_encode(w, "wire", e->wire, e->wire_len);
+    mu_jw_object_end(w);
+}
+
+struct mu_executor_info *executor_info_decode(struct mu_jr *r, const struct mu_jv *o)
+{
+    struct mu_executor_info *e = mu_executor_info_create();
+    MU_JR_ID(r, o, "id", &e->id);
+    e->type = (uint32_t)mu_jr_uint(r, o, "type", MU_EXECUTOR_CUSTOM);
+    MU_JR_ID(r, o, "fw", &e->framework_id);
+    e->name = mu_jr_strdup(r, o, "name");
+    e->source = mu_jr_strdup(r, o, "source");
+    mu_resources_decode(r, o, "res", &e->resources);
+    const struct mu_jv *cmd = mu_jr_object(r, o, "cmd");
+    if (cmd != NULL) {
+        command_decode(r, cmd, &e->command);
+    }
+    const struct mu_jv *cont = mu_jr_object(r, o, "cont");
+    if (cont != NULL) {
+        container_decode(r, cont, &e->container);
+    }
+    mu_pairs_decode(r, o, "labels", &e->labels);
+    e->has_shutdown_grace = mu_jv_get(o, "grace") != NULL;
+    e->shutdown_grace_ms = mu_jr_uint(r, o, "grace", INT64_MAX);
+    e->wire = bytes_decode(r, o, "wire", &e->wire_len);
+    if (MU_ID_EMPTY(e->id)) {
+        mu_jr_fail(r, "id", "an executor needs one");
+    }
+    if (r->status < 0) {
+        mu_executor_info_unref(e);
+        return NULL;
+    }
+    return e;
+}
+
+/* ---- operations ---- */
+
+/* Members with the value 0, false or NULL are left out. */
+
+/* After a downgrade, an older agent may read operations from the journal, and it refuses
+ * an unknown operation type. So an operation that resizes a volume is written with the
+ * type 0, which the older decoder accepts, and with the member `resize`. That member is
+ * negative if the volume shrinks. */
+static bool is_resize(uint32_t type)
+{
+    return type == MU_OPERATION_GROW || type == MU_OPERATION_SHRINK;
+}
+
+void operation_encode(struct mu_jw *w, const struct mu_operation *o)
+{
+    mu_jw_object_begin(w);
+    mu_jw_kv_int(w, "type", is_resize(o->type) ? 0 : o->type);
+    if (is_resize(o->type)) {
+        mu_jw_kv_int(w, "resize",
+                     o->type == MU_OPERATION_GROW ? o->resize_milli : -o->resize_milli);
+    }
+    mu_jw_opt_text(w, "id", o->id);
+    mu_jw_opt_string(w, "uuid", o->uuid.s);
+    if (o->task_count > 0) {
+        mu_jw_key(w, "tasks");
+        mu_jw_array_begin(w);
+        for (size_t i = 0; i < o->task_count; i++) {
+            task_info_encode(w, o->tasks[i]);
+        }
+        mu_jw_array_end(w);
+    }
+    mu_jw_opt_text(w, "keep_for", o->keep_for);
+    if (o->restore.count > 0) {
+        mu_jw_key(w, "restore");
+        mu_pairs_encode(w, &o->restore);
+    }
+    mu_jw_key(w, "res");
+    mu_resources_encode(w, &o->resources);
+    mu_jw_object_end(w);
+}
+
+void operation_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_operation *out)
+{
+    *out = (struct mu_operation){0};
+    out->type = (uint32_t)mu_jr_uint(r, o, "type", MU_OPERATION_LAUNCH_GROUP);
+    int64_t resize = mu_jr_int(r, o, "resize");
+    if (resize != 0 && resize != INT64_MIN) {
+        out->type = resize > 0 ? MU_OPERATION_GROW : MU_OPERATION_SHRINK;
+        out->resize_milli = resize > 0 ? resize : -resize;
+    }
+    out->id = mu_jr_strdup(r, o, "id");
+    MU_JR_ID(r, o, "uuid", &out->uuid);
+    out->keep_for = mu_jr_strdup(r, o, "keep_for");
+    mu_pairs_decode(r, o, "restore", &out->restore);
+    mu_jv_foreach(e, mu_jr_array(r, o, "tasks"))
+    {
+        struct mu_task_info *t = task_info_decode(r, e);
+        if (t == NULL) {
+            return;
+        }
+        mu_operation_add_task(out, t);
+        /* The operation has taken a reference of its own. */
+        mu_task_info_unref(t);
+    }
+    mu_resources_decode(r, o, "res", &out->resources);
+}
+
+void operation_status_encode(struct mu_jw *w, const struct mu_operation_status *s)
+{
+    mu_jw_object_begin(w);
+    mu_jw_opt_text(w, "id", s->id);
+    mu_jw_opt_string(w, "operation", s->operation.s);
+    mu_jw_opt_string(w, "uuid", s->uuid.s);
+    mu_jw_kv_int(w, "state", s->state);
+    mu_jw_opt_text(w, "message", s->message);
+    mu_jw_opt_string(w, "agent", s->agent_id.s);
+    mu_jw_key(w, "converted");
+    mu_resources_encode(w, &s->converted);
+    mu_jw_object_end(w);
+}
+
+void operation_status_decode(struct mu_jr *r,
+                             const struct mu_jv *o,
+                             struct mu_operation_status *out)
+{
+    *out = (struct mu_operation_status){0};
+    out->id = mu_jr_strdup(r, o, "id");
+    MU_JR_ID(r, o, "operation", &out->operation);
+    MU_JR_ID(r, o, "uuid", &out->uuid);
+    out->state = (uint32_t)mu_jr_uint(r, o, "state", MU_OPERATION_STATE_COUNT - 1);
+    out->message = mu_jr_strdup(r, o, "message");
+    MU_JR_ID(r, o, "agent", &out->agent_id);
+    mu_resources_decode(r, o, "converted", &out->converted);
 }

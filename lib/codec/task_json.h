@@ -1,9 +1,10 @@
-/* Converts task definitions and statuses to compact JSON and back. Messages and the
- * agent's journal use the same format. */
+/* Converts tasks, executors, offer operations and their statuses to compact JSON and
+ * back. Messages and the agent's journal use the same format. */
 #ifndef MU_CODEC_TASK_JSON_H
 #define MU_CODEC_TASK_JSON_H
 
 #include "codec/json_util.h"
+#include "domain/operation.h"
 
 void task_info_encode(struct mu_jw *w, const struct mu_task_info *t);
 /* Returns a new definition with one reference, or NULL if r has an error. */
@@ -17,5 +18,37 @@ void task_status_encode(struct mu_jw *w, const struct mu_task_status *s);
 void task_status_decode(struct mu_jr *r,
                         const struct mu_jv *o,
                         struct mu_task_status *out);
+
+/* Tasks and executors have a command and a container. */
+void command_encode(struct mu_jw *w, const struct mu_command *c);
+void command_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_command *c);
+void command_decode_without_env(struct mu_jr *r,
+                                const struct mu_jv *o,
+                                struct mu_command *c);
+void container_encode(struct mu_jw *w, const struct mu_container_info *c);
+void container_decode(struct mu_jr *r,
+                      const struct mu_jv *o,
+                      struct mu_container_info *c);
+
+void executor_info_encode(struct mu_jw *w, const struct mu_executor_info *e);
+/* Returns a new description with one reference, or NULL if r has an error. */
+struct mu_executor_info *executor_info_decode(struct mu_jr *r, const struct mu_jv *o);
+
+/* Write the bytes as a member in base64. Nothing is written if len is 0. */
+void bytes_encode(struct mu_jw *w, const char *key, const void *data, size_t len);
+/* Decode a member that bytes_encode() has written. The caller frees the result. Returns
+ * NULL if the member is absent, empty or invalid. An invalid member also sets the error
+ * of r. */
+char *
+bytes_decode(struct mu_jr *r, const struct mu_jv *o, const char *key, size_t *out_len);
+
+/* The decoders write to `out` even if they report an error in r, so the caller must
+ * always release `out`. */
+void operation_encode(struct mu_jw *w, const struct mu_operation *o);
+void operation_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_operation *out);
+void operation_status_encode(struct mu_jw *w, const struct mu_operation_status *s);
+void operation_status_decode(struct mu_jr *r,
+                             const struct mu_jv *o,
+                             struct mu_operation_status *out);
 
 #endif

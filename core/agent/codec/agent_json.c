@@ -3,9 +3,7 @@
 #include "agent/codec/agent_json.h"
 
 #include "codec/check_json.h"
-#include "codec/executor_json.h"
 #include "codec/message_json.h"
-#include "codec/operation_json.h"
 #include "codec/task_json.h"
 #include "codec/volume_json.h"
 

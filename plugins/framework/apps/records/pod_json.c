@@ -3,7 +3,7 @@
 #include "records/pod_json.h"
 
 #include "codec/check_json.h"
-#include "codec/command_json.h"
+#include "codec/task_json.h"
 
 /* Write the list of the pod's volumes that this container mounts. */
 static void mounts_encode(struct mu_jw *w, const struct mu_pod_container *c)
