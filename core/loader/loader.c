@@ -298,7 +298,7 @@ static int by_text(const void *a, const void *b)
  * file name of a plugin. */
 static uint32_t split_file_name(const char *file_name, char *out_name, size_t cap)
 {
-    for (uint32_t kind = MU_KIND_ELECTION; kind <= MU_KIND_API; kind++) {
+    for (uint32_t kind = MU_KIND_ELECTION; kind <= MU_KIND_FRAMEWORK; kind++) {
         const char *prefix = loader_kind_name(kind);
         size_t len = strlen(prefix);
         size_t name_len = strlen(file_name) - strlen(".so");

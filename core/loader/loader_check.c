@@ -14,6 +14,7 @@
 #include <muster/kind/election.h>
 #include <muster/kind/registry.h>
 #include <muster/locked/build_id.h>
+#include <muster/locked/framework.h>
 
 #include "base/alloc.h"
 #include "flags/flags.h"
@@ -61,6 +62,13 @@ static const struct kind kinds[] = {
     [MU_KIND_API] = {"api",
                      END_OF(struct mu_api_ops, attach),
                      {METHOD(struct mu_api_ops, attach)}},
+    [MU_KIND_FRAMEWORK] = {"framework",
+                           sizeof(struct mu_framework_ops),
+                           {METHOD(struct mu_framework_ops, attach),
+                            METHOD(struct mu_framework_ops, lead),
+                            METHOD(struct mu_framework_ops, follow),
+                            METHOD(struct mu_framework_ops, connected),
+                            METHOD(struct mu_framework_ops, receive)}},
 };
 
 static const struct method life_methods[] = {
@@ -72,7 +80,8 @@ static const struct method life_methods[] = {
 
 const char *loader_kind_name(uint32_t kind)
 {
-    return kind >= MU_KIND_ELECTION && kind <= MU_KIND_API ? kinds[kind].name : NULL;
+    return kind >= MU_KIND_ELECTION && kind < MU_COUNT_OF(kinds) ? kinds[kind].name
+                                                                 : NULL;
 }
 
 bool loader_is_locked(const struct mu_plugin *p)
@@ -141,6 +150,11 @@ static int check_identity(const struct mu_plugin *p,
         return mu_fail(err, MU_E_PLUGIN, "its kind is %s, its file name says %s", has,
                        loader_kind_name(kind));
     }
+    if (kind == MU_KIND_FRAMEWORK && !loader_is_locked(p)) {
+        return mu_fail(err, MU_E_PLUGIN,
+                       "it has no build id, and a framework works only with the build "
+                       "that it was compiled for; begin it with MU_LOCKED_HEAD");
+    }
     if (p->name == NULL || strcmp(p->name, name) != 0) {
         return mu_fail(err, MU_E_PLUGIN, "its name is '%s', its file name says '%s'",
                        p->name == NULL ? "" : p->name, name);
@@ -182,6 +196,26 @@ static int check_methods(const struct mu_plugin *p, struct mu_error *err)
     return 0;
 }
 
+static int check_store(const struct mu_framework_ops *ops, struct mu_error *err)
+{
+    const char *name = ops->store;
+    if (name == NULL) {
+        return 0;
+    }
+    /* The name becomes that of a file, or of a node in ZooKeeper. */
+    size_t len = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_");
+    if (len == 0 || len > 32 || name[len] != '\0' || strcmp(name, "master") == 0) {
+        return mu_fail(err, MU_E_PLUGIN,
+                       "its store has the name '%.40s'; use up to 32 lower-case letters, "
+                       "digits and underscores, and not 'master'",
+                       name);
+    }
+    return ops->entry != NULL && ops->recovered != NULL && ops->committed != NULL
+               ? 0
+               : mu_fail(err, MU_E_PLUGIN,
+                         "it has a store, but lacks entry, recovered or committed");
+}
+
 int loader_check(const struct mu_plugin *p,
                  uint32_t kind,
                  const char *name,
@@ -193,6 +227,9 @@ int loader_check(const struct mu_plugin *p,
     }
     if (status == 0) {
         status = check_methods(p, err);
+    }
+    if (status == 0 && kind == MU_KIND_FRAMEWORK) {
+        status = check_store(p->ops, err);
     }
     if (status == 0 && flags_check_table(p->flags, err) < 0) {
         status = MU_E_PLUGIN;

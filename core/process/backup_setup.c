@@ -23,7 +23,7 @@ struct backup_setup {
     const struct role_drivers *drivers;
     struct warden *warden;
     /* The search that is running: */
-    enum backup_store store;
+    const char *store;
     size_t other; /* index into `others` */
     const struct mu_registry_ops *ops;
     void *search; /* NULL: the plugin owes no answer */
@@ -32,10 +32,9 @@ struct backup_setup {
     void *stopped_arg;
 };
 
-static const struct runtime_plugin *registry_of(const struct runtime *rt,
-                                                enum backup_store store)
+static bool is_for_master(const struct backup_setup *b)
 {
-    return store == BACKUP_MASTER ? rt->registry : rt->app_registry;
+    return strcmp(b->store, backup_store_name(BACKUP_MASTER)) == 0;
 }
 
 /* ---- the search in other registries ---- */
@@ -65,7 +64,7 @@ static bool report(struct backup_setup *b, int status, const char *text)
         return false;
     }
     const char *name = others[b->other].name, *flag = others[b->other].flag;
-    const char *what = b->store == BACKUP_APPS ? "apps" : "quotas or other settings";
+    const char *what = is_for_master(b) ? "quotas or other settings" : b->store;
     mu_auto_free char *found =
         b->has_state
             ? mu_xasprintf("the registry %s has %s at the same --%s", name, what, flag)
@@ -81,9 +80,10 @@ static const struct mu_registry_ops *load_other(const struct backup_setup *b)
     const char *name = others[b->other].name;
     const char *place = mu_flags_string(b->rt->options->flags, others[b->other].flag);
     const struct mu_plugin *plugin = NULL;
+    const struct runtime_plugin *own =
+        is_for_master(b) ? b->rt->registry : b->rt->app_registry;
     struct mu_error err;
-    if (strcmp(registry_of(b->rt, b->store)->plugin->name, name) == 0 || place == NULL ||
-        place[0] == '\0' ||
+    if (strcmp(own->plugin->name, name) == 0 || place == NULL || place[0] == '\0' ||
         loader_open(b->rt->loader, MU_KIND_REGISTRY, name, &plugin, &err) < 0) {
         return NULL;
     }
@@ -100,7 +100,7 @@ static void search_on(struct backup_setup *b)
     const struct mu_registry_search what = {
         .struct_size = sizeof(what),
         .host = b->rt->host,
-        .store = backup_store_name(b->store),
+        .store = b->store,
         .zk_url = mu_flags_string(b->rt->options->flags, "zk"),
         .arg = b,
         .on_key = on_key,
@@ -130,7 +130,7 @@ static void on_search_done(void *arg, int status, const char *text)
     }
 }
 
-static void on_search(void *arg, enum backup_store store)
+static void on_search(void *arg, const char *store)
 {
     struct backup_setup *b = arg;
     b->store = store;

@@ -8,6 +8,7 @@
 
 #define TITLE "Muster backup "
 #define FIRST_LINE TITLE "1\n"
+#define FIRST_LINE_WITH_OTHERS TITLE "2\n"
 #define FIRST_LINE_BYTES (sizeof(FIRST_LINE) - 1)
 #define HEAD_BYTES (FIRST_LINE_BYTES + 3 * sizeof(uint64_t))
 #define CHECKSUM_BYTES sizeof(uint32_t)
@@ -85,14 +86,98 @@ static bool are_valid(struct backup_entries list)
     return list.len == 0;
 }
 
+static bool are_valid_stores(struct backup_entries list)
+{
+    struct mu_registry_op e;
+    while (backup_entries_take(&list, &e)) {
+        if (!are_valid((struct backup_entries){e.value, e.value_len})) {
+            return false;
+        }
+    }
+    return list.len == 0;
+}
+
+/* ---- stores by their names ---- */
+
+/* BACKUP_STORES if the store has no fixed place. */
+static enum backup_store place_of(const char *store)
+{
+    enum backup_store place = 0;
+    while (place < BACKUP_STORES && strcmp(store, backup_store_name(place)) != 0) {
+        place++;
+    }
+    return place;
+}
+
+struct backup_entries backup_file_get(const struct backup_file *file, const char *store)
+{
+    enum backup_store place = place_of(store);
+    if (place < BACKUP_STORES) {
+        return file->stores[place];
+    }
+    struct backup_entries list = file->others;
+    struct mu_registry_op e;
+    while (backup_entries_take(&list, &e)) {
+        if (strcmp(e.key, store) == 0) {
+            return (struct backup_entries){e.value, e.value_len};
+        }
+    }
+    return (struct backup_entries){"", 0};
+}
+
+void backup_file_add(struct backup_file *file,
+                     const char *store,
+                     struct backup_entries entries,
+                     struct mu_buf *others)
+{
+    enum backup_store place = place_of(store);
+    file->has_master = file->has_master || place == BACKUP_MASTER;
+    if (place < BACKUP_STORES) {
+        file->stores[place] = entries;
+    } else if (entries.len > 0) {
+        backup_entries_append(others, store, entries.data, entries.len);
+        file->others = (struct backup_entries){mu_buf_str(others), others->len};
+    }
+}
+
+static bool is_among(const char *name, const char *const *names, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (names[i] != NULL && strcmp(name, names[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *backup_file_find_other(const struct backup_file *file,
+                                   const char *const *names,
+                                   size_t count)
+{
+    for (enum backup_store i = 0; i < BACKUP_STORES; i++) {
+        if (file->stores[i].len > 0 && !is_among(backup_store_name(i), names, count)) {
+            return backup_store_name(i);
+        }
+    }
+    struct backup_entries list = file->others;
+    struct mu_registry_op e;
+    while (backup_entries_take(&list, &e)) {
+        if (!is_among(e.key, names, count)) {
+            return e.key;
+        }
+    }
+    return NULL;
+}
+
 /* ---- the file ---- */
 
 void backup_file_encode(const struct backup_file *file, struct mu_buf *out)
 {
     const struct backup_entries *stores = file->stores;
     (void)mu_buf_reserve(out, HEAD_BYTES + stores[BACKUP_MASTER].len +
-                                  stores[BACKUP_APPS].len + CHECKSUM_BYTES);
-    (void)mu_buf_puts(out, FIRST_LINE);
+                                  stores[BACKUP_APPS].len + file->others.len +
+                                  CHECKSUM_BYTES);
+    (void)mu_buf_puts(out, file->others.len > 0 ? FIRST_LINE_WITH_OTHERS : FIRST_LINE);
     put_number(out, (uint64_t)file->saved_ms, sizeof(uint64_t));
     put_number(out, file->has_master ? stores[BACKUP_MASTER].len : NO_STORE,
                sizeof(uint64_t));
@@ -101,6 +186,9 @@ void backup_file_encode(const struct backup_file *file, struct mu_buf *out)
         if (stores[i].len > 0) {
             (void)mu_buf_append(out, stores[i].data, stores[i].len);
         }
+    }
+    if (file->others.len > 0) {
+        (void)mu_buf_append(out, file->others.data, file->others.len);
     }
     put_number(out, mu_crc32c(0, mu_buf_str(out), out->len), CHECKSUM_BYTES);
 }
@@ -111,7 +199,9 @@ static int check_first_line(const char *data, size_t len, struct mu_error *err)
     if (len == 0) {
         return mu_fail(err, MU_E_CORRUPT, "it is empty");
     }
-    if (memcmp(data, FIRST_LINE, len < FIRST_LINE_BYTES ? len : FIRST_LINE_BYTES) == 0) {
+    size_t line_len = len < FIRST_LINE_BYTES ? len : FIRST_LINE_BYTES;
+    if (memcmp(data, FIRST_LINE, line_len) == 0 ||
+        memcmp(data, FIRST_LINE_WITH_OTHERS, line_len) == 0) {
         return 0;
     }
     if (len > title_len && memcmp(data, TITLE, title_len) == 0 &&
@@ -145,7 +235,8 @@ int backup_file_decode(const void *data,
         return mu_fail(err, MU_E_CORRUPT, "it is damaged: its header is wrong");
     }
     uint64_t size = HEAD_BYTES + master_len + apps_len + CHECKSUM_BYTES;
-    if (len != size) {
+    bool has_others = memcmp(bytes, FIRST_LINE_WITH_OTHERS, FIRST_LINE_BYTES) == 0;
+    if (len < size || (len > size && !has_others)) {
         return mu_fail(err, MU_E_CORRUPT,
                        "it is %s: it has %zu bytes instead of %" PRIu64,
                        len < size ? "cut off" : "damaged", len, size);
@@ -159,8 +250,10 @@ int backup_file_decode(const void *data,
         .has_master = has_master,
         .stores = {{bytes + HEAD_BYTES, (size_t)master_len},
                    {bytes + HEAD_BYTES + master_len, (size_t)apps_len}},
+        .others = {bytes + size - CHECKSUM_BYTES, len - (size_t)size},
     };
-    if (!are_valid(file.stores[BACKUP_MASTER]) || !are_valid(file.stores[BACKUP_APPS])) {
+    if (!are_valid(file.stores[BACKUP_MASTER]) || !are_valid(file.stores[BACKUP_APPS]) ||
+        !are_valid_stores(file.others)) {
         return mu_fail(err, MU_E_CORRUPT, "it is damaged: it has an invalid entry");
     }
     *out = file;
@@ -174,9 +267,13 @@ static bool begins_with(const char *key, const char *prefix)
     return strncmp(key, prefix, strlen(prefix)) == 0;
 }
 
-bool backup_is_setting(enum backup_store store, const char *key)
+bool backup_is_setting(const char *store, const char *key)
 {
-    if (store == BACKUP_MASTER) {
+    enum backup_store place = place_of(store);
+    if (place == BACKUP_STORES) {
+        return key[0] != BACKUP_OWN_KEY && strcmp(key, "framework") != 0;
+    }
+    if (place == BACKUP_MASTER) {
         return key[0] != BACKUP_OWN_KEY && !begins_with(key, "agents/");
     }
     return begins_with(key, "apps/") || begins_with(key, "groups/") ||
@@ -193,7 +290,16 @@ struct backup_counts backup_file_count(const struct backup_file *file)
             counts.apps += begins_with(e.key, "apps/");
             counts.tasks += begins_with(e.key, "tasks/");
             counts.agents += begins_with(e.key, "agents/");
-            counts.settings += backup_is_setting(store, e.key);
+            counts.settings += backup_is_setting(backup_store_name(store), e.key);
+        }
+    }
+    struct backup_entries others = file->others;
+    struct mu_registry_op store;
+    while (backup_entries_take(&others, &store)) {
+        struct backup_entries list = {store.value, store.value_len};
+        struct mu_registry_op e;
+        while (backup_entries_take(&list, &e)) {
+            counts.settings += backup_is_setting(store.key, e.key);
         }
     }
     return counts;

@@ -9,7 +9,11 @@
  *
  * The number in the first line is the version of the format. The two lengths count
  * bytes. master_len has all bits set if the file lacks that store, because `muster
- * scheduler` wrote it. The checksum covers all bytes before it. */
+ * scheduler` wrote it. The checksum covers all bytes before it.
+ *
+ * If the store of another framework has entries, the version is 2, and one entry for each
+ * such store comes before the checksum. Its key is the store's name, and its value is the
+ * store's entries. These entries are in any order. */
 #ifndef MU_BACKUP_BACKUP_FILE_H
 #define MU_BACKUP_BACKUP_FILE_H
 
@@ -20,6 +24,7 @@
  * other keys, and no file contains them. */
 #define BACKUP_OWN_KEY '!'
 
+/* The stores that have a fixed place in the file. */
 enum backup_store { BACKUP_MASTER, BACKUP_APPS, BACKUP_STORES };
 
 /* A list of entries, in the format of the file. The bytes are borrowed. */
@@ -32,6 +37,7 @@ struct backup_file {
     int64_t saved_ms; /* wall-clock time */
     bool has_master;
     struct backup_entries stores[BACKUP_STORES];
+    struct backup_entries others; /* one entry for each other store */
 };
 
 struct backup_counts {
@@ -51,6 +57,19 @@ void backup_entries_append(struct mu_buf *out,
  * list does not begin with a whole entry. */
 bool backup_entries_take(struct backup_entries *list, struct mu_registry_op *out);
 
+/* The entries of the store with this name. They are empty if the file lacks it. */
+struct backup_entries backup_file_get(const struct backup_file *file, const char *store);
+/* Add a store. `others` holds the bytes of file->others, and is empty at first. The
+ * caller checks it for an overflow. */
+void backup_file_add(struct backup_file *file,
+                     const char *store,
+                     struct backup_entries entries,
+                     struct mu_buf *others);
+/* Return the name of a store with entries that is not among `names`, or NULL. */
+const char *backup_file_find_other(const struct backup_file *file,
+                                   const char *const *names,
+                                   size_t count);
+
 /* Append the file to out, which must be empty. The caller checks out for an overflow. */
 void backup_file_encode(const struct backup_file *file, struct mu_buf *out);
 /* Check all of the file. *out then points into data. Errors: MU_E_INVALID (not a backup),
@@ -65,6 +84,6 @@ struct backup_counts backup_file_count(const struct backup_file *file);
 /* True if the entry exists because a person has made something, such as an app or a
  * quota. False for the entries that a new cluster gets by itself, such as its agents. A
  * registry "has state" if it has such an entry. */
-bool backup_is_setting(enum backup_store store, const char *key);
+bool backup_is_setting(const char *store, const char *key);
 
 #endif

@@ -656,6 +656,11 @@ void registry_store_stop(struct registry_store *s, mu_cb cb, void *arg)
     }
 }
 
+const char *registry_store_name(const struct registry_store *s)
+{
+    return s->name;
+}
+
 bool registry_store_is_restored(const struct registry_store *s)
 {
     return s->is_restored;

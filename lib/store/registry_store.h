@@ -1,4 +1,4 @@
-/* A registry store for master_driver and scheduler_driver. The driver (the "owner") first
+/* A registry store for the master or a framework. This "owner" first
  * recovers the store, which means that it loads all entries under the epoch of its
  * leadership. After that it commits changes.
  *
@@ -64,6 +64,7 @@ void registry_store_tell_space(const struct registry_store *s, struct mu_buf *ou
 void registry_store_drop(struct registry_store *s);
 void registry_store_stop(struct registry_store *s, mu_cb cb, void *arg);
 void registry_store_destroy(struct registry_store *s);
+const char *registry_store_name(const struct registry_store *s);
 /* True if the entries of this leadership come from a backup that was just restored. */
 bool registry_store_is_restored(const struct registry_store *s);
 

@@ -1,1 +1,2 @@
 subdir('apps')
+subdir('skeleton')

@@ -84,6 +84,7 @@ ARROWS = {
 
     "plugins/framework/apps/machine": PURE,
     "plugins/framework/apps": f"locked {PURE} codec store jansson.h",
+    "plugins/framework/skeleton": f"locked {PURE}",
 
     "plugins/api/mesos_v1": f"locked {PURE} common codec mesos protobuf-c/",
     "plugins/api/mesos_v0": f"locked {PURE} common codec mesos uv.h llhttp.h protobuf-c/",

@@ -15,12 +15,12 @@
 
 void staging_write_get(const char *file,
                        size_t len,
-                       bool has_master,
+                       size_t store_count,
                        size_t number,
                        struct staging_write *out)
 {
     size_t pieces = (len + STAGING_PIECE_BYTES - 1) / STAGING_PIECE_BYTES;
-    *out = (struct staging_write){.store = BACKUP_APPS};
+    *out = (struct staging_write){0};
     if (number < pieces) {
         size_t at = number * STAGING_PIECE_BYTES;
         size_t left = len - at;
@@ -30,16 +30,16 @@ void staging_write_get(const char *file,
             left < STAGING_PIECE_BYTES ? left : STAGING_PIECE_BYTES};
         return;
     }
-    out->is_last = number > pieces || !has_master;
-    out->store = out->is_last ? BACKUP_APPS : BACKUP_MASTER;
+    out->store = store_count - 1 - (number - pieces);
+    out->is_last = out->store == 0;
     (void)snprintf(out->text, sizeof(out->text), "%zu", pieces);
     out->op = (struct mu_registry_op){MARK, out->text, strlen(out->text)};
 }
 
-bool staging_read(struct backup_entries apps, struct mu_buf *out)
+bool staging_read(struct backup_entries home, struct mu_buf *out)
 {
     struct mu_registry_op e;
-    if (!backup_entries_take(&apps, &e) || strcmp(e.key, MARK) != 0) {
+    if (!backup_entries_take(&home, &e) || strcmp(e.key, MARK) != 0) {
         return false;
     }
     /* A longer restore that was given up may have left more pieces. If the number or a
@@ -49,7 +49,7 @@ bool staging_read(struct backup_entries apps, struct mu_buf *out)
     if (mu_parse_u64(text, &pieces, NULL) < 0) {
         return true;
     }
-    for (uint64_t i = 0; i < pieces && backup_entries_take(&apps, &e); i++) {
+    for (uint64_t i = 0; i < pieces && backup_entries_take(&home, &e); i++) {
         (void)mu_buf_append(out, e.value, e.value_len);
     }
     return true;

@@ -1,16 +1,16 @@
 /* The writes of a restore. The functions do no I/O.
  *
- * A restore changes two stores, and is larger than one commit. So the leader first copies
- * the file into the registry ("staging"), with one commit for each of these keys:
+ * A restore changes several stores, and is larger than one commit. So the leader first
+ * copies the file into one store, the "home" ("staging"). Each key takes one commit:
  *
- *   store apps:    !restore/0000, !restore/0001, ...   the file, in pieces
- *   store master:  !restore                            "look at the store apps first"
- *   store apps:    !restore                            the number of pieces
+ *   the home:          !restore/0000, !restore/0001, ...   the file, in pieces
+ *   each other store:  !restore                            "look at the home first"
+ *   the home:          !restore                            the number of pieces
  *
  * The last commit decides. Before it, the keys are garbage, which the next leader
- * deletes. After it, each new leader carries the restore out before it uses a store:
- * first in `master`, then in `apps`. The last commit in each store deletes its '!' keys.
- * So a leader may die at any point, and the next one goes on. */
+ * deletes. After it, each new leader carries the restore out before it uses a store, and
+ * last in the home. The last commit in each store deletes its '!' keys. So a leader may
+ * die at any point, and the next one goes on. */
 #ifndef MU_MASTER_BACKUP_STAGING_H
 #define MU_MASTER_BACKUP_STAGING_H
 
@@ -22,7 +22,7 @@
 
 /* One commit of the staging. `op` points into this struct and into the file. */
 struct staging_write {
-    enum backup_store store;
+    size_t store; /* 0: the home. The other stores follow. */
     struct mu_registry_op op;
     bool is_last;
     char text[32];
@@ -31,12 +31,12 @@ struct staging_write {
 /* Get the write with this number, beginning with 0. */
 void staging_write_get(const char *file,
                        size_t len,
-                       bool has_master,
+                       size_t store_count,
                        size_t number,
                        struct staging_write *out);
-/* Append the staged file to out. `apps` has all entries of that store. Return false if
+/* Append the staged file to out. `home` has all entries of that store. Return false if
  * the staging was not completed. */
-bool staging_read(struct backup_entries apps, struct mu_buf *out);
+bool staging_read(struct backup_entries home, struct mu_buf *out);
 
 /* The way from the entries that a store has to those that it shall have. */
 struct staging_change {

@@ -5,6 +5,7 @@
 #include "master/backup/warden.h"
 
 #include <errno.h>
+#include <string.h>
 
 #include "base/alloc.h"
 #include "base/sm.h"
@@ -37,7 +38,9 @@ static const struct mu_sm phase_sm = {"warden", phases, PHASES};
 
 struct side {
     struct warden *warden;
-    struct registry_store *store; /* NULL: this process has no such store */
+    struct registry_store *store;
+    const char *name;
+    bool is_master, is_exempt;
     enum registry_store_state state;
     bool is_busy;          /* a read or write has not been answered */
     bool is_searched;      /* in this leadership */
@@ -48,7 +51,10 @@ struct side {
 struct warden {
     struct warden_config cfg;
     const struct mu_host *host;
-    struct side sides[BACKUP_STORES];
+    /* The first is the home of staging.h: the store of the apps if there is one, because
+     * leaders of all versions look there. */
+    struct side sides[WARDEN_STORES_MAX];
+    size_t count;
     enum phase phase;
     struct mu_timer *turn;
     struct side *searched;  /* NULL: no search is running */
@@ -84,14 +90,14 @@ static void move(struct warden *k, enum phase phase)
     k->status = 0;
 }
 
-static enum backup_store store_of(const struct side *s)
-{
-    return s == &s->warden->sides[BACKUP_MASTER] ? BACKUP_MASTER : BACKUP_APPS;
-}
-
 static bool has_state(const struct warden *k, enum registry_store_state state)
 {
-    return k->sides[BACKUP_MASTER].state == state || k->sides[BACKUP_APPS].state == state;
+    for (size_t i = 0; i < k->count; i++) {
+        if (k->sides[i].state == state) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static struct backup_entries entries_of(const struct side *s)
@@ -160,7 +166,7 @@ static const struct registry_store_warden store_events = {on_entry, on_state, on
 
 static void answer(struct warden *k, int status, const char *text, struct mu_buf *file)
 {
-    for (size_t i = 0; i < BACKUP_STORES; i++) {
+    for (size_t i = 0; i < k->count; i++) {
         if (k->sides[i].state != REGISTRY_STORE_STAGED) {
             forget(&k->sides[i].entries);
         }
@@ -188,26 +194,25 @@ accept_request(struct warden *k, mu_backup_cb cb, void *arg, struct mu_error *er
     return 0;
 }
 
-/* Both stores hold their commits back from the same moment on. So the entries are those
+/* All stores hold their commits back from the same moment on. So the entries are those
  * that a leader would have found if this one had died in that moment. */
 static void read_stores(struct warden *k)
 {
-    for (size_t i = 0; i < BACKUP_STORES; i++) {
-        if (k->sides[i].store != NULL) {
-            k->sides[i].is_busy = true;
-            registry_store_read(k->sides[i].store);
-        }
+    for (size_t i = 0; i < k->count; i++) {
+        k->sides[i].is_busy = true;
+        registry_store_read(k->sides[i].store);
     }
 }
 
-static struct backup_file what_was_read(const struct warden *k)
+/* The result points into `others`, which the caller releases. */
+static struct backup_file what_was_read(const struct warden *k, struct mu_buf *others)
 {
-    return (struct backup_file){
-        .saved_ms = k->began_ms,
-        .has_master = k->sides[BACKUP_MASTER].store != NULL,
-        .stores = {entries_of(&k->sides[BACKUP_MASTER]),
-                   entries_of(&k->sides[BACKUP_APPS])},
-    };
+    struct backup_file file = {.saved_ms = k->began_ms};
+    mu_buf_init(others, MU_BACKUP_MAX);
+    for (size_t i = 0; i < k->count; i++) {
+        backup_file_add(&file, k->sides[i].name, entries_of(&k->sides[i]), others);
+    }
+    return file;
 }
 
 int warden_save(struct warden *k, mu_backup_cb cb, void *arg, struct mu_error *err)
@@ -227,17 +232,18 @@ int warden_save(struct warden *k, mu_backup_cb cb, void *arg, struct mu_error *e
 
 static void finish_save(struct warden *k)
 {
-    const struct backup_file content = what_was_read(k);
-    struct mu_buf file;
+    struct mu_buf file, others;
+    const struct backup_file content = what_was_read(k, &others);
     mu_buf_init(&file, MU_BACKUP_MAX);
     backup_file_encode(&content, &file);
-    if (mu_buf_ok(&file)) {
+    if (mu_buf_ok(&file) && mu_buf_ok(&others)) {
         k->host->log(k->host, MU_INFO, "backup saved", "bytes=%zu", file.len);
         answer(k, 0, NULL, &file);
     } else {
         answer(k, -E2BIG, "the state is larger than the limit of 512 MiB", NULL);
     }
     mu_buf_release(&file);
+    mu_buf_release(&others);
 }
 
 int warden_restore(struct warden *k,
@@ -255,10 +261,21 @@ int warden_restore(struct warden *k,
     if (rc < 0) {
         return rc;
     }
-    if (content.has_master && k->sides[BACKUP_MASTER].store == NULL) {
+    if (content.has_master && k->cfg.stores[0] == NULL) {
         return mu_fail(err, MU_E_UNSUPPORTED,
                        "it holds the state of masters, and 'muster scheduler' has only "
                        "apps. Use 'muster export' and 'muster import'");
+    }
+    const char *names[WARDEN_STORES_MAX];
+    for (size_t i = 0; i < k->count; i++) {
+        names[i] = k->sides[i].name;
+    }
+    const char *other = backup_file_find_other(&content, names, k->count);
+    if (other != NULL) {
+        return mu_fail(err, MU_E_UNSUPPORTED,
+                       "it holds the store '%.40s', which no framework here has. Add its "
+                       "framework to --frameworks",
+                       other);
     }
     rc = accept_request(k, cb, arg, err);
     if (rc < 0) {
@@ -278,8 +295,7 @@ int warden_restore(struct warden *k,
 static void stage_more(struct warden *k)
 {
     struct staging_write w;
-    staging_write_get(k->file.data, k->file.len, k->sides[BACKUP_MASTER].store != NULL,
-                      k->writes++, &w);
+    staging_write_get(k->file.data, k->file.len, k->count, k->writes++, &w);
     if (w.is_last) {
         move(k, DECIDING);
     }
@@ -288,8 +304,11 @@ static void stage_more(struct warden *k)
 
 static void finish_comparison(struct warden *k)
 {
-    const struct backup_file content = what_was_read(k);
-    if (backup_file_count(&content).settings > 0) {
+    struct mu_buf others;
+    const struct backup_file content = what_was_read(k, &others);
+    bool is_used = !mu_buf_ok(&others) || backup_file_count(&content).settings > 0;
+    mu_buf_release(&others);
+    if (is_used) {
         answer(k, MU_E_EXISTS, "the cluster has apps or settings", NULL);
     } else {
         move(k, STAGING);
@@ -333,7 +352,7 @@ static void change_more(struct warden *k)
         k->host->log(k->host, MU_INFO,
                      k->is_restore ? "backup restored"
                                    : "deleted the remains of an abandoned restore",
-                     "store=%s", backup_store_name(store_of(k->changed)));
+                     "store=%s", k->changed->name);
         registry_store_reload(k->changed->store, k->is_restore);
     } else if (status != MU_E_NOT_LEADER) {
         registry_store_release(k->changed->store, status, error.text);
@@ -343,11 +362,11 @@ static void change_more(struct warden *k)
 
 static void begin_change(struct warden *k, struct side *s)
 {
-    const struct side *apps = &k->sides[BACKUP_APPS];
+    const struct side *home = &k->sides[0];
     struct backup_file file = {0};
     struct mu_error err = {.text = "the registry is too large"};
-    bool is_decided = apps->state == REGISTRY_STORE_STAGED &&
-                      staging_read(entries_of(apps), &k->staged);
+    bool is_decided = home->state == REGISTRY_STORE_STAGED &&
+                      staging_read(entries_of(home), &k->staged);
     if (!mu_buf_ok(&s->entries) ||
         (is_decided &&
          backup_file_decode(mu_buf_str(&k->staged), k->staged.len, &file, &err) < 0)) {
@@ -356,10 +375,10 @@ static void begin_change(struct warden *k, struct side *s)
         fail(k, text);
         return;
     }
-    k->is_restore = is_decided && (s == apps || file.has_master);
+    k->is_restore = is_decided && (!s->is_master || file.has_master);
+    const struct backup_entries want = backup_file_get(&file, s->name);
     k->changed = s;
-    staging_change_init(&k->change, entries_of(s),
-                        k->is_restore ? &file.stores[store_of(s)] : NULL);
+    staging_change_init(&k->change, entries_of(s), k->is_restore ? &want : NULL);
     move(k, CHANGING);
     change_more(k);
 }
@@ -374,13 +393,15 @@ void warden_searched(struct warden *k, const char *found)
     step_later(k);
 }
 
-static bool needs_search(const struct warden *k, enum backup_store store)
+static bool needs_search(const struct warden *k, const struct side *s)
 {
-    /* The store of a master without agents and settings stays empty. If the apps are in
-     * the same registry, this cluster has worked with that registry. */
-    bool is_in_use = store == BACKUP_MASTER && k->cfg.has_one_plugin &&
-                     k->sides[BACKUP_APPS].state == REGISTRY_STORE_OPEN;
-    return k->sides[store].state == REGISTRY_STORE_EMPTY && !k->cfg.is_exempt[store] &&
+    /* The store of a master without agents and settings stays empty, and so does that of
+     * an idle framework. If the home is in the same registry, this cluster has worked
+     * with that registry. */
+    const struct side *home = &k->sides[0];
+    bool is_in_use = home->state == REGISTRY_STORE_OPEN &&
+                     (k->cfg.has_one_plugin || s->is_master == home->is_master);
+    return s->state == REGISTRY_STORE_EMPTY && !s->is_exempt &&
            k->cfg.policy != WARDEN_START && !is_in_use;
 }
 
@@ -405,30 +426,33 @@ static void refuse_to_start(struct warden *k, const struct side *s)
     fail(k, text);
 }
 
-/* Return true if the owners may have their empty stores. The answer is the same for both
+/* Return true if the owners may have their empty stores. The answer is the same for all
  * stores, because an owner soon writes to its store, which then looks used. */
 static bool may_start_empty(struct warden *k)
 {
     bool is_patient = k->cfg.policy == WARDEN_RESTORE;
-    if (!is_patient && !needs_search(k, BACKUP_MASTER) && !needs_search(k, BACKUP_APPS)) {
+    bool is_doubtful = is_patient;
+    for (size_t i = 0; i < k->count; i++) {
+        is_doubtful = is_doubtful || needs_search(k, &k->sides[i]);
+    }
+    if (!is_doubtful) {
         return true;
     }
     if (has_state(k, REGISTRY_STORE_CLOSED) || k->searched != NULL) {
         return false;
     }
-    if (is_patient && k->sides[BACKUP_APPS].state == REGISTRY_STORE_EMPTY) {
+    if (is_patient && k->sides[0].state == REGISTRY_STORE_EMPTY) {
         wait_for_restore(k);
         return false;
     }
-    static const enum backup_store order[] = {BACKUP_APPS, BACKUP_MASTER};
-    for (size_t i = 0; i < MU_COUNT_OF(order); i++) {
-        struct side *s = &k->sides[order[i]];
-        if (!needs_search(k, order[i]) || (s->is_searched && s->found == NULL)) {
+    for (size_t i = 0; i < k->count; i++) {
+        struct side *s = &k->sides[i];
+        if (!needs_search(k, s) || (s->is_searched && s->found == NULL)) {
             continue;
         }
         if (!s->is_searched) {
             k->searched = s;
-            k->cfg.search(k->cfg.arg, order[i]);
+            k->cfg.search(k->cfg.arg, s->name);
         } else if (is_patient) {
             wait_for_restore(k);
         } else {
@@ -442,17 +466,18 @@ static bool may_start_empty(struct warden *k)
 /* A store without '!' keys and with other keys goes to its owner without the warden. */
 static void settle_stores(struct warden *k)
 {
-    struct side *master = &k->sides[BACKUP_MASTER];
     if (has_state(k, REGISTRY_STORE_STAGED)) {
+        struct side *s = &k->sides[k->count - 1];
+        while (s->state != REGISTRY_STORE_STAGED) {
+            s--; /* the home comes last */
+        }
         if (!has_state(k, REGISTRY_STORE_CLOSED)) {
-            begin_change(k, master->state == REGISTRY_STORE_STAGED
-                                ? master
-                                : &k->sides[BACKUP_APPS]);
+            begin_change(k, s);
         }
     } else if (has_state(k, REGISTRY_STORE_EMPTY) && !k->waits_for_restore &&
                may_start_empty(k)) {
-        for (size_t i = 0; i < BACKUP_STORES; i++) {
-            /* The first owner may end the leadership, which closes the other store. */
+        for (size_t i = k->count; i-- > 0;) {
+            /* An owner may end the leadership, which closes the other stores. */
             if (k->sides[i].state == REGISTRY_STORE_EMPTY) {
                 registry_store_release(k->sides[i].store, 0, NULL);
             }
@@ -464,8 +489,10 @@ static void settle_stores(struct warden *k)
 
 static void step(struct warden *k)
 {
-    if (k->sides[BACKUP_MASTER].is_busy || k->sides[BACKUP_APPS].is_busy) {
-        return;
+    for (size_t i = 0; i < k->count; i++) {
+        if (k->sides[i].is_busy) {
+            return;
+        }
     }
     if (k->status < 0 &&
         (k->phase == SAVING || k->phase == COMPARING || k->phase == STAGING)) {
@@ -525,23 +552,30 @@ void warden_explain(const struct warden *k, struct mu_buf *out)
 
 /* ---- life ---- */
 
+static void add_sides(struct warden *k, bool of_apps)
+{
+    for (size_t i = 0; i < WARDEN_STORES_MAX; i++) {
+        struct registry_store *store = k->cfg.stores[i];
+        const char *name = store != NULL ? registry_store_name(store) : NULL;
+        if (name != NULL &&
+            (strcmp(name, backup_store_name(BACKUP_APPS)) == 0) == of_apps) {
+            struct side *s = &k->sides[k->count++];
+            *s = (struct side){k, store, name, .is_master = i == 0,
+                               .is_exempt = k->cfg.is_exempt[i]};
+            forget(&s->entries);
+            registry_store_set_warden(store, &store_events, s);
+        }
+    }
+}
+
 struct warden *warden_create(const struct warden_config *cfg)
 {
     struct warden *k = MU_NEW(struct warden);
     k->cfg = *cfg;
     k->host = cfg->host;
     forget(&k->staged);
-    for (size_t i = 0; i < BACKUP_STORES; i++) {
-        struct side *s = &k->sides[i];
-        s->warden = k;
-        s->store = cfg->stores[i];
-        /* Nothing waits for a store that does not exist. */
-        s->state = s->store != NULL ? REGISTRY_STORE_CLOSED : REGISTRY_STORE_OPEN;
-        forget(&s->entries);
-        if (s->store != NULL) {
-            registry_store_set_warden(s->store, &store_events, s);
-        }
-    }
+    add_sides(k, true);
+    add_sides(k, false);
     return k;
 }
 
@@ -551,7 +585,7 @@ void warden_destroy(struct warden *k)
         return;
     }
     k->host->timer_cancel(k->host, k->turn);
-    for (size_t i = 0; i < BACKUP_STORES; i++) {
+    for (size_t i = 0; i < k->count; i++) {
         mu_buf_release(&k->sides[i].entries);
         free(k->sides[i].found);
     }

@@ -1,6 +1,6 @@
 /* The warden works on the registry as a whole. It has three jobs:
  *
- * - Save: it reads both stores as they are at one moment (backup/backup_file.h).
+ * - Save: it reads all stores as they are at one moment (backup/backup_file.h).
  * - Restore: it stages a file, and ends the leadership. At the beginning of each
  *   leadership, it carries out a staged restore before the owners of the stores see any
  *   entry (staging.h).
@@ -25,17 +25,20 @@ enum warden_policy {
     WARDEN_START,   /* use it */
 };
 
+#define WARDEN_STORES_MAX 17
+
 struct warden_config {
     const struct mu_host *host;
-    /* The store of the master is NULL in `muster scheduler`. */
-    struct registry_store *stores[BACKUP_STORES];
+    /* The first store is the master's, which is NULL in `muster scheduler`. The stores of
+     * the frameworks follow. At least one store is not NULL. */
+    struct registry_store *stores[WARDEN_STORES_MAX];
     /* Other registries do not matter for such a store, and search() is not called. */
-    bool is_exempt[BACKUP_STORES];
-    bool has_one_plugin; /* both stores are in the same registry */
+    bool is_exempt[WARDEN_STORES_MAX];
+    bool has_one_plugin; /* the master and the frameworks use one registry */
     enum warden_policy policy;
     /* Find out whether another registry has state for this store. The answer is one call
      * of warden_searched(), at once or later. One search runs at a time. */
-    void (*search)(void *arg, enum backup_store store);
+    void (*search)(void *arg, const char *store);
     /* End the leadership at once. Never called inside a step of a machine. */
     void (*abdicate)(void *arg);
     void (*failed)(void *arg, const char *text); /* this process must end */

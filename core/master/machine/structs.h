@@ -143,7 +143,7 @@ struct master_framework {
     struct mu_framework_info info;
     uint32_t state; /* enum master_framework_state */
     bool is_new;    /* its id was assigned during this leadership */
-    bool is_own;    /* it is the app scheduler of this process */
+    bool is_own;    /* it is a framework plugin of this process */
     /* See frameworks/former.h. heir is NULL unless this is a former framework. */
     struct master_framework *heir;
     bool has_formers;
@@ -396,7 +396,7 @@ struct master {
     double store_ms, fetch_ms, run_ms;
     struct samples stores, runs; /* store_ms for a day, run_ms for an hour */
     bool has_listeners;          /* the driver wants notifications: news.h */
-    bool is_own_event;           /* the event is from this process's app scheduler */
+    bool is_own_event;           /* the event is from a framework plugin */
     int64_t start_ms, elected_ms;
     /* These are never reset, so that this process uses no id or token twice. */
     uint64_t next_agent, next_framework, next_offer, next_token;

@@ -19,6 +19,19 @@
 #include "master/backup/warden.h"
 #include "store/registry_store.h"
 
+/* JOBS is the store of a framework that has no fixed place in the file. */
+enum { JOBS = BACKUP_STORES, STORES };
+static const char *const store_names[STORES] = {"master", "apps", "jobs"};
+
+static size_t store_of(const char *name)
+{
+    size_t i = 0;
+    while (i < JOBS && strcmp(name, store_names[i]) != 0) {
+        i++;
+    }
+    return i;
+}
+
 /* ---- a registry that answers from the loop ---- */
 
 struct pair {
@@ -44,14 +57,15 @@ struct owner {
 struct world {
     struct mu_host host;
     struct mu_list timers;
-    struct mu_registry_store disks[BACKUP_STORES];
+    size_t store_count; /* without or with JOBS */
+    struct mu_registry_store disks[STORES];
     bool is_dead;     /* calls that are under way store nothing */
     int commit_error; /* of all commits */
     int recover_error;
-    struct owner owners[BACKUP_STORES];
+    struct owner owners[STORES];
     struct warden *warden;
     struct warden_config cfg;
-    const char *other[BACKUP_STORES]; /* what a search finds */
+    const char *other[STORES]; /* what a search finds */
     size_t abdications;
     char *failure;
     /* The answer to a save or restore: */
@@ -201,7 +215,7 @@ static int fake_open(void *instance,
     (void)events;
     (void)arg;
     (void)err;
-    *out = &w->disks[strcmp(name, "master") == 0 ? BACKUP_MASTER : BACKUP_APPS];
+    *out = &w->disks[store_of(name)];
     return 0;
 }
 
@@ -284,17 +298,17 @@ static void on_fenced(void *arg)
 static const struct registry_store_events events = {on_entry, on_recovered, on_committed,
                                                     on_fenced};
 
-static void on_search(void *arg, enum backup_store store)
+static void on_search(void *arg, const char *store)
 {
     struct world *w = arg;
-    warden_searched(w->warden, w->other[store]);
+    warden_searched(w->warden, w->other[store_of(store)]);
 }
 
 static void on_abdicate(void *arg)
 {
     struct world *w = arg;
     w->abdications++;
-    for (size_t i = 0; i < BACKUP_STORES; i++) {
+    for (size_t i = 0; i < w->store_count; i++) {
         registry_store_drop(w->owners[i].store);
         w->owners[i].is_loaded = false;
     }
@@ -324,16 +338,16 @@ static void on_answer(void *arg, int status, const char *text, struct mu_buf *fi
 static void begin(struct world *w)
 {
     w->is_dead = false;
-    for (enum backup_store i = 0; i < BACKUP_STORES; i++) {
+    for (size_t i = 0; i < w->store_count; i++) {
         struct owner *o = &w->owners[i];
         *o = (struct owner){0};
         mu_buf_init(&o->seen, 1 << 20);
-        o->store = registry_store_create(&w->host, &fake_ops, w, backup_store_name(i),
-                                         &events, o);
+        o->store =
+            registry_store_create(&w->host, &fake_ops, w, store_names[i], &events, o);
         w->cfg.stores[i] = o->store;
     }
     w->warden = warden_create(&w->cfg);
-    for (size_t i = 0; i < BACKUP_STORES; i++) {
+    for (size_t i = 0; i < w->store_count; i++) {
         registry_store_recover(w->owners[i].store, 7);
     }
 }
@@ -346,12 +360,12 @@ static void on_stopped(void *arg)
 static void die(struct world *w)
 {
     w->is_dead = true;
-    for (size_t i = 0; i < BACKUP_STORES; i++) {
+    for (size_t i = 0; i < w->store_count; i++) {
         registry_store_stop(w->owners[i].store, on_stopped, NULL);
     }
     run(w);
     warden_destroy(w->warden);
-    for (size_t i = 0; i < BACKUP_STORES; i++) {
+    for (size_t i = 0; i < w->store_count; i++) {
         registry_store_destroy(w->owners[i].store);
         mu_buf_release(&w->owners[i].seen);
     }
@@ -367,7 +381,9 @@ static struct world *world_create(void)
                                .wall_ms = wall_ms,
                                .log = silent};
     mu_list_init(&w->timers);
-    w->disks[BACKUP_MASTER].world = w->disks[BACKUP_APPS].world = w;
+    w->disks[BACKUP_MASTER].world = w->disks[BACKUP_APPS].world = w->disks[JOBS].world =
+        w;
+    w->store_count = BACKUP_STORES;
     w->cfg = (struct warden_config){.host = &w->host,
                                     .has_one_plugin = true,
                                     .search = on_search,
@@ -380,7 +396,7 @@ static struct world *world_create(void)
 static void world_destroy(struct world *w)
 {
     die(w);
-    for (size_t i = 0; i < BACKUP_STORES; i++) {
+    for (size_t i = 0; i < w->store_count; i++) {
         while (w->disks[i].pairs.count > 0) {
             apply(&w->disks[i], pair_of(w->disks[i].pairs.v[0].key, NULL, 0));
         }
@@ -390,14 +406,13 @@ static void world_destroy(struct world *w)
     free(w);
 }
 
-static void
-put(struct world *w, enum backup_store store, const char *key, char letter, size_t len)
+static void put(struct world *w, size_t store, const char *key, char letter, size_t len)
 {
     mu_auto_free char *value = memset(mu_xalloc(len + 1), letter, len);
     apply(&w->disks[store], pair_of(key, value, len));
 }
 
-static const char *seen(const struct world *w, enum backup_store store)
+static const char *seen(const struct world *w, size_t store)
 {
     return w->owners[store].is_loaded ? mu_buf_str(&w->owners[store].seen) : "waits";
 }
@@ -420,6 +435,12 @@ static struct world *world_with_old_state(void)
     return w;
 }
 
+static void add_jobs(struct world *w, const char *key, char letter)
+{
+    w->store_count = STORES;
+    put(w, JOBS, key, letter, 5);
+}
+
 static void save(struct world *w)
 {
     struct mu_error err;
@@ -437,9 +458,12 @@ static void restore(struct world *w, const struct mu_buf *file, bool may_replace
 }
 
 /* With a large value_len, the staging and the change each need several commits. */
-static struct mu_buf new_file(size_t value_len)
+static struct mu_buf new_file_with(size_t value_len, bool has_jobs)
 {
     struct world *w = world_create();
+    if (has_jobs) {
+        add_jobs(w, "new", 'n');
+    }
     put(w, BACKUP_MASTER, "agents/1", 'n', 5);
     put(w, BACKUP_MASTER, "weights", 'n', 5);
     put(w, BACKUP_APPS, "apps/b", 'n', 5);
@@ -459,17 +483,22 @@ static struct mu_buf new_file(size_t value_len)
     return file;
 }
 
+static struct mu_buf new_file(size_t value_len)
+{
+    return new_file_with(value_len, false);
+}
+
 /* ---- the file ---- */
 
-static void a_file_that_is_cut_or_changed_at_any_byte_is_refused(void **state)
+static void cut_and_change(bool has_jobs)
 {
-    (void)state;
-    struct mu_buf file = new_file(3);
+    struct mu_buf file = new_file_with(3, has_jobs);
     struct backup_file out;
     struct mu_error err;
     assert_int_equal(backup_file_decode(file.data, file.len, &out, &err), 0);
     const struct backup_counts n = backup_file_count(&out);
-    assert_true(out.saved_ms == 1234 && n.apps == 4 && n.agents == 1 && n.settings == 5);
+    assert_true(out.saved_ms == 1234 && n.apps == 4 && n.agents == 1 &&
+                n.settings == (has_jobs ? 6 : 5));
     for (size_t i = 0; i < file.len; i++) {
         mu_auto_free char *cut = memcpy(mu_xalloc(i + 1), file.data, i);
         assert_int_equal(backup_file_decode(cut, i, &out, &err), MU_E_CORRUPT);
@@ -477,11 +506,18 @@ static void a_file_that_is_cut_or_changed_at_any_byte_is_refused(void **state)
         assert_true(backup_file_decode(file.data, file.len, &out, &err) < 0);
         file.data[i] ^= 0x10;
     }
-    file.data[strlen("Muster backup ")] = '2';
+    file.data[strlen("Muster backup ")] = '3';
     assert_int_equal(backup_file_decode(file.data, file.len, &out, &err),
                      MU_E_UNSUPPORTED);
     assert_int_equal(backup_file_decode("{\"apps\": []}", 12, &out, &err), MU_E_INVALID);
     mu_buf_release(&file);
+}
+
+static void a_file_that_is_cut_or_changed_at_any_byte_is_refused(void **state)
+{
+    (void)state;
+    cut_and_change(false);
+    cut_and_change(true);
 }
 
 static void entries_that_a_restore_could_not_finish_are_refused(void **state)
@@ -584,18 +620,23 @@ static void check_owners(const struct world *w, bool is_new)
     if (w->owners[BACKUP_APPS].is_loaded) {
         assert_string_equal(seen(w, BACKUP_APPS), is_new ? NEW_APPS : OLD_APPS);
     }
+    if (w->owners[JOBS].is_loaded) {
+        assert_string_equal(seen(w, JOBS), is_new ? "new=n " : "old=o ");
+    }
 }
 
-static void a_restore_is_all_or_nothing_wherever_two_leaders_die(void **state)
+static void kill_two_leaders_everywhere(bool has_jobs)
 {
-    (void)state;
-    struct mu_buf file = new_file(STAGING_PIECE_BYTES * 2 / 3);
+    struct mu_buf file = new_file_with(STAGING_PIECE_BYTES * 2 / 3, has_jobs);
     size_t outcomes[2] = {0};
     bool first_was_busy = true;
     for (size_t first = 0; first_was_busy; first++) {
         bool second_was_busy = true;
         for (size_t second = 0; second_was_busy; second++) {
             struct world *w = world_with_old_state();
+            if (has_jobs) {
+                add_jobs(w, "old", 'o');
+            }
             begin(w);
             run(w);
             restore(w, &file, true);
@@ -612,6 +653,7 @@ static void a_restore_is_all_or_nothing_wherever_two_leaders_die(void **state)
             begin(w);
             run(w);
             assert_true(w->owners[0].is_loaded && w->owners[1].is_loaded);
+            assert_int_equal(w->owners[JOBS].is_loaded, has_jobs);
             check_owners(w, is_new);
             outcomes[is_new]++;
             world_destroy(w);
@@ -619,6 +661,48 @@ static void a_restore_is_all_or_nothing_wherever_two_leaders_die(void **state)
     }
     assert_true(outcomes[false] > 10 && outcomes[true] > 10);
     mu_buf_release(&file);
+}
+
+static void a_restore_is_all_or_nothing_wherever_two_leaders_die(void **state)
+{
+    (void)state;
+    kill_two_leaders_everywhere(false);
+    kill_two_leaders_everywhere(true);
+}
+
+static void another_store_changes_the_file_only_if_it_has_entries(void **state)
+{
+    (void)state;
+    struct mu_buf plain = new_file(3), with_jobs = new_file_with(3, true);
+    struct world *w = world_create();
+    struct mu_error err;
+    begin(w);
+    run(w);
+    assert_int_equal(warden_restore(w->warden,
+                                    (struct mu_slice){with_jobs.data, with_jobs.len},
+                                    true, on_answer, w, &err),
+                     MU_E_UNSUPPORTED);
+    assert_non_null(strstr(err.text, "'jobs'"));
+    die(w);
+    add_jobs(w, "old", 'o');
+    begin(w);
+    run(w);
+    restore(w, &plain, false);
+    run(w);
+    assert_int_equal(w->status, MU_E_EXISTS);
+    restore(w, &plain, true);
+    run(w);
+    die(w);
+    begin(w);
+    run(w);
+    assert_string_equal(seen(w, JOBS), "");
+    save(w);
+    run(w);
+    assert_int_equal(w->file.len, plain.len);
+    assert_memory_equal(w->file.data, plain.data, plain.len);
+    world_destroy(w);
+    mu_buf_release(&plain);
+    mu_buf_release(&with_jobs);
 }
 
 static void a_restore_replaces_state_only_if_it_may(void **state)
@@ -761,6 +845,7 @@ int main(void)
         cmocka_unit_test(a_failed_save_leaves_no_leader_that_cannot_write),
         cmocka_unit_test(a_restore_is_all_or_nothing_wherever_two_leaders_die),
         cmocka_unit_test(a_restore_replaces_state_only_if_it_may),
+        cmocka_unit_test(another_store_changes_the_file_only_if_it_has_entries),
         cmocka_unit_test(a_failed_staging_harms_no_save_and_no_later_restore),
         cmocka_unit_test(an_empty_store_is_used_only_if_the_state_is_not_elsewhere),
     };

@@ -114,8 +114,9 @@ struct mu_registry_search {
 
 struct mu_registry_ops {
     uint32_t struct_size;
-    /* Open a store, after start. name is "master" or "apps". events must stay valid until
-     * the store is closed. */
+    /* Open a store, after start. name is "master", or the store of a framework plugin,
+     * such as "apps": up to 32 lower-case letters, digits and underscores. Before 0.9
+     * there were only these two. events must stay valid until the store is closed. */
     int (*open)(void *instance,
                 const char *name,
                 const struct mu_registry_events *events,

@@ -111,12 +111,13 @@ void master_report_on_connect(struct master *m, const struct master_framework *f
     /* The volumes of an app scheduler in another process look like those of ours. Until
      * that scheduler subscribes, ours may take them for its own. */
     bool is_other_apps = (f->info.capabilities & MU_CAP_MUSTER) != 0;
-    if (own_link(m) == 0 || (!f->is_own && !is_other_apps)) {
+    bool is_own = f == m->leadership->own;
+    if (own_link(m) == 0 || (!is_own && !is_other_apps)) {
         return;
     }
     mu_map_foreach (e, &m->leadership->agents) {
         const struct master_agent *a = e->value;
-        if (master_agent_is_registered(a) && f->is_own) {
+        if (master_agent_is_registered(a) && is_own) {
             report_late(m, a);
         } else if (master_agent_is_registered(a) && has_reserved(f, a)) {
             report(m, a, false);

@@ -38,7 +38,9 @@ void master_formers_find(struct master *m, struct master_framework *f)
         return;
     }
     f->heir = NULL; /* it has a scheduler of its own */
-    if (!f->is_own) {
+    /* The other frameworks of this process have MU_CAP_MUSTER (process/framework_role.c).
+     */
+    if (!f->is_own || (f->info.capabilities & MU_CAP_MUSTER) != 0) {
         l->own = l->own == f ? NULL : l->own;
         return;
     }
