@@ -91,7 +91,6 @@ if get_option('ui').enabled() and not has_react
 endif
 has_ui = esbuild.found() and has_react and dep_wslay.found() and (
     'all' in get_option('plugins') or 'api_ui' in get_option('plugins'))
-# If the plugin for libmesos is not built, the default of --api does not contain "mesos_v0".
 has_v0 = 'all' in get_option('plugins') or 'api_mesos_v0' in get_option('plugins')
 has_v1 = 'all' in get_option('plugins') or 'api_mesos_v1' in get_option('plugins') # the default of --mesos_v1
 

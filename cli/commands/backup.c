@@ -146,11 +146,15 @@ static int send_file(struct cli_session *s, const struct mu_buf *file)
 
 static int wait_until_loaded(struct cli_session *s)
 {
-    json_t *apps = NULL;
+    struct cli_reply r;
     cli_client_set_patience(s->client, LOAD_MS);
-    /* The app scheduler loads its store last, and answers this with 503 until then. */
-    int status = cli_get(s, "/muster/apps?search=%20", &apps);
-    json_decref(apps);
+    /* The app scheduler loads its store last, and answers this with 503 until then. A
+     * master without an app scheduler answers 501 when it has loaded its own store. */
+    int status = cli_ask(s, "GET", "/muster/apps?search=%20", NULL, &r);
+    if (status == CLI_DONE && !cli_reply_is_good(&r) && r.status != 501) {
+        status = cli_reply_explain(s, &r);
+    }
+    cli_reply_release(&r);
     if (status != CLI_DONE) {
         cli_hint(s, "The backup is stored. The next master that leads restores it.");
     } else if (!s->wants_json) {

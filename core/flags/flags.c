@@ -165,11 +165,10 @@ static int add_entry(struct flags *f, const struct mu_flag *flag, struct mu_erro
      * tables get the value. */
     bool shares = taken != NULL && is_bare && is_global(f, taken) &&
                   taken->group != e.group && taken->flag->type == flag->type;
-    /* Core gives this name up for the plugin's flag: see FLAGS_YIELDS. */
-    if (taken != NULL && !shares && prefix != NULL &&
-        f->groups.v[taken->group].src.prefix == NULL &&
+    /* The earlier table gives this name up for the plugin's flag: see FLAGS_YIELDS. */
+    if (taken != NULL && !shares && prefix != NULL && is_global(f, taken) &&
         (taken->flag->bits & FLAGS_YIELDS) != 0) {
-        taken->full_name[0] = '\0'; /* hides core's entry from find() */
+        taken->full_name[0] = '\0'; /* hides that entry from find() */
         taken->is_first_name = false;
         taken = NULL;
     }

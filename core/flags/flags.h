@@ -24,7 +24,8 @@ struct flags;
 /* A bit for core's own flags, in addition to those of <muster/flag.h>. It marks a core
  * flag that is newer than some released plugins. Such a plugin may already have a flag
  * with the same name. If a plugin declares the same name and cannot share the flag with
- * core, the plugin gets the value and core uses its default. */
+ * core, the plugin gets the value and core uses its default. Frameworks know this bit as
+ * MU_FLAG_YIELDS. */
 #define FLAGS_YIELDS (1u << 31)
 
 /* Another bit for core's flags: the value is the path of a file, with or without

@@ -12,3 +12,25 @@ runtime_sources += files(
     'resources_json.c',
     'zk_url.c',
 )
+
+# The defaults of the flags that choose plugins name only plugins that are built.
+built_plugins = configuration_data()
+foreach macro, wanted : {
+    'CONTAINERIZERS': ['containerizer', ['docker', 'mesos']],
+    'FRAMEWORKS': ['framework', ['apps']],
+    'MASTER_APIS': ['api', ['mesos', 'marathon', 'muster', 'ui', 'mesos_v0']],
+    'BARE_MASTER_APIS': ['api', ['mesos', 'muster', 'ui', 'mesos_v0']],
+    'AGENT_APIS': ['api', ['mesos', 'muster', 'mesos_v0']],
+    'SCHEDULER_APIS': ['api', ['marathon', 'muster', 'ui']],
+    'BARE_SCHEDULER_APIS': ['api', ['muster', 'ui']],
+}
+    names = []
+    foreach name : wanted[1]
+        file = wanted[0] + '_' + name
+        if file in plugin_list and ('all' in get_option('plugins') or file in get_option('plugins'))
+            names += name
+        endif
+    endforeach
+    built_plugins.set_quoted('MUSTER_' + macro, ','.join(names))
+endforeach
+configure_file(output: 'built_plugins.h', configuration: built_plugins)

@@ -15,9 +15,9 @@
 #include <muster/resources.h>
 
 #include "base/alloc.h"
-#include "base/check.h"
 #include "base/parse.h"
 #include "codec/role_weights.h"
+#include "flags/built_plugins.h"
 #include "flags/default_dir.h"
 #include "flags/host_address.h"
 #include "flags/resources_json.h"
@@ -80,6 +80,59 @@ static bool has_scheduler(uint32_t command)
 static bool is_agent(uint32_t command)
 {
     return (options_roles(command) & MU_ROLE_AGENT) != 0;
+}
+
+static bool is_listed(const struct mu_flags *flags, const char *flag, const char *name)
+{
+    const char *const *items = NULL;
+    size_t count = mu_flags_list(flags, flag, &items);
+    while (count > 0 && strcmp(items[count - 1], name) != 0) {
+        count--;
+    }
+    return count > 0;
+}
+
+/* Marathon is the framework `apps`, with the api `marathon` and a port in front of it. */
+static bool lacks_marathon(uint32_t command, const struct mu_flags *flags)
+{
+    return has_scheduler(command) && !is_listed(flags, "frameworks", "apps");
+}
+
+static bool lacks_frameworks(uint32_t command, const struct mu_flags *flags)
+{
+    const char *const *items = NULL;
+    return is_master(command) && mu_flags_list(flags, "frameworks", &items) == 0;
+}
+
+const char *options_other_apis(uint32_t command, const struct mu_flags *flags)
+{
+    if (!lacks_marathon(command, flags) || mu_flags_is_set(flags, "api")) {
+        return NULL;
+    }
+    return is_master(command) ? MUSTER_BARE_MASTER_APIS : MUSTER_BARE_SCHEDULER_APIS;
+}
+
+void options_doubt(uint32_t command,
+                   const struct mu_flags *flags,
+                   struct mu_buf *warnings)
+{
+    static const char *const of_port[] = {
+        "marathon_port",     "http_address",         "http",
+        "http_realm",        "https_address",        "https_port",
+        "ssl_keystore_path", "ssl_keystore_password"};
+    bool lacks_port = is_master(command) && lacks_marathon(command, flags);
+    for (size_t i = 0; i < MU_COUNT_OF(of_port) && lacks_port; i++) {
+        if (mu_flags_is_set(flags, of_port[i])) {
+            (void)mu_buf_printf(warnings,
+                                "--%s has no effect: there is no Marathon port, because "
+                                "--frameworks does not name apps\n",
+                                of_port[i]);
+        }
+    }
+    if (lacks_frameworks(command, flags) && mu_flags_is_set(flags, "app_registry")) {
+        (void)mu_buf_puts(warnings,
+                          "--app_registry has no effect: --frameworks is empty\n");
+    }
 }
 
 /* The input of the check functions, and the place for their errors. */
@@ -230,6 +283,15 @@ int options_select(uint32_t command,
     if (is_master(command)) {
         select_registries(flags, out);
     }
+    if (lacks_frameworks(command, flags)) {
+        out->app_registry = NULL;
+    } else if (has_scheduler(command)) {
+        out->framework_count = select_list(&c, "frameworks", out->frameworks);
+    }
+    if (lacks_marathon(command, flags) && is_listed(flags, "api", "marathon")) {
+        complain(&c, "--api: marathon is the API of the app scheduler. Add apps to "
+                     "--frameworks, or remove marathon from --api");
+    }
     if (is_agent(command)) {
         out->containerizer_count = select_list(&c, "containerizers", out->containerizers);
     }
@@ -337,10 +399,10 @@ static void check_log_is_shared(struct check *c)
 
 static void check_registries(struct check *c, const struct options_selection *plugins)
 {
-    MU_PRE(plugins->app_registry != NULL);
     bool has_log =
         (plugins->registry != NULL && strcmp(plugins->registry, "replicated_log") == 0) ||
-        strcmp(plugins->app_registry, "replicated_log") == 0;
+        (plugins->app_registry != NULL &&
+         strcmp(plugins->app_registry, "replicated_log") == 0);
     /* With the election in_memory there is only one master, so --quorum may be left
      * out. */
     if (has_log && plugins->election != NULL &&
@@ -355,17 +417,6 @@ static void check_registries(struct check *c, const struct options_selection *pl
     if (has_log && plugins->registry != NULL &&
         mu_flags_string(c->flags, "work_dir") == NULL) {
         complain(c, "--work_dir needed for replicated log based registry");
-    }
-}
-
-static void check_scheduler(struct check *c, const struct options_selection *plugins)
-{
-    check_registries(c, plugins);
-    int64_t min = mu_flags_int(c->flags, "local_port_min");
-    int64_t max = mu_flags_int(c->flags, "local_port_max");
-    if (min >= max) {
-        complain(c, "--local_port_min: %lld is not below --local_port_max (%lld)",
-                 (long long)min, (long long)max);
     }
 }
 
@@ -625,6 +676,9 @@ int options_resolve(uint32_t command,
     struct check c = {.command = command, .flags = flags, .errors = errors};
     *out = (struct options){
         .command = command, .roles = options_roles(command), .flags = flags};
+    if (is_master(command) && lacks_marathon(command, flags)) {
+        out->roles &= ~(uint32_t)MU_ROLE_SCHEDULER;
+    }
     /* Continue after each mistake, so that the user sees all mistakes at once. */
     c.failed = options_select(command, flags, &out->plugins, errors) < 0;
     c.failed = !options_check_ranges(command, flags, errors) || c.failed;
@@ -634,7 +688,7 @@ int options_resolve(uint32_t command,
         check_weights(&c);
     }
     if (has_scheduler(command)) {
-        check_scheduler(&c, &out->plugins);
+        check_registries(&c, &out->plugins);
     }
     if (is_agent(command)) {
         check_agent(&c);

@@ -35,8 +35,10 @@ struct options_selection {
      * for other subcommands, and for a scheduler with fixed masters. */
     const char *master_election;
     const char *registry; /* NULL: no master in this process */
-    /* NULL: no app scheduler in this process; often equal to registry */
+    /* NULL: no framework in this process; often equal to registry */
     const char *app_registry;
+    const char *frameworks[OPTIONS_PLUGINS_MAX];
+    size_t framework_count;
     const char *containerizers[OPTIONS_PLUGINS_MAX];
     size_t containerizer_count;                /* 0: no agent in this process */
     const char *apis[OPTIONS_PLUGINS_MAX + 1]; /* those of --api, and of --mesos_v1 */
@@ -92,6 +94,14 @@ const struct flags_alias *options_aliases(void);
 /* Return the value of --master if it is a zk:// URL, and NULL otherwise. For masters and
  * agents, such a URL means the same as --zk. */
 const char *options_master_url(const struct mu_flags *flags);
+
+/* If the default of --api does not fit --frameworks, return the list to use instead.
+ * Otherwise return NULL. */
+const char *options_other_apis(uint32_t command, const struct mu_flags *flags);
+/* Append a line for each given flag that has no effect with these --frameworks. */
+void options_doubt(uint32_t command,
+                   const struct mu_flags *flags,
+                   struct mu_buf *warnings);
 
 /* Find out which plugins to load. If there are mistakes, append one line for each to
  * errors and return MU_E_INVALID. Even in that case, *out contains the valid part of the

@@ -1,10 +1,10 @@
 /* The table of all core flags. The table of each subcommand is a subset of it. Flags from
- * Mesos have the names and value formats of Mesos. The flags of the app scheduler have
- * the names and formats of Marathon, where a duration is a whole number of milliseconds.
- * Add a flag only together with the code that reads it. */
+ * Mesos have the names and value formats of Mesos. Add a flag only together with the code
+ * that reads it. */
 #include "flags/options.h"
 
 #include "base/alloc.h"
+#include "flags/built_plugins.h"
 #include "flags/flags.h"
 
 #define MASTERS (OPTIONS_MASTER | OPTIONS_LOCAL)
@@ -58,18 +58,20 @@ static const struct option option_table[] = {
               "the cluster's state. restore: wait for 'muster backup restore'. start: "
               "start an empty cluster."}},
     {AGENTS,
-     .flag = {"containerizers", MU_FLAG_LIST, 0, "docker,mesos", "NAME,...",
+     .flag = {"containerizers", MU_FLAG_LIST, 0, MUSTER_CONTAINERIZERS, "NAME,...",
               "Containerizer plugins, in the order in which they are asked to take a "
               "container."}},
-    {MASTERS, .flag = {"api", MU_FLAG_LIST, 0,
-                       "mesos,marathon,muster" MUSTER_PAGE_API MUSTER_V0_API, "NAME,...",
+    {SCHEDULERS,
+     .flag = {"frameworks", MU_FLAG_LIST, FLAGS_YIELDS, MUSTER_FRAMEWORKS, "NAME,...",
+              "Framework plugins: the schedulers that run in this process. Without apps, "
+              "a master has neither Marathon's API nor its port."}},
+    {MASTERS, .flag = {"api", MU_FLAG_LIST, 0, MUSTER_MASTER_APIS, "NAME,...",
                        "API plugins: the HTTP APIs to serve."}},
     /* The API of Marathon belongs to the app scheduler, which an agent does not have. */
-    {OPTIONS_AGENT, .flag = {"api", MU_FLAG_LIST, 0, "mesos,muster" MUSTER_V0_API,
-                             "NAME,...", "API plugins: the HTTP APIs to serve."}},
-    {OPTIONS_SCHEDULER,
-     .flag = {"api", MU_FLAG_LIST, 0, "marathon,muster" MUSTER_PAGE_API, "NAME,...",
-              "API plugins: the HTTP APIs to serve."}},
+    {OPTIONS_AGENT, .flag = {"api", MU_FLAG_LIST, 0, MUSTER_AGENT_APIS, "NAME,...",
+                             "API plugins: the HTTP APIs to serve."}},
+    {OPTIONS_SCHEDULER, .flag = {"api", MU_FLAG_LIST, 0, MUSTER_SCHEDULER_APIS,
+                                 "NAME,...", "API plugins: the HTTP APIs to serve."}},
     {MASTERS | OPTIONS_AGENT | OPTIONS_SCHEDULER,
      .flag = {"mesos_v1", MU_FLAG_BOOL, FLAGS_YIELDS, MUSTER_HAS_V1, NULL,
               "Load the API plugin mesos_v1, even if --api does not name it. It has "
@@ -393,106 +395,7 @@ static const struct option option_table[] = {
      0,
      1000000},
 
-    /* ---- app scheduler ---- */
-    {SCHEDULERS, .flag = {"framework_name", MU_FLAG_STRING, 0, "marathon", "NAME",
-                          "Name of the app scheduler's framework."}},
-    {SCHEDULERS,
-     .flag = {"mesos_user", MU_FLAG_STRING, 0, NULL, "USER",
-              "User that apps run as unless they name one. Default on a master: the "
-              "agent's user. Default for 'muster scheduler': the scheduler's own user."}},
-    {SCHEDULERS, .flag = {"mesos_role", MU_FLAG_STRING, 0, "*", "ROLE",
-                          "Role of the app scheduler."}},
-    {SCHEDULERS,
-     .flag = {"mesos_bridge_name", MU_FLAG_STRING, 0, "mesos-bridge", "NAME",
-              "Network that native containers join if their app or pod has the "
-              "network mode container/bridge."}},
-    {SCHEDULERS, .flag = {"webui_url", MU_FLAG_STRING, 0, NULL, "URL",
-                          "Address of the apps' web interface."}},
-    {SCHEDULERS,
-     {"failover_timeout", MU_FLAG_INT, 0, "604800", "SECONDS",
-      "Time for the app scheduler to come back before its tasks are stopped."},
-     0,
-     10 * YEAR / SECOND},
-    {SCHEDULERS,
-     {"decline_offer_duration", MU_FLAG_INT, 0, "120000", "MS",
-      "Time for which a declined offer is not offered again, in milliseconds."},
-     1,
-     YEAR},
-    {SCHEDULERS,
-     {"min_revive_offers_interval", MU_FLAG_INT, 0, "500", "MS",
-      "Longest pause, in milliseconds, before the scheduler again asks for declined "
-      "offers. The pause "
-      "grows with the number of declined offers, so with few agents there is no pause."},
-     1,
-     YEAR},
-    {SCHEDULERS,
-     {"reconciliation_initial_delay", MU_FLAG_INT, 0, "15000", "MS",
-      "Time from election to the first reconciliation of tasks, in milliseconds."},
-     1,
-     YEAR},
-    {SCHEDULERS,
-     {"reconciliation_interval", MU_FLAG_INT, 0, "600000", "MS",
-      "Time between reconciliations of tasks, in milliseconds."},
-     1,
-     YEAR},
-    {SCHEDULERS,
-     {"scale_apps_initial_delay", MU_FLAG_INT, 0, "15000", "MS",
-      "Time from election to the first check of instance counts, in milliseconds."},
-     1,
-     YEAR},
-    {SCHEDULERS,
-     {"scale_apps_interval", MU_FLAG_INT, 0, "300000", "MS",
-      "Time between checks of instance counts, in milliseconds."},
-     1,
-     YEAR},
-    {SCHEDULERS,
-     {"task_launch_confirm_timeout", MU_FLAG_INT, 0, "300000", "MS",
-      "Time to wait for the first status of a launched task, in milliseconds."},
-     1,
-     YEAR},
-    {SCHEDULERS,
-     {"task_launch_timeout", MU_FLAG_INT, 0, "300000", "MS",
-      "Time for a launched task to start running, in milliseconds. The time restarts "
-      "whenever a download or a pull for the task makes progress."},
-     1,
-     YEAR},
-    {SCHEDULERS,
-     {"draining_seconds", MU_FLAG_INT, 0, "0", "SECONDS",
-      "Apps leave a host this long before its planned maintenance begins. After that, "
-      "nothing more starts there."},
-     0,
-     YEAR / 1000},
-    {SCHEDULERS,
-     {"kill_retry_timeout", MU_FLAG_INT, MU_FLAG_HIDDEN, "30000", "MS",
-      "Time after which a kill request is repeated, in milliseconds."},
-     1,
-     YEAR},
-    {SCHEDULERS,
-     {"max_instances_per_offer", MU_FLAG_INT, 0, "100", NULL,
-      "Maximum number of tasks to start from one offer."},
-     1,
-     1000000},
-    {SCHEDULERS,
-     {"max_running_deployments", MU_FLAG_INT, 0, "100", NULL,
-      "Maximum number of deployments at a time; more are refused."},
-     1,
-     1000000},
-    {SCHEDULERS,
-     {"zk_max_versions", MU_FLAG_INT, FLAGS_YIELDS, "50", NULL,
-      "Versions of each app to keep, with any registry."},
-     1,
-     1000000},
-    {SCHEDULERS,
-     {"local_port_min", MU_FLAG_INT, 0, "10000", "PORT",
-      "First service port to give to apps."},
-     1,
-     PORT_MAX},
-    {SCHEDULERS,
-     {"local_port_max", MU_FLAG_INT, 0, "20000", "PORT",
-      "Apps get only service ports that are below this port."},
-     1,
-     PORT_MAX},
-
+    /* ---- scheduler ---- */
     {OPTIONS_SCHEDULER,
      .flag = {"mesos_authentication", MU_FLAG_BOOL, 0, "true", NULL,
               "Sign in to the masters, if there is a principal and a secret."}},

@@ -85,7 +85,6 @@ runtime_sources += files(
     'driver/channel_table.c',
     'driver/channels.c',
     'driver/master_driver.c',
-    'driver/row_readers.c',
     'driver/usage_reports.c',
     'driver/volume_views.c',
 )

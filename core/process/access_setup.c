@@ -73,11 +73,11 @@ static bool is_master(const struct access_setup *s)
     return (s->options->roles & MU_ROLE_MASTER) != 0;
 }
 
-/* Only a process with an app scheduler has the flag --credentials and keeps sessions for
- * people who sign in. Every master has an app scheduler, but an agent does not. */
-static bool has_scheduler(const struct access_setup *s)
+/* Only masters and `muster scheduler` have the flag --credentials, and keep sessions for
+ * people who sign in. */
+static bool can_lead(const struct access_setup *s)
 {
-    return (s->options->roles & MU_ROLE_SCHEDULER) != 0;
+    return (s->options->roles & (MU_ROLE_MASTER | MU_ROLE_SCHEDULER)) != 0;
 }
 
 static const char *text_flag(const struct access_setup *s, const char *name)
@@ -345,7 +345,7 @@ static int check_realms(const struct access_setup *s,
         err, MU_E_INVALID,
         "a flag --authenticate_... is on, but nobody could sign in: name a file "
         "with credentials in --%s",
-        has_scheduler(s) ? "credentials" : "http_credentials");
+        can_lead(s) ? "credentials" : "http_credentials");
 }
 
 static void warn_if_open(const struct access_setup *s, const bool *realms)
@@ -355,7 +355,7 @@ static void warn_if_open(const struct access_setup *s, const bool *realms)
     if (!realms[ACCESS_CHANGE] && !is_private) {
         mu_auto_free char *remedy =
             mu_xasprintf("muster init, or --%s=FILE --authenticate_http_readwrite",
-                         has_scheduler(s) ? "credentials" : "http_credentials");
+                         can_lead(s) ? "credentials" : "http_credentials");
         s->host->log(
             s->host, MU_WARN,
             "everybody who reaches the ports of this process can run commands on "
@@ -373,7 +373,7 @@ static struct access_gate_config make_config(const struct access_setup *s)
         .token_key_len = s->now.token_key != NULL ? strlen(s->now.token_key) : 0,
         .permissions = {.acls = s->now.acls},
         .marathon_realm =
-            has_scheduler(s) ? mu_flags_string(s->options->flags, "http_realm") : "",
+            can_lead(s) ? mu_flags_string(s->options->flags, "http_realm") : "",
         .rates = s->now.rates,
     };
     if (own_credential(s) != NULL) {
@@ -405,7 +405,7 @@ static int set_gate(struct access_setup *s, struct mu_error *err)
 
 static int start_sessions(struct access_setup *s, struct mu_error *err)
 {
-    if (!has_scheduler(s)) {
+    if (!can_lead(s)) {
         return 0;
     }
     s->sessions = (struct sessions){
@@ -414,7 +414,9 @@ static int start_sessions(struct access_setup *s, struct mu_error *err)
         .has_passwords = s->now.users != NULL || s->now.http_users != NULL,
     };
     int status = is_master(s) ? sessions_start(&s->sessions, "master", err) : 0;
-    return status == 0 ? sessions_start(&s->sessions, "marathon", err) : status;
+    bool has_port = (s->options->roles & MU_ROLE_SCHEDULER) != 0;
+    return status == 0 && has_port ? sessions_start(&s->sessions, "marathon", err)
+                                   : status;
 }
 
 /* ---- settings that cannot be meant ---- */
@@ -608,7 +610,7 @@ static int read_all(struct access_setup *s, struct mu_error *err)
 {
     bool has_marathons =
         s->options->command == OPTIONS_SCHEDULER && text_flag(s, "credential") == NULL;
-    int status = has_scheduler(s) ? read_first(s, "credentials", read_users, err) : 0;
+    int status = can_lead(s) ? read_first(s, "credentials", read_users, err) : 0;
     status = status < 0 ? status
                         : read_first(s, "http_credentials", read_http_credentials, err);
     status = status < 0 ? status
@@ -618,9 +620,8 @@ static int read_all(struct access_setup *s, struct mu_error *err)
                                      read_own, err);
     status = status < 0 ? status : read_first(s, "jwt_secret_key", read_token_key, err);
     status = status < 0 ? status : read_first(s, "acls", read_acls, err);
-    return status < 0 || !has_scheduler(s)
-               ? status
-               : read_first(s, "rate_limits", read_rates, err);
+    return status < 0 || !can_lead(s) ? status
+                                      : read_first(s, "rate_limits", read_rates, err);
 }
 
 /* ---- life ---- */

@@ -1,6 +1,7 @@
 /* See backup_setup.h. */
 #include "process/backup_setup.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "base/alloc.h"
@@ -11,7 +12,6 @@
 #include "process/core_calls.h"
 #include "process/roles.h"
 #include "remote/remote_master.h"
-#include "scheduler_driver.h"
 
 /* The registries whose place follows from the core's flags, and that flag. */
 static const struct {
@@ -187,22 +187,25 @@ int backup_setup_open(struct runtime *rt,
     const struct mu_flags *flags = rt->options->flags;
     struct warden_config cfg = {
         .host = rt->host,
-        .stores = {drivers->master != NULL ? master_driver_store(drivers->master) : NULL,
-                   scheduler_driver_store(drivers->scheduler)},
-        /* A private registry is empty at each start. A master with such a registry may
-         * share its --work_dir with another master, so its apps are exempt too, unless
-         * the user has chosen a registry for them. */
-        .is_exempt = {is_private(rt->registry),
-                      is_private(rt->app_registry) ||
-                          (is_private(rt->registry) &&
-                           !mu_flags_is_set(flags, "app_registry"))},
+        .stores = {drivers->master != NULL ? master_driver_store(drivers->master) : NULL},
+        .is_exempt = {is_private(rt->registry)},
         .has_one_plugin = rt->registry == rt->app_registry,
         .search = on_search,
         .abdicate = on_abdicate,
         .failed = on_failed,
     };
+    static_assert(WARDEN_STORES_MAX > OPTIONS_PLUGINS_MAX, "a store for each framework");
+    for (size_t i = 0; i < drivers->store_count; i++) {
+        cfg.stores[i + 1] = drivers->stores[i];
+        /* A private registry is empty at each start. A master with such a registry may
+         * share its --work_dir with another master, so its frameworks are exempt too,
+         * unless the user has chosen a registry for them. */
+        cfg.is_exempt[i + 1] =
+            is_private(rt->app_registry) ||
+            (is_private(rt->registry) && !mu_flags_is_set(flags, "app_registry"));
+    }
     int rc = read_policy(flags, &cfg.policy, err);
-    if (rc < 0) {
+    if (rc < 0 || (drivers->master == NULL && drivers->store_count == 0)) {
         return rc;
     }
     struct backup_setup *b = MU_NEW(struct backup_setup);

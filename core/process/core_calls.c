@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include <muster/locked/framework.h>
+
 #include "access/gate.h"
 #include "agent/driver/agent_driver.h"
 #include "agent/driver/disk/keeper.h"
@@ -15,13 +17,12 @@
 #include "http/http_exchange.h"
 #include "master/backup/warden.h"
 #include "master/driver/master_driver.h"
-#include "master/driver/row_readers.h"
+#include "process/framework_role.h"
 #include "process/plugin_life.h"
 #include "process/registry_view.h"
 #include "process/roles.h"
 #include "remote/remote_master.h"
-#include "remote_views.h"
-#include "scheduler_driver.h"
+#include "store/registry_store.h"
 
 static struct core_calls *of_core(const struct mu_core *c)
 {
@@ -35,11 +36,10 @@ static int core_submit(const struct mu_core *c,
                        struct mu_error *err)
 {
     const struct core_calls *calls = of_core(c);
-    /* A process that is only an agent has no app scheduler. */
-    if (calls->drivers->scheduler == NULL) {
+    if (calls->apps == NULL) {
         return mu_fail(err, MU_E_UNSUPPORTED, "this process runs no app scheduler");
     }
-    return scheduler_driver_submit(calls->drivers->scheduler, cmd, cb, arg, err);
+    return calls->apps->submit(calls->apps_instance, cmd, cb, arg, err);
 }
 
 /* Counts the rows while flags_each() produces them. */
@@ -76,10 +76,7 @@ query_process(const struct core_calls *calls, uint32_t type, mu_row_cb cb, void 
     if (calls->drivers->remote != NULL) {
         remote_master_unwell(calls->drivers->remote, &unwell);
     }
-    /* If the master has already given a reason, the scheduler adds none. */
-    if (calls->drivers->scheduler != NULL) {
-        scheduler_driver_unwell(calls->drivers->scheduler, &unwell);
-    }
+    framework_role_unwell(calls->drivers, &unwell);
     warden_explain(calls->drivers->warden, &unwell);
     const struct mu_process_row row = {
         .roles = calls->roles,
@@ -100,20 +97,20 @@ query_process(const struct core_calls *calls, uint32_t type, mu_row_cb cb, void 
 static int
 query_registry(const struct core_calls *calls, const char *key, mu_row_cb cb, void *arg)
 {
-    const struct {
-        const char *store;
-        const struct runtime_plugin *registry;
-    } stores[] = {{"master", calls->runtime->registry},
-                  {"apps", calls->runtime->app_registry}};
+    const struct role_drivers *d = calls->drivers;
     int rows = 0;
     /* Agents have no registry. */
-    if (calls->drivers->scheduler == NULL) {
+    if (d->master == NULL && d->remote == NULL) {
         return MU_E_UNSUPPORTED;
     }
-    for (size_t i = 0; i < MU_COUNT_OF(stores); i++) {
-        if (stores[i].registry != NULL &&
-            (key == NULL || strcmp(key, stores[i].store) == 0)) {
-            registry_row(stores[i].registry, stores[i].store, cb, arg);
+    if (d->master != NULL && (key == NULL || strcmp(key, "master") == 0)) {
+        registry_row(calls->runtime->registry, "master", cb, arg);
+        rows++;
+    }
+    for (size_t i = 0; i < d->store_count; i++) {
+        const char *store = registry_store_name(d->stores[i]);
+        if (key == NULL || strcmp(key, store) == 0) {
+            registry_row(calls->runtime->app_registry, store, cb, arg);
             rows++;
         }
     }
@@ -169,32 +166,61 @@ static int core_query(
     if (type == MU_Q_MASTERS && calls->drivers->roster != NULL) {
         return query_masters(calls, cb, arg);
     }
-    if (type >= MU_Q_MASTER && calls->drivers->remote != NULL) {
-        return type == MU_Q_MASTER
-                   ? remote_master_query(calls->drivers->remote, cb, arg)
-                   : remote_views_query(calls->drivers->scheduler, type, key, cb, arg);
+    if (type == MU_Q_MASTER && calls->drivers->remote != NULL) {
+        return remote_master_query(calls->drivers->remote, cb, arg);
     }
-    if (type >= MU_Q_MASTER) {
-        return calls->drivers->master == NULL
-                   ? MU_E_UNSUPPORTED
-                   : master_driver_query(calls->drivers->master, type, key, cb, arg);
+    if (type >= MU_Q_MASTER && calls->drivers->master != NULL) {
+        return master_driver_query(calls->drivers->master, type, key, cb, arg);
     }
-    return calls->drivers->scheduler == NULL
+    return calls->apps == NULL
                ? MU_E_UNSUPPORTED
-               : scheduler_driver_query(calls->drivers->scheduler, type, key, cb, arg);
+               : calls->apps->query(calls->apps_instance, type, key, cb, arg);
 }
+
+/* A reader holds no pointers into the machines, so it stays valid when they change. */
+struct mu_reader {
+    const struct mu_core *core;
+    uint32_t type;
+    char *key;
+    struct master_task_reader *tasks; /* of one framework; NULL: another view */
+    void *place;                      /* of the app scheduler */
+};
 
 static struct mu_reader *
 core_read_begin(const struct mu_core *c, uint32_t type, const char *key)
 {
-    const struct role_drivers *drivers = of_core(c)->drivers;
-    if (type == MU_Q_TASKS && key != NULL && drivers->master != NULL) {
-        return row_reader_of_master(drivers->master, key);
+    const struct master_driver *master = of_core(c)->drivers->master;
+    struct mu_reader *r = MU_NEW(struct mu_reader);
+    *r = (struct mu_reader){.core = c, .type = type, .key = mu_xstrdup(key)};
+    if (type == MU_Q_TASKS && key != NULL && master != NULL) {
+        r->tasks = master_task_reader_create(master_driver_machine(master), key);
     }
-    if (type == MU_Q_APP_TASKS && drivers->scheduler != NULL) {
-        return row_reader_of_scheduler(drivers->scheduler, key);
+    return r;
+}
+
+static int core_read_next(struct mu_reader *r, size_t max, mu_row_cb cb, void *arg)
+{
+    const struct core_calls *calls = of_core(r->core);
+    if (r->tasks != NULL) {
+        return master_task_reader_next(master_driver_machine(calls->drivers->master),
+                                       r->tasks, max, cb, arg);
     }
-    return row_reader_whole(c, type, key);
+    if (r->type == MU_Q_APP_TASKS && calls->apps != NULL) {
+        return calls->apps->read_tasks(calls->apps_instance, r->key, &r->place, max, cb,
+                                       arg);
+    }
+    int rc = core_query(r->core, r->type, r->key, cb, arg);
+    return rc < 0 ? rc : 0;
+}
+
+static void core_read_end(struct mu_reader *r)
+{
+    if (r != NULL) {
+        master_task_reader_destroy(r->tasks);
+        free(r->place);
+        free(r->key);
+        free(r);
+    }
 }
 
 /* An older plugin must not get newer types of events, because it could abort or read the
@@ -209,15 +235,14 @@ static uint32_t events_for(const struct core_calls *calls, const struct mu_core 
 static struct mu_watch *core_watch(const struct mu_core *c, mu_event_cb cb, void *arg)
 {
     const struct core_calls *calls = of_core(c);
-    return calls->drivers->scheduler == NULL
+    return calls->apps == NULL
                ? NULL
-               : scheduler_driver_watch(calls->drivers->scheduler, events_for(calls, c),
-                                        cb, arg);
+               : calls->apps->watch(calls->apps_instance, events_for(calls, c), cb, arg);
 }
 
-static void core_unwatch(struct mu_watch *w)
+static void unwatch_nothing(struct mu_watch *w)
 {
-    scheduler_driver_unwatch(w);
+    (void)w; /* without an app scheduler, watch() gives only NULL */
 }
 
 static int core_agent_connect(const struct mu_core *c,
@@ -360,12 +385,33 @@ static int core_log_level(const struct mu_locked_core *c, int level)
     return previous;
 }
 
+static const void *
+core_framework(const struct mu_locked_core *c, const char *name, void **out_instance)
+{
+    const struct runtime *rt = of_core(&c->core)->runtime;
+    for (size_t i = 0; i < rt->options->plugins.framework_count; i++) {
+        const struct runtime_plugin *p = rt->frameworks[i];
+        if (strcmp(p->plugin->name, name) == 0) {
+            *out_instance = p->instance;
+            return ((const struct mu_framework_ops *)p->plugin->ops)->calls;
+        }
+    }
+    return NULL;
+}
+
 void core_calls_init(struct core_calls *calls,
                      const struct runtime *runtime,
                      uint32_t roles,
                      const struct role_drivers *drivers)
 {
     *calls = (struct core_calls){.runtime = runtime, .roles = roles, .drivers = drivers};
+    for (size_t i = 0; i < runtime->options->plugins.framework_count; i++) {
+        const struct mu_framework_ops *ops = runtime->frameworks[i]->plugin->ops;
+        if (ops->apps != NULL) {
+            calls->apps = ops->apps;
+            calls->apps_instance = runtime->frameworks[i]->instance;
+        }
+    }
     calls->latest = (struct mu_locked_core){
         .host = runtime->host,
         .flags = runtime->options->flags,
@@ -377,6 +423,7 @@ void core_calls_init(struct core_calls *calls,
                     .is_revoked = access_gate_is_revoked,
                     .take_rate = access_gate_take_rate},
         .log_level = core_log_level,
+        .framework = core_framework,
         .keep = http_crowd_keep,
         .watch_kept = http_crowd_watch,
         .keeps_another = http_crowd_keeps_another,
@@ -388,7 +435,7 @@ void core_calls_init(struct core_calls *calls,
         .submit = core_submit,
         .query = core_query,
         .watch = core_watch,
-        .unwatch = core_unwatch,
+        .unwatch = calls->apps != NULL ? calls->apps->unwatch : unwatch_nothing,
         .agent_connect = core_agent_connect,
         .exec = core_exec,
         .exec_write = exec_call_write,
@@ -401,8 +448,8 @@ void core_calls_init(struct core_calls *calls,
         .file_close = files_close,
         .file_roots = core_file_roots,
         .read_begin = core_read_begin,
-        .read_next = row_reader_next,
-        .read_end = row_reader_end,
+        .read_next = core_read_next,
+        .read_end = core_read_end,
         .kept_delete = core_kept_delete,
         .backup_save = core_backup_save,
         .backup_restore = core_backup_restore,

@@ -7,13 +7,16 @@
 #include <muster/locked/api.h>
 
 #include "files/files.h"
+#include "flags/options.h"
 
 struct runtime;
 
 /* A member is NULL if this process does not have that role. */
 struct role_drivers {
     struct master_driver *master;
-    struct scheduler_driver *scheduler;
+    struct framework *frameworks;                       /* framework_role.c */
+    struct registry_store *stores[OPTIONS_PLUGINS_MAX]; /* of these frameworks */
+    size_t framework_count, store_count;
     struct agent_driver *agent;
     struct roster *roster;        /* list of the masters, or of the app schedulers */
     struct remote_master *remote; /* set if there is a scheduler but no master */
@@ -27,6 +30,8 @@ struct core_calls {
     const struct runtime *runtime;
     uint32_t roles; /* enum mu_roles */
     const struct role_drivers *drivers;
+    const struct mu_app_calls *apps; /* NULL: no framework has them */
+    void *apps_instance;
     struct files files;
 };
 

@@ -2,53 +2,52 @@
 #include "process/framework_role.h"
 
 #include <stdio.h>
+#include <string.h>
 
-#include <uv.h>
+#include <muster/locked/framework.h>
 
-#include "flags/flags.h"
+#include "base/alloc.h"
 #include "master/driver/master_driver.h"
+#include "process/plugin_life.h"
 #include "process/registry_view.h"
 #include "remote/remote_master.h"
-#include "scheduler_driver.h"
+#include "store/registry_store.h"
 
-void framework_role_lead(void *arg, uint64_t epoch)
+struct framework {
+    struct mu_framework_core core; /* first, for of_core() */
+    struct roles *roles;
+    const struct runtime_plugin *plugin;
+    const struct mu_framework_ops *ops;
+    struct registry_store *store; /* NULL: none */
+    /* One of these two is set. */
+    struct own_link *own;
+    struct remote_link *remote;
+    char url[320];
+    bool leads;
+};
+
+static const struct framework *of_core(const struct mu_framework_core *c)
 {
-    struct roles *r = arg;
-    scheduler_driver_lead(r->drivers.scheduler, epoch);
+    return (const struct framework *)c;
 }
 
-void framework_role_follow(void *arg)
-{
-    struct roles *r = arg;
-    scheduler_driver_follow(r->drivers.scheduler);
-}
+/* ---- calls of a framework ---- */
 
-void framework_role_receive(void *arg, struct mu_msg *msg)
+static void core_send(const struct mu_framework_core *c, const struct mu_msg *msg)
 {
-    struct roles *r = arg;
-    scheduler_driver_receive(r->drivers.scheduler, msg);
-}
-
-void framework_role_receive_copy(void *arg, const struct mu_msg *msg)
-{
-    struct mu_msg copy;
-    mu_msg_copy(&copy, msg);
-    framework_role_receive(arg, &copy);
-}
-
-void framework_role_connected(void *arg, bool is_connected)
-{
-    struct roles *r = arg;
-    scheduler_driver_connected(r->drivers.scheduler, is_connected);
-}
-
-static void to_master(void *arg, const struct mu_msg *msg)
-{
-    struct roles *r = arg;
-    if (r->drivers.remote != NULL) {
-        remote_master_from_scheduler(r->drivers.remote, msg);
+    const struct framework *f = of_core(c);
+    if (f->remote != NULL) {
+        remote_link_send(f->remote, msg);
+    } else if (msg->framework == NULL || f->ops->apps != NULL) {
+        own_link_send(f->own, msg);
     } else {
-        own_link_send(r->own_link, msg);
+        /* Without this bit, masters would take the framework for an app scheduler, and
+         * give its tasks to the real one (master/machine/frameworks/former.h). */
+        struct mu_framework_info info = *msg->framework;
+        struct mu_msg marked = *msg;
+        info.capabilities |= MU_CAP_MUSTER;
+        marked.framework = &info;
+        own_link_send(f->own, &marked);
     }
 }
 
@@ -63,22 +62,22 @@ static void on_abdicate_turn(void *arg)
     }
 }
 
-static void on_abdicate(void *arg)
+static void core_abdicate(const struct mu_framework_core *c)
 {
-    struct roles *r = arg;
-    /* The scheduler asks to abdicate during a step of its state machine. The end of the
-     * leadership is another step of the scheduler, and steps must not nest. So wait for
-     * the next loop iteration. */
-    if (r->abdicate == NULL) {
+    struct roles *r = of_core(c)->roles;
+    /* A framework asks to abdicate during a step of its state machine. The end of the
+     * leadership is another step, and steps must not nest. So wait for the next loop
+     * iteration. */
+    if (r->abdicate == NULL && !r->is_stopping) {
         r->abdicate = r->host->timer_start(r->host, 0, on_abdicate_turn, r);
     }
 }
 
-static bool on_may_act(void *arg)
+static bool core_may_act(const struct mu_framework_core *c)
 {
-    struct roles *r = arg;
-    return r->drivers.remote != NULL ? remote_master_may_act(r->drivers.remote)
-                                     : master_driver_may_act(r->drivers.master);
+    const struct role_drivers *d = &of_core(c)->roles->drivers;
+    return d->remote != NULL ? remote_master_may_act(d->remote)
+                             : master_driver_may_act(d->master);
 }
 
 void framework_role_check_lease(void *arg)
@@ -91,85 +90,234 @@ void framework_role_check_lease(void *arg)
     }
 }
 
-static uint64_t ms_flag(const struct mu_flags *f, const char *name)
+static void core_check_lease(const struct mu_framework_core *c)
 {
-    return (uint64_t)mu_flags_int(f, name);
+    framework_role_check_lease(of_core(c)->roles);
 }
 
-/* Mesos needs the name of a user for each task. So without --mesos_user, `muster
- * scheduler` names the user that this process runs as, like Marathon. Inside a master,
- * the result is NULL instead, and Muster's agents choose the user themselves. */
-static const char *find_user(const struct roles *r, char own[256])
+static void core_recover(const struct mu_framework_core *c, uint64_t epoch)
 {
-    const char *given = roles_text_flag(r->runtime->options->flags, "mesos_user");
-    uv_passwd_t self;
-    if (given != NULL || r->drivers.remote == NULL || uv_os_get_passwd(&self) != 0) {
-        return given;
+    registry_store_recover(of_core(c)->store, epoch);
+}
+
+static void core_commit(const struct mu_framework_core *c,
+                        const struct mu_registry_op *ops,
+                        size_t count,
+                        uint64_t token)
+{
+    registry_store_commit(of_core(c)->store, ops, count, token);
+}
+
+static void core_explain_store(const struct mu_framework_core *c, struct mu_buf *out)
+{
+    registry_explain_framework(of_core(c)->roles->runtime, of_core(c)->ops->store, out);
+}
+
+/* ---- the store ---- */
+
+static void on_entry(void *arg, const char *key, const void *value, size_t len)
+{
+    const struct framework *f = arg;
+    f->ops->entry(f->plugin->instance, key, value, len);
+}
+
+static void on_recovered(void *arg, int status, const char *text)
+{
+    const struct framework *f = arg;
+    f->ops->recovered(f->plugin->instance, status, text);
+    /* MU_E_FENCED means that the registry was written under a higher epoch. This master
+     * can only get a higher epoch from a new election. If the registry cannot be reached
+     * from here, another master may still reach it. */
+    if (status == MU_E_FENCED || registry_store_is_away(status)) {
+        mu_auto_free char *message = mu_xasprintf(
+            "the %s cannot be read now: standing for election again", f->ops->store);
+        f->core.host->log(f->core.host, MU_WARN, message, "error=%s", text);
+        core_abdicate(&f->core);
+    } else if (status < 0) {
+        roles_fail(f->roles, text);
     }
-    (void)snprintf(own, 256, "%s", self.username);
-    uv_os_free_passwd(&self);
-    return own;
 }
 
-void framework_role_create(struct roles *r)
+static void on_committed(void *arg, uint64_t token, int status, const char *text)
 {
-    struct runtime *rt = r->runtime;
-    const struct mu_flags *f = rt->options->flags;
-    char webui[320], user[256];
-    (void)snprintf(webui, sizeof(webui), "%s://%s:%u", rt->has_tls ? "https" : "http",
-                   rt->options->hostname, rt->app_port);
-    const struct scheduler_config machine = {
-        .name = mu_flags_string(f, "framework_name"),
-        .user = find_user(r, user),
-        .role = mu_flags_string(f, "mesos_role"),
-        .bridge_name = mu_flags_string(f, "mesos_bridge_name"),
-        .hostname = rt->options->hostname,
-        .webui_url = roles_text_flag(f, "webui_url") != NULL
-                         ? roles_text_flag(f, "webui_url")
-                         : webui,
-        .principal = r->drivers.remote != NULL
-                         ? roles_text_flag(f, "mesos_authentication_principal")
-                         : NULL,
-        .has_remote_master = r->drivers.remote != NULL,
-        .seed = r->host->random(r->host),
-        .failover_timeout_ms = ms_flag(f, "failover_timeout") * 1000,
-        .decline_ms = ms_flag(f, "decline_offer_duration"),
-        .min_revive_interval_ms = ms_flag(f, "min_revive_offers_interval"),
-        .reconcile_initial_ms = ms_flag(f, "reconciliation_initial_delay"),
-        .reconcile_interval_ms = ms_flag(f, "reconciliation_interval"),
-        .scale_apps_initial_ms = ms_flag(f, "scale_apps_initial_delay"),
-        .scale_apps_interval_ms = ms_flag(f, "scale_apps_interval"),
-        .launch_confirm_timeout_ms = ms_flag(f, "task_launch_confirm_timeout"),
-        .launch_timeout_ms = ms_flag(f, "task_launch_timeout"),
-        .kill_retry_ms = ms_flag(f, "kill_retry_timeout"),
-        .draining_ms = ms_flag(f, "draining_seconds") * 1000,
-        .max_tasks_per_offer = (uint32_t)mu_flags_int(f, "max_instances_per_offer"),
-        .local_port_min = (uint16_t)mu_flags_int(f, "local_port_min"),
-        .local_port_max = (uint16_t)mu_flags_int(f, "local_port_max"),
-        .max_versions = (uint32_t)mu_flags_int(f, "zk_max_versions"),
-        .max_running_deployments = (uint32_t)mu_flags_int(f, "max_running_deployments"),
-        .explain_registry = registry_explain_apps,
-        .explain_arg = rt,
-    };
-    const struct scheduler_driver_config cfg = {
+    const struct framework *f = arg;
+    f->ops->committed(f->plugin->instance, token, status, text);
+}
+
+static void on_fenced(void *arg)
+{
+    const struct framework *f = arg;
+    if (f->ops->fenced != NULL) {
+        f->ops->fenced(f->plugin->instance);
+    }
+    /* Another master has written to the registry, so that master leads, or has led in the
+     * meantime. */
+    core_abdicate(&f->core);
+}
+
+/* ---- the leadership and the link ---- */
+
+static void on_lead(void *arg, uint64_t epoch)
+{
+    struct framework *f = arg;
+    f->leads = true;
+    f->ops->lead(f->plugin->instance, epoch);
+}
+
+static void on_follow(void *arg)
+{
+    struct framework *f = arg;
+    if (!f->leads) {
+        return;
+    }
+    f->leads = false;
+    /* From here on, answers of the registry belong to a leadership that has ended. */
+    if (f->store != NULL) {
+        registry_store_drop(f->store);
+    }
+    f->ops->follow(f->plugin->instance);
+}
+
+static void on_connected(void *arg, bool is_connected)
+{
+    const struct framework *f = arg;
+    if (f->leads) {
+        f->ops->connected(f->plugin->instance, is_connected);
+    }
+}
+
+static void on_message(void *arg, struct mu_msg *msg)
+{
+    const struct framework *f = arg;
+    if (f->leads) {
+        f->ops->receive(f->plugin->instance, msg);
+    }
+}
+
+/* ---- life ---- */
+
+static void attach(struct roles *r, struct framework *f, const struct runtime_plugin *p)
+{
+    static const struct own_link_events link = {on_lead, on_follow, on_connected,
+                                                on_message};
+    static const struct remote_link_events remote = {on_lead, on_follow, on_connected,
+                                                     on_message};
+    static const struct registry_store_events store = {on_entry, on_recovered,
+                                                       on_committed, on_fenced};
+    const struct runtime *rt = r->runtime;
+    const struct options *o = rt->options;
+    bool is_remote = r->drivers.remote != NULL;
+    *f = (struct framework){.roles = r, .plugin = p, .ops = p->plugin->ops};
+    (void)snprintf(f->url, sizeof(f->url), "%s://%s:%u", rt->has_tls ? "https" : "http",
+                   o->hostname, rt->app_port);
+    f->core = (struct mu_framework_core){
         .host = r->host,
-        .registry = rt->app_registry->plugin->ops,
-        .registry_instance = rt->app_registry->instance,
-        .election = rt->election->plugin->ops,
-        .election_instance = rt->election->instance,
-        .machine = &machine,
-        .send = to_master,
-        .abdicate = on_abdicate,
-        .may_act = on_may_act,
-        .lost = framework_role_check_lease,
-        .failed = roles_fail,
-        .arg = r,
+        .hostname = o->hostname,
+        .marathon_url = rt->app_port != 0 ? f->url : NULL,
+        .has_remote_master = is_remote,
+        .principal = is_remote
+                         ? roles_text_flag(o->flags, "mesos_authentication_principal")
+                         : NULL,
+        .send = core_send,
+        .abdicate = core_abdicate,
+        .may_act = core_may_act,
+        .check_lease = core_check_lease,
+        .recover = core_recover,
+        .commit = core_commit,
+        .explain_store = core_explain_store,
     };
-    r->drivers.scheduler = scheduler_driver_create(&cfg);
-    static const struct own_link_events events = {
-        framework_role_lead, framework_role_follow, framework_role_connected,
-        framework_role_receive};
-    if (r->drivers.master != NULL) {
-        r->own_link = master_driver_add_own(r->drivers.master, &events, r);
+    if (f->ops->store != NULL) {
+        f->store =
+            registry_store_create(r->host, rt->app_registry->plugin->ops,
+                                  rt->app_registry->instance, f->ops->store, &store, f);
+        registry_store_set_election(f->store, rt->election->plugin->ops,
+                                    rt->election->instance);
+        r->drivers.stores[r->drivers.store_count++] = f->store;
     }
+    if (is_remote) {
+        f->remote = remote_master_add_link(r->drivers.remote, &remote, f);
+    } else {
+        f->own = master_driver_add_own(r->drivers.master, &link, f);
+    }
+    f->ops->attach(p->instance, &f->core);
+}
+
+static bool collide(const struct mu_framework_ops *a, const struct mu_framework_ops *b)
+{
+    return (a->apps != NULL && b->apps != NULL) ||
+           (a->store != NULL && b->store != NULL && strcmp(a->store, b->store) == 0);
+}
+
+int framework_role_create(struct roles *r, struct mu_error *err)
+{
+    struct role_drivers *d = &r->drivers;
+    size_t count = r->runtime->options->plugins.framework_count;
+    d->frameworks = mu_xcalloc(count + 1, sizeof(*d->frameworks));
+    for (size_t i = 0; i < count; i++) {
+        const struct runtime_plugin *p = r->runtime->frameworks[i];
+        for (size_t k = 0; k < i; k++) {
+            if (collide(d->frameworks[k].ops, p->plugin->ops)) {
+                return mu_fail(err, MU_E_INVALID,
+                               "--frameworks: %s and %s have the same store, or both are "
+                               "app schedulers; give one of them",
+                               d->frameworks[k].plugin->plugin->name, p->plugin->name);
+            }
+        }
+        attach(r, &d->frameworks[d->framework_count++], p);
+    }
+    return 0;
+}
+
+void framework_role_unwell(const struct role_drivers *d, struct mu_buf *out)
+{
+    /* Only the first reason counts. */
+    for (size_t i = 0; i < d->framework_count; i++) {
+        const struct framework *f = &d->frameworks[i];
+        if (f->store != NULL) {
+            registry_store_tell_refusal(f->store, out);
+            registry_store_tell_space(f->store, out);
+        }
+        if (f->ops->unwell != NULL && out->len == 0) {
+            f->ops->unwell(f->plugin->instance, out);
+        }
+    }
+}
+
+void framework_role_metrics(const struct role_drivers *d,
+                            void (*cb)(void *arg, const char *name, double value),
+                            void *arg)
+{
+    for (size_t i = 0; i < d->framework_count; i++) {
+        const struct framework *f = &d->frameworks[i];
+        if (f->ops->metrics != NULL) {
+            f->ops->metrics(f->plugin->instance, cb, arg);
+        }
+    }
+}
+
+static void stop_next_store(void *arg)
+{
+    struct roles *r = arg;
+    if (r->stopped_stores < r->drivers.store_count) {
+        registry_store_stop(r->drivers.stores[r->stopped_stores++], stop_next_store, r);
+    } else {
+        r->frameworks_stopped_cb(r);
+    }
+}
+
+void framework_role_stop(struct roles *r, mu_cb cb)
+{
+    for (size_t i = 0; i < r->drivers.framework_count; i++) {
+        on_follow(&r->drivers.frameworks[i]);
+    }
+    r->frameworks_stopped_cb = cb;
+    plugins_stop(r->runtime, MU_KIND_FRAMEWORK, stop_next_store, r);
+}
+
+void framework_role_destroy(struct roles *r)
+{
+    for (size_t i = 0; i < r->drivers.store_count; i++) {
+        registry_store_destroy(r->drivers.stores[i]);
+    }
+    free(r->drivers.frameworks);
 }

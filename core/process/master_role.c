@@ -14,7 +14,6 @@
 #include "host/host.h"
 #include "master/driver/master_driver.h"
 #include "process/agent_role.h"
-#include "process/framework_role.h"
 #include "process/plugin_life.h"
 #include "process/registry_view.h"
 #include "remote/remote_master.h"
@@ -184,10 +183,6 @@ void master_role_create_remote(struct roles *r)
         .master_election_instance = masters != NULL ? masters->instance : NULL,
         .master_url = options_master_url(rt->options->flags),
         .masters = rt->options->master,
-        .leading = framework_role_lead,
-        .standing_by = framework_role_follow,
-        .connected = framework_role_connected,
-        .to_scheduler = framework_role_receive_copy,
         .failed = roles_fail,
         .arg = r,
     };

@@ -40,6 +40,9 @@ static void assign(struct runtime *rt)
     for (size_t i = 0; i < s->containerizer_count; i++) {
         rt->containerizers[i] = find(rt, MU_KIND_CONTAINERIZER, s->containerizers[i]);
     }
+    for (size_t i = 0; i < s->framework_count; i++) {
+        rt->frameworks[i] = find(rt, MU_KIND_FRAMEWORK, s->frameworks[i]);
+    }
     for (size_t i = 0; i < s->api_count; i++) {
         rt->apis[i] = find(rt, MU_KIND_API, s->apis[i]);
     }

@@ -25,10 +25,11 @@ void registry_explain_master(void *runtime, struct mu_buf *out)
     backup_setup_explain(rt->backup, out);
 }
 
-void registry_explain_apps(void *runtime, struct mu_buf *out)
+void registry_explain_framework(const struct runtime *rt,
+                                const char *store,
+                                struct mu_buf *out)
 {
-    const struct runtime *rt = runtime;
-    registry_explain(rt->app_registry, "apps", out);
+    registry_explain(rt->app_registry, store, out);
     backup_setup_explain(rt->backup, out);
 }
 

@@ -10,10 +10,12 @@
 /* Maximum size of a buffer for an explanation. */
 #define REGISTRY_WHY_MAX 4096u
 
-/* Append the reason why the store "master" or "apps" does not answer. Appends nothing if
- * no reason is known. The first argument is the struct runtime. */
+/* Append the reason why a store does not answer. Appends nothing if
+ * no reason is known. `runtime` is the struct runtime. */
 void registry_explain_master(void *runtime, struct mu_buf *out);
-void registry_explain_apps(void *runtime, struct mu_buf *out);
+void registry_explain_framework(const struct runtime *rt,
+                                const char *store,
+                                struct mu_buf *out);
 /* Calls cb with one struct mu_registry_row. */
 void registry_row(const struct runtime_plugin *registry,
                   const char *store,

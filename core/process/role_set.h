@@ -8,7 +8,7 @@
 #include "process/core_calls.h"
 #include "process/roles.h"
 
-enum stopping { STOP_API, STOP_AGENT, STOP_SCHEDULER, STOP_MASTER, STOP_DONE };
+enum stopping { STOP_API, STOP_AGENT, STOP_FRAMEWORKS, STOP_MASTER, STOP_DONE };
 
 struct roles {
     struct runtime *runtime;
@@ -19,7 +19,6 @@ struct roles {
     struct mu_member self;
     struct mu_agent_info agent_info;
     struct role_drivers drivers;
-    struct own_link *own_link; /* of the app scheduler */
     /* Watches the election for an agent. NULL if the agent has a fixed master or a master
      * in this process, or if there is no agent. */
     struct leader_detector *detector;
@@ -29,6 +28,8 @@ struct roles {
     struct mu_timer *abdicate;
     bool master_started, agent_started, is_stopping;
     enum stopping stopping;
+    size_t stopped_stores; /* of drivers.stores */
+    mu_cb frameworks_stopped_cb;
     mu_cb stopped_cb;
     void *stopped_arg;
 };

@@ -4,7 +4,7 @@
  * At the start, the agent starts before the master and the api plugins, because the agent
  * locks the work_dir and fails if another process uses that directory. At a stop, the
  * master resigns first, so that another master is elected while the rest of this process
- * ends. Then the api plugins, the agent, the app scheduler and the master end one after
+ * ends. Then the api plugins, the agent, the frameworks and the master end one after
  * another (enum stopping). process.c stops the other plugins. */
 #include "process/roles.h"
 
@@ -27,7 +27,6 @@
 #include "process/plugin_life.h"
 #include "process/refusal_metrics.h"
 #include "remote/remote_master.h"
-#include "scheduler_driver.h"
 
 static void refresh_metrics(void *arg)
 {
@@ -47,9 +46,7 @@ static void refresh_metrics(void *arg)
     if (r->drivers.remote != NULL) {
         remote_master_metrics(r->drivers.remote, set, r->runtime->services);
     }
-    if (r->drivers.scheduler != NULL) {
-        scheduler_driver_metrics(r->drivers.scheduler, set, r->runtime->services);
-    }
+    framework_role_metrics(&r->drivers, set, r->runtime->services);
     if (r->drivers.agent != NULL) {
         set(r->runtime->services, "slave/uptime_secs", up_secs);
         agent_driver_metrics(r->drivers.agent, set, r->runtime->services);
@@ -115,14 +112,14 @@ int roles_start(struct runtime *rt, uint32_t roles, struct mu_error *err)
     int rc = 0;
     if ((roles & MU_ROLE_MASTER) != 0) {
         master_role_create(r);
-        framework_role_create(r);
+        rc = framework_role_create(r, err);
         master_role_add_transports(r);
-        rc = master_role_admit_hosts(r, err);
+        rc = rc < 0 ? rc : master_role_admit_hosts(r, err);
     } else if ((roles & MU_ROLE_SCHEDULER) != 0) {
         master_role_create_remote(r);
-        framework_role_create(r);
+        rc = framework_role_create(r, err);
     }
-    if ((roles & MU_ROLE_SCHEDULER) != 0) {
+    if ((roles & (MU_ROLE_MASTER | MU_ROLE_SCHEDULER)) != 0) {
         rc = rc < 0 ? rc : backup_setup_open(rt, &r->drivers, err);
         /* If this process was frozen, its lease on the leadership may have expired while
          * requests waited in the sockets. The guard checks the lease before a request is
@@ -142,7 +139,7 @@ int roles_start(struct runtime *rt, uint32_t roles, struct mu_error *err)
     /* Start these plugins before the roles, because a role may call them in its very
      * first step. */
     static const uint32_t kinds[] = {MU_KIND_CONTAINERIZER, MU_KIND_REGISTRY,
-                                     MU_KIND_ELECTION};
+                                     MU_KIND_FRAMEWORK, MU_KIND_ELECTION};
     for (size_t i = 0; i < MU_COUNT_OF(kinds) && rc == 0; i++) {
         rc = plugins_start(rt, kinds[i], err);
     }
@@ -183,13 +180,9 @@ static void stop_on(void *arg)
         }
         r->stopping++;
         __attribute__((fallthrough));
-    case STOP_SCHEDULER:
-        r->stopping = STOP_MASTER;
-        if (r->master_started) {
-            scheduler_driver_stop(r->drivers.scheduler, stop_on, r);
-            return;
-        }
-        __attribute__((fallthrough));
+    case STOP_FRAMEWORKS:
+        framework_role_stop(r, stop_on);
+        return;
     case STOP_MASTER:
         r->stopping = STOP_DONE;
         if (r->master_started && r->drivers.remote != NULL) {
@@ -241,7 +234,7 @@ void roles_destroy(struct runtime *rt)
     executor_tokens_close(r->executor_tokens);
     leader_detector_destroy(r->detector);
     join_server_destroy(r->joins);
-    scheduler_driver_destroy(r->drivers.scheduler);
+    framework_role_destroy(r);
     master_driver_destroy(r->drivers.master);
     remote_master_destroy(r->drivers.remote);
     roster_destroy(r->drivers.roster);

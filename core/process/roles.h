@@ -1,4 +1,4 @@
-/* The roles of this process (master, app scheduler, agent), and struct runtime, which
+/* The roles of this process (master, frameworks, agent), and struct runtime, which
  * contains everything that they share. process.c fills struct runtime and calls the
  * functions below.
  *
@@ -6,9 +6,9 @@
  * opens the HTTP listeners and calls roles_start. Before the plugins start, roles_start
  * calls their methods `listen` and `attach`, to pass them their callbacks and the core's
  * functions. roles_start then starts everything in this order: containerizers,
- * registries, elections, the roles, the api plugins. roles_stop stops the api plugins and
- * then the roles. process.c stops the remaining plugins and destroys all of them. Loop
- * thread. */
+ * registries, frameworks, elections, the roles, the api plugins. roles_stop stops the api
+ * plugins and then the roles. process.c stops the remaining plugins and destroys all of
+ * them. Loop thread. */
 #ifndef MU_PROCESS_ROLES_H
 #define MU_PROCESS_ROLES_H
 
@@ -30,7 +30,7 @@ struct runtime_plugin {
     bool is_started, is_stopping;
 };
 
-#define RUNTIME_PLUGINS_MAX (2 * OPTIONS_PLUGINS_MAX + 5)
+#define RUNTIME_PLUGINS_MAX (3 * OPTIONS_PLUGINS_MAX + 5)
 
 struct runtime {
     struct uv_loop_s *loop;
@@ -44,7 +44,7 @@ struct runtime {
     /* 0: this process does not listen there */
     uint16_t master_port, marathon_port, agent_port;
     /* Others reach Marathon's API here for as long as this process runs. It is the Mesos
-     * port if a master has started without its Marathon port. */
+     * port if a master has started without its Marathon port. 0: there is no such API. */
     uint16_t app_port;
     bool has_tls; /* marathon_port speaks TLS */
 
@@ -57,6 +57,7 @@ struct runtime {
     struct runtime_plugin *election, *registry, *app_registry;
     struct runtime_plugin *master_election; /* where `muster scheduler` finds masters */
     struct runtime_plugin *containerizers[OPTIONS_PLUGINS_MAX];
+    struct runtime_plugin *frameworks[OPTIONS_PLUGINS_MAX];
     struct runtime_plugin *apis[OPTIONS_PLUGINS_MAX + 1];
     const struct mu_scheduler_dialect *dialect; /* for `muster scheduler` */
 

@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <muster/locked/framework.h>
+
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/vec.h"
@@ -82,7 +84,13 @@ static int parse(struct startup *s,
                                       .argv = a->rest.v,
                                       .envp = in->envp,
                                       .known_only = known_only};
-    return flags_parse(s->flags, &input, errors, &s->warnings);
+    int status = flags_parse(s->flags, &input, errors, &s->warnings);
+    const char *apis = options_other_apis(s->command, s->core);
+    if (apis != NULL) {
+        int assigned = flags_assign(s->flags, "api", apis, NULL);
+        MU_ASSERT(assigned == 0); /* the list is our own */
+    }
+    return status;
 }
 
 static int
@@ -149,6 +157,10 @@ static int choose(struct startup *s, uint32_t kind, const char *name)
 static int choose_all(struct startup *s, const struct options_selection *selection)
 {
     int status = 0;
+    for (size_t i = 0; i < selection->framework_count; i++) {
+        int one = choose(s, MU_KIND_FRAMEWORK, selection->frameworks[i]);
+        status = one < 0 ? one : status;
+    }
     for (size_t i = 0; i < selection->containerizer_count; i++) {
         int one = choose(s, MU_KIND_CONTAINERIZER, selection->containerizers[i]);
         status = one < 0 ? one : status;
@@ -314,6 +326,21 @@ static int find_dialect(struct startup *s)
     return MU_E_PLUGIN;
 }
 
+static int check_frameworks(struct startup *s)
+{
+    int status = 0;
+    for (size_t i = 0; i < s->choice_count; i++) {
+        const struct plugin_choice *c = &s->choices[i];
+        const struct mu_framework_ops *ops =
+            c->plugin->kind == MU_KIND_FRAMEWORK ? c->plugin->ops : NULL;
+        if (ops != NULL && ops->check_flags != NULL &&
+            !ops->check_flags(c->values, &s->errors)) {
+            status = MU_E_INVALID;
+        }
+    }
+    return status;
+}
+
 static enum startup_outcome
 prepare_run(struct startup *s, const struct startup_input *in, const struct arguments *a)
 {
@@ -331,6 +358,8 @@ prepare_run(struct startup *s, const struct startup_input *in, const struct argu
      * unknown flags. */
     int parsed = parse(s, in, a, loaded < 0, &s->errors);
     flags_doubt(s->flags, &s->warnings);
+    options_doubt(s->command, s->core, &s->warnings);
+    parsed = check_frameworks(s) < 0 ? MU_E_INVALID : parsed;
     hand_on_zk_url(s);
     int resolved = options_resolve(s->command, s->core, &s->options, &s->errors);
     resolved = resolved < 0 ? resolved : check_peers_have_election(s);

@@ -1,5 +1,5 @@
 /* Turns the command line into checked options and loaded plugins, or into a text to print
- * (help, version, errors). It runs no plugin code and opens no sockets, so that tests can
+ * (help, version, errors). It creates no plugin and opens no sockets, so that tests can
  * call it like any function. Main thread, before the loop exists.
  */
 #ifndef MU_PROCESS_STARTUP_H

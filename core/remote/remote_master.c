@@ -10,16 +10,23 @@
 #include "remote/remote_checks.h"
 #include "remote/scheduler_client.h"
 
+struct remote_link {
+    struct remote_link *next;
+    const struct remote_link_events *events;
+    void *arg;
+    struct scheduler_client *client;
+    struct remote_checks *checks;
+    bool is_connected;
+};
+
 struct remote_master {
     struct remote_master_config cfg;
     const struct mu_host *host;
     struct mu_member self;
     struct candidate *candidate;
     struct leader_detector *detector; /* NULL: the masters have fixed addresses */
-    struct scheduler_client *client;
-    struct remote_checks *checks;
+    struct remote_link *links;
     char *master; /* the leading master that the detector has found; NULL: none yet */
-    bool is_connected;
     int64_t began_ms, elected_ms; /* wall-clock times */
     int waits;                    /* parts of the stop that have not ended */
     mu_cb stopped_cb;
@@ -35,11 +42,22 @@ static void connect_to_master(struct remote_master *r)
     if (!candidate_leads(r->candidate)) {
         return;
     }
-    if (r->detector == NULL) {
-        scheduler_client_try_masters(r->client, r->cfg.masters);
-    } else if (r->master != NULL) {
-        scheduler_client_set_master(r->client, r->master);
+    for (const struct remote_link *l = r->links; l != NULL; l = l->next) {
+        if (r->detector == NULL) {
+            scheduler_client_try_masters(l->client, r->cfg.masters);
+        } else if (r->master != NULL) {
+            scheduler_client_set_master(l->client, r->master);
+        }
     }
+}
+
+static bool is_connected(const struct remote_master *r)
+{
+    const struct remote_link *l = r->links;
+    while (l != NULL && l->is_connected) {
+        l = l->next;
+    }
+    return l == NULL;
 }
 
 static void on_master(void *arg, const struct mu_member *leader)
@@ -58,9 +76,11 @@ static void on_elected(void *arg, uint64_t epoch)
 {
     struct remote_master *r = arg;
     r->elected_ms = r->host->wall_ms(r->host);
-    r->cfg.leading(r->cfg.arg, epoch);
-    /* leading() runs a step of the scheduler, which can end the leadership again.
-     * connect_to_master() checks for this. */
+    /* lead() runs a step of a scheduler, which can end the leadership again. */
+    for (const struct remote_link *l = r->links;
+         l != NULL && candidate_leads(r->candidate); l = l->next) {
+        l->events->lead(l->arg, epoch);
+    }
     connect_to_master(r);
 }
 
@@ -68,9 +88,11 @@ static void on_standing_by(void *arg, const char *why)
 {
     struct remote_master *r = arg;
     (void)why;
-    r->cfg.standing_by(r->cfg.arg);
-    scheduler_client_leave(r->client);
-    remote_checks_clear(r->checks);
+    for (const struct remote_link *l = r->links; l != NULL; l = l->next) {
+        l->events->follow(l->arg);
+        scheduler_client_leave(l->client);
+        remote_checks_clear(l->checks);
+    }
 }
 
 static void on_leader(void *arg, const struct mu_member *leader)
@@ -89,40 +111,59 @@ static void on_failed(void *arg, const char *text)
 
 static void on_up(void *arg)
 {
-    struct remote_master *r = arg;
-    r->cfg.connected(r->cfg.arg, true);
+    const struct remote_link *l = arg;
+    l->events->connected(l->arg, true);
 }
 
 static void on_down(void *arg)
 {
-    struct remote_master *r = arg;
-    r->is_connected = false;
-    r->cfg.connected(r->cfg.arg, false);
+    struct remote_link *l = arg;
+    l->is_connected = false;
+    l->events->connected(l->arg, false);
 }
 
 static void on_message(void *arg, struct mu_msg *msg)
 {
-    struct remote_master *r = arg;
-    r->is_connected = r->is_connected || msg->type == MU_MSG_SUBSCRIBED;
+    struct remote_link *l = arg;
+    l->is_connected = l->is_connected || msg->type == MU_MSG_SUBSCRIBED;
     if (msg->type == MU_MSG_UPDATE) {
-        remote_checks_on_update(r->checks, msg);
+        remote_checks_on_update(l->checks, msg);
     }
-    r->cfg.to_scheduler(r->cfg.arg, msg);
+    l->events->receive(l->arg, msg);
 }
 
 static void on_report(void *arg, const struct mu_msg *update)
 {
-    struct remote_master *r = arg;
-    r->cfg.to_scheduler(r->cfg.arg, update);
+    const struct remote_link *l = arg;
+    struct mu_msg copy;
+    mu_msg_copy(&copy, update);
+    l->events->receive(l->arg, &copy);
+    mu_msg_release(&copy);
 }
 
-void remote_master_from_scheduler(struct remote_master *r, const struct mu_msg *msg)
+void remote_link_send(struct remote_link *l, const struct mu_msg *msg)
 {
     if (msg->type == MU_MSG_SET_CHECKS) {
-        remote_checks_set(r->checks, msg);
+        remote_checks_set(l->checks, msg);
     } else {
-        scheduler_client_send(r->client, msg);
+        scheduler_client_send(l->client, msg);
     }
+}
+
+struct remote_link *remote_master_add_link(struct remote_master *r,
+                                           const struct remote_link_events *events,
+                                           void *arg)
+{
+    static const struct scheduler_client_events client_events = {on_up, on_down,
+                                                                 on_message};
+    struct remote_link *l = MU_NEW(struct remote_link);
+    const struct remote_checks_config checks = {
+        .host = r->host, .report = on_report, .arg = l};
+    *l = (struct remote_link){.next = r->links, .events = events, .arg = arg};
+    l->checks = remote_checks_create(&checks);
+    l->client = scheduler_client_create(r->host, r->cfg.dialect, &client_events, l);
+    r->links = l;
+    return l;
 }
 
 /* ---- life ---- */
@@ -157,17 +198,11 @@ static void make_detector(struct remote_master *r)
 
 struct remote_master *remote_master_create(const struct remote_master_config *cfg)
 {
-    static const struct scheduler_client_events client_events = {on_up, on_down,
-                                                                 on_message};
     struct remote_master *r = MU_NEW(struct remote_master);
     r->cfg = *cfg;
     r->host = cfg->host;
     r->began_ms = cfg->host->wall_ms(cfg->host);
-    const struct remote_checks_config checks = {
-        .host = cfg->host, .report = on_report, .arg = r};
-    r->checks = remote_checks_create(&checks);
     member_copy(&r->self, cfg->self);
-    r->client = scheduler_client_create(cfg->host, cfg->dialect, &client_events, r);
     make_candidate(r);
     if (cfg->master_election != NULL) {
         make_detector(r);
@@ -218,10 +253,13 @@ void remote_master_stop(struct remote_master *r, mu_cb cb, void *arg)
     remote_master_resign(r);
     r->stopped_cb = cb;
     r->stopped_arg = arg;
-    r->waits = 3;
+    r->waits = 1;
+    for (const struct remote_link *l = r->links; l != NULL; l = l->next) {
+        r->waits += 2;
+        scheduler_client_stop(l->client, on_part_stopped, r);
+        remote_checks_stop(l->checks, on_part_stopped, r);
+    }
     candidate_stop(r->candidate, on_part_stopped, r);
-    scheduler_client_stop(r->client, on_part_stopped, r);
-    remote_checks_stop(r->checks, on_part_stopped, r);
 }
 
 void remote_master_destroy(struct remote_master *r)
@@ -231,8 +269,12 @@ void remote_master_destroy(struct remote_master *r)
     }
     leader_detector_destroy(r->detector);
     candidate_destroy(r->candidate);
-    scheduler_client_destroy(r->client);
-    remote_checks_destroy(r->checks);
+    while (r->links != NULL) {
+        mu_auto_free struct remote_link *l = r->links;
+        r->links = l->next;
+        scheduler_client_destroy(l->client);
+        remote_checks_destroy(l->checks);
+    }
     member_release(&r->self);
     free(r->master);
     free(r);
@@ -254,7 +296,7 @@ int remote_master_query(const struct remote_master *r, mu_row_cb cb, void *arg)
         .leading = leads,
         .recovered = leads,
         .leader = candidate_leader(r->candidate),
-        .waiting_for = leads && !r->is_connected ? "a connection to the master" : NULL,
+        .waiting_for = leads && !is_connected(r) ? "a connection to the master" : NULL,
     };
     cb(arg, &row);
     return 1;
@@ -265,7 +307,7 @@ void remote_master_metrics(const struct remote_master *r,
                            void *arg)
 {
     candidate_metrics(r->candidate, cb, arg);
-    cb(arg, "scheduler/connected", r->is_connected ? 1 : 0);
+    cb(arg, "scheduler/connected", is_connected(r) ? 1 : 0);
 }
 
 void remote_master_unwell(const struct remote_master *r, struct mu_buf *out)

@@ -1,8 +1,8 @@
-/* Takes the place of master_driver.h in a process that runs only the app scheduler
+/* Takes the place of master_driver.h in a process that runs only frameworks
  * (`muster scheduler`). Such processes elect a leader among themselves. The leader
- * connects to the leading master of Muster or Mesos, like any other framework.
+ * connects each of its frameworks to the leading master of Muster or Mesos.
  *
- * The messages of the app scheduler go to that master, except for SET_CHECKS, because no
+ * The messages of a framework go to that master, except for SET_CHECKS, because no
  * call of Mesos' API can carry it. remote_checks.h runs the checks instead. Use this
  * module only on the event loop's thread. */
 #ifndef MU_REMOTE_REMOTE_MASTER_H
@@ -28,17 +28,26 @@ struct remote_master_config {
     const struct mu_election_ops *master_election;
     void *master_election_instance;
     const char *master_url, *masters; /* borrowed */
-    void (*leading)(void *arg, uint64_t epoch);
-    /* This process does not lead any more. Drop all state of the leadership at once. */
-    void (*standing_by)(void *arg);
-    void (*connected)(void *arg, bool is_connected); /* to a master */
-    void (*to_scheduler)(void *arg, const struct mu_msg *msg);
     void (*failed)(void *arg, const char *text);
     void *arg;
 };
 
 /* Call this before the election plugins start. */
 struct remote_master *remote_master_create(const struct remote_master_config *cfg);
+
+/* The link of one framework. See struct own_link in master_driver.h. */
+struct remote_link;
+struct remote_link_events {
+    void (*lead)(void *arg, uint64_t epoch);
+    void (*follow)(void *arg);
+    void (*connected)(void *arg, bool is_connected);
+    void (*receive)(void *arg, struct mu_msg *msg);
+};
+struct remote_link *remote_master_add_link(struct remote_master *r,
+                                           const struct remote_link_events *events,
+                                           void *arg);
+void remote_link_send(struct remote_link *l, const struct mu_msg *msg);
+
 /* Call this after the plugins have started. */
 MU_NODISCARD int remote_master_start(struct remote_master *r, struct mu_error *err);
 
@@ -47,7 +56,6 @@ MU_NODISCARD int remote_master_start(struct remote_master *r, struct mu_error *e
 void remote_master_check_lease(struct remote_master *r);
 bool remote_master_may_act(const struct remote_master *r);
 void remote_master_abdicate(struct remote_master *r);
-void remote_master_from_scheduler(struct remote_master *r, const struct mu_msg *msg);
 void remote_master_resign(struct remote_master *r);
 void remote_master_stop(struct remote_master *r, mu_cb cb, void *arg);
 void remote_master_destroy(struct remote_master *r);

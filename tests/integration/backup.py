@@ -95,7 +95,7 @@ def a_cluster_goes_back_to_its_backup():
         agents = {a["id"] for a in c.state(c.masters[0])["slaves"]}
 
         good, url, bad = file.read_bytes(), url_of(c), c.dir / "bad"
-        for content, why in ((good[:-9], "cut off"), (good.replace(b"steady", b"stEady"), "checksum"), (good.replace(b"backup 1", b"backup 2"), "newer"), (b"{}", "not a file of")):
+        for content, why in ((good[:-9], "cut off"), (good.replace(b"steady", b"stEady"), "checksum"), (good.replace(b"backup 1", b"backup 3"), "newer"), (b"{}", "not a file of")):
             bad.write_bytes(content)
             check(why in muster(url, "backup", "restore", "--replace", bad, code=1), f"the command says: {why}")
             status, _, answer = c.ask("POST", "/muster/backup?replace=true", content)

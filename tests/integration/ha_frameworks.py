@@ -17,6 +17,26 @@ def subscribed(s, masters):
     return None
 
 
+def third_store_and_frozen_leader():
+    """The masters have the skeleton and no app scheduler. Its store is in ZooKeeper, or in the replicated log."""
+    for masters, registry in [(2, ("zk", 1)), (3, ("replicated_log", 2))]:
+        c = HaCluster(masters=masters, docker=False, registry=registry, flags=["--frameworks=skeleton"], agent_flags=["--registration_backoff_factor=50ms"])
+        runs, go = c.dir / "runs", c.dir / "go"
+        for master in c.masters:
+            master.args.append(f"--skeleton_command=echo >>{runs}; until test -e {go}; do sleep 0.05; done")
+        c.wait_ready = c.wait_leader
+        with c:
+            wait(runs.exists, "the command runs")
+            old = c.wait_leader()
+            old.freeze()
+            new = c.wait_leader(not_=old)
+            old.resume()
+            check(not c.state(old).get("elected_time"), "the old leader knows at once that it does not lead")
+            go.touch()
+            wait(lambda: "state=TASK_FINISHED" in new.log.read_text(), "the next leader sees the end")
+            check(runs.read_text() == "\n", "the command has run once")
+
+
 def main():
     with HaCluster(masters=2, agents=1, docker=False) as c:
         c.wait_ready()
@@ -42,6 +62,7 @@ def main():
         s.state("new", "TASK_RUNNING")
         s.call("TEARDOWN")
         s.ended()
+    third_store_and_frozen_leader()
     print("ok")
 
 

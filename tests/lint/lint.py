@@ -66,7 +66,7 @@ ARROWS = {
     "core/files": "base common",
     "core/flags": "base codec system uv.h jansson.h",
     "core/loader": "locked base flags ltdl.h",
-    "core/process": f"locked {PURE} system tls credentials access http journal host files flags loader election/driver master/driver master/backup "
+    "core/process": f"locked {PURE} store system tls credentials access http journal host files flags loader election/driver master/driver master/backup "
                     "agent/driver remote uv.h",
 
     "cli": "base common system join backup curl/ jansson.h",
@@ -83,16 +83,12 @@ ARROWS = {
     "plugins/api/ui": "common wslay/ openssl/",
 
     "plugins/framework/apps/machine": PURE,
-    "plugins/framework/apps": f"locked {PURE} codec store jansson.h",
+    "plugins/framework/apps": f"locked {PURE} codec store uv.h jansson.h",
     "plugins/framework/skeleton": f"locked {PURE}",
 
     "plugins/api/mesos_v1": f"locked {PURE} common codec mesos protobuf-c/",
     "plugins/api/mesos_v0": f"locked {PURE} common codec mesos uv.h llhttp.h protobuf-c/",
 }
-# Includes that cross the boundaries above and are still to be cut: (the including path, the included path), as beginnings.
-UNCUT = [
-    ("core/", "plugins/framework/apps/"),
-]
 
 BANNED = {  # function: (what to use instead, files where it is allowed)
     **{f: ("mu_buf or snprintf", ()) for f in
@@ -178,8 +174,9 @@ def folder_of(path):
 def resolve(root, path, name):
     """The file that `#include "name"` means, relative to the root. None if there is none."""
     name = re.sub(r"^mesos/(\w+)\.pb-c\.h$", r"mesos/proto/\1.proto", name)  # generated from that file
+    name = name.replace("flags/built_plugins.h", "flags/meson.build")  # likewise
     plugin = "/".join(path.split("/")[:3])
-    for base in (posixpath.dirname(path), plugin, "core", "lib", ".", "plugins/framework/apps"):
+    for base in (posixpath.dirname(path), plugin, "core", "lib", "."):
         target = posixpath.normpath(posixpath.join(base, name))
         if (root / target).is_file():
             return target
@@ -206,8 +203,6 @@ def include_error(root, path, folder, name, is_system):
         return "no such header"
     places = [folder] + [f"{top}/{word}" for word in allowed for top in ("core", "lib")]
     if any(target.startswith(place + "/") for place in places):
-        return None
-    if any(path.startswith(a) and target.startswith(b) for a, b in UNCUT):
         return None
     return f"{folder} may include {', '.join(allowed) or 'its own headers'} only"
 

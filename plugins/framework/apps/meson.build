@@ -92,8 +92,6 @@ scheduler_sources = files(
     'records/scheduler_json.c',
 )
 mu_scheduler = static_library('mu_scheduler', scheduler_sources, include_directories: [inc_plugins, inc_apps], pic: true,
-    gnu_symbol_visibility: 'hidden', link_with: mu_codec, dependencies: dep_jansson)
-apps_driver_sources = files(
-    'remote_views.c',
-    'scheduler_driver.c',
-)
+    gnu_symbol_visibility: 'hidden', link_with: mu_codec, dependencies: dep_jansson, build_by_default: false)
+plugin_list += {'framework_apps': {'sources': files('plugin.c', 'scheduler_driver.c'), 'locked': true,
+    'deps': [declare_dependency(link_with: mu_scheduler, include_directories: inc_apps), dep_jansson, dep_uv]}}

@@ -6,6 +6,8 @@
 #include "scheduler_driver.h"
 
 #include <errno.h>
+#include <stdio.h>
+#include <string.h>
 
 #include <muster/time.h>
 
@@ -47,11 +49,11 @@ struct mu_watch {
 };
 
 struct scheduler_driver {
-    struct scheduler_driver_config cfg;
+    const struct mu_flags *flags;
+    const struct mu_framework_core *core;
     const struct mu_host *host;
     struct scheduler *machine;
     struct scheduler_effects effects; /* empty between two steps */
-    struct registry_store *store;
     MU_VEC(struct input) inputs;
     MU_VEC(struct waiting) waiting;
     struct mu_list watches;
@@ -61,8 +63,6 @@ struct scheduler_driver {
      * only marked, and publish() frees it later. */
     size_t publishing;
     bool stepping, leading, stopping;
-    mu_cb stopped_cb;
-    void *stopped_arg;
 };
 
 static void step(struct scheduler_driver *r, struct scheduler_event *ev);
@@ -233,7 +233,7 @@ static void commit(struct scheduler_driver *r, const struct scheduler_effect *fx
         }
     }
     /* One call for all records: the registry stores all of them or none. */
-    registry_store_commit(r->store, ops, fx->record_count, fx->token);
+    r->core->commit(r->core, ops, fx->record_count, fx->token);
     for (size_t i = 0; i < 2 * fx->record_count; i++) {
         mu_buf_release(&bufs[i]);
     }
@@ -245,13 +245,13 @@ static void apply(struct scheduler_driver *r, struct scheduler_effect *fx)
 {
     switch ((enum scheduler_effect_type)fx->type) {
     case SCHED_FX_LOAD:
-        registry_store_recover(r->store, fx->epoch);
+        r->core->recover(r->core, fx->epoch);
         break;
     case SCHED_FX_COMMIT:
         commit(r, fx);
         break;
     case SCHED_FX_SEND:
-        r->cfg.send(r->cfg.arg, &fx->msg);
+        r->core->send(r->core, &fx->msg);
         break;
     case SCHED_FX_REPLY:
         reply_effect(r, fx);
@@ -260,7 +260,7 @@ static void apply(struct scheduler_driver *r, struct scheduler_effect *fx)
         publish(r, &fx->event);
         break;
     case SCHED_FX_ABDICATE:
-        r->cfg.abdicate(r->cfg.arg);
+        r->core->abdicate(r->core);
         break;
     case SCHED_FX_LOG:
         log_line_send(r->host, fx->level, fx->text);
@@ -310,7 +310,7 @@ static void step(struct scheduler_driver *r, struct scheduler_event *ev)
     scheduler_step(r->machine, ev, fx);
     /* If this process was frozen during the step, another master may lead by now. Two
      * leaders must not both change the registry or start tasks. */
-    bool is_lost = r->leading && fx->count > 0 && !r->cfg.may_act(r->cfg.arg);
+    bool is_lost = r->leading && fx->count > 0 && !r->core->may_act(r->core);
     for (size_t i = 0; i < fx->count; i++) {
         if (is_lost) {
             apply_lost(r, &fx->v[i]);
@@ -325,7 +325,7 @@ static void step(struct scheduler_driver *r, struct scheduler_event *ev)
     r->stepping = false;
     arm(r);
     if (is_lost) {
-        r->cfg.lost(r->cfg.arg);
+        r->core->check_lease(r->core);
     }
 }
 
@@ -387,9 +387,12 @@ static struct input *queue(struct scheduler_driver *r, uint32_t type)
 
 /* ---- the registry's answers ---- */
 
-static void on_entry(void *arg, const char *key, const void *value, size_t len)
+void scheduler_driver_entry(void *instance,
+                            const char *key,
+                            const void *value,
+                            size_t len)
 {
-    struct scheduler_driver *r = arg;
+    struct scheduler_driver *r = instance;
     struct scheduler_record rec;
     struct mu_error err;
     /* One damaged record must not keep all other apps from working. */
@@ -403,64 +406,68 @@ static void on_entry(void *arg, const char *key, const void *value, size_t len)
     scheduler_record_release(&rec);
 }
 
-static void on_recovered(void *arg, int status, const char *text)
+void scheduler_driver_recovered(void *instance, int status, const char *text)
 {
-    struct scheduler_driver *r = arg;
+    struct scheduler_driver *r = instance;
     struct scheduler_event ev = {.type = SCHED_EV_LOADED, .status = status, .text = text};
     step(r, &ev);
-    /* MU_E_FENCED means that the registry was written under a higher epoch. This master
-     * can only get a higher epoch from a new election. If the registry cannot be reached
-     * from here, another master may still reach it. */
-    if (status == MU_E_FENCED || registry_store_is_away(status)) {
-        r->host->log(r->host, MU_WARN,
-                     "the apps cannot be read now: standing for election again",
-                     "error=%s", text);
-        r->cfg.abdicate(r->cfg.arg);
-    } else if (status < 0) {
-        r->cfg.failed(r->cfg.arg, text);
-    }
 }
 
-static void on_committed(void *arg, uint64_t token, int status, const char *text)
+void scheduler_driver_committed(void *instance,
+                                uint64_t token,
+                                int status,
+                                const char *text)
 {
-    struct scheduler_driver *r = arg;
+    struct scheduler_driver *r = instance;
     struct scheduler_event ev = {
         .type = SCHED_EV_COMMITTED, .token = token, .status = status, .text = text};
     step(r, &ev);
 }
 
-static void on_fenced(void *arg)
+void scheduler_driver_fenced(void *instance)
 {
-    struct scheduler_driver *r = arg;
+    struct scheduler_driver *r = instance;
     r->host->log(r->host, MU_WARN,
                  "app scheduler: the registry accepts no more changes from this master",
                  NULL);
-    /* Another master has written to the registry, so that master leads, or has led in the
-     * meantime. */
-    r->cfg.abdicate(r->cfg.arg);
 }
-
-static const struct registry_store_events store_events = {on_entry, on_recovered,
-                                                          on_committed, on_fenced};
 
 /* ---- life ---- */
 
-struct scheduler_driver *
-scheduler_driver_create(const struct scheduler_driver_config *cfg)
+struct scheduler_driver *scheduler_driver_create(const struct mu_flags *flags)
 {
     struct scheduler_driver *r = MU_NEW(struct scheduler_driver);
-    r->cfg = *cfg;
-    r->host = cfg->host;
-    r->machine = scheduler_create(cfg->machine);
-    r->store = registry_store_create(cfg->host, cfg->registry, cfg->registry_instance,
-                                     "apps", &store_events, r);
-    registry_store_set_election(r->store, cfg->election, cfg->election_instance);
+    r->flags = flags;
     mu_list_init(&r->watches);
     return r;
 }
 
-void scheduler_driver_lead(struct scheduler_driver *r, uint64_t epoch)
+const struct mu_flags *scheduler_driver_flags(const struct scheduler_driver *r)
 {
+    return r->flags;
+}
+
+static void explain_registry(void *arg, struct mu_buf *out)
+{
+    const struct scheduler_driver *r = arg;
+    r->core->explain_store(r->core, out);
+}
+
+void scheduler_driver_attach(struct scheduler_driver *r,
+                             const struct mu_framework_core *core,
+                             const struct scheduler_config *machine)
+{
+    struct scheduler_config cfg = *machine;
+    cfg.explain_registry = explain_registry;
+    cfg.explain_arg = r;
+    r->core = core;
+    r->host = core->host;
+    r->machine = scheduler_create(&cfg);
+}
+
+void scheduler_driver_lead(void *instance, uint64_t epoch)
+{
+    struct scheduler_driver *r = instance;
     r->leading = true;
     struct scheduler_event ev = {.type = SCHED_EV_START, .epoch = epoch};
     /* The machine first loads the apps of the last leader, and then subscribes with the
@@ -468,8 +475,9 @@ void scheduler_driver_lead(struct scheduler_driver *r, uint64_t epoch)
     step(r, &ev);
 }
 
-void scheduler_driver_follow(struct scheduler_driver *r)
+void scheduler_driver_follow(void *instance)
 {
+    struct scheduler_driver *r = instance;
     if (!r->leading) {
         return;
     }
@@ -477,39 +485,32 @@ void scheduler_driver_follow(struct scheduler_driver *r)
     /* take_inputs() may run at this moment. The new value of `reign` tells it that its
      * inputs are out of date, even if this master leads again. */
     r->reign++;
-    /* From here on, answers of the registry belong to a leadership that has ended. */
-    registry_store_drop(r->store);
     struct scheduler_event ev = {.type = SCHED_EV_STOP};
     step(r, &ev);
     take_inputs(r); /* answers the commands that still wait */
 }
 
-void scheduler_driver_connected(struct scheduler_driver *r, bool connected)
+void scheduler_driver_connected(void *instance, bool connected)
 {
+    struct scheduler_driver *r = instance;
     /* The master's machine may be in a step, and steps must not nest. So queue the
      * event. */
     queue(r, connected ? SCHED_EV_CONNECTED : SCHED_EV_DISCONNECTED);
 }
 
-void scheduler_driver_receive(struct scheduler_driver *r, struct mu_msg *msg)
+void scheduler_driver_receive(void *instance, struct mu_msg *msg)
 {
+    struct scheduler_driver *r = instance;
     /* The master's machine sends msg inside its own step, and steps must not nest. So msg
      * waits for the next loop iteration. */
     mu_msg_move(&queue(r, SCHED_EV_MESSAGE)->msg, msg);
 }
 
-static void on_store_stopped(void *arg)
+void scheduler_driver_stop(void *instance, mu_cb cb, void *arg)
 {
-    struct scheduler_driver *r = arg;
-    r->stopped_cb(r->stopped_arg);
-}
-
-void scheduler_driver_stop(struct scheduler_driver *r, mu_cb cb, void *arg)
-{
+    struct scheduler_driver *r = instance;
     scheduler_driver_follow(r); /* answers every command */
     r->stopping = true;
-    r->stopped_cb = cb;
-    r->stopped_arg = arg;
     r->host->timer_cancel(r->host, r->deadline);
     r->host->timer_cancel(r->host, r->turn);
     r->deadline = r->turn = NULL;
@@ -517,14 +518,12 @@ void scheduler_driver_stop(struct scheduler_driver *r, mu_cb cb, void *arg)
     while (r->waiting.count > 0) {
         reply_lost(r, r->waiting.v[0].token);
     }
-    registry_store_stop(r->store, on_store_stopped, r);
+    (void)r->host->timer_start(r->host, 0, cb, arg);
 }
 
-void scheduler_driver_destroy(struct scheduler_driver *r)
+void scheduler_driver_destroy(void *instance)
 {
-    if (r == NULL) {
-        return;
-    }
+    struct scheduler_driver *r = instance;
     for (size_t i = 0; i < r->inputs.count; i++) {
         input_release(&r->inputs.v[i]);
     }
@@ -536,23 +535,18 @@ void scheduler_driver_destroy(struct scheduler_driver *r)
     }
     scheduler_effects_release(&r->effects);
     scheduler_destroy(r->machine);
-    registry_store_destroy(r->store);
     free(r);
-}
-
-struct registry_store *scheduler_driver_store(const struct scheduler_driver *r)
-{
-    return r->store;
 }
 
 /* ---- the functions of an api plugin ---- */
 
-int scheduler_driver_submit(struct scheduler_driver *r,
-                            const struct mu_command_request *cmd,
-                            mu_command_cb cb,
-                            void *arg,
-                            struct mu_error *err)
+static int submit(void *instance,
+                  const struct mu_command_request *cmd,
+                  mu_command_cb cb,
+                  void *arg,
+                  struct mu_error *err)
 {
+    struct scheduler_driver *r = instance;
     if (!r->leading || r->stopping) {
         return mu_fail(err, MU_E_NOT_LEADER, "this master does not lead");
     }
@@ -565,9 +559,10 @@ int scheduler_driver_submit(struct scheduler_driver *r,
     return 0;
 }
 
-int scheduler_driver_query(
-    struct scheduler_driver *r, uint32_t type, const char *key, mu_row_cb cb, void *arg)
+static int
+query_machine(void *instance, uint32_t type, const char *key, mu_row_cb cb, void *arg)
 {
+    struct scheduler_driver *r = instance;
     /* A standby master has not loaded the apps, so its answer would be empty. */
     if (!r->leading) {
         return MU_E_NOT_LEADER;
@@ -576,25 +571,24 @@ int scheduler_driver_query(
     return scheduler_query(r->machine, &t, type, key, cb, arg);
 }
 
-int scheduler_driver_read_tasks(struct scheduler_driver *r,
-                                const char *app_id,
-                                struct scheduler_task_place *place,
-                                size_t max,
-                                mu_row_cb cb,
-                                void *arg)
+static int read_tasks(
+    void *instance, const char *app_id, void **place, size_t max, mu_row_cb cb, void *arg)
 {
+    struct scheduler_driver *r = instance;
     if (!r->leading) {
         return MU_E_NOT_LEADER;
     }
+    if (*place == NULL) {
+        *place = MU_NEW(struct scheduler_task_place);
+    }
     struct mu_now t = now(r);
-    return scheduler_read_tasks(r->machine, &t, app_id, place, max, cb, arg);
+    return scheduler_read_tasks(r->machine, &t, app_id, *place, max, cb, arg);
 }
 
-struct mu_watch *scheduler_driver_watch(struct scheduler_driver *r,
-                                        uint32_t event_count,
-                                        mu_event_cb cb,
-                                        void *arg)
+static struct mu_watch *
+watch(void *instance, uint32_t event_count, mu_event_cb cb, void *arg)
 {
+    struct scheduler_driver *r = instance;
     struct mu_watch *w = MU_NEW(struct mu_watch);
     w->run = r;
     /* A plugin of an older version does not know the event types that were added
@@ -606,7 +600,7 @@ struct mu_watch *scheduler_driver_watch(struct scheduler_driver *r,
     return w;
 }
 
-void scheduler_driver_unwatch(struct mu_watch *w)
+static void unwatch(struct mu_watch *w)
 {
     if (w == NULL) {
         return;
@@ -620,15 +614,123 @@ void scheduler_driver_unwatch(struct mu_watch *w)
     free(w);
 }
 
-void scheduler_driver_unwell(const struct scheduler_driver *r, struct mu_buf *out)
-{
-    registry_store_tell_refusal(r->store, out);
-    registry_store_tell_space(r->store, out);
-}
-
-void scheduler_driver_metrics(struct scheduler_driver *r,
+void scheduler_driver_metrics(void *instance,
                               void (*cb)(void *arg, const char *name, double value),
                               void *arg)
 {
+    struct scheduler_driver *r = instance;
     scheduler_metrics(r->machine, cb, arg);
 }
+
+/* ---- the master's views, if the master is in another process ----
+ *
+ * That master has more information, but it cannot be queried in this way, because it may
+ * be a Mesos master. So the scheduler reports its own framework and its own tasks. */
+
+struct view {
+    mu_row_cb cb;
+    void *arg;
+    struct mu_framework_id framework_id;
+    int rows;
+};
+
+static void add_resources(const struct mu_app_task_row *t, struct mu_resources *out)
+{
+    struct mu_error err;
+    /* These calls cannot conflict, because each resource name is always added with the
+     * same type (scalar or range). */
+    int rc = mu_resources_add_scalar(out, "cpus", "*", t->app->cpus_milli, &err);
+    rc = rc < 0 ? rc : mu_resources_add_scalar(out, "mem", "*", t->app->mem_milli, &err);
+    rc =
+        rc < 0 ? rc : mu_resources_add_scalar(out, "disk", "*", t->app->disk_milli, &err);
+    for (size_t i = 0; i < t->port_count && rc == 0; i++) {
+        rc = mu_resources_add_range(out, "ports", "*", t->ports[i], t->ports[i], &err);
+    }
+}
+
+static void on_task(void *arg, const void *row)
+{
+    const struct mu_app_task_row *t = row;
+    struct view *v = arg;
+    struct mu_task_info *info = mu_task_info_create();
+    struct mu_task_status status = {.state = t->state, .source = MU_SOURCE_EXECUTOR};
+    (void)snprintf(info->id.s, sizeof(info->id.s), "%s", t->id);
+    (void)snprintf(info->agent_id.s, sizeof(info->agent_id.s), "%s",
+                   t->agent_id != NULL ? t->agent_id : "");
+    info->framework_id = v->framework_id;
+    info->name = mu_xstrdup(t->app_id);
+    if (t->app != NULL) {
+        add_resources(t, &info->resources);
+    }
+    status.task_id = info->id;
+    status.framework_id = info->framework_id;
+    status.agent_id = info->agent_id;
+    status.wall_ms = t->started_ms != 0 ? t->started_ms : t->staged_ms;
+    status.has_healthy = t->has_healthy;
+    status.healthy = t->healthy;
+    (void)snprintf(status.ip, sizeof(status.ip), "%s", t->ip != NULL ? t->ip : "");
+    const struct mu_task_row out = {
+        .info = info, .state = t->state, .statuses = &status, .status_count = 1};
+    v->cb(v->arg, &out);
+    v->rows++;
+    mu_task_info_unref(info);
+}
+
+static void on_scheduler(void *arg, const void *row)
+{
+    const struct mu_scheduler_row *s = row;
+    struct view *v = arg;
+    if (s->framework_id != NULL) {
+        (void)snprintf(v->framework_id.s, sizeof(v->framework_id.s), "%s",
+                       s->framework_id);
+    }
+}
+
+static void on_framework(void *arg, const void *row)
+{
+    static const struct mu_resources none;
+    const struct mu_scheduler_row *s = row;
+    struct view *v = arg;
+    const struct mu_framework_row out = {
+        .id = v->framework_id.s,
+        .name = s->name,
+        .user = s->user != NULL ? s->user : "",
+        .role = s->role,
+        .hostname = "",
+        .active = s->connected,
+        .connected = s->connected,
+        .used = &none,
+        .offered = &none,
+        .roles = &s->role,
+        .role_count = 1,
+        .checkpoint = true,
+    };
+    v->cb(v->arg, &out);
+    v->rows++;
+}
+
+static int query_for_master(
+    struct scheduler_driver *s, uint32_t type, const char *key, mu_row_cb cb, void *arg)
+{
+    struct view v = {.cb = cb, .arg = arg};
+    if (type != MU_Q_TASKS && type != MU_Q_FRAMEWORKS) {
+        return MU_E_UNSUPPORTED;
+    }
+    int rc = query_machine(s, MU_Q_SCHEDULER, NULL, on_scheduler, &v);
+    bool is_mine = key == NULL || strcmp(key, v.framework_id.s) == 0;
+    if (rc < 0 || v.framework_id.s[0] == '\0' || !is_mine) {
+        return rc < 0 ? rc : 0;
+    }
+    rc = type == MU_Q_TASKS ? query_machine(s, MU_Q_APP_TASKS, NULL, on_task, &v)
+                            : query_machine(s, MU_Q_SCHEDULER, NULL, on_framework, &v);
+    return rc < 0 ? rc : v.rows;
+}
+
+static int query(void *instance, uint32_t type, const char *key, mu_row_cb cb, void *arg)
+{
+    return type >= MU_Q_MASTER ? query_for_master(instance, type, key, cb, arg)
+                               : query_machine(instance, type, key, cb, arg);
+}
+
+const struct mu_app_calls scheduler_driver_calls = {submit, query, read_tasks, watch,
+                                                    unwatch};

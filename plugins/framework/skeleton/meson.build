@@ -1,2 +1,2 @@
 # The template for new frameworks.
-plugin_list += {'framework_skeleton': {'sources': files('plugin.c'), 'deps': [], 'locked': true, 'install': false}}
+plugin_list += {'framework_skeleton': {'sources': files('plugin.c'), 'deps': [], 'locked': true}}

@@ -39,7 +39,7 @@ struct skeleton {
     const char *command;
     struct mu_resources needs;
     struct mu_task_id task_id;
-    char agent_key[32], end_key[32];
+    char agent_key[96], end_key[96];
     struct leadership now;
 };
 

@@ -40,17 +40,17 @@ if dep_cmocka.found()
             c_args: ['-Wno-unused', '-Wno-redundant-decls'] + args + (name == 'name' ? [] : ['-DX_NAME="@0@"'.format(name)]))
     endforeach
     test('loader', executable('test_loader', 'test_loader.c', dependencies: [test_dep, dep_ltdl],
-            c_args: '-DBROKEN_DIR="@0@"'.format(meson.current_build_dir())),
-        suite: 'unit', timeout: 60, depends: broken_plugins)
+            c_args: ['-DBROKEN_DIR="@0@"'.format(meson.current_build_dir()), '-DPLUGIN_DIR="@0@"'.format(meson.project_build_root() / 'plugins')]),
+        suite: 'unit', timeout: 60, depends: [broken_plugins, plugin_targets.get('framework_skeleton', [])])
 
     # A whole master. All its plugins are real, except the election.
     reign_plugins = []
-    foreach name : ['registry_in_memory', 'api_mesos', 'api_mesos_v1', 'api_marathon']
+    foreach name : ['registry_in_memory', 'framework_apps', 'api_mesos', 'api_mesos_v1', 'api_marathon']
         if name in plugin_targets
             reign_plugins += plugin_targets[name]
         endif
     endforeach
-    if reign_plugins.length() == 4
+    if reign_plugins.length() == 5
         test('reign', executable('test_reign', 'test_reign.c', 'reign_kit.c', dependencies: [test_dep, dep_ltdl],
                 c_args: '-DPLUGIN_DIR="@0@"'.format(meson.project_build_root() / 'plugins')),
             suite: 'unit', timeout: 120, depends: reign_plugins)

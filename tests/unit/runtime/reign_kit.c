@@ -201,13 +201,19 @@ static void choose_file(struct kit *k, uint32_t kind, const char *name)
     choose(k, p);
 }
 
-static void prepare(struct kit *k)
+static void prepare(struct kit *k, bool has_apps)
 {
     static const char *const dirs[] = {PLUGIN_DIR};
-    static const char *const argv[] = {
-        "--ip=127.0.0.1",    "--hostname=localhost",       "--election=scripted",
-        "--port=0",          "--registry=in_memory",       "--app_registry=in_memory",
-        "--marathon_port=0", "--api=mesos,marathon,probe", "--marathon_leader_wait=0secs",
+    const char *const argv[] = {
+        "--ip=127.0.0.1",
+        "--hostname=localhost",
+        "--election=scripted",
+        "--port=0",
+        "--registry=in_memory",
+        "--app_registry=in_memory",
+        "--marathon_port=0",
+        has_apps ? "--api=mesos,marathon,probe" : "--api=mesos,probe",
+        has_apps ? "--marathon_leader_wait=0secs" : "--frameworks=",
     };
     const struct loader_config config = {.dirs = dirs, .dir_count = 1};
     k->s.command = OPTIONS_MASTER;
@@ -222,7 +228,10 @@ static void prepare(struct kit *k)
     choose(k, &election);
     choose_file(k, MU_KIND_REGISTRY, "in_memory");
     choose_file(k, MU_KIND_API, "mesos");
-    choose_file(k, MU_KIND_API, "marathon");
+    if (has_apps) {
+        choose_file(k, MU_KIND_FRAMEWORK, "apps");
+        choose_file(k, MU_KIND_API, "marathon");
+    }
     choose(k, &probe);
     choose_file(k, MU_KIND_API, "mesos_v1");
     const struct flags_input in = {.argc = MU_COUNT_OF(argv), .argv = argv};
@@ -241,7 +250,7 @@ static void on_request_stop(struct runtime *rt, int exit_code, const char *reaso
     snprintf(k->reason, sizeof(k->reason), "%s", reason);
 }
 
-struct kit *kit_open(void)
+static struct kit *open_with(bool has_apps)
 {
     struct kit *k = MU_NEW(struct kit);
     current = k;
@@ -249,9 +258,9 @@ struct kit *kit_open(void)
     k->exit_code = -1;
     k->lease_end_ms = MU_NEVER_MS;
     mu_buf_init(&k->body, 1024 * 1024);
-    prepare(k);
+    prepare(k, has_apps);
     k->port = test_host_listen(k->th, "master");
-    k->app_port = test_host_listen(k->th, "marathon");
+    k->app_port = has_apps ? test_host_listen(k->th, "marathon") : 0;
     k->rt = (struct runtime){
         .loop = k->th->loop,
         .services = k->th->rt,
@@ -272,6 +281,16 @@ struct kit *kit_open(void)
     }
     assert_int_equal(k->contends, 1);
     return k;
+}
+
+struct kit *kit_open(void)
+{
+    return open_with(true);
+}
+
+struct kit *kit_open_without_frameworks(void)
+{
+    return open_with(false);
 }
 
 bool kit_run_until(struct kit *k, const bool *flag)

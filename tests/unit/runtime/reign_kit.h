@@ -64,6 +64,7 @@ struct kit {
 };
 
 struct kit *kit_open(void);
+struct kit *kit_open_without_frameworks(void);
 void kit_close(struct kit *k);
 /* kit_close() calls these two functions. A test may call them directly, to inspect the
  * master while it stops. */

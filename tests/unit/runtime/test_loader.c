@@ -10,6 +10,8 @@
 
 #include <cmocka.h>
 
+#include <muster/locked/framework.h>
+
 #include "base/alloc.h"
 #include "lib/test_host.h"
 #include "loader/loader.h"
@@ -82,6 +84,37 @@ static void each_broken_plugin_is_refused_with_its_reason(void **state)
         if (strncmp(err.text, start, strlen(start)) != 0) {
             fail_msg("case %s: %s", cases[i].name, err.text);
         }
+    }
+    loader_destroy(l);
+}
+
+static void a_framework_must_be_locked_and_name_its_store_well(void **state)
+{
+    (void)state;
+    static const char *const dirs[] = {PLUGIN_DIR};
+    const struct loader_config config = {.dirs = dirs, .dir_count = 1};
+    struct loader *l = loader_create(&config, NULL);
+    const struct mu_plugin *good = NULL;
+    struct mu_error err;
+    assert_int_equal(loader_open(l, MU_KIND_FRAMEWORK, "skeleton", &good, &err), 0);
+    static const struct {
+        const char *store, *text;
+        bool lacks_id, lacks_entry;
+    } cases[] = {{"jobs", "it has no build id", .lacks_id = true},
+                 {"jobs", "it has a store, but lacks entry", .lacks_entry = true},
+                 {.store = "master", .text = "its store has the name 'master'"},
+                 {.store = "../x", .text = "its store has the name '../x'"},
+                 {.store = "", .text = "its store has the name ''"}};
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        struct mu_plugin p = *good;
+        struct mu_framework_ops ops = *(const struct mu_framework_ops *)good->ops;
+        p.ops = &ops;
+        p.build_id = cases[i].lacks_id ? NULL : p.build_id;
+        ops.entry = cases[i].lacks_entry ? NULL : ops.entry;
+        ops.store = cases[i].store;
+        assert_int_equal(loader_check(&p, MU_KIND_FRAMEWORK, "skeleton", &err),
+                         MU_E_PLUGIN);
+        assert_non_null(strstr(err.text, cases[i].text));
     }
     loader_destroy(l);
 }
@@ -177,6 +210,7 @@ int main(void)
         cmocka_unit_test(good_plugin_is_loaded_once),
         cmocka_unit_test(each_broken_plugin_is_refused_with_its_reason),
         cmocka_unit_test(the_error_for_a_missing_plugin_names_the_searched_directories),
+        cmocka_unit_test(a_framework_must_be_locked_and_name_its_store_well),
         cmocka_unit_test(names_that_are_paths_are_refused),
         cmocka_unit_test(first_directory_wins_and_scan_reports_every_file),
     };

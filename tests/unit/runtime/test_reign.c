@@ -104,6 +104,17 @@ a_waiting_request_is_not_answered_as_the_leader_when_the_lease_is_over(void **st
     }
 }
 
+static void a_master_without_frameworks_guards_its_port_too(void **state)
+{
+    (void)state;
+    struct kit *k = kit_open_without_frameworks();
+    kit_elect(k);
+    kit_wait_for_status(k, k->port, "/state", 200);
+    k->lease_end_ms = k->th->host->now_ms(k->th->host);
+    assert_int_equal(kit_ask(k, "GET", k->port, "/state", NULL), 503);
+    kit_close(k);
+}
+
 static void a_leader_with_a_valid_lease_serves_requests(void **state)
 {
     (void)state;
@@ -633,6 +644,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(
             a_waiting_request_is_not_answered_as_the_leader_when_the_lease_is_over),
+        cmocka_unit_test(a_master_without_frameworks_guards_its_port_too),
         cmocka_unit_test(a_leader_with_a_valid_lease_serves_requests),
         cmocka_unit_test(a_command_is_refused_if_the_lease_ends_before_it_is_handled),
         cmocka_unit_test(

@@ -47,6 +47,12 @@ struct mu_locked_core {
     /* Set the process's log level (enum mu_log_level), or only read it if level is 0.
      * Returns the previous level. */
     int (*log_level)(const struct mu_locked_core *c, int level);
+    /* Return `calls` of the framework plugin with this name (framework.h), and set
+     * *out_instance. Returns NULL if this process lacks the plugin. Use the calls only
+     * between start and the end of stop. */
+    const void *(*framework)(const struct mu_locked_core *c,
+                             const char *name,
+                             void **out_instance);
 
     /* Keep the connection of x open while it is idle, for a client that takes a closed
      * connection for a dead server. Call this before the answer. keeper identifies the

@@ -16,6 +16,10 @@
 
 #include "domain/message.h"
 
+/* A bit for a flag with MU_FLAG_GLOBAL_NAME. If a plugin of another kind has a flag with
+ * the same full name, that plugin gets the value, and this flag keeps its default. */
+#define MU_FLAG_YIELDS (1u << 31)
+
 /* What the core gives to one framework. It is valid from attach to the end of stop. No
  * function calls the framework back before it returns, except check_lease. */
 struct mu_framework_core {
@@ -95,9 +99,11 @@ struct mu_framework_ops {
      * other key for something that a user has made. */
     const char *store;
     void (*entry)(void *instance, const char *key, const void *value, size_t len);
-    /* After an error, the core ends the leadership or the process. */
+    /* After an error, the core logs it, and ends the leadership or the process. */
     void (*recovered)(void *instance, int status, const char *text);
     void (*committed)(void *instance, uint64_t token, int status, const char *text);
+    /* Another leader has taken the store over. The core then ends the leadership. */
+    void (*fenced)(void *instance);
 
     /* Called before create. Append a line to errors for each mistake in the flags, and
      * return false if there is one. The user gets all mistakes of a start together. */

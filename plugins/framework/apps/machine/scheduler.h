@@ -38,7 +38,7 @@ struct scheduler_config {
     bool has_remote_master;
     uint64_t seed;
     /* Most of the following members come from command-line flags.
-     * core/flags/options_table.c explains them and holds their defaults. */
+     * plugin.c explains them and holds their defaults. */
     uint64_t failover_timeout_ms;
     uint64_t decline_ms; /* how long declined resources are held back */
     /* The longest pause before the next REVIVE ("min" comes from the name of Marathon's
