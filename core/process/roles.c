@@ -8,6 +8,9 @@
  * another (enum stopping). process.c stops the other plugins. */
 #include "process/roles.h"
 
+#include <stdlib.h>
+#include <unistd.h>
+
 #include "access/gate.h"
 #include "access/join_server.h"
 #include "agent/driver/agent_driver.h"
@@ -22,11 +25,44 @@
 #include "process/core_calls.h"
 #include "process/executor_tokens.h"
 #include "process/framework_role.h"
-#include "process/host_load.h"
 #include "process/master_role.h"
 #include "process/plugin_life.h"
-#include "process/refusal_metrics.h"
 #include "remote/remote_master.h"
+
+/* Report how many requests got 503 because clients use too many connections or streams,
+ * or too much memory for bodies or answers. */
+static void refusal_metrics(struct http_server *http, struct rt_host *services)
+{
+    static const char *const names[HTTP_RESOURCE_COUNT] = {
+        [HTTP_RESOURCE_CONNECTIONS] = "http/refused/connections",
+        [HTTP_RESOURCE_STREAMS] = "http/refused/streams",
+        [HTTP_RESOURCE_BODIES] = "http/refused/bodies",
+        [HTTP_RESOURCE_ANSWERS] = "http/refused/answers",
+    };
+    struct http_server_stats stats;
+    http_server_stats(http, &stats);
+    for (size_t i = 0; i < HTTP_RESOURCE_COUNT; i++) {
+        rt_host_gauge(services, names[i], (double)stats.refused[i]);
+    }
+}
+
+/* Metrics of the whole host, under the names of Mesos: system/load_1min and so on. */
+static void host_load_refresh(struct rt_host *services)
+{
+    static const char *const names[] = {"system/load_1min", "system/load_5min",
+                                        "system/load_15min"};
+    double load[3] = {0, 0, 0};
+    double page = (double)sysconf(_SC_PAGESIZE);
+    (void)getloadavg(load, 3); /* on failure, the values stay 0 */
+    for (size_t i = 0; i < MU_COUNT_OF(names); i++) {
+        rt_host_gauge(services, names[i], load[i]);
+    }
+    rt_host_gauge(services, "system/cpus_total", (double)sysconf(_SC_NPROCESSORS_ONLN));
+    rt_host_gauge(services, "system/mem_total_bytes",
+                  (double)sysconf(_SC_PHYS_PAGES) * page);
+    rt_host_gauge(services, "system/mem_free_bytes",
+                  (double)sysconf(_SC_AVPHYS_PAGES) * page);
+}
 
 static void refresh_metrics(void *arg)
 {
