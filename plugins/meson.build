@@ -44,7 +44,7 @@ foreach name, p : plugin_list
         static_entries += '    {"@0@.so", NULL},\n    {"@0@_LTX_mu_plugin", (void *)(uintptr_t)&@0@_LTX_mu_plugin},\n'.format(name)
     else
         plugin_targets += {name: shared_module(name, p['sources'],
-            name_prefix: '', include_directories: inc_plugins, link_with: is_locked ? [] : libmuster, link_args: plugin_link_args,
+            name_prefix: '', include_directories: inc_plugins, link_with: is_locked ? [] : [libmuster, mu_plain], link_args: plugin_link_args,
             dependencies: plugin_deps, gnu_symbol_visibility: 'hidden', c_args: plugin_args,
             install: is_installed, install_dir: plugindir, install_rpath: is_locked ? '$ORIGIN/..' : '$ORIGIN/../..')}
         plugin_parts += {name: static_library('parts_' + name, objects: plugin_targets[name].extract_all_objects(recursive: false),

@@ -12,7 +12,6 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
-#include "common/directory_names.h"
 #include "common/sandbox_file.h"
 
 /* Bytes in one answer to MU_FILE_READ, as in Mesos. */

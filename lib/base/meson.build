@@ -1,9 +1,9 @@
+# Plugins on the stable ABI link a copy of these files, so that libmuster.so need not export them. Such a file may call only the others
+# and MU_API functions. It must not define an MU_API function, or a type that the copies would have to share.
+plain_sources = files('alloc.c', 'base64.c', 'check.c', 'parse.c', 'utf8.c')
 base_sources = files(
-    'alloc.c',
     'arena.c',
-    'base64.c',
     'buf.c',
-    'check.c',
     'decimal.c',
     'error.c',
     'flag_values.c',
@@ -15,13 +15,11 @@ base_sources = files(
     'map.c',
     'nearest.c',
     'omap.c',
-    'parse.c',
     'prng.c',
     'registry_ops.c',
     'sm.c',
     'text.c',
     'time.c',
     'units.c',
-    'utf8.c',
     'vec.c',
 )

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "files.h"
+
 #define PATH_SIZE 4096
 #define NO_LIMIT (UINT64_C(1) << 60) /* v1 shows "no limit" as a larger number */
 
@@ -12,15 +14,6 @@ static FILE *open_file(const char *dir, const char *name)
     char path[PATH_SIZE];
     int len = snprintf(path, sizeof(path), "%s/%s", dir, name);
     return len > 0 && (size_t)len < sizeof(path) ? fopen(path, "re") : NULL;
-}
-
-static uint64_t scan(const char *text)
-{
-    uint64_t value = 0;
-    for (; *text >= '0' && *text <= '9'; text++) {
-        value = value * 10 + (uint64_t)(*text - '0');
-    }
-    return value;
 }
 
 /* Read the number after `name ` at the start of a line. If name is "", read it from the
@@ -34,7 +27,8 @@ read_value(const char *dir, const char *file, const char *name, uint64_t *out_va
     FILE *f = open_file(dir, file);
     while (f != NULL && !found && fgets(line, sizeof(line), f) != NULL) {
         if (len == 0 || (strncmp(line, name, len) == 0 && line[len] == ' ')) {
-            *out_value = scan(line + (len > 0 ? len + 1 : 0));
+            const char *at = line + (len > 0 ? len + 1 : 0);
+            *out_value = plug_scan_u64(&at);
             found = true;
         }
     }

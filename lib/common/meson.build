@@ -1,9 +1,8 @@
-# Code that several plugins share. This folder is not a plugin. alloc.h needs no library.
-plug_output_limit_source = files('output_limit.c') # muster-container compiles this file without the library
-plug_sandbox_file_source = files('sandbox_file.c')
-plug_common = static_library('plug_common', 'cgroup_usage.c', 'directory_names.c', 'hops.c', 'jobs.c', 'leadership.c', 'metric_name.c', 'pieces.c', 'prometheus.c', 'relay.c', 'resource_details.c', 'retention.c', 'task_place.c', 'to_leader.c', 'viewer.c', plug_sandbox_file_source, plug_output_limit_source,
+# Code that several plugins share. This folder is not a plugin.
+plug_libc_sources = files('files.c', 'output_limit.c') # muster-container compiles these files without the library
+plug_common = static_library('plug_common', 'cgroup_usage.c', 'hops.c', 'jobs.c', 'leadership.c', 'metric_name.c', 'pieces.c', 'prometheus.c', 'relay.c', 'resource_details.c', 'retention.c', 'sandbox_file.c', 'task_place.c', 'to_leader.c', 'viewer.c', plug_libc_sources,
     include_directories: inc_plugins, gnu_symbol_visibility: 'hidden', pic: true)
-dep_common = declare_dependency(link_with: plug_common)
+dep_common = declare_dependency(link_with: [plug_common, mu_plain])
 
 # Code about images that the containerizers `docker` and `mesos` use. It needs jansson.
 plug_images = static_library('plug_images', 'images/codec_credentials.c', 'images/codec_gc_config.c', 'images/credentials.c', 'images/disk.c',

@@ -3,6 +3,8 @@
 
 #include <muster/error.h>
 
+#include "list.h"
+
 enum {
     /* The default size of a piece. The next piece is written when the server has fewer
      * unsent bytes than this. */
@@ -42,25 +44,16 @@ int plug_pieces_fill(struct plug_pieces *p)
     return mu_buf_ok(&p->out) ? rc : MU_E_LIMIT;
 }
 
-static void unlink_pieces(struct plug_pieces *p)
-{
-    struct plug_pieces **at = p->list;
-    while (*at != p) {
-        at = &(*at)->next;
-    }
-    *at = p->next;
-}
-
 static void on_client_gone(void *arg)
 {
     struct plug_pieces *p = arg;
-    unlink_pieces(p);
+    PLUG_UNLINK(p->list, p);
     p->destroy(p);
 }
 
 static void end(struct plug_pieces *p, void (*how)(struct mu_http_exchange *x))
 {
-    unlink_pieces(p);
+    PLUG_UNLINK(p->list, p);
     how(p->x);
     p->destroy(p);
 }

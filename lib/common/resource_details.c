@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "json_members.h"
 
 static int hex_digit(char c)
 {
@@ -32,25 +33,16 @@ static char *next_value(char **rest, char separator)
     return value;
 }
 
-static void write_optional(struct mu_jw *w, const char *key, const char *value)
-{
-    if (value[0] != '\0') {
-        mu_jw_kv_string(w, key, value);
-    }
-}
-
 /* Write the rest of a reservation: PRINCIPAL,KEY=VALUE,... This splits `rest` in
  * place. */
 static void write_principal_and_labels(struct mu_jw *w, char *rest)
 {
-    write_optional(w, "principal", next_value(&rest, ','));
+    plug_kv_nonempty(w, "principal", next_value(&rest, ','));
     if (rest[0] == '\0') {
         return;
     }
-    mu_jw_key(w, "labels");
-    mu_jw_object_begin(w);
-    mu_jw_key(w, "labels");
-    mu_jw_array_begin(w);
+    plug_kv_object(w, "labels");
+    plug_kv_array(w, "labels");
     while (rest[0] != '\0') {
         /* A comma inside a label is escaped, so the next plain comma ends the label. */
         char *end = rest + strcspn(rest, ",");
@@ -95,8 +87,7 @@ static void write_reservations(struct mu_jw *w, const char *role, const char *de
 {
     bool is_made =
         strstr(details, " static=") != NULL || strstr(details, " dynamic=") != NULL;
-    mu_jw_key(w, "reservations");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "reservations");
     if (!is_made) {
         /* A static reservation comes from the agent's flags and has only a role. */
         mu_jw_object_begin(w);
@@ -127,8 +118,7 @@ static void write_old_reservation(struct mu_jw *w, const char *details)
     if (value != NULL && second == NULL && strstr(details, " static=") == NULL) {
         char *rest = value;
         (void)next_value(&rest, ',');
-        mu_jw_key(w, "reservation");
-        mu_jw_object_begin(w);
+        plug_kv_object(w, "reservation");
         write_principal_and_labels(w, rest);
         mu_jw_object_end(w);
     }
@@ -139,11 +129,9 @@ static void write_old_reservation(struct mu_jw *w, const char *details)
 static void
 write_source(struct mu_jw *w, const char *type, const char *member, char *root)
 {
-    mu_jw_key(w, "source");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "source");
     mu_jw_kv_string(w, "type", type);
-    mu_jw_key(w, member);
-    mu_jw_object_begin(w);
+    plug_kv_object(w, member);
     mu_jw_kv_string(w, "root", next_value(&root, ' '));
     mu_jw_object_end(w);
     mu_jw_object_end(w);
@@ -151,13 +139,11 @@ write_source(struct mu_jw *w, const char *type, const char *member, char *root)
 
 static void write_volume(struct mu_jw *w, char *value)
 {
-    mu_jw_key(w, "persistence");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "persistence");
     mu_jw_kv_string(w, "id", next_value(&value, ','));
-    write_optional(w, "principal", next_value(&value, ','));
+    plug_kv_nonempty(w, "principal", next_value(&value, ','));
     mu_jw_object_end(w);
-    mu_jw_key(w, "volume");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "volume");
     mu_jw_kv_string(w, "container_path", next_value(&value, ','));
     mu_jw_kv_string(w, "mode", strcmp(value, "ro") == 0 ? "RO" : "RW");
     mu_jw_object_end(w);
@@ -172,8 +158,7 @@ static void write_disk(struct mu_jw *w, const char *details)
     at = details;
     char *volume = find_word(&at, "volume");
     if (path != NULL || mount != NULL || volume != NULL) {
-        mu_jw_key(w, "disk");
-        mu_jw_object_begin(w);
+        plug_kv_object(w, "disk");
         if (volume != NULL) {
             write_volume(w, volume);
         }

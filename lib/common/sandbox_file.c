@@ -1,12 +1,17 @@
 #include "sandbox_file.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "alloc.h"
+#include "files.h"
+#include "list.h"
 
 static bool is_below(const char *path, const char *directory)
 {
@@ -48,4 +53,36 @@ int plug_open_below(const char *directory, const char *path, int flags)
     free(root);
     free(real);
     return fd;
+}
+
+int64_t plug_read_names(int fd, size_t most, struct mu_strings *names)
+{
+    const struct dirent *e;
+    int64_t count = 0;
+    /* The caller still needs fd for the entries, so the directory stream gets a copy. */
+    int own = fcntl(fd, F_DUPFD_CLOEXEC, 0); /* closedir() closes it */
+    DIR *dir = own >= 0 ? fdopendir(own) : NULL;
+    if (dir == NULL) {
+        int err = errno;
+        plug_close(own);
+        return -err;
+    }
+    rewinddir(dir); /* fd and its copy share their position */
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): this thread alone reads dir */
+    while ((e = readdir(dir)) != NULL) {
+        if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0) {
+            continue;
+        }
+        count++;
+        if (names->count < most) {
+            mu_strings_add(names, e->d_name);
+        }
+    }
+    (void)closedir(dir); /* it was only read */
+    if (names->count > 1) {
+        /* readdir() has no defined order. Sort the names, so that a listing looks the
+         * same each time it is requested. */
+        qsort(names->v, names->count, sizeof(*names->v), plug_compare_texts);
+    }
+    return count;
 }

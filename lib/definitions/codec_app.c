@@ -9,6 +9,7 @@
 
 #include <muster/json_writer.h>
 
+#include "common/json_members.h"
 #include "definitions/app_id.h"
 #include "definitions/codec_checks.h"
 #include "definitions/codec_constraints.h"
@@ -157,15 +158,11 @@ static void executor_decode(const struct mrt_at *at, const json_t *body)
 
 static void command_write(struct mu_jw *w, const struct mu_app *app)
 {
-    if (app->cmd != NULL) {
-        mu_jw_kv_string(w, "cmd", app->cmd);
-    }
+    plug_kv_optional(w, "cmd", app->cmd);
     if (app->has_args) {
         mrt_strings_write(w, "args", &app->args);
     }
-    if (app->user != NULL) {
-        mu_jw_kv_string(w, "user", app->user);
-    }
+    plug_kv_optional(w, "user", app->user);
 }
 
 static void executor_write(struct mu_jw *w, const struct mu_app *app)
@@ -227,8 +224,7 @@ struct mu_app *mrt_app_decode(const struct mrt_at *at,
 static void version_write(struct mu_jw *w, const struct mu_app *app)
 {
     mrt_time_write(w, "version", app->version_ms);
-    mu_jw_key(w, "versionInfo");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "versionInfo");
     mrt_time_write(w, "lastScalingAt", app->last_scaling_ms);
     mrt_time_write(w, "lastConfigChangeAt", app->last_config_ms);
     mu_jw_object_end(w);
@@ -250,8 +246,7 @@ void mrt_definition_write(struct mu_jw *w, const struct mu_app *app)
     mrt_dependencies_write(w, app);
     if (app->checks.count == 0 || app->checks.v[0].purpose != MU_CHECK_HEALTH) {
         /* Many clients read this member without checking that it exists. */
-        mu_jw_key(w, "healthChecks");
-        mu_jw_array_begin(w);
+        plug_kv_array(w, "healthChecks");
         mu_jw_array_end(w);
     }
     /* The core writes the checks, `secrets` and `resourceLimits`, because it stores them

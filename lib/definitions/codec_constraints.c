@@ -6,6 +6,7 @@
 
 #include <muster/json_writer.h>
 
+#include "common/json_members.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
 #include "definitions/json/words.h"
@@ -146,8 +147,7 @@ void mrt_constraints_decode(const struct mrt_at *at,
 
 void mrt_constraints_write(struct mu_jw *w, const struct mu_app *app)
 {
-    mu_jw_key(w, "constraints");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "constraints");
     for (size_t i = 0; i < app->constraint_count; i++) {
         mu_jw_array_begin(w);
         mu_jw_string(w, app->constraints[i].field);

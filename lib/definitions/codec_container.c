@@ -7,6 +7,7 @@
 
 #include <muster/json_writer.h>
 
+#include "common/json_members.h"
 #include "common/linux_info.h"
 #include "definitions/codec_ports.h"
 #include "definitions/json/codec_value.h"
@@ -332,8 +333,7 @@ static void write_capabilities(struct mu_jw *w,
     if (names == NULL) {
         return;
     }
-    mu_jw_key(w, member);
-    mu_jw_array_begin(w);
+    plug_kv_array(w, member);
     while (*names != '\0') {
         size_t len = strcspn(names, ",");
         mu_jw_string_len(w, names, len);
@@ -353,16 +353,12 @@ static void linux_write(struct mu_jw *w, const struct mu_app *app)
          mu_pairs_get(&app->parameters, PLUG_BOUNDING_CAPABILITIES) == NULL)) {
         return;
     }
-    mu_jw_key(w, "linuxInfo");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "linuxInfo");
     write_capabilities(w, "effectiveCapabilities", PLUG_EFFECTIVE_CAPABILITIES, app);
     write_capabilities(w, "boundingCapabilities", PLUG_BOUNDING_CAPABILITIES, app);
     if (has_seccomp) {
-        mu_jw_key(w, "seccomp");
-        mu_jw_object_begin(w);
-        if (profile != NULL) {
-            mu_jw_kv_string(w, "profileName", profile);
-        }
+        plug_kv_object(w, "seccomp");
+        plug_kv_optional(w, "profileName", profile);
         mu_jw_kv_bool(w, "unconfined", is_unconfined);
         mu_jw_object_end(w);
     }
@@ -414,12 +410,10 @@ void mrt_container_decode(struct mrt_net *n, const json_t *body)
 
 static void docker_write(struct mu_jw *w, const struct mu_app *app)
 {
-    mu_jw_key(w, "docker");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "docker");
     mu_jw_kv_bool(w, "forcePullImage", app->force_pull);
     mu_jw_kv_string(w, "image", app->image);
-    mu_jw_key(w, "parameters");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "parameters");
     for (size_t i = 0; i < app->parameters.count; i++) {
         mu_jw_object_begin(w);
         mu_jw_kv_string(w, "key", app->parameters.v[i].key);
@@ -436,8 +430,7 @@ void mrt_container_write(struct mu_jw *w, const struct mu_app *app)
     if (!app->has_container) {
         return;
     }
-    mu_jw_key(w, "container");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "container");
     mu_jw_kv_string(w, "type",
                     app->container_type == MU_CONTAINER_MESOS ? "MESOS" : "DOCKER");
     /* A container of the type MESOS may have no image. */
@@ -445,8 +438,7 @@ void mrt_container_write(struct mu_jw *w, const struct mu_app *app)
         docker_write(w, app);
     }
     linux_write(w, app);
-    mu_jw_key(w, "volumes");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "volumes");
     for (size_t i = 0; i < app->volumes.count; i++) {
         mu_jw_object_begin(w);
         mu_jw_kv_string(w, "containerPath", app->volumes.v[i].container_path);

@@ -11,6 +11,7 @@
 
 #include <muster/json_writer.h>
 
+#include "common/json_members.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
 
@@ -174,14 +175,12 @@ void mrt_variables_write(struct mu_jw *w,
                          const struct mu_pairs *plain,
                          const struct mu_pairs *secret)
 {
-    mu_jw_key(w, member);
-    mu_jw_object_begin(w);
+    plug_kv_object(w, member);
     for (size_t i = 0; i < plain->count; i++) {
         mu_jw_kv_string(w, plain->v[i].key, plain->v[i].value);
     }
     for (size_t i = 0; i < secret->count; i++) {
-        mu_jw_key(w, secret->v[i].key);
-        mu_jw_object_begin(w);
+        plug_kv_object(w, secret->v[i].key);
         /* Answers contain only the name of the secret. The agent reads its value when it
          * starts the task. */
         mu_jw_kv_string(w, "secret", secret->v[i].value);

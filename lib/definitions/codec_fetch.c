@@ -6,6 +6,7 @@
 
 #include <muster/json_writer.h>
 
+#include "common/json_members.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
 #include "definitions/json/words.h"
@@ -148,8 +149,7 @@ void mrt_fetch_decode(const struct mrt_at *at, const json_t *body, struct mu_app
 
 void mrt_artifacts_write(struct mu_jw *w, const char *key, const struct mu_uris *uris)
 {
-    mu_jw_key(w, key);
-    mu_jw_array_begin(w);
+    plug_kv_array(w, key);
     for (size_t i = 0; i < uris->count; i++) {
         const struct mu_uri *u = &uris->v[i];
         mu_jw_object_begin(w);
@@ -157,9 +157,7 @@ void mrt_artifacts_write(struct mu_jw *w, const char *key, const struct mu_uris 
         mu_jw_kv_bool(w, "extract", u->extract);
         mu_jw_kv_bool(w, "executable", u->executable);
         mu_jw_kv_bool(w, "cache", u->cache);
-        if (u->output_file != NULL) {
-            mu_jw_kv_string(w, "destPath", u->output_file);
-        }
+        plug_kv_optional(w, "destPath", u->output_file);
         mu_jw_object_end(w);
     }
     mu_jw_array_end(w);
@@ -168,8 +166,7 @@ void mrt_artifacts_write(struct mu_jw *w, const char *key, const struct mu_uris 
 void mrt_fetch_write(struct mu_jw *w, const struct mu_app *app)
 {
     mrt_artifacts_write(w, "fetch", &app->fetch);
-    mu_jw_key(w, "uris");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "uris");
     for (size_t i = 0; i < app->fetch.count; i++) {
         mu_jw_string(w, app->fetch.v[i].uri);
     }

@@ -7,6 +7,7 @@
 
 #include <muster/json_writer.h>
 
+#include "common/json_members.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
 #include "definitions/network_forms.h"
@@ -172,8 +173,7 @@ void mrt_networks_decode(struct mrt_net *n, const json_t *body)
 
 void mrt_networks_write(struct mu_jw *w, const struct mu_app *app)
 {
-    mu_jw_key(w, "networks");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "networks");
     if (app->network_mode == MU_APP_NET_CONTAINER) {
         for (size_t i = 0; i < app->network_names.count; i++) {
             mu_jw_object_begin(w);

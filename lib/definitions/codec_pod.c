@@ -5,6 +5,7 @@
 
 #include <muster/json_writer.h>
 
+#include "common/json_members.h"
 #include "definitions/codec_app.h"
 #include "definitions/codec_env.h"
 #include "definitions/codec_kept.h"
@@ -143,8 +144,7 @@ struct mu_app *mrt_pod_decode(const struct mrt_at *at,
 
 static void executor_write(struct mu_jw *w, const struct mu_pod *pod)
 {
-    mu_jw_key(w, "executorResources");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "executorResources");
     mu_jw_kv_milli(w, "cpus", pod->executor_cpus_milli);
     mu_jw_kv_milli(w, "mem", pod->executor_mem_milli);
     mu_jw_kv_milli(w, "disk", pod->executor_disk_milli);
@@ -166,13 +166,10 @@ void mrt_pod_definition_write(struct mu_jw *w, const struct mu_app *app)
     mu_jw_kv_string(w, "id", app->id);
     mrt_time_write(w, "version", app->version_ms);
     mrt_labels_write(w, app);
-    if (app->user != NULL) {
-        mu_jw_kv_string(w, "user", app->user);
-    }
+    plug_kv_optional(w, "user", app->user);
     mrt_variables_write(w, "environment", &app->env, &app->secret_env);
     secrets_write(w, app);
-    mu_jw_key(w, "containers");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "containers");
     for (size_t i = 0; i < app->pod->container_count; i++) {
         const struct mu_pod_container *c = &app->pod->containers[i];
         mrt_pod_container_write(w, c, app, endpoint);
@@ -183,8 +180,6 @@ void mrt_pod_definition_write(struct mu_jw *w, const struct mu_app *app)
     mrt_networks_write(w, app);
     mrt_pod_scheduling_write(w, app);
     executor_write(w, app->pod);
-    if (app->role != NULL) {
-        mu_jw_kv_string(w, "role", app->role);
-    }
+    plug_kv_optional(w, "role", app->role);
     mrt_kept_write(w, app->extra_json);
 }

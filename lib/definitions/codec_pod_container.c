@@ -8,6 +8,7 @@
 
 #include <muster/json_writer.h>
 
+#include "common/json_members.h"
 #include "definitions/codec_env.h"
 #include "definitions/codec_fetch.h"
 #include "definitions/codec_kept.h"
@@ -173,10 +174,8 @@ static void exec_write(struct mu_jw *w, const struct mu_pod_container *c)
     if (!command->shell && command->args.count == 0) {
         return; /* the image's own command */
     }
-    mu_jw_key(w, "exec");
-    mu_jw_object_begin(w);
-    mu_jw_key(w, "command");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "exec");
+    plug_kv_object(w, "command");
     if (command->shell) {
         mu_jw_kv_string(w, "shell", command->value);
     } else {
@@ -194,8 +193,7 @@ static void image_write(struct mu_jw *w, const struct mu_pod_container *c)
     if (c->image == NULL) {
         return;
     }
-    mu_jw_key(w, "image");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "image");
     mu_jw_kv_string(w, "kind", "DOCKER");
     mu_jw_kv_string(w, "id", c->image);
     mu_jw_kv_bool(w, "forcePull", c->force_pull);
@@ -208,8 +206,7 @@ static void resources_write(struct mu_jw *w, const struct mu_pod_container *c)
      * JSON form. All other members of this temporary app are empty, so
      * mu_app_write_parts() writes nothing else. */
     const struct mu_app limits = {.limits = c->limits};
-    mu_jw_key(w, "resources");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "resources");
     mu_jw_kv_milli(w, "cpus", c->cpus_milli);
     mu_jw_kv_milli(w, "mem", c->mem_milli);
     mu_jw_kv_milli(w, "disk", c->disk_milli);
@@ -230,16 +227,13 @@ void mrt_pod_container_write(struct mu_jw *w,
     mrt_endpoints_write(w, c, pod, first);
     image_write(w, c);
     mrt_variables_write(w, "environment", &c->command.env, &c->secret_env);
-    if (c->command.user != NULL) {
-        mu_jw_kv_string(w, "user", c->command.user);
-    }
+    plug_kv_optional(w, "user", c->command.user);
     mrt_container_check_write(w, c, pod, first);
     mrt_pod_mounts_write(w, c);
     mrt_artifacts_write(w, "artifacts", &c->command.uris);
     mrt_pairs_write(w, "labels", &c->labels);
     if (c->has_kill_grace) {
-        mu_jw_key(w, "lifecycle");
-        mu_jw_object_begin(w);
+        plug_kv_object(w, "lifecycle");
         mu_jw_kv_milli(w, "killGracePeriodSeconds", (int64_t)c->kill_grace_ms);
         mu_jw_object_end(w);
     }

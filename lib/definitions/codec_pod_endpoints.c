@@ -5,6 +5,7 @@
 
 #include <muster/json_writer.h>
 
+#include "common/json_members.h"
 #include "definitions/codec_checks.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/members.h"
@@ -165,8 +166,7 @@ void mrt_endpoints_decode(const struct mrt_at *at,
 
 static void protocols_write(struct mu_jw *w, const char *protocol)
 {
-    mu_jw_key(w, "protocol");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "protocol");
     if (strstr(protocol, "tcp") != NULL) {
         mu_jw_string(w, "tcp");
     }
@@ -181,8 +181,7 @@ void mrt_endpoints_write(struct mu_jw *w,
                          const struct mu_app *pod,
                          size_t first)
 {
-    mu_jw_key(w, "endpoints");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "endpoints");
     for (size_t i = 0; i < c->endpoint_count; i++) {
         mu_jw_object_begin(w);
         struct mrt_endpoint p = mrt_endpoint_at(pod, first + i);
@@ -252,10 +251,8 @@ void mrt_container_check_decode(const struct mrt_at *at,
 
 static void command_write(struct mu_jw *w, const char *command)
 {
-    mu_jw_key(w, "exec");
-    mu_jw_object_begin(w);
-    mu_jw_key(w, "command");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "exec");
+    plug_kv_object(w, "command");
     mu_jw_kv_string(w, "shell", command);
     mu_jw_object_end(w);
     mu_jw_object_end(w);
@@ -263,13 +260,10 @@ static void command_write(struct mu_jw *w, const char *command)
 
 static void address_write(struct mu_jw *w, const struct mu_check *c, const char *endpoint)
 {
-    mu_jw_key(w, c->protocol == MU_CHECK_TCP ? "tcp" : "http");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, c->protocol == MU_CHECK_TCP ? "tcp" : "http");
     mu_jw_kv_string(w, "endpoint", endpoint);
     if (c->protocol != MU_CHECK_TCP) {
-        if (c->path != NULL) {
-            mu_jw_kv_string(w, "path", c->path);
-        }
+        plug_kv_optional(w, "path", c->path);
         mu_jw_kv_string(w, "scheme", c->protocol == MU_CHECK_HTTPS ? "HTTPS" : "HTTP");
     }
     mu_jw_object_end(w);
@@ -284,8 +278,7 @@ void mrt_container_check_write(struct mu_jw *w,
         return;
     }
     const struct mu_check *c = &container->checks.v[0];
-    mu_jw_key(w, "healthCheck");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "healthCheck");
     if (c->protocol == MU_CHECK_COMMAND) {
         command_write(w, c->command);
     } else {

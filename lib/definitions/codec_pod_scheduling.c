@@ -5,6 +5,7 @@
 
 #include <muster/json_writer.h>
 
+#include "common/json_members.h"
 #include "definitions/codec_constraints.h"
 #include "definitions/codec_resources.h"
 #include "definitions/codec_roles.h"
@@ -121,18 +122,14 @@ void mrt_pod_scheduling_decode(const struct mrt_at *at,
 
 static void placement_write(struct mu_jw *w, const struct mu_app *app)
 {
-    mu_jw_key(w, "placement");
-    mu_jw_object_begin(w);
-    mu_jw_key(w, "constraints");
-    mu_jw_array_begin(w);
+    plug_kv_object(w, "placement");
+    plug_kv_array(w, "constraints");
     for (size_t i = 0; i < app->constraint_count; i++) {
         const struct mu_constraint *c = &app->constraints[i];
         mu_jw_object_begin(w);
         mu_jw_kv_string(w, "fieldName", c->field);
         mu_jw_kv_string(w, "operator", mu_constraint_op_name(c->op));
-        if (c->value != NULL) {
-            mu_jw_kv_string(w, "value", c->value);
-        }
+        plug_kv_optional(w, "value", c->value);
         mu_jw_object_end(w);
     }
     mu_jw_array_end(w);
@@ -142,15 +139,12 @@ static void placement_write(struct mu_jw *w, const struct mu_app *app)
 
 void mrt_pod_scheduling_write(struct mu_jw *w, const struct mu_app *app)
 {
-    mu_jw_key(w, "scaling");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "scaling");
     mu_jw_kv_string(w, "kind", "fixed");
     mu_jw_kv_int(w, "instances", app->instances);
     mu_jw_object_end(w);
-    mu_jw_key(w, "scheduling");
-    mu_jw_object_begin(w);
-    mu_jw_key(w, "backoff");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "scheduling");
+    plug_kv_object(w, "backoff");
     /* mu_jw_kv_milli() divides by 1000, so it converts the two times from ms to
      * seconds. */
     mu_jw_kv_milli(w, "backoff", (int64_t)app->backoff_ms);

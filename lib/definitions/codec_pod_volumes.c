@@ -6,6 +6,7 @@
 
 #include <muster/json_writer.h>
 
+#include "common/json_members.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
 
@@ -82,14 +83,11 @@ void mrt_pod_volumes_decode(const struct mrt_at *at,
 
 void mrt_pod_volumes_write(struct mu_jw *w, const struct mu_pod *pod)
 {
-    mu_jw_key(w, "volumes");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "volumes");
     for (size_t i = 0; i < pod->volume_count; i++) {
         mu_jw_object_begin(w);
         mu_jw_kv_string(w, "name", pod->volumes[i].name);
-        if (pod->volumes[i].host_path != NULL) {
-            mu_jw_kv_string(w, "host", pod->volumes[i].host_path);
-        }
+        plug_kv_optional(w, "host", pod->volumes[i].host_path);
         mu_jw_object_end(w);
     }
     mu_jw_array_end(w);
@@ -138,8 +136,7 @@ void mrt_pod_mounts_decode(const struct mrt_at *at,
 
 void mrt_pod_mounts_write(struct mu_jw *w, const struct mu_pod_container *c)
 {
-    mu_jw_key(w, "volumeMounts");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "volumeMounts");
     for (size_t i = 0; i < c->mount_count; i++) {
         mu_jw_object_begin(w);
         mu_jw_kv_string(w, "name", c->mounts[i].volume);

@@ -10,6 +10,7 @@
 
 #include <muster/json_writer.h>
 
+#include "common/json_members.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/members.h"
 #include "definitions/json/problems.h"
@@ -395,8 +396,7 @@ void mrt_ports_decode(struct mrt_net *n, const json_t *body)
 
 void mrt_service_ports_write(struct mu_jw *w, const char *key, const struct mu_app *app)
 {
-    mu_jw_key(w, key);
-    mu_jw_array_begin(w);
+    plug_kv_array(w, key);
     for (size_t i = 0; i < app->port_count; i++) {
         mu_jw_int(w, app->ports[i].port);
     }
@@ -408,16 +408,13 @@ void mrt_service_ports_write(struct mu_jw *w, const char *key, const struct mu_a
 
 static void definitions_write(struct mu_jw *w, const struct mu_app *app)
 {
-    mu_jw_key(w, "portDefinitions");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "portDefinitions");
     for (size_t i = 0; i < app->port_count; i++) {
         const struct mu_port_definition *p = &app->ports[i];
         mu_jw_object_begin(w);
         mu_jw_kv_int(w, "port", p->port);
         mu_jw_kv_string(w, "protocol", p->protocol == NULL ? "tcp" : p->protocol);
-        if (p->name != NULL) {
-            mu_jw_kv_string(w, "name", p->name);
-        }
+        plug_kv_optional(w, "name", p->name);
         mrt_pairs_write(w, "labels", &p->labels);
         mu_jw_object_end(w);
     }
@@ -436,8 +433,7 @@ void mrt_ports_write(struct mu_jw *w, const struct mu_app *app)
 
 void mrt_mappings_write(struct mu_jw *w, const struct mu_app *app)
 {
-    mu_jw_key(w, "portMappings");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "portMappings");
     for (size_t i = 0; i < app->mapping_count; i++) {
         const struct mu_app_port_mapping *m = &app->mappings[i];
         mu_jw_object_begin(w);
@@ -448,9 +444,7 @@ void mrt_mappings_write(struct mu_jw *w, const struct mu_app *app)
             mu_jw_kv_int(w, "hostPort", m->host_port);
         }
         mrt_pairs_write(w, "labels", &m->labels);
-        if (m->name != NULL) {
-            mu_jw_kv_string(w, "name", m->name);
-        }
+        plug_kv_optional(w, "name", m->name);
         if (m->network_names.count > 0) {
             mrt_strings_write(w, "networkNames", &m->network_names);
         }

@@ -5,6 +5,7 @@
 
 #include <muster/json_writer.h>
 
+#include "common/json_members.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/members.h"
 #include "definitions/json/problems.h"
@@ -72,9 +73,7 @@ void mrt_roles_settle(const struct mrt_at *at, const char *own, struct mu_app *a
 
 void mrt_roles_write(struct mu_jw *w, const struct mu_app *app)
 {
-    if (app->role != NULL) {
-        mu_jw_kv_string(w, "role", app->role);
-    }
+    plug_kv_optional(w, "role", app->role);
     if (app->has_accepted_roles) {
         mrt_strings_write(w, "acceptedResourceRoles", &app->accepted_roles);
     }

@@ -6,6 +6,7 @@
 
 #include <muster/json_writer.h>
 
+#include "common/json_members.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
 
@@ -144,8 +145,7 @@ void mrt_upgrade_write(struct mu_jw *w,
                        const char *key,
                        const struct mu_upgrade_strategy *up)
 {
-    mu_jw_key(w, key);
-    mu_jw_object_begin(w);
+    plug_kv_object(w, key);
     mu_jw_key(w, "maximumOverCapacity");
     mu_jw_double(w, up->max_over_ppm / 1e6);
     mu_jw_key(w, "minimumHealthCapacity");

@@ -124,7 +124,7 @@ tunnel = []
 echo = []
 if not get_option('static_plugins')
     tunnel = shared_module('api_tunnel', 'plugins/api_tunnel.c', name_prefix: '', include_directories: inc_plugins, link_with: libmuster,
-        link_args: plugin_link_args, gnu_symbol_visibility: 'hidden')
+        link_args: plugin_link_args, dependencies: dep_common, gnu_symbol_visibility: 'hidden')
     echo = shared_module('api_echo', 'plugins/api_echo.c', name_prefix: '', include_directories: inc_plugins, link_with: libmuster,
         link_args: plugin_link_args, dependencies: dep_common, gnu_symbol_visibility: 'hidden')
 endif

@@ -18,6 +18,8 @@ import shutil
 import subprocess
 import sys
 
+# These parts of lib/base hold none of the core's types. Each user of lib/common may include them, and links its own copy (mu_plain).
+PLAIN_HEADERS = {"lib/base/alloc.h", "lib/base/base64.h", "lib/base/parse.h", "lib/base/utf8.h"}
 C_HEADERS = {"stdbool.h", "stddef.h", "stdint.h"}
 # Headers of third-party libraries; every other <...> without muster/ is the C library's.
 LIBRARIES = {"uv.h", "ltdl.h", "jansson.h", "zlib.h", "llhttp.h", "zookeeper/zookeeper.h",
@@ -201,6 +203,8 @@ def include_error(root, path, folder, name, is_system):
     target = resolve(root, path, name)
     if target is None:
         return "no such header"
+    if target in PLAIN_HEADERS and "common" in allowed + [folder.removeprefix("lib/")]:
+        return None
     places = [folder] + [f"{top}/{word}" for word in allowed for top in ("core", "lib")]
     if any(target.startswith(place + "/") for place in places):
         return None

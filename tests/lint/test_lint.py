@@ -23,6 +23,7 @@ CASES = {
         ("core/include/muster/a.h", "#ifndef A_H\n#define A_H\n#include <stdio.h>\n#endif\n",
          "#ifndef A_H\n#define A_H\n#include <stdint.h>\n#endif\n"),
         ("plugins/api/x/a.c", '#include "base/vec.h"\n', "#include <muster/buf.h>\n"),
+        ("plugins/api/x/a.c", '#include "base/vec.h"\n', '#include "base/utf8.h"\n'),
         ("plugins/api/x/a.c", '#include "../y/b.h"\n', '#include "common/b.h"\n'),
         ("plugins/api/x/a.c", "#include <jansson.h>\n",
          "#include <uv.h> /* NOLINT(include): the test */\n"),
@@ -52,6 +53,7 @@ def complaints(lint, path, content):
         root = pathlib.Path(tmp)
         for name, text in (("lib/base/vec.h", "#ifndef V_H\n#define V_H\n#endif\n"),
                            ("lib/base/vec.c", '#include "base/vec.h"\n'),
+                           ("lib/base/utf8.h", "#ifndef U_H\n#define U_H\n#endif\n"),
                            ("lib/common/b.h", "#ifndef B_H\n#define B_H\n#endif\n"),
                            ("plugins/api/y/b.h", "#ifndef B_H\n#define B_H\n#endif\n"),
                            ("core/master/driver/d.h", "#ifndef D_H\n#define D_H\n#endif\n"),

@@ -9,6 +9,7 @@
 
 #include <muster/text.h>
 
+#include "base/base64.h"
 #include "common/alloc.h"
 
 /* The default registry has one name in Docker's files and another in image names. */
@@ -67,7 +68,8 @@ static json_t *member(json_t *object, const char *name)
 static const char digits[] =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
-/* Return the decoded bytes, with a NUL after them. NULL: the text is not base64. */
+/* Return the decoded bytes, with a NUL after them. NULL: the text is not base64. Unlike
+ * base64_decode(), this accepts blanks and missing padding. */
 static char *decode_base64(const char *text, size_t *out_len)
 {
     char *out = plug_alloc(strlen(text) / 4 * 3 + 4);
@@ -97,23 +99,12 @@ static char *decode_base64(const char *text, size_t *out_len)
 /* Encode with padding. is_url: use the base64 alphabet for URLs. */
 static char *encode_base64(const char *text, bool is_url)
 {
-    size_t len = strlen(text);
-    const unsigned char *s = (const unsigned char *)text;
-    char *out = plug_alloc((len + 2) / 3 * 4 + 1);
-    char *at = out;
-    for (size_t i = 0; i < len; i += 3) {
-        uint32_t bits = (uint32_t)s[i] << 16;
-        bits |= i + 1 < len ? (uint32_t)s[i + 1] << 8 : 0;
-        bits |= i + 2 < len ? s[i + 2] : 0;
-        for (int k = 0; k < 4; k++) {
-            char digit = digits[bits >> (18 - 6 * k) & 0x3f];
-            if (is_url) {
-                digit = digit == '+' ? '-' : digit == '/' ? '_' : digit;
-            }
-            *at++ = i + (size_t)k > len ? '=' : digit;
-        }
-    }
-    return out;
+    struct mu_buf out;
+    mu_buf_init(&out, 2 * strlen(text) + 4);
+    base64_append(&out, text, strlen(text), is_url ? BASE64_URL : BASE64_PADDED);
+    /* BASE64_URL leaves the padding out. */
+    (void)mu_buf_append(&out, "==", (4 - out.len % 4) % 4);
+    return mu_buf_take(&out);
 }
 
 /* ---- registries ---- */

@@ -10,6 +10,7 @@
 #include <muster/text.h>
 
 #include "common/alloc.h"
+#include "common/list.h"
 
 struct mrt_look_up {
     const json_t *object;
@@ -75,11 +76,6 @@ static bool has_key(const struct mrt_look_up *v, size_t count, const char *key)
     return false;
 }
 
-static int by_name(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 /* Return the name that the user probably meant, or NULL. */
 static const char *suggest(const struct mrt_look_up *v, size_t count, const char *key)
 {
@@ -89,7 +85,7 @@ static const char *suggest(const struct mrt_look_up *v, size_t count, const char
         names[i] = v[i].key;
     }
     /* The first of several similar names wins, so their order must be defined. */
-    qsort(names, count, sizeof(*names), by_name);
+    qsort(names, count, sizeof(*names), plug_compare_texts);
     const char *found = mu_text_nearest(key, names, count);
     /* People also shorten and lengthen names: `interval` for `intervalSeconds`, and
      * `environment` for `env`. */

@@ -3,10 +3,11 @@
 
 #include <muster/time.h>
 
+#include "common/json_members.h"
+
 void mrt_strings_write(struct mu_jw *w, const char *key, const struct mu_strings *s)
 {
-    mu_jw_key(w, key);
-    mu_jw_array_begin(w);
+    plug_kv_array(w, key);
     for (size_t i = 0; i < s->count; i++) {
         mu_jw_string(w, s->v[i]);
     }
@@ -15,8 +16,7 @@ void mrt_strings_write(struct mu_jw *w, const char *key, const struct mu_strings
 
 void mrt_pairs_write(struct mu_jw *w, const char *key, const struct mu_pairs *p)
 {
-    mu_jw_key(w, key);
-    mu_jw_object_begin(w);
+    plug_kv_object(w, key);
     for (size_t i = 0; i < p->count; i++) {
         mu_jw_kv_string(w, p->v[i].key, p->v[i].value);
     }

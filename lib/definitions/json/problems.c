@@ -10,6 +10,7 @@
 #include <muster/task.h>
 
 #include "common/alloc.h"
+#include "common/json_members.h"
 
 /* Further problems are dropped, because nobody reads that many. */
 #define PROBLEMS_MAX 100
@@ -79,8 +80,7 @@ void mrt_problems_write(const struct mrt_problems *p, struct mu_buf *out)
     mu_jw_init(&w, out);
     mu_jw_object_begin(&w);
     mu_jw_kv_string(&w, "message", p->is_shape ? "Invalid JSON" : "Object is not valid");
-    mu_jw_key(&w, "details");
-    mu_jw_array_begin(&w);
+    plug_kv_array(&w, "details");
     for (size_t i = 0; i < p->count; i++) {
         /* Marathon groups all errors of a path in one entry, at the position of the first
          * error. */
@@ -89,8 +89,7 @@ void mrt_problems_write(const struct mrt_problems *p, struct mu_buf *out)
         }
         mu_jw_object_begin(&w);
         mu_jw_kv_string(&w, "path", p->v[i].path);
-        mu_jw_key(&w, "errors");
-        mu_jw_array_begin(&w);
+        plug_kv_array(&w, "errors");
         for (size_t j = i; j < p->count; j++) {
             if (strcmp(p->v[j].path, p->v[i].path) == 0) {
                 mu_jw_string(&w, p->v[j].text);

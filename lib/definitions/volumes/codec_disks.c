@@ -7,6 +7,7 @@
 
 #include <muster/json_writer.h>
 
+#include "common/json_members.h"
 #include "definitions/codec_strategies.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
@@ -111,8 +112,7 @@ void mrt_disks_settle(const struct mrt_at *at, const struct mu_app *app)
 
 static void constraints_write(struct mu_jw *w, const struct mu_persistent_volume *v)
 {
-    mu_jw_key(w, "constraints");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "constraints");
     for (size_t i = 0; i < v->constraint_count; i++) {
         mu_jw_array_begin(w);
         mu_jw_string(w, v->constraints[i].field);
@@ -132,8 +132,7 @@ void mrt_disks_write(struct mu_jw *w, const struct mu_app *app)
         mu_jw_object_begin(w);
         mu_jw_kv_string(w, "containerPath", v->container_path);
         mu_jw_kv_string(w, "mode", "RW");
-        mu_jw_key(w, "persistent");
-        mu_jw_object_begin(w);
+        plug_kv_object(w, "persistent");
         mu_jw_kv_string(w, "type", types[v->disk]);
         mu_jw_kv_milli(w, "size", v->size_milli);
         if (v->max_size_milli != 0) {
@@ -152,8 +151,7 @@ void mrt_residency_write(struct mu_jw *w, const struct mu_app *app)
     }
     /* Old clients look for this member to recognise apps with persistent volumes. An
      * instance always waits for its volumes. */
-    mu_jw_key(w, "residency");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "residency");
     mu_jw_kv_int(w, "relaunchEscalationTimeoutSeconds", 3600);
     mu_jw_kv_string(w, "taskLostBehavior", "WAIT_FOREVER");
     mu_jw_object_end(w);

@@ -8,6 +8,7 @@
 
 #include <muster/json_writer.h>
 
+#include "common/json_members.h"
 #include "definitions/codec_strategies.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/members.h"
@@ -190,8 +191,7 @@ static bool is_encoded_option(const char *text)
 
 static void write_options(struct mu_jw *w, const struct mu_external_volume *v)
 {
-    mu_jw_key(w, "options");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "options");
     for (size_t i = 0; i < v->options.count; i++) {
         const char *value = v->options.v[i].value;
         mu_jw_key(w, v->options.v[i].key);
@@ -211,8 +211,7 @@ void mrt_external_write(struct mu_jw *w, const struct mu_app *app)
         mu_jw_object_begin(w);
         mu_jw_kv_string(w, "containerPath", v->container_path);
         mu_jw_kv_string(w, "mode", v->read_only ? "RO" : "RW");
-        mu_jw_key(w, "external");
-        mu_jw_object_begin(w);
+        plug_kv_object(w, "external");
         mu_jw_kv_string(w, "name", v->name);
         mu_jw_kv_string(w, "provider", v->provider);
         write_options(w, v);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "answers.h"
+#include "common/json_members.h"
 #include "objects.h"
 #include "resources.h"
 #include "slaves.h"
@@ -57,8 +58,7 @@ static void write_name(void *arg, const void *data)
 
 static void write_list(struct mu_jw *w, const char *key, const struct mso_task *task)
 {
-    mu_jw_key(w, key);
-    mu_jw_array_begin(w);
+    plug_kv_array(w, key);
     if (task != NULL) {
         mso_write_task(w, task);
     }
@@ -92,8 +92,7 @@ static void write_task(void *arg, const void *data)
 static void write_tasks(struct writer *wr, const char *key, enum place place)
 {
     wr->place = place;
-    mu_jw_key(&wr->o.w, key);
-    mu_jw_array_begin(&wr->o.w);
+    plug_kv_array(&wr->o.w, key);
     (void)plug_view(&wr->viewer, MU_Q_LOCAL_TASKS, NULL, write_task, wr);
     mu_jw_array_end(&wr->o.w);
 }
@@ -168,8 +167,7 @@ static void write_executor(void *arg, const void *data)
 static void write_executors(struct writer *wr, const char *key, bool completed)
 {
     wr->completed = completed;
-    mu_jw_key(&wr->o.w, key);
-    mu_jw_array_begin(&wr->o.w);
+    plug_kv_array(&wr->o.w, key);
     (void)plug_view(&wr->viewer, MU_Q_LOCAL_TASKS, NULL, write_executor, wr);
     mu_strings_release(&wr->executors);
     mu_jw_array_end(&wr->o.w);
@@ -180,8 +178,7 @@ static void write_frameworks(struct writer *wr)
     /* The core lists tasks, and Mesos' JSON lists frameworks with their tasks. So first
      * collect the frameworks, and then query the tasks of each framework. */
     (void)plug_view(&wr->viewer, MU_Q_LOCAL_TASKS, NULL, collect_framework, wr);
-    mu_jw_key(&wr->o.w, "frameworks");
-    mu_jw_array_begin(&wr->o.w);
+    plug_kv_array(&wr->o.w, "frameworks");
     for (size_t i = 0; i < wr->frameworks.count; i++) {
         wr->framework = wr->frameworks.v[i];
         wr->named = false;
@@ -196,8 +193,7 @@ static void write_frameworks(struct writer *wr)
         mu_jw_object_end(&wr->o.w);
     }
     mu_jw_array_end(&wr->o.w);
-    mu_jw_key(&wr->o.w, "completed_frameworks");
-    mu_jw_array_begin(&wr->o.w);
+    plug_kv_array(&wr->o.w, "completed_frameworks");
     mu_jw_array_end(&wr->o.w);
     mu_strings_release(&wr->frameworks);
 }
@@ -225,18 +221,15 @@ static void write_agent(void *arg, const void *data)
     mu_jw_kv_string(w, "id", a->id);
     mu_jw_kv_string(w, "pid", pid);
     mu_jw_kv_string(w, "hostname", a->hostname);
-    mu_jw_key(w, "capabilities");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "capabilities");
     mu_jw_array_end(w);
     mso_write_resources(w, "resources", a->total);
     mso_write_reserved(w, "reserved_resources", a->total);
     mso_write_unreserved(w, "unreserved_resources", a->total);
-    mu_jw_key(w, "reserved_resources_allocated");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "reserved_resources_allocated");
     mu_jw_object_end(w);
     mso_write_unreserved(w, "unreserved_resources_allocated", a->used);
-    mu_jw_key(w, "resource_providers");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "resource_providers");
     mu_jw_array_end(w);
     mso_write_attributes(w, a->attributes);
     if (a->drain == MU_DRAINING) {
@@ -248,9 +241,7 @@ static void write_agent(void *arg, const void *data)
     if (a->master != NULL) {
         write_master(w, a->master);
     }
-    if (a->waiting_for != NULL) {
-        mu_jw_kv_string(w, "waiting_for", a->waiting_for);
-    }
+    plug_kv_optional(w, "waiting_for", a->waiting_for);
 }
 
 void mso_on_agent_state(void *arg,

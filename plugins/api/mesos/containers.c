@@ -6,6 +6,7 @@
 
 #include "answers.h"
 #include "common/alloc.h"
+#include "common/json_members.h"
 #include "objects.h"
 #include "task.h"
 
@@ -85,8 +86,7 @@ write_statistics(struct mu_jw *w, const struct reading *r, const struct mu_task_
     mem = mem > 0
               ? mem
               : (uint64_t)mu_resources_scalar(&t->resources, "mem") * 1024 * 1024 / 1000;
-    mu_jw_key(w, "statistics");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "statistics");
     mso_write_time(w, "timestamp", r->wall_ms);
     /* Zero means that the containerizer does not count processes. */
     if (r->usage.processes > 0) {
@@ -96,19 +96,15 @@ write_statistics(struct mu_jw *w, const struct reading *r, const struct mu_task_
     write_secs(w, "cpus_system_time_secs", r->usage.cpu_system_us);
     mu_jw_key(w, "cpus_limit");
     mu_jw_milli_double(w, cpus);
-    mu_jw_key(w, "mem_limit_bytes");
-    mu_jw_uint(w, mem);
-    mu_jw_key(w, "mem_rss_bytes");
-    mu_jw_uint(w, r->usage.mem_rss_bytes);
+    plug_kv_uint(w, "mem_limit_bytes", mem);
+    plug_kv_uint(w, "mem_rss_bytes", r->usage.mem_rss_bytes);
     mu_jw_object_end(w);
 }
 
 static void write_status(struct mu_jw *w, const struct mu_local_task_row *t)
 {
-    mu_jw_key(w, "status");
-    mu_jw_object_begin(w);
-    mu_jw_key(w, "container_id");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "status");
+    plug_kv_object(w, "container_id");
     mu_jw_kv_string(w, "value", t->container->s);
     mu_jw_object_end(w);
     if (t->pid > 0) {
@@ -268,8 +264,7 @@ static void write_pending(void *arg, const void *data)
     }
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "operation", "launch");
-    mu_jw_key(w, "args");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "args");
     mu_jw_kv_string(w, "containerId", t->container->s);
     mu_jw_object_end(w);
     mu_jw_object_end(w);
@@ -284,8 +279,7 @@ void mso_on_containerizer(void *arg,
     struct mso_object o;
     mso_viewer_init(route, req, &viewer);
     mso_object_begin(&o);
-    mu_jw_key(&o.w, "pending");
-    mu_jw_array_begin(&o.w);
+    plug_kv_array(&o.w, "pending");
     (void)plug_view(&viewer, MU_Q_LOCAL_TASKS, NULL, write_pending, &o.w);
     mu_jw_array_end(&o.w);
     mso_object_reply(&o, route->mso, x);

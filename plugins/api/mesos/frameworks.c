@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "answers.h"
+#include "common/json_members.h"
 #include "objects.h"
 #include "resources.h"
 #include "task.h"
@@ -33,8 +34,7 @@ static void begin_tasks(struct mso_frameworks *f, const char *id)
         mu_jw_array_begin(&f->apart[i].w);
     }
     f->tasks = plug_read_begin(f->v, MU_Q_TASKS, id);
-    mu_jw_key(f->w, "tasks");
-    mu_jw_array_begin(f->w);
+    plug_kv_array(f->w, "tasks");
 }
 
 static void end_tasks(struct mso_frameworks *f)
@@ -63,8 +63,7 @@ static void write_offer(void *arg, const void *data)
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "id", o->id);
     mu_jw_kv_string(w, "framework_id", o->framework_id);
-    mu_jw_key(w, "allocation_info");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "allocation_info");
     mu_jw_kv_string(w, "role", o->role);
     mu_jw_object_end(w);
     mu_jw_kv_string(w, "slave_id", o->agent_id);
@@ -77,8 +76,7 @@ static void write_offer(void *arg, const void *data)
 static void
 write_strings(struct mu_jw *w, const char *key, const char *const *v, size_t count)
 {
-    mu_jw_key(w, key);
-    mu_jw_array_begin(w);
+    plug_kv_array(w, key);
     for (size_t i = 0; i < count; i++) {
         mu_jw_string(w, v[i]);
     }
@@ -133,9 +131,7 @@ static void begin_framework(void *arg, const void *data)
     if (f->reregistered_ms != 0) {
         mso_write_time(w, "reregistered_time", f->reregistered_ms);
     }
-    if (f->principal != NULL) {
-        mu_jw_kv_string(w, "principal", f->principal);
-    }
+    plug_kv_optional(w, "principal", f->principal);
     write_sum(w, f);
     if (f->has_many_roles) {
         write_strings(w, "roles", f->roles, f->role_count);
@@ -159,20 +155,15 @@ static void write_labels(void *arg, const void *data)
 /* Environment variables can hold secrets, so they are left out. */
 static void write_command(struct mu_jw *w, const struct mu_command *c)
 {
-    mu_jw_key(w, "command");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "command");
     mu_jw_kv_bool(w, "shell", c->shell);
-    if (c->value != NULL) {
-        mu_jw_kv_string(w, "value", c->value);
-    }
-    mu_jw_key(w, "argv");
-    mu_jw_array_begin(w);
+    plug_kv_optional(w, "value", c->value);
+    plug_kv_array(w, "argv");
     for (size_t i = 0; i < c->args.count; i++) {
         mu_jw_string(w, c->args.v[i]);
     }
     mu_jw_array_end(w);
-    mu_jw_key(w, "uris");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "uris");
     for (size_t i = 0; i < c->uris.count; i++) {
         mu_jw_object_begin(w);
         mu_jw_kv_string(w, "value", c->uris.v[i].uri);
@@ -211,8 +202,7 @@ static void write_executor(void *arg, const void *row)
 static void
 write_executors(const struct plug_viewer *v, struct mu_jw *w, const char *framework_id)
 {
-    mu_jw_key(w, "executors");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "executors");
     (void)plug_view(v, MU_Q_EXECUTORS, framework_id, write_executor, w);
     mu_jw_array_end(w);
 }
@@ -221,8 +211,7 @@ write_executors(const struct plug_viewer *v, struct mu_jw *w, const char *framew
 static void end_framework(struct mso_frameworks *f, const char *id)
 {
     struct mu_jw *w = f->w;
-    mu_jw_key(w, "offers");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "offers");
     (void)plug_view(f->v, MU_Q_OFFERS, id, write_offer, w);
     mu_jw_array_end(w);
     write_executors(f->v, w, id);
@@ -284,8 +273,7 @@ int mso_frameworks_write(struct mso_frameworks *f)
         return 1;
     }
     if (f->at == 0) {
-        mu_jw_key(f->w, keys[f->list]);
-        mu_jw_array_begin(f->w);
+        plug_kv_array(f->w, keys[f->list]);
     }
     if (id == NULL) {
         mu_jw_array_end(f->w);

@@ -8,6 +8,7 @@
 
 #include "answers.h"
 #include "common/alloc.h"
+#include "common/json_members.h"
 #include "common/leadership.h"
 #include "common/pieces.h"
 #include "frameworks.h"
@@ -38,8 +39,7 @@ static void write_leader(struct mu_jw *w, const struct mu_member *leader)
     /* Older clients parse this address. leader_info has the same data in separate
      * members. */
     mu_jw_kv_string(w, "leader", pid);
-    mu_jw_key(w, "leader_info");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "leader_info");
     mu_jw_kv_string(w, "id", leader->id);
     mu_jw_kv_string(w, "pid", pid);
     mu_jw_kv_int(w, "port", leader->port);
@@ -88,8 +88,7 @@ static void write_registry(const struct plug_viewer *v, struct mu_jw *w)
 {
     /* Muster adds this member, which Mesos does not have. It shows the state of this
      * master's registry. */
-    mu_jw_key(w, "registry");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "registry");
     (void)plug_view(v, MU_Q_REGISTRY, NULL, write_store, w);
     mu_jw_object_end(w);
 }
@@ -260,8 +259,7 @@ void mso_on_master_registry(void *arg,
 
 static void write_id(struct mu_jw *w, const char *id)
 {
-    mu_jw_key(w, "id");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "id");
     mu_jw_kv_string(w, "value", id);
     mu_jw_object_end(w);
 }
@@ -270,8 +268,7 @@ static void write_master_info(void *arg, const void *row)
 {
     struct mu_jw *w = arg;
     const struct mu_master_row *m = row;
-    mu_jw_key(w, "info");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "info");
     mu_jw_kv_string(w, "id", m->id);
     mu_jw_kv_string(w, "hostname", m->hostname);
     mu_jw_kv_int(w, "port", m->port);
@@ -284,8 +281,7 @@ static void write_agent(void *arg, const void *row)
     struct mu_jw *w = arg;
     const struct mu_agent_row *a = row;
     mu_jw_object_begin(w);
-    mu_jw_key(w, "info");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "info");
     write_id(w, a->id);
     mu_jw_kv_string(w, "hostname", a->hostname);
     mu_jw_kv_int(w, "port", a->port);
@@ -304,8 +300,7 @@ static void write_weight(void *arg, const void *row)
     const struct mu_role_row *r = row;
     if (r->weight_milli != 1000) {
         mu_jw_object_begin(w);
-        mu_jw_key(w, "info");
-        mu_jw_object_begin(w);
+        plug_kv_object(w, "info");
         mu_jw_kv_string(w, "role", r->name);
         mu_jw_key(w, "weight");
         mu_jw_milli_double(w, (int64_t)r->weight_milli);
@@ -317,11 +312,9 @@ static void write_weight(void *arg, const void *row)
 static void
 write_quantities(struct mu_jw *w, const char *key, const struct mu_resources *r)
 {
-    mu_jw_key(w, key);
-    mu_jw_object_begin(w);
+    plug_kv_object(w, key);
     for (size_t i = 0; i < r->count; i++) {
-        mu_jw_key(w, r->v[i].name);
-        mu_jw_object_begin(w);
+        plug_kv_object(w, r->v[i].name);
         mu_jw_key(w, "value");
         mu_jw_milli_double(w, r->v[i].scalar_milli);
         mu_jw_object_end(w);
@@ -348,8 +341,7 @@ static void write_list(const struct plug_viewer *v,
                        uint32_t type,
                        mu_row_cb write)
 {
-    mu_jw_key(w, key);
-    mu_jw_array_begin(w);
+    plug_kv_array(w, key);
     (void)plug_view(v, type, NULL, write, w);
     mu_jw_array_end(w);
 }
@@ -367,12 +359,10 @@ void mso_on_registrar(void *arg,
     }
     mso_viewer_init(r, req, &v);
     mso_object_begin(&o);
-    mu_jw_key(&o.w, "master");
-    mu_jw_object_begin(&o.w);
+    plug_kv_object(&o.w, "master");
     (void)plug_view(&v, MU_Q_MASTER, NULL, write_master_info, &o.w);
     mu_jw_object_end(&o.w);
-    mu_jw_key(&o.w, "slaves");
-    mu_jw_object_begin(&o.w);
+    plug_kv_object(&o.w, "slaves");
     write_list(&v, &o.w, "slaves", MU_Q_AGENTS, write_agent);
     mu_jw_object_end(&o.w);
     write_list(&v, &o.w, "weights", MU_Q_ROLES, write_weight);

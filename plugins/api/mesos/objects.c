@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "common/json_members.h"
+
 void mso_write_time(struct mu_jw *w, const char *key, int64_t wall_ms)
 {
     mu_jw_key(w, key);
@@ -12,8 +14,7 @@ void mso_write_time(struct mu_jw *w, const char *key, int64_t wall_ms)
 /* Attributes that are numbers are written as numbers. */
 void mso_write_attributes(struct mu_jw *w, const struct mu_pairs *p)
 {
-    mu_jw_key(w, "attributes");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "attributes");
     for (size_t i = 0; p != NULL && i < p->count; i++) {
         int64_t milli;
         mu_jw_key(w, p->v[i].key);
@@ -28,8 +29,7 @@ void mso_write_attributes(struct mu_jw *w, const struct mu_pairs *p)
 
 void mso_write_labels(struct mu_jw *w, const struct mu_pairs *labels)
 {
-    mu_jw_key(w, "labels");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "labels");
     for (size_t i = 0; i < labels->count; i++) {
         mu_jw_object_begin(w);
         mu_jw_kv_string(w, "key", labels->v[i].key);
@@ -74,8 +74,7 @@ void mso_write_flags(const struct plug_viewer *v, struct mu_jw *w)
     if (!plug_may(v, MU_ACTION_VIEW_FLAGS, NULL)) {
         return;
     }
-    mu_jw_key(w, "flags");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "flags");
     (void)plug_view(v, MU_Q_FLAGS, NULL, write_flag, w);
     mu_jw_object_end(w);
 }
@@ -93,14 +92,11 @@ void mso_write_build(struct mu_jw *w)
 
 void mso_write_waiting(struct mu_jw *w, const char *what)
 {
-    if (what != NULL) {
-        mu_jw_kv_string(w, "waiting_for", what);
-    }
+    plug_kv_optional(w, "waiting_for", what);
 }
 
 void mso_write_empty(struct mu_jw *w, const char *key)
 {
-    mu_jw_key(w, key);
-    mu_jw_array_begin(w);
+    plug_kv_array(w, key);
     mu_jw_array_end(w);
 }

@@ -1,7 +1,7 @@
 /* See query.h. */
 #include "query.h"
 
-#include <string.h>
+#include "base/parse.h"
 
 const char *
 mso_query_id(const struct mu_http_request *req, const char *name, char out[MU_ID_MAX])
@@ -20,13 +20,7 @@ size_t
 mso_query_size(const struct mu_http_request *req, const char *name, size_t otherwise)
 {
     char text[19]; /* 18 digits always fit into 64 bits */
-    size_t number = 0;
+    uint64_t number = 0;
     int len = mu_http_query_get(req->query, name, 0, text, sizeof(text));
-    if (len <= 0 || text[strspn(text, "0123456789")] != '\0') {
-        return otherwise;
-    }
-    for (const char *p = text; *p != '\0'; p++) {
-        number = number * 10 + (size_t)(*p - '0');
-    }
-    return number;
+    return len > 0 && mu_parse_u64(text, &number, NULL) == 0 ? (size_t)number : otherwise;
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "common/json_members.h"
 #include "common/resource_details.h"
 
 #define TEXT_MAX ((size_t)1024 * 1024)
@@ -121,8 +122,7 @@ void mso_write_resources(struct mu_jw *w, const char *key, const struct mu_resou
 
 void mso_write_quantities(struct mu_jw *w, const char *key, const struct mu_resources *r)
 {
-    mu_jw_key(w, key);
-    mu_jw_object_begin(w);
+    plug_kv_object(w, key);
     for (size_t i = 0; i < r->count;) {
         i += write_sum(w, r, i);
     }
@@ -202,8 +202,7 @@ static void write_by_role(struct mu_jw *w,
                           const struct mu_resources *r,
                           write_cb write)
 {
-    mu_jw_key(w, key);
-    mu_jw_object_begin(w);
+    plug_kv_object(w, key);
     for (size_t i = 0; i < r->count; i++) {
         if (begins_a_role(r, i)) {
             char *role = plug_copy(r->v[i].role, role_len(r->v[i].role));
@@ -230,16 +229,12 @@ void mso_write_reserved(struct mu_jw *w, const char *key, const struct mu_resour
 
 static void write_ranges(struct mu_jw *w, const struct mu_resource *r)
 {
-    mu_jw_key(w, "ranges");
-    mu_jw_object_begin(w);
-    mu_jw_key(w, "range");
-    mu_jw_array_begin(w);
+    plug_kv_object(w, "ranges");
+    plug_kv_array(w, "range");
     for (size_t i = 0; i < r->range_count; i++) {
         mu_jw_object_begin(w);
-        mu_jw_key(w, "begin");
-        mu_jw_uint(w, r->ranges[i].begin);
-        mu_jw_key(w, "end");
-        mu_jw_uint(w, r->ranges[i].end);
+        plug_kv_uint(w, "begin", r->ranges[i].begin);
+        plug_kv_uint(w, "end", r->ranges[i].end);
         mu_jw_object_end(w);
     }
     mu_jw_array_end(w);
@@ -248,10 +243,8 @@ static void write_ranges(struct mu_jw *w, const struct mu_resource *r)
 
 static void write_set(struct mu_jw *w, const struct mu_resource *r)
 {
-    mu_jw_key(w, "set");
-    mu_jw_object_begin(w);
-    mu_jw_key(w, "item");
-    mu_jw_array_begin(w);
+    plug_kv_object(w, "set");
+    plug_kv_array(w, "item");
     for (size_t i = 0; i < r->item_count; i++) {
         mu_jw_string(w, r->items[i]);
     }
@@ -268,8 +261,7 @@ static void write_one(struct mu_jw *w, const struct mu_resource *r)
     mu_jw_kv_string(w, "name", r->name);
     mu_jw_kv_string(w, "type", types[r->type]);
     if (r->type == MU_VALUE_SCALAR) {
-        mu_jw_key(w, "scalar");
-        mu_jw_object_begin(w);
+        plug_kv_object(w, "scalar");
         mu_jw_key(w, "value");
         mu_jw_milli_double(w, r->scalar_milli);
         mu_jw_object_end(w);

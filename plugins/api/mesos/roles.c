@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "answers.h"
+#include "common/json_members.h"
 #include "leader.h"
 #include "resources.h"
 
@@ -33,8 +34,7 @@ static void write_consumed(struct mu_jw *w, const struct mu_role_row *r)
 static void write_quota(struct mu_jw *w, const struct mu_role_row *r)
 {
     static const struct mu_resources none;
-    mu_jw_key(w, "quota");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "quota");
     mu_jw_kv_string(w, "role", r->name);
     mso_write_quantities(w, "guarantee", r->guarantee != NULL ? r->guarantee : &none);
     mso_write_quantities(w, "limit", r->limit != NULL ? r->limit : &none);
@@ -64,8 +64,7 @@ static void write_role(void *arg, const void *row)
     mso_write_quantities(w, "allocated", r->allocated);
     mso_write_quantities(w, "offered", r->offered);
     mso_write_quantities(w, "reserved", r->reserved);
-    mu_jw_key(w, "frameworks");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "frameworks");
     for (size_t i = 0; i < r->framework_count; i++) {
         mu_jw_string(w, r->frameworks[i]);
     }
@@ -85,8 +84,7 @@ void mso_on_roles(void *arg,
     }
     mso_viewer_init(r, req, &v);
     mso_object_begin(&o);
-    mu_jw_key(&o.w, "roles");
-    mu_jw_array_begin(&o.w);
+    plug_kv_array(&o.w, "roles");
     (void)plug_view(&v, MU_Q_ROLES, NULL, write_role, &o.w);
     mu_jw_array_end(&o.w);
     mso_object_reply(&o, r->mso, x);

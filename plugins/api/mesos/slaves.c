@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "common/json_members.h"
 #include "objects.h"
 #include "resources.h"
 
@@ -29,8 +30,7 @@ void mso_write_drain_config(struct mu_jw *w, const struct mu_agent_row *a)
     mu_jw_object_begin(w);
     mu_jw_kv_bool(w, "mark_gone", a->drain_marks_gone);
     if (a->drain_has_grace) {
-        mu_jw_key(w, "max_grace_period");
-        mu_jw_object_begin(w);
+        plug_kv_object(w, "max_grace_period");
         mu_jw_kv_int(w, "nanoseconds", (int64_t)a->drain_grace_ms * 1000000);
         mu_jw_object_end(w);
     }
@@ -60,8 +60,7 @@ void mso_write_slave_members(struct mu_jw *w, const struct mu_agent_row *a)
     mu_jw_kv_bool(w, "active", a->active);
     mu_jw_kv_bool(w, "deactivated", a->deactivated);
     if (a->drain != MU_DRAIN_NONE) {
-        mu_jw_key(w, "drain_info");
-        mu_jw_object_begin(w);
+        plug_kv_object(w, "drain_info");
         mu_jw_kv_string(w, "state", a->drain == MU_DRAINING ? "DRAINING" : "DRAINED");
         mu_jw_key(w, "config");
         mso_write_drain_config(w, a);
@@ -131,8 +130,7 @@ int mso_slaves_write(struct mso_slaves *s)
     }
     const struct mu_strings *ids = &s->ids[s->list];
     if (s->at == 0) {
-        mu_jw_key(s->w, keys[s->list]);
-        mu_jw_array_begin(s->w);
+        plug_kv_array(s->w, keys[s->list]);
     }
     for (int i = 0; i < AGENTS_AT_ONCE && s->at < ids->count; i++) {
         (void)plug_view(s->v, MU_Q_AGENTS, ids->v[s->at++], write_slave, s);

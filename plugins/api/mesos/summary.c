@@ -14,6 +14,7 @@
 
 #include "answers.h"
 #include "common/alloc.h"
+#include "common/json_members.h"
 #include "common/leadership.h"
 #include "common/pieces.h"
 #include "frameworks.h"
@@ -146,8 +147,7 @@ static void write_agent(void *arg, const void *row)
     mu_jw_object_begin(w);
     mso_write_slave_members(w, row);
     write_counts(w, &a->tasks);
-    mu_jw_key(w, "framework_ids");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "framework_ids");
     for (size_t i = 0; i < a->count; i++) {
         mu_jw_string(w, a->frameworks[i]);
     }
@@ -179,8 +179,7 @@ static void write_framework(void *arg, const void *row)
     mu_jw_object_begin(w);
     mso_write_framework_head(w, row);
     write_counts(w, &f->tasks);
-    mu_jw_key(w, "slave_ids");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "slave_ids");
     for (size_t i = 0; i < f->count; i++) {
         mu_jw_string(w, s->agents[f->agents[i]].id);
     }
@@ -213,8 +212,7 @@ static void destroy(struct plug_pieces *p)
 
 static void write_list(struct summary *s, const char *key, uint32_t type, mu_row_cb write)
 {
-    mu_jw_key(&s->w, key);
-    mu_jw_array_begin(&s->w);
+    plug_kv_array(&s->w, key);
     (void)plug_view(&s->viewer, type, NULL, write, s);
     mu_jw_array_end(&s->w);
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/json_members.h"
 #include "objects.h"
 #include "resources.h"
 
@@ -14,11 +15,9 @@ void mso_write_network_infos(struct mu_jw *w, const struct mu_task_status *s)
     }
     /* This is the structure of Mesos' message ContainerStatus. Service discovery reads
      * the address of the task here. */
-    mu_jw_key(w, "network_infos");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "network_infos");
     mu_jw_object_begin(w);
-    mu_jw_key(w, "ip_addresses");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "ip_addresses");
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "protocol", strchr(s->ip, ':') != NULL ? "IPv6" : "IPv4");
     mu_jw_kv_string(w, "ip_address", s->ip);
@@ -33,11 +32,9 @@ static void write_status(struct mu_jw *w, const struct mu_task_status *s)
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "state", mu_task_state_name((enum mu_task_state)s->state));
     mso_write_time(w, "timestamp", s->wall_ms);
-    mu_jw_key(w, "container_status");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "container_status");
     if (s->container_id.s[0] != '\0') {
-        mu_jw_key(w, "container_id");
-        mu_jw_object_begin(w);
+        plug_kv_object(w, "container_id");
         mu_jw_kv_string(w, "value", s->container_id.s);
         mu_jw_object_end(w);
     }
@@ -55,12 +52,10 @@ static void write_container(struct mu_jw *w, const struct mu_container_info *c)
     /* The first element stands for a task that names no network. Mesos then uses the
      * host's network. */
     static const char *const networks[] = {"HOST", "HOST", "BRIDGE", "NONE", "USER"};
-    mu_jw_key(w, "container");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "container");
     mu_jw_kv_string(w, "type", c->type == MU_CONTAINER_DOCKER ? "DOCKER" : "MESOS");
     if (c->image != NULL) {
-        mu_jw_key(w, "docker");
-        mu_jw_object_begin(w);
+        plug_kv_object(w, "docker");
         mu_jw_kv_string(w, "image", c->image);
         mu_jw_kv_string(w, "network", networks[c->network]);
         mu_jw_kv_bool(w, "privileged", c->privileged);
@@ -84,8 +79,7 @@ static void write_limit(struct mu_jw *w, const char *key, int64_t milli)
 static void write_limits(struct mu_jw *w, const struct mu_limits *l)
 {
     if (l->cpus_milli != 0 || l->mem_milli != 0) {
-        mu_jw_key(w, "limits");
-        mu_jw_object_begin(w);
+        plug_kv_object(w, "limits");
         write_limit(w, "cpus", l->cpus_milli);
         write_limit(w, "mem", l->mem_milli);
         mu_jw_object_end(w);
@@ -115,8 +109,7 @@ static void write_probe(struct mu_jw *w, const struct mu_check *c)
 {
     if (c->protocol == MU_CHECK_COMMAND) {
         mu_jw_kv_string(w, "type", "COMMAND");
-        mu_jw_key(w, "command");
-        mu_jw_object_begin(w);
+        plug_kv_object(w, "command");
         mu_jw_kv_bool(w, "shell", true);
         mu_jw_kv_string(w, "value", c->command);
         mu_jw_object_end(w);
@@ -124,8 +117,7 @@ static void write_probe(struct mu_jw *w, const struct mu_check *c)
     }
     bool is_tcp = c->protocol == MU_CHECK_TCP;
     mu_jw_kv_string(w, "type", is_tcp ? "TCP" : "HTTP");
-    mu_jw_key(w, is_tcp ? "tcp" : "http");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, is_tcp ? "tcp" : "http");
     mu_jw_kv_int(w, "port", c->port);
     if (!is_tcp) {
         mu_jw_kv_string(w, "scheme", c->protocol == MU_CHECK_HTTPS ? "https" : "http");
@@ -141,8 +133,7 @@ static void write_health_check(struct mu_jw *w, const struct mu_checks *checks)
     for (size_t i = 0; i < checks->count; i++) {
         const struct mu_check *c = &checks->v[i];
         if (c->purpose == MU_CHECK_HEALTH) {
-            mu_jw_key(w, "health_check");
-            mu_jw_object_begin(w);
+            plug_kv_object(w, "health_check");
             write_seconds(w, "delay_seconds", c->delay_ms);
             write_seconds(w, "interval_seconds", c->interval_ms);
             write_seconds(w, "timeout_seconds", c->timeout_ms);
@@ -169,15 +160,12 @@ void mso_write_task(struct mu_jw *w, const struct mso_task *t)
     mso_write_resources(w, "resources", &info->resources);
     write_limits(w, &info->limits);
     write_role(w, t);
-    mu_jw_key(w, "statuses");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "statuses");
     for (size_t i = 0; i < t->count; i++) {
         write_status(w, &t->statuses[i]);
     }
     mu_jw_array_end(w);
-    if (info->command.user != NULL) {
-        mu_jw_kv_string(w, "user", info->command.user);
-    }
+    plug_kv_optional(w, "user", info->command.user);
     if (info->labels.count > 0) {
         mso_write_labels(w, &info->labels);
     }

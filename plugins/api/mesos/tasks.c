@@ -11,6 +11,7 @@
 
 #include "answers.h"
 #include "common/alloc.h"
+#include "common/json_members.h"
 #include "leader.h"
 #include "query.h"
 #include "task.h"
@@ -159,8 +160,7 @@ static void write_task(void *arg, const void *row)
 static void write_page(struct page *p, struct mso_object *o)
 {
     sort(p, by_place);
-    mu_jw_key(&o->w, "tasks");
-    mu_jw_array_begin(&o->w);
+    plug_kv_array(&o->w, "tasks");
     for (size_t i = 0; i < p->count && !p->text.overflow; i++) {
         mu_jw_raw(&o->w, p->text.data + p->v[i].begin, p->v[i].end - p->v[i].begin);
     }

@@ -8,6 +8,8 @@
 #include <muster/json_writer.h>
 
 #include "common/alloc.h"
+#include "common/json_members.h"
+#include "common/list.h"
 #include "common/viewer.h"
 #include "websocket.h"
 
@@ -73,12 +75,10 @@ write_news(const struct news *n, const struct plug_viewer *v, struct mu_buf *out
     size_t visible = 0;
     mu_jw_init(&w, out);
     mu_jw_object_begin(&w);
-    mu_jw_key(&w, "changed");
-    mu_jw_object_begin(&w);
+    plug_kv_object(&w, "changed");
     /* If the message lists no apps, the page must assume that all have changed. */
     if (n->apps.count > 0 && n->apps.count <= APPS_MAX) {
-        mu_jw_key(&w, "apps");
-        mu_jw_array_begin(&w);
+        plug_kv_array(&w, "apps");
         for (size_t i = 0; i < n->apps.count; i++) {
             if (v->sees_apps || plug_may(v, MU_ACTION_VIEW_APPS, n->apps.v[i])) {
                 mu_jw_string(&w, n->apps.v[i]);
@@ -219,11 +219,7 @@ static void on_closed(void *arg)
 {
     struct reader *r = arg;
     struct news *n = r->news;
-    struct reader **at = &n->readers;
-    while (*at != r) {
-        at = &(*at)->next;
-    }
-    *at = r->next;
+    PLUG_UNLINK(&n->readers, r);
     free_reader(r);
     n->reader_count--;
     if (n->readers == NULL) {

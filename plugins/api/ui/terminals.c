@@ -10,6 +10,7 @@
 
 #include "common/alloc.h"
 #include "common/http_wire.h"
+#include "common/list.h"
 #include "common/task_place.h"
 #include "websocket.h"
 
@@ -36,11 +37,7 @@ struct terminals {
 
 static void release(struct terminal *t)
 {
-    struct terminal **at = &t->all->list;
-    while (*at != t) {
-        at = &(*at)->next;
-    }
-    *at = t->next;
+    PLUG_UNLINK(&t->all->list, t);
     t->all->count--;
     plug_answer_release(&t->answer);
     free(t);

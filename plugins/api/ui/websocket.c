@@ -11,6 +11,7 @@
 
 #include <muster/buf.h>
 
+#include "base/base64.h"
 #include "common/alloc.h"
 
 /* Limit for frames queued for a browser that does not read. The owner of a websocket
@@ -165,9 +166,6 @@ static struct websocket *refuse(const struct mu_host *host, struct mu_http_excha
  * of the hash do not matter. OpenSSL has SHA-1 too, but using it would add 2 MB of memory
  * to each idle master. */
 
-/* Base64 of a SHA-1 hash, with its NUL byte. */
-enum { PROOF_SIZE = 29 };
-
 /* The key and the GUID have 60 bytes. With the end mark and the length, they fill two
  * blocks. */
 enum { KEY_LEN = 24, BLOCK = 64, BLOCKS = 2, HASH = 20 };
@@ -227,25 +225,16 @@ static void hash(const char *text, unsigned char out[HASH])
     }
 }
 
-/* Write the value of Sec-WebSocket-Accept that belongs to the browser's
+/* Append the value of Sec-WebSocket-Accept that belongs to the browser's
  * Sec-WebSocket-Key. A key has 24 characters. Any further characters are ignored. */
-static void proof_of(const char *key, char out[PROOF_SIZE])
+static void append_proof(const char *key, struct mu_buf *out)
 {
-    static const char digits[] =
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     char text[BLOCK];
-    unsigned char sum[HASH + 1] = {0}; /* base64 takes 3 bytes at a time */
+    unsigned char sum[HASH];
     (void)snprintf(text, sizeof(text), "%.*s258EAFA5-E914-47DA-95CA-C5AB0DC85B11",
                    KEY_LEN, key);
     hash(text, sum);
-    for (size_t i = 0; i < PROOF_SIZE - 1; i++) {
-        size_t at = i / 4 * 3;
-        uint32_t bits =
-            (uint32_t)sum[at] << 16 | (uint32_t)sum[at + 1] << 8 | sum[at + 2];
-        out[i] = digits[bits >> (18 - 6 * (i % 4)) & 63];
-    }
-    out[PROOF_SIZE - 2] = '='; /* padding: the hash has 20 bytes, not 21 */
-    out[PROOF_SIZE - 1] = '\0';
+    base64_append(out, sum, HASH, BASE64_PADDED);
 }
 
 struct websocket *websocket_accept(const struct mu_host *host,
@@ -264,15 +253,13 @@ struct websocket *websocket_accept(const struct mu_host *host,
         strcmp(header(req, "sec-websocket-version"), "13") != 0) {
         return refuse(host, x);
     }
-    char proof[PROOF_SIZE];
-    proof_of(key, proof);
     struct mu_buf head;
     mu_buf_init(&head, 1024);
     (void)mu_buf_puts(&head, "HTTP/1.1 101 Switching Protocols\r\n"
                              "Upgrade: websocket\r\n"
                              "Connection: Upgrade\r\n"
                              "Sec-WebSocket-Accept: ");
-    (void)mu_buf_puts(&head, proof);
+    append_proof(key, &head);
     (void)mu_buf_puts(&head, "\r\n\r\n");
 
     struct websocket *w = PLUG_NEW(struct websocket);

@@ -9,6 +9,7 @@
 
 #include "common/alloc.h"
 #include "common/jobs.h"
+#include "common/list.h"
 
 struct nat_link {
     struct nat_link *next, *prev;
@@ -31,11 +32,7 @@ static struct nat_link *link_create(struct nat_instance *n)
 {
     struct nat_link *link = plug_alloc(sizeof(*link));
     link->n = n;
-    link->next = n->links;
-    if (n->links != NULL) {
-        n->links->prev = link;
-    }
-    n->links = link;
+    PLUG_DLIST_ADD(&n->links, link);
     /* An open link counts as a job, so that the plugin's stop waits for it. */
     plug_jobs_begin(&n->jobs);
     return link;
@@ -44,14 +41,7 @@ static struct nat_link *link_create(struct nat_instance *n)
 static void link_free(struct nat_link *link)
 {
     struct nat_instance *n = link->n;
-    if (link->prev != NULL) {
-        link->prev->next = link->next;
-    } else {
-        n->links = link->next;
-    }
-    if (link->next != NULL) {
-        link->next->prev = link->prev;
-    }
+    PLUG_DLIST_REMOVE(&n->links, link);
     free(link->rx);
     free(link);
     plug_jobs_end(&n->jobs);

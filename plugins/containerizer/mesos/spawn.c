@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "common/alloc.h"
+#include "common/files.h"
 #include "instance.h"
 
 #define NAMESPACES ((unsigned long)(CLONE_NEWPID | CLONE_NEWNS))
@@ -181,12 +182,8 @@ static pid_t spawn(struct nat_spawn *s, int socket_fd)
     }
     pid_t pid = null >= 0 ? start_masked(s, c, group_fd) : -1;
     int err = errno;
-    if (null >= 0) {
-        close(null);
-    }
-    if (group_fd >= 0) {
-        close(group_fd);
-    }
+    plug_close(null);
+    plug_close(group_fd);
     (void)munmap(c, sizeof(*c));
     errno = err;
     return pid;

@@ -11,7 +11,9 @@
 
 #include "codec.h"
 #include "common/alloc.h"
+#include "common/files.h"
 #include "common/jobs.h"
+#include "common/list.h"
 #include "link.h"
 #include "spawn.h"
 
@@ -76,15 +78,6 @@ static int judge(const struct nat_tool *t, const char *output, char reason[REASO
     return -EIO;
 }
 
-static void take_off_list(struct nat_tool *t)
-{
-    struct nat_tool **slot = &t->n->tools;
-    while (*slot != t) {
-        slot = &(*slot)->next;
-    }
-    *slot = t->next;
-}
-
 /* Report the program's end to the caller, and free t. */
 static void settle(struct nat_tool *t)
 {
@@ -100,14 +93,10 @@ static void settle(struct nat_tool *t)
         nat_link_close(t->link);
         nat_reap(t->n, t->helper);
     }
-    take_off_list(t);
+    PLUG_UNLINK(&t->n->tools, t);
     t->cb(t->arg, status, has_answer ? output : reason);
-    if (t->output_fd >= 0) {
-        close(t->output_fd);
-    }
-    if (t->errors_fd >= 0) {
-        close(t->errors_fd);
-    }
+    plug_close(t->output_fd);
+    plug_close(t->errors_fd);
     free(errors);
     free(output);
     free(t->program);
@@ -249,9 +238,7 @@ static int spawn(struct nat_tool *t,
             ? mu_fail(err, -errno, "start '%s': %s", ask->argv[0], mu_strerror(-errno))
             : nat_spawn(s, err);
     s->fds = NULL; /* the array is local to this function */
-    if (input >= 0) {
-        close(input);
-    }
+    plug_close(input);
     return rc;
 }
 
@@ -335,26 +322,17 @@ bool nat_tool_written(const struct nat_tool *t, uint64_t *out_bytes)
     char path[64];
     char text[512];
     (void)snprintf(path, sizeof(path), "/proc/%" PRId64 "/io", t->pid); /* fits */
-    int fd = t->pid > 0 ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-    ssize_t len = fd < 0 ? -1 : read(fd, text, sizeof(text) - 1);
-    if (fd >= 0) {
-        close(fd);
-    }
-    if (len <= 0) {
+    if (t->pid <= 0 || plug_read_file(AT_FDCWD, path, text, sizeof(text)) <= 0) {
         return false;
     }
-    text[len] = '\0';
     /* The file has lines such as "wchar: 12345". */
     static const char name[] = "wchar: ";
     const char *at = strstr(text, name);
     if (at == NULL) {
         return false;
     }
-    uint64_t bytes = 0;
-    for (at += strlen(name); *at >= '0' && *at <= '9'; at++) {
-        bytes = bytes * 10 + (uint64_t)(*at - '0');
-    }
-    *out_bytes = bytes;
+    at += strlen(name);
+    *out_bytes = plug_scan_u64(&at);
     return true;
 }
 

@@ -16,6 +16,7 @@
 #include <search.h>
 
 #include "common/alloc.h"
+#include "common/list.h"
 
 struct rim_entry {
     /* The value follows the key in the same memory. NULL: delete the key. */
@@ -173,11 +174,7 @@ static void finish_commit(struct rim_request *r)
 static void finish_close(struct rim_request *r)
 {
     struct mu_registry_store *s = r->store;
-    struct mu_registry_store **at = &s->rim->stores;
-    while (*at != s) {
-        at = &(*at)->next;
-    }
-    *at = s->next;
+    PLUG_UNLINK(&s->rim->stores, s);
     if (s->map->writer == s) {
         s->map->writer = NULL;
     }

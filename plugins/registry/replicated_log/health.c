@@ -7,6 +7,7 @@
 
 #include <muster/time.h>
 
+#include "common/json_members.h"
 #include "paxos/health.h"
 
 static void gauge(const struct rlog_driver *d, const char *what, double value)
@@ -109,12 +110,6 @@ static void write_id(struct mu_jw *w, const char *key, uint64_t id)
     mu_jw_kv_string(w, key, text);
 }
 
-static void write_uint(struct mu_jw *w, const char *key, uint64_t value)
-{
-    mu_jw_key(w, key);
-    mu_jw_uint(w, value);
-}
-
 static void write_ms(struct mu_jw *w, const char *key, uint64_t us)
 {
     mu_jw_key(w, key);
@@ -127,9 +122,8 @@ static void write_times(const struct rlog_driver *d, struct mu_jw *w)
     if (!get_times(d, &t)) {
         return;
     }
-    mu_jw_key(w, "fsync");
-    mu_jw_object_begin(w);
-    write_uint(w, "count", t.groups);
+    plug_kv_object(w, "fsync");
+    plug_kv_uint(w, "count", t.groups);
     write_ms(w, "last_ms", t.last_us);
     write_ms(w, "max_ms", t.max_us);
     write_ms(w, "p50_ms", t.p50_us);
@@ -172,21 +166,19 @@ void rlog_health_describe(const struct rlog_driver *d, struct mu_jw *w)
     mu_jw_kv_string(w, "role", h.role);
     write_id(w, "replica_id", v.id);
     mu_jw_kv_bool(w, "votes", v.status == PAXOS_VOTING && v.failed == 0);
-    write_uint(w, "quorum", v.quorum);
-    mu_jw_key(w, "ballot");
-    mu_jw_object_begin(w);
-    write_uint(w, "epoch", v.promised.epoch);
-    write_uint(w, "round", v.promised.round);
+    plug_kv_uint(w, "quorum", v.quorum);
+    plug_kv_object(w, "ballot");
+    plug_kv_uint(w, "epoch", v.promised.epoch);
+    plug_kv_uint(w, "round", v.promised.round);
     write_id(w, "replica_id", v.promised.replica);
     mu_jw_object_end(w);
-    write_uint(w, "committed", v.committed);
-    write_uint(w, "last", h.last);
-    write_uint(w, "behind", h.behind);
-    write_uint(w, "waiting", v.in_flight + v.waiting);
-    write_uint(w, "size_bytes", d->host->journal_size(d->journal));
+    plug_kv_uint(w, "committed", v.committed);
+    plug_kv_uint(w, "last", h.last);
+    plug_kv_uint(w, "behind", h.behind);
+    plug_kv_uint(w, "waiting", v.in_flight + v.waiting);
+    plug_kv_uint(w, "size_bytes", d->host->journal_size(d->journal));
     write_times(d, w);
-    mu_jw_key(w, "members");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "members");
     for (size_t i = 0; i < h.count; i++) {
         write_member(d, &h.v[i], w);
     }

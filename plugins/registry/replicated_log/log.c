@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "common/alloc.h"
+#include "common/list.h"
 #include "map/codec.h"
 #include "paxos/rival.h"
 
@@ -245,11 +246,7 @@ static void answer_recover(struct rlog_log *log, struct rlog_request *r)
 static void answer_close(struct rlog_log *log, struct rlog_request *r)
 {
     struct mu_registry_store *s = r->store;
-    struct mu_registry_store **at = &log->stores;
-    while (*at != s) {
-        at = &(*at)->next;
-    }
-    *at = s->next;
+    PLUG_UNLINK(&log->stores, s);
     if (log->writer == s) {
         log->writer = NULL;
         rlog_driver_resign(&log->driver);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "common/alloc.h"
+#include "common/files.h"
 #include "map/map.h"
 
 #define NAME_MAX_BYTES 64u
@@ -26,17 +27,6 @@ static char *join(const char *work_dir, const char *name, const char *suffix)
     return path;
 }
 
-static int sync_directory(const char *path)
-{
-    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0) {
-        return -errno;
-    }
-    int rc = fsync(fd) < 0 ? -errno : 0;
-    (void)close(fd); /* read-only: nothing can be lost */
-    return rc;
-}
-
 int rlog_paths_prepare(const struct mu_host *host, struct mu_error *err)
 {
     const char *work_dir = host->work_dir(host);
@@ -46,7 +36,7 @@ int rlog_paths_prepare(const struct mu_host *host, struct mu_error *err)
      * passwords. */
     if (mkdir(dir, 0700) == 0) {
         /* Without this, a crash could remove the new directory, and the log in it. */
-        rc = sync_directory(work_dir);
+        rc = plug_sync_dir(work_dir);
     } else if (errno != EEXIST) {
         rc = -errno;
     }

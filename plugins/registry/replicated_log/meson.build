@@ -7,4 +7,4 @@ rlog_paxos = files('paxos/effects.c', 'paxos/health.c', 'paxos/learner.c', 'paxo
     'paxos/replica/votes.c')
 plugin_list += {'registry_replicated_log': {'sources': [rlog_pure, rlog_paxos, rlog_survey,
     files('driver.c', 'health.c', 'log.c', 'log_tool/inspect.c', 'masters/incoming.c', 'masters/links.c', 'masters/outgoing.c', 'masters/zk_members.c', 'plugin.c', 'space.c', 'log_paths.c')],
-    'deps': [dep_zk_session]}}
+    'deps': [dep_common, dep_zk_session]}}

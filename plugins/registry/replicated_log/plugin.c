@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "common/alloc.h"
+#include "common/list.h"
 #include "health.h"
 #include "log.h"
 #include "log_paths.h"
@@ -106,11 +107,7 @@ static void on_gone(struct rlog_log *log)
     if (name != NULL) {
         name->is_resting = log->driver.status < 0;
     }
-    struct rlog_log **at = &p->logs;
-    while (*at != log) {
-        at = &(*at)->next;
-    }
-    *at = log->next;
+    PLUG_UNLINK(&p->logs, log);
 }
 
 static void on_log_failed(struct rlog_log *log)

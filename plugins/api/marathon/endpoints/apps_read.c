@@ -7,6 +7,7 @@
 #include <muster/json_writer.h>
 #include <muster/time.h>
 
+#include "common/json_members.h"
 #include "endpoints/app_view.h"
 #include "endpoints/lookup.h"
 #include "endpoints/selector.h"
@@ -135,8 +136,7 @@ void mrt_app_versions(struct mrt_request *rq)
     mu_buf_init(&body, ONE_APP_MAX);
     mu_jw_init(&w, &body);
     mu_jw_object_begin(&w);
-    mu_jw_key(&w, "versions");
-    mu_jw_array_begin(&w);
+    plug_kv_array(&w, "versions");
     int rc = plug_view(&rq->viewer, MU_Q_APP_VERSIONS, rq->id, on_version, &w);
     mu_jw_array_end(&w);
     mu_jw_object_end(&w);

@@ -10,6 +10,7 @@
 #include <muster/time.h>
 
 #include "common/alloc.h"
+#include "common/json_members.h"
 #include "definitions/codec_app.h"
 #include "definitions/codec_request.h"
 #include "definitions/json/problems.h"
@@ -427,8 +428,7 @@ static void answer_added(struct mrt_call *c, const struct mu_command_result *r)
     struct mu_jw w;
     mu_jw_init(&w, &c->body);
     mu_jw_object_begin(&w);
-    mu_jw_key(&w, "versions");
-    mu_jw_array_begin(&w);
+    plug_kv_array(&w, "versions");
     for (size_t i = r->app_count; i > 0; i--) {
         char text[MU_TIME_TEXT];
         mu_time_format(r->apps[i - 1]->version_ms, text);

@@ -8,6 +8,7 @@
 #include <muster/resources.h>
 #include <muster/time.h>
 
+#include "common/json_members.h"
 #include "common/prometheus.h"
 #include "events/callbacks.h"
 #include "marathon.h"
@@ -206,8 +207,7 @@ static void write_subscriber(struct mu_jw *w, const struct mu_strings *endpoints
     }
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "type", "http_callback");
-    mu_jw_key(w, "http_endpoints");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "http_endpoints");
     for (size_t i = 0; i < endpoints->count; i++) {
         mu_jw_string(w, endpoints->v[i]);
     }
@@ -254,8 +254,7 @@ void mrt_info(struct mrt_request *rq)
     write_keys(&w, sees_flags ? zookeeper_keys : no_keys, &flags);
     mu_jw_key(&w, "event_subscriber");
     write_subscriber(&w, sees_flags ? mrt_callbacks_endpoints(m) : NULL);
-    mu_jw_key(&w, "http_config");
-    mu_jw_object_begin(&w);
+    plug_kv_object(&w, "http_config");
     mu_jw_kv_int(&w, "http_port", self.port);
     mu_jw_key(&w, "https_port");
     write_number(&w, https_port(&flags), "0");
@@ -369,8 +368,7 @@ static void on_value(void *arg, const char *name, double value)
     if (is_counter(name) != l->counters) {
         return;
     }
-    mu_jw_key(l->w, name);
-    mu_jw_object_begin(l->w);
+    plug_kv_object(l->w, name);
     mu_jw_key(l->w, l->counters ? "count" : "value");
     mu_jw_double(l->w, value);
     mu_jw_object_end(l->w);
@@ -380,16 +378,14 @@ static void
 write_values(const struct plug_viewer *v, struct mu_jw *w, const char *key, bool counters)
 {
     struct list l = {w, counters};
-    mu_jw_key(w, key);
-    mu_jw_object_begin(w);
+    plug_kv_object(w, key);
     plug_view_metrics(v, on_value, &l);
     mu_jw_object_end(w);
 }
 
 static void write_none(struct mu_jw *w, const char *key)
 {
-    mu_jw_key(w, key);
-    mu_jw_object_begin(w);
+    plug_kv_object(w, key);
     mu_jw_object_end(w);
 }
 

@@ -4,6 +4,7 @@
 
 #include <muster/json_writer.h>
 
+#include "common/json_members.h"
 #include "definitions/json/members.h"
 #include "marathon.h"
 #include "requests/answer.h"
@@ -62,8 +63,7 @@ static void reasons_format(struct list *l, const struct mu_queue_row *q)
 static void offers_write(struct list *l, const struct mu_queue_row *q)
 {
     struct mu_jw *w = &l->w;
-    mu_jw_key(w, "processedOffersSummary");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "processedOffersSummary");
     mu_jw_kv_int(w, "processedOffersCount", (int64_t)q->offers_processed);
     mu_jw_kv_int(w, "unusedOffersCount", (int64_t)q->offers_unused);
     /* Marathon leaves out lastUnusedOfferAt until an offer has been declined, and
@@ -97,8 +97,7 @@ static void on_entry(void *arg, const void *row)
     }
     mu_jw_object_begin(w);
     mu_jw_kv_int(w, "count", q->count);
-    mu_jw_key(w, "delay");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "delay");
     /* Round up. Otherwise the last second would read 0, as if the delay were over. */
     mu_jw_kv_int(w, "timeLeftSeconds",
                  q->overdue ? 0 : (int64_t)((q->delay_left_ms + 999) / 1000));
@@ -107,8 +106,7 @@ static void on_entry(void *arg, const void *row)
     mrt_time_write(w, "since", q->since_ms);
     offers_write(l, q);
     if (l->with_offers) { /* the core keeps reasons, not the offers themselves */
-        mu_jw_key(w, "lastUnusedOffers");
-        mu_jw_array_begin(w);
+        plug_kv_array(w, "lastUnusedOffers");
         mu_jw_array_end(w);
     }
     if (l->with_waiting) {
@@ -136,8 +134,7 @@ void mrt_queue_list(struct mrt_request *rq)
     mu_buf_init(&l.reasons, REASONS_MAX);
     mu_jw_init(&l.w, &body);
     mu_jw_object_begin(&l.w);
-    mu_jw_key(&l.w, "queue");
-    mu_jw_array_begin(&l.w);
+    plug_kv_array(&l.w, "queue");
     /* Some clients wait until the queue is empty, and others show each app in the queue
      * as waiting. An app whose instances are already starting would mislead these
      * clients. So such an app is listed only with embed=waitingFor. */

@@ -8,6 +8,7 @@
 
 #include <muster/json_writer.h>
 
+#include "common/json_members.h"
 #include "definitions/app_id.h"
 #include "definitions/codec_request.h"
 #include "definitions/json/problems.h"
@@ -128,8 +129,7 @@ static int find_tasks(struct kill *k, const char *app_id)
     struct mrt_call *c = k->c;
     mu_jw_init(&k->w, &c->body);
     mu_jw_object_begin(&k->w);
-    mu_jw_key(&k->w, "tasks");
-    mu_jw_array_begin(&k->w);
+    plug_kv_array(&k->w, "tasks");
     int rc = plug_view(&c->rq.viewer, MU_Q_APP_TASKS, app_id, on_task, k);
     /* Search the instances of pods too. The task id of a pod's container selects the
      * whole instance. */

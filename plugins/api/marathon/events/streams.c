@@ -23,6 +23,7 @@
 #include <muster/json_writer.h>
 
 #include "common/alloc.h"
+#include "common/list.h"
 #include "events/event_json.h"
 #include "marathon.h"
 #include "requests/answer.h"
@@ -177,15 +178,6 @@ static void deliver_about(struct mrt *m, const char *name, const char *peer)
 
 /* ---- attaching and detaching ---- */
 
-static void unlink_stream(struct mrt_stream *s)
-{
-    struct mrt_stream **at = &s->m->streams;
-    while (*at != s) {
-        at = &(*at)->next;
-    }
-    *at = s->next;
-}
-
 static void free_stream(struct mrt_stream *s)
 {
     mu_strings_release(&s->types);
@@ -238,7 +230,7 @@ static void on_client_gone(void *arg)
 {
     struct mrt_stream *s = arg;
     struct mrt *m = s->m;
-    unlink_stream(s);
+    PLUG_UNLINK(&s->m->streams, s);
     deliver_about(m, "event_stream_detached", s->peer);
     free_stream(s);
     sweep(m);

@@ -7,6 +7,7 @@
 
 #include "common/alloc.h"
 #include "common/hops.h"
+#include "common/json_members.h"
 #include "definitions/json/members.h"
 #include "events/callbacks.h"
 #include "events/streams.h"
@@ -42,8 +43,7 @@ void mrt_subscriptions_list(struct mrt_request *rq)
     mu_buf_init(&body, BODY_MAX);
     mu_jw_init(&w, &body);
     mu_jw_object_begin(&w);
-    mu_jw_key(&w, "callbackUrls");
-    mu_jw_array_begin(&w);
+    plug_kv_array(&w, "callbackUrls");
     /* The URLs of --http_endpoints are not stored in the core, so list them
      * separately. */
     for (size_t i = 0; sees_urls && i < endpoints->count; i++) {

@@ -8,6 +8,7 @@
 #include <muster/time.h>
 
 #include "common/hops.h"
+#include "common/json_members.h"
 #include "requests/leader.h"
 
 enum { ERROR_BODY_MAX = 256 * 1024 };
@@ -276,8 +277,7 @@ static void answer_conflict(struct mrt *m,
                     "App is locked by one or more deployments. Override with the option "
                     "'?force=true'. View details at "
                     "'/v2/deployments/<DEPLOYMENT_ID>'.");
-    mu_jw_key(&w, "deployments");
-    mu_jw_array_begin(&w);
+    plug_kv_array(&w, "deployments");
     for (size_t i = 0; i < r->conflict_count; i++) {
         mu_jw_object_begin(&w);
         mu_jw_kv_string(&w, "id", r->conflicts[i]);

@@ -10,6 +10,7 @@
 
 #include "common/alloc.h"
 #include "common/hops.h"
+#include "common/list.h"
 #include "common/pieces.h"
 #include "common/retention.h"
 #include "common/viewer.h"
@@ -24,11 +25,7 @@
 static void unlink_call(struct mrt_call *c)
 {
     struct mrt *m = c->rq.m;
-    struct mrt_call **at = &m->calls;
-    while (*at != c) {
-        at = &(*at)->next;
-    }
-    *at = c->next;
+    PLUG_UNLINK(&m->calls, c);
     m->call_count--;
 }
 
@@ -294,11 +291,6 @@ struct search {
     size_t count; /* of instances whose data is at risk */
 };
 
-static int compare(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 /* Undoing a deployment deletes the apps that it has created. */
 static void on_deployment(void *arg, const void *row)
 {
@@ -321,8 +313,9 @@ static void on_home(void *arg, const void *row)
     struct search *s = arg;
     const struct mu_home_row *h = row;
     struct plug_retention r;
-    if (h->volume_count == 0 || bsearch(&h->app_id, s->deleted.v, s->deleted.count,
-                                        sizeof(*s->deleted.v), compare) == NULL) {
+    if (h->volume_count == 0 ||
+        bsearch(&h->app_id, s->deleted.v, s->deleted.count, sizeof(*s->deleted.v),
+                plug_compare_texts) == NULL) {
         return;
     }
     plug_retention_of(s->v->core, h->agent_id, h->host, &r);
@@ -354,7 +347,7 @@ static void data_loss(const struct plug_viewer *v,
         }
     }
     if (s.deleted.count > 0) {
-        qsort(s.deleted.v, s.deleted.count, sizeof(*s.deleted.v), compare);
+        qsort(s.deleted.v, s.deleted.count, sizeof(*s.deleted.v), plug_compare_texts);
         /* If this query fails, so does the command. */
         (void)plug_view(v, MU_Q_HOMES, NULL, on_home, &s);
     }

@@ -9,6 +9,7 @@
 
 #include "common/alloc.h"
 #include "common/app_of_task.h"
+#include "common/list.h"
 #include "definitions/app_id.h"
 
 /* A change needs both the permission to see the app and the permission to change it. */
@@ -157,11 +158,6 @@ struct secret_search {
     const char *refused; /* a source of `app`; NULL: none */
 };
 
-static int compare_texts(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 /* Find a secret that the person may not have. `had` holds the secrets of the app's stored
  * definition. */
 static void find_refused(struct secret_search *s, const struct mu_pairs *had)
@@ -170,12 +166,12 @@ static void find_refused(struct secret_search *s, const struct mu_pairs *had)
     for (size_t i = 0; i < had->count; i++) {
         sorted[i] = had->v[i].value;
     }
-    qsort(sorted, had->count, sizeof(*sorted), compare_texts);
+    qsort(sorted, had->count, sizeof(*sorted), plug_compare_texts);
     s->refused = NULL;
     for (size_t i = 0; i < s->app->secrets.count && s->refused == NULL; i++) {
         const char *source = s->app->secrets.v[i].value;
-        bool is_new =
-            bsearch(&source, sorted, had->count, sizeof(*sorted), compare_texts) == NULL;
+        bool is_new = bsearch(&source, sorted, had->count, sizeof(*sorted),
+                              plug_compare_texts) == NULL;
         if (!plug_may(s->v, is_new ? MU_ACTION_USE_SECRETS : MU_ACTION_KEEP_SECRETS,
                       source)) {
             s->refused = source;

@@ -17,6 +17,7 @@
 
 #include "common/alloc.h"
 #include "common/hops.h"
+#include "common/list.h"
 #include "requests/answer.h"
 #include "requests/leader.h"
 #include "requests/unfinished.h"
@@ -71,11 +72,7 @@ static void append(struct mrt *m, struct mrt_passage *p)
 static void unlink_passage(struct mrt_passage *p)
 {
     struct mrt *m = p->rq.m;
-    struct mrt_passage **at = &m->passages;
-    while (*at != p) {
-        at = &(*at)->next;
-    }
-    *at = p->next;
+    PLUG_UNLINK(&m->passages, p);
     m->passage_count--;
     m->passage_bytes -= p->body_len;
     m->passages_asking -= p->call != NULL;

@@ -1,14 +1,14 @@
 /* See app_row.h. */
 #include "rows/app_row.h"
 
+#include "common/json_members.h"
 #include "definitions/codec_app.h"
 #include "definitions/json/members.h"
 
 static void
 failure_write(struct mu_jw *w, const char *app_id, const struct mu_task_failure *f)
 {
-    mu_jw_key(w, "lastTaskFailure");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "lastTaskFailure");
     mu_jw_kv_string(w, "appId", app_id);
     mu_jw_kv_string(w, "host", f->host);
     mu_jw_kv_string(w, "message", f->message == NULL ? "" : f->message);
@@ -36,8 +36,7 @@ void mrt_app_write(struct mu_jw *w,
         mu_jw_kv_int(w, "tasksUnhealthy", row->unhealthy);
     }
     if (row != NULL && parts->deployments) {
-        mu_jw_key(w, "deployments");
-        mu_jw_array_begin(w);
+        plug_kv_array(w, "deployments");
         for (size_t i = 0; i < row->deployment_count; i++) {
             mu_jw_object_begin(w);
             mu_jw_kv_string(w, "id", row->deployments[i]);
@@ -46,14 +45,12 @@ void mrt_app_write(struct mu_jw *w,
         mu_jw_array_end(w);
     }
     if (parts != NULL && parts->write_tasks != NULL) {
-        mu_jw_key(w, "tasks");
-        mu_jw_array_begin(w);
+        plug_kv_array(w, "tasks");
         parts->write_tasks(parts->arg, w, app->id);
         mu_jw_array_end(w);
     }
     if (parts != NULL && parts->write_readiness != NULL) {
-        mu_jw_key(w, "readinessCheckResults");
-        mu_jw_array_begin(w);
+        plug_kv_array(w, "readinessCheckResults");
         parts->write_readiness(parts->arg, w, app->id);
         mu_jw_array_end(w);
     }

@@ -5,6 +5,8 @@
 
 #include <muster/time.h>
 
+#include "common/json_members.h"
+
 /* The ids of the pods among the apps of a deployment. */
 struct pods {
     const char *const *v;
@@ -76,8 +78,7 @@ static void steps_write(struct mu_jw *w,
                         const struct pods *pods,
                         bool with_type)
 {
-    mu_jw_key(w, "steps");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "steps");
     for (size_t i = 0; i < count; i++) {
         mu_jw_object_begin(w);
         mu_jw_key(w, "actions");
@@ -112,13 +113,11 @@ static void current_actions_write(struct mu_jw *w,
 {
     const struct mu_deployment_step *step = current(d);
     const struct pods pods = pods_of(d);
-    mu_jw_key(w, "currentActions");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "currentActions");
     for (size_t i = 0; i < step->count; i++) {
         mu_jw_object_begin(w);
         action_write(w, &step->actions[i], &pods, false);
-        mu_jw_key(w, "readinessCheckResults");
-        mu_jw_array_begin(w);
+        plug_kv_array(w, "readinessCheckResults");
         /* The readiness results show users why a step does not end. */
         parts->write_readiness(parts->arg, w, d, step->actions[i].app_id);
         mu_jw_array_end(w);
@@ -129,8 +128,7 @@ static void current_actions_write(struct mu_jw *w,
 
 static void empty_list(struct mu_jw *w, const char *key)
 {
-    mu_jw_key(w, key);
-    mu_jw_array_begin(w);
+    plug_kv_array(w, key);
     mu_jw_array_end(w);
 }
 
@@ -140,8 +138,7 @@ static void affected_write(struct mu_jw *w,
                            bool of_pods)
 {
     const struct pods pods = pods_of(d);
-    mu_jw_key(w, key);
-    mu_jw_array_begin(w);
+    plug_kv_array(w, key);
     for (size_t i = 0; i < d->affected_count; i++) {
         if (is_pod(&pods, d->affected[i]) == of_pods) {
             mu_jw_string(w, d->affected[i]);
@@ -177,8 +174,7 @@ void mrt_deployment_write(struct mu_jw *w,
  * content. */
 static void stub_write(struct mu_jw *w, const char *key, const char *version)
 {
-    mu_jw_key(w, key);
-    mu_jw_object_begin(w);
+    plug_kv_object(w, key);
     mu_jw_kv_string(w, "id", "/");
     empty_list(w, "apps");
     empty_list(w, "groups");

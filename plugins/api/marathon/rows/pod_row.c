@@ -6,6 +6,7 @@
 
 #include <muster/time.h>
 
+#include "common/json_members.h"
 #include "definitions/codec_pod.h"
 #include "definitions/codec_pod_endpoints.h"
 #include "definitions/json/members.h"
@@ -25,8 +26,7 @@ static void resources_write(struct mu_jw *w,
                             int64_t disk_milli,
                             uint32_t gpus)
 {
-    mu_jw_key(w, "resources");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "resources");
     mu_jw_kv_milli(w, "cpus", cpus_milli);
     mu_jw_kv_milli(w, "mem", mem_milli);
     mu_jw_kv_milli(w, "disk", disk_milli);
@@ -60,8 +60,7 @@ static void endpoints_write(struct mu_jw *w,
                             const struct mu_container_row *c,
                             size_t first)
 {
-    mu_jw_key(w, "endpoints");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "endpoints");
     for (size_t i = first; i < first + c->definition->endpoint_count; i++) {
         if (i >= mrt_endpoint_count(t->app)) {
             break;
@@ -83,8 +82,7 @@ static void endpoints_write(struct mu_jw *w,
 
 static void conditions_write(struct mu_jw *w, const struct mu_container_row *c)
 {
-    mu_jw_key(w, "conditions");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "conditions");
     if (c->has_healthy) {
         mu_jw_object_begin(w);
         mu_jw_kv_string(w, "name", "healthy");
@@ -101,8 +99,7 @@ static void termination_write(struct mu_jw *w, const struct mu_container_row *c)
     if (!mu_task_state_is_terminal((enum mu_task_state)c->state)) {
         return;
     }
-    mu_jw_key(w, "termination");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "termination");
     if (c->has_exited) {
         /* Report a signal as 128 plus its number, as a shell does. */
         mu_jw_kv_int(w, "exitCode",
@@ -127,9 +124,7 @@ static void container_write(struct mu_jw *w,
     endpoints_write(w, t, c, first);
     resources_write(w, d->cpus_milli, d->mem_milli, d->disk_milli, d->gpus);
     termination_write(w, c);
-    if (c->message != NULL && c->message[0] != '\0') {
-        mu_jw_kv_string(w, "message", c->message);
-    }
+    plug_kv_nonempty(w, "message", c->message);
     times_write(w, c->since_ms);
     mu_jw_object_end(w);
 }
@@ -140,8 +135,7 @@ static void containers_write(struct mu_jw *w, const struct mu_app_task_row *t)
      * containers. */
     const struct mu_pod *pod = t->app == NULL ? NULL : t->app->pod;
     size_t first = 0, next = 0;
-    mu_jw_key(w, "containers");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "containers");
     /* t->containers has the same order as the definition, but some containers may be
      * missing from it. */
     for (size_t i = 0; pod != NULL && i < pod->container_count; i++) {
@@ -187,15 +181,13 @@ static int64_t changed_at(const struct mu_app_task_row *t)
 
 static void networks_write(struct mu_jw *w, const struct mu_app_task_row *t)
 {
-    mu_jw_key(w, "networks");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "networks");
     if (t->ip != NULL && t->ip[0] != '\0') {
         mu_jw_object_begin(w);
         if (t->app != NULL && t->app->network_names.count > 0) {
             mu_jw_kv_string(w, "name", t->app->network_names.v[0]);
         }
-        mu_jw_key(w, "addresses");
-        mu_jw_array_begin(w);
+        plug_kv_array(w, "addresses");
         mu_jw_string(w, t->ip);
         mu_jw_array_end(w);
         mu_jw_object_end(w);
@@ -221,8 +213,7 @@ void mrt_pod_instance_write(struct mu_jw *w,
     mu_jw_kv_string(w, "id", t->id);
     mu_jw_kv_string(w, "status", status);
     mrt_time_write(w, "statusSince", changed_ms);
-    mu_jw_key(w, "conditions");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "conditions");
     mu_jw_array_end(w);
     mu_jw_kv_string(w, "agentHostname", t->host);
     mu_jw_kv_string(w, "agentId", t->agent_id);
@@ -233,12 +224,9 @@ void mrt_pod_instance_write(struct mu_jw *w,
     networks_write(w, t);
     containers_write(w, t);
     reference_write(w, t);
-    mu_jw_key(w, "localVolumes");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "localVolumes");
     mu_jw_array_end(w);
-    if (t->waiting_for != NULL) {
-        mu_jw_kv_string(w, "message", t->waiting_for);
-    }
+    plug_kv_optional(w, "message", t->waiting_for);
     times_write(w, changed_ms);
     mu_jw_object_end(w);
     if (tally != NULL) {
@@ -252,15 +240,13 @@ void mrt_pod_instance_write(struct mu_jw *w,
 
 static void history_write(struct mu_jw *w, const struct mu_task_failure *f)
 {
-    mu_jw_key(w, "terminationHistory");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "terminationHistory");
     if (f != NULL) {
         mu_jw_object_begin(w);
         mu_jw_kv_string(w, "instanceID", f->task_id);
         mrt_time_write(w, "terminatedAt", f->wall_ms);
         mu_jw_kv_string(w, "message", f->message == NULL ? "" : f->message);
-        mu_jw_key(w, "containers");
-        mu_jw_array_begin(w);
+        plug_kv_array(w, "containers");
         mu_jw_array_end(w);
         mu_jw_object_end(w);
     }
@@ -280,8 +266,7 @@ void mrt_pod_status_write(struct mu_jw *w,
     mu_jw_kv_string(w, "id", pod->app->id);
     mu_jw_key(w, "spec");
     mrt_pod_write(w, pod->app);
-    mu_jw_key(w, "instances");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "instances");
     write_instances(arg, w, pod->app->id, &tally);
     mu_jw_array_end(w);
     /* The pod's status is computed from its instances, so it is written after them. */

@@ -3,14 +3,14 @@
 
 #include <string.h>
 
+#include "common/json_members.h"
 #include "definitions/app_id.h"
 #include "definitions/codec_ports.h"
 #include "definitions/json/members.h"
 
 void mrt_task_ports_write(struct mu_jw *w, const struct mu_app_task_row *t)
 {
-    mu_jw_key(w, "ports");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "ports");
     for (size_t i = 0; i < t->port_count; i++) {
         mu_jw_int(w, t->ports[i]);
     }
@@ -20,8 +20,7 @@ void mrt_task_ports_write(struct mu_jw *w, const struct mu_app_task_row *t)
 void mrt_task_ips_write(struct mu_jw *w, const struct mu_app_task_row *t)
 {
     const char *ip = t->ip;
-    mu_jw_key(w, "ipAddresses");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "ipAddresses");
     if (ip != NULL && ip[0] != '\0') {
         mu_jw_object_begin(w);
         mu_jw_kv_string(w, "ipAddress", ip);
@@ -68,8 +67,7 @@ static void health_results_write(struct mu_jw *w, const struct mu_app_task_row *
     if (t->app == NULL || !any_known(t, t->app, MU_CHECK_HEALTH)) {
         return;
     }
-    mu_jw_key(w, "healthCheckResults");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "healthCheckResults");
     for (size_t i = 0; i < t->app->checks.count && i < t->check_count; i++) {
         const struct mu_check_result *r = &t->checks[i];
         /* Results of readiness checks are in the app's `readinessCheckResults`. */
@@ -82,9 +80,7 @@ static void health_results_write(struct mu_jw *w, const struct mu_app_task_row *
         opt_time_write(w, "firstSuccess", r->first_success_ms);
         opt_time_write(w, "lastSuccess", r->last_success_ms);
         opt_time_write(w, "lastFailure", r->last_failure_ms);
-        if (r->cause != NULL) {
-            mu_jw_kv_string(w, "lastFailureCause", r->cause);
-        }
+        plug_kv_optional(w, "lastFailureCause", r->cause);
         mrt_task_ids_write(w, t);
         mu_jw_object_end(w);
     }
@@ -106,8 +102,7 @@ void mrt_readiness_write(struct mu_jw *w, const struct mu_app_task_row *t)
         mu_jw_kv_bool(w, "ready", r->is_good);
         /* A status below 100 means that no HTTP answer has arrived. */
         if (c->keep_response && r->status >= 100) {
-            mu_jw_key(w, "lastResponse");
-            mu_jw_object_begin(w);
+            plug_kv_object(w, "lastResponse");
             mu_jw_kv_int(w, "status", r->status);
             mu_jw_kv_string(w, "contentType",
                             r->content_type == NULL ? "" : r->content_type);
@@ -123,8 +118,7 @@ static void local_volumes_write(struct mu_jw *w, const struct mu_app_task_row *t
     if (t->home == NULL) {
         return;
     }
-    mu_jw_key(w, "localVolumes");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "localVolumes");
     for (size_t i = 0; i < t->home->volume_count; i++) {
         mu_jw_object_begin(w);
         mu_jw_kv_string(w, "runSpecId", t->app_id);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/alloc.h"
+#include "common/json_members.h"
 
 static void count(struct mrt_stats *s, const struct mu_app_task_row *t, int64_t now_ms)
 {
@@ -54,8 +55,7 @@ static void write_life_time(struct mu_jw *w, struct mrt_stats *s)
     /* With an even number of tasks, the median is the mean of the two middle values. */
     int64_t low = s->ages_ms[(s->age_count - 1) / 2];
     int64_t high = s->ages_ms[s->age_count / 2];
-    mu_jw_key(w, "lifeTime");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "lifeTime");
     mu_jw_key(w, "averageSeconds");
     mu_jw_double(w, sum / (double)s->age_count / 1000.0);
     mu_jw_key(w, "medianSeconds");
@@ -69,12 +69,9 @@ static void write_category(struct mu_jw *w, const char *name, struct mrt_stats *
     if (s->tasks == 0) {
         return;
     }
-    mu_jw_key(w, name);
-    mu_jw_object_begin(w);
-    mu_jw_key(w, "stats");
-    mu_jw_object_begin(w);
-    mu_jw_key(w, "counts");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, name);
+    plug_kv_object(w, "stats");
+    plug_kv_object(w, "counts");
     mu_jw_kv_int(w, "staged", s->staged);
     mu_jw_kv_int(w, "running", s->running);
     mu_jw_kv_int(w, "healthy", s->healthy);

@@ -7,6 +7,7 @@
 
 #include "answers.h"
 #include "common/alloc.h"
+#include "common/json_members.h"
 #include "leader.h"
 
 /* An exchange that waits for the result of its call. */
@@ -93,8 +94,7 @@ void mso_call_begin(struct mso_call *c, const char *type)
     mu_jw_init(&c->w, &c->text);
     mu_jw_object_begin(&c->w);
     mu_jw_kv_string(&c->w, "type", type);
-    mu_jw_key(&c->w, name);
-    mu_jw_object_begin(&c->w);
+    plug_kv_object(&c->w, name);
 }
 
 void mso_call_send(struct mso_call *c,

@@ -5,6 +5,7 @@
 
 #include "answers.h"
 #include "common/alloc.h"
+#include "common/json_members.h"
 #include "operator/calls.h"
 #include "operator/codec_body.h"
 
@@ -31,8 +32,7 @@ refuse_missing(const struct mso_route *r, struct mu_http_exchange *x, const char
 
 static void write_id(struct mu_jw *w, const char *key, const char *id)
 {
-    mu_jw_key(w, key);
-    mu_jw_object_begin(w);
+    plug_kv_object(w, key);
     mu_jw_kv_string(w, "value", id);
     mu_jw_object_end(w);
 }

@@ -16,6 +16,7 @@
 #include "agent/exec_frames.h"
 #include "agent/sandbox.h"
 #include "common/alloc.h"
+#include "common/list.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
 
@@ -192,11 +193,7 @@ static void on_ended(void *arg, const struct mu_exec_exit *how)
 {
     struct mst_session *s = arg;
     struct mst *m = s->m;
-    struct mst_session **at = &m->sessions;
-    while (*at != s) {
-        at = &(*at)->next;
-    }
-    *at = s->next;
+    PLUG_UNLINK(&m->sessions, s);
     m->session_count--;
     if (s->stream != NULL) {
         send_end(s, how);

@@ -16,7 +16,8 @@
 #include "agent/sandbox.h"
 #include "agent/transfer.h"
 #include "common/alloc.h"
-#include "common/directory_names.h"
+#include "common/files.h"
+#include "common/json_members.h"
 #include "common/sandbox_file.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
@@ -75,8 +76,7 @@ static int read_directory(struct file *f)
     mu_jw_init(&w, &f->list);
     mu_jw_object_begin(&w);
     mu_jw_kv_string(&w, "path", f->path);
-    mu_jw_key(&w, "entries");
-    mu_jw_array_begin(&w);
+    plug_kv_array(&w, "entries");
     for (size_t i = 0; i < names.count && i < ENTRIES_MAX; i++) {
         write_entry(&w, fd, names.v[i]);
     }
@@ -86,9 +86,7 @@ static int read_directory(struct file *f)
      * is incomplete. */
     mu_jw_kv_int(&w, "count", count);
     mu_jw_object_end(&w);
-    if (fd >= 0) {
-        close(fd);
-    }
+    plug_close(fd);
     return count < 0 ? (int)count : 0;
 }
 
@@ -228,9 +226,7 @@ static bool begin(void *source, struct mst *m, struct mu_http_exchange *x)
 static void release(void *source)
 {
     struct file *f = source;
-    if (f->fd >= 0) {
-        close(f->fd);
-    }
+    plug_close(f->fd);
     mu_buf_release(&f->list);
     free(f->sandbox);
     free(f->path);

@@ -7,6 +7,7 @@
 #include "agent/transfer.h"
 
 #include "common/alloc.h"
+#include "common/list.h"
 #include "requests/answers.h"
 
 struct mst_transfer {
@@ -23,11 +24,7 @@ struct mst_transfer {
 
 static void end(struct mst_transfer *t)
 {
-    struct mst_transfer **at = &t->m->transfers;
-    while (*at != t) {
-        at = &(*at)->next;
-    }
-    *at = t->next;
+    PLUG_UNLINK(&t->m->transfers, t);
     t->m->transfer_count--;
     t->ops->release(t->source);
     mu_buf_release(&t->piece);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "agent/sandbox.h"
+#include "common/json_members.h"
 #include "common/prometheus.h"
 #include "requests/answers.h"
 
@@ -12,8 +13,7 @@ static void write_sample(struct mu_jw *w, const struct mu_usage_sample *s)
 {
     mst_write_time(w, "at", s->wall_ms);
     mu_jw_kv_milli(w, "cpus", s->cpu_milli);
-    mu_jw_key(w, "mem");
-    mu_jw_uint(w, s->mem_bytes);
+    plug_kv_uint(w, "mem", s->mem_bytes);
     /* Zero means that the containerizer does not count processes. */
     if (s->processes > 0) {
         mu_jw_kv_int(w, "processes", s->processes);
@@ -22,8 +22,7 @@ static void write_sample(struct mu_jw *w, const struct mu_usage_sample *s)
 
 static void write_samples(struct mu_jw *w, const struct mu_usage_row *u)
 {
-    mu_jw_key(w, "samples");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "samples");
     for (size_t i = 0; i < u->sample_count; i++) {
         mu_jw_object_begin(w);
         write_sample(w, &u->samples[i]);
@@ -75,8 +74,7 @@ void mst_on_usage(void *arg,
         mst_refuse_code(m, x, rc);
         return;
     }
-    mu_jw_key(&o.w, "tasks");
-    mu_jw_array_begin(&o.w);
+    plug_kv_array(&o.w, "tasks");
     (void)plug_view(&viewer, MU_Q_LOCAL_USAGE, NULL, on_task, &o.w);
     mu_jw_array_end(&o.w);
     (void)plug_view(&viewer, MU_Q_LOCAL_AGENT, NULL, on_agent, &o.w);

@@ -9,6 +9,7 @@
 
 #include "common/alloc.h"
 #include "common/app_of_task.h"
+#include "common/json_members.h"
 #include "definitions/codec_app.h"
 #include "definitions/codec_pod.h"
 #include "master/app_row.h"
@@ -85,8 +86,7 @@ static void write_waiting(struct writer *wr, const struct mst_app_facts *f)
 {
     struct mu_buf text;
     mu_buf_init(&text, 32768);
-    mu_jw_key(&wr->o.w, "waiting");
-    mu_jw_array_begin(&wr->o.w);
+    plug_kv_array(&wr->o.w, "waiting");
     if (f->deployment != NULL) {
         (void)mu_buf_puts(&text, "the deployment: ");
         mst_put_deployment(f->deployment, f->row->app->id, &text);
@@ -136,17 +136,14 @@ static void on_deployment(void *arg, const void *row)
     if (strcmp(d->id, wr->deployment) != 0) {
         return;
     }
-    mu_jw_key(w, "deployment");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "deployment");
     mu_jw_kv_string(w, "id", d->id);
     mst_write_time(w, "version", d->version_ms);
     mu_jw_kv_int(w, "step", (int64_t)d->current_step);
-    mu_jw_key(w, "steps");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "steps");
     for (size_t i = 0; i < d->step_count; i++) {
         mu_jw_object_begin(w);
-        mu_jw_key(w, "actions");
-        mu_jw_array_begin(w);
+        plug_kv_array(w, "actions");
         for (size_t k = 0; k < d->steps[i].count; k++) {
             mu_jw_object_begin(w);
             mu_jw_kv_string(w, "action", action_name(d->steps[i].actions[k].kind));
@@ -157,7 +154,7 @@ static void on_deployment(void *arg, const void *row)
         mu_jw_object_end(w);
     }
     mu_jw_array_end(w);
-    mst_write_text(w, "why", d->waiting_for);
+    plug_kv_optional(w, "why", d->waiting_for);
     mu_jw_object_end(w);
 }
 
@@ -200,10 +197,10 @@ static char *format(const struct failure *f)
     mu_jw_init(&w, &out);
     mu_jw_object_begin(&w);
     mu_jw_kv_string(&w, "task", f->task);
-    mst_write_text(&w, "host", f->host);
-    mst_write_text(&w, "agent", f->agent);
+    plug_kv_optional(&w, "host", f->host);
+    plug_kv_optional(&w, "agent", f->agent);
     mu_jw_kv_string(&w, "state", state);
-    mst_write_text(&w, "message", f->message);
+    plug_kv_optional(&w, "message", f->message);
     mst_write_time(&w, "at", f->at_ms);
     mu_jw_object_end(&w);
     return mu_buf_take(&out);
@@ -323,8 +320,7 @@ static void on_app(void *arg, const void *row)
     mst_cluster_facts(&wr->cluster, r, &facts);
     (void)mst_write_app_members(w, &facts);
     mst_write_may_change(w, &wr->cluster.viewer, r->app->id);
-    mu_jw_key(w, "definition");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "definition");
     /* Write the definition in Marathon's format, which users know and can send back to
      * Marathon's API. */
     if (r->app->pod != NULL) {
@@ -333,8 +329,7 @@ static void on_app(void *arg, const void *row)
         mrt_definition_write(w, r->app);
     }
     mu_jw_object_end(w);
-    mu_jw_key(w, "tasks");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "tasks");
     if (r->app->pod != NULL) {
         (void)plug_view(&wr->cluster.viewer, MU_Q_POD_INSTANCES, r->app->id, on_instance,
                         wr);
@@ -342,8 +337,7 @@ static void on_app(void *arg, const void *row)
         (void)plug_view(&wr->cluster.viewer, MU_Q_APP_TASKS, r->app->id, on_task, wr);
     }
     mu_jw_array_end(w);
-    mu_jw_key(w, "task_count");
-    mu_jw_uint(w, wr->at);
+    plug_kv_uint(w, "task_count", wr->at);
     write_waiting(wr, &facts);
     mst_write_volumes(w, &wr->cluster.viewer, r->app);
     mu_jw_key(w, "failures");

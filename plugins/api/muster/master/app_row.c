@@ -1,6 +1,7 @@
 /* See app_row.h. */
 #include "master/app_row.h"
 
+#include "common/json_members.h"
 #include "requests/answers.h"
 
 #define WHY_MAX 16384
@@ -26,8 +27,7 @@ static void write_resources(struct mu_jw *w, const struct mst_crowd *c)
      * app. */
     if (c != NULL && c->is_measured) {
         mu_jw_kv_milli(w, "cpus_used", c->used_cpus_milli);
-        mu_jw_key(w, "mem_used");
-        mu_jw_uint(w, c->used_mem_bytes);
+        plug_kv_uint(w, "mem_used", c->used_mem_bytes);
     }
 }
 
@@ -46,7 +46,7 @@ static void write_command(struct mu_jw *w, const struct mu_app *app)
 {
     struct mu_buf text;
     if (app->cmd != NULL || !app->has_args) {
-        mst_write_text(w, "cmd", app->cmd);
+        plug_kv_optional(w, "cmd", app->cmd);
         return;
     }
     mu_buf_init(&text, (size_t)8 * 1024 * 1024);
@@ -61,8 +61,7 @@ static void write_command(struct mu_jw *w, const struct mu_app *app)
  * app. */
 static void write_containers(struct mu_jw *w, const struct mu_pod *pod)
 {
-    mu_jw_key(w, "containers");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "containers");
     for (size_t i = 0; i < pod->container_count; i++) {
         mu_jw_string(w, pod->containers[i].name);
     }
@@ -83,7 +82,7 @@ enum mst_status mst_write_app_members(struct mu_jw *w, const struct mst_app_fact
     mu_jw_kv_int(w, "staged", row->staged);
     write_resources(w, f->crowd);
     mst_write_pairs(w, "labels", &app->labels);
-    mst_write_text(w, "image", app->image);
+    plug_kv_optional(w, "image", app->image);
     write_command(w, app);
     if (app->pod != NULL) {
         write_containers(w, app->pod);
@@ -91,8 +90,7 @@ enum mst_status mst_write_app_members(struct mu_jw *w, const struct mst_app_fact
     mst_write_time(w, "version", app->version_ms);
     mst_write_time(w, "changed", was_scaled ? app->last_scaling_ms : app->last_config_ms);
     mu_jw_kv_bool(w, "has_checks", has_health_checks(app));
-    mu_jw_key(w, "deployments");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "deployments");
     for (size_t i = 0; i < row->deployment_count; i++) {
         mu_jw_string(w, row->deployments[i]);
     }

@@ -8,6 +8,8 @@
 #include <muster/task.h>
 
 #include "common/alloc.h"
+#include "common/json_members.h"
+#include "common/list.h"
 #include "master/app_row.h"
 #include "master/changes.h"
 #include "master/cluster.h"
@@ -65,16 +67,11 @@ static void groups_add_parents(struct mu_strings *groups, const char *id)
     free(parent);
 }
 
-static int compare(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 /* Sort the groups, and write them as one array without duplicates. */
 static void groups_write(struct mu_jw *w, struct mu_strings *groups)
 {
     if (groups->count > 1) {
-        qsort(groups->v, groups->count, sizeof(*groups->v), compare);
+        qsort(groups->v, groups->count, sizeof(*groups->v), plug_compare_texts);
     }
     mu_jw_array_begin(w);
     for (size_t i = 0; i < groups->count; i++) {
@@ -158,8 +155,7 @@ static int write_list(struct list *l, const struct plug_viewer *v)
     if (rc < 0) {
         return rc;
     }
-    mu_jw_key(w, "apps");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "apps");
     rc = plug_view(v, MU_Q_PODS, NULL, on_pod, l);
     rc = rc < 0 ? rc : plug_view(v, MU_Q_APPS_BELOW, l->group, on_app, l);
     write_pods(l, NULL);

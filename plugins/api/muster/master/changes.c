@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/parse.h"
 #include "common/alloc.h"
 #include "master/app_row.h"
 #include "master/cluster.h"
@@ -194,16 +195,8 @@ static bool read_version(const struct mst_changes *c, const char *text, uint64_t
         return false;
     }
     text += n;
-    size_t len = strspn(text, "0123456789");
-    /* A number of 19 digits fits into 64 bits. */
-    if (len == 0 || len > 19 || text[len] != '\0') {
-        return false;
-    }
-    *out = 0;
-    for (size_t i = 0; i < len; i++) {
-        *out = *out * 10 + (uint64_t)(text[i] - '0');
-    }
-    return mst_ledger_covers(&c->ledger, *out);
+    return strlen(text) < 20 && mu_parse_u64(text, out, NULL) == 0 &&
+           mst_ledger_covers(&c->ledger, *out);
 }
 
 void mst_on_changed_apps(struct mst *m, struct mu_http_exchange *x)

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "common/list.h"
 #include "master/task_row.h"
 
 /* ---- indexes ---- */
@@ -23,21 +24,17 @@ static void *index_add(struct mst_index *x, size_t size)
     return element;
 }
 
-static int compare_ids(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 static void index_sort(struct mst_index *x)
 {
     if (x->count > 1) {
-        qsort(x->v, x->count, x->size, compare_ids);
+        qsort(x->v, x->count, x->size, plug_compare_texts);
     }
 }
 
 static void *index_find(const struct mst_index *x, const char *id)
 {
-    return x->count > 0 ? bsearch(&id, x->v, x->count, x->size, compare_ids) : NULL;
+    return x->count > 0 ? bsearch(&id, x->v, x->count, x->size, plug_compare_texts)
+                        : NULL;
 }
 
 const void *mst_index_find(const struct mst_index *x, const char *id)

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/json_members.h"
 #include "master/leader.h"
 #include "master/tasks.h"
 #include "requests/answers.h"
@@ -36,22 +37,21 @@ static void write_members(struct list *l, const struct mu_framework_row *f)
 {
     struct mu_jw *w = l->w;
     mu_jw_kv_string(w, "id", f->id);
-    mst_write_text(w, "name", f->name);
+    plug_kv_optional(w, "name", f->name);
     mu_jw_kv_string(w, "status", f->completed ? "ended" : f->active ? "active" : "away");
     if (f->is_former) {
         mu_jw_kv_bool(w, "former", true);
     }
-    mst_write_text(w, "user", f->user);
-    mst_write_text(w, "role", f->role);
-    mu_jw_key(w, "roles");
-    mu_jw_array_begin(w);
+    plug_kv_optional(w, "user", f->user);
+    plug_kv_optional(w, "role", f->role);
+    plug_kv_array(w, "roles");
     for (size_t i = 0; i < f->role_count; i++) {
         mu_jw_string(w, f->roles[i]);
     }
     mu_jw_array_end(w);
-    mst_write_text(w, "hostname", f->hostname);
-    mst_write_text(w, "principal", f->principal);
-    mst_write_text(w, "webui_url", f->webui_url);
+    plug_kv_optional(w, "hostname", f->hostname);
+    plug_kv_optional(w, "principal", f->principal);
+    plug_kv_optional(w, "webui_url", f->webui_url);
     /* The core calls reserved resources "used", as Mesos does. In this API, "used" means
      * measured. */
     mst_write_resources(w, "reserved", f->used);
@@ -79,8 +79,7 @@ static void on_the_framework(void *arg, const void *row)
     write_members(l, f);
     mu_jw_key(l->w, "task_list");
     uint64_t count = mst_write_tasks(l->w, &l->viewer, &filter, l->page);
-    mu_jw_key(l->w, "task_count");
-    mu_jw_uint(l->w, count);
+    plug_kv_uint(l->w, "task_count", count);
 }
 
 void mst_on_frameworks(void *arg,
@@ -95,8 +94,7 @@ void mst_on_frameworks(void *arg,
     mst_object_begin(&o);
     struct list l = {.w = &o.w};
     mst_viewer_init(m, req, &l.viewer);
-    mu_jw_key(&o.w, "frameworks");
-    mu_jw_array_begin(&o.w);
+    plug_kv_array(&o.w, "frameworks");
     (void)plug_view(&l.viewer, MU_Q_FRAMEWORKS, NULL, on_framework, &l);
     mu_jw_array_end(&o.w);
     mst_object_reply(&o, m, x);
@@ -128,8 +126,7 @@ void mst_on_framework(void *arg,
  * nothing. */
 static void write_limit(struct mu_jw *w, const struct mu_resources *limit)
 {
-    mu_jw_key(w, "limit");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "limit");
     for (size_t i = 0; i < limit->count; i++) {
         const struct mu_resource *r = &limit->v[i];
         if (strcmp(r->name, "mem") == 0 || strcmp(r->name, "disk") == 0) {
@@ -148,8 +145,7 @@ static void on_role(void *arg, const void *row)
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "name", r->name);
     mu_jw_kv_milli(w, "weight", (int64_t)r->weight_milli);
-    mu_jw_key(w, "frameworks");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "frameworks");
     for (size_t i = 0; i < r->framework_count; i++) {
         mu_jw_string(w, r->frameworks[i]);
     }
@@ -176,8 +172,7 @@ void mst_on_roles(void *arg,
     }
     mst_object_begin(&o);
     mst_viewer_init(m, req, &viewer);
-    mu_jw_key(&o.w, "roles");
-    mu_jw_array_begin(&o.w);
+    plug_kv_array(&o.w, "roles");
     (void)plug_view(&viewer, MU_Q_ROLES, NULL, on_role, &o.w);
     mu_jw_array_end(&o.w);
     mst_object_reply(&o, m, x);

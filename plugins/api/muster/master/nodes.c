@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/json_members.h"
 #include "master/cluster.h"
 #include "master/leader.h"
 #include "master/tasks.h"
@@ -66,11 +67,9 @@ write_status(struct mu_jw *w, const struct mu_agent_row *a, const struct mst_nod
 static void write_used(struct mu_jw *w, const struct mst_node *n)
 {
     if (n != NULL && n->is_measured) {
-        mu_jw_key(w, "used");
-        mu_jw_object_begin(w);
+        plug_kv_object(w, "used");
         mu_jw_kv_milli(w, "cpus", n->used_cpus_milli);
-        mu_jw_key(w, "mem");
-        mu_jw_uint(w, n->used_mem_bytes);
+        plug_kv_uint(w, "mem", n->used_mem_bytes);
         mu_jw_object_end(w);
     }
 }
@@ -95,7 +94,7 @@ static void on_agent(void *arg, const void *row)
     }
     mu_jw_kv_string(w, "id", a->id);
     mu_jw_kv_string(w, "hostname", a->hostname);
-    mst_write_text(w, "ip", a->ip);
+    plug_kv_optional(w, "ip", a->ip);
     mu_jw_kv_int(w, "port", a->port);
     write_status(w, a, n);
     mst_write_pairs(w, "attributes", a->attributes);
@@ -106,7 +105,7 @@ static void on_agent(void *arg, const void *row)
     write_used(w, n);
     mst_write_resources(w, "offered", a->offered);
     mu_jw_kv_int(w, "tasks", n != NULL ? n->tasks : 0);
-    mst_write_text(w, "version", a->version);
+    plug_kv_optional(w, "version", a->version);
     mst_write_time(w, "registered", a->registered_ms);
     if (l->page == NULL) {
         mu_jw_object_end(w);
@@ -141,13 +140,11 @@ void mst_on_nodes(void *arg,
     mst_cluster_read_nodes(&l.cluster, &viewer);
     mst_cluster_count_tasks(&l.cluster);
     mst_cluster_explain_drains(&l.cluster);
-    mu_jw_key(&o.w, "nodes");
-    mu_jw_array_begin(&o.w);
+    plug_kv_array(&o.w, "nodes");
     (void)plug_view(&viewer, MU_Q_AGENTS, NULL, on_agent, &l);
     mu_jw_array_end(&o.w);
     /* A list of its own, because clients add up the resources of `nodes`. */
-    mu_jw_key(&o.w, "unreachable");
-    mu_jw_array_begin(&o.w);
+    plug_kv_array(&o.w, "unreachable");
     (void)plug_view(&viewer, MU_Q_UNREACHABLE_AGENTS, NULL, on_unreachable, &l);
     mu_jw_array_end(&o.w);
     mu_jw_kv_int(&o.w, "unreachable_count", (int64_t)l.unreachable);

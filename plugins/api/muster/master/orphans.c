@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/json_members.h"
 #include "master/leader.h"
 #include "requests/answers.h"
 #include "volumes/inventory.h"
@@ -19,15 +20,14 @@ static void write_orphan(void *arg, const void *row)
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "id", o->id);
     mu_jw_kv_string(w, "kind", o->is_task ? "task" : "volumes");
-    mst_write_text(w, "app", o->app_id);
+    plug_kv_optional(w, "app", o->app_id);
     mu_jw_kv_string(w, "node", o->agent_id);
     mu_jw_kv_string(w, "host", o->host);
     if (o->is_task) {
         mu_jw_kv_string(w, "state", mu_task_state_name(o->state));
         mst_write_time(w, "staged", o->staged_ms);
     }
-    mu_jw_key(w, "volumes");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "volumes");
     for (size_t i = 0; i < o->volume_count; i++) {
         mu_jw_object_begin(w);
         mu_jw_kv_string(w, "id", o->volumes[i].persistence_id);
@@ -52,8 +52,7 @@ void mst_on_orphans(void *arg,
     }
     mst_viewer_init(m, req, &viewer);
     mst_object_begin(&o);
-    mu_jw_key(&o.w, "orphans");
-    mu_jw_array_begin(&o.w);
+    plug_kv_array(&o.w, "orphans");
     int rc = plug_view(&viewer, MU_Q_ORPHANS, NULL, write_orphan, &o.w);
     mu_jw_array_end(&o.w);
     if (rc < 0) {

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/json_members.h"
 #include "master/cluster.h"
 #include "master/frameworks.h"
 #include "master/leader.h"
@@ -184,12 +185,12 @@ static void on_metric(void *arg, const char *name, double value)
 
 static void write_member(struct mu_jw *w, const struct mu_member *l)
 {
-    mst_write_text(w, "id", l->id);
-    mst_write_text(w, "hostname", l->hostname);
-    mst_write_text(w, "ip", l->ip);
+    plug_kv_optional(w, "id", l->id);
+    plug_kv_optional(w, "hostname", l->hostname);
+    plug_kv_optional(w, "ip", l->ip);
     mu_jw_kv_int(w, "port", l->port);
     mu_jw_kv_int(w, "marathon_port", l->app_port);
-    mst_write_text(w, "version", l->version);
+    plug_kv_optional(w, "version", l->version);
 }
 
 static void write_listed(void *arg, const void *row)
@@ -213,24 +214,21 @@ static void write_leadership(void *arg, const void *row)
     struct mu_jw *w = arg;
     const struct mu_master_row *r = row;
     if (r->leader != NULL) {
-        mu_jw_key(w, "leader");
-        mu_jw_object_begin(w);
+        plug_kv_object(w, "leader");
         write_member(w, r->leader);
         mst_write_time(w, "since", r->elected_ms);
         mu_jw_object_end(w);
     }
     /* Masters pass requests on, so a client may not know which master has answered. */
-    mu_jw_key(w, "this");
-    mu_jw_object_begin(w);
-    mst_write_text(w, "id", r->id);
-    mst_write_text(w, "hostname", r->hostname);
-    mst_write_text(w, "ip", r->ip);
+    plug_kv_object(w, "this");
+    plug_kv_optional(w, "id", r->id);
+    plug_kv_optional(w, "hostname", r->hostname);
+    plug_kv_optional(w, "ip", r->ip);
     mu_jw_kv_int(w, "port", r->port);
     mu_jw_kv_bool(w, "leads", r->leading);
     mst_write_time(w, "started", r->start_ms);
     mu_jw_object_end(w);
-    mu_jw_key(w, "agents");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "agents");
     mu_jw_kv_int(w, "active", r->agents_active);
     mu_jw_kv_int(w, "inactive", r->agents_inactive);
     mu_jw_kv_int(w, "unreachable", r->agents_unreachable);
@@ -244,7 +242,7 @@ static void write_registry(void *arg, const void *row)
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "store", r->store);
     mu_jw_kv_string(w, "plugin", r->plugin);
-    mst_write_text(w, "why", r->waiting_for);
+    plug_kv_optional(w, "why", r->waiting_for);
     if (r->details != NULL && r->details_len > 0) {
         mu_jw_key(w, "details");
         mu_jw_raw(w, r->details, r->details_len);
@@ -317,17 +315,14 @@ void mst_on_status(void *arg,
     mst_object_begin(&o);
     (void)plug_view(&s.viewer, MU_Q_PROCESS, NULL, on_process, &o.w);
     (void)plug_view(&s.viewer, MU_Q_MASTER, NULL, write_leadership, &o.w);
-    mu_jw_key(&o.w, "masters");
-    mu_jw_array_begin(&o.w);
+    plug_kv_array(&o.w, "masters");
     (void)plug_view(&s.viewer, MU_Q_MASTERS, NULL, write_listed, &o.w);
     mu_jw_array_end(&o.w);
-    mu_jw_key(&o.w, "registries");
-    mu_jw_array_begin(&o.w);
+    plug_kv_array(&o.w, "registries");
     (void)plug_view(&s.viewer, MU_Q_REGISTRY, NULL, write_registry, &o.w);
     mu_jw_array_end(&o.w);
     mu_jw_kv_int(&o.w, "apps", s.apps);
-    mu_jw_key(&o.w, "instances");
-    mu_jw_object_begin(&o.w);
+    plug_kv_object(&o.w, "instances");
     mu_jw_kv_int(&o.w, "running", s.running);
     mu_jw_kv_int(&o.w, "wanted", s.wanted);
     mu_jw_object_end(&o.w);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/app_of_task.h"
+#include "common/json_members.h"
 #include "master/app_row.h"
 #include "master/cluster.h"
 #include "master/leader.h"
@@ -37,8 +38,8 @@ write_check(struct mu_jw *w, const struct mu_check *c, const struct mu_check_res
                     purposes[c->purpose <= MU_CHECK_GENERAL ? c->purpose : 0]);
     mu_jw_kv_string(w, "protocol",
                     protocols[c->protocol <= MU_CHECK_COMMAND ? c->protocol : 0]);
-    mst_write_text(w, "path", c->path);
-    mst_write_text(w, "command", c->command);
+    plug_kv_optional(w, "path", c->path);
+    plug_kv_optional(w, "command", c->command);
     if (c->port != 0) {
         mu_jw_kv_int(w, "port", c->port);
     }
@@ -51,7 +52,7 @@ write_check(struct mu_jw *w, const struct mu_check *c, const struct mu_check_res
         mst_write_time(w, "last_failure", r->last_failure_ms);
     }
     if (r != NULL) {
-        mst_write_text(w, "why", r->cause);
+        plug_kv_optional(w, "why", r->cause);
     }
     mu_jw_object_end(w);
 }
@@ -61,8 +62,7 @@ static void write_checks(struct mu_jw *w,
                          const struct mu_check_result *results,
                          size_t result_count)
 {
-    mu_jw_key(w, "checks");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "checks");
     for (size_t i = 0; i < checks->count; i++) {
         write_check(w, &checks->v[i], i < result_count ? &results[i] : NULL);
     }
@@ -119,8 +119,7 @@ static void on_instance(void *arg, const void *row)
 static void write_statuses(struct mu_jw *w, const struct mu_task_row *t)
 {
     char state[32];
-    mu_jw_key(w, "statuses");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "statuses");
     for (size_t i = 0; i < t->status_count; i++) {
         const struct mu_task_status *s = &t->statuses[i];
         mst_state_name(s->state, state);
@@ -128,8 +127,8 @@ static void write_statuses(struct mu_jw *w, const struct mu_task_row *t)
         mu_jw_kv_string(w, "state", state);
         mst_write_time(w, "at", s->wall_ms);
         /* Most statuses have neither a message nor a reason. Leave out empty strings. */
-        mst_write_text(w, "message", s->message[0] != '\0' ? s->message : NULL);
-        mst_write_text(w, "reason", s->reason[0] != '\0' ? s->reason : NULL);
+        plug_kv_optional(w, "message", s->message[0] != '\0' ? s->message : NULL);
+        plug_kv_optional(w, "reason", s->reason[0] != '\0' ? s->reason : NULL);
         if (s->has_healthy) {
             mu_jw_kv_bool(w, "healthy", s->healthy);
         }
@@ -166,8 +165,8 @@ static void on_task(void *arg, const void *row)
     if (wr->view != NULL) {
         mst_write_task_members(wr->w, &v);
     }
-    mst_write_text(wr->w, "image", t->info->container.image);
-    mst_write_text(wr->w, "cmd", t->info->command.value);
+    plug_kv_optional(wr->w, "image", t->info->container.image);
+    plug_kv_optional(wr->w, "cmd", t->info->command.value);
     write_statuses(wr->w, t);
     mst_write_limits(wr->w, t->info);
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/app_of_task.h"
+#include "common/json_members.h"
 #include "requests/answers.h"
 
 void mst_state_name(uint32_t state, char out[32])
@@ -187,8 +188,7 @@ static void write_ports(struct mu_jw *w, const struct mst_task_view *v)
 {
     const struct mu_resource *r =
         v->resources != NULL ? mu_resources_find(v->resources, "ports", NULL) : NULL;
-    mu_jw_key(w, "ports");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "ports");
     for (size_t i = 0; i < v->port_count; i++) {
         mu_jw_int(w, v->ports[i]);
     }
@@ -201,13 +201,6 @@ static void write_ports(struct mu_jw *w, const struct mst_task_view *v)
         }
     }
     mu_jw_array_end(w);
-}
-
-static void write_given(struct mu_jw *w, const char *key, const char *text)
-{
-    if (text != NULL && text[0] != '\0') {
-        mu_jw_kv_string(w, key, text);
-    }
 }
 
 static void write_why(struct mu_jw *w, const struct mst_task_view *v)
@@ -227,15 +220,15 @@ void mst_write_task_members(struct mu_jw *w, const struct mst_task_view *v)
     char state[32];
     mst_state_name(v->state, state);
     mu_jw_kv_string(w, "id", v->id);
-    write_given(w, "app", v->app_id);
+    plug_kv_nonempty(w, "app", v->app_id);
     /* A task of another framework may have an id that looks like that of a container. */
     if (v->app_id != NULL && v->app_id[0] != '\0') {
-        write_given(w, "container", v->container);
+        plug_kv_nonempty(w, "container", v->container);
     }
-    write_given(w, "node", v->node);
-    write_given(w, "host", v->host);
-    write_given(w, "ip", v->ip);
-    write_given(w, "framework", v->framework);
+    plug_kv_nonempty(w, "node", v->node);
+    plug_kv_nonempty(w, "host", v->host);
+    plug_kv_nonempty(w, "ip", v->ip);
+    plug_kv_nonempty(w, "framework", v->framework);
     mu_jw_kv_string(w, "state", state);
     if (v->has_healthy) {
         mu_jw_kv_bool(w, "healthy", v->healthy);

@@ -7,6 +7,7 @@
 
 #include "common/alloc.h"
 #include "common/app_of_task.h"
+#include "common/json_members.h"
 #include "master/cluster.h"
 #include "master/leader.h"
 #include "master/scheduler_id.h"
@@ -111,7 +112,6 @@ void mst_on_tasks(void *arg,
     mst_object_begin(&o);
     mu_jw_key(&o.w, "tasks");
     uint64_t count = mst_write_tasks(&o.w, &viewer, &filter, &page);
-    mu_jw_key(&o.w, "count");
-    mu_jw_uint(&o.w, count);
+    plug_kv_uint(&o.w, "count", count);
     mst_object_reply(&o, m, x);
 }

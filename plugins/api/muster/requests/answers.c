@@ -8,6 +8,7 @@
 #include <muster/time.h>
 
 #include "common/alloc.h"
+#include "common/json_members.h"
 
 /* Limit for the body of an answer. Endpoints that can have longer lists are paged. */
 #define BODY_MAX ((size_t)256 * 1024 * 1024)
@@ -112,13 +113,6 @@ void mst_write_time(struct mu_jw *w, const char *key, int64_t wall_ms)
     }
 }
 
-void mst_write_text(struct mu_jw *w, const char *key, const char *text)
-{
-    if (text != NULL) {
-        mu_jw_kv_string(w, key, text);
-    }
-}
-
 void mst_write_bytes(struct mu_jw *w, const char *key, int64_t mib_milli)
 {
     const int64_t mib = 1024 * 1024;
@@ -134,8 +128,7 @@ void mst_write_bytes(struct mu_jw *w, const char *key, int64_t mib_milli)
 
 void mst_write_resources(struct mu_jw *w, const char *key, const struct mu_resources *r)
 {
-    mu_jw_key(w, key);
-    mu_jw_object_begin(w);
+    plug_kv_object(w, key);
     mu_jw_kv_milli(w, "cpus", mu_resources_scalar(r, "cpus"));
     mst_write_bytes(w, "mem", mu_resources_scalar(r, "mem"));
     mst_write_bytes(w, "disk", mu_resources_scalar(r, "disk"));
@@ -145,8 +138,7 @@ void mst_write_resources(struct mu_jw *w, const char *key, const struct mu_resou
 
 void mst_write_pairs(struct mu_jw *w, const char *key, const struct mu_pairs *pairs)
 {
-    mu_jw_key(w, key);
-    mu_jw_object_begin(w);
+    plug_kv_object(w, key);
     for (size_t i = 0; i < pairs->count; i++) {
         mu_jw_kv_string(w, pairs->v[i].key, pairs->v[i].value);
     }
@@ -156,8 +148,7 @@ void mst_write_pairs(struct mu_jw *w, const char *key, const struct mu_pairs *pa
 void mst_write_limits(struct mu_jw *w, const struct mu_task_info *info)
 {
     const struct mu_limits *l = &info->limits;
-    mu_jw_key(w, "limits");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "limits");
     /* A task without a limit of its own is limited to the resources that it has
      * reserved. */
     if (l->cpus_milli != MU_UNLIMITED) {

@@ -40,8 +40,6 @@ void mst_refuse_code(struct mst *m, struct mu_http_exchange *x, int code);
 /* Write an ISO 8601 time. Nothing is written for 0, which means that the event has not
  * happened or that its time is not known. */
 void mst_write_time(struct mu_jw *w, const char *key, int64_t wall_ms);
-/* Nothing is written for NULL. */
-void mst_write_text(struct mu_jw *w, const char *key, const char *text);
 /* Convert thousandths of a MiB to bytes, and write the result. */
 void mst_write_bytes(struct mu_jw *w, const char *key, int64_t mib_milli);
 /* Write an object with the members cpus, mem, disk and gpus. Sizes are in bytes. */

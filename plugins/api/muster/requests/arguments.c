@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/parse.h"
 #include "requests/answers.h"
 
 /* Return the length of the value, or MU_E_NOT_FOUND if the parameter is absent. Any other
@@ -48,13 +49,8 @@ bool mst_get_number(struct mst *m,
     if (len < 0) {
         return false;
     }
-    /* strtoull() would also accept a sign and blanks. */
-    bool is_good = len > 0 && strspn(text, "0123456789") == (size_t)len;
-    for (int i = 0; i < len && is_good; i++) {
-        is_good = !__builtin_mul_overflow(number, 10, &number) &&
-                  !__builtin_add_overflow(number, text[i] - '0', &number);
-    }
-    if (!is_good || number > max) {
+    if (strlen(text) != (size_t)len || mu_parse_u64(text, &number, NULL) < 0 ||
+        number > max) {
         mst_refuse(m, x, 400,
                    "The parameter '%s' must be a whole number from 0 to %llu, not "
                    "'%.64s'.",

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "common/json_members.h"
 #include "common/resource_details.h"
 #include "master/agents.h"
 #include "master/leader.h"
@@ -65,19 +66,15 @@ static void destroy(struct mst *m,
     struct mu_jw *w = &o.w;
     mst_object_begin(&o);
     mu_jw_kv_string(w, "type", "DESTROY_VOLUMES");
-    mu_jw_key(w, "destroy_volumes");
-    mu_jw_object_begin(w);
-    mu_jw_key(w, "agent_id");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "destroy_volumes");
+    plug_kv_object(w, "agent_id");
     mu_jw_kv_string(w, "value", v->agent_id);
     mu_jw_object_end(w);
-    mu_jw_key(w, "volumes");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "volumes");
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "name", "disk");
     mu_jw_kv_string(w, "type", "SCALAR");
-    mu_jw_key(w, "scalar");
-    mu_jw_object_begin(w);
+    plug_kv_object(w, "scalar");
     mu_jw_key(w, "value");
     mu_jw_milli(w, v->size_milli);
     mu_jw_object_end(w);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "common/json_members.h"
 #include "common/retention.h"
 #include "master/leader.h"
 #include "requests/answers.h"
@@ -20,7 +21,7 @@ static void write_retention(struct mu_jw *w,
     plug_retention_of(core, agent_id, host, &r);
     if (r.is_known) {
         mu_jw_kv_int(w, "keptSeconds", (int64_t)((r.ms + 999) / 1000));
-        mst_write_text(w, "notKept", r.ms == 0 ? r.why_not : NULL);
+        plug_kv_optional(w, "notKept", r.ms == 0 ? r.why_not : NULL);
     }
 }
 
@@ -52,9 +53,7 @@ static void on_home(void *arg, const void *row)
         mu_jw_kv_string(w, "path", h->volumes[i].container_path);
         mst_write_bytes(w, "size", h->volumes[i].size_milli);
         mu_jw_kv_string(w, "state", state_of(h));
-        if (h->task_id != NULL) {
-            mu_jw_kv_string(w, "task", h->task_id);
-        }
+        plug_kv_optional(w, "task", h->task_id);
         mu_jw_kv_string(w, "node", h->agent_id);
         mu_jw_kv_string(w, "host", h->host);
         mu_jw_kv_string(w, "id", h->volumes[i].persistence_id);
@@ -70,8 +69,7 @@ void mst_write_volumes(struct mu_jw *w,
     if (app->disk_count == 0) {
         return;
     }
-    mu_jw_key(w, "volumes");
-    mu_jw_array_begin(w);
+    plug_kv_array(w, "volumes");
     (void)plug_view(viewer, MU_Q_HOMES, app->id, on_home,
                     &(struct writer){.w = w, .viewer = viewer});
     mu_jw_array_end(w);
@@ -89,14 +87,14 @@ static void write_volume(const struct writer *wr, const struct mst_volume *v)
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "id", v->id);
     mu_jw_kv_string(w, "state", states[v->state]);
-    mst_write_text(w, "app", v->app_id);
-    mst_write_text(w, "instance", v->app_id != NULL ? v->home_id : NULL);
+    plug_kv_optional(w, "app", v->app_id);
+    plug_kv_optional(w, "instance", v->app_id != NULL ? v->home_id : NULL);
     mu_jw_kv_string(w, "path", v->path);
     mst_write_bytes(w, "size", v->size_milli);
     mu_jw_kv_string(w, "node", v->agent_id);
     mu_jw_kv_string(w, "host", v->host);
-    mst_write_text(w, "task", v->task_id);
-    mst_write_text(w, "from", v->from_id);
+    plug_kv_optional(w, "task", v->task_id);
+    plug_kv_optional(w, "from", v->from_id);
     if (v->state < MST_RELEASING) {
         write_retention(w, wr->viewer->core, v->agent_id, v->host);
     }
@@ -153,16 +151,14 @@ void mst_on_volumes(void *arg,
     struct mst_object o;
     struct writer wr = {&o.w, &viewer};
     mst_object_begin(&o);
-    mu_jw_key(&o.w, "volumes");
-    mu_jw_array_begin(&o.w);
+    plug_kv_array(&o.w, "volumes");
     for (size_t i = 0; i < all.count; i++) {
         if (app[0] == '\0' || is_below(all.v[i].app_id, app)) {
             write_volume(&wr, &all.v[i]);
         }
     }
     mu_jw_array_end(&o.w);
-    mu_jw_key(&o.w, "awayHosts");
-    mu_jw_array_begin(&o.w);
+    plug_kv_array(&o.w, "awayHosts");
     /* A process without a master has neither view. */
     (void)plug_view(&viewer, MU_Q_AGENTS, NULL, on_agent, &wr);
     (void)plug_view(&viewer, MU_Q_UNREACHABLE_AGENTS, NULL, on_agent, &wr);

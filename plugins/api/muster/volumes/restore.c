@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "common/json_members.h"
 #include "common/retention.h"
 #include "master/leader.h"
 #include "requests/arguments.h"
@@ -182,8 +183,7 @@ static void submit(const struct restore *r)
     mu_jw_kv_string(&o.w, "app", r->app->id);
     mu_jw_kv_string(&o.w, "host", r->kept->host);
     mu_jw_kv_int(&o.w, "instances", r->app->instances);
-    mu_jw_key(&o.w, "volumes");
-    mu_jw_array_begin(&o.w);
+    plug_kv_array(&o.w, "volumes");
     for (size_t i = 0; i < r->all.count; i++) {
         const struct mst_volume *v = &r->all.v[i];
         if (goes_along(r, v)) {
@@ -194,8 +194,7 @@ static void submit(const struct restore *r)
         }
     }
     mu_jw_array_end(&o.w);
-    mu_jw_key(&o.w, "replaces");
-    mu_jw_array_begin(&o.w);
+    plug_kv_array(&o.w, "replaces");
     for (size_t i = 0; r->replaced != NULL && i < r->all.count; i++) {
         if (mst_volume_has_name(&r->all.v[i], r->replaced->home_id)) {
             mu_jw_string(&o.w, r->all.v[i].id);

@@ -6,20 +6,9 @@
 #include <stdlib.h>
 
 #include "common/alloc.h"
+#include "common/list.h"
 #include "settings/spec.h"
 #include "text.h"
-
-static void unlink_from_list(struct dkr_container *c)
-{
-    if (c->prev != NULL) {
-        c->prev->next = c->next;
-    } else {
-        c->in->containers = c->next;
-    }
-    if (c->next != NULL) {
-        c->next->prev = c->prev;
-    }
-}
 
 struct dkr_container *dkr_container_create(struct dkr_instance *in,
                                            const struct mu_container_spec *spec,
@@ -37,10 +26,7 @@ struct dkr_container *dkr_container_create(struct dkr_instance *in,
     c->logs = dkr_logs_create(in->host, in->engine, spec->sandbox, has_tty, is_resumed);
     dkr_logs_bound(c->logs, in->output_max);
     dkr_machine_init(&c->machine, spec->task->container.force_pull);
-    if (in->containers != NULL) {
-        in->containers->prev = c;
-    }
-    in->containers = c;
+    PLUG_DLIST_ADD(&in->containers, c);
     if (in->agent_label == NULL || !dkr_equal(in->agent_label, label)) {
         /* orphans.c finds this agent's containers by the label. */
         dkr_set(&in->agent_label, label);
@@ -51,7 +37,7 @@ struct dkr_container *dkr_container_create(struct dkr_instance *in,
 /* The caller has closed the log files already. See let_go() in driver.c. */
 void dkr_container_free(struct dkr_container *c)
 {
-    unlink_from_list(c);
+    PLUG_DLIST_REMOVE(&c->in->containers, c);
     mu_task_info_unref(c->task);
     free(c->agent_label);
     free(c->image);

@@ -8,6 +8,7 @@
 
 #include "codec_answers.h"
 #include "common/alloc.h"
+#include "common/list.h"
 
 enum {
     /* The newest API version that Muster is tested with. */
@@ -126,14 +127,7 @@ static void check_stopped(struct dkr_engine *e)
 static void call_free(struct dkr_call *call)
 {
     struct dkr_engine *e = call->engine;
-    if (call->prev != NULL) {
-        call->prev->next = call->next;
-    } else {
-        e->calls = call->next;
-    }
-    if (call->next != NULL) {
-        call->next->prev = call->prev;
-    }
+    PLUG_DLIST_REMOVE(&e->calls, call);
     mu_buf_release(&call->error_body);
     free(call->method);
     free(call->path);
@@ -403,10 +397,7 @@ struct dkr_call *dkr_engine_ask(struct dkr_engine *e,
                               .cb = cb,
                               .arg = arg};
     mu_buf_init(&call->error_body, ERROR_BODY_MAX);
-    if (e->calls != NULL) {
-        e->calls->prev = call;
-    }
-    e->calls = call;
+    PLUG_DLIST_ADD(&e->calls, call);
     /* In the state ENGINE_UNASKED, the call waits until the engine has reported its API
      * versions. became_ready() then sends the call. */
     if (e->is_stopping) {

@@ -9,6 +9,7 @@
 #include "codec_exec.h"
 #include "common/alloc.h"
 #include "common/jobs.h"
+#include "common/list.h"
 #include "engine/codec_answers.h"
 #include "engine/engine.h"
 #include "machine.h"
@@ -185,14 +186,7 @@ static void maybe_free(struct mu_exec *x)
         /* A worker thread or libuv still uses the struct. */
         return;
     }
-    if (x->prev != NULL) {
-        x->prev->next = x->next;
-    } else {
-        in->execs = x->next;
-    }
-    if (x->next != NULL) {
-        x->next->prev = x->prev;
-    }
+    PLUG_DLIST_REMOVE(&in->execs, x);
     mu_buf_release(&x->held);
     drop_waiting(x);
     free(x);
@@ -585,10 +579,7 @@ static struct mu_exec *exec_create(struct dkr_instance *in,
     struct mu_exec *x = plug_alloc(sizeof(*x));
     *x = (struct mu_exec){
         .in = in, .next = in->execs, .tree = *tree, .events = events, .arg = arg};
-    if (in->execs != NULL) {
-        in->execs->prev = x;
-    }
-    in->execs = x;
+    PLUG_DLIST_ADD(&in->execs, x);
     plug_jobs_begin(&in->exec_jobs);
     mu_buf_init(&x->held, HELD_MAX);
     x->waiting_end = &x->waiting;

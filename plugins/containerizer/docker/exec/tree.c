@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "common/files.h"
 #include "common/jobs.h"
 #include "settings/values.h"
 #include "signals/pid_signal.h"
@@ -45,16 +46,6 @@ struct tree_kill {
 
 /* ---- the worker ---- */
 
-static int64_t scan_number(const char **at)
-{
-    int64_t value = 0;
-    *at += strspn(*at, " ");
-    for (; **at >= '0' && **at <= '9'; (*at)++) {
-        value = value * 10 + (**at - '0');
-    }
-    return value;
-}
-
 /* Returns false if the process has ended, even if it is still a zombie. */
 static bool read_process(int64_t pid, struct process *out)
 {
@@ -65,10 +56,10 @@ static bool read_process(int64_t pid, struct process *out)
     if (at == NULL || strlen(at) < 4 || at[2] == 'Z' || at[2] == 'X') {
         return false;
     }
-    at += 3;
-    *out = (struct process){.pid = pid, .parent = scan_number(&at)};
-    (void)scan_number(&at); /* the group */
-    out->session = scan_number(&at);
+    at += at[3] == ' ' ? 4 : 3;
+    *out = (struct process){.pid = pid, .parent = (int64_t)plug_scan_u64(&at)};
+    (void)plug_scan_u64(&at); /* the group */
+    out->session = (int64_t)plug_scan_u64(&at);
     return true;
 }
 

@@ -11,6 +11,7 @@
 
 #include "codec_images.h"
 #include "common/alloc.h"
+#include "common/files.h"
 #include "common/images/codec_gc_config.h"
 #include "common/images/disk.h"
 #include "common/jobs.h"
@@ -49,37 +50,13 @@ struct save {
     int status;
 };
 
-static int write_all(int fd, const char *text, size_t len)
-{
-    while (len > 0) {
-        ssize_t n = write(fd, text, len);
-        if (n < 0 && errno != EINTR) {
-            return -errno;
-        }
-        text += n > 0 ? n : 0;
-        len -= n > 0 ? (size_t)n : 0;
-    }
-    /* Without fsync(), the rename may reach the disk before the data does. Then a power
-     * failure would leave an empty list. */
-    return fsync(fd) < 0 ? -errno : 0;
-}
-
 /* On a worker thread: write the list. */
 static void on_save(void *arg)
 {
     struct save *s = arg;
     char tmp[PATH_MAX_BYTES];
-    /* Write a new file and rename it, so that a crash leaves either the old list or the
-     * new one. */
     (void)snprintf(tmp, sizeof(tmp), "%s.new", s->path); /* the length was checked */
-    int fd = open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    s->status = fd < 0 ? -errno : write_all(fd, s->text, strlen(s->text));
-    if (fd >= 0 && close(fd) < 0 && s->status == 0) {
-        s->status = -errno;
-    }
-    if (s->status == 0 && rename(tmp, s->path) < 0) {
-        s->status = -errno;
-    }
+    s->status = plug_replace_file(AT_FDCWD, tmp, s->path, 0600, s->text, strlen(s->text));
 }
 
 static void pulled_file_save(struct dkr_pulled_file *f);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "common/list.h"
 #include "engine/codec_answers.h"
 #include "pull_stream.h"
 #include "text.h"
@@ -88,15 +89,6 @@ void dkr_images_destroy(struct dkr_images *images)
     }
 }
 
-static void image_unlink(struct image *image)
-{
-    struct image **slot = &image->images->first;
-    while (*slot != image) {
-        slot = &(*slot)->next;
-    }
-    *slot = image->next;
-}
-
 static void image_free(struct image *image)
 {
     image->images->host->timer_cancel(image->images->host, image->timer);
@@ -112,7 +104,7 @@ static void image_done(struct image *image, enum dkr_outcome outcome, const char
 {
     /* A callback may ask for the same image again. That must begin a new check, so take
      * this image off the list first. */
-    image_unlink(image);
+    PLUG_UNLINK(&image->images->first, image);
     image->is_done = true;
     while (image->waits != NULL) {
         /* is_done keeps dkr_images_cancel() from freeing the image if a callback cancels
@@ -431,11 +423,7 @@ void dkr_images_cancel(struct dkr_image_wait *wait)
         return;
     }
     struct image *image = wait->image;
-    struct dkr_image_wait **slot = &image->waits;
-    while (*slot != wait) {
-        slot = &(*slot)->next;
-    }
-    *slot = wait->next;
+    PLUG_UNLINK(&image->waits, wait);
     free(wait);
     if (image->waits == NULL && !image->is_done) {
         /* No task waits for the image any more. The engine ends the pull when the
@@ -445,7 +433,7 @@ void dkr_images_cancel(struct dkr_image_wait *wait)
                                      "image=%s", image->ref);
         }
         dkr_engine_cancel(image->call);
-        image_unlink(image);
+        PLUG_UNLINK(&image->images->first, image);
         image_free(image);
     }
 }

@@ -8,7 +8,9 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "common/files.h"
 #include "common/jobs.h"
+#include "common/list.h"
 #include "container/container.h"
 #include "container/driver.h"
 #include "exec/driver.h"
@@ -83,12 +85,8 @@ static bool has_bit(const char *text, const char *name, int signal_number)
 
 static int64_t number(const char *text, const char *name)
 {
-    char digits[24];
-    int64_t value = 0;
-    (void)snprintf(digits, sizeof(digits), "%.*s",
-                   (int)strspn(field(text, name), "0123456789"),
-                   field(text, name)); /* fits */
-    return dkr_parse_int(digits, &value, NULL) == 0 ? value : 0;
+    const char *at = field(text, name);
+    return (int64_t)plug_scan_u64(&at);
 }
 
 static bool has_name(const char *text, const char *const *names)
@@ -340,11 +338,7 @@ static void signal_from_inside(struct dkr_stop *s, struct dkr_container *c)
 
 static void stop_free(struct dkr_stop *s)
 {
-    struct dkr_stop **at = &s->in->stops;
-    while (*at != s) {
-        at = &(*at)->next;
-    }
-    *at = s->next;
+    PLUG_UNLINK(&s->in->stops, s);
     free(s->signalled);
     free(s);
 }

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "common/cgroup_usage.h"
+#include "common/files.h"
 #include "helper/procs.h"
 
 /* Prefix of the group into which an agent puts a process as a trial. The agent's pid
@@ -128,7 +129,7 @@ static bool holds_processes(const char *level)
     char text[16];
     return exists(level, "cgroup.type") &&
            nat_join(path, sizeof(path), level, "cgroup.procs") == 0 &&
-           nat_read_file(AT_FDCWD, path, text, sizeof(text)) > 0;
+           plug_read_file(AT_FDCWD, path, text, sizeof(text)) > 0;
 }
 
 /* Enable the cpu and memory controllers for the child groups of `level`. Errors are
@@ -186,7 +187,7 @@ static void detect_v2(const struct nat_cgroups_config *config,
     char text[512] = "";
     /* The kernel lists here which controllers the groups below really have. */
     (void)nat_join(file, sizeof(file), path, "cgroup.subtree_control");
-    (void)nat_read_file(AT_FDCWD, file, text, sizeof(text)); /* on failure, text is "" */
+    (void)plug_read_file(AT_FDCWD, file, text, sizeof(text)); /* on failure, text is "" */
     out->has_cpu = has_word(text, "cpu");
     out->has_memory = has_word(text, "memory");
     if (!out->has_cpu) {
@@ -204,7 +205,7 @@ static bool is_in_group(const char *tag)
     char text[4096];
     char wanted[64];
     snprintf(wanted, sizeof(wanted), ":%s:", tag);
-    if (nat_read_file(AT_FDCWD, "/proc/self/cgroup", text, sizeof(text)) <= 0) {
+    if (plug_read_file(AT_FDCWD, "/proc/self/cgroup", text, sizeof(text)) <= 0) {
         return false;
     }
     const char *line = text;
@@ -281,7 +282,7 @@ static void remove_old_trials(const char *root)
     for (struct dirent *e = readdir(dir); e != NULL; e = readdir(dir)) {
         const char *at = e->d_name + sizeof(TRIAL) - 1;
         bool is_trial = strncmp(e->d_name, TRIAL, sizeof(TRIAL) - 1) == 0;
-        uint64_t pid = is_trial ? nat_scan_u64(&at) : 0;
+        uint64_t pid = is_trial ? plug_scan_u64(&at) : 0;
         /* Keep the groups of running agents. Those agents may be in the middle of their
          * own trial. */
         if (pid > 0 && kill((pid_t)pid, 0) < 0 && errno == ESRCH) {
@@ -382,11 +383,11 @@ static int check_fits(const char *path, const char *value, struct mu_error *err)
     char text[32];
     int len = (int)(name - path);
     snprintf(file, sizeof(file), "%.*s/memory.current", len, path);
-    if (nat_read_file(AT_FDCWD, file, text, sizeof(text)) <= 0) {
+    if (plug_read_file(AT_FDCWD, file, text, sizeof(text)) <= 0) {
         return 0;
     }
     const char *used = text;
-    return nat_scan_u64(&used) > nat_scan_u64(&value)
+    return plug_scan_u64(&used) > plug_scan_u64(&value)
                ? mu_fail(err, -EBUSY, "the new memory limit is below the current usage")
                : 0;
 }
@@ -431,11 +432,11 @@ static uint64_t read_run_us(pid_t pid)
     char path[48];
     char text[96];
     snprintf(path, sizeof(path), "/proc/%d/schedstat", (int)pid);
-    if (nat_read_file(AT_FDCWD, path, text, sizeof(text)) <= 0) {
+    if (plug_read_file(AT_FDCWD, path, text, sizeof(text)) <= 0) {
         return 0;
     }
     const char *at = text;
-    return nat_scan_u64(&at) / 1000;
+    return plug_scan_u64(&at) / 1000;
 }
 
 static uint64_t tick_us(void)

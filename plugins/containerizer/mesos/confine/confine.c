@@ -12,6 +12,7 @@
 #include "capabilities.h"
 #include "codec_confine.h"
 #include "common/alloc.h"
+#include "common/files.h"
 
 /* For comparison, the size of Docker's default profile is 20 KB. */
 #define PROFILE_MAX (1u << 20)
@@ -119,9 +120,7 @@ static int read_file(const char *path, struct mu_buf *out, struct mu_error *err)
         mu_buf_append(out, part, (size_t)n);
     }
     int rc = n < 0 ? -errno : 0;
-    if (fd >= 0) {
-        close(fd);
-    }
+    plug_close(fd);
     if (rc < 0) {
         return mu_fail(err, rc, "read: %s", mu_strerror(rc));
     }

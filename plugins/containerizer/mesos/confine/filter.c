@@ -14,6 +14,7 @@
 
 #include "capabilities.h"
 #include "common/alloc.h"
+#include "common/files.h"
 
 static int
 find_action(const char *name, uint16_t errno_value, uint32_t *out, struct mu_error *err)
@@ -240,9 +241,7 @@ static int export(scmp_filter_ctx ctx, struct nat_filter *out)
             *out = (struct nat_filter){0};
         }
     }
-    if (fd >= 0) {
-        close(fd);
-    }
+    plug_close(fd);
     return rc;
 }
 

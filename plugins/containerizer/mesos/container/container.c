@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "common/alloc.h"
+#include "common/list.h"
 #include "images/images.h"
 #include "network/networks.h"
 #include "rootfs/rootfs.h"
@@ -54,11 +55,7 @@ struct nat_container *nat_container_create(struct nat_instance *n,
 
 void nat_container_free(struct nat_container *c)
 {
-    struct nat_container **at = &c->n->buckets[bucket_of(c->id.s)];
-    while (*at != c) {
-        at = &(*at)->next;
-    }
-    *at = c->next;
+    PLUG_UNLINK(&c->n->buckets[bucket_of(c->id.s)], c);
     mu_task_info_unref(c->task);
     mu_pairs_release(&c->env);
     nat_rights_release(&c->rights);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "common/alloc.h"
+#include "common/files.h"
 #include "common/jobs.h"
 #include "container.h"
 #include "driver.h"
@@ -77,7 +78,7 @@ static bool is_supervisor(pid_t pid)
     char path[48];
     char name[32];
     snprintf(path, sizeof(path), "/proc/%d/comm", (int)pid);
-    return nat_read_file(AT_FDCWD, path, name, sizeof(name)) > 0 &&
+    return plug_read_file(AT_FDCWD, path, name, sizeof(name)) > 0 &&
            strcmp(name, SUPERVISOR_NAME) == 0;
 }
 

@@ -13,6 +13,7 @@
 #include "codec.h"
 #include "common/alloc.h"
 #include "common/jobs.h"
+#include "common/list.h"
 #include "exec_end.h"
 #include "link.h"
 #include "pipes.h"
@@ -70,14 +71,7 @@ static bool is_last(const struct nat_instance *n, const struct mu_container_id *
 static void exec_free(struct mu_exec *x)
 {
     struct nat_instance *n = x->n;
-    if (x->prev != NULL) {
-        x->prev->next = x->next;
-    } else {
-        n->execs = x->next;
-    }
-    if (x->next != NULL) {
-        x->next->prev = x->prev;
-    }
+    PLUG_DLIST_REMOVE(&n->execs, x);
     nat_out_release(&x->ask);
     mu_task_info_unref(x->task);
     nat_rights_release(&x->rights);
@@ -369,11 +363,7 @@ int nat_exec_begin(const struct nat_container *c,
         free(x);
         return mu_fail(err, rc, "run '%s': %s", spec->argv[0], mu_strerror(rc));
     }
-    x->next = n->execs;
-    if (n->execs != NULL) {
-        n->execs->prev = x;
-    }
-    n->execs = x;
+    PLUG_DLIST_ADD(&n->execs, x);
     plug_jobs_begin(&n->jobs);
     x->end.timeout_ms = spec->timeout_ms;
     if (spec->timeout_ms > 0) {

@@ -9,6 +9,8 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "common/files.h"
+
 /* Read at most this much in one loop iteration, so that a program with much output does
  * not block the agent. */
 #define TURN_BYTES (64u << 10)
@@ -174,9 +176,7 @@ int nat_pipes_write(struct nat_pipes *p, const void *data, size_t len)
 static void close_pair(int fds[2])
 {
     for (int i = 0; i < 2; i++) {
-        if (fds[i] >= 0) {
-            close(fds[i]);
-        }
+        plug_close(fds[i]);
     }
 }
 

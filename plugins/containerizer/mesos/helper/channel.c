@@ -6,6 +6,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/files.h"
+
 void nat_channel_init(struct nat_channel *c, int plugin_fd, int listen_fd)
 {
     c->listen_fd = listen_fd;
@@ -137,18 +139,8 @@ size_t nat_channel_count(const struct nat_channel *c)
 
 static int receive_all(int fd, char *data, size_t len)
 {
-    while (len > 0) {
-        ssize_t n = read(fd, data, len);
-        if (n < 0 && errno == EINTR) {
-            continue;
-        }
-        if (n <= 0) {
-            return n < 0 ? -errno : -EPIPE;
-        }
-        data += n;
-        len -= (size_t)n;
-    }
-    return 0;
+    ssize_t n = plug_read_fd(fd, data, len);
+    return n < 0 ? (int)n : (size_t)n < len ? -EPIPE : 0;
 }
 
 int nat_frame_receive(int fd, char **buf, struct nat_frame *out)

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "channel.h"
+#include "common/files.h"
 #include "fault.h"
 #include "groups.h"
 #include "procs.h"
@@ -48,9 +49,7 @@ struct clean {
 static bool supervisor_lives(const struct clean *c)
 {
     int fd = nat_state_connect(c->ask.state_dir);
-    if (fd >= 0) {
-        close(fd);
-    }
+    plug_close(fd);
     return fd >= 0 || fd == -EAGAIN;
 }
 

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/files.h"
 #include "fault.h"
 #include "procs.h"
 #include "state_dir.h"
@@ -47,9 +48,7 @@ int nat_enter_find(const char *state_dir,
     int dir = open(state_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     struct nat_frame frame;
     int rc = dir < 0 ? -errno : nat_state_read(dir, "record", buf, &frame);
-    if (dir >= 0) {
-        close(dir);
-    }
+    plug_close(dir);
     if (rc == -ENOENT) {
         return not_running(fault);
     }
@@ -80,9 +79,7 @@ static int open_other(pid_t pid, const char *name, int *out_err)
     } else if (own.st_dev != its.st_dev || own.st_ino != its.st_ino) {
         return fd;
     }
-    if (fd >= 0) {
-        close(fd);
-    }
+    plug_close(fd);
     return -1;
 }
 

@@ -37,6 +37,7 @@
 
 #include "channel.h"
 #include "child.h"
+#include "common/files.h"
 #include "enter.h"
 #include "fault.h"
 #include "groups.h"
@@ -136,9 +137,7 @@ static int start_program(struct exec *x)
         child_main(x, parent, is_in_v2, fds[1]);
     }
     int err = errno;
-    if (group_fd >= 0) {
-        close(group_fd);
-    }
+    plug_close(group_fd);
     close(fds[1]);
     x->start_fd = fds[0];
     return x->program < 0 ? nat_fault_set(&x->fault, err, "fork") : 0;

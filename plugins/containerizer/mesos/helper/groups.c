@@ -14,6 +14,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "common/files.h"
 #include "fault.h"
 #include "procs.h"
 
@@ -176,12 +177,8 @@ static int oom_open_v1(const char *dir)
         int n = snprintf(text, sizeof(text), "%d %d", event, watched);
         is_armed = write(control, text, (size_t)n) == n;
     }
-    if (watched >= 0) {
-        close(watched);
-    }
-    if (control >= 0) {
-        close(control);
-    }
+    plug_close(watched);
+    plug_close(control);
     if (event >= 0 && !is_armed) {
         close(event);
         event = -1;
@@ -229,18 +226,18 @@ static uint64_t read_line_value(const char *dir, const char *file, const char *n
     char path[PATH_MAX];
     char text[1024];
     if (nat_join(path, sizeof(path), dir, file) < 0 ||
-        nat_read_file(AT_FDCWD, path, text, sizeof(text)) <= 0) {
+        plug_read_file(AT_FDCWD, path, text, sizeof(text)) <= 0) {
         return 0;
     }
     size_t len = strlen(name);
     const char *line = text;
     while (line != NULL) {
         if (len == 0) {
-            return nat_scan_u64(&line);
+            return plug_scan_u64(&line);
         }
         if (strncmp(line, name, len) == 0 && line[len] == ' ') {
             line += len + 1;
-            return nat_scan_u64(&line);
+            return plug_scan_u64(&line);
         }
         line = strchr(line, '\n');
         line = line != NULL ? line + 1 : NULL;
@@ -307,7 +304,7 @@ static size_t signal_members(const char *dir, int signal_number)
     char line[32];
     while (fgets(line, sizeof(line), f) != NULL) {
         const char *p = line;
-        pid_t pid = (pid_t)nat_scan_u64(&p);
+        pid_t pid = (pid_t)plug_scan_u64(&p);
         /* The pid is 0 if the process is in a PID namespace that we cannot see. */
         if (pid > 1) {
             (void)kill(pid, signal_number); /* it may have ended */

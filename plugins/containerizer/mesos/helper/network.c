@@ -8,6 +8,7 @@
 #include <sys/mount.h>
 #include <unistd.h>
 
+#include "common/files.h"
 #include "fault.h"
 #include "procs.h"
 
@@ -15,7 +16,7 @@
 static int take_name(int dir)
 {
     char name[HOST_NAME_MAX + 2];
-    long len = nat_read_file(dir, "hostname", name, sizeof(name));
+    long len = plug_read_file(dir, "hostname", name, sizeof(name));
     if (len < 0) {
         return (int)len;
     }
@@ -37,12 +38,8 @@ int nat_network_enter(const struct nat_spec *spec, struct nat_fault *fault)
     } else if ((rc = take_name(dir)) < 0) {
         (void)nat_fault_set(fault, -rc, "set the container's host name");
     }
-    if (ns >= 0) {
-        close(ns);
-    }
-    if (dir >= 0) {
-        close(dir);
-    }
+    plug_close(ns);
+    plug_close(dir);
     return rc;
 }
 

@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/files.h"
 #include "common/output_limit.h"
 
 /* The time until the next check, after much output, some output, and none. */
@@ -24,9 +25,7 @@ void nat_outputs_init(struct nat_outputs *o, uint64_t max)
 void nat_outputs_take(struct nat_outputs *o, const int fds[NAT_OUTPUTS])
 {
     for (int i = 0; i < NAT_OUTPUTS; i++) {
-        if (o->v[i].fd >= 0) {
-            close(o->v[i].fd);
-        }
+        plug_close(o->v[i].fd);
         o->v[i].fd = fds[i];
     }
 }

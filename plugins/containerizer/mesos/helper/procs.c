@@ -9,6 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/files.h"
+
 /* Read at most this much of a process's environment. */
 #define ENVIRON_MAX (256u << 10)
 /* Give up after this many passes over a container that forks all the time. */
@@ -22,34 +24,6 @@ int nat_join(char *out, size_t size, const char *dir, const char *name)
         return -ENAMETOOLONG;
     }
     return 0;
-}
-
-long nat_read_file(int dir_fd, const char *path, char *out, size_t size)
-{
-    int fd = openat(dir_fd, path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0) {
-        return -errno;
-    }
-    size_t len = 0;
-    while (len < size - 1) {
-        /* One read() may return only a part of a file in /proc. */
-        ssize_t n = read(fd, out + len, size - 1 - len);
-        if (n < 0 && errno == EINTR) {
-            continue;
-        }
-        if (n < 0) {
-            int err = errno;
-            close(fd);
-            return -err;
-        }
-        if (n == 0) {
-            break;
-        }
-        len += (size_t)n;
-    }
-    close(fd);
-    out[len] = '\0';
-    return (long)len;
 }
 
 int nat_write_file(const char *path, const char *value)
@@ -77,24 +51,6 @@ int nat_write_setting(const char *path, const char *value)
     return is_wish ? 0 : rc;
 }
 
-/* A minus sign is skipped. */
-uint64_t nat_scan_u64(const char **at)
-{
-    const char *p = *at;
-    uint64_t v = 0;
-    if (*p == '-') {
-        p++;
-    }
-    while (*p >= '0' && *p <= '9') {
-        v = v * 10 + (uint64_t)(*p++ - '0');
-    }
-    while (*p == ' ' || *p == '\n') {
-        p++;
-    }
-    *at = p;
-    return v;
-}
-
 /* Read /proc/PID/stat. The command name in it may contain any character, so the fields
  * are counted from the last ')'. */
 int nat_proc_read(pid_t pid, struct nat_proc *out)
@@ -102,7 +58,7 @@ int nat_proc_read(pid_t pid, struct nat_proc *out)
     char path[48];
     char text[1024];
     snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
-    if (nat_read_file(AT_FDCWD, path, text, sizeof(text)) <= 0) {
+    if (plug_read_file(AT_FDCWD, path, text, sizeof(text)) <= 0) {
         return -ESRCH;
     }
     const char *p = strrchr(text, ')');
@@ -113,7 +69,7 @@ int nat_proc_read(pid_t pid, struct nat_proc *out)
     p += 4;
     uint64_t field[22] = {0}; /* field[i] is number i + 4 of proc(5) */
     for (size_t i = 0; i < sizeof(field) / sizeof(field[0]) && *p != '\0'; i++) {
-        field[i] = nat_scan_u64(&p);
+        field[i] = plug_scan_u64(&p);
     }
     out->parent = (pid_t)field[0];
     out->session = (pid_t)field[2];
@@ -161,7 +117,7 @@ int nat_procs_scan(struct nat_procs *out)
         }
         struct nat_proc one;
         /* A process may have ended since readdir(). Leave it out. */
-        if (nat_proc_read((pid_t)nat_scan_u64(&p), &one) == 0 && !add_proc(out, &one)) {
+        if (nat_proc_read((pid_t)plug_scan_u64(&p), &one) == 0 && !add_proc(out, &one)) {
             rc = -ENOMEM;
         }
     }
@@ -186,7 +142,7 @@ add_children_of_thread(const char *task_dir, const char *tid, struct nat_procs *
     char path[320];
     char text[4096]; /* about 600 pids */
     snprintf(path, sizeof(path), "%s/%s/children", task_dir, tid);
-    long len = nat_read_file(AT_FDCWD, path, text, sizeof(text));
+    long len = plug_read_file(AT_FDCWD, path, text, sizeof(text));
     if (len < 0) {
         return (int)len;
     }
@@ -196,7 +152,7 @@ add_children_of_thread(const char *task_dir, const char *tid, struct nat_procs *
     const char *at = text;
     while (*at >= '0' && *at <= '9') {
         struct nat_proc one;
-        pid_t pid = (pid_t)nat_scan_u64(&at);
+        pid_t pid = (pid_t)plug_scan_u64(&at);
         if (nat_proc_read(pid, &one) == 0 && !add_proc(out, &one)) {
             return -ENOMEM;
         }
@@ -320,7 +276,7 @@ static int find_in_environ(pid_t pid, const char *entry)
     if (text == NULL) {
         return -ENOMEM;
     }
-    long len = nat_read_file(AT_FDCWD, path, text, ENVIRON_MAX);
+    long len = plug_read_file(AT_FDCWD, path, text, ENVIRON_MAX);
     /* The variables follow each other, and each ends with a 0 byte. */
     bool found = false;
     for (long at = 0; at < len && !found; at += (long)strlen(text + at) + 1) {
@@ -337,7 +293,7 @@ static bool has_arguments(pid_t pid)
     char path[48];
     char text[2];
     snprintf(path, sizeof(path), "/proc/%d/cmdline", (int)pid);
-    return nat_read_file(AT_FDCWD, path, text, sizeof(text)) > 0;
+    return plug_read_file(AT_FDCWD, path, text, sizeof(text)) > 0;
 }
 
 int nat_proc_has_env(pid_t pid, const char *entry)

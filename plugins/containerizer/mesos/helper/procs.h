@@ -42,15 +42,10 @@ int nat_proc_has_env(pid_t pid, const char *entry);
 /* Write dir/name into out. If it does not fit, out is "" and the result is
  * -ENAMETOOLONG. */
 int nat_join(char *out, size_t size, const char *dir, const char *name);
-/* Read at most size - 1 bytes of a small file, and add a NUL. Returns the length or a
- * negative errno. */
-long nat_read_file(int dir_fd, const char *path, char *out, size_t size);
 /* Write a value into a control file, such as one of a cgroup, with a single write. */
 int nat_write_file(const char *path, const char *value);
 /* Write a setting of a task's cgroup. If the kernel refuses a soft memory limit, as
  * real-time kernels do, that is no error: the task can run without it. */
 int nat_write_setting(const char *path, const char *value);
-/* Read a decimal number at *at, and move *at past the number and the blanks after it. */
-uint64_t nat_scan_u64(const char **at);
 
 #endif

@@ -12,6 +12,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "common/files.h"
 #include "fault.h"
 #include "inside.h"
 #include "network.h"
@@ -220,9 +221,7 @@ static int fill_dev(int root, struct nat_fault *fault)
     for (size_t i = 0; rc == 0 && i < sizeof(links) / sizeof(links[0]); i++) {
         rc = symlinkat(links[i].target, dev, links[i].name) < 0 ? -errno : 0;
     }
-    if (dev >= 0) {
-        close(dev);
-    }
+    plug_close(dev);
     return rc < 0 ? nat_fault_set(fault, -rc, "make the container's /dev") : 0;
 }
 
@@ -251,9 +250,7 @@ static int copy_name(int root, int dir, const char *name)
     int to = nat_inside_create(root, "/etc", name);
     int rc = to < 0 || copy(from, to) < 0 ? -errno : 0;
     close(from);
-    if (to >= 0) {
-        close(to);
-    }
+    plug_close(to);
     return rc;
 }
 
@@ -272,9 +269,7 @@ static int copy_names(const struct nat_spec *spec, int root, struct nat_fault *f
             (void)nat_fault_set(fault, -rc, "make the container's /etc/%s", names[i]);
         }
     }
-    if (dir >= 0) {
-        close(dir);
-    }
+    plug_close(dir);
     return rc;
 }
 
@@ -297,9 +292,7 @@ static int give_sandbox(const struct nat_spec *spec, struct nat_fault *fault)
             rc = rc < 0 ? -errno : 0;
         }
     }
-    if (dir >= 0) {
-        close(dir);
-    }
+    plug_close(dir);
     return rc < 0 ? nat_fault_set(fault, -rc, "give '%s' to user id %u", spec->sandbox,
                                   (unsigned)spec->uid)
                   : 0;

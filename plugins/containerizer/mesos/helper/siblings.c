@@ -14,6 +14,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "common/files.h"
 #include "enter.h"
 #include "inside.h"
 
@@ -85,15 +86,9 @@ static int copy_mount(const char *state_dir)
     long tree = shm >= 0 ? syscall(SYS_open_tree, shm, "",
                                    CLONE_TREE | EMPTY_PATH | (unsigned)O_CLOEXEC)
                          : -1;
-    if (shm >= 0) {
-        close(shm);
-    }
-    if (root >= 0) {
-        close(root);
-    }
-    if (dir >= 0) {
-        close(dir);
-    }
+    plug_close(shm);
+    plug_close(root);
+    plug_close(dir);
     return (int)tree;
 }
 
@@ -111,12 +106,8 @@ static int take_from(const struct nat_spec *other, const char *state_dir, int *o
         tree = copy_mount(state_dir);
         *out_rc = setns(own, CLONE_NEWNS) < 0 ? -errno : 0;
     }
-    if (its >= 0) {
-        close(its);
-    }
-    if (own >= 0) {
-        close(own);
-    }
+    plug_close(its);
+    plug_close(own);
     return tree;
 }
 
@@ -176,9 +167,7 @@ int nat_siblings_share(const struct nat_spec *spec, int root)
                     syscall(SYS_move_mount, tree, "", place, "", FROM_FD | TO_FD) < 0)) {
         rc = -errno;
     }
-    if (place >= 0) {
-        close(place);
-    }
+    plug_close(place);
     close(tree);
     return rc;
 }

@@ -10,6 +10,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "common/files.h"
 #include "procs.h"
 #include "tree.h"
 
@@ -113,9 +114,7 @@ static int control_socket(const char *dir, use_address use)
         rc = -errno;
         close(fd);
     }
-    if (dir_fd >= 0) {
-        close(dir_fd);
-    }
+    plug_close(dir_fd);
     return rc < 0 ? rc : fd;
 }
 
@@ -173,40 +172,10 @@ int nat_state_remove(const char *dir)
     return rc == 0 && err != ENOENT ? -err : rc;
 }
 
-static int write_all(int fd, const char *data, size_t len)
-{
-    while (len > 0) {
-        ssize_t n = write(fd, data, len);
-        if (n < 0 && errno == EINTR) {
-            continue;
-        }
-        if (n <= 0) {
-            return n < 0 ? -errno : -EIO;
-        }
-        data += n;
-        len -= (size_t)n;
-    }
-    return 0;
-}
-
 /* Write the file so that it is complete or missing, even after a power failure. */
 static int put_status(int dir_fd, const struct nat_out *o)
 {
-    /* Write another file first, and then give it the right name. */
-    int fd = openat(dir_fd, "status.new", O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0) {
-        return -errno;
-    }
-    int rc = write_all(fd, o->data, o->len);
-    if (rc == 0 && fsync(fd) < 0) {
-        rc = -errno;
-    }
-    if (close(fd) < 0 && rc == 0) {
-        rc = -errno;
-    }
-    if (rc == 0 && renameat(dir_fd, "status.new", dir_fd, "status") < 0) {
-        rc = -errno;
-    }
+    int rc = plug_replace_file(dir_fd, "status.new", "status", 0600, o->data, o->len);
     /* Without this, a power failure may undo the renaming. */
     if (rc == 0 && fsync(dir_fd) < 0) {
         rc = -errno;
@@ -238,9 +207,7 @@ int nat_state_write_image(const char *dir, const struct nat_out *o)
 {
     int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int rc = fd < 0 ? -errno : put_file(fd, "image", o);
-    if (fd >= 0) {
-        close(fd);
-    }
+    plug_close(fd);
     return rc;
 }
 
@@ -297,7 +264,7 @@ int nat_state_read(int dir_fd, const char *name, char **buf, struct nat_frame *o
     if (data == NULL) {
         return -ENOMEM;
     }
-    long len = nat_read_file(dir_fd, name, data, size);
+    long len = plug_read_file(dir_fd, name, data, size);
     long used = len > 0 ? nat_frame_take(data, (size_t)len, out) : -1;
     /* Bytes after the frame are no error. They are the rest of an older, longer record.
      */
@@ -313,8 +280,8 @@ int nat_state_read(int dir_fd, const char *name, char **buf, struct nat_frame *o
  * read. */
 void nat_boot_id(char out[static NAT_BOOT_ID_SIZE])
 {
-    long n =
-        nat_read_file(AT_FDCWD, "/proc/sys/kernel/random/boot_id", out, NAT_BOOT_ID_SIZE);
+    long n = plug_read_file(AT_FDCWD, "/proc/sys/kernel/random/boot_id", out,
+                            NAT_BOOT_ID_SIZE);
     if (n <= 0) {
         out[0] = '\0';
     } else if (out[n - 1] == '\n') {

@@ -27,6 +27,7 @@
 #include <unistd.h>
 
 #include "channel.h"
+#include "common/files.h"
 #include "fault.h"
 #include "groups.h"
 #include "inside.h"
@@ -347,7 +348,7 @@ static int learn_own_pid(struct supervisor *s, uint64_t *out_start)
     }
     text[n] = '\0';
     const char *p = text;
-    s->self = (pid_t)nat_scan_u64(&p);
+    s->self = (pid_t)plug_scan_u64(&p);
     struct nat_proc own;
     int rc = nat_proc_read(s->self, &own);
     if (rc < 0) {
@@ -446,9 +447,7 @@ static int start(struct supervisor *s)
      * (siblings.h). So hold the lock until set_up() has written the record. */
     int lock = nat_siblings_lock(&s->spec);
     int rc = set_up(s);
-    if (lock >= 0) {
-        close(lock);
-    }
+    plug_close(lock);
     if (rc < 0) {
         return rc;
     }

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "child.h"
+#include "common/files.h"
 #include "fault.h"
 #include "groups.h"
 
@@ -142,9 +143,7 @@ pid_t nat_task_fork(const struct nat_spec *spec, int *out_fd, struct nat_fault *
         child_main(spec, &args);
     }
     int err = errno;
-    if (group_fd >= 0) {
-        close(group_fd);
-    }
+    plug_close(group_fd);
     close(fds[1]);
     if (pid < 0) {
         close(fds[0]);

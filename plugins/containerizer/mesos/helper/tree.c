@@ -12,6 +12,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/files.h"
+
 struct tree {
     int top;
     unsigned long moved; /* how many directories were moved to the top */
@@ -27,9 +29,7 @@ static long visit(struct tree *t, int parent, const char *name, on_entry each)
     DIR *d = fd >= 0 ? fdopendir(fd) : NULL;
     if (d == NULL) {
         int err = errno;
-        if (fd >= 0) {
-            close(fd);
-        }
+        plug_close(fd);
         return -err;
     }
     long count = 0;

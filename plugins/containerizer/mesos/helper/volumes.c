@@ -10,6 +10,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "common/files.h"
 #include "fault.h"
 #include "inside.h"
 
@@ -182,9 +183,7 @@ static int open_target(const struct nat_spec *spec,
     } else {
         int file = openat(parent, last,
                           O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0644);
-        if (file >= 0) {
-            close(file);
-        }
+        plug_close(file);
         fd = openat(parent, last, O_PATH | O_NOFOLLOW | O_CLOEXEC);
     }
     int err = errno;
@@ -241,9 +240,7 @@ static int bind_volume(const struct nat_spec *spec,
     if (source < 0 || fstat(source, &st) < 0) {
         int rc = nat_fault_set(fault, errno, "volume '%s': host path '%s'", v->container,
                                v->host);
-        if (source >= 0) {
-            close(source);
-        }
+        plug_close(source);
         return rc;
     }
     int rc = 0;
@@ -286,9 +283,7 @@ static int link_volume(const struct nat_spec *spec,
                      symlinkat(is_relative ? target : v->host, parent, last) < 0
                  ? volume_fault(fault, v, errno, "link in the sandbox")
                  : 0;
-    if (parent >= 0) {
-        close(parent);
-    }
+    plug_close(parent);
     return rc;
 }
 

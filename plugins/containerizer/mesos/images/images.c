@@ -20,6 +20,7 @@
 #include "common/alloc.h"
 #include "common/images/credentials.h"
 #include "common/jobs.h"
+#include "common/list.h"
 #include "instance.h"
 #include "name.h"
 #include "pull.h"
@@ -140,11 +141,7 @@ static void begin_use(struct nat_image_wait *w, const char *digest)
 
 static void shared_free(struct shared_pull *p)
 {
-    struct shared_pull **slot = &p->s->pulls;
-    while (*slot != p) {
-        slot = &(*slot)->next;
-    }
-    *slot = p->next;
+    PLUG_UNLINK(&p->s->pulls, p);
     free(p->name);
     free(p->login);
     free(p);
@@ -292,11 +289,7 @@ void nat_images_cancel(struct nat_image_wait *w)
         wait_free(w);
     } else if (w->pull != NULL) {
         struct shared_pull *p = w->pull;
-        struct nat_image_wait **slot = &p->waits;
-        while (*slot != w) {
-            slot = &(*slot)->next;
-        }
-        *slot = w->next;
+        PLUG_UNLINK(&p->waits, w);
         wait_free(w);
         if (p->waits == NULL) {
             nat_pull_cancel(p->pull);

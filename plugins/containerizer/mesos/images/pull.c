@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/alloc.h"
+#include "common/files.h"
 #include "common/images/disk.h"
 #include "common/jobs.h"
 #include "tool.h"
@@ -146,15 +147,10 @@ static int write_login(const struct nat_pull *p, struct mu_error *err)
     static const char none[] = "{}";
     char *path = plug_format("%s/auth.json", p->dir);
     const char *text = p->login == NULL ? none : p->login;
-    size_t len = strlen(text);
-    errno = 0; /* a short write does not set errno */
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    bool is_written = fd >= 0 && write(fd, text, len) == (ssize_t)len;
-    int why = errno != 0 ? -errno : -EIO;
-    if (fd >= 0) {
-        close(fd);
-    }
-    int rc = is_written ? 0 : mu_fail(err, why, "write '%s': %s", path, mu_strerror(why));
+    int why = fd < 0 ? -errno : plug_write_all(fd, text, strlen(text));
+    plug_close(fd);
+    int rc = why == 0 ? 0 : mu_fail(err, why, "write '%s': %s", path, mu_strerror(why));
     free(path);
     return rc;
 }

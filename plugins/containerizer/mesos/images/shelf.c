@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "common/alloc.h"
+#include "common/files.h"
 
 /* An image's configuration is only a few kilobytes in size, even though it includes the
  * image's history. */
@@ -253,12 +254,8 @@ int nat_shelf_sync(const struct nat_shelf *shelf, struct mu_error *err)
 
 static int sync_folder(const char *path, struct mu_error *err)
 {
-    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    int rc = fd < 0 || fsync(fd) < 0 ? fail("sync", path, err) : 0;
-    if (fd >= 0) {
-        close(fd);
-    }
-    return rc;
+    int rc = plug_sync_dir(path);
+    return rc < 0 ? mu_fail(err, rc, "sync '%s': %s", path, mu_strerror(rc)) : 0;
 }
 
 /* The entries of a complete image's directory. config.json is restored last, so that an
@@ -421,9 +418,7 @@ int nat_shelf_read(const char *path, char **out, size_t *out_len, struct mu_erro
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     if (fd < 0 || fstat(fd, &st) < 0) {
         int rc = fail("read", path, err);
-        if (fd >= 0) {
-            close(fd);
-        }
+        plug_close(fd);
         return rc;
     }
     if (!S_ISREG(st.st_mode)) {

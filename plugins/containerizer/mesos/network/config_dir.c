@@ -9,7 +9,8 @@
 #include <unistd.h>
 
 #include "common/alloc.h"
-#include "common/directory_names.h"
+#include "common/files.h"
+#include "common/sandbox_file.h"
 #include "helper/procs.h"
 
 enum { FILES_MAX = 1000, FILE_SIZE_MAX = 1024 * 1024 };
@@ -35,7 +36,7 @@ static int read_config(const char *dir,
 {
     char *path = plug_format("%s/%s", dir, file);
     char *text = plug_alloc(FILE_SIZE_MAX);
-    long len = nat_read_file(AT_FDCWD, path, text, FILE_SIZE_MAX);
+    long len = plug_read_file(AT_FDCWD, path, text, FILE_SIZE_MAX);
     int rc = len < 0
                  ? mu_fail(err, (int)len, "read '%s': %s", path, mu_strerror((int)len))
                  : nat_record_make(text, path, name, ports, out, err);
@@ -114,9 +115,7 @@ int nat_config_find(const char *dir,
     struct nat_record *found = NULL;
     int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int64_t count = fd < 0 ? -errno : plug_read_names(fd, FILES_MAX, &files);
-    if (fd >= 0) {
-        close(fd);
-    }
+    plug_close(fd);
     int rc = count < 0
                  ? mu_fail(err, (int)count, "read '%s': %s", dir, mu_strerror((int)count))
                  : search(dir, &files, name, ports, &found, err);

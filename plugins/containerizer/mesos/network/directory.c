@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "common/alloc.h"
+#include "common/files.h"
 #include "helper/procs.h"
 
 enum { RECORD_MAX = 4 * 1024 * 1024, NAMES_MAX = 64 * 1024 };
@@ -28,23 +29,9 @@ static int open_dir(const char *dir)
     return fd < 0 ? -errno : fd;
 }
 
-/* Write the file so that it is complete or missing, even after a power failure. */
 static int put(int dir, const char *name, const char *text)
 {
-    size_t len = strlen(text);
-    int fd = openat(dir, "new", O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    int rc = fd < 0 ? -errno : 0;
-    ssize_t written = rc == 0 ? write(fd, text, len) : 0;
-    if (rc == 0 && written != (ssize_t)len) {
-        rc = written < 0 ? -errno : -ENOSPC;
-    }
-    if (rc == 0 && fsync(fd) < 0) {
-        rc = -errno;
-    }
-    if (fd >= 0) {
-        close(fd);
-    }
-    return rc == 0 && renameat(dir, "new", dir, name) < 0 ? -errno : rc;
+    return plug_replace_file(dir, "new", name, 0644, text, strlen(text));
 }
 
 static int put_record(int dir, const struct nat_record *r)
@@ -72,9 +59,7 @@ int nat_net_dir_make(const char *dir, const struct nat_record *r, struct mu_erro
     }
     int fd = rc == 0 ? open_dir(dir) : rc;
     rc = fd < 0 ? fd : put_record(fd, r);
-    if (fd >= 0) {
-        close(fd);
-    }
+    plug_close(fd);
     if (rc < 0) {
         return mu_fail(err, rc, "make '%s': %s", dir, mu_strerror(rc));
     }
@@ -94,12 +79,12 @@ static void put_host_resolvers(struct mu_buf *out)
     static const char *const paths[] = {"/etc/resolv.conf",
                                         "/run/systemd/resolve/resolv.conf"};
     char *text = plug_alloc(NAMES_MAX);
-    if (nat_read_file(AT_FDCWD, paths[0], text, NAMES_MAX) < 0) {
+    if (plug_read_file(AT_FDCWD, paths[0], text, NAMES_MAX) < 0) {
         text[0] = '\0';
     }
     if (strstr(text, "nameserver 127.0.0.53") != NULL) {
         char *real = plug_alloc(NAMES_MAX);
-        if (nat_read_file(AT_FDCWD, paths[1], real, NAMES_MAX) > 0) {
+        if (plug_read_file(AT_FDCWD, paths[1], real, NAMES_MAX) > 0) {
             (void)mu_buf_puts(out, real);
             text[0] = '\0';
         }
@@ -142,9 +127,7 @@ int nat_net_dir_finish(const char *dir,
     /* Write the record last. So if the stored record has the plugins' result, the files
      * for /etc exist, too. */
     rc = rc < 0 ? rc : put_record(fd, r);
-    if (fd >= 0) {
-        close(fd);
-    }
+    plug_close(fd);
     return rc < 0 ? mu_fail(err, rc, "write the files in '%s': %s", dir, mu_strerror(rc))
                   : 0;
 }
@@ -153,12 +136,10 @@ struct nat_record *nat_net_dir_load(const char *dir)
 {
     int fd = open_dir(dir);
     char *text = plug_alloc(RECORD_MAX);
-    long len = fd < 0 ? fd : nat_read_file(fd, "record", text, RECORD_MAX);
+    long len = fd < 0 ? fd : plug_read_file(fd, "record", text, RECORD_MAX);
     struct nat_record *r = len < 0 ? NULL : nat_record_decode(text);
     free(text);
-    if (fd >= 0) {
-        close(fd);
-    }
+    plug_close(fd);
     return r;
 }
 
@@ -193,9 +174,7 @@ static int raise_loopback(void)
     if (rc == 0 && ioctl(fd, SIOCSIFFLAGS, &lo) < 0) {
         rc = -errno;
     }
-    if (fd >= 0) {
-        close(fd);
-    }
+    plug_close(fd);
     return rc;
 }
 
@@ -222,12 +201,8 @@ int nat_namespace_make(const char *path, struct mu_error *err)
     int file = open(path, O_RDONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     int own = file < 0 ? -1 : open(OWN_PATH, O_RDONLY | O_CLOEXEC);
     int rc = own < 0 ? -errno : make_and_mount(path, own);
-    if (own >= 0) {
-        close(own);
-    }
-    if (file >= 0) {
-        close(file);
-    }
+    plug_close(own);
+    plug_close(file);
     return rc < 0 ? mu_fail(err, rc, "make a network namespace: %s", mu_strerror(rc)) : 0;
 }
 

@@ -10,8 +10,9 @@
 #include <unistd.h>
 
 #include "common/alloc.h"
-#include "common/directory_names.h"
 #include "common/jobs.h"
+#include "common/list.h"
+#include "common/sandbox_file.h"
 #include "config_dir.h"
 #include "directory.h"
 #include "tool.h"
@@ -439,15 +440,6 @@ static void on_deleted(struct nat_network *w)
     }
 }
 
-static void take_off_list(struct nat_network *w)
-{
-    struct nat_network **at = &w->s->list;
-    while (*at != w) {
-        at = &(*at)->next;
-    }
-    *at = w->next;
-}
-
 static void on_removed(struct nat_network *w)
 {
     if (w->left_code < 0) {
@@ -465,7 +457,7 @@ static void on_removed(struct nat_network *w)
         return;
     }
     move_to(w, IS_GONE);
-    take_off_list(w);
+    PLUG_UNLINK(&w->s->list, w);
     answer_joins(w, w->code, w->err.text);
     answer_leaves(w);
     network_free(w);

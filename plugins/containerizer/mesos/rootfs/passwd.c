@@ -10,7 +10,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/parse.h"
 #include "common/alloc.h"
+#include "common/files.h"
 #include "helper/inside.h"
 #include "helper/procs.h"
 
@@ -36,23 +38,18 @@ static FILE *open_file(const char *rootfs, const char *path)
         snprintf(self, sizeof(self), "/proc/self/fd/%d", place);
         f = fopen(self, "re");
     }
-    if (place >= 0) {
-        close(place);
-    }
-    if (root >= 0) {
-        close(root);
-    }
+    plug_close(place);
+    plug_close(root);
     return f;
 }
 
 /* Return true if the whole text is a number that can be an id. */
 static bool parse_id(const char *text, unsigned *out)
 {
-    size_t digits = strspn(text, "0123456789");
-    if (digits == 0 || digits > ID_DIGITS || text[digits] != '\0') {
+    uint64_t v = 0;
+    if (strlen(text) > ID_DIGITS || mu_parse_u64(text, &v, NULL) < 0) {
         return false;
     }
-    uint64_t v = nat_scan_u64(&text);
     *out = (unsigned)v;
     return v <= ID_MAX;
 }

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/alloc.h"
+#include "common/files.h"
 #include "helper/spec.h"
 #include "helper/state_dir.h"
 
@@ -101,9 +102,7 @@ struct nat_rootfs *nat_rootfs_load(const char *state_dir, struct nat_user *out_u
     struct nat_fault fault;
     int dir = open(state_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int rc = dir < 0 ? -1 : nat_state_read(dir, "image", &buf, &frame);
-    if (dir >= 0) {
-        close(dir);
-    }
+    plug_close(dir);
     struct nat_rootfs *r = NULL;
     if (rc == 0 && nat_spec_decode(&frame, &spec, &fault) == 0) {
         r = PLUG_NEW(struct nat_rootfs);

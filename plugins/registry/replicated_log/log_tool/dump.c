@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "../map/codec.h"
+#include "base/utf8.h"
 
 #define LINE_MAX (64u * 1024 * 1024)
 #define SHORT_BYTES 80u
@@ -14,24 +15,10 @@
  * encode a control character. */
 static size_t character(const uint8_t *p, size_t len)
 {
-    /* smallest[n] is the lowest code point that n bytes may encode, because UTF-8 allows
-     * only the shortest encoding. smallest[1] and smallest[2] are higher than UTF-8
-     * requires, so that they also exclude control characters. */
-    static const uint32_t smallest[] = {0, 0x20, 0xa0, 0x800, 0x10000};
-    size_t need = p[0] < 0x80 ? 1 : p[0] >> 5 == 6 ? 2 : p[0] >> 4 == 14 ? 3 : 4;
-    if (need > len || (p[0] & 0xc0) == 0x80 || p[0] >= 0xf8) {
-        return 0;
-    }
-    uint32_t c = need == 1 ? p[0] : p[0] & (0x7fu >> need);
-    for (size_t i = 1; i < need; i++) {
-        if ((p[i] & 0xc0) != 0x80) {
-            return 0;
-        }
-        c = c << 6 | (p[i] & 0x3fu);
-    }
-    bool is_other = c == 0x7f || (c >= 0xd800 && c < 0xe000) || c > 0x10ffff ||
-                    c == 0x2028 || c == 0x2029; /* separators of lines and paragraphs */
-    return c < smallest[need] || is_other ? 0 : need;
+    size_t n = mu_utf8_sequence((const char *)p, len);
+    uint32_t c = n > 0 ? mu_utf8_decode((const char *)p, n) : 0;
+    /* The last two separate lines and paragraphs. */
+    return c < 0x20 || (c >= 0x7f && c < 0xa0) || c == 0x2028 || c == 0x2029 ? 0 : n;
 }
 
 static bool is_text(const uint8_t *p, size_t len)
@@ -68,10 +55,8 @@ put_value(const struct rlog_dump *d, struct mu_buf *b, const void *data, size_t 
     const uint8_t *p = data;
     size_t shown = d->whole_values || len <= SHORT_BYTES ? len : SHORT_BYTES;
     if (is_text(p, len)) {
-        while (shown < len && (p[shown] & 0xc0) == 0x80) {
-            shown--; /* do not cut a character into two parts */
-        }
-        (void)mu_buf_append(b, p, shown); /* overflow is sticky */
+        shown = mu_utf8_whole(data, shown); /* do not cut a character into two parts */
+        (void)mu_buf_append(b, p, shown);   /* overflow is sticky */
     } else {
         mu_buf_puts(b, "0x");
         for (size_t i = 0; i < shown; i++) {

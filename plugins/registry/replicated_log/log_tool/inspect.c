@@ -13,6 +13,7 @@
 
 #include "../log_paths.h"
 #include "common/alloc.h"
+#include "common/json_members.h"
 #include "dump.h"
 #include "survey.h"
 
@@ -334,12 +335,6 @@ static void say_verdict(const struct look *l)
 
 /* ---- status and verify, for programs ---- */
 
-static void put_number(struct mu_jw *w, const char *key, uint64_t v)
-{
-    mu_jw_key(w, key);
-    mu_jw_uint(w, v);
-}
-
 static void put_id(struct mu_jw *w, const char *key, uint64_t id)
 {
     char text[17];
@@ -352,9 +347,8 @@ static void put_replica(const struct look *l, const struct paxos_view *v, struct
     put_id(w, "replica", l->survey.id);
     mu_jw_kv_string(w, "status", paxos_status_name(v->status));
     put_id(w, "log_id", v->members->log);
-    put_number(w, "quorum", v->members->quorum);
-    mu_jw_key(w, "members");
-    mu_jw_array_begin(w);
+    plug_kv_uint(w, "quorum", v->members->quorum);
+    plug_kv_array(w, "members");
     for (uint32_t i = 0; i < v->members->count; i++) {
         mu_jw_object_begin(w);
         put_id(w, "id", v->members->v[i].id);
@@ -362,15 +356,13 @@ static void put_replica(const struct look *l, const struct paxos_view *v, struct
         mu_jw_object_end(w);
     }
     mu_jw_array_end(w);
-    mu_jw_key(w, "promised");
-    mu_jw_object_begin(w);
-    put_number(w, "epoch", v->promised.epoch);
-    put_number(w, "round", v->promised.round);
+    plug_kv_object(w, "promised");
+    plug_kv_uint(w, "epoch", v->promised.epoch);
+    plug_kv_uint(w, "round", v->promised.round);
     put_id(w, "replica", v->promised.replica);
     mu_jw_object_end(w);
-    put_number(w, "committed", v->committed);
-    mu_jw_key(w, "accepted");
-    mu_jw_array_begin(w);
+    plug_kv_uint(w, "committed", v->committed);
+    plug_kv_array(w, "accepted");
     for (uint64_t at = v->accepted->first; at < paxos_ring_end(v->accepted); at++) {
         if (paxos_ring_get(v->accepted, at) != NULL) {
             mu_jw_uint(w, at);
@@ -382,18 +374,17 @@ static void put_replica(const struct look *l, const struct paxos_view *v, struct
 static void put_flaws(const struct look *l, struct mu_jw *w)
 {
     if (l->report.torn_bytes > 0) {
-        mu_jw_key(w, "torn");
-        mu_jw_object_begin(w);
-        put_number(w, "offset", l->report.good_end);
-        put_number(w, "bytes", l->report.torn_bytes);
+        plug_kv_object(w, "torn");
+        plug_kv_uint(w, "offset", l->report.good_end);
+        plug_kv_uint(w, "bytes", l->report.torn_bytes);
         mu_jw_object_end(w);
     }
     if (is_bad(l)) {
         bool is_record = l->survey.status < 0;
-        mu_jw_key(w, "damage");
-        mu_jw_object_begin(w);
-        put_number(w, "record", is_record ? l->survey.bad_number : l->survey.records + 1);
-        put_number(w, "offset", is_record ? l->survey.bad_offset : l->report.good_end);
+        plug_kv_object(w, "damage");
+        plug_kv_uint(w, "record",
+                     is_record ? l->survey.bad_number : l->survey.records + 1);
+        plug_kv_uint(w, "offset", is_record ? l->survey.bad_offset : l->report.good_end);
         mu_jw_kv_string(w, "error",
                         is_record ? l->survey.why.text : l->report.damage.text);
         mu_jw_object_end(w);
@@ -412,12 +403,12 @@ static void say_json(const struct look *l)
     mu_jw_kv_string(&w, "log", l->name);
     mu_jw_kv_string(&w, "file", l->path);
     mu_jw_kv_bool(&w, "ok", !is_bad(l));
-    put_number(&w, "size", l->report.size_bytes);
-    put_number(&w, "records", l->survey.records);
+    plug_kv_uint(&w, "size", l->report.size_bytes);
+    plug_kv_uint(&w, "records", l->survey.records);
     put_replica(l, &v, &w);
-    put_number(&w, "epoch", v.state->epoch);
-    put_number(&w, "entries", v.state->map.count);
-    put_number(&w, "bytes", v.state->map.live_bytes);
+    plug_kv_uint(&w, "epoch", v.state->epoch);
+    plug_kv_uint(&w, "entries", v.state->map.count);
+    plug_kv_uint(&w, "bytes", v.state->map.live_bytes);
     mu_jw_kv_bool(&w, "closed", l->report.is_sealed);
     put_flaws(l, &w);
     mu_jw_object_end(&w);

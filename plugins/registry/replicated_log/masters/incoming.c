@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "common/list.h"
 #include "outgoing.h"
 
 #define SILENCE_MS 5000u
@@ -180,11 +181,7 @@ void rlog_incoming_maybe_closed(struct rlog_links *l)
 static void incoming_remove(struct rlog_incoming *d)
 {
     struct rlog_links *l = d->links;
-    struct rlog_incoming **at = &l->incoming;
-    while (*at != d) {
-        at = &(*at)->next;
-    }
-    *at = d->next;
+    PLUG_UNLINK(&l->incoming, d);
     incoming_free(d);
     rlog_incoming_maybe_closed(l);
 }

@@ -6,7 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/parse.h"
 #include "common/alloc.h"
+#include "common/list.h"
 
 #define OUTGOING_MAX 64u
 /* The size limit of the queue for one other replica. An empty queue also accepts a single
@@ -19,18 +21,7 @@
 uint64_t rlog_parse_id(const char *text)
 {
     uint64_t id = 0;
-    size_t len = strlen(text);
-    if (len == 0 || len > 20 || strspn(text, "0123456789") != len) {
-        return 0;
-    }
-    for (size_t i = 0; i < len; i++) {
-        uint64_t digit = (uint64_t)(text[i] - '0');
-        if (id > (UINT64_MAX - digit) / 10) {
-            return 0;
-        }
-        id = 10 * id + digit;
-    }
-    return id;
+    return strlen(text) <= 20 && mu_parse_u64(text, &id, NULL) == 0 ? id : 0;
 }
 
 static bool is_heard(const struct rlog_links *l, uint64_t id)
@@ -73,11 +64,7 @@ void rlog_outgoing_check(struct rlog_links *l, uint64_t id)
 void rlog_outgoing_free(struct rlog_outgoing *a)
 {
     struct rlog_links *l = a->links;
-    struct rlog_outgoing **at = &l->outgoing;
-    while (*at != a) {
-        at = &(*at)->next;
-    }
-    *at = a->next;
+    PLUG_UNLINK(&l->outgoing, a);
     if (a->is_up && !l->is_closing) {
         l->cfg.down(l->cfg.arg, a->id);
     }

@@ -1,0 +1,102 @@
+#include "files.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <unistd.h>
+
+void plug_close(int fd)
+{
+    if (fd >= 0) {
+        close(fd);
+    }
+}
+
+ssize_t plug_read_fd(int fd, char *out, size_t size)
+{
+    size_t len = 0;
+    while (len < size) {
+        /* One read() may return only a part, for example of a file in /proc. */
+        ssize_t n = read(fd, out + len, size - len);
+        if (n == 0) {
+            break;
+        }
+        if (n < 0 && errno != EINTR) {
+            return -errno;
+        }
+        len += n > 0 ? (size_t)n : 0;
+    }
+    return (ssize_t)len;
+}
+
+ssize_t plug_read_file(int dir, const char *path, char *out, size_t size)
+{
+    int fd = openat(dir, path, O_RDONLY | O_CLOEXEC);
+    ssize_t len = fd < 0 ? -errno : plug_read_fd(fd, out, size - 1);
+    plug_close(fd);
+    if (len >= 0) {
+        out[len] = '\0';
+    }
+    return len;
+}
+
+int plug_write_all(int fd, const char *data, size_t len)
+{
+    while (len > 0) {
+        ssize_t n = write(fd, data, len);
+        if (n < 0 && errno == EINTR) {
+            continue;
+        }
+        if (n <= 0) {
+            return n < 0 ? -errno : -EIO;
+        }
+        data += n;
+        len -= (size_t)n;
+    }
+    return 0;
+}
+
+int plug_replace_file(int dir,
+                      const char *fresh,
+                      const char *name,
+                      mode_t mode,
+                      const char *data,
+                      size_t len)
+{
+    int fd = openat(dir, fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
+    if (fd < 0) {
+        return -errno;
+    }
+    int rc = plug_write_all(fd, data, len);
+    /* Without fsync(), the rename may reach the disk before the data does. Then a power
+     * failure would leave an empty file. */
+    if (rc == 0 && fsync(fd) < 0) {
+        rc = -errno;
+    }
+    if (close(fd) < 0 && rc == 0) {
+        rc = -errno;
+    }
+    return rc == 0 && renameat(dir, fresh, dir, name) < 0 ? -errno : rc;
+}
+
+int plug_sync_dir(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int rc = fd < 0 || fsync(fd) < 0 ? -errno : 0;
+    plug_close(fd);
+    return rc;
+}
+
+uint64_t plug_scan_u64(const char **at)
+{
+    const char *p = *at + (**at == '-');
+    uint64_t v = 0;
+    while (*p >= '0' && *p <= '9') {
+        v = v * 10 + (uint64_t)(*p++ - '0');
+    }
+    while (*p == ' ' || *p == '\n') {
+        p++;
+    }
+    *at = p;
+    return v;
+}
