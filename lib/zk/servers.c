@@ -27,65 +27,74 @@ struct zks_servers {
     void *arg;
     struct server *servers;
     size_t count;
-    /* The current round. The addresses before index `tried` have been tried. */
-    struct sockaddr_storage *round;
-    size_t round_count, tried;
+    uint64_t version;
     mu_cb closed_cb;
     void *closed_arg;
 };
 
-/* ---- the round ---- */
+/* ---- the addresses ---- */
 
 static size_t random_below(const struct zks_servers *s, size_t limit)
 {
     return (size_t)(s->host->random(s->host) % limit);
 }
 
-/* Insert the address at a random place among those that were not tried yet. */
-static void add_to_round(struct zks_servers *s, const struct sockaddr_storage *address)
+static int port_number(const char *port) /* the URL's parser has checked it */
 {
-    /* There are only a few addresses, so the array grows by one at a time. */
-    struct sockaddr_storage *grown = plug_alloc_array(s->round_count + 1, sizeof(*grown));
-    if (s->round_count > 0) {
-        memcpy(grown, s->round, s->round_count * sizeof(*grown));
+    int number = 0;
+    for (; *port != '\0'; port++) {
+        number = number * 10 + (*port - '0');
     }
-    free(s->round);
-    s->round = grown;
-    size_t at = s->tried + random_below(s, s->round_count - s->tried + 1);
-    s->round[s->round_count++] = s->round[at];
-    s->round[at] = *address;
+    return number;
 }
 
-/* Put the most recently tried server at the end of the round, because it may be frozen.
- * An attempt at a frozen server would use up much of the time in which the session can be
- * resumed. */
-void zks_servers_begin_round(struct zks_servers *s)
+bool zks_servers_have_port(const struct zks_servers *s,
+                           const struct sockaddr_storage *address)
 {
-    struct sockaddr_storage last = {0}; /* zeroed, it equals no address */
-    if (s->tried > 0) {
-        last = s->round[s->tried - 1];
-    }
-    s->round_count = s->tried = 0;
-    for (size_t i = 0; i < s->count; i++) {
-        for (size_t k = 0; k < s->servers[i].count; k++) {
-            add_to_round(s, &s->servers[i].addresses[k]);
-        }
-    }
-    for (size_t i = 0; i < s->round_count; i++) {
-        if (memcmp(&s->round[i], &last, sizeof(last)) == 0) {
-            s->round[i] = s->round[s->round_count - 1];
-            s->round[s->round_count - 1] = last;
-        }
-    }
-}
-
-bool zks_servers_next(struct zks_servers *s, struct sockaddr_storage *out)
-{
-    if (s->tried == s->round_count) {
+    if (address->ss_family != AF_INET && address->ss_family != AF_INET6) {
         return false;
     }
-    *out = s->round[s->tried++];
-    return true;
+    /* The port has the same place in both families. */
+    int port = ntohs(((const struct sockaddr_in *)address)->sin_port);
+    for (size_t i = 0; i < s->count; i++) {
+        if (port_number(s->servers[i].port) == port) {
+            return true;
+        }
+    }
+    return false;
+}
+
+char *zks_servers_format(const struct zks_servers *s)
+{
+    char **texts = plug_alloc_array(zks_servers_count(s), sizeof(*texts));
+    size_t count = 0;
+    for (size_t i = 0; i < s->count; i++) {
+        const struct server *v = &s->servers[i];
+        for (size_t k = 0; k < v->count; k++) {
+            char text[NI_MAXHOST] = "";
+            /* A numeric conversion cannot fail. It keeps the scope of an IPv6 address. */
+            (void)getnameinfo((const struct sockaddr *)&v->addresses[k],
+                              sizeof(v->addresses[k]), text, sizeof(text), NULL, 0,
+                              NI_NUMERICHOST);
+            size_t at = random_below(s, count + 1);
+            texts[count++] = texts[at];
+            texts[at] = plug_format("%s:%d", text, port_number(v->port));
+        }
+    }
+    char *all = texts[0];
+    for (size_t i = 1; i < count; i++) {
+        char *longer = plug_format("%s,%s", all, texts[i]);
+        free(all);
+        free(texts[i]);
+        all = longer;
+    }
+    free(texts);
+    return all;
+}
+
+uint64_t zks_servers_version(const struct zks_servers *s)
+{
+    return s->version;
 }
 
 size_t zks_servers_count(const struct zks_servers *s)
@@ -116,21 +125,19 @@ static void take_addresses(struct server *v, const struct addrinfo *list)
         count++;
     }
     struct sockaddr_storage *found = plug_alloc_array(count, sizeof(*found));
+    bool has_changed = count != v->count;
     count = 0;
     for (const struct addrinfo *a = list; a != NULL; a = a->ai_next) {
         if (a->ai_addrlen <= sizeof(*found)) {
             memcpy(&found[count], a->ai_addr, a->ai_addrlen);
-            if (!has_address(v, &found[count])) {
-                /* A new address joins the current round, and need not wait for the next
-                 * round. */
-                add_to_round(v->all, &found[count]);
-            }
+            has_changed = has_changed || !has_address(v, &found[count]);
             count++;
         }
     }
     free(v->addresses);
     v->addresses = found;
     v->count = count;
+    v->all->version += has_changed;
 }
 
 static void finish(void *arg)
@@ -144,7 +151,6 @@ static void finish(void *arg)
     mu_cb cb = s->closed_cb;
     void *cb_arg = s->closed_arg;
     free(s->servers);
-    free(s->round);
     free(s);
     cb(cb_arg);
 }
@@ -185,8 +191,8 @@ static void look_up(struct server *v)
                                  v->name, v->port, &hints) == 0;
 }
 
-/* Start at a random name. A client connects to the server whose address is found first,
- * so a fixed order would send all clients to the same server. */
+/* Start at a random name. If the name server is slow, a client connects to the server
+ * whose address is found first, so a fixed order would send all clients there. */
 void zks_servers_look_up(struct zks_servers *s)
 {
     size_t first = random_below(s, s->count);
@@ -206,15 +212,6 @@ bool zks_servers_is_look_up_running(const struct zks_servers *s)
 }
 
 /* ---- life ---- */
-
-static int port_number(const char *port) /* the URL's parser has checked it */
-{
-    int number = 0;
-    for (; *port != '\0'; port++) {
-        number = number * 10 + (*port - '0');
-    }
-    return number;
-}
 
 /* at: "name:port". The name may contain colons, so the port follows the last colon. */
 static void init_server(struct server *v, const char *at, size_t len)
@@ -254,8 +251,6 @@ zks_servers_open(const struct mu_host *host, const char *hosts, mu_cb found_cb, 
         init_server(&s->servers[i], hosts, len);
         hosts += len + 1;
     }
-    /* IP addresses need no look-up, so they are in the first round. */
-    zks_servers_begin_round(s);
     return s;
 }
 

@@ -1,11 +1,10 @@
-/* The states of a session. See session.h. */
+/* The states of a session, and its operations. See session.h. */
 #include "session.h"
 
 #include <inttypes.h>
 
 #include "common/alloc.h"
-#include "requests.h"
-#include "watches.h"
+#include "session_data.h"
 
 #define RETRY_MIN_MS 1000u
 #define RETRY_MAX_MS 60000u
@@ -75,12 +74,11 @@ static void give_up(struct zks *s, int rc, const char *why, uint64_t delay_ms)
     s->preparation++;
     s->was_ready = false;
     s->prepared = 0;
-    zks_watch_forget_all(s);
     begin_connecting(s, delay_ms);
     zkl_begin(s->link, delay_ms);
     /* The callbacks may make requests. The state is CONNECTING already, so these requests
      * are refused and do not reach the new session. */
-    zks_answer_all(s, rc);
+    zkl_answer_all(s->link, rc);
     /* A callback above may have closed the session. Then its owner gets no more events.
      */
     if (was_ready && !s->is_closing) {
@@ -92,8 +90,10 @@ static void on_connect_timeout(void *arg)
 {
     struct zks *s = arg;
     s->timer = NULL;
+    char error[200];
+    zkl_last_error(s->link, error, sizeof(error));
     s->host->log(s->host, MU_WARN, "no ZooKeeper server answers, trying again",
-                 "servers=%s", s->url->hosts);
+                 "servers=%s error=%s", s->url->hosts, error[0] != '\0' ? error : "none");
     give_up(s, ZSESSIONEXPIRED, "it could not be reached", 0);
 }
 
@@ -233,11 +233,6 @@ static void on_suspended_too_long(void *arg)
 static void on_up(void *arg)
 {
     struct zks *s = arg;
-    /* Set the watches before any other request. ZooKeeper promises that a client gets the
-     * event of a watch before it reads the changed data. That only holds if the watch is
-     * set before the read. */
-    zks_watch_again(s);
-    zks_send_waiting(s);
     stop_timer(s);
     if (s->was_ready) {
         /* The session was resumed. Its ephemeral nodes still exist, and the base path was
@@ -269,9 +264,6 @@ static void on_down(void *arg)
         s->preparation++;
         begin_connecting(s, 0);
     }
-    /* It is unknown whether the servers carried out the requests that were sent. Requests
-     * that were not sent yet wait for the next connection. */
-    zks_answer_sent(s, ZCONNECTIONLOSS);
 }
 
 static void on_refused(void *arg, int rc)
@@ -281,25 +273,27 @@ static void on_refused(void *arg, int rc)
         /* The credentials do not change while the process runs. But an administrator may
          * correct the server, so try again, with growing pauses. */
         s->host->log(s->host, MU_ERROR,
-                     "ZooKeeper refuses the credentials in --zk, trying again", NULL);
+                     s->url->sasl_mechanism != NULL
+                         ? "the authentication of --zk_sasl has failed, trying again"
+                         : "ZooKeeper refuses the credentials in --zk, trying again",
+                     NULL);
         give_up(s, rc, "ZooKeeper does not accept the credentials", next_retry_ms(s));
     } else {
-        give_up(s, rc, "ZooKeeper has ended the session", 0);
+        /* If no session has begun, the peer may not be a ZooKeeper server. */
+        give_up(s, rc, "ZooKeeper has ended the session",
+                s->was_ready ? 0 : RETRY_MIN_MS);
     }
 }
 
-static void on_frame(void *arg, char *frame, size_t len)
+static void on_changed(void *arg, int type, const char *path)
 {
     struct zks *s = arg;
-    if (!zks_receive(s, frame, len)) {
-        s->host->log(s->host, MU_WARN,
-                     "a ZooKeeper server sent an invalid answer, trying the next one",
-                     "servers=%s", s->url->hosts);
-        zkl_distrust(s->link);
+    if (s->was_ready) {
+        s->events->changed(s->arg, type, path);
     }
 }
 
-static const struct zkl_events link_events = {on_up, on_frame, on_down, on_refused};
+static const struct zkl_events link_events = {on_up, on_changed, on_down, on_refused};
 
 /* ---- for the owner ---- */
 
@@ -318,8 +312,6 @@ struct zks *zks_open(const struct mu_host *host,
         .arg = arg,
         .retry_ms = RETRY_MIN_MS,
     };
-    s->pending_end = &s->pending;
-    s->refused_end = &s->refused;
     s->link = zkl_open(host, url, timeout_ms, &link_events, s);
     begin_connecting(s, 0);
     zkl_begin(s->link, 0);
@@ -344,8 +336,13 @@ void zks_close(struct zks *s, mu_cb closed_cb, void *arg)
     enter(s, ZKS_CONNECTING);
     s->preparation++;
     stop_timer(s);
-    zks_watch_forget_all(s);
-    zks_answer_all(s, ZCLOSING);
+    zkl_answer_all(s->link, ZCLOSING);
+    /* Answer the refused requests now, because their timer would fire after the session
+     * is freed. */
+    while (s->refused.first != NULL) {
+        zkc_refuse_first(&s->refused, ZCLOSING);
+    }
+    s->host->timer_cancel(s->host, s->refusal);
     zkl_close(s->link, on_link_closed, s);
 }
 
@@ -379,11 +376,121 @@ bool zks_is_ready(const struct zks *s)
 
 int64_t zks_id(const struct zks *s)
 {
-    return zkl_session(s->link)->id;
+    return zkl_session(s->link)->client.client_id;
 }
 
 uint64_t zks_timeout_ms(const struct zks *s)
 {
     int32_t agreed_ms = zkl_session(s->link)->timeout_ms;
     return agreed_ms > 0 ? (uint64_t)agreed_ms : s->wanted_ms;
+}
+
+/* ---- operations ---- */
+
+static void on_refusal(void *arg)
+{
+    struct zks *s = arg;
+    s->refusal = NULL;
+    /* The callbacks may make new requests. The next call of this function answers the new
+     * requests, so stop at the request that is last in the list now. */
+    const struct zkc *last = s->refused.last;
+    for (bool more = true; more && s->refused.first != NULL;) {
+        more = s->refused.first != last;
+        zkc_refuse_first(&s->refused, ZINVALIDSTATE);
+    }
+}
+
+/* If the URL has credentials, only clients with the same credentials may change a new
+ * node. Every client may read it, unless it is private. The base path and its parents are
+ * never private, because agents and clients look for the leader there. */
+static enum zkc_rights rights_of(const struct zks *s, const char *path)
+{
+    bool is_private = s->has_private_nodes && strlen(path) > strlen(s->url->path);
+    return s->url->auth == NULL ? ZKC_OPEN : is_private ? ZKC_PRIVATE : ZKC_READABLE;
+}
+
+static void submit(struct zks *s, struct zkc *c)
+{
+    if (s->state == ZKS_CONNECTING) {
+        /* There is no session. Answer from a timer, because the callback must not run
+         * inside the caller's request. */
+        zkc_append(&s->refused, c);
+        if (s->refusal == NULL) {
+            s->refusal = s->host->timer_start(s->host, 0, on_refusal, s);
+        }
+        return;
+    }
+    for (size_t i = 0; i < c->count; i++) {
+        c->ops[i].rights = rights_of(s, c->ops[i].path);
+    }
+    zkl_submit(s->link, c);
+}
+
+static void ask(struct zks *s,
+                enum zkc_kind kind,
+                const char *path,
+                bool watch,
+                zks_answer_cb cb,
+                void *arg)
+{
+    struct zkc *c = zkc_create(kind, &(struct zks_op){.path = path}, 1, cb, arg);
+    c->is_watching = watch;
+    submit(s, c);
+}
+
+void zks_create(struct zks *s,
+                const char *path,
+                const void *data,
+                size_t len,
+                int flags,
+                zks_answer_cb cb,
+                void *arg)
+{
+    const struct zks_op op = {.path = path, .data = data, .len = len};
+    struct zkc *c = zkc_create(ZKC_CREATE, &op, 1, cb, arg);
+    c->flags = flags;
+    submit(s, c);
+}
+
+void zks_delete(struct zks *s, const char *path, int version, zks_answer_cb cb, void *arg)
+{
+    const struct zks_op op = {.path = path, .version = version};
+    submit(s, zkc_create(ZKC_DELETE, &op, 1, cb, arg));
+}
+
+void zks_get(struct zks *s, const char *path, bool watch, zks_answer_cb cb, void *arg)
+{
+    ask(s, ZKC_GET, path, watch, cb, arg);
+}
+
+void zks_exists(struct zks *s, const char *path, bool watch, zks_answer_cb cb, void *arg)
+{
+    ask(s, ZKC_EXISTS, path, watch, cb, arg);
+}
+
+void zks_children(
+    struct zks *s, const char *path, bool watch, zks_answer_cb cb, void *arg)
+{
+    ask(s, ZKC_CHILDREN, path, watch, cb, arg);
+}
+
+void zks_get_acl(struct zks *s, const char *path, zks_answer_cb cb, void *arg)
+{
+    ask(s, ZKC_GET_ACL, path, false, cb, arg);
+}
+
+void zks_make_private(struct zks *s, const char *path, zks_answer_cb cb, void *arg)
+{
+    ask(s, ZKC_MAKE_PRIVATE, path, false, cb, arg);
+}
+
+void zks_sync(struct zks *s, const char *path, zks_answer_cb cb, void *arg)
+{
+    ask(s, ZKC_SYNC, path, false, cb, arg);
+}
+
+void zks_multi(
+    struct zks *s, const struct zks_op *ops, size_t count, zks_answer_cb cb, void *arg)
+{
+    submit(s, zkc_create(ZKC_MULTI, ops, count, cb, arg));
 }

@@ -14,11 +14,57 @@
 #ifndef ZK_SESSION_H
 #define ZK_SESSION_H
 
+#include <muster/buf.h>
 #include <muster/host.h>
 
-#include "errors.h"
-#include "protocol.h"
 #include "url.h"
+
+#ifdef ZKS_WITH_LIBRARY
+#include <zookeeper/zookeeper.h>
+#else
+/* The numbers of ZooKeeper's protocol, with the names that libzookeeper_mt gives them. So
+ * the users of a session need neither its header nor, in tests, the library. */
+enum zks_error {
+    ZOK = 0,
+    ZSYSTEMERROR = -1,
+    ZRUNTIMEINCONSISTENCY = -2,
+    ZDATAINCONSISTENCY = -3,
+    ZCONNECTIONLOSS = -4,
+    ZMARSHALLINGERROR = -5,
+    ZUNIMPLEMENTED = -6,
+    ZOPERATIONTIMEOUT = -7,
+    ZBADARGUMENTS = -8,
+    ZINVALIDSTATE = -9,
+    ZNONODE = -101,
+    ZNOAUTH = -102,
+    ZBADVERSION = -103,
+    ZNOCHILDRENFOREPHEMERALS = -108,
+    ZNODEEXISTS = -110,
+    ZNOTEMPTY = -111,
+    ZSESSIONEXPIRED = -112,
+    ZINVALIDACL = -114,
+    ZAUTHFAILED = -115,
+    ZCLOSING = -116,
+    ZSESSIONMOVED = -118,
+};
+
+enum zks_create_flag { ZOO_EPHEMERAL = 1, ZOO_SEQUENCE = 2 };
+
+enum zks_change {
+    ZOO_CREATED_EVENT = 1,
+    ZOO_DELETED_EVENT = 2,
+    ZOO_CHANGED_EVENT = 3,
+    ZOO_CHILD_EVENT = 4,
+};
+#endif
+/* Errors that not all versions of the library name. */
+enum { ZKS_NEEDS_SASL = -124, ZKS_OVER_QUOTA = -125, ZKS_THROTTLED = -127 };
+
+/* Return true if the answer was lost, so that the operation may or may not have been
+ * applied. */
+bool zks_is_unknown(int rc);
+/* "no node", "bad version", ... Never NULL. */
+const char *zks_error_text(int rc);
 
 struct zks;
 
@@ -74,7 +120,7 @@ void zks_make_path(struct zks *s);
 void zks_create_private_nodes(struct zks *s);
 /* Close the session here and at the server. Inside this call, all open operations are
  * answered with ZCLOSING. No function may be called on the session afterwards. closed_cb
- * is called when all its connections, timers and memory are released. */
+ * is called when all its connections, threads, timers and memory are released. */
 void zks_close(struct zks *s, mu_cb closed_cb, void *arg);
 
 bool zks_is_ready(const struct zks *s);

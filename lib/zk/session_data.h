@@ -1,19 +1,14 @@
-/* The data of a session. A comment above each group of members names the file that
- * changes it. */
+/* The data of a session. Only session.c changes it, and tests read it. */
 #ifndef ZK_SESSION_DATA_H
 #define ZK_SESSION_DATA_H
 
 #include "link.h"
 #include "session.h"
 
-struct zks_pending;
-struct zks_watch;
-
 /* session.h describes the states. */
 enum zks_state { ZKS_CONNECTING, ZKS_PREPARING, ZKS_READY, ZKS_SUSPENDED };
 
 struct zks {
-    /* session.c */
     const struct mu_host *host;
     const struct zks_url *url;
     uint64_t wanted_ms;
@@ -36,16 +31,8 @@ struct zks {
     bool is_closing;
     mu_cb closed_cb;
     void *closed_arg;
-
-    /* requests.c */
-    /* The requests without an answer, in the order in which they were made. The sent
-     * requests are at the front of the list. */
-    struct zks_pending *pending, **pending_end;
-    struct zks_pending *refused, **refused_end; /* requests made without a session */
+    struct zkc_list refused; /* requests made without a session */
     struct mu_timer *refusal;
-    int32_t number; /* the number of the last request */
-
-    struct zks_watch *watches; /* watches.c */
 };
 
 #endif

@@ -213,5 +213,9 @@ void zks_url_release(struct zks_url *url)
     free(url->hosts);
     free(url->path);
     free(url->auth);
+    free(url->tls);
+    free(url->sasl_mechanism);
+    free(url->sasl_user);
+    free(url->sasl_password_file);
     *url = (struct zks_url){0};
 }

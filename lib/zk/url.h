@@ -12,6 +12,9 @@ struct zks_url {
     /* Such as "/mesos". It begins with '/' and does not end with it. */
     char *path;
     char *auth; /* "user:password"; NULL: none */
+    /* From the flags --zk_tls and --zk_sasl. NULL: not given. */
+    char *tls; /* "CA_FILE,CERT_FILE,KEY_FILE" */
+    char *sasl_mechanism, *sasl_user, *sasl_password_file;
 };
 
 /* If a host has no port, its port is 2181. Error texts name the invalid part, but never

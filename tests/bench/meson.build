@@ -14,7 +14,6 @@ bench_agents = executable('agents', 'agents.c', include_directories: test_inc, c
 bench_needs = [bench_agents, muster, muster_container, bench_allocator, bench_checks, bench_journal, bench_launch, bench_machines]
 # The programs of `scripts/bench log`, for Muster, etcd and ZooKeeper. ZooKeeper is measured through its own client library, if installed.
 # That library has no pkg-config file. THREADED chooses the declarations of its multi-threaded form.
-lib_zookeeper = cc.find_library('zookeeper_mt', has_headers: 'zookeeper/zookeeper.h', required: false)
 dep_zookeeper = declare_dependency(compile_args: '-DTHREADED', dependencies: lib_zookeeper)
 bench_logs = {'bench_log': 'log_replica.c', 'bench_recovery': 'log_replica.c', 'bench_etcd': []}
 if lib_zookeeper.found()

@@ -19,6 +19,15 @@
 #include "lib/test_tls.h"
 #include "system/log_sinks.h"
 
+/* LeakSanitizer calls this function. When a handle is closed, libzookeeper_mt leaks the
+ * requests and events that its threads have not finished. A handle that stays open is
+ * still noticed, by its file descriptors. */
+const char *__lsan_default_suppressions(void); /* NOLINT: the sanitizer's name */
+const char *__lsan_default_suppressions(void)  /* NOLINT: the sanitizer's name */
+{
+    return "leak:libzookeeper_mt.so\n";
+}
+
 int test_fd_count(void)
 {
     DIR *dir = opendir("/proc/self/fd");

@@ -46,7 +46,7 @@ ARROWS = {
 
     "lib/common": "llhttp.h",
     "lib/definitions": "common",
-    "lib/zk": "common uv.h",
+    "lib/zk": "common uv.h zookeeper/",
 
     "core/election/machine": "base",
     "core/election": f"{PURE} http",

@@ -157,7 +157,7 @@ static bool may_send(const struct mu_registry_store *s)
 /* Remember why ZooKeeper has refused a batch. Keep only the first reason, because later
  * batches fail as a consequence. A lost answer or a wrong version is not a refusal.
  *
- * ZTHROTTLEDOP counts as a refusal, although an overload is only temporary. A server
+ * ZKS_THROTTLED counts as a refusal, although an overload is only temporary. A server
  * sends this error only if its throttledOpWaitTime is set. The server has not carried out
  * the request, and asks the client not to retry at once (ZooKeeper Administrator's
  * Guide). The server may carry out later requests. But no later batch can overtake the

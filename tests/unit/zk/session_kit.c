@@ -1,10 +1,13 @@
 #include "session_kit.h"
 
+#include <arpa/inet.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -155,4 +158,43 @@ struct asked get(struct subject *s, const char *path)
     zks_get(s->session, path, false, on_answer, &q);
     (void)finish(s, &q);
     return q;
+}
+
+struct zkp_session session_of(const struct subject *s)
+{
+    const struct zkl_session *own = zkl_session(s->session->link);
+    struct zkp_session session = {.id = own->client.client_id,
+                                  .timeout_ms = own->timeout_ms};
+    memcpy(session.password, own->client.passwd, sizeof(session.password));
+    return session;
+}
+
+bool end_from_outside(const struct zkp_session *session)
+{
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    assert_true(fd >= 0);
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(2181)};
+    assert_int_equal(inet_pton(AF_INET, "127.0.0.1", &address.sin_addr), 1);
+    assert_int_equal(connect(fd, (struct sockaddr *)&address, sizeof(address)), 0);
+    struct mu_buf out;
+    mu_buf_init(&out, 1024);
+    zkp_put_hello(&out, session, 0);
+    assert_int_equal(write(fd, out.data, out.len), out.len);
+    char in[64];
+    ssize_t len = recv(fd, in, 41, MSG_WAITALL); /* the length and the welcome */
+    struct zkp_session welcome = {0};
+    bool is_welcome = len == 41 && zkp_get_welcome(in + 4, 37, &welcome);
+    if (welcome.timeout_ms > 0) {
+        mu_buf_clear(&out);
+        zkp_begin(&out, 1, ZKP_CLOSE);
+        zkp_end(&out);
+        /* Our client may have taken the session back already. */
+        (void)send(fd, out.data, out.len, MSG_NOSIGNAL);
+        while (recv(fd, in, sizeof(in), 0) > 0) {
+            continue; /* until the server has ended the session */
+        }
+    }
+    mu_buf_release(&out);
+    close(fd);
+    return !is_welcome || welcome.timeout_ms > 0;
 }

@@ -1,10 +1,11 @@
-/* The helpers of test_zk_session.c. They open a session with the test's real servers,
+/* The helpers of the tests with real servers. They open a session with these servers,
  * count its events, and record the answers to its requests. They fail the test if events
  * come in a wrong order, or if an answer comes twice. */
 #ifndef TESTS_UNIT_ZK_SESSION_KIT_H
 #define TESTS_UNIT_ZK_SESSION_KIT_H
 
 #include "lib/test_host.h"
+#include "wire.h"
 #include "zk/session.h"
 
 /* A session with its own loop, and the events that the session has reported. */
@@ -52,5 +53,11 @@ int finish(struct subject *s, struct asked *q);
 /* Send a request and wait for its answer. */
 struct asked create(struct subject *s, const char *path, const char *data, int flags);
 struct asked get(struct subject *s, const char *path);
+
+struct zkp_session session_of(const struct subject *s);
+/* Take the session over as another client, and end it. Our client takes the session back
+ * at once, so the caller may need several tries. Returns false if the server says that
+ * the session has ended already. Any thread. */
+bool end_from_outside(const struct zkp_session *session);
 
 #endif

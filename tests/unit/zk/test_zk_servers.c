@@ -3,6 +3,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,20 +11,22 @@
 
 #include "base/alloc.h"
 #include "lib/test_host.h"
+#include "wire.h"
 #include "zk/session.h"
 
 #define WAIT_MS TEST_LIMIT_MS
 #define WANTED_MS 3000u
 #define AGREED_MS 40000 /* long enough for a busy machine */
-#define SETTLED_MS 60u  /* a shorter connection counts as a failed try */
 #define SESSION_ID 77
 #define STAT_BYTES 68
-#define SERVERS 2
+#define SERVERS 4
 
 struct server {
     struct world *world;
     uv_tcp_t listener;
     int port;
+    bool is_frozen;   /* it accepts connections, and answers nothing */
+    bool is_refusing; /* it ends each connection at once */
 };
 
 /* The server's end of a connection. */
@@ -40,11 +43,13 @@ struct world {
     struct peer *peer; /* the newest connection */
     size_t greetings;
     int64_t greeted_with, watched_since; /* the last change that the client has seen */
-    size_t wrong_ids;                    /* number of welcomes with a wrong session id */
-    struct mu_slice answer;              /* the answer to the next request for children */
+    int32_t agreed_ms;
+    size_t wrong_ids;       /* number of welcomes with a wrong session id */
+    struct mu_slice answer; /* the answer to the next request for children */
     struct zks_url url;
     struct zks *session;
     size_t resumed, suspended;
+    bool may_expire, has_expired;
     bool is_ready, was_changed, has_set_watches;
 };
 
@@ -95,7 +100,7 @@ static void welcome(struct peer *p, struct zkp_reader *r)
     mu_buf_init(&out, 4096);
     zkp_put_int(&out, 0);
     zkp_put_int(&out, 0);
-    zkp_put_int(&out, AGREED_MS);
+    zkp_put_int(&out, w->agreed_ms);
     zkp_put_long(&out, w->wrong_ids > 0 ? SESSION_ID + 1 : SESSION_ID);
     w->wrong_ids -= w->wrong_ids > 0;
     zkp_put_data(&out, "0123456789abcdef", ZKP_PASSWORD_BYTES);
@@ -153,8 +158,11 @@ static void on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *data)
 {
     (void)data;
     struct peer *p = stream->data;
-    if (count < 0) {
+    if (count < 0 || p->server->is_refusing) {
         drop(p);
+        return;
+    }
+    if (p->server->is_frozen) {
         return;
     }
     p->in.len += (size_t)count;
@@ -220,8 +228,11 @@ static void heard_suspended(void *arg)
 
 static void heard_expired(void *arg, const char *why)
 {
-    (void)arg;
-    fail_msg("the session has ended: %s", why);
+    struct world *w = arg;
+    if (!w->may_expire) {
+        fail_msg("the session has ended: %s", why);
+    }
+    w->has_expired = true;
 }
 
 static void heard_changed(void *arg, int type, const char *path)
@@ -248,7 +259,8 @@ static void set_flag(void *arg)
     *(bool *)arg = true;
 }
 
-static struct world *world_create(size_t servers)
+static struct world *
+world_create_with(size_t servers, uint64_t wanted_ms, int32_t agreed_ms)
 {
     struct world *w = MU_NEW(struct world);
     struct mu_error err;
@@ -256,14 +268,21 @@ static struct world *world_create(size_t servers)
     for (size_t i = 0; i < SERVERS; i++) {
         serve(w, &w->servers[i]);
     }
-    mu_auto_free char *url = servers == 1
-                                 ? mu_xasprintf("zk://127.0.0.1:%d/a", w->servers[0].port)
-                                 : mu_xasprintf("zk://127.0.0.1:%d,127.0.0.1:%d/a",
-                                                w->servers[0].port, w->servers[1].port);
+    w->agreed_ms = agreed_ms;
+    char url[200] = "zk://";
+    for (size_t i = 0; i < servers; i++) {
+        snprintf(url + strlen(url), sizeof(url) - strlen(url), "127.0.0.1:%d%s",
+                 w->servers[i].port, i + 1 < servers ? "," : "/a");
+    }
     assert_int_equal(zks_url_parse(url, &w->url, &err), 0);
-    w->session = zks_open(w->th->host, &w->url, WANTED_MS, &events, w);
+    w->session = zks_open(w->th->host, &w->url, wanted_ms, &events, w);
     run_until(w, &w->is_ready);
     return w;
+}
+
+static struct world *world_create(size_t servers)
+{
+    return world_create_with(servers, WANTED_MS, AGREED_MS);
 }
 
 static void world_destroy(struct world *w)
@@ -296,13 +315,6 @@ static void on_answer(void *arg, const struct zks_answer *a)
     *q = (struct asked){true, a->rc, a->child_count};
 }
 
-static void wait_ms(struct world *w, uint64_t delay_ms)
-{
-    bool is_over = false;
-    (void)w->th->host->timer_start(w->th->host, delay_ms, set_flag, &is_over);
-    run_until(w, &is_over);
-}
-
 /* ---- tests ---- */
 
 /* ZooKeeper 3.9 sends the change's number with the event. One change may fire several
@@ -325,82 +337,103 @@ static void the_second_event_of_one_change_is_requested_after_a_reconnect(void *
     world_destroy(w);
 }
 
-/* A frozen server accepts connections and does not answer. If the client tried that
- * server first, the leader would lose the time that it needs to renew its lease. */
-static void the_server_that_was_lost_is_tried_last(void **state)
+/* The library skips every second address of its list. */
+static void the_only_working_server_is_found_among_any_number(void **state)
 {
     (void)state;
-    struct world *w = world_create(2);
-    for (int i = 0; i < 16; i++) {
-        wait_ms(w, SETTLED_MS);
-        const struct server *lost = w->peer->server;
-        drop(w->peer);
+    for (size_t count = 2; count <= SERVERS; count++) {
+        struct world *w = world_create_with(count, AGREED_MS, AGREED_MS);
+        for (size_t working = 0; working < count; working++) {
+            for (size_t i = 0; i < count; i++) {
+                w->servers[i].is_refusing = i != working;
+            }
+            drop(w->peer);
+            w->is_ready = false;
+            run_until(w, &w->is_ready); /* heard_expired() fails the test */
+            assert_ptr_equal(w->peer->server, &w->servers[working]);
+        }
+        world_destroy(w);
+    }
+}
+
+/* The list of two servers has one of them twice, so the library tries the frozen server
+ * again in some of the rounds. An attempt there must not get its usual time, which is 5 s
+ * here. The leader needs that time to renew its lease. */
+static void a_frozen_server_is_left_and_does_not_delay_the_next_connection(void **state)
+{
+    (void)state;
+    struct world *w = world_create_with(2, AGREED_MS, 1500);
+    const struct mu_host *host = w->th->host;
+    for (int i = 0; i < 4; i++) {
+        struct server *frozen = w->peer->server;
+        frozen->is_frozen = true;
         w->is_ready = false;
-        run_until(w, &w->is_ready);
-        assert_ptr_not_equal(w->peer->server, lost);
+        uint64_t since_ms = host->now_ms(host);
+        run_until(w, &w->is_ready); /* the session would expire after 1.5 s */
+        assert_true(host->now_ms(host) - since_ms < 5000);
+        assert_ptr_not_equal(w->peer->server, frozen);
+        frozen->is_frozen = false;
     }
     world_destroy(w);
 }
 
-static void the_client_reconnects_if_the_server_returns_a_wrong_session_id(void **state)
+/* The library alone would wait there for two thirds of the agreed timeout. */
+static void an_attempt_at_a_frozen_server_has_a_time_limit(void **state)
+{
+    (void)state;
+    struct world *w = world_create_with(3, 1000, 3600 * 1000);
+    struct server *working = w->peer->server;
+    for (size_t i = 0; i < 3; i++) {
+        w->servers[i].is_frozen = &w->servers[i] != working;
+    }
+    drop(w->peer);
+    w->is_ready = false;
+    run_until(w, &w->is_ready);
+    assert_ptr_equal(w->peer->server, working);
+    world_destroy(w);
+}
+
+static void a_wrong_session_id_of_a_server_leads_to_a_new_session(void **state)
 {
     (void)state;
     struct world *w = world_create(1);
-    w->wrong_ids = 2;
+    w->wrong_ids = 1;
+    w->may_expire = true;
     drop(w->peer);
-    w->is_ready = false;
+    run_until(w, &w->has_expired);
     run_until(w, &w->is_ready); /* heard_ready() compares the id */
-    assert_int_equal(w->greetings, 4);
-    assert_int_equal(w->resumed, 1);
+    assert_int_equal(w->greetings, 3);
+    assert_int_equal(w->resumed, 0);
     world_destroy(w);
 }
 
-#define BYTES(text)                                                                      \
-    {                                                                                    \
-        text, sizeof(text) - 1                                                           \
-    }
-
-/* The answers below are for the session's second request, so the last four contain the
- * request number 2. The first request was about the session's path. */
-static void a_malformed_answer_ends_the_connection_but_not_the_session(void **state)
+static void an_answer_out_of_order_ends_the_connection_but_not_the_session(void **state)
 {
     (void)state;
-    const struct mu_slice answers[] = {
-        BYTES("\xff\xff\xff\xff"),                                 /* negative length */
-        BYTES("\x7f\xff\xff\xff"),                                 /* very large length */
-        BYTES("\0\0\0\0"),                                         /* empty */
-        BYTES("\0\0\0\x03\0\0\0"),                                 /* part of a number */
-        BYTES("\0\0\0\x10\0\0\x03\x03\0\0\0\0\0\0\0\x05\0\0\0\0"), /* no such request */
-        BYTES("\0\0\0\x10\xff\xff\xff\xff\0\0\0\0\0\0\0\x05\0\0\0\0"), /* empty event */
-        /* The children are missing. */
-        BYTES("\0\0\0\x10\0\0\0\x02\0\0\0\0\0\0\0\x05\0\0\0\0"),
-        BYTES("\0\0\0\x14\0\0\0\x02\0\0\0\0\0\0\0\x05\0\0\0\0\x7f\xff\xff\xff"),
-        BYTES("\0\0\0\x18\0\0\0\x02\0\0\0\0\0\0\0\x05\0\0\0\0\0\0\0\x01\x7f\xff\xff\xff"),
-        BYTES("\0\0\0\x18\0\0\0\x02\0\0\0\0\0\0\0\x05\0\0\0\0\0\0\0\x02\0\0\0\0"),
-    };
-    for (size_t i = 0; i < sizeof(answers) / sizeof(*answers); i++) {
-        struct world *w = world_create(1);
-        struct asked q = {0}, again = {0};
-        w->answer = answers[i];
-        zks_children(w->session, "/a", false, on_answer, &q);
-        run_until(w, &q.is_answered);
-        assert_true(zks_is_unknown(q.rc));
-        assert_int_equal(w->suspended, 1);
-        zks_children(w->session, "/a", false, on_answer, &again);
-        run_until(w, &again.is_answered);
-        assert_int_equal(again.rc, ZOK);
-        assert_int_equal(w->resumed, 1);
-        world_destroy(w);
-    }
+    static const char frame[] = "\0\0\0\x10\0\0\x03\x03\0\0\0\0\0\0\0\x05\0\0\0\0";
+    struct world *w = world_create(1);
+    struct asked q = {0}, again = {0};
+    w->answer = (struct mu_slice){frame, sizeof(frame) - 1};
+    zks_children(w->session, "/a", false, on_answer, &q);
+    run_until(w, &q.is_answered);
+    assert_true(zks_is_unknown(q.rc));
+    assert_int_equal(w->suspended, 1);
+    zks_children(w->session, "/a", false, on_answer, &again);
+    run_until(w, &again.is_answered);
+    assert_int_equal(again.rc, ZOK);
+    assert_int_equal(w->resumed, 1);
+    world_destroy(w);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_second_event_of_one_change_is_requested_after_a_reconnect),
-        cmocka_unit_test(the_server_that_was_lost_is_tried_last),
-        cmocka_unit_test(the_client_reconnects_if_the_server_returns_a_wrong_session_id),
-        cmocka_unit_test(a_malformed_answer_ends_the_connection_but_not_the_session),
+        cmocka_unit_test(the_only_working_server_is_found_among_any_number),
+        cmocka_unit_test(a_frozen_server_is_left_and_does_not_delay_the_next_connection),
+        cmocka_unit_test(an_attempt_at_a_frozen_server_has_a_time_limit),
+        cmocka_unit_test(a_wrong_session_id_of_a_server_leads_to_a_new_session),
+        cmocka_unit_test(an_answer_out_of_order_ends_the_connection_but_not_the_session),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,16 @@
 /* The session layer with a real server: how a session behaves after each kind of fault,
  * and that the layer answers each request exactly once. Run under `with-zookeeper 1`. */
-#include <arpa/inet.h>
+#include <fcntl.h>
+#include <glob.h>
 #include <inttypes.h>
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
-#include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -84,6 +86,82 @@ static void a_session_creates_its_path_and_serves_all_kinds_of_requests(void **s
     close_session(s);
     assert_int_equal(s->fresh, 1);
     assert_int_equal(s->expired, 0);
+    subject_destroy(s);
+}
+
+/* The library would free foreign memory when it refuses the second operation. */
+static void an_invalid_path_is_refused_in_its_turn(void **state)
+{
+    (void)state;
+    struct subject *s = subject_create();
+    open_ready(s, "/session", LONG_MS);
+    const char *const paths[] = {"", "a", "/a/", "//a", "/a/./b", "/a/..", "/a\nb"};
+    for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++) {
+        const struct zks_op ops[] = {
+            {.kind = ZKS_OP_CHECK, .path = paths[i], .version = -1},
+            {.kind = ZKS_OP_DELETE, .path = "/session", .version = -1},
+        };
+        struct asked before = {0}, q = {0};
+        zks_get(s->session, "/", false, on_answer, &before);
+        zks_multi(s->session, ops, 2, on_answer, &q);
+        assert_int_equal(finish(s, &q), ZBADARGUMENTS);
+        assert_true(before.answered && before.rc == ZOK);
+    }
+    assert_int_equal(create(s, "/session/...", "", ZOO_EPHEMERAL).rc, ZOK);
+    assert_int_equal(create(s, "/session/", "", ZOO_EPHEMERAL | ZOO_SEQUENCE).rc, ZOK);
+    assert_int_equal(s->suspended, 0);
+    close_session(s);
+    subject_destroy(s);
+}
+
+/* Return how many descriptors a program would inherit, besides the standard ones. */
+static int count_inheritable(void)
+{
+    int count = 0;
+    for (int fd = 3; fd < 1024; fd++) {
+        count += fcntl(fd, F_GETFD) == 0;
+    }
+    return count;
+}
+
+static void a_child_process_inherits_no_descriptor_of_the_library(void **state)
+{
+    (void)state;
+    struct subject *s = subject_create();
+    open_ready(s, "/session", LONG_MS);
+    int status = -1;
+    pid_t child = fork();
+    if (child == 0) {
+        _exit(count_inheritable());
+    }
+    assert_int_equal(waitpid(child, &status, 0), child);
+    assert_int_equal(status, 0);
+    close_session(s);
+    subject_destroy(s);
+}
+
+static void the_threads_of_the_library_take_no_signals_except_a_crash(void **state)
+{
+    (void)state;
+    struct subject *s = subject_create();
+    open_ready(s, "/session", LONG_MS);
+    glob_t threads;
+    size_t found = 0;
+    assert_int_equal(glob("/proc/self/task/*/status", 0, NULL, &threads), 0);
+    for (size_t i = 0; i < threads.gl_pathc; i++) {
+        char text[4096] = "";
+        int fd = open(threads.gl_pathv[i], O_RDONLY | O_CLOEXEC);
+        if (read(fd, text, sizeof(text) - 1) > 0 && strstr(text, "Name:\tzk-") != NULL) {
+            uint64_t blocked = strtoull(strstr(text, "SigBlk:") + 7, NULL, 16);
+            assert_true(blocked >> (SIGTERM - 1) & blocked >> (SIGPIPE - 1) & 1);
+            assert_false(blocked >> (SIGSEGV - 1) & 1);
+            found++;
+        }
+        close(fd);
+    }
+    globfree(&threads);
+    assert_true(found >= 2);
+    close_session(s);
     subject_destroy(s);
 }
 
@@ -235,43 +313,9 @@ the_client_ends_a_session_that_is_disconnected_for_its_whole_timeout(void **stat
     subject_destroy(s);
 }
 
-/* Another client takes the session over and ends it. Our client takes the session back at
- * once, so the caller may need several tries. Returns false if the session has ended
- * already. */
-static bool end_from_outside(const struct zkp_session *session)
-{
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    assert_true(fd >= 0);
-    struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(2181)};
-    assert_int_equal(inet_pton(AF_INET, "127.0.0.1", &address.sin_addr), 1);
-    assert_int_equal(connect(fd, (struct sockaddr *)&address, sizeof(address)), 0);
-    struct mu_buf out;
-    mu_buf_init(&out, 1024);
-    zkp_put_hello(&out, session, 0);
-    assert_int_equal(write(fd, out.data, out.len), out.len);
-    char in[64];
-    ssize_t len = recv(fd, in, 41, MSG_WAITALL); /* the length and the welcome */
-    struct zkp_session welcome = {0};
-    bool is_alive =
-        len == 41 && zkp_get_welcome(in + 4, 37, &welcome) && welcome.timeout_ms > 0;
-    if (is_alive) {
-        mu_buf_clear(&out);
-        zkp_begin(&out, 1, ZKP_CLOSE);
-        zkp_end(&out);
-        /* Our client may have taken the session back already. */
-        (void)send(fd, out.data, out.len, MSG_NOSIGNAL);
-        while (recv(fd, in, sizeof(in), 0) > 0) {
-            continue; /* until the server has ended the session */
-        }
-    }
-    mu_buf_release(&out);
-    close(fd);
-    return is_alive;
-}
-
 static void end_for_sure(struct subject *s)
 {
-    const struct zkp_session session = *zkl_session(s->session->link);
+    const struct zkp_session session = session_of(s);
     for (int tries = 0; tries < 50 && !s->was_expired; tries++) {
         s->has_moved = false;
         (void)end_from_outside(&session);
@@ -295,71 +339,6 @@ static void a_session_that_the_server_ends_is_followed_by_another(void **state)
     run_until(s, &s->is_ready);
     assert_true(s->id != id);
     assert_int_equal(s->fresh, 2);
-    close_session(s);
-    subject_destroy(s);
-}
-
-/* A writer that sends batches without a pause, whatever the session does. */
-struct writer {
-    struct subject *s;
-    size_t asked, answered, unknown;
-    bool is_over, is_idle;
-};
-
-#define BATCH 24u
-
-static void on_batch(void *arg, const struct zks_answer *a)
-{
-    struct writer *w = arg;
-    w->answered++;
-    if (zks_is_unknown(a->rc)) {
-        w->unknown++;
-    } else {
-        /* Each batch sets a znode that does not exist. The end of a session must not
-         * look like a success, or like another refusal. */
-        assert_int_equal(a->rc, ZNONODE);
-    }
-    w->is_idle = w->is_over && w->answered == w->asked;
-}
-
-static void write_batches(void *arg)
-{
-    struct writer *w = arg;
-    char paths[BATCH][64];
-    struct zks_op ops[BATCH];
-    for (size_t i = 0; i < BATCH; i++) {
-        snprintf(paths[i], sizeof(paths[i]), "/session/ends/node-%zu", i);
-        int kind = i % 3 == 0 ? ZKS_OP_CREATE : i % 3 == 1 ? ZKS_OP_SET : ZKS_OP_CHECK;
-        ops[i] = (struct zks_op){
-            .kind = kind, .path = paths[i], .data = paths[i], .len = 20, .version = -1};
-    }
-    for (int i = 0; i < 8 && !w->is_over; i++) {
-        w->asked++;
-        zks_multi(w->s->session, ops, BATCH, on_batch, w);
-    }
-    if (!w->is_over) {
-        (void)w->s->host->timer_start(w->s->host, 1, write_batches, w);
-    }
-}
-
-/* With ZooKeeper's own client library, this case can free memory that is still in use. */
-static void every_write_is_answered_when_sessions_expire_during_writes(void **state)
-{
-    (void)state;
-    struct subject *s = subject_create();
-    open_ready(s, "/session/ends", LONG_MS);
-    struct writer w = {.s = s};
-    write_batches(&w);
-    for (size_t i = 1; i <= 10; i++) {
-        s->was_expired = false;
-        end_for_sure(s);
-        run_until(s, &s->is_ready);
-        assert_int_equal(s->expired, i);
-    }
-    w.is_over = true;
-    w.is_idle = w.answered == w.asked;
-    run_until(s, &w.is_idle);
-    assert_true(w.unknown > 0);
     close_session(s);
     subject_destroy(s);
 }
@@ -636,6 +615,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_session_creates_its_path_and_serves_all_kinds_of_requests),
+        cmocka_unit_test(an_invalid_path_is_refused_in_its_turn),
+        cmocka_unit_test(a_child_process_inherits_no_descriptor_of_the_library),
+        cmocka_unit_test(the_threads_of_the_library_take_no_signals_except_a_crash),
         cmocka_unit_test(a_session_survives_a_server_restart_within_its_timeout),
         cmocka_unit_test(each_disconnect_starts_the_session_timer_again),
         cmocka_unit_test(unknown_outcomes_are_distinguished_from_refusals),
@@ -643,7 +625,6 @@ int main(void)
         cmocka_unit_test(
             the_client_ends_a_session_that_is_disconnected_for_its_whole_timeout),
         cmocka_unit_test(a_session_that_the_server_ends_is_followed_by_another),
-        cmocka_unit_test(every_write_is_answered_when_sessions_expire_during_writes),
         cmocka_unit_test(a_session_restart_reports_the_expiry_and_opens_a_new_session),
         cmocka_unit_test(a_new_session_creates_the_path_again_if_it_was_deleted),
         cmocka_unit_test(waiting_for_servers_that_are_down_uses_little_cpu),

@@ -271,7 +271,7 @@ static void carry_out(struct zks *s, struct world_request *r)
     struct zk_world *w = s->world;
     w->carried_out++;
     if (w->carried_out == w->throttled_at) {
-        r->rc = ZTHROTTLEDOP;
+        r->rc = ZKS_THROTTLED;
     } else if (r->kind == WORLD_WRITE) {
         carry_out_write(w, r);
         /* The server sends the answer after all earlier changes. */

@@ -66,7 +66,7 @@ struct zk_world {
     struct world_request *ghosts, **ghosts_end;
     size_t carried_out; /* number of requests, of all sessions */
     /* The request that would bring carried_out to this number is throttled: it is
-     * answered with ZTHROTTLEDOP and has no effect. Later requests are carried out. With
+     * answered with ZKS_THROTTLED and has no effect. Later requests are carried out. With
      * 0, no request is throttled. */
     size_t throttled_at;
     /* Called after each write that succeeds. */

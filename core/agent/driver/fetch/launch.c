@@ -106,6 +106,10 @@ static int place_descriptors(posix_spawn_file_actions_t *actions,
     if (rc == 0) {
         rc = posix_spawn_file_actions_adddup2(actions, life_fd, FETCHER_LIFE_FD);
     }
+    if (rc == 0) {
+        /* A library of a plugin may have descriptors without close-on-exec. */
+        rc = posix_spawn_file_actions_addclosefrom_np(actions, FETCHER_LIFE_FD + 1);
+    }
     /* Enter the sandbox before the fetcher switches to the task's user, who may have no
      * access to the directories above the sandbox. */
     return rc == 0 ? posix_spawn_file_actions_addchdir_np(actions, dir) : rc;

@@ -1,5 +1,5 @@
-/* See protocol.h. */
-#include "protocol.h"
+/* See wire.h. */
+#include "wire.h"
 
 #include <string.h>
 
@@ -88,11 +88,6 @@ static uint64_t get(struct zkp_reader *r, size_t bytes)
     r->at += bytes;
     r->left -= bytes;
     return value;
-}
-
-bool zkp_get_bool(struct zkp_reader *r)
-{
-    return get(r, 1) != 0;
 }
 
 int32_t zkp_get_int(struct zkp_reader *r)
