@@ -7,6 +7,28 @@
 #include "candidacy.h"
 #include "common/member.h"
 
+static void zke_leftovers_add(struct zke_leftovers *l, const char *name)
+{
+    char(*grown)[ZKE_NAME_MAX] = plug_alloc_array(l->count + 1, sizeof(*grown));
+    if (l->count > 0) {
+        memcpy(grown, l->names, l->count * sizeof(*grown));
+    }
+    (void)snprintf(grown[l->count], sizeof(*grown), "%s", name);
+    free(l->names);
+    l->names = grown;
+    l->count++;
+}
+
+static bool zke_leftovers_have(const struct zke_leftovers *l, const char *name)
+{
+    for (size_t i = 0; i < l->count; i++) {
+        if (strcmp(l->names[i], name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- events ---- */
 
 /* Find the candidates with the ZKE_LOOKS_MAX highest numbers. A znode that was just

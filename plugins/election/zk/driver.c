@@ -3,13 +3,13 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 
 #include "codec.h"
 #include "common/member.h"
+#include "epochs.h"
 #include "machine.h"
-#include "marks.h"
-#include "offsets.h"
 
 #define INFO_MAX_BYTES (64u * 1024)
 #define PATH_SIZE 512 /* zks_url allows 255 bytes, and a name follows */
@@ -455,6 +455,140 @@ static void on_changed(void *arg, int type, const char *path)
 
 static const struct zks_events session_events = {on_ready, on_suspended, on_expired,
                                                  on_changed};
+
+/* ---- the mark of the leader's znode ---- */
+
+/* The mark is the version of the znode's data in ZooKeeper, so the leader changes the
+ * mark by writing the same data again. A standby may depose a silent leader only while
+ * the znode still has the mark that the standby knows (docs/high-availability.md). */
+
+/* With this value, zke_mark_delete() deletes the znode without checking its mark. */
+#define ZKE_ANY_MARK 0
+
+struct change {
+    mu_mark_cb cb;
+    void *arg;
+};
+
+static void on_mark_changed(void *arg, const struct zks_answer *a)
+{
+    struct change c = *(struct change *)arg;
+    free(arg);
+    /* If the answer was lost, the version of the znode is unknown, and cb gets 0. */
+    c.cb(c.arg, a->rc == ZOK && a->stat.version > 0 ? (uint64_t)a->stat.version : 0);
+}
+
+/* Write data to the znode at path, and call cb with its new mark. */
+static void zke_mark_change(
+    struct zks *s, const char *path, const struct mu_buf *data, mu_mark_cb cb, void *arg)
+{
+    struct change *c = plug_alloc(sizeof(*c));
+    *c = (struct change){cb, arg};
+    const struct zks_op set = {.kind = ZKS_OP_SET,
+                               .path = path,
+                               .data = data->data,
+                               .len = data->len,
+                               .version = -1};
+    zks_multi(s, &set, 1, on_mark_changed, c);
+}
+
+struct removal {
+    const struct mu_host *host;
+    char *path;
+};
+
+static void on_deleted(void *arg, const struct zks_answer *a)
+{
+    struct removal *r = arg;
+    const struct mu_host *host = r->host;
+    if (a->rc == ZBADVERSION) {
+        host->log(host, MU_INFO, "the leader stays: it is in touch with ZooKeeper",
+                  "path=%s", r->path);
+    } else if (a->rc != ZOK && a->rc != ZNONODE) { /* ZNONODE: it was deleted already */
+        host->log(host, MU_WARN, "a znode could not be deleted", "path=%s error=%s",
+                  r->path, zks_error_text(a->rc));
+    }
+    free(r->path);
+    free(r);
+}
+
+/* Delete the znode at path if it has this mark. The outcome only appears in the log. */
+static void zke_mark_delete(const struct mu_host *host,
+                            struct zks *s,
+                            const char *path,
+                            uint64_t mark)
+{
+    struct removal *r = plug_alloc(sizeof(*r));
+    *r = (struct removal){host, plug_strdup(path)};
+    int version = mark == ZKE_ANY_MARK ? -1 : mark > INT_MAX ? INT_MAX : (int)mark;
+    zks_delete(s, path, version, on_deleted, r);
+}
+
+/* ---- the znode with the offset of the epochs (epochs.h) ---- */
+
+struct write {
+    const struct mu_host *host;
+    char *path;
+    uint64_t offset;
+};
+
+static void tell_failure(const struct write *w, int rc)
+{
+    w->host->log(w->host, MU_ERROR, "the epochs cannot be raised", "path=%s error=%s",
+                 w->path, zks_error_text(rc));
+}
+
+static void on_created(void *arg, const struct zks_answer *a)
+{
+    if (a->rc != ZOK && a->rc != ZNODEEXISTS) {
+        tell_failure(arg, a->rc);
+    }
+}
+
+static void on_written(void *arg, const struct zks_answer *a)
+{
+    struct write *w = arg;
+    if (a->rc == ZOK) {
+        w->host->log(w->host, MU_WARN,
+                     "the epochs were raised above those of another ZooKeeper: if this "
+                     "repeats, give all masters the same --zk",
+                     "path=%s offset=%" PRIu64, w->path, w->offset);
+    } else if (a->rc != ZNONODE) { /* ZNONODE: this master was deposed */
+        tell_failure(w, a->rc);
+    }
+    free(w->path);
+    free(w);
+}
+
+/* Write the offset below `path`, but only if the leader's znode `own` still exists. The
+ * result is logged. ZooKeeper carries the change out before all later requests of the
+ * session, so the leader may delete its znode at once. */
+static void zke_offset_write(const struct mu_host *host,
+                             struct zks *s,
+                             const char *path,
+                             const char *own,
+                             uint64_t offset)
+{
+    struct write *w = plug_alloc(sizeof(*w));
+    *w = (struct write){host, plug_format("%s/" ZKE_OFFSET_NAME, path), offset};
+    char *own_path = plug_format("%s/%s", path, own);
+    char *text = plug_format("%" PRIu64, offset);
+    /* If the leader's znode still exists, this ensemble has elected no successor. So the
+     * higher epoch that the leader has seen before came from another ensemble. */
+    const struct zks_op ops[] = {
+        {.kind = ZKS_OP_CHECK, .path = own_path, .version = -1},
+        {.kind = ZKS_OP_SET,
+         .path = w->path,
+         .data = text,
+         .len = strlen(text),
+         .version = -1},
+    };
+    /* The answers come in order, so on_written() is the last user of w. */
+    zks_create(s, w->path, "", 0, 0, on_created, w);
+    zks_multi(s, ops, 2, on_written, w);
+    free(text);
+    free(own_path);
+}
 
 /* ---- what the core calls ---- */
 

@@ -3,9 +3,11 @@
 #ifndef ZKE_MACHINE_DATA_H
 #define ZKE_MACHINE_DATA_H
 
-#include "leftovers.h"
+#include <stdlib.h>
+
 #include "machine.h"
 #include "members.h"
+#include "names.h"
 
 /* The pause after a refused request grows from 2 to 60 seconds, as in Mesos. */
 #define ZKE_RETRY_MIN_MS 2000u
@@ -13,6 +15,20 @@
 #define ZKE_PAUSE_MS 200u
 #define ZKE_LOOKS_MAX 32u
 #define ZKE_ACTIONS_MAX 64u
+
+/* A list of znodes that look like candidates but belong to no session. They appear when
+ * an operator copies or restores a ZooKeeper tree. Their masters are gone, and ZooKeeper
+ * never removes these znodes by itself. */
+struct zke_leftovers { /* a zeroed struct is an empty list */
+    char (*names)[ZKE_NAME_MAX];
+    size_t count;
+};
+
+static inline void zke_leftovers_release(struct zke_leftovers *l)
+{
+    free(l->names);
+    *l = (struct zke_leftovers){0};
+}
 
 struct zke_machine {
     /* machine.c */

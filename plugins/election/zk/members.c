@@ -97,7 +97,7 @@ void zke_members_on_data(struct zke_machine *m, const struct zke_event *ev)
         return;
     }
     /* Another attempt would not help if the data is invalid or ZooKeeper refuses to show
-     * it. A znode without an owner belongs to no master: see leftovers.h. */
+     * it. A znode without an owner belongs to no master: see machine_data.h. */
     seat->reading = ZKE_READ;
     if (ev->member != NULL && ev->owner != 0) {
         struct mu_member member = *ev->member;

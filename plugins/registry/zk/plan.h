@@ -7,8 +7,25 @@
 #ifndef ZKR_PLAN_H
 #define ZKR_PLAN_H
 
-#include "entries.h"
+#include "layout.h"
 #include "zk/session.h"
+
+/* The keys of a store, and which of their values are stored in chunks. The writer
+ * remembers this, so that it need not ask ZooKeeper before each batch. The writer does
+ * not keep the values. The entries form a tsearch() tree. */
+struct zkr_entry {
+    char *key;
+    struct zkr_ref ref;
+};
+struct zkr_entries {
+    void *root;
+};
+
+struct zkr_entry *zkr_entries_get(const struct zkr_entries *e, const char *key);
+/* Add an entry, or return the existing one. */
+struct zkr_entry *zkr_entries_put(struct zkr_entries *e, const char *key);
+void zkr_entries_remove(struct zkr_entries *e, const char *key);
+void zkr_entries_release(struct zkr_entries *e);
 
 /* The indexes of the first operations of a plan. writer.c fills in the versions of the
  * first two operations, and the number of the batch. The batch's own operations begin at
