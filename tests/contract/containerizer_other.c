@@ -15,7 +15,9 @@ static void fill(struct mu_task_info *task, const char *command)
 
 static void fill_failing(struct mu_task_info *task)
 {
-    fill(task, "true");
+    /* A plugin may know only shell commands. With an image, it may ignore the user. */
+    fill(task, "/no/such/program");
+    task->command.shell = kit.image == NULL;
     task->command.user = mu_xstrdup("no-such-user");
 }
 

@@ -62,7 +62,7 @@ def install(dest):
         find(dest, name)
     expect(not list(dest.rglob("*_skeleton.so")), "no skeleton is installed as a plugin", "")
     expect(find(dest, "libmuster-locked.a").read_bytes().startswith(b"!<arch>"), "the archive contains its objects", "")
-    for pc in (find(dest, "muster.pc"), find(dest, "muster-locked.pc")):
+    for pc in dest.rglob("*.pc"):
         pc.write_text(pc.read_text().replace(f"prefix={PREFIX}", f"prefix={dest}{PREFIX}", 1))
     env = dict(os.environ, PKG_CONFIG_PATH=str(pc.parent), PATH=f"{find(dest, 'bin/muster').parent}:{os.environ['PATH']}")
     run(["muster", "--list_plugins"], env=env)  # the installed plugins must find libmuster without LD_LIBRARY_PATH
@@ -271,12 +271,13 @@ def check_all_kinds(tmp, env):
 def check_locked(tmp, env):
     """All installed headers of the locked interface compile and link. A plugin of another build is refused."""
     include = find(tmp / "dest", "build_id.h").parent
-    includes = "".join(f'#include "{header}"\n' for header in sorted(include.rglob("*.h")))
     folder = build(["framework"], tmp / "other", env, lambda source: source.replace("MU_LOCKED_HEAD", 'MU_PLUGIN_HEAD, .build_id = "0123"'))
-    (folder / "all.c").write_text(includes)
-    status, output = shell("cc -std=c11 -fPIC -shared -o all.so all.c -Wl,--whole-archive $(pkg-config --cflags --libs muster-locked) -Wl,--no-whole-archive",
-                           folder, env)
-    expect(status == 0, "the locked interface is complete", output)
+    for package, call in {"muster-locked": "mu_xstrdup", "muster-mesos": "mesos_call_exists"}.items():
+        headers = [header for header in sorted(include.rglob("*.h")) if ("mesos" in header.relative_to(include).parts) == (package == "muster-mesos")]
+        (folder / "all.c").write_text("".join(f'#include "{header}"\n' for header in headers) + f"__typeof__({call}) *used = {call};\n")
+        status, output = shell(f"cc -std=c11 -fPIC -shared -o all all.c -Wl,--whole-archive $(pkg-config --cflags --libs {package}) -Wl,--no-whole-archive",
+                               folder, env)
+        expect(status == 0, f"{package} is complete", output)
     own = re.search(r'"(\w+)"', (include / "build_id.h").read_text())[1]
     status, output = shell("muster local --plugin_dir=$PWD --frameworks=x --x_command=true --work_dir=work --port=0 --agent_port=0", folder, env)
     expect(status != 0 and "0123" in output and own in output, "a locked plugin of another build is refused", output)
@@ -286,7 +287,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="muster-oot-") as tmp, concurrent.futures.ThreadPoolExecutor(3) as pool:
         tmp = pathlib.Path(tmp)
         env = install(tmp / "dest")
-        jobs = [pool.submit(check, tmp, env) for check in (check_contracts, check_meson)]
+        jobs = [pool.submit(check, tmp, env) for check in (check_contracts, check_meson, check_all_kinds, check_locked)]
         jobs += [pool.submit(check_abi, headers, tmp, env) for headers in [None, *sorted(SOURCE.glob("tests/abi/headers_*"))]]
         for job in jobs:
             job.result()

@@ -51,6 +51,7 @@ static struct mu_http_ask good(void)
     return (struct mu_http_ask){.struct_size = sizeof(struct mu_http_ask),
                                 .method = "GET",
                                 .url = t.url,
+                                .connect_timeout_ms = TEST_LIMIT_MS,
                                 .on_done = on_done,
                                 .ca_file = "ca.pem",
                                 .cert_file = "client.pem",
