@@ -11,10 +11,8 @@
 #include "base/vec.h"
 #include "mesos/fields.h"
 #include "mesos/json_write.h"
-#include "mesos/operator/agent_write.h"
-#include "mesos/operator/framework_write.h"
+#include "mesos/operator/rows_write.h"
 #include "mesos/operator/settings_write.h"
-#include "mesos/operator/task_row_write.h"
 #include "mesos/wire.h"
 
 /* Compare the message's JSON with `json`, and free the message. */

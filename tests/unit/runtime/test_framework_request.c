@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/alloc.h"
-#include "frameworks/framework_request.h"
+#include "frameworks/framework_server.h"
 
 #define SUBSCRIBE                                                                        \
     "{\"type\":\"SUBSCRIBE\",\"subscribe\":{\"framework_info\":{\"user\":\"u\","         \

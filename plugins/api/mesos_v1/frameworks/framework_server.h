@@ -15,6 +15,9 @@
 
 #include <muster/locked/master.h>
 
+#include "mesos/http/request.h"
+#include "mesos/scheduler.pb-c.h"
+
 struct framework_server;
 
 /* The master must outlive the server. */
@@ -30,5 +33,19 @@ bool framework_server_send(struct framework_server *s,
 /* Does nothing if the link is unknown. */
 void framework_server_close(struct framework_server *s, uint64_t link);
 void framework_server_close_all(struct framework_server *s);
+
+/* ---- requests ---- */
+
+struct framework_request {
+    Mesos__V1__Scheduler__Call *call;
+    bool wants_protobuf; /* for SUBSCRIBE: send events as protobuf, not JSON */
+    const char *stream;  /* the header Mesos-Stream-Id, or NULL; borrowed */
+};
+
+/* Returns false and fills *out_refusal if the request is malformed. */
+bool framework_request_read(const struct mu_http_request *request,
+                            struct framework_request *out,
+                            struct mesos_refusal *out_refusal);
+void framework_request_release(struct framework_request *r);
 
 #endif

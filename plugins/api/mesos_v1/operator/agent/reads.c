@@ -11,8 +11,7 @@
 #include "mesos/fields.h"
 #include "mesos/ids.h"
 #include "mesos/labels.h"
-#include "mesos/operator/framework_write.h"
-#include "mesos/operator/task_row_write.h"
+#include "mesos/operator/rows_write.h"
 #include "mesos/resources.h"
 
 #define CREATE(name)                                                                     \

@@ -10,7 +10,6 @@
 #include "mesos/operator/order_read.h"
 #include "operator/common_calls.h"
 #include "operator/master/reads.h"
-#include "operator/master/settings.h"
 #include "operator/master/subscribers.h"
 #include "operator/master/task_answers.h"
 

@@ -39,4 +39,11 @@ void master_task_add(Mesos__V1__Master__Response__GetTasks *lists,
                      const struct mu_task_row *row,
                      Mesos__V1__Task *task);
 
+/* ---- what operators have set: weights, quotas and maintenance ---- */
+
+void master_read_weights(const struct mu_master *master, struct operator_call *c);
+void master_read_quota(const struct mu_master *master, struct operator_call *c);
+void master_read_schedule(const struct mu_master *master, struct operator_call *c);
+void master_read_machines(const struct mu_master *master, struct operator_call *c);
+
 #endif

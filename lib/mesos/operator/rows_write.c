@@ -1,0 +1,310 @@
+/* See rows_write.h. */
+#include "mesos/operator/rows_write.h"
+
+#include <stdlib.h>
+
+#include "base/alloc.h"
+#include "mesos/fields.h"
+#include "mesos/ids.h"
+#include "mesos/labels.h"
+#include "mesos/resources.h"
+#include "mesos/status.h"
+#include "mesos/task_write.h"
+#include "mesos/times.h"
+#include "mesos/wire.h"
+
+#define CREATE(name) mesos_message_create(&mesos__v1__##name##__descriptor)
+
+static char *copy(const char *text)
+{
+    return mu_xstrdup(text != NULL ? text : "");
+}
+
+/* Creates the resources of an agent or a framework as the operator API shows them. Each
+ * resource has both the old field `role` and the new list `reservations`. allocated_role
+ * may be NULL. */
+static void mesos_resources_show(const struct mu_resources *r,
+                                 const char *allocated_role,
+                                 size_t *out_count,
+                                 Mesos__V1__Resource ***out)
+{
+    const struct mesos_resources_form form = {.allocated_role = allocated_role,
+                                              .has_reservations = true};
+    mesos_resources_write(r, &form, out_count, out);
+    for (size_t i = 0; i < *out_count; i++) {
+        /* Old clients read `role`, which is the role of the last, most refined
+         * reservation. */
+        Mesos__V1__Resource *m = (*out)[i];
+        const char *role =
+            m->n_reservations > 0 ? m->reservations[m->n_reservations - 1]->role : "*";
+        m->role = mu_xstrdup(role != NULL ? role : "*");
+    }
+}
+
+/* ---- frameworks ---- */
+
+static void write_roles(Mesos__V1__FrameworkInfo *m, const struct mu_framework_row *row)
+{
+    if (!row->has_many_roles) {
+        m->role = copy(row->role);
+        return;
+    }
+    m->n_roles = row->role_count;
+    m->roles = mu_xcalloc(row->role_count, sizeof(*m->roles));
+    for (size_t i = 0; i < row->role_count; i++) {
+        m->roles[i] = mu_xstrdup(row->roles[i]);
+    }
+}
+
+static void write_capabilities(Mesos__V1__FrameworkInfo *m,
+                               const struct mu_framework_row *row)
+{
+    m->capabilities = mu_xcalloc(row->capability_count, sizeof(*m->capabilities));
+    for (size_t i = 0; i < row->capability_count; i++) {
+        const ProtobufCEnumValue *v = protobuf_c_enum_descriptor_get_value_by_name(
+            &mesos__v1__framework_info__capability__type__descriptor,
+            row->capabilities[i]);
+        if (v != NULL) {
+            Mesos__V1__FrameworkInfo__Capability *c = CREATE(framework_info__capability);
+            c->has_type = 1;
+            c->type = (Mesos__V1__FrameworkInfo__Capability__Type)v->value;
+            m->capabilities[m->n_capabilities++] = c;
+        }
+    }
+}
+
+Mesos__V1__FrameworkInfo *
+mesos_framework_info_row_create(const struct mu_framework_row *row)
+{
+    Mesos__V1__FrameworkInfo *m = CREATE(framework_info);
+    m->id = mesos_framework_id_create(row->id);
+    m->name = copy(row->name);
+    m->user = copy(row->user);
+    m->has_failover_timeout = m->has_checkpoint = 1;
+    m->failover_timeout = (double)row->failover_timeout_ms / 1000.0;
+    m->checkpoint = row->checkpoint;
+    m->hostname = mu_xstrdup(row->hostname);
+    m->principal = mu_xstrdup(row->principal);
+    m->webui_url = mu_xstrdup(row->webui_url);
+    m->labels = mesos_labels_create(row->labels);
+    write_roles(m, row);
+    write_capabilities(m, row);
+    return m;
+}
+
+Mesos__V1__Master__Response__GetFrameworks__Framework *
+mesos_framework_row_create(const struct mu_framework_row *row)
+{
+    Mesos__V1__Master__Response__GetFrameworks__Framework *m =
+        CREATE(master__response__get_frameworks__framework);
+    m->framework_info = mesos_framework_info_row_create(row);
+    m->active = row->active;
+    m->connected = row->connected;
+    m->recovered = row->recovered;
+    /* As in Mesos, reregistered_time equals registered_time until the framework fails
+     * over. */
+    m->registered_time = mesos_time_create(row->registered_ms);
+    m->reregistered_time = mesos_time_create(
+        row->reregistered_ms != 0 ? row->reregistered_ms : row->registered_ms);
+    if (row->completed) {
+        m->unregistered_time = mesos_time_create(row->unregistered_ms);
+    }
+    /* The master keeps only the sum over all roles of a framework. So the role of the
+     * resources is known only if the framework has exactly one role. */
+    const char *role = row->role_count == 1 ? row->roles[0] : NULL;
+    mesos_resources_show(row->used, role, &m->n_allocated_resources,
+                         &m->allocated_resources);
+    mesos_resources_show(row->offered, role, &m->n_offered_resources,
+                         &m->offered_resources);
+    return m;
+}
+
+/* ---- offers ---- */
+
+Mesos__V1__Offer *mesos_offer_row_create(const struct mu_offer_row *row,
+                                         const char *hostname)
+{
+    Mesos__V1__Offer *m = CREATE(offer);
+    m->id = mesos_offer_id_create(row->id);
+    m->framework_id = mesos_framework_id_create(row->framework_id);
+    m->agent_id = mesos_agent_id_create(row->agent_id);
+    m->hostname = copy(hostname);
+    m->allocation_info = CREATE(resource__allocation_info);
+    m->allocation_info->role = copy(row->role);
+    mesos_resources_show(row->resources, row->role, &m->n_resources, &m->resources);
+    return m;
+}
+
+/* ---- executors ---- */
+
+/* The message as the framework has sent it, or NULL. */
+static Mesos__V1__ExecutorInfo *read_wire(const struct mu_executor_info *e)
+{
+    ProtobufCMessage *m = NULL;
+    struct mu_error err;
+    if (e->wire == NULL ||
+        mesos_wire_read(e->wire, e->wire_len, &mesos__v1__executor_info__descriptor, &m,
+                        &err) < 0) {
+        return NULL;
+    }
+    return (Mesos__V1__ExecutorInfo *)m;
+}
+
+static void hide_environment(Mesos__V1__CommandInfo *command)
+{
+    if (command != NULL && command->environment != NULL) {
+        mesos_message_destroy(&command->environment->base);
+        command->environment = NULL;
+    }
+}
+
+Mesos__V1__ExecutorInfo *mesos_executor_row_create(const struct mu_executor_info *e,
+                                                   const char *role)
+{
+    Mesos__V1__ExecutorInfo *m = read_wire(e);
+    if (m == NULL) {
+        m = CREATE(executor_info);
+        m->executor_id = mesos_executor_id_create(e->id.s);
+        m->name = mu_xstrdup(e->name);
+        m->labels = mesos_labels_create(&e->labels);
+        m->has_type = 1;
+        m->type = (Mesos__V1__ExecutorInfo__Type)e->type; /* same numbers as Mesos */
+        mesos_resources_show(&e->resources, role, &m->n_resources, &m->resources);
+    }
+    if (m->framework_id == NULL) {
+        m->framework_id = mesos_framework_id_create(e->framework_id.s);
+    }
+    hide_environment(m->command);
+    return m;
+}
+
+/* ---- agents ---- */
+
+Mesos__V1__AgentInfo *mesos_agent_info_row_create(const struct mu_agent_row *row)
+{
+    static const struct mesos_resources_form form = {.has_reservations = true};
+    Mesos__V1__AgentInfo *m = CREATE(agent_info);
+    m->hostname = copy(row->hostname);
+    m->id = mesos_agent_id_create(row->id);
+    m->has_port = 1;
+    m->port = (int32_t)row->port;
+    mesos_resources_write(row->total, &form, &m->n_resources, &m->resources);
+    mesos_attributes_write(row->attributes, &m->n_attributes, &m->attributes);
+    return m;
+}
+
+static Mesos__V1__DrainInfo *create_drain(const struct mu_agent_row *row)
+{
+    Mesos__V1__DrainInfo *m = CREATE(drain_info);
+    m->state = (Mesos__V1__DrainState)row->drain; /* same numbers as Mesos */
+    m->config = CREATE(drain_config);
+    m->config->has_mark_gone = 1;
+    m->config->mark_gone = row->drain_marks_gone;
+    if (row->drain_has_grace) {
+        m->config->max_grace_period = mesos_duration_create((int64_t)row->drain_grace_ms);
+    }
+    return m;
+}
+
+Mesos__V1__Master__Response__GetAgents__Agent *
+mesos_agent_row_create(const struct mu_agent_row *row)
+{
+    Mesos__V1__Master__Response__GetAgents__Agent *m =
+        CREATE(master__response__get_agents__agent);
+    m->agent_info = mesos_agent_info_row_create(row);
+    m->active = row->active && !row->deactivated;
+    m->has_deactivated = 1;
+    m->deactivated = row->deactivated;
+    m->version = copy(row->version);
+    m->pid = mu_xasprintf("slave(1)@%s:%u", row->ip != NULL ? row->ip : "", row->port);
+    m->registered_time = mesos_time_create(row->registered_ms);
+    if (row->reregistered_ms != 0) {
+        m->reregistered_time = mesos_time_create(row->reregistered_ms);
+    }
+    mesos_resources_show(row->total_detailed, NULL, &m->n_total_resources,
+                         &m->total_resources);
+    mesos_resources_show(row->used_detailed, NULL, &m->n_allocated_resources,
+                         &m->allocated_resources);
+    mesos_resources_show(row->offered_detailed, NULL, &m->n_offered_resources,
+                         &m->offered_resources);
+    if (row->drain != MU_DRAIN_NONE) {
+        m->drain_info = create_drain(row);
+        m->estimated_drain_start_time = mesos_time_create(row->drain_began_ms);
+    }
+    return m;
+}
+
+/* ---- tasks ---- */
+
+/* Move a member of the TaskInfo to the Task. */
+#define MOVE(task, info, member)                                                         \
+    do {                                                                                 \
+        (task)->member = (info)->member;                                                 \
+        (info)->member = NULL;                                                           \
+    } while (0)
+
+/* The limits of Task and TaskInfo have the same members, but different C types. So the
+ * list cannot be moved as a whole. */
+static void move_limits(Mesos__V1__Task *m, Mesos__V1__TaskInfo *info)
+{
+    m->limits = mu_xcalloc(info->n_limits, sizeof(*m->limits));
+    m->n_limits = info->n_limits;
+    for (size_t i = 0; i < info->n_limits; i++) {
+        m->limits[i] = CREATE(task__limits_entry);
+        MOVE(m->limits[i], info->limits[i], key);
+        MOVE(m->limits[i], info->limits[i], value);
+    }
+}
+
+static void write_statuses(Mesos__V1__Task *m,
+                           const struct mu_task_info *t,
+                           const struct mu_task_status *statuses,
+                           size_t count)
+{
+    const struct mesos_status_more more = {
+        .executor_id = t->executor != NULL ? &t->executor->id : NULL};
+    m->n_statuses = count;
+    m->statuses = mu_xcalloc(count, sizeof(*m->statuses));
+    for (size_t i = 0; i < count; i++) {
+        m->statuses[i] = mesos_status_create(&statuses[i], &more);
+    }
+    if (count > 0) {
+        const struct mu_task_status *last = &statuses[count - 1];
+        m->has_status_update_state = 1;
+        m->status_update_state = (Mesos__V1__TaskState)last->state;
+        if (!MU_ID_EMPTY(last->uuid)) {
+            m->has_status_update_uuid = 1;
+            mesos_uuid_encode(&last->uuid, &m->status_update_uuid);
+        }
+    }
+}
+
+Mesos__V1__Task *mesos_task_row_create(const struct mu_task_info *t,
+                                       uint32_t state,
+                                       const struct mu_task_status *statuses,
+                                       size_t status_count)
+{
+    Mesos__V1__Task *m = CREATE(task);
+    Mesos__V1__TaskInfo *info = mesos_task_create_shown(t);
+    const struct mesos_resources_form form = {
+        .allocated_role = t->role != NULL ? t->role : "*", .has_reservations = true};
+    m->name = mu_xstrdup(t->name != NULL ? t->name : "");
+    m->framework_id = mesos_framework_id_create(t->framework_id.s);
+    /* As in Mesos, a task with a command of its own has no executor id. */
+    m->executor_id =
+        t->executor != NULL ? mesos_executor_id_create(t->executor->id.s) : NULL;
+    m->state = (Mesos__V1__TaskState)state; /* same numbers as Mesos */
+    m->user = mu_xstrdup(t->command.user);
+    mesos_resources_write(&t->resources, &form, &m->n_resources, &m->resources);
+    MOVE(m, info, task_id);
+    MOVE(m, info, agent_id);
+    MOVE(m, info, labels);
+    MOVE(m, info, discovery);
+    MOVE(m, info, container);
+    MOVE(m, info, health_check);
+    MOVE(m, info, kill_policy);
+    move_limits(m, info);
+    mesos_message_destroy(&info->base);
+    write_statuses(m, t, statuses, status_count);
+    return m;
+}

@@ -1,0 +1,42 @@
+/* Creates the messages for frameworks, offers, executors, agents and tasks in the answers
+ * and events of the operator API. Any thread may call these functions. */
+#ifndef MU_MESOS_OPERATOR_ROWS_WRITE_H
+#define MU_MESOS_OPERATOR_ROWS_WRITE_H
+
+#include <muster/kind/api.h>
+#include <muster/task.h>
+
+#include "mesos/master.pb-c.h"
+#include "mesos/tasks.pb-c.h"
+
+/* The message has no offers. The caller may add them. */
+Mesos__V1__Master__Response__GetFrameworks__Framework *
+mesos_framework_row_create(const struct mu_framework_row *row);
+Mesos__V1__FrameworkInfo *
+mesos_framework_info_row_create(const struct mu_framework_row *row);
+/* hostname is the name of the offer's agent. */
+Mesos__V1__Offer *mesos_offer_row_create(const struct mu_offer_row *row,
+                                         const char *hostname);
+/* Environment variables can hold secrets, so they are left out. */
+Mesos__V1__ExecutorInfo *mesos_executor_row_create(const struct mu_executor_info *e,
+                                                   const char *role);
+
+/* ---- agents ---- */
+
+/* row is a result of the query MU_Q_AGENTS. */
+Mesos__V1__Master__Response__GetAgents__Agent *
+mesos_agent_row_create(const struct mu_agent_row *row);
+/* Create only the AgentInfo. Answers use this form for an agent that has not registered
+ * again after a failover of the master. */
+Mesos__V1__AgentInfo *mesos_agent_info_row_create(const struct mu_agent_row *row);
+
+/* ---- tasks ---- */
+
+/* `statuses` must be sorted, oldest first. The message has no environment variables, so
+ * it does not reveal secrets that they may hold. */
+Mesos__V1__Task *mesos_task_row_create(const struct mu_task_info *t,
+                                       uint32_t state,
+                                       const struct mu_task_status *statuses,
+                                       size_t status_count);
+
+#endif
