@@ -208,8 +208,8 @@ static int load_file(const struct loader *l,
             return 0;
         }
         status = mu_fail(err, MU_E_PLUGIN,
-                         "plugin '%s' is of an older version, and would have no effect; "
-                         "install the plugin of this version",
+                         "plugin '%s': it is of an older version, and would have no "
+                         "effect; install the plugin of this version",
                          path);
     }
     return status;

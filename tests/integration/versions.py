@@ -9,6 +9,7 @@ import tempfile
 
 import cluster
 from cluster import Process, check, free_ports, request, wait
+from v0_scheduler import Driver
 
 OLD = os.environ["MUSTER_TEST_OLD_BINARY"]
 # `meson test` names the current libraries here, and the old executable would load them instead of its own.
@@ -149,6 +150,11 @@ def plugins_that_were_compiled_for_the_old_version_work(abi="0.1"):
         c.post(PLAIN)
         c.wait_running("plain")
         c.scale_works("plain")
+        # The released api_mesos_v0.so was only a switch, so the current one must be loaded in its place.
+        with Driver(c.port) as d:
+            check(d.register() is None, "a scheduler with libmesos registers", d.error)
+            d.until(lambda: d.offers, "an offer")
+            check(any(address.startswith("slave(1)@") for address in d.agent_addresses.values()), "the agent speaks libmesos' protocol", d.agent_addresses)
         listed = subprocess.run([cluster.MUSTER, plugins, "--list_plugins"], capture_output=True, text=True, check=True).stdout
         check(all(f"{name} 0.1.0 (ABI {abi})" in listed for name in ("api_marathon", "containerizer_mesos")), "--list_plugins shows the plugins of the old version", listed)
 

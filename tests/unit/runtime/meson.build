@@ -33,6 +33,7 @@ if dep_cmocka.found()
             'flag': ['-DX_FLAG="Wait"'],
             'unresolved': ['-DX_UNRESOLVED'],
             'gone': ['-DX_GONE'],
+            'mesos_v0': [], # not locked, like the released one
         }
         broken_plugins += shared_module('api_' + name, 'plugins/broken.c', name_prefix: '',
             include_directories: inc_public, gnu_symbol_visibility: 'hidden',

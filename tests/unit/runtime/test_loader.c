@@ -70,6 +70,7 @@ static void each_broken_plugin_is_refused_with_its_reason(void **state)
         {"flag", "flag name 'Wait' is not"},
         {"unresolved", "unresolved symbol: undefined symbol: mu_no_such_function"},
         {"gone", "missing shared library: libmuster_gone.so.9"},
+        {"mesos_v0", "it is of an older version, and would have no effect"},
     };
     struct loader *l = open_loader(NULL);
     for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
@@ -195,9 +196,9 @@ static void first_directory_wins_and_scan_reports_every_file(void **state)
     struct scan scan = {0};
     loader_scan(l, on_found, &scan);
     assert_int_equal(scan.good, 0);
-    /* 17 broken plugins, the two .so files written above, and the library of
+    /* 18 broken plugins, the two .so files written above, and the library of
      * plugins/gone.c. */
-    assert_int_equal(scan.refused, 17 + 3);
+    assert_int_equal(scan.refused, 18 + 3);
     assert_true(scan.saw_text);
     assert_true(scan.saw_odd);
     loader_destroy(l);
