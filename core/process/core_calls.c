@@ -271,8 +271,10 @@ static int core_operate(const struct mu_core *c,
                         void *arg,
                         struct mu_error *err)
 {
-    if ((role != MU_ROLE_MASTER && role != MU_ROLE_AGENT) ||
-        (of_core(c)->roles & role) == 0) {
+    /* The roles do not exist yet during attach(), and neither do the plugin's sides. */
+    const struct role_drivers *drivers = of_core(c)->drivers;
+    if (!(role == MU_ROLE_MASTER && drivers->master != NULL) &&
+        !(role == MU_ROLE_AGENT && drivers->agent != NULL)) {
         return mu_fail(err, MU_E_UNSUPPORTED, "this process does not have this role");
     }
     const struct runtime *rt = of_core(c)->runtime;
