@@ -264,7 +264,6 @@ static void close_handles(struct process *p)
 static void destroy_plugins(struct process *p)
 {
     roles_destroy(&p->rt);
-    plugins_destroy(&p->rt);
     clock_watch_destroy(p->clock_watch);
     http_server_destroy(p->rt.http);
     rt_host_set_http_server(p->rt.services, NULL);

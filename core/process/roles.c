@@ -259,6 +259,7 @@ void roles_destroy(struct runtime *rt)
 {
     struct roles *r = rt->roles;
     if (r == NULL) {
+        plugins_destroy(rt);
         return;
     }
     /* These callbacks use r, which is freed here. */
@@ -276,6 +277,9 @@ void roles_destroy(struct runtime *rt)
     roster_destroy(r->drivers.roster);
     backup_setup_destroy(rt->backup);
     rt->backup = NULL;
+    /* The tables that the plugins have got are in r, and stay valid as long as they. */
+    r->drivers = (struct role_drivers){0};
+    plugins_destroy(rt);
     mu_agent_info_release(&r->agent_info);
     free(r);
     rt->roles = NULL;

@@ -7,8 +7,8 @@
  * calls their methods `listen` and `attach`, to pass them their callbacks and the core's
  * functions. roles_start then starts everything in this order: containerizers,
  * registries, frameworks, elections, the roles, the api plugins. roles_stop stops the api
- * plugins and then the roles. process.c stops the remaining plugins and destroys all of
- * them. Loop thread. */
+ * plugins and then the roles. process.c stops the remaining plugins and calls
+ * roles_destroy. Loop thread. */
 #ifndef MU_PROCESS_ROLES_H
 #define MU_PROCESS_ROLES_H
 
@@ -77,8 +77,8 @@ MU_NODISCARD int roles_start(struct runtime *rt, uint32_t roles, struct mu_error
 bool roles_retire(struct runtime *rt);
 /* Call this once, after roles_start. cb runs from the loop when all roles have ended. */
 void roles_stop(struct runtime *rt, mu_cb cb, void *arg);
-/* Free what roles_start has created, even if roles_start has failed. Call this after all
- * plugins have stopped and before they are destroyed (see agent_driver_destroy). */
+/* Free what roles_start has created, even if it has failed or was not called. Then
+ * destroy the plugins, which must have stopped. */
 void roles_destroy(struct runtime *rt);
 
 #endif

@@ -326,7 +326,6 @@ void kit_close(struct kit *k)
     }
     stop_plugins(k);
     roles_destroy(&k->rt);
-    plugins_destroy(&k->rt);
     test_host_close(k->th);
     startup_release(&k->s);
     mu_buf_release(&k->body);
