@@ -98,13 +98,13 @@ subdir('lib')
 subdir('core/include')
 subdir('cli')
 subdir('plugins')
+# The supervisor of native containers. It is installed beside the daemon.
+muster_container = executable('muster-container', muster_container_sources, plug_libc_sources,
+    include_directories: inc_plugins, link_args: muster_container_link_args, pie: muster_container_link_args.length() == 0, install: true, install_dir: libexecdir)
 subdir('core')
 
 # The command line. Because of link_depends, everything that needs it also gets the daemon.
-muster = executable('muster', 'cli/main.c', include_directories: [inc_public, inc_lib, inc_cli], link_with: mu_cli, link_depends: muster_daemon, install: true)
-# The supervisor of native containers. In the build tree it is beside `muster`. It is installed in libexecdir/muster.
-muster_container = executable('muster-container', muster_container_sources, plug_libc_sources,
-    include_directories: inc_plugins, link_args: muster_container_link_args, pie: muster_container_link_args.length() == 0, install: true, install_dir: libexecdir)
+muster = executable('muster', 'cli/main.c', include_directories: [inc_public, inc_lib, inc_cli], link_with: mu_cli, link_depends: [muster_daemon, container_link], install: true)
 if get_option('tests') or get_option('fuzz') or get_option('contract')
     subdir('tests')
 endif

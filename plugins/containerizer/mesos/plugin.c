@@ -90,14 +90,6 @@ find_helper(struct nat_instance *n, const char *launcher_dir, struct mu_error *e
                 return 0;
             }
         }
-        /* In the build tree, the daemon is one folder below the helper. */
-        slash = strrchr(own, '/');
-        if (slash != NULL && strcmp(slash, "/core") == 0) {
-            *slash = '\0';
-            if (try_helper(n, own)) {
-                return 0;
-            }
-        }
     }
     if (try_helper(n, NAT_LIBEXECDIR)) {
         return 0;
