@@ -8,7 +8,6 @@
 #include <inttypes.h>
 
 #include "election/zk/epochs.h"
-#include "replicated_log/paxos/rival.h"
 #include "store/epoch_repair.h"
 #include "world.h"
 

@@ -11,6 +11,7 @@
 #include <muster/kind/api.h>
 #include <muster/plugin.h>
 
+#include "common/jobs.h"
 #include "common/viewer.h"
 
 struct mrt_call;
@@ -61,12 +62,11 @@ struct mrt {
     size_t passage_bytes; /* total size of their request bodies */
     struct mu_timer *passage_poll;
 
-    /* Requests that must end before the plugin has stopped (requests/unfinished.c). */
-    size_t unfinished;
+    /* Requests that must end before the plugin has stopped: changes that the core has not
+     * answered, requests that wait for a leader or were forwarded to it, and cancelled
+     * event callbacks. */
+    struct plug_jobs unfinished;
     bool stopping;
-    struct mu_timer *stopped;
-    mu_cb stopped_cb;
-    void *stopped_arg;
 };
 
 /* One request. The struct is valid only while the handler runs, so a handler that answers

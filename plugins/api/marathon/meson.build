@@ -25,7 +25,6 @@ marathon_sources = files(
     'requests/pages.c',
     'requests/permission.c',
     'requests/standby.c',
-    'requests/unfinished.c',
     'routes.c',
     'rows/app_row.c',
     'rows/deployment_row.c',

@@ -16,7 +16,6 @@
 #include "requests/answer.h"
 #include "requests/calls.h"
 #include "requests/standby.h"
-#include "requests/unfinished.h"
 #include "routes.h"
 
 static const struct mu_flag flags[] = {
@@ -139,6 +138,7 @@ static int marathon_create(const struct mu_host *host,
 {
     struct mrt *m = PLUG_NEW(struct mrt);
     m->host = host;
+    m->unfinished.host = host;
     int rc = read_flags(m, values, err);
     rc = rc < 0 ? rc : read_callbacks(m, values, err);
     if (rc < 0) {
@@ -178,7 +178,7 @@ static void marathon_stop(void *instance, mu_cb stopped_cb, void *arg)
     plug_pieces_stop(&m->long_answers);
     mrt_calls_stop(m);
     mrt_standby_stop(m);
-    mrt_unfinished_wait(m, stopped_cb, arg);
+    plug_jobs_wait(&m->unfinished, stopped_cb, arg);
 }
 
 static const struct mu_api_ops ops = {

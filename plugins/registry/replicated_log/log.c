@@ -8,7 +8,7 @@
 #include "common/alloc.h"
 #include "common/list.h"
 #include "map/codec.h"
-#include "paxos/rival.h"
+#include "paxos/paxos.h"
 
 /* The leader gives up if, in this many consecutive checks, the list of masters is long
  * enough for a quorum but the leader cannot reach a quorum. Together the checks take long

@@ -1,6 +1,6 @@
 rlog_pure = files('map/codec.c', 'map/map.c', 'map/store_state.c') # tests link these files without the rest of the plugin
 rlog_survey = files('log_tool/dump.c', 'log_tool/survey.c') # needs rlog_pure and rlog_paxos
-rlog_paxos = files('paxos/effects.c', 'paxos/health.c', 'paxos/learner.c', 'paxos/paxos.c', 'paxos/ring.c', 'paxos/rival.c', 'paxos/types.c',
+rlog_paxos = files('paxos/effects.c', 'paxos/health.c', 'paxos/learner.c', 'paxos/paxos.c', 'paxos/ring.c', 'paxos/types.c',
     'paxos/coordinator/coordinator.c', 'paxos/coordinator/members.c', 'paxos/coordinator/proposals.c', 'paxos/coordinator/rival_logs.c',
     'paxos/messages/peer_status.c', 'paxos/messages/peers.c', 'paxos/messages/send.c', 'paxos/messages/wire.c', 'paxos/replica/chosen.c',
     'paxos/replica/fetch.c', 'paxos/replica/join.c', 'paxos/replica/journal.c', 'paxos/replica/replay.c',

@@ -14,7 +14,6 @@
 
 #include "common/alloc.h"
 #include "events/event_json.h"
-#include "requests/unfinished.h"
 
 enum {
     QUEUE_MAX = 1000,
@@ -133,7 +132,7 @@ static void on_answer(void *arg, const struct mu_http_answer *answer)
     if (is_gone(r)) {
         struct mrt *m = r->m;
         free_receiver(r);
-        mrt_unfinished_remove(m);
+        plug_jobs_end(&m->unfinished);
         return;
     }
     bool is_overtaken = r->is_overtaken;
@@ -233,7 +232,7 @@ static void drop_unwanted(struct mrt *m)
         }
         *at = r->next;
         if (r->call != NULL) {
-            mrt_unfinished_add(m);
+            plug_jobs_begin(&m->unfinished);
             m->host->http_cancel(r->call); /* on_answer() frees r */
         } else {
             free_receiver(r);

@@ -20,7 +20,6 @@
 #include "requests/leader.h"
 #include "requests/permission.h"
 #include "requests/standby.h"
-#include "requests/unfinished.h"
 
 static void unlink_call(struct mrt_call *c)
 {
@@ -37,7 +36,7 @@ static void free_call(struct mrt_call *c)
     free(c->unknown);
     mu_strings_release(&c->losses);
     free(c);
-    mrt_unfinished_remove(m);
+    plug_jobs_end(&m->unfinished);
 }
 
 /* ---- clients that have waited too long ---- */
@@ -229,7 +228,7 @@ void mrt_call_begin(const struct mrt_request *rq, void (*run)(struct mrt_call *c
     }
     *at = c;
     m->call_count++;
-    mrt_unfinished_add(m);
+    plug_jobs_begin(&m->unfinished);
     /* Do this before pump(), which may already answer the request and free the call. */
     m->host->http_on_close(rq->x, on_client_gone, c);
     pump(m);

@@ -20,7 +20,6 @@
 #include "common/list.h"
 #include "requests/answer.h"
 #include "requests/leader.h"
-#include "requests/unfinished.h"
 
 #define ANSWER_MAX (256u * 1024 * 1024)
 #define CONNECT_MS 5000u
@@ -84,7 +83,7 @@ static void end(struct mrt_passage *p)
     struct mrt *m = p->rq.m;
     unlink_passage(p);
     free(p);
-    mrt_unfinished_remove(m);
+    plug_jobs_end(&m->unfinished);
 }
 
 static void on_client_gone(void *arg)
@@ -437,7 +436,7 @@ void mrt_standby_take(const struct mrt_request *rq,
     p->body_len = rq->http->body_len;
     p->keep_until_ms = m->host->now_ms(m->host) + m->leader_wait_ms;
     append(m, p);
-    mrt_unfinished_add(m);
+    plug_jobs_begin(&m->unfinished);
     m->host->http_on_close(rq->x, on_client_gone, p);
     look(m, &s);
     if (!try_now(p, &s)) {
