@@ -63,6 +63,5 @@ runtime_sources += files(
     'driver/task_defaults.c',
     'driver/usage_history.c',
     'driver/usage_host.c',
-    'driver/usage_reporter.c',
     'driver/usage_sampler.c',
 )

@@ -30,7 +30,6 @@
 #include "agent/driver/sandbox.h"
 #include "agent/driver/task_defaults.h"
 #include "agent/driver/usage_history.h"
-#include "agent/driver/usage_reporter.h"
 #include "agent/driver/usage_sampler.h"
 #include "base/alloc.h"
 #include "base/check.h"
@@ -67,7 +66,8 @@ struct agent_driver {
     struct mu_timer *deadline;
     struct recovery *recovery;
     struct usage_sampler *usage;
-    struct usage_reporter *usage_reporter;
+    struct mu_timer *usage_timer; /* NULL: the master wants no reports */
+    uint64_t usage_link, usage_until_ms;
     struct fixed_masters *masters; /* NULL: the election names the master */
     char *link_problem;            /* the last reason in the log; NULL: the link works */
     uint64_t link_problem_ms;
@@ -708,6 +708,54 @@ static void apply(struct agent_driver *r, struct agent_effect *fx)
     }
 }
 
+/* ---- reports of the usage ---- */
+
+static void add_usage(void *arg, const void *data)
+{
+    struct mu_msg *msg = arg;
+    const struct mu_usage_row *row = data;
+    /* The query always returns a row for the host, so the id is set even without
+     * tasks. */
+    (void)snprintf(msg->agent_id.s, sizeof(msg->agent_id.s), "%s", row->agent_id);
+    /* The master shows only the newest values. The agent itself answers queries about the
+     * last hour. */
+    if (row->task_id != NULL && row->sample_count > 0) {
+        mu_msg_add_usage(msg, row->task_id, row->framework_id,
+                         &row->samples[row->sample_count - 1]);
+    }
+}
+
+static void report_usage(void *arg)
+{
+    struct agent_driver *r = arg;
+    r->usage_timer = NULL;
+    if (r->host->now_ms(r->host) >= r->usage_until_ms) {
+        return;
+    }
+    struct mu_msg msg;
+    mu_msg_init(&msg, MU_MSG_USAGE);
+    (void)usage_sampler_query(r->usage, NULL, add_usage, &msg);
+    /* If the link has ended, this does nothing. */
+    link_client_send(r->link, r->usage_link, &msg);
+    mu_msg_release(&msg);
+    r->usage_timer = r->host->timer_start(r->host, USAGE_INTERVAL_MS, report_usage, r);
+}
+
+/* WANT_USAGE: send reports on this link for the next for_ms, the first one at once. */
+static void want_usage(struct agent_driver *r, uint64_t link, uint64_t for_ms)
+{
+    /* On a new link, the master has no report of this agent yet. */
+    bool is_new = r->usage_timer == NULL || r->usage_link != link;
+    r->usage_link = link;
+    r->usage_until_ms = r->host->now_ms(r->host) + for_ms;
+    /* The master repeats WANT_USAGE. Only the first message starts the reports, and later
+     * messages extend the time. */
+    if (is_new) {
+        r->host->timer_cancel(r->host, r->usage_timer);
+        report_usage(r);
+    }
+}
+
 /* ---- the link ---- */
 
 static void on_up(void *arg, uint64_t link)
@@ -769,7 +817,7 @@ static void on_message(void *arg, uint64_t link, const struct mu_msg *msg)
         return;
     }
     if (msg->type == MU_MSG_WANT_USAGE) {
-        usage_reporter_want(r->usage_reporter, link, msg->heartbeat_ms);
+        want_usage(r, link, msg->heartbeat_ms);
         return;
     }
     struct agent_event ev = {.type = AGENT_EV_MESSAGE, .link = link, .msg = msg};
@@ -863,7 +911,6 @@ struct agent_driver *agent_driver_create(const struct agent_driver_config *cfg)
         .arg = r,
         .interval_ms = USAGE_INTERVAL_MS,
     });
-    r->usage_reporter = usage_reporter_create(cfg->host, r->link, r->usage);
     for (size_t i = 0; i < cfg->containerizer_count; i++) {
         r->containerizers[i].ops->listen(r->containerizers[i].instance,
                                          &containerizer_events, r);
@@ -953,7 +1000,7 @@ void agent_driver_stop(struct agent_driver *r, mu_cb cb, void *arg)
     volumes_cancel(r->volumes);
     keeper_stop(r->keeper);
     usage_sampler_stop(r->usage);
-    usage_reporter_stop(r->usage_reporter);
+    r->host->timer_cancel(r->host, mu_steal(&r->usage_timer));
     fixed_masters_destroy(r->masters);
     r->masters = NULL;
     /* The journal and the prober exist only if the start got that far. */
@@ -991,7 +1038,6 @@ void agent_driver_destroy(struct agent_driver *r)
     mu_map_release(&r->preparations);
     launches_destroy(r->launches);
     recovery_destroy(r->recovery);
-    usage_reporter_destroy(r->usage_reporter);
     usage_sampler_destroy(r->usage);
     free(r->link_problem);
     fixed_masters_destroy(r->masters);

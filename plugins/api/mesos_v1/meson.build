@@ -6,7 +6,6 @@ mesos_v1_sources = files(
     'operator/agent/agent_api.c',
     'operator/agent/chunks.c',
     'operator/agent/container_id.c',
-    'operator/agent/container_list.c',
     'operator/agent/containers.c',
     'operator/agent/nested.c',
     'operator/agent/process_input.c',

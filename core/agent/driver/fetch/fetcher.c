@@ -84,14 +84,14 @@ static bool ends_with(const char *s, const char *end)
 
 /* Choose the file name: the URI's output_file, or else the last part of the URI's path.
  * Create the directories in that name. Fails if the file would not be below the sandbox.
- * The caller frees *out. */
+ * The caller frees *out, also after an error. */
 static int target_choose(const struct mu_uri *u, char **out, struct mu_error *err)
 {
     const char *slash = strrchr(u->uri, '/');
     const char *base = slash == NULL ? u->uri : slash + 1;
-    mu_auto_free char *name = u->output_file != NULL
-                                  ? mu_xstrdup(u->output_file)
-                                  : mu_xstrndup(base, strcspn(base, "?#"));
+    char *name = u->output_file != NULL ? mu_xstrdup(u->output_file)
+                                        : mu_xstrndup(base, strcspn(base, "?#"));
+    *out = name;
     /* If a task names no user, its files are fetched as the agent's user, which is often
      * root. A name that leads out of the sandbox could then overwrite any file of the
      * host. */
@@ -108,9 +108,6 @@ static int target_choose(const struct mu_uri *u, char **out, struct mu_error *er
         /* output_file may contain directories, such as "conf/app.json". */
         rc = file_make_dirs(name, 0755, err);
         *last = '/';
-    }
-    if (rc == 0) {
-        *out = mu_steal(&name);
     }
     return rc;
 }

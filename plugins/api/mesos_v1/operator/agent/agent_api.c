@@ -13,7 +13,6 @@
 #include "mesos/task_write.h"
 #include "mesos/wire.h"
 #include "operator/agent/agent_calls.h"
-#include "operator/agent/container_list.h"
 #include "operator/agent/containers.h"
 #include "operator/agent/nested.h"
 #include "operator/agent/process_input.h"
@@ -122,7 +121,7 @@ static const struct operator_entry entries[] = {
     {.type = "GET_AGENT", .action = MU_ACTION_READ, .run = reads_agent},
     {.type = "GET_OPERATIONS", .action = MU_ACTION_READ, .run = reads_operations},
     {.type = "GET_RESOURCE_PROVIDERS", .action = MU_ACTION_READ, .run = reads_providers},
-    {.type = "GET_CONTAINERS", .action = MU_ACTION_OPEN, .run = containers_list},
+    {.type = "GET_CONTAINERS", .action = MU_ACTION_OPEN, .run = reads_containers},
     {.type = "LAUNCH_CONTAINER", .action = MU_ACTION_OPEN, .run = containers_launch},
     {.type = "LAUNCH_NESTED_CONTAINER",
      .action = MU_ACTION_OPEN,

@@ -1,5 +1,5 @@
-/* The calls that show tasks, executors, frameworks and this agent. Each shows only what
- * the rules of --acls allow the caller to see. */
+/* The calls that show tasks, executors, frameworks, containers and this agent. Each shows
+ * only what the rules of --acls allow the caller to see. */
 #ifndef MU_OPERATOR_AGENT_READS_H
 #define MU_OPERATOR_AGENT_READS_H
 
@@ -9,6 +9,8 @@ void reads_state(void *arg, struct operator_call *c);
 void reads_tasks(void *arg, struct operator_call *c);
 void reads_executors(void *arg, struct operator_call *c);
 void reads_frameworks(void *arg, struct operator_call *c);
+/* The containers that run, and their resource usage. */
+void reads_containers(void *arg, struct operator_call *c);
 void reads_agent(void *arg, struct operator_call *c);
 /* The next two calls answer with an empty list, because only the master's API shows
  * operations, and Muster has no resource providers. */
