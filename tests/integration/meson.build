@@ -60,6 +60,11 @@ foreach script : ['frameworks_go', 'v0_executors_go']
         depends: [muster, muster_container, all_plugins])
 endforeach
 
+# Agents that lack the plugins for executors.
+test('executor_plugins', own_network, args: [python.full_path(), meson.current_source_dir() / 'executor_plugins.py'], suite: 'integration', timeout: 300,
+    env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],
+    depends: [muster, muster_container, all_plugins])
+
 # Containers inside the containers of tasks, native and in Docker.
 test('agent_operator_api', find_program('with-dockerd'), args: [python.full_path(), meson.current_source_dir() / 'agent_operator_api.py'],
     suite: 'integration', timeout: 300, env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],
