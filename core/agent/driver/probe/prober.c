@@ -529,8 +529,8 @@ void prober_stop(struct prober *p, mu_cb cb, void *arg)
 {
     p->stopped_cb = cb;
     p->stopped_arg = arg;
-    while (!mu_list_empty(&p->waiting)) {
-        attempt_free(mu_list_entry(mu_list_first(&p->waiting), struct attempt, link));
+    mu_list_foreach_safe (node, &p->waiting) {
+        attempt_free(mu_list_entry(node, struct attempt, link));
     }
     p->waiting_count = 0;
     mu_list_foreach_safe (node, &p->running) {
@@ -549,8 +549,8 @@ void prober_destroy(struct prober *p)
     }
     /* Only attempts whose containerizer never reported the end of the program are left.
      * That is a bug of the plugin, but no reason to abort. */
-    while (!mu_list_empty(&p->running)) {
-        attempt_free(mu_list_entry(mu_list_first(&p->running), struct attempt, link));
+    mu_list_foreach_safe (node, &p->running) {
+        attempt_free(mu_list_entry(node, struct attempt, link));
     }
     free(p);
 }
