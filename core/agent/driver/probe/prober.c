@@ -2,8 +2,8 @@
  *
  * begin() chooses how to make an attempt. A connection from the agent's network is made
  * by net_probe.c. For a connection inside the container's network, a worker thread first
- * opens the socket there (netns.c). A command runs in the container (exec_probe.c). In
- * each case, end() reports the outcome and starts the next attempt. */
+ * opens the socket there. A command runs in the container. In each case, end() reports
+ * the outcome and starts the next attempt. */
 #include "agent/driver/probe/prober.h"
 
 #include <errno.h>
