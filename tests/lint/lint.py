@@ -89,7 +89,7 @@ ARROWS = {
     "plugins/framework/skeleton": f"locked {PURE}",
 
     "plugins/api/mesos_v1": f"locked {PURE} common codec mesos protobuf-c/",
-    "plugins/api/mesos_v0": f"locked {PURE} common codec mesos uv.h llhttp.h protobuf-c/",
+    "plugins/api/mesos_v0": f"locked {PURE} common codec mesos uv.h protobuf-c/",
 }
 
 BANNED = {  # function: (what to use instead, files where it is allowed)

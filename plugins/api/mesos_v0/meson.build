@@ -16,4 +16,4 @@ mesos_v0_sources = files(
     'wire/outbox.c',
 )
 plugin_list += {'api_mesos_v0': {'sources': mesos_v0_sources, 'locked': true,
-    'deps': [declare_dependency(include_directories: inc_mesos_v0, link_with: [mu_mesos, mu_codec]), dep_mesos, dep_common, dep_uv, dep_llhttp]}}
+    'deps': [declare_dependency(include_directories: inc_mesos_v0, link_with: [mu_mesos, mu_codec]), dep_mesos, dep_common, dep_uv, dep_http_wire]}}

@@ -252,8 +252,9 @@ void terminals_attach(struct terminals *all, const struct mu_core *core)
 
 void terminals_stop(struct terminals *all)
 {
-    while (all->list != NULL) {
-        end_terminal(all->list, WEBSOCKET_GOING_AWAY, "This master is stopping.");
+    for (struct terminal *t = all->list, *next; t != NULL; t = next) {
+        next = t->next;
+        end_terminal(t, WEBSOCKET_GOING_AWAY, "This master is stopping.");
     }
 }
 

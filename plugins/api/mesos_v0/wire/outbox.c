@@ -10,16 +10,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <llhttp.h>
-
 #include <muster/buf.h>
 
 #include "base/alloc.h"
 #include "base/list.h"
+#include "common/http_wire.h"
 #include "mesos/wire.h"
 
 enum {
     WARNING_PERIOD_MS = 10 * 1000,
+    ANSWER_MAX_BYTES = 64 * 1024, /* drivers send a few lines */
     /* The queue also holds bytes that the stream has already accepted. Those bytes fill
      * at most half of the buffer (see flush()). */
     QUEUE_ROOM_BYTES = 2 * V0_QUEUE_MAX_BYTES,
@@ -38,8 +38,8 @@ struct v0_peer {
     struct mu_stream *stream; /* NULL: the peer has failed */
     struct mu_buf queue;      /* requests */
     size_t taken_bytes;       /* bytes of the queue that the stream accepted */
-    llhttp_t parser;          /* of the answers */
-    bool is_open;             /* opened() has been called */
+    struct plug_answer answer;
+    bool is_open; /* opened() has been called */
     /* After a failure, this timer reports the status and the reason. */
     struct mu_timer *report;
     int status;
@@ -57,6 +57,7 @@ static void free_peer(struct v0_peer *p)
     h->timer_cancel(h, p->report);
     mu_list_remove(&p->node);
     mu_buf_release(&p->queue);
+    plug_answer_release(&p->answer);
     free(p->why);
     free(p);
 }
@@ -162,13 +163,6 @@ static void on_room(void *arg)
     flush(arg);
 }
 
-static int on_answer(llhttp_t *parser)
-{
-    return parser->status_code < 300 ? 0 : -1;
-}
-
-static const llhttp_settings_t answer_settings = {.on_headers_complete = on_answer};
-
 /* Some drivers never answer. Other drivers answer 404 if the addressed name no longer
  * exists. That happens when the driver has stopped but its process still runs, or when
  * another process has taken over the port. */
@@ -176,14 +170,16 @@ static void on_data(void *arg, const char *data, size_t len)
 {
     struct v0_peer *p = arg;
     char why[100];
-    if (llhttp_execute(&p->parser, data, len) == HPE_OK) {
-        return;
-    }
-    if (p->parser.status_code >= 300) {
-        (void)snprintf(why, sizeof(why), "the process at this address answers with %u",
-                       (unsigned)p->parser.status_code);
+    enum plug_answer_step step;
+    do {
+        step = plug_answer_read(&p->answer, &data, &len);
+    } while (p->answer.status < 300 &&
+             (step == PLUG_ANSWER_HEAD || step == PLUG_ANSWER_END));
+    if (p->answer.status >= 300) {
+        (void)snprintf(why, sizeof(why), "the process at this address answers with %d",
+                       p->answer.status);
         fail(p, MU_E_NOT_FOUND, why);
-    } else {
+    } else if (step == PLUG_ANSWER_INVALID) {
         fail(p, MU_E_NOT_FOUND, "the process at this address does not answer in HTTP");
     }
 }
@@ -223,7 +219,7 @@ struct v0_peer *v0_peer_open(struct v0_outbox *box,
         return NULL;
     }
     mu_buf_init(&p->queue, QUEUE_ROOM_BYTES);
-    llhttp_init(&p->parser, HTTP_RESPONSE, &answer_settings);
+    plug_answer_init(&p->answer, ANSWER_MAX_BYTES);
     mu_list_append(&box->owned, &p->node);
     return p;
 }
