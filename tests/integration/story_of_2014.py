@@ -201,6 +201,18 @@ def the_package_has_the_whole_manual():
     check(not missing, "the package has every page and picture", missing)
 
 
+def the_package_has_all_parts_and_names_their_libraries():
+    plugins = {f"{p.parent.name}_{p.name}" for p in (HERE.parents[1] / "plugins").glob("*/*") if (p / "meson.build").exists() and p.name != "skeleton"}
+    listed = {line.split()[0] for line in shell("muster --list_plugins").splitlines() if not line.startswith(" ")}
+    check(plugins == listed, "the installed daemon loads every plugin", plugins ^ listed)
+    files = shell("dpkg --listfiles muster")
+    for name in ("/usr/lib/muster/muster", "/muster/libmuster-mesos.so", "/muster/locked/framework.h", "/muster-locked.pc", "/bin/muster-contract"):
+        check(name + "\n" in files, f"the package has {name}")
+    depends = shell("dpkg-query --show --showformat='${Depends}' muster")
+    for name in ("libuv1", "libltdl7", "libjansson4", "libprotobuf-c1", "libzookeeper-mt2"):
+        check(name in depends, f"the package depends on {name}", depends)
+
+
 def install_and_run():
     if os.geteuid() != 0:
         print("installing the package needs root", file=sys.stderr)
@@ -223,4 +235,4 @@ def install_and_run():
 if __name__ == "__main__":
     if "MUSTER_TEST_PACKAGE" not in os.environ:
         sys.exit(install_and_run())
-    cluster.main(the_story_of_2014_runs_as_typed, the_package_has_the_whole_manual)
+    cluster.main(the_story_of_2014_runs_as_typed, the_package_has_the_whole_manual, the_package_has_all_parts_and_names_their_libraries)
