@@ -16,7 +16,7 @@
 
 #include "base/alloc.h"
 #include "base/parse.h"
-#include "codec/role_weights.h"
+#include "domain/role_weights.h"
 #include "flags/built_plugins.h"
 #include "flags/default_dir.h"
 #include "flags/host_address.h"
@@ -370,7 +370,7 @@ static void check_weights(struct check *c)
 {
     struct mu_error err;
     const char *weights = mu_flags_string(c->flags, "weights");
-    if (weights != NULL && role_weights_check(weights, &err) < 0) {
+    if (weights != NULL && mu_role_weights_parse(weights, NULL, NULL, &err) < 0) {
         complain(c, "--weights: %s", err.text);
     }
 }

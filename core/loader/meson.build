@@ -1,5 +1,4 @@
 runtime_sources += files(
     'loader.c',
-    'loader_check.c',
     'static_plugins.c',
 )

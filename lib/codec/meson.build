@@ -5,7 +5,6 @@ codec_sources = files(
     'kept_json.c',
     'message_json.c',
     'recordio.c',
-    'role_weights.c',
     'task_json.c',
     'volume_json.c',
 )

@@ -66,7 +66,7 @@ ARROWS = {
     "core/journal": "base system uv.h",
     "core/host": "base system tls http journal uv.h",
     "core/files": "base common",
-    "core/flags": "base codec system uv.h jansson.h",
+    "core/flags": f"{PURE} codec system uv.h jansson.h",
     "core/loader": "locked base flags ltdl.h",
     "core/process": f"locked {PURE} store system tls credentials access http journal host files flags loader election/driver master/driver master/backup "
                     "agent/driver remote uv.h",
