@@ -93,6 +93,9 @@ void flags_each(const struct flags *f,
                 void (*cb)(void *arg, const char *full_name, const char *value),
                 void *arg);
 
+/* The value of a flag of any table. NULL: it is unset, or no table has it. */
+const char *flags_text(const struct flags *f, const char *full_name);
+
 /* For --help and --help=man, which print the tables in order. */
 struct flags_shown {
     const char *full_name;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "flags/flags.h"
 #include "journal/journal_read.h"
 #include "loader/loader.h"
 #include "master/backup/warden.h"
@@ -106,6 +107,8 @@ static void search_on(struct backup_setup *b)
         .on_key = on_key,
         .done = on_search_done,
         .journal_read = read_journal,
+        .zk_tls = flags_text(b->rt->flags, "zk_tls"),
+        .zk_sasl = flags_text(b->rt->flags, "zk_sasl"),
     };
     for (; b->other < MU_COUNT_OF(others); b->other++) {
         struct mu_error err = {0};

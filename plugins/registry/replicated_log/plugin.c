@@ -22,6 +22,7 @@
 #include "masters/zk_members.h"
 #include "paxos/types.h"
 #include "space.h"
+#include "zk/flags.h"
 
 #define REOPEN_MS 5000u
 #define TELL_AGAIN_MS 30000u
@@ -48,6 +49,7 @@ struct rlog {
     char **peers;
     size_t peer_count;
     const char *zk_url; /* the flag --zk; NULL: it is not set */
+    const char *zk_tls, *zk_sasl;
     uint64_t zk_timeout_ms;
     struct rlog_membership *membership;
     struct rlog_space *space;
@@ -85,6 +87,7 @@ static const struct mu_flag rlog_flags[] = {
      .bits = MU_FLAG_GLOBAL_NAME,
      .default_text = "10secs",
      .help = "Time after which ZooKeeper considers a silent master dead."},
+    ZKS_SECURITY_FLAGS,
     {0},
 };
 
@@ -397,6 +400,17 @@ static void rlog_destroy(void *instance)
     free(p);
 }
 
+static bool check_zk_security(const struct rlog *p, struct mu_error *err)
+{
+    struct zks_url url = {0};
+    int rc = zks_flags_secure(&url, p->zk_tls, p->zk_sasl, err);
+    if (rc == 0 && p->zk_url == NULL && (url.tls != NULL || url.sasl_mechanism != NULL)) {
+        rc = mu_fail(err, MU_E_INVALID, "--zk_tls and --zk_sasl need the flag --zk");
+    }
+    zks_url_release(&url);
+    return rc == 0;
+}
+
 static int rlog_create(const struct mu_host *host,
                        const struct mu_flags *values,
                        void **out_instance,
@@ -421,7 +435,9 @@ static int rlog_create(const struct mu_host *host,
     p->quorum = (uint32_t)quorum;
     p->zk_url = mu_flags_string(values, "zk");
     p->zk_timeout_ms = mu_flags_duration_ms(values, "zk_session_timeout");
-    if (!check_peers(p, values, err)) {
+    p->zk_tls = mu_flags_string(values, "zk_tls");
+    p->zk_sasl = mu_flags_string(values, "zk_sasl");
+    if (!check_peers(p, values, err) || !check_zk_security(p, err)) {
         rlog_destroy(p);
         return MU_E_INVALID;
     }
@@ -445,6 +461,8 @@ static int watch_members(struct rlog *p, struct mu_error *err)
 {
     const struct rlog_membership_config cfg = {.host = p->host,
                                                .url = p->zk_url,
+                                               .tls = p->zk_tls,
+                                               .sasl = p->zk_sasl,
                                                .timeout_ms = p->zk_timeout_ms,
                                                .quorum = p->quorum,
                                                .changed = set_peers,

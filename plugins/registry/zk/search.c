@@ -7,6 +7,7 @@
 
 #include "common/alloc.h"
 #include "layout.h"
+#include "zk/flags.h"
 #include "zk/session.h"
 
 #define SESSION_TIMEOUT_MS 10000u
@@ -127,7 +128,9 @@ int zkr_search(const struct mu_registry_search *what,
     }
     struct zks_url url;
     int rc = zks_url_parse(what->zk_url, &url, err);
+    rc = rc < 0 ? rc : zks_flags_secure(&url, what->zk_tls, what->zk_sasl, err);
     if (rc < 0) {
+        zks_url_release(&url);
         return rc;
     }
     struct search *s = PLUG_NEW(struct search);

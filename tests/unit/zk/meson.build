@@ -1,6 +1,8 @@
 if dep_cmocka.found()
-    test('zk_url', executable('test_zk_url', 'test_zk_url.c', zk_url_source, include_directories: inc_plugins, dependencies: test_dep),
-        suite: 'unit', timeout: 30)
+    foreach name, args : {'zk_url': [], 'zk_url_secure': ['-DHAVE_OPENSSL_H', '-DHAVE_CYRUS_SASL_H']}
+        test(name, executable('test_' + name, 'test_zk_url.c', zk_url_source, c_args: args, include_directories: inc_plugins, dependencies: test_dep),
+            suite: 'unit', timeout: 30)
+    endforeach
     election_kit = static_library('election_kit', 'election_kit.c', include_directories: inc_plugins, dependencies: test_dep)
     foreach name : ['zk_election', 'zk_lease', 'zk_members']
         test(name, executable('test_' + name, 'test_' + name + '.c', include_directories: inc_plugins,

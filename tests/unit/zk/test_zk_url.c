@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "zk/url.h"
+#include "zk/flags.h"
 
 static const struct taken {
     const char *text, *hosts, *path, *auth;
@@ -125,6 +125,41 @@ static void a_path_may_have_255_bytes(void **state)
     assert_non_null(strstr(err.text, "256 bytes, 255 are allowed"));
 }
 
+/* This file is built twice: for a library with TLS and SASL, and for one without. */
+static void tls_and_sasl_are_accepted_only_if_they_can_work(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *tls, *sasl, *error;
+    } cases[] = {
+        {NULL, "", NULL},
+        {"a,b,c", "GSSAPI", "Give only one"},
+#ifdef HAVE_OPENSSL_H
+        {"/dev/null,/dev/null,/dev/null", NULL, NULL},
+        {"/dev/null,/dev/null,/none", NULL, "the file /none cannot be read"},
+        {"/dev/null,/dev/null", NULL, "give CA_FILE,CERT_FILE,KEY_FILE"},
+        {"/dev/null,,/dev/null", NULL, "give CA_FILE,CERT_FILE,KEY_FILE"},
+        {"/dev/null,/dev/null,/dev/null,", NULL, "give CA_FILE,CERT_FILE,KEY_FILE"},
+        {NULL, "GSSAPI", NULL},
+        {NULL, "DIGEST-MD5,me,/dev/null", NULL},
+        {NULL, "DIGEST-MD5,me,/none", "the file /none cannot be read"},
+        {NULL, "DIGEST-MD5", "give GSSAPI, or"},
+        {NULL, "PLAIN,me,/dev/null", "give GSSAPI, or"},
+#else
+        {"/dev/null,/dev/null,/dev/null", NULL, "a libzookeeper_mt that has no TLS"},
+        {NULL, "GSSAPI", "a libzookeeper_mt that has no SASL"},
+#endif
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+        struct zks_url url = {0};
+        struct mu_error err;
+        int rc = zks_flags_secure(&url, cases[i].tls, cases[i].sasl, &err);
+        assert_int_equal(rc < 0, cases[i].error != NULL);
+        assert_true(rc == 0 || strstr(err.text, cases[i].error) != NULL);
+        zks_url_release(&url);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -132,6 +167,7 @@ int main(void)
         cmocka_unit_test(
             the_error_for_an_invalid_url_names_the_fault_and_hides_the_password),
         cmocka_unit_test(a_path_may_have_255_bytes),
+        cmocka_unit_test(tls_and_sasl_are_accepted_only_if_they_can_work),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -110,6 +110,7 @@ struct mu_registry_search {
                         void *record_arg,
                         struct mu_journal_report *out,
                         struct mu_error *err);
+    const char *zk_tls, *zk_sasl; /* the flags of these names; NULL: not given */
 };
 
 struct mu_registry_ops {

@@ -13,6 +13,7 @@
 
 #include "../map/map.h"
 #include "common/alloc.h"
+#include "zk/flags.h"
 #include "zk/session.h"
 
 #define MEMBERS_MAX 64u
@@ -294,6 +295,12 @@ int rlog_membership_create(const struct rlog_membership_config *cfg,
     if (rc < 0) {
         free(m);
         return mu_wrap(err, rc, "--zk");
+    }
+    rc = zks_flags_secure(&m->url, cfg->tls, cfg->sasl, err);
+    if (rc < 0) {
+        zks_url_release(&m->url);
+        free(m);
+        return rc;
     }
     (void)snprintf(m->directory, sizeof(m->directory), "%s/log_replicas", m->url.path);
     m->session = zks_open(m->host, &m->url, cfg->timeout_ms, &session_events, m);

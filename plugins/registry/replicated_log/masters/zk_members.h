@@ -10,7 +10,8 @@ struct rlog_membership;
 
 struct rlog_membership_config {
     const struct mu_host *host;
-    const char *url; /* zk://...; copied */
+    const char *url;        /* zk://...; copied */
+    const char *tls, *sasl; /* the flags --zk_tls and --zk_sasl; copied */
     uint64_t timeout_ms;
     /* A warning is logged if there are more than 2*quorum-1 masters. */
     uint32_t quorum;
