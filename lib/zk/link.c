@@ -59,6 +59,7 @@
 #define DOUBT_MS 300u
 #define PROBE_MS 400u
 
+#define MISSED_MAX 4u        /* see watch_loop() */
 #define THREAD_NAME_BYTES 16 /* the kernel's limit */
 
 struct handle {
@@ -71,12 +72,14 @@ struct handle {
     struct handle *next; /* in `handles` */
 
     uv_mutex_t gate; /* guards this group; see send_guarded() */
-    uv_cond_t drained;
+    uv_cond_t changed;
     zhandle_t *zh;    /* NULL: not opened yet, or that has failed */
     uint64_t lines;   /* how many lines the library's threads have logged */
     size_t in_flight; /* calls whose completion has not run */
     char *next_hosts; /* see change_servers(); NULL: none */
     bool is_leaving;
+    unsigned missed; /* see watch_loop() */
+    uint64_t look_ms;
     char last_error[200];
 
     /* The loop thread. */
@@ -87,7 +90,8 @@ struct handle {
     uint64_t confirming; /* the value of `lines` when `confirmation` was sent */
     const struct zkc *confirmation;
     uint64_t servers_version;
-    bool is_opening, has_credentials;
+    bool is_busy; /* a worker opens the handle, or watches the loop */
+    bool has_credentials;
     int open_error; /* an errno code */
 };
 
@@ -190,9 +194,9 @@ __attribute__((no_sanitize("thread"))) static int socket_number(zhandle_t *zh)
 /* Return a copy of the library's socket, or -1 if it has none. The I/O thread may close
  * the socket at any time, and the number may then mean another file. So check the number
  * again, and check that the socket leads to a ZooKeeper server. */
-static int copy_socket(const struct zkl *l, struct sockaddr_storage *out_peer)
+static int copy_socket(const struct handle *h, struct sockaddr_storage *out_peer)
 {
-    int number = socket_number(l->handle->zh);
+    int number = socket_number(h->zh);
     int fd = number < 0 ? -1 : fcntl(number, F_DUPFD_CLOEXEC, 0);
     if (fd < 0) {
         return -1;
@@ -203,8 +207,8 @@ static int copy_socket(const struct zkl *l, struct sockaddr_storage *out_peer)
     socklen_t len6 = sizeof(struct sockaddr_in6), len4 = sizeof(struct sockaddr_in);
     bool has_peer = getsockopt(fd, SOL_SOCKET, SO_PEERNAME, out_peer, &len6) == 0 ||
                     getsockopt(fd, SOL_SOCKET, SO_PEERNAME, out_peer, &len4) == 0;
-    if (has_peer && socket_number(l->handle->zh) == number &&
-        zks_servers_have_port(l->servers, out_peer)) {
+    if (has_peer && socket_number(h->zh) == number &&
+        zks_servers_have_port(h->link->servers, out_peer)) {
         return fd;
     }
     (void)close(fd); /* only a copy */
@@ -212,13 +216,18 @@ static int copy_socket(const struct zkl *l, struct sockaddr_storage *out_peer)
 }
 
 /* The library sees the end of its connection, and goes to the next server. */
-static void leave_server(struct zkl *l)
+static void cut_connection(const struct handle *h, struct sockaddr_storage *out_peer)
 {
-    int fd = copy_socket(l, &l->silent);
+    int fd = copy_socket(h, out_peer);
     if (fd >= 0) {
         (void)shutdown(fd, SHUT_RDWR); /* fails if the connection has ended already */
         (void)close(fd);
     }
+}
+
+static void leave_server(struct zkl *l)
+{
+    cut_connection(l->handle, &l->silent);
 }
 
 /* Workaround: the library opens its socket and its pipe without close-on-exec, on threads
@@ -293,6 +302,9 @@ static void on_log(const char *line)
     char *hosts = NULL;
     uv_mutex_lock(&h->gate);
     h->lines++;
+    while (h->missed > MISSED_MAX && !h->is_leaving) {
+        uv_cond_wait(&h->changed, &h->gate); /* see watch_loop() */
+    }
     if (strncmp(text, "ZOO_ERROR", strlen("ZOO_ERROR")) == 0) {
         const char *blank = strchr(text, ' ');
         (void)snprintf(h->last_error, sizeof(h->last_error), "%s",
@@ -352,14 +364,14 @@ static void on_complete(struct zkc *c)
     struct news *n = PLUG_NEW(struct news);
     n->call = c;
     uv_mutex_lock(&h->gate);
-    if (--h->in_flight == 0) {
-        uv_cond_signal(&h->drained);
+    if (--h->in_flight == 0 && h->is_leaving) {
+        uv_cond_broadcast(&h->changed);
     }
     uv_mutex_unlock(&h->gate);
     h->link->host->inbox_post(h->inbox, &n->item);
 }
 
-/* ---- opening and closing a handle, on a worker ---- */
+/* ---- on a worker ---- */
 
 static zhandle_t *init_library(struct handle *h)
 {
@@ -422,6 +434,25 @@ static void open_handle(void *arg)
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
 }
 
+/* Workaround: the library keeps the session alive even if the loop hangs. Such a master
+ * would remain a candidate, and could be elected and block all others. So if the loop
+ * shows no life for half of the timeout, this function cuts the connection. The I/O
+ * thread logs that, and on_log() holds it until the loop is back. Counting short waits
+ * ignores the time for which the whole process was stopped. */
+static void watch_loop(void *arg)
+{
+    struct handle *h = arg;
+    struct sockaddr_storage server;
+    uv_mutex_lock(&h->gate);
+    while (!h->is_leaving) {
+        bool is_late = uv_cond_timedwait(&h->changed, &h->gate, h->look_ms * 1000000) < 0;
+        if (is_late && !h->is_leaving && ++h->missed > MISSED_MAX) {
+            cut_connection(h, &server);
+        }
+    }
+    uv_mutex_unlock(&h->gate);
+}
+
 /* zookeeper_close() asks the server to end the session. Otherwise its ephemeral nodes
  * would stay until the session times out, and the next leader would have to wait. */
 static void close_handle(void *arg)
@@ -432,7 +463,7 @@ static void close_handle(void *arg)
      * open. So wait a moment for their answers. */
     uv_mutex_lock(&h->gate);
     while (h->in_flight > 0 &&
-           uv_cond_timedwait(&h->drained, &h->gate, DRAIN_MS * UINT64_C(1000000)) == 0) {
+           uv_cond_timedwait(&h->changed, &h->gate, DRAIN_MS * UINT64_C(1000000)) == 0) {
         continue;
     }
     uv_mutex_unlock(&h->gate);
@@ -457,7 +488,7 @@ static void on_inbox_closed(void *arg)
     while (h->sent.first != NULL) {
         zkc_destroy(zkc_take_first(&h->sent));
     }
-    uv_cond_destroy(&h->drained);
+    uv_cond_destroy(&h->changed);
     uv_mutex_destroy(&h->gate);
     free(h->sasl_callbacks);
     free(h->first_hosts);
@@ -490,6 +521,30 @@ static void end_handle(struct handle *h)
         on_handle_closed(h);
     } else {
         run_on_worker(h, close_handle, on_handle_closed);
+    }
+}
+
+static void on_watch_ended(void *arg)
+{
+    end_handle(arg);
+}
+
+/* Tell watch_loop() that the loop runs. Only masters have nodes that others wait for. */
+static void show_life(struct zkl *l)
+{
+    struct handle *h = l->handle;
+    uv_mutex_lock(&h->gate);
+    if (h->missed > MISSED_MAX) {
+        uv_cond_broadcast(&h->changed);
+    }
+    h->missed = 0;
+    if (l->is_up) {
+        h->look_ms = (uint64_t)l->session.timeout_ms / SILENCE_PARTS / MISSED_MAX + 1;
+    }
+    uv_mutex_unlock(&h->gate);
+    if (l->is_eager && l->is_up && !h->is_busy) {
+        h->is_busy = true;
+        run_on_worker(h, watch_loop, on_watch_ended);
     }
 }
 
@@ -538,6 +593,7 @@ static void give_up_handle(struct zkl *l)
     lose_calls(l);
     uv_mutex_lock(&h->gate);
     h->is_leaving = true;
+    uv_cond_broadcast(&h->changed);
     bool is_connecting = h->zh != NULL && zoo_state(h->zh) != ZOO_CONNECTED_STATE;
     uv_mutex_unlock(&h->gate);
     if (l->url->tls != NULL && is_connecting) {
@@ -547,7 +603,7 @@ static void give_up_handle(struct zkl *l)
     }
     l->handle = NULL;
     l->is_up = false;
-    if (!h->is_opening) {
+    if (!h->is_busy) {
         end_handle(h);
     }
 }
@@ -689,7 +745,7 @@ static void on_probe_late(void *arg)
 static void probe(struct zkl *l)
 {
     struct sockaddr_storage address;
-    int fd = copy_socket(l, &address);
+    int fd = copy_socket(l->handle, &address);
     if (fd < 0) {
         l->is_probed = true;
         return;
@@ -752,6 +808,7 @@ static void watch_server(void *arg)
 
 static void keep_alive(struct zkl *l)
 {
+    show_life(l);
     uint64_t now = now_ms(l), silent = silent_at_ms(l), ping = ping_at_ms(l);
     uint64_t at = l->is_doubted ? now + SECOND_LOOK_MS : silent < ping ? silent : ping;
     if (needs_probe(l) && l->asked_ms + DOUBT_MS < at) {
@@ -806,13 +863,14 @@ static void watch_attempt(void *arg)
         l->events->refused(l->arg, ZAUTHFAILED);
         return;
     }
+    show_life(l);
     set_timer(l, LOOK_MS, watch_attempt);
     /* The addresses of the servers may have changed. */
     zks_servers_look_up(l->servers);
     struct sockaddr_storage server;
     struct stat file = {0};
     uint64_t now = now_ms(l);
-    int fd = copy_socket(l, &server);
+    int fd = copy_socket(l->handle, &server);
     if (fd >= 0) {
         (void)fstat(fd, &file); /* cannot fail */
     }
@@ -995,7 +1053,7 @@ static void on_opened(void *arg)
 {
     struct handle *h = arg;
     struct zkl *l = h->link;
-    h->is_opening = false;
+    h->is_busy = false;
     if (h != l->handle) {
         end_handle(h);
     } else if (h->zh == NULL) {
@@ -1013,13 +1071,13 @@ static void begin_handle(struct zkl *l)
     h->link = l;
     h->inbox = l->host->inbox_open(l->host, on_news, drop_news, h);
     if (h->inbox == NULL || uv_mutex_init(&h->gate) < 0 ||
-        uv_cond_init(&h->drained) < 0) {
+        uv_cond_init(&h->changed) < 0) {
         abort(); /* out of memory */
     }
     h->first_hosts = format_hosts(l);
     h->servers_version = zks_servers_version(l->servers);
     h->confirmed = UINT64_MAX;
-    h->is_opening = true;
+    h->is_busy = true;
     pthread_mutex_lock(&handles_lock);
     (void)snprintf(h->name, sizeof(h->name), "zk-%u", ++handle_count);
     h->next = handles;

@@ -343,6 +343,26 @@ static void a_session_that_the_server_ends_is_followed_by_another(void **state)
     subject_destroy(s);
 }
 
+/* The threads of the library go on while the loop of a master hangs. */
+static void the_session_of_a_master_ends_if_its_loop_does_not_run(void **state)
+{
+    (void)state;
+    struct subject *other = subject_create(), *s = subject_create();
+    open_ready(other, "/session", RESTART_MS);
+    open_ready(s, "/session", 3 * SHORT_MS);
+    assert_int_equal(create(s, "/session/hangs", "", ZOO_EPHEMERAL).rc, ZOK);
+    struct asked q = {0};
+    zks_exists(other->session, "/session/hangs", true, on_answer, &q);
+    assert_int_equal(finish(other, &q), ZOK);
+    run_until(other, &other->was_changed); /* this runs only the other loop */
+    run_until(s, &s->was_expired);
+    run_until(s, &s->is_ready);
+    close_session(s);
+    close_session(other);
+    subject_destroy(s);
+    subject_destroy(other);
+}
+
 static void a_session_restart_reports_the_expiry_and_opens_a_new_session(void **state)
 {
     (void)state;
@@ -625,6 +645,7 @@ int main(void)
         cmocka_unit_test(
             the_client_ends_a_session_that_is_disconnected_for_its_whole_timeout),
         cmocka_unit_test(a_session_that_the_server_ends_is_followed_by_another),
+        cmocka_unit_test(the_session_of_a_master_ends_if_its_loop_does_not_run),
         cmocka_unit_test(a_session_restart_reports_the_expiry_and_opens_a_new_session),
         cmocka_unit_test(a_new_session_creates_the_path_again_if_it_was_deleted),
         cmocka_unit_test(waiting_for_servers_that_are_down_uses_little_cpu),
