@@ -28,10 +28,14 @@ def third_store_and_frozen_leader():
         with c:
             wait(runs.exists, "the command runs")
             old = c.wait_leader()
-            old.freeze()
+            if masters == 3:
+                old.freeze()
+            else:
+                old.kill()  # this takes less time
             new = c.wait_leader(not_=old)
-            old.resume()
-            check(not c.state(old).get("elected_time"), "the old leader knows at once that it does not lead")
+            if old.frozen:
+                old.resume()
+                check(not c.state(old).get("elected_time"), "the old leader knows at once that it does not lead")
             go.touch()
             wait(lambda: "state=TASK_FINISHED" in new.log.read_text(), "the next leader sees the end")
             check(runs.read_text() == "\n", "the command has run once")

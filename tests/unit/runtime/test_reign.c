@@ -17,7 +17,7 @@
 
 #include <cmocka.h>
 
-#include <muster/kind/api.h>
+#include <muster/locked/api.h>
 #include <muster/time.h>
 
 #include "base/alloc.h"
@@ -112,6 +112,20 @@ static void a_master_without_frameworks_guards_its_port_too(void **state)
     kit_wait_for_status(k, k->port, "/state", 200);
     k->lease_end_ms = k->th->host->now_ms(k->th->host);
     assert_int_equal(kit_ask(k, "GET", k->port, "/state", NULL), 503);
+    kit_close(k);
+}
+
+static void a_locked_api_plugin_finds_a_framework_by_its_name(void **state)
+{
+    (void)state;
+    struct kit *k = kit_open();
+    const struct mu_locked_core *core = mu_locked_core_of(k->core);
+    void *instance = NULL;
+    assert_null(core->framework(core, "jobs", &instance));
+    assert_null(instance);
+    assert_null(
+        core->framework(core, "apps", &instance)); /* it has no calls of its own */
+    assert_ptr_equal(instance, k->rt.frameworks[0]->instance);
     kit_close(k);
 }
 
@@ -645,6 +659,7 @@ int main(void)
         cmocka_unit_test(
             a_waiting_request_is_not_answered_as_the_leader_when_the_lease_is_over),
         cmocka_unit_test(a_master_without_frameworks_guards_its_port_too),
+        cmocka_unit_test(a_locked_api_plugin_finds_a_framework_by_its_name),
         cmocka_unit_test(a_leader_with_a_valid_lease_serves_requests),
         cmocka_unit_test(a_command_is_refused_if_the_lease_ends_before_it_is_handled),
         cmocka_unit_test(

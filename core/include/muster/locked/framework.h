@@ -20,8 +20,9 @@
  * the same full name, that plugin gets the value, and this flag keeps its default. */
 #define MU_FLAG_YIELDS (1u << 31)
 
-/* What the core gives to one framework. It is valid from attach to the end of stop. No
- * function calls the framework back before it returns, except check_lease. */
+/* What the core gives to one framework. It is valid from attach to the end of stop. Only
+ * two functions can call the framework back before they return: check_lease, and send if
+ * the master is remote. */
 struct mu_framework_core {
     /* Its log lines do not name the plugin, unlike those of the host of `create`. */
     const struct mu_host *host;
