@@ -8,10 +8,10 @@
 #define UUID "bbbbbbbb-0000-4000-8000-000000000000"
 #define BUILT_IN (MU_CAP_PARTITION_AWARE | MU_CAP_TASK_KILLING_STATE)
 
-static uint64_t subscribe_own(struct kit *k, const char *id)
+static uint64_t subscribe_plugin(struct kit *k, const char *id, uint32_t capabilities)
 {
     struct mu_framework_info info = framework_info(id, "marathon");
-    info.capabilities = BUILT_IN | MU_CAP_MOVES;
+    info.capabilities = capabilities;
     struct mu_msg msg;
     mu_msg_init(&msg, MU_MSG_SUBSCRIBE);
     mu_msg_set_framework(&msg, &info);
@@ -22,6 +22,11 @@ static uint64_t subscribe_own(struct kit *k, const char *id)
     mu_msg_release(&msg);
     mu_framework_info_release(&info);
     return link;
+}
+
+static uint64_t subscribe_own(struct kit *k, const char *id)
+{
+    return subscribe_plugin(k, id, BUILT_IN | MU_CAP_MOVES);
 }
 
 /* The agent has a task of a lost app scheduler, one of Marathon and one of `muster
@@ -90,6 +95,21 @@ static void a_scheduler_that_subscribes_after_the_agent_gets_the_ids(void **stat
     assert_true(report->is_unlisted);
     assert_int_equal(report->task_ids.count, 1);
     assert_string_equal(report->task_ids.v[0], "ours");
+    kit_destroy(&k);
+}
+
+static void another_framework_of_the_process_inherits_nothing(void **state)
+{
+    (void)state;
+    struct kit k;
+    kit_create(&k, NULL);
+    kit_lead(&k);
+    uint64_t apps = subscribe_own(&k, "");
+    uint64_t other = subscribe_plugin(&k, "", BUILT_IN | MU_CAP_MUSTER);
+    (void)return_agent(&k);
+    assert_non_null(kit_status(&k, apps, "ours"));
+    assert_int_equal(kit_count(&k, other, MU_MSG_UPDATE), 0);
+    assert_int_equal(kit_count(&k, other, MU_MSG_AGENT_REPORT), 0);
     kit_destroy(&k);
 }
 
@@ -190,6 +210,7 @@ int main(void)
         cmocka_unit_test(the_heir_gets_only_the_tasks_of_the_lost_app_scheduler),
         cmocka_unit_test(a_scheduler_that_subscribes_after_the_agent_gets_the_ids),
         cmocka_unit_test(the_agent_gets_the_heirs_calls_with_the_old_id),
+        cmocka_unit_test(another_framework_of_the_process_inherits_nothing),
         cmocka_unit_test(other_frameworks_get_no_descriptions),
         cmocka_unit_test(a_former_framework_has_no_failover_timeout),
         cmocka_unit_test(the_heir_learns_of_a_teardown),
