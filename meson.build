@@ -31,6 +31,12 @@ if get_option('fuzz')
     add_project_arguments('-fsanitize=fuzzer-no-link', language: 'c')
     add_project_link_arguments('-fsanitize=fuzzer-no-link', language: 'c')
 endif
+# Without tests, which link single object files, the longer lists of sources are compiled in groups. That takes much less time.
+is_batched = not get_option('tests') and not get_option('fuzz')
+batch = [find_program('scripts/batch-sources'), meson.project_build_root() / 'batches']
+if is_batched
+    add_project_arguments('-pipe', '-iquote', meson.project_source_root(), '-fmacro-prefix-map=' + meson.project_source_root() + '/=', language: 'c')
+endif
 # --exclude-libs hides the symbols of static libraries, so that a plugin exports only its descriptor.
 plugin_link_args = ['-Wl,-z,now', '-Wl,-z,relro', '-Wl,--exclude-libs,ALL']
 if not sanitizing

@@ -48,6 +48,9 @@ cli_sources = files(
     'session.c',
     'user_files.c',
 )
+foreach list : is_batched ? ['cli_sources'] : []
+    set_variable(list, run_command(batch, list, get_variable(list), check: true).stdout().strip().split('\n'))
+endforeach
 inc_cli = include_directories('..') # "cli/session.h"
 mu_cli = static_library('mu_cli', cli_sources, include_directories: [inc_public, inc_lib, inc_cli], pic: true, gnu_symbol_visibility: 'hidden',
     c_args: ['-DMUSTER_DAEMON="@0@"'.format(libexecdir / 'muster'), '-DMUSTER_DAEMON_FROM_BINDIR="@0@"'.format(ways['to_daemon'] / 'muster')],

@@ -1,7 +1,10 @@
-# docs/architecture.md shows which folder may include which. Each folder's meson.build adds its sources.
+# Each folder's meson.build adds its sources.
 runtime_sources = []
 foreach folder : ['election', 'master', 'agent', 'remote', 'access', 'http', 'journal', 'host', 'files', 'flags', 'loader', 'link', 'process']
     subdir(folder)
+endforeach
+foreach list : is_batched ? ['master_sources', 'agent_sources', 'runtime_sources'] : []
+    set_variable(list, run_command(batch, list, get_variable(list), check: true).stdout().strip().split('\n'))
 endforeach
 
 core_kwargs = {'include_directories': [inc_public, inc_core], 'pic': true, 'gnu_symbol_visibility': 'hidden'}

@@ -1,8 +1,11 @@
-# docs/architecture.md shows which folder may include which. Each folder's meson.build names its sources.
+# Each folder's meson.build names its sources.
 inc_plugins = [inc_public, inc_lib]
 lib_kwargs = {'include_directories': inc_plugins, 'pic': true, 'gnu_symbol_visibility': 'hidden'}
 foreach folder : ['base', 'domain', 'system', 'tls', 'codec', 'credentials', 'join', 'backup', 'store']
     subdir(folder)
+endforeach
+foreach list : is_batched ? ['base_sources', 'domain_sources', 'codec_sources'] : []
+    set_variable(list, run_command(batch, list, get_variable(list), check: true).stdout().strip().split('\n'))
 endforeach
 
 # The folders base and domain need only the C library. The programs, the locked plugins and the tests link them statically. The other

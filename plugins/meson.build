@@ -36,6 +36,9 @@ foreach name, p : plugin_list
     if not is_wanted
         continue
     endif
+    if is_batched and name != 'api_ui' # one source of the page is generated
+        p += {'sources': run_command(batch, name, p['sources'], check: true).stdout().strip().split('\n')}
+    endif
     if get_option('static_plugins')
         static_plugin_libs += static_library('static_' + name, p['sources'],
             include_directories: inc_plugins, dependencies: plugin_deps, gnu_symbol_visibility: 'hidden', pic: true,

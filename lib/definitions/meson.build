@@ -33,5 +33,8 @@ definitions_sources = files(
     'volumes/codec_disks.c',
     'volumes/codec_external.c',
 )
+foreach list : is_batched ? ['definitions_sources'] : []
+    set_variable(list, run_command(batch, list, get_variable(list), check: true).stdout().strip().split('\n'))
+endforeach
 marathon_definitions = static_library('marathon_definitions', definitions_sources, kwargs: lib_kwargs, dependencies: [dep_jansson, dep_m])
 dep_marathon_definitions = declare_dependency(link_with: marathon_definitions, dependencies: [dep_jansson, dep_m])

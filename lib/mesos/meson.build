@@ -44,6 +44,9 @@ mesos_sources = files(
     'resources/volume_resize.c',
     'wire.c',
 )
+foreach list : is_batched ? ['mesos_sources'] : []
+    set_variable(list, run_command(batch, list, get_variable(list), check: true).stdout().strip().split('\n'))
+endforeach
 # protoc-c generates a header and a source from each .proto file. Their users include "mesos/<name>.pb-c.h" and need dep_mesos.
 mesos_imports = files('proto/allocator.proto', 'proto/cluster.proto', 'proto/containers.proto', 'proto/duration.proto',
     'proto/maintenance.proto', 'proto/offers.proto', 'proto/operator.proto', 'proto/quota.proto', 'proto/resources.proto',

@@ -11,7 +11,11 @@ test('rules_selftest', lint_python, suite: 'lint', timeout: 60, args: files('tes
 flake8 = find_program('flake8', required: false)
 if flake8.found()
     test('python', flake8, suite: 'lint', timeout: 120, workdir: test_source_root,
-        args: ['--max-line-length=190', 'tests', 'tests/integration/with-zookeeper'])
+        args: ['--max-line-length=190', 'scripts/batch-sources', 'tests', 'tests/integration/with-zookeeper'])
+endif
+mypy = find_program('mypy', required: false)
+if mypy.found()
+    test('python_types', mypy, suite: 'lint', timeout: 120, args: ['--strict', '--cache-dir=/dev/null', test_source_root / 'scripts' / 'batch-sources'])
 endif
 shellcheck = find_program('shellcheck', required: false)
 if shellcheck.found()

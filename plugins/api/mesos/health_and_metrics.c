@@ -131,12 +131,12 @@ void mso_on_system_stats(void *arg,
 
 /* One value of /stats.json: its name in that answer, and the metrics whose sum is the
  * value. */
-struct stat {
+struct statistic {
     const char *name;
     const char *metrics[4]; /* NULL after the last */
 };
 
-static const struct stat stats[] = {
+static const struct statistic stats[] = {
     {"uptime", {"master/uptime_secs"}},
     {"elected", {"master/elected"}},
     {"total_schedulers",

@@ -2,6 +2,9 @@
 # statically if possible, because each running container has one such process. A static process needs only about 100 kB of private memory.
 muster_container_sources = files('helper/channel.c', 'helper/child.c', 'helper/clean.c', 'helper/enter.c', 'helper/exec.c', 'helper/fault.c', 'helper/groups.c', 'helper/inside.c', 'helper/main.c', 'helper/network.c', 'helper/nursery.c',
     'helper/outputs.c', 'helper/procs.c', 'helper/root.c', 'helper/siblings.c', 'helper/spec.c', 'helper/state_dir.c', 'helper/supervise.c', 'helper/task.c', 'helper/tree.c', 'helper/volumes.c', 'helper/wire.c')
+foreach list : is_batched ? ['muster_container_sources'] : []
+    set_variable(list, run_command(batch, list, get_variable(list), check: true).stdout().strip().split('\n'))
+endforeach
 muster_container_link_args = []
 if not sanitizing and cc.links('int main(void) { return 0; }', args: '-static', name: 'static linking')
     muster_container_link_args = ['-static']

@@ -91,6 +91,9 @@ scheduler_sources = files(
     'records/pod_json.c',
     'records/scheduler_json.c',
 )
+foreach list : is_batched ? ['scheduler_sources'] : []
+    set_variable(list, run_command(batch, list, get_variable(list), check: true).stdout().strip().split('\n'))
+endforeach
 mu_scheduler = static_library('mu_scheduler', scheduler_sources, include_directories: [inc_plugins, inc_apps], pic: true,
     gnu_symbol_visibility: 'hidden', link_with: mu_codec, dependencies: dep_jansson, build_by_default: false)
 plugin_list += {'framework_apps': {'sources': files('plugin.c', 'scheduler_driver.c'), 'locked': true,
