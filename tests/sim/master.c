@@ -1,5 +1,5 @@
 /* The masters' processes. Each runs the state machines of the master and of the app
- * scheduler, connected as core/drivers connects them. A process checks its lease before
+ * scheduler, connected as the drivers connect them. A process checks its lease before
  * each event. So it never acts as the leader after its lease has ended, even if it was
  * frozen. */
 #include "sim.h"
