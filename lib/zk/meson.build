@@ -21,7 +21,7 @@ if has_zookeeper
         kwargs: lib_kwargs, c_args: zk_args, dependencies: zk_deps)
     dep_zk_session = declare_dependency(link_with: zk_session, include_directories: include_directories('..'), dependencies: zk_deps)
 elif needs_zookeeper
-    error('libzookeeper_mt is missing or too old: install the package libzookeeper-mt-dev (3.8 or later), or leave ',
+    error('libzookeeper_mt is missing or too old: install the package libzookeeper-mt-dev (3.8 or later), or leave',
         'election_zk, registry_zk and registry_replicated_log out of -Dplugins')
 else
     dep_zk_session = disabler() # leaves out the tests of these plugins, too
