@@ -135,6 +135,32 @@ static void on_multi(int rc, const void *context)
 
 /* ---- requests ---- */
 
+/* The library's rule for a path, or a stricter one. If is_numbered, the server appends a
+ * number, so the last name may be empty. */
+static bool is_valid_path(const char *path, bool is_numbered)
+{
+    for (const char *c = path; *c != '\0'; c++) {
+        if ((unsigned char)*c < ' ') {
+            return false;
+        }
+        size_t len = *c == '/' ? strcspn(c + 1, "/") : SIZE_MAX;
+        if (len <= 2 && strspn(c + 1, ".") == len) { /* "", "." or ".." */
+            return path[0] == '/' && c[1] == '\0' && (c == path || is_numbered);
+        }
+    }
+    return path[0] == '/';
+}
+
+bool zkc_has_valid_paths(const struct zkc *c)
+{
+    for (size_t i = 0; i < c->count; i++) {
+        if (!is_valid_path(c->ops[i].path, (c->flags & ZOO_SEQUENCE) != 0)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* The library copies the list, and does not change it. */
 static struct ACL_vector *acl_of(enum zkc_rights rights)
 {
@@ -228,6 +254,16 @@ struct zkc *zkc_take_first(struct zkc_list *list)
         list->first = c->next;
     }
     return c;
+}
+
+void zkc_remove(struct zkc_list *list, const struct zkc *c)
+{
+    struct zkc *before = NULL;
+    for (struct zkc *at = list->first; at != c; at = at->next) {
+        before = at;
+    }
+    *(before == NULL ? &list->first : &before->next) = c->next;
+    list->last = list->last == c ? before : list->last;
 }
 
 void zkc_refuse_first(struct zkc_list *list, int rc)

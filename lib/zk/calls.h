@@ -61,12 +61,14 @@ struct zkc *zkc_create(enum zkc_kind kind,
                        zks_answer_cb cb,
                        void *arg);
 void zkc_destroy(struct zkc *c);
+bool zkc_has_valid_paths(const struct zkc *c);
 /* If the result is not ZOK, no answer follows. Only link.c may call this function,
  * because the library must be in a safe state. */
 int zkc_send(struct zkc *c, zhandle_t *zh);
 
 void zkc_append(struct zkc_list *list, struct zkc *c);
 struct zkc *zkc_take_first(struct zkc_list *list); /* NULL: the list is empty */
+void zkc_remove(struct zkc_list *list, const struct zkc *c);
 /* Take a call that the library has never seen, answer it with rc, and destroy it. */
 void zkc_refuse_first(struct zkc_list *list, int rc);
 

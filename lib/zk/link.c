@@ -275,7 +275,7 @@ static struct handle *handle_of_thread(void)
 /* Workaround: zoo_set_servers() closes the socket without a lock, and leaves open
  * requests unanswered. It is safe only on the I/O thread, while there is no socket. That
  * is so when the library logs that it has tried all servers. */
-static void change_servers(zhandle_t *zh, char *hosts)
+static void change_servers(zhandle_t *zh, const char *hosts)
 {
     /* The library ignores a new list that has the same length and contains all old
      * addresses, as A,B,C does after A,B,A. So set a list of one address first. */
@@ -283,7 +283,6 @@ static void change_servers(zhandle_t *zh, char *hosts)
     (void)zoo_set_servers(zh, first); /* after an error, the old list remains */
     (void)zoo_set_servers(zh, hosts);
     free(first);
-    free(hosts);
 }
 
 static void on_log(const char *line)
@@ -317,9 +316,10 @@ static void on_log(const char *line)
         (void)shutdown(socket_number(h->zh), SHUT_RDWR);
     }
     uv_mutex_unlock(&h->gate);
-    if (hosts != NULL) {
+    if (hosts != NULL && hosts[0] != '\0') {
         change_servers(h->zh, hosts);
     }
+    free(hosts);
 }
 
 /* These settings belong to the process. All plugins make the same ones. */
@@ -610,22 +610,6 @@ static void give_up_handle(struct zkl *l)
 
 /* ---- sending ---- */
 
-/* The library's rule for a path, or a stricter one. If is_numbered, the server appends a
- * number, so the last name may be empty. */
-static bool is_valid_path(const char *path, bool is_numbered)
-{
-    for (const char *c = path; *c != '\0'; c++) {
-        if ((unsigned char)*c < ' ') {
-            return false;
-        }
-        size_t len = *c == '/' ? strcspn(c + 1, "/") : SIZE_MAX;
-        if (len <= 2 && strspn(c + 1, ".") == len) { /* "", "." or ".." */
-            return path[0] == '/' && c[1] == '\0' && (c == path || is_numbered);
-        }
-    }
-    return path[0] == '/';
-}
-
 /* The caller holds the gate. */
 static bool send_call(struct zkl *l, struct zkc *c)
 {
@@ -685,13 +669,9 @@ static void send_guarded(struct zkl *l, bool needs_ping)
 
 void zkl_submit(struct zkl *l, struct zkc *c)
 {
-    for (size_t i = 0; i < c->count; i++) {
-        /* Workaround: an invalid path takes zoo_amulti() into the same faulty branch. A
-         * ping keeps the call's place in the order of the answers. */
-        if (!is_valid_path(c->ops[i].path, (c->flags & ZOO_SEQUENCE) != 0)) {
-            c->kind = ZKC_PING;
-        }
-    }
+    /* Workaround: an invalid path takes zoo_amulti() into the same faulty branch. A ping
+     * keeps the call's place in the order of the answers. */
+    c->kind = zkc_has_valid_paths(c) ? c->kind : ZKC_PING;
     zkc_append(&l->unsent, c);
     if (l->is_up) {
         send_guarded(l, false);
@@ -959,23 +939,13 @@ static void on_state(struct zkl *l, const struct news *n)
     }
 }
 
-static void take_call(struct zkc_list *list, const struct zkc *c)
-{
-    struct zkc *before = NULL;
-    for (struct zkc *at = list->first; at != c; at = at->next) {
-        before = at;
-    }
-    *(before == NULL ? &list->first : &before->next) = c->next;
-    list->last = list->last == c ? before : list->last;
-}
-
 static void on_answer(struct zkl *l, struct zkc *c)
 {
     struct handle *h = l->handle;
     struct zks_answer a = c->answer;
     a.data = a.data != NULL ? a.data : "";
     bool is_heard = !zks_is_unknown(a.rc) && a.rc != ZAUTHFAILED;
-    take_call(&h->sent, c);
+    zkc_remove(&h->sent, c);
     if (is_heard) {
         l->heard_ms = now_ms(l);
         l->asked_ms = 0;
@@ -1023,6 +993,18 @@ static void on_news(void *arg, struct mu_inbox_item *item)
 
 /* ---- the start of a handle ---- */
 
+/* Workaround: the library drops an address, even a loopback address, if the host has no
+ * other address of that family (AI_ADDRCONFIG). Such an address must not count below. An
+ * IPv4 address still works if it is written as IPv6. */
+static bool is_accepted(const char *address)
+{
+    const struct addrinfo hints = {.ai_flags = AI_ADDRCONFIG | AI_NUMERICHOST};
+    struct addrinfo *list = NULL;
+    bool is_found = getaddrinfo(address, NULL, &hints, &list) == 0;
+    uv_freeaddrinfo(list);
+    return is_found;
+}
+
 /* Workaround: the library looks up names on its I/O thread, so a name server that does
  * not answer would end the session. It gets addresses instead.
  *
@@ -1030,8 +1012,9 @@ static void on_news(void *arg, struct mu_inbox_item *item)
  * servers only if their number is odd, so an even list gets its first address again. */
 static char *format_hosts(struct zkl *l)
 {
-    char *hosts = zks_servers_format(l->servers);
-    if (zks_servers_count(l->servers) % 2 == 1) {
+    size_t count;
+    char *hosts = zks_servers_format(l->servers, is_accepted, &count);
+    if (count == 0 || count % 2 == 1) {
         return hosts;
     }
     char *odd = plug_format("%s,%.*s", hosts, (int)strcspn(hosts, ","), hosts);
@@ -1057,7 +1040,10 @@ static void on_opened(void *arg)
     if (h != l->handle) {
         end_handle(h);
     } else if (h->zh == NULL) {
-        const char *error = mu_strerror(-h->open_error);
+        const char *error =
+            h->first_hosts[0] == '\0'
+                ? "the servers have only IPv6 addresses, and this host has none"
+                : mu_strerror(-h->open_error);
         give_up_handle(l);
         try_later(l, error);
     } else if (!l->is_up) {

@@ -64,24 +64,33 @@ bool zks_servers_have_port(const struct zks_servers *s,
     return false;
 }
 
-char *zks_servers_format(const struct zks_servers *s)
+char *zks_servers_format(const struct zks_servers *s,
+                         bool (*is_accepted)(const char *address),
+                         size_t *out_count)
 {
     char **texts = plug_alloc_array(zks_servers_count(s), sizeof(*texts));
     size_t count = 0;
     for (size_t i = 0; i < s->count; i++) {
         const struct server *v = &s->servers[i];
         for (size_t k = 0; k < v->count; k++) {
-            char text[NI_MAXHOST] = "";
+            char mapped[100] = "::ffff:";
+            char *text = mapped + strlen(mapped);
             /* A numeric conversion cannot fail. It keeps the scope of an IPv6 address. */
-            (void)getnameinfo((const struct sockaddr *)&v->addresses[k],
-                              sizeof(v->addresses[k]), text, sizeof(text), NULL, 0,
-                              NI_NUMERICHOST);
-            size_t at = random_below(s, count + 1);
-            texts[count++] = texts[at];
-            texts[at] = plug_format("%s:%d", text, port_number(v->port));
+            (void)getnameinfo(
+                (const struct sockaddr *)&v->addresses[k], sizeof(v->addresses[k]), text,
+                sizeof(mapped) - sizeof("::ffff:"), NULL, 0, NI_NUMERICHOST);
+            if (v->addresses[k].ss_family == AF_INET && !is_accepted(text)) {
+                text = mapped;
+            }
+            if (is_accepted(text)) {
+                size_t at = random_below(s, count + 1);
+                texts[count++] = texts[at];
+                texts[at] = plug_format("%s:%d", text, port_number(v->port));
+            }
         }
     }
-    char *all = texts[0];
+    *out_count = count;
+    char *all = count > 0 ? texts[0] : plug_strdup("");
     for (size_t i = 1; i < count; i++) {
         char *longer = plug_format("%s,%s", all, texts[i]);
         free(all);

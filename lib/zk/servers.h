@@ -26,8 +26,11 @@ size_t zks_servers_count(const struct zks_servers *s);
 /* This number changes whenever a look-up finds other addresses. */
 uint64_t zks_servers_version(const struct zks_servers *s);
 /* Return "address:port,..." in a random order, so that the clients spread over the
- * servers. There must be an address. The caller frees the text. */
-char *zks_servers_format(const struct zks_servers *s);
+ * servers. If is_accepted() refuses an IPv4 address, it is offered as IPv6. An address
+ * that is still refused is left out. The caller frees the text. */
+char *zks_servers_format(const struct zks_servers *s,
+                         bool (*is_accepted)(const char *address),
+                         size_t *out_count);
 /* Return true if a server has the port of this address. The rest of the address may be
  * one that the server had earlier. */
 bool zks_servers_have_port(const struct zks_servers *s,

@@ -454,6 +454,18 @@ static void the_name_of_a_server_that_never_answers_is_resolved_again(void **sta
     subject_destroy(s);
 }
 
+/* The test runs in a network namespace of its own. */
+static void a_host_with_only_ipv6_addresses_reaches_a_server_at_127_0_0_1(void **state)
+{
+    (void)state;
+    assert_int_equal(system("PATH=$PATH:/usr/sbin; ip addr add fd00::1/128 dev lo"), 0);
+    struct subject *s = subject_create();
+    open_ready(s, "/session", LONG_MS);
+    close_session(s);
+    subject_destroy(s);
+    assert_int_equal(system("PATH=$PATH:/usr/sbin; ip addr del fd00::1/128 dev lo"), 0);
+}
+
 /* ---- closing at the worst moment ---- */
 
 static void closing_a_session_that_is_still_connecting_answers_its_request(void **state)
@@ -650,6 +662,7 @@ int main(void)
         cmocka_unit_test(a_new_session_creates_the_path_again_if_it_was_deleted),
         cmocka_unit_test(waiting_for_servers_that_are_down_uses_little_cpu),
         cmocka_unit_test(the_name_of_a_server_that_never_answers_is_resolved_again),
+        cmocka_unit_test(a_host_with_only_ipv6_addresses_reaches_a_server_at_127_0_0_1),
         cmocka_unit_test(closing_a_session_that_is_still_connecting_answers_its_request),
         cmocka_unit_test(closing_a_session_with_an_unknown_host_name_answers_its_request),
         cmocka_unit_test(
