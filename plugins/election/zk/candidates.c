@@ -58,7 +58,7 @@ static size_t newest(const struct zke_event *ev, size_t *out)
 /* The answer to CREATE was lost. Look at the newest znodes to see whether one is ours. */
 static void look_at_all(struct zke_machine *m, const struct zke_event *ev)
 {
-    size_t which[ZKE_LOOKS_MAX];
+    size_t which[ZKE_LOOKS_MAX] = {0};
     m->looks_left = newest(ev, which);
     for (size_t i = 0; i < m->looks_left; i++) {
         zke_act(m, ZKE_DO_LOOK, ev->names[which[i]]);

@@ -248,7 +248,7 @@ static void tell_entries(const struct mu_registry_store *s)
         at += order >= 0;
         if (order < 0) {
             r->on_entry(r->arg, it->key, it->value, it->len);
-        } else if (op->value != NULL) {
+        } else if (op != NULL && op->value != NULL) {
             r->on_entry(r->arg, op->key, op->value, op->value_len);
         }
     }
