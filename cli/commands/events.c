@@ -143,7 +143,11 @@ static void on_end(void *arg, const struct cli_stream_end *end)
     /* A leader that steps down closes the stream, and then the status is 200. A status of
      * 502 or higher means that there is no leader at the moment. In both cases,
      * cli_events() connects again. */
-    if (end->is_complete && end->status != 200 && end->status < 502) {
+    if (end->is_complete && end->status == 404 && end->message[0] == '\0') {
+        cli_error(e->s, "This master sends no events. It needs apps in --frameworks, and "
+                        "marathon in --api.");
+        e->status = CLI_FAILED;
+    } else if (end->is_complete && end->status != 200 && end->status < 502) {
         cli_error(e->s, "No events: %s (status %ld)", end->message, end->status);
         e->status = CLI_FAILED;
     } else if (rt_clock_now_ms() - e->answered_ms > PATIENCE_MS) {

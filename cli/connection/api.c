@@ -165,8 +165,8 @@ int cli_reply_explain(struct cli_session *s, const struct cli_reply *r)
     const char *message = cli_text(r->json, "message");
     if (cli_reply_has_no_route(r)) {
         cli_error(s, "%s has no such page.", cli_client_shown_url(s->client));
-        cli_hint(s, "It is an older master, a master without the needed plugin in --api, "
-                    "or another program.");
+        cli_hint(s, "It is an older master, a master without the needed plugin in --api "
+                    "or --frameworks, or another program.");
         return CLI_FAILED;
     }
     if (message[0] != '\0') {

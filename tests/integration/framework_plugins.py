@@ -61,6 +61,9 @@ def a_master_without_frameworks_has_no_marathon():
                   404: ["/v2/apps"], 501: ["/muster/apps", "/muster/apps/web", "/muster/orphans"]}
         got = {path: request(c.port, "GET", path)[0] for paths in wanted.values() for path in paths}
         check(got == {path: status for status, paths in wanted.items() for path in paths}, "the other APIs answer", got)
+        for words in (["app", "list"], ["deployment", "list"], ["events"]):
+            done = c.run(*words)
+            check(done.returncode == 1 and "--frameworks" in done.stderr, f"{words} names the flag that is the cause", done)
         status = request(c.port, "GET", "/muster/status")[2]
         check([r["store"] for r in status["registries"]] == ["master"] and status["apps"] == 0, "there is one store", status)
         check("marathon" not in request(c.port, "GET", "/flags")[2]["flags"]["api"], "/flags names the APIs that are loaded")

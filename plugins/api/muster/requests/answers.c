@@ -91,7 +91,14 @@ void mst_refuse_code(struct mst *m, struct mu_http_exchange *x, int code)
         break;
     case MU_E_UNSUPPORTED:
     case MU_E_INVALID: /* the core does not know this query type */
-        mst_refuse(m, x, 501, "This master or agent does not support this request.");
+        if ((m->roles & (MU_ROLE_MASTER | MU_ROLE_SCHEDULER)) == MU_ROLE_MASTER &&
+            code == MU_E_UNSUPPORTED) {
+            mst_refuse(m, x, 501,
+                       "This master has no app scheduler. Start it with apps in "
+                       "--frameworks, or ask the address of 'muster scheduler'.");
+        } else {
+            mst_refuse(m, x, 501, "This master or agent does not support this request.");
+        }
         break;
     case -E2BIG:
         mst_refuse(m, x, 500, MST_TOO_LONG);
