@@ -379,8 +379,12 @@ static zhandle_t *init_library(struct handle *h)
     int timeout_ms = (int)l->wanted_ms, flags = ZOO_NO_LOG_CLIENTENV;
 #ifdef HAVE_OPENSSL_H
     if (l->url->tls != NULL) {
+        /* Workaround: this function uses strtok(), and several plugins open their handles
+         * at the same time. The lock of stderr is one that they all share. */
+        flockfile(stderr);
         zhandle_t *zh = zookeeper_init_ssl(h->first_hosts, l->url->tls, on_event,
                                            timeout_ms, NULL, h, flags);
+        funlockfile(stderr);
         if (zh != NULL) {
             zoo_set_log_callback(zh, on_log);
         }
@@ -434,25 +438,6 @@ static void open_handle(void *arg)
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
 }
 
-/* Workaround: the library keeps the session alive even if the loop hangs. Such a master
- * would remain a candidate, and could be elected and block all others. So if the loop
- * shows no life for half of the timeout, this function cuts the connection. The I/O
- * thread logs that, and on_log() holds it until the loop is back. Counting short waits
- * ignores the time for which the whole process was stopped. */
-static void watch_loop(void *arg)
-{
-    struct handle *h = arg;
-    struct sockaddr_storage server;
-    uv_mutex_lock(&h->gate);
-    while (!h->is_leaving) {
-        bool is_late = uv_cond_timedwait(&h->changed, &h->gate, h->look_ms * 1000000) < 0;
-        if (is_late && !h->is_leaving && ++h->missed > MISSED_MAX) {
-            cut_connection(h, &server);
-        }
-    }
-    uv_mutex_unlock(&h->gate);
-}
-
 /* zookeeper_close() asks the server to end the session. Otherwise its ephemeral nodes
  * would stay until the session times out, and the next leader would have to wait. */
 static void close_handle(void *arg)
@@ -470,6 +455,28 @@ static void close_handle(void *arg)
     at_work = h;
     (void)zookeeper_close(h->zh); /* the handle is freed in any case */
     at_work = NULL;
+}
+
+/* Workaround: the library keeps the session alive even if the loop hangs. Such a master
+ * would remain a candidate, and could be elected and block all others. So if the loop
+ * shows no life for half of the timeout, this function cuts the connection. The I/O
+ * thread logs that, and on_log() holds it until the loop is back. Counting short waits
+ * ignores the time for which the whole process was stopped.
+ *
+ * This worker also closes the handle, because the loop may hang after giving it up. */
+static void watch_loop(void *arg)
+{
+    struct handle *h = arg;
+    struct sockaddr_storage server;
+    uv_mutex_lock(&h->gate);
+    while (!h->is_leaving) {
+        bool is_late = uv_cond_timedwait(&h->changed, &h->gate, h->look_ms * 1000000) < 0;
+        if (is_late && !h->is_leaving && ++h->missed > MISSED_MAX) {
+            cut_connection(h, &server);
+        }
+    }
+    uv_mutex_unlock(&h->gate);
+    close_handle(h);
 }
 
 /* ---- the end of a handle ---- */
@@ -524,11 +531,6 @@ static void end_handle(struct handle *h)
     }
 }
 
-static void on_watch_ended(void *arg)
-{
-    end_handle(arg);
-}
-
 /* Tell watch_loop() that the loop runs. Only masters have nodes that others wait for. */
 static void show_life(struct zkl *l)
 {
@@ -544,7 +546,7 @@ static void show_life(struct zkl *l)
     uv_mutex_unlock(&h->gate);
     if (l->is_eager && l->is_up && !h->is_busy) {
         h->is_busy = true;
-        run_on_worker(h, watch_loop, on_watch_ended);
+        run_on_worker(h, watch_loop, on_handle_closed);
     }
 }
 
@@ -595,12 +597,12 @@ static void give_up_handle(struct zkl *l)
     h->is_leaving = true;
     uv_cond_broadcast(&h->changed);
     bool is_connecting = h->zh != NULL && zoo_state(h->zh) != ZOO_CONNECTED_STATE;
-    uv_mutex_unlock(&h->gate);
     if (l->url->tls != NULL && is_connecting) {
         /* Workaround: a TLS handshake has no time limit, and zookeeper_close() waits for
          * its end. */
         leave_server(l);
     }
+    uv_mutex_unlock(&h->gate); /* from now on, watch_loop() may free h->zh */
     l->handle = NULL;
     l->is_up = false;
     if (!h->is_busy) {
@@ -1046,7 +1048,9 @@ static void on_opened(void *arg)
                 : mu_strerror(-h->open_error);
         give_up_handle(l);
         try_later(l, error);
-    } else if (!l->is_up) {
+    } else if (l->is_up) {
+        show_life(l); /* on_up() could not start watch_loop() yet */
+    } else {
         begin_attempts(l);
     }
 }
@@ -1167,6 +1171,9 @@ void zkl_last_error(struct zkl *l, char *out, size_t size)
 void zkl_be_eager(struct zkl *l)
 {
     l->is_eager = true;
+    if (l->is_up) {
+        keep_alive(l); /* watch_loop() must run before the master creates a node */
+    }
 }
 
 void zkl_close(struct zkl *l, mu_cb closed_cb, void *arg)

@@ -343,21 +343,60 @@ static void a_session_that_the_server_ends_is_followed_by_another(void **state)
     subject_destroy(s);
 }
 
-/* The threads of the library go on while the loop of a master hangs. */
+/* Run only the loop of `other`, until the node is deleted. */
+static void wait_for_deletion(struct subject *other, const char *path)
+{
+    struct asked q = {0};
+    other->was_changed = false;
+    zks_exists(other->session, path, true, on_answer, &q);
+    if (finish(other, &q) != ZNONODE) {
+        assert_int_equal(q.rc, ZOK);
+        run_until(other, &other->was_changed);
+    }
+}
+
+/* The threads of the library go on while the loop of a master hangs. Here it hangs right
+ * after the client has become a master, while an earlier request is open. */
 static void the_session_of_a_master_ends_if_its_loop_does_not_run(void **state)
 {
     (void)state;
     struct subject *other = subject_create(), *s = subject_create();
+    mu_auto_free char *url = zk_servers_url("/session");
     open_ready(other, "/session", RESTART_MS);
-    open_ready(s, "/session", 3 * SHORT_MS);
-    assert_int_equal(create(s, "/session/hangs", "", ZOO_EPHEMERAL).rc, ZOK);
-    struct asked q = {0};
-    zks_exists(other->session, "/session/hangs", true, on_answer, &q);
-    assert_int_equal(finish(other, &q), ZOK);
-    run_until(other, &other->was_changed); /* this runs only the other loop */
+    open_looking(s, url, 3 * SHORT_MS);
+    run_until(s, &s->is_ready);
+    struct asked q[3] = {{0}};
+    zks_exists(other->session, "/session/hangs", true, on_answer, &q[0]);
+    assert_int_equal(finish(other, &q[0]), ZNONODE);
+    assert_int_equal(get(s, "/session").rc, ZOK);
+    zks_get(s->session, "/session", false, on_answer, &q[1]);
+    zks_make_path(s->session);
+    zks_create(s->session, "/session/hangs", "", 0, ZOO_EPHEMERAL, on_answer, &q[2]);
+    /* A log line of the library may have closed the gate. Then the request needs the
+     * loop. */
+    while (!test_host_run_until(other->th, &other->was_changed, SHORT_MS)) {
+        test_host_turn(s->th, 1);
+    }
+    wait_for_deletion(other, "/session/hangs");
     run_until(s, &s->was_expired);
     run_until(s, &s->is_ready);
     close_session(s);
+    close_session(other);
+    subject_destroy(s);
+    subject_destroy(other);
+}
+
+static void a_closed_session_of_a_master_ends_even_if_its_loop_then_hangs(void **state)
+{
+    (void)state;
+    struct subject *other = subject_create(), *s = subject_create();
+    open_ready(other, "/session", RESTART_MS);
+    open_ready(s, "/session", RESTART_MS);
+    assert_int_equal(create(s, "/session/closed", "", ZOO_EPHEMERAL).rc, ZOK);
+    zks_close(s->session, set_flag, &s->is_closed);
+    wait_for_deletion(other, "/session/closed");
+    assert_true(test_host_run_until(s->th, &s->is_closed, RESTART_MS));
+    zks_url_release(&s->url);
     close_session(other);
     subject_destroy(s);
     subject_destroy(other);
@@ -658,6 +697,7 @@ int main(void)
             the_client_ends_a_session_that_is_disconnected_for_its_whole_timeout),
         cmocka_unit_test(a_session_that_the_server_ends_is_followed_by_another),
         cmocka_unit_test(the_session_of_a_master_ends_if_its_loop_does_not_run),
+        cmocka_unit_test(a_closed_session_of_a_master_ends_even_if_its_loop_then_hangs),
         cmocka_unit_test(a_session_restart_reports_the_expiry_and_opens_a_new_session),
         cmocka_unit_test(a_new_session_creates_the_path_again_if_it_was_deleted),
         cmocka_unit_test(waiting_for_servers_that_are_down_uses_little_cpu),
