@@ -15,8 +15,6 @@
 
 #include <jansson.h>
 
-#include <muster/text.h>
-
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/nearest.h"

@@ -3,7 +3,6 @@ agent_sources = files(
     'machine/agent.c',
     'machine/attachments.c',
     'machine/checks.c',
-    'machine/disk.c',
     'machine/drain.c',
     'machine/effects.c',
     'machine/executors/addresses.c',
@@ -60,8 +59,5 @@ runtime_sources += files(
     'driver/recovery.c',
     'driver/sandbox.c',
     'driver/secrets.c',
-    'driver/task_defaults.c',
-    'driver/usage_history.c',
-    'driver/usage_host.c',
     'driver/usage_sampler.c',
 )

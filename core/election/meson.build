@@ -1,7 +1,6 @@
 # The machine, which the simulator links without the driver.
 election_sources = files(
     'machine/permits.c',
-    'machine/silence.c',
 )
 runtime_sources += files(
     'driver/candidate.c',

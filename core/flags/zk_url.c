@@ -1,7 +1,6 @@
 /* See zk_url.h. */
 #include "flags/zk_url.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 

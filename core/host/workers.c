@@ -6,7 +6,6 @@
  */
 #include "host/workers.h"
 
-#include <errno.h>
 #include <stdlib.h>
 
 #include <uv.h>

@@ -25,7 +25,6 @@
 #include <uv.h>
 
 #include "base/alloc.h"
-#include "base/check.h"
 #include "base/parse.h"
 #include "tls/tls_context.h"
 

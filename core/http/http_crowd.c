@@ -2,7 +2,6 @@
 #include "http/http_crowd.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "base/alloc.h"
 #include "http/http_share.h"
@@ -230,7 +229,7 @@ struct http_taken {
 const char *http_crowd_take(struct http_conn *c, struct http_taken **out_taken)
 {
     *out_taken = NULL;
-    /* Channels of agents have a limit of their own (core/master/driver/channel_table.h).
+    /* Channels of agents have a limit of their own (core/master/driver/channels.h).
      */
     if (c->is_vital) {
         return NULL;

@@ -2,5 +2,4 @@ runtime_sources += files(
     'journal.c',
     'journal_file.c',
     'journal_format.c',
-    'journal_read.c',
 )

@@ -2,6 +2,5 @@ runtime_sources += files(
     'fixed_masters.c',
     'link_client.c',
     'link_http.c',
-    'link_queue.c',
     'link_server.c',
 )

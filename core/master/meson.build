@@ -14,7 +14,6 @@ master_sources = files(
     'machine/agents/reports.c',
     'machine/agents/timeouts.c',
     'machine/agents/unreachable.c',
-    'machine/agents/unreachable_queue.c',
     'machine/counts.c',
     'machine/effects.c',
     'machine/executors/executor_messages.c',
@@ -48,7 +47,6 @@ master_sources = files(
     'machine/offers/allocator/roles.c',
     'machine/offers/allocator/seats.c',
     'machine/offers/allocator/turns.c',
-    'machine/offers/decline.c',
     'machine/offers/feedback.c',
     'machine/offers/inverse.c',
     'machine/offers/make_offers.c',
@@ -77,12 +75,9 @@ master_sources = files(
     'machine/timers.c',
     'machine/views.c',
     'codec/master_json.c',
-    'codec/settings_json.c',
 )
 runtime_sources += files(
-    'backup/staging.c',
     'backup/warden.c',
-    'driver/channel_table.c',
     'driver/channels.c',
     'driver/master_driver.c',
     'driver/usage_reports.c',

@@ -18,7 +18,6 @@
 #include "credentials/digest.h"
 #include "flags/options.h"
 #include "host/host.h"
-#include "http/http_server.h"
 #include "system/file.h"
 
 #define FILE_MAX (4u * 1024 * 1024)

@@ -6,7 +6,7 @@
 
 #include "base/alloc.h"
 #include "flags/flags.h"
-#include "journal/journal_read.h"
+#include "journal/journal_file.h"
 #include "loader/loader.h"
 #include "master/backup/warden.h"
 #include "master/driver/master_driver.h"

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -12,7 +11,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/nearest.h"
-#include "journal/journal_read.h"
+#include "journal/journal_file.h"
 #include "system/file.h"
 
 static const char *const actions[] = {

@@ -10,7 +10,6 @@
 #include "base/parse.h"
 #include "election/driver/member.h"
 #include "election/driver/roster.h"
-#include "flags/flags.h"
 #include "host/host.h"
 #include "master/driver/master_driver.h"
 #include "process/agent_role.h"

@@ -1,7 +1,6 @@
 /* See plugin_life.h. */
 #include "process/plugin_life.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -44,7 +44,7 @@
 #include "base/omap.h"
 #include "base/prng.h"
 #include "base/vec.h"
-#include "election/machine/silence.h"
+#include "election/machine/permits.h"
 #include "machine/scheduler.h"
 #include "master/machine/master.h"
 

@@ -28,8 +28,6 @@
 #include "agent/driver/probe/prober.h"
 #include "agent/driver/recovery.h"
 #include "agent/driver/sandbox.h"
-#include "agent/driver/task_defaults.h"
-#include "agent/driver/usage_history.h"
 #include "agent/driver/usage_sampler.h"
 #include "base/alloc.h"
 #include "base/check.h"

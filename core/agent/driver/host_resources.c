@@ -3,7 +3,6 @@
 #include "agent/driver/host_resources.h"
 
 #include <sched.h>
-#include <stdlib.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 

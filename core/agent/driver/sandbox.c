@@ -15,7 +15,6 @@
 #include "agent/driver/disk/volumes.h"
 #include "agent/driver/fetch/launch.h"
 #include "base/alloc.h"
-#include "base/check.h"
 #include "system/file.h"
 #include "system/log_sinks.h"
 

@@ -5,14 +5,17 @@
  * usage. */
 #include "agent/driver/usage_sampler.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
-#include "agent/driver/usage_history.h"
-#include "agent/driver/usage_host.h"
 #include "base/alloc.h"
 #include "base/map.h"
+#include "base/parse.h"
 #include "base/vec.h"
+#include "system/file.h"
 
 enum {
     OPEN_MAX = 4,
@@ -359,4 +362,153 @@ int usage_sampler_query(const struct usage_sampler *s,
     }
     (void)s->cfg.query(s->cfg.arg, MU_Q_LOCAL_TASKS, task_id, put_task, &rows);
     return rows.count;
+}
+
+/* ---- the whole host ---- */
+
+/* Enough for the lines that this module needs, which are at the start of both files. */
+#define TEXT_MAX 2048u
+
+/* Read a number, with blanks before it, and move *at behind it. */
+static bool take_number(const char **at, uint64_t *out)
+{
+    const char *from = *at + strspn(*at, " ");
+    size_t len = strspn(from, "0123456789");
+    char digits[24]; /* UINT64_MAX has 20 digits */
+    if (len >= sizeof(digits)) {
+        return false;
+    }
+    memcpy(digits, from, len);
+    digits[len] = '\0';
+    *at = from + len;
+    return mu_parse_u64(digits, out, NULL) == 0;
+}
+
+int usage_host_parse_cpu(const char *stat, struct mu_container_usage *out)
+{
+    /* The times, in ticks: user, nice, system, idle, iowait, irq, softirq (proc(5)). The
+     * time of guests is part of `user`. */
+    uint64_t t[7] = {0};
+    bool is_valid = strncmp(stat, "cpu ", 4) == 0;
+    const char *at = is_valid ? stat + 4 : stat;
+    for (size_t i = 0; i < 7 && is_valid; i++) {
+        is_valid = take_number(&at, &t[i]);
+    }
+    if (!is_valid) {
+        return -EINVAL;
+    }
+    uint64_t tick_us = 1000000u / (uint64_t)sysconf(_SC_CLK_TCK);
+    /* In idle and iowait, the CPU has nothing to do. */
+    out->cpu_user_us = (t[0] + t[1]) * tick_us;
+    out->cpu_system_us = (t[2] + t[5] + t[6]) * tick_us;
+    return 0;
+}
+
+static bool find_kb(const char *text, const char *name, uint64_t *out_bytes)
+{
+    const char *at = strstr(text, name);
+    uint64_t kb = 0;
+    if (at == NULL) {
+        return false;
+    }
+    at += strlen(name);
+    if (!take_number(&at, &kb)) {
+        return false;
+    }
+    /* The file says kB, but means 1,024 bytes. */
+    *out_bytes = kb * 1024;
+    return true;
+}
+
+int usage_host_parse_mem(const char *meminfo, struct mu_container_usage *out)
+{
+    uint64_t total = 0, available = 0;
+    if (!find_kb(meminfo, "MemTotal:", &total) ||
+        !find_kb(meminfo, "MemAvailable:", &available)) {
+        return -EINVAL;
+    }
+    /* Caches that the kernel can drop count as available. */
+    out->mem_rss_bytes = total > available ? total - available : 0;
+    out->mem_limit_bytes = total;
+    return 0;
+}
+
+int usage_host_read(struct mu_container_usage *out)
+{
+    char text[TEXT_MAX];
+    struct mu_container_usage usage = {.struct_size = sizeof(usage)};
+    int rc = file_read_start("/proc/stat", text, sizeof(text));
+    rc = rc < 0 ? rc : usage_host_parse_cpu(text, &usage);
+    rc = rc < 0 ? rc : file_read_start("/proc/meminfo", text, sizeof(text));
+    rc = rc < 0 ? rc : usage_host_parse_mem(text, &usage);
+    if (rc == 0) {
+        *out = usage;
+    }
+    return rc;
+}
+
+/* ---- histories ---- */
+
+#define FIRST_CAPACITY 8u
+
+void usage_history_begin(struct usage_history *h, int64_t mono_ms)
+{
+    h->read_ms = mono_ms;
+    h->has_reading = true; /* the start counts as a reading of 0 CPU time */
+}
+
+/* Make space for one more sample. The array grows gradually, because most tasks of a busy
+ * agent are young and have few samples. */
+static void make_room(struct usage_history *h)
+{
+    if (h->count == USAGE_SAMPLES_MAX) {
+        /* Readers need one array with the oldest sample first. Moving 6 kB every 15 s
+         * costs less than copying a ring buffer for each reader. */
+        h->count--;
+        memmove(h->samples, h->samples + 1, h->count * sizeof(*h->samples));
+    } else if (h->count == h->cap) {
+        size_t cap = h->cap == 0 ? FIRST_CAPACITY : 2 * h->cap;
+        h->cap = cap < USAGE_SAMPLES_MAX ? cap : USAGE_SAMPLES_MAX;
+        h->samples = mu_xrealloc(h->samples, h->cap * sizeof(*h->samples));
+    }
+}
+
+static uint32_t busy_milli(uint64_t from_us, uint64_t to_us, int64_t elapsed_ms)
+{
+    /* Some containerizers add up the CPU time of the living processes. That sum shrinks
+     * when a process ends. */
+    uint64_t used_us = to_us > from_us ? to_us - from_us : 0;
+    /* Microseconds per millisecond are thousandths of a core. */
+    uint64_t milli = used_us / (uint64_t)(elapsed_ms > 0 ? elapsed_ms : 1);
+    return milli < UINT32_MAX ? (uint32_t)milli : UINT32_MAX;
+}
+
+void usage_history_add(struct usage_history *h,
+                       const struct mu_now *now,
+                       const struct mu_container_usage *usage)
+{
+    int64_t now_ms = (int64_t)now->mono_ms;
+    const struct mu_usage_sample sample = {
+        .wall_ms = now->wall_ms,
+        .mem_bytes = usage->mem_rss_bytes,
+        .cpu_milli =
+            busy_milli(h->latest.cpu_user_us + h->latest.cpu_system_us,
+                       usage->cpu_user_us + usage->cpu_system_us, now_ms - h->read_ms),
+        .processes = usage->processes,
+    };
+    /* A reading has the total CPU time since the start. The load is the difference of two
+     * readings, so a sample needs an earlier reading. */
+    if (h->has_reading) {
+        make_room(h);
+        h->samples[h->count++] = sample;
+    }
+    h->latest = *usage;
+    h->read_ms = now_ms;
+    h->has_reading = true;
+}
+
+void usage_history_release(struct usage_history *h)
+{
+    free(h->samples);
+    *h = (struct usage_history){0};
 }

@@ -9,8 +9,10 @@
 #define MU_AGENT_DRIVER_USAGE_SAMPLER_H
 
 #include <muster/kind/api.h>
+#include <muster/kind/containerizer.h>
 
 #include "agent/driver/agent_containerizer.h"
+#include "domain/now.h"
 
 struct usage_sampler;
 
@@ -37,5 +39,48 @@ int usage_sampler_query(const struct usage_sampler *s,
                         const char *task_id,
                         mu_row_cb cb,
                         void *arg);
+
+/* ---- the whole host ---- */
+
+/* Reads how much CPU time and memory the whole host uses, from /proc. */
+
+/* Read /proc/stat and /proc/meminfo. The kernel computes these files, which takes up to a
+ * few milliseconds on a large host, so call this on a worker thread. */
+MU_NODISCARD int usage_host_read(struct mu_container_usage *out);
+
+/* Parse the contents of /proc/stat and /proc/meminfo. Both functions return -EINVAL if a
+ * value is missing. */
+MU_NODISCARD int usage_host_parse_cpu(const char *stat, struct mu_container_usage *out);
+MU_NODISCARD int usage_host_parse_mem(const char *meminfo,
+                                      struct mu_container_usage *out);
+
+/* ---- histories ---- */
+
+/* The usage of one task, or of the whole host, in the last hour.
+ *
+ * Containerizers count CPU time from the start of a container. This module turns two
+ * readings into the number of cores that were busy between the readings. The caller
+ * passes in the time. */
+
+#define USAGE_INTERVAL_MS 15000u
+#define USAGE_SAMPLES_MAX (3600u * 1000 / USAGE_INTERVAL_MS)
+
+/* A zeroed struct is an empty history. */
+struct usage_history {
+    struct mu_usage_sample *samples; /* oldest first */
+    size_t count, cap;
+    struct mu_container_usage latest; /* the last reading */
+    int64_t read_ms;                  /* its monotonic time */
+    bool has_reading;
+};
+
+/* Record that the container started at the monotonic time mono_ms. Without this call, the
+ * first reading gives no sample, because the period that it covers is unknown. */
+void usage_history_begin(struct usage_history *h, int64_t mono_ms);
+/* Add a reading. If the history is full, the oldest sample is dropped. */
+void usage_history_add(struct usage_history *h,
+                       const struct mu_now *now,
+                       const struct mu_container_usage *usage);
+void usage_history_release(struct usage_history *h);
 
 #endif

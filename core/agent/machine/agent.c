@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "agent/machine/attachments.h"
-#include "agent/machine/disk.h"
 #include "agent/machine/drain.h"
 #include "agent/machine/effects.h"
 #include "agent/machine/executors/addresses.h"

@@ -1,5 +1,4 @@
 /* Checks the agent's data for contradictions. Tests call this after every step. */
-#include <string.h>
 
 #include "agent/machine/attachments.h"
 #include "agent/machine/structs.h"

@@ -2,9 +2,9 @@
 #include "agent/machine/recovery.h"
 
 #include "agent/machine/attachments.h"
-#include "agent/machine/disk.h"
 #include "agent/machine/effects.h"
 #include "agent/machine/executors/executors.h"
+#include "agent/machine/gc.h"
 #include "agent/machine/registration.h"
 #include "agent/machine/reservations.h"
 #include "agent/machine/task_end.h"

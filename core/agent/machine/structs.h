@@ -275,7 +275,7 @@ struct garbage {
     uint64_t due_ms; /* monotonic: remove it then, or sooner if the disk gets full */
 };
 
-/* disk.c */
+/* gc.c */
 struct disk {
     uint64_t measure_at_ms; /* when to measure next; MU_NEVER_MS: not planned */
     bool is_asked;          /* MEASURE is not answered yet */

@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "agent/machine/attachments.h"
-#include "agent/machine/disk.h"
 #include "agent/machine/effects.h"
 #include "agent/machine/executors/executor_list.h"
 #include "agent/machine/executors/guests.h"
+#include "agent/machine/gc.h"
 #include "agent/machine/journal.h"
 #include "agent/machine/offers.h"
 #include "agent/machine/probes.h"

@@ -10,7 +10,7 @@
 #include "base/check.h"
 #include "base/parse.h"
 #include "election/driver/member.h"
-#include "election/machine/silence.h"
+#include "election/machine/permits.h"
 
 /* The timeout of a request for a permit. */
 #define ANSWER_MS (2u * PERMIT_EVERY_MS)

@@ -1,5 +1,5 @@
 /* Runs on a standby. It asks the leading master for permits, and deposes the leader when
- * the leader has been silent for too long (election/machine/silence.h). A permit is the
+ * the leader has been silent for too long (election/machine/permits.h). A permit is the
  * leader's permission to depose it after a given time of silence
  * (election/machine/permits.h). permit_server.h has the other end. leader_watch.h notices
  * sooner that a process has ended, but only if its host still runs. Use this module only

@@ -1,6 +1,6 @@
 /* Decides which standby masters may depose the leader when the leader's host is lost
  * (docs/high-availability.md). To depose the leader means to delete its entry in the
- * election. This file is the leader's side, and silence.h is the standby's side. The code
+ * election. This file is the leader's side, and permits.h is the standby's side. The code
  * does no I/O and reads no clock.
  *
  * The leader gives each standby a permit: "depose me if you receive nothing from me for
@@ -54,5 +54,24 @@ void permits_marked(struct permits *p, uint64_t mark);
 /* No standby deposes the leader before this time. Returns MU_NEVER_MS if no standby has a
  * permit. */
 uint64_t permits_lease_ms(const struct permits *p);
+
+/* ---- the standby's side ---- */
+
+/* Decides when this standby master may depose a leader that has stopped answering. Each
+ * answer of the leader contains a permit, which says how long the standby must wait.
+ * permits.h describes the protocol. The code does no I/O and reads no clock. */
+
+/* A zeroed struct is a standby without a permit. */
+struct silence {
+    struct permit permit;
+    uint64_t end_ms; /* when the wait is over */
+    bool is_over;
+};
+
+/* The leader has answered. */
+void silence_heard(struct silence *s, const struct permit *answer, uint64_t now_ms);
+/* Return true if this standby may depose the leader now, with the mark of the permit.
+ * Call this every PERMIT_EVERY_MS. */
+bool silence_is_over(struct silence *s, uint64_t now_ms);
 
 #endif

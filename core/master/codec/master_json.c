@@ -4,8 +4,230 @@
 
 #include <string.h>
 
+#include "base/alloc.h"
+#include "codec/json_util.h"
 #include "codec/message_json.h"
-#include "master/codec/settings_json.h"
+#include "master/machine/master.h"
+
+/* ---- settings ---- */
+
+/* Converts the operators' settings (weights, quotas and maintenance, in struct
+ * master_settings) to JSON and back, for the registry. */
+
+/* Masters of later versions read these records, so a member never
+ * changes its name or meaning. */
+
+static const char *const keys[] = {
+    [MASTER_RECORD_WEIGHTS] = "weights",
+    [MASTER_RECORD_QUOTAS] = "quotas",
+    [MASTER_RECORD_MAINTENANCE] = "maintenance",
+};
+
+/* Return the registry key for this enum master_record_kind. Returns NULL for
+ * MASTER_RECORD_AGENT, because each agent has its own key. */
+static const char *settings_key(uint32_t kind)
+{
+    return kind < MU_COUNT_OF(keys) ? keys[kind] : NULL;
+}
+
+/* Return the enum master_record_kind of a key. Returns MASTER_RECORD_AGENT for every key
+ * that does not name a setting. */
+static uint32_t settings_kind(const char *key)
+{
+    for (uint32_t i = MASTER_RECORD_WEIGHTS; i < MU_COUNT_OF(keys); i++) {
+        if (strcmp(keys[i], key) == 0) {
+            return i;
+        }
+    }
+    return MASTER_RECORD_AGENT;
+}
+
+/* ---- encode ---- */
+
+static void encode_weights(struct mu_jw *w, const struct role_weights *weights)
+{
+    mu_jw_key(w, "roles");
+    mu_jw_array_begin(w);
+    for (size_t i = 0; i < weights->count; i++) {
+        mu_jw_object_begin(w);
+        mu_jw_kv_string(w, "role", weights->v[i].role);
+        mu_jw_opt_uint(w, "weight", weights->v[i].weight_milli);
+        mu_jw_object_end(w);
+    }
+    mu_jw_array_end(w);
+}
+
+static void encode_item(struct mu_jw *w, const struct quota_item *item)
+{
+    mu_jw_object_begin(w);
+    mu_jw_kv_string(w, "name", item->name);
+    mu_jw_opt_int(w, "guarantee", item->guarantee_milli);
+    /* A limit of 0 is not the same as no limit. */
+    if (item->limit_milli != INT64_MAX) {
+        mu_jw_kv_int(w, "limit", item->limit_milli);
+    }
+    mu_jw_object_end(w);
+}
+
+static void encode_quotas(struct mu_jw *w, const struct role_quotas *quotas)
+{
+    mu_jw_key(w, "roles");
+    mu_jw_array_begin(w);
+    for (size_t i = 0; i < quotas->count; i++) {
+        mu_jw_object_begin(w);
+        mu_jw_kv_string(w, "role", quotas->v[i].role);
+        mu_jw_key(w, "resources");
+        mu_jw_array_begin(w);
+        for (size_t k = 0; k < quotas->v[i].count; k++) {
+            encode_item(w, &quotas->v[i].v[k]);
+        }
+        mu_jw_array_end(w);
+        mu_jw_object_end(w);
+    }
+    mu_jw_array_end(w);
+}
+
+static void encode_machines(struct mu_jw *w, const char *key, const struct mu_machines *m)
+{
+    mu_jw_key(w, key);
+    mu_jw_array_begin(w);
+    for (size_t i = 0; i < m->count; i++) {
+        mu_jw_object_begin(w);
+        mu_jw_opt_string(w, "hostname", m->v[i].hostname);
+        mu_jw_opt_string(w, "ip", m->v[i].ip);
+        mu_jw_object_end(w);
+    }
+    mu_jw_array_end(w);
+}
+
+static void encode_maintenance(struct mu_jw *w, const struct maintenance *m)
+{
+    mu_jw_key(w, "windows");
+    mu_jw_array_begin(w);
+    for (size_t i = 0; i < m->window_count; i++) {
+        mu_jw_object_begin(w);
+        mu_jw_kv_int(w, "start", m->windows[i].start_ns);
+        mu_jw_opt_uint(w, "duration", m->windows[i].duration_ns);
+        encode_machines(w, "machines", &m->windows[i].machines);
+        mu_jw_object_end(w);
+    }
+    mu_jw_array_end(w);
+    encode_machines(w, "down", &m->down);
+}
+
+/* Write the members of the record's object. */
+static void
+settings_encode(struct mu_jw *w, uint32_t kind, const struct master_settings *s)
+{
+    switch ((enum master_record_kind)kind) {
+    case MASTER_RECORD_WEIGHTS:
+        encode_weights(w, &s->weights);
+        break;
+    case MASTER_RECORD_QUOTAS:
+        encode_quotas(w, &s->quotas);
+        break;
+    case MASTER_RECORD_MAINTENANCE:
+        encode_maintenance(w, &s->maintenance);
+        break;
+    case MASTER_RECORD_AGENT:
+        break;
+    }
+}
+
+/* ---- decode ---- */
+
+static void
+decode_weights(struct mu_jr *r, const struct mu_jv *o, struct role_weights *out)
+{
+    mu_jv_foreach(item, mu_jr_array(r, o, "roles"))
+    {
+        const char *role = mu_jr_string(r, item, "role");
+        uint64_t weight = mu_jr_uint(r, item, "weight", INT64_MAX);
+        if (role == NULL || weight == 0) {
+            mu_jr_fail(r, "roles", "a role and its weight were expected");
+        } else {
+            role_weights_set(out, role, weight);
+        }
+    }
+}
+
+static void decode_items(struct mu_jr *r, const struct mu_jv *o, struct role_quota *out)
+{
+    mu_jv_foreach(item, mu_jr_array(r, o, "resources"))
+    {
+        const char *name = mu_jr_string(r, item, "name");
+        if (name == NULL) {
+            mu_jr_fail(r, "resources", "a name was expected");
+            return;
+        }
+        struct quota_item *q = role_quota_item(out, name);
+        q->guarantee_milli = mu_jr_int(r, item, "guarantee");
+        if (mu_jv_get(item, "limit") != NULL) {
+            q->limit_milli = mu_jr_int(r, item, "limit");
+        }
+    }
+}
+
+static void decode_quotas(struct mu_jr *r, const struct mu_jv *o, struct role_quotas *out)
+{
+    mu_jv_foreach(item, mu_jr_array(r, o, "roles"))
+    {
+        const char *role = mu_jr_string(r, item, "role");
+        if (role == NULL) {
+            mu_jr_fail(r, "roles", "a role was expected");
+        } else {
+            decode_items(r, item, role_quotas_add(out, role));
+        }
+    }
+}
+
+static void decode_machines(struct mu_jr *r,
+                            const struct mu_jv *o,
+                            const char *key,
+                            struct mu_machines *out)
+{
+    mu_jv_foreach(item, mu_jr_array(r, o, key))
+    {
+        machines_add(out, mu_jr_string(r, item, "hostname"), mu_jr_string(r, item, "ip"));
+    }
+}
+
+static void
+decode_maintenance(struct mu_jr *r, const struct mu_jv *o, struct maintenance *out)
+{
+    mu_jv_foreach(item, mu_jr_array(r, o, "windows"))
+    {
+        struct maintenance_window *w = maintenance_add_window(out);
+        w->start_ns = mu_jr_int(r, item, "start");
+        w->duration_ns = mu_jr_uint(r, item, "duration", INT64_MAX);
+        decode_machines(r, item, "machines", &w->machines);
+    }
+    decode_machines(r, o, "down", &out->down);
+}
+
+/* Writes to `out` even if it reports an error in r, so the caller must always release
+ * `out`. */
+static void settings_decode(struct mu_jr *r,
+                            const struct mu_jv *o,
+                            uint32_t kind,
+                            struct master_settings *out)
+{
+    switch ((enum master_record_kind)kind) {
+    case MASTER_RECORD_WEIGHTS:
+        decode_weights(r, o, &out->weights);
+        break;
+    case MASTER_RECORD_QUOTAS:
+        decode_quotas(r, o, &out->quotas);
+        break;
+    case MASTER_RECORD_MAINTENANCE:
+        decode_maintenance(r, o, &out->maintenance);
+        break;
+    case MASTER_RECORD_AGENT:
+        break;
+    }
+}
+
+/* ---- records ---- */
 
 #define AGENTS "agents/"
 

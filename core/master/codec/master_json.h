@@ -1,5 +1,5 @@
 /* Converts the master's registry records (core/master/machine/master.h) to JSON and back.
- * The key of an agent's record is "agents/<id>". settings_json.h handles the other keys.
+ * The key of an agent's record is "agents/<id>". master_json.h handles the other keys.
  * Each value is a compact JSON object. */
 #ifndef MU_MASTER_CODEC_MASTER_JSON_H
 #define MU_MASTER_CODEC_MASTER_JSON_H

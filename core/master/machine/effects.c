@@ -2,10 +2,8 @@
 #include "master/machine/effects.h"
 
 #include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 
-#include "base/alloc.h"
 #include "base/log_fields.h"
 #include "base/vec.h"
 #include "master/machine/counts.h"

@@ -6,7 +6,6 @@
  * their row says what the master waits for. Unreachable agents have no row and are only
  * counted. */
 #include "domain/resource_forms.h"
-#include "master/machine/agents/agents.h"
 #include "master/machine/agents/failover_progress.h"
 #include "master/machine/frameworks/former.h"
 #include "master/machine/frameworks/frameworks.h"

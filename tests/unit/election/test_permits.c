@@ -10,7 +10,7 @@
 
 #include <muster/time.h>
 
-#include "election/machine/silence.h"
+#include "election/machine/permits.h"
 
 #define START 100000u
 #define WAIT 3000u

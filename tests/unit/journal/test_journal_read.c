@@ -13,8 +13,8 @@
 #include <cmocka.h>
 
 #include "base/alloc.h"
+#include "journal/journal_file.h"
 #include "journal/journal_format.h"
-#include "journal/journal_read.h"
 #include "unit/journal/journal_kit.h"
 
 #define FRAME JOURNAL_FRAME_BYTES

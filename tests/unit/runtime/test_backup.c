@@ -15,7 +15,6 @@
 #include "base/alloc.h"
 #include "base/list.h"
 #include "base/vec.h"
-#include "master/backup/staging.h"
 #include "master/backup/warden.h"
 #include "store/registry_store.h"
 

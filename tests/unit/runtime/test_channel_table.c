@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "master/driver/channel_table.h"
+#include "master/driver/channels.h"
 
 static const uint64_t numbers[2] = {0x1234, UINT64_MAX};
 

@@ -20,7 +20,7 @@
 #include "http/http_server.h"
 #include "lib/test_tls.h"
 #include "link/link_client.h"
-#include "master/driver/channel_table.h"
+#include "master/driver/channels.h"
 #include "unit/runtime/reign_kit.h"
 
 static const char request[] =

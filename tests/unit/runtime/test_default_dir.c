@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "base/alloc.h"
-#include "flags/default_dir.h"
+#include "flags/options.h"
 #include "lib/test_host.h"
 
 struct fixture {

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "link/link_queue.h"
+#include "link/link_server.h"
 
 enum {
     BYTES = LINK_QUEUE_TURN_BYTES / 2,

@@ -15,7 +15,6 @@
 #include "base/flag_values.h"
 #include "flags/flags.h"
 #include "flags/foreign_flags.h"
-#include "flags/host_address.h"
 #include "flags/options.h"
 #include "flags/resources_json.h"
 #include "flags/zk_url.h"
@@ -265,7 +264,7 @@ static void mesos_and_marathon_settings_that_are_safe_to_ignore_are_accepted(voi
     end(&x);
 }
 
-/* foreign_table.c has a row for each flag of Mesos or Marathon that Muster lacks. A row
+/* foreign_flags.c has a row for each flag of Mesos or Marathon that Muster lacks. A row
  * for a flag that works would never be used, and would hide that the feature exists. */
 static void the_foreign_table_has_no_row_for_a_supported_flag(void **state)
 {
@@ -275,7 +274,7 @@ static void the_foreign_table_has_no_row_for_a_supported_flag(void **state)
         struct mu_flag *table = options_table(commands[i]);
         for (const struct mu_flag *f = table; f->name != NULL; f++) {
             if (foreign_find(commands[i], f->name) != NULL) {
-                fail_msg("--%s: delete its row in foreign_table.c", f->name);
+                fail_msg("--%s: delete its row in foreign_flags.c", f->name);
             }
         }
         free(table);

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "agent/driver/task_defaults.h"
+#include "agent/driver/launches.h"
 #include "base/alloc.h"
 
 static void a_task_runs_as_its_own_user_else_as_its_frameworks(void **state)

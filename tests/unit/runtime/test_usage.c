@@ -13,8 +13,6 @@
 #include <errno.h>
 #include <unistd.h>
 
-#include "agent/driver/usage_history.h"
-#include "agent/driver/usage_host.h"
 #include "agent/driver/usage_sampler.h"
 #include "base/vec.h"
 #include "host/host.h"

@@ -17,9 +17,7 @@
 #include "agent/driver/disk/kept_store.h"
 #include "agent/driver/disk/remove_tree.h"
 #include "base/alloc.h"
-#include "base/check.h"
 #include "base/omap.h"
-#include "base/vec.h"
 #include "domain/reservation.h"
 #include "system/file.h"
 

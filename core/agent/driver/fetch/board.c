@@ -10,7 +10,6 @@
 
 #include <muster/buf.h>
 
-#include "base/check.h"
 #include "base/utf8.h"
 
 enum { URI_EXTRACT = 1, URI_EXECUTABLE = 2, URI_HAS_OUTPUT_FILE = 4 };

@@ -1,7 +1,6 @@
 /* See net_probe.h. */
 #include "agent/driver/probe/net_probe.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "agent/machine/effects.h"
-#include "agent/machine/executors/executor_list.h"
 #include "agent/machine/journal.h"
 #include "agent/machine/task_list.h"
 #include "agent/machine/updates.h"

@@ -2,7 +2,6 @@
 #include "master/machine/agents/agents.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/alloc.h"
 #include "base/check.h"

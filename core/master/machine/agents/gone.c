@@ -9,7 +9,7 @@
 #include "master/machine/agents/failover_progress.h"
 #include "master/machine/agents/lost_tasks.h"
 #include "master/machine/agents/old_records.h"
-#include "master/machine/agents/unreachable_queue.h"
+#include "master/machine/agents/unreachable.h"
 #include "master/machine/effects.h"
 #include "master/machine/executors/executors.h"
 #include "master/machine/link_table.h"

@@ -17,7 +17,7 @@
 #include "master/machine/agents/reported_tasks.h"
 #include "master/machine/agents/reports.h"
 #include "master/machine/agents/timeouts.h"
-#include "master/machine/agents/unreachable_queue.h"
+#include "master/machine/agents/unreachable.h"
 #include "master/machine/effects.h"
 #include "master/machine/executors/executor_messages.h"
 #include "master/machine/frameworks/frameworks.h"

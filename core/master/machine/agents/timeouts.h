@@ -27,7 +27,7 @@ void master_agent_expire(struct master *m, struct master_agent *a);
 /* Decides what happens to agents that do not come back after a failover of the master.
  *
  * When agent_reregister_timeout has expired, these agents are marked unreachable, at the
- * rate that unreachable_queue.h allows. If more agents are missing than
+ * rate that unreachable.h allows. If more agents are missing than
  * --recovery_agent_removal_limit allows, this master has probably lost its network, and
  * the agents are alive. So the master marks no agent unreachable until enough have come
  * back, or until an operator restarts the masters with a higher limit. */

@@ -2,13 +2,11 @@
 #include "master/machine/offers/accept.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "base/check.h"
 #include "master/machine/counts.h"
 #include "master/machine/launch/launch.h"
 #include "master/machine/offers/allocator/allocator.h"
-#include "master/machine/offers/decline.h"
 #include "master/machine/offers/offers.h"
 #include "master/machine/offers/operations.h"
 #include "master/machine/structs.h"

@@ -2,14 +2,12 @@
 #include "master/machine/offers/make_offers.h"
 
 #include "base/alloc.h"
-#include "base/check.h"
 #include "base/vec.h"
 #include "master/machine/effects.h"
 #include "master/machine/executors/executors.h"
 #include "master/machine/frameworks/frameworks.h"
 #include "master/machine/offers/agent_resources.h"
 #include "master/machine/offers/allocator/allocator.h"
-#include "master/machine/offers/decline.h"
 #include "master/machine/offers/offers.h"
 #include "master/machine/structs.h"
 

@@ -32,4 +32,20 @@ void master_agent_rescind_offers(struct master *m, struct master_agent *a);
 /* End all offers to f. The framework is not notified. */
 void master_framework_end_offers(struct master *m, struct master_framework *f);
 
+/* ---- DECLINE ---- */
+
+/* DECLINE: a framework refuses offers. The master then does not offer these resources to
+ * it for a while. */
+
+void master_on_decline(struct master *m,
+                       struct master_framework *f,
+                       const struct mu_msg *msg);
+/* For the next refuse_ms, do not offer the resources r of agent a to this seat. A seat is
+ * a framework in one of its roles. */
+void master_refuse(struct master *m,
+                   struct alloc_seat *seat,
+                   struct master_agent *a,
+                   const struct mu_resources *r,
+                   uint64_t refuse_ms);
+
 #endif

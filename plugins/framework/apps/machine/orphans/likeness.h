@@ -5,7 +5,7 @@
  * describes the task again from the given definition, as if it were launched in the same
  * place. The parts of a definition that only the scheduler uses, such as constraints,
  * make no difference. Nor does what the agent has added to the description
- * (core/agent/driver/task_defaults.c). */
+ * (core/agent/driver/launches.c). */
 #ifndef MU_APPS_MACHINE_ORPHANS_LIKENESS_H
 #define MU_APPS_MACHINE_ORPHANS_LIKENESS_H
 
