@@ -763,13 +763,11 @@ void access_authorization_append(struct mu_buf *out,
                                  const char *principal,
                                  const char *secret)
 {
-    struct mu_buf pair;
-    mu_buf_init(&pair, 64 * 1024);
+    MU_AUTO_BUF(pair, 64 * 1024);
     (void)mu_buf_printf(&pair, "%s:%s", principal, secret);
     (void)mu_buf_puts(out, "Basic ");
     base64_append(out, pair.data, pair.len, BASE64_PADDED);
     explicit_bzero(pair.data, pair.len);
-    mu_buf_release(&pair);
 }
 
 /* ---- the sender of a request ---- */

@@ -26,16 +26,14 @@ static void answer(const struct sessions *s,
     const struct mu_http_header headers[] = {{"Content-Type", "application/json"},
                                              {"Cache-Control", "no-store"},
                                              {"Set-Cookie", cookie}};
-    struct mu_buf body;
+    MU_AUTO_BUF(body, 16384);
     struct mu_jw w;
-    mu_buf_init(&body, 16384);
     mu_jw_init(&w, &body);
     mu_jw_object_begin(&w);
     mu_jw_kv_string(&w, key, value);
     mu_jw_object_end(&w);
     s->host->http_reply(x, status, headers, cookie != NULL ? 3 : 2, mu_buf_str(&body),
                         body.len);
-    mu_buf_release(&body);
 }
 
 /* Format the cookie. Because of SameSite=Strict, the browser does not send the cookie
@@ -97,11 +95,9 @@ on_post(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r)
 static void
 on_delete(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r)
 {
-    struct mu_buf cookie;
-    mu_buf_init(&cookie, 1024);
+    MU_AUTO_BUF(cookie, 1024);
     write_cookie(&cookie, r, "", 0);
     answer(arg, x, 200, "message", "You have signed out.", mu_buf_str(&cookie));
-    mu_buf_release(&cookie);
 }
 
 /* Answer with the principal that has signed in. If reading needs no sign-in, the gate has

@@ -148,15 +148,13 @@ read_claims(const char *text, size_t len, struct token_claims *out, struct mu_er
 static int
 read_signature(const char *text, size_t len, struct digest *out, struct mu_error *err)
 {
-    struct mu_buf bytes;
-    mu_buf_init(&bytes, DIGEST_SIZE);
+    MU_AUTO_BUF(bytes, DIGEST_SIZE);
     int status = base64_decode(text, len, BASE64_URL, &bytes);
     if (status == 0 && bytes.len == DIGEST_SIZE) {
         memcpy(out->bytes, bytes.data, DIGEST_SIZE);
     } else {
         status = mu_fail(err, MU_E_INVALID, "the token has no HS256 signature");
     }
-    mu_buf_release(&bytes);
     return status;
 }
 

@@ -649,8 +649,7 @@ void flags_each(const struct flags *f,
                 void (*cb)(void *arg, const char *full_name, const char *value),
                 void *arg)
 {
-    struct mu_buf shown;
-    mu_buf_init(&shown, 2 * VALUE_FILE_MAX);
+    MU_AUTO_BUF(shown, 2 * VALUE_FILE_MAX);
     for (size_t i = 0; i < f->entries.count; i++) {
         const struct entry *e = &f->entries.v[i];
         if (!e->is_first_name) {
@@ -669,7 +668,6 @@ void flags_each(const struct flags *f,
             cb(arg, e->full_name, mu_buf_str(&shown));
         }
     }
-    mu_buf_release(&shown);
 }
 
 const char *flags_text(const struct flags *f, const char *full_name)

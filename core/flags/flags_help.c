@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/alloc.h"
 #include "flags/flags.h"
 
 #define INDENT 26u
@@ -89,8 +90,7 @@ static void put_wrapped(struct mu_buf *out, const char *text, size_t column)
 static void put_text_flag(void *arg, const struct flags_shown *shown)
 {
     struct mu_buf *out = arg;
-    struct mu_buf text;
-    mu_buf_init(&text, 16384);
+    MU_AUTO_BUF(text, 16384);
     put_usage(&text, shown);
     size_t usage_len = text.len;
     (void)mu_buf_printf(out, "  %s", mu_buf_str(&text));
@@ -104,7 +104,6 @@ static void put_text_flag(void *arg, const struct flags_shown *shown)
     (void)mu_buf_puts(&text, shown->flag->help);
     put_notes(&text, shown->flag);
     put_wrapped(out, mu_buf_str(&text), INDENT);
-    mu_buf_release(&text);
 }
 
 void flags_help_text(const struct flags *f, struct mu_buf *out)
@@ -142,8 +141,7 @@ void flags_help_roff(struct mu_buf *out, const char *text)
 static void put_man_flag(void *arg, const struct flags_shown *shown)
 {
     struct mu_buf *out = arg;
-    struct mu_buf text;
-    mu_buf_init(&text, 16384);
+    MU_AUTO_BUF(text, 16384);
     put_usage(&text, shown);
     (void)mu_buf_puts(out, ".TP\n.B ");
     flags_help_roff(out, mu_buf_str(&text));
@@ -153,7 +151,6 @@ static void put_man_flag(void *arg, const struct flags_shown *shown)
     (void)mu_buf_putc(out, '\n');
     flags_help_roff(out, mu_buf_str(&text));
     (void)mu_buf_putc(out, '\n');
-    mu_buf_release(&text);
 }
 
 void flags_help_man(const struct flags *f, struct mu_buf *out)

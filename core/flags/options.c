@@ -452,8 +452,7 @@ static bool is_host_port(const char *text)
  * is not HOST:PORT. */
 static char *read_masters(const char *text)
 {
-    struct mu_buf out;
-    mu_buf_init(&out, 65536);
+    MU_AUTO_BUF(out, 65536);
     bool is_good = true;
     while (is_good && *text != '\0') {
         text += strspn(text, ", \t\r\n");
@@ -468,7 +467,6 @@ static char *read_masters(const char *text)
         text += len;
     }
     char *masters = is_good && out.len > 0 ? mu_xstrdup(mu_buf_str(&out)) : NULL;
-    mu_buf_release(&out);
     return masters;
 }
 

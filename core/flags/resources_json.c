@@ -195,8 +195,7 @@ int resources_json_to_text(const char *given, char **out_text, struct mu_error *
             "the JSON is not a list of resources: "
             "[{\"name\":\"cpus\",\"type\":\"SCALAR\",\"scalar\":{\"value\":4}}]");
     }
-    struct mu_buf out;
-    mu_buf_init(&out, TEXT_MAX);
+    MU_AUTO_BUF(out, TEXT_MAX);
     int status = 0;
     for (size_t i = 0; status == 0 && i < json_array_size(list); i++) {
         struct entry e = {.json = json_array_get(list, i), .out = &out, .err = err};
@@ -208,6 +207,5 @@ int resources_json_to_text(const char *given, char **out_text, struct mu_error *
     if (status == 0) {
         *out_text = mu_xstrdup(mu_buf_str(&out));
     }
-    mu_buf_release(&out);
     return status;
 }

@@ -380,9 +380,7 @@ static void host_gauge_set(const struct mu_host *h, const char *name, double val
     metric_of(host_of(h), name)->value = value;
 }
 
-static void host_metrics_each(const struct mu_host *h,
-                              void (*cb)(void *arg, const char *name, double value),
-                              void *arg)
+static void host_metrics_each(const struct mu_host *h, mu_metric_cb cb, void *arg)
 {
     struct rt_host *host = host_of(h);
     /* The state machines compute their metrics only on demand, so update these metrics

@@ -942,8 +942,7 @@ void byte_streams_init(struct byte_streams *set,
 void byte_streams_stop(struct byte_streams *set)
 {
     set->is_stopping = true;
-    mu_list_foreach (node, &set->list) {
-        struct mu_stream *s = mu_list_entry(node, struct mu_stream, link);
+    mu_list_each (struct mu_stream, s, &set->list, link) {
         if (s->events != NULL) {
             set_over(s, -ECANCELED, "this process is stopping");
         }
@@ -954,8 +953,7 @@ void byte_streams_cut(struct byte_streams *set)
 {
     set->is_cut = true;
     byte_streams_stop(set);
-    mu_list_foreach (node, &set->list) {
-        struct mu_stream *s = mu_list_entry(node, struct mu_stream, link);
+    mu_list_each (struct mu_stream, s, &set->list, link) {
         s->is_broken = true;
         if (s->state == STREAM_CLOSING || s->state == STREAM_LINGER) {
             end(s);

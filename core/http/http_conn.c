@@ -207,8 +207,7 @@ static void http_writes_copy(const struct http_conn *c, struct mu_buf *to)
     }
     /* The socket has taken the first bytes of the queue already. */
     size_t skip = queued - uv_stream_get_write_queue_size(&c->io.stream);
-    mu_list_foreach (node, &c->writes) {
-        const struct http_write *w = mu_list_entry(node, struct http_write, link);
+    mu_list_each (const struct http_write, w, &c->writes, link) {
         size_t sent = skip < w->len ? skip : w->len;
         (void)mu_buf_append(to, w->data + sent, w->len - sent); /* it has no limit */
         skip -= sent;

@@ -95,8 +95,7 @@ static struct http_conn *find_kept(const struct http_conn *c, uint64_t keeper)
     if (c->keeper == keeper) {
         return NULL;
     }
-    mu_list_foreach (node, &c->server->conns) {
-        struct http_conn *other = mu_list_entry(node, struct http_conn, link);
+    mu_list_each (struct http_conn, other, &c->server->conns, link) {
         if (other->keeper == keeper) {
             return other;
         }

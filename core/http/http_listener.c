@@ -35,8 +35,7 @@ struct http_socket {
 
 struct http_listener *http_listener_get(struct http_server *s, const char *name)
 {
-    mu_list_foreach (node, &s->listeners) {
-        struct http_listener *l = mu_list_entry(node, struct http_listener, link);
+    mu_list_each (struct http_listener, l, &s->listeners, link) {
         if (strcmp(l->name, name) == 0) {
             return l;
         }
@@ -230,19 +229,9 @@ int http_server_listen(struct http_server *s,
                        const char *listener,
                        const char *ip,
                        uint16_t port,
+                       const struct tls_context *tls,
                        uint16_t *out_port,
                        struct mu_error *err)
-{
-    return http_server_listen_tls(s, listener, ip, port, NULL, out_port, err);
-}
-
-int http_server_listen_tls(struct http_server *s,
-                           const char *listener,
-                           const char *ip,
-                           uint16_t port,
-                           const struct tls_context *tls,
-                           uint16_t *out_port,
-                           struct mu_error *err)
 {
     char where[80];
     (void)snprintf(where, sizeof(where), strchr(ip, ':') != NULL ? "[%s]:%u" : "%s:%u",

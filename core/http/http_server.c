@@ -174,8 +174,7 @@ void http_server_end_admitted(struct http_server *s,
 {
     /* Both ways to end a connection call the handler later, so the lists do not change
      * during the loops. */
-    mu_list_foreach (node, &s->conns) {
-        struct http_conn *c = mu_list_entry(node, struct http_conn, link);
+    mu_list_each (struct http_conn, c, &s->conns, link) {
         const struct http_admission a = {c->x.request.principal, c->x.action,
                                          c->x.ticket};
         if (c->state == CONN_EXCHANGE && c->x.state != EXCHANGE_NONE &&
@@ -183,8 +182,7 @@ void http_server_end_admitted(struct http_server *s,
             http_conn_close(c);
         }
     }
-    mu_list_foreach (node, &s->handed) {
-        const struct http_handed *h = mu_list_entry(node, struct http_handed, link);
+    mu_list_each (const struct http_handed, h, &s->handed, link) {
         if (must_end(arg, &h->admission)) {
             byte_stream_fail(h->stream, -EACCES,
                              "the user's password or rights have changed");

@@ -54,22 +54,15 @@ struct http_server *http_server_create(struct uv_loop_s *loop,
                                        const struct http_server_config *cfg);
 /* Start to serve the named listener on ip:port. Port 0 means any free port. One listener
  * may have several addresses. out_port may be NULL. Errors: negative errno codes, and the
- * text names ip and port. */
+ * text names ip and port. tls must stay valid until the server has stopped, and is NULL
+ * for plain HTTP. */
 MU_NODISCARD int http_server_listen(struct http_server *s,
                                     const char *listener,
                                     const char *ip,
                                     uint16_t port,
+                                    const struct tls_context *tls,
                                     uint16_t *out_port,
                                     struct mu_error *err);
-/* Like http_server_listen(), with TLS. tls must stay valid until the server has stopped.
- * NULL: plain HTTP. */
-MU_NODISCARD int http_server_listen_tls(struct http_server *s,
-                                        const char *listener,
-                                        const char *ip,
-                                        uint16_t port,
-                                        const struct tls_context *tls,
-                                        uint16_t *out_port,
-                                        struct mu_error *err);
 /* Like http_server_listen(), on a unix socket. The file must not exist yet. It is removed
  * when the server stops. */
 MU_NODISCARD int http_server_listen_unix(struct http_server *s,

@@ -206,8 +206,7 @@ static void start_soon(struct mu_journal *j)
  * `done`. */
 static void fail_waiting(struct mu_journal *j, struct mu_list *done)
 {
-    mu_list_foreach_safe (node, &j->waiting) {
-        struct batch *b = mu_list_entry(node, struct batch, link);
+    mu_list_each_safe (struct batch, b, &j->waiting, link) {
         if (b->kind != BATCH_CLOSE) {
             mu_list_remove(&b->link);
             b->status = j->status;
@@ -317,8 +316,7 @@ static void on_batch_done(uv_async_t *done_handle)
     mu_list_init(&done);
     mu_list_append(&done, &b->link);
     settle(j, b, &done);
-    mu_list_foreach (node, &done) {
-        const struct batch *d = mu_list_entry(node, struct batch, link);
+    mu_list_each (const struct batch, d, &done, link) {
         j->queued_bytes -= d->kind == BATCH_APPEND ? d->len : 0;
     }
     /* Start the next batch first, so that the disk is busy while the callbacks run. The

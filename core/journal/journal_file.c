@@ -777,12 +777,14 @@ static int open_shared(const char *path, struct stat *out, struct mu_error *err)
     return fd;
 }
 
-int journal_read(const char *path,
+int journal_read(void *unused,
+                 const char *path,
                  mu_journal_visit_cb on_record,
                  void *arg,
                  struct mu_journal_report *out,
                  struct mu_error *err)
 {
+    (void)unused; /* plugins call this function, and pass an argument here */
     struct stat st;
     int fd = -ESTALE;
     for (int round = 0; round < OPEN_ROUNDS && fd == -ESTALE; round++) {

@@ -91,7 +91,8 @@ void journal_file_close(struct journal_file *f);
  * end is not cut off.
  * Errors: -EWOULDBLOCK (a process has the journal open, and the error text names that
  * process), MU_E_INVALID (not a regular file), errno codes. */
-MU_NODISCARD int journal_read(const char *path,
+MU_NODISCARD int journal_read(void *unused,
+                              const char *path,
                               mu_journal_visit_cb on_record,
                               void *arg,
                               struct mu_journal_report *out,

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/host_calls.h"
 #include "link/link_client.h"
 
 /* How long to try one master. That is enough time for the master to redirect the agent,
@@ -62,8 +63,7 @@ void fixed_masters_link_down(struct fixed_masters *f)
 void fixed_masters_link_works(struct fixed_masters *f)
 {
     if (f != NULL) {
-        f->host->timer_cancel(f->host, f->next);
-        f->next = NULL;
+        host_timer_stop(f->host, &f->next);
     }
 }
 

@@ -11,6 +11,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/host_calls.h"
 #include "codec/message_json.h"
 #include "codec/recordio.h"
 #include "link/link_http.h"
@@ -89,12 +90,6 @@ static void set_timer(struct link_client *c, uint64_t delay_ms, mu_cb cb)
     c->timer = c->host->timer_start(c->host, delay_ms, cb, c);
 }
 
-static void clear_timer(struct link_client *c)
-{
-    c->host->timer_cancel(c->host, c->timer);
-    c->timer = NULL;
-}
-
 static void try_in(struct link_client *c, uint64_t delay_ms)
 {
     set_timer(c, delay_ms, on_backoff);
@@ -125,7 +120,7 @@ static void drop(struct link_client *c, const char *why)
         link_http_close(c->stream);
     }
     link_http_close(c->post);
-    clear_timer(c);
+    host_timer_stop(c->host, &c->timer);
     mu_buf_clear(&c->queue);
     c->queue_at = 0;
     c->sent = c->queued;
@@ -215,7 +210,7 @@ static bool on_stream_head(void *arg, const struct plug_answer *answer)
         memcpy(c->stream_id, id, strlen(id) + 1);
         c->state = LINK_OPEN;
         c->backoff_ms = c->dialect->has_welcome ? c->backoff_ms : BACKOFF_MIN_MS;
-        clear_timer(c);
+        host_timer_stop(c->host, &c->timer);
         post_queue(c);
     } else if (status == 307 && location != NULL) {
         take_redirect(c, location);
@@ -395,7 +390,7 @@ void link_client_set_master(struct link_client *c, const char *host_port)
     c->redirect = NULL;
     c->backoff_ms = BACKOFF_MIN_MS;
     if (is_followed) {
-        clear_timer(c);
+        host_timer_stop(c->host, &c->timer);
         return;
     }
     drop(c, host_port == NULL ? "no master is known" : "another master leads");

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "base/host_calls.h"
 #include "base/json_size.h"
 #include "base/map.h"
 #include "base/vec.h"
@@ -51,16 +52,6 @@ static struct link *find_link(struct link_server *s, uint64_t number)
     char key[24];
     number_text(number, key, sizeof(key));
     return mu_map_get(&s->by_number, key);
-}
-
-static void reply_text(struct link_server *s,
-                       struct mu_http_exchange *x,
-                       int status,
-                       const char *text)
-{
-    static const struct mu_http_header headers[] = {
-        {"Content-Type", "text/plain; charset=utf-8"}};
-    s->host->http_reply(x, status, headers, 1, text, strlen(text));
 }
 
 /* The decoded messages of one call. They are delivered only if all of them are valid. */
@@ -178,12 +169,13 @@ deliver(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     /* The link was closed, or the agent had opened it to an earlier process of this
      * master. */
     if (stream != NULL && l == NULL) {
-        reply_text(s, x, 404, "this master has no such stream: open a new one");
+        host_reply_text(s->host, x, 404,
+                        "this master has no such stream: open a new one");
         return;
     }
     struct batch b = {0};
     if (batch_decode(&b, req) < 0) {
-        reply_text(s, x, 400, b.err.text);
+        host_reply_text(s->host, x, 400, b.err.text);
         batch_release(&b);
         return;
     }
@@ -191,7 +183,8 @@ deliver(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
                                       b.msgs.v[0].type == MU_MSG_REREGISTER);
     /* The master handles messages only from an agent that it knows. */
     if (l == NULL && !opens) {
-        reply_text(s, x, 400, "a new stream opens with REGISTER or REREGISTER");
+        host_reply_text(s->host, x, 400,
+                        "a new stream opens with REGISTER or REREGISTER");
         batch_release(&b);
         return;
     }
@@ -329,17 +322,11 @@ struct waiting {
     size_t bytes;
 };
 
+static const char queue_is_full[] = "too many agents are registering: try again";
+
 static size_t bytes_of(const struct mu_http_request *req)
 {
     return req->body_len + LINK_QUEUE_REQUEST_BYTES;
-}
-
-static void refuse(const struct link_queue *q, struct mu_http_exchange *x)
-{
-    static const char text[] = "too many agents are registering: try again";
-    static const struct mu_http_header headers[] = {
-        {"Content-Type", "text/plain; charset=utf-8"}};
-    q->host->http_reply(x, 503, headers, 1, text, sizeof(text) - 1);
 }
 
 static void on_waiting_gone(void *arg)
@@ -407,7 +394,7 @@ void link_queue_add(struct link_queue *q,
     if (q->turn_bytes < LINK_QUEUE_TURN_BYTES) {
         handle(q, x, req);
     } else if (q->waiting_bytes >= LINK_QUEUE_MAX_BYTES) {
-        refuse(q, x);
+        host_reply_text(q->host, x, 503, queue_is_full);
     } else {
         struct waiting *w = MU_NEW(struct waiting);
         *w = (struct waiting){.queue = q, .x = x, .req = req, .bytes = bytes_of(req)};
@@ -421,12 +408,9 @@ void link_queue_add(struct link_queue *q,
 void link_queue_clear(struct link_queue *q)
 {
     for (struct waiting *w = take(q); w != NULL; w = take(q)) {
-        refuse(q, w->x);
+        host_reply_text(q->host, w->x, 503, queue_is_full);
         free(w);
     }
-    if (q->next_turn != NULL) {
-        q->host->timer_cancel(q->host, q->next_turn);
-        q->next_turn = NULL;
-    }
+    host_timer_stop(q->host, &q->next_turn);
     q->turn_bytes = 0;
 }

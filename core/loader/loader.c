@@ -177,14 +177,12 @@ static void put_dirs(const struct loader *l, struct mu_buf *out)
 
 static int not_found(const struct loader *l, const char *file_name, struct mu_error *err)
 {
-    struct mu_buf dirs;
-    mu_buf_init(&dirs, 4096);
+    MU_AUTO_BUF(dirs, 4096);
     put_dirs(l, &dirs);
     int status =
         mu_fail(err, MU_E_NOT_FOUND,
                 "no plugin '%s' (--list_plugins lists the installed plugins) in %s",
                 file_name, mu_buf_str(&dirs));
-    mu_buf_release(&dirs);
     return status;
 }
 

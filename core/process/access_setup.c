@@ -287,15 +287,13 @@ static void set_access(struct access_setup *s)
     const struct credentials *own = own_credential(s);
     struct mu_strings *all = &s->authorizations;
     if (own != NULL) {
-        struct mu_buf value;
-        mu_buf_init(&value, 256u * 1024);
+        MU_AUTO_BUF(value, 256u * 1024);
         access_authorization_append(&value, credentials_principal(own, 0),
                                     credentials_secret(own, 0));
         if (all->count == 0 || strcmp(all->v[all->count - 1], mu_buf_str(&value)) != 0) {
             mu_strings_add(all, mu_buf_str(&value));
         }
         explicit_bzero(value.data, value.len);
-        mu_buf_release(&value);
     }
     const struct rt_access access = {
         .may = s->gate != NULL ? access_gate_may : NULL,

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "election/driver/candidate.h"
 #include "flags/flags.h"
 #include "journal/journal_file.h"
 #include "loader/loader.h"
@@ -44,17 +45,6 @@ static void on_key(void *arg, const char *key)
 {
     struct backup_setup *b = arg;
     b->has_state = b->has_state || backup_is_setting(b->store, key);
-}
-
-static int read_journal(void *arg,
-                        const char *path,
-                        mu_journal_visit_cb on_record,
-                        void *record_arg,
-                        struct mu_journal_report *out,
-                        struct mu_error *err)
-{
-    (void)arg;
-    return journal_read(path, on_record, record_arg, out, err);
 }
 
 /* Return true if the result for the current registry has ended the search. A registry
@@ -106,7 +96,7 @@ static void search_on(struct backup_setup *b)
         .arg = b,
         .on_key = on_key,
         .done = on_search_done,
-        .journal_read = read_journal,
+        .journal_read = journal_read,
         .zk_tls = flags_text(b->rt->flags, "zk_tls"),
         .zk_sasl = flags_text(b->rt->flags, "zk_sasl"),
     };
@@ -147,11 +137,7 @@ static void on_search(void *arg, const char *store)
 static void on_abdicate(void *arg)
 {
     const struct backup_setup *b = arg;
-    if (b->drivers->remote != NULL) {
-        remote_master_abdicate(b->drivers->remote);
-    } else {
-        master_driver_abdicate(b->drivers->master);
-    }
+    candidate_give_up(b->drivers->candidate);
 }
 
 static void on_failed(void *arg, const char *text)

@@ -68,8 +68,7 @@ query_process(const struct core_calls *calls, uint32_t type, mu_row_cb cb, void 
         flags_each(calls->runtime->flags, on_flag, &rows);
         return rows.count;
     }
-    struct mu_buf unwell;
-    mu_buf_init(&unwell, REGISTRY_WHY_MAX);
+    MU_AUTO_BUF(unwell, REGISTRY_WHY_MAX);
     if (calls->drivers->master != NULL) {
         master_driver_unwell(calls->drivers->master, &unwell);
     }
@@ -90,7 +89,6 @@ query_process(const struct core_calls *calls, uint32_t type, mu_row_cb cb, void 
         .unwell = unwell.len > 0 ? mu_buf_str(&unwell) : NULL,
     };
     cb(arg, &row);
-    mu_buf_release(&unwell);
     return 1;
 }
 

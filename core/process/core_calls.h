@@ -20,6 +20,7 @@ struct role_drivers {
     struct agent_driver *agent;
     struct roster *roster;        /* list of the masters, or of the app schedulers */
     struct remote_master *remote; /* set if there is a scheduler but no master */
+    struct candidate *candidate;  /* of master or remote */
     struct warden *warden;        /* saves and restores the registry */
 };
 

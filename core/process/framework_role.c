@@ -7,6 +7,7 @@
 #include <muster/locked/framework.h>
 
 #include "base/alloc.h"
+#include "election/driver/candidate.h"
 #include "master/driver/master_driver.h"
 #include "process/plugin_life.h"
 #include "process/registry_view.h"
@@ -55,11 +56,7 @@ static void on_abdicate_turn(void *arg)
 {
     struct roles *r = arg;
     r->abdicate = NULL;
-    if (r->drivers.remote != NULL) {
-        remote_master_abdicate(r->drivers.remote);
-    } else {
-        master_driver_abdicate(r->drivers.master);
-    }
+    candidate_give_up(r->drivers.candidate);
 }
 
 static void core_abdicate(const struct mu_framework_core *c)
@@ -75,19 +72,13 @@ static void core_abdicate(const struct mu_framework_core *c)
 
 static bool core_may_act(const struct mu_framework_core *c)
 {
-    const struct role_drivers *d = &of_core(c)->roles->drivers;
-    return d->remote != NULL ? remote_master_may_act(d->remote)
-                             : master_driver_may_act(d->master);
+    return candidate_may_act(of_core(c)->roles->drivers.candidate);
 }
 
 void framework_role_check_lease(void *arg)
 {
-    struct roles *r = arg;
-    if (r->drivers.remote != NULL) {
-        remote_master_check_lease(r->drivers.remote);
-    } else {
-        master_driver_check_lease(r->drivers.master);
-    }
+    const struct roles *r = arg;
+    candidate_check_lease(r->drivers.candidate);
 }
 
 static void core_check_lease(const struct mu_framework_core *c)
@@ -283,9 +274,7 @@ void framework_role_unwell(const struct role_drivers *d, struct mu_buf *out)
     }
 }
 
-void framework_role_metrics(const struct role_drivers *d,
-                            void (*cb)(void *arg, const char *name, double value),
-                            void *arg)
+void framework_role_metrics(const struct role_drivers *d, mu_metric_cb cb, void *arg)
 {
     for (size_t i = 0; i < d->framework_count; i++) {
         const struct framework *f = &d->frameworks[i];

@@ -11,9 +11,7 @@ MU_NODISCARD int framework_role_create(struct roles *r, struct mu_error *err);
 /* Step down at once if the lease is over. arg is the struct roles. */
 void framework_role_check_lease(void *arg);
 void framework_role_unwell(const struct role_drivers *d, struct mu_buf *out);
-void framework_role_metrics(const struct role_drivers *d,
-                            void (*cb)(void *arg, const char *name, double value),
-                            void *arg);
+void framework_role_metrics(const struct role_drivers *d, mu_metric_cb cb, void *arg);
 /* Stop the plugins, and then their stores. Call this after the leadership has ended. */
 void framework_role_stop(struct roles *r, mu_cb cb);
 void framework_role_destroy(struct roles *r);

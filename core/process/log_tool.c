@@ -159,17 +159,6 @@ static int finish_printing(int status, struct mu_buf *errors)
     return status;
 }
 
-static int read_journal(void *arg,
-                        const char *path,
-                        mu_journal_visit_cb on_record,
-                        void *record_arg,
-                        struct mu_journal_report *out,
-                        struct mu_error *err)
-{
-    (void)arg;
-    return journal_read(path, on_record, record_arg, out, err);
-}
-
 int log_tool_run(const struct log_tool *t, struct mu_buf *errors)
 {
     MU_PRE(t->ops != NULL);
@@ -183,7 +172,7 @@ int log_tool_run(const struct log_tool *t, struct mu_buf *errors)
         .store = t->store,
         .arg = &printed,
         .put = print_line,
-        .journal_read = read_journal,
+        .journal_read = journal_read,
     };
     struct mu_error err = {.text = "no reason given"};
     int rc = t->ops->inspect(&what, &err);

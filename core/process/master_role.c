@@ -132,6 +132,7 @@ void master_role_create(struct roles *r)
         .arg = r,
     };
     r->drivers.master = master_driver_create(&cfg);
+    r->drivers.candidate = master_driver_candidate(r->drivers.master);
     make_roster(r);
 }
 
@@ -187,4 +188,5 @@ void master_role_create_remote(struct roles *r)
     };
     make_roster(r); /* of the app schedulers */
     r->drivers.remote = remote_master_create(&cfg);
+    r->drivers.candidate = remote_master_candidate(r->drivers.remote);
 }

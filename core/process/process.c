@@ -463,8 +463,8 @@ static int listen_one(struct process *p,
                       struct mu_error *err)
 {
     const struct mu_host *h = host_of(p);
-    int status = http_server_listen_tls(p->rt.http, place->listener, place->ip,
-                                        place->port, place->tls, out_port, err);
+    int status = http_server_listen(p->rt.http, place->listener, place->ip, place->port,
+                                    place->tls, out_port, err);
     if (status == 0) {
         h->log(h, MU_INFO, "listening",
                place->tls != NULL ? "for=%s ip=%s port=%u tls=true"

@@ -4,6 +4,7 @@
 #include <muster/json_writer.h>
 #include <muster/kind/registry.h>
 
+#include "base/alloc.h"
 #include "process/backup_setup.h"
 
 #define DETAILS_MAX (1024u * 1024)
@@ -52,9 +53,8 @@ void registry_row(const struct runtime_plugin *registry,
                   mu_row_cb cb,
                   void *arg)
 {
-    struct mu_buf why, details;
-    mu_buf_init(&why, REGISTRY_WHY_MAX);
-    mu_buf_init(&details, DETAILS_MAX);
+    MU_AUTO_BUF(why, REGISTRY_WHY_MAX);
+    MU_AUTO_BUF(details, DETAILS_MAX);
     registry_explain(registry, store, &why);
     describe(registry, store, &details);
     const struct mu_registry_row row = {
@@ -66,6 +66,4 @@ void registry_row(const struct runtime_plugin *registry,
         .details_len = mu_buf_ok(&details) ? details.len : 2,
     };
     cb(arg, &row);
-    mu_buf_release(&why);
-    mu_buf_release(&details);
 }

@@ -15,6 +15,7 @@
 #include "access/join_server.h"
 #include "agent/driver/agent_driver.h"
 #include "base/alloc.h"
+#include "base/host_calls.h"
 #include "election/driver/leader_detector.h"
 #include "election/driver/roster.h"
 #include "host/host.h"
@@ -70,7 +71,7 @@ static void refresh_metrics(void *arg)
     refusal_metrics(r->runtime->http, r->runtime->services);
     host_load_refresh(r->runtime->services);
     /* The state machines do not know the host's type, so they pass it as void *. */
-    void (*set)(void *host, const char *name, double value) = rt_host_gauge;
+    mu_metric_cb set = rt_host_gauge;
     double up_secs = (double)(r->host->now_ms(r->host) - r->began_ms) / 1000;
     if (r->drivers.master != NULL) {
         set(r->runtime->services, "master/uptime_secs", up_secs);
@@ -244,8 +245,7 @@ void roles_stop(struct runtime *rt, mu_cb cb, void *arg)
     r->is_stopping = true;
     r->stopping = STOP_API;
     /* A pending abdication is not needed, because the master resigns below. */
-    r->host->timer_cancel(r->host, r->abdicate);
-    r->abdicate = NULL;
+    host_timer_stop(r->host, &r->abdicate);
     leader_detector_stop(r->detector);
     if (r->master_started && r->drivers.remote != NULL) {
         remote_master_resign(r->drivers.remote);

@@ -9,11 +9,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include <muster/time.h>
-
 #include "agent/driver/probe/prober.h"
 #include "agent/machine/checks.h"
 #include "base/alloc.h"
+#include "base/host_calls.h"
 #include "base/map.h"
 
 #define TIMEOUT_MS 20000u /* for checks without a timeout */
@@ -170,14 +169,7 @@ static void on_due(void *arg)
 
 static void arm(struct remote_checks *r)
 {
-    r->host->timer_cancel(r->host, r->timer);
-    r->timer = NULL;
-    uint64_t at = checks_deadline_ms(&r->plan);
-    uint64_t now_ms = r->host->now_ms(r->host);
-    if (at != MU_NEVER_MS) {
-        r->timer =
-            r->host->timer_start(r->host, at > now_ms ? at - now_ms : 0, on_due, r);
-    }
+    host_timer_at(r->host, &r->timer, checks_deadline_ms(&r->plan), on_due, r);
 }
 
 static void

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "base/host_calls.h"
 #include "election/driver/candidate.h"
 #include "election/driver/leader_detector.h"
 #include "election/driver/member.h"
@@ -28,9 +29,7 @@ struct remote_master {
     struct remote_link *links;
     char *master; /* the leading master that the detector has found; NULL: none yet */
     int64_t began_ms, elected_ms; /* wall-clock times */
-    int waits;                    /* parts of the stop that have not ended */
-    mu_cb stopped_cb;
-    void *stopped_arg;
+    struct countdown stop;        /* parts of the stop that have not ended */
 };
 
 /* ---- which master ---- */
@@ -65,8 +64,7 @@ static void on_master(void *arg, const struct mu_member *leader)
     struct remote_master *r = arg;
     char address[MEMBER_ADDRESS_MAX];
     member_address(leader, address);
-    free(r->master);
-    r->master = mu_xstrdup(address);
+    mu_text_set(&r->master, address);
     connect_to_master(r);
 }
 
@@ -216,21 +214,9 @@ int remote_master_start(struct remote_master *r, struct mu_error *err)
     return rc < 0 ? rc : candidate_start(r->candidate, err);
 }
 
-void remote_master_check_lease(struct remote_master *r)
+struct candidate *remote_master_candidate(const struct remote_master *r)
 {
-    candidate_check_lease(r->candidate);
-}
-
-bool remote_master_may_act(const struct remote_master *r)
-{
-    return candidate_may_act(r->candidate);
-}
-
-void remote_master_abdicate(struct remote_master *r)
-{
-    if (candidate_leads(r->candidate)) {
-        candidate_abdicate(r->candidate, MU_INFO, "asked to give up leadership");
-    }
+    return r->candidate;
 }
 
 void remote_master_resign(struct remote_master *r)
@@ -239,27 +225,16 @@ void remote_master_resign(struct remote_master *r)
     candidate_resign(r->candidate);
 }
 
-static void on_part_stopped(void *arg)
-{
-    struct remote_master *r = arg;
-    r->waits--;
-    if (r->waits == 0) {
-        r->stopped_cb(r->stopped_arg);
-    }
-}
-
 void remote_master_stop(struct remote_master *r, mu_cb cb, void *arg)
 {
     remote_master_resign(r);
-    r->stopped_cb = cb;
-    r->stopped_arg = arg;
-    r->waits = 1;
+    r->stop = (struct countdown){1, cb, arg};
     for (const struct remote_link *l = r->links; l != NULL; l = l->next) {
-        r->waits += 2;
-        scheduler_client_stop(l->client, on_part_stopped, r);
-        remote_checks_stop(l->checks, on_part_stopped, r);
+        r->stop.left += 2;
+        scheduler_client_stop(l->client, countdown_step, &r->stop);
+        remote_checks_stop(l->checks, countdown_step, &r->stop);
     }
-    candidate_stop(r->candidate, on_part_stopped, r);
+    candidate_stop(r->candidate, countdown_step, &r->stop);
 }
 
 void remote_master_destroy(struct remote_master *r)
@@ -302,9 +277,7 @@ int remote_master_query(const struct remote_master *r, mu_row_cb cb, void *arg)
     return 1;
 }
 
-void remote_master_metrics(const struct remote_master *r,
-                           void (*cb)(void *arg, const char *name, double value),
-                           void *arg)
+void remote_master_metrics(const struct remote_master *r, mu_metric_cb cb, void *arg)
 {
     candidate_metrics(r->candidate, cb, arg);
     cb(arg, "scheduler/connected", is_connected(r) ? 1 : 0);

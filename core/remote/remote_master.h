@@ -53,17 +53,13 @@ MU_NODISCARD int remote_master_start(struct remote_master *r, struct mu_error *e
 
 /* The following functions behave like the functions of the same name in
  * master_driver.h. */
-void remote_master_check_lease(struct remote_master *r);
-bool remote_master_may_act(const struct remote_master *r);
-void remote_master_abdicate(struct remote_master *r);
+struct candidate *remote_master_candidate(const struct remote_master *r);
 void remote_master_resign(struct remote_master *r);
 void remote_master_stop(struct remote_master *r, mu_cb cb, void *arg);
 void remote_master_destroy(struct remote_master *r);
 /* Answers MU_Q_MASTER, with the leader of the app schedulers. Returns 1. */
 int remote_master_query(const struct remote_master *r, mu_row_cb cb, void *arg);
-void remote_master_metrics(const struct remote_master *r,
-                           void (*cb)(void *arg, const char *name, double value),
-                           void *arg);
+void remote_master_metrics(const struct remote_master *r, mu_metric_cb cb, void *arg);
 void remote_master_unwell(const struct remote_master *r, struct mu_buf *out);
 
 #endif

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/host_calls.h"
 #include "base/map.h"
 #include "link/fixed_masters.h"
 #include "link/link_client.h"
@@ -42,15 +43,9 @@ static void on_silence(void *arg)
     link_client_reconnect(c->link, c->number);
 }
 
-static void stop_waiting(struct scheduler_client *c)
-{
-    c->host->timer_cancel(c->host, c->silence);
-    c->silence = NULL;
-}
-
 static void await_sign(struct scheduler_client *c, uint64_t max_ms)
 {
-    stop_waiting(c);
+    host_timer_stop(c->host, &c->silence);
     c->silence = c->host->timer_start(c->host, max_ms, on_silence, c);
 }
 
@@ -113,8 +108,7 @@ static void log_problem(struct scheduler_client *c, const char *why)
     if (c->told == NULL || strcmp(c->told, why) != 0) {
         c->host->log(c->host, MU_WARN, "no connection to the master; tasks keep running",
                      "master=%s why=%s", link_client_master(c->link), why);
-        free(c->told);
-        c->told = mu_xstrdup(why);
+        mu_text_set(&c->told, why);
     }
 }
 
@@ -122,7 +116,7 @@ static void on_down(void *arg, uint64_t link, const char *why)
 {
     struct scheduler_client *c = arg;
     (void)link;
-    stop_waiting(c);
+    host_timer_stop(c->host, &c->silence);
     c->beat_ms = 0;
     mu_map_release(&c->muster_agents); /* offers of the next link name them again */
     if (link_client_master(c->link) != NULL) { /* NULL: this client has left */
@@ -216,11 +210,6 @@ void scheduler_client_leave(struct scheduler_client *c)
     link_client_set_master(c->link, NULL);
 }
 
-const char *scheduler_client_master(const struct scheduler_client *c)
-{
-    return link_client_master(c->link);
-}
-
 void scheduler_client_send(struct scheduler_client *c, const struct mu_msg *msg)
 {
     bool is_first = msg->type == MU_MSG_SUBSCRIBE;
@@ -240,7 +229,7 @@ void scheduler_client_send(struct scheduler_client *c, const struct mu_msg *msg)
 void scheduler_client_stop(struct scheduler_client *c, mu_cb cb, void *arg)
 {
     scheduler_client_leave(c);
-    stop_waiting(c);
+    host_timer_stop(c->host, &c->silence);
     link_client_stop(c->link, cb, arg);
 }
 

@@ -32,8 +32,6 @@ void scheduler_client_set_master(struct scheduler_client *c, const char *host_po
 void scheduler_client_try_masters(struct scheduler_client *c, const char *list);
 /* Close the connection, and do not connect again. */
 void scheduler_client_leave(struct scheduler_client *c);
-/* The master that this client is connected to, or tries to connect to. NULL: none. */
-const char *scheduler_client_master(const struct scheduler_client *c);
 /* Send a message as a call. Message types for which Mesos has no call are ignored. */
 void scheduler_client_send(struct scheduler_client *c, const struct mu_msg *msg);
 void scheduler_client_stop(struct scheduler_client *c, mu_cb cb, void *arg);

@@ -45,6 +45,10 @@ static inline void mu_cleanup_free(void *pp)
 }
 #define mu_auto_free __attribute__((cleanup(mu_cleanup_free)))
 
+/* Declare an empty struct mu_buf that is released when it goes out of scope. */
+#define MU_AUTO_BUF(name, max_bytes)                                                     \
+    __attribute__((cleanup(mu_buf_release))) struct mu_buf name = {.max = (max_bytes)}
+
 static inline void *mu_steal_pointer(void *pp)
 {
     void *p;

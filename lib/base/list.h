@@ -80,6 +80,13 @@ static inline void mu_list_splice(struct mu_list *to, struct mu_list *from)
 
 #define mu_list_entry(node, type, member) mu_container_of(node, type, member)
 
+/* For the loops below: the item whose node is at this offset, or NULL for the head. */
+static inline void *
+mu_list_item(const struct mu_list *head, struct mu_list *node, size_t offset)
+{
+    return node != head ? (char *)node - offset : NULL;
+}
+
 /* NOLINTBEGIN(bugprone-macro-parentheses): the loops declare the name they get */
 /* The list must not change in this loop:
  * mu_list_foreach (node, &head) { struct x *x = mu_list_entry(node, struct x, link); } */
@@ -89,6 +96,16 @@ static inline void mu_list_splice(struct mu_list *to, struct mu_list *from)
 #define mu_list_foreach_safe(node, head)                                                 \
     for (struct mu_list *node = (head)->next, *node##_next = node->next; node != (head); \
          node = node##_next, node##_next = node->next)
+/* The same two loops over the items: mu_list_each (struct x, x, &head, link) { use(x); }
+ */
+#define mu_list_each(type, x, head, member)                                              \
+    for (type *x = mu_list_item(head, (head)->next, offsetof(type, member)); x != NULL;  \
+         x = mu_list_item(head, x->member.next, offsetof(type, member)))
+#define mu_list_each_safe(type, x, head, member)                                         \
+    for (type *x = mu_list_item(head, (head)->next, offsetof(type, member)), *x##_next;  \
+         x != NULL &&                                                                    \
+         (x##_next = mu_list_item(head, x->member.next, offsetof(type, member)), true);  \
+         x = x##_next)
 /* NOLINTEND(bugprone-macro-parentheses) */
 
 #endif

@@ -21,24 +21,9 @@ static uint32_t known(uint32_t state)
     return state < MU_OPERATION_STATE_COUNT ? state : MU_OPERATION_UNKNOWN;
 }
 
-const char *mu_operation_state_name(uint32_t state)
-{
-    return states[known(state)].name;
-}
-
 bool mu_operation_state_is_terminal(uint32_t state)
 {
     return states[known(state)].is_terminal;
-}
-
-int mu_operation_state_parse(const char *name)
-{
-    for (int i = 0; i < MU_OPERATION_STATE_COUNT; i++) {
-        if (strcmp(states[i].name, name) == 0) {
-            return i;
-        }
-    }
-    return MU_E_NOT_FOUND;
 }
 
 void mu_operation_release(struct mu_operation *o)

@@ -87,9 +87,6 @@ void mu_operation_status_release(struct mu_operation_status *s);
 void mu_operation_status_copy(struct mu_operation_status *dst,
                               const struct mu_operation_status *src);
 
-const char *mu_operation_state_name(uint32_t state); /* "OPERATION_FINISHED" */
-/* A negative number if the name is unknown. */
-int mu_operation_state_parse(const char *name);
 bool mu_operation_state_is_terminal(uint32_t state);
 
 #endif

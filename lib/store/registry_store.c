@@ -683,8 +683,7 @@ static void commit_held(struct question *q)
     mu_list_init(&entries);
     mu_list_splice(&entries, &q->backlog);
     MU_VEC(struct mu_registry_op) ops = {0};
-    mu_list_foreach (node, &entries) {
-        const struct entry *e = mu_list_entry(node, struct entry, link);
+    mu_list_each (const struct entry, e, &entries, link) {
         const struct mu_registry_op op = {e->bytes + e->len,
                                           e->is_removal ? NULL : e->bytes, e->len};
         MU_VEC_PUSH(&ops, op);

@@ -12,7 +12,7 @@
 
 #include "base/alloc.h"
 
-static int read_all(int fd, char *out, size_t cap, size_t *out_len)
+int file_read_all(int fd, char *out, size_t cap, size_t *out_len)
 {
     size_t len = 0;
     while (len < cap) {
@@ -41,7 +41,7 @@ int file_read_text(const char *path, size_t max, char **out_text, struct mu_erro
     }
     mu_auto_free char *data = mu_xalloc(max + 1);
     size_t len = 0;
-    int status = read_all(fd, data, max + 1, &len);
+    int status = file_read_all(fd, data, max + 1, &len);
     (void)close(fd); /* it was only read */
     if (status < 0) {
         return mu_fail(err, status, "file '%s': %s", path, mu_strerror(status));
@@ -68,7 +68,7 @@ int file_read_start(const char *path, char *out, size_t size)
 {
     size_t len = 0;
     int fd = open(path, O_RDONLY | O_CLOEXEC);
-    int status = fd < 0 ? -errno : read_all(fd, out, size - 1, &len);
+    int status = fd < 0 ? -errno : file_read_all(fd, out, size - 1, &len);
     if (fd >= 0) {
         (void)close(fd); /* it was only read */
     }

@@ -11,6 +11,9 @@
  * text, see <muster/text.h>). */
 MU_NODISCARD int
 file_read_text(const char *path, size_t max, char **out_text, struct mu_error *err);
+/* Read until the end of the file, or until `out` has cap bytes. */
+MU_NODISCARD int file_read_all(int fd, char *out, size_t cap, size_t *out_len);
+
 /* Read at most size - 1 bytes from the start of a file, such as one of /proc, and end
  * them with a zero. After an error, out is empty. */
 int file_read_start(const char *path, char *out, size_t size);

@@ -74,7 +74,7 @@ static void open_host(struct log_replica *r, const char *dir, uint16_t port)
     }
     struct http_server *http = http_server_create(&r->loop, NULL);
     rt_host_set_http_server(r->rt, http);
-    if (http_server_listen(http, "master", "127.0.0.1", port, NULL, &err) < 0) {
+    if (http_server_listen(http, "master", "127.0.0.1", port, NULL, NULL, &err) < 0) {
         rate_die("listen", err.text);
     }
     mu_auto_free char *address = mu_xasprintf("127.0.0.1:%u", port);

@@ -156,7 +156,7 @@ void lone_master_open(struct lone_master *m,
     rt_host_set_http_server(rt, http);
     m->links = link_server_create(rt_host_get(rt), &events, m);
     if (link_server_start(m->links, &err) < 0 ||
-        http_server_listen(http, "master", "127.0.0.1", 0, &m->port, &err) < 0) {
+        http_server_listen(http, "master", "127.0.0.1", 0, NULL, &m->port, &err) < 0) {
         lone_master_fail("%s", err.text);
     }
 }

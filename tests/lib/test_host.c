@@ -125,8 +125,8 @@ uint16_t test_host_listen(struct test_host *th, const char *listener)
 {
     uint16_t port = 0;
     struct mu_error err;
-    if (http_server_listen_tls(th->http, listener, "127.0.0.1", 0, test_tls(), &port,
-                               &err) < 0) {
+    if (http_server_listen(th->http, listener, "127.0.0.1", 0, test_tls(), &port, &err) <
+        0) {
         fail_msg("%s", err.text);
     }
     return port;

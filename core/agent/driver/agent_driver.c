@@ -31,6 +31,7 @@
 #include "agent/driver/usage_sampler.h"
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/host_calls.h"
 #include "base/log_fields.h"
 #include "base/map.h"
 #include "base/vec.h"
@@ -72,9 +73,7 @@ struct agent_driver {
     bool replaying, stepping, stopping;
     int replay_status;
     struct mu_error replay_error;
-    int waits; /* parts that have not stopped yet */
-    mu_cb stopped_cb;
-    void *stopped_arg;
+    struct countdown stop; /* parts that have not stopped yet */
 };
 
 /* A call to a plugin, a worker or the journal that has not answered yet. */
@@ -121,15 +120,11 @@ static void on_deadline(void *arg)
 
 static void arm(struct agent_driver *r)
 {
-    r->host->timer_cancel(r->host, r->deadline);
-    r->deadline = NULL;
-    uint64_t at = agent_deadline_ms(r->machine);
-    uint64_t t = r->host->now_ms(r->host);
     /* While the journal is replayed, the machine has only a part of its state. It must
      * not act on that partial state, so start no timer. */
-    if (at != MU_NEVER_MS && !r->stopping && !r->replaying) {
-        r->deadline = r->host->timer_start(r->host, at > t ? at - t : 0, on_deadline, r);
-    }
+    bool is_idle = r->stopping || r->replaying;
+    host_timer_at(r->host, &r->deadline,
+                  is_idle ? MU_NEVER_MS : agent_deadline_ms(r->machine), on_deadline, r);
 }
 
 /* ---- questions ---- */
@@ -193,8 +188,7 @@ static void on_written(void *arg, int status)
 
 static void journal(struct agent_driver *r, const struct agent_effect *fx)
 {
-    struct mu_buf buf;
-    mu_buf_init(&buf, MU_JOURNAL_RECORD_MAX);
+    MU_AUTO_BUF(buf, MU_JOURNAL_RECORD_MAX);
     agent_record_encode(&buf, &fx->record);
     struct question *q = ask(r, NULL, NULL);
     q->token = fx->token;
@@ -209,7 +203,6 @@ static void journal(struct agent_driver *r, const struct agent_effect *fx)
         q->status = rc;
         (void)r->host->timer_start(r->host, 0, on_own_answer, q);
     }
-    mu_buf_release(&buf);
 }
 
 static void on_record(void *arg, const void *data, size_t len)
@@ -358,8 +351,7 @@ static void look(struct agent_driver *r, const struct agent_effect *fx)
 {
     const struct agent_containerizer *c = find_containerizer(r, fx->containerizer);
     const struct sandbox_job *job = mu_map_get(&r->preparations, fx->container_id.s);
-    struct mu_buf text;
-    mu_buf_init(&text, PROGRESS_TEXT_MAX);
+    MU_AUTO_BUF(text, PROGRESS_TEXT_MAX);
     /* The machine only compares this number with the previous number. If both are equal,
      * the start makes no progress. */
     uint64_t mark = job != NULL ? sandbox_progress(job, &text) : 0;
@@ -369,7 +361,6 @@ static void look(struct agent_driver *r, const struct agent_effect *fx)
         q->token = mark;
         answer_later(q, AGENT_EV_SEEN, 0, mu_buf_str(&text));
     }
-    mu_buf_release(&text);
 }
 
 static void choose(struct agent_driver *r, const struct agent_effect *fx)
@@ -780,8 +771,7 @@ static void log_link_down(struct agent_driver *r, uint64_t link, const char *why
     r->host->log(r->host, is_news ? MU_WARN : MU_DEBUG,
                  "no link to the master, tasks keep running", "link=%" PRIu64 " why=%s",
                  link, why);
-    free(r->link_problem);
-    r->link_problem = mu_xstrdup(why);
+    mu_text_set(&r->link_problem, why);
 }
 
 static void on_down(void *arg, uint64_t link, const char *why)
@@ -974,23 +964,11 @@ void agent_driver_retire(struct agent_driver *r)
     step(r, &ev);
 }
 
-static void on_part_stopped(void *arg)
-{
-    struct agent_driver *r = arg;
-    r->waits--;
-    if (r->waits == 0) {
-        r->stopped_cb(r->stopped_arg);
-    }
-}
-
 void agent_driver_stop(struct agent_driver *r, mu_cb cb, void *arg)
 {
     /* From here on, step() ignores all events, so nothing new begins. */
     r->stopping = true;
-    r->stopped_cb = cb;
-    r->stopped_arg = arg;
-    r->host->timer_cancel(r->host, r->deadline);
-    r->deadline = NULL;
+    host_timer_stop(r->host, &r->deadline);
     /* The removal of a large sandbox would delay the stop. The next start continues the
      * removal. */
     cleaner_cancel(r->cleaner);
@@ -1002,20 +980,20 @@ void agent_driver_stop(struct agent_driver *r, mu_cb cb, void *arg)
     fixed_masters_destroy(r->masters);
     r->masters = NULL;
     /* The journal and the prober exist only if the start got that far. */
-    r->waits = 2 + (r->journal != NULL) + (r->prober != NULL);
+    r->stop = (struct countdown){2 + (r->journal != NULL) + (r->prober != NULL), cb, arg};
     channel_dialer_stop(r->channels);
     while (r->started_transports > 0) {
         const struct mu_executor_transport *t = &r->transports[--r->started_transports];
         t->stop(t->arg);
     }
-    link_client_stop(r->link, on_part_stopped, r);
-    attacher_stop(r->attacher, on_part_stopped, r);
+    link_client_stop(r->link, countdown_step, &r->stop);
+    attacher_stop(r->attacher, countdown_step, &r->stop);
     if (r->prober != NULL) {
-        prober_stop(r->prober, on_part_stopped, r);
+        prober_stop(r->prober, countdown_step, &r->stop);
     }
     if (r->journal != NULL) {
         /* Records that are not written yet still reach the disk. */
-        r->host->journal_close(r->journal, on_part_stopped, r);
+        r->host->journal_close(r->journal, countdown_step, &r->stop);
         r->journal = NULL;
     }
 }
@@ -1071,9 +1049,7 @@ int agent_driver_query(
                                     : agent_query(r->machine, type, key, cb, arg);
 }
 
-void agent_driver_metrics(struct agent_driver *r,
-                          void (*cb)(void *arg, const char *name, double value),
-                          void *arg)
+void agent_driver_metrics(struct agent_driver *r, mu_metric_cb cb, void *arg)
 {
     agent_metrics(r->machine, cb, arg);
     keeper_metrics(r->keeper, cb, arg);

@@ -77,8 +77,6 @@ MU_NODISCARD int agent_driver_exec(struct agent_driver *r,
 void agent_driver_end_programs(struct agent_driver *r);
 int agent_driver_query(
     struct agent_driver *r, uint32_t type, const char *key, mu_row_cb cb, void *arg);
-void agent_driver_metrics(struct agent_driver *r,
-                          void (*cb)(void *arg, const char *name, double value),
-                          void *arg);
+void agent_driver_metrics(struct agent_driver *r, mu_metric_cb cb, void *arg);
 
 #endif

@@ -214,9 +214,7 @@ static void choose_user(const struct agent_driver_config *cfg,
     const char *own = msg->framework_count > 0 ? msg->frameworks[0].user : NULL;
     const char *user = command->user != NULL ? command->user : own;
     bool is_used = !cfg->keep_user && user != NULL && user[0] != '\0';
-    char *chosen = is_used ? mu_xstrdup(user) : NULL;
-    free(command->user);
-    command->user = chosen;
+    mu_text_set(&command->user, is_used ? user : NULL);
 }
 
 static void complete_task(const struct agent_driver_config *cfg,

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "system/file.h"
 
 /* True for a path like "a/b" that has no empty part and no "..". */
 static bool stays_below(const char *source)
@@ -61,26 +62,6 @@ find_file(const char *dir, const char *source, char **out_path, struct mu_error 
     return 0;
 }
 
-/* Read until the end of the file, or until buf is full. */
-static ssize_t read_all(int fd, char *buf, size_t size)
-{
-    size_t len = 0;
-    while (len < size) {
-        ssize_t n = read(fd, buf + len, size - len);
-        if (n < 0 && errno == EINTR) {
-            continue;
-        }
-        if (n < 0) {
-            return -errno;
-        }
-        if (n == 0) {
-            break;
-        }
-        len += (size_t)n;
-    }
-    return (ssize_t)len;
-}
-
 static int take_value(int fd, char *buf, struct mu_error *err)
 {
     struct stat st;
@@ -88,14 +69,15 @@ static int take_value(int fd, char *buf, struct mu_error *err)
         return mu_fail(err, MU_E_INVALID, "it is not a regular file");
     }
     /* Read one byte more than allowed, to detect a file that is too long. */
-    ssize_t len = read_all(fd, buf, SECRETS_VALUE_MAX + 1);
-    if (len < 0) {
-        return mu_fail(err, (int)len, "%s", mu_strerror((int)len));
+    size_t len = 0;
+    int rc = file_read_all(fd, buf, SECRETS_VALUE_MAX + 1, &len);
+    if (rc < 0) {
+        return mu_fail(err, rc, "%s", mu_strerror(rc));
     }
-    if (len > (ssize_t)SECRETS_VALUE_MAX) {
+    if (len > SECRETS_VALUE_MAX) {
         return mu_fail(err, -E2BIG, "it is longer than %u KiB", SECRETS_VALUE_MAX / 1024);
     }
-    if (memchr(buf, '\0', (size_t)len) != NULL) {
+    if (memchr(buf, '\0', len) != NULL) {
         return mu_fail(
             err, MU_E_INVALID,
             "it contains a zero byte, which an environment variable cannot hold");

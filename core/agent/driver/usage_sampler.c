@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/host_calls.h"
 #include "base/map.h"
 #include "base/parse.h"
 #include "base/vec.h"
@@ -287,8 +288,7 @@ void usage_sampler_start(struct usage_sampler *s)
 void usage_sampler_stop(struct usage_sampler *s)
 {
     s->is_stopped = true;
-    s->cfg.host->timer_cancel(s->cfg.host, s->timer);
-    s->timer = NULL;
+    host_timer_stop(s->cfg.host, &s->timer);
 }
 
 void usage_sampler_destroy(struct usage_sampler *s)

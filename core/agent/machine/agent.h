@@ -323,8 +323,6 @@ void agent_snapshot(const struct agent *a,
  * number of rows, or MU_E_INVALID for another type. */
 int agent_query(
     const struct agent *a, uint32_t type, const char *key, mu_row_cb cb, void *arg);
-void agent_metrics(const struct agent *a,
-                   void (*cb)(void *arg, const char *name, double value),
-                   void *arg);
+void agent_metrics(const struct agent *a, mu_metric_cb cb, void *arg);
 
 #endif

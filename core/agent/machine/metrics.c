@@ -5,7 +5,7 @@
 #include "base/map.h"
 
 struct out {
-    void (*cb)(void *arg, const char *name, double value);
+    mu_metric_cb cb;
     void *arg;
 };
 
@@ -68,9 +68,7 @@ static void executor_metrics(const struct agent *a, const struct out *o)
     mu_map_release(&frameworks);
 }
 
-void agent_metrics(const struct agent *a,
-                   void (*cb)(void *arg, const char *name, double value),
-                   void *arg)
+void agent_metrics(const struct agent *a, mu_metric_cb cb, void *arg)
 {
     const struct out o = {cb, arg};
     size_t by_state[MU_TASK_STATE_COUNT] = {0};

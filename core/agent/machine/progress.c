@@ -7,6 +7,7 @@
 #include "agent/machine/effects.h"
 #include "agent/machine/timers.h"
 #include "agent/machine/updates.h"
+#include "base/alloc.h"
 #include "base/hash.h"
 
 #define FIRST_LOOK_MS 1000u
@@ -42,14 +43,12 @@ void agent_progress_end(struct agent *a, struct task *t)
  * event for such a task itself. */
 static void look_at_volumes(struct agent *a, const struct task *t)
 {
-    struct mu_buf text;
-    mu_buf_init(&text, VOLUME_TEXT_MAX);
+    MU_AUTO_BUF(text, VOLUME_TEXT_MAX);
     attachments_explain(a, t, &text);
     const struct agent_event seen = {.container_id = &t->container_id,
                                      .text = mu_buf_str(&text),
                                      .token = mu_hash64(0, mu_buf_str(&text), text.len)};
     agent_progress_on_seen(a, &seen);
-    mu_buf_release(&text);
 }
 
 void agent_progress_on_timer(struct agent *a, struct task *t)

@@ -16,6 +16,7 @@
 #include "agent/machine/task_list.h"
 #include "agent/machine/timers.h"
 #include "agent/machine/updates.h"
+#include "base/alloc.h"
 
 /* Check that the agent has enough free resources for the tasks of m, and for `extra`,
  * which may be NULL. */
@@ -35,16 +36,13 @@ static int resources_fit(const struct agent *a,
         rc = mu_resources_add(&needed, &m->tasks[i]->resources, err);
     }
     if (rc == 0 && !mu_resources_contains(&free_now, &needed)) {
-        struct mu_buf wanted, left;
-        mu_buf_init(&wanted, 4096);
-        mu_buf_init(&left, 4096);
+        MU_AUTO_BUF(wanted, 4096);
+        MU_AUTO_BUF(left, 4096);
         mu_resources_format(&needed, &wanted);
         mu_resources_format(&free_now, &left);
         rc = mu_fail(err, MU_E_LIMIT,
                      "the task wants '%.100s', the agent has '%.100s' left",
                      mu_buf_str(&wanted), mu_buf_str(&left));
-        mu_buf_release(&wanted);
-        mu_buf_release(&left);
     }
     mu_resources_release(&free_now);
     mu_resources_release(&used);

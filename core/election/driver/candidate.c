@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/host_calls.h"
 #include "election/driver/leader_watch.h"
 #include "election/driver/member.h"
 #include "election/driver/permit_client.h"
@@ -62,9 +63,7 @@ struct candidate {
     bool leading, stopping;
     uint64_t leader_changes; /* how often another leader was named */
     uint64_t depositions;
-    int waits; /* parts of the stop that have not ended */
-    mu_cb stopped_cb;
-    void *stopped_arg;
+    struct countdown stop; /* parts of the stop that have not ended */
 };
 
 /* ---- the lease ---- */
@@ -187,12 +186,6 @@ static int on_silent(void *arg,
 
 /* ---- the election ---- */
 
-static void cancel(struct candidate *c, struct mu_timer **timer)
-{
-    c->host->timer_cancel(c->host, *timer);
-    *timer = NULL;
-}
-
 static void on_elected(void *arg, uint64_t epoch)
 {
     struct candidate *c = arg;
@@ -203,7 +196,7 @@ static void on_elected(void *arg, uint64_t epoch)
     member_address(&c->self, address);
     c->host->log(c->host, MU_INFO, c->say->elected, "id=%s address=%s epoch=%" PRIu64,
                  c->self.id, address, epoch);
-    cancel(c, &c->lost_wait);
+    host_timer_stop(c->host, &c->lost_wait);
     c->leading = true;
     permit_server_lead(c->permit_server, true);
     set_leader(c, c->named.id != NULL ? &c->named : &c->self);
@@ -238,22 +231,14 @@ static void stand(void *arg)
     }
 }
 
-static void stopped_one(struct candidate *c)
-{
-    c->waits--;
-    if (c->waits == 0) {
-        c->stopped_cb(c->stopped_arg);
-    }
-}
-
 static void on_withdrawn(void *arg)
 {
     struct candidate *c = arg;
     c->withdrawal = c->stopping ? WITHDRAW_DONE : WITHDRAW_NO;
     if (c->stopping) {
         if (c->withdraw_max != NULL) { /* the stop still awaits the withdrawal */
-            cancel(c, &c->withdraw_max);
-            stopped_one(c);
+            host_timer_stop(c->host, &c->withdraw_max);
+            countdown_step(&c->stop);
         }
     } else {
         c->stand_again = c->host->timer_start(c->host, STAND_AGAIN_MS, stand, c);
@@ -262,7 +247,7 @@ static void on_withdrawn(void *arg)
 
 static void withdraw(struct candidate *c)
 {
-    cancel(c, &c->lost_wait);
+    host_timer_stop(c->host, &c->lost_wait);
     if (c->withdrawal != WITHDRAW_NO || c->stand_again != NULL) {
         return; /* already withdrawn */
     }
@@ -274,6 +259,13 @@ void candidate_abdicate(struct candidate *c, int level, const char *why)
 {
     step_down(c, level, why);
     withdraw(c);
+}
+
+void candidate_give_up(struct candidate *c)
+{
+    if (c->leading) {
+        candidate_abdicate(c, MU_INFO, "asked to give up leadership");
+    }
 }
 
 static void on_lost_wait(void *arg)
@@ -303,7 +295,7 @@ void candidate_check_lease(struct candidate *c)
 static void on_lost(void *arg, const char *why)
 {
     struct candidate *c = arg;
-    cancel(c, &c->lost_wait);
+    host_timer_stop(c->host, &c->lost_wait);
     step_down(c, MU_WARN, why);
 }
 
@@ -390,14 +382,9 @@ void candidate_resign(struct candidate *c)
     }
     candidate_abdicate(c, MU_INFO, "this process is stopping");
     c->stopping = true;
-    cancel(c, &c->stand_again);
+    host_timer_stop(c->host, &c->stand_again);
     leader_watch_set(c->watch, NULL);
     permit_client_set(c->permit_client, NULL);
-}
-
-static void on_part_stopped(void *arg)
-{
-    stopped_one(arg);
 }
 
 /* ZooKeeper may be unreachable. In that case, the session timeout removes this process
@@ -409,19 +396,17 @@ static void on_withdraw_max(void *arg)
     c->host->log(c->host, MU_WARN,
                  "the election does not confirm the withdrawal, continuing",
                  "waited_ms=%u", WITHDRAW_MAX_MS);
-    stopped_one(c);
+    countdown_step(&c->stop);
 }
 
 void candidate_stop(struct candidate *c, mu_cb cb, void *arg)
 {
     MU_PRE(c->stopping);
-    c->stopped_cb = cb;
-    c->stopped_arg = arg;
-    c->waits = 2;
-    leader_watch_stop(c->watch, on_part_stopped, c);
-    permit_client_stop(c->permit_client, on_part_stopped, c);
+    c->stop = (struct countdown){2, cb, arg};
+    leader_watch_stop(c->watch, countdown_step, &c->stop);
+    permit_client_stop(c->permit_client, countdown_step, &c->stop);
     if (c->withdrawal == WITHDRAW_ASKED) {
-        c->waits++;
+        c->stop.left++;
         c->withdraw_max =
             c->host->timer_start(c->host, WITHDRAW_MAX_MS, on_withdraw_max, c);
     }
@@ -441,9 +426,7 @@ void candidate_destroy(struct candidate *c)
     free(c);
 }
 
-void candidate_metrics(const struct candidate *c,
-                       void (*cb)(void *arg, const char *name, double value),
-                       void *arg)
+void candidate_metrics(const struct candidate *c, mu_metric_cb cb, void *arg)
 {
     cb(arg, "election/leader_changes", (double)c->leader_changes);
     cb(arg, "election/depositions", (double)c->depositions);

@@ -63,6 +63,8 @@ void candidate_check_lease(struct candidate *c);
  * for election again. `level` (enum mu_log_level) is the level of the log line that
  * reports this. */
 void candidate_abdicate(struct candidate *c, int level, const char *why);
+/* Abdicate on request. Does nothing unless this process leads. */
+void candidate_give_up(struct candidate *c);
 
 /* Stop serving and withdraw permanently. This begins a stop, so that another process can
  * be elected while this one ends. A second call does nothing. */
@@ -72,8 +74,6 @@ void candidate_resign(struct candidate *c);
 void candidate_stop(struct candidate *c, mu_cb cb, void *arg);
 void candidate_destroy(struct candidate *c);
 
-void candidate_metrics(const struct candidate *c,
-                       void (*cb)(void *arg, const char *name, double value),
-                       void *arg);
+void candidate_metrics(const struct candidate *c, mu_metric_cb cb, void *arg);
 
 #endif

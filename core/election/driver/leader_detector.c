@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "base/host_calls.h"
 #include "election/driver/member.h"
 
 #define PATIENCE_MS 30000u /* masters and agents may start at the same time */
@@ -61,8 +62,7 @@ static void on_leader(void *arg, const struct mu_member *leader)
         }
         return;
     }
-    host->timer_cancel(host, d->timer);
-    d->timer = NULL;
+    host_timer_stop(host, &d->timer);
     char address[MEMBER_ADDRESS_MAX];
     member_address(leader, address);
     host->log(host, MU_INFO, "new leading master detected", "id=%s address=%s znode=%s",
@@ -106,8 +106,7 @@ void leader_detector_stop(struct leader_detector *d)
 {
     if (d != NULL) {
         d->is_stopped = true;
-        d->cfg.host->timer_cancel(d->cfg.host, d->timer);
-        d->timer = NULL;
+        host_timer_stop(d->cfg.host, &d->timer);
     }
 }
 

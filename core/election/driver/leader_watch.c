@@ -17,6 +17,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/host_calls.h"
 #include "base/list.h"
 #include "base/sm.h"
 #include "election/driver/member.h"
@@ -96,8 +97,7 @@ static void on_beat(void *arg)
     if (mu_list_empty(&w->watchers)) {
         return;
     }
-    mu_list_foreach (node, &w->watchers) {
-        struct watcher *x = mu_list_entry(node, struct watcher, node);
+    mu_list_each (struct watcher, x, &w->watchers, node) {
         /* After an error, on_watcher_gone() follows. */
         (void)w->host->http_stream_write(x->exchange, "\n", 1);
     }
@@ -138,8 +138,7 @@ static void ask(struct leader_watch *w);
 static void move(struct leader_watch *w, enum watch_state to)
 {
     w->state = mu_sm_move(&watch_sm, w->state, to);
-    w->host->timer_cancel(w->host, w->timer);
-    w->timer = NULL;
+    host_timer_stop(w->host, &w->timer);
 }
 
 static void log_member(const struct leader_watch *w,
@@ -458,8 +457,7 @@ void leader_watch_destroy(struct leader_watch *w)
         return;
     }
     MU_PRE(w->calls == 0);
-    mu_list_foreach_safe (node, &w->watchers) {
-        struct watcher *x = mu_list_entry(node, struct watcher, node);
+    mu_list_each_safe (struct watcher, x, &w->watchers, node) {
         /* Without this, the end of the stream would call on_watcher_gone() a second
          * time. */
         w->host->http_on_close(x->exchange, NULL, NULL);

@@ -8,6 +8,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/host_calls.h"
 #include "base/parse.h"
 #include "election/driver/member.h"
 #include "election/machine/permits.h"
@@ -183,8 +184,7 @@ void permit_client_set(struct permit_client *c, const struct mu_member *leader)
         c->host->http_cancel(c->call); /* on_done follows */
     }
     c->ask_at_ms = c->depose_at_ms = 0;
-    c->host->timer_cancel(c->host, c->tick);
-    c->tick = NULL;
+    host_timer_stop(c->host, &c->tick);
     if (is_other) {
         member_copy(&c->leader, leader);
         c->pause_ms = PAUSE_MIN_MS;

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "base/host_calls.h"
 #include "base/parse.h"
 #include "election/machine/permits.h"
 
@@ -130,8 +131,7 @@ int permit_server_start(struct permit_server *s, struct mu_error *err)
 void permit_server_lead(struct permit_server *s, bool leads)
 {
     s->leadership++;
-    s->host->timer_cancel(s->host, s->tick);
-    s->tick = NULL;
+    host_timer_stop(s->host, &s->tick);
     leads = leads && has_marks(s);
     permits_reset(s->permits, leads, s->host->now_ms(s->host));
     if (leads) {

@@ -172,9 +172,7 @@ int roster_query(struct roster *r,
     return rows;
 }
 
-void roster_metrics(struct roster *r,
-                    void (*cb)(void *arg, const char *name, double value),
-                    void *arg)
+void roster_metrics(struct roster *r, mu_metric_cb cb, void *arg)
 {
     size_t present = 0;
     size_t away = 0;

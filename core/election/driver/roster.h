@@ -39,9 +39,7 @@ int roster_query(struct roster *r,
                  mu_row_cb cb,
                  void *arg);
 /* Call cb for two metrics: how many masters are present, and how many are away. */
-void roster_metrics(struct roster *r,
-                    void (*cb)(void *arg, const char *name, double value),
-                    void *arg);
+void roster_metrics(struct roster *r, mu_metric_cb cb, void *arg);
 /* Call this after the election plugin has stopped. r may be NULL. */
 void roster_destroy(struct roster *r);
 

@@ -22,6 +22,9 @@ struct uv_loop_s;
 struct mu_inbox;
 struct mu_timer;
 
+/* Since 0.9. Receives one metric. */
+typedef void (*mu_metric_cb)(void *arg, const char *name, double value);
+
 /* The list link of a message that another thread sends to the loop. Embed it in a struct
  * of your own, and find that struct from the item's address (container_of). The sender
  * allocates the message, the receiver frees it. */

@@ -389,8 +389,7 @@ void warden_searched(struct warden *k, const char *found)
     struct side *s = k->searched;
     k->searched = NULL;
     s->is_searched = true;
-    free(s->found);
-    s->found = found != NULL ? mu_xstrdup(found) : NULL;
+    mu_text_set(&s->found, found);
     step_later(k);
 }
 

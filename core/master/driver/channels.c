@@ -14,6 +14,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/host_calls.h"
 #include "base/sm.h"
 #include "http/byte_stream.h"
 #include "http/http_server.h"
@@ -66,13 +67,7 @@ static void on_timer(void *arg)
 
 static void arm(struct channels *c)
 {
-    c->host->timer_cancel(c->host, c->timer);
-    c->timer = NULL;
-    uint64_t at = channel_table_deadline_ms(&c->table);
-    uint64_t now = c->host->now_ms(c->host);
-    if (at != MU_NEVER_MS) {
-        c->timer = c->host->timer_start(c->host, at > now ? at - now : 0, on_timer, c);
-    }
+    host_timer_at(c->host, &c->timer, channel_table_deadline_ms(&c->table), on_timer, c);
 }
 
 /* ---- the user ---- */
@@ -146,14 +141,6 @@ void channels_end(struct channels *c, uint64_t link, const char *why)
 
 /* ---- the agent ---- */
 
-static void
-refuse(struct channels *c, struct mu_http_exchange *x, int status, const char *text)
-{
-    static const struct mu_http_header headers[] = {
-        {"Content-Type", "text/plain; charset=utf-8"}};
-    c->host->http_reply(x, status, headers, 1, text, strlen(text));
-}
-
 static void on_agent_data(void *arg, const char *data, size_t len)
 {
     (void)arg, (void)data, (void)len;
@@ -182,13 +169,14 @@ on_agent(void *arg, struct mu_http_exchange *x, const struct mu_http_request *re
     char secret[CHANNEL_SECRET_TEXT];
     const char *protocol = mu_http_header_get(req->headers, req->header_count, "Upgrade");
     if (protocol == NULL || strcasecmp(protocol, "muster-channel") != 0) {
-        refuse(c, x, 400, "only agents use this path, with Upgrade: muster-channel");
+        host_reply_text(c->host, x, 400,
+                        "only agents use this path, with Upgrade: muster-channel");
         return;
     }
     int len = mu_http_query_get(req->query, "id", 0, secret, sizeof(secret));
     struct channel *entry = len < 0 ? NULL : channel_table_claim(&c->table, secret);
     if (entry == NULL) {
-        refuse(c, x, 404, "this master is not expecting this connection");
+        host_reply_text(c->host, x, 404, "this master is not expecting this connection");
         return;
     }
     /* byte_stream_join() moves the connection with all bytes that are still unsent,
@@ -276,8 +264,7 @@ void channel_table_init(struct channel_table *t, size_t max)
 static size_t count_of_agent(const struct channel_table *t, const char *agent_id)
 {
     size_t count = 0;
-    mu_list_foreach (node, &t->channels) {
-        const struct channel *c = mu_list_entry(node, struct channel, node);
+    mu_list_each (const struct channel, c, &t->channels, node) {
         count += strcmp(c->agent_id.s, agent_id) == 0 ? 1 : 0;
     }
     return count;
@@ -322,8 +309,7 @@ int channel_table_add(struct channel_table *t,
 
 struct channel *channel_table_claim(struct channel_table *t, const char *secret)
 {
-    mu_list_foreach (node, &t->channels) {
-        struct channel *c = mu_list_entry(node, struct channel, node);
+    mu_list_each (struct channel, c, &t->channels, node) {
         /* Each secret is valid for one connection. */
         if (c->state == CHANNEL_AWAITED && strcmp(c->secret, secret) == 0) {
             move(c, CHANNEL_OPEN);
@@ -350,8 +336,7 @@ void channel_table_remove(struct channel_table *t, struct channel *c)
 
 uint64_t channel_table_deadline_ms(const struct channel_table *t)
 {
-    mu_list_foreach (node, &t->channels) {
-        const struct channel *c = mu_list_entry(node, struct channel, node);
+    mu_list_each (const struct channel, c, &t->channels, node) {
         if (c->state == CHANNEL_AWAITED) {
             /* All channels wait equally long, so the oldest channel has the earliest
              * deadline. */
@@ -363,8 +348,7 @@ uint64_t channel_table_deadline_ms(const struct channel_table *t)
 
 struct channel *channel_table_overdue(const struct channel_table *t, uint64_t now_ms)
 {
-    mu_list_foreach (node, &t->channels) {
-        struct channel *c = mu_list_entry(node, struct channel, node);
+    mu_list_each (struct channel, c, &t->channels, node) {
         if (c->state == CHANNEL_AWAITED && c->until_ms <= now_ms) {
             return c;
         }
@@ -374,8 +358,7 @@ struct channel *channel_table_overdue(const struct channel_table *t, uint64_t no
 
 struct channel *channel_table_of_link(const struct channel_table *t, uint64_t link)
 {
-    mu_list_foreach (node, &t->channels) {
-        struct channel *c = mu_list_entry(node, struct channel, node);
+    mu_list_each (struct channel, c, &t->channels, node) {
         /* The caller ends each channel that it gets, until none is left. */
         if (c->state != CHANNEL_ENDED && (link == 0 || c->link == link)) {
             return c;

@@ -12,6 +12,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/host_calls.h"
 #include "base/log_fields.h"
 #include "base/vec.h"
 #include "election/driver/candidate.h"
@@ -76,22 +77,15 @@ struct master_driver {
     /* The driver logs this step's event itself, so the machine's log lines become debug
      * lines. */
     bool is_event_logged;
-    int waits; /* parts of the stop that have not ended */
-    mu_cb stopped_cb;
-    void *stopped_arg;
+    struct countdown stop; /* parts of the stop that have not ended */
 };
 
 static void arm(struct master_driver *r);
 static void gave_up(struct master_driver *r);
 
-bool master_driver_may_act(const struct master_driver *r)
+struct candidate *master_driver_candidate(const struct master_driver *r)
 {
-    return candidate_may_act(r->candidate);
-}
-
-void master_driver_check_lease(struct master_driver *r)
-{
-    candidate_check_lease(r->candidate);
+    return r->candidate;
 }
 
 static void announce(const struct master_driver *r, enum mu_master_change change)
@@ -146,9 +140,8 @@ static void apply(struct master_driver *r, struct master_effect *fx)
         registry_store_recover(r->store, fx->epoch);
         break;
     case MASTER_FX_COMMIT: {
-        struct mu_buf key, value;
-        mu_buf_init(&key, 256);
-        mu_buf_init(&value, REGISTRY_STORE_ROOM);
+        MU_AUTO_BUF(key, 256);
+        MU_AUTO_BUF(value, REGISTRY_STORE_ROOM);
         master_record_key(&fx->record, &key);
         master_record_encode(&value, &fx->record);
         const struct mu_registry_op op = {
@@ -157,8 +150,6 @@ static void apply(struct master_driver *r, struct master_effect *fx)
             .value_len = value.len,
         };
         registry_store_commit(r->store, &op, 1, fx->token);
-        mu_buf_release(&key);
-        mu_buf_release(&value);
         break;
     }
     case MASTER_FX_ANSWER:
@@ -230,13 +221,9 @@ static void on_deadline(void *arg)
 
 static void arm(struct master_driver *r)
 {
-    r->host->timer_cancel(r->host, r->deadline);
-    r->deadline = NULL;
-    uint64_t at = master_deadline_ms(r->machine);
-    uint64_t t = r->host->now_ms(r->host);
-    if (at != MU_NEVER_MS && !candidate_is_stopping(r->candidate)) {
-        r->deadline = r->host->timer_start(r->host, at > t ? at - t : 0, on_deadline, r);
-    }
+    uint64_t at_ms = candidate_is_stopping(r->candidate) ? MU_NEVER_MS
+                                                         : master_deadline_ms(r->machine);
+    host_timer_at(r->host, &r->deadline, at_ms, on_deadline, r);
 }
 
 /* ---- frameworks in this process ---- */
@@ -364,8 +351,7 @@ static void redirect(const struct master_driver *r,
                      const char *scheme)
 {
     const struct mu_member *leader = candidate_leader(r->candidate);
-    struct mu_buf location;
-    mu_buf_init(&location, 32 * 1024);
+    MU_AUTO_BUF(location, 32 * 1024);
     /* The host name is an IP address with --no-hostname_lookup. */
     bool is_ip6 = strchr(leader->hostname, ':') != NULL;
     mu_buf_printf(&location, is_ip6 ? "%s//[%s]:%u%s" : "%s//%s:%u%s", scheme,
@@ -375,7 +361,6 @@ static void redirect(const struct master_driver *r,
     }
     const struct mu_http_header headers[] = {{"Location", mu_buf_str(&location)}};
     r->host->http_reply(x, 307, headers, 1, NULL, 0);
-    mu_buf_release(&location);
 }
 
 /* Return true if this master accepts agents and frameworks. Otherwise answer the request
@@ -396,14 +381,12 @@ static bool may_enter(const struct master_driver *r,
         }
         return false;
     }
-    struct mu_buf why;
-    mu_buf_init(&why, 4096);
+    MU_AUTO_BUF(why, 4096);
     explain_recovery(r, &why);
     bool may = why.len == 0;
     if (!may) {
         ask_again(r, x, unready != NULL ? unready : mu_buf_str(&why));
     }
-    mu_buf_release(&why);
     return may;
 }
 
@@ -445,14 +428,9 @@ static const struct link_server_events link_events = {gate, on_link_message,
 
 /* ---- struct mu_master, for the transports of plugins ---- */
 
-static struct master *machine_of(const struct mu_master *m)
-{
-    return ((const struct master_driver *)m->impl)->machine;
-}
-
 static bool table_may_act(const struct mu_master *m)
 {
-    return master_driver_may_act(m->impl);
+    return candidate_may_act(((const struct master_driver *)m->impl)->candidate);
 }
 
 static bool table_is_open(const struct mu_master *m)
@@ -486,21 +464,6 @@ static void table_closed(const struct mu_master *m, uint64_t link)
     on_link_closed(m->impl, link);
 }
 
-static bool table_find_framework(const struct mu_master *m,
-                                 const char *framework_id,
-                                 uint64_t *out_link,
-                                 const char **out_principal)
-{
-    return master_framework_contact(machine_of(m), framework_id, out_link, out_principal);
-}
-
-static int table_check_update(const struct mu_master *m,
-                              const struct mu_msg *msg,
-                              struct mu_error *err)
-{
-    return master_framework_check(machine_of(m), msg, err);
-}
-
 static void table_order(const struct mu_master *m,
                         const struct mu_order *order,
                         order_answer_cb cb,
@@ -519,28 +482,6 @@ static void table_want_news(const struct mu_master *m, bool is_wanted)
     MU_PRE(is_wanted || r->news_wanted > 0);
     r->news_wanted = is_wanted ? r->news_wanted + 1 : r->news_wanted - 1;
     master_listen(r->machine, r->news_wanted > 0);
-}
-
-static const struct master_settings *table_settings(const struct mu_master *m)
-{
-    return master_get_settings(machine_of(m));
-}
-
-static const struct mu_resources *table_offer_resources(const struct mu_master *m,
-                                                        const char *id)
-{
-    return master_offer_resources(machine_of(m), id);
-}
-
-static void table_operations(const struct mu_master *m, master_operation_cb cb, void *arg)
-{
-    master_operations_each(machine_of(m), cb, arg);
-}
-
-static void
-table_inverse_statuses(const struct mu_master *m, master_inverse_status_cb cb, void *arg)
-{
-    master_inverse_statuses(machine_of(m), cb, arg);
 }
 
 void master_driver_add(struct master_driver *r,
@@ -669,13 +610,6 @@ static void on_standing_by(void *arg, const char *why)
     step_already_logged(r, &ev);
 }
 
-void master_driver_abdicate(struct master_driver *r)
-{
-    if (candidate_leads(r->candidate)) {
-        candidate_abdicate(r->candidate, MU_INFO, "asked to give up leadership");
-    }
-}
-
 /* The machine has ended the leadership by itself. Withdraw, so that another master can
  * lead at once. This master may still have the problem that made it give up. */
 static void gave_up(struct master_driver *r)
@@ -722,6 +656,7 @@ struct master_driver *master_driver_create(const struct master_driver_config *cf
     r->links = link_server_create(cfg->host, &link_events, r);
     r->table = (struct mu_master){
         .impl = r,
+        .state = r->machine,
         .core = cfg->core,
         .self = cfg->self,
         .may_act = table_may_act,
@@ -730,14 +665,14 @@ struct master_driver *master_driver_create(const struct master_driver_config *cf
         .new_link = table_new_link,
         .message = table_message,
         .closed = table_closed,
-        .find_framework = table_find_framework,
-        .check_update = table_check_update,
+        .find_framework = master_framework_contact,
+        .check_update = master_framework_check,
         .order = table_order,
         .want_news = table_want_news,
-        .settings = table_settings,
-        .offer_resources = table_offer_resources,
-        .operations = table_operations,
-        .inverse_statuses = table_inverse_statuses,
+        .settings = master_get_settings,
+        .offer_resources = master_offer_resources,
+        .operations = master_operations_each,
+        .inverse_statuses = master_inverse_statuses,
     };
     const struct channels_config channels = {cfg->host, cfg->http, r->machine, r->links};
     r->channels = channels_create(&channels);
@@ -779,35 +714,23 @@ int master_driver_start(struct master_driver *r, struct mu_error *err)
 void master_driver_resign(struct master_driver *r)
 {
     candidate_resign(r->candidate);
-    r->host->timer_cancel(r->host, r->deadline);
-    r->host->timer_cancel(r->host, r->turn);
-    r->deadline = r->turn = NULL;
-}
-
-static void on_part_stopped(void *arg)
-{
-    struct master_driver *r = arg;
-    r->waits--;
-    if (r->waits == 0) {
-        r->stopped_cb(r->stopped_arg);
-    }
+    host_timer_stop(r->host, &r->deadline);
+    host_timer_stop(r->host, &r->turn);
 }
 
 void master_driver_stop(struct master_driver *r, mu_cb cb, void *arg)
 {
     master_driver_resign(r);
-    r->stopped_cb = cb;
-    r->stopped_arg = arg;
-    r->waits = 2;
+    r->stop = (struct countdown){2, cb, arg};
     for (size_t i = 0; i < r->transports.count; i++) {
         const struct transport *t = &r->transports.v[i];
         if (t->ops->stop != NULL) {
-            r->waits++;
-            t->ops->stop(t->arg, on_part_stopped, r);
+            r->stop.left++;
+            t->ops->stop(t->arg, countdown_step, &r->stop);
         }
     }
-    candidate_stop(r->candidate, on_part_stopped, r);
-    registry_store_stop(r->store, on_part_stopped, r);
+    candidate_stop(r->candidate, countdown_step, &r->stop);
+    registry_store_stop(r->store, countdown_step, &r->stop);
 }
 
 void master_driver_destroy(struct master_driver *r)
@@ -844,7 +767,7 @@ int master_driver_agent_connect(struct master_driver *r,
                                 struct mu_stream **out,
                                 struct mu_error *err)
 {
-    if (!master_driver_may_act(r)) {
+    if (!candidate_may_act(r->candidate)) {
         return mu_fail(err, MU_E_NOT_LEADER, "this master does not lead");
     }
     return channels_connect(r->channels, agent_id, events, arg, out, err);
@@ -854,8 +777,9 @@ int master_driver_query(
     struct master_driver *r, uint32_t type, const char *key, mu_row_cb cb, void *arg)
 {
     if (type == MU_Q_USAGE) {
-        return master_driver_may_act(r) ? usage_reports_query(r->usage, key, cb, arg)
-                                        : MU_E_NOT_LEADER;
+        return candidate_may_act(r->candidate)
+                   ? usage_reports_query(r->usage, key, cb, arg)
+                   : MU_E_NOT_LEADER;
     }
     if (type == MU_Q_VOLUMES || type == MU_Q_RETENTION) {
         return volume_views_query(&r->volumes, r->machine, type, key, cb, arg);
@@ -873,9 +797,7 @@ const struct master *master_driver_machine(const struct master_driver *r)
     return r->machine;
 }
 
-void master_driver_metrics(struct master_driver *r,
-                           void (*cb)(void *arg, const char *name, double value),
-                           void *arg)
+void master_driver_metrics(struct master_driver *r, mu_metric_cb cb, void *arg)
 {
     master_metrics(r->machine, cb, arg);
     cb(arg, "master/agent_channels", (double)channels_count(r->channels));

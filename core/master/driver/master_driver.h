@@ -57,13 +57,8 @@ struct own_link *master_driver_add_own(struct master_driver *r,
 void own_link_send(struct own_link *l, const struct mu_msg *msg);
 
 int master_driver_start(struct master_driver *r, struct mu_error *err);
-/* Step down at once if the lease is over. Call this before a request is answered, so that
- * a master whose lease is over answers as a standby. Never call it inside a step. */
-void master_driver_check_lease(struct master_driver *r);
-/* True if this master certainly leads at this moment. */
-bool master_driver_may_act(const struct master_driver *r);
-/* Give up the leadership, then stand for election again. */
-void master_driver_abdicate(struct master_driver *r);
+/* This master in the election. The driver owns it. */
+struct candidate *master_driver_candidate(const struct master_driver *r);
 /* Tell the transports that the credentials or rules have changed. arg is the driver. */
 void master_driver_access_changed(void *arg);
 /* Stop serving, and ask the election to remove this master. This begins a stop, so that
@@ -86,9 +81,7 @@ int master_driver_query(
 struct registry_store *master_driver_store(const struct master_driver *r);
 /* The machine, for reading. */
 const struct master *master_driver_machine(const struct master_driver *r);
-void master_driver_metrics(struct master_driver *r,
-                           void (*cb)(void *arg, const char *name, double value),
-                           void *arg);
+void master_driver_metrics(struct master_driver *r, mu_metric_cb cb, void *arg);
 /* Append the reason why a load balancer should not send requests here. Append nothing if
  * this master leads and has loaded the registry, or if it is a standby that knows the
  * leader. */

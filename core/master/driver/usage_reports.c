@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/host_calls.h"
 #include "base/map.h"
 #include "link/link_server.h"
 #include "master/machine/master.h"
@@ -48,8 +49,7 @@ static void forget(struct usage_reports *u, const char *agent_id)
 
 void usage_reports_clear(struct usage_reports *u)
 {
-    u->cfg.host->timer_cancel(u->cfg.host, u->timer);
-    u->timer = NULL;
+    host_timer_stop(u->cfg.host, &u->timer);
     /* The next query must send WANT_USAGE to the agents at once. */
     u->repeat_ms = 0;
     mu_map_foreach_safe (e, &u->reports) {

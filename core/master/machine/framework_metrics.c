@@ -58,7 +58,7 @@ static const struct type_name operations[] = {
 };
 
 struct report {
-    void (*cb)(void *arg, const char *name, double value);
+    mu_metric_cb cb;
     void *arg;
     size_t count;                        /* names so far */
     char name[3 * NAME_MAX_BYTES + 100]; /* a framework, its id and a role */
@@ -175,9 +175,7 @@ static void put_principals(struct report *r, const struct leadership *l)
     }
 }
 
-void master_framework_metrics(const struct master *m,
-                              void (*cb)(void *arg, const char *name, double value),
-                              void *arg)
+void master_framework_metrics(const struct master *m, mu_metric_cb cb, void *arg)
 {
     const struct leadership *l = m->leadership;
     struct report r = {.cb = cb, .arg = arg};

@@ -11,8 +11,6 @@
 #define FRAMEWORK_METRICS_MAX 100000u
 
 /* Call cb for each metric. The cost does not depend on the number of tasks. */
-void master_framework_metrics(const struct master *m,
-                              void (*cb)(void *arg, const char *name, double value),
-                              void *arg);
+void master_framework_metrics(const struct master *m, mu_metric_cb cb, void *arg);
 
 #endif

@@ -73,13 +73,10 @@ static int check_sums(const struct master_agent *a, struct mu_error *err)
                (!t->is_booked || can_add(&used, &info->resources) || a->is_irregular);
         mu_task_info_unref(info);
     }
-    mu_list_foreach (node, &a->executors) {
-        const struct master_executor *e =
-            mu_list_entry(node, struct master_executor, on_agent);
+    mu_list_each (const struct master_executor, e, &a->executors, on_agent) {
         sums = sums && (can_add(&used, &e->info->resources) || a->is_irregular);
     }
-    mu_list_foreach (node, &a->offers) {
-        const struct master_offer *o = mu_list_entry(node, struct master_offer, on_agent);
+    mu_list_each (const struct master_offer, o, &a->offers, on_agent) {
         sums = sums && can_add(&offered, &o->resources);
     }
     int status = 0;
@@ -133,9 +130,7 @@ static bool is_waited_for(const struct master *m, const struct master_agent *a)
  * has exited still has a task. */
 static int check_executors(const struct master_agent *a, struct mu_error *err)
 {
-    mu_list_foreach (node, &a->executors) {
-        const struct master_executor *e =
-            mu_list_entry(node, struct master_executor, on_agent);
+    mu_list_each (const struct master_executor, e, &a->executors, on_agent) {
         bool is_here = a->state != AGENT_UNREACHABLE && a->state != AGENT_GONE;
         if (!is_here || e->seat == NULL ||
             (e->has_exited && !master_executor_is_used(e))) {
@@ -194,9 +189,7 @@ static int check_framework(const struct master *m,
             quantities_add(&used, &m->leadership->names, &t->model->info->resources, 1);
         }
     }
-    mu_list_foreach (node, &f->executors) {
-        const struct master_executor *e =
-            mu_list_entry(node, struct master_executor, of_framework);
+    mu_list_each (const struct master_executor, e, &f->executors, of_framework) {
         quantities_add(&used, &m->leadership->names, &e->info->resources, 1);
     }
     bool same = quantities_equal(&used, &f->used);

@@ -271,8 +271,6 @@ int master_framework_check(const struct master *m,
                            const struct mu_msg *msg,
                            struct mu_error *err);
 /* Call cb once for each metric. The names are those of Mesos: "master/tasks_running". */
-void master_metrics(const struct master *m,
-                    void (*cb)(void *arg, const char *name, double value),
-                    void *arg);
+void master_metrics(const struct master *m, mu_metric_cb cb, void *arg);
 
 #endif

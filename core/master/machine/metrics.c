@@ -23,7 +23,7 @@
 #define ROLE_METRICS_MAX 10000u
 
 struct role_out {
-    void (*cb)(void *arg, const char *name, double value);
+    mu_metric_cb cb;
     void *arg;
     const struct allocator *al;
 };
@@ -80,17 +80,14 @@ static void put_quota(const struct role_out *o, const struct alloc_role *role)
 }
 
 /* Call cb for each metric. This iterates once over all roles. */
-static void master_role_metrics(const struct master *m,
-                                void (*cb)(void *arg, const char *name, double value),
-                                void *arg)
+static void master_role_metrics(const struct master *m, mu_metric_cb cb, void *arg)
 {
     if (m->leadership == NULL) {
         return;
     }
     const struct role_out o = {cb, arg, &m->leadership->allocator};
     size_t count = 0;
-    mu_list_foreach (node, &o.al->roles) {
-        const struct alloc_role *role = mu_list_entry(node, struct alloc_role, all);
+    mu_list_each (const struct alloc_role, role, &o.al->roles, all) {
         /* The root has no name. */
         if (role->name != NULL && count++ < ROLE_METRICS_MAX) {
             put_share(&o, role);
@@ -104,7 +101,7 @@ static void master_role_metrics(const struct master *m,
 
 /* The receiver of the metrics. */
 struct out {
-    void (*cb)(void *arg, const char *name, double value);
+    mu_metric_cb cb;
     void *arg;
 };
 
@@ -362,9 +359,7 @@ static void put_registry(const struct master *m, const struct out *o)
     samples_report(&m->stores, "registrar/state_store_ms", o->cb, o->arg);
 }
 
-void master_metrics(const struct master *m,
-                    void (*cb)(void *arg, const char *name, double value),
-                    void *arg)
+void master_metrics(const struct master *m, mu_metric_cb cb, void *arg)
 {
     const struct out o = {cb, arg};
     static const uint32_t none[AGENT_STATES] = {0};

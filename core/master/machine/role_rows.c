@@ -14,9 +14,7 @@
 static void add_framework(struct role_sums *s, const struct master_framework *f)
 {
     role_sums_add_framework(s, &f->alloc);
-    mu_list_foreach (node, &f->offers) {
-        const struct master_offer *o =
-            mu_list_entry(node, struct master_offer, of_framework);
+    mu_list_each (const struct master_offer, o, &f->offers, of_framework) {
         role_sums_add_offer(s, allocator_seat_role(o->seat), &o->resources);
     }
 }

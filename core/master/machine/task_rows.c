@@ -191,8 +191,7 @@ static void show_history(const struct master_task_reader *r,
                          const struct master_framework *f,
                          struct rows *rows)
 {
-    mu_list_foreach (node, &f->completed) {
-        const struct master_task *t = mu_list_entry(node, struct master_task, by_age);
+    mu_list_each (const struct master_task, t, &f->completed, by_age) {
         if (!was_shown(r, t)) {
             show(rows, t);
         }

@@ -5,6 +5,7 @@
  * all rows. Agents that have not come back since the failover have registered_ms 0, and
  * their row says what the master waits for. Unreachable agents have no row and are only
  * counted. */
+#include "base/alloc.h"
 #include "domain/resource_forms.h"
 #include "master/machine/agents/failover_progress.h"
 #include "master/machine/frameworks/former.h"
@@ -118,8 +119,7 @@ static void waiting_text(const struct master *m, struct mu_buf *out)
 
 static int query_master(const struct master *m, mu_row_cb cb, void *arg)
 {
-    struct mu_buf waiting;
-    mu_buf_init(&waiting, WAITING_MAX);
+    MU_AUTO_BUF(waiting, WAITING_MAX);
     waiting_text(m, &waiting);
     struct mu_master_row row = {
         .id = m->cfg.id.s,
@@ -144,7 +144,6 @@ static int query_master(const struct master *m, mu_row_cb cb, void *arg)
         row.agents_unreachable = in[AGENT_UNREACHABLE];
     }
     cb(arg, &row);
-    mu_buf_release(&waiting);
     return 1;
 }
 
@@ -196,8 +195,7 @@ static bool is_unreachable(const struct master_agent *a)
 static void agent_row(const struct master_agent *a, mu_row_cb cb, void *arg)
 {
     struct mu_resources total = {0}, used = {0}, offered = {0};
-    struct mu_buf waiting;
-    mu_buf_init(&waiting, WAITING_MAX);
+    MU_AUTO_BUF(waiting, WAITING_MAX);
     const struct mu_agent_row row = {
         .id = a->info.id.s,
         .hostname = a->info.hostname,
@@ -227,7 +225,6 @@ static void agent_row(const struct master_agent *a, mu_row_cb cb, void *arg)
         .unreachable_ms = is_unreachable(a) ? a->since_ms : 0,
     };
     cb(arg, &row);
-    mu_buf_release(&waiting);
     mu_resources_release(&total);
     mu_resources_release(&used);
     mu_resources_release(&offered);
@@ -411,9 +408,7 @@ static int offer_rows(const struct sink *s, const struct master_framework *f)
 {
     struct mu_resources shown = {0};
     int count = 0;
-    mu_list_foreach (node, &f->offers) {
-        const struct master_offer *o =
-            mu_list_entry(node, struct master_offer, of_framework);
+    mu_list_each (const struct master_offer, o, &f->offers, of_framework) {
         const struct mu_offer_row row = {.id = o->id.s,
                                          .agent_id = o->agent->info.id.s,
                                          .framework_id = f->info.id.s,
@@ -430,9 +425,7 @@ static int offer_rows(const struct sink *s, const struct master_framework *f)
 static int executor_rows(const struct sink *s, const struct master_framework *f)
 {
     int count = 0;
-    mu_list_foreach (node, &f->executors) {
-        const struct master_executor *e =
-            mu_list_entry(node, struct master_executor, of_framework);
+    mu_list_each (const struct master_executor, e, &f->executors, of_framework) {
         const struct mu_executor_row row = {.info = e->info,
                                             .agent_id = e->agent->info.id.s,
                                             .role = allocator_seat_role(e->seat)};

@@ -13,6 +13,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/host_calls.h"
 #include "base/list.h"
 #include "base/log_fields.h"
 #include "base/map.h"
@@ -194,8 +195,7 @@ static void reply_effect(struct scheduler_driver *r, const struct scheduler_effe
 static void publish(struct scheduler_driver *r, const struct mu_event *ev)
 {
     r->publishing++;
-    mu_list_foreach (node, &r->watches) {
-        struct mu_watch *w = mu_list_entry(node, struct mu_watch, node);
+    mu_list_each (struct mu_watch, w, &r->watches, node) {
         /* A callback may end any watch, including its own watch. */
         if (w->cb != NULL && ev->type < w->event_count) {
             w->cb(w->arg, ev);
@@ -207,8 +207,7 @@ static void publish(struct scheduler_driver *r, const struct mu_event *ev)
         return;
     }
     /* Free the watches that ended during the callbacks. */
-    mu_list_foreach_safe (node, &r->watches) {
-        struct mu_watch *w = mu_list_entry(node, struct mu_watch, node);
+    mu_list_each_safe (struct mu_watch, w, &r->watches, node) {
         if (w->cb == NULL) {
             mu_list_remove(&w->node);
             free(w);
@@ -278,8 +277,7 @@ static void on_deadline(void *arg)
 
 static void arm(struct scheduler_driver *r)
 {
-    r->host->timer_cancel(r->host, r->deadline);
-    r->deadline = NULL;
+    host_timer_stop(r->host, &r->deadline);
     uint64_t at = scheduler_deadline_ms(r->machine);
     uint64_t t = r->host->now_ms(r->host);
     if (at != MU_NEVER_MS && !r->stopping) {
@@ -614,9 +612,7 @@ static void unwatch(struct mu_watch *w)
     free(w);
 }
 
-void scheduler_driver_metrics(void *instance,
-                              void (*cb)(void *arg, const char *name, double value),
-                              void *arg)
+void scheduler_driver_metrics(void *instance, mu_metric_cb cb, void *arg)
 {
     struct scheduler_driver *r = instance;
     scheduler_metrics(r->machine, cb, arg);

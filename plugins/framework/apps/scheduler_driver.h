@@ -35,9 +35,7 @@ void scheduler_driver_committed(void *instance,
                                 int status,
                                 const char *text);
 void scheduler_driver_fenced(void *instance);
-void scheduler_driver_metrics(void *instance,
-                              void (*cb)(void *arg, const char *name, double value),
-                              void *arg);
+void scheduler_driver_metrics(void *instance, mu_metric_cb cb, void *arg);
 void scheduler_driver_stop(void *instance, mu_cb cb, void *arg);
 void scheduler_driver_destroy(void *instance);
 extern const struct mu_app_calls scheduler_driver_calls;

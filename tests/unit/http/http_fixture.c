@@ -203,8 +203,8 @@ struct fx *fx_open(const struct http_server_config *cfg)
     route(f, "GET", "/bounded", on_bounded);
     route(f, "GET", "/big", on_big);
     struct mu_error err;
-    if (http_server_listen_tls(f->server, "test", "127.0.0.1", 0, test_tls(), &f->port,
-                               &err) < 0) {
+    if (http_server_listen(f->server, "test", "127.0.0.1", 0, test_tls(), &f->port,
+                           &err) < 0) {
         fail_msg("%s", err.text);
     }
     return f;

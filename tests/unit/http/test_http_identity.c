@@ -91,8 +91,8 @@ static int setup(void **state)
     assert_int_equal(tls_context_create(&settings, &t.context, &t.err), 0);
     t.th = test_host_open();
     const struct mu_host *h = t.th->host;
-    assert_int_equal(http_server_listen_tls(t.th->http, "master", "127.0.0.1", 0,
-                                            t.context, &port, &t.err),
+    assert_int_equal(http_server_listen(t.th->http, "master", "127.0.0.1", 0, t.context,
+                                        &port, &t.err),
                      0);
     (void)snprintf(t.url, sizeof(t.url), "https://127.0.0.1:%u/x", port);
     (void)snprintf(t.plain_url, sizeof(t.plain_url), "http://127.0.0.1:%u/x",

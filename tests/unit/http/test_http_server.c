@@ -573,9 +573,9 @@ static void listeners_have_routes_of_their_own(void **state)
     (void)state;
     struct fx *f = fx_open(NULL);
     uint16_t other;
-    assert_int_equal(http_server_listen_tls(f->server, "other", "127.0.0.1", 0,
-                                            test_tls(), &other, NULL),
-                     0);
+    assert_int_equal(
+        http_server_listen(f->server, "other", "127.0.0.1", 0, test_tls(), &other, NULL),
+        0);
     assert_int_equal(
         http_server_route(f->server, "other", "GET", "/who", on_who, NULL, NULL), 0);
     assert_int_equal(fx_status_of(f, "GET /who HTTP/1.1\r\n" HOST "\r\n"), 404);
@@ -599,11 +599,11 @@ static void the_error_of_a_failed_listen_names_the_address(void **state)
              "another port)",
              f->port);
     assert_int_equal(
-        http_server_listen(f->server, "test", "127.0.0.1", f->port, NULL, &err),
+        http_server_listen(f->server, "test", "127.0.0.1", f->port, NULL, NULL, &err),
         -EADDRINUSE);
     assert_string_equal(err.text, want);
-    assert_int_equal(http_server_listen(f->server, "test", "nowhere", 1, NULL, &err),
-                     -EINVAL);
+    assert_int_equal(
+        http_server_listen(f->server, "test", "nowhere", 1, NULL, NULL, &err), -EINVAL);
     assert_true(strstr(err.text, "nowhere:1") != NULL);
     fx_close(f);
 }

@@ -33,8 +33,8 @@ open_secure(struct secure *s, const struct http_server_config *cfg, bool allow_p
     certs_remove_dir(dir);
     s->f = fx_open(cfg);
     s->plain_port = s->f->port;
-    assert_int_equal(http_server_listen_tls(s->f->server, "test", "127.0.0.1", 0,
-                                            s->context, &s->f->port, &err),
+    assert_int_equal(http_server_listen(s->f->server, "test", "127.0.0.1", 0, s->context,
+                                        &s->f->port, &err),
                      0);
 }
 

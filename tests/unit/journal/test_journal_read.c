@@ -76,7 +76,7 @@ static int look(const struct fixture *f,
     uint8_t *old = kit_read_file(f->path, &before_len);
     assert_int_equal(stat(f->path, &before), 0);
     *s = (struct seen){.records = {0}};
-    int rc = journal_read(f->path, on_record, s, r, err);
+    int rc = journal_read(NULL, f->path, on_record, s, r, err);
     assert_int_equal(stat(f->path, &after), 0);
     uint8_t *now = kit_read_file(f->path, &len);
     assert_int_equal(len, before_len);
@@ -200,7 +200,7 @@ static void open_while_looking(void *arg, uint64_t offset, const void *data, siz
                                                &s.records, &j, NULL),
                      -EWOULDBLOCK);
     assert_int_equal(s.records.count, 0);
-    assert_int_equal(journal_read(f->path, on_record, &s, &r, NULL), 0);
+    assert_int_equal(journal_read(NULL, f->path, on_record, &s, &r, NULL), 0);
     assert_int_equal(s.records.count, 3);
     records_release(&s.records);
 }
@@ -209,7 +209,7 @@ static void a_reader_locks_out_writers_but_not_other_readers(void **state)
 {
     struct fixture *f = *state;
     struct mu_journal_report r;
-    assert_int_equal(journal_read(f->path, open_while_looking, f, &r, NULL), 0);
+    assert_int_equal(journal_read(NULL, f->path, open_while_looking, f, &r, NULL), 0);
 }
 
 static void
@@ -219,13 +219,14 @@ reading_a_directory_pipe_or_missing_file_fails_and_creates_nothing(void **state)
     struct mu_journal_report r;
     struct mu_error err;
     struct seen s = {.records = {0}};
-    assert_int_equal(journal_read(f->th->work_dir, on_record, &s, &r, &err),
+    assert_int_equal(journal_read(NULL, f->th->work_dir, on_record, &s, &r, &err),
                      MU_E_INVALID);
     mu_auto_free char *pipe_path = mu_xasprintf("%s/pipe", f->th->work_dir);
     assert_int_equal(mkfifo(pipe_path, 0600), 0);
-    assert_int_equal(journal_read(pipe_path, on_record, &s, &r, &err), MU_E_INVALID);
+    assert_int_equal(journal_read(NULL, pipe_path, on_record, &s, &r, &err),
+                     MU_E_INVALID);
     mu_auto_free char *none = mu_xasprintf("%s/none", f->th->work_dir);
-    assert_int_equal(journal_read(none, on_record, &s, &r, &err), -ENOENT);
+    assert_int_equal(journal_read(NULL, none, on_record, &s, &r, &err), -ENOENT);
     assert_non_null(strstr(err.text, none));
     assert_int_equal(access(none, F_OK), -1);
 }

@@ -122,7 +122,7 @@ static uint16_t serve(struct fixture *x, const char *listener, const char *ip)
         host->http_route(host, listener, "GET", "/moved", on_moved, x, &err) < 0 ||
         host->http_route(host, listener, "GET", "/slow", on_slow, x, &err) < 0 ||
         host->http_route(host, listener, "GET", "/stuck", on_stuck, x, &err) < 0 ||
-        http_server_listen(x->th->http, listener, ip, 0, &port, &err) < 0) {
+        http_server_listen(x->th->http, listener, ip, 0, NULL, &port, &err) < 0) {
         fail_msg("%s", err.text);
     }
     return port;

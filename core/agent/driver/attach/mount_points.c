@@ -39,13 +39,11 @@ static char *base_of(const char *work_dir)
 
 char *mount_point_of(const char *work_dir, const struct mu_external_volume *v)
 {
-    struct mu_buf name;
-    mu_buf_init(&name, SIZE_MAX);
+    MU_AUTO_BUF(name, SIZE_MAX);
     put_name(&name, v->provider, false);
     (void)mu_buf_puts(&name, ".");
     put_name(&name, v->name, true);
     char *path = mu_xasprintf("%s/attached/%s", work_dir, mu_buf_str(&name));
-    mu_buf_release(&name);
     return path;
 }
 

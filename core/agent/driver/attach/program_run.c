@@ -9,6 +9,7 @@
 #include <uv.h>
 
 #include "base/alloc.h"
+#include "base/host_calls.h"
 
 #define HANDLES 3
 #define PIECE 4096u
@@ -53,8 +54,7 @@ static void close_all(struct program_run *r)
 {
     uv_handle_t *const handles[HANDLES] = {(uv_handle_t *)&r->process,
                                            (uv_handle_t *)&r->in, (uv_handle_t *)&r->out};
-    r->host->timer_cancel(r->host, r->limit);
-    r->limit = NULL;
+    host_timer_stop(r->host, &r->limit);
     for (int i = 0; i < HANDLES; i++) {
         if (!uv_is_closing(handles[i])) {
             uv_close(handles[i], on_closed);

@@ -8,6 +8,7 @@
 
 #include "agent/driver/disk/kept_store.h"
 #include "base/alloc.h"
+#include "base/host_calls.h"
 #include "base/omap.h"
 #include "base/vec.h"
 #include "codec/kept_json.h"
@@ -136,9 +137,8 @@ static void report(struct keeper *k)
             MU_VEC_PUSH(&all, e->volume);
         }
     }
-    struct mu_buf text;
+    MU_AUTO_BUF(text, KEPT_REPORT_MAX);
     struct mu_jw w;
-    mu_buf_init(&text, KEPT_REPORT_MAX);
     mu_jw_init(&w, &text);
     kept_report_encode(&w, &all);
     struct mu_msg msg;
@@ -147,7 +147,6 @@ static void report(struct keeper *k)
     mu_msg_set_data(&msg, mu_buf_str(&text), text.len);
     link_client_send(k->client, k->link, &msg);
     mu_msg_release(&msg);
-    mu_buf_release(&text);
     MU_VEC_RELEASE(&all);
 }
 
@@ -384,9 +383,7 @@ int keeper_query(const struct keeper *k, const char *id, mu_row_cb cb, void *arg
     return count;
 }
 
-void keeper_metrics(const struct keeper *k,
-                    void (*cb)(void *arg, const char *name, double value),
-                    void *arg)
+void keeper_metrics(const struct keeper *k, mu_metric_cb cb, void *arg)
 {
     size_t count = 0;
     mu_omap_foreach (n, &k->entries) {
@@ -422,8 +419,7 @@ void keeper_start(struct keeper *k)
 void keeper_stop(struct keeper *k)
 {
     atomic_store(&k->is_stopped, true);
-    k->host->timer_cancel(k->host, k->timer);
-    k->timer = NULL;
+    host_timer_stop(k->host, &k->timer);
 }
 
 void keeper_destroy(struct keeper *k)

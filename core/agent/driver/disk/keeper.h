@@ -31,9 +31,7 @@ void keeper_on_message(struct keeper *k, uint64_t link, const struct mu_msg *msg
 int keeper_query(const struct keeper *k, const char *id, mu_row_cb cb, void *arg);
 /* See kept_delete() in <muster/kind/api.h>. */
 MU_NODISCARD int keeper_delete(struct keeper *k, const char *id, struct mu_error *err);
-void keeper_metrics(const struct keeper *k,
-                    void (*cb)(void *arg, const char *name, double value),
-                    void *arg);
+void keeper_metrics(const struct keeper *k, mu_metric_cb cb, void *arg);
 /* Make a running removal end soon. The next start of the agent continues it. */
 void keeper_stop(struct keeper *k);
 /* Call this after the host has stopped, because a worker may run until then. */

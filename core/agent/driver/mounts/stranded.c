@@ -298,8 +298,7 @@ void stranded_survey(struct stranded *s)
     mu_map_foreach (e, &s->sandboxes) {
         suspect_forgotten(s, e->key);
     }
-    struct mu_buf text;
-    mu_buf_init(&text, FILE_MAX);
+    MU_AUTO_BUF(text, FILE_MAX);
     mu_map_foreach_safe (e, &s->suspects) {
         mu_auto_free char *dir = mu_xasprintf("%s/%s", s->work_dir, e->key);
         struct stat st;
@@ -320,7 +319,6 @@ void stranded_survey(struct stranded *s)
         s->host->log(s->host, MU_WARN, "the list of sandboxes with data cannot be stored",
                      "error=%s", err.text);
     }
-    mu_buf_release(&text);
 }
 
 /* ---- life ---- */

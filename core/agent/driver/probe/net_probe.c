@@ -243,8 +243,7 @@ static void write_path(struct mu_buf *out, const char *path)
 
 static void set_url(struct net_probe *p, const struct mu_probe *what)
 {
-    struct mu_buf url;
-    mu_buf_init(&url, URL_MAX);
+    MU_AUTO_BUF(url, URL_MAX);
     bool is_ipv6 = strchr(what->address, ':') != NULL;
     (void)mu_buf_printf(
         &url, "%s://%s%s%s:%u", what->protocol == MU_CHECK_HTTPS ? "https" : "http",
@@ -255,7 +254,6 @@ static void set_url(struct net_probe *p, const struct mu_probe *what)
     /* If the URL is too long or invalid, the attempt fails at once with libcurl's
      * message. */
     SET(p, CURLOPT_URL, mu_buf_ok(&url) ? mu_buf_str(&url) : "");
-    mu_buf_release(&url);
 }
 
 static void set_tls(struct net_probe *p)

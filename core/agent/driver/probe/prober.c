@@ -481,8 +481,7 @@ static void cancel(struct attempt *a)
 
 void prober_cancel(struct prober *p, uint64_t token)
 {
-    mu_list_foreach (node, &p->running) {
-        struct attempt *a = mu_list_entry(node, struct attempt, link);
+    mu_list_each (struct attempt, a, &p->running, link) {
         if (a->what.token == token && !a->is_cancelled) {
             cancel(a);
             /* A waiting attempt may now start in place of the cancelled attempt. */
@@ -491,8 +490,7 @@ void prober_cancel(struct prober *p, uint64_t token)
         }
     }
     /* An attempt that waits has started nothing, so it can be freed at once. */
-    mu_list_foreach (node, &p->waiting) {
-        struct attempt *a = mu_list_entry(node, struct attempt, link);
+    mu_list_each (struct attempt, a, &p->waiting, link) {
         if (a->what.token == token) {
             attempt_free(a);
             p->waiting_count--;

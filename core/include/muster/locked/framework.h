@@ -111,9 +111,7 @@ struct mu_framework_ops {
     bool (*check_flags)(const struct mu_flags *values, struct mu_buf *errors);
     /* Append the reason why /health should fail, if there is one. */
     void (*unwell)(void *instance, struct mu_buf *out);
-    void (*metrics)(void *instance,
-                    void (*cb)(void *arg, const char *name, double value),
-                    void *arg);
+    void (*metrics)(void *instance, mu_metric_cb cb, void *arg);
     /* At most one framework of a process has these. */
     const struct mu_app_calls *apps;
     /* A table of the framework's own type, for its locked api plugin: see framework() in

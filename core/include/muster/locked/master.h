@@ -16,6 +16,7 @@
 #include "domain/message.h"
 #include "domain/operator/order.h"
 
+struct master;
 struct mu_locked_core; /* <muster/locked/api.h> */
 
 /* The settings that operators have chosen for the whole cluster. */
@@ -71,6 +72,7 @@ typedef void (*order_answer_cb)(void *arg, int status, const char *text);
  * borrowed, and valid until the next step. */
 struct mu_master {
     void *impl;
+    const struct master *state; /* for the functions that only read */
     const struct mu_locked_core *core;
     const struct mu_member *self;
 
@@ -91,13 +93,13 @@ struct mu_master {
     void (*closed)(const struct mu_master *m, uint64_t link);
     /* Returns false if there is no such framework. *out_link is 0 if its scheduler is not
      * connected. *out_principal is NULL if it has none. */
-    bool (*find_framework)(const struct mu_master *m,
+    bool (*find_framework)(const struct master *m,
                            const char *framework_id,
                            uint64_t *out_link,
                            const char **out_principal);
     /* Check an UPDATE_FRAMEWORK before it is passed to message(). On MU_E_INVALID or
      * -EACCES, err has the text for the framework. */
-    int (*check_update)(const struct mu_master *m,
+    int (*check_update)(const struct master *m,
                         const struct mu_msg *msg,
                         struct mu_error *err);
 
@@ -111,14 +113,14 @@ struct mu_master {
      * the master makes them only while some transport wants them. */
     void (*want_news)(const struct mu_master *m, bool is_wanted);
     /* NULL: this master does not lead. */
-    const struct master_settings *(*settings)(const struct mu_master *m);
+    const struct master_settings *(*settings)(const struct master *m);
     /* The resources of an offer with the details of their reservations and volumes, which
      * MU_Q_OFFERS leaves out. NULL: there is no such offer. */
-    const struct mu_resources *(*offer_resources)(const struct mu_master *m,
+    const struct mu_resources *(*offer_resources)(const struct master *m,
                                                   const char *offer_id);
     /* Call cb for each operation whose end its framework has not acknowledged. */
-    void (*operations)(const struct mu_master *m, master_operation_cb cb, void *arg);
-    void (*inverse_statuses)(const struct mu_master *m,
+    void (*operations)(const struct master *m, master_operation_cb cb, void *arg);
+    void (*inverse_statuses)(const struct master *m,
                              master_inverse_status_cb cb,
                              void *arg);
 };
@@ -152,9 +154,7 @@ struct mu_framework_transport {
      * has failed, or was left out because an earlier part has failed. */
     void (*stop)(void *t, mu_cb cb, void *arg);
     void (*news)(void *t, const struct master_news *news);
-    void (*metrics)(void *t,
-                    void (*cb)(void *arg, const char *name, double value),
-                    void *arg);
+    void (*metrics)(void *t, mu_metric_cb cb, void *arg);
 };
 
 /* How a scheduler speaks to a master in another process. It posts each call in JSON, and

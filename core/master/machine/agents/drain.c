@@ -176,8 +176,7 @@ static void empty(struct master *m, struct master_agent *a)
 {
     bool is_draining = a->drain.state == MU_DRAINING;
     bool is_late = watch_deadline(m, a);
-    mu_list_foreach (node, &a->tasks) {
-        struct master_task *t = mu_list_entry(node, struct master_task, on_agent);
+    mu_list_each (struct master_task, t, &a->tasks, on_agent) {
         struct master_framework *f = master_scheduler_of(t->framework);
         if (mu_task_state_is_terminal(t->state) || t->is_unreachable ||
             t->framework->state == FRAMEWORK_TERMINATING) {
@@ -193,8 +192,7 @@ static void empty(struct master *m, struct master_agent *a)
             end_late_task(m, t);
         }
     }
-    mu_list_foreach (node, &a->executors) {
-        struct master_executor *e = mu_list_entry(node, struct master_executor, on_agent);
+    mu_list_each (struct master_executor, e, &a->executors, on_agent) {
         if (e->framework->state == FRAMEWORK_TERMINATING) {
             continue;
         }
@@ -210,8 +208,7 @@ static void empty(struct master *m, struct master_agent *a)
 /* Frameworks that have left the agent need not answer any more. */
 static void rescind_unwanted(struct master *m, struct master_agent *a)
 {
-    mu_list_foreach (node, &a->inverse) {
-        struct master_inverse *i = mu_list_entry(node, struct master_inverse, on_agent);
+    mu_list_each (struct master_inverse, i, &a->inverse, on_agent) {
         if (!i->is_wanted) {
             master_inverse_rescind(m, i);
         }

@@ -70,8 +70,7 @@ void master_on_gone_committed(struct master *m, struct master_agent *a)
     master_old_records_add(m, a);
     master_count(m, COUNT_REMOVALS);
     master_count(m, COUNT_REMOVALS_GONE);
-    mu_list_foreach_safe (node, &a->tasks) {
-        struct master_task *t = mu_list_entry(node, struct master_task, on_agent);
+    mu_list_each_safe (struct master_task, t, &a->tasks, on_agent) {
         /* The framework still expects that an unreachable task may come back. Tell it
          * that the task is gone. */
         if (t->is_unreachable || !mu_task_state_is_terminal(t->state)) {

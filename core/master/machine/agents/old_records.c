@@ -82,8 +82,7 @@ delete_old(struct master *m, struct mu_list *list, uint32_t state, size_t room)
                          ? count - m->cfg.registry_max_agent_count
                          : 0;
     size_t place = 0;
-    mu_list_foreach (node, list) {
-        struct master_agent *a = mu_list_entry(node, struct master_agent, by_age);
+    mu_list_each (struct master_agent, a, list, by_age) {
         if (a->state != state) {
             continue; /* it is coming back, or is being marked gone */
         }

@@ -54,8 +54,7 @@ void master_on_remove_committed(struct master *m, struct master_agent *a)
     char message[sizeof(a->cause) + 128];
     (void)snprintf(message, sizeof(message), "Agent %.80s removed: %s", a->info.hostname,
                    a->cause);
-    mu_list_foreach_safe (node, &a->tasks) {
-        struct master_task *t = mu_list_entry(node, struct master_task, on_agent);
+    mu_list_each_safe (struct master_task, t, &a->tasks, on_agent) {
         /* A task in a terminal state has ended already, so it is not lost. */
         if (!mu_task_state_is_terminal(t->state)) {
             master_lose_task(m, t, MU_TASK_LOST, message);

@@ -92,8 +92,7 @@ static void master_take_reported_executors(struct master *m,
         e->seen = number;
         e->has_exited = false;
     }
-    mu_list_foreach_safe (node, &a->executors) {
-        struct master_executor *e = mu_list_entry(node, struct master_executor, on_agent);
+    mu_list_each_safe (struct master_executor, e, &a->executors, on_agent) {
         if (e->seen != number) {
             master_executor_destroy(m, e);
         }
@@ -199,8 +198,7 @@ static void announce(struct master *m, const struct master_task *t, uint32_t cam
 static void list_missing(struct master *m, struct master_agent *a, struct mu_msg *reply)
 {
     uint64_t number = m->leadership->reregistrations;
-    mu_list_foreach_safe (node, &a->tasks) {
-        struct master_task *t = mu_list_entry(node, struct master_task, on_agent);
+    mu_list_each_safe (struct master_task, t, &a->tasks, on_agent) {
         if (t->seen == number) {
             continue;
         }

@@ -96,8 +96,7 @@ static void report_late(struct master *m, const struct master_agent *a)
     struct mu_msg msg;
     begin_report(m, a, &msg);
     msg.is_unlisted = a->came_from == AGENT_READMITTING && misses_agents(m);
-    mu_list_foreach (node, &a->tasks) {
-        const struct master_task *t = mu_list_entry(node, struct master_task, on_agent);
+    mu_list_each (const struct master_task, t, &a->tasks, on_agent) {
         if (is_live_and_own(m, t)) {
             mu_strings_add(&msg.task_ids, t->id);
         }
@@ -151,9 +150,7 @@ void master_on_describe(struct master *m,
     /* The scheduler waits for the answer, so answer even if the agent is unknown. */
     if (a != NULL) {
         mu_msg_set_agent(&answer, &a->info);
-        mu_list_foreach (node, &a->tasks) {
-            const struct master_task *t =
-                mu_list_entry(node, struct master_task, on_agent);
+        mu_list_each (const struct master_task, t, &a->tasks, on_agent) {
             if (is_live_and_own(m, t)) {
                 add_description(t, &answer);
             }

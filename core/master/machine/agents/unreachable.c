@@ -88,8 +88,7 @@ void master_on_unreachable_committed(struct master *m, struct master_agent *a)
     if (a->came_from == AGENT_RECOVERED) {
         master_count(m, COUNT_RECOVERY_REMOVALS);
     }
-    mu_list_foreach_safe (node, &a->tasks) {
-        struct master_task *t = mu_list_entry(node, struct master_task, on_agent);
+    mu_list_each_safe (struct master_task, t, &a->tasks, on_agent) {
         if (!mu_task_state_is_terminal(t->state)) {
             master_lose_task(m, t, MU_TASK_UNREACHABLE, a->cause);
         }

@@ -124,9 +124,7 @@ void master_framework_end_executors(struct master *m, struct master_framework *f
 
 void master_agent_resend_shutdowns(struct master *m, struct master_agent *a)
 {
-    mu_list_foreach (node, &a->executors) {
-        const struct master_executor *e =
-            mu_list_entry(node, struct master_executor, on_agent);
+    mu_list_each (const struct master_executor, e, &a->executors, on_agent) {
         /* The framework may have been removed while the agent was away. */
         if (e->is_doomed || e->framework->state == FRAMEWORK_TERMINATING) {
             send_shutdown(m, e);

@@ -13,8 +13,7 @@ struct master_executor *master_executor_find(const struct master_agent *a,
                                              const struct master_framework *f,
                                              const struct mu_executor_id *id)
 {
-    mu_list_foreach (node, &a->executors) {
-        struct master_executor *e = mu_list_entry(node, struct master_executor, on_agent);
+    mu_list_each (struct master_executor, e, &a->executors, on_agent) {
         if (e->framework == f && strcmp(e->info->id.s, id->s) == 0) {
             return e;
         }
@@ -59,8 +58,7 @@ void master_agent_end_executors(struct master *m, struct master_agent *a)
 
 bool master_executor_is_used(const struct master_executor *e)
 {
-    mu_list_foreach (node, &e->agent->tasks) {
-        const struct master_task *t = mu_list_entry(node, struct master_task, on_agent);
+    mu_list_each (const struct master_task, t, &e->agent->tasks, on_agent) {
         if (t->is_booked && t->framework == e->framework &&
             t->model->info->executor != NULL &&
             strcmp(t->model->info->executor->id.s, e->info->id.s) == 0) {
@@ -101,9 +99,7 @@ void master_executor_ids(const struct master_agent *a,
                          const struct master_framework *f,
                          struct mu_strings *out)
 {
-    mu_list_foreach (node, &a->executors) {
-        const struct master_executor *e =
-            mu_list_entry(node, struct master_executor, on_agent);
+    mu_list_each (const struct master_executor, e, &a->executors, on_agent) {
         if (e->framework == f) {
             mu_strings_add(out, e->info->id.s);
         }

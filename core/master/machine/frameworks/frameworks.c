@@ -194,9 +194,8 @@ static void complete(struct master *m, struct master_framework *f)
 
 void master_frameworks_settle(struct master *m)
 {
-    mu_list_foreach_safe (node, &m->leadership->terminating) {
-        struct master_framework *f =
-            mu_list_entry(node, struct master_framework, terminating);
+    mu_list_each_safe (struct master_framework, f, &m->leadership->terminating,
+                       terminating) {
         /* complete() can free other frameworks, but only completed frameworks, which are
          * not in this list. */
         if (f->tasks.count == 0 && mu_list_empty(&f->executors)) {

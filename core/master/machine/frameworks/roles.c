@@ -83,8 +83,7 @@ int master_roles_check(const struct mu_framework_info *info,
 void master_roles_changed(struct master *m, struct master_framework *f)
 {
     struct master_roles roles = master_framework_roles(&f->info);
-    mu_list_foreach_safe (node, &f->offers) {
-        struct master_offer *o = mu_list_entry(node, struct master_offer, of_framework);
+    mu_list_each_safe (struct master_offer, o, &f->offers, of_framework) {
         if (!has_role(roles, allocator_seat_role(o->seat))) {
             master_offer_rescind(m, o);
         }

@@ -9,7 +9,6 @@
 
 #include <muster/log.h>
 
-#include "base/alloc.h"
 #include "base/sm.h"
 #include "master/machine/agents/reports.h"
 #include "master/machine/counts.h"
@@ -128,8 +127,7 @@ static void update_info(struct master *m,
     struct mu_framework_info updated = {0};
     mu_framework_info_copy(&updated, info);
     updated.id = f->info.id;
-    free(updated.user);
-    updated.user = mu_xstrdup(f->info.user);
+    mu_text_set(&updated.user, f->info.user);
     updated.checkpoint = f->info.checkpoint;
     bool has_moved = !is_same(updated.driver, f->info.driver);
     mu_framework_info_release(&f->info);

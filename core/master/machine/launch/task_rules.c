@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/alloc.h"
 #include "domain/resource_words.h"
 #include "master/machine/permission.h"
 #include "master/machine/structs.h"
@@ -116,17 +117,13 @@ int master_pool_check(const struct master_launch_site *s,
     if (mu_resources_contains(s->pool, needed)) {
         return 0;
     }
-    struct mu_buf wants;
-    struct mu_buf has;
-    mu_buf_init(&wants, 4096);
-    mu_buf_init(&has, 4096);
+    MU_AUTO_BUF(wants, 4096);
+    MU_AUTO_BUF(has, 4096);
     resource_words(needed, NULL, &wants);
     resource_words(s->pool, NULL, &has);
     int status = mu_fail(err, MU_E_INVALID,
                          "Total resources %.80s required by %s more than available %.80s",
                          mu_buf_str(&wants), who, mu_buf_str(&has));
-    mu_buf_release(&wants);
-    mu_buf_release(&has);
     return status;
 }
 

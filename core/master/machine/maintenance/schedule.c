@@ -16,9 +16,8 @@
 /* As in Mesos, the text names the machine in JSON. */
 static int refuse(const struct mu_machine *machine, const char *why, struct mu_error *err)
 {
-    struct mu_buf name;
+    MU_AUTO_BUF(name, NAME_MAX_BYTES);
     struct mu_jw w;
-    mu_buf_init(&name, NAME_MAX_BYTES);
     mu_jw_init(&w, &name);
     mu_jw_object_begin(&w);
     if (machine->hostname[0] != '\0') {
@@ -30,7 +29,6 @@ static int refuse(const struct mu_machine *machine, const char *why, struct mu_e
     mu_jw_object_end(&w);
     int status =
         mu_fail(err, MU_E_INVALID, "Machine '%.300s' %s", mu_buf_str(&name), why);
-    mu_buf_release(&name);
     return status;
 }
 

@@ -34,17 +34,14 @@ static bool
 count_all(const struct master_agent *a, arithmetic_cb count, struct mu_resources *dst)
 {
     bool ok = true;
-    mu_list_foreach (node, &a->tasks) {
-        const struct master_task *t = mu_list_entry(node, struct master_task, on_agent);
+    mu_list_each (const struct master_task, t, &a->tasks, on_agent) {
         if (t->is_booked) {
             const struct mu_task_info *info = master_task_describe(t);
             ok = count(dst, &info->resources, NULL) == 0 && ok;
             mu_task_info_unref(info);
         }
     }
-    mu_list_foreach (node, &a->executors) {
-        const struct master_executor *e =
-            mu_list_entry(node, struct master_executor, on_agent);
+    mu_list_each (const struct master_executor, e, &a->executors, on_agent) {
         ok = count(dst, &e->info->resources, NULL) == 0 && ok;
     }
     return ok;

@@ -131,8 +131,7 @@ void master_offer_expire(struct master *m, struct master_offer *o)
     }
     /* Rescind all offers that the framework has for this agent in this role. Then the
      * other frameworks get the free resources in one offer, not in pieces. */
-    mu_list_foreach_safe (node, &a->offers) {
-        struct master_offer *each = mu_list_entry(node, struct master_offer, on_agent);
+    mu_list_each_safe (struct master_offer, each, &a->offers, on_agent) {
         if (each->seat == seat) {
             master_offer_rescind(m, each);
         }

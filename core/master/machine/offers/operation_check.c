@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/alloc.h"
 #include "domain/reservation.h"
 #include "domain/resource_words.h"
 #include "master/machine/offers/feedback.h"
@@ -25,11 +26,9 @@ refuse_as(const struct subject *s, int code, const char *before, const char *aft
 {
     struct mu_resource copy = *s->resource; /* borrows everything */
     const struct mu_resources one = {.v = &copy, .count = 1, .cap = 1};
-    struct mu_buf words;
-    mu_buf_init(&words, 4096);
+    MU_AUTO_BUF(words, 4096);
     resource_words(&one, s->site->role, &words);
     int status = mu_fail(s->err, code, "%s%s%s", before, mu_buf_str(&words), after);
-    mu_buf_release(&words);
     return status;
 }
 

@@ -72,13 +72,11 @@ static void refuse_lacking(struct master *m,
                            const struct mu_resources *needs,
                            const struct mu_operation *op)
 {
-    struct mu_buf text;
-    mu_buf_init(&text, WORDS_MAX);
+    MU_AUTO_BUF(text, WORDS_MAX);
     resource_words(pool, role, &text);
     (void)mu_buf_puts(&text, " does not contain ");
     resource_words(needs, role, &text);
     master_operation_refuse(m, f, op, mu_buf_str(&text));
-    mu_buf_release(&text);
 }
 
 /* Send the operation to the agent. f is NULL if an operator has requested the
@@ -165,13 +163,11 @@ static int order_conversion(struct master *m,
     mu_resources_copy(&free_now, master_agent_free_resources(a));
     bool is_done = convert(m, a, &free_now, from, to);
     if (!is_done) {
-        struct mu_buf text;
-        mu_buf_init(&text, WORDS_MAX);
+        MU_AUTO_BUF(text, WORDS_MAX);
         resource_words(&free_now, NULL, &text);
         (void)mu_buf_puts(&text, " does not contain ");
         resource_words(from, NULL, &text);
         (void)mu_fail(err, MU_E_CONFLICT, "%s", mu_buf_str(&text));
-        mu_buf_release(&text);
     }
     mu_resources_release(&free_now);
     return is_done ? 0 : MU_E_CONFLICT;

@@ -7,6 +7,7 @@
 #include <muster/access.h>
 #include <muster/kind/api.h>
 
+#include "base/alloc.h"
 #include "base/vec.h"
 #include "domain/role.h"
 #include "master/machine/master.h"
@@ -77,17 +78,14 @@ static void words(const struct role_quota *q, enum part part, struct mu_buf *out
 
 static int refuse_uncontained(const struct role_quota *q, struct mu_error *err)
 {
-    struct mu_buf guarantees, limits;
-    mu_buf_init(&guarantees, WORDS_MAX);
-    mu_buf_init(&limits, WORDS_MAX);
+    MU_AUTO_BUF(guarantees, WORDS_MAX);
+    MU_AUTO_BUF(limits, WORDS_MAX);
     words(q, GUARANTEES, &guarantees);
     words(q, LIMITS, &limits);
     int status = mu_fail(err, MU_E_INVALID,
                          "Invalid QuotaConfig: 'QuotaConfig.guarantees' %s is not "
                          "contained within the 'QuotaConfig.limits' %s",
                          mu_buf_str(&guarantees), mu_buf_str(&limits));
-    mu_buf_release(&guarantees);
-    mu_buf_release(&limits);
     return status;
 }
 

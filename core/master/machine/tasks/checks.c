@@ -49,8 +49,7 @@ void master_on_set_checks(struct master *m,
 
 void master_agent_resend_checks(struct master *m, struct master_agent *a)
 {
-    mu_list_foreach (node, &a->tasks) {
-        const struct master_task *t = mu_list_entry(node, struct master_task, on_agent);
+    mu_list_each (const struct master_task, t, &a->tasks, on_agent) {
         if (t->state == MU_TASK_RUNNING && t->results.count == 0 &&
             checks_of(t, t->model->info)->count > 0) {
             send_checks(m, t);

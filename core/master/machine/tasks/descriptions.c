@@ -70,8 +70,7 @@ static void remove_model(struct master_framework *f, struct master_model *model)
 struct master_task *master_task_allocate(struct master_framework *f,
                                          const struct mu_task_info *info)
 {
-    struct mu_buf patch;
-    mu_buf_init(&patch, TASK_PATCH_MAX);
+    MU_AUTO_BUF(patch, TASK_PATCH_MAX);
     struct master_model *model =
         find_model(mu_map_get(&f->models, key_of(info)), info, &patch);
     struct master_task *t = mu_xcalloc(1, sizeof(*t) + patch.len);
@@ -80,7 +79,6 @@ struct master_task *master_task_allocate(struct master_framework *f,
     t->model = model != NULL ? model : add_model(f, info);
     t->model->users++;
     memcpy(t->patch, mu_buf_str(&patch), patch.len);
-    mu_buf_release(&patch);
     return t;
 }
 

@@ -68,8 +68,7 @@ void master_on_kill(struct master *m,
 
 void master_agent_resend_kills(struct master *m, struct master_agent *a)
 {
-    mu_list_foreach (node, &a->tasks) {
-        struct master_task *t = mu_list_entry(node, struct master_task, on_agent);
+    mu_list_each (struct master_task, t, &a->tasks, on_agent) {
         /* The framework may have been removed while the agent was away. */
         bool doomed = t->framework->state == FRAMEWORK_TERMINATING;
         if ((t->kill_asked || doomed) && !mu_task_state_is_terminal(t->state)) {

@@ -252,8 +252,7 @@ static bool is_unkept(const struct master_update *u)
 
 void master_repeat_unkept_updates(struct master *m, struct master_agent *a)
 {
-    mu_list_foreach (node, &a->tasks) {
-        struct master_task *t = mu_list_entry(node, struct master_task, on_agent);
+    mu_list_each (struct master_task, t, &a->tasks, on_agent) {
         struct master_update *u = t->unacknowledged;
         if (u != NULL && is_unkept(u) && m->now.mono_ms - u->passed_ms >= REPEAT_MS) {
             u->passed_ms = m->now.mono_ms;

@@ -294,8 +294,8 @@ static bool is_replaced(const struct driver *d)
     uint64_t link = 0;
     const char *principal = NULL;
     /* An unknown framework has no link. */
-    (void)l->cfg.master->find_framework(l->cfg.master, framework_of(d)->id.s, &link,
-                                        &principal);
+    (void)l->cfg.master->find_framework(l->cfg.master->state, framework_of(d)->id.s,
+                                        &link, &principal);
     const struct driver *other = find_link(l, link);
     /* The driver of a resumed link may have been replaced already. So a resumed link
      * yields to a driver that has sent a SUBSCRIBE itself. */
@@ -491,7 +491,7 @@ static int update(struct driver *d, struct v0_call *call, struct mu_error *err)
 {
     const struct v0_links *l = d->links;
     add_address(d, call->msg.framework);
-    int status = l->cfg.master->check_update(l->cfg.master, &call->msg, err);
+    int status = l->cfg.master->check_update(l->cfg.master->state, &call->msg, err);
     if (status < 0) {
         send_error(d, err->text); /* v0 has no way to refuse only this call */
         return status;

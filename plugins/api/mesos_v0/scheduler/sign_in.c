@@ -92,8 +92,7 @@ static const struct v0_peer_events peer_events = {.broken = on_broken};
 static struct attempt *
 find(const struct v0_sign_in *s, const char *address, const char *source, bool is_pass)
 {
-    mu_list_foreach (node, &s->attempts) {
-        struct attempt *a = mu_list_entry(node, struct attempt, node);
+    mu_list_each (struct attempt, a, &s->attempts, node) {
         if ((a->state == PASSED) == is_pass && strcmp(a->source, source) == 0 &&
             strcmp(is_pass ? a->scheduler.text : a->helper.text, address) == 0) {
             return a;

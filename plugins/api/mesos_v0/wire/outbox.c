@@ -293,8 +293,7 @@ void v0_outbox_send_once(struct v0_outbox *box,
                          const ProtobufCMessage *m)
 {
     struct v0_peer *p = NULL;
-    mu_list_foreach (node, &box->leaving) {
-        struct v0_peer *other = mu_list_entry(node, struct v0_peer, node);
+    mu_list_each (struct v0_peer, other, &box->leaving, node) {
         if (other->stream != NULL && strcmp(other->to.text, to->text) == 0 &&
             strcmp(other->from.text, from->text) == 0) {
             p = other;

@@ -57,9 +57,8 @@ static void accept(struct executor_api *api, struct mu_http_exchange *x)
 static void send_event(struct stream *s, Mesos__V1__Executor__Event *event)
 {
     const struct mu_host *host = s->api->host;
-    struct mu_buf body, record;
-    mu_buf_init(&body, EVENT_MAX);
-    mu_buf_init(&record, EVENT_MAX + 32);
+    MU_AUTO_BUF(body, EVENT_MAX);
+    MU_AUTO_BUF(record, EVENT_MAX + 32);
     if (s->is_json) {
         struct mu_jw w;
         mu_jw_init(&w, &body);
@@ -77,8 +76,6 @@ static void send_event(struct stream *s, Mesos__V1__Executor__Event *event)
         host->log(host, MU_WARN, "event for an executor not sent",
                   "container=%s error=%s", s->id.s, mu_strerror(rc));
     }
-    mu_buf_release(&body);
-    mu_buf_release(&record);
 }
 
 static void free_stream(struct stream *s)
@@ -379,12 +376,10 @@ void executor_api_add_token(const struct executor_api *api,
                             const struct mu_task_info *task,
                             struct mu_pairs *env)
 {
-    struct mu_buf token;
-    mu_buf_init(&token, TOKEN_MAX);
+    MU_AUTO_BUF(token, TOKEN_MAX);
     api->agent->tokens.append(api->agent->tokens.arg, &task->framework_id,
                               &task->executor->id, id, &token);
     mu_pairs_set(env, "MESOS_EXECUTOR_AUTHENTICATION_TOKEN", mu_buf_str(&token));
-    mu_buf_release(&token);
 }
 
 void executor_api_stop(struct executor_api *api)

@@ -11,6 +11,7 @@
 #include <muster/locked/api.h>
 
 #include "base/alloc.h"
+#include "base/host_calls.h"
 #include "base/map.h"
 #include "frameworks/event_stream.h"
 #include "mesos/fields.h"
@@ -67,16 +68,6 @@ static void on_gone(void *arg)
 
 /* ---- answers ---- */
 
-static void refuse(const struct framework_server *s,
-                   struct mu_http_exchange *x,
-                   int status,
-                   const char *text)
-{
-    static const struct mu_http_header headers[] = {
-        {"Content-Type", "text/plain; charset=utf-8"}};
-    s->host->http_reply(x, status, headers, 1, text, strlen(text));
-}
-
 /* ---- calls ---- */
 
 static void subscribe(struct framework_server *s,
@@ -104,27 +95,29 @@ static struct framework_link *find_sender(const struct framework_server *s,
     const char *id = r->call->framework_id->value;
     uint64_t link = 0;
     const char *principal = NULL;
-    if (!s->master->find_framework(s->master, id, &link, &principal)) {
-        refuse(s, x, 400, "Framework cannot be found");
+    if (!s->master->find_framework(s->master->state, id, &link, &principal)) {
+        host_reply_text(s->host, x, 400, "Framework cannot be found");
         return NULL;
     }
     if (request->principal != NULL && principal != NULL &&
         strcmp(request->principal, principal) != 0) {
-        refuse(s, x, 400, "The authenticated principal is not that of the framework");
+        host_reply_text(s->host, x, 400,
+                        "The authenticated principal is not that of the framework");
         return NULL;
     }
     if (link == 0) {
-        refuse(s, x, 403, "Framework is not subscribed");
+        host_reply_text(s->host, x, 403, "Framework is not subscribed");
         return NULL;
     }
     struct framework_link *l = find_link(s, link);
     if (l == NULL) {
-        refuse(s, x, 403, "Framework is not connected via HTTP");
+        host_reply_text(s->host, x, 403, "Framework is not connected via HTTP");
         return NULL;
     }
     if (r->stream == NULL) {
-        refuse(s, x, 400,
-               "All non-subscribe calls should include the 'Mesos-Stream-Id' header");
+        host_reply_text(
+            s->host, x, 400,
+            "All non-subscribe calls should include the 'Mesos-Stream-Id' header");
         return NULL;
     }
     if (strcmp(r->stream, l->id.s) != 0) {
@@ -132,7 +125,7 @@ static struct framework_link *find_sender(const struct framework_server *s,
             mu_xasprintf("The stream ID '%.128s' included in this request didn't match "
                          "the stream ID currently associated with framework ID %s",
                          r->stream, id);
-        refuse(s, x, 400, text);
+        host_reply_text(s->host, x, 400, text);
         return NULL;
     }
     return l;
@@ -144,9 +137,9 @@ static bool
 update(struct framework_server *s, struct mu_http_exchange *x, const struct mu_msg *msg)
 {
     struct mu_error err;
-    int status = s->master->check_update(s->master, msg, &err);
+    int status = s->master->check_update(s->master->state, msg, &err);
     if (status < 0) {
-        refuse(s, x, status == -EACCES ? 403 : 400, err.text);
+        host_reply_text(s->host, x, status == -EACCES ? 403 : 400, err.text);
         return false;
     }
     s->host->http_reply(x, 200, NULL, 0, NULL, 0);
@@ -182,13 +175,13 @@ on_call(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
         return;
     }
     if (!framework_request_read(request, &r, &refusal)) {
-        refuse(s, x, refusal.status, refusal.text.text);
+        host_reply_text(s->host, x, refusal.status, refusal.text.text);
         return;
     }
     bool is_first = r.call->type == TYPE(SUBSCRIBE);
     struct framework_link *l = is_first ? NULL : find_sender(s, x, request, &r);
     if (l != NULL && r.call->type == TYPE(UNKNOWN)) {
-        refuse(s, x, 501, "Received a call of the type UNKNOWN");
+        host_reply_text(s->host, x, 501, "Received a call of the type UNKNOWN");
     } else if (l != NULL || is_first) {
         struct mu_msg msg;
         scheduler_call_read(r.call, request->principal, &msg);

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/host_calls.h"
 #include "base/vec.h"
 #include "common/viewer.h"
 #include "mesos/fields.h"
@@ -245,8 +246,7 @@ static void on_set_level(void *arg, struct operator_call *c)
         operator_call_refuse(c, 400, "The duration of the logging level is negative");
         return;
     }
-    common->host->timer_cancel(common->host, common->normal);
-    common->normal = NULL;
+    host_timer_stop(common->host, &common->normal);
     set_verbosity(common, m->level);
     if (m->level != 0) {
         common->normal = common->host->timer_start(
@@ -276,7 +276,6 @@ void operator_common_init(struct operator_common *c, const struct mu_locked_core
 void operator_common_release(struct operator_common *c)
 {
     if (c->host != NULL) {
-        c->host->timer_cancel(c->host, c->normal);
-        c->normal = NULL;
+        host_timer_stop(c->host, &c->normal);
     }
 }

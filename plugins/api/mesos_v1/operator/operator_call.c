@@ -133,8 +133,7 @@ ProtobufCMessage *operator_response_create(const ProtobufCMessageDescriptor *res
 void operator_call_answer(struct operator_call *c, void *part)
 {
     ProtobufCMessage *response = operator_response_create(c->response, c->type, part);
-    struct mu_buf body;
-    mu_buf_init(&body, ANSWER_MAX);
+    MU_AUTO_BUF(body, ANSWER_MAX);
     if (c->wants_protobuf) {
         (void)mesos_wire_write(&body, response);
     } else {
@@ -149,7 +148,6 @@ void operator_call_answer(struct operator_call *c, void *part)
     } else {
         operator_call_refuse(c, 500, "The answer is too large");
     }
-    mu_buf_release(&body);
 }
 
 struct mu_http_exchange *operator_call_take(struct operator_call *c)

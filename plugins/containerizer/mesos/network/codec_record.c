@@ -162,11 +162,6 @@ void nat_record_free(struct nat_record *r)
     }
 }
 
-const char *nat_record_network(const struct nat_record *r)
-{
-    return text_of(r->root, "network");
-}
-
 const char *nat_record_file(const struct nat_record *r)
 {
     return text_of(r->root, "file");

@@ -33,7 +33,6 @@ struct nat_record *nat_record_decode(const char *text);
 char *nat_record_encode(const struct nat_record *r);
 void nat_record_free(struct nat_record *r);
 
-const char *nat_record_network(const struct nat_record *r);
 const char *nat_record_file(const struct nat_record *r);
 /* The plugins in the order in which they run when the network is created. */
 size_t nat_record_count(const struct nat_record *r);

@@ -120,8 +120,7 @@ static bool waits(const struct scheduler *s, const struct deployment *d)
 static int check_deployments(const struct scheduler *s, struct mu_error *err)
 {
     uint32_t running = 0;
-    mu_list_foreach (n, &s->deployments) {
-        const struct deployment *d = mu_list_entry(n, struct deployment, link);
+    mu_list_each (const struct deployment, d, &s->deployments, link) {
         running += d->state == DEPLOYMENT_RUNNING;
         if (d->broke_min_health) {
             return mu_fail(err, MU_E_INVALID,
@@ -163,8 +162,7 @@ static void note_items(const struct store_items *items, struct mu_map *out)
 /* Collect the tasks whose records are being stored or will be stored again. */
 static void note_stored(const struct scheduler *s, struct mu_map *out)
 {
-    mu_list_foreach (n, &s->store.ops) {
-        const struct store_op *op = mu_list_entry(n, struct store_op, link);
+    mu_list_each (const struct store_op, op, &s->store.ops, link) {
         note_items(&op->items, out);
         for (size_t i = 0; op->launch != NULL && i < op->launch->items.count; i++) {
             mu_map_put(out, op->launch->items.v[i].id.s, op->launch);

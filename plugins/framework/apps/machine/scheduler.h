@@ -316,8 +316,6 @@ int scheduler_read_tasks(const struct scheduler *s,
                          size_t max,
                          mu_row_cb cb,
                          void *arg);
-void scheduler_metrics(const struct scheduler *s,
-                       void (*cb)(void *arg, const char *name, double value),
-                       void *arg);
+void scheduler_metrics(const struct scheduler *s, mu_metric_cb cb, void *arg);
 
 #endif

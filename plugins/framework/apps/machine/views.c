@@ -347,8 +347,7 @@ static void show_task(const struct sched_task *t, const struct task_query *q)
 {
     struct mu_app_task_row row;
     struct container_rows containers;
-    struct mu_buf text;
-    mu_buf_init(&text, WAITING_TEXT_MAX);
+    MU_AUTO_BUF(text, WAITING_TEXT_MAX);
     row_of_task(t, &row);
     row.state = tally_shown_state(t);
     container_rows_make(t, &containers);
@@ -368,7 +367,6 @@ static void show_task(const struct sched_task *t, const struct task_query *q)
     q->cb(q->arg, &row);
     home_row_release(&home);
     container_rows_release(&containers);
-    mu_buf_release(&text);
 }
 
 static int show_tasks(const struct sched_app *a, const struct task_query *q)
@@ -475,8 +473,7 @@ static int
 query_deployments(const struct scheduler *s, uint64_t now_ms, mu_row_cb cb, void *arg)
 {
     int rows = 0;
-    mu_list_foreach (n, &s->deployments) {
-        const struct deployment *d = mu_list_entry(n, struct deployment, link);
+    mu_list_each (const struct deployment, d, &s->deployments, link) {
         struct mu_deployment_row row;
         struct mu_buf text;
         mu_buf_init(&text, WAITING_TEXT_MAX);
@@ -500,8 +497,7 @@ static void show_queue(const struct scheduler *s,
     const struct launch_entry *e = &a->launch;
     struct offer_counts counts;
     needs_counts(e, &counts);
-    struct mu_buf text;
-    mu_buf_init(&text, WAITING_TEXT_MAX);
+    MU_AUTO_BUF(text, WAITING_TEXT_MAX);
     /* With MU_QUEUE_WITH_STARTING, the query also lists apps that have no more instances
      * to launch. */
     if (e->want > 0) {
@@ -533,7 +529,6 @@ static void show_queue(const struct scheduler *s,
         row.rejects[i].processed = counts.checked[i];
     }
     cb(arg, &row);
-    mu_buf_release(&text);
 }
 
 static int query_queue(
@@ -582,8 +577,7 @@ self_waiting_for(const struct scheduler *s, uint64_t now_ms, struct mu_buf *out)
 
 static int query_self(const struct scheduler *s, uint64_t now_ms, mu_row_cb cb, void *arg)
 {
-    struct mu_buf text;
-    mu_buf_init(&text, WAITING_TEXT_MAX);
+    MU_AUTO_BUF(text, WAITING_TEXT_MAX);
     /* An empty text means that the scheduler works normally. */
     self_waiting_for(s, now_ms, &text);
     struct mu_scheduler_row row = {
@@ -596,7 +590,6 @@ static int query_self(const struct scheduler *s, uint64_t now_ms, mu_row_cb cb, 
         .waiting_for = text.len > 0 ? mu_buf_str(&text) : NULL,
     };
     cb(arg, &row);
-    mu_buf_release(&text);
     return 1;
 }
 
@@ -648,9 +641,7 @@ int scheduler_query(const struct scheduler *s,
     }
 }
 
-void scheduler_metrics(const struct scheduler *s,
-                       void (*cb)(void *arg, const char *name, double value),
-                       void *arg)
+void scheduler_metrics(const struct scheduler *s, mu_metric_cb cb, void *arg)
 {
     uint32_t shown[SHOWN_COUNT] = {0};
     uint32_t wanted = 0, waiting = 0;

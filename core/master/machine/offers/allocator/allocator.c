@@ -383,8 +383,7 @@ void allocator_set_quota(struct allocator *al,
     /* The allocator sums the free resources only while a quota exists. So after the first
      * quota, the next run must check all agents. After later changes of quotas, the run
      * checks only agents with free resources. */
-    mu_list_foreach (node, &al->agents) {
-        struct alloc_agent *a = mu_list_entry(node, struct alloc_agent, all);
+    mu_list_each (struct alloc_agent, a, &al->agents, all) {
         if (is_first || mu_list_linked(&a->turn)) {
             turns_add(al, a);
         }
@@ -398,8 +397,7 @@ void allocator_set_quota(struct allocator *al,
 static void
 run_quotas(struct allocator *al, const struct allocator_calls *calls, void *arg)
 {
-    mu_list_foreach (node, &al->touched) {
-        struct alloc_agent *a = mu_list_entry(node, struct alloc_agent, turn);
+    mu_list_each (struct alloc_agent, a, &al->touched, turn) {
         quotas_count_free(&al->quotas, &a->free, al->names, calls->free_of(arg, a));
     }
     mu_list_foreach (node, &al->touched) {
@@ -546,8 +544,7 @@ static int check_agents(const struct allocator *al, struct mu_error *err)
 {
     struct quantities total = {0};
     struct quantities free = {0};
-    mu_list_foreach (node, &al->agents) {
-        const struct alloc_agent *a = mu_list_entry(node, struct alloc_agent, all);
+    mu_list_each (const struct alloc_agent, a, &al->agents, all) {
         quantities_shift(&total, &a->total, 1);
         quantities_shift(&free, &a->free, 1);
     }
@@ -568,8 +565,7 @@ void allocator_add_held(const struct alloc_framework *f, struct quantities *sum)
 int allocator_check(const struct allocator *al, struct mu_error *err)
 {
     size_t ranked = 0;
-    mu_list_foreach (node, &al->roles) {
-        const struct alloc_role *role = mu_list_entry(node, struct alloc_role, all);
+    mu_list_each (const struct alloc_role, role, &al->roles, all) {
         ranked += role->seats.count;
         int status = check_role(role, err);
         if (status < 0) {

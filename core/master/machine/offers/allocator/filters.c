@@ -42,8 +42,7 @@ void filters_drop_of_agent(struct allocator *al, struct alloc_agent *a)
 
 void filters_drop_of_seat(struct allocator *al, struct alloc_seat *s)
 {
-    mu_list_foreach_safe (node, &s->filters) {
-        struct alloc_filter *filter = mu_list_entry(node, struct alloc_filter, of_seat);
+    mu_list_each_safe (struct alloc_filter, filter, &s->filters, of_seat) {
         turns_add(al, filter->agent);
         drop_filter(al, filter);
     }

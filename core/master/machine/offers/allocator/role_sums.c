@@ -55,15 +55,13 @@ static void add_reservation(struct role_sums *s, const struct mu_resource *r)
 void role_sums_init(struct role_sums *s, const struct allocator *al)
 {
     *s = (struct role_sums){.al = al};
-    mu_list_foreach (node, &al->roles) {
-        const struct alloc_role *role = mu_list_entry(node, struct alloc_role, all);
+    mu_list_each (const struct alloc_role, role, &al->roles, all) {
         /* The root has no name. It stands for the whole cluster. */
         if (role->name != NULL) {
             (void)enter(s, role->name, reservation_role_len(role->name));
         }
     }
-    mu_list_foreach (node, &al->agents) {
-        const struct alloc_agent *a = mu_list_entry(node, struct alloc_agent, all);
+    mu_list_each (const struct alloc_agent, a, &al->agents, all) {
         for (size_t i = 0; i < a->reserved.count; i++) {
             add_reservation(s, &a->reserved.v[i]);
         }

@@ -249,8 +249,7 @@ bool roles_renew(struct allocator *al)
     }
     MU_VEC_CLEAR(&al->basis);
     quantities_shift(&al->basis, &al->total, 1);
-    mu_list_foreach (node, &al->roles) {
-        struct alloc_role *role = mu_list_entry(node, struct alloc_role, all);
+    mu_list_each (struct alloc_role, role, &al->roles, all) {
         role->own.share = share_of(al, &role->own_held, ALLOC_WEIGHT_ONE);
         role->in_parent.share = share_of(al, &role->held, role->weight_milli);
     }

@@ -100,8 +100,7 @@ void seats_rank(struct allocator *al, struct alloc_seat *s)
 
 void seats_renew(struct allocator *al)
 {
-    mu_list_foreach (node, &al->roles) {
-        struct alloc_role *role = mu_list_entry(node, struct alloc_role, all);
+    mu_list_each (struct alloc_role, role, &al->roles, all) {
         for (size_t i = 0; i < role->seats.count; i++) {
             struct alloc_seat *s =
                 mu_container_of(role->seats.v[i], struct alloc_seat, rank);

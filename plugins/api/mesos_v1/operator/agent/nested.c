@@ -74,13 +74,11 @@ static bool is_below(const char *id, const char *parent)
 /* The directory of the container below the sandbox: "child/containers/grandchild". */
 static char *directory_of(const char *id)
 {
-    struct mu_buf b;
-    mu_buf_init(&b, (size_t)16 * NESTED_ID_MAX);
+    MU_AUTO_BUF(b, (size_t)16 * NESTED_ID_MAX);
     for (const char *at = strchr(id, '.') + 1; *at != '\0'; at++) {
         (void)(*at == '.' ? mu_buf_append(&b, "/containers/", 12) : mu_buf_putc(&b, *at));
     }
     char *path = mu_xstrdup(mu_buf_str(&b));
-    mu_buf_release(&b);
     return path;
 }
 
@@ -256,8 +254,7 @@ static void on_ended(void *arg, const struct mu_exec_exit *how)
 static void pass_on(struct nested_container *c, int fd, const char *data, size_t len)
 {
     /* A reader may detach itself inside its callback. */
-    mu_list_foreach_safe (node, &c->readers) {
-        struct nested_reader *r = mu_list_entry(node, struct nested_reader, link);
+    mu_list_each_safe (struct nested_reader, r, &c->readers, link) {
         r->output(r->arg, fd, data, len);
     }
 }

@@ -239,9 +239,7 @@ void master_api_call(struct master_api *m,
     operator_api_call(m->api, principal, json, len, cb, arg);
 }
 
-void master_api_metrics(void *arg,
-                        void (*cb)(void *arg, const char *name, double value),
-                        void *cb_arg)
+void master_api_metrics(void *arg, mu_metric_cb cb, void *cb_arg)
 {
     const struct master_api *m = arg;
     cb(cb_arg, "master/operator_event_stream_subscribers",

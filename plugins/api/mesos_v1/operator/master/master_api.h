@@ -29,9 +29,7 @@ bool master_api_send(void *arg, uint64_t link, struct mu_msg *msg);
 void master_api_close(void *arg, uint64_t link);
 void master_api_changed(void *arg, enum mu_master_change change);
 void master_api_news(void *arg, const struct master_news *news);
-void master_api_metrics(void *arg,
-                        void (*cb)(void *arg, const char *name, double value),
-                        void *cb_arg);
+void master_api_metrics(void *arg, mu_metric_cb cb, void *cb_arg);
 void master_api_destroy(void *arg);
 
 #endif

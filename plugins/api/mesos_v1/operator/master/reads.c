@@ -92,7 +92,8 @@ static void add_offer(void *arg, const void *data)
     (void)plug_view(lists->v, MU_Q_AGENTS, row->agent_id, take_hostname, &hostname);
     struct mu_offer_row detailed = *row;
     struct mu_resources visible;
-    plug_view_resources(lists->v, lists->master->offer_resources(lists->master, row->id),
+    plug_view_resources(lists->v,
+                        lists->master->offer_resources(lists->master->state, row->id),
                         &visible);
     detailed.resources = &visible;
     MU_VEC_PUSH(&lists->offers, (void *)mesos_offer_row_create(&detailed, hostname));
@@ -327,7 +328,7 @@ void master_read_operations(const struct mu_master *master, struct operator_call
     master_viewer_init(&v, master, c->principal);
     struct operation_list o = {.v = &v.see};
     Mesos__V1__Master__Response__GetOperations *m = CREATE(get_operations);
-    master->operations(master, add_operation, &o);
+    master->operations(master->state, add_operation, &o);
     m->operations = (void *)o.list.v;
     m->n_operations = o.list.count;
     operator_call_answer(c, m);
@@ -357,7 +358,7 @@ void master_read_master(const struct mu_master *master, struct operator_call *c)
 static const struct master_settings *settings_of(const struct mu_master *master,
                                                  struct operator_call *c)
 {
-    const struct master_settings *s = master->settings(master);
+    const struct master_settings *s = master->settings(master->state);
     if (s == NULL) {
         operator_call_refuse(c, 503, "This master does not lead");
     }
@@ -452,7 +453,7 @@ void master_read_machines(const struct mu_master *master, struct operator_call *
         Mesos__V1__Master__Response__GetMaintenanceStatus *m =
             CREATE(get_maintenance_status);
         m->status = mesos_cluster_status_create(&s->maintenance);
-        master->inverse_statuses(master, add_status, m->status);
+        master->inverse_statuses(master->state, add_status, m->status);
         operator_call_answer(c, m);
     }
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "base/host_calls.h"
 #include "common/viewer.h"
 #include "frameworks/event_stream.h"
 #include "mesos/fields.h"
@@ -188,8 +189,7 @@ static void forget(struct subscriber *one)
     s->count--;
     if (s->count == 0) {
         s->master->want_news(s->master, false);
-        s->host->timer_cancel(s->host, s->heartbeat);
-        s->heartbeat = NULL;
+        host_timer_stop(s->host, &s->heartbeat);
     }
     free(one->principal);
     free(one);

@@ -84,8 +84,7 @@ static void record_given_up(const struct scheduler *s, struct record_list *out)
  * a record, it would run that deployment again and undo this change. */
 static void record_ended(const struct scheduler *s, struct record_list *out)
 {
-    mu_list_foreach (n, &s->deployments) {
-        const struct deployment *d = mu_list_entry(n, struct deployment, link);
+    mu_list_each (const struct deployment, d, &s->deployments, link) {
         if (d->state == DEPLOYMENT_ENDING) {
             deployment_record_end(s, out, d);
         }

@@ -22,8 +22,7 @@ struct deployment *deployment_create(void)
 struct deployment *deployment_get(const struct scheduler *s, const char *id)
 {
     /* max_running_deployments keeps this list short. */
-    mu_list_foreach (n, &s->deployments) {
-        struct deployment *d = mu_list_entry(n, struct deployment, link);
+    mu_list_each (struct deployment, d, &s->deployments, link) {
         if (strcmp(d->id.s, id) == 0) {
             return d;
         }

@@ -222,8 +222,7 @@ static bool is_grouped(const struct mu_app *app)
 static const struct mu_task_info *share(struct launch_entry *e,
                                         const struct mu_task_info *info)
 {
-    struct mu_buf patch;
-    mu_buf_init(&patch, TASK_PATCH_MAX);
+    MU_AUTO_BUF(patch, TASK_PATCH_MAX);
     const struct mu_task_info *out;
     if (e->model != NULL && task_patch_make(e->model, info, &patch)) {
         out = task_patch_apply(e->model, info->id.s, patch.data);
@@ -232,7 +231,6 @@ static const struct mu_task_info *share(struct launch_entry *e,
         e->model = mu_task_info_ref(info);
         out = mu_task_info_ref(info);
     }
-    mu_buf_release(&patch);
     return out;
 }
 

@@ -225,8 +225,7 @@ uint64_t queue_next_deadline(const struct scheduler *s)
 {
     uint64_t next = MU_NEVER_MS;
     /* The list is not sorted by deadline, so scan all entries. */
-    mu_list_foreach (n, &s->queue.delayed) {
-        const struct launch_entry *e = mu_list_entry(n, struct launch_entry, link);
+    mu_list_each (const struct launch_entry, e, &s->queue.delayed, link) {
         next = e->backoff.deadline_ms < next ? e->backoff.deadline_ms : next;
     }
     return next;

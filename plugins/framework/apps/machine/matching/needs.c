@@ -38,8 +38,7 @@ static void subtract(struct offer_counts *from, const struct offer_counts *less)
 
 static struct need *need_of(struct scheduler *s, const struct mu_app *app)
 {
-    struct mu_buf key;
-    mu_buf_init(&key, KEY_MAX);
+    MU_AUTO_BUF(key, KEY_MAX);
     match_put_key(app, &key);
     struct need *n = mu_omap_get(&s->needs, mu_buf_str(&key));
     if (n == NULL) {
@@ -49,7 +48,6 @@ static struct need *need_of(struct scheduler *s, const struct mu_app *app)
         mu_list_init(&n->apps);
         mu_omap_put(&s->needs, n->key, n);
     }
-    mu_buf_release(&key);
     return n;
 }
 

@@ -79,8 +79,7 @@ mark_tasks(struct scheduler *s, const struct mu_agent_id *agent_id, bool is_leav
         return 0;
     }
     size_t count = 0;
-    mu_list_foreach (node, &a->tasks) {
-        struct sched_task *t = mu_list_entry(node, struct sched_task, on_agent);
+    mu_list_each (struct sched_task, t, &a->tasks, on_agent) {
         count++;
         t->is_leaving = is_leaving;
         task_touch(s, t);

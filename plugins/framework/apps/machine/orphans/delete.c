@@ -59,8 +59,7 @@ static void set_being_deleted(struct scheduler *s, const struct mu_strings *ids,
 /* Return a task that uses the home o and is not being deleted, or NULL. */
 static struct orphan *user_of(const struct orphan *o)
 {
-    mu_list_foreach (n, &o->host->orphans) {
-        struct orphan *t = mu_list_entry(n, struct orphan, on_host);
+    mu_list_each (struct orphan, t, &o->host->orphans, on_host) {
         if (!t->is_home && !t->is_being_deleted &&
             strcmp(t->home_id.s, o->home_id.s) == 0) {
             return t;

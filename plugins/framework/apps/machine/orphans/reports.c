@@ -76,8 +76,7 @@ static struct orphan *find_or_add(struct scheduler *s,
  * finds those that the report has not named. */
 static void begin_report(struct orphan_host *h, bool of_homes)
 {
-    mu_list_foreach (n, &h->orphans) {
-        struct orphan *o = mu_list_entry(n, struct orphan, on_host);
+    mu_list_each (struct orphan, o, &h->orphans, on_host) {
         if (o->is_home == of_homes) {
             orphan_release_parts(o);
         }
@@ -86,8 +85,7 @@ static void begin_report(struct orphan_host *h, bool of_homes)
 
 static void end_report(struct scheduler *s, struct orphan_host *h, bool of_homes)
 {
-    mu_list_foreach_safe (n, &h->orphans) {
-        struct orphan *o = mu_list_entry(n, struct orphan, on_host);
+    mu_list_each_safe (struct orphan, o, &h->orphans, on_host) {
         bool is_gone =
             o->is_home == of_homes && o->resources.count == 0 && o->parts.count == 0;
         bool is_ended = !is_gone && o->is_home && ended_has(s, o->id);
@@ -162,8 +160,7 @@ void orphans_on_offer(struct scheduler *s, const struct mu_offer *o)
     struct orphan_host *h = orphan_host_make(s, &o->agent_id);
     take_info(h, o->hostname, o->ip, &o->attributes);
     /* A home that this offer lacks may be in another offer, so it stays in the table. */
-    mu_list_foreach (n, &h->orphans) {
-        struct orphan *home = mu_list_entry(n, struct orphan, on_host);
+    mu_list_each (struct orphan, home, &h->orphans, on_host) {
         if (home->is_home && home_is_in(&o->resources, home->home_id.s)) {
             orphan_release_parts(home);
         }

@@ -340,15 +340,13 @@ uint64_t store_slow_ms(const struct scheduler *s, uint64_t now_ms)
 /* Append `before` and the registry's reason, or nothing if it gives none. */
 static void explain(const struct scheduler *s, const char *before, struct mu_buf *out)
 {
-    struct mu_buf why;
-    mu_buf_init(&why, STORE_WHY_MAX);
+    MU_AUTO_BUF(why, STORE_WHY_MAX);
     if (s->cfg.explain_registry != NULL) {
         s->cfg.explain_registry(s->cfg.explain_arg, &why);
     }
     if (why.len > 0) {
         mu_buf_printf(out, "%s%s", before, mu_buf_str(&why));
     }
-    mu_buf_release(&why);
 }
 
 void store_explain(const struct scheduler *s, struct mu_buf *out)
@@ -416,8 +414,7 @@ static void end_slowness(struct scheduler *s, const struct store_op *op)
 
 static struct store_op *find_op(const struct scheduler *s, uint64_t token)
 {
-    mu_list_foreach (n, &s->store.ops) {
-        struct store_op *op = mu_list_entry(n, struct store_op, link);
+    mu_list_each (struct store_op, op, &s->store.ops, link) {
         if (op->token == token) {
             return op;
         }

@@ -222,8 +222,7 @@ static void resolve_change(struct scheduler *s, struct scheduler_change *c)
 
 static void resolve_deployments(struct scheduler *s)
 {
-    mu_list_foreach (n, &s->deployments) {
-        struct deployment *d = mu_list_entry(n, struct deployment, link);
+    mu_list_each (struct deployment, d, &s->deployments, link) {
         changes_sort(d->changes, d->change_count);
         for (size_t i = 0; i < d->change_count; i++) {
             resolve_change(s, &d->changes[i]);
@@ -238,8 +237,7 @@ static const struct mu_app *def_of_task(const struct scheduler *s,
 {
     const struct mu_app *def = app_version(t->app, t->version_ms);
     const struct mu_app *other = t->app->def;
-    mu_list_foreach (n, &s->deployments) {
-        const struct deployment *d = mu_list_entry(n, struct deployment, link);
+    mu_list_each (const struct deployment, d, &s->deployments, link) {
         size_t i = changes_find(d->changes, d->change_count, t->app->id);
         const struct mu_app *from = i < d->change_count ? d->changes[i].from : NULL;
         /* The record of a deployment may contain a definition that has no record of its

@@ -139,8 +139,7 @@ static char *label_variable(const char *label)
 
 static void add_labels(const struct mu_pairs *labels, struct mu_pairs *env)
 {
-    struct mu_buf names;
-    mu_buf_init(&names, LABEL_NAMES_MAX);
+    MU_AUTO_BUF(names, LABEL_NAMES_MAX);
     for (size_t i = 0; i < labels->count; i++) {
         const struct mu_pair *l = &labels->v[i];
         /* Like Marathon, leave out labels with a long name or value. */
@@ -153,7 +152,6 @@ static void add_labels(const struct mu_pairs *labels, struct mu_pairs *env)
         (void)mu_buf_printf(&names, names.len == 0 ? "%s" : " %s", name);
     }
     mu_pairs_add(env, "MARATHON_APP_LABELS", mu_buf_str(&names));
-    mu_buf_release(&names);
 }
 
 static void add_all(struct mu_pairs *out, const struct mu_pairs *more)
