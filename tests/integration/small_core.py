@@ -1,11 +1,9 @@
 #!/usr/bin/env python3
 """The boundaries between the daemon, the command line and the plugins are real: in the default build, and in one with five plugins."""
 import json
-import os
 import pathlib
 import re
 import subprocess
-import tempfile
 
 import cluster
 from cluster import Cluster, check, request, wait
@@ -65,15 +63,10 @@ def each_plugin_exports_one_symbol_and_only_few_are_locked():
 
 
 def build_few_plugins():
-    """Build beside the main build, where protoc-c and protobuf-c cannot be found. The folder stays, so the next run need not compile again."""
+    """Build beside the main build. The folder stays, so the next run need not compile again."""
     build = BUILD / "few-plugins"
     if not (build / "build.ninja").exists():
-        with tempfile.TemporaryDirectory() as tmp:
-            pathlib.Path(tmp, "libprotobuf-c.pc").write_text("Name: none\nDescription: too old for any use\nVersion: 0\n")
-            native = build.with_suffix(".ini")
-            native.write_text("[binaries]\nprotoc-c = '/nonexistent/protoc-c'\n")
-            output("meson", "setup", build, ROOT, f"--native-file={native}", "-Dtests=false", "-Doptimization=0", "-Ddebug=false", "-Dplugins=" + ",".join(FEW),
-                   env={**os.environ, "PKG_CONFIG_PATH": tmp})
+        output("meson", "setup", build, ROOT, "-Dtests=false", "-Doptimization=0", "-Ddebug=false", "-Dplugins=" + ",".join(FEW))
     output("ninja", "-C", build)
     return build
 
@@ -82,6 +75,8 @@ def five_plugins_run_a_task():
     build = build_few_plugins()
     check(sorted(path.stem for path in build.glob("plugins/*.so")) == FEW, "only the chosen plugins are built")
     check(not [path for path in build.rglob("*.o") if re.search("pb-c|mesos_v[01]|scheduler|apps", path.name)], "no code of the other plugins is compiled")
+    sought = re.findall(r"^(?:Program|(?:Run-time d|D)ependency) (\S+) found", (build / "meson-logs/meson-log.txt").read_text(), re.M)
+    check("libuv" in sought and not {"protoc-c", "libprotobuf-c"} & set(sought), "the build does not look for protobuf-c", sought)
     c = Cluster(two_processes=True, docker="")
     master, agent = c.processes
     master.args = [arg for arg in master.args if not arg.startswith("--marathon_port")]
