@@ -6,7 +6,7 @@ dep_locked = declare_dependency(link_with: mu_base, dependencies: [dep_build_id,
 
 # For locked plugins outside this repository: the folders of lib/ that they may use, as headers and as one archive.
 locked_objects = []
-foreach part : [mu_base, mu_codec, mu_backup, mu_store, plug_common]
+foreach part : [mu_plain, mu_base, mu_codec, mu_backup, mu_store, plug_common]
     locked_objects += part.extract_all_objects(recursive: false)
 endforeach
 static_library('muster-locked', objects: locked_objects, install: true, install_dir: get_option('libdir') / 'muster')
