@@ -81,6 +81,9 @@ char *zks_servers_format(const struct zks_servers *s,
                 sizeof(mapped) - sizeof("::ffff:"), NULL, 0, NI_NUMERICHOST);
             if (v->addresses[k].ss_family == AF_INET && !is_accepted(text)) {
                 text = mapped;
+            } else if (v->count == 1 && strcmp(text, "::1") == 0 && !is_accepted(text)) {
+                /* A server usually listens on both loopback addresses. */
+                text = memcpy(mapped, "127.0.0.1", sizeof("127.0.0.1"));
             }
             if (is_accepted(text)) {
                 size_t at = random_below(s, count + 1);

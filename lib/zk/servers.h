@@ -26,7 +26,8 @@ size_t zks_servers_count(const struct zks_servers *s);
 /* This number changes whenever a look-up finds other addresses. */
 uint64_t zks_servers_version(const struct zks_servers *s);
 /* Return "address:port,..." in a random order, so that the clients spread over the
- * servers. If is_accepted() refuses an IPv4 address, it is offered as IPv6. An address
+ * servers. If is_accepted() refuses an IPv4 address, it is offered as IPv6. If it refuses
+ * ::1, and the server has no other address, 127.0.0.1 is offered. An address
  * that is still refused is left out. The caller frees the text. */
 char *zks_servers_format(const struct zks_servers *s,
                          bool (*is_accepted)(const char *address),

@@ -505,6 +505,20 @@ static void a_host_with_only_ipv6_addresses_reaches_a_server_at_127_0_0_1(void *
     assert_int_equal(system("PATH=$PATH:/usr/sbin; ip addr del fd00::1/128 dev lo"), 0);
 }
 
+static void a_host_with_only_ipv4_addresses_reaches_a_server_named_as_ipv6(void **state)
+{
+    (void)state;
+    assert_int_equal(system("PATH=$PATH:/usr/sbin; ip addr add 10.9.9.9/32 dev lo"), 0);
+    struct subject *s = subject_create();
+    mu_auto_free char *usual = zk_servers_url("/session");
+    mu_auto_free char *url = mu_xasprintf("zk://[::1]%s", strrchr(usual, ':'));
+    open_session(s, url, LONG_MS);
+    run_until(s, &s->is_ready);
+    close_session(s);
+    subject_destroy(s);
+    assert_int_equal(system("PATH=$PATH:/usr/sbin; ip addr del 10.9.9.9/32 dev lo"), 0);
+}
+
 /* ---- closing at the worst moment ---- */
 
 static void closing_a_session_that_is_still_connecting_answers_its_request(void **state)
@@ -703,6 +717,7 @@ int main(void)
         cmocka_unit_test(waiting_for_servers_that_are_down_uses_little_cpu),
         cmocka_unit_test(the_name_of_a_server_that_never_answers_is_resolved_again),
         cmocka_unit_test(a_host_with_only_ipv6_addresses_reaches_a_server_at_127_0_0_1),
+        cmocka_unit_test(a_host_with_only_ipv4_addresses_reaches_a_server_named_as_ipv6),
         cmocka_unit_test(closing_a_session_that_is_still_connecting_answers_its_request),
         cmocka_unit_test(closing_a_session_with_an_unknown_host_name_answers_its_request),
         cmocka_unit_test(
