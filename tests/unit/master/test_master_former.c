@@ -203,6 +203,19 @@ static void a_drain_asks_the_heir_to_move_the_tasks(void **state)
     kit_destroy(&k);
 }
 
+static void another_framework_of_the_process_must_ask_for_gpus(void **state)
+{
+    (void)state;
+    struct kit k;
+    kit_create(&k, NULL);
+    kit_lead(&k);
+    uint64_t other = subscribe_plugin(&k, "", MU_CAP_MUSTER);
+    kit_register_with(&k, "host1", "cpus:4;mem:4096;gpus:2");
+    assert_int_equal(kit_count(&k, other, MU_MSG_OFFERS), 0);
+    assert_int_equal(kit_count(&k, subscribe_own(&k, ""), MU_MSG_OFFERS), 1);
+    kit_destroy(&k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -211,6 +224,7 @@ int main(void)
         cmocka_unit_test(a_scheduler_that_subscribes_after_the_agent_gets_the_ids),
         cmocka_unit_test(the_agent_gets_the_heirs_calls_with_the_old_id),
         cmocka_unit_test(another_framework_of_the_process_inherits_nothing),
+        cmocka_unit_test(another_framework_of_the_process_must_ask_for_gpus),
         cmocka_unit_test(other_frameworks_get_no_descriptions),
         cmocka_unit_test(a_former_framework_has_no_failover_timeout),
         cmocka_unit_test(the_heir_learns_of_a_teardown),

@@ -113,6 +113,13 @@ void master_roles_suppress(struct master *m,
     }
 }
 
+bool master_framework_knows_gpus(const struct master_framework *f)
+{
+    /* The other frameworks of this process have MU_CAP_MUSTER. */
+    return (f->info.capabilities & MU_CAP_GPU_RESOURCES) != 0 ||
+           (f->is_own && (f->info.capabilities & MU_CAP_MUSTER) == 0);
+}
+
 void master_constraints_changed(struct master *m,
                                 struct master_framework *f,
                                 const struct mu_msg *msg)
@@ -120,8 +127,7 @@ void master_constraints_changed(struct master *m,
     offer_constraints_unref(f->constraints);
     f->constraints =
         msg->constraints != NULL ? offer_constraints_ref(msg->constraints) : NULL;
-    bool takes_all = f->constraints == NULL &&
-                     (f->is_own || (f->info.capabilities & MU_CAP_GPU_RESOURCES) != 0);
+    bool takes_all = f->constraints == NULL && master_framework_knows_gpus(f);
     allocator_set_choosy(&m->leadership->allocator, &f->alloc, !takes_all);
 }
 

@@ -21,6 +21,9 @@ void master_roles_changed(struct master *m, struct master_framework *f);
 void master_roles_suppress(struct master *m,
                            struct master_framework *f,
                            const struct mu_strings *suppressed);
+/* As in Mesos, agents with GPUs are kept for frameworks that know about GPUs: those with
+ * the capability GPU_RESOURCES, and the app scheduler of this process. */
+bool master_framework_knows_gpus(const struct master_framework *f);
 /* Take the offer constraints from msg, which is SUBSCRIBE or UPDATE_FRAMEWORK, and store
  * them in f. They restrict which agents are offered to f. */
 void master_constraints_changed(struct master *m,

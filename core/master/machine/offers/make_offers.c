@@ -6,6 +6,7 @@
 #include "master/machine/effects.h"
 #include "master/machine/executors/executors.h"
 #include "master/machine/frameworks/frameworks.h"
+#include "master/machine/frameworks/roles.h"
 #include "master/machine/offers/agent_resources.h"
 #include "master/machine/offers/allocator/allocator.h"
 #include "master/machine/offers/offers.h"
@@ -18,9 +19,7 @@ static const struct mu_resources *free_of(void *arg, struct alloc_agent *alloc)
         mu_container_of(alloc, struct master_agent, alloc));
 }
 
-/* As in Mesos, agents with GPUs are kept for frameworks that know about GPUs. These are
- * the frameworks with the capability GPU_RESOURCES, and the app scheduler of this
- * process. A framework can also exclude agents with offer constraints. */
+/* GPUs and offer constraints can exclude an agent. */
 static bool
 suits(void *arg, const struct alloc_seat *seat, const struct alloc_agent *alloc)
 {
@@ -28,7 +27,7 @@ suits(void *arg, const struct alloc_seat *seat, const struct alloc_agent *alloc)
     const struct master_agent *a = mu_container_of(alloc, struct master_agent, alloc);
     const struct master_framework *f =
         mu_container_of(allocator_seat_framework(seat), struct master_framework, alloc);
-    if (!f->is_own && (f->info.capabilities & MU_CAP_GPU_RESOURCES) == 0 &&
+    if (!master_framework_knows_gpus(f) &&
         mu_resources_scalar(&a->info.resources, "gpus") > 0) {
         return false;
     }
