@@ -119,7 +119,9 @@ void flags_help_text(const struct flags *f, struct mu_buf *out)
     }
 }
 
-void flags_help_roff(struct mu_buf *out, const char *text)
+/* Append text to a roff page. Backslashes, hyphens, and dots or quotes at the start of a
+ * line are escaped. */
+static void flags_help_roff(struct mu_buf *out, const char *text)
 {
     bool at_start = true;
     for (const char *p = text; *p != '\0'; p++) {

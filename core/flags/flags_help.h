@@ -12,8 +12,5 @@ void flags_help_text(const struct flags *f, struct mu_buf *out);
 /* Print the flags for a manual page in roff: a subsection (.SS) for each table that has
  * flags, and a paragraph (.TP) for each flag. */
 void flags_help_man(const struct flags *f, struct mu_buf *out);
-/* Append text to a roff page. Backslashes, hyphens, and dots or quotes at the start of a
- * line are escaped. */
-void flags_help_roff(struct mu_buf *out, const char *text);
 
 #endif

@@ -58,7 +58,7 @@ const char *options_command_name(uint32_t command)
     return NULL;
 }
 
-uint32_t options_roles(uint32_t command)
+static uint32_t options_roles(uint32_t command)
 {
     for (size_t i = 0; i < MU_COUNT_OF(commands); i++) {
         if (commands[i].command == command) {

@@ -79,7 +79,6 @@ struct options {
  * such subcommand. */
 uint32_t options_command_parse(const char *name);
 const char *options_command_name(uint32_t command);
-uint32_t options_roles(uint32_t command); /* enum mu_roles */
 
 /* The flags of a subcommand. The table ends with a zeroed entry. The caller frees the
  * table, but not its strings, which are static. */

@@ -24,6 +24,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/decimal.h"
 #include "http/http_conn.h"
 #include "http/http_crowd.h"
 #include "http/http_origin.h"
@@ -58,13 +59,8 @@ static void put(struct mu_buf *b, const char *text, size_t len)
 
 static void put_number(struct mu_buf *b, uint64_t n)
 {
-    char digits[20];
-    size_t at = sizeof(digits);
-    do {
-        digits[--at] = (char)('0' + n % 10);
-        n /= 10;
-    } while (n > 0);
-    put(b, digits + at, sizeof(digits) - at);
+    char digits[MU_DECIMAL_TEXT];
+    put(b, digits, mu_u64_format(n, digits));
 }
 
 static void put_date(struct http_server *s, struct mu_buf *b)

@@ -506,11 +506,14 @@ void journal_file_seal(struct journal_file *f)
     }
 }
 
-int journal_file_scan(int fd,
-                      struct journal_scan *scan,
-                      mu_journal_record_cb on_record,
-                      void *arg,
-                      struct mu_error *err)
+/* Feed the whole file to scan. The caller need not initialise scan. It stays zeroed if
+ * the file's header is not valid. The file is not changed.
+ * Errors: MU_E_CORRUPT, MU_E_UNSUPPORTED, errno codes of a read. */
+static int journal_file_scan(int fd,
+                             struct journal_scan *scan,
+                             mu_journal_record_cb on_record,
+                             void *arg,
+                             struct mu_error *err)
 {
     struct journal_id id;
     *scan = (struct journal_scan){.offset = 0};

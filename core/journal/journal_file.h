@@ -34,14 +34,6 @@ struct journal_file {
     int missing;       /* 0 or the last error of journal_file_keep() */
 };
 
-/* Feed the whole file to scan. The caller need not initialise scan. It stays zeroed if
- * the file's header is not valid. The file is not changed.
- * Errors: MU_E_CORRUPT, MU_E_UNSUPPORTED, errno codes of a read. */
-MU_NODISCARD int journal_file_scan(int fd,
-                                   struct journal_scan *scan,
-                                   mu_journal_record_cb on_record,
-                                   void *arg,
-                                   struct mu_error *err);
 /* Create the file or lock the existing one, replay its records, and cut off an incomplete
  * write at its end. All replayed records are durable when this returns. After an error,
  * nothing is left open.

@@ -3,10 +3,10 @@
 #include "link/link_server.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "base/decimal.h"
 #include "base/host_calls.h"
 #include "base/json_size.h"
 #include "base/map.h"
@@ -32,16 +32,10 @@ struct link_server {
     struct link_queue opening;          /* requests for new links */
 };
 
-/* Format a link number as a string, because the keys of a mu_map are strings. */
-static void number_text(uint64_t number, char *out, size_t size)
-{
-    (void)snprintf(out, size, "%" PRIu64, number);
-}
-
 static void link_free(struct link *l)
 {
-    char key[24];
-    number_text(l->number, key, sizeof(key));
+    char key[MU_DECIMAL_TEXT];
+    (void)mu_u64_format(l->number, key);
     mu_map_remove(&l->server->by_number, key);
     mu_map_remove(&l->server->by_stream, l->stream.s);
     free(l);
@@ -49,8 +43,8 @@ static void link_free(struct link *l)
 
 static struct link *find_link(struct link_server *s, uint64_t number)
 {
-    char key[24];
-    number_text(number, key, sizeof(key));
+    char key[MU_DECIMAL_TEXT];
+    (void)mu_u64_format(number, key);
     return mu_map_get(&s->by_number, key);
 }
 
@@ -133,8 +127,8 @@ static struct link *link_open(struct link_server *s, struct mu_http_exchange *x)
     l->exchange = x;
     l->number = ++s->last_number;
     mu_uuid_make(s->host->random(s->host), s->host->random(s->host), &l->stream);
-    char key[24];
-    number_text(l->number, key, sizeof(key));
+    char key[MU_DECIMAL_TEXT];
+    (void)mu_u64_format(l->number, key);
     /* The master refers to a link by its number. The agent refers to it by the id of its
      * stream. */
     mu_map_put(&s->by_number, key, l);

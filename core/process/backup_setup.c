@@ -4,6 +4,9 @@
 #include <assert.h>
 #include <string.h>
 
+#include <muster/json_writer.h>
+#include <muster/kind/registry.h>
+
 #include "base/alloc.h"
 #include "election/driver/candidate.h"
 #include "flags/flags.h"
@@ -162,7 +165,7 @@ read_policy(const struct mu_flags *flags, enum warden_policy *out, struct mu_err
                    "--empty_registry: '%s' is not one of check, restore, start", given);
 }
 
-static bool is_private(const struct runtime_plugin *registry)
+bool registry_is_private(const struct runtime_plugin *registry)
 {
     const struct mu_registry_ops *ops = registry != NULL ? registry->plugin->ops : NULL;
     return ops != NULL && MU_HAS(struct mu_registry_ops, ops, bits) &&
@@ -177,7 +180,7 @@ int backup_setup_open(struct runtime *rt,
     struct warden_config cfg = {
         .host = rt->host,
         .stores = {drivers->master != NULL ? master_driver_store(drivers->master) : NULL},
-        .is_exempt = {is_private(rt->registry)},
+        .is_exempt = {registry_is_private(rt->registry)},
         .has_one_plugin = rt->registry == rt->app_registry,
         .search = on_search,
         .abdicate = on_abdicate,
@@ -189,9 +192,9 @@ int backup_setup_open(struct runtime *rt,
         /* A private registry is empty at each start. A master with such a registry may
          * share its --work_dir with another master, so its frameworks are exempt too,
          * unless the user has chosen a registry for them. */
-        cfg.is_exempt[i + 1] =
-            is_private(rt->app_registry) ||
-            (is_private(rt->registry) && !mu_flags_is_set(flags, "app_registry"));
+        cfg.is_exempt[i + 1] = registry_is_private(rt->app_registry) ||
+                               (registry_is_private(rt->registry) &&
+                                !mu_flags_is_set(flags, "app_registry"));
     }
     int rc = read_policy(flags, &cfg.policy, err);
     if (rc < 0 || (drivers->master == NULL && drivers->store_count == 0)) {
@@ -204,11 +207,6 @@ int backup_setup_open(struct runtime *rt,
     drivers->warden = b->warden;
     rt->backup = b;
     return 0;
-}
-
-void backup_setup_explain(const struct backup_setup *b, struct mu_buf *out)
-{
-    warden_explain(b != NULL ? b->warden : NULL, out);
 }
 
 void backup_setup_stop(struct backup_setup *b, mu_cb cb, void *arg)
@@ -228,4 +226,67 @@ void backup_setup_destroy(struct backup_setup *b)
         warden_destroy(b->warden);
         free(b);
     }
+}
+
+/* ---- the condition of a store ---- */
+
+#define DETAILS_MAX (1024u * 1024)
+
+static void registry_explain(const struct runtime_plugin *registry,
+                             const char *store,
+                             struct mu_buf *out)
+{
+    const struct mu_registry_ops *ops = registry->plugin->ops;
+    if (MU_HAS(struct mu_registry_ops, ops, explain) && ops->explain != NULL) {
+        ops->explain(registry->instance, store, out);
+    }
+}
+
+void registry_explain_master(void *runtime, struct mu_buf *out)
+{
+    const struct runtime *rt = runtime;
+    registry_explain(rt->registry, "master", out);
+    warden_explain(rt->backup != NULL ? rt->backup->warden : NULL, out);
+}
+
+void registry_explain_framework(const struct runtime *rt,
+                                const char *store,
+                                struct mu_buf *out)
+{
+    registry_explain(rt->app_registry, store, out);
+    warden_explain(rt->backup != NULL ? rt->backup->warden : NULL, out);
+}
+
+static void
+describe(const struct runtime_plugin *registry, const char *store, struct mu_buf *out)
+{
+    const struct mu_registry_ops *ops = registry->plugin->ops;
+    struct mu_jw w;
+    mu_jw_init(&w, out);
+    mu_jw_object_begin(&w);
+    mu_jw_kv_string(&w, "plugin", registry->plugin->name);
+    if (MU_HAS(struct mu_registry_ops, ops, describe) && ops->describe != NULL) {
+        ops->describe(registry->instance, store, &w);
+    }
+    mu_jw_object_end(&w);
+}
+
+void registry_row(const struct runtime_plugin *registry,
+                  const char *store,
+                  mu_row_cb cb,
+                  void *arg)
+{
+    MU_AUTO_BUF(why, REGISTRY_WHY_MAX);
+    MU_AUTO_BUF(details, DETAILS_MAX);
+    registry_explain(registry, store, &why);
+    describe(registry, store, &details);
+    const struct mu_registry_row row = {
+        .store = store,
+        .plugin = registry->plugin->name,
+        .waiting_for = why.len > 0 ? mu_buf_str(&why) : NULL,
+        /* Details that do not fit would be cut in the middle, which is not valid JSON. */
+        .details = mu_buf_ok(&details) ? mu_buf_str(&details) : "{}",
+        .details_len = mu_buf_ok(&details) ? details.len : 2,
+    };
+    cb(arg, &row);
 }

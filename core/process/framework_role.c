@@ -9,8 +9,8 @@
 #include "base/alloc.h"
 #include "election/driver/candidate.h"
 #include "master/driver/master_driver.h"
+#include "process/backup_setup.h"
 #include "process/plugin_life.h"
-#include "process/registry_view.h"
 #include "remote/remote_master.h"
 #include "store/registry_store.h"
 

@@ -13,8 +13,8 @@
 #include "host/host.h"
 #include "master/driver/master_driver.h"
 #include "process/agent_role.h"
+#include "process/backup_setup.h"
 #include "process/plugin_life.h"
-#include "process/registry_view.h"
 #include "remote/remote_master.h"
 #include "system/clock.h"
 
@@ -113,16 +113,13 @@ void master_role_create(struct roles *r)
     };
     memcpy(machine.id.s, r->master_id.s, sizeof(machine.id.s));
     read_flags(f, &machine);
-    const struct mu_registry_ops *registry = rt->registry->plugin->ops;
-    /* A private registry does not contain what other masters have written. */
-    machine.registry_is_private = MU_HAS(struct mu_registry_ops, registry, bits) &&
-                                  (registry->bits & MU_REGISTRY_PRIVATE) != 0;
+    machine.registry_is_private = registry_is_private(rt->registry);
     const struct master_driver_config cfg = {
         .host = r->host,
         .http = rt->http,
         .election = rt->election->plugin->ops,
         .election_instance = rt->election->instance,
-        .registry = registry,
+        .registry = rt->registry->plugin->ops,
         .registry_instance = rt->registry->instance,
         .machine = &machine,
         .self = &r->self,

@@ -11,7 +11,6 @@ runtime_sources += files(
     'master_role.c',
     'plugin_life.c',
     'process.c',
-    'registry_view.c',
     'roles.c',
     'startup.c',
     'startup_help.c',

@@ -20,10 +20,7 @@
 struct takeover { /* zeroed: empty */
     struct mu_container_known *v;
     size_t count, cap;
-    struct {
-        struct mu_pairs **v;
-        size_t count, cap;
-    } envs; /* the environments with secrets */
+    MU_VEC(struct mu_pairs *) envs; /* the environments with secrets */
 };
 
 /* Add a container. k is copied, but the data that it points to must stay valid. If a

@@ -277,12 +277,8 @@ static void on_deadline(void *arg)
 
 static void arm(struct scheduler_driver *r)
 {
-    host_timer_stop(r->host, &r->deadline);
-    uint64_t at = scheduler_deadline_ms(r->machine);
-    uint64_t t = r->host->now_ms(r->host);
-    if (at != MU_NEVER_MS && !r->stopping) {
-        r->deadline = r->host->timer_start(r->host, at > t ? at - t : 0, on_deadline, r);
-    }
+    uint64_t at_ms = r->stopping ? MU_NEVER_MS : scheduler_deadline_ms(r->machine);
+    host_timer_at(r->host, &r->deadline, at_ms, on_deadline, r);
 }
 
 /* Used instead of apply() when it is not certain any more that this process leads.

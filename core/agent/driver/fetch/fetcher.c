@@ -18,6 +18,7 @@
 
 #include "agent/driver/fetch/board.h"
 #include "agent/driver/fetch/download.h"
+#include "agent/driver/fetch/unpack.h"
 #include "base/alloc.h"
 #include "system/file.h"
 
@@ -75,12 +76,6 @@ static int check_links(const char *name, struct mu_error *err)
     return 0;
 }
 
-static bool ends_with(const char *s, const char *end)
-{
-    size_t n = strlen(s), m = strlen(end);
-    return n >= m && strcmp(s + n - m, end) == 0;
-}
-
 /* Choose the file name: the URI's output_file, or else the last part of the URI's path.
  * Create the directories in that name. Fails if the file would not be below the sandbox.
  * The caller frees *out, also after an error. */
@@ -96,7 +91,7 @@ static int target_choose(const struct mu_uri *u, char **out, struct mu_error *er
      * host. */
     if (name[0] == '\0' || name[0] == '/' || strcmp(name, "..") == 0 ||
         strncmp(name, "../", 3) == 0 || strstr(name, "/../") != NULL ||
-        ends_with(name, "/..")) {
+        text_ends_with(name, "/..")) {
         return mu_fail(err, MU_E_INVALID, "'%s' is not a file name inside the sandbox",
                        name);
     }

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "agent/driver/fetch/fetcher.h"
+#include "agent/driver/fetch/unpack.h"
 #include "base/alloc.h"
 
 extern char **environ;
@@ -73,22 +74,6 @@ static bool is_for_fetcher(const char *variable)
     return true;
 }
 
-static char **make_environment(void)
-{
-    size_t count = 0, used = 0;
-    while (environ[count] != NULL) {
-        count++;
-    }
-    char **out = mu_xalloc((count + 1) * sizeof(*out));
-    for (size_t i = 0; i < count; i++) {
-        if (is_for_fetcher(environ[i])) {
-            out[used++] = environ[i];
-        }
-    }
-    out[used] = NULL;
-    return out;
-}
-
 /* The fetcher runs as the task's user, so it gets none of the agent's descriptors. It
  * does not even get the log, because it could truncate that file. */
 static int place_descriptors(posix_spawn_file_actions_t *actions,
@@ -120,7 +105,7 @@ start(const char *dir, int board_fd, int life_fd, pid_t *out_pid, struct mu_erro
 {
     char name[] = FETCHER_NAME;
     char *const argv[] = {name, NULL};
-    mu_auto_free char **envp = make_environment();
+    mu_auto_free char **envp = environment_where(is_for_fetcher);
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attributes;
     sigset_t none;

@@ -14,15 +14,21 @@
 
 extern char **environ;
 
-static bool ends_with(const char *s, const char *end)
+bool text_ends_with(const char *s, const char *end)
 {
     size_t n = strlen(s), m = strlen(end);
     return n >= m && strcmp(s + n - m, end) == 0;
 }
 
-/* Copy the environment without the proxy variables. Other processes of the user can see
- * the program's environment, and the address of a proxy may contain a password. */
-static char **make_environment(void)
+/* Other processes of the user can see the program's environment, and the address of a
+ * proxy may contain a password. */
+static bool is_no_proxy(const char *variable)
+{
+    mu_auto_free char *name = mu_xstrndup(variable, strcspn(variable, "="));
+    return !text_ends_with(name, "_proxy") && !text_ends_with(name, "_PROXY");
+}
+
+char **environment_where(bool (*is_kept)(const char *variable))
 {
     size_t count = 0, used = 0;
     while (environ[count] != NULL) {
@@ -30,8 +36,7 @@ static char **make_environment(void)
     }
     char **out = mu_xalloc((count + 1) * sizeof(*out));
     for (size_t i = 0; i < count; i++) {
-        mu_auto_free char *name = mu_xstrndup(environ[i], strcspn(environ[i], "="));
-        if (!ends_with(name, "_proxy") && !ends_with(name, "_PROXY")) {
+        if (is_kept(environ[i])) {
             out[used++] = environ[i];
         }
     }
@@ -73,7 +78,7 @@ static int start(const char *const argv[], int message_fd, pid_t *out_pid)
 {
     char *const *args;
     memcpy(&args, &argv, sizeof(args)); /* posix_spawn only reads them */
-    mu_auto_free char **envp = make_environment();
+    mu_auto_free char **envp = environment_where(is_no_proxy);
     posix_spawn_file_actions_t actions;
     int rc = posix_spawn_file_actions_init(&actions);
     if (rc == 0) {
@@ -134,16 +139,16 @@ int unpack_file(struct unpack *u, const char *name, struct mu_error *err)
     mu_auto_free char *path = mu_xasprintf("./%s", name);
     /* Check for tar archives first, because ".tar.gz" also ends with ".gz". */
     for (size_t i = 0; i < MU_COUNT_OF(tars); i++) {
-        if (ends_with(name, tars[i])) {
+        if (text_ends_with(name, tars[i])) {
             return run_program(u, (const char *[]){"tar", "-xf", path, NULL}, name, err);
         }
     }
     /* Without -o, unzip asks before it overwrites a file, and nobody would answer. */
-    if (ends_with(name, ".zip")) {
+    if (text_ends_with(name, ".zip")) {
         return run_program(u, (const char *[]){"unzip", "-o", "-q", path, NULL}, name,
                            err);
     }
-    if (ends_with(name, ".gz")) {
+    if (text_ends_with(name, ".gz")) {
         /* As in Mesos, the archive stays beside its content. */
         return run_program(u, (const char *[]){"gunzip", "-k", "-f", path, NULL}, name,
                            err);

@@ -4,6 +4,7 @@
 #define MU_AGENT_DRIVER_FETCH_UNPACK_H
 
 #include <stdatomic.h>
+#include <stdbool.h>
 
 #include <muster/error.h>
 
@@ -20,5 +21,9 @@ MU_NODISCARD int unpack_file(struct unpack *u, const char *name, struct mu_error
  * Any process that may read the program's /proc directory can call this, while another
  * process runs unpack_file(). */
 uint64_t unpack_bytes(const struct unpack *u);
+
+/* The variables of this process that is_kept accepts. The caller frees only the array. */
+char **environment_where(bool (*is_kept)(const char *variable));
+bool text_ends_with(const char *s, const char *end);
 
 #endif

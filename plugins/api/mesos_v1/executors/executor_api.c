@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/host_calls.h"
 #include "base/map.h"
 #include "codec/recordio.h"
 #include "mesos/executor/call.h"
@@ -37,14 +38,6 @@ struct executor_api {
     const struct mu_agent_core *agent;
     struct mu_map streams; /* container id -> struct stream */
 };
-
-static void
-reply(struct executor_api *api, struct mu_http_exchange *x, int status, const char *text)
-{
-    static const struct mu_http_header headers[] = {
-        {"Content-Type", "text/plain; charset=utf-8"}};
-    api->host->http_reply(x, status, headers, 1, text, strlen(text));
-}
 
 static void accept(struct executor_api *api, struct mu_http_exchange *x)
 {
@@ -193,7 +186,8 @@ static void on_subscribe(const struct call *c)
 {
     int is_json = accepted_form(c->req);
     if (is_json < 0) {
-        reply(c->api, c->x, 406, "Expecting 'Accept' to allow " JSON " or " PROTOBUF);
+        host_reply_text(c->api->host, c->x, 406,
+                        "Expecting 'Accept' to allow " JSON " or " PROTOBUF);
         return;
     }
     struct stream *s = open_stream(c->api, c->x, &c->executor.container_id, is_json == 1);
@@ -222,7 +216,7 @@ static void on_update(const struct call *c)
     struct mu_msg m;
     struct mu_error err;
     if (mesos_executor_update_read(c->m, c->m->update->status, &m, &err) < 0) {
-        reply(c->api, c->x, 400, err.text);
+        host_reply_text(c->api->host, c->x, 400, err.text);
         return;
     }
     accept(c->api, c->x);
@@ -271,7 +265,7 @@ static void handle(struct call *c)
 {
     struct mu_error err;
     if (mesos_executor_call_check(c->m, &err) < 0) {
-        reply(c->api, c->x, 400, err.text);
+        host_reply_text(c->api->host, c->x, 400, err.text);
         return;
     }
     /* A heartbeat only keeps the connection busy, so it needs no valid ids. */
@@ -280,12 +274,12 @@ static void handle(struct call *c)
         return;
     }
     if (c->m->type == MESOS__V1__EXECUTOR__CALL__TYPE__UNKNOWN) {
-        reply(c->api, c->x, 501, "Received 'UNKNOWN' call");
+        host_reply_text(c->api->host, c->x, 501, "Received 'UNKNOWN' call");
         return;
     }
     int status = find_sender(c, &err);
     if (status != 0) {
-        reply(c->api, c->x, status, err.text);
+        host_reply_text(c->api->host, c->x, status, err.text);
     } else if (c->m->type == MESOS__V1__EXECUTOR__CALL__TYPE__SUBSCRIBE) {
         on_subscribe(c);
     } else if (c->m->type == MESOS__V1__EXECUTOR__CALL__TYPE__UPDATE) {
@@ -303,11 +297,12 @@ on_call(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
         mu_http_header_get(req->headers, req->header_count, "Content-Type");
     bool is_json = type != NULL && strcmp(type, JSON) == 0;
     if (type == NULL) {
-        reply(api, x, 400, "Expecting 'Content-Type' to be present");
+        host_reply_text(api->host, x, 400, "Expecting 'Content-Type' to be present");
         return;
     }
     if (!is_json && strcmp(type, PROTOBUF) != 0) {
-        reply(api, x, 415, "Expecting 'Content-Type' of " JSON " or " PROTOBUF);
+        host_reply_text(api->host, x, 415,
+                        "Expecting 'Content-Type' of " JSON " or " PROTOBUF);
         return;
     }
     struct mu_error err;
@@ -319,7 +314,7 @@ on_call(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
             t->arg, mu_http_header_get(req->headers, req->header_count, "Authorization"),
             NULL, &err);
         if (status != 0) {
-            reply(api, x, status, err.text);
+            host_reply_text(api->host, x, status, err.text);
             return;
         }
     }
@@ -328,7 +323,7 @@ on_call(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     int rc = is_json ? mesos_json_read(req->body, req->body_len, d, &m, &err)
                      : mesos_wire_read(req->body, req->body_len, d, &m, &err);
     if (rc < 0) {
-        reply(api, x, 400, err.text);
+        host_reply_text(api->host, x, 400, err.text);
         return;
     }
     struct call c = {

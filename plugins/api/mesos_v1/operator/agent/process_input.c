@@ -11,6 +11,7 @@
 #include <muster/stream.h>
 
 #include "base/alloc.h"
+#include "base/host_calls.h"
 #include "base/parse.h"
 #include "codec/recordio.h"
 #include "mesos/agent.pb-c.h"
@@ -241,14 +242,6 @@ static const char *header(const struct mu_http_request *r, const char *name)
     return mu_http_header_get(r->headers, r->header_count, name);
 }
 
-static void
-reply(const struct mu_host *h, struct mu_http_exchange *x, int status, const char *text)
-{
-    static const struct mu_http_header headers[] = {
-        {"Content-Type", "text/plain; charset=utf-8"}};
-    h->http_reply(x, status, headers, 1, text, strlen(text));
-}
-
 void process_input_begin(void *arg,
                          struct mu_http_exchange *x,
                          const struct mu_http_request *req)
@@ -258,23 +251,24 @@ void process_input_begin(void *arg,
     const char *length = header(req, "Content-Length");
     uint64_t bytes = 0;
     if (type == NULL) {
-        reply(a->host, x, 400,
-              "Expecting 'Message-Content-Type' to be set for streaming requests");
+        host_reply_text(
+            a->host, x, 400,
+            "Expecting 'Message-Content-Type' to be set for streaming requests");
         return;
     }
     bool is_protobuf = strcasecmp(type, MESOS_PROTOBUF_TYPE) == 0;
     if (!is_protobuf && strcasecmp(type, MESOS_JSON_TYPE) != 0) {
-        reply(a->host, x, 415,
-              "Expecting 'Message-Content-Type' of " MESOS_JSON_TYPE
-              " or " MESOS_PROTOBUF_TYPE);
+        host_reply_text(a->host, x, 415,
+                        "Expecting 'Message-Content-Type' of " MESOS_JSON_TYPE
+                        " or " MESOS_PROTOBUF_TYPE);
         return;
     }
     if (length != NULL && mu_parse_u64(length, &bytes, NULL) < 0) {
-        reply(a->host, x, 400, "Content-Length is malformed");
+        host_reply_text(a->host, x, 400, "Content-Length is malformed");
         return;
     }
     if (bytes == 0 && header(req, "Transfer-Encoding") == NULL) {
-        reply(a->host, x, 400, "The request has no records");
+        host_reply_text(a->host, x, 400, "The request has no records");
         return;
     }
     struct process_input *p = MU_NEW(struct process_input);
