@@ -33,9 +33,12 @@ if get_option('fuzz')
 endif
 # Without tests, which link single object files, the longer lists of sources are compiled in groups. That takes much less time.
 is_batched = not get_option('tests') and not get_option('fuzz')
-batch = [find_program('scripts/batch-sources'), meson.project_build_root() / 'batches']
+batch = [import('python').find_installation(), files('scripts/batch-sources'), meson.project_build_root() / 'batches']
 if is_batched
     add_project_arguments('-pipe', '-iquote', meson.project_source_root(), '-fmacro-prefix-map=' + meson.project_source_root() + '/=', language: 'c')
+    if get_option('debug') and get_option('optimization') == '2'
+        add_project_arguments('-g1', language: 'c') # enough for backtraces with lines; full debug information takes a seventh longer
+    endif
 endif
 # --exclude-libs hides the symbols of static libraries, so that a plugin exports only its descriptor.
 plugin_link_args = ['-Wl,-z,now', '-Wl,-z,relro', '-Wl,--exclude-libs,ALL']
