@@ -22,13 +22,13 @@ foreach name, p : plugin_list
     is_locked = p.get('locked', false)
     locked_files += is_locked ? name + '.so ' : ''
     plugin_deps = [p['deps'], is_locked ? dep_locked : []]
-    # The source of a skeleton is installed as an example. Unless -Dplugins names the skeleton, only the tests need it compiled.
+    # The source of a skeleton is installed as an example. The compiled skeleton stays in the build tree, unless -Dplugins names it.
     is_skeleton = name.endswith('_skeleton')
     if is_skeleton
         install_data(p['sources'], rename: name + '.c', install_dir: examplesdir)
     endif
     is_installed = name in get_option('plugins') or ('all' in get_option('plugins') and not is_skeleton)
-    is_wanted = is_installed or ('all' in get_option('plugins') and get_option('tests'))
+    is_wanted = is_installed or 'all' in get_option('plugins')
     if get_option('static_plugins') or not is_wanted
         plugin_parts += {name: static_library('parts_' + name, p['sources'], include_directories: inc_plugins,
             dependencies: plugin_deps, c_args: plugin_args, build_by_default: false)}

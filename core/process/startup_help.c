@@ -48,6 +48,9 @@ static void put_plugin_flags(void *arg, const struct loader_found *found)
         return;
     }
     const struct mu_plugin *p = found->plugin;
+    if (e->as_man && strcmp(p->name, "skeleton") == 0) {
+        return; /* the page is made in the build tree, and the skeletons stay there */
+    }
     /* one parser for each plugin, because names of different plugins may collide */
     struct flags *f = flags_create();
     mu_auto_free char *title =
