@@ -27,7 +27,8 @@ class ClockCluster(HaCluster):
         for node in self.nodes:
             set_clock(self, node, 0)
             node.prefix = ("env", f"LD_PRELOAD={LIBRARY}", f"FAKETIME_TIMESTAMP_FILE={clock_file(self, node)}", "FAKETIME_NO_CACHE=1",
-                           "FAKETIME_DONT_FAKE_MONOTONIC=1", "NO_FAKE_STAT=1")
+                           "FAKETIME_DONT_FAKE_MONOTONIC=1", "NO_FAKE_STAT=1",
+                           "FAKETIME_FORCE_MONOTONIC_FIX=0")  # otherwise libfaketime ends each timed wait on the monotonic clock at once
 
     def __exit__(self, kind, value, trace):
         super().__exit__(kind, value, trace)
