@@ -67,9 +67,13 @@ endif
 
 # Test the executable from outside. The test needs the template plugin api_skeleton, which a build with selected plugins may lack.
 if 'api_skeleton' in plugin_targets and 'election_zk' in plugin_targets
+    process_plugins = []
+    foreach name, target : plugin_targets
+        process_plugins += target
+    endforeach
     test('process', import('python').find_installation('python3'), suite: 'runtime', timeout: 120,
         args: [files('process.py'), muster] + (sanitizing ? ['sanitized'] : []),
-        depends: [plugin_targets['api_skeleton'], plugin_targets['election_in_memory'], plugin_targets['election_zk'], plugin_targets['registry_in_memory']])
+        depends: process_plugins)
 endif
 
 # The start script of the Debian package.
