@@ -83,6 +83,10 @@ void task_info_encode(struct mu_jw *w, const struct mu_task_info *t)
     bytes_encode(w, "wire", t->wire, t->wire_len);
     externals_encode(w, "externals", &t->externals);
     files_encode(w, "files", &t->files);
+    if (t->secret_versions.count > 0) {
+        mu_jw_key(w, "secret_versions");
+        mu_pairs_encode(w, &t->secret_versions);
+    }
     mu_jw_opt_true(w, "tty", t->has_terminal);
     mu_jw_opt_uint(w, "rows", t->terminal_rows);
     mu_jw_opt_uint(w, "columns", t->terminal_columns);
@@ -131,6 +135,7 @@ static struct mu_task_info *decode(struct mu_jr *r, const struct mu_jv *o, bool 
     t->wire = bytes_decode(r, o, "wire", &t->wire_len);
     externals_decode(r, o, "externals", &t->externals);
     files_decode(r, o, "files", &t->files);
+    mu_pairs_decode(r, o, "secret_versions", &t->secret_versions);
     t->has_terminal = mu_jr_bool(r, o, "tty");
     t->terminal_rows = (uint16_t)mu_jr_uint(r, o, "rows", UINT16_MAX);
     t->terminal_columns = (uint16_t)mu_jr_uint(r, o, "columns", UINT16_MAX);

@@ -134,7 +134,7 @@ void files_decode(struct mu_jr *r,
 {
     mu_jv_foreach(e, mu_jr_objects(r, o, key))
     {
-        uint32_t kind = (uint32_t)mu_jr_uint(r, e, "kind", MU_FILE_PULL_CONFIG);
+        uint32_t kind = (uint32_t)mu_jr_uint(r, e, "kind", MU_FILE_BASE64);
         struct mu_task_file *f = mu_files_add(out, kind, NULL, NULL);
         f->mode = (uint32_t)mu_jr_uint(r, e, "mode", 0777);
         f->path = mu_jr_strdup(r, e, "path");

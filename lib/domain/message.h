@@ -93,6 +93,12 @@
  *                  agent's tasks are being killed at an operator's request. MU_DRAIN_NONE
  *                  means that the drain is over
  *   UPDATE_FRAMEWORK  [MU_CAN_V0] framework, whose member `driver` may have changed
+ *
+ * app scheduler -> master -> agent, and back
+ *   PREPARE        [MU_CAN_PREPARE] agent_id, tasks. Fetch what these tasks need, and start
+ *                  nothing. The sender repeats the message until the work is over
+ *   PREPARED       agent_id, statuses[0]: TASK_STAGING with the progress, TASK_FINISHED,
+ *                  or TASK_FAILED with the reason
  */
 /* clang-format on */
 #ifndef MU_DOMAIN_MESSAGE_H
@@ -159,7 +165,9 @@
     X(DESCRIPTIONS)                                                                      \
     X(DEACTIVATE)                                                                        \
     X(KEPT_VOLUMES)                                                                      \
-    X(REQUEST)
+    X(REQUEST)                                                                           \
+    X(PREPARE)                                                                           \
+    X(PREPARED)
 
 enum mu_msg_type {
     MU_MSG_NONE = 0,
@@ -263,6 +271,11 @@ enum mu_ability {
     MU_LACKS_CONFINEMENT = 1u << 26,
     /* A plugin of the agent has called route_traffic(). Not part of MU_ABILITIES. */
     MU_ROUTES_TRAFFIC = 1u << 30,
+    MU_CAN_PREPARE = 1u << 24, /* accepts PREPARE, or PREPARED if it is a master */
+    /* Provides files with text, and with a path in the sandbox. */
+    MU_CAN_WRITE_FILES = 1u << 27,
+    /* A plugin of the agent has called provide_secrets(). Not part of MU_ABILITIES. */
+    MU_GETS_SECRETS = 1u << 28,
 };
 /* The abilities of this version. When you implement a new ability, add its bit here. */
 #define MU_ABILITIES                                                                     \

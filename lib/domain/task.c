@@ -146,6 +146,7 @@ static void release_members(struct mu_task_info *own)
     mu_strings_release(&own->shared_volumes);
     free(own->name_server);
     free(own->search_domains);
+    mu_pairs_release(&own->secret_versions);
     task_files_release(&own->files);
 }
 

@@ -84,6 +84,7 @@ struct mu_task_info *task_info_copy(const struct mu_task_info *src)
     t->name_server = mu_xstrdup(src->name_server);
     t->search_domains = mu_xstrdup(src->search_domains);
     task_files_copy(&t->files, &src->files);
+    mu_pairs_copy(&t->secret_versions, &src->secret_versions);
     return t;
 }
 

@@ -96,6 +96,8 @@ enum mu_action {
     /* Since 0.9. For a person who lets an app receive the traffic of an address. */
     MU_ACTION_CLAIM_HOSTS = 54, /* the host name, or the IP address of a VIP label */
     MU_ACTION_CLAIM_PORTS = 55, /* the public port */
+    /* Since 0.9. The object is the name of a stored secret. Nobody can read its value. */
+    MU_ACTION_SET_SECRETS = 56, /* also covers its deletion */
 };
 
 MU_EXTERN_C_END

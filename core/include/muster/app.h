@@ -172,6 +172,14 @@ struct mu_exposed {
     char *protocol;           /* "tcp" or "http"; NULL: not given */
 };
 
+/* Since 0.9. The member `release`: how a deployment of the app ends by itself. */
+struct mu_release_policy {
+    bool is_set; /* false: the app has no such member, and the rest is zero */
+    bool promotes_by_hand, pauses_on_failure;
+    uint32_t canaries;
+    uint64_t watch_ms, deadline_ms;
+};
+
 struct mu_app {
     uint32_t refs;
     char *id;  /* absolute path "/a/b" */
@@ -248,6 +256,13 @@ struct mu_app {
     /* Since 0.9. A change of these entries restarts no instance. */
     struct mu_exposed *exposed;
     size_t exposed_count;
+    /* The next members exist since 0.9. */
+    struct mu_files files;
+    struct mu_release_policy release;
+    bool every_host; /* the scheduler sets `instances` to the number of matching hosts */
+    /* Set by the scheduler: source -> version, for each secret that the cluster stores
+     * (MU_Q_SECRETS). Other sources are files below the agents' --secrets_dir. */
+    struct mu_pairs secret_versions;
 };
 
 /* Create an app with one reference and Marathon's defaults: 1 instance, 1 CPU, 128 MiB of

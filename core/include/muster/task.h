@@ -321,7 +321,9 @@ enum mu_file_kind {
     /* `source` is a file below --secrets_dir with Docker's config.json, for the pull of
      * the image. The task does not see it. In mu_container_spec, `path` is its absolute
      * path on the host. */
-    MU_FILE_PULL_CONFIG = 2
+    MU_FILE_PULL_CONFIG = 2,
+    MU_FILE_TEXT = 3,  /* `source` is the content */
+    MU_FILE_BASE64 = 4 /* `source` is the content in Base64 */
 };
 struct mu_task_file {
     uint32_t kind; /* enum mu_file_kind; it says what `source` means */
@@ -389,6 +391,7 @@ struct mu_task_info {
      * of a name server that takes the place of the host's, and domains for the start of
      * the search list, with blanks between them. */
     char *name_server, *search_domains;
+    struct mu_pairs secret_versions; /* since 0.9; as in struct mu_app */
 };
 
 /* Create a description with one reference and zeroed members. Fill it, and do not change

@@ -11,6 +11,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "domain/task.h"
 #include "domain/texts.h"
 
 struct mu_app *mu_app_create(void)
@@ -142,6 +143,8 @@ void mu_app_unref(const struct mu_app *a)
     mu_pairs_release(&own->endpoint_protocols);
     free(own->volume_order);
     mu_app_clear_exposed(own);
+    task_files_release(&own->files);
+    mu_pairs_release(&own->secret_versions);
     free(own);
 }
 
@@ -203,6 +206,8 @@ static struct mu_app *clone_plain(const struct mu_app *src)
     a->volume_order = NULL;
     a->exposed = NULL;
     a->exposed_count = 0;
+    a->files = (struct mu_files){0};
+    a->secret_versions = (struct mu_pairs){0};
     return a;
 }
 
@@ -237,6 +242,8 @@ struct mu_app *mu_app_clone(const struct mu_app *src)
     mu_pairs_copy(&a->endpoint_protocols, &src->endpoint_protocols);
     a->volume_order = mu_xstrdup(src->volume_order);
     app_exposed_copy(a, src);
+    task_files_copy(&a->files, &src->files);
+    mu_pairs_copy(&a->secret_versions, &src->secret_versions);
     return a;
 }
 
@@ -300,7 +307,9 @@ static bool same_command(const struct mu_app *a, const struct mu_app *b)
            mu_pairs_equal(&a->labels, &b->labels) &&
            texts_equal(a->executor, b->executor) && mu_uris_equal(&a->fetch, &b->fetch) &&
            mu_pairs_equal(&a->secrets, &b->secrets) &&
-           mu_pairs_equal(&a->secret_env, &b->secret_env);
+           mu_pairs_equal(&a->secret_env, &b->secret_env) &&
+           task_files_equal(&a->files, &b->files) &&
+           mu_pairs_equal(&a->secret_versions, &b->secret_versions);
 }
 
 static bool same_demand(const struct mu_app *a, const struct mu_app *b)
@@ -336,6 +345,14 @@ static bool same_container(const struct mu_app *a, const struct mu_app *b)
            mu_pairs_equal(&a->pull_secrets, &b->pull_secrets);
 }
 
+static bool same_release(const struct mu_release_policy *x,
+                         const struct mu_release_policy *y)
+{
+    return x->is_set == y->is_set && x->promotes_by_hand == y->promotes_by_hand &&
+           x->pauses_on_failure == y->pauses_on_failure && x->canaries == y->canaries &&
+           x->watch_ms == y->watch_ms && x->deadline_ms == y->deadline_ms;
+}
+
 static bool same_policy(const struct mu_app *a, const struct mu_app *b)
 {
     const struct mu_unreachable_strategy *x = &a->unreachable;
@@ -348,7 +365,8 @@ static bool same_policy(const struct mu_app *a, const struct mu_app *b)
            a->backoff_factor_milli == b->backoff_factor_milli &&
            x->disabled == y->disabled && x->inactive_after_ms == y->inactive_after_ms &&
            x->expunge_after_ms == y->expunge_after_ms &&
-           a->kill_oldest_first == b->kill_oldest_first;
+           a->kill_oldest_first == b->kill_oldest_first &&
+           a->every_host == b->every_host && same_release(&a->release, &b->release);
 }
 
 bool app_same_task(const struct mu_app *a, const struct mu_app *b)

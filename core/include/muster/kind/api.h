@@ -66,6 +66,16 @@ enum mu_command_type {
     /* Since 0.9. ids: orphans (struct mu_orphan_row). Tasks are killed. Volumes go like
      * those of a deleted app, together with the orphan that uses them. */
     MU_CMD_ORPHANS_DELETE = 30,
+    /* The next commands exist since 0.9. */
+    MU_CMD_DEPLOYMENT_PROMOTE = 40, /* ids[0]: a deployment with canaries, or paused */
+    /* ids: an app, the task of its struct mu_release_failure, and that task's output. */
+    MU_CMD_RELEASE_OUTPUT,
+    /* ids: a secret's name, and its sealed value, or "" to keep the newest value. One
+     * deployment brings all apps that use the secret to that value. */
+    MU_CMD_SECRET_SET = 50,
+    MU_CMD_SECRET_DELETE, /* ids[0]: the name of a secret that no app uses */
+    /* Move instances to emptier hosts. With dry_run, only return the `moves`. */
+    MU_CMD_REBALANCE = 60,
 };
 
 struct mu_command_request {
@@ -99,8 +109,14 @@ struct mu_command_request {
     size_t enforcing_group_count;
     const char *const *lenient_groups;
     size_t lenient_group_count;
+    /* Since 0.9. APPS_PUT: id -> version_ms in decimal, or "0" for "does not exist". If
+     * an app has another version, the command fails with MU_E_CONFLICT. May be NULL. */
+    const struct mu_pairs *expected;
 };
 
+struct mu_move_row { /* since 0.9 */
+    const char *app_id, *task_id, *from_host, *to_host;
+};
 struct mu_command_result { /* valid during the callback */
     uint32_t struct_size;
     /* 0, MU_E_NOT_FOUND, MU_E_EXISTS, MU_E_CONFLICT, MU_E_INVALID, MU_E_NOT_LEADER,
@@ -124,6 +140,13 @@ struct mu_command_result { /* valid during the callback */
     /* since 0.2 */
     const struct mu_deployment_step *steps; /* with dry_run */
     size_t step_count;
+    /* Since 0.9. REBALANCE: the planned moves. */
+    const struct mu_move_row *moves;
+    size_t move_count;
+    /* Since 0.9. APPS_PUT with dry_run, for each of `apps`: why its instances would not
+     * fit into the cluster, or NULL. And the tasks that the deployment would replace. */
+    const char *const *misfits;
+    const struct mu_strings *replaced;
 };
 typedef void (*mu_command_cb)(void *arg, const struct mu_command_result *result);
 
@@ -154,6 +177,7 @@ enum mu_query_type {
     /* Since 0.7: struct mu_home_row for each instance of an app with persistent volumes,
      * including instances that do not run; key: the app's id, or MU_HOMES_ALL */
     MU_Q_HOMES,
+    MU_Q_SECRETS = 17, /* since 0.9: struct mu_secret_row, by name; key: a name */
     MU_Q_ORPHANS = 18, /* since 0.9: struct mu_orphan_row, by app; key: an orphan's id */
     MU_Q_MASTER = 20,  /* one struct mu_master_row */
     MU_Q_AGENTS,       /* struct mu_agent_row */
@@ -219,6 +243,21 @@ enum mu_release {
     MU_RELEASE_FAILED,   /* it was cancelled after an instance had failed */
     MU_RELEASE_CANCELLED /* by a user, or by another deployment */
 };
+/* Since 0.9. Why the scheduler has given up a release (`release` of struct mu_app). */
+struct mu_release_failure {
+    const char *reason;                    /* a sentence */
+    const char *task_id, *agent_id, *host; /* of the failed instance; NULL: none */
+    const char *output;                    /* its last output; NULL: not known yet */
+    int64_t wall_ms;
+    bool was_rolled_back;
+};
+/* Since 0.9. One version of a stored secret. The newest version comes first. */
+struct mu_secret_row {
+    const char *name, *version;
+    const char *sealed; /* the encrypted value, which only plugins/api/secrets can open */
+    int64_t set_ms;     /* wall clock */
+    const struct mu_strings *users; /* the apps whose definition has this version */
+};
 struct mu_app_row {
     const struct mu_app *app;
     uint32_t staged, running, healthy, unhealthy;
@@ -228,6 +267,9 @@ struct mu_app_row {
     /* Since 0.9. The versions of an app are numbered from 1. */
     uint32_t number;
     uint32_t release; /* enum mu_release */
+    /* Since 0.9; NULL: none. In MU_Q_APPS and MU_Q_PODS: of the latest release that was
+     * no automatic rollback. In the views of versions: of this version. */
+    const struct mu_release_failure *release_failure;
 };
 /* Since 0.6: a container of an instance of a pod. */
 struct mu_container_row {
@@ -312,6 +354,7 @@ struct mu_app_task_row {
     const struct mu_container_row *containers;
     size_t container_count;
     const struct mu_home_row *home; /* since 0.7; NULL: no persistent volumes */
+    bool is_canary;                 /* since 0.9 */
 };
 /* Since 0.9. A task of the app scheduler, or the volumes of one instance, that the
  * registry has never known and that no app has adopted. */
@@ -348,6 +391,13 @@ struct mu_deployment_step {
     const struct mu_deployment_action *actions;
     size_t count;
 };
+enum mu_release_phase { /* since 0.9 */
+                        MU_PHASE_ROLLING = 0,
+                        MU_PHASE_CANARIES, /* they start */
+                        MU_PHASE_WATCHING, /* the new instances must stay up */
+                        MU_PHASE_AWAITS_PROMOTION,
+                        MU_PHASE_PAUSED /* it has failed, and waits for a person */
+};
 struct mu_deployment_row {
     const char *id;
     int64_t version_ms;
@@ -359,6 +409,8 @@ struct mu_deployment_row {
     const char *waiting_for; /* one phrase that says what the deployment waits for */
     const char *const *pods; /* since 0.6: the ids in `affected` that are pods */
     size_t pod_count;
+    uint32_t phase;     /* since 0.9: enum mu_release_phase */
+    const char *undoes; /* since 0.9: the failed deployment that this one rolls back */
 };
 /* Since 0.2, a key of MU_Q_QUEUE. The answer then also contains apps that have nothing to
  * launch (count 0), but whose instances are starting or are on an agent that cannot be
@@ -604,13 +656,15 @@ enum mu_event_type {
     MU_EV_HEALTH_CHECK_REMOVED, /* app_id, version_ms, check */
     /* Since 0.6; older plugins do not get these events. For pods, these events replace
      * MU_EV_API_POST. */
-    MU_EV_POD_CREATED, /* app, client_ip, uri */
-    MU_EV_POD_UPDATED, /* app, client_ip, uri */
-    MU_EV_POD_DELETED, /* app_id, client_ip, uri */
+    MU_EV_POD_CREATED,    /* app, client_ip, uri */
+    MU_EV_POD_UPDATED,    /* app, client_ip, uri */
+    MU_EV_POD_DELETED,    /* app_id, client_ip, uri */
+    MU_EV_RELEASE_FAILED, /* since 0.9: app_id, version_ms, deployment, text = reason */
     MU_EV_COUNT
 };
 #define MU_EV_COUNT_0_1 (MU_EV_LEADERSHIP_LOST + 1)
 #define MU_EV_COUNT_0_5 (MU_EV_HEALTH_CHECK_REMOVED + 1)
+#define MU_EV_COUNT_0_8 (MU_EV_POD_DELETED + 1)
 struct mu_event {
     uint32_t struct_size;
     uint32_t type;
@@ -685,8 +739,9 @@ typedef void (*mu_file_root_cb)(void *arg, const char *name, const char *path);
 struct mu_watch;
 struct mu_task_watcher; /* <muster/traffic.h> */
 struct mu_traffic_host;
-struct mu_reader;    /* a view that is read in parts; since 0.8 */
-struct mu_exec_call; /* one program that runs in a container; since 0.4 */
+struct mu_secret_source; /* <muster/secrets.h> */
+struct mu_reader;        /* a view that is read in parts; since 0.8 */
+struct mu_exec_call;     /* one program that runs in a container; since 0.4 */
 
 /* Since 0.9: the largest file of backup_save() and backup_restore(), in bytes. */
 #define MU_BACKUP_MAX (512u * 1024 * 1024)
@@ -830,6 +885,8 @@ struct mu_core {
                       const char *task_id,
                       const char *waiting_for);
     int (*route_traffic)(const struct mu_core *c, const struct mu_traffic_host *t);
+    /* Since 0.9. See <muster/secrets.h>. */
+    int (*provide_secrets)(const struct mu_core *c, const struct mu_secret_source *s);
 };
 
 struct mu_api_ops {

@@ -277,6 +277,13 @@ struct mu_containerizer_ops {
     void (*terminal_resize)(struct mu_terminal *t, uint16_t rows, uint16_t columns);
     /* The command keeps running. No event follows. */
     void (*terminal_close)(struct mu_terminal *t);
+    /* Since 0.9, optional (NULL). Get the image as launch would, and start nothing.
+     * progress and destroy apply to spec's id until cb has run. */
+    int (*prepare)(void *instance,
+                   const struct mu_container_spec *spec,
+                   mu_status_cb cb,
+                   void *arg,
+                   struct mu_error *err);
 };
 #define MU_EXEC_UNREAD_MAX (1024u * 1024)
 

@@ -252,6 +252,36 @@ static void exposed_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app
     }
 }
 
+static void release_policy_encode(struct mu_jw *w, const struct mu_release_policy *p)
+{
+    if (!p->is_set) {
+        return;
+    }
+    mu_jw_key(w, "release");
+    mu_jw_object_begin(w);
+    mu_jw_opt_true(w, "by_hand", p->promotes_by_hand);
+    mu_jw_opt_true(w, "pauses", p->pauses_on_failure);
+    mu_jw_opt_uint(w, "canaries", p->canaries);
+    mu_jw_opt_uint(w, "watch", p->watch_ms);
+    mu_jw_opt_uint(w, "deadline", p->deadline_ms);
+    mu_jw_object_end(w);
+}
+
+static void release_policy_decode(struct mu_jr *r,
+                                  const struct mu_jv *o,
+                                  struct mu_release_policy *out)
+{
+    const struct mu_jv *p = mu_jr_object(r, o, "release");
+    if (p != NULL) {
+        out->is_set = true;
+        out->promotes_by_hand = mu_jr_bool(r, p, "by_hand");
+        out->pauses_on_failure = mu_jr_bool(r, p, "pauses");
+        out->canaries = (uint32_t)mu_jr_uint(r, p, "canaries", UINT32_MAX);
+        out->watch_ms = mu_jr_uint(r, p, "watch", INT64_MAX);
+        out->deadline_ms = mu_jr_uint(r, p, "deadline", INT64_MAX);
+    }
+}
+
 /* Most definitions have none of these lists, and their records do not name them. */
 static void list_encode(struct mu_jw *w, const char *key, const struct mu_pairs *list)
 {
@@ -312,6 +342,10 @@ void app_encode_members(struct mu_jw *w, const struct mu_app *a)
     list_encode(w, "protocols", &a->endpoint_protocols);
     mu_jw_opt_text(w, "volume_order", a->volume_order);
     exposed_encode(w, a);
+    files_encode(w, "files", &a->files);
+    release_policy_encode(w, &a->release);
+    mu_jw_opt_true(w, "every_host", a->every_host);
+    list_encode(w, "secret_versions", &a->secret_versions);
     /* Newer properties are stored in `extra`, because an old master that leads during an
      * upgrade keeps `extra` but drops unknown members. See app_extra_json.h. */
     mu_auto_free char *extra = app_extra_encode(a);
@@ -374,6 +408,10 @@ struct mu_app *app_decode(struct mu_jr *r, const struct mu_jv *o)
     mu_pairs_decode(r, o, "protocols", &a->endpoint_protocols);
     a->volume_order = mu_jr_strdup(r, o, "volume_order");
     exposed_decode(r, o, a);
+    files_decode(r, o, "files", &a->files);
+    release_policy_decode(r, o, &a->release);
+    a->every_host = mu_jr_bool(r, o, "every_host");
+    mu_pairs_decode(r, o, "secret_versions", &a->secret_versions);
     app_pod_collect_checks(a);
     if (r->status < 0) {
         mu_app_unref(a);

@@ -54,6 +54,21 @@ static bool uses_expose(const struct mu_app *a)
     return a->exposed_count > 0;
 }
 
+static bool uses_files(const struct mu_app *a)
+{
+    return a->files.count > 0;
+}
+
+static bool uses_release(const struct mu_app *a)
+{
+    return a->release.is_set;
+}
+
+static bool uses_every_host(const struct mu_app *a)
+{
+    return a->every_host;
+}
+
 static const struct {
     bool (*is_used)(const struct mu_app *a);
     const char *since, *name, *path;
@@ -67,6 +82,9 @@ static const struct {
     {uses_ipc_info, "0.2.0", "apps with ipcInfo", "/container/linuxInfo/ipcInfo"},
     {plug_app_has_executor, "0.2.0", "apps with a custom executor", "/executor"},
     {uses_expose, "0.2.0", "definitions with 'expose'", "/expose"},
+    {uses_files, "0.2.0", "definitions with 'files'", "/files"},
+    {uses_release, "0.2.0", "definitions with 'release'", "/release"},
+    {uses_every_host, "0.2.0", "definitions with 'everyHost'", "/everyHost"},
 };
 
 int version_check(const struct scheduler *s,
