@@ -298,7 +298,7 @@ def check_text(lint, path, lines):
 
 
 def check_guard(lint, path, lines):
-    text = "\n".join(lines[:100])  # below the introduction
+    text = "\n".join(lines[:150])  # below the introduction
     if not re.search(r"#ifndef (\w+_H)\n#define \1\n", text):
         lint.say(path, 1, "guard", "no include guard")
 
