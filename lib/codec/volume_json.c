@@ -135,10 +135,10 @@ void files_decode(struct mu_jr *r,
     mu_jv_foreach(e, mu_jr_objects(r, o, key))
     {
         uint32_t kind = (uint32_t)mu_jr_uint(r, e, "kind", MU_FILE_BASE64);
-        struct mu_task_file *f = mu_files_add(out, kind, NULL, NULL);
+        struct mu_task_file *f =
+            mu_files_add(out, kind, NULL, mu_jr_string(r, e, "source"));
         f->mode = (uint32_t)mu_jr_uint(r, e, "mode", 0777);
         f->path = mu_jr_strdup(r, e, "path");
-        f->source = mu_jr_strdup(r, e, "source");
         if (kind == 0 || f->source == NULL ||
             (f->path == NULL && kind != MU_FILE_PULL_CONFIG)) {
             mu_jr_fail(r, key, "the kind, path and source of a file were expected");

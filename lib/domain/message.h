@@ -284,7 +284,7 @@ enum mu_ability {
                 MU_CAN_RESERVE | MU_CAN_DRAIN | MU_CAN_TERMINAL | MU_CAN_ATTACH |        \
                 MU_CAN_RESIZE | MU_CAN_NETWORK | MU_CAN_V0 | MU_CAN_KEEP |               \
                 MU_CAN_RESTORE | MU_CAN_LINUX_INFO | MU_CAN_FILES | MU_CAN_JUDGE_IDS |   \
-                MU_CAN_FOLLOW | MU_CAN_SHARE))
+                MU_CAN_FOLLOW | MU_CAN_SHARE | MU_CAN_WRITE_FILES | MU_CAN_PREPARE))
 
 struct mu_agent_info {
     struct mu_agent_id id;

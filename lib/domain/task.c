@@ -147,7 +147,7 @@ static void release_members(struct mu_task_info *own)
     free(own->name_server);
     free(own->search_domains);
     mu_pairs_release(&own->secret_versions);
-    task_files_release(&own->files);
+    mu_files_release(&own->files);
 }
 
 void mu_task_info_unref(const struct mu_task_info *t)

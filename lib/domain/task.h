@@ -19,9 +19,10 @@ void task_command_copy(struct mu_command *dst, const struct mu_command *src);
 void task_container_copy(struct mu_container_info *dst,
                          const struct mu_container_info *src);
 
-void task_files_release(struct mu_files *f);
-/* Append copies of the files of src to dst. */
-void task_files_copy(struct mu_files *dst, const struct mu_files *src);
+/* Return the `source` of f in the form in which an agent reports it to a master. A long
+ * content is replaced by its hash, which is written to `room`. */
+#define TASK_FILE_BRIEF 48
+const char *task_file_brief(const struct mu_task_file *f, char room[TASK_FILE_BRIEF]);
 
 bool task_files_equal(const struct mu_files *a, const struct mu_files *b);
 bool task_command_equal(const struct mu_command *a, const struct mu_command *b);

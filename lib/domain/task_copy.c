@@ -34,23 +34,6 @@ void task_container_copy(struct mu_container_info *dst,
     mu_volumes_copy(&dst->volumes, &src->volumes);
 }
 
-struct mu_task_file *
-mu_files_add(struct mu_files *f, uint32_t kind, const char *path, const char *source)
-{
-    MU_VEC_PUSH(f, ((struct mu_task_file){.kind = kind,
-                                          .path = mu_xstrdup(path),
-                                          .source = mu_xstrdup(source)}));
-    return &f->v[f->count - 1];
-}
-
-void task_files_copy(struct mu_files *dst, const struct mu_files *src)
-{
-    for (size_t i = 0; i < src->count; i++) {
-        const struct mu_task_file *f = &src->v[i];
-        mu_files_add(dst, f->kind, f->path, f->source)->mode = f->mode;
-    }
-}
-
 struct mu_task_info *task_info_copy(const struct mu_task_info *src)
 {
     struct mu_task_info *t = mu_task_info_create();
@@ -83,23 +66,12 @@ struct mu_task_info *task_info_copy(const struct mu_task_info *src)
     mu_strings_copy(&t->shared_volumes, &src->shared_volumes);
     t->name_server = mu_xstrdup(src->name_server);
     t->search_domains = mu_xstrdup(src->search_domains);
-    task_files_copy(&t->files, &src->files);
+    mu_files_append(&t->files, &src->files);
     mu_pairs_copy(&t->secret_versions, &src->secret_versions);
     return t;
 }
 
 /* ---- comparison ---- */
-
-bool task_files_equal(const struct mu_files *a, const struct mu_files *b)
-{
-    bool same = a->count == b->count;
-    for (size_t i = 0; same && i < a->count; i++) {
-        const struct mu_task_file *x = &a->v[i], *y = &b->v[i];
-        same = x->kind == y->kind && x->mode == y->mode &&
-               texts_equal(x->path, y->path) && texts_equal(x->source, y->source);
-    }
-    return same;
-}
 
 bool task_command_equal(const struct mu_command *a, const struct mu_command *b)
 {

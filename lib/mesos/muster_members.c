@@ -73,7 +73,7 @@ int mesos_muster_task_read(const char *json, struct mu_task_info *t, struct mu_e
     if (r.status == 0) {
         mu_checks_copy(&t->checks, &checks);
         mu_pairs_copy(&t->secret_env, &secrets);
-        task_files_copy(&t->files, &files);
+        mu_files_append(&t->files, &files);
         /* If the JSON has no external volumes, keep those from the ContainerInfo. */
         if (externals.count > 0) {
             mu_external_volumes_copy(&t->externals, &externals);
@@ -84,7 +84,7 @@ int mesos_muster_task_read(const char *json, struct mu_task_info *t, struct mu_e
     }
     mu_checks_release(&checks);
     mu_pairs_release(&secrets);
-    task_files_release(&files);
+    mu_files_release(&files);
     mu_external_volumes_release(&externals);
     return r.status;
 }

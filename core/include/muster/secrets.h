@@ -3,8 +3,8 @@
  *
  * Call provide_secrets() of struct mu_core in attach(). The struct must stay valid until
  * the plugin is destroyed. The result is MU_E_UNSUPPORTED if the process is no agent, and
- * MU_E_EXISTS if another plugin provides the secrets. The agent keeps values in memory,
- * and only until the container has started. */
+ * MU_E_EXISTS if another plugin provides the secrets. The agent keeps the values beside
+ * the task's secret files, until the container is gone. */
 #ifndef MU_SECRETS_H
 #define MU_SECRETS_H
 

@@ -316,7 +316,7 @@ MU_API bool mu_external_volumes_equal(const struct mu_external_volumes *a,
 
 /* Since 0.9. A file that the agent provides for a task. */
 enum mu_file_kind {
-    /* `source` is a file below --secrets_dir. The task sees a read-only copy. */
+    /* `source` is in secret_versions, or below --secrets_dir. The task sees a copy. */
     MU_FILE_SECRET = 1,
     /* `source` is a file below --secrets_dir with Docker's config.json, for the pull of
      * the image. The task does not see it. In mu_container_spec, `path` is its absolute
@@ -329,7 +329,7 @@ struct mu_task_file {
     uint32_t kind; /* enum mu_file_kind; it says what `source` means */
     uint32_t mode; /* access rights; 0: 0444 */
     char *path;    /* as the container path of a volume */
-    char *source;
+    char *source;  /* only mu_files_add() sets it, because copies share it */
 };
 struct mu_files {
     struct mu_task_file *v;
@@ -337,6 +337,8 @@ struct mu_files {
 };
 MU_API struct mu_task_file *
 mu_files_add(struct mu_files *f, uint32_t kind, const char *path, const char *source);
+MU_API void mu_files_append(struct mu_files *dst, const struct mu_files *src);
+MU_API void mu_files_release(struct mu_files *f);
 
 struct mu_task_info {
     uint32_t refs; /* changed by ref and unref only */
@@ -377,8 +379,8 @@ struct mu_task_info {
      * one line of sentences for each. NULL: none. */
     char *warnings;
     /* Since 0.9, and only in the launch of a containerizer. The directories of the
-     * persistent volumes that the task can mount. The containerizer may give them to the
-     * task's user. All other absolute host paths must keep their owners. */
+     * task's persistent volumes, and the copies of its `files`. The containerizer may
+     * give them to the task's user. All other absolute host paths keep their owners. */
     struct mu_strings own_volumes;
     /* Since 0.9. The command runs on a terminal, which has this size at the start. 0: the
      * usual size. */

@@ -143,7 +143,7 @@ void mu_app_unref(const struct mu_app *a)
     mu_pairs_release(&own->endpoint_protocols);
     free(own->volume_order);
     mu_app_clear_exposed(own);
-    task_files_release(&own->files);
+    mu_files_release(&own->files);
     mu_pairs_release(&own->secret_versions);
     free(own);
 }
@@ -242,7 +242,7 @@ struct mu_app *mu_app_clone(const struct mu_app *src)
     mu_pairs_copy(&a->endpoint_protocols, &src->endpoint_protocols);
     a->volume_order = mu_xstrdup(src->volume_order);
     app_exposed_copy(a, src);
-    task_files_copy(&a->files, &src->files);
+    mu_files_append(&a->files, &src->files);
     mu_pairs_copy(&a->secret_versions, &src->secret_versions);
     return a;
 }
