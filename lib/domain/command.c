@@ -1,11 +1,15 @@
-/* Functions for commands and containers, which both tasks and executors have. */
-#include <inttypes.h>
+/* Functions for the commands, containers and files of tasks and executors. */
 #include <muster/task.h>
+
+#include <inttypes.h>
 #include <stdatomic.h>
 #include <stdio.h>
-
 #include <stdlib.h>
+#include <string.h>
 
+#include "base/alloc.h"
+#include "base/hash.h"
+#include "base/vec.h"
 #include "domain/task.h"
 #include "domain/texts.h"
 
