@@ -1,7 +1,7 @@
 # Each folder's meson.build names its sources.
 inc_plugins = [inc_public, inc_lib]
 lib_kwargs = {'include_directories': inc_plugins, 'pic': true, 'gnu_symbol_visibility': 'hidden'}
-foreach folder : ['base', 'domain', 'system', 'tls', 'codec', 'credentials', 'join', 'backup', 'store']
+foreach folder : ['base', 'domain', 'system', 'tls', 'codec', 'credentials', 'join', 'backup', 'store', 'checks', 'probe']
     subdir(folder)
 endforeach
 foreach list : is_batched ? ['base_sources', 'domain_sources', 'codec_sources'] : []
@@ -19,13 +19,15 @@ libmuster = shared_library('muster', link_whole: mu_base, dependencies: dep_m,
 loaded_deps = [dep_curl.partial_dependency(compile_args: true, includes: true), dep_ssl.partial_dependency(compile_args: true, includes: true)]
 mu_codec = static_library('mu_codec', codec_sources, kwargs: lib_kwargs, link_with: mu_base, dependencies: dep_jansson)
 mu_system = static_library('mu_system', system_sources, kwargs: lib_kwargs, c_args: '-DMUSTER_LIBEXECDIR="@0@"'.format(libexecdir),
-    link_with: mu_base, dependencies: [loaded_deps, dep_dl, dep_threads])
+    link_with: mu_base, dependencies: [loaded_deps, dep_uv.partial_dependency(compile_args: true, includes: true), dep_dl, dep_threads])
 mu_tls = static_library('mu_tls', tls_sources, kwargs: lib_kwargs, link_with: mu_base, dependencies: [loaded_deps, dep_dl, dep_threads])
 mu_credentials = static_library('mu_credentials', credentials_sources, kwargs: lib_kwargs, link_with: [mu_codec, mu_tls],
     dependencies: [loaded_deps, dep_jansson])
 mu_join = static_library('mu_join', join_sources, kwargs: lib_kwargs, link_with: [mu_credentials, mu_system], dependencies: [loaded_deps, dep_jansson])
 mu_backup = static_library('mu_backup', backup_sources, kwargs: lib_kwargs, link_with: mu_base)
 mu_store = static_library('mu_store', store_sources, kwargs: lib_kwargs, link_with: mu_backup)
+mu_checks = static_library('mu_checks', checks_sources, kwargs: lib_kwargs, link_with: mu_base)
+mu_probe = static_library('mu_probe', probe_sources, kwargs: lib_kwargs, link_with: mu_system, dependencies: [loaded_deps, dep_uv])
 
 subdir('mesos')
 subdir('common')

@@ -2,7 +2,6 @@
 agent_sources = files(
     'machine/agent.c',
     'machine/attachments.c',
-    'machine/checks.c',
     'machine/drain.c',
     'machine/effects.c',
     'machine/executors/addresses.c',
@@ -48,8 +47,6 @@ runtime_sources += files(
     'driver/mounts/paths.c',
     'driver/mounts/plan.c',
     'driver/mounts/stranded.c',
-    'driver/probe/net_probe.c',
-    'driver/probe/prober.c',
     'driver/recovery.c',
     'driver/sandbox.c',
     'driver/secrets.c',

@@ -16,7 +16,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "http/client/http_call.h"
-#include "http/curl_loop.h"
+#include "system/curl_loop.h"
 
 struct http_client {
     struct curl_loop *curl; /* NULL: already closing */

@@ -2,7 +2,6 @@ runtime_sources += files(
     'byte_dial.c',
     'byte_stream.c',
     'client/http_call.c',
-    'curl_loop.c',
     'http_client.c',
     'http_conn.c',
     'http_crowd.c',

@@ -9,7 +9,6 @@
 #include "election/driver/candidate.h"
 #include "election/driver/leader_detector.h"
 #include "election/driver/member.h"
-#include "remote/remote_checks.h"
 #include "remote/scheduler_client.h"
 
 struct remote_link {
@@ -17,7 +16,6 @@ struct remote_link {
     const struct remote_link_events *events;
     void *arg;
     struct scheduler_client *client;
-    struct remote_checks *checks;
     bool is_connected;
 };
 
@@ -90,7 +88,6 @@ static void on_standing_by(void *arg, const char *why)
     for (const struct remote_link *l = r->links; l != NULL; l = l->next) {
         l->events->follow(l->arg);
         scheduler_client_leave(l->client);
-        remote_checks_clear(l->checks);
     }
 }
 
@@ -121,7 +118,6 @@ static void on_down(void *arg)
     l->events->connected(l->arg, false);
 }
 
-/* msg comes from the master or from the checks. */
 static void on_message(void *arg, const struct mu_msg *msg)
 {
     struct remote_link *l = arg;
@@ -134,11 +130,7 @@ static void on_message(void *arg, const struct mu_msg *msg)
 
 void remote_link_send(struct remote_link *l, const struct mu_msg *msg)
 {
-    if (msg->type == MU_MSG_SET_CHECKS) {
-        remote_checks_set(l->checks, msg);
-    } else {
-        scheduler_client_send(l->client, msg);
-    }
+    scheduler_client_send(l->client, msg);
 }
 
 struct remote_link *remote_master_add_link(struct remote_master *r,
@@ -148,10 +140,7 @@ struct remote_link *remote_master_add_link(struct remote_master *r,
     static const struct scheduler_client_events client_events = {on_up, on_down,
                                                                  on_message};
     struct remote_link *l = MU_NEW(struct remote_link);
-    const struct remote_checks_config checks = {
-        .host = r->host, .report = on_message, .arg = l};
     *l = (struct remote_link){.next = r->links, .events = events, .arg = arg};
-    l->checks = remote_checks_create(&checks);
     l->client = scheduler_client_create(r->host, r->cfg.dialect, &client_events, l);
     r->links = l;
     return l;
@@ -223,9 +212,8 @@ void remote_master_stop(struct remote_master *r, mu_cb cb, void *arg)
     remote_master_resign(r);
     r->stop = (struct countdown){1, cb, arg};
     for (const struct remote_link *l = r->links; l != NULL; l = l->next) {
-        r->stop.left += 2;
+        r->stop.left++;
         scheduler_client_stop(l->client, countdown_step, &r->stop);
-        remote_checks_stop(l->checks, countdown_step, &r->stop);
     }
     candidate_stop(r->candidate, countdown_step, &r->stop);
 }
@@ -241,7 +229,6 @@ void remote_master_destroy(struct remote_master *r)
         mu_auto_free struct remote_link *l = r->links;
         r->links = l->next;
         scheduler_client_destroy(l->client);
-        remote_checks_destroy(l->checks);
     }
     plug_member_release(&r->self);
     free(r->master);

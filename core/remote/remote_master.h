@@ -2,9 +2,7 @@
  * (`muster scheduler`). Such processes elect a leader among themselves. The leader
  * connects each of its frameworks to the leading master of Muster or Mesos.
  *
- * The messages of a framework go to that master, except for SET_CHECKS, because no
- * call of Mesos' API can carry it. remote_checks.h runs the checks instead. Use this
- * module only on the event loop's thread. */
+ * Use this module only on the event loop's thread. */
 #ifndef MU_REMOTE_REMOTE_MASTER_H
 #define MU_REMOTE_REMOTE_MASTER_H
 

@@ -3,6 +3,7 @@ system_sources = files(
     'clock_watch.c',
     'crash.c',
     'curl_library.c',
+    'curl_loop.c',
     'file.c',
     'log_sinks.c',
     'programs.c',

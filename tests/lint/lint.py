@@ -44,12 +44,14 @@ ARROWS = {
     "lib/domain": "base",
     "lib/codec": f"{PURE} jansson.h",
     "lib/mesos": f"{PURE} codec jansson.h protobuf-c/",
-    "lib/system": "base curl/",
+    "lib/system": "base uv.h curl/",
     "lib/tls": "base openssl/",
     "lib/credentials": "base codec tls jansson.h",
     "lib/join": "base system tls credentials jansson.h",
     "lib/backup": "base",
     "lib/store": f"{PURE} backup",
+    "lib/checks": PURE,
+    "lib/probe": f"{PURE} system curl/",
 
     "lib/common": "llhttp.h uv.h",
     "lib/definitions": "common",
@@ -63,11 +65,11 @@ ARROWS = {
     "core/master/codec": f"{PURE} codec master/machine jansson.h",
     "core/master": f"locked {PURE} codec backup store election http link",
 
-    "core/agent/machine": f"locked {PURE}",
+    "core/agent/machine": f"locked {PURE} checks",
     "core/agent/codec": f"{PURE} codec agent/machine jansson.h",
-    "core/agent": f"locked {PURE} codec common system http flags link uv.h curl/",
+    "core/agent": f"locked {PURE} checks probe codec common system http flags link uv.h",
 
-    "core/remote": f"locked {PURE} common election agent link",
+    "core/remote": f"locked {PURE} common election link",
     "core/link": f"{PURE} codec common",
     "core/http": "base system tls uv.h curl/ llhttp.h zlib.h",
     "core/access": "base codec tls credentials join http jansson.h",
@@ -97,7 +99,7 @@ ARROWS = {
     "plugins/api/ui": "common wslay/ openssl/",
 
     "plugins/framework/apps/machine": PURE,
-    "plugins/framework/apps": f"locked {PURE} codec store uv.h jansson.h",
+    "plugins/framework/apps": f"locked {PURE} codec store checks probe uv.h jansson.h",
     "plugins/framework/skeleton": f"locked {PURE}",
 
     "plugins/api/mesos_v1": f"locked {PURE} common codec mesos protobuf-c/",

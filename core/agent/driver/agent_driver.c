@@ -25,7 +25,6 @@
 #include "agent/driver/disk/volumes.h"
 #include "agent/driver/exec_calls.h"
 #include "agent/driver/launches.h"
-#include "agent/driver/probe/prober.h"
 #include "agent/driver/recovery.h"
 #include "agent/driver/sandbox.h"
 #include "agent/driver/secrets.h"
@@ -38,6 +37,7 @@
 #include "base/vec.h"
 #include "link/fixed_masters.h"
 #include "link/link_client.h"
+#include "probe/prober.h"
 #include "system/file.h"
 
 #define PROGRESS_TEXT_MAX 4096u
@@ -394,6 +394,13 @@ static void launch(struct agent_driver *r, struct agent_effect *fx)
     launches_begin(r->launches, find_containerizer(r, fx->containerizer), fx);
 }
 
+static void start_probe(struct agent_driver *r, struct agent_effect *fx)
+{
+    const struct agent_containerizer *c = find_containerizer(r, fx->containerizer);
+    prober_start(r->prober, &fx->probe,
+                 c != NULL ? &(struct probe_runner){c->name, c->ops, c->instance} : NULL);
+}
+
 static void send_signal(struct agent_driver *r, const struct agent_effect *fx)
 {
     const struct agent_containerizer *by = find_containerizer(r, fx->containerizer);
@@ -678,7 +685,7 @@ static void apply(struct agent_driver *r, struct agent_effect *fx)
         compact(r, fx);
         break;
     case AGENT_FX_PROBE:
-        prober_start(r->prober, &fx->probe, find_containerizer(r, fx->containerizer));
+        start_probe(r, fx);
         break;
     case AGENT_FX_UNPROBE:
         prober_cancel(r->prober, fx->token);

@@ -1,5 +1,5 @@
-/* Connects the tasks with their checks (checks.h). This module runs the checks while a
- * task runs, and reports the results to the master. */
+/* Connects the tasks with their checks (checks/checks.h). This module runs the checks
+ * while a task runs, and reports the results to the master. */
 #ifndef MU_AGENT_MACHINE_PROBES_H
 #define MU_AGENT_MACHINE_PROBES_H
 

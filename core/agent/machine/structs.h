@@ -8,11 +8,11 @@
 #include <muster/time.h>
 
 #include "agent/machine/agent.h"
-#include "agent/machine/checks.h"
 #include "base/heap.h"
 #include "base/omap.h"
 #include "base/prng.h"
 #include "base/vec.h"
+#include "checks/checks.h"
 
 /* The phases of a task's container. The table in task_list.c shows which phase may follow
  * which. The state of the task, such as TASK_RUNNING, is separate: it is the state in the

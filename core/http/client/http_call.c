@@ -14,8 +14,8 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "http/curl_loop.h"
 #include "http/http_client.h"
+#include "system/curl_loop.h"
 #include "system/file.h"
 #include "system/log_sinks.h"
 #include "tls/tls_context.h"

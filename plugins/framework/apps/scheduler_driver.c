@@ -19,6 +19,7 @@
 #include "base/map.h"
 #include "base/vec.h"
 #include "records/scheduler_json.h"
+#include "remote_checks.h"
 #include "store/registry_store.h"
 
 /* Most steps have few effects. The array of effects is kept for the next step if its
@@ -54,6 +55,7 @@ struct scheduler_driver {
     const struct mu_framework_core *core;
     const struct mu_host *host;
     struct scheduler *machine;
+    struct remote_checks *checks;     /* NULL: this process has run no check */
     struct scheduler_effects effects; /* empty between two steps */
     MU_VEC(struct input) inputs;
     MU_VEC(struct waiting) waiting;
@@ -249,6 +251,27 @@ static void commit(struct scheduler_driver *r, const struct scheduler_effect *fx
     free(ops);
 }
 
+static void on_checked(void *arg, const struct mu_msg *msg)
+{
+    struct mu_msg copy;
+    mu_msg_copy(&copy, msg);
+    scheduler_driver_receive(arg, &copy);
+    mu_msg_release(&copy);
+}
+
+static void send_message(struct scheduler_driver *r, const struct mu_msg *msg)
+{
+    if (!r->core->has_remote_master || msg->type != MU_MSG_SET_CHECKS) {
+        r->core->send(r->core, msg);
+        return;
+    }
+    if (r->checks == NULL) {
+        const struct remote_checks_config checks = {r->host, on_checked, r};
+        r->checks = remote_checks_create(&checks);
+    }
+    remote_checks_set(r->checks, msg);
+}
+
 static void apply(struct scheduler_driver *r, struct scheduler_effect *fx)
 {
     switch ((enum scheduler_effect_type)fx->type) {
@@ -259,7 +282,7 @@ static void apply(struct scheduler_driver *r, struct scheduler_effect *fx)
         commit(r, fx);
         break;
     case SCHED_FX_SEND:
-        r->core->send(r->core, &fx->msg);
+        send_message(r, &fx->msg);
         break;
     case SCHED_FX_REPLY:
         reply_effect(r, fx);
@@ -520,6 +543,9 @@ void scheduler_driver_follow(void *instance)
     struct scheduler_event ev = {.type = SCHED_EV_STOP};
     step(r, &ev);
     take_inputs(r); /* answers the commands that still wait */
+    if (r->checks != NULL) {
+        remote_checks_clear(r->checks);
+    }
 }
 
 void scheduler_driver_connected(void *instance, bool connected)
@@ -550,7 +576,11 @@ void scheduler_driver_stop(void *instance, mu_cb cb, void *arg)
     while (r->waiting.count > 0) {
         reply_lost(r, r->waiting.v[0].token);
     }
-    (void)r->host->timer_start(r->host, 0, cb, arg);
+    if (r->checks != NULL) {
+        remote_checks_stop(r->checks, cb, arg);
+    } else {
+        (void)r->host->timer_start(r->host, 0, cb, arg);
+    }
 }
 
 void scheduler_driver_destroy(void *instance)
@@ -567,6 +597,7 @@ void scheduler_driver_destroy(void *instance)
     }
     scheduler_effects_release(&r->effects);
     scheduler_destroy(r->machine);
+    remote_checks_destroy(r->checks);
     free(r);
 }
 

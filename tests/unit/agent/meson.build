@@ -6,5 +6,5 @@ foreach name : ['agent', 'agent_addresses', 'agent_attachments', 'agent_checks',
         suite: 'unit', timeout: 60)
 endforeach
 test('agent_check_rules', executable('unit_checks', 'test_checks.c', include_directories: test_inc, c_args: test_args,
-        link_with: [mu_agent, mu_base], dependencies: dep_cmocka),
+        link_with: [mu_checks, mu_base], dependencies: dep_cmocka),
     suite: 'unit', timeout: 60)

@@ -10,8 +10,8 @@
 
 #include <muster/time.h>
 
-#include "agent/machine/checks.h"
 #include "base/alloc.h"
+#include "checks/checks.h"
 
 static struct check_plan plan;
 static struct task_checks checks;

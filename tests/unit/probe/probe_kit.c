@@ -67,7 +67,7 @@ struct mu_probe kit_probe(uint32_t protocol, uint16_t port, const char *target)
                              .timeout_ms = 10000};
 }
 
-void kit_start(struct kit *k, struct mu_probe p, const struct agent_containerizer *by)
+void kit_start(struct kit *k, struct mu_probe p, const struct probe_runner *by)
 {
     unsigned done = k->done;
     prober_start(k->prober, &p, by);

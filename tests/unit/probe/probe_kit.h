@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "agent/driver/probe/prober.h"
 #include "lib/test_host.h"
+#include "probe/prober.h"
 
 struct kit {
     struct test_host *th;
@@ -48,7 +48,7 @@ void kit_unserve(struct kit *k, struct kit_server *s);
 struct mu_probe kit_probe(uint32_t protocol, uint16_t port, const char *target);
 /* Start the probe and wait for its outcome. */
 const struct mu_probe_outcome *kit_ask(struct kit *k, struct mu_probe p);
-void kit_start(struct kit *k, struct mu_probe p, const struct agent_containerizer *by);
+void kit_start(struct kit *k, struct mu_probe p, const struct probe_runner *by);
 /* Wait for n more outcomes. */
 void kit_expect(struct kit *k, unsigned n);
 

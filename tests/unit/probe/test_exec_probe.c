@@ -69,7 +69,7 @@ static const struct mu_containerizer_ops can = {.struct_size = sizeof(can),
                                                 .exec_write = write_nothing,
                                                 .exec_kill = kill_it,
                                                 .exec_pause = pause_it};
-static const struct agent_containerizer by = {"played", &can, &program};
+static const struct probe_runner by = {"played", &can, &program};
 
 static int setup(void **state)
 {
@@ -158,9 +158,8 @@ static void a_long_output_line_is_cut_to_200_bytes(void **state)
     assert_int_equal(strlen(k.text), 200);
 }
 
-static void expect_refusal(const char *command,
-                           const struct agent_containerizer *whom,
-                           const char *text)
+static void
+expect_refusal(const char *command, const struct probe_runner *whom, const char *text)
 {
     kit_start(&k, kit_probe(MU_CHECK_COMMAND, 0, command), whom);
     kit_expect(&k, 1);
@@ -176,8 +175,8 @@ static void a_command_that_cannot_be_run_fails_with_a_reason(void **state)
      * past the end of that table. */
     struct mu_containerizer_ops old = can;
     old.struct_size = offsetof(struct mu_containerizer_ops, exec);
-    const struct agent_containerizer cannot = {"native", &none, &program};
-    const struct agent_containerizer is_old = {"theirs", &old, &program};
+    const struct probe_runner cannot = {"native", &none, &program};
+    const struct probe_runner is_old = {"theirs", &old, &program};
     expect_refusal("true", &cannot,
                    "containerizer native cannot run commands in its containers");
     expect_refusal("true", &is_old,

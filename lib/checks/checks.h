@@ -2,14 +2,14 @@
  * which failures count, and which results must be reported.
  *
  * The module has no side effects: the caller passes the time and runs the checks. All
- * checks of an agent share one plan, a heap that is sorted by the time of each check's
+ * checks of a process share one plan, a heap that is sorted by the time of each check's
  * next run. The heap keeps each event cheap, even with thousands of checks.
  *
  * A check runs once in each interval. Its offset within the interval is random, which
  * spreads out the checks of tasks that have started together. Two runs of one check never
  * overlap. If a run takes longer than the interval, the missed runs are skipped. */
-#ifndef MU_AGENT_MACHINE_CHECKS_H
-#define MU_AGENT_MACHINE_CHECKS_H
+#ifndef MU_CHECKS_CHECKS_H
+#define MU_CHECKS_CHECKS_H
 
 #include "base/heap.h"
 #include "base/prng.h"

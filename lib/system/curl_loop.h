@@ -4,8 +4,8 @@
  * The owner adds easy handles to the multi handle and removes them. It must not do so
  * inside a callback of libcurl, because libcurl forbids that. Loop thread only.
  */
-#ifndef MU_HTTP_CURL_LOOP_H
-#define MU_HTTP_CURL_LOOP_H
+#ifndef MU_SYSTEM_CURL_LOOP_H
+#define MU_SYSTEM_CURL_LOOP_H
 
 #include <curl/curl.h>
 

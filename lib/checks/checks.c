@@ -1,5 +1,5 @@
 /* See checks.h. The rules about which results count, and when, are those of Marathon. */
-#include "agent/machine/checks.h"
+#include "checks/checks.h"
 
 #include <stdio.h>
 

@@ -1,5 +1,5 @@
 /* See curl_loop.h. */
-#include "http/curl_loop.h"
+#include "system/curl_loop.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,10 +1,11 @@
 /* Runs checks of tasks over the network, as Marathon does for the agents of Mesos.
  *
- * The framework chooses the checks and sends them with SET_CHECKS. This module makes the
- * attempts by the rules of agent/machine/checks.h, until a SET_CHECKS without checks
+ * No call of Mesos' API can carry SET_CHECKS. So with a remote master, the driver gives
+ * that message to this module. It makes the
+ * attempts by the rules of checks/checks.h, until a SET_CHECKS without checks
  * arrives. Use this module only on the event loop's thread. */
-#ifndef MU_REMOTE_REMOTE_CHECKS_H
-#define MU_REMOTE_REMOTE_CHECKS_H
+#ifndef MU_APPS_REMOTE_CHECKS_H
+#define MU_APPS_REMOTE_CHECKS_H
 
 #include <muster/host.h>
 

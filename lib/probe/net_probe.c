@@ -1,5 +1,5 @@
 /* See net_probe.h. */
-#include "agent/driver/probe/net_probe.h"
+#include "probe/net_probe.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -11,7 +11,7 @@
 #include "base/check.h"
 #include "base/list.h"
 #include "base/utf8.h"
-#include "http/curl_loop.h"
+#include "system/curl_loop.h"
 
 #define HEADERS_MAX (64u * 1024)
 #define URL_MAX (64u * 1024)

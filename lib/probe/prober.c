@@ -4,7 +4,7 @@
  * by net_probe.c. For a connection inside the container's network, a worker thread first
  * opens the socket there. A command runs in the container. In each case, end() reports
  * the outcome and starts the next attempt. */
-#include "agent/driver/probe/prober.h"
+#include "probe/prober.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -20,11 +20,11 @@
 
 #include <muster/host.h>
 
-#include "agent/driver/probe/net_probe.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/list.h"
 #include "base/utf8.h"
+#include "probe/net_probe.h"
 
 /* ---- sockets in other networks ---- */
 
@@ -209,7 +209,7 @@ static const struct mu_exec_events events = {.output = on_output,
 
 /* ended(arg, outcome) is called once, from the loop. Do not use the attempt afterwards.
  * After an error, ended() is never called, and err gives the reason for users. */
-static int exec_probe_start(const struct agent_containerizer *by,
+static int exec_probe_start(const struct probe_runner *by,
                             const struct mu_probe *what,
                             void (*ended)(void *arg,
                                           const struct mu_probe_outcome *outcome),
@@ -267,8 +267,8 @@ struct attempt {
     struct mu_list link;
     struct prober *owner;
     struct mu_probe what;
-    const struct agent_containerizer *by;
-    bool is_cancelled; /* cancelled, but a program or a worker must end first */
+    struct probe_runner by; /* ops is NULL if there is none */
+    bool is_cancelled;      /* cancelled, but a program or a worker must end first */
     /* One of these is set while the attempt runs. */
     struct net_probe *net;
     struct exec_probe *exec;
@@ -401,7 +401,7 @@ static void begin_inside(struct attempt *a)
 static void begin_command(struct attempt *a)
 {
     struct mu_error err;
-    int rc = exec_probe_start(a->by, &a->what, on_ended, a, &a->exec, &err);
+    int rc = exec_probe_start(&a->by, &a->what, on_ended, a, &a->exec, &err);
     if (rc < 0) {
         /* These three errors are problems of the agent or its container engine. Any other
          * error is a failure of the task's check. */
@@ -420,7 +420,7 @@ static void begin(struct attempt *a)
         } else {
             connect_with(a, -1);
         }
-    } else if (a->by == NULL) {
+    } else if (a->by.ops == NULL) {
         refuse(a, "the task's containerizer is not among --containerizers");
     } else {
         begin_command(a);
@@ -442,15 +442,13 @@ static void start_waiting(struct prober *p)
     }
 }
 
-void prober_start(struct prober *p,
-                  struct mu_probe *what,
-                  const struct agent_containerizer *by)
+void prober_start(struct prober *p, struct mu_probe *what, const struct probe_runner *by)
 {
     struct attempt *a = MU_NEW(struct attempt);
     a->owner = p;
     a->what = *what;
     *what = (struct mu_probe){0};
-    a->by = by;
+    a->by = by != NULL ? *by : (struct probe_runner){0};
     mu_list_append(&p->waiting, &a->link);
     p->waiting_count++;
     start_waiting(p);

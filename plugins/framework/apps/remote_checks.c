@@ -1,14 +1,14 @@
 /* See remote_checks.h. */
-#include "remote/remote_checks.h"
+#include "remote_checks.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "agent/driver/probe/prober.h"
-#include "agent/machine/checks.h"
 #include "base/alloc.h"
 #include "base/host_calls.h"
 #include "base/map.h"
+#include "checks/checks.h"
+#include "probe/prober.h"
 
 #define TIMEOUT_MS 20000u /* for checks without a timeout */
 

@@ -4,8 +4,8 @@
  * accepts connections. An attempt does not follow redirects, and accepts any certificate
  * and old TLS versions. It reads the body only so that the server can complete its
  * answer. Use this module only on the event loop's thread. */
-#ifndef MU_AGENT_DRIVER_PROBE_NET_PROBE_H
-#define MU_AGENT_DRIVER_PROBE_NET_PROBE_H
+#ifndef MU_PROBE_NET_PROBE_H
+#define MU_PROBE_NET_PROBE_H
 
 #include <muster/host.h>
 

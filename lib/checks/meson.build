@@ -1,0 +1,1 @@
+checks_sources = files('checks.c')

@@ -1,0 +1,4 @@
+probe_sources = files(
+    'net_probe.c',
+    'prober.c',
+)
