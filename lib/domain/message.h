@@ -110,8 +110,8 @@
 #include "domain/offer_constraints.h"
 #include "domain/operation.h"
 
-/* AGENT_REPORT, DESCRIBE and DESCRIPTIONS pass only between a master and the app
- * scheduler of its process. core/master/machine/agents/reports.h lists their members. */
+/* AGENT_REPORT, DESCRIBE, DESCRIPTIONS and HOST_STATE pass only between a master and the
+ * app scheduler of its process. core/master/machine/agents/reports.h has the members. */
 #define MU_MSG_TYPES(X)                                                                  \
     X(SUBSCRIBE)                                                                         \
     X(TEARDOWN)                                                                          \
@@ -167,7 +167,16 @@
     X(KEPT_VOLUMES)                                                                      \
     X(REQUEST)                                                                           \
     X(PREPARE)                                                                           \
-    X(PREPARED)
+    X(PREPARED)                                                                          \
+    X(HOST_STATE)
+
+/* `latest_state` of HOST_STATE. */
+enum mu_host_state {
+    MU_HOST_IS_CONNECTED = 1u << 0,
+    MU_HOST_TAKES_TASKS = 1u << 1,
+    /* The agent must be left, and other frameworks still have tasks on it. */
+    MU_HOST_HAS_OTHERS = 1u << 2,
+};
 
 enum mu_msg_type {
     MU_MSG_NONE = 0,

@@ -114,8 +114,13 @@ struct mu_command_request {
     const struct mu_pairs *expected;
 };
 
+enum mu_move_state { MU_MOVE_PLANNED, MU_MOVE_RUNNING, MU_MOVE_DONE, MU_MOVE_GIVEN_UP };
 struct mu_move_row { /* since 0.9 */
     const char *app_id, *task_id, *from_host, *to_host;
+    uint32_t state;  /* enum mu_move_state */
+    const char *why; /* what it waits for, or why it was given up; NULL: nothing */
+    /* The loads of both hosts in percent, before and after all moves of the plan. */
+    uint32_t from_before, from_after, to_before, to_after;
 };
 struct mu_command_result { /* valid during the callback */
     uint32_t struct_size;
@@ -179,6 +184,7 @@ enum mu_query_type {
     MU_Q_HOMES,
     MU_Q_SECRETS = 17, /* since 0.9: struct mu_secret_row, by name; key: a name */
     MU_Q_ORPHANS = 18, /* since 0.9: struct mu_orphan_row, by app; key: an orphan's id */
+    MU_Q_MOVES = 19,   /* since 0.9: struct mu_move_row, of this leader's last plan */
     MU_Q_MASTER = 20,  /* one struct mu_master_row */
     MU_Q_AGENTS,       /* struct mu_agent_row */
     MU_Q_FRAMEWORKS,   /* struct mu_framework_row */
