@@ -24,6 +24,7 @@ static const char *const members[] = {
     "mem",
     "cpus",
     "instances",
+    "everyHost",
     "image",
     "env",
     "labels",

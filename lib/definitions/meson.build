@@ -33,6 +33,7 @@ definitions_sources = files(
     'json/number_texts.c',
     'json/problems.c',
     'json/words.c',
+    'own/codec_every_host.c',
     'own/codec_expose.c',
     'own/codec_own.c',
     'volumes/codec_disks.c',

@@ -4,6 +4,7 @@
 #include "base/alloc.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
+#include "definitions/own/codec_every_host.h"
 #include "definitions/own/codec_expose.h"
 
 static const struct own_member {
@@ -15,6 +16,8 @@ static const struct own_member {
     void (*write)(struct mu_jw *w, const struct mu_app *app);
 } own_members[] = {
     {"expose", mrt_expose_decode, mrt_expose_keep, mrt_expose_settle, mrt_expose_write},
+    {"everyHost", mrt_every_host_decode, mrt_every_host_keep, mrt_every_host_settle,
+     mrt_every_host_write},
 };
 
 void mrt_own_decode(const struct mrt_at *at,
