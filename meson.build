@@ -48,6 +48,7 @@ endif
 
 dep_uv = dependency('libuv', version: '>= 1.44')
 dep_jansson = dependency('jansson', version: '>= 2.14')
+dep_yaml = dependency('yaml-0.1', version: '>= 0.2.5') # for the command line
 dep_curl = dependency('libcurl', version: '>= 7.84')
 dep_ssl = dependency('openssl', version: '>= 3.0')
 dep_ldns = dependency('ldns', version: '>= 1.8') # for muster-names

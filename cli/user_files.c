@@ -26,7 +26,7 @@ static int read_all(int fd, struct mu_buf *out)
             return -errno;
         }
         if (n > 0 && mu_buf_append(out, piece, (size_t)n) < 0) {
-            return -E2BIG;
+            return -EFBIG;
         }
     }
     return 0;
@@ -40,42 +40,31 @@ int cli_read_bytes(const char *path, struct mu_buf *out)
     }
     int status = read_all(fd, out);
     (void)close(fd); /* it was only read */
-    return status == -E2BIG ? -EFBIG : status;
+    return status;
+}
+
+int cli_read_input(const char *path, struct mu_buf *out)
+{
+    return strcmp(path, "-") == 0 ? read_all(STDIN_FILENO, out)
+                                  : cli_read_bytes(path, out);
 }
 
 int cli_read_file(const char *path, char **out_text, struct mu_error *err)
 {
-    bool is_input = strcmp(path, "-") == 0;
-    int fd = is_input ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0) {
-        return mu_fail(err, -errno, "%s: %s", path, mu_strerror(-errno));
-    }
-    /* Some editors save files as UTF-16 or with a byte-order mark. The master would
-     * accept such files, but jansson in this process would not. So convert the file to
-     * plain UTF-8. */
-    struct mu_buf raw;
-    struct mu_buf text;
-    mu_buf_init(&raw, FILE_MAX);
+    MU_AUTO_BUF(raw, FILE_MAX);
     /* UTF-16 has 2 bytes for characters that take 3 in UTF-8. */
-    mu_buf_init(&text, 2 * FILE_MAX);
-    int status = read_all(fd, &raw);
+    MU_AUTO_BUF(text, 2 * FILE_MAX);
+    int status = cli_read_input(path, &raw);
     if (status < 0) {
-        (void)mu_fail(err, status, "%s: %s", path, mu_strerror(status));
-    } else {
-        status = mu_text_decode(mu_buf_str(&raw), raw.len, &text, err);
-        if (status < 0) {
-            (void)mu_wrap(err, status, "%s", is_input ? "standard input" : path);
-        }
+        return mu_fail(err, status, "%s: %s", path, mu_strerror(status));
     }
-    if (!is_input) {
-        (void)close(fd); /* it was only read */
+    status = mu_text_decode(mu_buf_str(&raw), raw.len, &text, err);
+    if (status < 0) {
+        return mu_wrap(err, status, "%s",
+                       strcmp(path, "-") == 0 ? "standard input" : path);
     }
-    if (status == 0) {
-        *out_text = mu_buf_take(&text);
-    }
-    mu_buf_release(&raw);
-    mu_buf_release(&text);
-    return status;
+    *out_text = mu_buf_take(&text);
+    return 0;
 }
 
 /* ---- writing ---- */

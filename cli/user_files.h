@@ -13,6 +13,8 @@ struct cli_session;
 MU_NODISCARD int cli_read_file(const char *path, char **out_text, struct mu_error *err);
 /* Append the file as it is. Errors: errno codes, -EFBIG (`out` is full). */
 MU_NODISCARD int cli_read_bytes(const char *path, struct mu_buf *out);
+/* The same, but "-" is standard input. */
+MU_NODISCARD int cli_read_input(const char *path, struct mu_buf *out);
 /* Write a file that may hold passwords, so only its owner may read it. A failure leaves
  * an old file as it is, and prints an error. Returns the exit status. */
 int cli_write_file(struct cli_session *s, const char *path, const char *data, size_t len);

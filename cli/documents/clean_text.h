@@ -1,6 +1,6 @@
 /* Turns a text file, as editors save it, into plain UTF-8 with \n at the end of lines.
- * It accepts byte-order marks, UTF-16, CRLF and CR. Other encodings and control
- * characters get an error "FILE:LINE:COLUMN: cause". No error quotes the text, because
+ * It accepts byte-order marks, UTF-16, CRLF and CR. Other encodings and zero
+ * bytes get an error "FILE:LINE:COLUMN: cause". No error quotes the text, because
  * it may hold passwords. */
 #ifndef MU_CLI_DOCUMENTS_CLEAN_TEXT_H
 #define MU_CLI_DOCUMENTS_CLEAN_TEXT_H
@@ -9,6 +9,10 @@
 
 #include <muster/error.h>
 
+enum { CLI_TEXT_MAX_MIB = 8 }; /* like the body of a request */
+
+/* The name of `path` in messages. */
+const char *cli_text_name(const char *path);
 /* Read the file `path`. "-" is standard input. The caller frees *out_text. Errors: errno
  * codes, MU_E_INVALID, MU_E_LIMIT. */
 MU_NODISCARD int cli_text_read(const char *path, char **out_text, struct mu_error *err);

@@ -1,53 +1,13 @@
-/* Reads a file of YAML or JSON into a tree that knows where each key and value stands.
+/* Reads a file of YAML or JSON into nodes (node.h). All nodes and their texts belong to
+ * the struct cli_documents, and never change.
  *
- * Aliases and `<<` are resolved, and no map has a key twice. Scalars stay text, so each
- * caller decides what `010` or `no` means. cli_node_json() decides it for Muster's
- * definitions. All nodes and their texts belong to the struct cli_documents, and never
- * change. An alias shares the children of its anchor, and so has their places. */
+ * A text that begins with { or [ is JSON, unless the file's name ends in .yaml or .yml.
+ * YAML would give many mistakes in JSON another meaning: {"cpus": 0,5} has two keys. */
 #ifndef MU_CLI_DOCUMENTS_DOCUMENT_H
 #define MU_CLI_DOCUMENTS_DOCUMENT_H
 
-#include <stdbool.h>
-#include <stddef.h>
-
-#include <jansson.h>
-
-#include <muster/error.h>
-
 #include "base/arena.h"
-
-/* Lines and columns count from 1. A column is a character. */
-struct cli_place {
-    const char *file;
-    unsigned line, column;
-};
-/* printf(CLI_PLACE ": ...", CLI_PLACE_OF(node->place)) writes "FILE:LINE:COLUMN: ...". */
-#define CLI_PLACE "%s:%u:%u"
-#define CLI_PLACE_OF(place) (place).file, (place).line, (place).column
-
-enum cli_node_kind {
-    CLI_NODE_NULL, /* nothing, or ~ or null without quotes */
-    CLI_NODE_SCALAR,
-    CLI_NODE_LIST,
-    CLI_NODE_MAP,
-};
-
-struct cli_node {
-    enum cli_node_kind kind;
-    struct cli_place place;
-    const char *key; /* NULL unless this is a member of a map */
-    /* Equal to `place` if there is no key. */
-    struct cli_place key_place;
-    /* A scalar or null as it was written, without quotes and escapes: "1.10", "~". It is
-     * "" for lists and maps. */
-    const char *text;
-    /* The scalar is text whatever it looks like: it has quotes or !!str, or is a block
-     * after | or >. */
-    bool is_quoted;
-    const char *tag; /* "!reset", "!override" or NULL; see CLI_COMPOSE_TAGS */
-    const struct cli_node *children; /* elements or members, in the file's order */
-    size_t count;
-};
+#include "cli/documents/node.h"
 
 /* The documents of one file. `---` separates them, and empty ones are left out. */
 struct cli_documents { /* zeroed: none */
@@ -76,18 +36,10 @@ MU_NODISCARD int cli_documents_parse(const char *name,
                                      struct mu_error *err);
 void cli_documents_release(struct cli_documents *d);
 
-/* Return the member of a map, or NULL. `map` may be NULL, or a node of another kind. */
-const struct cli_node *cli_node_get(const struct cli_node *map, const char *key);
-/* Follow a path from the masters' errors, "/fetch(0)/uri", or from their warnings,
- * "fetch[0].uri". Keys may contain '/' and '.'. If the path leads to nothing, return the
- * last node on the way, so the result is never NULL. *out_is_exact tells which it is, and
- * may be NULL. */
-const struct cli_node *
-cli_node_find(const struct cli_node *root, const char *path, bool *out_is_exact);
-/* The node as a Muster definition. The caller owns the result. Without quotes, true and
- * false are booleans, and a number in JSON's form is a number. Everything else is text:
- * no, 22:22, 010, 0400. Inside `env`, `labels`, `args` and the like, numbers are text
- * too, so that 1.10 stays as it was written. */
-json_t *cli_node_json(const struct cli_node *node);
+/* Read a file for `app create` and `import`. Several documents become a list. Such a
+ * file may be the export of a whole cluster, so JSON may be much larger here. As in
+ * Marathon, it may also repeat a key. The caller owns *out. */
+MU_NODISCARD int
+cli_documents_read_json(const char *path, json_t **out, struct mu_error *err);
 
 #endif

@@ -28,9 +28,7 @@ definitions_sources = files(
     'json/codec_unknown.c',
     'json/notes.c',
     'json/codec_value.c',
-    'json/fault.c',
     'json/members.c',
-    'json/number_texts.c',
     'json/problems.c',
     'json/words.c',
     'own/codec_every_host.c',
@@ -42,5 +40,7 @@ definitions_sources = files(
 foreach list : is_batched ? ['definitions_sources'] : []
     set_variable(list, run_command(batch, list, get_variable(list), check: true).stdout().strip().split('\n'))
 endforeach
-marathon_definitions = static_library('marathon_definitions', definitions_sources, kwargs: lib_kwargs, dependencies: [dep_jansson, dep_m])
+# The command line links only this part.
+json_texts = static_library('json_texts', 'json/fault.c', 'json/number_texts.c', kwargs: lib_kwargs)
+marathon_definitions = static_library('marathon_definitions', definitions_sources, kwargs: lib_kwargs, link_with: json_texts, dependencies: [dep_jansson, dep_m])
 dep_marathon_definitions = declare_dependency(link_with: marathon_definitions, dependencies: [dep_jansson, dep_m])

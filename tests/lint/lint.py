@@ -30,7 +30,7 @@ PARAMETER_HEADERS = {"lib/common/app_executor.h", "lib/common/check_left_out.h",
 C_HEADERS = {"stdbool.h", "stddef.h", "stdint.h"}
 # Headers of third-party libraries; every other <...> without muster/ is the C library's.
 LIBRARIES = {"uv.h", "ltdl.h", "jansson.h", "zlib.h", "llhttp.h", "zookeeper/zookeeper.h",
-             "cmocka.h", "seccomp.h"}
+             "cmocka.h", "seccomp.h", "yaml.h"}
 LIBRARY_PREFIXES = ("curl/", "zookeeper/", "openssl/", "wslay/", "protobuf-c/", "ldns/")
 
 # For each folder: what it may include besides itself, <muster/...> and the C library. A word is a folder of core/ or lib/ with its
@@ -81,7 +81,7 @@ ARROWS = {
     "core/process": f"locked {PURE} store system tls credentials access http journal host files flags loader election/driver master/driver master/backup "
                     "agent/driver remote uv.h",
 
-    "cli": "base common system join backup curl/ jansson.h",
+    "cli": "base common system join backup definitions/json curl/ jansson.h yaml.h",
 
     # Plugins on the stable ABI use only libraries that hold none of the core's types. A plugin that is not named here may include `common`.
     "plugins/election/zk": "common zk",

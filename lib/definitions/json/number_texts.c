@@ -95,7 +95,7 @@ static void take_string(struct scan *c)
     c->at = end < c->len ? end + 1 : end;
 }
 
-static bool is_text_member(const char *name, size_t len)
+bool mrt_json_is_text_member(const char *name, size_t len)
 {
     for (size_t i = 0; i < sizeof(text_members) / sizeof(text_members[0]); i++) {
         if (strlen(text_members[i]) == len && memcmp(text_members[i], name, len) == 0) {
@@ -111,7 +111,7 @@ static void take_mark(struct scan *c)
 {
     char mark = c->s[c->at++];
     if (mark == ':') {
-        c->names_texts = is_text_member(c->name, c->name_len);
+        c->names_texts = mrt_json_is_text_member(c->name, c->name_len);
         return;
     }
     if (mark == '{' || mark == '[') {

@@ -12,6 +12,8 @@
 /* Append the JSON text to out, with these numbers quoted. out must have space for 3 * len
  * bytes. Invalid JSON stays invalid. */
 void mrt_json_quote_numbers(const char *json, size_t len, struct mu_buf *out);
+/* Return true if all values inside a member of this name are strings. */
+bool mrt_json_is_text_member(const char *name, size_t len);
 /* Return true if the whole text is a valid JSON number. */
 bool mrt_json_is_number(const char *s, size_t len);
 
