@@ -18,10 +18,10 @@
 #include "cli/connection/api.h"
 #include "cli/connection/views.h"
 #include "cli/definition.h"
+#include "cli/documents/document.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
-#include "cli/user_files.h"
 
 /* `muster app set` tries again if another client changes the app at the same time. TRIES
  * limits the attempts, because a program may change the app constantly. NAMES_MAX is the
@@ -249,7 +249,7 @@ static int create_pod(struct cli_session *s, const json_t *json)
     return status;
 }
 
-static int create_one(struct cli_session *s, const json_t *json, const char *text)
+static int create_one(struct cli_session *s, const json_t *json)
 {
     if (is_pod(json)) {
         return create_pod(s, json);
@@ -270,7 +270,7 @@ static int create_one(struct cli_session *s, const json_t *json, const char *tex
                                 query_of(s))
                  : mu_xasprintf("/v2/apps?%s", query_of(s));
     struct cli_reply r;
-    int status = cli_ask_text(s, replaces ? "PUT" : "POST", path, text, &r);
+    int status = cli_ask(s, replaces ? "PUT" : "POST", path, json, &r);
     if (status != CLI_DONE) {
         cli_reply_release(&r);
         return status;
@@ -290,18 +290,15 @@ static int create_one(struct cli_session *s, const json_t *json, const char *tex
 int cli_app_create(struct cli_session *s)
 {
     struct mu_error err;
-    mu_auto_free char *text = NULL;
-    if (cli_read_file(s->args.words.v[0], &text, &err) < 0) {
+    json_t *json;
+    if (cli_documents_read_json(s->args.words.v[0], &json, &err) < 0) {
         cli_error(s, "%s", err.text);
         return CLI_FAILED;
     }
-    /* Send the file even if it cannot be parsed here. The master accepts more than strict
-     * JSON. If it cannot parse the file either, it explains the mistake. */
-    json_t *json = json_loads(text, 0, NULL);
     bool is_group =
         json_object_get(json, "apps") != NULL || json_object_get(json, "groups") != NULL;
-    int status = is_group || json_is_array(json) ? cli_import_apps(s, json)
-                                                 : create_one(s, json, text);
+    int status =
+        is_group || json_is_array(json) ? cli_import_apps(s, json) : create_one(s, json);
     json_decref(json);
     return status;
 }

@@ -15,6 +15,7 @@
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/connection/connect.h"
+#include "cli/documents/document.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/move/choice.h"
@@ -71,16 +72,8 @@ static int read_cluster(struct cli_session *s, const struct source *from, json_t
 static int read_file(struct cli_session *s, const struct source *from, json_t **out)
 {
     struct mu_error err;
-    mu_auto_free char *text = NULL;
-    if (cli_read_file(from->name, &text, &err) < 0) {
+    if (cli_documents_read_json(from->name, out, &err) < 0) {
         cli_error(s, "%s", err.text);
-        return CLI_FAILED;
-    }
-    json_error_t where;
-    *out = json_loads(text, 0, &where);
-    if (*out == NULL) {
-        cli_error(s, "%s: line %d, column %d: %s", from->name, where.line, where.column,
-                  where.text);
         return CLI_FAILED;
     }
     return CLI_DONE;

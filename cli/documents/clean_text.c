@@ -70,6 +70,14 @@ int cli_text_clean(
     /* UTF-16 has 2 bytes for characters that take 3 in UTF-8. */
     MU_AUTO_BUF(text, 2 * TEXT_MAX);
     int status = mu_text_decode(data, len, &text, err);
+    if (status < 0 && memchr(data, '\n', len) == NULL) {
+        /* The decoder counts only \n as the end of a line, so ask it again. */
+        mu_auto_free char *lines = mu_xmemdup(data, len);
+        for (size_t i = 0; i < len; i++) {
+            lines[i] = lines[i] == '\r' ? '\n' : lines[i];
+        }
+        status = mu_text_decode(lines, len, &text, err);
+    }
     if (status < 0) {
         return cli_fail_in(err, status, name);
     }

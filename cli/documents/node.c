@@ -1,7 +1,6 @@
 /* See node.h. */
 #include "cli/documents/node.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "definitions/json/number_texts.h"
@@ -42,8 +41,11 @@ static const struct cli_node *step_into_list(const struct cli_node *list,
                                              const char **path)
 {
     const char *digits = *path + strspn(*path, "/([");
-    char *end;
-    unsigned long index = strtoul(digits, &end, 10);
+    const char *end = digits;
+    size_t index = 0;
+    while (*end >= '0' && *end <= '9' && index < list->count) {
+        index = 10 * index + (size_t)(*end++ - '0');
+    }
     *path = end + (*end == ')' || *end == ']');
     return end > digits && index < list->count ? &list->children[index] : NULL;
 }

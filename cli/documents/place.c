@@ -3,7 +3,6 @@
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include <muster/text.h>
@@ -39,17 +38,27 @@ int cli_fail_at(struct mu_error *err, int code, struct cli_place at, const char 
     return mu_fail(err, code, "...%s%s", tail, cause);
 }
 
+/* Read `words` and the number behind them. Returns 0 if *s begins otherwise. */
+static unsigned take_number_after(const char **s, const char *words)
+{
+    unsigned number = 0;
+    if (strncmp(*s, words, strlen(words)) == 0) {
+        for (*s += strlen(words); **s >= '0' && **s <= '9'; ++*s) {
+            number = 10 * number + (unsigned)(**s - '0');
+        }
+    }
+    return number;
+}
+
 int cli_fail_in(struct mu_error *err, int code, const char *file)
 {
     if (err == NULL) {
         return code;
     }
     struct cli_place at = {.file = file};
-    char *cause = err->text;
-    if (strncmp(cause, "line ", strlen("line ")) == 0) {
-        at.line = (unsigned)strtoul(cause + strlen("line "), &cause, 10);
-        at.column = (unsigned)strtoul(cause + strlen(", column "), &cause, 10);
-        cause += strlen(": ");
-    }
+    const char *cause = err->text;
+    at.line = take_number_after(&cause, "line ");
+    at.column = take_number_after(&cause, ", column ");
+    cause += at.line > 0 ? strlen(": ") : 0;
     return cli_fail_at(err, code, at, "%s", cause);
 }

@@ -23,6 +23,7 @@ if get_option('fuzz')
         'rlog_survey': 'registry_replicated_log',
         'text': '',
         'v0': 'api_mesos_v0',
+        'yaml': '',
     }
     foreach name, plugin : fuzz_targets
         fuzz_dir = meson.current_build_dir() / 'found' / name
@@ -31,7 +32,7 @@ if get_option('fuzz')
         if fs.is_dir('corpus' / name)
             fuzz_dirs += meson.current_source_dir() / 'corpus' / name
         endif
-        test('fuzz_' + name, executable('fuzz_' + name, 'fuzz_' + name + '.c', link_with: [plugin == '' ? [] : plugin_parts[plugin], mu_mesos, mu_runtime, mu_codec, mu_base], kwargs: fuzz_kwargs),
+        test('fuzz_' + name, executable('fuzz_' + name, 'fuzz_' + name + '.c', link_with: [plugin == '' ? [] : plugin_parts[plugin], name == 'yaml' ? mu_cli : [], mu_mesos, mu_runtime, mu_codec, mu_base], kwargs: fuzz_kwargs),
             args: ['-max_total_time=10', '-error_exitcode=1', '-timeout=10', '-print_final_stats=1', '-artifact_prefix=' + fuzz_dir / 'crash-', fuzz_dirs],
             suite: 'fuzz', timeout: 120)
     endforeach

@@ -199,7 +199,7 @@ def mistakes_get_a_hint_and_an_exit_status():
         check("did you mean 'app'" in user.error("ap", "list", code=2), "a misspelled first word gets a hint")
         check("--replace" in user.error("app", "create", "-", code=5, stdin='{"id":"/shop/web","cmd":"x"}'), "an app that exists is not replaced")
         check("/cpus: " in user.error("app", "create", "-", code=1, stdin='{"id":"x","cmd":"x","cpus":"much"}'), "the master's reason is shown")
-        check("line 1" in user.error("app", "create", "-", code=1, stdin='{"id" "x"}'), "invalid JSON is reported with its line")
+        check("standard input:1:7: a colon is missing" in user.error("app", "create", "-", code=1, stdin='{"id" "x"}'), "invalid JSON is reported with its line")
         text = user.error("app", "create", "-", stdin='{"id":"typo","cmd":"sleep 1000","mem":32,"instance":2,"tasksRunning":1}')
         check("Ignored: apps have no 'instance'; did you mean 'instances'?" in text and "tasksRunning" not in text, "a misspelled member is named", text)
         pod = {"id": "pod", "scalling": {}, "user": "root", "containers": [{"name": "a", "resources": {"cpus": 0.1, "mem": 32}, "exec": {"command": {"shell": "sleep 1000"}}}]}
