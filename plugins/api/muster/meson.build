@@ -14,7 +14,6 @@ muster_api_sources = muster_api_pure + files(
     'master/apps.c',
     'master/changes.c',
     'master/cluster.c',
-    'master/codec_differences.c',
     'master/frameworks.c',
     'master/history.c',
     'master/leader.c',

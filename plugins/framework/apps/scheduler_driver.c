@@ -121,6 +121,11 @@ static void command_copy(struct mu_command_request *dst,
                                                             dst->enforcing_group_count);
     dst->lenient_groups =
         (const char *const *)copy_texts(dst->lenient_groups, dst->lenient_group_count);
+    if (dst->expected != NULL) {
+        struct mu_pairs *expected = MU_NEW(struct mu_pairs);
+        mu_pairs_copy(expected, dst->expected);
+        dst->expected = expected;
+    }
     dst->client_ip = mu_xstrdup(src->client_ip);
     dst->uri = mu_xstrdup(src->uri);
 }
@@ -151,6 +156,11 @@ static void command_release(struct mu_command_request *c)
     free_texts(c->gone_groups, c->gone_group_count);
     free_texts(c->enforcing_groups, c->enforcing_group_count);
     free_texts(c->lenient_groups, c->lenient_group_count);
+    if (c->expected != NULL) {
+        struct mu_pairs expected = *c->expected;
+        mu_pairs_release(&expected);
+        free_const(c->expected);
+    }
     free_const(c->client_ip);
     free_const(c->uri);
 }
@@ -197,6 +207,7 @@ static void reply_effect(struct scheduler_driver *r, const struct scheduler_effe
         .app_count = rep->app_count,
         .steps = rep->steps,
         .step_count = rep->step_count,
+        .replaced = rep->replaced,
     };
     reply(r, fx->token, &result);
 }

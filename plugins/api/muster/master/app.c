@@ -11,11 +11,11 @@
 #include "common/alloc.h"
 #include "common/app_of_task.h"
 #include "common/json_members.h"
+#include "definitions/changes/codec_differences.h"
 #include "definitions/codec_warnings.h"
 #include "master/app_row.h"
 #include "master/apps.h"
 #include "master/cluster.h"
-#include "master/codec_differences.h"
 #include "master/leader.h"
 #include "master/scheduler_id.h"
 #include "master/task_row.h"
@@ -337,7 +337,7 @@ static void on_app(void *arg, const void *row)
     mu_jw_kv_int(w, "version_number", r->number);
     mst_write_may_change(w, &wr->cluster.viewer, r->app->id);
     plug_kv_object(w, "definition");
-    mst_write_definition(w, r->app);
+    mrt_whole_write(w, r->app);
     mu_jw_object_end(w);
     plug_kv_array(w, "warnings");
     mrt_warnings(r->app, on_warning, w);

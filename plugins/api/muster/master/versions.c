@@ -8,7 +8,7 @@
 #include "base/parse.h"
 #include "common/alloc.h"
 #include "common/json_members.h"
-#include "master/codec_differences.h"
+#include "definitions/changes/codec_differences.h"
 #include "master/leader.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
@@ -37,7 +37,7 @@ static void keep_version(void *arg, const void *row)
     const struct mu_app_row *r = row;
     size_t i = --all->missing;
     all->v[i] = (struct kept_version){mu_app_ref(r->app), r->number,
-                                      mst_configuration_create(r->app)};
+                                      mrt_configuration_create(r->app)};
     all->facts[i] = (struct mst_version){i, r->release, r->app->instances};
 }
 
@@ -60,7 +60,7 @@ read_versions(const struct plug_viewer *v, const char *id, struct versions *out)
     (void)plug_view(v, view, id, keep_version, out); /* the same rows again */
     for (size_t i = 0; i < out->count; i++) {
         for (size_t k = i; k-- > 0 && out->facts[i].configuration == i;) {
-            if (mst_configuration_equal(out->v[k].configuration,
+            if (mrt_configuration_equal(out->v[k].configuration,
                                         out->v[i].configuration)) {
                 out->facts[i].configuration = out->facts[k].configuration;
             }
@@ -73,7 +73,7 @@ static void release_versions(struct versions *all)
 {
     for (size_t i = 0; i < all->count; i++) {
         mu_app_unref(all->v[i].app);
-        mst_configuration_destroy(all->v[i].configuration);
+        mrt_configuration_destroy(all->v[i].configuration);
     }
     free(all->v);
     free(all->facts);
@@ -101,7 +101,7 @@ static void write_changes(struct mu_jw *w,
                           const struct kept_version *after)
 {
     plug_kv_array(w, "changes");
-    mst_write_differences(w, before->configuration, after->configuration);
+    mrt_differences_write(w, before->configuration, after->configuration);
     if (before->app->instances != after->app->instances) {
         mu_jw_object_begin(w);
         mu_jw_kv_string(w, "member", "instances");
@@ -128,7 +128,7 @@ write_version(struct mu_jw *w, const struct versions *all, size_t i, bool has_de
     }
     if (has_definition) {
         plug_kv_object(w, "definition");
-        mst_write_definition(w, all->v[i].app);
+        mrt_whole_write(w, all->v[i].app);
         mu_jw_object_end(w);
     }
     mu_jw_object_end(w);

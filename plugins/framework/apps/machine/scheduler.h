@@ -275,6 +275,7 @@ struct scheduler_reply {
     struct mu_strings conflicts;
     const struct mu_app **apps; /* owned references */
     size_t app_count;
+    struct mu_strings *replaced; /* of a dry run: tasks, for each of `apps` */
     /* The steps of a dry run. They are borrowed from the machine, and valid until the
      * next step. */
     const struct mu_deployment_step *steps;

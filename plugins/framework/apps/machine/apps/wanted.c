@@ -52,6 +52,20 @@ bool wanted_has_outdated_tasks(const struct sched_app *a, const struct mu_app *d
     return false;
 }
 
+void wanted_list_outdated(const struct sched_app *a,
+                          const struct mu_app *def,
+                          struct mu_strings *out)
+{
+    struct last last = {0};
+    mu_omap_foreach (e, &a->tasks) {
+        const struct sched_task *t = e->value;
+        if (t->phase == TASK_LAUNCHED && t->kill == KILL_NONE &&
+            !runs_like(&last, t, def)) {
+            mu_strings_add(out, t->id);
+        }
+    }
+}
+
 static bool is_old(struct last *last, const struct sched_task *t)
 {
     const struct sched_app *a = t->app;

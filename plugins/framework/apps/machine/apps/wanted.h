@@ -17,6 +17,10 @@ struct sched_task;
 /* Return true if the app has a task that runs a configuration other than def and is not
  * being killed. */
 bool wanted_has_outdated_tasks(const struct sched_app *a, const struct mu_app *def);
+/* Append the ids of the launched ones among these tasks. */
+void wanted_list_outdated(const struct sched_app *a,
+                          const struct mu_app *def,
+                          struct mu_strings *out);
 
 /* Update is_old of all tasks of the app. task_judge_all() calls this, and then counts the
  * tasks again. */

@@ -181,6 +181,9 @@ void commands_add(struct scheduler *s, uint64_t token, const struct mu_command_r
     for (size_t i = 0; i < r->lenient_group_count; i++) {
         mu_strings_add(&c->lenient_groups, r->lenient_groups[i]);
     }
+    if (r->expected != NULL) {
+        mu_pairs_copy(&c->expected, r->expected);
+    }
     c->dry_run = r->dry_run;
     c->force = r->force;
     c->scale = r->scale;
@@ -358,7 +361,7 @@ static void run_change(struct scheduler *s, struct queued_command *c)
         reply_steps(s, p);
         proposal_free(p);
     } else if (o.status != 0) {
-        reply_refused(s, c->token, &o);
+        reply_refused(s, c, &o);
         proposal_free(p);
     } else {
         proposal_record(s, p, &records);

@@ -18,6 +18,7 @@ struct queued_command {  /* a copy of the request */
         size_t count, cap;
     } apps;
     struct mu_strings ids, groups, gone_groups, enforcing_groups, lenient_groups;
+    struct mu_pairs expected;
     bool force, scale, create_only, dry_run, wipe;
     char *client_ip, *uri;
 };
@@ -27,6 +28,7 @@ struct outcome {
     int status;
     struct mu_error err;
     const char *path;            /* the invalid member of the request */
+    const char *app_id;          /* of the app that has this member; NULL: not known */
     struct mu_strings conflicts; /* ids of the deployments that lock the apps */
     bool refuses_tree;           /* emit MU_EV_GROUP_CHANGE_FAILED */
 };

@@ -195,15 +195,32 @@ static int put_app(struct scheduler *s,
     return rc;
 }
 
+/* The client has based its change on these versions. */
+static int
+check_expected(const struct scheduler *s, const struct mu_pairs *all, struct outcome *o)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        const struct mu_app *now = app_definition(s, all->v[i].key);
+        mu_auto_free char *version =
+            mu_xasprintf("%lld", now != NULL ? (long long)now->version_ms : 0);
+        if (strcmp(all->v[i].value, version) != 0) {
+            return mu_fail(&o->err, MU_E_CONFLICT,
+                           "Somebody has changed %.300s in the meantime.", all->v[i].key);
+        }
+    }
+    return 0;
+}
+
 void put_apps(struct scheduler *s, struct proposal *p, struct outcome *o)
 {
     const struct queued_command *c = p->command;
     /* The command may still be refused, so work on a copy. */
     struct service_port_plan ports = {
         .uses = mu_xmemdup(s->ports.uses, s->ports.range * sizeof(*ports.uses))};
-    int rc = 0;
+    int rc = check_expected(s, &c->expected, o);
     for (size_t i = 0; i < c->apps.count && rc == 0; i++) {
         rc = put_app(s, p, c->apps.v[i], &ports, o);
+        o->app_id = rc != 0 ? c->apps.v[i]->id : NULL;
     }
     free(ports.uses);
     if (rc != 0) {

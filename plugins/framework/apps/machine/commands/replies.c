@@ -1,7 +1,10 @@
 /* See replies.h. */
 #include "machine/commands/replies.h"
 
+#include <string.h>
+
 #include "base/alloc.h"
+#include "machine/apps/wanted.h"
 #include "machine/commands/proposal.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/planner.h"
@@ -21,6 +24,14 @@ void reply_error(struct scheduler *s, uint64_t token, int status, const char *te
     reply_begin(s, token, status)->text = mu_xstrdup(text);
 }
 
+static void reply_apps(struct scheduler_reply *r, const struct proposal *p)
+{
+    r->apps = mu_xcalloc(p->results.count, sizeof(*r->apps));
+    for (size_t i = 0; i < p->results.count; i++) {
+        r->apps[r->app_count++] = mu_app_ref(p->results.v[i]);
+    }
+}
+
 void reply_done(struct scheduler *s, const struct proposal *p)
 {
     struct scheduler_reply *r = reply_begin(s, p->command->token, 0);
@@ -33,10 +44,7 @@ void reply_done(struct scheduler *s, const struct proposal *p)
         r->version_ms = p->deployment->version_ms;
         r->deployment_id = p->deployment->id;
     }
-    r->apps = mu_xcalloc(p->results.count, sizeof(*r->apps));
-    for (size_t i = 0; i < p->results.count; i++) {
-        r->apps[r->app_count++] = mu_app_ref(p->results.v[i]);
-    }
+    reply_apps(r, p);
 }
 
 void reply_to_watches(struct scheduler *s, const char *why)
@@ -46,9 +54,15 @@ void reply_to_watches(struct scheduler *s, const char *why)
     ev->text = mu_arena_strdup(&s->arena, why);
 }
 
-void reply_refused(struct scheduler *s, uint64_t token, struct outcome *o)
+void reply_refused(struct scheduler *s, const struct queued_command *c, struct outcome *o)
 {
-    struct scheduler_reply *r = reply_begin(s, token, o->status);
+    struct scheduler_reply *r = reply_begin(s, c->token, o->status);
+    for (size_t i = 0; o->app_id != NULL && i < c->apps.count && r->app_count == 0; i++) {
+        if (strcmp(c->apps.v[i]->id, o->app_id) == 0) {
+            r->apps = mu_xcalloc(1, sizeof(*r->apps));
+            r->apps[r->app_count++] = mu_app_ref(c->apps.v[i]);
+        }
+    }
     r->text = mu_xstrdup(o->err.text);
     /* Only the reply to an invalid request names a member of the request. */
     r->path = o->status == MU_E_INVALID ? mu_xstrdup(o->path) : NULL;
@@ -65,4 +79,12 @@ void reply_steps(struct scheduler *s, struct proposal *p)
     struct scheduler_reply *r = reply_begin(s, p->command->token, 0);
     r->steps = emit_keep_steps(s, plan);
     r->step_count = plan->step_count;
+    reply_apps(r, p);
+    r->replaced = mu_xcalloc(r->app_count, sizeof(*r->replaced));
+    for (size_t i = 0; i < r->app_count; i++) {
+        const struct sched_app *a = app_get(s, r->apps[i]->id);
+        if (a != NULL && proposal_has_app(p, a->id)) {
+            wanted_list_outdated(a, r->apps[i], &r->replaced[i]);
+        }
+    }
 }

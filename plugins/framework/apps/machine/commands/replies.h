@@ -6,6 +6,7 @@
 
 struct outcome;
 struct proposal;
+struct queued_command;
 
 /* Emit a reply with this status. The caller may set more members of the returned
  * reply. */
@@ -14,7 +15,9 @@ void reply_error(struct scheduler *s, uint64_t token, int status, const char *te
 /* Answer that the change was applied. */
 void reply_done(struct scheduler *s, const struct proposal *p);
 /* Answer that the command is refused. The reply takes ownership of o->conflicts. */
-void reply_refused(struct scheduler *s, uint64_t token, struct outcome *o);
+void reply_refused(struct scheduler *s,
+                   const struct queued_command *c,
+                   struct outcome *o);
 /* Answer a dry run with the steps of the deployment. Nothing is stored, and no event is
  * sent. */
 void reply_steps(struct scheduler *s, struct proposal *p);

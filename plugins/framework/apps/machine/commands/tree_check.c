@@ -140,6 +140,7 @@ static bool above_an_app(const struct scheduler *s,
 int tree_check(const struct scheduler *s,
                const struct scheduler_change *changes,
                size_t count,
+               const char **out_app_id,
                const char **out_path,
                struct mu_error *err)
 {
@@ -148,6 +149,7 @@ int tree_check(const struct scheduler *s,
         if (changes[i].to == NULL) {
             continue;
         }
+        *out_app_id = id;
         *out_path = "/id";
         if (id[0] != '/' || strlen(id) < 2) {
             return mu_fail(err, MU_E_INVALID, "app id '%.200s' is not an absolute path",
@@ -164,6 +166,7 @@ int tree_check(const struct scheduler *s,
             return mu_fail(err, MU_E_INVALID, TREE_CLASH_TEXT);
         }
     }
+    *out_app_id = NULL; /* the next two texts name their apps */
     *out_path = "/container/volumes";
     if (volume_check(&s->tree, changes, count, err) < 0) {
         return MU_E_INVALID;
@@ -175,7 +178,8 @@ int tree_check(const struct scheduler *s,
     *out_path = "/dependencies";
     struct planner_input in = {
         .tree = &s->tree, .changes = changes, .change_count = count};
-    if (planner_find_cycle(&in) != NULL) {
+    *out_app_id = planner_find_cycle(&in);
+    if (*out_app_id != NULL) {
         return mu_fail(err, MU_E_INVALID, "Dependency graph has cyclic dependencies.");
     }
     *out_path = NULL;

@@ -11,10 +11,11 @@
 #define TREE_CLASH_TEXT "Groups and Applications may not have the same identifier."
 
 /* Returns 0, or MU_E_INVALID with the JSON path of the invalid member in *out_path.
- * changes must be sorted. */
+ * *out_app_id is the app that has this member, or NULL. changes must be sorted. */
 int tree_check(const struct scheduler *s,
                const struct scheduler_change *changes,
                size_t count,
+               const char **out_app_id,
                const char **out_path,
                struct mu_error *err);
 

@@ -289,6 +289,10 @@ static void reply_release(struct scheduler_reply *r)
     free(r->text);
     free(r->path);
     mu_strings_release(&r->conflicts);
+    for (size_t i = 0; r->replaced != NULL && i < r->app_count; i++) {
+        mu_strings_release(&r->replaced[i]);
+    }
+    free(r->replaced);
     for (size_t i = 0; i < r->app_count; i++) {
         mu_app_unref(r->apps[i]);
     }

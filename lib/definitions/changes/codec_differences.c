@@ -1,5 +1,5 @@
 /* See codec_differences.h. */
-#include "master/codec_differences.h"
+#include "definitions/changes/codec_differences.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +14,7 @@
 
 #define DEFINITION_MAX ((size_t)16 * 1024 * 1024)
 
-void mst_write_definition(struct mu_jw *w, const struct mu_app *app)
+void mrt_whole_write(struct mu_jw *w, const struct mu_app *app)
 {
     if (app->pod != NULL) {
         mrt_pod_definition_write(w, app);
@@ -24,7 +24,7 @@ void mst_write_definition(struct mu_jw *w, const struct mu_app *app)
     mrt_own_write(w, app);
 }
 
-json_t *mst_configuration_create(const struct mu_app *app)
+json_t *mrt_configuration_create(const struct mu_app *app)
 {
     static const char *const left_out[] = {"version", "versionInfo", "instances", "ports",
                                            "uris"};
@@ -33,7 +33,7 @@ json_t *mst_configuration_create(const struct mu_app *app)
     mu_buf_init(&text, DEFINITION_MAX);
     mu_jw_init(&w, &text);
     mu_jw_object_begin(&w);
-    mst_write_definition(&w, app);
+    mrt_whole_write(&w, app);
     mu_jw_object_end(&w);
     json_t *c = json_loadb(mu_buf_str(&text), text.len, JSON_ALLOW_NUL, NULL);
     mu_buf_release(&text);
@@ -45,12 +45,12 @@ json_t *mst_configuration_create(const struct mu_app *app)
     return c;
 }
 
-void mst_configuration_destroy(json_t *c)
+void mrt_configuration_destroy(json_t *c)
 {
     json_decref(c);
 }
 
-bool mst_configuration_equal(const json_t *a, const json_t *b)
+bool mrt_configuration_equal(const json_t *a, const json_t *b)
 {
     return json_equal(a, b) != 0;
 }
@@ -65,7 +65,7 @@ static bool is_nothing(const json_t *v)
 static void write_side(struct mu_jw *w, const char *key, const json_t *v)
 {
     char *text =
-        is_nothing(v)
+        v == NULL
             ? NULL
             : json_dumps(v, JSON_COMPACT | JSON_ENCODE_ANY | JSON_REAL_PRECISION(15));
     if (text != NULL) {
@@ -83,8 +83,14 @@ static bool are_parallel(const json_t *a, const json_t *b)
            json_is_object(json_array_get(a, 0));
 }
 
+struct comparison {
+    mrt_difference_cb cb;
+    void *arg;
+};
+
 /* NOLINTNEXTLINE(misc-no-recursion): the reader of definitions limits their depth */
-static void compare_values(struct mu_jw *w, const char *path, json_t *a, json_t *b)
+static void
+compare_values(const struct comparison *c, const char *path, json_t *a, json_t *b)
 {
     if (json_equal(a, b) || (is_nothing(a) && is_nothing(b))) {
         return;
@@ -97,26 +103,37 @@ static void compare_values(struct mu_jw *w, const char *path, json_t *a, json_t 
         (void)json_object_update(keys, b);
         json_object_foreach (keys, key, unused) {
             char *below = plug_format("%s%s%s", path, path[0] != '\0' ? "." : "", key);
-            compare_values(w, below, json_object_get(a, key), json_object_get(b, key));
+            compare_values(c, below, json_object_get(a, key), json_object_get(b, key));
             free(below);
         }
         json_decref(keys);
     } else if (are_parallel(a, b)) {
         for (size_t i = 0; i < json_array_size(a); i++) {
             char *below = plug_format("%s[%zu]", path, i);
-            compare_values(w, below, json_array_get(a, i), json_array_get(b, i));
+            compare_values(c, below, json_array_get(a, i), json_array_get(b, i));
             free(below);
         }
     } else {
-        mu_jw_object_begin(w);
-        mu_jw_kv_string(w, "member", path);
-        write_side(w, "before", a);
-        write_side(w, "after", b);
-        mu_jw_object_end(w);
+        c->cb(c->arg, path, is_nothing(a) ? NULL : a, is_nothing(b) ? NULL : b);
     }
 }
 
-void mst_write_differences(struct mu_jw *w, json_t *before, json_t *after)
+void mrt_differences_each(json_t *before, json_t *after, mrt_difference_cb cb, void *arg)
 {
-    compare_values(w, "", before, after);
+    compare_values(&(struct comparison){cb, arg}, "", before, after);
+}
+
+static void write_difference(void *arg, const char *member, json_t *before, json_t *after)
+{
+    struct mu_jw *w = arg;
+    mu_jw_object_begin(w);
+    mu_jw_kv_string(w, "member", member);
+    write_side(w, "before", before);
+    write_side(w, "after", after);
+    mu_jw_object_end(w);
+}
+
+void mrt_differences_write(struct mu_jw *w, json_t *before, json_t *after)
+{
+    mrt_differences_each(before, after, write_difference, w);
 }
