@@ -254,8 +254,8 @@ struct mu_release_failure {
     const char *reason;                    /* a sentence */
     const char *task_id, *agent_id, *host; /* of the failed instance; NULL: none */
     const char *output;                    /* its last output; NULL: not known yet */
-    int64_t wall_ms;
-    bool was_rolled_back;
+    int64_t wall_ms, version_ms;
+    const char *rollback_id; /* the deployment that rolls it back; NULL: none */
 };
 /* Since 0.9. One version of a stored secret. The newest version comes first. */
 struct mu_secret_row {
@@ -276,6 +276,7 @@ struct mu_app_row {
     /* Since 0.9; NULL: none. In MU_Q_APPS and MU_Q_PODS: of the latest release that was
      * no automatic rollback. In the views of versions: of this version. */
     const struct mu_release_failure *release_failure;
+    const char *made_by; /* since 0.9: the deployment of this version; NULL: not known */
 };
 /* Since 0.6: a container of an instance of a pod. */
 struct mu_container_row {
