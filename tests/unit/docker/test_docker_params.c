@@ -271,6 +271,9 @@ static void the_keys_of_a_mount_are_parsed_in_any_order(void **state)
          "\"VolumeOptions\":{\"DriverConfig\":{\"Name\":\"nfs\",\"Options\":{\"o\":"
          "\"ro\","
          "\"share\":\"x\"}}}}]}}"},
+        {"mount", "\"dst=/\"\"\",\"volume-opt=o=a,b\"",
+         "{\"HostConfig\":{\"Mounts\":[{\"Target\":\"/\\\"\",\"Type\":\"volume\","
+         "\"VolumeOptions\":{\"DriverConfig\":{\"Options\":{\"o\":\"a,b\"}}}}]}}"},
         {"mount", "type=bind,target=/data",
          "error: docker parameter 'mount': a bind mount needs a source"},
         {"mount", "source=/a", "error: docker parameter 'mount': it has no target"},

@@ -162,6 +162,22 @@ static int write_repeatable(struct dkr_fields *f,
     return 0;
 }
 
+/* As on the command line, the members are a line of CSV. So a member in double quotes may
+ * have commas, as the options of NFS do, and "" in it is one quotation mark. */
+static char *cut_member(char **rest)
+{
+    char *member = *rest, *from = member + 1, *to = member;
+    if (*member != '"') {
+        return dkr_cut(rest, ",");
+    }
+    for (; *from != '\0' && (*from != '"' || *++from == '"'); from++) {
+        *to++ = *from;
+    }
+    *rest = *from == '\0' ? NULL : from + (*from == ',');
+    *to = '\0';
+    return member;
+}
+
 /* Go through the members. The first pass fills in *m. The second pass, after the mount is
  * written, adds the options and labels. */
 static int each_member(struct dkr_params_target *t,
@@ -173,7 +189,7 @@ static int each_member(struct dkr_params_target *t,
     int rc = 0;
     char *rest = text;
     while (rest != NULL && rc == 0) {
-        char *item = dkr_cut(&rest, ",");
+        char *item = cut_member(&rest);
         char *value = item;
         char *name = dkr_cut(&value, "=");
         if (value == NULL) {
