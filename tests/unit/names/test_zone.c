@@ -26,6 +26,11 @@ static const char *const table[] = {
     "{'type':'service','id':'/idle','name':'idle.muster','address':'198.18.0.8'}",
     "{'type':'service','id':'vip:db','name':'db.marathon.l4lb.thisdcos.directory',"
     "'address':'198.18.0.9'}",
+    "{'type':'service','id':'/my-db','name':'my-db.muster','address':'198.18.0.10'}",
+    "{'type':'service','id':'vip:a','name':'old-db.muster.m.l4lb.thisdcos.directory',"
+    "'address':'198.18.0.11'}",
+    "{'type':'service','id':'vip:b','name':'my-db.muster.m.l4lb.thisdcos.directory',"
+    "'address':'198.18.0.12'}",
     "{'type':'instance','id':'2','state':'leaving','service':'/shop/db','agent':'x-S2',"
     "'agent_ip':'10.0.0.2','task':'t','task_name':'db.shop','framework_name':'marathon'}",
     "{'type':'instance','id':'3','state':'up','agent':'x-S3','agent_ip':'fd00::3'," TASK
@@ -159,6 +164,11 @@ static void each_name_has_its_records(void **state)
         {"ip-10-0-0-1.tasks.db.shop.muster", "A", "10.0.0.1"},
         {"_6379._tcp.db.shop.muster", "SRV", "NXDOMAIN"},
         {"db.marathon.l4lb.thisdcos.directory", "A", "198.18.0.9"},
+        {"my_db.muster", "A", "198.18.0.10"},
+        {"my-db.muster", "A", "198.18.0.10"},
+        {"Old_DB.muster", "A", "198.18.0.11"},
+        {"old-db.muster", "AAAA", "NOERROR"},
+        {"db.muster", "A", "NXDOMAIN"},
         {"db-shop.marathon.mesos", "A", "10.0.0.1"},
         {"db.shop.marathon.mesos", "A", "10.0.0.1"},
         {"db-shop.marathon.slave.mesos", "A", "10.0.0.1"},

@@ -247,11 +247,32 @@ static void push_soa(struct answer *a, ldns_pkt_section section)
     (void)push_record(a, section, rr); /* it fits beside the longest question */
 }
 
+/* An app's id has no '_', but names from Compose files often have. So '_' inside a part
+ * of a name also stands for '-'. An alias counts if no app has the name. */
+static struct zone_name *find_asked_name(struct zone *z, const struct query *q)
+{
+    struct zone_name *n = zone_get(z, q->name);
+    char name[sizeof(q->name) + sizeof(NAMES_ALIAS_END)];
+    if (n != NULL || strcmp(q->domain, SVC_DOMAIN) != 0) {
+        return n;
+    }
+    size_t len = strlen(q->name);
+    memcpy(name, q->name, len + 1);
+    for (size_t k = 1; k < len; k++) {
+        if (name[k] == '_' && name[k - 1] != '.') {
+            name[k] = '-';
+        }
+    }
+    n = zone_get(z, name);
+    memcpy(name + len, NAMES_ALIAS_END, sizeof(NAMES_ALIAS_END));
+    return n != NULL ? n : zone_get(z, name);
+}
+
 /* Returns the response code. */
 static uint16_t push_from_zone(struct answer *a)
 {
     const struct query *q = a->q;
-    struct zone_name *n = zone_get(a->zone, q->name);
+    struct zone_name *n = find_asked_name(a->zone, q);
     bool is_apex = strcmp(q->name, q->domain) == 0;
     ldns_pkt_set_aa(a->pkt, true);
     if (is_apex && q->type == LDNS_RR_TYPE_SOA) {

@@ -110,8 +110,15 @@ static const char *reachable_ip(const struct svc_instance *i)
 
 void records_of_service(const struct records_sink *to, const struct svc_service *s)
 {
-    if (s->name != NULL) {
-        put_record(to, s->address, 0, "%s", s->name);
+    if (s->name == NULL) {
+        return;
+    }
+    put_record(to, s->address, 0, "%s", s->name);
+    /* The label VIP_0=/NAME.muster:PORT gives an app an alias. */
+    const char *domain = strstr(s->name, "." SVC_DOMAIN ".");
+    if (domain != NULL && strncmp(s->id, SVC_VIP_PREFIX, strlen(SVC_VIP_PREFIX)) == 0) {
+        put_record(to, s->address, 0, "%.*s." SVC_DOMAIN NAMES_ALIAS_END,
+                   (int)(domain - s->name), s->name);
     }
 }
 

@@ -8,6 +8,9 @@
 #define NAMES_MAX 253 /* characters of a name, without the last dot */
 #define NAMES_MESOS "mesos"
 #define NAMES_DCOS "thisdcos.directory"
+/* The zone keeps the alias NAME.muster as NAME.muster and this ending. So an alias never
+ * adds its address to that of an app with the same name. */
+#define NAMES_ALIAS_END ".l4lb." NAMES_DCOS
 
 /* `put` gets only valid names, in lower case, and may get a record twice. With port 0,
  * `value` is a numeric address. Otherwise it is the target of an SRV record. */
