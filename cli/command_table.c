@@ -17,6 +17,7 @@
 #include "cli/commands/services.h"
 #include "cli/commands/transfer.h"
 #include "cli/commands/volumes.h"
+#include "cli/compose/compose.h"
 
 #define DEFINES (CLI_BIT(CLI_ENV) | CLI_BIT(CLI_LABEL))
 #define RUNS                                                                             \
@@ -401,6 +402,18 @@ static const struct cli_command table[] = {
      .most = 1,
      .first = CLI_FILE,
      .run = cli_backup_restore},
+    {.name = "convert",
+     .arguments = "",
+     .summary = "print a Compose file as the definition of a group",
+     .text =
+         "Without -f, it reads compose.yaml and compose.override.yaml of this folder. "
+         "It prints YAML, needs no cluster, and warns of each key that has no effect.\n"
+         "\n"
+         "  muster convert -f compose.yaml -f production.yaml --name shop > shop.yaml",
+     .options = CLI_BIT(CLI_SOURCE) | CLI_BIT(CLI_NAME) | CLI_BIT(CLI_ENV_FILE) |
+                CLI_BIT(CLI_PROFILE),
+     .is_local = true,
+     .run = cli_convert},
     {.name = "export",
      .arguments = "[FILE]",
      .summary = "write all apps and groups to a file, or to standard output",

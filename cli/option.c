@@ -30,8 +30,17 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_YES] = {"yes", 'y', NULL, CLI_NOTHING, "Do not ask."},
     [CLI_DRY_RUN] = {"dry-run", 0, NULL, CLI_NOTHING,
                      "Show what would change, and change nothing."},
-    [CLI_NAME] = {"name", 0, "ID", CLI_TEXT,
-                  "The id of the app. Default: derived from the image or the command."},
+    [CLI_SOURCE] = {"file", 'f', "FILE", CLI_FILE, "A file to read. Can be repeated."},
+    [CLI_NAME] =
+        {"name", 0, "ID", CLI_TEXT,
+         "The id of the app, or of the group for a Compose file. Default: derived "
+         "from the image or the command, or the name that Compose would choose."},
+    [CLI_ENV_FILE] = {"env-file", 0, "FILE", CLI_FILE,
+                      "For a Compose file: take variables from this file instead of "
+                      ".env. Can be repeated."},
+    [CLI_PROFILE] =
+        {"profile", 0, "NAME", CLI_TEXT,
+         "For a Compose file: include the services of this profile. Can be repeated."},
     [CLI_INSTANCES] = {"instances", 'n', "N", CLI_COUNT,
                        "How many instances to run. Default: 1."},
     [CLI_CPUS] = {"cpus", 0, "N", CLI_NUMBER,

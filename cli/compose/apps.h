@@ -1,0 +1,58 @@
+/* The apps that the services of a project become, while they are being built. */
+#ifndef MU_CLI_COMPOSE_APPS_H
+#define MU_CLI_COMPOSE_APPS_H
+
+#include "base/vec.h"
+#include "cli/compose/tree.h"
+
+enum { CMP_SERVICES_MAX = 200 };
+
+struct cmp_port {
+    unsigned number; /* in the container */
+    bool is_udp, is_http;
+    unsigned published; /* 0: it is not */
+};
+
+struct cmp_app {
+    const struct cmp_node *service;
+    const char *name; /* the service's name, as the last part of an id */
+    const char *id;
+    /* The definition, which owns the others. Empty lists are removed at the end. */
+    json_t *json, *container, *docker, *parameters, *volumes, *files;
+    MU_VEC(struct cmp_port) ports;   /* a number occurs once for each published port */
+    struct cmp_node *aliases;        /* a map; the keys are further names */
+    const struct cmp_node *named_at; /* where another service refers to this one */
+    /* By the index of the other app: its name is in a value, and it must start first. */
+    bool calls[CMP_SERVICES_MAX], needs[CMP_SERVICES_MAX];
+    bool is_database; /* by the name of its image */
+    bool has_persistent_volume;
+    bool must_stop_first; /* two instances on one host would share data or a port */
+};
+
+struct cmp_apps {
+    struct cmp_run *r;
+    const struct cmp_node *root;
+    const char *project; /* its name in Compose */
+    const char *group;   /* "/shop" */
+    const char *domain;  /* "shop.muster" */
+    struct cmp_app *v;
+    size_t count;
+    bool reads_secrets;
+    json_t *secrets; /* see struct cmp_result */
+};
+
+/* The app of the service with this name, or NULL. */
+struct cmp_app *cmp_app_find(const struct cmp_apps *all, const char *service);
+/* `name` in lower case, with '-' for '_'. NULL if that is no part of an id. */
+const char *cmp_id_part(struct cmp_run *r, const char *name);
+/* Add an option of `docker run`. */
+void cmp_app_parameter(struct cmp_app *a, const char *key, const char *value);
+/* Append to the list `key` of the object, which is created if needed. Takes `value`. */
+void cmp_json_add(json_t *object, const char *key, json_t *value);
+void cmp_json_set(json_t *object, const char *key, json_t *value);
+/* An integer if the number is whole. */
+json_t *cmp_json_number(double number);
+/* Merge a part of `x-muster` into `base`, which may be NULL. Takes `base`. */
+json_t *cmp_json_merge(json_t *base, const struct cmp_node *n);
+
+#endif

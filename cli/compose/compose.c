@@ -1,0 +1,160 @@
+/* See compose.h. */
+#include "cli/compose/compose.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/alloc.h"
+#include "cli/compose/translate.h"
+#include "cli/exit_status.h"
+#include "cli/output/yaml_text.h"
+#include "cli/session.h"
+#include "cli/user_files.h"
+
+#define CONVERTED_MAX ((size_t)512 * 1024 * 1024)
+
+static int by_bytes_of_name(const struct dirent **a, const struct dirent **b)
+{
+    return strcmp((*a)->d_name, (*b)->d_name);
+}
+
+static int list_folder(const char *path, struct mu_buf *out)
+{
+    struct dirent **entries;
+    int count = scandir(path, &entries, NULL, by_bytes_of_name);
+    if (count < 0) {
+        return -errno;
+    }
+    for (int i = 0; i < count; i++) {
+        const char *name = entries[i]->d_name;
+        if (strcmp(name, ".") != 0 && strcmp(name, "..") != 0 &&
+            strcmp(name, ".git") != 0) {
+            (void)mu_buf_append(out, name, strlen(name) + 1);
+        }
+        free(entries[i]);
+    }
+    free((void *)entries);
+    return mu_buf_ok(out) ? 0 : -EFBIG;
+}
+
+static int
+read_local_path(void *arg, const char *path, struct mu_buf *out, bool *out_is_folder)
+{
+    struct stat st;
+    (void)arg;
+    *out_is_folder =
+        strcmp(path, "-") != 0 && stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+    return *out_is_folder
+               ? list_folder(path, out)
+               : cli_read_bytes(strcmp(path, "-") == 0 ? "/dev/stdin" : path, out);
+}
+
+static bool is_local_program(void *arg, const char *path)
+{
+    struct stat st;
+    (void)arg;
+    return stat(path, &st) == 0 && (st.st_mode & S_IXUSR) != 0;
+}
+
+bool cli_is_compose(const json_t *document)
+{
+    return json_object_get(document, "id") == NULL &&
+           (json_object_get(document, "services") != NULL ||
+            json_object_get(document, "include") != NULL);
+}
+
+static int read_stack(struct cli_session *s,
+                      const char *const *paths,
+                      size_t count,
+                      bool reads_secrets,
+                      struct cli_stack *out)
+{
+    mu_auto_free char *folder = getcwd(NULL, 0);
+    const struct cmp_world world = {NULL, read_local_path, is_local_program,
+                                    (const char *const *)environ,
+                                    folder != NULL ? folder : "/"};
+    struct cmp_request request = {.name = cli_value(&s->args, CLI_NAME)};
+    for (size_t i = 0; i < count; i++) {
+        MU_VEC_PUSH(&request.paths, paths[i]);
+    }
+    for (size_t i = 0; i < s->args.values.count; i++) {
+        const struct cli_option_value *given = &s->args.values.v[i];
+        if (given->option == CLI_ENV_FILE) {
+            MU_VEC_PUSH(&request.env_files, given->text);
+        } else if (given->option == CLI_PROFILE) {
+            MU_VEC_PUSH(&request.profiles, given->text);
+        }
+    }
+    struct cmp_result result;
+    const char *message;
+    const json_t *nothing;
+    cmp_translate(&world, &request, reads_secrets, &result);
+    json_object_foreach (result.warnings, message, nothing) {
+        cli_hint(s, "Warning: %s", message);
+    }
+    json_object_foreach (result.errors, message, nothing) {
+        cli_error(s, "%s", message);
+    }
+    int status = result.group != NULL ? CLI_DONE : CLI_FAILED;
+    if (status == CLI_DONE) {
+        *out = (struct cli_stack){mu_steal(&result.group), mu_steal(&result.secrets),
+                                  mu_steal(&result.places)};
+    }
+    cmp_result_release(&result);
+    MU_VEC_RELEASE(&request.paths);
+    MU_VEC_RELEASE(&request.env_files);
+    MU_VEC_RELEASE(&request.profiles);
+    return status;
+}
+
+int cli_compose_read(struct cli_session *s,
+                     const char *const *paths,
+                     size_t count,
+                     struct cli_stack *out)
+{
+    return read_stack(s, paths, count, true, out);
+}
+
+void cli_stack_release(struct cli_stack *stack)
+{
+    json_decref(stack->group);
+    json_decref(stack->secrets);
+    json_decref(stack->places);
+    *stack = (struct cli_stack){0};
+}
+
+int cli_convert(struct cli_session *s)
+{
+    MU_VEC(const char *) paths = {0};
+    for (size_t i = 0; i < s->args.values.count; i++) {
+        if (s->args.values.v[i].option == CLI_SOURCE) {
+            MU_VEC_PUSH(&paths, s->args.values.v[i].text);
+        }
+    }
+    struct cli_stack stack;
+    int status = read_stack(s, paths.v, paths.count, false, &stack);
+    MU_VEC_RELEASE(&paths);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    if (s->wants_json) {
+        cli_print_json(s, json_incref(stack.group));
+    } else {
+        MU_AUTO_BUF(text, CONVERTED_MAX);
+        cli_yaml_text(stack.group, &text);
+        cli_write(s, mu_buf_str(&text), text.len);
+    }
+    const char *name;
+    const json_t *nothing;
+    json_object_foreach (stack.secrets, name, nothing) {
+        cli_hint(s,
+                 "The definition holds no secret's value. Store one with 'muster secret "
+                 "set %s'.",
+                 name);
+    }
+    cli_stack_release(&stack);
+    return CLI_DONE;
+}

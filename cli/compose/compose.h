@@ -1,0 +1,32 @@
+/* Compose files for the commands: `muster convert`, and the reading that `muster apply`
+ * and `muster diff` use. */
+#ifndef MU_CLI_COMPOSE_COMPOSE_H
+#define MU_CLI_COMPOSE_COMPOSE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include <jansson.h>
+
+struct cli_session;
+
+struct cli_stack {
+    json_t *group;   /* the definition of a group, with absolute ids */
+    json_t *secrets; /* name -> value in Base64. These must be stored, and never shown */
+    json_t *places;  /* an app's id -> "FILE:LINE:COLUMN" of its service */
+};
+
+/* Whether the document of a file is Compose's, and not a definition. */
+bool cli_is_compose(const json_t *document);
+/* Read the files as one project, with the session's --name, --env-file and --profile.
+ * Prints warnings and errors, and returns the exit status. On success, the caller
+ * releases `out`. */
+int cli_compose_read(struct cli_session *s,
+                     const char *const *paths,
+                     size_t count,
+                     struct cli_stack *out);
+void cli_stack_release(struct cli_stack *stack);
+
+int cli_convert(struct cli_session *s);
+
+#endif

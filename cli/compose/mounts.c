@@ -1,0 +1,510 @@
+/* See mounts.h. */
+#include "cli/compose/mounts.h"
+
+#include <errno.h>
+#include <math.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/base64.h"
+#include "base/utf8.h"
+#include "cli/compose/values.h"
+
+enum {
+    /* A volume can grow later, but it cannot shrink. */
+    VOLUME_DEFAULT_MB = 1024,
+    /* The masters' limits for `files` and for a stored secret. */
+    SENT_FILES_MAX = 256,
+    SENT_BYTES_MAX = 512 * 1024,
+    SECRET_BYTES_MAX = 256 * 1024,
+    SENT_DEPTH_MAX = 16,
+};
+
+struct mounting {
+    struct cmp_apps *all;
+    struct cmp_run *r;
+    struct cmp_app *a;
+    size_t sent_bytes;
+    struct cmp_node *files; /* a list of maps with the members of `files` */
+};
+
+static json_t *base64_json(const char *data, size_t len)
+{
+    MU_AUTO_BUF(text, 2 * CMP_TEXT_MAX);
+    base64_append(&text, data, len, BASE64_PADDED);
+    return json_string(mu_buf_str(&text));
+}
+
+/* ---- files ---- */
+
+static struct cmp_node *add_sent_file(struct mounting *m,
+                                      const struct cmp_node *at,
+                                      const char *path,
+                                      const char *mode)
+{
+    struct cmp_node *file = cmp_new(m->r, CLI_NODE_MAP, at);
+    cmp_put_text(m->r, file, "path", path);
+    if (strcmp(mode, "0444") != 0) {
+        cmp_put_text(m->r, file, "mode", mode);
+    }
+    cmp_append(m->files, file);
+    return file;
+}
+
+static bool is_sending_too_much(struct mounting *m, const struct cmp_node *at)
+{
+    if (m->files->count <= SENT_FILES_MAX && m->sent_bytes <= SENT_BYTES_MAX) {
+        return false;
+    }
+    cmp_error(m->r, at,
+              "The files of '%s' are more than the 256 files and 512 KiB that a "
+              "definition can hold. Put them into the image.",
+              m->a->service->key);
+    return true;
+}
+
+static void
+put_content(struct mounting *m, struct cmp_node *file, const char *data, size_t len)
+{
+    MU_AUTO_BUF(encoded, 2 * CMP_TEXT_MAX);
+    bool is_text = strlen(data) == len && mu_utf8_is_valid(data, len);
+    if (!is_text) {
+        base64_append(&encoded, data, len, BASE64_PADDED);
+        data = mu_buf_str(&encoded);
+    } else if (strstr(data, "PRIVATE KEY-----") != NULL) {
+        cmp_warn(m->r, file,
+                 "'%s' has a private key, which everybody who may see the app can read. "
+                 "Move it to 'secrets'.",
+                 cmp_text(file, "path", ""));
+    }
+    m->sent_bytes += strlen(data);
+    cmp_put_text(m->r, file, is_text ? "text" : "base64",
+                 mu_arena_strdup(&m->r->arena, data));
+}
+
+/* Whether programs only read a folder at this path, although it is mounted for writing.
+ */
+static bool is_for_settings(const char *target)
+{
+    static const char *const starts[] = {"/docker-entrypoint", "/etc/nginx",
+                                         "/usr/share/nginx",   "/etc/prometheus",
+                                         "/etc/grafana",       "/etc/mysql"};
+    for (size_t i = 0; i < MU_COUNT_OF(starts); i++) {
+        if (cmp_begins(target, starts[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Send a file of the user's machine, or the files of a folder. */
+static bool send_path(struct mounting *m,
+                      const struct cmp_node *entry,
+                      const char *path,
+                      const char *target,
+                      int depth)
+{
+    MU_AUTO_BUF(bytes, SENT_BYTES_MAX);
+    bool is_folder, is_read_only = cmp_is(entry, "read_only", "true");
+    int status =
+        depth > SENT_DEPTH_MAX ? -ELOOP : cmp_read(m->r, path, &bytes, &is_folder);
+    if (status == -EFBIG) {
+        m->sent_bytes += SENT_BYTES_MAX + 1;
+        return !is_sending_too_much(m, entry);
+    }
+    if (status < 0) {
+        cmp_error(
+            m->r, entry,
+            "'%s' cannot be read: %s. For data, use a named volume, such as data:%s.",
+            path, mu_strerror(status), cmp_text(entry, "target", ""));
+        return false;
+    }
+    if (depth == 0 && is_folder &&
+        (bytes.len == 0 || (!is_read_only && !is_for_settings(target)))) {
+        cmp_error(
+            m->r, entry,
+            "The folder '%s' is on this machine, and the service runs on another. For "
+            "data, use a named volume, such as data:%s. To send its files along, add "
+            "':ro'.",
+            path, target);
+        return false;
+    }
+    if (depth == 0 && !is_read_only) {
+        cmp_warn(m->r, entry,
+                 "The service gets a copy of '%s' that it cannot change. If that is "
+                 "enough, add ':ro'.",
+                 path);
+    }
+    if (!is_folder) {
+        bool is_program = m->r->world->is_program(m->r->world->arg, path);
+        put_content(m, add_sent_file(m, entry, target, is_program ? "0555" : "0444"),
+                    mu_buf_str(&bytes), bytes.len);
+        return !is_sending_too_much(m, entry);
+    }
+    for (const char *name = mu_buf_str(&bytes); *name != '\0'; name += strlen(name) + 1) {
+        if (!mu_utf8_is_valid(name, strlen(name))) {
+            cmp_error(m->r, entry, "A name in '%s' is not UTF-8. Rename that file.",
+                      path);
+            return false;
+        }
+        if (!send_path(m, entry, mu_arena_printf(&m->r->arena, "%s/%s", path, name),
+                       mu_arena_printf(&m->r->arena, "%s/%s", target, name), depth + 1)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Return the top-level volume, secret or config that the entry names, or NULL. */
+static const struct cmp_node *
+declaration_of(struct mounting *m, const struct cmp_node *entry, const char *section)
+{
+    const char *source = cmp_text(entry, "source", "");
+    const struct cmp_node *declared = cmp_member(cmp_get(m->all->root, section), source);
+    if (declared == NULL) {
+        cmp_error(m->r, entry, "'%s' is not among the top-level '%s'. Declare it there.",
+                  source, section);
+    }
+    return declared;
+}
+
+/* Append the value of a secret or config. A failure is an error. */
+static bool
+read_content(struct mounting *m, const struct cmp_node *declared, struct mu_buf *out)
+{
+    const struct cmp_node *file = cmp_get(declared, "file");
+    const struct cmp_node *variable = cmp_get(declared, "environment");
+    const char *content =
+        variable != NULL ? variable->value : cmp_text(declared, "content", NULL);
+    if (file != NULL) {
+        return cmp_read_file(m->r, file, cmp_path(m->r, file->folder, file->text), out);
+    }
+    if (content != NULL && mu_buf_puts(out, content) == 0) {
+        return true;
+    }
+    if (content != NULL) {
+        cmp_error(m->r, declared, "'%s' is larger than %zu KiB.", declared->key,
+                  out->max / 1024);
+    } else if (variable != NULL) {
+        cmp_error(m->r, declared,
+                  "'%s' needs the variable %s. Set it, or add it to .env.", declared->key,
+                  variable->text);
+    } else {
+        cmp_error(m->r, declared, "'%s' has no value. Give it a 'file'.", declared->key);
+    }
+    return false;
+}
+
+static void mount_config(struct mounting *m, const struct cmp_node *entry)
+{
+    const struct cmp_node *config = declaration_of(m, entry, "configs");
+    MU_AUTO_BUF(bytes, SENT_BYTES_MAX);
+    if (config == NULL) {
+        return;
+    }
+    const char *target = cmp_text(entry, "target", config->key);
+    if (cmp_is(config, "external", "true")) {
+        cmp_error(m->r, config,
+                  "Muster stores no configs of their own. Give '%s' a 'file', or make it "
+                  "a secret.",
+                  config->key);
+    } else if (read_content(m, config, &bytes)) {
+        target = target[0] == '/' ? target : mu_arena_printf(&m->r->arena, "/%s", target);
+        put_content(m, add_sent_file(m, entry, target, cmp_text(entry, "mode", "0444")),
+                    mu_buf_str(&bytes), bytes.len);
+    }
+    if (cmp_get(config, "name") != NULL) {
+        cmp_warn(m->r, cmp_get(config, "name"),
+                 "'name' has no effect. A changed config starts a release by itself.");
+    }
+}
+
+static void mount_secret(struct mounting *m, const struct cmp_node *entry)
+{
+    const struct cmp_node *secret = declaration_of(m, entry, "secrets");
+    if (secret == NULL) {
+        return;
+    }
+    /* The project's own secrets lie below its group, so that two projects never share
+     * one. */
+    const char *name = cmp_text(secret, "name", secret->key);
+    if (!cmp_is(secret, "external", "true")) {
+        MU_AUTO_BUF(value, SECRET_BYTES_MAX);
+        name = mu_arena_printf(&m->r->arena, "%s/%s", m->all->group + 1, name);
+        if (!m->all->reads_secrets) {
+            cmp_json_set(m->all->secrets, name, json_null());
+        } else if (json_object_get(m->all->secrets, name) == NULL &&
+                   read_content(m, secret, &value)) {
+            cmp_json_set(m->all->secrets, name,
+                         base64_json(mu_buf_str(&value), value.len));
+        }
+    }
+    const char *target =
+        cmp_path(m->r, "/run/secrets", cmp_text(entry, "target", secret->key));
+    cmp_put_text(m->r, add_sent_file(m, entry, target, cmp_text(entry, "mode", "0444")),
+                 "secret", name);
+}
+
+/* ---- volumes ---- */
+
+static void add_mount(struct mounting *m,
+                      const struct cmp_node *entry,
+                      const char *target,
+                      const char *source)
+{
+    (void)json_array_append_new(
+        m->a->volumes,
+        json_pack("{ssssss}", "containerPath", target, "hostPath", source, "mode",
+                  cmp_is(entry, "read_only", "true") ? "RO" : "RW"));
+}
+
+static bool is_placed(const struct cmp_app *a)
+{
+    return cmp_is(a->service, "deploy.mode", "global") ||
+           cmp_get(a->service, "deploy.placement.constraints") != NULL ||
+           cmp_get(a->service, "x-muster.constraints") != NULL;
+}
+
+static void
+mount_host_path(struct mounting *m, const struct cmp_node *entry, const char *target)
+{
+    const char *source = cmp_text(entry, "source", "");
+    if (source[0] == '\0') {
+        cmp_error(m->r, entry, "A bind mount needs a 'source'.");
+    } else if (source[0] != '/') {
+        (void)send_path(m, entry, cmp_path(m->r, entry->folder, source), target, 0);
+    } else {
+        add_mount(m, entry, target, source);
+        if (cmp_is(entry, "bind.create_host_path", "false")) {
+            cmp_warn(m->r, entry,
+                     "'create_host_path' has no effect. A missing path is created.");
+        }
+        if (cmp_is(entry, "read_only", "true") || strstr(source, ".sock") != NULL) {
+            return;
+        }
+        m->a->must_stop_first = true;
+        if (!is_placed(m->a)) {
+            cmp_warn(
+                m->r, entry,
+                "Each host has its own '%s', and the service may move to another host. "
+                "Use a named volume, or choose the host in 'deploy.placement'.",
+                source);
+        }
+    }
+}
+
+/* Append a member of `docker run --mount`, which is a line of CSV. */
+static void put_mount_member(struct mu_buf *out, const char *key, const char *value)
+{
+    bool needs_quotes = strpbrk(value, ",\"") != NULL;
+    (void)mu_buf_printf(out, ",%s%s=", needs_quotes ? "\"" : "", key);
+    for (; *value != '\0'; value++) {
+        (void)mu_buf_append(out, *value == '"' ? "\"\"" : value, *value == '"' ? 2 : 1);
+    }
+    (void)mu_buf_puts(out, needs_quotes ? "\"" : "");
+}
+
+/* A volume that Docker keeps on each host. `volume` is NULL if it has no name. */
+static void mount_engine_volume(struct mounting *m,
+                                const struct cmp_node *entry,
+                                const char *target,
+                                const struct cmp_node *volume)
+{
+    MU_AUTO_BUF(text, CMP_TEXT_MAX);
+    (void)mu_buf_puts(&text, "type=volume");
+    put_mount_member(&text, "target", target);
+    if (volume != NULL) {
+        const char *usual =
+            cmp_is(volume, "external", "true")
+                ? volume->key
+                : mu_arena_printf(&m->r->arena, "%s_%s", m->all->project, volume->key);
+        put_mount_member(&text, "source", cmp_text(volume, "name", usual));
+        m->a->must_stop_first |= !cmp_is(entry, "read_only", "true");
+    }
+    if (cmp_get(volume, "driver") != NULL || cmp_get(volume, "driver_opts") != NULL) {
+        put_mount_member(&text, "volume-driver", cmp_text(volume, "driver", "local"));
+    }
+    cmp_sort(cmp_get(volume, "driver_opts"), "");
+    CMP_EACH(option, cmp_get(volume, "driver_opts"))
+    {
+        mu_auto_free char *pair = mu_xasprintf("%s=%s", option->key, option->text);
+        put_mount_member(&text, "volume-opt", pair);
+    }
+    (void)mu_buf_puts(&text, cmp_is(entry, "read_only", "true") ? ",readonly" : "");
+    (void)mu_buf_puts(&text,
+                      cmp_is(entry, "volume.nocopy", "true") ? ",volume-nocopy" : "");
+    m->r->read_bytes += text.len;
+    if (cmp_get(entry, "volume.subpath") != NULL || cmp_get(volume, "x-muster") != NULL ||
+        !mu_buf_ok(&text)) {
+        cmp_error(
+            m->r, entry,
+            "Docker keeps this volume, so it can have neither 'subpath' nor 'x-muster'.");
+    } else if (!cmp_is_full(m->r)) {
+        cmp_app_parameter(m->a, "mount", mu_buf_str(&text));
+    }
+}
+
+/* Another service that uses the volume, or NULL. */
+static const struct cmp_app *other_user(const struct mounting *m, const char *volume)
+{
+    for (const struct cmp_app *other = m->all->v; other < m->a; other++) {
+        CMP_EACH(entry, cmp_get(other->service, "volumes"))
+        {
+            if (cmp_is(entry, "type", "volume") && cmp_is(entry, "source", volume)) {
+                return other;
+            }
+        }
+    }
+    return NULL;
+}
+
+static void
+add_persistent(struct mounting *m, const struct cmp_node *volume, const char *name)
+{
+    size_t index;
+    const json_t *earlier;
+    json_array_foreach (m->a->volumes, index, earlier) {
+        if (strcmp(json_string_value(json_object_get(earlier, "containerPath")), name) ==
+            0) {
+            return;
+        }
+    }
+    const struct cmp_node *own = cmp_get(volume, "x-muster");
+    double mb = ceil(cmp_number(own, "size", VOLUME_DEFAULT_MB * 1048576.0) / 1048576);
+    if (mb < 2) {
+        cmp_error(m->r, own,
+                  "This 'size' is too small. Give it a unit, as in 500m or 10g.");
+    }
+    json_t *persistent = own != NULL ? cmp_json_merge(NULL, own) : json_object();
+    cmp_json_set(persistent, "size", cmp_json_number(mb));
+    (void)json_array_append_new(m->a->volumes,
+                                json_pack("{ssssso}", "containerPath", name, "mode", "RW",
+                                          "persistent", persistent));
+    m->a->has_persistent_volume = true;
+}
+
+static void mount_persistent(struct mounting *m,
+                             const struct cmp_node *entry,
+                             const char *target,
+                             const struct cmp_node *volume)
+{
+    const struct cmp_app *other = other_user(m, volume->key);
+    if (other != NULL) {
+        cmp_error(
+            m->r, entry,
+            "'%s' and '%s' both use the volume '%s', but may run on different hosts. "
+            "Give each its own volume, put this one on NFS with 'driver_opts', or "
+            "mount an absolute path and choose one host in 'deploy.placement'.",
+            other->service->key, m->a->service->key, volume->key);
+    }
+    if (cmp_number(m->a->service, "deploy.replicas",
+                   cmp_number(m->a->service, "scale", 1)) > 1) {
+        cmp_warn(m->r, entry,
+                 "Each instance of '%s' gets its own volume '%s'. They share no files.",
+                 m->a->service->key, volume->key);
+    }
+    if (cmp_get(volume, "name") != NULL) {
+        cmp_warn(m->r, cmp_get(volume, "name"),
+                 "'name' has no effect. To use a volume that Docker has on the host, add "
+                 "'external: true'.");
+    }
+    /* The volume is a directory in the sandbox, beside the task's output. */
+    bool is_taken =
+        cmp_begins(volume->key, "stdout") || cmp_begins(volume->key, "stderr");
+    const char *name =
+        mu_arena_printf(&m->r->arena, "%s%s", is_taken ? "volume-" : "", volume->key);
+    const char *below = cmp_text(entry, "volume.subpath", NULL);
+    add_persistent(m, volume, name);
+    add_mount(m, entry, target,
+              below != NULL ? mu_arena_printf(&m->r->arena, "%s/%s", name, below) : name);
+}
+
+static void
+mount_volume(struct mounting *m, const struct cmp_node *entry, const char *target)
+{
+    if (cmp_text(entry, "source", "")[0] == '\0') {
+        cmp_warn(m->r, entry,
+                 "This volume has no name, so its data ends with each task. To keep it, "
+                 "write data:%s.",
+                 target);
+        mount_engine_volume(m, entry, target, NULL);
+        return;
+    }
+    const struct cmp_node *volume = declaration_of(m, entry, "volumes");
+    if (volume == NULL) {
+        return;
+    }
+    bool has_driver = strcmp(cmp_text(volume, "driver", "local"), "local") != 0 ||
+                      cmp_first(cmp_get(volume, "driver_opts")) != NULL;
+    bool is_external = cmp_is(volume, "external", "true");
+    if (is_external && !is_placed(m->a)) {
+        cmp_warn(
+            m->r, entry,
+            "Docker keeps the volume '%s', and makes an empty one on a host that lacks "
+            "it. Choose the host in 'deploy.placement', or remove 'external'.",
+            volume->key);
+    }
+    /* An app for every host has no instances that could own persistent volumes. */
+    if (has_driver || is_external || cmp_is(m->a->service, "deploy.mode", "global")) {
+        mount_engine_volume(m, entry, target, volume);
+    } else {
+        mount_persistent(m, entry, target, volume);
+    }
+}
+
+static void mount_entry(struct mounting *m, const struct cmp_node *entry)
+{
+    char *target = mu_arena_strdup(&m->r->arena, cmp_text(entry, "target", ""));
+    for (size_t len = strlen(target); len > 1 && target[len - 1] == '/'; len--) {
+        target[len - 1] = '\0';
+    }
+    if (target[0] != '/' || cmp_get(entry, "type") == NULL) {
+        cmp_error(m->r, entry,
+                  "A volume needs a 'type', and an absolute path as its 'target', as in "
+                  "data:/var/lib/data.");
+    } else if (cmp_is(entry, "type", "bind")) {
+        mount_host_path(m, entry, target);
+    } else if (cmp_is(entry, "type", "volume")) {
+        mount_volume(m, entry, target);
+    } else {
+        cmp_app_parameter(
+            m->a, "tmpfs",
+            mu_arena_printf(&m->r->arena, "%s:%s,size=%s,mode=%s", target,
+                            cmp_is(entry, "read_only", "true") ? "ro" : "rw",
+                            cmp_text(entry, "tmpfs.size", "50%"),
+                            cmp_text(entry, "tmpfs.mode", "1777")));
+    }
+}
+
+void cmp_mounts_write(struct cmp_apps *all, struct cmp_app *a)
+{
+    struct mounting m = {all, all->r, a, 0, cmp_new(all->r, CLI_NODE_LIST, NULL)};
+    /* With sorted entries, another order in the file restarts nothing. */
+    cmp_sort(cmp_get(a->service, "volumes"), "target");
+    CMP_EACH(entry, cmp_get(a->service, "volumes"))
+    {
+        mount_entry(&m, entry);
+    }
+    bool was_too_much = m.files->count > SENT_FILES_MAX || m.sent_bytes > SENT_BYTES_MAX;
+    CMP_EACH(entry, cmp_get(a->service, "configs"))
+    {
+        if (!cmp_is_full(all->r)) {
+            mount_config(&m, entry);
+        }
+    }
+    CMP_EACH(entry, cmp_get(a->service, "secrets"))
+    {
+        mount_secret(&m, entry);
+    }
+    if (was_too_much || is_sending_too_much(&m, a->service)) {
+        return;
+    }
+    cmp_sort(m.files, "path");
+    CMP_EACH(file, m.files)
+    {
+        /* Of two files with one path, the later one hides the earlier. */
+        if (!cmp_is(file->next, "path", cmp_text(file, "path", ""))) {
+            (void)json_array_append_new(a->files, cmp_json_merge(NULL, file));
+        }
+    }
+}

@@ -1,0 +1,20 @@
+/* How services reach each other, and how users reach them.
+ *
+ * In Compose, a service's name leads to all ports of its container. In Muster it leads
+ * only to the ports of the app, and most files do not declare those. So this module also
+ * takes ports from the values of other services, and from a list of well-known images. */
+#ifndef MU_CLI_COMPOSE_PORTS_H
+#define MU_CLI_COMPOSE_PORTS_H
+
+#include "cli/compose/apps.h"
+
+/* Find the ports and further names of all apps, and set their `calls`. The apps must
+ * have their files. */
+void cmp_ports_find(struct cmp_apps *all);
+/* Write the network, the port mappings and `expose`. */
+void cmp_ports_write(struct cmp_apps *all, struct cmp_app *a);
+/* The index of the mapping that is open once a well-known database is ready, or -1 if
+ * the service is no such database, or may have settings that change that port. */
+int cmp_database_port(const struct cmp_app *a);
+
+#endif

@@ -1,0 +1,454 @@
+/* See project.h. */
+#include "cli/compose/project.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/alloc.h"
+#include "base/parse.h"
+#include "base/utf8.h"
+#include "cli/compose/forms.h"
+
+enum { CHAIN_MAX = 10 }; /* of `extends` and of `include` */
+
+/* The files that are read together: those of the command, or of one `include`. */
+struct file_set {
+    struct cmp_run *r;
+    struct cmp_scope scope;
+    const char *folder;
+    int depth;
+};
+
+static const char *folder_of(struct cmp_run *r, const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return slash == NULL ? ""
+                         : mu_arena_memdup(&r->arena, path,
+                                           slash == path ? 1 : (size_t)(slash - path));
+}
+
+static bool is_a_file(struct cmp_run *r, const char *path)
+{
+    MU_AUTO_BUF(bytes, CMP_TEXT_MAX);
+    bool is_folder;
+    /* The later reading reports other errors. */
+    return cmp_read(r, path, &bytes, &is_folder) != -ENOENT && !is_folder;
+}
+
+/* ---- one file ---- */
+
+static struct cmp_node *copy_document(struct cmp_run *r,
+                                      const struct cli_node *from,
+                                      const struct cmp_node *parent)
+{
+    struct cmp_node *n = cmp_new(r, from->kind, parent);
+    n->key = mu_arena_strdup(&r->arena, from->key);
+    n->text = from->kind == CLI_NODE_SCALAR ? mu_arena_strdup(&r->arena, from->text) : "";
+    n->place.line = from->key_place.line;
+    n->place.column = from->key_place.column;
+    n->is_quoted = from->is_quoted;
+    n->resets = from->tag != NULL && strcmp(from->tag, "!reset") == 0;
+    n->overrides = from->tag != NULL && !n->resets;
+    if (from->count > CMP_MEMBERS_MAX) {
+        cmp_error(r, n, "This list or map has more than %d entries.", CMP_MEMBERS_MAX);
+        return n;
+    }
+    for (size_t i = 0; i < from->count && !cmp_is_full(r); i++) {
+        cmp_append(n, copy_document(r, &from->children[i], n));
+    }
+    return n;
+}
+
+/* Append the file's documents to the list, as they are written. */
+static void read_documents(struct cmp_run *r,
+                           const struct cmp_node *at,
+                           const char *path,
+                           const char *folder,
+                           struct cmp_node *list)
+{
+    MU_AUTO_BUF(bytes, CMP_TEXT_MAX);
+    struct cli_documents documents = {0};
+    struct mu_error err;
+    const struct cmp_node file = {
+        .place = {strcmp(path, "-") == 0 ? "standard input" : path, 1, 1},
+        .folder = folder};
+    if (!cmp_read_file(r, at, path, &bytes)) {
+        return;
+    }
+    if (cli_documents_parse(file.place.file, mu_buf_str(&bytes), bytes.len,
+                            CLI_COMPOSE_TAGS, &documents, &err) < 0) {
+        cmp_error(r, NULL, "%s", err.text);
+    } else if (documents.count == 0) {
+        cmp_error(r, &file, "The file is empty.");
+    }
+    for (size_t i = 0; i < documents.count; i++) {
+        cmp_append(list, copy_document(r, &documents.v[i], &file));
+    }
+    cli_documents_release(&documents);
+}
+
+/* Whether Compose would read the value as a number or a boolean, and write it in another
+ * way, as it turns 1.10 into 1.1 and True into true. */
+static bool is_respelled(const char *text)
+{
+    if (strcasecmp(text, "true") == 0 || strcasecmp(text, "false") == 0) {
+        return isupper((unsigned char)text[0]);
+    }
+    return mu_parse_is_decimal(text) &&
+           (text[0] == '+' || strpbrk(text, "eE") != NULL ||
+            (text[0] == '0' && isdigit((unsigned char)text[1])) ||
+            (strchr(text, '.') != NULL && strchr("0.", text[strlen(text) - 1]) != NULL));
+}
+
+static void interpolate_tree(struct file_set *f, struct cmp_node *n)
+{
+    bool is_environment = n->key != NULL && strcmp(n->key, "environment") == 0;
+    cmp_interpolate(f->r, &f->scope, n);
+    CMP_EACH(child, n)
+    {
+        if (is_environment && child->key != NULL && !child->is_quoted &&
+            is_respelled(child->text)) {
+            cmp_warn(f->r, child,
+                     "%s keeps its value as you wrote it, whereas Compose changes the "
+                     "spelling of such numbers and booleans. Put the value in quotes.",
+                     child->key);
+        }
+        interpolate_tree(f, child);
+    }
+}
+
+static bool settle_document(struct file_set *f, struct cmp_node *document)
+{
+    interpolate_tree(f, document);
+    if (!cmp_has_failed(f->r)) {
+        cmp_forms_settle(f->r, document);
+    }
+    return !cmp_has_failed(f->r);
+}
+
+/* Merge the service into `to`, after the services that it extends. */
+static void merge_extended(struct file_set *f,
+                           const struct cmp_node *document,
+                           const struct cmp_node *service,
+                           int depth,
+                           struct cmp_node *to)
+{
+    struct cmp_run *r = f->r;
+    const struct cmp_node *extends = cmp_get(service, "extends");
+    const char *name = cmp_text(extends, "service", "");
+    const char *file = cmp_text(extends, "file", NULL);
+    if (extends != NULL && depth == CHAIN_MAX) {
+        cmp_error(r, extends, "'extends' forms a circle, or a chain of more than %d.",
+                  CHAIN_MAX);
+        return;
+    }
+    if (file != NULL) {
+        struct cmp_node *documents = cmp_new(r, CLI_NODE_LIST, NULL);
+        const char *path = cmp_path(r, extends->folder, file);
+        read_documents(r, extends, path, folder_of(r, path), documents);
+        if (cmp_has_failed(r) || !settle_document(f, documents->first)) {
+            return;
+        }
+        document = documents->first;
+    }
+    const struct cmp_node *base = cmp_member(cmp_get(document, "services"), name);
+    if (extends != NULL && (base == NULL || base->resets)) {
+        cmp_error(r, extends, "There is no service '%s' to extend.", name);
+    } else if (extends != NULL) {
+        merge_extended(f, document, base, depth + 1, to);
+    }
+    cmp_forms_merge(r, cmp_key_find(cmp_key_find(NULL, "services"), "*"), to, service);
+    cmp_remove(to, cmp_member(to, "extends"));
+}
+
+static void resolve_extends(struct file_set *f, struct cmp_node *document)
+{
+    const struct cmp_node *services = cmp_get(document, "services");
+    CMP_EACH(service, services)
+    {
+        if (cmp_get(service, "extends") != NULL && !cmp_has_failed(f->r) &&
+            !cmp_is_full(f->r)) {
+            struct cmp_node *whole = cmp_new(f->r, CLI_NODE_MAP, service);
+            merge_extended(f, document, service, 0, whole);
+            cmp_become(service, whole);
+        }
+    }
+}
+
+/* ---- several files ---- */
+
+static void read_variables(struct file_set *f, const struct cmp_node *env_files)
+{
+    f->scope.map = cmp_new(f->r, CLI_NODE_MAP, NULL);
+    const char *usual = cmp_path(f->r, f->folder, ".env");
+    if (cmp_first(env_files) == NULL && is_a_file(f->r, usual)) {
+        cmp_env_file_read(f->r, &f->scope, NULL, usual, false);
+    }
+    CMP_EACH(file, env_files)
+    {
+        cmp_env_file_read(f->r, &f->scope, file, cmp_path(f->r, file->folder, file->text),
+                          false);
+    }
+}
+
+/* Give the variables their values that the files leave to the caller. */
+static void take_from_scope(struct file_set *f, struct cmp_node *root)
+{
+    CMP_EACH(service, cmp_get(root, "services"))
+    {
+        CMP_EACH(variable, cmp_get(service, "environment"))
+        {
+            const char *value = cmp_variable(&f->scope, variable->key);
+            if (variable->kind == CLI_NODE_NULL && value != NULL) {
+                variable->kind = CLI_NODE_SCALAR;
+                variable->text = value;
+            }
+        }
+    }
+    for (int i = 0; i < 2; i++) {
+        CMP_EACH(n, cmp_get(root, i == 0 ? "secrets" : "configs"))
+        {
+            struct cmp_node *name = cmp_get(n, "environment");
+            if (name != NULL && name->value == NULL) {
+                name->value = cmp_variable(&f->scope, name->text);
+            }
+        }
+    }
+}
+
+static struct cmp_node *merge_documents(struct file_set *f, struct cmp_node *documents);
+
+static void
+include_files(struct file_set *outer, const struct cmp_node *entry, struct cmp_node *root)
+{
+    struct cmp_run *r = outer->r;
+    const struct cmp_node *paths = cmp_get(entry, "path");
+    if (cmp_first(paths) == NULL || outer->depth == CHAIN_MAX) {
+        cmp_error(r, entry,
+                  "'include' needs a 'path', and must not form a circle or a chain of "
+                  "more than %d.",
+                  CHAIN_MAX);
+        return;
+    }
+    const char *folder = cmp_text(entry, "project_directory", NULL);
+    struct file_set f = {
+        r,
+        {&outer->scope, NULL},
+        folder != NULL ? cmp_path(r, entry->folder, folder)
+                       : folder_of(r, cmp_path(r, entry->folder, paths->first->text)),
+        outer->depth + 1};
+    struct cmp_node *documents = cmp_new(r, CLI_NODE_LIST, NULL);
+    read_variables(&f, cmp_get(entry, "env_file"));
+    CMP_EACH(path, paths)
+    {
+        read_documents(r, path, cmp_path(r, entry->folder, path->text), f.folder,
+                       documents);
+    }
+    struct cmp_node *included = merge_documents(&f, documents);
+    cmp_remove(included, cmp_member(included, "name"));
+    cmp_forms_merge(r, NULL, root, included);
+}
+
+static struct cmp_node *merge_documents(struct file_set *f, struct cmp_node *documents)
+{
+    struct cmp_node *root = cmp_new(f->r, CLI_NODE_MAP, documents->first);
+    CMP_EACH(document, cmp_has_failed(f->r) ? NULL : documents)
+    {
+        if (!settle_document(f, document)) {
+            break;
+        }
+        resolve_extends(f, document);
+        const struct cmp_node *include = cmp_member(document, "include");
+        CMP_EACH(entry, include)
+        {
+            if (!cmp_has_failed(f->r)) {
+                include_files(f, entry, root);
+            }
+        }
+        cmp_remove(document, include);
+        cmp_forms_merge(f->r, NULL, root, document);
+    }
+    take_from_scope(f, root);
+    return root;
+}
+
+/* ---- the project ---- */
+
+static struct cmp_node *
+list_of_texts(struct cmp_run *r, const char *const *texts, size_t count)
+{
+    struct cmp_node *list = cmp_new(r, CLI_NODE_LIST, NULL);
+    for (size_t i = 0; i < count; i++) {
+        cmp_append(list, cmp_new(r, CLI_NODE_SCALAR, NULL));
+        list->last->text = texts[i];
+    }
+    return list;
+}
+
+static struct cmp_node *usual_files(struct cmp_run *r)
+{
+    static const char *const names[][4] = {
+        {"compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"},
+        {"compose.override.yml", "compose.override.yaml", "docker-compose.override.yml",
+         "docker-compose.override.yaml"}};
+    const char *found[2];
+    size_t count = 0;
+    for (size_t row = 0; row < 2; row++) {
+        for (size_t i = 0; i < 4 && count == row; i++) {
+            if (is_a_file(r, names[row][i])) {
+                found[count++] = names[row][i];
+            }
+        }
+    }
+    if (count == 0) {
+        cmp_error(r, NULL, "This folder has no compose.yaml. Name a file with -f.");
+    }
+    return list_of_texts(r, found, count);
+}
+
+/* The last name in the path of the folder, with only the characters of a project. */
+static const char *name_of_folder(struct cmp_run *r, const char *folder)
+{
+    const char *path = cmp_path(r, r->world->folder, folder);
+    const char *end = path + strlen(path), *start = end;
+    for (size_t skipped = 0; start > path;) {
+        for (end = start; start > path && start[-1] != '/'; start--) {
+        }
+        size_t len = (size_t)(end - start);
+        if (len == 2 && cmp_begins(start, "..")) {
+            skipped++;
+        } else if (len > (size_t)(start[0] == '.') && skipped-- == 0) {
+            break;
+        }
+        end = start -= start > path;
+    }
+    char *name = mu_arena_calloc(&r->arena, (size_t)(end - start) + 1, 1);
+    for (size_t len = 0; start < end; start++) {
+        if (isalnum((unsigned char)*start) || (len > 0 && strchr("_-", *start) != NULL)) {
+            name[len++] = (char)tolower((unsigned char)*start);
+        }
+    }
+    return name;
+}
+
+static const char *
+choose_name(struct file_set *f, const char *given, const struct cmp_node *documents)
+{
+    const char *name =
+        given != NULL ? given : cmp_variable(&f->scope, "COMPOSE_PROJECT_NAME");
+    if (name != NULL && name[0] != '\0') {
+        return name;
+    }
+    name = "";
+    CMP_EACH(document, documents)
+    {
+        if (cmp_text(document, "name", NULL) != NULL) {
+            struct cmp_node *own = cmp_copy(f->r, cmp_get(document, "name"));
+            cmp_interpolate(f->r, &f->scope, own);
+            name = own->text;
+        }
+    }
+    return name[0] != '\0' ? name : name_of_folder(f->r, f->folder);
+}
+
+/* `active` has a comma before and behind each profile. */
+static bool is_active(const struct cmp_node *service, const char *active)
+{
+    CMP_EACH(profile, cmp_get(service, "profiles"))
+    {
+        mu_auto_free char *word = mu_xasprintf(",%s,", profile->text);
+        if (strstr(active, word) != NULL || strstr(active, ",*,") != NULL) {
+            return true;
+        }
+    }
+    return cmp_first(cmp_get(service, "profiles")) == NULL;
+}
+
+/* Put the pairs of the service's files below those of its member `key`. */
+static void read_pair_files(struct file_set *f,
+                            struct cmp_node *service,
+                            const char *files,
+                            const char *key)
+{
+    struct cmp_run *r = f->r;
+    struct cmp_node *own = cmp_get(service, key);
+    const struct cmp_scope with_own = {&f->scope, own};
+    const struct cmp_scope scope = {
+        &with_own, cmp_new(r, CLI_NODE_MAP, own != NULL ? own : service)};
+    CMP_EACH(file, cmp_get(service, files))
+    {
+        const char *path = cmp_path(r, file->folder, cmp_text(file, "path", file->text));
+        if (!cmp_is(file, "required", "false") || is_a_file(r, path)) {
+            cmp_env_file_read(r, &scope, file, path, cmp_is(file, "format", "raw"));
+        }
+    }
+    CMP_EACH(pair, own)
+    {
+        cmp_put(scope.map, pair->key, cmp_copy(r, pair));
+    }
+    CMP_EACH(pair, scope.map)
+    {
+        if (!mu_utf8_is_valid(pair->text, strlen(pair->text))) {
+            cmp_error(r, pair, "The value of the variable %s is not UTF-8.", pair->key);
+        }
+    }
+    cmp_put(service, key, scope.map);
+}
+
+static void choose_services(struct file_set *f,
+                            const struct cmp_request *request,
+                            struct cmp_node *root)
+{
+    MU_AUTO_BUF(active, CMP_TEXT_MAX);
+    const char *usual = cmp_variable(&f->scope, "COMPOSE_PROFILES");
+    (void)mu_buf_printf(&active, ",%s,",
+                        request->profiles.count == 0 && usual != NULL ? usual : "");
+    for (size_t i = 0; i < request->profiles.count; i++) {
+        (void)mu_buf_printf(&active, "%s,", request->profiles.v[i]);
+    }
+    struct cmp_node *services = cmp_get(root, "services");
+    cmp_sort(services, "");
+    CMP_EACH(service, services)
+    {
+        if (is_active(service, mu_buf_str(&active))) {
+            read_pair_files(f, service, "env_file", "environment");
+            read_pair_files(f, service, "label_file", "labels");
+        } else {
+            cmp_remove(services, service);
+        }
+    }
+    if (cmp_first(services) == NULL) {
+        cmp_error(f->r, root,
+                  "The project has no services, or only some that need a --profile.");
+    }
+}
+
+bool cmp_project_read(struct cmp_run *r,
+                      const struct cmp_request *request,
+                      struct cmp_project *out)
+{
+    const struct cmp_node *paths =
+        request->paths.count > 0
+            ? list_of_texts(r, request->paths.v, request->paths.count)
+            : usual_files(r);
+    if (paths->first == NULL) {
+        return false;
+    }
+    const struct cmp_scope process = {NULL, cmp_process_variables(r)};
+    struct file_set f = {r, {&process, NULL}, folder_of(r, paths->first->text), 0};
+    struct cmp_node *documents = cmp_new(r, CLI_NODE_LIST, NULL);
+    read_variables(&f, list_of_texts(r, request->env_files.v, request->env_files.count));
+    CMP_EACH(path, paths)
+    {
+        read_documents(r, NULL, path->text, f.folder, documents);
+    }
+    out->name = choose_name(&f, request->name, documents);
+    cmp_put_text(r, process.map, "COMPOSE_PROJECT_NAME", out->name);
+    out->root = merge_documents(&f, documents);
+    if (!cmp_has_failed(r)) {
+        choose_services(&f, request, out->root);
+    }
+    return !cmp_has_failed(r);
+}

@@ -1,0 +1,28 @@
+/* Reads Compose files into one project, as `docker compose config` does: variables,
+ * `extends`, `include`, the merging of files, profiles and `env_file`. */
+#ifndef MU_CLI_COMPOSE_PROJECT_H
+#define MU_CLI_COMPOSE_PROJECT_H
+
+#include "base/vec.h"
+#include "cli/compose/variables.h"
+
+/* The vectors borrow their texts. */
+struct cmp_request {
+    MU_VEC(const char *) paths; /* none: the usual names in the current folder */
+    MU_VEC(const char *) env_files, profiles;
+    const char *name; /* NULL: as Compose chooses it */
+};
+
+struct cmp_project {
+    /* In the forms of keys.h, with sorted services. The `environment` of a secret or
+     * config has its `value`. */
+    struct cmp_node *root;
+    const char *name;
+};
+
+/* Returns false if there are errors. */
+bool cmp_project_read(struct cmp_run *r,
+                      const struct cmp_request *request,
+                      struct cmp_project *out);
+
+#endif

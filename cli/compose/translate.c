@@ -1,0 +1,475 @@
+/* See translate.h. */
+#include "cli/compose/translate.h"
+
+#include <math.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "cli/compose/deploy.h"
+#include "cli/compose/forms.h"
+#include "cli/compose/mounts.h"
+#include "cli/compose/ports.h"
+#include "cli/compose/values.h"
+
+/* ---- the container ---- */
+
+/* The values of a map in the order of their rows, with colons between them. */
+static void
+append_members(struct mu_buf *out, const struct cmp_key *row, const struct cmp_node *map)
+{
+    const char *colon = "";
+    for (const struct cmp_key *below = row + 1; cmp_begins(below->path, row->path);
+         below++) {
+        const char *text = cmp_text(map, strrchr(below->path, '.') + 1, NULL);
+        if (text != NULL) {
+            (void)mu_buf_printf(out, "%s%s", colon, text);
+            colon = ":";
+        }
+    }
+}
+
+static void write_parameter(struct cmp_run *r,
+                            struct cmp_app *a,
+                            const struct cmp_key *row,
+                            struct cmp_node *n)
+{
+    if (n->kind == CLI_NODE_SCALAR) {
+        if (cmp_begins(n->text, "service:") || cmp_begins(n->text, "container:")) {
+            cmp_error(r, n,
+                      "Services may run on different hosts, so they cannot share '%s'. "
+                      "Remove it, or write a pod.",
+                      n->key);
+        }
+        if (n->text[0] != '\0' && (row->form != CMP_FLAG || n->text[0] == 't')) {
+            cmp_app_parameter(a, row->text, n->text);
+        }
+        return;
+    }
+    if (n->kind == CLI_NODE_MAP || row->form == CMP_HOSTS) {
+        cmp_sort(n, "");
+    }
+    MU_AUTO_BUF(value, 4 * CMP_TEXT_MAX);
+    CMP_EACH(child, n)
+    {
+        mu_buf_clear(&value);
+        (void)mu_buf_printf(&value, "%s%s%s", child->key != NULL ? child->key : "",
+                            child->key != NULL ? "=" : "", child->text);
+        append_members(&value, row, child);
+        cmp_app_parameter(a, row->text, mu_buf_str(&value));
+    }
+}
+
+static void write_parameters(struct cmp_apps *all, struct cmp_app *a)
+{
+    for (const struct cmp_key *row = cmp_keys; row < cmp_keys + cmp_key_count; row++) {
+        struct cmp_node *n = row->effect == CMP_PARAMETER
+                                 ? cmp_get(a->service, row->path + strlen(CMP_SERVICE))
+                                 : NULL;
+        if (n != NULL) {
+            write_parameter(all->r, a, row, n);
+        }
+    }
+    /* The parameter replaces the search list that Muster gives a task. */
+    if (cmp_first(cmp_get(a->service, "dns_search")) != NULL) {
+        cmp_app_parameter(a, "dns-search", all->domain);
+    }
+    CMP_EACH(domain, cmp_get(a->service, "dns_search"))
+    {
+        cmp_app_parameter(a, "dns-search", domain->text);
+    }
+    if (cmp_get(a->service, "dns") != NULL) {
+        cmp_warn(all->r, cmp_get(a->service, "dns"),
+                 "With 'dns', this service does not find the others by name. If it needs "
+                 "them, "
+                 "remove 'dns', and set the name servers on the hosts.");
+    }
+}
+
+static void write_image(struct cmp_run *r, struct cmp_app *a)
+{
+    const char *image = cmp_text(a->service, "image", "");
+    const struct cmp_node *build = cmp_get(a->service, "build"),
+                          *policy = cmp_get(a->service, "pull_policy");
+    if (image[0] == '\0') {
+        cmp_error(r, build != NULL ? build : a->service, "'%s' needs an 'image'.%s",
+                  a->service->key,
+                  build != NULL ? " Muster builds none: add 'image: REGISTRY/NAME:TAG', "
+                                  "and run 'docker compose build --push'."
+                                : "");
+    }
+    cmp_json_set(a->docker, "image", json_string(image));
+    if (cmp_is(a->service, "pull_policy", "always")) {
+        cmp_json_set(a->docker, "forcePullImage", json_true());
+    } else if (policy != NULL && strcmp(policy->text, "missing") != 0 &&
+               strcmp(policy->text, "if_not_present") != 0) {
+        cmp_warn(r, policy,
+                 "'pull_policy: %s' has no effect. A host pulls an image that it lacks.",
+                 policy->text);
+    }
+    if (cmp_is(a->service, "privileged", "true")) {
+        cmp_json_set(a->docker, "privileged", json_true());
+    }
+}
+
+static void warn_of_template(struct cmp_run *r, const struct cmp_node *n)
+{
+    if (n != NULL &&
+        (strstr(n->text, "{{.Task.") != NULL || strstr(n->text, "{{.Node.") != NULL ||
+         strstr(n->text, "{{.Service.") != NULL)) {
+        cmp_warn(r, n,
+                 "Muster does not fill in Swarm's templates. A task has the variables "
+                 "HOST and MESOS_TASK_ID.");
+    }
+}
+
+static void
+write_pairs(struct cmp_run *r, struct cmp_app *a, const char *path, const char *member)
+{
+    json_t *pairs = json_object();
+    cmp_sort(cmp_get(a->service, path), "");
+    CMP_EACH(pair, cmp_get(a->service, path))
+    {
+        warn_of_template(r, pair);
+        /* A variable without a value is left to the image. */
+        if (pair->kind == CLI_NODE_SCALAR || strcmp(member, "env") != 0) {
+            cmp_json_set(pairs, pair->key, json_string(pair->text));
+        }
+    }
+    cmp_json_set(a->json, member, pairs);
+}
+
+static void write_command(struct cmp_run *r, struct cmp_app *a)
+{
+    const struct cmp_node *entrypoint = cmp_get(a->service, "entrypoint");
+    /* The parameter takes only one word. An empty one removes the image's entrypoint. */
+    if (entrypoint != NULL) {
+        cmp_app_parameter(a, "entrypoint",
+                          entrypoint->first != NULL ? entrypoint->first->text : "");
+        CMP_EACH(word, entrypoint)
+        {
+            if (word != entrypoint->first) {
+                cmp_json_add(a->json, "args", json_string(word->text));
+            }
+        }
+    }
+    CMP_EACH(word, cmp_get(a->service, "command"))
+    {
+        cmp_json_add(a->json, "args", json_string(word->text));
+    }
+    write_pairs(r, a, "environment", "env");
+    write_pairs(r, a, "deploy.labels", "labels");
+    warn_of_template(r, cmp_get(a->service, "hostname"));
+}
+
+/* ---- health and order ---- */
+
+static json_int_t
+seconds_of(const struct cmp_node *check, const char *key, json_int_t usual)
+{
+    double ms = cmp_number(check, key, 0);
+    return ms > 0 ? (json_int_t)ceil(ms / 1000) : usual;
+}
+
+static json_t *command_check(const struct cmp_node *check, const struct cmp_node *test)
+{
+    json_t *command = json_object();
+    if (strcmp(test->first->text, "CMD-SHELL") == 0) {
+        cmp_json_set(command, "value", json_string(test->first->next->text));
+    } else {
+        for (const struct cmp_node *word = test->first->next; word != NULL;
+             word = word->next) {
+            cmp_json_add(command, "argv", json_string(word->text));
+        }
+    }
+    json_int_t interval = seconds_of(check, "interval", 30);
+    json_int_t retries = (json_int_t)cmp_number(check, "retries", 0);
+    /* Compose only marks a container as unhealthy, but Muster replaces it. So a service
+     * without a `start_period` gets time for its first start, too. Muster acts at one
+     * failure more than its number, and never at 0. */
+    return json_pack("{sssosIsIsIsIsI}", "protocol", "COMMAND", "command", command,
+                     "intervalSeconds", interval, "timeoutSeconds",
+                     seconds_of(check, "timeout", 30), "gracePeriodSeconds",
+                     seconds_of(check, "start_period", 60) + interval,
+                     "maxConsecutiveFailures",
+                     retries <= 0  ? 2
+                     : retries > 1 ? retries - 1
+                                   : 1,
+                     "delaySeconds", interval < 5 ? interval : 5);
+}
+
+static void write_health(struct cmp_run *r, struct cmp_app *a)
+{
+    const struct cmp_node *check = cmp_get(a->service, "healthcheck"),
+                          *test = cmp_get(check, "test");
+    bool has_test = cmp_first(test) != NULL;
+    int port = cmp_database_port(a);
+    if (cmp_is(check, "disable", "true") ||
+        (has_test && strcmp(test->first->text, "NONE") == 0)) {
+        cmp_app_parameter(a, "no-healthcheck", "true");
+    } else if (has_test) {
+        cmp_json_add(a->json, "healthChecks", command_check(check, test));
+    } else if (check != NULL) {
+        cmp_warn(r, check,
+                 "'healthcheck' has no effect without a 'test'. Muster does not use the "
+                 "image's own.");
+    } else if (port >= 0 && cmp_get(a->service, "x-muster.healthChecks") == NULL) {
+        /* Many programs end if their database is not up, which would fail their release.
+         * This check makes them wait, and never replaces the database. */
+        cmp_json_add(a->json, "healthChecks",
+                     json_pack("{sssisisisisisi}", "protocol", "MESOS_TCP", "portIndex",
+                               port, "intervalSeconds", 3, "timeoutSeconds", 2,
+                               "gracePeriodSeconds", 300, "maxConsecutiveFailures", 0,
+                               "delaySeconds", 0));
+    }
+}
+
+static void read_depends_on(struct cmp_apps *all, struct cmp_app *a)
+{
+    CMP_EACH(n, cmp_get(a->service, "depends_on"))
+    {
+        struct cmp_app *other = cmp_app_find(all, n->key);
+        if (other == NULL && !cmp_is(n, "required", "false")) {
+            cmp_error(all->r, n, "There is no service '%s', or it needs a --profile.",
+                      n->key);
+        } else if (other != NULL &&
+                   cmp_is(n, "condition", "service_completed_successfully")) {
+            cmp_error(
+                all->r, n,
+                "Muster cannot wait for the end of '%s', because it starts every service "
+                "again that ends. Run that command from the entrypoint of '%s'.",
+                n->key, a->service->key);
+        } else if (other != NULL) {
+            a->needs[other - all->v] = true;
+            other->named_at = other->named_at != NULL ? other->named_at : n;
+            if (cmp_is(n, "condition", "service_healthy") &&
+                cmp_get(other->service, "healthcheck.test") == NULL &&
+                cmp_get(other->service, "x-muster.healthChecks") == NULL) {
+                cmp_warn(all->r, n,
+                         "'%s' has no 'healthcheck', and Muster does not use the image's "
+                         "own. Add one.",
+                         n->key);
+            }
+        }
+    }
+}
+
+static bool leads_to(const struct cmp_apps *all, size_t from, size_t to, bool *seen)
+{
+    seen[from] = true;
+    for (size_t i = 0; i < all->count; i++) {
+        if (all->v[from].needs[i] &&
+            (i == to || (!seen[i] && leads_to(all, i, to, seen)))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A service also waits for those that it calls, unless they wait for it. The address of a
+ * database is often in the program, so all other services count as its callers. */
+static void write_dependencies(struct cmp_apps *all, size_t index)
+{
+    struct cmp_app *a = &all->v[index];
+    if (leads_to(all, index, index, (bool[CMP_SERVICES_MAX]){0})) {
+        cmp_error(
+            all->r, a->service,
+            "'%s' waits for itself through 'depends_on' or 'links'. Break that circle.",
+            a->service->key);
+    }
+    /* An app from which an earlier search has not found this one need not be searched
+     * again. */
+    bool seen[CMP_SERVICES_MAX] = {0};
+    for (size_t i = 0; i < all->count; i++) {
+        bool calls = a->calls[i] || (all->v[i].is_database && !a->is_database);
+        if (calls && !a->needs[i] && !all->v[i].calls[index]) {
+            a->needs[i] = !leads_to(all, i, index, seen);
+            if (!a->needs[i]) {
+                memset(seen, 0, sizeof(seen));
+            }
+        }
+        if (a->needs[i]) {
+            cmp_json_add(a->json, "dependencies", json_string(all->v[i].id));
+        }
+    }
+}
+
+/* ---- the group ---- */
+
+static void drop_if_empty(json_t *object, const char *key)
+{
+    const json_t *value = json_object_get(object, key);
+    if (json_array_size(value) + json_object_size(value) == 0) {
+        (void)json_object_del(object, key);
+    }
+}
+
+static void begin_app(struct cmp_apps *all, const struct cmp_node *service)
+{
+    const char *name = cmp_id_part(all->r, service->key);
+    if (name == NULL || strcmp(name, "restart") == 0 || strcmp(name, "tasks") == 0 ||
+        strcmp(name, "versions") == 0) {
+        cmp_error(all->r, service,
+                  "'%s' cannot name an app. Use up to 63 letters, digits, '-' and '_', "
+                  "with a letter "
+                  "or digit at both ends, and not 'restart', 'tasks' or 'versions'.",
+                  service->key);
+        return;
+    }
+    for (size_t i = 0; i < all->count; i++) {
+        if (strcmp(all->v[i].name, name) == 0) {
+            cmp_error(all->r, service,
+                      "'%s' and '%s' would both be the app '%s'. Rename one.",
+                      all->v[i].service->key, service->key, name);
+        }
+    }
+    struct cmp_app *a = &all->v[all->count++];
+    a->service = service;
+    a->name = name;
+    a->id = mu_arena_printf(&all->r->arena, "%s/%s", all->group, name);
+    a->aliases = cmp_new(all->r, CLI_NODE_MAP, service);
+    a->json = json_pack("{sss{sss{}s[]}}", "id", a->id, "container", "type", "DOCKER",
+                        "docker", "volumes");
+    a->container = json_object_get(a->json, "container");
+    a->docker = json_object_get(a->container, "docker");
+    a->volumes = json_object_get(a->container, "volumes");
+    write_image(all->r, a);
+    cmp_json_set(a->docker, "parameters", a->parameters = json_array());
+    write_command(all->r, a);
+    cmp_sizes_write(all->r, a);
+    cmp_json_set(a->json, "files", a->files = json_array());
+    write_parameters(all, a);
+}
+
+static void finish_app(struct cmp_apps *all, size_t index)
+{
+    struct cmp_app *a = &all->v[index];
+    CMP_EACH(network, cmp_get(a->service, "networks"))
+    {
+        if (strcmp(network->key, "default") != 0 &&
+            cmp_member(cmp_get(all->root, "networks"), network->key) == NULL) {
+            cmp_error(all->r, network,
+                      "'%s' is not among the top-level 'networks'. Declare it there.",
+                      network->key);
+        }
+    }
+    cmp_ports_write(all, a);
+    write_health(all->r, a);
+    write_dependencies(all, index);
+    cmp_deploy_write(all->r, a);
+    drop_if_empty(a->docker, "parameters");
+    drop_if_empty(a->container, "volumes");
+    drop_if_empty(a->json, "files");
+    drop_if_empty(a->json, "env");
+    drop_if_empty(a->json, "labels");
+    const struct cmp_node *own = cmp_get(a->service, "x-muster");
+    if (own != NULL &&
+        (own->kind != CLI_NODE_MAP || own->overrides || cmp_member(own, "id") != NULL)) {
+        cmp_error(all->r, own,
+                  "'x-muster' must be a map with members of an app, without 'id'.");
+    } else if (own != NULL) {
+        a->json = cmp_json_merge(a->json, own);
+    }
+}
+
+/* The name may be a path, such as team/shop. */
+static bool name_group(struct cmp_apps *all, const char *name)
+{
+    all->group = all->project = "";
+    all->domain = "muster";
+    for (const char *at = name + (name[0] == '/');; at++) {
+        size_t len = strcspn(at, "/");
+        const char *given = mu_arena_memdup(&all->r->arena, at, len),
+                   *part = cmp_id_part(all->r, given);
+        if (part == NULL || strlen(name) > 150) {
+            cmp_error(all->r, NULL,
+                      "The project's name '%s' cannot name a group. Give --name one of "
+                      "letters, digits and '-'.",
+                      name);
+            return false;
+        }
+        all->group = mu_arena_printf(&all->r->arena, "%s/%s", all->group, part);
+        all->domain = mu_arena_printf(&all->r->arena, "%s.%s", part, all->domain);
+        all->project = mu_arena_printf(&all->r->arena, "%s%s%s", all->project,
+                                       all->project[0] != '\0' ? "_" : "", given);
+        at += len;
+        if (*at == '\0') {
+            return true;
+        }
+    }
+}
+
+static void translate_services(struct cmp_apps *all, struct cmp_result *out)
+{
+    CMP_EACH(service, cmp_get(all->root, "services"))
+    {
+        begin_app(all, service);
+    }
+    /* Without this, a service with a bad name would be reported as missing, too. */
+    if (all->count == cmp_get(all->root, "services")->count) {
+        for (size_t i = 0; i < all->count; i++) {
+            cmp_mounts_write(all, &all->v[i]);
+        }
+        cmp_ports_find(all);
+        for (size_t i = 0; i < all->count; i++) {
+            read_depends_on(all, &all->v[i]);
+        }
+        for (size_t i = 0; i < all->count; i++) {
+            finish_app(all, i);
+        }
+    }
+    out->group = json_pack("{ss}", "id", all->group);
+    for (size_t i = 0; i < all->count; i++) {
+        struct cmp_app *a = &all->v[i];
+        mu_auto_free char *place =
+            mu_xasprintf(CLI_PLACE, CLI_PLACE_OF(a->service->place));
+        cmp_json_set(out->places, a->id, json_string_nocheck(place));
+        cmp_json_add(out->group, "apps", a->json);
+        MU_VEC_RELEASE(&a->ports);
+    }
+}
+
+static void translate_project(struct cmp_apps *all, struct cmp_result *out)
+{
+    const struct cmp_node *services = cmp_get(all->root, "services");
+    if (services->count > CMP_SERVICES_MAX) {
+        cmp_error(all->r, services, "There are more than %d services. Split the project.",
+                  CMP_SERVICES_MAX);
+        return;
+    }
+    cmp_forms_judge(all->r, all->root);
+
+    all->v = mu_arena_calloc(&all->r->arena, services->count, sizeof(*all->v));
+    translate_services(all, out);
+}
+
+void cmp_translate(const struct cmp_world *world,
+                   const struct cmp_request *request,
+                   bool reads_secrets,
+                   struct cmp_result *out)
+{
+    *out = (struct cmp_result){NULL, json_object(), json_object(), json_object(),
+                               json_object()};
+    struct cmp_run r = {.world = world, .errors = out->errors, .warnings = out->warnings};
+    struct cmp_project project;
+    struct cmp_apps all = {
+        .r = &r, .reads_secrets = reads_secrets, .secrets = out->secrets};
+    if (cmp_project_read(&r, request, &project) && name_group(&all, project.name)) {
+        all.root = project.root;
+        translate_project(&all, out);
+    }
+    if (cmp_has_failed(&r)) {
+        json_decref(out->group);
+        out->group = NULL;
+    }
+    mu_arena_release(&r.arena);
+}
+
+void cmp_result_release(struct cmp_result *result)
+{
+    json_decref(result->group);
+    json_decref(result->secrets);
+    json_decref(result->places);
+    json_decref(result->errors);
+    json_decref(result->warnings);
+    *result = (struct cmp_result){0};
+}

@@ -1,0 +1,3 @@
+scrape_configs:
+  - job_name: nodes
+    dns_sd_configs: [{names: [tasks.exporter], type: A, port: 9100}]

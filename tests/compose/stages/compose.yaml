@@ -1,0 +1,4 @@
+services:
+  api:
+    image: api:${TAG}
+    environment: ["LEVEL=${LEVEL:-debug}"]

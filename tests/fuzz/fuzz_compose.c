@@ -1,0 +1,66 @@
+/* Fuzzes the reading and translation of Compose files. NUL bytes cut the input into
+ * compose.yaml, .env, and the content of every other file. The YAML that `muster convert`
+ * prints for the result must be readable. */
+#include <errno.h>
+#include <stdint.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "cli/compose/translate.h"
+#include "cli/output/yaml_text.h"
+
+struct input {
+    const char *data;
+    size_t size;
+};
+
+static int read_part(void *arg, const char *path, struct mu_buf *out, bool *out_is_folder)
+{
+    const struct input *in = arg;
+    const char *at = in->data, *end = at + in->size;
+    int part = strcmp(path, "compose.yaml") == 0 ? 0 : strcmp(path, ".env") == 0 ? 1 : 2;
+    *out_is_folder = strcmp(path, "folder") == 0;
+    if (*out_is_folder) {
+        return mu_buf_append(out, "a\0b", sizeof("a\0b"));
+    }
+    for (int i = 0; i < part; i++) {
+        at = memchr(at, '\0', (size_t)(end - at));
+        if (at++ == NULL) {
+            return -ENOENT;
+        }
+    }
+    size_t left = (size_t)(end - at);
+    return mu_buf_append(out, at, part < 2 ? strnlen(at, left) : left) < 0 ? -EFBIG : 0;
+}
+
+static bool is_program(void *arg, const char *path)
+{
+    (void)arg;
+    return strlen(path) % 2 == 0;
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    static const char *const environment[] = {"A=1", "EMPTY=", "BAD=\xff", "HOME=/h",
+                                              NULL};
+    struct input in = {(const char *)data, size};
+    const struct cmp_world world = {&in, read_part, is_program, environment, "/shop"};
+    const char *path = "compose.yaml";
+    const struct cmp_request request = {.paths = {&path, 1, 1}};
+    struct cmp_result result;
+    cmp_translate(&world, &request, true, &result);
+    MU_ASSERT((result.group == NULL) == (json_object_size(result.errors) > 0));
+    if (result.group != NULL) {
+        MU_AUTO_BUF(text, CMP_MEMORY_MAX);
+        struct cli_documents documents = {0};
+        cli_yaml_text(result.group, &text);
+        int status = cli_documents_parse("out", text.data, text.len, 0, &documents, NULL);
+        MU_ASSERT(status == 0 || status == MU_E_LIMIT);
+        cli_documents_release(&documents);
+    }
+    cmp_result_release(&result);
+    return 0;
+}

@@ -1,0 +1,199 @@
+"""Compose files: Muster reads the projects of tests/compose as Docker Compose does, translates them as the manual says, and a master accepts the results."""
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import tempfile
+
+import cluster
+from cluster import check
+from howto import ROOT
+
+PROJECTS = sorted(path.parent for path in (ROOT / "tests/compose").glob("*/compose.yaml"))
+MUSTER = os.path.abspath(cluster.MUSTER)
+
+
+def muster(folder, *arguments, code=0):
+    done = subprocess.run([MUSTER, *arguments], cwd=folder, env={"FROM_PROCESS": "the process"}, stdin=subprocess.DEVNULL, capture_output=True,
+                          encoding="utf-8", timeout=60, check=False)
+    check(done.returncode == code, f"muster {' '.join(arguments)} in {folder} ends with {code}", done.returncode, done.stdout, done.stderr)
+    return done
+
+
+def arguments_of(project):
+    return (project / "arguments").read_text().split() if (project / "arguments").exists() else []
+
+
+def convert(folder, *arguments):
+    """(the apps by the last part of their ids, the warnings)"""
+    done = muster(folder, "convert", "--json", *arguments)
+    return {app["id"].rsplit("/")[-1]: app for app in json.loads(done.stdout)["apps"]}, done.stderr
+
+
+def at(value, path):
+    for key in path.split("."):
+        value = value[int(key)] if isinstance(value, list) else value.get(key)
+    return value
+
+
+def projects_are_read_as_compose_reads_them():
+    """Compose's answer is a Compose file again, with only long forms and no variables. So it must give the same apps."""
+    check(len(PROJECTS) >= 20, "there are twenty projects", PROJECTS)
+    for project in PROJECTS:
+        # Compose prints these keys in another spelling than it reads.
+        answer = json.loads((project / "answer.json").read_text().replace('"Path"', '"path"').replace('"Rate"', '"rate"').replace("$$KEY", "$KEY"))
+        # Compose adds these names, and leaves out all keys with x-.
+        for section in ("volumes", "secrets", "configs"):
+            for key, declared in answer.get(section, {}).items():
+                if declared["name"] == f"{answer['name']}_{key}":
+                    del declared["name"]
+        with tempfile.TemporaryDirectory() as scratch:
+            copy = shutil.copytree(project, pathlib.Path(scratch) / project.name)
+            (copy / "answer.json").write_text(json.dumps(answer))
+            (copy / "compose.yaml").write_text((copy / "compose.yaml").read_text().replace("x-muster", "x-other"))
+            ours, _ = convert(copy, *arguments_of(project))
+            theirs, _ = convert(copy, "-f", "answer.json", "--name", answer["name"], "--profile", "*")
+        check(ours == theirs, f"{project.name} is read as Compose reads it", ours, theirs)
+        check(len(ours) == len(answer["services"]), f"{project.name} has Compose's services", ours)
+        for name, service in json.loads(json.dumps(answer["services"]).replace("$$", "$")).items():
+            app = ours[name.lower().replace("_", "-")]
+            wanted = (answer["name"], service["image"], {k: v for k, v in service.get("environment", {}).items() if v is not None},
+                      (service["entrypoint"] or [])[1:] + (service["command"] or []))
+            check((app["id"].split("/")[1], at(app, "container.docker.image"), app.get("env", {}), app.get("args", [])) == wanted, f"{name} runs the same", app, wanted)
+
+
+def parameters(*pairs):
+    return [dict(zip(("key", "value"), pair.split(" ", 1))) for pair in pairs]
+
+
+STOPS_FIRST = {"minimumHealthCapacity": 0, "maximumOverCapacity": 0}
+RESULTS = {
+    "shop": {
+        "db.container.volumes": [{"containerPath": "db_data", "mode": "RW", "persistent": {"size": 2048}},
+                                 {"containerPath": "/var/lib/postgresql/data", "hostPath": "db_data", "mode": "RW"}],
+        "db.files": [{"path": "/run/secrets/db_password", "secret": "shop/db_password"}], "db.expose": [{"port": "tcp-5432", "as": 5432}],
+        "db.healthChecks": [{"protocol": "COMMAND", "command": {"value": "pg_isready -U $POSTGRES_USER"}, "intervalSeconds": 5, "timeoutSeconds": 3,
+                             "gracePeriodSeconds": 65, "maxConsecutiveFailures": 4, "delaySeconds": 5}],
+        "db.upgradeStrategy": STOPS_FIRST, "db.dependencies": None, "queue.expose.1.as": 6380, "queue.healthChecks": None,
+        "web.expose": [{"port": "tcp-80", "as": 80, "public": 8000}], "web.instances": 2, "web.upgradeStrategy": None, "web.release": {"watchSeconds": 5},
+        "web.cpus": 0.1, "web.mem": 64, "web.resourceLimits": {"cpus": "unlimited", "mem": "unlimited"},
+        "worker.dependencies": ["/shop/db", "/shop/queue", "/shop/web"]},
+    "blog": {"blog-db.healthChecks.0.protocol": "MESOS_TCP", "blog-db.healthChecks.0.maxConsecutiveFailures": 0,
+             "blog-db.container.portMappings.0.labels": {"VIP_0": "/blog-database.blog.muster:3306"}},
+    "catalog": {"postgres.expose.1.as": 5433, "wiki.container.docker.parameters": parameters("hostname wiki"), "wiki.resourceLimits.mem": 1024},
+    "commands": {"both.container.docker.parameters": parameters("entrypoint /bin/tini"), "plain.taskKillGracePeriodSeconds": 90},
+    "hardened": {"app.mem": 128, "app.resourceLimits": {"cpus": 1.5, "mem": 512}, "app.container.docker.forcePullImage": True,
+                 "app.container.docker.parameters.7.value": "1610612736", "app.container.docker.parameters.9.value": "nofile=1024:4096",
+                 "root.container.docker.parameters": parameters("add-host gateway:10.0.0.1", "pid host", "no-healthcheck true")},
+    "monitoring": {"exporter.everyHost": True, "exporter.container.docker.parameters.1.value": "type=volume,target=/state,source=monitoring_state",
+                   "prometheus.files.0.mode": "0440", "prometheus.constraints": [["disk", "LIKE", "ssd"], ["hostname", "UNLIKE", r"test\.example"]]},
+    "names": {"search.expose": [{"port": "tcp-7701", "as": 7701}], "store.expose": [{"port": "tcp-27017", "as": 27017}]},
+    "own": {"web.instances": 3, "web.expose.1": {"host": "shop.example.org"}, "web.release": {"watchSeconds": 60, "canary": 1}, "web.resourceLimits": None},
+    "ports": {"many.expose.4": {"port": "tcp-443", "public": 9443}, "many.expose.11": {"port": "tcp-5432", "as": 5432},
+              "many.expose.14": {"port": "tcp-8081", "as": 8081, "public": 9091}, "many.container.portMappings.14.hostPort": 0,
+              "many.container.portMappings.15.hostPort": 31053, "host.networks": [{"mode": "host"}], "host.upgradeStrategy": STOPS_FIRST},
+    "proxy": {"backend.expose": [{"port": "tcp-8000", "as": 8000}], "proxy.files.2": {"path": "/srv/site/index.html", "text": "<h1>Grüße</h1>\n"}},
+    "secrets": {"app.files": [{"path": "/etc/company/licence", "secret": "company/licence"}, {"path": "/etc/motd", "text": "Welcome"},
+                              {"path": "/greeting", "text": "Hello from secrets, for $5.\n"},
+                              {"path": "/run/secrets/tls.key", "mode": "0400", "secret": "secrets/key"}, {"path": "/run/secrets/token", "secret": "secrets/token"}]},
+    "storage": {"writer.container.volumes.2": {"containerPath": "/one", "hostPath": "own/one", "mode": "RW"},
+                "reader.container.docker.parameters.1.value": "type=volume,target=/shared,source=storage_shared,volume-driver=local,"
+                'volume-opt=device=:/exports/shared,"volume-opt=o=addr=10.0.0.2,rw",volume-opt=type=nfs,readonly'},
+    "voting": {"vote.upgradeStrategy": {"minimumHealthCapacity": 0.6666, "maximumOverCapacity": 0}, "vote.release": {"watchSeconds": 20, "onFailure": "pause"},
+               "result.upgradeStrategy": {"minimumHealthCapacity": 1, "maximumOverCapacity": 0.3334}, "result.release": None, "worker.dependencies": ["/voting/redis"]},
+}
+WARNINGS = {
+    "shop": [], "blog": ["1:1: 'version'", "6:13: Masters listen on port 8080"], "names": ["7:7: The name 'mailer' leads nowhere"], "proxy": ["13:5: 'build'"],
+    "catalog": ["30:1: 'networks'"], "monitoring": ["4:5: Muster does not fill in", "21:23: 'node.role'"], "secrets": ["6:52: 'secrets.uid'"],
+    "ports": ["'ports.name'", "only 7000", "10:9: Port 5432 is bound to 127.0.0.1", "bound to ::1", "53/udp", "'mode: host'"],
+    "storage": ["selinux", "the volume 'old'", "its own '/srv/uploads'", "has no name"], "voting": ["update_config.delay", "max_attempts", "on-failure"],
+}
+
+
+def services_become_apps():
+    for name, results in RESULTS.items():
+        apps, said = convert(ROOT / "tests/compose" / name)
+        for path, wanted in results.items():
+            check(at(apps, path) == wanted, f"{name}: {path}", at(apps, path), wanted)
+        warnings = [line for line in said.splitlines() if line.startswith("Warning: compose.yaml:")]
+        wanted = WARNINGS.get(name, [])
+        check(len(warnings) == len(wanted) and all(w in line for w, line in zip(wanted, warnings)), f"the warnings of {name}", said)
+        check(not re.search("open sesame|not for the definition|the process", json.dumps(apps) + said), "no secret is printed", name)
+
+
+def service(text):
+    return "services:\n  a:\n    image: a\n    " + text
+
+
+REFUSED = [  # compose.yaml, the message
+    ("services: {a: {build: .}}", "1:16: 'a' needs an 'image'. Muster builds none"),
+    (service("enviroment: {}"), "4:5: Compose has no key 'enviroment' here. Did you mean 'environment'?"),
+    (service("deploy: {x-muster: {}}"), "'x-muster' belongs directly in"),
+    (service("deploy: {replicas: two}"), "'replicas' must be a whole number"),
+    (service("environment: [A: b]"), "must be a map, or a list of KEY=VALUE"),
+    (service("ports: [80:http]"), "'80:http' is no port"),
+    (service("ports: [1000-1300]"), "more than 256 ports"),
+    (service("command: make && run"), "No shell runs 'command'"),
+    (service("user: ${WHO:?name a user}"), "4:5: The variable WHO needs a value: name a user"),
+    (service("user: ${WHO"), "begins no variable"),
+    (service("user: " + "${A:-" * 30 + "}" * 30), "at most 20 deep"),
+    (service("volumes_from: [b]"), "Muster cannot do 'volumes_from'"),
+    (service("volumes: ['d:/d']"), "not among the top-level 'volumes'"),
+    (service("volumes: ['.:/d']"), "use a named volume, such as data:/d"),
+    (service("volumes: ['./none:/d:ro']"), "'none' cannot be read"),
+    (service("volumes: ['d:/d']\n  b: {image: b, volumes: ['d:/d']}\nvolumes: {d: }"), "'a' and 'b' both use the volume 'd'"),
+    (service("depends_on: {b: {condition: service_completed_successfully}}\n  b: {image: b, restart: 'no'}"), "cannot wait for the end of 'b'"),
+    (service("depends_on: [b]\n  b: {image: b, links: [a]}"), "Break that circle"),
+    (service("network_mode: service:b"), "cannot do 'network_mode: service:b'"),
+    (service("extends: a"), "forms a circle"),
+    ("include: [compose.yaml]", "must not form a circle"),
+    ("services: {a_b: {image: a}, A-b: {image: a}}", "would both be the app 'a-b'"),
+    (service("env_file: doubling.env"), "larger than 1 MiB"),
+    (service("env_file: open.env"), "open.env:2:1: The value of B has no closing"),
+    (service("env_file: latin.env"), "latin.env:1:"),
+    (service("env_file: curly.env"), "typographic quotation mark"),
+    (service("env_file: words.env"), "words.env:1:1: This line is not NAME=VALUE"),
+    ("x-a: &a {image: a, ports: [1-2000]}\nservices: {" + ", ".join(f"s{i}: *a" for i in range(200)) + "}", "more than 32 MiB"),
+]
+BAD_FILES = {"doubling.env": b"A=hidden\n" + b"A=$A$A\n" * 40, "open.env": b'A=1\nB="hidden\n', "latin.env": b"A=hidden\xe4\n",
+             "curly.env": "A=\u201chidden\u201d\n".encode(), "words.env": b"hidden words\n"}
+
+
+def faults_are_refused_with_the_way_out():
+    with tempfile.TemporaryDirectory() as scratch:
+        folder = pathlib.Path(scratch)
+        for name, data in BAD_FILES.items():
+            (folder / name).write_bytes(data)
+        for text, message in REFUSED:
+            (folder / "compose.yaml").write_text(text + "\n")
+            done = muster(folder, "convert", "--name", "shop", code=1)
+            check(message in done.stderr and "hidden" not in done.stderr and not done.stdout, "the refusal", text, done.stderr)
+
+
+def files_of_windows_give_the_same_apps():
+    for name in ("envfiles", "variables"):
+        project = ROOT / "tests/compose" / name
+        for encoding in ("utf-8-sig", "utf-16"):
+            with tempfile.TemporaryDirectory() as scratch:
+                copy = shutil.copytree(project, pathlib.Path(scratch) / name)
+                for path in copy.iterdir():
+                    path.write_bytes(path.read_text().rstrip("\n").replace("\n", "\r\n").encode(encoding))
+                check(convert(copy) == convert(project), f"{name} in {encoding}", convert(copy))
+
+
+def the_reference_lists_the_table_of_keys():
+    rows = re.findall(r'\{(S )?"([^"]+)",\s+CMP_\w+,\s+CMP_(\w+),', (ROOT / "cli/compose/keys.c").read_text())
+    taken, warned, refused = re.split("## Keys that get a warning|## Keys that are refused", (ROOT / "docs/reference/compose.md").read_text())
+    check(len(rows) > 200, "the table is found", len(rows))
+    for is_of_service, path, effect in rows:
+        if effect in ("WARNED", "REFUSED"):
+            check(path.startswith("networks.") or f"`{path}`" in (warned if effect == "WARNED" else refused), f"the reference has {path} as {effect}")
+        elif not (is_of_service and path == "deploy") and "." not in path:
+            check(f"`{path}`" in taken, f"the reference has {path}")
+
+
+if __name__ == "__main__":
+    cluster.main(projects_are_read_as_compose_reads_them, services_become_apps, faults_are_refused_with_the_way_out, files_of_windows_give_the_same_apps,
+                 the_reference_lists_the_table_of_keys)
