@@ -37,6 +37,7 @@ static const char *const members[] = {
     "portDefinitions",
     "ports",
     "expose",
+    "files",
     "requirePorts",
     "healthChecks",
     "readinessChecks",

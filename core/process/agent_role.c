@@ -93,6 +93,7 @@ static int agent_info_fill(struct roles *r, struct mu_error *err)
     a->abilities = AGENT_ABILITIES | confinement_abilities(o);
     a->abilities |= mu_flags_duration_ms(o->flags, "volume_retention") ? MU_CAN_KEEP : 0;
     a->abilities |= r->calls.traffic != NULL ? MU_ROUTES_TRAFFIC : 0;
+    a->abilities |= r->calls.secret_source != NULL ? MU_GETS_SECRETS : 0;
     if (roles_text_flag(o->flags, "secrets_dir") != NULL) {
         a->abilities |= MU_CAN_SECRETS;
     }
@@ -232,6 +233,7 @@ int agent_role_create(struct roles *r, struct mu_error *err)
         .transports = transports.v,
         .transport_count = transports.count,
         .traffic = r->calls.traffic,
+        .secret_source = r->calls.secret_source,
         .secrets_dir = roles_text_flag(f, "secrets_dir"),
         .volume_program = roles_text_flag(f, "volume_program"),
         .volume_limit_ms = mu_flags_duration_ms(f, "volume_program_timeout"),

@@ -338,6 +338,19 @@ static int core_route_traffic(const struct mu_core *c, const struct mu_traffic_h
     return 0;
 }
 
+static int core_provide_secrets(const struct mu_core *c, const struct mu_secret_source *s)
+{
+    struct core_calls *calls = of_core(c);
+    if ((calls->roles & MU_ROLE_AGENT) == 0 || calls->drivers->agent != NULL) {
+        return MU_E_UNSUPPORTED;
+    }
+    if (calls->secret_source != NULL) {
+        return MU_E_EXISTS;
+    }
+    calls->secret_source = s;
+    return 0;
+}
+
 /* ---- programs in containers ---- */
 
 static int core_exec(const struct mu_core *c,
@@ -482,6 +495,7 @@ void core_calls_init(struct core_calls *calls,
         .unwatch = calls->apps != NULL ? calls->apps->unwatch : unwatch_nothing,
         .agent_connect = core_agent_connect,
         .route_traffic = core_route_traffic,
+        .provide_secrets = core_provide_secrets,
         .exec = core_exec,
         .exec_write = exec_call_write,
         .exec_kill = exec_call_kill,

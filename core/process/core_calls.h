@@ -32,8 +32,9 @@ struct core_calls {
     const struct runtime *runtime;
     uint32_t roles; /* enum mu_roles */
     const struct role_drivers *drivers;
-    const struct mu_traffic_host *traffic; /* from route_traffic(), or NULL */
-    const struct mu_app_calls *apps;       /* NULL: no framework has them */
+    const struct mu_traffic_host *traffic;        /* from route_traffic(), or NULL */
+    const struct mu_secret_source *secret_source; /* from provide_secrets(), or NULL */
+    const struct mu_app_calls *apps;              /* NULL: no framework has them */
     void *apps_instance;
     struct files files;
     struct watchers watchers;

@@ -8,6 +8,7 @@
 #include "base/alloc.h"
 #include "codec/check_json.h"
 #include "codec/task_json.h"
+#include "domain/task.h"
 
 /* Write a member, unless the list is empty. */
 static void
@@ -173,7 +174,16 @@ static void record_encode(struct mu_jw *w, const struct mu_task_record *x)
     struct mu_task_info info = *x->info;
     info.wire = NULL;
     info.wire_len = 0;
+    /* Nor does a master need the contents of files. */
+    info.files = (struct mu_files){0};
+    for (size_t i = 0; i < x->info->files.count; i++) {
+        const struct mu_task_file *f = &x->info->files.v[i];
+        char room[TASK_FILE_BRIEF];
+        mu_files_add(&info.files, f->kind, f->path, task_file_brief(f, room))->mode =
+            f->mode;
+    }
     task_info_encode(w, &info);
+    mu_files_release(&info.files);
     /* `state` is the task's latest state. `status` holds the state that was last
      * forwarded, which may be older. The receiver needs both states. */
     mu_jw_kv_int(w, "state", x->state);

@@ -276,6 +276,15 @@ static char *parent_sandbox(const char *sandbox)
     return plug_nest_swap(path, strlen(path), false) ? mu_steal(&path) : NULL;
 }
 
+/* The agent's copy of one of the task's `files`, in a directory of the agent's own. */
+static void give_copy(struct handover *h, const char *path)
+{
+    struct stat st;
+    if (lstat(path, &st) == 0 && S_ISREG(st.st_mode)) {
+        note_failure(h, lchown(path, h->uid, h->gid) < 0 ? -errno : 0, path);
+    }
+}
+
 static void give_volume(struct handover *h,
                         const struct mu_task_info *task,
                         const char *sandbox,
@@ -341,6 +350,9 @@ int plug_hand_over(const struct mu_task_info *task,
             v.host_path = v.container_path + strspn(v.container_path, "/");
         }
         give_volume(&h, task, sandbox, &v);
+    }
+    for (size_t i = 0; task->files.count > 0 && i < task->own_volumes.count; i++) {
+        give_copy(&h, task->own_volumes.v[i]);
     }
     return h.status;
 }

@@ -12,6 +12,7 @@
  *   user gets an entry in the directory's access control list, unless the owner has
  *   closed the directory to others.
  * - The same holds for a shared volume. Even root keeps it, unless it is empty.
+ * - The copies of the task's `files` go to the user.
  * - Root needs nothing. So an image that starts as root finds the owners that it has set.
  *
  * The function follows no link and enters no mount. It never changes a host's volume. */

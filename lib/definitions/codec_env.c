@@ -68,10 +68,7 @@ void mrt_variables_decode(const struct mrt_at *at,
     json_decref(texts);
 }
 
-/* Return what is wrong with the `source` of a secret, or NULL. A source is the path of a
- * file below the agents' --secrets_dir. It may begin with '/', as it usually does in
- * Marathon. */
-static const char *source_fault(const char *source)
+const char *mrt_secret_source_fault(const char *source)
 {
     source += strspn(source, "/");
     if (source[0] == '\0') {
@@ -104,7 +101,7 @@ void mrt_secrets_decode(const struct mrt_at *at, const json_t *body, struct mu_a
         if (!json_is_object(v)) {
             mrt_problem_add(at->problems, MRT_SHAPE, path, "error.expected.jsobject");
         } else if (mrt_read_word(&in, v, "source", &source)) {
-            const char *fault = source_fault(source);
+            const char *fault = mrt_secret_source_fault(source);
             if (fault != NULL) {
                 mrt_refuse(&in, "source", fault);
             }
@@ -182,7 +179,8 @@ void mrt_secret_path_check(const struct mrt_at *at, const char *member, const ch
 {
     const char *slash = strrchr(path, '/');
     const char *name = slash != NULL ? slash + 1 : path;
-    if (name[0] == '\0' || strcmp(name, ".") == 0 || source_fault(path) != NULL) {
+    if (name[0] == '\0' || strcmp(name, ".") == 0 ||
+        mrt_secret_source_fault(path) != NULL) {
         mrt_refuse(at, member,
                    "a secret is a file, so its path must end with a file's name and must "
                    "not contain '..'");

@@ -36,6 +36,10 @@ void mrt_variables_write(struct mu_jw *w,
                          const char *member,
                          const struct mu_pairs *plain,
                          const struct mu_pairs *secret);
+/* Return what is wrong with the `source` of a secret, or NULL. A source is the name of a
+ * stored secret, or the path of a file below the agents' --secrets_dir. It may begin with
+ * '/', as it usually does in Marathon. */
+const char *mrt_secret_source_fault(const char *source);
 void mrt_secrets_decode(const struct mrt_at *at,
                         const struct json_t *body,
                         struct mu_app *app);

@@ -34,6 +34,7 @@ definitions_sources = files(
     'json/words.c',
     'own/codec_every_host.c',
     'own/codec_expose.c',
+    'own/codec_files.c',
     'own/codec_own.c',
     'volumes/codec_disks.c',
     'volumes/codec_external.c',

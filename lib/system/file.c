@@ -228,3 +228,70 @@ char *file_absolute(const char *path)
     }
     return mu_xasprintf("%s/%s", here, path);
 }
+
+/* ---- files in directories of others ---- */
+
+static int give_away(int fd, const struct file_content *c, unsigned mode)
+{
+    return (c->has_owner && fchown(fd, c->uid, c->gid) < 0) || fchmod(fd, mode) < 0
+               ? -errno
+               : 0;
+}
+
+/* Returns a descriptor, or a negative errno. */
+static int enter_directory(int at, const char *name, const struct file_content *c)
+{
+    bool is_new = mkdirat(at, name, 0700) == 0;
+    if (!is_new && errno != EEXIST) {
+        return -errno;
+    }
+    int fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    int rc = fd < 0 ? -errno : is_new ? give_away(fd, c, 0755) : 0;
+    if (rc < 0 && fd >= 0) {
+        close(fd);
+    }
+    return rc < 0 ? rc : fd;
+}
+
+static int replace_entry(int at, const char *name, const struct file_content *c)
+{
+    /* The old file may be a hard link to a file of the host, so never write into it. */
+    if (unlinkat(at, name, 0) < 0 && errno != ENOENT) {
+        return -errno;
+    }
+    if (c->is_link) {
+        return symlinkat(c->data, at, name) < 0 ? -errno : 0;
+    }
+    int fd = openat(at, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0400);
+    if (fd < 0) {
+        return -errno;
+    }
+    errno = ENOSPC; /* the reason for a short write */
+    int rc = write(fd, c->data, c->len) != (ssize_t)c->len ? -errno
+                                                           : give_away(fd, c, c->mode);
+    return close(fd) < 0 && rc == 0 ? -errno : rc;
+}
+
+int file_place(const char *dir,
+               const char *path,
+               const struct file_content *c,
+               struct mu_error *err)
+{
+    int at = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int rc = at < 0 ? -errno : 0;
+    for (const char *p = path; at >= 0; p += strspn(p, "/")) {
+        mu_auto_free char *name = mu_xstrndup(p, strcspn(p, "/"));
+        p += strlen(name);
+        bool is_last = *p == '\0';
+        rc = strcmp(name, "..") == 0 ? -EINVAL
+             : is_last               ? replace_entry(at, name, c)
+                                     : enter_directory(at, name, c);
+        close(at);
+        at = is_last ? -1 : rc;
+        if (!is_last && (rc == -ENOTDIR || rc == -ELOOP)) {
+            return mu_fail(err, rc, "'%s' is a link or a file, and not a directory",
+                           name);
+        }
+    }
+    return rc < 0 ? mu_fail(err, rc, "write '%s': %s", path, mu_strerror(rc)) : 0;
+}

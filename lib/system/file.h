@@ -3,6 +3,7 @@
 #define MU_SYSTEM_FILE_H
 
 #include <limits.h>
+#include <sys/types.h>
 
 #include <muster/error.h>
 
@@ -37,5 +38,22 @@ bool file_is_mount(const char *path);
 MU_NODISCARD int file_prepare_dir(const char *path, struct mu_error *err);
 /* The absolute form of path, relative to the current directory. The caller frees it. */
 char *file_absolute(const char *path);
+
+struct file_content {
+    const char *data;
+    size_t len;
+    bool is_link; /* make a symbolic link to the path `data` */
+    unsigned mode;
+    bool has_owner; /* also of the directories that are created */
+    uid_t uid;
+    gid_t gid;
+};
+/* Create dir/path and its missing directories, and replace a file or link of that name.
+ * Others may control what is below dir, so this follows no link there, and refuses "..".
+ * The file is not synced. */
+MU_NODISCARD int file_place(const char *dir,
+                            const char *path,
+                            const struct file_content *c,
+                            struct mu_error *err);
 
 #endif

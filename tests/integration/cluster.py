@@ -178,6 +178,9 @@ class Cluster:
                 print("\n".join(log.read_text(errors="replace").splitlines()[-60:]), file=sys.stderr)
         kill(processes_with(str(self.dir)))  # the tasks of a test that failed half-way would otherwise keep running
         remove_cgroups(self.dir.name)
+        for line in mounts_below(self.dir):
+            if line.startswith("muster-secrets "):
+                subprocess.run(["umount", "--lazy", line.split()[1]], check=False)
         shutil.rmtree(self.dir, ignore_errors=True)
 
     # ---- HTTP ----

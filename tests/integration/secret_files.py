@@ -1,14 +1,19 @@
-"""Secrets as files: secret volumes and pullConfig, for an app under each containerizer and for a pod. The image is private, and names its user."""
+"""Files and secrets: `files`, secret volumes and pullConfig, for an app under each containerizer and for a pod. The image is private, and names its user."""
 import hashlib
 import json
 import os
+import pathlib
+import re
 import shutil
+import subprocess
 import sys
+import tarfile
 
 import cluster
-from cluster import Cluster, check, files_below, request, wait
+from cluster import Cluster, check, files_below, mounts_below, request, wait
 from command_line import User
 from registry import PASSWORD, Registry, busybox, login, save_image
+from without_root import AS_NOBODY, NOBODY, give
 
 MARK = b"the-content-of-the-key"
 KEY = bytes(range(256)) * 400 + MARK + b"\n"
@@ -16,6 +21,12 @@ SECRETS = {"key": {"source": "/shop/key"}, "pull": {"source": "pull.json"}, "wro
 PATHS = ["/run/secrets/key", "keys/key"]
 LOOK = 'id -u; for f in /run/secrets/key $MESOS_SANDBOX/keys/key; do md5sum < $f; grep " $f " /proc/mounts | cut -d" " -f4 | cut -d, -f1; done'
 FOUND = "1234\n" + f"{hashlib.md5(KEY).hexdigest()}  -\nro\n" * 2
+FILES = [{"path": "bin/look", "mode": "0500", "text": '#!/bin/sh\nfor f; do echo $(stat -L -c "%u %a" $f; md5sum < $f); done\n'},
+         {"path": "conf/bytes", "base64": "AP8K"}, {"path": "own/key", "secret": "/shop/key", "mode": "0400"},
+         {"path": "/etc/shop/empty", "text": "", "mode": "0600"}, {"path": "/etc/shop/key", "secret": "shop/key", "mode": "0400"}]
+SEEN = [f"{mode} {hashlib.md5(data).hexdigest()} -\n" for mode, data in ((444, b"\0\xff\n"), (400, KEY), (600, b""), (400, KEY))]
+LOOK += "; cd $MESOS_SANDBOX; bin/look conf/bytes own/key /etc/shop/empty /etc/shop/key"
+FOUND += "".join(f"1234 {line}" for line in SEEN)
 TASKS = ["docker", "mesos", "pod:main"]
 
 
@@ -24,12 +35,12 @@ def post_app(c, name, kind, image, pull="pull", key="key"):
                  "volumes": [{"containerPath": PATHS[0], "secret": "key"}, {"containerPath": "/tmp", "hostPath": "/usr/share", "mode": "RO"},
                              {"containerPath": PATHS[1], "secret": key}]}
     c.accepted("POST", "/v2/apps", {"id": name, "cpus": 0.1, "mem": 32, "cmd": f"{LOOK}; exec sleep 1000", "backoffSeconds": 600,
-                                    "taskKillGracePeriodSeconds": 0, "secrets": SECRETS, "container": container})
+                                    "taskKillGracePeriodSeconds": 0, "secrets": SECRETS, "container": container, "files": FILES})
     return container
 
 
 def post_pod(c, image):
-    c.accepted("POST", "/v2/pods", {"id": "pod", "secrets": SECRETS, "volumes": [{"name": "key", "secret": "key"}], "containers": [{
+    c.accepted("POST", "/v2/pods", {"id": "pod", "secrets": SECRETS, "files": FILES, "volumes": [{"name": "key", "secret": "key"}], "containers": [{
         "name": "main", "resources": {"cpus": 0.1, "mem": 32}, "exec": {"command": {"shell": f"{LOOK}; exec sleep 1000"}},
         "lifecycle": {"killGracePeriodSeconds": 0}, "image": {"kind": "DOCKER", "id": image, "forcePull": True, "pullConfig": {"secret": "pull"}},
         "volumeMounts": [{"name": "key", "mountPath": path} for path in PATHS]}]})
@@ -38,10 +49,12 @@ def post_pod(c, image):
 def check_hidden(c, copies):
     """Only the copies have the secret, and only the agent's user can reach them."""
     have = [p for p in files_below(c.dir) if p.is_file() and not p.is_symlink() and MARK in p.read_bytes()]
-    check(len(have) == 2 * len(TASKS) and all(p.parent.parent == copies for p in have), "no journal, log or sandbox has the secret", have)
+    check(len(have) == 4 * len(TASKS) and all(p.parent.parent == copies for p in have), "no journal, log or sandbox has the secret", have)
+    in_memory = {line.split()[1] for line in mounts_below(copies) if line.split()[2] == "tmpfs"}
+    check(in_memory == {str(p.parent) for p in have}, "the copies are not on the disk", in_memory)
     check(copies.stat().st_mode & 0o077 == 0, "other users of the host cannot enter the directory")
     sandbox = c.executor_of(c.tasks("mesos")[0]["id"])["directory"]
-    for path in (have[0], f"{sandbox}/keys/key", f"{c.executor_of(c.tasks('docker')[0]['id'])['directory']}/keys/key"):
+    for path in (have[0], f"{sandbox}/keys/key", f"{sandbox}/own/key", f"{c.executor_of(c.tasks('docker')[0]['id'])['directory']}/keys/key"):
         status, _, answer = request(c.agent_port, "GET", f"/files/read?path={path}&offset=0")
         check(status != 200 or answer["data"] == "", "the file API does not show the secret", path, status)
     texts = [json.dumps(request(port, "GET", "/state")[2]) for port in (c.port, c.agent_port)] + [log.read_text() for log in c.dir.glob("*.log")]
@@ -63,7 +76,7 @@ def tasks_get_their_secret_files():
             post_pod(c, image)
             c.wait_quiet()
             for task in TASKS:
-                text = wait(lambda: (out := user.out("task", "logs", task)).count("\n") >= 5 and out, f"{task} has looked")
+                text = wait(lambda: (out := user.out("task", "logs", task)).count("\n") >= 9 and out, f"{task} has looked")
                 check(text == FOUND, "the image's user reads the secret, and cannot change it", task, text)
             check_hidden(c, copies)
 
@@ -83,6 +96,7 @@ def tasks_get_their_secret_files():
             for process in c.processes:
                 process.kill()
             (copies / "forgotten").mkdir()
+            subprocess.run(["mount", "-t", "tmpfs", "muster-secrets", copies / "forgotten"], check=True)
             (copies / "forgotten/0").write_bytes(KEY)
             for process in c.processes:
                 process.start()
@@ -101,8 +115,60 @@ def tasks_get_their_secret_files():
             wait(lambda: not list(copies.iterdir()), "no copy outlives its task")
 
 
+def a_command_gets_its_files(prefix, **more):
+    c = Cluster(docker="", two_processes=True)
+    c.dir.chmod(0o755)
+    (c.dir / "secrets/shop").mkdir(parents=True)
+    (c.dir / "secrets/shop/key").write_bytes(KEY)
+    (c.dir / "victim").write_text("untouched")
+    with tarfile.open(c.dir / "links.tar", "w") as archive:
+        for name, target in (("conf/bytes", c.dir / "victim"), ("outside", c.dir)):
+            link = tarfile.TarInfo(name)
+            link.type, link.linkname = tarfile.SYMTYPE, str(target)
+            archive.addfile(link)
+    if prefix:
+        give(c.dir / "agent")
+    c.processes[1].prefix = prefix
+    c.processes[1].args.append(f"--secrets_dir={c.dir}/secrets")
+    app = {"cpus": 0.1, "mem": 32, "backoffSeconds": 600, "uris": [str(c.dir / "links.tar")], "cmd": "bin/look conf/bytes own/key; exec sleep 1000", **more}
+    with c:
+        c.accepted("POST", "/v2/apps", {**app, "id": "plain", "files": FILES[:3]})
+        c.accepted("POST", "/v2/apps", {**app, "id": "through", "files": [{"path": "outside/victim", "text": "x"}]})
+        task = c.wait_running("plain", 1)[0]["id"]
+        text = wait(lambda: (out := c.read_sandbox(task, "stdout")).count("\n") >= 2 and out, "the task has looked")
+        check(text == "".join(f"{NOBODY.pw_uid} {line}" for line in SEEN[:2]), "the task's user owns the files", text)
+        check(c.read_sandbox(task, "own/key") == "", "the file API does not show the secret")
+        text = wait(lambda: c.app("through").get("lastTaskFailure"), "the other task fails")["message"]
+        check("file outside/victim: 'outside' is a link" in text, "the failure names the link", text)
+        check((c.dir / "victim").read_text() == "untouched", "the agent follows no downloaded link")
+
+        c.accepted("PUT", "/v2/apps/plain", {"files": [FILES[0], {"path": "conf/bytes", "text": "new"}]})
+        new = wait(lambda: [t["id"] for t in c.running("plain") if t["id"] != task], "a changed file replaces the task")[0]
+        check(c.read_sandbox(new, "conf/bytes") == "new", "the new task has the new text")
+        wait(lambda: not [p for p in files_below(c.dir / "agent") if p.is_file() and MARK in read(p)], "no copy outlives its task")
+        if prefix:
+            c.accepted("POST", "/v2/apps", {**app, "id": "absolute", "files": FILES})
+            wait(lambda: re.search("files with absolute paths: the agent on .* is not root", json.dumps(c.get("/v2/queue?embed=waitingFor"))), "the app says why it waits")
+        c.accepted("DELETE", "/v2/groups/?force=true")
+
+
+def read(path):
+    try:
+        return pathlib.Path(path).read_bytes()
+    except FileNotFoundError:
+        return b""
+
+
+def a_command_of_another_user_gets_its_files():
+    a_command_gets_its_files([], user="nobody")
+
+
+def an_agent_that_is_not_root_provides_files():
+    a_command_gets_its_files(AS_NOBODY)
+
+
 if __name__ == "__main__":
     if not cluster.DOCKER_SOCKET or not all(shutil.which(program) for program in ("docker-registry", "skopeo", "busybox")):
         print("docker-registry, skopeo, busybox or an engine is missing")
         sys.exit(1 if "docker" in os.environ.get("MU_REQUIRE", "").split(",") else 77)
-    cluster.main(tasks_get_their_secret_files)
+    cluster.main(tasks_get_their_secret_files, a_command_of_another_user_gets_its_files, an_agent_that_is_not_root_provides_files)

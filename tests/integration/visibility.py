@@ -217,6 +217,8 @@ def no_way_leads_around(acls, keeps_secrets, check_claims):
         for name, method, path, body, wanted in (
                 ("ann", "POST", "/v2/apps", {**new, **secrets("team-b/db")}, 403),
                 ("ann", "POST", "/v2/apps", {**new, **secrets("shared/db")}, 403),
+                ("ann", "POST", "/v2/apps", {**new, "files": [{"path": "a", "secret": "/team-b/db"}]}, 403),
+                ("ann", "PUT", "/v2/apps/team-a/given", {"files": [{"path": "a", "secret": "team-b/db"}]}, 403),
                 ("ann", "POST", "/v2/pods", pod("/team-a/pod", user="nobody", **secrets("./team-b/db")), 403),
                 ("ann", "PUT", "/v2/groups/team-a/more", {"apps": [{**new, "id": "x", **secrets("team-b/db")}]}, 403),
                 ("ann", "PUT", "/v2/apps/team-a/given", secrets("team-b/db"), 403),

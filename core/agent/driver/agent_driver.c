@@ -892,7 +892,7 @@ struct agent_driver *agent_driver_create(const struct agent_driver_config *cfg)
     r->host->counter_add(r->host, "containerizer/fetcher/task_fetches_failed", 0);
     r->host->counter_add(r->host, "containerizer/fetcher/task_fetches_succeeded", 0);
     r->launches = launches_create(cfg->host, r->work_dir, cfg->secrets_dir, cfg->traffic,
-                                  on_event, r);
+                                  cfg->secret_source, on_event, r);
     r->cleaner = cleaner_create(cfg->host, r->work_dir, on_cleaned, r);
     r->volumes = volumes_create(cfg->host, r->work_dir, cfg->volume_retention_ms,
                                 file_is_mount, on_event, r);

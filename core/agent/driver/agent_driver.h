@@ -19,7 +19,7 @@
     ((uint32_t)(MU_CAN_CHECK | MU_CAN_LIMIT | MU_CAN_PROGRESS | MU_CAN_CHANNEL |         \
                 MU_CAN_USAGE | MU_CAN_GROUP | MU_CAN_RESERVE | MU_CAN_DRAIN |            \
                 MU_CAN_RESIZE | MU_CAN_NETWORK | MU_CAN_RESTORE | MU_CAN_FILES |         \
-                MU_CAN_SHARE | MU_CAN_TERMINAL))
+                MU_CAN_SHARE | MU_CAN_TERMINAL | MU_CAN_WRITE_FILES))
 
 struct agent_driver;
 struct http_server;
@@ -32,7 +32,8 @@ struct agent_driver_config {
     size_t containerizer_count;
     const struct mu_executor_transport *transports; /* copied */
     size_t transport_count;
-    const struct mu_traffic_host *traffic; /* NULL: none; borrowed */
+    const struct mu_traffic_host *traffic;        /* NULL: none; borrowed */
+    const struct mu_secret_source *secret_source; /* likewise */
     const char *secrets_dir;    /* NULL: none; borrowed for the process's life */
     const char *volume_program; /* attach/attacher.h; NULL: none; borrowed */
     uint64_t volume_limit_ms;

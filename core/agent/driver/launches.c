@@ -21,10 +21,11 @@ struct launches {
     const struct mu_host *host;
     const char *work_dir, *secrets_dir;
     const struct mu_traffic_host *traffic; /* NULL: there is no resolver */
-    bool has_lost_resolver;
+    const struct mu_secret_source *source; /* NULL: there is none */
+    bool has_lost_plugins;
     launches_cb cb;
     void *arg;
-    struct mu_map resolving; /* container id -> struct launch */
+    struct mu_map asking, resolving; /* container id -> struct launch */
 };
 
 struct launch {
@@ -35,6 +36,8 @@ struct launch {
     struct mu_task_info *copy; /* the same as `task`, if the launch changes it */
     char *sandbox;
     struct mu_pairs env;
+    void *request;          /* to the source of secrets */
+    struct mu_pairs values; /* its answer */
     int status;
     struct mu_error err;
 };
@@ -81,6 +84,21 @@ const struct agent_containerizer *launches_choose(const struct launches *l,
     return c;
 }
 
+static struct secret_places places_of(const struct launch *one)
+{
+    return (struct secret_places){one->of->secrets_dir, one->of->work_dir, one->id.s,
+                                  &one->task->secret_versions};
+}
+
+static void launch_free(struct launch *one)
+{
+    mu_task_info_unref(one->task);
+    mu_pairs_release(&one->env);
+    mu_pairs_release(&one->values);
+    free(one->sandbox);
+    free(one);
+}
+
 static void on_launched(void *arg,
                         int status,
                         const char *text,
@@ -92,14 +110,11 @@ static void on_launched(void *arg,
                              .status = status,
                              .text = text,
                              .container = container};
-    if (status < 0 && one->task->files.count > 0) {
+    if (status < 0 && one->task->files.count + one->task->secret_versions.count > 0) {
         secrets_remove(one->of->work_dir, one->id.s);
     }
     one->of->cb(one->of->arg, &ev);
-    mu_task_info_unref(one->task);
-    mu_pairs_release(&one->env);
-    free(one->sandbox);
-    free(one);
+    launch_free(one);
 }
 
 static void on_failed(void *arg)
@@ -115,8 +130,8 @@ static void hand_over(struct launch *one)
         spec_of(l, &one->id, one->task, one->sandbox, &one->env);
     if (one->status == 0) {
         /* The journal must not contain secrets, so read them at each launch. */
-        one->status =
-            secrets_add(l->secrets_dir, &one->task->secret_env, &one->env, &one->err);
+        const struct secret_places at = places_of(one);
+        one->status = secrets_add(&at, &one->task->secret_env, &one->env, &one->err);
     }
     if (one->status == 0) {
         one->status =
@@ -144,7 +159,8 @@ static void work_resolve(void *arg)
     struct launch *one = arg;
     const struct launches *l = one->of;
     struct mu_task_info *t = one->copy;
-    int rc = secrets_provide(l->secrets_dir, l->work_dir, one->id.s, t, &one->err);
+    const struct secret_places at = places_of(one);
+    int rc = secrets_provide(&at, &one->values, one->sandbox, t, &one->err);
     one->status = rc < 0 ? rc : mount_paths_resolve(t, one->sandbox, &one->err);
     list_volumes(l, &t->resources, t);
     if (t->group.s[0] != '\0' && t->executor != NULL) {
@@ -179,16 +195,48 @@ static void add_name_server(const struct mu_traffic_host *t, struct launch *one)
     one->copy->search_domains = search.len > 0 ? mu_buf_take(&search) : NULL;
 }
 
+static void begin_resolving(struct launch *one)
+{
+    struct launches *l = one->of;
+    int rc = l->host->work(l->host, work_resolve, on_resolved, one);
+    if (rc == 0) {
+        (void)mu_map_put(&l->resolving, one->id.s, one);
+    } else {
+        one->status = mu_fail(&one->err, rc, "volumes: no worker: %s", mu_strerror(rc));
+        hand_over(one);
+    }
+}
+
+static void
+on_secrets(void *arg, int status, const char *text, const struct mu_pairs *values)
+{
+    struct launch *one = arg;
+    (void)mu_map_remove(&one->of->asking, one->id.s);
+    if (status < 0) {
+        on_launched(one, status, text, NULL);
+    } else {
+        mu_pairs_copy(&one->values, values);
+        begin_resolving(one);
+    }
+}
+
 void launches_lose_resolver(struct launches *l)
 {
-    l->has_lost_resolver = l->traffic != NULL;
+    l->has_lost_plugins = true;
+    mu_map_foreach (e, &l->asking) {
+        struct launch *one = e->value;
+        l->source->cancel(l->source->arg, one->request);
+        launch_free(one);
+    }
+    mu_map_release(&l->asking);
 }
 
 void launches_begin(struct launches *l,
                     const struct agent_containerizer *by,
                     const struct agent_effect *fx)
 {
-    if (l->has_lost_resolver) {
+    bool must_ask = fx->task->secret_versions.count > 0;
+    if (l->has_lost_plugins && (l->traffic != NULL || must_ask)) {
         return;
     }
     struct launch *one = MU_NEW(struct launch);
@@ -196,7 +244,7 @@ void launches_begin(struct launches *l,
         .of = l, .by = by, .id = fx->container_id, .sandbox = mu_xstrdup(fx->sandbox)};
     mu_pairs_copy(&one->env, &fx->env);
     bool has_mounts = fx->task->container.volumes.count + fx->task->files.count > 0;
-    one->copy = has_mounts ? task_info_copy(fx->task) : NULL;
+    one->copy = has_mounts || must_ask ? task_info_copy(fx->task) : NULL;
     one->task = one->copy != NULL ? one->copy : mu_task_info_ref(fx->task);
     if (l->traffic != NULL) {
         add_name_server(l->traffic, one);
@@ -204,23 +252,34 @@ void launches_begin(struct launches *l,
     if (by == NULL) {
         one->status = mu_fail(&one->err, MU_E_UNSUPPORTED,
                               "its containerizer is not among --containerizers");
+    } else if (must_ask && l->source == NULL) {
+        one->status = mu_fail(&one->err, MU_E_UNSUPPORTED,
+                              "the task needs stored secrets, but this agent has no "
+                              "plugin 'secrets' in --api");
+    } else if (must_ask) {
+        (void)mu_map_put(&l->asking, one->id.s, one);
+        one->request = l->source->ask(l->source->arg, one->task, on_secrets, one);
+        return;
     } else if (has_mounts) {
-        int rc = l->host->work(l->host, work_resolve, on_resolved, one);
-        if (rc == 0) {
-            (void)mu_map_put(&l->resolving, one->id.s, one);
-            return;
-        }
-        one->status = mu_fail(&one->err, rc, "volumes: no worker: %s", mu_strerror(rc));
+        begin_resolving(one);
+        return;
     }
     hand_over(one);
 }
 
 void launches_cancel(struct launches *l, const struct mu_container_id *id)
 {
-    if (id != NULL) {
-        (void)mu_map_remove(&l->resolving, id->s);
-    } else {
+    if (id == NULL) {
+        launches_lose_resolver(l);
         mu_map_release(&l->resolving);
+        return;
+    }
+    (void)mu_map_remove(&l->resolving, id->s);
+    struct launch *one = mu_map_remove(&l->asking, id->s);
+    if (one != NULL) {
+        l->source->cancel(l->source->arg, one->request);
+        one->status = mu_fail(&one->err, -ECANCELED, "the launch was cancelled");
+        hand_over(one);
     }
 }
 
@@ -228,17 +287,20 @@ bool launches_look(const struct launches *l,
                    const struct mu_container_id *id,
                    struct mu_buf *text)
 {
-    bool is_resolving = mu_map_get(&l->resolving, id->s) != NULL;
-    if (is_resolving) {
-        (void)mu_buf_puts(text, "opening the directories of its volumes");
-    }
-    return is_resolving;
+    const char *doing = mu_map_get(&l->asking, id->s) != NULL
+                            ? "asking the leading master for its secrets"
+                        : mu_map_get(&l->resolving, id->s) != NULL
+                            ? "opening the directories of its volumes"
+                            : "";
+    (void)mu_buf_puts(text, doing);
+    return doing[0] != '\0';
 }
 
 struct launches *launches_create(const struct mu_host *host,
                                  const char *work_dir,
                                  const char *secrets_dir,
                                  const struct mu_traffic_host *traffic,
+                                 const struct mu_secret_source *source,
                                  launches_cb cb,
                                  void *arg)
 {
@@ -246,6 +308,7 @@ struct launches *launches_create(const struct mu_host *host,
     *l = (struct launches){.host = host,
                            .work_dir = work_dir,
                            .secrets_dir = secrets_dir,
+                           .source = source,
                            .cb = cb,
                            .arg = arg};
     l->traffic = traffic != NULL && traffic->resolver != NULL ? traffic : NULL;
@@ -255,6 +318,7 @@ struct launches *launches_create(const struct mu_host *host,
 void launches_destroy(struct launches *l)
 {
     if (l != NULL) {
+        mu_map_release(&l->asking);
         mu_map_release(&l->resolving);
         free(l);
     }

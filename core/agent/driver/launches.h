@@ -1,11 +1,13 @@
-/* Gives containers to their containerizers. If a task has volumes, a worker thread first
- * resolves them (mounts/paths.h), because their storage may be slow. The containerizer
- * gets a copy of the task with the resolved volumes. The journal and the master keep the
- * task as it was defined. Use this module only on the event loop's thread. */
+/* Gives containers to their containerizers. A launch first asks for the task's stored
+ * secrets. Then a worker thread writes its files (secrets.h) and resolves its volumes
+ * (mounts/paths.h), because their storage may be slow. The containerizer gets a copy of
+ * the task with the resolved volumes. The journal and the master keep the task as it was
+ * defined. Use this module only on the event loop's thread. */
 #ifndef MU_AGENT_DRIVER_LAUNCHES_H
 #define MU_AGENT_DRIVER_LAUNCHES_H
 
 #include <muster/host.h>
+#include <muster/secrets.h>
 #include <muster/traffic.h>
 
 #include "agent/driver/agent_containerizer.h"
@@ -18,11 +20,12 @@ struct launches;
 /* ev is AGENT_EV_LAUNCHED. */
 typedef void (*launches_cb)(void *arg, struct agent_event *ev);
 
-/* The two paths and traffic, which may be NULL, are borrowed. */
+/* The two paths are borrowed. So are traffic and source, which may be NULL. */
 struct launches *launches_create(const struct mu_host *host,
                                  const char *work_dir,
                                  const char *secrets_dir,
                                  const struct mu_traffic_host *traffic,
+                                 const struct mu_secret_source *source,
                                  launches_cb cb,
                                  void *arg);
 /* Call this after the host has stopped. l may be NULL. */
@@ -40,12 +43,13 @@ void launches_begin(struct launches *l,
                     const struct agent_effect *fx);
 /* The api plugins stop, so the resolver must not be called. A task would lack its name
  * server for all its life. So if there is a resolver, launches_begin() does nothing from
- * here on, and the next start of the agent continues the launch. */
+ * here on, and the next start of the agent continues the launch. The same holds for
+ * launches that need the source of secrets. */
 void launches_lose_resolver(struct launches *l);
 /* Make sure that a launch does not reach its containerizer if it has not yet. Call this
  * before the container is destroyed. id NULL: all launches. */
 void launches_cancel(struct launches *l, const struct mu_container_id *id);
-/* Returns whether the container's volumes are being resolved, and if so, says it. */
+/* Returns whether the launch waits for secrets or volumes, and if so, says it. */
 bool launches_look(const struct launches *l,
                    const struct mu_container_id *id,
                    struct mu_buf *text);

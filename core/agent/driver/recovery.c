@@ -26,8 +26,7 @@ struct takeover { /* zeroed: empty */
 /* Add a container. k is copied, but the data that it points to must stay valid. If a
  * secret cannot be read, the function logs the error. */
 static void takeover_add(struct takeover *t,
-                         const struct mu_host *host,
-                         const char *secrets_dir,
+                         const struct recovery_config *cfg,
                          const struct mu_container_known *k)
 {
     struct mu_container_known known = *k;
@@ -38,7 +37,10 @@ static void takeover_add(struct takeover *t,
         struct mu_error err;
         mu_pairs_copy(env, k->spec.env);
         MU_VEC_PUSH(&t->envs, env);
-        if (secrets_add(secrets_dir, &task->secret_env, env, &err) < 0) {
+        const struct mu_host *host = cfg->host;
+        const struct secret_places at = {cfg->secrets_dir, cfg->work_dir, k->spec.id.s,
+                                         &task->secret_versions};
+        if (secrets_add(&at, &task->secret_env, env, &err) < 0) {
             /* The task keeps running. Only programs that are started in its container
              * later lack the secret. */
             host->log(host, MU_WARN, "a running task's secret cannot be read",
@@ -108,7 +110,7 @@ static void on_known(void *arg, const char *name, const struct mu_container_know
                           "--containerizers leaves out",
                           k->spec.id.s, name));
     } else if (c == list->of) {
-        takeover_add(&list->taken, r->cfg.host, r->cfg.secrets_dir, k);
+        takeover_add(&list->taken, &r->cfg, k);
     }
 }
 

@@ -6,12 +6,18 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "agent/driver/disk/remove_tree.h"
+#include "agent/driver/fetch/launch.h"
 #include "base/alloc.h"
+#include "base/base64.h"
 #include "system/file.h"
+
+#define COPIES "%s/task_files"
+#define STORED "stored.%zu" /* with the index in secret_versions */
 
 /* True if path is below dir. Both are real paths without links. */
 static bool is_inside(const char *path, const char *dir)
@@ -23,9 +29,19 @@ static bool is_inside(const char *path, const char *dir)
 
 /* Find the real path of a secret. Symbolic links within dir are allowed, because some
  * tools replace all secrets at once by pointing one link to a new directory. */
-static int
-find_file(const char *dir, const char *source, char **out_path, struct mu_error *err)
+static int find_file(const struct secret_places *at,
+                     const char *source,
+                     char **out_path,
+                     struct mu_error *err)
 {
+    for (size_t i = 0; i < at->stored->count; i++) {
+        if (strcmp(at->stored->v[i].key, source) == 0) {
+            *out_path =
+                mu_xasprintf(COPIES "/%s/" STORED, at->work_dir, at->container, i);
+            return 0;
+        }
+    }
+    const char *dir = at->dir;
     if (dir == NULL) {
         return mu_fail(err, MU_E_UNSUPPORTED, "this agent has no --secrets_dir");
     }
@@ -52,7 +68,7 @@ find_file(const char *dir, const char *source, char **out_path, struct mu_error 
 }
 
 /* buf has room for max + 1 bytes, so that a file that is too long shows. */
-static int read_secret(const char *dir,
+static int read_secret(const struct secret_places *at,
                        const char *source,
                        char *buf,
                        size_t max,
@@ -60,7 +76,7 @@ static int read_secret(const char *dir,
                        struct mu_error *err)
 {
     mu_auto_free char *path = NULL;
-    int rc = find_file(dir, source, &path, err);
+    int rc = find_file(at, source, &path, err);
     if (path == NULL) {
         return rc;
     }
@@ -82,11 +98,13 @@ static int read_secret(const char *dir,
     return rc;
 }
 
-static int
-read_value(const char *dir, const char *source, char *buf, struct mu_error *err)
+static int read_value(const struct secret_places *at,
+                      const char *source,
+                      char *buf,
+                      struct mu_error *err)
 {
     size_t len = 0;
-    int rc = read_secret(dir, source, buf, SECRETS_VALUE_MAX, &len, err);
+    int rc = read_secret(at, source, buf, SECRETS_VALUE_MAX, &len, err);
     if (rc < 0) {
         return rc;
     }
@@ -104,7 +122,7 @@ read_value(const char *dir, const char *source, char *buf, struct mu_error *err)
     return 0;
 }
 
-int secrets_add(const char *dir,
+int secrets_add(const struct secret_places *at,
                 const struct mu_pairs *secret_env,
                 struct mu_pairs *env,
                 struct mu_error *err)
@@ -112,7 +130,7 @@ int secrets_add(const char *dir,
     if (secret_env->count == 0) {
         return 0;
     }
-    if (dir == NULL) {
+    if (at->dir == NULL && at->stored->count == 0) {
         return mu_fail(err, MU_E_UNSUPPORTED,
                        "the task needs secret '%s', but this agent has no --secrets_dir",
                        secret_env->v[0].value);
@@ -122,7 +140,7 @@ int secrets_add(const char *dir,
     for (size_t i = 0; i < secret_env->count && rc == 0; i++) {
         const struct mu_pair *e = &secret_env->v[i];
         /* mu_pairs_set() copies the value, so all secrets can use the same buffer. */
-        rc = read_value(dir, e->value, buf, err);
+        rc = read_value(at, e->value, buf, err);
         if (rc < 0) {
             rc = mu_wrap(err, rc, "secret '%s' of variable %s", e->value, e->key);
         } else {
@@ -136,56 +154,124 @@ int secrets_add(const char *dir,
 
 /* ---- files ---- */
 
-#define COPIES "%s/task_files"
+struct provision {
+    const struct secret_places *at;
+    const char *sandbox, *own; /* own: the directory of the copies */
+    struct mu_task_info *task;
+    struct fetch_user user;
+    bool is_in_memory;
+};
 
-/* Only the containerizer knows the task's user, and a program may change to another one.
- * So every user may read the copy, and the directories above it keep the host's users
- * out. */
-static int copy_secret(const char *dir,
-                       const struct mu_task_file *f,
-                       const char *to,
-                       struct mu_error *err)
+/* Write a file of the given kind to dir/path. */
+static int write_content(const struct provision *p,
+                         const struct mu_task_file *f,
+                         const char *dir,
+                         struct file_content c,
+                         struct mu_error *err)
 {
-    mu_auto_free char *buf = mu_xalloc(SECRETS_FILE_MAX + 1);
-    size_t len = 0;
-    int rc = read_secret(dir, f->source, buf, SECRETS_FILE_MAX, &len, err);
-    int fd = rc < 0 ? -1 : open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0400);
-    errno = fd < 0 ? errno : ENOSPC; /* the reason for a short write */
-    if (rc == 0 && (fd < 0 || write(fd, buf, len) != (ssize_t)len ||
-                    fchmod(fd, f->mode != 0 ? f->mode : 0444) < 0)) {
-        int code = -errno;
-        rc = mu_fail(err, code, "write '%s': %s", to, mu_strerror(code));
+    MU_AUTO_BUF(bytes, SECRETS_FILE_MAX);
+    mu_auto_free char *secret = NULL;
+    int rc = 0;
+    c.data = f->source;
+    c.len = strlen(f->source);
+    if (f->kind == MU_FILE_SECRET) {
+        c.data = secret = mu_xalloc(SECRETS_FILE_MAX + 1);
+        c.len = 0;
+        rc = read_secret(p->at, f->source, secret, SECRETS_FILE_MAX, &c.len, err);
+    } else if (f->kind == MU_FILE_BASE64) {
+        rc = base64_decode(c.data, c.len, BASE64_PADDED, &bytes);
+        rc = rc < 0 ? mu_fail(err, rc, "it is not Base64, or longer than 1 MiB") : 0;
+        c.data = mu_buf_str(&bytes);
+        c.len = bytes.len;
     }
-    if (fd >= 0) {
-        (void)close(fd); /* the copy need not survive a crash of the host */
+    rc = rc < 0 ? rc : file_place(dir, f->path, &c, err);
+    if (f->kind != MU_FILE_TEXT && c.len > 0) {
+        explicit_bzero(secret != NULL ? secret : bytes.data, c.len);
     }
-    explicit_bzero(buf, len);
     return rc;
 }
 
-int secrets_provide(const char *dir,
-                    const char *work_dir,
-                    const char *container,
+/* Without a mode, every user may read the file, because a program may change its user.
+ * The directories above a copy keep the host's users out. */
+static int provide_file(const struct provision *p, size_t i, struct mu_error *err)
+{
+    struct mu_task_info *t = p->task;
+    struct mu_task_file f = t->files.v[i];
+    const char *path = f.path;
+    struct file_content c = {.mode = f.mode != 0 ? f.mode : 0444,
+                             .has_owner = p->user.must_switch,
+                             .uid = p->user.uid,
+                             .gid = p->user.gid};
+    if (f.kind != MU_FILE_SECRET && path[0] != '/') {
+        return write_content(p, &f, p->sandbox, c, err);
+    }
+    mu_auto_free char *copy = mu_xasprintf("%s/%zu", p->own, i);
+    f.path = strrchr(copy, '/') + 1;
+    int rc = write_content(p, &f, p->own, c, err);
+    /* An agent that cannot mount makes a link. The routes for files do not follow it,
+     * because it leaves the sandbox. */
+    if (rc == 0 && !p->is_in_memory && path[0] != '/' && !p->user.must_switch &&
+        t->container.image == NULL && t->container.type != MU_CONTAINER_DOCKER) {
+        return file_place(p->sandbox, path,
+                          &(struct file_content){.data = copy, .is_link = true}, err);
+    }
+    (void)mu_volumes_add(&t->container.volumes, path, copy, true);
+    mu_strings_add(&t->own_volumes, copy);
+    return rc;
+}
+
+static int make_own_directory(struct provision *p, struct mu_error *err)
+{
+    bool has_secrets = p->at->stored->count > 0, has_copies = false;
+    for (size_t i = 0; i < p->task->files.count; i++) {
+        const struct mu_task_file *f = &p->task->files.v[i];
+        has_secrets = has_secrets || f->kind == MU_FILE_SECRET;
+        has_copies = has_copies || (f->path != NULL && f->path[0] == '/');
+    }
+    int rc = has_secrets || has_copies ? file_make_dirs(p->own, 0700, err) : 0;
+    /* The agent may have restarted during an earlier attempt. */
+    p->is_in_memory =
+        rc == 0 && has_secrets &&
+        (file_is_mount(p->own) || mount("muster-secrets", p->own, "tmpfs",
+                                        MS_NOSUID | MS_NODEV, "mode=0700") == 0);
+    return rc;
+}
+
+int secrets_provide(const struct secret_places *at,
+                    const struct mu_pairs *values,
+                    const char *sandbox,
                     struct mu_task_info *task,
                     struct mu_error *err)
 {
-    int rc = 0;
-    mu_auto_free char *own = mu_xasprintf(COPIES "/%s", work_dir, container);
+    if (task->files.count + at->stored->count == 0) {
+        return 0;
+    }
+    mu_auto_free char *own = mu_xasprintf(COPIES "/%s", at->work_dir, at->container);
+    struct provision p = {.at = at, .sandbox = sandbox, .own = own, .task = task};
+    int rc =
+        fetch_find_user(task->command.user, task->container.image != NULL, &p.user, err);
+    rc = rc < 0 ? rc : make_own_directory(&p, err);
+    for (size_t i = 0; i < at->stored->count && rc == 0; i++) {
+        const char *source = at->stored->v[i].key;
+        mu_auto_free char *name = mu_xasprintf(STORED, i);
+        char *value = (char *)(uintptr_t)mu_pairs_get(values, source); /* only read */
+        const struct mu_task_file f = {MU_FILE_BASE64, 0, name, value};
+        rc = value == NULL
+                 ? mu_fail(err, MU_E_NOT_FOUND, "the master has sent no value")
+                 : write_content(&p, &f, own, (struct file_content){.mode = 0400}, err);
+        rc = rc < 0 ? mu_wrap(err, rc, "secret '%s'", source) : 0;
+    }
     for (size_t i = 0; i < task->files.count && rc == 0; i++) {
         struct mu_task_file *f = &task->files.v[i];
         if (f->kind == MU_FILE_PULL_CONFIG) {
             mu_text_set(&f->path, NULL);
-            rc = find_file(dir, f->source, &f->path, err);
+            rc = find_file(at, f->source, &f->path, err);
             rc = rc < 0 ? mu_wrap(err, rc, "secret '%s' of pullConfig", f->source) : 0;
-            continue;
+        } else if ((rc = provide_file(&p, i, err)) < 0) {
+            rc = f->kind == MU_FILE_SECRET
+                     ? mu_wrap(err, rc, "secret '%s' of volume %s", f->source, f->path)
+                     : mu_wrap(err, rc, "file %s", f->path);
         }
-        mu_auto_free char *copy = mu_xasprintf("%s/%zu", own, i);
-        (void)unlink(copy); /* the agent may have restarted during an earlier attempt */
-        rc = file_make_dirs(own, 0700, err);
-        rc = rc < 0 ? rc : copy_secret(dir, f, copy, err);
-        rc =
-            rc < 0 ? mu_wrap(err, rc, "secret '%s' of volume %s", f->source, f->path) : 0;
-        (void)mu_volumes_add(&task->container.volumes, f->path, copy, true);
     }
     return rc;
 }
@@ -194,6 +280,9 @@ void secrets_remove(const char *work_dir, const char *container)
 {
     static const atomic_bool never;
     mu_auto_free char *own = mu_xasprintf(COPIES "/%s", work_dir, container);
+    /* Most containers have no mount. The removal of the directory also removes the mount
+     * from the namespaces of other containers, which frees its memory. */
+    (void)umount2(own, MNT_DETACH | UMOUNT_NOFOLLOW);
     /* After a failure, secrets_sweep() tries again when the agent restarts. */
     int rc = remove_tree(own, &never, NULL);
     (void)rc;

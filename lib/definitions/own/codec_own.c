@@ -6,6 +6,7 @@
 #include "definitions/json/problems.h"
 #include "definitions/own/codec_every_host.h"
 #include "definitions/own/codec_expose.h"
+#include "definitions/own/codec_files.h"
 
 static const struct own_member {
     const char *key;
@@ -18,6 +19,7 @@ static const struct own_member {
     {"expose", mrt_expose_decode, mrt_expose_keep, mrt_expose_settle, mrt_expose_write},
     {"everyHost", mrt_every_host_decode, mrt_every_host_keep, mrt_every_host_settle,
      mrt_every_host_write},
+    {"files", mrt_files_decode, mrt_files_keep, mrt_files_settle, mrt_files_write},
 };
 
 void mrt_own_decode(const struct mrt_at *at,

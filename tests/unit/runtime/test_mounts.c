@@ -17,6 +17,7 @@
 #include "agent/driver/mounts/paths.h"
 #include "agent/driver/mounts/plan.h"
 #include "agent/driver/mounts/stranded.h"
+#include "agent/driver/secrets.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "lib/test_host.h"
@@ -331,7 +332,7 @@ static void a_cancelled_launch_never_reaches_the_containerizer(void **state)
         struct seen seen = {0};
         const struct agent_containerizer by = {.ops = &ops, .instance = &seen};
         struct launches *l =
-            launches_create(th->host, th->work_dir, NULL, NULL, on_answer, &seen);
+            launches_create(th->host, th->work_dir, NULL, NULL, NULL, on_answer, &seen);
         launches_begin(l, &by, &fx);
         if (cancel > 0) {
             launches_cancel(l, cancel == 1 ? &fx.container_id : NULL);
@@ -342,6 +343,103 @@ static void a_cancelled_launch_never_reaches_the_containerizer(void **state)
         launches_destroy(l);
     }
     assert_volumes(&t->container.volumes, "/db=data data=/v", "/box");
+    mu_task_info_unref(t);
+}
+
+struct vault {
+    mu_secrets_cb cb; /* NULL: nobody waits */
+    void *cb_arg;
+};
+
+static void *
+ask_vault(void *arg, const struct mu_task_info *t, mu_secrets_cb cb, void *cb_arg)
+{
+    assert_string_equal(mu_pairs_get(&t->secret_versions, "shop/db"), "7");
+    *(struct vault *)arg = (struct vault){cb, cb_arg};
+    return arg;
+}
+
+static void cancel_vault(void *arg, void *request)
+{
+    assert_ptr_equal(arg, request);
+    ((struct vault *)arg)->cb = NULL;
+}
+
+static int launch_with_secrets(void *instance,
+                               const struct mu_container_spec *spec,
+                               mu_launched_cb cb,
+                               void *arg,
+                               struct mu_error *err)
+{
+    (void)cb, (void)arg;
+    const struct mu_task_info *t = spec->task;
+    char text[8];
+    ((struct seen *)instance)->launches++;
+    assert_string_equal(mu_pairs_get(spec->env, "PASSWORD"), "pw");
+    const char *copies[] = {t->container.volumes.v[0].host_path, t->files.v[1].path};
+    for (size_t i = 0; i < MU_COUNT_OF(copies); i++) {
+        assert_true(file_read_start(copies[i], text, sizeof(text)) >= 0);
+        assert_string_equal(text, "pw\n");
+    }
+    /* This is how a restarted agent finds the value. */
+    struct mu_pairs env = {0};
+    const struct secret_places at = {NULL, spec->agent_label, "c", &t->secret_versions};
+    assert_int_equal(secrets_add(&at, &t->secret_env, &env, err), 0);
+    assert_true(mu_pairs_equal(&env, spec->env));
+    mu_pairs_release(&env);
+    return mu_fail(err, -EIO, "refused");
+}
+
+static void a_launch_waits_for_its_stored_secrets(void **state)
+{
+    struct test_host *th = *state;
+    static const struct mu_containerizer_ops ops = {.launch = launch_with_secrets};
+    enum { ANSWERED, REFUSED, OTHER_VALUE, KILLED, NO_SOURCE, STOPPED };
+    const int results[] = {-EIO,       -EACCES,          MU_E_NOT_FOUND,
+                           -ECANCELED, MU_E_UNSUPPORTED, 0};
+    struct mu_task_info *t = mu_task_info_create();
+    mu_pairs_add(&t->secret_versions, "shop/db", "7");
+    mu_pairs_add(&t->secret_env, "PASSWORD", "shop/db");
+    (void)mu_files_add(&t->files, MU_FILE_SECRET, "/key", "shop/db");
+    (void)mu_files_add(&t->files, MU_FILE_PULL_CONFIG, NULL, "shop/db");
+    const struct agent_effect fx = {
+        .container_id = {"c"}, .task = t, .sandbox = th->work_dir};
+    mu_auto_free char *copies = mu_xasprintf("%s/task_files/c", th->work_dir);
+    for (int how = ANSWERED; how <= STOPPED; how++) {
+        struct seen seen = {0};
+        struct vault vault = {0};
+        struct mu_pairs values = {0};
+        MU_AUTO_BUF(doing, 100);
+        const struct mu_secret_source source = {sizeof(source), &vault, ask_vault,
+                                                cancel_vault};
+        const struct agent_containerizer by = {.ops = &ops, .instance = &seen};
+        struct launches *l =
+            launches_create(th->host, th->work_dir, NULL, NULL,
+                            how == NO_SOURCE ? NULL : &source, on_answer, &seen);
+        launches_begin(l, &by, &fx);
+        (void)launches_look(l, &fx.container_id, &doing);
+        assert_string_equal(
+            mu_buf_str(&doing),
+            how == NO_SOURCE ? "" : "asking the leading master for its secrets");
+        mu_pairs_add(&values, how == OTHER_VALUE ? "other" : "shop/db", "cHcK");
+        if (how <= OTHER_VALUE) {
+            vault.cb(vault.cb_arg, how == REFUSED ? -EACCES : 0, "no", &values);
+        } else if (how == KILLED) {
+            launches_cancel(l, &fx.container_id);
+        } else if (how == STOPPED) {
+            launches_lose_resolver(l);
+            launches_begin(l, &by, &fx);
+        }
+        mu_pairs_release(&values);
+        assert_true(how <= OTHER_VALUE || vault.cb == NULL);
+        assert_false(how > REFUSED && seen.is_answered);
+        assert_true(how == STOPPED ||
+                    test_host_run_until(th, &seen.is_answered, TEST_LIMIT_MS));
+        assert_int_equal(seen.launches, how == ANSWERED);
+        assert_int_equal(seen.status, results[how]);
+        assert_int_equal(access(copies, F_OK), -1);
+        launches_destroy(l);
+    }
     mu_task_info_unref(t);
 }
 
@@ -356,6 +454,7 @@ int main(void)
         ON_DISK(links_stay_in_their_volume_or_sandbox),
         ON_DISK(only_sandboxes_with_stranded_files_are_held),
         ON_DISK(a_cancelled_launch_never_reaches_the_containerizer),
+        ON_DISK(a_launch_waits_for_its_stored_secrets),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -16,6 +16,8 @@
 #include "base/alloc.h"
 
 static char base[64], dir[80];
+static const struct mu_pairs none;
+#define PLACES(dir) (&(struct secret_places){dir, base, "c", &none})
 
 static void put(const char *path, const void *data, size_t len)
 {
@@ -59,7 +61,7 @@ static char *value_of(const char *source, struct mu_error *err)
     struct mu_pairs wanted = {0}, env = {0};
     mu_pairs_add(&env, "V", "the agent's");
     mu_pairs_add(&wanted, "V", source);
-    int rc = secrets_add(dir, &wanted, &env, err);
+    int rc = secrets_add(PLACES(dir), &wanted, &env, err);
     assert_int_equal(env.count, 1);
     char *value = rc < 0 ? NULL : mu_xstrdup(mu_pairs_get(&env, "V"));
     mu_pairs_release(&wanted);
@@ -146,9 +148,9 @@ static void a_secret_fails_with_a_reason_if_the_agent_has_no_secrets_dir(void **
     (void)state;
     struct mu_pairs wanted = {0}, env = {0};
     struct mu_error err;
-    assert_int_equal(secrets_add(NULL, &wanted, &env, &err), 0);
+    assert_int_equal(secrets_add(PLACES(NULL), &wanted, &env, &err), 0);
     mu_pairs_add(&wanted, "V", "db");
-    assert_int_equal(secrets_add(NULL, &wanted, &env, &err), MU_E_UNSUPPORTED);
+    assert_int_equal(secrets_add(PLACES(NULL), &wanted, &env, &err), MU_E_UNSUPPORTED);
     assert_string_equal(
         err.text, "the task needs secret 'db', but this agent has no --secrets_dir");
     mu_pairs_release(&wanted);

@@ -470,6 +470,29 @@ assert_ability_needed(const struct mu_app *a, uint32_t ability, const char *refu
     mu_resources_release(&free);
 }
 
+static void files_and_stored_secrets_need_an_agent_that_provides_them(void **state)
+{
+    (void)state;
+    struct mu_app *a = make_app("/a", 1);
+    struct match_result r;
+    (void)mu_files_add(&a->files, MU_FILE_TEXT, "conf", "");
+    assert_ability_needed(a, MU_CAN_WRITE_FILES,
+                          "files: the agent on n1 needs an upgrade (version 0.1.0)");
+    assert_false(match_master(a, MU_CAN_WRITE_FILES, &r));
+    mu_files_release(&a->files);
+    mu_pairs_add(&a->secrets, "db", "/shop/db");
+    mu_pairs_add(&a->secret_env, "PASSWORD", "db");
+    mu_pairs_add(&a->secret_versions, "shop/db", "1");
+    assert_ability_needed(
+        a, MU_GETS_SECRETS,
+        "stored secrets: the agent on n1 lacks the plugin 'secrets' (version 0.1.0)");
+    (void)mu_files_add(&a->files, MU_FILE_SECRET, "key", "not/stored");
+    assert_non_null(mu_app_add_disk(a));
+    assert_false(match_kind(a, MU_ABILITIES, "n1", &r));
+    assert_true(match_kind(a, MU_ABILITIES | MU_GETS_SECRETS, "n1", &r));
+    mu_app_unref(a);
+}
+
 static void a_pod_with_persistent_volumes_needs_an_agent_that_shares_them(void **state)
 {
     (void)state;
@@ -600,6 +623,7 @@ int main(void)
         cmocka_unit_test(reserved_resources_are_taken_first),
         cmocka_unit_test(
             secrets_limits_volumes_and_networks_need_an_agent_that_supports_them),
+        cmocka_unit_test(files_and_stored_secrets_need_an_agent_that_provides_them),
         cmocka_unit_test(a_pod_with_persistent_volumes_needs_an_agent_that_shares_them),
         cmocka_unit_test(an_app_needs_a_containerizer_for_its_kind),
         cmocka_unit_test(app_with_checks_matches_an_agent_that_cannot_run_checks),

@@ -338,6 +338,26 @@ static void secrets_and_limits_reach_the_task(void **state)
     release(&b);
 }
 
+static void a_task_shares_its_texts_and_gets_only_its_own_secrets(void **state)
+{
+    (void)state;
+    struct mu_app *a = make_app("/a", 1);
+    (void)mu_files_add(&a->files, MU_FILE_TEXT, "conf", "text");
+    mu_files_add(&a->files, MU_FILE_SECRET, "key", "/db/key")->mode = 0400;
+    mu_pairs_add(&a->secrets, "unused", "db/other");
+    mu_pairs_add(&a->secret_versions, "db/other", "1");
+    mu_pairs_add(&a->secret_versions, "db/key", "2");
+    const char *text = a->files.v[0].source;
+    struct built b = build(a, NULL, 0);
+    assert_int_equal(b.info->files.count, 2);
+    assert_ptr_equal(b.info->files.v[0].source, text);
+    assert_string_equal(b.info->files.v[1].source, "db/key");
+    assert_int_equal(b.info->files.v[1].mode, 0400);
+    assert_int_equal(b.info->secret_versions.count, 1);
+    assert_string_equal(mu_pairs_get(&b.info->secret_versions, "db/key"), "2");
+    release(&b);
+}
+
 static void delay_grows_and_is_forgotten(void **state)
 {
     (void)state;
@@ -408,6 +428,7 @@ int main(void)
             checks_use_the_host_or_container_port_that_fits_the_network_mode),
         cmocka_unit_test(check_may_have_a_port_number_a_port_name_or_no_port),
         cmocka_unit_test(secrets_and_limits_reach_the_task),
+        cmocka_unit_test(a_task_shares_its_texts_and_gets_only_its_own_secrets),
         cmocka_unit_test(delay_grows_and_is_forgotten),
         cmocka_unit_test(delay_has_a_limit),
         cmocka_unit_test(backoff_advance_postpones_the_expiry_of_the_launch_delay),

@@ -68,7 +68,9 @@ int master_user_check(const struct master *m,
     for (size_t i = 0; i < variables + info->files.count; i++) {
         const char *source = i < variables ? info->secret_env.v[i].value
                                            : info->files.v[i - variables].source;
-        if (!master_may(m, f, MU_ACTION_KEEP_SECRETS, source)) {
+        bool is_secret =
+            i < variables || info->files.v[i - variables].kind < MU_FILE_TEXT;
+        if (is_secret && !master_may(m, f, MU_ACTION_KEEP_SECRETS, source)) {
             return mu_fail(err, MU_E_INVALID, "Not authorized to use the secret '%.200s'",
                            source);
         }
@@ -188,10 +190,14 @@ static int check_volumes(const struct master_launch_site *s,
                        has_files ? "secret volumes or a secret for its image"
                                  : "external volumes");
     }
-    if (has_files && (s->a->info.abilities & MU_CAN_FILES) == 0) {
+    uint32_t needed = has_files ? MU_CAN_FILES : 0;
+    for (size_t i = 0; i < info->files.count; i++) {
+        needed |= info->files.v[i].kind >= MU_FILE_TEXT ? MU_CAN_WRITE_FILES : 0;
+    }
+    if ((needed & ~s->a->info.abilities) != 0) {
         return mu_fail(err, MU_E_INVALID,
-                       "Task has secret files, but agent %s is too old for them",
-                       s->a->info.id.s);
+                       "Task has %sfiles, but agent %s is too old for them",
+                       needed == MU_CAN_FILES ? "secret " : "", s->a->info.id.s);
     }
     return !has_externals || (s->a->info.abilities & MU_CAN_ATTACH) != 0
                ? 0

@@ -9,7 +9,7 @@
 
 #include "common/alloc.h"
 #include "common/app_of_task.h"
-#include "common/list.h"
+#include "common/app_secrets.h"
 #include "definitions/app_id.h"
 #include "requests/claim_rights.h"
 
@@ -159,38 +159,9 @@ static int check_users(const struct plug_viewer *v,
 
 /* ---- secrets ---- */
 
-struct secret_search {
-    const struct plug_viewer *v;
-    const struct mu_app *app;
-    const char *refused; /* a source of `app`; NULL: none */
-};
-
-/* Find a secret that the person may not have. `had` holds the secrets of the app's stored
- * definition. */
-static void find_refused(struct secret_search *s, const struct mu_pairs *had)
-{
-    const char **sorted = plug_alloc_array(had->count + 1, sizeof(*sorted));
-    for (size_t i = 0; i < had->count; i++) {
-        sorted[i] = had->v[i].value + strspn(had->v[i].value, "/");
-    }
-    qsort(sorted, had->count, sizeof(*sorted), plug_compare_texts);
-    s->refused = NULL;
-    for (size_t i = 0; i < s->app->secrets.count && s->refused == NULL; i++) {
-        const char *source = s->app->secrets.v[i].value;
-        source += strspn(source, "/"); /* "/shop/db" and "shop/db" are one secret */
-        bool is_new = bsearch(&source, sorted, had->count, sizeof(*sorted),
-                              plug_compare_texts) == NULL;
-        if (!plug_may(s->v, is_new ? MU_ACTION_USE_SECRETS : MU_ACTION_KEEP_SECRETS,
-                      source)) {
-            s->refused = source;
-        }
-    }
-    free(sorted);
-}
-
 static void on_stored_app(void *arg, const void *row)
 {
-    find_refused(arg, &((const struct mu_app_row *)row)->app->secrets);
+    plug_app_secrets(((const struct mu_app_row *)row)->app, PLUG_SECRETS_NAMED, arg);
 }
 
 /* A task can print its secrets, so naming a secret is as good as reading it. */
@@ -201,24 +172,32 @@ static int check_secrets(const struct plug_viewer *v,
     if (plug_may(v, MU_ACTION_USE_SECRETS, NULL)) {
         return 0;
     }
-    for (size_t i = 0; i < cmd->app_count; i++) {
+    int rc = 0;
+    for (size_t i = 0; i < cmd->app_count && rc == 0; i++) {
         const struct mu_app *app = cmd->apps[i];
-        struct secret_search s = {.v = v, .app = app};
-        if (app->secrets.count > 0 &&
-            v->core->query(v->core, app->pod != NULL ? MU_Q_PODS : MU_Q_APPS, app->id,
-                           on_stored_app, &s) <= 0) {
-            find_refused(&s, &(struct mu_pairs){0});
+        struct mu_strings named = {0}, had = {0};
+        plug_app_secrets(app, PLUG_SECRETS_NAMED, &named);
+        if (named.count > 0) {
+            (void)v->core->query(v->core, app->pod != NULL ? MU_Q_PODS : MU_Q_APPS,
+                                 app->id, on_stored_app, &had);
         }
-        if (s.refused != NULL) {
-            (void)mu_buf_printf(out,
-                                "You may not use the secret '%.200s', which the %s '%s' "
-                                "names. An administrator can allow it with a rule for "
-                                "'use_secrets' in --acls.",
-                                s.refused, app->pod != NULL ? "pod" : "app", app->id);
-            return 403;
+        for (size_t k = 0; k < named.count && rc == 0; k++) {
+            bool is_new = !plug_secrets_have(&had, named.v[k]);
+            if (!plug_may(v, is_new ? MU_ACTION_USE_SECRETS : MU_ACTION_KEEP_SECRETS,
+                          named.v[k])) {
+                (void)mu_buf_printf(
+                    out,
+                    "You may not use the secret '%.200s', which the %s '%s' "
+                    "names. An administrator can allow it with a rule for "
+                    "'use_secrets' in --acls.",
+                    named.v[k], app->pod != NULL ? "pod" : "app", app->id);
+                rc = 403;
+            }
         }
+        mu_strings_release(&named);
+        mu_strings_release(&had);
     }
-    return 0;
+    return rc;
 }
 
 /* ---- roles ---- */

@@ -55,6 +55,13 @@ static const char *why_not_mesos(const struct mu_check *c)
 
 int on_mesos_refuse(const struct mu_app *app, const char **out_path, struct mu_error *err)
 {
+    if (app->files.count > 0) {
+        *out_path = "/files";
+        return mu_fail(
+            err, MU_E_INVALID,
+            "Mesos' agents cannot provide 'files'. Download them with 'fetch', "
+            "or put them into the image.");
+    }
     for (size_t i = 0; i < app->checks.count; i++) {
         const struct mu_check *c = &app->checks.v[i];
         if (on_mesos_runner(app, i) != RUNNER_NOBODY) {

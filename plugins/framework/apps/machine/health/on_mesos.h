@@ -37,8 +37,8 @@ void on_mesos_keep_own(const struct mu_app *app,
                        const uint16_t *host_ports,
                        struct mu_msg *msg);
 
-/* Return MU_E_INVALID if nobody could run a check of the app. *out_path then names the
- * member of the definition. */
+/* Return MU_E_INVALID if the app has files, or a check that nobody could run. *out_path
+ * then names the member of the definition. */
 MU_NODISCARD int
 on_mesos_refuse(const struct mu_app *app, const char **out_path, struct mu_error *err);
 

@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "base/decimal.h"
 #include "common/app_executor.h"
+#include "common/app_secrets.h"
 #include "domain/linux_info.h"
 #include "domain/message.h"
 #include "machine/matching/constraints.h"
@@ -182,13 +183,31 @@ static const struct mu_pairs *enforced_linux_info(const struct mu_app *app)
                : &app->parameters;
 }
 
-static bool has_secrets(const struct mu_app *app)
+/* Return whether a secret of the app is not stored in the cluster. */
+static bool needs_secrets_dir(const struct mu_app *app)
 {
-    bool yes = app->secret_env.count > 0 || has_files(app);
-    for (size_t i = 0; app->pod != NULL && i < app->pod->container_count; i++) {
-        yes = yes || app->pod->containers[i].secret_env.count > 0;
+    if (app->secrets.count + app->files.count == 0) {
+        return false;
     }
+    struct mu_strings used = {0};
+    size_t stored = 0;
+    plug_app_secrets(app, PLUG_SECRETS_USED, &used);
+    for (size_t i = 0; i < app->secret_versions.count; i++) {
+        stored += plug_secrets_have(&used, app->secret_versions.v[i].key);
+    }
+    bool yes = stored < used.count;
+    mu_strings_release(&used);
     return yes;
+}
+
+/* Only root can mount a file at an absolute path of a native container. */
+static bool mounts_files(const struct mu_app *app)
+{
+    bool yes = false;
+    for (size_t i = 0; i < app->files.count; i++) {
+        yes = yes || app->files.v[i].path[0] == '/';
+    }
+    return yes && app->container_type != MU_CONTAINER_DOCKER;
 }
 
 static bool is_limited(const struct mu_limits *l)
@@ -226,7 +245,16 @@ static bool match_abilities(const struct match_request *in, struct match_result 
         bool is_needed;
         const char *what, *why;
     } needs[] = {
-        {MU_CAN_SECRETS, has_secrets(in->app), "secrets", "has no --secrets_dir"},
+        {MU_CAN_SECRETS,
+         (in->abilities & MU_CAN_SECRETS) == 0 && needs_secrets_dir(in->app), "secrets",
+         "has no --secrets_dir"},
+        {MU_GETS_SECRETS, in->app->secret_versions.count > 0, "stored secrets",
+         "lacks the plugin 'secrets'"},
+        {MU_CAN_WRITE_FILES, in->app->files.count > 0, "files", "needs an upgrade"},
+        {0,
+         (in->abilities & MU_LACKS_ROOT) != 0 &&
+             (in->abilities & MU_LACKS_CONFINEMENT) == 0 && mounts_files(in->app),
+         "files with absolute paths", "is not root"},
         {MU_CAN_FILES, has_files(in->app), "secret volumes and pullConfig",
          "does not support them"},
         {MU_CAN_LIMIT, has_limits(in->app), "resource limits", "does not support them"},
@@ -290,6 +318,19 @@ bool match_kind(const struct mu_app *app,
                        host);
         return false;
     }
+    /* The same holds for an app with a home that gets files or stored secrets later. */
+    uint32_t needed = (app->files.count > 0 ? MU_CAN_WRITE_FILES : 0u) |
+                      (app->secret_versions.count > 0 ? MU_GETS_SECRETS : 0u);
+    if (app->disk_count > 0 && abilities != 0 && (needed & ~abilities) != 0) {
+        out->reason = MATCH_CONSTRAINT;
+        (void)snprintf(
+            out->text, sizeof(out->text),
+            (needed & ~abilities & MU_CAN_WRITE_FILES) != 0
+                ? "files: the agent on %.60s needs an upgrade"
+                : "stored secrets: the agent on %.60s lacks the plugin 'secrets'",
+            host);
+        return false;
+    }
     if (plug_app_has_executor(app) && abilities != 0 &&
         (abilities & MU_CAN_EXECUTE) == 0) {
         out->reason = MATCH_CONSTRAINT;
@@ -323,14 +364,17 @@ bool match_master(const struct mu_app *app, uint32_t lacks, struct match_result 
     bool drops_files = (lacks & MU_CAN_FILES) != 0 && has_files(app);
     bool drops_linux = (lacks & MU_CAN_LINUX_INFO) != 0 &&
                        linux_info_needs(enforced_linux_info(app)) != 0;
-    if (drops_files || drops_linux) {
+    bool drops_texts = (lacks & MU_CAN_WRITE_FILES) != 0 && app->files.count > 0;
+    if (drops_files || drops_linux || drops_texts) {
         out->reason = MATCH_CONSTRAINT;
         (void)snprintf(out->text, sizeof(out->text),
                        "%s: the master needs an upgrade, because its version would start "
                        "the task without that",
-                       drops_files ? "secret volumes and pullConfig" : "linuxInfo");
+                       drops_files   ? "secret volumes and pullConfig"
+                       : drops_texts ? "files"
+                                     : "linuxInfo");
     }
-    return !drops_files && !drops_linux;
+    return !drops_files && !drops_linux && !drops_texts;
 }
 
 static bool match_constraints(const struct match_request *in, struct match_result *out)
@@ -418,11 +462,15 @@ void match_put_key(const struct mu_app *app, struct mu_buf *out)
                         app->cpus_milli + app->executor_cpus_milli,
                         app->mem_milli + app->executor_mem_milli,
                         app->disk_milli + app->executor_disk_milli, app->gpus,
-                        has_secrets(app), has_limits(app), app->pod != NULL,
+                        needs_secrets_dir(app), has_limits(app), app->pod != NULL,
                         app->externals.count > 0, has_native_network(app));
     (void)mu_buf_printf(out, " %" PRIx32 " %x", fatal_lacks(app),
                         linux_info_needs(enforced_linux_info(app)));
     (void)mu_buf_puts(out, has_files(app) ? " files" : "");
+    (void)mu_buf_puts(out, app->files.count == 0 ? ""
+                           : mounts_files(app)   ? " mounts"
+                                                 : " texts");
+    (void)mu_buf_puts(out, app->secret_versions.count > 0 ? " stored" : "");
     (void)mu_buf_puts(out, plug_app_has_executor(app) ? " executor" : "");
     ports_put_key(app, out);
     if (app->has_accepted_roles) {

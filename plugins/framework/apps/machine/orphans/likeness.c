@@ -293,6 +293,20 @@ static bool same_volumes(const struct mu_volumes *runs,
     return same;
 }
 
+/* The master has only the hash of a long text if an agent has reported the task. */
+static bool same_files(const struct mu_files *a, const struct mu_files *b)
+{
+    bool same = a->count == b->count;
+    for (size_t i = 0; same && i < a->count; i++) {
+        const struct mu_task_file *x = &a->v[i], *y = &b->v[i];
+        char x_room[TASK_FILE_BRIEF], y_room[TASK_FILE_BRIEF];
+        same = x->kind == y->kind && x->mode == y->mode &&
+               texts_equal(x->path, y->path) &&
+               texts_equal(task_file_brief(x, x_room), task_file_brief(y, y_room));
+    }
+    return same;
+}
+
 /* a runs, and b is wanted. The variables hold the amounts of the resources, so these need
  * no comparison. */
 static bool same_task(const struct mu_task_info *a, const struct mu_task_info *b)
@@ -310,7 +324,8 @@ static bool same_task(const struct mu_task_info *a, const struct mu_task_info *b
            mu_pairs_equal(&a->labels, &b->labels) && same_grace(a, b) &&
            mu_checks_equal(&a->checks, &b->checks) &&
            mu_pairs_equal(&a->secret_env, &b->secret_env) &&
-           task_files_equal(&a->files, &b->files) &&
+           same_files(&a->files, &b->files) &&
+           mu_pairs_equal(&a->secret_versions, &b->secret_versions) &&
            a->limits.cpus_milli == b->limits.cpus_milli &&
            a->limits.mem_milli == b->limits.mem_milli &&
            mu_external_volumes_equal(&a->externals, &b->externals);

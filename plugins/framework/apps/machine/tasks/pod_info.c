@@ -213,6 +213,8 @@ static struct mu_task_info *create_task(const struct task_place *place,
         .kill_grace_ms = c->kill_grace_ms,
         .checks = c->checks,
         .secrets = pod->secrets,
+        .files = pod->files,
+        .secret_versions = pod->secret_versions,
         .limits = c->limits,
         .endpoint_protocols = pod->endpoint_protocols,
     };

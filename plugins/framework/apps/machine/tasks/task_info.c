@@ -14,6 +14,7 @@
 #include "base/alloc.h"
 #include "base/map.h"
 #include "base/vec.h"
+#include "common/app_secrets.h"
 #include "common/linux_info.h"
 #include "domain/texts.h"
 #include "machine/tasks/env.h"
@@ -340,6 +341,36 @@ static void build_secrets(const struct mu_app *app, struct mu_task_info *t)
     mu_map_release(&sources);
 }
 
+static void build_files(const struct mu_app *app, struct mu_task_info *t)
+{
+    for (size_t i = 0; i < app->files.count; i++) {
+        struct mu_task_file *f = &app->files.v[i];
+        if (f->kind == MU_FILE_SECRET) {
+            const char *source = f->source + strspn(f->source, "/");
+            mu_files_add(&t->files, f->kind, f->path, source)->mode = f->mode;
+        } else {
+            mu_files_append(&t->files, &(struct mu_files){.v = f, .count = 1});
+        }
+    }
+}
+
+/* An agent gets the values of these secrets. So leave out those that only another
+ * container of the pod uses. */
+static void build_secret_versions(const struct mu_app *app, struct mu_task_info *t)
+{
+    struct mu_strings used = {0};
+    if (app->secret_versions.count > 0) {
+        plug_app_secrets(app, PLUG_SECRETS_USED, &used);
+    }
+    for (size_t i = 0; i < app->secret_versions.count; i++) {
+        const struct mu_pair *e = &app->secret_versions.v[i];
+        if (plug_secrets_have(&used, e->key)) {
+            mu_pairs_add(&t->secret_versions, e->key, e->value);
+        }
+    }
+    mu_strings_release(&used);
+}
+
 struct mu_task_info *task_info_begin(const struct task_place *place,
                                      struct mu_resources *resources)
 {
@@ -358,6 +389,8 @@ struct mu_task_info *task_info_begin(const struct task_place *place,
     t->discovery_json = build_discovery(place, t->name);
     task_checks_build(place, &t->checks);
     build_secrets(place->app, t);
+    build_files(place->app, t);
+    build_secret_versions(place->app, t);
     t->limits = place->app->limits;
     mu_external_volumes_copy(&t->externals, &place->app->externals);
     return t;

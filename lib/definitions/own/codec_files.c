@@ -1,0 +1,312 @@
+/* See codec_files.h. */
+#include "definitions/own/codec_files.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/base64.h"
+#include "common/app_executor.h"
+#include "common/json_members.h"
+#include "definitions/codec_env.h"
+#include "definitions/json/codec_value.h"
+#include "definitions/json/problems.h"
+
+enum {
+    FILES_MAX = 256, /* each path is compared with all others */
+    FILE_PATH_MAX = 1024,
+    /* Of all texts and Base64 together. A stored definition has at most 1 MiB. */
+    CONTENTS_MAX = 512 * 1024,
+};
+
+/* ---- paths ---- */
+
+/* The path without "." and without repeated or final slashes. The caller frees it. */
+static char *shortest_path(const char *path)
+{
+    char *out = mu_xstrdup(path);
+    size_t root = path[0] == '/', at = root;
+    for (const char *p = path; *p != '\0'; p += strspn(p, "/")) {
+        size_t len = strcspn(p, "/");
+        if (len > 1 || (len == 1 && p[0] != '.')) {
+            if (at > root) {
+                out[at++] = '/';
+            }
+            memcpy(out + at, p, len);
+            at += len;
+        }
+        p += len;
+    }
+    out[at] = '\0';
+    return out;
+}
+
+/* Return whether `path` is `dir` or lies below it. */
+static bool is_at_or_below(const char *path, const char *dir)
+{
+    size_t len = strlen(dir);
+    return len > 0 && strncmp(path, dir, len) == 0 &&
+           (path[len] == '\0' || path[len] == '/');
+}
+
+static const char *file_path_fault(const char *given, const char *path)
+{
+    const char *slash = strrchr(given, '/');
+    const char *name = slash != NULL ? slash + 1 : given;
+    if (name[0] == '\0' || strcmp(name, ".") == 0) {
+        return "must end with the name of a file";
+    }
+    for (const char *p = path; *p != '\0'; p++) {
+        if ((unsigned char)*p < ' ' || *p == '\\') {
+            return "must not contain control characters or '\\'. Write '/' between "
+                   "directories.";
+        }
+    }
+    for (const char *p = path; *p != '\0'; p += strspn(p, "/")) {
+        size_t len = strcspn(p, "/");
+        if (len == 2 && memcmp(p, "..", 2) == 0) {
+            return "must not contain '..'. A relative path is in the sandbox, and an "
+                   "absolute one in the container.";
+        }
+        if (len > NAME_MAX || strlen(path) > FILE_PATH_MAX) {
+            return "is too long: at most 1024 bytes, and 255 between two slashes";
+        }
+        p += len;
+    }
+    return is_at_or_below(path, "stdout") || is_at_or_below(path, "stderr")
+               ? "is the task's output. Choose another name."
+               : NULL;
+}
+
+/* ---- reading ---- */
+
+/* A number is refused, because people mean 420 in octal, and programs mean 0644. */
+static uint32_t read_file_mode(const struct mrt_at *in, const json_t *o)
+{
+    const json_t *given = mrt_get(in, o, "mode");
+    const char *text = json_is_string(given) ? json_string_value(given) : "";
+    text += strncmp(text, "0o", 2) == 0 ? 2 : 0;
+    size_t len = strspn(text, "01234567");
+    uint32_t mode = 0;
+    for (size_t i = 0; i < len && mode <= 0777; i++) {
+        mode = mode * 8 + (uint32_t)(text[i] - '0');
+    }
+    if (given == NULL) {
+        return 0;
+    }
+    if (len < 3 || text[len] != '\0' || mode > 0777) {
+        mrt_refuse(in, "mode",
+                   "must be octal digits in quotes, such as \"0400\" or \"0755\", and at "
+                   "most \"0777\"");
+    } else if ((mode & 0400) == 0) {
+        mrt_refuse(in, "mode",
+                   "must let the task's user read the file, as \"0400\" does");
+    }
+    return mode & 0777;
+}
+
+/* The program base64 breaks its lines, and YAML keeps the breaks. */
+static bool tidy_base64(char *text)
+{
+    size_t len = 0;
+    for (const char *p = text; *p != '\0'; p++) {
+        if (strchr(" \t\r\n", *p) == NULL) {
+            text[len++] = *p;
+        }
+    }
+    text[len] = '\0';
+    MU_AUTO_BUF(bytes, len + 1);
+    return base64_decode(text, len, BASE64_PADDED, &bytes) == 0;
+}
+
+/* Returns the kind, or 0. The caller frees *out_source. */
+static uint32_t
+read_file_content(const struct mrt_at *in, const json_t *o, char **out_source)
+{
+    int count = (mrt_get(in, o, "text") != NULL) + (mrt_get(in, o, "base64") != NULL) +
+                (mrt_get(in, o, "secret") != NULL);
+    if (mrt_get(in, o, "from") != NULL) {
+        mrt_refuse(in, "from",
+                   "names a file on your computer, which only 'muster apply' can read. "
+                   "Use that command, or send the content as 'text' or 'base64'.");
+    } else if (count != 1) {
+        mrt_problem_add(in->problems, MRT_MODEL, in->path,
+                        "needs exactly one of 'text', 'base64' and 'secret'");
+    } else if (mrt_read_text(in, o, "text", out_source)) {
+        return MU_FILE_TEXT;
+    } else if (mrt_read_text(in, o, "base64", out_source)) {
+        if (tidy_base64(*out_source)) {
+            return MU_FILE_BASE64;
+        }
+        mrt_refuse(in, "base64", "must be Base64, as the program 'base64' writes it");
+    } else if (mrt_read_word(in, o, "secret", out_source)) {
+        if (mrt_secret_source_fault(*out_source) == NULL) {
+            return MU_FILE_SECRET;
+        }
+        mrt_refuse(in, "secret",
+                   "must be a secret's source such as shop/db, without '..'");
+    }
+    return 0;
+}
+
+static void read_file_entry(const struct mrt_at *in, const json_t *o, struct mu_app *app)
+{
+    mu_auto_free char *given = NULL;
+    mu_auto_free char *source = NULL;
+    bool has_path = mrt_read_word(in, o, "path", &given);
+    mu_auto_free char *path = has_path ? shortest_path(given) : NULL;
+    const char *fault = has_path ? file_path_fault(given, path) : "is missing";
+    if (fault != NULL) {
+        mrt_refuse(in, "path", fault);
+    }
+    uint32_t kind = read_file_content(in, o, &source), mode = read_file_mode(in, o);
+    /* A wrong entry keeps its place, so that later problems have the right index. */
+    mu_files_add(&app->files, kind != 0 ? kind : MU_FILE_TEXT, fault == NULL ? path : "",
+                 kind != 0 ? source : "")
+        ->mode = mode;
+}
+
+void mrt_files_decode(const struct mrt_at *at, const json_t *body, struct mu_app *app)
+{
+    const json_t *list = mrt_read_array(at, body, "files");
+    size_t i, bytes = 0;
+    json_t *o;
+    mu_files_release(&app->files);
+    if (json_array_size(list) > FILES_MAX) {
+        mrt_refuse(at, "files", "got too many entries, expected 256 or less");
+        return;
+    }
+    json_array_foreach (list, i, o) {
+        char path[MRT_PATH_MAX];
+        mrt_path_index(at, "files", i, path);
+        if (json_is_object(o)) {
+            read_file_entry(&(struct mrt_at){at->problems, path}, o, app);
+            bytes += strlen(app->files.v[app->files.count - 1].source);
+        } else {
+            mrt_problem_add(at->problems, MRT_SHAPE, path, "error.expected.jsobject");
+        }
+    }
+    if (bytes > CONTENTS_MAX) {
+        mrt_refuse(at, "files",
+                   "have more than 512 KiB of 'text' and 'base64' together. Put large "
+                   "files into the image, or download them with 'fetch'.");
+    }
+}
+
+void mrt_files_keep(struct mu_app *app, const struct mu_app *stored)
+{
+    mu_files_append(&app->files, &stored->files);
+}
+
+/* ---- checking ---- */
+
+static void add_mount_point(struct mu_strings *points, const char *written)
+{
+    mu_auto_free char *path = shortest_path(written != NULL ? written : "");
+    mu_strings_add(points, path);
+}
+
+static void list_mount_points(const struct mu_app *app, struct mu_strings *out)
+{
+    for (size_t i = 0; app->pod != NULL && i < app->pod->container_count; i++) {
+        const struct mu_pod_container *c = &app->pod->containers[i];
+        for (size_t k = 0; k < c->mount_count; k++) {
+            add_mount_point(out, c->mounts[k].path);
+        }
+    }
+    if (app->pod != NULL) {
+        return;
+    }
+    for (size_t i = 0; i < app->volumes.count; i++) {
+        add_mount_point(out, app->volumes.v[i].container_path);
+    }
+    for (size_t i = 0; i < app->disk_count; i++) {
+        add_mount_point(out, app->disks[i].container_path);
+    }
+    for (size_t i = 0; i < app->externals.count; i++) {
+        add_mount_point(out, app->externals.v[i].container_path);
+    }
+    for (size_t i = 0; i < app->secret_volumes.count; i++) {
+        add_mount_point(out, app->secret_volumes.v[i].key);
+    }
+}
+
+/* A file with an absolute path is mounted, so it may lie in a volume. In the sandbox, the
+ * volume would hide the file. */
+static const char *file_place_fault(const struct mu_app *app,
+                                    const struct mu_task_file *f,
+                                    const struct mu_strings *points)
+{
+    for (const struct mu_task_file *other = app->files.v; other < f; other++) {
+        if (is_at_or_below(f->path, other->path) ||
+            is_at_or_below(other->path, f->path)) {
+            return "is the path of an earlier entry, or one of the two lies below the "
+                   "other.";
+        }
+    }
+    for (size_t i = 0; i < points->count; i++) {
+        if (is_at_or_below(points->v[i], f->path)) {
+            return "is the path of a volume, or of a directory above one.";
+        }
+        if (f->path[0] != '/' && is_at_or_below(f->path, points->v[i])) {
+            return "lies in a volume, which would hide the file.";
+        }
+    }
+    return NULL;
+}
+
+void mrt_files_settle(const struct mrt_at *at, const struct mu_app *app, bool is_kept)
+{
+    const char *hint = is_kept ? " The stored definition has these files. Send new "
+                                 "'files', or null to remove them."
+                               : "";
+    char path[MRT_PATH_MAX], member[MRT_PATH_MAX];
+    if (app->files.count == 0) {
+        return;
+    }
+    if (plug_app_has_executor(app)) {
+        mrt_path(at, "files", path);
+        mrt_problem_add(at->problems, MRT_MODEL, path,
+                        "An app with a custom 'executor' cannot have 'files'. Remove one "
+                        "of the two.%s",
+                        hint);
+    }
+    struct mu_strings points = {0};
+    list_mount_points(app, &points);
+    for (size_t i = 0; i < app->files.count; i++) {
+        const char *fault = file_place_fault(app, &app->files.v[i], &points);
+        if (fault != NULL) {
+            mrt_path_index(at, "files", i, path);
+            mrt_path(&(struct mrt_at){at->problems, path}, "path", member);
+            mrt_problem_add(at->problems, MRT_MODEL, member, "%s%s", fault, hint);
+        }
+    }
+    mu_strings_release(&points);
+}
+
+/* ---- writing ---- */
+
+void mrt_files_write(struct mu_jw *w, const struct mu_app *app)
+{
+    if (app->files.count == 0) {
+        return;
+    }
+    plug_kv_array(w, "files");
+    for (size_t i = 0; i < app->files.count; i++) {
+        const struct mu_task_file *f = &app->files.v[i];
+        char mode[16];
+        mu_jw_object_begin(w);
+        mu_jw_kv_string(w, "path", f->path);
+        mu_jw_kv_string(w,
+                        f->kind == MU_FILE_TEXT     ? "text"
+                        : f->kind == MU_FILE_BASE64 ? "base64"
+                                                    : "secret",
+                        f->source);
+        (void)snprintf(mode, sizeof(mode), "%04o", (unsigned)f->mode); /* fits */
+        plug_kv_optional(w, "mode", f->mode != 0 ? mode : NULL);
+        mu_jw_object_end(w);
+    }
+    mu_jw_array_end(w);
+}
