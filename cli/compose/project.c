@@ -144,7 +144,7 @@ static void merge_extended(struct file_set *f,
                   CHAIN_MAX);
         return;
     }
-    if (file != NULL) {
+    if (extends != NULL && file != NULL) {
         struct cmp_node *documents = cmp_new(r, CLI_NODE_LIST, NULL);
         const char *path = cmp_path(r, extends->folder, file);
         read_documents(r, extends, path, folder_of(r, path), documents);

@@ -56,9 +56,11 @@ struct cmp_node {
 };
 
 /* `parent` may be NULL. */
+/* NOLINTBEGIN(bugprone-macro-parentheses): `child` is being declared */
 #define CMP_EACH(child, parent)                                                          \
     for (struct cmp_node *child = cmp_first(parent); (child) != NULL;                    \
          (child) = (child)->next)
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 /* Add the sentence "FILE:LINE:COLUMN: ...". With NULL for `at`, it has no place. */
 void cmp_error(struct cmp_run *r, const struct cmp_node *at, const char *fmt, ...)

@@ -26,9 +26,10 @@ static int read_part(void *arg, const char *path, struct mu_buf *out, bool *out_
     }
     for (int i = 0; i < part; i++) {
         at = memchr(at, '\0', (size_t)(end - at));
-        if (at++ == NULL) {
+        if (at == NULL) {
             return -ENOENT;
         }
+        at++;
     }
     size_t left = (size_t)(end - at);
     return mu_buf_append(out, at, part < 2 ? strnlen(at, left) : left) < 0 ? -EFBIG : 0;
