@@ -60,7 +60,13 @@ static void read_apps(const struct reader *r,
         char here[MRT_PATH_MAX];
         mrt_path_index(at, key, i, here);
         const struct mrt_at in = {at->problems, here};
-        struct mu_app *app = mrt_definition_decode(&in, e, &source, are_pods);
+        struct mu_app *app =
+            r->source->decode != NULL
+                ? r->source->decode(r->source->arg, &in, e, &source, are_pods)
+                : mrt_definition_decode(&in, e, &source, are_pods);
+        if (app == NULL) {
+            continue;
+        }
         /* After a problem, the other apps are read only to report their problems too. */
         for (size_t k = 0; k < dependencies->count && !mrt_problems_any(at->problems);
              k++) {
@@ -300,7 +306,7 @@ bool mrt_group_decode(const struct mrt_body *b,
     mu_strings_release(&dependencies);
     /* Sort only if there are no problems. If the id of an app could not be read, it is
      * NULL, and compare_ids() would crash. */
-    if (!mrt_problems_any(problems)) {
+    if (!mrt_problems_any(problems) && source->decode == NULL) {
         sort_all(out, problems);
     }
     return !mrt_problems_any(problems);

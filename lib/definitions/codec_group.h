@@ -37,6 +37,15 @@ struct mrt_group_source {
     bool create;
     const char *scheduler_role; /* as in struct mrt_app_source */
     struct mrt_stored stored;
+    /* NULL, or a function that replaces mrt_definition_decode(). It keeps the problems of
+     * the definition to itself, and returns NULL if there are any. The caller then also
+     * looks for apps that are given twice. */
+    struct mu_app *(*decode)(void *arg,
+                             const struct mrt_at *at,
+                             const struct json_t *body,
+                             const struct mrt_app_source *source,
+                             bool is_pod);
+    void *arg;
 };
 /* Decode the body into out. Each app must have a complete definition, because missing
  * members are not taken from the stored definition. Returns false if there are problems.

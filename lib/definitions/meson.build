@@ -1,6 +1,7 @@
 # Marathon's definitions of apps, pods and groups. The api plugins `marathon` and `muster` link this library.
 definitions_sources = files(
     'app_id.c',
+    'changes/codec_batch.c',
     'changes/codec_differences.c',
     'codec_app.c',
     'codec_checks.c',

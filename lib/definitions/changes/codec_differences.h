@@ -12,6 +12,9 @@ void mrt_whole_write(struct mu_jw *w, const struct mu_app *app);
 /* The definition without its times, its number of instances, and the members that repeat
  * others. NULL if it is too large. */
 struct json_t *mrt_configuration_create(const struct mu_app *app);
+/* The same with all that `muster apply` can change: also the instances and the versions
+ * of secrets. `files` is an object whose keys are the paths. */
+struct json_t *mrt_comparable_create(const struct mu_app *app);
 void mrt_configuration_destroy(struct json_t *c);
 bool mrt_configuration_equal(const struct json_t *a, const struct json_t *b);
 /* A value that is missing or empty is NULL. */

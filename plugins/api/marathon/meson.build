@@ -1,5 +1,10 @@
 # Marathon's HTTP API. jansson only reads requests (codec_*.c); answers are written with the streaming writer.
 marathon_sources = files(
+    'apply/apply.c',
+    'apply/codec_report.c',
+    'apply/hiding.c',
+    'apply/lines.c',
+    'apply/plan.c',
     'endpoints/app_view.c',
     'endpoints/apps_read.c',
     'endpoints/apps_write.c',

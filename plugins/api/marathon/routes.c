@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apply/apply.h"
 #include "common/alloc.h"
 #include "definitions/app_id.h"
 #include "endpoints/apps_read.h"
@@ -143,6 +144,7 @@ static const struct resource prometheus = {{LOCAL("GET", mrt_metrics_prometheus)
 static const struct resource subscriptions = {{READ("GET", mrt_subscriptions_list),
                                                CHANGE("POST", mrt_subscribe),
                                                CHANGE("DELETE", mrt_unsubscribe)}};
+static const struct resource apply = {{CHANGE("POST", mrt_apply)}};
 static const struct resource v1_apps = {{READ("GET", mrt_v1_apps)}};
 static const struct resource v1_start = {{CHANGE("POST", mrt_v1_start)}};
 static const struct resource v1_stop = {{CHANGE("POST", mrt_v1_stop)}};
@@ -370,6 +372,7 @@ static const struct pattern patterns[] = {
     {"/v2/info", &info, NULL, OF_MASTER},
     {"/v2/leader", &leadership, NULL, OF_MASTER},
     {"/v2/plugins", &plugins, NULL, OF_MASTER},
+    {"/muster/apply", &apply, NULL, OF_APPS},
     {"/ping", &ping, NULL, MU_ACTION_OPEN, MU_ACTION_CHANGE},
     {"/config", &config, NULL, MU_ACTION_VIEW_FLAGS, MU_ACTION_CHANGE},
     {"/metrics", &metrics_json, NULL, MU_ACTION_GET_ENDPOINTS, MU_ACTION_CHANGE},
@@ -526,7 +529,8 @@ int mrt_routes_register(struct mrt *m, struct mu_error *err)
         /* A master serves the web UI on both of its ports, and a page can only send
          * requests to the port that it was loaded from. So both ports serve the API. A
          * leader without a Marathon port also gets the standbys' requests there. */
-        bool is_api = strncmp(patterns[i].text, "/v", 2) == 0;
+        bool is_api =
+            strncmp(patterns[i].text, "/v", 2) == 0 || patterns[i].resource == &apply;
         if (rc >= 0 && is_api && (m->roles & MU_ROLE_MASTER) != 0) {
             rc = add_route(m, "master", &m->bindings[i], err);
         }

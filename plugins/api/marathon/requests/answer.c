@@ -289,6 +289,18 @@ static void answer_conflict(struct mrt *m,
     mu_buf_release(&body);
 }
 
+const char *mrt_refusal_text(struct mrt *m, struct mu_http_exchange *x, const char *text)
+{
+    /* Only this refusal names an app that the request does not name. */
+    if (strstr(text, "of same name in app(s)") != NULL &&
+        !m->host->may(m->host, m->host->http_request_of(x)->principal,
+                      MU_ACTION_VIEW_APPS, NULL)) {
+        return "Another app has an external volume of the same name. Choose another "
+               "name.";
+    }
+    return text;
+}
+
 static void answer_invalid(struct mrt *m,
                            struct mu_http_exchange *x,
                            const struct mu_command_result *r)
@@ -297,14 +309,7 @@ static void answer_invalid(struct mrt *m,
      * dependencies. Clients get these faults in the same form as the problems that the
      * decoders find. */
     struct mrt_problems p = {0};
-    const char *text = r->text == NULL ? "not valid" : r->text;
-    /* Only this refusal names an app that the request does not name. */
-    if (strstr(text, "of same name in app(s)") != NULL &&
-        !m->host->may(m->host, m->host->http_request_of(x)->principal,
-                      MU_ACTION_VIEW_APPS, NULL)) {
-        text =
-            "Another app has an external volume of the same name. Choose another name.";
-    }
+    const char *text = mrt_refusal_text(m, x, r->text == NULL ? "not valid" : r->text);
     mrt_problem_add(&p, MRT_MODEL, r->path == NULL ? "/" : r->path, "%s", text);
     mrt_answer_problems(m, x, &p);
     mrt_problems_release(&p);
@@ -335,7 +340,11 @@ void mrt_answer_failure(struct mrt *m,
         mrt_answer_message(m, x, 409, "%s", text);
         break;
     case MU_E_CONFLICT:
-        answer_conflict(m, x, r);
+        if (r->conflict_count == 0) { /* an app has not the expected version */
+            mrt_answer_message(m, x, 409, "%s", text);
+        } else {
+            answer_conflict(m, x, r);
+        }
         break;
     case MU_E_INVALID:
         answer_invalid(m, x, r);

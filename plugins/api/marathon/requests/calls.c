@@ -32,6 +32,9 @@ static void unlink_call(struct mrt_call *c)
 static void free_call(struct mrt_call *c)
 {
     struct mrt *m = c->rq.m;
+    if (c->state != NULL) {
+        c->destroy_state(c->state);
+    }
     mu_buf_release(&c->body);
     free(c->location);
     free(c->unknown);
@@ -241,6 +244,18 @@ static void on_result(void *arg, const struct mu_command_result *r)
 {
     struct mrt_call *c = arg;
     struct mrt *m = c->rq.m;
+    if (c->on_trial != NULL && c->rq.x != NULL) {
+        if (r->status == 0) {
+            mrt_note_lost_roles(r, c->role_counts, c->app_count, &c->notes);
+        }
+        c->on_trial(c, r);
+        c->submitted = false;
+        if (m->stopping) {
+            mrt_calls_stop(m);
+        }
+        pump(m);
+        return;
+    }
     unlink_call(c);
     /* The command is carried out even if the client is gone. In that case, no answer is
      * sent. */
@@ -387,6 +402,7 @@ void mrt_call_submit(struct mrt_call *c,
         /* The scheduler completes a definition, so its stored form is judged if there is
          * one. */
         c->stores_apps = !cmd->dry_run;
+        free(c->role_counts);
         c->role_counts = mrt_count_accepted_roles(cmd);
         c->app_count = cmd->app_count;
         mrt_note_warnings(c->rq.viewer.core, cmd->apps, cmd->dry_run ? cmd->app_count : 0,

@@ -27,6 +27,11 @@ struct mrt_call {
     bool submitted;
     uint64_t began_ms;
     void (*done)(struct mrt_call *c, const struct mu_command_result *r);
+    /* While this is set, it gets the result of a command in place of `done`, also a
+     * failure. It must not answer. Then `run` is called again, before all other calls. */
+    void (*on_trial)(struct mrt_call *c, const struct mu_command_result *r);
+    void *state; /* of the handler; NULL: none */
+    void (*destroy_state)(void *state);
     /* The `run` function stores here what the `done` function needs for the answer. */
     int status;
     char *location;

@@ -1,0 +1,356 @@
+/* See codec_batch.h. Each definition gets a list of problems of its own, because one
+ * member of the wrong type empties such a list of all other problems. */
+#include "definitions/changes/codec_batch.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/alloc.h"
+#include "definitions/codec_body.h"
+#include "definitions/codec_definition.h"
+#include "definitions/codec_group.h"
+#include "definitions/json/codec_unknown.h"
+#include "definitions/json/codec_value.h"
+
+enum { BATCH_APPS_MAX = 5000, BATCH_FAULTS_MAX = 200, BATCH_SECRETS_MAX = 256 };
+
+struct batch_reader {
+    struct mrt_batch *out;
+    const char *scheduler_role;
+    const char *path; /* of the element of `definitions` that is being read */
+    size_t spent_bytes, app_count;
+    struct mu_strings newest_secrets;
+};
+
+void mrt_batch_add_fault(struct mrt_batch *b,
+                         const char *path,
+                         const char *below,
+                         const char *text)
+{
+    if (b->fault_count == BATCH_FAULTS_MAX) {
+        return;
+    }
+    b->faults = plug_grow(b->faults, b->fault_count, &b->fault_cap, sizeof(*b->faults));
+    b->faults[b->fault_count++] = (struct mrt_batch_fault){
+        .path = plug_format("%s%s", path,
+                            strcmp(below, "/") == 0 && path[0] != '\0' ? "" : below),
+        .text = plug_strdup(text)};
+}
+
+static void
+add_clash(struct mrt_batch *b, const char *path, const char *other, const char *text)
+{
+    size_t count = b->fault_count;
+    mrt_batch_add_fault(b, path, "/id", text);
+    if (b->fault_count > count) {
+        b->faults[count].other_path = plug_format("%s/id", other);
+    }
+}
+
+/* `path` is that of the definition. */
+static void
+add_unknown(struct mrt_batch *b, const char *path, const struct mrt_unknown *u)
+{
+    char *below = plug_format("/%s", u->path);
+    for (char *p = below; (p = strpbrk(p, ".[]")) != NULL; p++) {
+        *p = (char)(*p == '.' ? '/' : *p == '[' ? '(' : ')');
+    }
+    char *text = u->suggestion == NULL
+                     ? plug_format("Muster's %s have no such member.", u->kind)
+                     : plug_format("Muster's %s have no such member. Did you mean '%s'?",
+                                   u->kind, u->suggestion);
+    mrt_batch_add_fault(b, path, below, text);
+    free(text);
+    free(below);
+}
+
+static void
+take_problems(struct mrt_batch *b, const char *path, const struct mrt_problems *p)
+{
+    for (size_t i = 0; i < p->count; i++) {
+        mrt_batch_add_fault(b, path, p->v[i].path, p->v[i].text);
+    }
+}
+
+static void
+take_notes(struct mrt_notes *to, const char *path, const struct mrt_notes *from)
+{
+    to->more += from->more;
+    for (size_t i = 0; i < from->count; i++) {
+        const struct mrt_note *note = &from->v[i];
+        mrt_notes_add(to, note->kind, note->id, note->member, note->why);
+        if (note->kind == MRT_UNENFORCED) { /* such a note is never left out */
+            to->v[to->count - 1].path = plug_format("%s%s", path, note->path);
+            to->v[to->count - 1].app = mu_app_ref(note->app);
+        }
+    }
+}
+
+/* A callback for struct mrt_group_source, which also reads the outermost apps. */
+static struct mu_app *read_definition(void *arg,
+                                      const struct mrt_at *outer,
+                                      const json_t *body,
+                                      const struct mrt_app_source *source,
+                                      bool is_pod)
+{
+    struct batch_reader *r = arg;
+    struct mrt_batch *b = r->out;
+    if (++r->app_count > BATCH_APPS_MAX || r->spent_bytes > MRT_SPENT_MAX) {
+        return NULL;
+    }
+    struct mrt_problems p = {.spent_bytes = r->spent_bytes};
+    char *path = plug_format("%s%s", r->path, outer->path);
+    size_t fault_count = b->fault_count;
+    struct mu_app *app =
+        mrt_definition_decode(&(struct mrt_at){&p, ""}, body, source, is_pod);
+    r->spent_bytes = p.spent_bytes;
+    for (size_t i = 0; i < p.unknown_count; i++) {
+        /* After a problem, a decoder may skip valid members of its object, which then
+         * look unknown. */
+        const struct mrt_unknown *u = &p.unknown[i];
+        if (p.count == 0 || u->suggestion != NULL || strchr(u->path, '.') == NULL) {
+            add_unknown(b, path, u);
+        }
+    }
+    take_problems(b, path, &p);
+    take_notes(&b->notes, path, &p.notes);
+    bool is_valid = p.count == 0 && b->fault_count == fault_count;
+    mrt_problems_release(&p);
+    if (!is_valid) {
+        mu_app_unref(app);
+        free(path);
+        return NULL;
+    }
+    for (size_t i = 0; i < r->newest_secrets.count; i++) {
+        mu_pairs_add(&app->secret_versions, r->newest_secrets.v[i], "newest");
+    }
+    b->apps = plug_grow(b->apps, b->app_count, &b->app_cap, sizeof(*b->apps));
+    b->apps[b->app_count++] = (struct mrt_batch_app){mu_app_ref(app), path};
+    return app;
+}
+
+/* The list of problems names an unknown member once, however many groups have it. */
+/* NOLINTNEXTLINE(misc-no-recursion): jansson limits the depth */
+static void find_unknown(struct mrt_batch *b,
+                         const char *path,
+                         const json_t *group,
+                         const struct mrt_unknown *u)
+{
+    if (json_object_get(group, u->path) != NULL) {
+        add_unknown(b, path, u);
+    }
+    const json_t *groups = json_object_get(group, "groups");
+    for (size_t i = 0; i < json_array_size(groups); i++) {
+        char *below = plug_format("%s/groups(%zu)", path, i);
+        find_unknown(b, below, json_array_get(groups, i), u);
+        free(below);
+    }
+}
+
+static void read_group(struct batch_reader *r, json_t *body)
+{
+    struct mrt_batch *b = r->out;
+    struct mrt_problems p = {.spent_bytes = r->spent_bytes};
+    struct mrt_group g;
+    const struct mrt_group_source source = {.path = "/",
+                                            .scheduler_role = r->scheduler_role,
+                                            .decode = read_definition,
+                                            .arg = r};
+    size_t before_bytes = r->spent_bytes, fault_count = b->fault_count;
+    (void)mrt_group_decode(&(struct mrt_body){body}, &source, &g, &p); /* p tells */
+    r->spent_bytes += p.spent_bytes - before_bytes;
+    take_problems(b, r->path, &p);
+    for (size_t i = 0; i < p.unknown_count; i++) {
+        find_unknown(b, r->path, body, &p.unknown[i]);
+    }
+    if ((g.scale_by || g.roll_back) && b->fault_count == fault_count) {
+        mrt_batch_add_fault(
+            b, r->path, "",
+            "'scaleBy' and 'version' do not define a group. List its apps.");
+    }
+    for (size_t i = 0; i < g.node_count; i++) {
+        const struct mrt_group_node *n = &g.nodes[i];
+        if (strcmp(n->path, "/") != 0) {
+            b->groups =
+                plug_grow(b->groups, b->group_count, &b->group_cap, sizeof(*b->groups));
+            b->groups[b->group_count++] =
+                (struct mrt_batch_group){plug_strdup(n->path), plug_strdup(r->path),
+                                         n->has_enforce_role, n->enforces_role};
+        }
+    }
+    mrt_group_release(&g);
+    mrt_problems_release(&p);
+}
+
+static bool is_group(const json_t *body)
+{
+    static const char *const keys[] = {"apps", "pods", "groups", "enforceRole",
+                                       "scaleBy"};
+    bool is = false;
+    for (size_t i = 0; i < PLUG_COUNT_OF(keys); i++) {
+        is = is || json_object_get(body, keys[i]) != NULL;
+    }
+    return is;
+}
+
+static void read_element(struct batch_reader *r, json_t *body)
+{
+    if (is_group(body)) {
+        read_group(r, body);
+    } else {
+        const struct mrt_app_source source = {.scheduler_role = r->scheduler_role};
+        mu_app_unref(read_definition(r, &(struct mrt_at){.path = ""}, body, &source,
+                                     json_object_get(body, "containers") != NULL));
+    }
+}
+
+/* Of two equal ids, the one with the shorter path comes first. That is mostly the order
+ * of the body. */
+static int compare_places(const char *id,
+                          const char *path,
+                          const char *other_id,
+                          const char *other_path)
+{
+    int order = strcmp(id, other_id);
+    size_t len = strlen(path), other_len = strlen(other_path);
+    return order != 0         ? order
+           : len != other_len ? (len > other_len) - (len < other_len)
+                              : strcmp(path, other_path);
+}
+
+static int compare_batch_apps(const void *a, const void *b)
+{
+    const struct mrt_batch_app *x = a, *y = b;
+    return compare_places(x->app->id, x->path, y->app->id, y->path);
+}
+
+static int compare_batch_groups(const void *a, const void *b)
+{
+    const struct mrt_batch_group *x = a, *y = b;
+    return compare_places(x->id, x->path, y->id, y->path);
+}
+
+static void sort_apps(struct mrt_batch *b)
+{
+    if (b->app_count > 0) {
+        qsort(b->apps, b->app_count, sizeof(*b->apps), compare_batch_apps);
+    }
+    for (size_t i = 1; i < b->app_count; i++) {
+        if (strcmp(b->apps[i - 1].app->id, b->apps[i].app->id) == 0) {
+            char *text = plug_format("%s is defined twice.", b->apps[i].app->id);
+            add_clash(b, b->apps[i].path, b->apps[i - 1].path, text);
+            free(text);
+        }
+    }
+}
+
+/* Several definitions may each hold some apps of the same group. */
+static void merge_groups(struct mrt_batch *b)
+{
+    size_t count = 0;
+    if (b->group_count > 0) {
+        qsort(b->groups, b->group_count, sizeof(*b->groups), compare_batch_groups);
+    }
+    for (size_t i = 0; i < b->group_count; i++) {
+        struct mrt_batch_group *g = &b->groups[i];
+        if (count == 0 || strcmp(b->groups[count - 1].id, g->id) != 0) {
+            b->groups[count++] = *g;
+            continue;
+        }
+        struct mrt_batch_group *kept = &b->groups[count - 1];
+        if (g->has_enforce_role && kept->has_enforce_role &&
+            g->enforces_role != kept->enforces_role) {
+            add_clash(b, g->path, kept->path,
+                      "The group has two different values of 'enforceRole'.");
+        }
+        kept->has_enforce_role = kept->has_enforce_role || g->has_enforce_role;
+        kept->enforces_role = kept->enforces_role || g->enforces_role;
+        free(g->id);
+        free(g->path);
+    }
+    b->group_count = count;
+}
+
+/* Return the list of definitions, or NULL. */
+static const json_t *read_envelope(struct batch_reader *r, const json_t *root)
+{
+    struct mrt_problems p = {0};
+    const struct mrt_at at = {&p, ""};
+    const json_t *all = mrt_read_array(&at, root, "definitions");
+    (void)mrt_read_strings(&at, root, "newestSecrets", &r->newest_secrets); /* optional */
+    mrt_unknown_find(&p, root,
+                     &(struct mrt_subject){.kind = "requests", .is_flat = true});
+    if (json_array_size(all) == 0) {
+        mrt_refuse(&at, "definitions", "must list at least one app, pod or group");
+    }
+    if (r->newest_secrets.count > BATCH_SECRETS_MAX) {
+        mrt_refuse(&at, "newestSecrets", "must not have more than 256 names");
+    }
+    for (size_t i = 0; i < p.unknown_count; i++) {
+        add_unknown(r->out, "", &p.unknown[i]);
+    }
+    take_problems(r->out, "", &p);
+    mrt_problems_release(&p);
+    return r->out->fault_count == 0 ? all : NULL;
+}
+
+void mrt_batch_decode(const struct mrt_body *b,
+                      const char *scheduler_role,
+                      struct mrt_batch *out)
+{
+    struct batch_reader r = {.out = out, .scheduler_role = scheduler_role};
+    *out = (struct mrt_batch){0};
+    const json_t *all = read_envelope(&r, b->root);
+    for (size_t i = 0;
+         i < json_array_size(all) && r.spent_bytes <= MRT_SPENT_MAX &&
+         r.app_count <= BATCH_APPS_MAX && out->fault_count < BATCH_FAULTS_MAX;
+         i++) {
+        char *path = plug_format("/definitions(%zu)", i);
+        r.path = path;
+        read_element(&r, json_array_get(all, i));
+        free(path);
+    }
+    if (r.app_count > BATCH_APPS_MAX || r.spent_bytes > MRT_SPENT_MAX) {
+        mrt_batch_add_fault(
+            out, "/definitions", "",
+            "One change can have at most 5,000 apps and pods, and 32 MiB of "
+            "definitions. Apply them in parts.");
+    }
+    sort_apps(out);
+    merge_groups(out);
+    mu_strings_release(&r.newest_secrets);
+}
+
+static int compare_id_to_batch_app(const void *id, const void *app)
+{
+    return strcmp(id, ((const struct mrt_batch_app *)app)->app->id);
+}
+
+const struct mrt_batch_app *mrt_batch_find(const struct mrt_batch *b, const char *id)
+{
+    return b->app_count == 0 ? NULL
+                             : bsearch(id, b->apps, b->app_count, sizeof(*b->apps),
+                                       compare_id_to_batch_app);
+}
+
+void mrt_batch_release(struct mrt_batch *b)
+{
+    for (size_t i = 0; i < b->app_count; i++) {
+        mu_app_unref(b->apps[i].app);
+        free(b->apps[i].path);
+    }
+    for (size_t i = 0; i < b->group_count; i++) {
+        free(b->groups[i].id);
+        free(b->groups[i].path);
+    }
+    for (size_t i = 0; i < b->fault_count; i++) {
+        free(b->faults[i].path);
+        free(b->faults[i].text);
+        free(b->faults[i].other_path);
+    }
+    free(b->apps);
+    free(b->groups);
+    free(b->faults);
+    mrt_notes_release(&b->notes);
+    *b = (struct mrt_batch){0};
+}

@@ -1,0 +1,48 @@
+/* Decodes the body of POST /muster/apply: complete definitions of apps, pods and groups.
+ *
+ * Unlike Marathon's API, it refuses unknown members, keeps nothing of stored definitions,
+ * and reports the problems of all definitions, whatever their kind. */
+#ifndef MRT_CODEC_BATCH_H
+#define MRT_CODEC_BATCH_H
+
+#include "definitions/codec_request.h"
+
+/* All paths begin at the body: "/definitions(2)/apps(0)". */
+struct mrt_batch_app {
+    struct mu_app *app; /* an app or a pod */
+    char *path;
+};
+struct mrt_batch_group {
+    char *id, *path; /* path: of the outermost group around it */
+    bool has_enforce_role, enforces_role;
+};
+struct mrt_batch_fault {
+    char *path, *text;
+    char *other_path; /* a second place that takes part in the fault; NULL: none */
+};
+
+struct mrt_batch { /* zeroed: empty */
+    /* Both lists are sorted by id, and have each id once. The root is not listed. */
+    struct mrt_batch_app *apps;
+    size_t app_count, app_cap;
+    struct mrt_batch_group *groups;
+    size_t group_count, group_cap;
+    /* If there are any, the lists above are incomplete. */
+    struct mrt_batch_fault *faults;
+    size_t fault_count, fault_cap;
+    struct mrt_notes notes;
+};
+
+/* scheduler_role: as in struct mrt_app_source. */
+void mrt_batch_decode(const struct mrt_body *b,
+                      const char *scheduler_role,
+                      struct mrt_batch *out);
+/* The fault is about the member at the path `below` of the definition at `path`. */
+void mrt_batch_add_fault(struct mrt_batch *b,
+                         const char *path,
+                         const char *below,
+                         const char *text);
+const struct mrt_batch_app *mrt_batch_find(const struct mrt_batch *b, const char *id);
+void mrt_batch_release(struct mrt_batch *b);
+
+#endif

@@ -1,0 +1,275 @@
+/* See apply.h. A request has two commands. The first is a dry run of all definitions,
+ * because only the scheduler can complete them with ports, roles and versions of secrets.
+ * The second has what changes. Both name the versions that the plan is based on, because
+ * other plugins and the scheduler itself may change apps in between. */
+#include "apply/apply.h"
+
+#include "apply/codec_report.h"
+#include "apply/plan.h"
+#include "common/alloc.h"
+#include "definitions/app_id.h"
+#include "requests/arguments.h"
+#include "requests/calls.h"
+#include "requests/permission.h"
+#include "requests/warnings.h"
+
+static void destroy_plan(void *plan)
+{
+    mrt_plan_destroy(plan);
+}
+
+static void refuse_faults(struct mrt_call *c, int status)
+{
+    const struct mrt_plan *p = c->state;
+    mrt_faults_write(&p->batch, &c->body);
+    mrt_answer(c->rq.m, c->rq.x, status, &c->body);
+    mrt_call_end(c);
+}
+
+static void answer_plan(struct mrt_call *c, const struct mu_command_result *r)
+{
+    mrt_report_write(c->state, &c->rq.viewer, r, &c->body);
+    mrt_answer(c->rq.m, c->rq.x, 200, &c->body);
+}
+
+/* ---- the commands ---- */
+
+static void submit_plan(struct mrt_call *c, bool is_trial)
+{
+    const struct mrt_plan *p = c->state;
+    const struct mu_app **apps = plug_alloc_array(p->item_count + 1, sizeof(void *));
+    const char **ids = plug_alloc_array(p->item_count + 1, sizeof(*ids));
+    struct mu_pairs expected = {0};
+    struct mu_command_request cmd = {
+        .type = MU_CMD_APPS_PUT,
+        .apps = apps,
+        .ids = ids,
+        .groups = (const char *const *)p->new_groups.v,
+        .group_count = p->new_groups.count,
+        .enforcing_groups = (const char *const *)p->enforcing.v,
+        .enforcing_group_count = p->enforcing.count,
+        .lenient_groups = (const char *const *)p->lenient.v,
+        .lenient_group_count = p->lenient.count,
+        .expected = &expected,
+        .dry_run = is_trial,
+        /* A diff names the deployments that are in the way, and does not fail. */
+        .force = p->forces || is_trial,
+    };
+    for (size_t i = 0; i < p->item_count; i++) {
+        const struct mrt_item *item = &p->items[i];
+        if (item->fate == MRT_UNLISTED) {
+            continue;
+        }
+        char *version = plug_format(
+            "%lld", item->stored != NULL ? (long long)item->stored->version_ms : 0);
+        mu_pairs_add(&expected, item->id, version);
+        free(version);
+        if (item->fate == MRT_DELETED) {
+            ids[cmd.id_count++] = item->id;
+        } else if (is_trial || item->fate != MRT_STAYS) {
+            apps[cmd.app_count++] = p->batch.apps[i].app;
+        } else if (p->forces) {
+            /* If a deployment of this app is cancelled, the new one finishes the work. */
+            apps[cmd.app_count++] = item->stored;
+        }
+    }
+    mrt_call_submit(c, &cmd, answer_plan);
+    mu_pairs_release(&expected);
+    free(apps);
+    free(ids);
+}
+
+/* The scheduler names the app that it refuses, in `apps` or else in its text. */
+static const struct mrt_batch_app *find_refused(const struct mrt_batch *b,
+                                                const struct mu_command_result *r)
+{
+    const struct mrt_batch_app *found =
+        r->app_count > 0 ? mrt_batch_find(b, r->apps[0]->id) : NULL;
+    for (const char *s = r->text; found == NULL && (s = strchr(s, '/')) != NULL;) {
+        char id[MU_APP_ID_MAX];
+        size_t len = strcspn(s, " ,'");
+        (void)snprintf(id, sizeof(id), "%.*s", (int)len, s);
+        found = mrt_batch_find(b, id);
+        s += len;
+    }
+    return found;
+}
+
+/* Warn only about apps that change, so that the same files are applied quietly. */
+static void drop_old_notes(const struct mrt_plan *p, struct mrt_notes *notes)
+{
+    struct mrt_notes kept = {0};
+    for (size_t i = 0; i < notes->count; i++) {
+        const struct mrt_note *note = &notes->v[i];
+        const struct mrt_batch_app *a = mrt_batch_find(&p->batch, note->id);
+        /* calls.c finds the warnings of stored definitions again. */
+        bool is_repeated = note->kind == MRT_STORED && !p->is_dry;
+        if (a != NULL && p->items[a - p->batch.apps].fate != MRT_STAYS && !is_repeated) {
+            mrt_notes_add(&kept, note->kind == MRT_UNENFORCED ? MRT_DROPPED : note->kind,
+                          note->id, note->member, note->why);
+        }
+    }
+    mrt_notes_release(notes);
+    *notes = kept;
+}
+
+static void on_trial(struct mrt_call *c, const struct mu_command_result *r)
+{
+    struct mrt_plan *p = c->state;
+    p->trial_status = r->status;
+    mu_text_set(&p->trial_text, r->text);
+    if (r->status == 0) {
+        mrt_plan_settle(p, r);
+        drop_old_notes(p, &c->notes);
+    } else if (r->status == MU_E_INVALID || r->status == MU_E_EXISTS) {
+        const struct mrt_batch_app *a = find_refused(&p->batch, r);
+        mrt_batch_add_fault(&p->batch, a != NULL ? a->path : "/definitions",
+                            a != NULL && r->path != NULL ? r->path : "",
+                            mrt_refusal_text(c->rq.m, c->rq.x, r->text));
+    }
+}
+
+static void refuse_stale(struct mrt_call *c, const char *token)
+{
+    const char *id = mrt_plan_newer_than(c->state, token);
+    if (id != NULL) {
+        mrt_call_refuse(c, 409, "Somebody has changed %s since the diff.", id);
+    } else {
+        mrt_call_refuse(
+            c, 409,
+            "Somebody has deleted an app since the diff, or the token is that of "
+            "a diff with other apps or options.");
+    }
+}
+
+static void after_trial(struct mrt_call *c)
+{
+    const struct mrt_plan *p = c->state;
+    char token[MRT_TOKEN_TEXT] = "";
+    bool has_token = mu_http_query_get(c->rq.http->query, "expect", 0, token,
+                                       sizeof(token)) != MU_E_NOT_FOUND;
+    c->on_trial = NULL;
+    if (p->batch.fault_count > 0) {
+        refuse_faults(c, 422);
+    } else if (p->trial_status != 0) {
+        const struct mu_command_result failed = {.struct_size = sizeof(failed),
+                                                 .status = p->trial_status,
+                                                 .text = p->trial_text};
+        mrt_answer_failure(c->rq.m, c->rq.x, &failed);
+        mrt_call_end(c);
+    } else if (has_token && strcmp(token, p->token) != 0 && mrt_plan_changes(p)) {
+        /* Without changes nothing is overwritten. So a client may repeat a request whose
+         * answer was lost. */
+        token[sizeof(token) - 1] = '\0';
+        refuse_stale(c, token);
+    } else if (p->is_dry || !mrt_plan_changes(p)) {
+        mrt_warn_in_headers(&c->rq, &c->notes);
+        answer_plan(c, NULL);
+        mrt_call_end(c);
+    } else {
+        submit_plan(c, false);
+    }
+}
+
+/* ---- reading the request ---- */
+
+/* mrt_call_submit() checks the same rights, but stops at the first refusal, and does not
+ * say where the definition stands. */
+static void check_rights(struct mrt_call *c, struct mrt_batch *b)
+{
+    struct mu_buf why;
+    mu_buf_init(&why, 4096);
+    for (size_t i = 0; i < b->app_count && !plug_is_administrator(&c->rq.viewer); i++) {
+        const struct mu_app *app = b->apps[i].app;
+        const struct mu_command_request cmd = {
+            .type = MU_CMD_APPS_PUT, .apps = &app, .app_count = 1};
+        mu_buf_clear(&why);
+        if (mrt_refusal(&c->rq.viewer, &cmd, &why) != 0) {
+            mrt_batch_add_fault(b, b->apps[i].path, "", mu_buf_str(&why));
+        }
+    }
+    mu_buf_release(&why);
+}
+
+/* A misspelled dryRun must not change the cluster. If this returns false, the call has
+ * been answered. */
+static bool read_query(struct mrt_call *c, struct mrt_plan *p)
+{
+    const struct mu_http_request *req = c->rq.http;
+    for (const char *s = req->query; *s != '\0'; s += strspn(s, "&")) {
+        size_t len = strcspn(s, "&");
+        char text[3 * MU_APP_ID_MAX], id[MU_APP_ID_MAX];
+        if (mu_http_decode(s, len, true, text, sizeof(text)) < 0) {
+            text[0] = '\0';
+        }
+        char *flag = plug_format(" %s ", text);
+        bool is_known =
+            strncmp(text, "expect=", 7) == 0 || len == 0 ||
+            (strchr(text, ' ') == NULL && strstr(" dryRun=true dryRun=false prune=true "
+                                                 "prune=false force=true force=false ",
+                                                 flag) != NULL);
+        free(flag);
+        /* An empty variable in a script must not name the root. */
+        if (strncmp(text, "group=", 6) == 0 && text[6] != '\0' &&
+            mrt_app_id_normalise(text + 6, NULL, id, sizeof(id)) == 0) {
+            mu_strings_add(&p->named_groups, id);
+        } else if (!is_known) {
+            mrt_call_refuse(
+                c, 400,
+                "The parameter '%.*s' is not valid. There are dryRun=true, prune=true, "
+                "force=true, expect=TOKEN and group=ID.",
+                len < 100 ? (int)len : 100, s);
+            return false;
+        }
+        s += len;
+    }
+    p->is_dry = mrt_query_flag(req, "dryRun", false);
+    p->prunes = mrt_query_flag(req, "prune", false);
+    p->forces = mrt_query_flag(req, "force", false);
+    return true;
+}
+
+static void begin_trial(struct mrt_call *c, struct mrt_plan *p)
+{
+    check_rights(c, &p->batch);
+    if (p->batch.fault_count > 0) {
+        refuse_faults(c, 403);
+        return;
+    }
+    int rc = mrt_plan_begin(p, &c->rq.viewer);
+    if (rc < 0) {
+        mrt_call_not_ready(c, rc);
+    } else if (p->prunes && p->named_groups.count == 0) {
+        mrt_call_refuse(
+            c, 422,
+            "The definitions name no group, so there is nothing to prune. Name one "
+            "with --group. '--group /' stands for all apps of the cluster.");
+    } else {
+        c->notes = p->batch.notes;
+        p->batch.notes = (struct mrt_notes){0};
+        c->on_trial = on_trial;
+        submit_plan(c, true);
+    }
+}
+
+void mrt_apply(struct mrt_call *c)
+{
+    if (c->state != NULL) {
+        after_trial(c);
+        return;
+    }
+    struct mrt_plan *p = PLUG_NEW(struct mrt_plan);
+    c->state = p;
+    c->destroy_state = destroy_plan;
+    struct mrt_body *b = read_query(c, p) ? mrt_call_body(c) : NULL;
+    if (b == NULL) {
+        return;
+    }
+    mrt_batch_decode(b, c->rq.m->role, &p->batch);
+    mrt_body_free(b);
+    if (p->batch.fault_count > 0) {
+        refuse_faults(c, 422);
+    } else {
+        begin_trial(c, p);
+    }
+}

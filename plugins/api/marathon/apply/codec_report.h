@@ -1,0 +1,15 @@
+/* Writes the answers of POST /muster/apply. docs/reference/muster-api.md has their form.
+ */
+#ifndef MRT_CODEC_REPORT_H
+#define MRT_CODEC_REPORT_H
+
+#include "apply/plan.h"
+
+/* r is the result of the change, or NULL if nothing was stored. */
+void mrt_report_write(const struct mrt_plan *p,
+                      const struct plug_viewer *v,
+                      const struct mu_command_result *r,
+                      struct mu_buf *out);
+void mrt_faults_write(const struct mrt_batch *b, struct mu_buf *out);
+
+#endif

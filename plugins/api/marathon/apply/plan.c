@@ -1,0 +1,257 @@
+/* See plan.h. */
+#include "apply/plan.h"
+
+#include <inttypes.h>
+
+#include "common/alloc.h"
+#include "common/list.h"
+#include "definitions/app_id.h"
+#include "definitions/changes/codec_differences.h"
+#include "endpoints/lookup.h"
+
+static struct mrt_item *add_item(struct mrt_plan *p, const char *id, enum mrt_fate fate)
+{
+    p->items = plug_grow(p->items, p->item_count, &p->item_cap, sizeof(*p->items));
+    p->items[p->item_count] = (struct mrt_item){.id = id, .fate = fate};
+    return &p->items[p->item_count++];
+}
+
+static int find_given(struct mrt_plan *p, const struct plug_viewer *v)
+{
+    int rc = 0;
+    for (size_t i = 0; i < p->batch.app_count && rc == 0; i++) {
+        const struct mu_app *app = p->batch.apps[i].app;
+        struct mrt_item *item = add_item(p, app->id, MRT_STAYS);
+        rc = mrt_find_app(v, app->id, &item->stored);
+        if (rc == 0 && item->stored == NULL) {
+            rc = mrt_find_pod(v, app->id, &item->stored);
+        }
+    }
+    return rc;
+}
+
+static bool has_text(const struct mu_strings *sorted, const char *text)
+{
+    return sorted->count > 0 && bsearch(&text, sorted->v, sorted->count,
+                                        sizeof(*sorted->v), plug_compare_texts) != NULL;
+}
+
+static void sort_texts(struct mu_strings *texts)
+{
+    if (texts->count > 0) {
+        qsort(texts->v, texts->count, sizeof(*texts->v), plug_compare_texts);
+    }
+}
+
+static bool is_in_named_group(const struct mrt_plan *p, const char *id)
+{
+    char group[MU_APP_ID_MAX];
+    bool is = has_text(&p->named_groups, "/");
+    (void)snprintf(group, sizeof(group), "%s", id);
+    for (char *slash; !is && (slash = strrchr(group, '/')) != NULL;) {
+        *slash = '\0';
+        is = has_text(&p->named_groups, group);
+    }
+    return is;
+}
+
+/* Add the groups around this id, and perhaps some that are listed already. */
+static void add_parents(const char *id, struct mu_strings *out)
+{
+    char group[MU_APP_ID_MAX];
+    (void)snprintf(group, sizeof(group), "%s", id);
+    for (char *slash; (slash = strrchr(group, '/')) != NULL && slash != group;) {
+        *slash = '\0';
+        mu_strings_add(out, group);
+    }
+}
+
+/* `existing` gets the groups that exist through their apps. */
+static int find_unlisted(struct mrt_plan *p,
+                         const struct plug_viewer *v,
+                         struct mu_strings *existing)
+{
+    struct mrt_apps all = {0};
+    int rc = p->named_groups.count > 0 ? mrt_find_apps_below(v, "/", &all) : 0;
+    for (size_t i = 0; i < all.count; i++) {
+        const struct mu_app *app = all.v[i];
+        if (!is_in_named_group(p, app->id)) {
+            continue;
+        }
+        add_parents(app->id, existing);
+        if (mrt_batch_find(&p->batch, app->id) == NULL) {
+            /* The deletion of an app may destroy its persistent volumes, and a line that
+             * is missing from a file must not do that. */
+            bool goes = p->prunes && app->disk_count == 0;
+            add_item(p, app->id, goes ? MRT_DELETED : MRT_UNLISTED)->stored =
+                mu_app_ref(app);
+        }
+    }
+    mrt_apps_release(&all);
+    return rc;
+}
+
+static int
+plan_groups(struct mrt_plan *p, const struct plug_viewer *v, struct mu_strings *existing)
+{
+    struct mrt_groups marks = {0};
+    struct mu_strings implied = {0}, enforcing = {0};
+    int rc = p->batch.group_count > 0 ? mrt_find_groups(v, "/", &marks) : 0;
+    for (size_t i = 0; i < marks.count; i++) {
+        mu_strings_add(existing, marks.v[i].id);
+        add_parents(marks.v[i].id, existing);
+        if (marks.v[i].enforces_role) {
+            mu_strings_add(&enforcing, marks.v[i].id);
+        }
+    }
+    for (size_t i = 0; i < p->batch.app_count && p->batch.group_count > 0; i++) {
+        add_parents(p->batch.apps[i].app->id, &implied);
+    }
+    sort_texts(existing);
+    sort_texts(&implied);
+    for (size_t i = 0; i < p->batch.group_count; i++) {
+        const struct mrt_batch_group *g = &p->batch.groups[i];
+        bool is_new = !has_text(existing, g->id);
+        if (is_new && !has_text(&implied, g->id)) {
+            mu_strings_add(&p->new_groups, g->id);
+        }
+        /* For a new group, false overrides --new_group_enforce_role. */
+        if (g->has_enforce_role &&
+            (g->enforces_role != has_text(&enforcing, g->id) ||
+             (is_new && plug_may(v, MU_ACTION_CHANGE_APPS, g->id)))) {
+            mu_strings_add(g->enforces_role ? &p->enforcing : &p->lenient, g->id);
+        }
+    }
+    mu_strings_release(&implied);
+    mu_strings_release(&enforcing);
+    mrt_groups_release(&marks);
+    return rc;
+}
+
+/* FNV-1a. The token only detects accidents. */
+static uint64_t hash_text(uint64_t hash, const char *text)
+{
+    for (; *text != '\0'; text++) {
+        hash = (hash ^ (unsigned char)*text) * UINT64_C(0x100000001b3);
+    }
+    return hash;
+}
+
+#define TOKEN_TIME "%011" PRIx64
+
+/* The token begins with the newest version, so that a refusal can name an app. */
+static void make_token(struct mrt_plan *p)
+{
+    uint64_t hash = UINT64_C(0xcbf29ce484222325), newest_ms = 0;
+    for (size_t i = 0; i < p->item_count; i++) {
+        const struct mrt_item *item = &p->items[i];
+        uint64_t ms = item->stored != NULL ? (uint64_t)item->stored->version_ms : 0;
+        if (item->fate != MRT_UNLISTED) {
+            char *text = plug_format("%s %" PRIu64 "\n", item->id, ms);
+            hash = hash_text(hash, text);
+            newest_ms = ms > newest_ms ? ms : newest_ms;
+            free(text);
+        }
+    }
+    (void)snprintf(p->token, sizeof(p->token), TOKEN_TIME "-%012" PRIx64, newest_ms,
+                   hash >> 16);
+}
+
+const char *mrt_plan_newer_than(const struct mrt_plan *p, const char *token)
+{
+    for (size_t i = 0; i < p->item_count; i++) {
+        const struct mrt_item *item = &p->items[i];
+        char time[MRT_TOKEN_TEXT];
+        if (item->stored == NULL || item->fate == MRT_UNLISTED) {
+            continue;
+        }
+        int len =
+            snprintf(time, sizeof(time), TOKEN_TIME, (uint64_t)item->stored->version_ms);
+        if (strcspn(token, "-") == (size_t)len && strncmp(time, token, (size_t)len) > 0) {
+            return item->id;
+        }
+    }
+    return NULL;
+}
+
+int mrt_plan_begin(struct mrt_plan *p, const struct plug_viewer *v)
+{
+    struct mu_strings existing = {0};
+    for (size_t i = 0; i < p->batch.group_count; i++) {
+        mu_strings_add(&p->named_groups, p->batch.groups[i].id);
+    }
+    sort_texts(&p->named_groups);
+    int rc = find_given(p, v);
+    rc = rc < 0 ? rc : find_unlisted(p, v, &existing);
+    rc = rc < 0 ? rc : plan_groups(p, v, &existing);
+    make_token(p);
+    mu_strings_release(&existing);
+    return rc;
+}
+
+/* The scheduler also sees a change in what no user can see, such as the order of the
+ * variables, or a detail that an older version did not store. */
+static bool looks_the_same(const struct mu_app *a, const struct mu_app *b)
+{
+    struct json_t *x = mrt_comparable_create(a), *y = mrt_comparable_create(b);
+    bool is_same = mrt_configuration_equal(x, y);
+    mrt_configuration_destroy(x);
+    mrt_configuration_destroy(y);
+    return is_same;
+}
+
+void mrt_plan_settle(struct mrt_plan *p, const struct mu_command_result *r)
+{
+    for (size_t i = 0; i < p->batch.app_count && i < r->app_count; i++) {
+        struct mrt_item *item = &p->items[i];
+        item->settled = mu_app_ref(r->apps[i]);
+        if (item->stored == NULL) {
+            item->fate = MRT_CREATED;
+        } else if (item->stored->version_ms == item->settled->version_ms) {
+            item->fate = r->replaced != NULL && r->replaced[i].count > 0 ? MRT_REDEPLOYED
+                                                                         : MRT_STAYS;
+        } else {
+            item->fate =
+                looks_the_same(item->stored, item->settled) ? MRT_STAYS : MRT_UPDATED;
+        }
+        if (item->fate != MRT_STAYS && r->replaced != NULL) {
+            mu_strings_copy(&item->replaced, &r->replaced[i]);
+            sort_texts(&item->replaced);
+        }
+        if (item->fate != MRT_STAYS && r->misfits != NULL) {
+            mu_text_set(&item->misfit, r->misfits[i]);
+        }
+    }
+}
+
+bool mrt_item_changes(const struct mrt_item *item)
+{
+    return item->fate != MRT_STAYS && item->fate != MRT_UNLISTED;
+}
+
+bool mrt_plan_changes(const struct mrt_plan *p)
+{
+    bool changes = p->new_groups.count + p->enforcing.count + p->lenient.count > 0;
+    for (size_t i = 0; i < p->item_count; i++) {
+        changes = changes || mrt_item_changes(&p->items[i]);
+    }
+    return changes;
+}
+
+void mrt_plan_destroy(struct mrt_plan *p)
+{
+    for (size_t i = 0; i < p->item_count; i++) {
+        mu_app_unref(p->items[i].stored);
+        mu_app_unref(p->items[i].settled);
+        mu_strings_release(&p->items[i].replaced);
+        free(p->items[i].misfit);
+    }
+    free(p->items);
+    mrt_batch_release(&p->batch);
+    mu_strings_release(&p->named_groups);
+    mu_strings_release(&p->new_groups);
+    mu_strings_release(&p->enforcing);
+    mu_strings_release(&p->lenient);
+    free(p->trial_text);
+    free(p);
+}

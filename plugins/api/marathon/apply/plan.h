@@ -1,0 +1,60 @@
+/* What one POST /muster/apply does to each app and group. The plan is made from the
+ * request, from the stored state, and from the result of a dry run. */
+#ifndef MRT_PLAN_H
+#define MRT_PLAN_H
+
+#include <muster/kind/api.h>
+
+#include "common/viewer.h"
+#include "definitions/changes/codec_batch.h"
+
+enum mrt_fate {
+    MRT_STAYS,
+    MRT_CREATED,
+    MRT_UPDATED,
+    /* The definition stays, but a deployment that was stopped has left older tasks. */
+    MRT_REDEPLOYED,
+    MRT_DELETED,
+    MRT_UNLISTED, /* it is in a named group, and the request lacks it */
+};
+
+struct mrt_item {
+    const char *id;
+    enum mrt_fate fate;
+    struct mu_app *stored;  /* NULL: none */
+    struct mu_app *settled; /* the given one, as the scheduler completes it; NULL: none */
+    struct mu_strings replaced; /* ids of tasks */
+    char *misfit;               /* NULL: none */
+};
+
+enum { MRT_TOKEN_TEXT = 40 };
+
+struct mrt_plan {
+    struct mrt_batch batch;
+    bool is_dry, prunes, forces;
+    struct mu_strings named_groups; /* sorted */
+    /* One for each of batch.apps, in that order. The unlisted ones follow. */
+    struct mrt_item *items;
+    size_t item_count, item_cap;
+    struct mu_strings new_groups, enforcing,
+        lenient; /* as in struct mu_command_request */
+    /* It stands for the stored versions of all apps that the request could overwrite. */
+    char token[MRT_TOKEN_TEXT];
+    /* The outcome of the dry run. */
+    int trial_status;
+    char *trial_text;
+};
+
+/* Look up the stored state. Set the members up to named_groups first. Returns 0, or the
+ * error of a view. */
+int mrt_plan_begin(struct mrt_plan *p, const struct plug_viewer *v);
+/* Take the result of the dry run, which had all of batch.apps. */
+void mrt_plan_settle(struct mrt_plan *p, const struct mu_command_result *r);
+bool mrt_item_changes(const struct mrt_item *item);
+bool mrt_plan_changes(const struct mrt_plan *p);
+/* Return the id of an app that has changed since this token was made, or NULL if the
+ * token does not tell. */
+const char *mrt_plan_newer_than(const struct mrt_plan *p, const char *token);
+void mrt_plan_destroy(struct mrt_plan *p);
+
+#endif
