@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cli/apply/apply.h"
 #include "cli/commands/app_changes.h"
 #include "cli/commands/app_views.h"
 #include "cli/commands/backup.h"
@@ -25,6 +26,9 @@
      CLI_BIT(CLI_CPUS) | CLI_BIT(CLI_MEM) | CLI_BIT(CLI_PORT) | CLI_BIT(CLI_VOLUME) |    \
      CLI_BIT(CLI_IMAGE) | CLI_BIT(CLI_NATIVE))
 
+#define APPLIES                                                                          \
+    (CLI_BIT(CLI_SOURCE) | CLI_BIT(CLI_PRUNE) | CLI_BIT(CLI_OWN_GROUP) |                 \
+     CLI_BIT(CLI_NAME) | CLI_BIT(CLI_ENV_FILE) | CLI_BIT(CLI_PROFILE))
 #define LOGS (CLI_BIT(CLI_FOLLOW) | CLI_BIT(CLI_TAIL) | CLI_BIT(CLI_ONE_STREAM))
 #define TASK_TEXT                                                                        \
     "TASK is a name such as web.3b7e11, an id, the beginning of an id, an app that has " \
@@ -61,6 +65,29 @@ static const struct cli_command table[] = {
      .first = CLI_TEXT,
      .has_program = true,
      .run = cli_run_app},
+    {.name = "diff",
+     .arguments = "",
+     .summary = "show what 'muster apply' would change",
+     .text =
+         "It shows each member that changes, which instances would restart, and "
+         "whether the new ones would fit. Values that look like passwords are hidden. "
+         "The exit status is 0 if nothing would change, and 7 otherwise.\n"
+         "\n"
+         "  muster diff -f deploy/",
+     .options = APPLIES | CLI_BIT(CLI_TIMEOUT),
+     .run = cli_diff},
+    {.name = "apply",
+     .arguments = "",
+     .summary = "make the cluster run what files of YAML or JSON define",
+     .text =
+         "-f names a file, a folder, or - for standard input. The files define apps, "
+         "pods and groups completely: a member that they lack gets its default. One "
+         "deployment makes all changes, and the exit status is 0 only if it succeeds.\n"
+         "\n"
+         "  muster apply -f shop.yaml\n"
+         "  muster apply -f deploy/ --prune --timeout=10m",
+     .options = APPLIES | CLI_DEPLOYS | CLI_BIT(CLI_EXPECT),
+     .run = cli_apply},
     {.name = "app list",
      .arguments = "[GROUP]",
      .summary = "list the apps and pods, with their state",

@@ -1,4 +1,8 @@
 cli_sources = files(
+    'apply/apply.c',
+    'apply/diff_text.c',
+    'apply/faults.c',
+    'apply/sources.c',
     'arguments.c',
     'collection.c',
     'command_table.c',

@@ -15,9 +15,7 @@
  * the master does not serve the path at all. */
 static const char no_route[] = "URI not found";
 
-/* Report that no master has answered. The hint depends on how the user chose the
- * address. */
-static int refuse_unreachable(struct cli_session *s, const struct mu_error *err)
+int cli_refuse_unreachable(struct cli_session *s, const struct mu_error *err)
 {
     if (s->url_source == NULL) {
         cli_error(s, "No master answers at %s.", err->text);
@@ -66,7 +64,7 @@ static int ask(struct cli_session *s,
         cli_hint(s, "The change may have been made anyway. Check before you repeat it.");
         result = CLI_UNREACHABLE;
     } else {
-        result = refuse_unreachable(s, &err);
+        result = cli_refuse_unreachable(s, &err);
     }
     mu_buf_release(&answer.body);
     return result;
@@ -90,6 +88,16 @@ int cli_post_bytes(struct cli_session *s,
 {
     const struct cli_body bytes = {data, len, true};
     return ask(s, "POST", path, &bytes, out, NULL);
+}
+
+int cli_put_bytes(struct cli_session *s,
+                  const char *path,
+                  const char *data,
+                  size_t len,
+                  struct cli_reply *out)
+{
+    const struct cli_body bytes = {data, len, true};
+    return ask(s, "PUT", path, &bytes, out, NULL);
 }
 
 int cli_get_bytes(struct cli_session *s, const char *path, struct mu_buf *out)

@@ -12,6 +12,7 @@
 
 struct cli_session;
 struct mu_buf;
+struct mu_error;
 
 struct cli_reply {
     long status;  /* of HTTP */
@@ -39,6 +40,15 @@ int cli_post_bytes(struct cli_session *s,
                    const char *data,
                    size_t len,
                    struct cli_reply *out);
+/* The same for a PUT. */
+int cli_put_bytes(struct cli_session *s,
+                  const char *path,
+                  const char *data,
+                  size_t len,
+                  struct cli_reply *out);
+/* Report that no master has answered, and return the exit status. The hint depends on how
+ * the user chose the address. */
+int cli_refuse_unreachable(struct cli_session *s, const struct mu_error *err);
 void cli_reply_release(struct cli_reply *r);
 
 static inline bool cli_reply_is_good(const struct cli_reply *r)

@@ -1,0 +1,350 @@
+/* See apply.h. Both commands begin with a dry run. `muster apply` then sends the same
+ * definitions again, with the token of that dry run. */
+#include "cli/apply/apply.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/base64.h"
+#include "cli/apply/diff_text.h"
+#include "cli/apply/faults.h"
+#include "cli/apply/sources.h"
+#include "cli/command.h"
+#include "cli/commands/progress.h"
+#include "cli/connection/addresses.h"
+#include "cli/connection/api.h"
+#include "cli/connection/client.h"
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+#include "cli/output/status_line.h"
+#include "cli/session.h"
+
+#define APPLY_PATH_MAX ((size_t)64 * 1024)
+
+struct applying {
+    struct cli_session *s;
+    struct cli_sources sources;
+    char *body;
+    json_t *diff;    /* the answer to the dry run */
+    json_t *secrets; /* the names of the Compose files' secrets that change */
+    /* The request that is being sent. */
+    const char *path;
+    bool has_contact;
+    struct cli_reply reply;
+};
+
+/* ---- requests ---- */
+
+/* A callback of cli_wait(). The request may be repeated: if the first one has arrived,
+ * the second finds nothing to change, and names the deployment that runs. */
+static int send_definitions(void *arg)
+{
+    struct applying *a = arg;
+    struct cli_answer answer = {0};
+    struct mu_error err;
+    int rc = cli_client_call(a->s->client, "POST", a->path, a->body, &answer, &err);
+    cli_reply_release(&a->reply);
+    a->reply.status = rc == 0 ? answer.status : 0;
+    a->reply.json =
+        json_loadb(mu_buf_str(&answer.body), answer.body.len, JSON_ALLOW_NUL, NULL);
+    mu_buf_release(&answer.body);
+    if (rc == MU_E_UNAVAILABLE && !a->has_contact) {
+        return cli_refuse_unreachable(a->s, &err);
+    }
+    a->has_contact = true;
+    return rc == -ECANCELED ? CLI_INTERRUPTED
+           : rc < 0 || (a->reply.status >= 502 && a->reply.status <= 504)
+               ? CLI_LOOK_NO_ANSWER
+               : CLI_DONE;
+}
+
+static int explain_refusal(struct applying *a)
+{
+    struct cli_session *s = a->s;
+    const json_t *details = json_object_get(a->reply.json, "details");
+    if (cli_reply_has_no_route(&a->reply) || a->reply.status == 405) {
+        cli_error(s, "%s does not know 'muster %s'.", cli_client_shown_url(s->client),
+                  s->command->name);
+        cli_hint(s, "All masters need version 0.2.0 or later, and 'marathon' in --api. "
+                    "Until then, use 'muster import --replace'.");
+        return CLI_FAILED;
+    }
+    if (json_is_array(details)) {
+        cli_error(s, "%s", cli_text(a->reply.json, "message"));
+        cli_faults_print(s, &a->sources, details);
+        return CLI_FAILED;
+    }
+    bool is_stale =
+        a->reply.status == 409 && json_object_get(a->reply.json, "deployments") == NULL;
+    int status = cli_follow_change(s, &a->reply, CLI_OTHER_GOAL, NULL);
+    if (is_stale) {
+        cli_hint(
+            s, "Nothing is changed. 'muster diff' shows what the files would overwrite.");
+    }
+    return status;
+}
+
+/* On success, a->reply has the answer. token may be NULL. */
+static int ask_to_apply(struct applying *a, bool is_dry, const char *token)
+{
+    struct cli_session *s = a->s;
+    struct cli_status_line line;
+    MU_AUTO_BUF(path, APPLY_PATH_MAX);
+    (void)mu_buf_printf(&path, "/muster/apply?dryRun=%s%s%s", is_dry ? "true" : "false",
+                        cli_has(&s->args, CLI_PRUNE) ? "&prune=true" : "",
+                        cli_has(&s->args, CLI_FORCE) ? "&force=true" : "");
+    for (size_t i = 0; i < s->args.values.count; i++) {
+        if (s->args.values.v[i].option == CLI_OWN_GROUP) {
+            mu_auto_free char *group = cli_encode_app(s->args.values.v[i].text);
+            (void)mu_buf_printf(&path, "&group=%s", group);
+        }
+    }
+    if (token != NULL) {
+        mu_auto_free char *encoded = cli_encode(token);
+        (void)mu_buf_printf(&path, "&expect=%s", encoded);
+    }
+    a->path = mu_buf_str(&path);
+    cli_status_line_begin(&line, s, "The change");
+    int status = cli_wait(&line, send_definitions, a);
+    cli_status_line_clear(&line);
+    cli_status_line_release(&line);
+    a->path = NULL;
+    for (const char *text; (text = cli_client_next_warning(s->client)) != NULL;) {
+        cli_hint(s, "%s", text);
+    }
+    if (status != CLI_DONE && a->has_contact) {
+        cli_error(s, "No leader has answered in time. %s",
+                  cli_text(a->reply.json, "message"));
+        cli_hint(
+            s, "%s",
+            is_dry ? "Nothing is changed."
+                   : "The change may have been made. It is safe to repeat the command.");
+    }
+    return status != CLI_DONE             ? status
+           : cli_reply_is_good(&a->reply) ? CLI_DONE
+                                          : explain_refusal(a);
+}
+
+/* Store the secrets of Compose files without rolling their apps, because the one
+ * deployment of this command does that. A dry run only fills a->secrets. */
+static int put_secrets(struct applying *a, bool is_dry)
+{
+    const char *name;
+    json_t *value;
+    int status = CLI_DONE;
+    json_object_foreach (a->sources.stack.secrets, name, value) {
+        MU_AUTO_BUF(bytes, json_string_length(value) + 1);
+        struct cli_reply r;
+        mu_auto_free char *encoded = cli_encode_app(name);
+        mu_auto_free char *path = mu_xasprintf("/muster/secrets/%s?roll=false%s", encoded,
+                                               is_dry ? "&dryRun=true" : "");
+        int rc = base64_decode(json_string_value(value), json_string_length(value),
+                               BASE64_PADDED, &bytes);
+        MU_ASSERT(rc == 0);
+        status = cli_put_bytes(a->s, path, mu_buf_str(&bytes), bytes.len, &r);
+        if (status == CLI_DONE && !cli_reply_is_good(&r)) {
+            status = cli_reply_explain(a->s, &r);
+        } else if (is_dry && json_is_true(json_object_get(r.json, "changed"))) {
+            (void)json_array_append_new(a->secrets, json_string(name));
+        }
+        cli_reply_release(&r);
+        if (status != CLI_DONE) {
+            break;
+        }
+    }
+    return status;
+}
+
+static int begin_applying(struct applying *a)
+{
+    if (!cli_has(&a->s->args, CLI_SOURCE)) {
+        cli_error(a->s, "muster %s needs -f FILE or -f FOLDER.", a->s->command->name);
+        return CLI_USAGE;
+    }
+    int status = cli_sources_read(a->s, &a->sources);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    const char *name;
+    json_t *unused, *names = json_array();
+    json_object_foreach (a->sources.stack.secrets, name, unused) {
+        (void)json_array_append_new(names, json_string(name));
+    }
+    json_t *body = json_pack("{s:O, s:o}", "definitions", a->sources.definitions,
+                             "newestSecrets", names);
+    a->body = json_dumps(body, JSON_COMPACT);
+    json_decref(body);
+    a->secrets = json_array();
+    status = ask_to_apply(a, true, cli_value(&a->s->args, CLI_EXPECT));
+    a->diff = json_incref(a->reply.json);
+    return status != CLI_DONE ? status : put_secrets(a, true);
+}
+
+static void end_applying(struct applying *a)
+{
+    cli_sources_release(&a->sources);
+    cli_reply_release(&a->reply);
+    json_decref(a->diff);
+    json_decref(a->secrets);
+    free(a->body);
+}
+
+/* ---- results ---- */
+
+static bool has_changes(const struct applying *a)
+{
+    return json_is_true(json_object_get(a->diff, "changed")) ||
+           json_array_size(a->secrets) > 0;
+}
+
+static void print_changes(const struct applying *a, bool is_brief)
+{
+    for (size_t i = 0; i < json_array_size(a->secrets); i++) {
+        cli_say(a->s, "set the secret %s (restarts the apps that use it)",
+                json_string_value(json_array_get(a->secrets, i)));
+    }
+    cli_diff_print(a->s, a->diff, a->sources.stack.secrets, is_brief);
+}
+
+/* Return the deployments that bring the apps to the state of the files: id -> version.
+ * That of this command comes last. */
+static json_t *deployments_of(const json_t *answer)
+{
+    size_t i;
+    json_t *app, *all = json_object();
+    const char *own = cli_text(answer, "deploymentId");
+    json_array_foreach (json_object_get(answer, "apps"), i, app) {
+        const char *id = cli_text(app, "deployment");
+        if (id[0] != '\0' && strcmp(id, own) != 0 && !cli_is(app, "action", "unlisted")) {
+            (void)json_object_set_new(all, id, json_string(cli_text(app, "version")));
+        }
+    }
+    if (own[0] != '\0') {
+        (void)json_object_set_new(all, own, json_string(cli_text(answer, "version")));
+    }
+    return all;
+}
+
+/* Standard output gets the result of the last deployment only, so it is one JSON value.
+ */
+static int follow_all(struct cli_session *s, json_t *deployments)
+{
+    const struct cli_screen out = s->out;
+    const bool wants_json = s->wants_json;
+    size_t left = json_object_size(deployments);
+    int status = CLI_DONE;
+    const char *id;
+    json_t *version;
+    json_object_foreach (deployments, id, version) {
+        struct cli_reply reply = {
+            200, json_pack("{s:s, s:O}", "deploymentId", id, "version", version)};
+        bool is_last = --left == 0;
+        s->out = is_last ? out : s->err;
+        s->wants_json = is_last && wants_json;
+        status = cli_follow_change(s, &reply, CLI_OTHER_GOAL, NULL);
+        if (status != CLI_DONE) {
+            break;
+        }
+    }
+    if (left > 0) {
+        s->out = out;
+        s->wants_json = wants_json;
+    }
+    if (left > 0 && wants_json) {
+        cli_print_json(s, json_pack("{s:s, s:s}", "deploymentId", id, "result",
+                                    status == CLI_FAILED ? "failed" : "running"));
+    }
+    return status;
+}
+
+/* An app keeps a version that has failed if it has no older one. A second run of the same
+ * pipeline must not succeed then. */
+static bool report_failed_apps(struct cli_session *s, const json_t *answer)
+{
+    size_t i;
+    json_t *app;
+    bool has_failed = false;
+    json_array_foreach (json_object_get(answer, "apps"), i, app) {
+        const char *id = cli_text(app, "id");
+        if (cli_is(app, "action", "none") && cli_is(app, "release", "failed")) {
+            cli_error(s, "%s has this definition already, but its release has failed.",
+                      id);
+            cli_hint(s, "Correct the definition, or try it again: muster app restart %s",
+                     id + (id[0] == '/'));
+            has_failed = true;
+        }
+    }
+    return has_failed;
+}
+
+static int finish_applying(struct applying *a)
+{
+    struct cli_session *s = a->s;
+    json_t *deployments = deployments_of(a->reply.json);
+    bool has_failed = report_failed_apps(s, a->reply.json);
+    int status = has_failed ? CLI_FAILED : CLI_DONE;
+    if (json_object_size(deployments) > 0) {
+        if (!has_changes(a) && !s->wants_json) {
+            cli_say(s, "These definitions are being deployed already.");
+        }
+        status = follow_all(s, deployments);
+    } else if (s->wants_json) {
+        cli_print_json(s, json_pack("{s:s}", "result",
+                                    has_failed       ? "failed"
+                                    : has_changes(a) ? "done"
+                                                     : "unchanged"));
+    } else if (!has_failed) {
+        cli_say(s, has_changes(a) ? "The change is done." : "Nothing to change.");
+    }
+    json_decref(deployments);
+    return status;
+}
+
+int cli_diff(struct cli_session *s)
+{
+    struct applying a = {.s = s};
+    int status = begin_applying(&a);
+    if (status == CLI_DONE && s->wants_json) {
+        (void)json_object_set(a.diff, "secrets", a.secrets);
+        (void)json_object_set_new(a.diff, "changed", json_boolean(has_changes(&a)));
+        cli_print_json(s, json_incref(a.diff));
+    } else if (status == CLI_DONE) {
+        print_changes(&a, false);
+        if (has_changes(&a)) {
+            cli_say(
+                s,
+                "To apply this only if nobody changes these apps first, add --expect=%s",
+                cli_text(a.diff, "token"));
+        } else {
+            cli_say(s, "Nothing to change.");
+        }
+        cli_diff_print_unlisted(s, a.diff);
+    }
+    status = status == CLI_DONE && has_changes(&a) ? CLI_DIFFERENT : status;
+    end_applying(&a);
+    return status;
+}
+
+int cli_apply(struct cli_session *s)
+{
+    struct applying a = {.s = s};
+    int status = begin_applying(&a);
+    if (status == CLI_DONE) {
+        if (!s->wants_json) {
+            print_changes(&a, true);
+        }
+        cli_diff_print_unlisted(s, a.diff);
+    }
+    if (status == CLI_DONE && has_changes(&a)) {
+        const char *token = cli_value(&s->args, CLI_EXPECT);
+        status = put_secrets(&a, false);
+        status = status != CLI_DONE
+                     ? status
+                     : ask_to_apply(&a, false,
+                                    token != NULL ? token : cli_text(a.diff, "token"));
+    }
+    status = status != CLI_DONE ? status : finish_applying(&a);
+    end_applying(&a);
+    return status;
+}

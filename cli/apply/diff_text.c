@@ -1,0 +1,174 @@
+/* See diff_text.h. */
+#include "cli/apply/diff_text.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+#include "cli/fields.h"
+#include "cli/session.h"
+#include "common/app_of_task.h"
+
+enum { DIFF_NAMES_MAX = 8, DIFF_LINE_MAX = 16 * 1024 };
+
+static const char *plural_s(size_t count)
+{
+    return count == 1 ? "" : "s";
+}
+
+static char *value_text(const json_t *change, const char *side)
+{
+    const json_t *v = json_object_get(change, side);
+    return v == NULL ? mu_xstrdup("(none)")
+           : json_is_string(v) && json_string_value(v)[0] == '('
+               ? mu_xstrdup(json_string_value(v)) /* "(hidden)", "(12 bytes)" */
+               : json_dumps(v, JSON_ENCODE_ANY | JSON_REAL_PRECISION(15));
+}
+
+static void print_change(struct cli_session *s, const json_t *change, bool is_new)
+{
+    const char *member = cli_text(change, "member");
+    const json_t *lines = json_object_get(change, "lines");
+    mu_auto_free char *before = value_text(change, "before");
+    mu_auto_free char *after = value_text(change, "after");
+    if (lines != NULL) {
+        cli_say(s, "    %s:", member);
+    } else if (is_new) {
+        cli_say(s, "    %s: %s", member, after);
+    } else if (strcmp(before, after) == 0) {
+        cli_say(s, "    %s: %s, changed", member, after);
+    } else {
+        cli_say(s, "    %s: %s -> %s", member, before, after);
+    }
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        const char *line = json_string_value(json_array_get(lines, i));
+        MU_AUTO_BUF(text, DIFF_LINE_MAX);
+        for (const char *p = line; p != NULL && *p != '\0'; p++) {
+            (void)(*p == '\t' ? mu_buf_puts(&text, "    ") : mu_buf_putc(&text, *p));
+        }
+        cli_say(s, "      %s", mu_buf_str(&text));
+    }
+}
+
+/* Append the first few members or tasks. */
+static void append_names(struct mu_buf *out, const json_t *list)
+{
+    size_t count = json_array_size(list);
+    for (size_t i = 0; i < count && i < DIFF_NAMES_MAX; i++) {
+        const json_t *one = json_array_get(list, i);
+        struct plug_task_name name;
+        (void)mu_buf_puts(out, i > 0 ? ", " : "");
+        if (json_object_get(one, "host") != NULL) {
+            (void)mu_buf_printf(out, "%s on %s",
+                                plug_task_name(cli_text(one, "id"), &name),
+                                cli_text(one, "host"));
+        } else {
+            (void)mu_buf_puts(out, cli_text(one, "member"));
+        }
+    }
+    if (count > DIFF_NAMES_MAX) {
+        (void)mu_buf_printf(out, " and %zu more", count - DIFF_NAMES_MAX);
+    }
+}
+
+static void
+print_obstacles(struct cli_session *s, const json_t *app, const json_t *provided)
+{
+    const json_t *secrets = json_object_get(app, "unstoredSecrets");
+    if (json_object_get(app, "misfit") != NULL) {
+        cli_say(s, "    Does not fit: %s", cli_text(app, "misfit"));
+    }
+    for (size_t i = 0; i < json_array_size(secrets); i++) {
+        const char *name = json_string_value(json_array_get(secrets, i));
+        if (name != NULL && json_object_get(provided, name) == NULL) {
+            cli_say(s,
+                    "    The secret %s is not stored. Run 'muster secret set %s', unless "
+                    "it is a file in the agents' --secrets_dir.",
+                    name, name);
+        }
+    }
+}
+
+static void print_app_diff(struct cli_session *s, const json_t *app, bool is_brief)
+{
+    MU_AUTO_BUF(names, DIFF_LINE_MAX);
+    const json_t *changes = json_object_get(app, "changes"),
+                 *tasks = json_object_get(app, "replaces");
+    const char *id = cli_text(app, "id"), *action = cli_text(app, "action");
+    size_t instances = (size_t)cli_integer(app, "instances"),
+           restarts = json_array_size(tasks);
+    bool is_new = cli_is(app, "action", "create"),
+         stays = !is_new && !cli_is(app, "action", "delete");
+    append_names(&names, is_brief ? changes : tasks);
+    if (!stays) {
+        cli_say(s, "%s %s (%zu instance%s)", action, id, instances, plural_s(instances));
+    } else if (is_brief) {
+        cli_say(s, "%s %s%s%s (restarts %zu instance%s)", action, id,
+                names.len > 0 ? ": " : "", mu_buf_str(&names), restarts,
+                plural_s(restarts));
+    } else {
+        cli_say(s, "%s %s", action, id);
+    }
+    if (is_brief) {
+        return;
+    }
+    for (size_t i = 0; i < json_array_size(changes); i++) {
+        print_change(s, json_array_get(changes, i), is_new);
+    }
+    if (cli_is(app, "action", "redeploy")) {
+        cli_say(s, "    The definition stays, but some instances run another version.");
+    }
+    if (restarts > 0) {
+        cli_say(s, "    Restarts %zu instance%s: %s", restarts, plural_s(restarts),
+                mu_buf_str(&names));
+    } else if (stays) {
+        cli_say(s, "    Restarts no instance.");
+    }
+    if (json_object_get(app, "deployment") != NULL) {
+        cli_say(s,
+                "    The deployment %s is in the way. 'muster apply --force' cancels it.",
+                cli_text(app, "deployment"));
+    }
+}
+
+void cli_diff_print(struct cli_session *s,
+                    const json_t *diff,
+                    const json_t *provided,
+                    bool is_brief)
+{
+    size_t i;
+    json_t *one;
+    json_array_foreach (json_object_get(diff, "groups"), i, one) {
+        if (cli_is(one, "action", "create")) {
+            cli_say(s, "create the group %s", cli_text(one, "id"));
+        } else {
+            cli_say(s, "update the group %s: enforceRole %s", cli_text(one, "id"),
+                    cli_is(one, "action", "enforceRole") ? "true" : "false");
+        }
+    }
+    json_array_foreach (json_object_get(diff, "apps"), i, one) {
+        if (!cli_is(one, "action", "none") && !cli_is(one, "action", "unlisted")) {
+            print_app_diff(s, one, is_brief);
+            print_obstacles(s, one, provided);
+        }
+    }
+}
+
+void cli_diff_print_unlisted(struct cli_session *s, const json_t *diff)
+{
+    size_t i;
+    json_t *one;
+    json_array_foreach (json_object_get(diff, "apps"), i, one) {
+        const char *id = cli_text(one, "id");
+        if (!cli_is(one, "action", "unlisted")) {
+            continue;
+        }
+        if (json_is_true(json_object_get(one, "hasVolumes"))) {
+            cli_hint(s,
+                     "%s is not in the files. It has persistent volumes, so only 'muster "
+                     "app delete %s' deletes it.",
+                     id, id + (id[0] == '/'));
+        } else {
+            cli_hint(s, "%s is not in the files. It stays, unless you add --prune.", id);
+        }
+    }
+}

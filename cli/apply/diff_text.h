@@ -1,0 +1,20 @@
+/* Prints an answer of POST /muster/apply for people. */
+#ifndef MU_CLI_APPLY_DIFF_TEXT_H
+#define MU_CLI_APPLY_DIFF_TEXT_H
+
+#include <stdbool.h>
+
+#include <jansson.h>
+
+struct cli_session;
+
+/* Print each change: with its values, or in one line if is_brief is true. The keys of
+ * `provided` are secrets that the command stores itself. It may be NULL. */
+void cli_diff_print(struct cli_session *s,
+                    const json_t *diff,
+                    const json_t *provided,
+                    bool is_brief);
+/* Name the apps that the files lack and that stay, on standard error. */
+void cli_diff_print_unlisted(struct cli_session *s, const json_t *diff);
+
+#endif

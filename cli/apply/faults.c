@@ -1,0 +1,101 @@
+/* See faults.h. */
+#include "cli/apply/faults.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/parse.h"
+#include "cli/documents/document.h"
+#include "cli/fields.h"
+#include "cli/session.h"
+
+/* If *path begins with "/KEY(N)", skip that and return N. Otherwise return SIZE_MAX. */
+static size_t skip_index(const char **path, const char *key)
+{
+    uint64_t index = 0;
+    mu_auto_free char *head = mu_xasprintf("/%s(", key);
+    if (strncmp(*path, head, strlen(head)) != 0) {
+        return SIZE_MAX;
+    }
+    const char *digits = *path + strlen(head);
+    mu_auto_free char *number = mu_xstrndup(digits, strcspn(digits, ")"));
+    if (digits[strlen(number)] != ')' || mu_parse_u64(number, &index, NULL) < 0) {
+        return SIZE_MAX;
+    }
+    *path = digits + strlen(number) + 1;
+    return (size_t)index;
+}
+
+/* Return "FILE:LINE:COLUMN", or "" if the path leads into no file. *path becomes the path
+ * inside the app, pod or group. The caller frees the result. */
+static char *place_of_path(const struct cli_sources *all, const char **path)
+{
+    size_t index = skip_index(path, "definitions");
+    if (index >= all->nodes.count) {
+        *path += strcmp(*path, "/definitions") == 0 ? strlen(*path) : 0;
+        return mu_xstrdup("");
+    }
+    if (all->nodes.v[index] == NULL) {
+        const json_t *app = json_array_get(json_object_get(all->stack.group, "apps"),
+                                           skip_index(path, "apps"));
+        return mu_xstrdup(cli_text(all->stack.places, cli_text(app, "id")));
+    }
+    const struct cli_node *node = cli_node_find(all->nodes.v[index], *path, NULL);
+    while (skip_index(path, "groups") != SIZE_MAX ||
+           skip_index(path, "apps") != SIZE_MAX || skip_index(path, "pods") != SIZE_MAX) {
+    }
+    return mu_xasprintf(CLI_PLACE, CLI_PLACE_OF(node->key_place));
+}
+
+/* Marathon's API has codes for programs, and the decoders are the same. */
+static const char *plain_fault(const char *member, const char *text)
+{
+    static const struct {
+        const char *code, *words;
+    } codes[] = {
+        {"error.path.missing", "This member is missing."},
+        {"error.expected.jsstring", "This must be a text."},
+        {"error.expected.jsnumber", "This must be a number."},
+        {"error.expected.jsboolean", "This must be true or false."},
+        {"error.expected.jsarray", "This must be a list."},
+        {"error.expected.jsobject", "This must be a map of names and values."},
+        {"AppDefinition must either contain one of 'cmd' or 'args', and/or a "
+         "'container'.",
+         "An app needs 'cmd', 'args' or an image, and cannot have both 'cmd' and "
+         "'args'."},
+    };
+    for (size_t i = 0; i < MU_COUNT_OF(codes); i++) {
+        if (strcmp(text, codes[i].code) == 0) {
+            return codes[i].words;
+        }
+    }
+    if (strcmp(member, "id") == 0 && strncmp(text, "must fully match", 16) == 0) {
+        return "Use lower-case letters, digits and hyphens. A slash makes a group.";
+    }
+    const char *colon = strstr(text, ": ");
+    return strncmp(text, "error.", 6) == 0 && colon != NULL ? colon + 2 : text;
+}
+
+void cli_faults_print(struct cli_session *s,
+                      const struct cli_sources *all,
+                      const json_t *details)
+{
+    size_t i;
+    json_t *one;
+    json_array_foreach (details, i, one) {
+        const char *path = cli_text(one, "path"),
+                   *other_path = cli_text(one, "otherPath");
+        const char *text =
+            json_string_value(json_array_get(json_object_get(one, "errors"), 0));
+        mu_auto_free char *place = place_of_path(all, &path);
+        mu_auto_free char *other = place_of_path(all, &other_path);
+        mu_auto_free char *member = mu_xstrdup(path + strspn(path, "/"));
+        for (char *p = member; (p = strpbrk(p, "/()")) != NULL; p++) {
+            *p = (char)(*p == '/' ? '.' : *p == '(' ? '[' : ']');
+        }
+        cli_hint(s, "%s%s%s%s%s%s%s", place, place[0] != '\0' ? ": " : "", member,
+                 member[0] != '\0' ? ": " : "",
+                 plain_fault(member, text != NULL ? text : ""),
+                 other[0] != '\0' ? " The other is at " : "", other);
+    }
+}

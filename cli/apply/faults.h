@@ -1,0 +1,12 @@
+/* Prints the master's errors in definitions, each with its file, line and column. */
+#ifndef MU_CLI_APPLY_FAULTS_H
+#define MU_CLI_APPLY_FAULTS_H
+
+#include "cli/apply/sources.h"
+
+/* `details` is that member of the master's answer. */
+void cli_faults_print(struct cli_session *s,
+                      const struct cli_sources *all,
+                      const json_t *details);
+
+#endif

@@ -1,0 +1,27 @@
+/* Reads the files and folders of -f into the definitions of POST /muster/apply. */
+#ifndef MU_CLI_APPLY_SOURCES_H
+#define MU_CLI_APPLY_SOURCES_H
+
+#include <jansson.h>
+
+#include "base/vec.h"
+#include "cli/compose/compose.h"
+
+struct cli_node;
+struct cli_session;
+struct cli_source_file;
+
+struct cli_sources { /* zeroed: none */
+    json_t *definitions;
+    /* For each definition; NULL for the group of the Compose files. */
+    MU_VEC(const struct cli_node *) nodes;
+    struct cli_stack stack; /* zeroed: no Compose file */
+    MU_VEC(struct cli_source_file *) files;
+};
+
+/* Prints all errors, and returns the exit status. The caller releases `out` in any case.
+ */
+int cli_sources_read(struct cli_session *s, struct cli_sources *out);
+void cli_sources_release(struct cli_sources *all);
+
+#endif

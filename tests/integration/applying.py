@@ -1,0 +1,153 @@
+"""`muster diff` and `muster apply`, and the how-to docs/how-to/release-from-git.md."""
+import json
+import os
+import subprocess
+
+import cluster
+from cluster import Cluster, check, wait
+
+SMALL = "cpus: 0.1, mem: 32"
+
+
+class Repository:
+    """A folder with definitions, and the commands that run in it."""
+
+    def __init__(self, c, name):
+        self.c, self.dir = c, c.dir / name
+        self.env = {**os.environ, "MUSTER_URL": f"127.0.0.1:{c.api}"}
+
+    def write(self, name, text):
+        path = self.dir / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_bytes(text if isinstance(text, bytes) else text.encode())
+
+    def start(self, *args):
+        return subprocess.Popen([cluster.MUSTER, *args], cwd=self.dir, env=self.env, text=True, stdin=subprocess.PIPE,
+                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+
+    def finish(self, process, code, *expected, stdin=""):
+        shown = process.communicate(stdin, timeout=120)[0]
+        check(process.returncode == code, f"{process.args[1:]} ends with {code}", process.returncode, shown)
+        for text in expected:
+            check(text in shown, f"{process.args[1:]} says {text!r}", shown)
+        return shown
+
+    def run(self, line, code, *expected, stdin=""):
+        return self.finish(self.start(*line.split()), code, *expected, stdin=stdin)
+
+
+def versions(c, group):
+    return {a["id"]: a["version"] for a in c.get("/v2/apps")["apps"] + c.get("/v2/pods") if a["id"].startswith(group)}
+
+
+def task_ids(c, app):
+    return sorted(t["id"] for t in c.tasks(app))
+
+
+def only_what_differs_is_changed(c):
+    r = Repository(c, "changes")
+
+    def write(web, env="A: x, DB_PASSWORD: hunter1, URL: 'db://u:hunter1@h/x'"):
+        r.write("a/web.yaml", f"{{id: /a/web, cmd: exec sleep 1000, {SMALL}, portDefinitions: [{{name: http}}], env: {{{env}}}, {web}}}")
+
+    write("instances: 2, labels: {team: x}, expose: [{port: http, as: 80}]")
+    r.write("a/more/rest.json", json.dumps({"id": "/a", "groups": [{"id": "empty", "apps": []}], "pods": [
+        {"id": "pod", "containers": [{"name": "c", "resources": {"cpus": 0.1, "mem": 32}, "exec": {"command": {"shell": "exec sleep 1000"}}}]}]}))
+    r.write("a/.hidden.yaml", "[")
+    r.write("a/notes.txt", "[")
+    shown = r.run("diff -f a", 7, "create /a/web (2 instances)", "create /a/pod", "create the group /a/empty", 'env.A: "x"')
+    check("hunter" not in shown and not versions(c, "/a/"), "a diff hides passwords, and changes nothing", shown)
+    r.run("apply -f a", 0)
+    first, tasks = versions(c, "/a/"), task_ids(c, "a/web")
+    check(len(first) == 2 and len(set(first.values())) == 1 and len(tasks) == 2, "one deployment has made both", first, tasks)
+
+    write("expose: [{as: 80, port: http}], labels: {team: x}, instances: 2", env="URL: 'db://u:hunter1@h/x', DB_PASSWORD: hunter1, A: x")
+    check(r.run("diff -f a", 0) == r.run("apply -f a -f a/web.yaml", 0) == "Nothing to change.\n", "the same definitions are no change")
+    check(json.loads(r.run("apply -f a --json", 0)) == {"result": "unchanged"} and versions(c, "/a/") == first, "and make no version")
+
+    write("instances: 3, labels: {team: x}")
+    r.run("diff -f a", 7, "instances: 2 -> 3", "expose: [", "Restarts no instance.")
+    write("instances: 2", env="A: y, DB_PASSWORD: hunter2, URL: 'db://u:hunter2@h/x'")
+    shown = r.run("diff -f a", 7, 'env.A: "x" -> "y"', "env.DB_PASSWORD: (hidden), changed", 'labels.team: "x" -> (none)',
+                  f"Restarts 2 instances: web.{tasks[0][-6:]} on 127.0.0.1")
+    check("hunter" not in shown + r.run("diff -f a --json", 7) and "/a/pod" not in shown, "no password and no unchanged pod is shown", shown)
+
+    expect = shown[shown.index("--expect="):].split()[0]
+    c.accepted("PUT", "/v2/apps/a/web", {"backoffSeconds": 7})
+    c.wait_quiet()
+    r.run(f"apply -f a {expect}", 5, "Somebody has changed /a/web since the diff.")
+    check(c.app("a/web")["backoffSeconds"] == 7, "the other change is kept")
+    expect = "--expect=" + json.loads(r.run("diff -f a --json", 7))["token"]
+    r.run(f"apply -f a {expect}", 0, "update /a/web: ", "(restarts 2 instances)")
+    app = c.get("/v2/apps/a/web?embed=app.muster")["app"]
+    check(app["backoffSeconds"] == 1 and not app["labels"] and "expose" not in app, "members that the file lacks have their defaults", app)
+    check(versions(c, "/a/")["/a/pod"] == first["/a/pod"], "the pod keeps its version")
+    r.run(f"apply -f a {expect}", 0, "Nothing to change.")
+
+
+def all_errors_have_a_place(c):
+    r = Repository(c, "errors")
+    r.write("one.yaml", "id: /e\ncolour: red\napps:\n  - id: a\n    cmd: x\n    memory: 5\n    instances: many\n  - id: b\n    cmd: x\n    cpus: -1\n"
+                        "  - id: c\n    cmd: x\n")
+    r.write("two.json", '[{"cmd": "x",\n  "id": "/e/c"}]')
+    r.run("apply -f one.yaml -f two.json", 1, "one.yaml:2:1: colour: Muster's groups have no such member.",
+          "one.yaml:6:5: memory: Muster's apps have no such member. Did you mean 'mem'?", "one.yaml:7:5: instances: ", "one.yaml:10:5: cpus: ",
+          "/e/c is defined twice.", "one.yaml:11:5", "two.json:2:3")
+    r.run("diff -f -", 1, "standard input:4:1: constraints: ", stdin="id: /e/a\ncmd: x\n\nconstraints: [[hostname, LIKE, '(']]\n")
+    r.run("diff -f -", 1, "standard input:2:21: dependencies: ", stdin="---\n{id: /e/a, cmd: xx, dependencies: [/e/a]}")
+    r.run("diff -f -", 1, "standard input:2:34: Cannot read nothing", stdin="---\n{id: x, files: [{path: aa, from: nothing}]}")
+    r.write("empty/a.yaml", "# nothing\n")
+    r.run("apply -f empty", 1, "empty/a.yaml: The file has no definition.")
+    r.write("none/notes.txt", "")
+    r.run("apply -f none", 1, "none: The folder has no file")
+    r.run("apply", 2, "-f")
+    body = {"definitions": [{"id": "/e/a", "cmd": "x"}]}
+    for query in ("dryrun=true", "dryRun=yes", "prune=true&group="):
+        check(c.ask("POST", f"/muster/apply?{query}", body)[0] == 400, "a mistyped parameter is refused", query)
+    check(not versions(c, "/e/"), "nothing is created")
+
+
+def prune_deletes_only_in_named_groups_and_no_volumes(c):
+    r = Repository(c, "prune")
+    idle = {"cmd": "x", "instances": 0}
+    disk = {"container": {"type": "MESOS", "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}]}}
+    c.accepted("PUT", "/v2/apps", [{"id": "/p/old", **idle}, {"id": "/p/sub/old", **idle}, {"id": "/p/db", **idle, **disk}, {"id": "/px", **idle}])
+    c.wait_quiet()
+    r.write("root.json", json.dumps({"id": "/", "apps": [{"id": "/p/web", **idle}]}))
+    r.run("apply -f root.json --prune", 1, "name no group")
+    r.run("diff -f root.json --prune --group /", 7, "delete /px")
+    r.write("p.json", json.dumps({"id": "/p", "apps": [{"id": "web", **idle}]}))
+    r.run("apply -f p.json", 0, "/p/old is not in the files. It stays", "/p/sub/old is not in the files.")
+    r.run("diff -f p.json", 0)
+    r.run("apply -f p.json --prune", 0, "delete /p/old", "only 'muster app delete p/db' deletes it")
+    check(sorted(versions(c, "/p")) == ["/p/db", "/p/web", "/px"], "the volume and other groups stay", versions(c, "/p"))
+
+
+def a_running_deployment_is_followed_or_in_the_way(c):
+    r = Repository(c, "running")
+    gate = c.dir / "gate"
+    check_ = f"healthChecks: [{{protocol: COMMAND, command: {{value: test -e {gate}}}, intervalSeconds: 2, timeoutSeconds: 1}}]"
+    r.write("a.yaml", f"{{id: /r/a, cmd: exec sleep 1000, {SMALL}, {check_}}}")
+    r.write("b.yaml", f"{{id: /r/a, cmd: exec sleep 1001, {SMALL}, {check_}}}")
+    r.run("apply -f a.yaml --detach", 0, "has begun")
+    r.run("apply -f a.yaml --timeout=100ms", 6, "being deployed already")
+    r.run("diff -f b.yaml", 7, "is in the way")
+    r.run("apply -f b.yaml", 5, "--force")
+    first = r.start("apply", "-f", "a.yaml")
+    check("already" in first.stdout.readline(), "the command follows the deployment")
+    second = r.start("apply", "-f", "b.yaml", "--force")
+    wait(lambda: c.app("r/a")["cmd"].endswith("1001"), "the second change is stored")
+    gate.touch()
+    r.finish(second, 0)
+    first.communicate()
+
+
+def files_are_applied():
+    with Cluster(docker="") as c:
+        for part in (only_what_differs_is_changed, all_errors_have_a_place, prune_deletes_only_in_named_groups_and_no_volumes,
+                     a_running_deployment_is_followed_or_in_the_way):
+            part(c)
+
+
+if __name__ == "__main__":
+    cluster.main(files_are_applied)
