@@ -45,7 +45,8 @@ static void check_words(const char *const *words, enum cli_kind kind, const char
 static void command_names_are_completed(void **state)
 {
     (void)state;
-    check_words((const char *const[]){"muster", "a", NULL}, CLI_NOTHING, "app agent ");
+    check_words((const char *const[]){"muster", "a", NULL}, CLI_NOTHING,
+                "apply app agent ");
     check_words((const char *const[]){"muster", "app", "s", NULL}, CLI_NOTHING,
                 "show set scale ");
     check_words((const char *const[]){"muster", "nothing", "", NULL}, CLI_NOTHING, "");
@@ -88,7 +89,7 @@ static void options_may_come_before_the_command(void **state)
         enum cli_kind kind;
         const char *wanted;
     } cases[] = {
-        {{"muster", "--url=http://m1:80", "ap"}, CLI_NOTHING, "app "},
+        {{"muster", "--url=http://m1:80", "ap"}, CLI_NOTHING, "apply app "},
         {{"muster", "--url=m1", "--json", "app", "sh"}, CLI_NOTHING, "show "},
         {{"muster", "--url", "m1", "app", "show", ""}, CLI_APP, ""},
         {{"muster", "--url", "m"}, CLI_NOTHING, ""},

@@ -105,7 +105,8 @@ static int host_serve(const struct mu_host *h,
                       struct mu_error *err)
 {
     if (strcmp(route->listener, "master") == 0) {
-        assert_int_equal(strncmp(route->pattern, "/v", 2), 0);
+        assert_true(strncmp(route->pattern, "/v", 2) == 0 ||
+                    strcmp(route->pattern, "/muster/apply") == 0);
         return 0;
     }
     assert_string_equal(route->listener, "marathon");

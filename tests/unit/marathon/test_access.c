@@ -94,6 +94,7 @@ static const struct {
     {"/v2/info", {"/v2/info"}},
     {"/v2/leader", {"/v2/leader"}},
     {"/v2/plugins", {"/v2/plugins"}},
+    {"/muster/apply", {"/muster/apply"}},
     {"/ping", {"/ping"}},
     {"/config", {"/config"}},
     {"/metrics", {"/metrics"}},
@@ -454,6 +455,47 @@ static void a_stream_has_only_events_about_visible_apps(void **state)
     fake_close(c.f);
 }
 
+/* What Ann sends stays inside her rights, and so does what `prune` deletes. */
+static void apply_has_the_rights_of_other_changes(void **state)
+{
+    (void)state;
+    struct cluster c;
+    open_cluster(&c);
+    c.f->principal = "ann";
+    struct mu_http_exchange *x = fake_ask(
+        c.f, "POST", "/muster/apply?dryRun=true",
+        "{\"definitions\":[{\"id\":\"/team-a/db\",\"cmd\":\"a\",\"user\":\"dba\"},"
+        "{\"id\":\"/team-a/ok\",\"cmd\":\"a\"},{\"id\":\"/team-b/web\",\"cmd\":\"a\"}]}");
+    assert_int_equal(x->status, 403);
+    assert_non_null(strstr(mu_buf_str(&x->body), "/definitions(0)"));
+    assert_null(strstr(mu_buf_str(&x->body), "/definitions(1)"));
+    assert_non_null(strstr(mu_buf_str(&x->body), "/definitions(2)"));
+    assert_null(c.f->commands);
+
+    x = fake_ask(c.f, "POST", "/muster/apply?prune=true&group=/",
+                 "{\"definitions\":[{\"id\":\"/team-a/web\",\"cmd\":\"a\"}]}");
+    /* No other change comes between the dry run and the change. */
+    struct mu_http_exchange *later =
+        fake_ask(c.f, "POST", "/v2/apps/team-a/web/restart", NULL);
+    assert_true(fake_command(c.f)->dry_run);
+    fake_steps(c.f);
+    const struct fake_command *change = fake_command(c.f);
+    assert_false(change->dry_run || change->force);
+    assert_int_equal(change->ids.count, 1);
+    assert_string_equal(change->ids.v[0], "/team-a/pod");
+    fake_fail(c.f, MU_E_CONFLICT, "Somebody has changed it.", NULL);
+    fake_expect_answer(x, 409, "{\"message\":\"Somebody has changed it.\"}");
+    fake_succeed(c.f);
+    assert_int_equal(later->status, 200);
+
+    x = fake_ask(c.f, "POST", "/muster/apply?prune=true&group=/",
+                 "{\"definitions\":[{\"id\":\"/team-a/web\",\"cmd\":\"a\"}]}");
+    fake_hang_up(x);
+    fake_steps(c.f);
+    assert_null(c.f->commands);
+    fake_close(c.f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -468,6 +510,7 @@ int main(void)
         cmocka_unit_test(a_change_of_a_group_leaves_hidden_apps_alone),
         cmocka_unit_test(a_group_with_a_hidden_subgroup_cannot_be_deleted),
         cmocka_unit_test(a_stream_has_only_events_about_visible_apps),
+        cmocka_unit_test(apply_has_the_rights_of_other_changes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,15 @@
 /* Functions that need neither host nor core: label selectors, query parameters, the
- * Accept header, text lists, and statistics of tasks. */
+ * Accept header, text lists, statistics of tasks, and the texts of a diff. */
 #include "kit.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <muster/json_writer.h>
 
+#include "apply/hiding.h"
+#include "apply/lines.h"
 #include "common/hops.h"
 #include "endpoints/selector.h"
 #include "requests/arguments.h"
@@ -257,6 +260,76 @@ static void statistics_split_tasks_by_configuration(void **state)
     mrt_task_stats_release(&s);
 }
 
+static void passwords_are_hidden_in_texts(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text, *shown; /* shown NULL: the same */
+    } cases[] = {
+        {"", NULL},
+        {"postgres://u:p@db/x", "postgres://(hidden)@db/x"},
+        {"redis://:a/b@c@db:1 x@y", "redis://(hidden)@db:1 x@y"},
+        {"https://ghp_1@git/x", "https://(hidden)@git/x"},
+        {"https://registry/@scope/x", NULL},
+        {"http://h/x?a=1&token=2", "http://h/x?a=1&token=(hidden)"},
+        {"run --api-key abc --port 1", "run --api-key (hidden) --port 1"},
+        {"env DB_PASS='a b' run", "env DB_PASS='(hidden)' run"},
+        {"db.password=a b", "db.password=(hidden)"},
+        {"run --requirepass \"$PASSWORD\"", NULL},
+        {"secret: $2a$10$abc", "secret: (hidden)"},
+        {"port 1\nrequirepass a b\n", "port 1\nrequirepass (hidden)\n"},
+        {"{\"clientSecret\": \"a\\\"b\", \"n\": 1}",
+         "{\"clientSecret\": \"(hidden)\", \"n\": 1}"},
+        {"-H Authorization: Bearer x", "-H Authorization: (hidden)"},
+        {"<password>a b</password>", "<password>(hidden)"},
+        {"a\n-----BEGIN EC PRIVATE KEY-----\nx\n-----END EC PRIVATE KEY-----\nb",
+         "a\n(hidden)\n(hidden)\n(hidden)\nb"},
+        {"AUTHOR=x KEYBOARD=y the password is", NULL},
+        {"password=", NULL},
+        {"password='", NULL},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        char *shown = mrt_text_hidden(cases[i].text);
+        assert_string_equal(shown,
+                            cases[i].shown != NULL ? cases[i].shown : cases[i].text);
+        free(shown);
+    }
+}
+
+static void texts_are_compared_line_by_line(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *before, *after;
+        size_t budget;
+        const char *lines;
+    } cases[] = {
+        {"", "", 99, ""},
+        {"", "a\n", 99, "@@ -1 +1 @@|+a|"},
+        {"a\n", "", 99, "@@ -1 +1 @@|-a|"},
+        {"a\n", "a\na\n", 99, "@@ -1 +1 @@| a|+a|"},
+        {"a\n", "a", 99, "@@ -1 +1 @@|-a|+a|\\ no line break at the end|"},
+        {"a\nb\nc\nd\ne\n", "b\nc\nd\nf\n", 99,
+         "@@ -1 +1 @@|-a| b|@@ -4 +3 @@| d|-e|+f|"},
+        {"a\nb\n", "b\nc\n", 8, "@@ -1 +1 @@|-a|-b|+b|+c|"},
+        {"token: 1\n", "token: 2\n", 99,
+         "@@ -1 +1 @@|-token: (hidden)|+token: (hidden)|"},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct mu_strings lines = {0};
+        struct mu_buf all;
+        size_t budget = cases[i].budget;
+        mu_buf_init(&all, 1000);
+        mrt_lines_compare(cases[i].before, cases[i].after, &budget, &lines);
+        for (size_t k = 0; k < lines.count; k++) {
+            (void)mu_buf_printf(&all, "%s|", lines.v[k]);
+        }
+        assert_string_equal(mu_buf_str(&all), cases[i].lines);
+        mu_buf_release(&all);
+        mu_strings_release(&lines);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -268,6 +341,8 @@ int main(void)
         cmocka_unit_test(the_port_is_removed_from_a_peer_address),
         cmocka_unit_test(only_running_tasks_are_endpoints),
         cmocka_unit_test(statistics_split_tasks_by_configuration),
+        cmocka_unit_test(passwords_are_hidden_in_texts),
+        cmocka_unit_test(texts_are_compared_line_by_line),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

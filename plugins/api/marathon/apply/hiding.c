@@ -67,7 +67,7 @@ find_value(const char *s, bool is_option, bool is_first, const char **out_value)
     if (marks == 0 && (blanks == 0 || !(is_option || is_first))) {
         return 0;
     }
-    bool takes_line = *s == ':' || (!is_option && (blanks > 0 || is_first));
+    bool takes_line = *s == ':' || *s == '>' || (!is_option && (blanks > 0 || is_first));
     s += marks;
     s += strspn(s, BLANKS);
     const char quote = *s == '"' ? '"' : *s == '\'' ? '\'' : '\0';
