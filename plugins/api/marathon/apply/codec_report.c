@@ -206,9 +206,8 @@ static void write_state(void *arg, const void *row)
     mrt_time_write(w, "version", a->app->version_ms);
     if (a->deployment_count > 0) {
         mu_jw_kv_string(w, "deployment", a->deployments[0]);
-    } else if (a->release == MU_RELEASE_FAILED || a->release == MU_RELEASE_CANCELLED) {
-        mu_jw_kv_string(w, "release",
-                        a->release == MU_RELEASE_FAILED ? "failed" : "cancelled");
+    } else if (a->release == MU_RELEASE_FAILED) {
+        mu_jw_kv_string(w, "release", "failed");
     }
 }
 
