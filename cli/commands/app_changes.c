@@ -580,16 +580,19 @@ deploy_old(struct cli_session *s, const char *id, json_t *old, json_t *instances
 {
     struct cli_reply r;
     int status;
+    /* A definition does not say which values of stored secrets it had. */
+    mu_auto_free char *version = cli_encode(cli_text(old, "version"));
+    mu_auto_free char *query = mu_xasprintf("force=true&secretsOf=%s", version);
     strip(old);
     if (is_pod(old)) {
         (void)json_object_set(json_object_get(old, "scaling"), "instances", instances);
-        status = send_pod(s, "PUT", id, "", "force=true", old, &r);
+        status = send_pod(s, "PUT", id, "", query, old, &r);
     } else {
         mu_auto_free char *encoded = cli_encode_app(id);
         /* Replace the whole definition. Otherwise members that the old version does not
          * have would stay. */
         mu_auto_free char *path =
-            mu_xasprintf("/v2/apps%s?partialUpdate=false&force=true&" CLI_WHOLE, encoded);
+            mu_xasprintf("/v2/apps%s?partialUpdate=false&%s&" CLI_WHOLE, encoded, query);
         (void)json_object_set(old, "instances", instances);
         status = cli_ask(s, "PUT", path, old, &r);
     }

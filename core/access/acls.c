@@ -35,6 +35,7 @@ const struct acl_action acl_actions[] = {
     {"change_cluster", "cluster", ACL_NO_NAMES},
     {"register_masters", "masters", ACL_NO_NAMES},
     {"use_secrets", "secrets", ACL_PATHS},
+    {"set_secrets", "secrets", ACL_PATHS},
     {"claim_hosts", "hosts", ACL_HOSTS},
     {"claim_ports", "ports", ACL_PORTS},
     {"register_frameworks", "roles", ACL_PATHS},

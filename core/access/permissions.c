@@ -202,7 +202,8 @@ static char *path_of_secret(const char *source)
 
 /* Files from before use_secrets have no rules for it, and their apps must keep working.
  * So if no rule matches, the secret "shop/db" belongs to the people who may change an app
- * "/shop/db", and an app keeps the secrets that it has. */
+ * "/shop/db", and an app keeps the secrets that it has. To set it without a rule, these
+ * people also need the right to use it. */
 static bool may_have_secret(const struct permissions *p,
                             const char *principal,
                             enum mu_action action,
@@ -216,13 +217,16 @@ static bool may_have_secret(const struct permissions *p,
     }
     return action == MU_ACTION_KEEP_SECRETS ||
            acls_has_match(p->acls, number, principal, name) ||
-           (permissions_may(p, principal, MU_ACTION_VIEW_APPS, path) &&
+           ((action != MU_ACTION_SET_SECRETS ||
+             may_have_secret(p, principal, MU_ACTION_USE_SECRETS, source)) &&
+            permissions_may(p, principal, MU_ACTION_VIEW_APPS, path) &&
             permissions_may(p, principal, MU_ACTION_CHANGE_APPS, path));
 }
 
 static bool is_about_secrets(enum mu_action action)
 {
-    return action == MU_ACTION_USE_SECRETS || action == MU_ACTION_KEEP_SECRETS;
+    return action == MU_ACTION_USE_SECRETS || action == MU_ACTION_KEEP_SECRETS ||
+           action == MU_ACTION_SET_SECRETS;
 }
 
 bool permissions_may(const struct permissions *p,

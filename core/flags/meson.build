@@ -16,9 +16,9 @@ built_plugins = configuration_data()
 foreach macro, wanted : {
     'CONTAINERIZERS': ['containerizer', ['docker', 'mesos']],
     'FRAMEWORKS': ['framework', ['apps']],
-    'MASTER_APIS': ['api', ['mesos', 'marathon', 'muster', 'ui', 'mesos_v0', 'services']],
-    'BARE_MASTER_APIS': ['api', ['mesos', 'muster', 'ui', 'mesos_v0', 'services']],
-    'AGENT_APIS': ['api', ['mesos', 'muster', 'mesos_v0', 'traffic']],
+    'MASTER_APIS': ['api', ['mesos', 'marathon', 'muster', 'ui', 'mesos_v0', 'services', 'secrets']],
+    'BARE_MASTER_APIS': ['api', ['mesos', 'muster', 'ui', 'mesos_v0', 'services', 'secrets']],
+    'AGENT_APIS': ['api', ['mesos', 'muster', 'mesos_v0', 'traffic', 'secrets']],
     'SCHEDULER_APIS': ['api', ['marathon', 'muster', 'ui']],
     'BARE_SCHEDULER_APIS': ['api', ['muster', 'ui']],
 }

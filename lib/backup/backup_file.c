@@ -277,7 +277,7 @@ bool backup_is_setting(const char *store, const char *key)
         return key[0] != BACKUP_OWN_KEY && !begins_with(key, "agents/");
     }
     return begins_with(key, "apps/") || begins_with(key, "groups/") ||
-           begins_with(key, "callbacks/");
+           begins_with(key, "callbacks/") || begins_with(key, "secrets/");
 }
 
 struct backup_counts backup_file_count(const struct backup_file *file)

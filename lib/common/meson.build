@@ -16,3 +16,7 @@ dep_http_wire = declare_dependency(link_with: plug_http_wire, dependencies: dep_
 # Runs programs on the event loop. The agent links it too.
 plug_program_run = static_library('plug_program_run', 'os/program_run.c', kwargs: lib_kwargs, dependencies: dep_uv)
 dep_program_run = declare_dependency(link_with: plug_program_run, dependencies: [dep_common, dep_uv])
+
+# libmuster.so does not export the map, so a plugin on the stable ABI links a private copy.
+plug_map = static_library('plug_map', container_sources, kwargs: lib_kwargs)
+dep_map = declare_dependency(link_with: [plug_map, mu_plain])

@@ -176,6 +176,7 @@ static const char *const metric_helps[][2] = {
     {"marathon.tasks.*", "Tasks of apps to which this has happened."},
     {"marathon.standby.kept.*", "Requests that wait for a leader."},
     {"marathon.standby.passed-on.*", "Requests that were passed on to the leader."},
+    {"secrets/masters_without_key", "Masters that lack the key of the stored secrets."},
     {"services/services", "Services in the leader's table; 0 while no host needs it."},
     {"services/instances", "Tasks in the leader's table; 0 while no host needs it."},
     {"services/hosts/connected", "Hosts that follow the table of services."},

@@ -681,7 +681,8 @@ static mu_row_cb decider_of(const struct plug_viewer *v, uint32_t type, bool *ou
     case MU_Q_REGISTRY:
         *out_is_open = true;
         return NULL;
-    /* This view is only for people who may see everything. */
+    /* These views are only for people who may see everything. */
+    case MU_Q_SECRETS:
     case MU_Q_USAGE:
         break;
     }

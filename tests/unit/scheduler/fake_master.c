@@ -264,7 +264,7 @@ void fake_offers(struct world *w)
             continue;
         }
         struct mu_offer o = {.agent_id = a->id,
-                             .abilities = a->is_old ? 0 : MU_ABILITIES};
+                             .abilities = a->is_old ? 0 : MU_ABILITIES | MU_GETS_SECRETS};
         free_of(w, i, &o.resources);
         if (a->refused_until_ms <= w->now.mono_ms ||
             !mu_resources_contains(&a->offered, &o.resources)) {

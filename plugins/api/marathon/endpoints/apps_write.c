@@ -11,6 +11,7 @@
 
 #include "common/alloc.h"
 #include "common/json_members.h"
+#include "common/secret_names.h"
 #include "definitions/codec_app.h"
 #include "definitions/codec_request.h"
 #include "definitions/json/problems.h"
@@ -155,7 +156,12 @@ static struct mu_app *roll_back(const struct update *u, const char *version)
     } else if (rc < 0) {
         mrt_call_not_ready(u->c, rc);
     }
-    return old;
+    struct mu_app *app = old != NULL ? mu_app_clone(old) : NULL;
+    if (app != NULL) {
+        plug_wish_pins_of(app, version_ms);
+    }
+    mu_app_unref(old);
+    return app;
 }
 
 /* Clients that read an app, change it and send it back include its `version`. That is
@@ -230,6 +236,7 @@ static void update_one(struct mrt_call *c, bool may_create)
     if (b != NULL) {
         const struct update u = {c, b, MRT_WHOLE, c->rq.id, stored, &problems};
         struct mu_app *app = make_update(&u);
+        mrt_read_secrets_of(&c->rq, app, &problems);
         if (app != NULL && mrt_problems_any(&problems)) {
             mrt_call_problems(c, &problems);
         } else if (app != NULL) {

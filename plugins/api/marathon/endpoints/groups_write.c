@@ -12,6 +12,7 @@
 #include <muster/json_writer.h>
 
 #include "common/alloc.h"
+#include "common/secret_names.h"
 #include "definitions/app_id.h"
 #include "definitions/codec_group.h"
 #include "definitions/codec_request.h"
@@ -281,6 +282,12 @@ static bool roll_back(struct mrt_call *c,
                         version);
     } else if (rc < 0) {
         mrt_call_not_ready(c, rc);
+    }
+    for (size_t i = 0; rc >= 0 && i < ch->put.count; i++) {
+        struct mu_app *app = mu_app_clone(ch->put.v[i]);
+        plug_wish_pins_of(app, app->version_ms);
+        mu_app_unref(ch->put.v[i]);
+        ch->put.v[i] = app;
     }
     /* ch->put has some of the apps of `below`, in the same order. */
     for (size_t i = 0, kept = 0; rc >= 0 && i < below->count; i++) {

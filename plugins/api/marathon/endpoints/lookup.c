@@ -7,6 +7,7 @@
 #include <muster/time.h>
 
 #include "common/alloc.h"
+#include "common/secret_names.h"
 #include "definitions/app_id.h"
 #include "requests/answer.h"
 #include "requests/arguments.h"
@@ -248,6 +249,23 @@ bool mrt_call_require_app(struct mrt_call *c)
 void mrt_answer_missing(const struct mrt_request *rq, const char *what)
 {
     mrt_answer_message(rq->m, rq->x, 404, "%s '%s' does not exist", what, rq->id);
+}
+
+void mrt_read_secrets_of(const struct mrt_request *rq,
+                         struct mu_app *app,
+                         struct mrt_problems *problems)
+{
+    char text[64];
+    int64_t version_ms = 0;
+    int len = mu_http_query_get(rq->http->query, "secretsOf", 0, text, sizeof(text));
+    if (app == NULL || len == MU_E_NOT_FOUND) {
+        return;
+    }
+    if (len < 0 || mu_time_parse(text, &version_ms, NULL) < 0) {
+        mrt_problem_add(problems, MRT_MODEL, "/",
+                        "secretsOf must be the timestamp of a version");
+    }
+    plug_wish_pins_of(app, version_ms);
 }
 
 bool mrt_read_version(const struct mrt_request *rq, const char *text, int64_t *out_ms)

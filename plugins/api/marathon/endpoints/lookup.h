@@ -61,6 +61,12 @@ void mrt_answer_missing(const struct mrt_request *rq, const char *what);
 /* Parse the timestamp of a version. If text is not a valid timestamp, answer the request
  * with 422 and return false. */
 bool mrt_read_version(const struct mrt_request *rq, const char *text, int64_t *out_ms);
+struct mrt_problems;
+/* With ?secretsOf=VERSION, let `app` have the values of stored secrets that this version
+ * had. `muster app rollback` sends that with an old definition. app may be NULL. */
+void mrt_read_secrets_of(const struct mrt_request *rq,
+                         struct mu_app *app,
+                         struct mrt_problems *problems);
 /* Return true if the app in the URL exists. Otherwise the call has been answered and
  * ended. */
 bool mrt_call_require_app(struct mrt_call *c);

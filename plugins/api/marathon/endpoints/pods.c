@@ -83,6 +83,7 @@ put_pod(struct mrt_call *c, const struct mrt_body *b, const struct mu_app *store
                                           .stored = mrt_stored_of(&c->rq),
                                           .scheduler_role = c->rq.m->role};
     struct mu_app *pod = mrt_request_pod(b, &source, &problems);
+    mrt_read_secrets_of(&c->rq, pod, &problems);
     if (stored != NULL) {
         /* Keep the stored dependencies. They come from the groups around the pod, and a
          * pod's own definition has no member for them. */

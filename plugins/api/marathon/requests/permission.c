@@ -360,6 +360,8 @@ static int check_objects(const struct plug_viewer *v,
         return 0;
     case MU_CMD_VOLUME_RESTORE: /* Marathon's API has no such requests */
     case MU_CMD_ORPHANS_DELETE:
+    case MU_CMD_SECRET_SET:
+    case MU_CMD_SECRET_DELETE:
         break;
     }
     (void)mu_buf_puts(out_text, "You may not do this.");

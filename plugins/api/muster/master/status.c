@@ -168,7 +168,8 @@ static void on_member(void *arg, const void *row)
     mu_buf_release(&text);
 }
 
-/* The process counts the files of credentials and rules that it could not read again. */
+/* The process counts the files of credentials and rules that it could not read again. The
+ * plugin `secrets` counts the masters that lack its key. */
 static void on_metric(void *arg, const char *name, double value)
 {
     char text[200];
@@ -177,6 +178,12 @@ static void on_metric(void *arg, const char *name, double value)
                        "the leader cannot use %.0f changed %s of passwords or rules, and "
                        "keeps the old settings: its log says why",
                        value, value > 1 ? "files" : "file");
+        problem(arg, "", text);
+    } else if (value > 0 && strcmp(name, "secrets/masters_without_key") == 0) {
+        (void)snprintf(text, sizeof(text),
+                       "%.0f %s the key of the stored secrets: 'muster secret list' says "
+                       "which",
+                       value, value > 1 ? "masters lack" : "master lacks");
         problem(arg, "", text);
     }
 }

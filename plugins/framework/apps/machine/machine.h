@@ -27,6 +27,7 @@
 #include "machine/orphans/orphans.h"
 #include "machine/roles.h"
 #include "machine/scheduler.h"
+#include "machine/secrets/values.h"
 #include "machine/states.h"
 #include "machine/store/commits.h"
 #include "machine/tasks/reconcile.h"
@@ -100,6 +101,7 @@ struct scheduler {
 
     struct homes homes;     /* reserved resources and volumes: homes/homes.h */
     struct orphans orphans; /* tasks and homes without a record: orphans/orphans.h */
+    struct sched_secrets secrets;
 
     struct commands commands;
     struct mu_omap groups, callbacks; /* name -> struct sched_mark: commands/marks.h */

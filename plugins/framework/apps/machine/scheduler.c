@@ -36,6 +36,7 @@
 #include "machine/orphans/reports.h"
 #include "machine/orphans/wait.h"
 #include "machine/roles.h"
+#include "machine/secrets/values.h"
 #include "machine/states.h"
 #include "machine/store/answers.h"
 #include "machine/store/commits.h"
@@ -100,6 +101,7 @@ static void scheduler_clear(struct scheduler *s)
     homes_clear(s);
     orphans_clear(s);
     marks_clear(s);
+    secrets_clear(s);
     roles_clear(s);
     leaving_clear(s);
     /* A timer of the old state must not fire while the records are being loaded. */
@@ -307,6 +309,7 @@ static void run_timer(struct scheduler *s, struct sched_timer *t)
         /* Surplus tasks may be killed from this moment on, so check every app. As in
          * Marathon, the scheduler repeats this check at regular intervals. */
         s->may_kill_surplus = true;
+        s->secrets.may_sweep = true;
         mu_omap_foreach (e, &s->apps) {
             app_mark_dirty(s, e->value);
         }

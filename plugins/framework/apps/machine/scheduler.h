@@ -71,7 +71,7 @@ struct scheduler_config {
 /* The records in the registry. Keys: "framework", "apps/<id>" (current),
  * "versions/<id>/<version ms, 20 digits>", "deployments/<id>", "tasks/<task id>",
  * "failures/<app id>", "delays/<app id>", "groups/<id>", "callbacks/<hash of the URL>",
- * "homes/<id>", "ended/<id of a task or home>", "orphans".
+ * "homes/<id>", "ended/<id of a task or home>", "orphans", "secrets/<version ms>".
  * Ids keep their '/' in keys. The driver encodes the records with
  * plugins/framework/apps/records/scheduler_json.c. */
 enum scheduler_record_kind {
@@ -84,6 +84,7 @@ enum scheduler_record_kind {
     SCHED_REC_DELAY,         /* delay */
     SCHED_REC_MARK,          /* mark */
     SCHED_REC_HOME,          /* home */
+    SCHED_REC_SECRET,        /* secret */
 };
 /* The state of one container of an instance of a pod. */
 struct scheduler_container {
@@ -179,6 +180,11 @@ struct scheduler_home_record {
     bool keeps_data;  /* with is_given_up: the agent keeps the data for a while */
     struct mu_pairs restore, restore_roots; /* as in struct sched_home */
 };
+/* One value of a stored secret: see secrets/values.h. */
+struct scheduler_secret_record {
+    char *name, *sealed;
+    int64_t version_ms;
+};
 /* What the record of a version says beside the definition: see apps/releases.h. Zeroed if
  * an older master has written the record. */
 struct scheduler_version_note {
@@ -200,6 +206,7 @@ struct scheduler_record {
     struct scheduler_delay_record *delay;           /* owned */
     struct scheduler_mark_record *mark;             /* owned */
     struct scheduler_home_record *home;             /* owned */
+    struct scheduler_secret_record *secret;         /* owned */
 };
 void scheduler_record_release(struct scheduler_record *r);
 

@@ -26,6 +26,7 @@
 #include "machine/moves/plan.h"
 #include "machine/orphans/adopt.h"
 #include "machine/rows.h"
+#include "machine/secrets/values.h"
 #include "machine/states.h"
 #include "machine/store/commits.h"
 #include "machine/tasks/containers.h"
@@ -633,6 +634,8 @@ int scheduler_query(const struct scheduler *s,
         return query_tasks(s, key, &tasks);
     case MU_Q_HOMES:
         return query_homes(s, key, cb, arg);
+    case MU_Q_SECRETS:
+        return secrets_query(s, key, cb, arg);
     case MU_Q_ORPHANS:
         return orphans_query(s, key, cb, arg);
     case MU_Q_DEPLOYMENTS:

@@ -64,6 +64,9 @@ void scheduler_record_key(const struct scheduler_record *rec, struct mu_buf *out
     case SCHED_REC_HOME:
         mu_buf_printf(out, "homes/%s", rec->home->id.s);
         return;
+    case SCHED_REC_SECRET:
+        mu_buf_printf(out, "secrets/%020" PRId64, rec->secret->version_ms);
+        return;
     }
     MU_NEVER("scheduler record of an unknown kind");
 }
@@ -432,6 +435,28 @@ static struct scheduler_home_record *home_decode(struct mu_jr *r, const struct m
     return h;
 }
 
+static void secret_encode(struct mu_jw *w, const struct scheduler_secret_record *secret)
+{
+    mu_jw_object_begin(w);
+    mu_jw_kv_string(w, "name", secret->name);
+    mu_jw_kv_int(w, "version", secret->version_ms);
+    mu_jw_opt_text(w, "sealed", secret->sealed);
+    mu_jw_object_end(w);
+}
+
+static struct scheduler_secret_record *secret_decode(struct mu_jr *r,
+                                                     const struct mu_jv *o)
+{
+    struct scheduler_secret_record *secret = mu_xcalloc(1, sizeof(*secret));
+    secret->name = mu_jr_strdup(r, o, "name");
+    secret->version_ms = (int64_t)mu_jr_uint(r, o, "version", INT64_MAX - 1);
+    secret->sealed = mu_jr_strdup(r, o, "sealed");
+    if (secret->name == NULL || secret->sealed == NULL) {
+        mu_jr_fail(r, "name", "a secret needs a name and a sealed value");
+    }
+    return secret;
+}
+
 static void version_encode(struct mu_jw *w, const struct scheduler_record *rec)
 {
     mu_jw_object_begin(w);
@@ -495,6 +520,9 @@ void scheduler_record_encode(struct mu_buf *out, const struct scheduler_record *
     case SCHED_REC_HOME:
         home_encode(w, rec->home);
         return;
+    case SCHED_REC_SECRET:
+        secret_encode(w, rec->secret);
+        return;
     }
     MU_NEVER("scheduler record of an unknown kind");
 }
@@ -515,6 +543,7 @@ static uint32_t kind_of_key(const char *key)
         {"delays/", SCHED_REC_DELAY},       {"groups/", SCHED_REC_MARK},
         {"callbacks/", SCHED_REC_MARK},     {"homes/", SCHED_REC_HOME},
         {"ended/", SCHED_REC_MARK},         {"orphans", SCHED_REC_MARK},
+        {"secrets/", SCHED_REC_SECRET},
     };
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
         if (strncmp(key, kinds[i].prefix, strlen(kinds[i].prefix)) == 0) {
@@ -569,6 +598,9 @@ int scheduler_record_decode(const char *key,
         break;
     case SCHED_REC_HOME:
         rec.home = home_decode(r, o);
+        break;
+    case SCHED_REC_SECRET:
+        rec.secret = secret_decode(r, o);
         break;
     }
     if (r->status < 0) {

@@ -16,6 +16,7 @@
 #include "machine/homes/settle.h"
 #include "machine/launch/queue.h"
 #include "machine/machine.h"
+#include "machine/secrets/setting.h"
 #include "machine/states.h"
 #include "machine/tasks/kills.h"
 #include "machine/tasks/tasks.h"
@@ -156,6 +157,7 @@ void proposal_apply(struct scheduler *s, struct proposal *p)
     }
     version_notes_apply(s, p);
     marks_apply(s, p);
+    secrets_apply(s, p);
     struct sched_app *reset =
         p->command->type == MU_CMD_QUEUE_RESET ? app_get(s, p->command->ids.v[0]) : NULL;
     if (reset != NULL) {

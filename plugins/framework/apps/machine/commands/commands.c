@@ -24,6 +24,7 @@
 #include "machine/homes/homes.h"
 #include "machine/machine.h"
 #include "machine/orphans/delete.h"
+#include "machine/secrets/setting.h"
 #include "machine/states.h"
 #include "machine/store/commits.h"
 #include "machine/store/records.h"
@@ -136,6 +137,7 @@ static void proposal_record(const struct scheduler *s,
         restore_record(s, p, out);
     }
     marks_record(p, out);
+    secrets_record_proposal(p, out);
 }
 
 /* ---- the queue ---- */
@@ -375,6 +377,11 @@ static void run_change(struct scheduler *s, struct queued_command *c)
 
 void commands_run(struct scheduler *s)
 {
+    if (secrets_need_sweep(s)) {
+        const struct mu_command_request sweep = {.struct_size = sizeof(sweep),
+                                                 .type = MU_CMD_SECRET_DELETE};
+        commands_add(s, SCHED_NO_TOKEN, &sweep);
+    }
     while (!s->commands.in_flight && !mu_list_empty(&s->commands.waiting)) {
         struct mu_list *first = s->commands.waiting.next;
         struct queued_command *c = mu_list_entry(first, struct queued_command, link);
@@ -403,6 +410,8 @@ void commands_run(struct scheduler *s)
         case MU_CMD_CALLBACK_REMOVE:
         case MU_CMD_APP_VERSIONS_ADD:
         case MU_CMD_VOLUME_RESTORE:
+        case MU_CMD_SECRET_SET:
+        case MU_CMD_SECRET_DELETE:
             run_change(s, c);
             break;
         default:

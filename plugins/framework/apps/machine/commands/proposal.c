@@ -43,6 +43,7 @@ void proposal_free(struct proposal *p)
     MU_VEC_RELEASE(&p->kills);
     mu_strings_release(&p->given_up);
     scheduler_record_release(&p->restored);
+    record_list_release(&p->secrets);
     app_versions_release(&p->results);
     app_versions_release(&p->pruned);
     app_versions_release(&p->older);

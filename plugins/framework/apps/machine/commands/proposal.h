@@ -8,6 +8,7 @@
 #include "base/omap.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/deployments.h"
+#include "machine/store/records.h"
 
 struct queued_command {  /* a copy of the request */
     struct mu_list link; /* in commands.waiting */
@@ -77,6 +78,7 @@ struct proposal {
     struct mu_strings given_up;       /* keys of the homes whose volumes are removed */
     bool wipes;                       /* the data of these homes is not kept */
     struct scheduler_record restored; /* the new home of a restore; zeroed: none */
+    struct record_list secrets;       /* values that are stored or removed */
     struct {
         struct mark_change *v;
         size_t count, cap;

@@ -26,6 +26,7 @@
 #include "machine/deployments/steps.h"
 #include "machine/homes/homes.h"
 #include "machine/machine.h"
+#include "machine/secrets/setting.h"
 #include "machine/states.h"
 #include "machine/tasks/tasks.h"
 
@@ -104,8 +105,11 @@ static void add_versions(const struct scheduler *s, struct proposal *p, struct o
     size_t room = max > a->versions.count ? max - a->versions.count : 0;
     size_t first = c->apps.count > room ? c->apps.count - room : 0;
     for (size_t i = first; i < c->apps.count && o->status == 0; i++) {
-        MU_VEC_PUSH(&p->older, mu_app_ref(c->apps.v[i]));
-        MU_VEC_PUSH(&p->results, mu_app_ref(c->apps.v[i]));
+        /* The version comes from another cluster, and gets the present values. */
+        struct mu_app *version = mu_app_clone(c->apps.v[i]);
+        o->status = secrets_settle_app(s, a->def, version, o);
+        MU_VEC_PUSH(&p->older, version);
+        MU_VEC_PUSH(&p->results, mu_app_ref(version));
     }
 }
 
@@ -464,7 +468,7 @@ void propose(struct scheduler *s, struct proposal *p, struct outcome *o)
      * older versions and restoring volumes all leave the current definitions as they are.
      */
     p->changes_tree = !kills && !stops && !is_callback && !adds_versions &&
-                      c->type != MU_CMD_VOLUME_RESTORE;
+                      c->type != MU_CMD_VOLUME_RESTORE && c->type != MU_CMD_SECRET_DELETE;
     if (p->changes_tree) {
         /* Create the deployment even if it will have no steps, because the changes take
          * their version from it. */
@@ -503,6 +507,12 @@ void propose(struct scheduler *s, struct proposal *p, struct outcome *o)
         break;
     case MU_CMD_VOLUME_RESTORE:
         restore_propose(s, p, o);
+        break;
+    case MU_CMD_SECRET_SET:
+        secrets_propose_set(s, p, o);
+        break;
+    case MU_CMD_SECRET_DELETE:
+        secrets_propose_delete(s, p, o);
         break;
     case MU_CMD_QUEUE_RESET:
     case MU_CMD_ORPHANS_DELETE:

@@ -19,6 +19,7 @@
 #include "machine/deployments/deployments.h"
 #include "machine/health/on_mesos.h"
 #include "machine/machine.h"
+#include "machine/secrets/setting.h"
 
 /* Set the timestamps of `app`, which replaces `old` at the time `now`. `old` is NULL for
  * a new app. */
@@ -177,6 +178,7 @@ static int put_app(struct scheduler *s,
      * choose its ports would look changed in every request. */
     rc = service_ports_assign(s, app, old, ports, &o->err);
     rc = rc == 0 ? role_settle_app(s, p, old, app, o) : rc;
+    rc = rc == 0 ? secrets_settle_app(s, old, app, o) : rc;
     if (rc == 0 && put_apps_changes_nothing(old, app)) {
         const struct sched_app *a = app_get(s, old->id);
         MU_VEC_PUSH(&p->results, mu_app_ref(old));

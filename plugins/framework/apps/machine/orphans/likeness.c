@@ -307,6 +307,19 @@ static bool same_files(const struct mu_files *a, const struct mu_files *b)
     return same;
 }
 
+/* A secret that is not stored yet is no difference. The task may have a value that was
+ * lost with the registry, and its successor could not start without one. */
+static bool has_wanted_pins(const struct mu_pairs *has, const struct mu_pairs *wanted)
+{
+    for (size_t i = 0; i < wanted->count; i++) {
+        const char *pin = mu_pairs_get(has, wanted->v[i].key);
+        if (pin == NULL || strcmp(pin, wanted->v[i].value) != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* a runs, and b is wanted. The variables hold the amounts of the resources, so these need
  * no comparison. */
 static bool same_task(const struct mu_task_info *a, const struct mu_task_info *b)
@@ -325,7 +338,7 @@ static bool same_task(const struct mu_task_info *a, const struct mu_task_info *b
            mu_checks_equal(&a->checks, &b->checks) &&
            mu_pairs_equal(&a->secret_env, &b->secret_env) &&
            same_files(&a->files, &b->files) &&
-           mu_pairs_equal(&a->secret_versions, &b->secret_versions) &&
+           has_wanted_pins(&a->secret_versions, &b->secret_versions) &&
            a->limits.cpus_milli == b->limits.cpus_milli &&
            a->limits.mem_milli == b->limits.mem_milli &&
            mu_external_volumes_equal(&a->externals, &b->externals);

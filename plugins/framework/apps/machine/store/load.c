@@ -29,6 +29,7 @@
 #include "machine/machine.h"
 #include "machine/orphans/adopt.h"
 #include "machine/orphans/ended.h"
+#include "machine/secrets/values.h"
 #include "machine/states.h"
 #include "machine/store/batch.h"
 #include "machine/store/records.h"
@@ -175,6 +176,9 @@ void load_entry(struct scheduler *s, const struct scheduler_record *r)
         return;
     case SCHED_REC_HOME:
         homes_load(s, r->home);
+        return;
+    case SCHED_REC_SECRET:
+        secrets_take_record(s, r);
         return;
     }
 }

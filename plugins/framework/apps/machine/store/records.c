@@ -281,7 +281,20 @@ void scheduler_record_release(struct scheduler_record *r)
     if (r->home != NULL) {
         home_release(r->home);
     }
+    if (r->secret != NULL) {
+        free(r->secret->name);
+        free(r->secret->sealed);
+        free(r->secret);
+    }
     *r = (struct scheduler_record){0};
+}
+
+void record_list_release(struct record_list *l)
+{
+    for (size_t i = 0; i < l->count; i++) {
+        scheduler_record_release(&l->v[i]);
+    }
+    MU_VEC_RELEASE(l);
 }
 
 static void reply_release(struct scheduler_reply *r)

@@ -14,6 +14,7 @@ struct record_list {
     struct scheduler_record *v;
     size_t count, cap;
 };
+void record_list_release(struct record_list *l);
 void record_app(struct record_list *l, const struct mu_app *app, bool remove);
 void record_version(struct record_list *l, const struct mu_app *app, bool remove);
 void record_task(struct record_list *l, const struct sched_task *t);

@@ -1,0 +1,37 @@
+/* The agent's side: implements <muster/secrets.h> by asking the leader. delivery.h
+ * describes the exchange. No value is kept after the callback. Loop thread only. */
+#ifndef SEC_AGENT_H
+#define SEC_AGENT_H
+
+#include <muster/host.h>
+#include <muster/kind/api.h>
+#include <muster/secrets.h>
+
+#include "base/list.h"
+#include "codec.h"
+
+struct sec_agent {
+    const struct mu_host *host;
+    const struct mu_core *core;
+    struct mu_secret_source source; /* for provide_secrets() */
+    struct mu_list requests;
+    char nonce[SEC_TOKEN_DIGITS + 1], ticket[SEC_TOKEN_DIGITS + 1];
+    size_t call_count; /* running HTTP requests */
+    bool is_stopping;
+    mu_cb stopped_cb;
+    void *stopped_arg;
+};
+
+void sec_agent_init(struct sec_agent *a,
+                    const struct mu_host *host,
+                    const struct mu_core *core);
+/* The handler of SEC_TICKET_PATH. */
+void sec_on_ticket(void *agent,
+                   struct mu_http_exchange *x,
+                   const struct mu_http_request *req);
+/* Stop asking, and call cb later. The requests stay open, because a task must not fail
+ * when its agent stops. */
+void sec_agent_stop(struct sec_agent *a, mu_cb cb, void *arg);
+void sec_agent_release(struct sec_agent *a);
+
+#endif

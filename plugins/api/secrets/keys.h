@@ -1,0 +1,42 @@
+/* Finds out which masters lack the key of the stored secrets, before one of them leads.
+ *
+ * While secrets are stored, the leader asks each standby for the id of its key. The
+ * result goes to the log, to the list of secrets, and to the gauge
+ * "secrets/masters_without_key", which /muster/status reads. Loop thread only. */
+#ifndef SEC_KEYS_H
+#define SEC_KEYS_H
+
+#include <muster/host.h>
+#include <muster/json_writer.h>
+#include <muster/kind/api.h>
+
+#include "base/map.h"
+#include "sealing.h"
+
+/* The plugin sets the first three members, and zeroes the rest. */
+struct sec_keys {
+    const struct mu_host *host;
+    const struct mu_core *core;
+    const char *key_path;
+    struct mu_map masters;    /* "host:port" -> struct known_master */
+    struct sec_key_id wanted; /* of the value that was set last; empty: no secrets */
+    size_t call_count;
+    bool has_gauge;
+    mu_cb stopped_cb; /* NULL until the plugin stops */
+    void *stopped_arg;
+};
+
+/* The id of this master's key. It is empty if there is no key. */
+struct sec_key_id sec_keys_own_id(const struct sec_keys *k);
+/* The handler of SEC_KEY_PATH. Each master answers for itself. */
+void sec_on_key(void *keys,
+                struct mu_http_exchange *x,
+                const struct mu_http_request *req);
+/* Look at the own key, and ask the standbys. Call this every few seconds. */
+void sec_keys_survey(struct sec_keys *k);
+/* Write a sentence for each master that lacks the key, as elements of an array. */
+void sec_keys_write_problems(const struct sec_keys *k, struct mu_jw *w);
+void sec_keys_stop(struct sec_keys *k, mu_cb cb, void *arg);
+void sec_keys_release(struct sec_keys *k);
+
+#endif

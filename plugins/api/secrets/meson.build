@@ -1,0 +1,13 @@
+secrets_api_sources = files(
+    'agent.c',
+    'answers.c',
+    'codec.c',
+    'delivery.c',
+    'keys.c',
+    'plugin.c',
+    'routes.c',
+    'sealing.c',
+)
+# sealing.c loads OpenSSL when it is first needed.
+plugin_list += {'api_secrets': {'sources': secrets_api_sources,
+    'deps': [dep_common, dep_http_wire, dep_jansson, dep_map, dep_ssl.partial_dependency(compile_args: true, includes: true)]}}

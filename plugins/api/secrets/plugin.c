@@ -1,0 +1,200 @@
+/* The api plugin `secrets`: stored secrets on masters and agents. See README.md. */
+#include <muster/plugin.h>
+
+#include "agent.h"
+#include "common/alloc.h"
+#include "delivery.h"
+#include "routes.h"
+
+enum { SECRETS_TICK_MS = 5000 };
+
+struct secrets {
+    const struct mu_host *host;
+    const char *key_path;
+    uint32_t roles;
+    struct sec_keys keys;
+    struct sec_routes routes;
+    struct sec_delivery delivery;
+    struct sec_agent agent;
+    int provide_status;
+    struct mu_timer *timer;
+    unsigned stopping_parts;
+    mu_cb stopped_cb;
+    void *stopped_arg;
+};
+
+static const struct mu_flag secrets_flags[] = {
+    {"key", MU_FLAG_STRING, 0, NULL, "FILE",
+     "For masters: the file with the key that encrypts stored secrets. All masters need "
+     "the same key, and 'muster secret key create' makes one. The file is read at each "
+     "use. By default it is secrets.key in --secure_dir, and 'muster local' makes one "
+     "below --work_dir."},
+    {0},
+};
+
+static int secrets_create(const struct mu_host *host,
+                          const struct mu_flags *values,
+                          void **out_instance,
+                          struct mu_error *err)
+{
+    const char *path = mu_flags_string(values, "key");
+    /* With file://, the flag's value would be the key, and /flags would show it. */
+    if (path != NULL &&
+        strspn(path, "0123456789abcdefABCDEF") >= (size_t)2 * SEC_KEY_BYTES) {
+        return mu_fail(err, MU_E_INVALID,
+                       "--secrets_key takes the path of the key's file, without file://, "
+                       "and not the key");
+    }
+    struct secrets *s = PLUG_NEW(struct secrets);
+    s->host = host;
+    s->key_path = path != NULL && path[0] != '\0' ? path : NULL;
+    *out_instance = s;
+    return 0;
+}
+
+static void secrets_attach(void *instance, uint32_t roles, const struct mu_core *core)
+{
+    struct secrets *s = instance;
+    s->roles = roles;
+    s->keys = (struct sec_keys){.host = s->host, .core = core, .key_path = s->key_path};
+    s->delivery =
+        (struct sec_delivery){.host = s->host, .core = core, .key_path = s->key_path};
+    sec_routes_init(&s->routes, &s->keys);
+    sec_agent_init(&s->agent, s->host, core);
+    if ((roles & MU_ROLE_AGENT) != 0 && core->provide_secrets != NULL) {
+        s->provide_status = core->provide_secrets(core, &s->agent.source);
+    }
+}
+
+static void on_secrets_tick(void *arg)
+{
+    struct secrets *s = arg;
+    s->timer = s->host->timer_start(s->host, SECRETS_TICK_MS, on_secrets_tick, s);
+    sec_keys_survey(&s->keys);
+    sec_delivery_tidy(&s->delivery);
+}
+
+static int serve_secrets(struct secrets *s, struct mu_error *err)
+{
+    enum { BOTH_PORTS = MU_ROLE_MASTER | MU_ROLE_SCHEDULER };
+    static const char one[] = "/muster/secrets/{name...}";
+    const struct {
+        uint32_t role;
+        const char *name;
+    } listeners[] = {{MU_ROLE_MASTER, "master"},
+                     {MU_ROLE_SCHEDULER, "marathon"},
+                     {MU_ROLE_AGENT, "agent"}};
+    const struct {
+        uint32_t roles;
+        enum mu_action action;
+        const char *method, *pattern;
+        mu_http_handler_cb handler;
+        void *arg;
+    } routes[] = {
+        {BOTH_PORTS, MU_ACTION_READ, "GET", "/muster/secrets", sec_on_list, &s->routes},
+        {BOTH_PORTS, MU_ACTION_SET_SECRETS, "PUT", one, sec_on_set, &s->routes},
+        {BOTH_PORTS, MU_ACTION_SET_SECRETS, "DELETE", one, sec_on_delete, &s->routes},
+        {BOTH_PORTS, MU_ACTION_READ, "GET", SEC_KEY_PATH, sec_on_key, &s->keys},
+        {MU_ROLE_MASTER, MU_ACTION_REGISTER_AGENTS, "POST", SEC_ASK_PATH, sec_on_ask,
+         &s->delivery},
+        /* The nonce in the request takes the place of a sign-in. */
+        {MU_ROLE_AGENT, MU_ACTION_OPEN, "POST", SEC_TICKET_PATH, sec_on_ticket,
+         &s->agent},
+    };
+    int rc = 0;
+    for (size_t k = 0; k < PLUG_COUNT_OF(listeners); k++) {
+        for (size_t i = 0; i < PLUG_COUNT_OF(routes) && rc == 0; i++) {
+            const struct mu_http_route route = {.struct_size = sizeof(route),
+                                                .action = routes[i].action,
+                                                .listener = listeners[k].name,
+                                                .method = routes[i].method,
+                                                .pattern = routes[i].pattern,
+                                                .handler = routes[i].handler,
+                                                .arg = routes[i].arg,
+                                                .is_vital =
+                                                    routes[i].roles != BOTH_PORTS};
+            if ((s->roles & routes[i].roles & listeners[k].role) != 0) {
+                rc = s->host->http_serve(s->host, &route, err);
+            }
+        }
+    }
+    return rc;
+}
+
+static int secrets_start(void *instance, struct mu_error *err)
+{
+    struct secrets *s = instance;
+    bool is_master = (s->roles & MU_ROLE_MASTER) != 0;
+    struct mu_error why;
+    if (!is_master && (s->roles & MU_ROLE_AGENT) == 0) {
+        return mu_fail(
+            err, MU_E_UNSUPPORTED,
+            "--api: secrets is a plugin for masters and agents. Remove it here");
+    }
+    if (s->provide_status < 0) {
+        return mu_fail(err, s->provide_status,
+                       "another plugin provides this agent's secrets. Take one of the "
+                       "two out of --api");
+    }
+    /* Neither fault is a reason to stay out of the cluster. An agent may have inherited
+     * the flag from settings that it shares with a master. */
+    if (s->key_path != NULL && !is_master) {
+        s->host->log(s->host, MU_WARN,
+                     "--secrets_key has no effect on an agent. Only masters need the key",
+                     NULL);
+    } else if (s->key_path != NULL && sec_key_check(s->key_path, &why) < 0) {
+        s->host->log(s->host, MU_WARN, "this master has no key for stored secrets",
+                     "reason=%s", why.text);
+    }
+    int rc = serve_secrets(s, err);
+    if (rc == 0 && is_master) {
+        s->timer = s->host->timer_start(s->host, SECRETS_TICK_MS, on_secrets_tick, s);
+    }
+    return rc;
+}
+
+static void on_part_stopped(void *arg)
+{
+    struct secrets *s = arg;
+    if (--s->stopping_parts == 0) {
+        s->stopped_cb(s->stopped_arg);
+    }
+}
+
+static void secrets_stop(void *instance, mu_cb stopped_cb, void *arg)
+{
+    struct secrets *s = instance;
+    s->stopped_cb = stopped_cb;
+    s->stopped_arg = arg;
+    s->host->timer_cancel(s->host, mu_steal(&s->timer));
+    sec_delivery_stop(&s->delivery);
+    s->stopping_parts = 3;
+    sec_routes_stop(&s->routes, on_part_stopped, s);
+    sec_keys_stop(&s->keys, on_part_stopped, s);
+    sec_agent_stop(&s->agent, on_part_stopped, s);
+}
+
+static void secrets_destroy(void *instance)
+{
+    struct secrets *s = instance;
+    sec_agent_release(&s->agent);
+    sec_keys_release(&s->keys);
+    free(s);
+}
+
+static const struct mu_api_ops secrets_ops = {.struct_size = sizeof(secrets_ops),
+                                              .attach = secrets_attach};
+
+MU_PLUGIN_DEFINE(api_secrets) = {
+    MU_PLUGIN_HEAD,
+    .kind = MU_KIND_API,
+    .name = "secrets",
+    .version = MU_PLUGIN_VERSION,
+    .summary = "stored secrets: /muster/secrets on masters, and their values for agents",
+    .flags = secrets_flags,
+    .ops = &secrets_ops,
+    .create = secrets_create,
+    .start = secrets_start,
+    .stop = secrets_stop,
+    .destroy = secrets_destroy,
+};

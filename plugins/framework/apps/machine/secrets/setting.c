@@ -1,0 +1,256 @@
+/* See setting.h. */
+#include "machine/secrets/setting.h"
+
+#include "base/alloc.h"
+#include "base/vec.h"
+#include "common/secret_names.h"
+#include "machine/commands/version_check.h"
+#include "machine/machine.h"
+#include "machine/secrets/pins.h"
+#include "machine/secrets/values.h"
+#include "machine/tasks/tasks.h"
+
+#define USERS_TEXT_MAX 150u /* the rest of the refusal must fit into an error */
+#define SWEPT_MAX 1000u     /* values in one commit */
+
+static int check_masters_keep_secrets(const struct scheduler *s, struct outcome *o)
+{
+    return version_check(s, "0.2.0", "stored secrets", "/secrets", o);
+}
+
+int secrets_settle_app(const struct scheduler *s,
+                       const struct mu_app *old,
+                       struct mu_app *app,
+                       struct outcome *o)
+{
+    int rc = pins_choose(s, old, app, &o->err);
+    bool is_first = app->secret_versions.count > 0 &&
+                    (old == NULL || old->secret_versions.count == 0);
+    return rc == 0 && is_first ? check_masters_keep_secrets(s, o) : rc;
+}
+
+static int refuse_missing_secret(const char *name, struct outcome *o)
+{
+    return mu_fail(&o->err, MU_E_NOT_FOUND, "There is no stored secret '%.200s'.", name);
+}
+
+/* ---- set ---- */
+
+static int
+check_new_value(const struct scheduler *s, bool is_new, size_t len, struct outcome *o)
+{
+    if (is_new && s->secrets.by_name.count >= SECRETS_COUNT_MAX) {
+        return mu_fail(&o->err, MU_E_LIMIT,
+                       "The cluster stores %u secrets, which is the limit. Delete some.",
+                       SECRETS_COUNT_MAX);
+    }
+    if (s->secrets.sealed_bytes + len > SECRETS_BYTES_MAX) {
+        return mu_fail(&o->err, MU_E_LIMIT,
+                       "The stored secrets and their old values would need more than %u "
+                       "MiB, which is the limit. Delete some.",
+                       SECRETS_BYTES_MAX / (1024 * 1024));
+    }
+    return 0;
+}
+
+/* Is a running deployment still bringing the app to its present value of the secret? */
+static bool is_getting_value(const struct sched_app *a, const char *name, const char *pin)
+{
+    const struct mu_app *from =
+        a->deployment != NULL ? a->deployment->changes[a->change].from : NULL;
+    struct mu_app *moved = from != NULL ? pins_move(from, name, pin) : NULL;
+    bool is_getting = moved != NULL && pins_have_name(a->def, name);
+    mu_app_unref(moved);
+    return is_getting;
+}
+
+static void
+roll_secret_users(struct scheduler *s, struct proposal *p, const char *name, int64_t ms)
+{
+    char pin[24];
+    (void)snprintf(pin, sizeof(pin), "%" PRId64, ms);
+    mu_omap_foreach (e, &s->tree) {
+        const struct mu_app *old = e->value;
+        struct mu_app *app = pins_move(old, name, pin);
+        if (app != NULL) {
+            app->version_ms = app->last_config_ms = app->last_scaling_ms =
+                p->deployment->version_ms;
+            proposal_add_change(p, app->id, old, app);
+            MU_VEC_PUSH(&p->results, app);
+        } else if (is_getting_value(app_get(s, old->id), name, pin)) {
+            /* A client repeats a request that got no answer, and must still wait. */
+            MU_VEC_PUSH(&p->results, mu_app_ref(old));
+            proposal_note_under_way(s, p, old->id);
+        }
+    }
+}
+
+void secrets_propose_set(struct scheduler *s, struct proposal *p, struct outcome *o)
+{
+    const struct queued_command *c = p->command;
+    struct plug_secret_name name;
+    if (c->ids.count != 2 || !plug_secret_name(c->ids.v[0], &name)) {
+        o->status = mu_fail(&o->err, MU_E_INVALID, PLUG_SECRET_NAME_RULE);
+        return;
+    }
+    const char *sealed = c->ids.v[1];
+    const struct sched_secret *secret = secret_of_source(s, name.s);
+    if (s->cfg.has_remote_master) {
+        o->status =
+            mu_fail(&o->err, MU_E_INVALID,
+                    "This app scheduler runs apart from the master, so agents "
+                    "cannot get stored secrets from it. Use their --secrets_dir.");
+    } else if (sealed[0] == '\0' && secret == NULL) {
+        o->status = refuse_missing_secret(name.s, o);
+    } else if (sealed[0] != '\0') {
+        o->status = check_new_value(s, secret == NULL, strlen(sealed), o);
+    }
+    o->status = o->status == 0 ? check_masters_keep_secrets(s, o) : o->status;
+    if (o->status != 0) {
+        return;
+    }
+    int64_t version_ms = p->deployment->version_ms;
+    if (sealed[0] != '\0') {
+        secrets_record(&p->secrets, name.s, version_ms, sealed);
+    } else if (secret != NULL) {
+        version_ms = secret->v[0].version_ms;
+    }
+    if (!c->create_only) {
+        roll_secret_users(s, p, name.s, version_ms);
+    }
+}
+
+/* ---- old values ---- */
+
+static void note_pinned(const struct mu_app *app, struct mu_omap *pinned)
+{
+    for (size_t i = 0; app != NULL && i < app->secret_versions.count; i++) {
+        mu_omap_put(pinned, app->secret_versions.v[i].value, pinned);
+    }
+}
+
+/* Append the removals of the old values that nothing pins. */
+static void find_unpinned(const struct scheduler *s, struct record_list *out)
+{
+    struct mu_omap pinned = {0};
+    mu_omap_foreach (e, &s->apps) {
+        const struct sched_app *a = e->value;
+        for (size_t i = 0; i < a->versions.count; i++) {
+            note_pinned(a->versions.v[i], &pinned);
+        }
+        /* The tasks of a deleted app outlive its versions. */
+        mu_omap_foreach (t, &a->tasks) {
+            note_pinned(((const struct sched_task *)t->value)->def, &pinned);
+        }
+    }
+    mu_list_each (const struct deployment, d, &s->deployments, link) {
+        for (size_t i = 0; i < d->change_count; i++) {
+            note_pinned(d->changes[i].from, &pinned);
+        }
+    }
+    mu_omap_foreach (e, &s->secrets.by_name) {
+        const struct sched_secret *secret = e->value;
+        for (size_t i = 1; i < secret->count && out->count < SWEPT_MAX; i++) {
+            if (mu_omap_get(&pinned, secret->v[i].version) == NULL) {
+                secrets_record(out, e->key, secret->v[i].version_ms, NULL);
+            }
+        }
+    }
+    mu_omap_release(&pinned);
+}
+
+bool secrets_need_sweep(struct scheduler *s)
+{
+    if (!s->secrets.may_sweep || s->commands.in_flight || s->commands.count > 0) {
+        return false;
+    }
+    s->secrets.may_sweep = false;
+    bool has_old_values = false;
+    mu_omap_foreach (e, &s->secrets.by_name) {
+        has_old_values = has_old_values || ((struct sched_secret *)e->value)->count > 1;
+    }
+    struct record_list removals = {0};
+    if (has_old_values) {
+        find_unpinned(s, &removals);
+    }
+    bool is_needed = removals.count > 0;
+    record_list_release(&removals);
+    return is_needed;
+}
+
+/* ---- delete ---- */
+
+/* The app needs the secret while it names it, while a deployment can go back to it, and
+ * while an instance has it. */
+static bool needs_secret(const struct sched_app *a, const char *name)
+{
+    if (pins_have_name(a->def, name) ||
+        (a->deployment != NULL &&
+         pins_have_name(a->deployment->changes[a->change].from, name))) {
+        return true;
+    }
+    mu_omap_foreach (e, &a->tasks) {
+        const struct sched_task *t = e->value;
+        if (t->phase != TASK_ENDED && pins_have_name(t->def, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int
+check_secret_unused(const struct scheduler *s, const char *name, struct outcome *o)
+{
+    MU_AUTO_BUF(users, APP_ID_MAX + 32);
+    size_t count = 0, named = 0;
+    mu_omap_foreach (e, &s->apps) {
+        if (needs_secret(e->value, name) &&
+            (count++ == 0 || users.len + strlen(e->key) < USERS_TEXT_MAX)) {
+            (void)mu_buf_printf(&users, "%s%s", named++ > 0 ? ", " : "", e->key);
+        }
+    }
+    if (count > named) {
+        (void)mu_buf_printf(&users, " and %zu more", count - named);
+    }
+    return count == 0 ? 0
+                      : mu_fail(&o->err, MU_E_CONFLICT,
+                                "The secret is in use. Take it out of these apps, and "
+                                "wait for their deployments: %s.",
+                                mu_buf_str(&users));
+}
+
+void secrets_propose_delete(struct scheduler *s, struct proposal *p, struct outcome *o)
+{
+    const struct mu_strings *ids = &p->command->ids;
+    struct plug_secret_name name;
+    if (ids->count == 0) {
+        find_unpinned(s, &p->secrets);
+        return;
+    }
+    const struct sched_secret *secret = secret_of_source(s, ids->v[0]);
+    if (secret == NULL || !plug_secret_name(ids->v[0], &name)) {
+        o->status = refuse_missing_secret(ids->v[0], o);
+        return;
+    }
+    o->status = check_secret_unused(s, name.s, o);
+    for (size_t i = 0; i < secret->count; i++) {
+        secrets_record(&p->secrets, name.s, secret->v[i].version_ms, NULL);
+    }
+}
+
+/* ---- storing ---- */
+
+void secrets_record_proposal(const struct proposal *p, struct record_list *out)
+{
+    for (size_t i = 0; i < p->secrets.count; i++) {
+        const struct scheduler_secret_record *r = p->secrets.v[i].secret;
+        secrets_record(out, r->name, r->version_ms, r->sealed);
+    }
+}
+
+void secrets_apply(struct scheduler *s, const struct proposal *p)
+{
+    for (size_t i = 0; i < p->secrets.count; i++) {
+        secrets_take_record(s, &p->secrets.v[i]);
+    }
+}
