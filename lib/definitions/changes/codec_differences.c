@@ -42,27 +42,28 @@ json_t *mrt_configuration_create(const struct mu_app *app)
         (void)json_object_del(c, left_out[i]);
     }
     (void)json_object_del(json_object_get(c, "scaling"), "instances");
+    json_t *versions = json_object();
+    for (size_t i = 0; i < app->secret_versions.count; i++) {
+        const struct mu_pair *pin = &app->secret_versions.v[i];
+        (void)json_object_set_new(versions, pin->key, json_string(pin->value));
+    }
+    (void)json_object_set_new(c, "secretVersions", versions); /* fails if c is NULL */
     return c;
 }
 
 json_t *mrt_comparable_create(const struct mu_app *app)
 {
     json_t *c = mrt_configuration_create(app);
-    json_t *files = json_object(), *versions = json_object(), *file;
+    json_t *files = json_object(), *file;
     size_t i;
     json_array_foreach (json_object_get(c, "files"), i, file) {
         (void)json_object_set(files, json_string_value(json_object_get(file, "path")),
                               file);
         (void)json_object_del(file, "path");
     }
-    for (i = 0; i < app->secret_versions.count; i++) {
-        const struct mu_pair *pin = &app->secret_versions.v[i];
-        (void)json_object_set_new(versions, pin->key, json_string(pin->value));
-    }
     /* These fail only if c is NULL. */
     (void)json_object_set_new(c, "instances", json_integer(app->instances));
     (void)json_object_set_new(c, "files", files);
-    (void)json_object_set_new(c, "secretVersions", versions);
     return c;
 }
 

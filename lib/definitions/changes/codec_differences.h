@@ -10,10 +10,10 @@ struct json_t;
 void mrt_whole_write(struct mu_jw *w, const struct mu_app *app);
 
 /* The definition without its times, its number of instances, and the members that repeat
- * others. NULL if it is too large. */
+ * others, but with the versions of its stored secrets. NULL if it is too large. */
 struct json_t *mrt_configuration_create(const struct mu_app *app);
-/* The same with all that `muster apply` can change: also the instances and the versions
- * of secrets. `files` is an object whose keys are the paths. */
+/* The same with all that `muster apply` can change: also the instances. `files` is an
+ * object whose keys are the paths. */
 struct json_t *mrt_comparable_create(const struct mu_app *app);
 void mrt_configuration_destroy(struct json_t *c);
 bool mrt_configuration_equal(const struct json_t *a, const struct json_t *b);

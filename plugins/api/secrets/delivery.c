@@ -124,6 +124,7 @@ void sec_delivery_stop(struct sec_delivery *d)
 {
     d->is_stopping = true;
     sec_delivery_tidy(d);
+    mu_map_release(&d->tickets);
 }
 
 /* ---- which values an agent gets ---- */

@@ -1,0 +1,255 @@
+/* The key's file, the sealed form of values, and the leader's answers to agents. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <unistd.h>
+
+#include "api/secrets/codec.h"
+#include "api/secrets/delivery.h"
+#include "api/secrets/sealing.h"
+#include "common/alloc.h"
+
+#define KEY "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f"
+/* "tiger" as shop/db, from Python's package `cryptography`. Stored values must open for
+ * ever, so never change this text. */
+#define SEALED "1:630dcd2966c43366:AAECAwQFBgcICQoLM2uxfreSamKmpo9R5tfmMl5keqWY"
+#define UUID "2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e1"
+
+static char key_path[] = "/tmp/muster-test-key-XXXXXX";
+
+static int read_key_from(const char *text, struct sec_key *out)
+{
+    struct mu_error err;
+    FILE *f = fopen(key_path, "w");
+    assert_non_null(f);
+    assert_true(fputs(text, f) >= 0);
+    assert_int_equal(fclose(f), 0);
+    return sec_key_read(key_path, out, &err);
+}
+
+static void a_key_has_64_digits_and_nothing_else(void **state)
+{
+    static const char *const good[] = {KEY, KEY "\n", "\xef\xbb\xbf " KEY "\r\n"};
+    static const char *const bad[] = {"", "0001", KEY "0", "0x" KEY, KEY "\n" KEY};
+    struct sec_key key;
+    struct mu_error err;
+    (void)state;
+    for (size_t i = 0; i < PLUG_COUNT_OF(good); i++) {
+        assert_int_equal(read_key_from(good[i], &key), 0);
+        assert_string_equal(key.id.s, "630dcd2966c43366");
+    }
+    for (size_t i = 0; i < PLUG_COUNT_OF(bad); i++) {
+        assert_int_equal(read_key_from(bad[i], &key), MU_E_INVALID);
+    }
+    assert_int_equal(sec_key_read(NULL, &key, &err), MU_E_NOT_FOUND);
+}
+
+static void a_value_opens_only_unchanged_with_its_name_and_key(void **state)
+{
+    struct sec_key key;
+    struct mu_error err;
+    struct mu_buf value, sealed[2];
+    (void)state;
+    mu_buf_init(&value, SEC_SEALED_MAX);
+    assert_int_equal(read_key_from(KEY, &key), 0);
+    assert_int_equal(sec_open(&key, "shop/db", SEALED, &value, &err), 0);
+    assert_string_equal(mu_buf_str(&value), "tiger");
+    mu_buf_clear(&value);
+    assert_int_equal(sec_open(&key, "shop/dc", SEALED, &value, &err), MU_E_INVALID);
+    for (size_t i = 0; i < strlen(SEALED); i++) {
+        char text[] = SEALED;
+        text[i] = text[i] == 'a' ? 'b' : 'a';
+        assert_true(sec_open(&key, "shop/db", text, &value, &err) < 0);
+        text[i] = '\0';
+        assert_true(sec_open(&key, "shop/db", text, &value, &err) < 0);
+    }
+    for (size_t i = 0; i < 2; i++) {
+        mu_buf_init(&sealed[i], SEC_SEALED_MAX);
+        assert_int_equal(sec_seal(&key, "a", (struct mu_slice){"", 0}, &sealed[i], &err),
+                         0);
+        assert_int_equal(sec_open(&key, "a", sealed[i].data, &value, &err), 0);
+    }
+    assert_int_equal(value.len, 0);
+    assert_string_not_equal(sealed[0].data, sealed[1].data);
+    mu_buf_release(&sealed[0]);
+    mu_buf_release(&sealed[1]);
+    mu_buf_release(&value);
+}
+
+/* ---- a leader with the agents a1 and a2. Only a1 has instances. ---- */
+
+static struct {
+    struct mu_app *old, *present;
+    int64_t registered_ms;
+    int load_status, status;
+    char answer[512], ticket[2][SEC_TOKEN_DIGITS + 1];
+} leader;
+
+static int fake_query(
+    const struct mu_core *c, uint32_t type, const char *key, mu_row_cb cb, void *arg)
+{
+    struct mu_app_task_row task = {
+        .agent_id = "a1", .state = MU_TASK_STAGING, .app = leader.old};
+    (void)c;
+    if (type == MU_Q_AGENTS && key[0] == 'a') {
+        cb(arg, &(struct mu_agent_row){.connected = true,
+                                       .registered_ms = leader.registered_ms});
+    } else if (type == MU_Q_APP_TASKS && strcmp(key, "/web") == 0) {
+        task.id = "web." UUID "1";
+        cb(arg, &task);
+        task.id = "web." UUID "2";
+        task.state = MU_TASK_KILLED;
+        cb(arg, &task);
+    } else if (type == MU_Q_POD_INSTANCES) {
+        task.id = "pod.instance-" UUID "1";
+        cb(arg, &task);
+    } else if (type == MU_Q_APPS) {
+        cb(arg, &(struct mu_app_row){.app = leader.present});
+    } else if (type == MU_Q_SECRETS) {
+        cb(arg, &(struct mu_secret_row){.name = key, .version = "1", .sealed = SEALED});
+        cb(arg, &(struct mu_secret_row){.name = key, .version = "2", .sealed = SEALED});
+    }
+    return leader.load_status;
+}
+
+static int fake_connect(const struct mu_core *c,
+                        const char *agent_id,
+                        const struct mu_stream_events *events,
+                        void *arg,
+                        struct mu_stream **out,
+                        struct mu_error *err)
+{
+    (void)c, (void)events, (void)arg, (void)err;
+    *out = (void *)leader.ticket[agent_id[1] - '1'];
+    return 0;
+}
+
+static int fake_write(struct mu_stream *s, const void *data, size_t len)
+{
+    const char *member = memmem(data, len, "\"ticket\":\"", 10);
+    assert_non_null(member);
+    memcpy(s, member + 10, SEC_TOKEN_DIGITS);
+    return 0;
+}
+
+static void fake_close(struct mu_stream *s)
+{
+    (void)s;
+}
+
+static void fake_reply(struct mu_http_exchange *x,
+                       int status,
+                       const struct mu_http_header *headers,
+                       size_t count,
+                       const void *body,
+                       size_t len)
+{
+    (void)x, (void)headers, (void)count;
+    leader.status = status;
+    (void)snprintf(leader.answer, sizeof(leader.answer), "%.*s", (int)len,
+                   (const char *)body);
+}
+
+static void
+fake_log(const struct mu_host *h, int level, const char *message, const char *fmt, ...)
+{
+    (void)h, (void)level, (void)message, (void)fmt;
+}
+
+static uint64_t fake_now(const struct mu_host *h)
+{
+    (void)h;
+    return 0;
+}
+
+static int ask(struct sec_delivery *d,
+               const char *agent,
+               const char *ticket,
+               const char *task,
+               const char *versions)
+{
+    mu_auto_free char *body = plug_format(
+        "{\"agent\":\"%s\",\"ticket\":\"%s\",\"task\":\"%s\",\"nonce\":\"%032d\","
+        "\"versions\":{%s}}",
+        agent, ticket, task, 0, versions);
+    sec_on_ask(d, NULL,
+               &(struct mu_http_request){.body = body, .body_len = strlen(body)});
+    assert_int_equal(strstr(leader.answer, "dGlnZXI=") != NULL, leader.status == 200);
+    return leader.status;
+}
+
+static void an_agent_gets_only_the_values_of_its_own_tasks(void **state)
+{
+    static const char db[] = "\"shop/db\":\"1\"", pull[] = "\"shop/./db\":\"2\"";
+    static const struct {
+        const char *agent, *ticket, *task, *versions;
+        int status;
+    } cases[] = {
+        {"a1", "", "web." UUID "1", db, 202},
+        {"a2", "", "web." UUID "1", db, 202},
+        {"a1", leader.ticket[0], "web." UUID "1", db, 200},
+        {"a1", leader.ticket[0], "pod.instance-" UUID "1.main", db, 200},
+        {"a1", leader.ticket[1], "web." UUID "1", db, 202},
+        {"a2", leader.ticket[1], "web." UUID "1", db, 409},
+        {"x", leader.ticket[0], "web." UUID "1", db, 503},
+        {"a1", leader.ticket[0], "web." UUID "2", db, 409},
+        {"a1", leader.ticket[0], "web." UUID "3", db, 409},
+        {"a1", leader.ticket[0], "of-a-framework", db, 409},
+        {"a1", leader.ticket[0], "web." UUID "1", "\"shop/db\":\"2\"", 409},
+        {"a1", leader.ticket[0], "web." UUID "1", "\"shop/db\":\"1\",\"b\":\"1\"", 409},
+        {"a1", leader.ticket[0], "web." UUID "3", pull, 200},
+        {"a2", leader.ticket[1], "web." UUID "3", pull, 409},
+        {"a1", leader.ticket[0], "web." UUID "1", "", 400},
+        {"a1", leader.ticket[0], "web." UUID "1", "\"shop/db\":1", 400},
+    };
+    const struct mu_host host = {.http_reply = fake_reply,
+                                 .stream_write = fake_write,
+                                 .stream_close = fake_close,
+                                 .now_ms = fake_now,
+                                 .log = fake_log};
+    const struct mu_core core = {.query = fake_query, .agent_connect = fake_connect};
+    struct sec_delivery d = {.host = &host, .core = &core, .key_path = key_path};
+    struct sec_key key;
+    (void)state;
+    assert_int_equal(read_key_from(KEY, &key), 0);
+    leader.old = mu_app_create();
+    mu_pairs_add(&leader.old->secret_versions, "shop/db", "1");
+    leader.present = mu_app_create();
+    mu_pairs_add(&leader.present->secret_versions, "shop/db", "2");
+    mu_pairs_add(&leader.present->secret_versions, "shop/./db", "2");
+    mu_pairs_add(&leader.present->secrets, "registry", "/shop/./db");
+    mu_pairs_add(&leader.present->pull_secrets, "", "registry");
+    for (size_t i = 0; i < PLUG_COUNT_OF(cases); i++) {
+        assert_int_equal(
+            ask(&d, cases[i].agent, cases[i].ticket, cases[i].task, cases[i].versions),
+            cases[i].status);
+    }
+    leader.load_status = MU_E_UNAVAILABLE;
+    assert_int_equal(ask(&d, "a1", leader.ticket[0], "web." UUID "1", db), 503);
+    leader.load_status = 0;
+    leader.registered_ms++;
+    assert_int_equal(ask(&d, "a1", leader.ticket[0], "web." UUID "1", db), 202);
+    assert_int_equal(ask(&d, "a1", leader.ticket[0], "web." UUID "1", db), 200);
+    sec_delivery_stop(&d);
+    mu_app_unref(leader.old);
+    mu_app_unref(leader.present);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_key_has_64_digits_and_nothing_else),
+        cmocka_unit_test(a_value_opens_only_unchanged_with_its_name_and_key),
+        cmocka_unit_test(an_agent_gets_only_the_values_of_its_own_tasks),
+    };
+    int fd = mkstemp(key_path);
+    if (fd < 0 || close(fd) < 0) {
+        return 1;
+    }
+    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    (void)unlink(key_path); /* nothing more can be done */
+    return failed;
+}
