@@ -14,6 +14,7 @@
 #include "cli/commands/files.h"
 #include "cli/commands/logs.h"
 #include "cli/commands/orphans.h"
+#include "cli/commands/rebalance.h"
 #include "cli/commands/secure.h"
 #include "cli/commands/services.h"
 #include "cli/commands/transfer.h"
@@ -324,6 +325,16 @@ static const struct cli_command table[] = {
      .most = 1,
      .first = CLI_NODE,
      .run = cli_node_remove},
+    {.name = "rebalance",
+     .summary = "move instances to emptier hosts",
+     .text = "The load of a host is the share of its CPUs or memory that is reserved, "
+             "whichever is larger. Each move follows its app's upgradeStrategy, as in a "
+             "drain. Apps stay where they are if they have volumes or everyHost, are "
+             "being deployed, or have an instance that is not up.\n"
+             "\n"
+             "  muster rebalance --dry-run",
+     .options = CLI_BIT(CLI_DRY_RUN) | CLI_BIT(CLI_DETACH) | CLI_BIT(CLI_TIMEOUT),
+     .run = cli_rebalance},
     {.name = "service list",
      .arguments = "[APP|GROUP]",
      .summary = "list the addresses of apps, and how many instances get traffic",

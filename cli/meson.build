@@ -19,6 +19,7 @@ cli_sources = files(
     'commands/old_versions.c',
     'commands/orphans.c',
     'commands/progress.c',
+    'commands/rebalance.c',
     'commands/run_ports.c',
     'commands/secure.c',
     'commands/services.c',

@@ -683,6 +683,7 @@ static mu_row_cb decider_of(const struct plug_viewer *v, uint32_t type, bool *ou
         return NULL;
     /* These views are only for people who may see everything. */
     case MU_Q_SECRETS:
+    case MU_Q_MOVES:
     case MU_Q_USAGE:
         break;
     }

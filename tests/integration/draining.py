@@ -1,5 +1,8 @@
 """An operator takes hosts out of the cluster and gives them back."""
+import json
+
 import cluster
+from backup import muster
 from cluster import Cluster, check, free_ports, request, wait
 from operator_api import good, named, v1
 from operators import agent
@@ -63,6 +66,48 @@ def muster_scheduler_moves_its_tasks_off_a_draining_agent():
         check(s.wait_running(1)[0]["id"] != old["id"], "a new task has replaced the old task")
 
 
+def a_new_host_gets_its_share_and_a_drained_one_keeps_every_host_last():
+    small = {"cpus": 0.1, "mem": 32}
+    with Cluster(docker="", two_processes=True, resources="cpus:2;mem:1024;disk:100;ports:[31000-31009]") as c:
+        url, log = f"http://127.0.0.1:{c.api}", c.dir / "ends"
+        log.touch()
+        log.chmod(0o666)
+
+        def noting(name, pause):
+            return f"trap 'sleep {pause}; echo {name} >>{log}; exit 0' TERM; sleep 1000 & wait"
+
+        def hosts(app):
+            return sorted(t["host"] for t in c.running(app))
+
+        pod = {"id": "/pod", "everyHost": True, "containers": [{"name": "c", "exec": {"command": {"shell": "exec sleep 1000"}}, "resources": small}]}
+        c.accepted("POST", "/v2/pods", pod)
+        c.accepted("POST", "/v2/apps", {"id": "logs", "everyHost": True, "cmd": noting("logs", 0), **small})
+        c.accepted("POST", "/v2/apps", {"id": "web", "instances": 2, "cmd": noting("web", 0.3), **small, "cpus": 0.4})
+        c.accepted("POST", "/v2/apps", {"id": "nowhere", "everyHost": True, "cmd": "true", "constraints": [["rack", "IS", "x"]], **small})
+        c.wait_quiet()
+        check("meets its constraints" in c.get("/muster/apps/nowhere")["why"], "an app without hosts says so")
+        exported = c.get("/v2/apps/logs?embed=app.muster")["app"]
+        c.processes.append(agent(c, "second", free_ports(1)[0], "--resources=cpus:2;mem:1024;ports:[31010-31019]", hostname="localhost").start())
+        wait(lambda: hosts("logs") == ["127.0.0.1", "localhost"] and c.get("/v2/pods/pod")["scaling"]["instances"] == 2, "the new host gets its instances")
+        for name in "logs", "pod":
+            check("has 'everyHost'" in muster(url, "app", "scale", name, 5, code=1), "scaling is refused")
+        exported.pop("version")
+        for definition in exported, {key: value for key, value in c.app("logs").items() if key != "version"}:
+            c.accepted("PUT", "/v2/apps/logs", definition)
+        check(c.app("logs")["instances"] == 2 and len(c.get("/v2/apps/logs/versions")["versions"]) == 1, "neither hosts nor the own definition make a version")
+
+        (move,) = wait(lambda: json.loads(muster(url, "rebalance", "--dry-run", "--json"))["moves"], "the instances are up, so one can move")
+        check((move["app"], move["to"]["host"]) == ("/web", "localhost") and hosts("web") == ["127.0.0.1"] * 2, "a dry run only plans", move)
+        said = muster(url, "rebalance")
+        check("Moved 1 of 1 instance." in said and hosts("web") == ["127.0.0.1", "localhost"], "the instance has moved", said)
+        check("No instance" in muster(url, "rebalance"), "a second run moves nothing")
+
+        log.write_text("")
+        muster(url, "node", "drain", "localhost")
+        check(log.read_text().split() == ["web", "logs"], "the instance of everyHost ends last", log.read_text())
+        check(c.app("logs")["instances"] == 1 and hosts("logs") == ["127.0.0.1"], "no other host replaces it")
+
+
 def a_machine_is_down_until_its_maintenance_is_over():
     with Cluster(docker="", two_processes=True) as c:
         c.accepted("POST", "/v2/apps", {"id": "web", "cpus": 0.1, "mem": 32, "backoffSeconds": 1, "cmd": f": marker-{c.port}; while :; do sleep 0.1; done"})
@@ -105,4 +150,5 @@ def a_framework_gets_an_inverse_offer_and_declines_it():
 
 if __name__ == "__main__":
     cluster.main(a_framework_gets_an_inverse_offer_and_declines_it, a_drain_continues_after_the_master_was_killed,
-                 muster_scheduler_moves_its_tasks_off_a_draining_agent, a_machine_is_down_until_its_maintenance_is_over)
+                 muster_scheduler_moves_its_tasks_off_a_draining_agent, a_machine_is_down_until_its_maintenance_is_over,
+                 a_new_host_gets_its_share_and_a_drained_one_keeps_every_host_last)

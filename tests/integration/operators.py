@@ -11,8 +11,8 @@ RESOURCES = [{"name": "cpus", "type": "SCALAR", "scalar": {"value": 3}}, {"name"
              {"name": "ports", "type": "RANGES", "ranges": {"range": [{"begin": 31000, "end": 31009}]}}]
 
 
-def agent(c, name, port, *flags, master=None):
-    return Process(["agent", "--ip=127.0.0.1", "--hostname=127.0.0.1", f"--port={port}", f"--master={master or f'127.0.0.1:{c.port}'}",
+def agent(c, name, port, *flags, master=None, hostname="127.0.0.1"):
+    return Process(["agent", "--ip=127.0.0.1", f"--hostname={hostname}", f"--port={port}", f"--master={master or f'127.0.0.1:{c.port}'}",
                     f"--work_dir={c.dir}/{name}", "--containerizers=mesos", f"--cgroups_root={c.dir.name}", *flags], c.dir / f"{name}.log")
 
 

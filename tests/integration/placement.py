@@ -83,9 +83,13 @@ def roles_take_effect_and_reasons_are_named():
         c.accepted("POST", "/v2/apps", {"id": "/dev/old", **fixed})
         old, framework = c.wait_running("dev/old", 1), c.get("/v2/info")["frameworkId"]
         c.accepted("POST", "/v2/apps", {"id": "second", **fixed, "portDefinitions": [{"port": 31501}], "instances": 2})
-        holder = c.wait_running("second", 1)[0]["id"]
-        wait_reason(c, "/second", f"(held by task {holder})")
+        wait_reason(c, "/second", "another instance of this app has it")
+        c.accepted("PUT", "/v2/apps/second?force=true", {"portDefinitions": [{"port": 6379}], "instances": 1})
+        wait_reason(c, "/second", "no agent offers this port, and this one offers 31000 to 31999")
         c.accepted("DELETE", "/v2/apps/second?force=true")
+        c.accepted("POST", "/v2/apps", {"id": "third", **fixed, "portDefinitions": [{"port": 31500}]})
+        wait_reason(c, "/third", f"(held by task {old[0]['id']})")
+        c.accepted("DELETE", "/v2/apps/third?force=true")
 
         idle = {"id": "/dev/idle", **SLEEP, "instances": 0, "acceptedResourceRoles": ["dev"]}
         headers = c.ask("POST", "/v2/apps", idle)[1]
@@ -141,6 +145,9 @@ def roles_and_reasons_follow_the_acls():
             wait_reason(c, "/dev/web", "(held by task holder of framework batch)")
             seen = json.dumps(c.accepted("GET", "/v2/deployments?embed=waitingFor", headers=ann))
             check("held by another task" in seen and "batch" not in seen, "the reason names no framework that the person may not see", seen)
+            for method in "GET", "POST":
+                c.accepted(method, "/muster/rebalance", want=(403,), headers=ann)
+            c.accepted("POST", "/muster/rebalance?dryRun=true")
             s.call("TEARDOWN")
             c.wait_running("dev/web", 1)
 

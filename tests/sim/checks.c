@@ -231,7 +231,8 @@ void sim_check_start(struct sim *s, size_t agent, const struct container *c)
     struct mu_task_id instance;
     bool is_pod = sim_instance_of(c->task.s, &instance);
     const char *dot = is_pod ? strstr(c->task.s, ".instance-") : strrchr(c->task.s, '.');
-    if (s->faults.partition != 0 || s->faults.pair_cut != 0 || dot == NULL) {
+    if (sim_check_daemon_start(s, agent, c) || s->faults.partition != 0 ||
+        s->faults.pair_cut != 0 || dot == NULL) {
         return;
     }
     size_t len = (size_t)(dot - c->task.s);

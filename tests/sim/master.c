@@ -305,6 +305,7 @@ static void scheduler_apply(struct sim *s, size_t k, struct scheduler_effect *fx
         break;
     case SCHED_FX_REPLY:
         sim_user_reply(s, fx->token, &fx->reply);
+        sim_check_plan(s, &fx->reply);
         break;
     case SCHED_FX_EVENT:
         sim_note(s, "event of type %u", fx->event.type);
@@ -382,6 +383,12 @@ void sim_scheduler_step(struct sim *s, size_t k, struct scheduler_event *ev)
 
 /* ---- functions for the other files ---- */
 
+static int
+ask_own_master(void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg)
+{
+    return master_query(((const struct master_node *)arg)->master, type, key, cb, cb_arg);
+}
+
 void sim_master_start(struct sim *s, size_t k)
 {
     struct master_node *n = &s->masters[k];
@@ -432,6 +439,8 @@ void sim_master_start(struct sim *s, size_t k)
         .local_port_max = 10100,
         .max_versions = 5,
         .max_running_deployments = 100,
+        .query_master = sim_has_placement(s) ? ask_own_master : NULL,
+        .explain_arg = n,
     };
     n->up = true;
     n->leading = n->abdicating = false;

@@ -17,7 +17,8 @@ struct left {
 static bool may_stay(const struct sim *s, const struct mu_app_task_row *row)
 {
     static const char *const reasons[] = {"upgradeStrategy", "minimumHealthCapacity",
-                                          "delayed after a failure", "not healthy"};
+                                          "delayed after a failure", "not healthy",
+                                          "the other tasks of its host"};
     bool may = sim_lacks_room(s, row->app_id);
     for (size_t i = 0; i < MU_COUNT_OF(reasons); i++) {
         may = may ||

@@ -27,6 +27,7 @@
  *   programs.c  the custom executors of these frameworks
  *   operator.c  an operator, who drains agents
  *   moves.c     the rule that apps leave drained agents
+ *   placement.c an app on every host, and the rebalancing of the others
  *   pods.c      the apps that are pods
  *   disks.c     the directories of persistent volumes on the agents
  *   residents.c the apps with persistent volumes, which must not lose their data
@@ -67,6 +68,8 @@
 #define SIM_PACED_SEEDS 250000u
 /* The app with volumes is a pod if the seed's last five digits are at least these. */
 #define SIM_RESIDENT_POD_SEEDS 90000u
+/* The 10,000 seeds from here on, in each 100,000, use placement.c. */
+#define SIM_PLACEMENT_SEEDS 70000u
 /* The masters' --agent_reregister_timeout. */
 #define SIM_REREGISTER_MS 600000u
 /* Faults and the user's commands end at this time. */
@@ -306,6 +309,7 @@ struct sim {
      * `in_memory`. */
     bool own_master_store;
     uint64_t last_znode, last_session, last_link, commit_serial, command_token;
+    size_t planned_moves; /* by all rebalancings so far */
     size_t failovers, freezes, master_cuts, fenced, unknown, partitions, pair_cuts,
         early_sessions, passed_on, silent_leaders, last_leader;
     struct mu_omap asked_to_stop; /* ids of tasks for which a scheduler has sent KILL */
@@ -566,6 +570,16 @@ void sim_program_release(struct container *c);
 void sim_operator_start(struct sim *s);
 /* Master k sends m to agent i. */
 void sim_operator_look(struct sim *s, size_t k, size_t i, const struct mu_msg *m);
+
+/* placement.c */
+bool sim_has_placement(const struct sim *s);
+void sim_placement_start(struct sim *s);
+/* Returns false if c is not of the app that runs on every host. */
+bool sim_check_daemon_start(struct sim *s, size_t agent, const struct container *c);
+void sim_check_plan(struct sim *s, const struct scheduler_reply *reply);
+/* Does a move tie the app's next launch to one host? */
+bool sim_is_moving(const struct sim *s, size_t k, const char *app_id);
+void sim_placement_check_end(struct sim *s);
 
 /* moves.c */
 /* Fail the run if a task stays on this drained host without a valid reason. */

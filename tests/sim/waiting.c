@@ -208,7 +208,8 @@ static void take_wish(void *arg, const void *data)
     /* After a disaster (disaster.c), launches wait for the other agents. */
     bool is_held = row->waiting_for != NULL &&
                    strstr(row->waiting_for, "which the registry lacks") != NULL;
-    if (row->delay_left_ms > 0 || is_held || !is_asked_for(w, id)) {
+    if (row->delay_left_ms > 0 || is_held || !is_asked_for(w, id) ||
+        sim_is_moving(w->s, w->leader, id)) {
         return;
     }
     const struct master_node *n = &w->s->masters[w->leader];

@@ -21,6 +21,7 @@ muster_api_sources = muster_api_pure + files(
     'master/nodes.c',
     'master/operator.c',
     'master/orphans.c',
+    'master/rebalance.c',
     'master/scheduler_id.c',
     'master/status.c',
     'master/task.c',

@@ -18,6 +18,7 @@
 #include "master/nodes.h"
 #include "master/operator.h"
 #include "master/orphans.h"
+#include "master/rebalance.h"
 #include "master/status.h"
 #include "master/task.h"
 #include "master/tasks.h"
@@ -57,6 +58,8 @@ static const struct endpoint of_master[] = {
     {"GET", "/muster/backup/ready", mst_on_backup_ready, MU_ACTION_OPEN},
     {"GET", "/muster/orphans", mst_on_orphans, MU_ACTION_VIEW_APPS},
     {"DELETE", "/muster/orphans/{id}", mst_on_orphan_delete, MU_ACTION_CHANGE_APPS},
+    {"GET", "/muster/rebalance", mst_on_moves, MU_ACTION_VIEW_APPS},
+    {"POST", "/muster/rebalance", mst_on_rebalance, MU_ACTION_CHANGE_APPS},
     {"POST", "/muster/operator", mst_on_operator, MU_ACTION_OPERATE},
     /* The master passes the following requests on to an agent. A path that matches only
      * {rest...} may start a program, so it needs the permission to run programs in

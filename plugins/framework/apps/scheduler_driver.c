@@ -207,6 +207,8 @@ static void reply_effect(struct scheduler_driver *r, const struct scheduler_effe
         .app_count = rep->app_count,
         .steps = rep->steps,
         .step_count = rep->step_count,
+        .moves = rep->moves,
+        .move_count = rep->move_count,
         .replaced = rep->replaced,
     };
     reply(r, fx->token, &result);

@@ -486,6 +486,7 @@ static const struct {
     {"/muster/frameworks/{id}", {"/muster/frameworks/apps"}},
     {"/muster/roles", {"/muster/roles"}},
     {"/muster/orphans", {"/muster/orphans"}},
+    {"/muster/rebalance", {NULL}}, /* tests/integration/placement.py */
     {"/muster/volumes", {"/muster/volumes"}},
     {"/muster/backup/ready", {"/muster/backup/ready"}},
     {"/muster/backup", {NULL}}, /* for administrators: tests/integration/backup.py */

@@ -295,6 +295,23 @@ void fake_offers(struct world *w)
     }
 }
 
+void fake_host_state(struct world *w, size_t agent)
+{
+    struct fake_agent *a = &w->agents[agent];
+    if (!a->is_up || !a->is_known || !w->subscribed || w->cfg.has_remote_master) {
+        return;
+    }
+    struct mu_msg *m = to_scheduler(w, MU_MSG_HOST_STATE);
+    mu_msg_add_offer(m, &(struct mu_offer){.agent_id = a->id,
+                                           .hostname = a->host,
+                                           .abilities = MU_ABILITIES,
+                                           .resources = a->total,
+                                           .attributes = a->attributes,
+                                           .unavailable = a->unavailable});
+    m->latest_state = MU_HOST_IS_CONNECTED | (a->is_drained ? 0u : MU_HOST_TAKES_TASKS) |
+                      (a->has_others ? MU_HOST_HAS_OTHERS : 0u);
+}
+
 /* Send an inverse offer, which asks the scheduler to move its tasks off the agent. */
 static void ask_to_leave(struct world *w, size_t agent)
 {
@@ -313,6 +330,7 @@ void fake_drain(struct world *w, size_t agent)
         a->is_offered = false;
     }
     a->is_drained = true;
+    fake_host_state(w, agent);
     ask_to_leave(w, agent);
 }
 
@@ -331,6 +349,7 @@ void fake_reactivate(struct world *w, size_t agent)
     struct mu_offer_id id;
     snprintf(id.s, sizeof(id.s), "I%zu", agent);
     w->agents[agent].is_drained = false;
+    fake_host_state(w, agent);
     if (w->subscribed) {
         mu_msg_add_offer_id(to_scheduler(w, MU_MSG_RESCIND_INVERSE), &id);
     }
@@ -607,6 +626,7 @@ void fake_report(struct world *w, size_t agent)
             mu_strings_add(&m->task_ids, e->key);
         }
     }
+    fake_host_state(w, agent);
 }
 
 static void on_describe(struct world *w, const struct mu_msg *question)
@@ -719,6 +739,9 @@ void fake_unreachable(struct world *w, size_t agent)
             send_status(w, t->info->id.s, &t->info->agent_id, MU_TASK_UNREACHABLE, NULL,
                         "REASON_AGENT_REMOVED");
         }
+    }
+    if (w->cfg.query_master != NULL) { /* only these tests care about idle hosts */
+        to_scheduler(w, MU_MSG_FAILURE)->agent_id = w->agents[agent].id;
     }
 }
 

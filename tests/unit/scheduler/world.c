@@ -395,6 +395,7 @@ static void agents_come_back(struct world *w)
     w->agents_back_ms = 0;
     for (size_t i = 0; i < 2; i++) {
         w->agents[i].is_known = true;
+        fake_host_state(w, i);
         mu_map_foreach (e, &w->tasks) {
             struct fake_task *t = e->value;
             if (t->agent == i) {

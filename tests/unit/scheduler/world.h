@@ -29,6 +29,7 @@ struct fake_agent {
     bool is_up, is_known;
     bool is_old; /* the agent has an older version, which runs no checks */
     bool is_drained;
+    bool has_others;  /* other frameworks have tasks there */
     bool is_unlisted; /* its next report says that the master's registry lacked it */
     bool is_gone;     /* an operator has marked it as gone */
     struct mu_unavailability unavailable;
@@ -208,6 +209,8 @@ size_t fake_check_all(struct world *w, const char *app_id, bool is_good);
 void fake_upgrade(struct world *w, size_t agent);
 void fake_unreachable(struct world *w, size_t agent);
 void fake_reachable(struct world *w, size_t agent); /* returns with all its tasks */
+/* Send HOST_STATE, if the agent is registered. */
+void fake_host_state(struct world *w, size_t agent);
 /* Send AGENT_REPORT, if the agent is registered. */
 void fake_report(struct world *w, size_t agent);
 void fake_offers(struct world *w);

@@ -7,6 +7,7 @@
 
 #include "master/machine/agents/addresses.h"
 #include "master/machine/agents/agents.h"
+#include "master/machine/agents/reports.h"
 #include "master/machine/effects.h"
 #include "master/machine/link_table.h"
 #include "master/machine/offers/allocator/allocator.h"
@@ -29,6 +30,7 @@ void master_agent_disconnect(struct master *m, struct master_agent *a)
      * cluster, and the shares of the frameworks stay the same. */
     allocator_activate_agent(&m->leadership->allocator, &a->alloc, false);
     master_agent_rescind_offers(m, a);
+    master_report_host(m, a);
     uint64_t wait_ms =
         a->is_doubted ? MASTER_REPLACED_WAIT_MS : master_agent_timeout_ms(m);
     master_timer_set(m, &a->timer, TIMER_AGENT_GRACE, wait_ms);

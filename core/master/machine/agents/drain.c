@@ -9,6 +9,7 @@
 #include "master/machine/agents/gone.h"
 #include "master/machine/agents/leaving.h"
 #include "master/machine/agents/removal.h"
+#include "master/machine/agents/reports.h"
 #include "master/machine/effects.h"
 #include "master/machine/executors/executor_messages.h"
 #include "master/machine/executors/executors.h"
@@ -259,6 +260,7 @@ static void settle(struct master *m, struct master_agent *a)
         return;
     }
     settle_offers(m, a);
+    master_report_host(m, a);
     /* Read mark_gone from drain_written, because a pending write may be reactivating the
      * agent. */
     if (a->drain.state == MU_DRAINED && a->drain_written.mark_gone) {

@@ -377,6 +377,7 @@ void master_agent_set_abilities(struct master *m, struct master_agent *a, uint32
          * forget the refusals (the filters). */
         master_agent_rescind_offers(m, a);
         allocator_set_total(&m->leadership->allocator, &a->alloc, &a->info.resources);
+        master_report_host(m, a);
     }
 }
 

@@ -75,6 +75,37 @@ static void report(struct master *m, const struct master_agent *a, bool is_unlis
     }
 }
 
+static bool has_other_tasks(const struct master *m, const struct master_agent *a)
+{
+    mu_list_each (const struct master_task, t, &a->tasks, on_agent) {
+        if (master_scheduler_of(t->framework) != m->leadership->own &&
+            !mu_task_state_is_terminal(t->state)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void master_report_host(struct master *m, const struct master_agent *a)
+{
+    if (own_link(m) == 0 || !master_agent_is_registered(a)) {
+        return;
+    }
+    bool must_be_left = a->drain.state == MU_DRAINING || a->unavailable.is_set;
+    struct mu_msg msg;
+    mu_msg_init(&msg, MU_MSG_HOST_STATE);
+    mu_msg_add_offer(&msg, &(struct mu_offer){.agent_id = a->info.id,
+                                              .hostname = a->info.hostname,
+                                              .abilities = a->info.abilities,
+                                              .resources = a->info.resources,
+                                              .attributes = a->info.attributes,
+                                              .unavailable = a->unavailable});
+    msg.latest_state = (a->state == AGENT_ACTIVE ? MU_HOST_IS_CONNECTED : 0u) |
+                       (master_agent_may_be_offered(a) ? MU_HOST_TAKES_TASKS : 0u) |
+                       (must_be_left && has_other_tasks(m, a) ? MU_HOST_HAS_OTHERS : 0u);
+    master_send(m, own_link(m), &msg);
+}
+
 void master_report_agent(struct master *m, struct master_agent *a, bool is_unlisted)
 {
     /* The updates that follow a re-registration name the agent's tasks. */
@@ -82,6 +113,7 @@ void master_report_agent(struct master *m, struct master_agent *a, bool is_unlis
     if (is_sign || may_concern_homes(a)) {
         report(m, a, is_sign);
     }
+    master_report_host(m, a);
 }
 
 void master_report_release(struct master *m, struct master_agent *a)
@@ -118,6 +150,7 @@ void master_report_on_connect(struct master *m, const struct master_framework *f
         const struct master_agent *a = e->value;
         if (master_agent_is_registered(a) && is_own) {
             report_late(m, a);
+            master_report_host(m, a);
         } else if (master_agent_is_registered(a) && has_reserved(f, a)) {
             report(m, a, false);
         }

@@ -9,7 +9,9 @@
  *   them).
  * - DESCRIBE: agent_id.
  * - DESCRIPTIONS, the answer: agent_id, agent (NULL if it is unknown), records (the
- *   scheduler's live tasks on the agent). */
+ *   scheduler's live tasks on the agent).
+ * - HOST_STATE: offers[0] (the whole agent, without an offer's id), latest_state (enum
+ *   mu_host_state). It follows each change of these, and FAILURE ends it. */
 #ifndef MU_MASTER_MACHINE_AGENTS_REPORTS_H
 #define MU_MASTER_MACHINE_AGENTS_REPORTS_H
 
@@ -18,6 +20,8 @@
 /* Agent a has registered, or its resources have changed. is_unlisted: the agent has
  * brought an id that the registry did not list. */
 void master_report_agent(struct master *m, struct master_agent *a, bool is_unlisted);
+/* Send HOST_STATE, if a is registered. */
+void master_report_host(struct master *m, const struct master_agent *a);
 /* Some of a's reservations have been released. */
 void master_report_release(struct master *m, struct master_agent *a);
 /* f has subscribed. */

@@ -362,6 +362,7 @@ static int check_objects(const struct plug_viewer *v,
     case MU_CMD_ORPHANS_DELETE:
     case MU_CMD_SECRET_SET:
     case MU_CMD_SECRET_DELETE:
+    case MU_CMD_REBALANCE:
         break;
     }
     (void)mu_buf_puts(out_text, "You may not do this.");

@@ -372,6 +372,24 @@ const char *mst_cluster_host(const struct mst_cluster *c, const char *agent_id)
     return n != NULL ? n->host : NULL;
 }
 
+static void take_newest_count(void *arg, const void *row)
+{
+    int64_t *count = arg;
+    *count = *count < 0 ? ((const struct mu_app_row *)row)->app->instances : *count;
+}
+
+/* The row shows the number of hosts. Only the stored version says "suspended". */
+static bool lacks_hosts(const struct mst_cluster *c, const struct mu_app *app)
+{
+    int64_t count = -1;
+    if (app->every_host && app->instances == 0) {
+        (void)plug_view(&c->viewer,
+                        app->pod != NULL ? MU_Q_POD_VERSIONS : MU_Q_APP_VERSIONS, app->id,
+                        take_newest_count, &count);
+    }
+    return count > 0;
+}
+
 void mst_cluster_facts(struct mst_cluster *c,
                        const struct mu_app_row *row,
                        struct mst_app_facts *out)
@@ -385,6 +403,7 @@ void mst_cluster_facts(struct mst_cluster *c,
                           ? mst_index_find(&c->deployments, row->deployments[0])
                           : NULL,
         .room = &c->room,
+        .lacks_hosts = lacks_hosts(c, row->app),
         .now_ms = c->now_ms,
     };
 }

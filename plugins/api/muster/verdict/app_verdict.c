@@ -254,6 +254,11 @@ static enum mst_status zero_wanted(const struct mst_app_facts *f, struct mu_buf 
     /* The app is suspended only when its last instance has ended. */
     uint32_t left =
         f->row->running + f->row->staged + (f->crowd != NULL ? f->crowd->ending : 0);
+    if (left == 0 && f->lacks_hosts) {
+        (void)mu_buf_puts(
+            why, "no host that takes tasks meets its constraints and can run it");
+        return MST_WAITING;
+    }
     if (left == 0) {
         return MST_SUSPENDED;
     }

@@ -63,7 +63,8 @@ struct mst_app_facts {
     const struct mst_crowd *crowd;
     const struct mst_deployment *deployment;
     struct mst_room *room;
-    int64_t now_ms; /* wall-clock time */
+    bool lacks_hosts; /* the app has `everyHost` and is not suspended, but has no host */
+    int64_t now_ms;   /* wall-clock time */
 };
 
 /* Return the status of the app, and append the reason to `why`. Nothing is appended if

@@ -263,6 +263,7 @@ struct pending {
     struct mst *m;
     struct mu_http_exchange *x; /* NULL: the client is gone */
     struct mst_object answer;
+    mst_finish_cb finish; /* may be NULL */
 };
 
 static void on_client_gone(void *arg)
@@ -278,6 +279,9 @@ static void on_result(void *arg, const struct mu_command_result *r)
         m->host->http_on_close(p->x, NULL, NULL);
     }
     if (p->x != NULL && r->status == 0) {
+        if (p->finish != NULL) {
+            p->finish(&p->answer.w, r);
+        }
         mst_object_reply(&p->answer, m, p->x);
     } else {
         mst_object_drop(&p->answer);
@@ -297,9 +301,18 @@ void mst_submit(struct mst *m,
                 struct mu_command_request *cmd,
                 struct mst_object *answer)
 {
+    mst_submit_with(m, x, cmd, answer, NULL);
+}
+
+void mst_submit_with(struct mst *m,
+                     struct mu_http_exchange *x,
+                     struct mu_command_request *cmd,
+                     struct mst_object *answer,
+                     mst_finish_cb finish)
+{
     struct pending *p = PLUG_NEW(struct pending);
     struct mu_error err = {0};
-    *p = (struct pending){m, x, *answer};
+    *p = (struct pending){m, x, *answer, finish};
     p->answer.w.out = &p->answer.body;
     cmd->struct_size = sizeof(*cmd);
     plug_jobs_begin(&m->jobs);

@@ -65,5 +65,12 @@ void mst_submit(struct mst *m,
                 struct mu_http_exchange *x,
                 struct mu_command_request *cmd,
                 struct mst_object *answer);
+/* The same, but finish() adds members of the successful result to the answer. */
+typedef void (*mst_finish_cb)(struct mu_jw *w, const struct mu_command_result *r);
+void mst_submit_with(struct mst *m,
+                     struct mu_http_exchange *x,
+                     struct mu_command_request *cmd,
+                     struct mst_object *answer,
+                     mst_finish_cb finish);
 
 #endif

@@ -9,8 +9,9 @@
 #include "base/alloc.h"
 #include "base/decimal.h"
 #include "base/vec.h"
+#include "machine/apps/apps.h"
 #include "machine/machine.h"
-#include "machine/matching/needs.h"
+#include "machine/matching/ports.h"
 #include "machine/roles.h"
 #include "machine/tasks/agents.h"
 #include "machine/tasks/tasks.h"
@@ -238,14 +239,34 @@ static void take_framework_name(void *arg, const void *row)
     }
 }
 
-static void find_own_holder(const struct sched_agent *agent, struct port_search *p)
+static const struct sched_task *find_own_holder(const struct sched_agent *agent,
+                                                uint16_t port)
 {
     mu_list_each (const struct sched_task, t, &agent->tasks, on_agent) {
         for (size_t i = 0; i < t->port_count && t->phase != TASK_ENDED; i++) {
-            if (t->ports[i] == p->port) {
-                (void)snprintf(p->task, sizeof(p->task), "%s", t->id);
+            if (t->ports[i] == port) {
+                return t;
             }
         }
+    }
+    return NULL;
+}
+
+/* An update that starts new instances first would wait for ever. */
+static void put_own_instance(const struct sched_task *t, struct mu_buf *out)
+{
+    if (t->kill != KILL_NONE) {
+        (void)mu_buf_puts(out, "; an instance of this app has it, and is ending");
+    } else if (t->is_old) {
+        (void)mu_buf_printf(out,
+                            "; an old instance of this app has it. To let old instances "
+                            "stop first, set \"upgradeStrategy\": "
+                            "{\"minimumHealthCapacity\": %s, \"maximumOverCapacity\": 0}",
+                            t->app->launch.def->instances > 1 ? "0.5" : "0");
+    } else {
+        (void)mu_buf_puts(out,
+                          "; another instance of this app has it. Add a host, or let "
+                          "Muster choose the host's port and use \"expose\"");
     }
 }
 
@@ -286,11 +307,13 @@ static void take_ranges(void *arg, const void *row)
 }
 
 /* People who come from Docker ask for ports such as 80, and would wait for ever. */
-static void
-put_unoffered(const struct scheduler *s, const struct need *n, struct mu_buf *out)
+static void put_unoffered(const struct scheduler *s,
+                          const char *agent_id,
+                          uint16_t port,
+                          struct mu_buf *out)
 {
     MU_AUTO_BUF(ranges, 128);
-    struct range_search q = {n->missed_port, n->refused_agent.s, false, &ranges};
+    struct range_search q = {port, agent_id, false, &ranges};
     if (ask_master(s, MU_Q_AGENTS, NULL, take_ranges, &q) > 0 && !q.is_offered) {
         (void)mu_buf_printf(out,
                             " (no agent offers this port, and this one offers %s; to "
@@ -300,21 +323,26 @@ put_unoffered(const struct scheduler *s, const struct need *n, struct mu_buf *ou
     }
 }
 
-void holdups_put_port(const struct scheduler *s, const struct need *n, struct mu_buf *out)
+void holdups_put_port(const struct scheduler *s,
+                      const struct sched_app *a,
+                      const struct mu_agent_id *agent_id,
+                      uint16_t port,
+                      struct mu_buf *out)
 {
-    if (n == NULL || n->missed_port == 0) {
+    struct port_search p = {.port = port};
+    const struct sched_agent *agent = agents_get(s, agent_id);
+    const struct sched_task *own = agent != NULL ? find_own_holder(agent, port) : NULL;
+    if (own != NULL && own->app == a) {
+        put_own_instance(own, out);
         return;
     }
-    struct port_search p = {.port = n->missed_port};
-    const struct sched_agent *agent = agents_get(s, &n->refused_agent);
-    if (agent != NULL) {
-        find_own_holder(agent, &p);
+    if (own != NULL) {
+        (void)snprintf(p.task, sizeof(p.task), "%s", own->id);
+    } else {
+        (void)ask_master(s, MU_Q_AGENT_TASKS, agent_id->s, take_holder, &p);
     }
     if (p.task[0] == '\0') {
-        (void)ask_master(s, MU_Q_AGENT_TASKS, n->refused_agent.s, take_holder, &p);
-    }
-    if (p.task[0] == '\0') {
-        put_unoffered(s, n, out);
+        put_unoffered(s, agent_id->s, port, out);
         return;
     }
     (void)mu_buf_puts(out, " (held by task ");

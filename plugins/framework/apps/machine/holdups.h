@@ -12,7 +12,8 @@
 #include <muster/buf.h>
 
 struct holdups;
-struct need;
+struct mu_agent_id;
+struct sched_app;
 struct scheduler;
 
 struct holdups *holdups_create(void);
@@ -23,10 +24,12 @@ bool holdups_put_quota(const struct scheduler *s,
                        const struct mu_app *app,
                        uint64_t now_ms,
                        struct mu_buf *out);
-/* Append " (held by task ...)" if the need's last offer lacked a port that a task has, or
- * advice if no agent has that port at all. n may be NULL. */
+/* An offer of this agent has lacked a fixed port of the app. Append " (held by task
+ * ...)", or advice if the app itself has the port or if no agent has it at all. */
 void holdups_put_port(const struct scheduler *s,
-                      const struct need *n,
+                      const struct sched_app *a,
+                      const struct mu_agent_id *agent_id,
+                      uint16_t port,
                       struct mu_buf *out);
 
 #endif

@@ -19,11 +19,13 @@
 #include "machine/apps/service_ports.h"
 #include "machine/commands/commands.h"
 #include "machine/homes/homes.h"
+#include "machine/hosts/hosts.h"
 #include "machine/launch/demand.h"
 #include "machine/launch/launches.h"
 #include "machine/launch/offers.h"
 #include "machine/launch/queue.h"
 #include "machine/moves/leaving.h"
+#include "machine/moves/rebalance.h"
 #include "machine/orphans/orphans.h"
 #include "machine/roles.h"
 #include "machine/scheduler.h"
@@ -91,6 +93,8 @@ struct scheduler {
     bool may_kill_surplus;
     struct sched_timer scale_timer;
     struct leaving leaving; /* agents to move tasks off: moves/leaving.c */
+    struct rebalance rebalance;
+    struct hosts hosts;
 
     /* Launching the missing instances of apps: the files in launch/. */
     struct launch_queue queue;

@@ -69,6 +69,8 @@ static void clear_apps(struct scheduler *s)
             app_define(s, a, NULL);
         }
         queue_want(s, a, NULL, 0);
+        slots_define(s, a, NULL);
+        slots_update_shown(s, a);
         app_free(s, a);
     }
 }
@@ -104,6 +106,8 @@ static void scheduler_clear(struct scheduler *s)
     secrets_clear(s);
     roles_clear(s);
     leaving_clear(s);
+    rebalance_clear(s);
+    hosts_clear(s);
     /* A timer of the old state must not fire while the records are being loaded. */
     for (size_t i = 0; i < sizeof(timers) / sizeof(timers[0]); i++) {
         timer_set(s, timers[i], MU_NEVER_MS);
@@ -177,6 +181,7 @@ struct scheduler *scheduler_create(const struct scheduler_config *cfg)
     s->store.slow_timer.kind = TIMER_STORE_SLOW;
     s->load_timer.kind = TIMER_LOAD;
     s->leaving.timer.kind = TIMER_LEAVING;
+    s->rebalance.timer.kind = TIMER_MOVES;
     s->homes.timer.kind = TIMER_HOMES;
     s->orphans.wait_timer.kind = TIMER_RETURNS;
     s->orphans.redeploy_timer.kind = TIMER_REDEPLOY;
@@ -310,13 +315,15 @@ static void run_timer(struct scheduler *s, struct sched_timer *t)
          * Marathon, the scheduler repeats this check at regular intervals. */
         s->may_kill_surplus = true;
         s->secrets.may_sweep = true;
+        hosts_forget_stale(s);
         mu_omap_foreach (e, &s->apps) {
             app_mark_dirty(s, e->value);
         }
         timer_set(s, t, later_ms(s->now.mono_ms, s->cfg.scale_apps_interval_ms));
         return;
     case TIMER_REVIVE:
-        /* demand_settle() runs at the end of the step and checks the time itself. */
+    case TIMER_MOVES:
+        /* demand_settle() and rebalance_settle() run in each step, and check the time. */
         return;
     case TIMER_STORE:
         store_on_retry_timer(s);
@@ -408,12 +415,15 @@ static void on_message(struct scheduler *s, const struct mu_msg *m)
          * the status updates of its tasks report the end too. */
         emit_log(s, MU_WARN, "the master reports a lost agent: agent=%s", m->agent_id.s);
         leaving_forget(s, &m->agent_id);
+        hosts_forget(s, m->agent_id.s);
         /* The master sends no update for idle volumes of an agent that is removed, nor
          * for tasks that it has not seen since a failover. Their instances would wait for
          * the agent until the next reconciliation. */
         if (m->text != NULL && strstr(m->text, "marked gone") != NULL) {
             reconcile_soon(s);
         }
+    } else if (m->type == MU_MSG_HOST_STATE) {
+        hosts_on_message(s, m);
     } else if (m->type == MU_MSG_INVERSE_OFFERS || m->type == MU_MSG_RESCIND_INVERSE) {
         leaving_on_message(s, m);
     } else if (m->type == MU_MSG_AGENT_REPORT || m->type == MU_MSG_DESCRIPTIONS) {
@@ -499,6 +509,8 @@ static void settle(struct scheduler *s)
     converge(s);
     orphans_redeploy(s);
     commands_run(s);
+    converge(s);
+    rebalance_settle(s);
     converge(s);
     offers_settle(s);
     converge(s);

@@ -287,6 +287,8 @@ struct scheduler_reply {
      * next step. */
     const struct mu_deployment_step *steps;
     size_t step_count;
+    const struct mu_move_row *moves; /* borrowed like the steps */
+    size_t move_count;
 };
 struct scheduler_effect {
     uint32_t type;

@@ -23,6 +23,7 @@ enum sched_timer_kind {
     TIMER_STORE_SLOW,
     TIMER_LOAD,
     TIMER_LEAVING,  /* the maintenance of an agent begins or ends */
+    TIMER_MOVES,    /* a move is overdue: moves/rebalance.h */
     TIMER_HOMES,    /* the volumes of a home were not created in time */
     TIMER_RETURNS,  /* launches have waited long enough: orphans/wait.h */
     TIMER_REDEPLOY, /* adopted tasks may be outdated: orphans/adopt.h */

@@ -98,6 +98,8 @@ static bool moves_explain(const struct scheduler *s,
                      tally_both(&a->tally, CLASS_SETTLING) > 0;
     if (s->link != LINK_SUBSCRIBED) {
         (void)mu_buf_puts(out, "the connection to a master");
+    } else if (slots_are_wanted(g.def)) {
+        (void)mu_buf_puts(out, "the other tasks of its host to end");
     } else if (p.is_held && (g.def->disk_count > 0 || g.mode != GOAL_RESTART)) {
         /* A restart cannot replace an instance with persistent volumes, because the new
          * task would need the same host. */
@@ -119,6 +121,22 @@ static bool moves_explain(const struct scheduler *s,
             out, "its turn, because the app's instances are moved one at a time");
     }
     return true;
+}
+
+static int
+query_moves(const struct scheduler *s, uint64_t now_ms, mu_row_cb cb, void *arg)
+{
+    for (size_t i = 0; i < s->rebalance.count; i++) {
+        struct mu_move_row row = s->rebalance.moves[i].row;
+        const struct sched_task *t = task_get(s, row.task_id);
+        MU_AUTO_BUF(text, 1024);
+        if (row.state == MU_MOVE_RUNNING && t != NULL && t->is_counted &&
+            moves_explain(s, t, now_ms, &text)) {
+            row.why = mu_buf_str(&text);
+        }
+        cb(arg, &row);
+    }
+    return (int)s->rebalance.count;
 }
 
 /* ---- orphans ---- */
@@ -260,7 +278,7 @@ static void show_app(const struct sched_app *a, mu_row_cb cb, void *arg)
     /* At most one deployment at a time changes an app. */
     const char *deployment = a->deployment != NULL ? a->deployment->id.s : NULL;
     struct mu_app_row row = {
-        .app = a->def,
+        .app = a->slots.shown != NULL ? a->slots.shown : a->def,
         .staged = shown[SHOWN_STAGED],
         .running = running_of(shown),
         .healthy = shown[SHOWN_HEALTHY],
@@ -514,8 +532,9 @@ static void show_queue(const struct scheduler *s,
     }
     waiting_put_on_its_way(a, now_ms, &text);
     replacements_waiting_for(a, &text);
+    const struct mu_app *app = e->want > 0 ? e->def : a->def;
     struct mu_queue_row row = {
-        .app = e->want > 0 ? e->def : a->def,
+        .app = app == a->def && a->slots.shown != NULL ? a->slots.shown : app,
         .count = e->want,
         .overdue = backoff_left(&e->backoff, now_ms) == 0,
         .delay_left_ms = backoff_left(&e->backoff, now_ms),
@@ -636,6 +655,8 @@ int scheduler_query(const struct scheduler *s,
         return query_homes(s, key, cb, arg);
     case MU_Q_SECRETS:
         return secrets_query(s, key, cb, arg);
+    case MU_Q_MOVES:
+        return query_moves(s, now->mono_ms, cb, arg);
     case MU_Q_ORPHANS:
         return orphans_query(s, key, cb, arg);
     case MU_Q_DEPLOYMENTS:

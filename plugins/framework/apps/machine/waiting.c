@@ -14,6 +14,7 @@
 #include "machine/homes/missing.h"
 #include "machine/homes/resize.h"
 #include "machine/homes/restore.h"
+#include "machine/hosts/every_host.h"
 #include "machine/launch/backoff.h"
 #include "machine/launch/demand.h"
 #include "machine/machine.h"
@@ -98,6 +99,9 @@ put_unreachable(const struct sched_app *a, uint64_t now_ms, struct mu_buf *out)
     /* A deleted app has no definition, so use the definition that the task was launched
      * from. */
     const struct mu_app *def = a->def != NULL ? a->def : late.first->def;
+    if (def->every_host) {
+        return; /* no other host gets a replacement */
+    }
     if (def->unreachable.disabled) {
         (void)mu_buf_puts(out, ", and unreachableStrategy forbids a replacement");
         return;
@@ -187,6 +191,35 @@ static const struct sched_home *awaited_home(const struct scheduler *s,
     return found;
 }
 
+/* Append the refusal of an offer of this agent, and what else is known about it. */
+static void put_refusal(const struct scheduler *s,
+                        const struct sched_app *a,
+                        const char *text,
+                        const struct mu_agent_id *agent_id,
+                        uint16_t missed_port,
+                        struct mu_buf *out)
+{
+    (void)mu_buf_puts(out, text);
+    if (missed_port != 0) {
+        holdups_put_port(s, a, agent_id, missed_port, out);
+    }
+}
+
+static void
+put_vacancy(const struct scheduler *s, const struct sched_app *a, struct mu_buf *out)
+{
+    const struct slot_of_host *slot = slots_find_vacant(a);
+    const struct mu_offer *host = &slot->host->all;
+    if (slot->refusal != NULL) {
+        put_refusal(s, a, slot->refusal, &host->agent_id, slot->missed_port, out);
+    } else {
+        (void)mu_buf_printf(out,
+                            "there is no offer of %s: the host is full, or another "
+                            "framework holds its offer",
+                            host->hostname);
+    }
+}
+
 void waiting_put_launch(const struct scheduler *s,
                         const struct sched_app *a,
                         uint64_t now_ms,
@@ -233,9 +266,12 @@ void waiting_put_launch(const struct scheduler *s,
             awaited_home(s, a)->host);
     } else if (holdups_put_quota(s, a->launch.def, now_ms, out)) {
         return;
+    } else if (slots_find_vacant(a) != NULL) {
+        put_vacancy(s, a, out);
     } else if (needs_refusal(&a->launch)[0] != '\0') {
-        (void)mu_buf_puts(out, needs_refusal(&a->launch));
-        holdups_put_port(s, a->launch.need, out);
+        const struct need *n = a->launch.need;
+        put_refusal(s, a, needs_refusal(&a->launch), n != NULL ? &n->refused_agent : NULL,
+                    n != NULL ? n->missed_port : 0, out);
     } else if (without_offers_ms(s, now_ms) > 0) {
         (void)mu_buf_printf(out,
                             "there has been no offer for %" PRIu64
@@ -292,6 +328,9 @@ static void app_waiting_for(const struct scheduler *s,
     if (unsure > 0) {
         (void)mu_buf_printf(out, ", %" PRIu32 " with no status since the last failover",
                             unsure);
+    }
+    if (slots_are_wanted(g.def) && every_host_awaits_agents(s, a)) {
+        (void)mu_buf_puts(out, ", and agents may still return after the failover");
     }
     waiting_put_on_its_way(a, now_ms, out);
     replacements_waiting_for(a, out);

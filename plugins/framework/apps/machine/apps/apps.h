@@ -6,6 +6,7 @@
 #include "machine/apps/releases.h"
 #include "machine/health/announce.h"
 #include "machine/health/replacement_counts.h"
+#include "machine/hosts/slots.h"
 #include "machine/launch/queue.h"
 #include "machine/moves/moves.h"
 #include "machine/tasks/tally.h"
@@ -30,6 +31,7 @@ struct sched_app {
     struct tally tally;
     struct replacements replacements;
     struct moving moving;
+    struct slots slots;
     struct {
         struct checked_version *v;
         size_t count, cap;

@@ -342,6 +342,25 @@ static void run_orphan_deletion(struct scheduler *s, struct queued_command *c)
     }
 }
 
+static void run_rebalance(struct scheduler *s, struct queued_command *c)
+{
+    const struct mu_move_row *moves = NULL;
+    size_t count = 0;
+    struct mu_error err;
+    int rc = rebalance_begin(s, c->dry_run, &moves, &count, &err);
+    if (rc < 0) {
+        reply_error(s, c->token, rc, err.text);
+    } else {
+        struct scheduler_reply *r = reply_begin(s, c->token, 0);
+        r->moves = moves;
+        r->move_count = count;
+        r->text = mu_xstrdup(rc > 0 ? "The plan has reached its limit. Rebalance again "
+                                      "afterwards for further moves."
+                                    : NULL);
+    }
+    queued_command_free(c);
+}
+
 /* The command changes nothing, as far as this process knows. But another process may have
  * become the leader and changed the apps. In that case the registry refuses every write
  * from this process. So write the framework id again, as a test of leadership. */
@@ -393,6 +412,9 @@ void commands_run(struct scheduler *s)
             break;
         case MU_CMD_ORPHANS_DELETE:
             run_orphan_deletion(s, c);
+            break;
+        case MU_CMD_REBALANCE:
+            run_rebalance(s, c);
             break;
         case MU_CMD_ABDICATE:
             /* Answer before giving up leadership, because the next leader cannot answer

@@ -243,7 +243,8 @@ static bool add_victim(struct proposal *p, const char *id)
     return is_new;
 }
 
-static void propose_kill_and_scale(struct scheduler *s, struct proposal *p)
+static void
+propose_kill_and_scale(struct scheduler *s, struct proposal *p, struct outcome *o)
 {
     struct mu_map scaled = {0};
     for (size_t i = 0; i < p->command->ids.count; i++) {
@@ -251,6 +252,10 @@ static void propose_kill_and_scale(struct scheduler *s, struct proposal *p)
         const struct sched_task *t = task_get(s, id);
         if (!is_visible(t) || t->app->def == NULL) {
             continue;
+        }
+        if (t->app->def->every_host) {
+            o->status = put_apps_refuse_scaling(t->app->id, o);
+            break;
         }
         /* Clients repeat a request when they get no answer. So scale the app down only
          * once for each task. Otherwise other tasks would be killed too. */
@@ -493,7 +498,7 @@ void propose(struct scheduler *s, struct proposal *p, struct outcome *o)
         if (kills) {
             propose_kill(s, p);
         } else {
-            propose_kill_and_scale(s, p);
+            propose_kill_and_scale(s, p, o);
         }
         break;
     case MU_CMD_DEPLOYMENT_STOP:
@@ -517,6 +522,7 @@ void propose(struct scheduler *s, struct proposal *p, struct outcome *o)
     case MU_CMD_QUEUE_RESET:
     case MU_CMD_ORPHANS_DELETE:
     case MU_CMD_ABDICATE:
+    case MU_CMD_REBALANCE:
         MU_NEVER("commands.c does not pass this command on");
     }
     if (o->status == 0 && p->changes_tree) {

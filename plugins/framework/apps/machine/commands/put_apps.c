@@ -144,6 +144,34 @@ static int check_exposed(const struct scheduler *s,
         "master. Leave it out, or send the app to the scheduler inside 'muster master'.");
 }
 
+/* Turn the `instances` of an app with `everyHost` into the stored 0 or 1. A definition
+ * that is sent back has the number of hosts, which may be 0. */
+static int settle_every_host(const struct scheduler *s,
+                             const struct mu_app *old,
+                             struct mu_app *app,
+                             struct outcome *o)
+{
+    bool was_on = old != NULL && old->every_host;
+    if (!app->every_host) {
+        return 0;
+    }
+    if (s->cfg.has_remote_master && !was_on) {
+        o->path = "/everyHost";
+        return mu_fail(&o->err, MU_E_INVALID,
+                       "'everyHost' cannot work here, because this app scheduler runs "
+                       "apart from the master and does not know all hosts. Use "
+                       "'instances' with the constraint hostname UNIQUE.");
+    }
+    if (slots_are_wanted(old) && app->instances == slots_count(s, old)) {
+        app->instances = 1;
+    }
+    if (was_on && app->instances > 1 && mu_app_same_config(old, app)) {
+        return put_apps_refuse_scaling(app->id, o);
+    }
+    app->instances = app->instances > 0;
+    return 0;
+}
+
 static int put_app(struct scheduler *s,
                    struct proposal *p,
                    const struct mu_app *given,
@@ -179,6 +207,7 @@ static int put_app(struct scheduler *s,
     rc = service_ports_assign(s, app, old, ports, &o->err);
     rc = rc == 0 ? role_settle_app(s, p, old, app, o) : rc;
     rc = rc == 0 ? secrets_settle_app(s, old, app, o) : rc;
+    rc = rc == 0 ? settle_every_host(s, old, app, o) : rc;
     if (rc == 0 && put_apps_changes_nothing(old, app)) {
         const struct sched_app *a = app_get(s, old->id);
         MU_VEC_PUSH(&p->results, mu_app_ref(old));
@@ -229,6 +258,16 @@ void put_apps(struct scheduler *s, struct proposal *p, struct outcome *o)
         o->refuses_tree = rc != MU_E_EXISTS;
         o->status = rc;
     }
+}
+
+int put_apps_refuse_scaling(const char *id, struct outcome *o)
+{
+    o->path = "/instances";
+    return mu_fail(&o->err, MU_E_INVALID,
+                   "%s has 'everyHost', so the number of matching hosts sets its "
+                   "instances. Scale it to 0 to suspend it and to 1 to resume it, change "
+                   "its constraints, or set 'everyHost' to false.",
+                   id);
 }
 
 bool put_apps_changes_nothing(const struct mu_app *old, const struct mu_app *app)

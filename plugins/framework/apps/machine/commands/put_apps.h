@@ -12,5 +12,7 @@ struct scheduler;
 void put_apps(struct scheduler *s, struct proposal *p, struct outcome *o);
 /* Is app the same as old, except for its timestamps? old may be NULL. */
 bool put_apps_changes_nothing(const struct mu_app *old, const struct mu_app *app);
+/* Fill o with why the app, which has `everyHost`, is not scaled. Returns the status. */
+int put_apps_refuse_scaling(const char *id, struct outcome *o);
 
 #endif

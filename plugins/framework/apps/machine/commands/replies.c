@@ -24,11 +24,12 @@ void reply_error(struct scheduler *s, uint64_t token, int status, const char *te
     reply_begin(s, token, status)->text = mu_xstrdup(text);
 }
 
-static void reply_apps(struct scheduler_reply *r, const struct proposal *p)
+static void
+reply_apps(const struct scheduler *s, struct scheduler_reply *r, const struct proposal *p)
 {
     r->apps = mu_xcalloc(p->results.count, sizeof(*r->apps));
     for (size_t i = 0; i < p->results.count; i++) {
-        r->apps[r->app_count++] = mu_app_ref(p->results.v[i]);
+        r->apps[r->app_count++] = slots_show(s, p->results.v[i]);
     }
 }
 
@@ -44,7 +45,7 @@ void reply_done(struct scheduler *s, const struct proposal *p)
         r->version_ms = p->deployment->version_ms;
         r->deployment_id = p->deployment->id;
     }
-    reply_apps(r, p);
+    reply_apps(s, r, p);
 }
 
 void reply_to_watches(struct scheduler *s, const char *why)
@@ -79,7 +80,7 @@ void reply_steps(struct scheduler *s, struct proposal *p)
     struct scheduler_reply *r = reply_begin(s, p->command->token, 0);
     r->steps = emit_keep_steps(s, plan);
     r->step_count = plan->step_count;
-    reply_apps(r, p);
+    reply_apps(s, r, p);
     r->replaced = mu_xcalloc(r->app_count, sizeof(*r->replaced));
     for (size_t i = 0; i < r->app_count; i++) {
         const struct sched_app *a = app_get(s, r->apps[i]->id);

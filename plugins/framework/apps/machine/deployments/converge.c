@@ -24,6 +24,7 @@
 #include "machine/homes/missing.h"
 #include "machine/homes/resize.h"
 #include "machine/homes/settle.h"
+#include "machine/hosts/every_host.h"
 #include "machine/launch/queue.h"
 #include "machine/machine.h"
 #include "machine/moves/moves.h"
@@ -380,29 +381,36 @@ static void kill_wiped(struct scheduler *s, struct sched_app *a)
     }
 }
 
+static void pursue_goal(struct scheduler *s, struct sched_app *a, const struct goal *g)
+{
+    switch (g->mode) {
+    case GOAL_KEEP:
+        converge_keep(s, a, g);
+        break;
+    case GOAL_HOLD:
+        moves_settle(s, a, g);
+        break;
+    case GOAL_SCALE:
+        converge_scale(s, a, g);
+        break;
+    case GOAL_RESTART:
+        converge_restart(s, a, g);
+        break;
+    case GOAL_STOP:
+        kill_all(s, a);
+        queue_want(s, a, NULL, 0);
+        break;
+    }
+}
+
 void converge_app(struct scheduler *s, struct sched_app *a)
 {
     kill_wiped(s, a);
     struct goal g;
     goal_of(a, &g);
     resize_settle(s, a, &g);
-    switch (g.mode) {
-    case GOAL_KEEP:
-        converge_keep(s, a, &g);
-        break;
-    case GOAL_HOLD:
-        moves_settle(s, a, &g);
-        break;
-    case GOAL_SCALE:
-        converge_scale(s, a, &g);
-        break;
-    case GOAL_RESTART:
-        converge_restart(s, a, &g);
-        break;
-    case GOAL_STOP:
-        kill_all(s, a);
-        queue_want(s, a, NULL, 0);
-        break;
+    if (!every_host_settle(s, a, &g)) {
+        pursue_goal(s, a, &g);
     }
     if (g.def != NULL && g.def->disk_count > 0 && g.mode != GOAL_STOP) {
         missing_settle(s, a->id, g.count);

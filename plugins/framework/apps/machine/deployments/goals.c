@@ -9,7 +9,7 @@
 #include "machine/tasks/tally.h"
 #include "machine/tasks/tasks.h"
 
-void goal_of(const struct sched_app *a, struct goal *out)
+static void find_goal(const struct sched_app *a, struct goal *out)
 {
     *out = (struct goal){.mode = GOAL_KEEP, .def = a->def};
     out->count = a->def != NULL ? a->def->instances : 0;
@@ -32,6 +32,12 @@ void goal_of(const struct sched_app *a, struct goal *out)
     out->mode = st->kind == MU_ACTION_STOP      ? GOAL_STOP
                 : st->kind == MU_ACTION_RESTART ? GOAL_RESTART
                                                 : GOAL_SCALE;
+}
+
+void goal_of(const struct sched_app *a, struct goal *out)
+{
+    find_goal(a, out);
+    out->count = slots_are_wanted(out->def) ? a->slots.count : out->count;
 }
 
 /* Count the instances that were launched before the deployment and that either have never
@@ -89,6 +95,9 @@ bool goal_is_reached(const struct sched_app *a)
 {
     struct goal g;
     goal_of(a, &g);
+    if (slots_are_wanted(g.def) && (g.mode == GOAL_SCALE || g.mode == GOAL_RESTART)) {
+        return a->slots.done_ms == a->deployment->version_ms;
+    }
     switch (g.mode) {
     case GOAL_KEEP:
     case GOAL_HOLD:

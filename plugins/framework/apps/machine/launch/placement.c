@@ -97,7 +97,7 @@ static void find_placed(const struct scheduler *s, struct candidate *c)
 {
     const struct launch_entry *entry = next_in_line(c->need);
     const struct sched_app *a = mu_container_of(entry, const struct sched_app, launch);
-    if (entry->def->constraint_count == 0) {
+    if (entry->def->constraint_count == 0 || entry->def->every_host) {
         return;
     }
     if (entry->def->disk_count > 0) {
@@ -254,6 +254,26 @@ static struct mu_operation describe(struct launch_entry *e,
     return out;
 }
 
+static bool awaits_successor(const struct launch_entry *e)
+{
+    return e->move != NULL && MU_ID_EMPTY(e->move->successor);
+}
+
+/* Is this the host that a move of the app waits for? */
+static bool is_target(const struct launch_entry *e, const struct sched_offer *o)
+{
+    return awaits_successor(e) && strcmp(e->move->to.s, o->offer.agent_id.s) == 0;
+}
+
+/* Does the app wait only for other hosts? Instances that are missing beside a successor
+ * may go anywhere. */
+static bool wants_other_host(const struct sched_app *a, const struct sched_offer *o)
+{
+    const struct launch_entry *e = &a->launch;
+    return e->def->every_host ? !slots_is_vacant(a, o->offer.agent_id.s)
+                              : awaits_successor(e) && e->want == 1 && !is_target(e, o);
+}
+
 static void place_instance(struct round *r,
                            struct candidate *c,
                            struct launch_entry *e,
@@ -296,9 +316,12 @@ static void place_instance(struct round *r,
                                .operation = describe(e, &place, &m->resources)};
     MU_VEC_PUSH(&o->launch->items, item);
     /* For a resident app, try_place() counts the homes instead of the tasks. */
-    if (t->def->constraint_count > 0 && home == NULL) {
+    if (t->def->constraint_count > 0 && home == NULL && !t->def->every_host) {
         struct constraint_place where = {t->host->name, &t->host->attributes};
         MU_VEC_PUSH(&c->placed, where);
+    }
+    if (is_target(e, o)) {
+        e->move->successor = item.id;
     }
     queue_taken(s, a);
     if (is_grouped(t->def)) {
@@ -343,12 +366,15 @@ static bool try_place(struct round *r, size_t offer, size_t candidate)
         /* The master also offers this agent for the app's role. Leave the text empty, so
          * that users still see why that offer was refused. */
         m = (struct match_result){.reason = MATCH_ROLE};
+    } else if (wants_other_host(a, o)) {
+        m = (struct match_result){.reason = MATCH_CONSTRAINT};
     } else if (orphans_hold_volumes(r->s, e->def)) {
         m = (struct match_result){.reason = MATCH_RESERVATION};
     } else {
         match_offer(&in, &r->s->prng, &m);
     }
     r->s->stats.matches++;
+    slots_note_offer(a, o->offer.agent_id.s, &m);
     bool matched = m.matched;
     if (answer == RESIDENT_MAKING) {
         cell->reason = 0;

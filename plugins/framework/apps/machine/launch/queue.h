@@ -9,6 +9,7 @@
 #include "machine/matching/needs.h"
 #include "machine/timers.h"
 
+struct planned_move;
 struct sched_app;
 struct sched_task;
 
@@ -41,8 +42,9 @@ struct launch_entry {
      * nothing. The app needs this answer before it kills an instance that must move
      * (moves/plan.h). */
     bool only_checks_room;
-    struct mu_list link;      /* in launch_queue.ready or .delayed */
-    struct sched_timer timer; /* end of the launch delay */
+    struct planned_move *move; /* the app's running move (moves/rebalance.h), or NULL */
+    struct mu_list link;       /* in launch_queue.ready or .delayed */
+    struct sched_timer timer;  /* end of the launch delay */
 };
 
 /* An app that wants instances is in `waiting` and in one of the two lists. */

@@ -442,6 +442,18 @@ void match_offer(const struct match_request *in,
     }
 }
 
+bool match_host(const struct match_request *in)
+{
+    struct match_result unused = {0};
+    struct mu_strings roles = {0};
+    roles_of(in, &roles);
+    bool is_fit = has_role(in->free, &roles) &&
+                  match_kind(in->app, in->abilities, in->place.host, &unused) &&
+                  match_abilities(in, &unused);
+    mu_strings_release(&roles);
+    return is_fit;
+}
+
 static void put_name(const char *name, struct mu_buf *out)
 {
     /* The length keeps two different lists of names from giving the same key. */

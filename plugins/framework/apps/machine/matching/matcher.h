@@ -50,6 +50,9 @@ struct match_result {
 void match_offer(const struct match_request *in,
                  struct mu_prng *prng,
                  struct match_result *out);
+/* Does the agent have the roles, containerizers and abilities that the app needs? This
+ * looks neither at constraints nor at amounts. */
+bool match_host(const struct match_request *in);
 /* Can the containerizers of an agent with these abilities start the app? If not, this
  * sets out->reason and out->text. It is one of the checks of match_offer(). */
 bool match_kind(const struct mu_app *app,

@@ -37,10 +37,16 @@ static void subtract(struct offer_counts *from, const struct offer_counts *less)
     }
 }
 
-static struct need *need_of(struct scheduler *s, const struct mu_app *app)
+static struct need *need_of(struct scheduler *s, const struct launch_entry *e)
 {
+    const struct mu_app *app = e->def;
     MU_AUTO_BUF(key, KEY_MAX);
-    match_put_key(app, &key);
+    /* An app that waits for certain hosts has a need of its own. */
+    if (app->every_host || e->move != NULL) {
+        (void)mu_buf_puts(&key, app->id);
+    } else {
+        match_put_key(app, &key);
+    }
     struct need *n = mu_omap_get(&s->needs, mu_buf_str(&key));
     if (n == NULL) {
         /* The key is stored behind the struct, in the same allocation. */
@@ -78,7 +84,7 @@ void needs_release(struct scheduler *s, struct need *n)
 void needs_join(struct scheduler *s, struct launch_entry *e)
 {
     MU_PRE(e->need == NULL && e->def != NULL);
-    struct need *n = need_of(s, e->def);
+    struct need *n = need_of(s, e);
     e->need = n;
     e->refused_before = n->counts.processed;
     subtract(&e->counts, &n->counts);

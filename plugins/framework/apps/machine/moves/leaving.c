@@ -183,6 +183,12 @@ bool leaving_is_due(const struct scheduler *s, const struct mu_agent_id *agent_i
     return l != NULL && l->is_due;
 }
 
+bool leaving_takes_tasks(const struct scheduler *s, const struct known_host *h)
+{
+    return (h->state & MU_HOST_TAKES_TASKS) != 0 &&
+           !(h->all.unavailable.is_set && is_due(s, &h->all.unavailable));
+}
+
 void leaving_on_timer(struct scheduler *s)
 {
     mu_omap_foreach (e, &s->leaving.agents) {

@@ -16,6 +16,7 @@
 #include "base/omap.h"
 #include "machine/timers.h"
 
+struct known_host;
 struct mu_agent_id;
 struct mu_msg;
 struct mu_offer;
@@ -33,6 +34,8 @@ void leaving_on_message(struct scheduler *s, const struct mu_msg *m);
 void leaving_forget(struct scheduler *s, const struct mu_agent_id *agent_id);
 /* Must the tasks on this agent leave now? */
 bool leaving_is_due(const struct scheduler *s, const struct mu_agent_id *agent_id);
+/* May new tasks start on this host now? */
+bool leaving_takes_tasks(const struct scheduler *s, const struct known_host *h);
 void leaving_on_timer(struct scheduler *s);
 /* The master offers resources of an agent. Returns true if no task may start on that
  * agent, because the agent's maintenance begins soon. */

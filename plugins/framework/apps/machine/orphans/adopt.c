@@ -297,7 +297,8 @@ kill_stand_in(struct scheduler *s, struct sched_app *a, const struct orphan *o)
 
 static bool has_room(const struct sched_app *a, const struct goal *g)
 {
-    return tally_alive(&a->tally) < g->count;
+    /* An app with `everyHost` kills the tasks that are on the wrong hosts afterwards. */
+    return slots_are_wanted(g->def) || tally_alive(&a->tally) < g->count;
 }
 
 /* Adopt the tasks that match the definition, or those that do not. */

@@ -195,8 +195,11 @@ static uint64_t unreachable_deadline(const struct sched_task *t)
     if (u->disabled) {
         return MU_NEVER_MS;
     }
-    return later_ms(t->unreachable_ms,
-                    t->inactive ? u->expunge_after_ms : u->inactive_after_ms);
+    uint64_t after_ms = t->inactive ? u->expunge_after_ms : u->inactive_after_ms;
+    if (slots_are_wanted(t->app->def) && after_ms < SLOTS_KEEP_LOST_MS) {
+        after_ms = SLOTS_KEEP_LOST_MS;
+    }
+    return later_ms(t->unreachable_ms, after_ms);
 }
 
 static uint64_t settle_deadline(const struct sched_task *t)
@@ -267,6 +270,11 @@ void task_end(struct scheduler *s, struct sched_task *t, uint32_t state)
     /* Without this task, a constraint may allow an agent that was refused earlier. */
     queue_places_changed(s, t->app);
     task_touch(s, t);
+    /* Instances of apps with `everyHost` wait for the other tasks to leave. */
+    for (const struct mu_omap_entry *e = s->hosts.apps.first; e != NULL && t->is_leaving;
+         e = e->next) {
+        app_mark_dirty(s, e->value);
+    }
 }
 
 void task_judge_all(struct scheduler *s, struct sched_app *a)

@@ -1,0 +1,593 @@
+/* Apps that run on every host, the rebalancing of other apps, and the reasons about fixed
+ * ports. */
+#include "world.h"
+
+#include "machine/moves/balance.h"
+
+#define MINUTE_MS 60000u
+
+static void tell_host(struct world *w, size_t agent)
+{
+    fake_host_state(w, agent);
+    world_run(w);
+}
+
+static int
+list_agents(void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg)
+{
+    struct world *w = arg;
+    (void)key;
+    for (size_t i = 0; i < WORLD_AGENTS && type == MU_Q_AGENTS; i++) {
+        struct mu_resources used = {0};
+        mu_map_foreach (e, &w->tasks) {
+            const struct fake_task *t = e->value;
+            if (t->agent == i && !mu_task_state_is_terminal(t->state)) {
+                assert_int_equal(mu_resources_add(&used, &t->info->resources, NULL), 0);
+            }
+        }
+        const struct mu_resources *total = &w->agents[i].total;
+        cb(cb_arg, &(struct mu_agent_row){.id = w->agents[i].id.s,
+                                          .total = total,
+                                          .total_detailed = total,
+                                          .used_detailed = &used});
+        mu_resources_release(&used);
+    }
+    return type == MU_Q_AGENTS ? WORLD_AGENTS : 0;
+}
+
+static void join(struct world *w, size_t agent)
+{
+    fake_reachable(w, agent);
+    world_settle(w);
+}
+
+/* Open a world with the first `hosts` agents. */
+static void open_with(struct world *w, size_t hosts)
+{
+    world_open(w);
+    for (size_t i = 0; i < WORLD_AGENTS; i++) {
+        w->agents[i].is_up = w->agents[i].is_known = i < hosts;
+    }
+    w->cfg.query_master = list_agents;
+    w->cfg.explain_arg = w;
+    world_crash(w);
+    world_run(w);
+}
+
+static void put_and_wait(struct world *w, struct mu_app *a)
+{
+    uint64_t c = world_put(w, a);
+    world_run(w);
+    assert_ok(w, c);
+    world_advance(w, 10000);
+}
+
+static struct mu_app *daemon_of(const char *cmd)
+{
+    struct mu_app *a = make_app("/d", 1);
+    a->every_host = true;
+    set_text(&a->cmd, cmd);
+    return a;
+}
+
+/* One digit for each agent: its live tasks with this command. */
+static const char *spread(struct world *w, const char *cmd)
+{
+    static char text[WORLD_AGENTS + 1];
+    memset(text, '0', WORLD_AGENTS);
+    mu_map_foreach (e, &w->tasks) {
+        const struct fake_task *t = e->value;
+        if (!mu_task_state_is_terminal(t->state) &&
+            strcmp(t->info->command.value, cmd) == 0) {
+            text[t->agent]++;
+        }
+    }
+    return text;
+}
+
+static void set_resources(struct world *w, size_t agent, const char *text)
+{
+    mu_resources_release(&w->agents[agent].total);
+    assert_int_equal(mu_resources_parse(text, "*", &w->agents[agent].total, NULL), 0);
+}
+
+static void assert_has(const char *text, const char *part)
+{
+    if (strstr(text, part) == NULL) {
+        fail_msg("'%s' lacks '%s'", text, part);
+    }
+}
+
+/* ---- everyHost ---- */
+
+static void hosts_come_and_go_without_a_version(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with(&w, 2);
+    put_and_wait(&w, daemon_of("v1"));
+    assert_string_equal(spread(&w, "v1"), "110");
+    assert_int_equal(view_app(&w, "/d").instances, 2);
+    join(&w, 2);
+    assert_string_equal(spread(&w, "v1"), "111");
+    assert_int_equal(view_app(&w, "/d").instances, 3);
+    fake_unreachable(&w, 0);
+    world_advance(&w, 30 * MINUTE_MS);
+    assert_int_equal(view_app(&w, "/d").instances, 2);
+    join(&w, 0);
+    assert_int_equal(view_app(&w, "/d").running, 3);
+    assert_int_equal(w.launched, 3);
+    assert_int_equal(w.kills, 0);
+    assert_int_equal(view_count(&w, MU_Q_APP_VERSIONS, "/d"), 1);
+    world_close(&w);
+}
+
+static void only_suspending_and_resuming_change_the_instances(void **state)
+{
+    static const struct {
+        uint32_t sent;
+        int status;
+        const char *spread;
+    } steps[] = {{3, 0, "111"},
+                 {1, 0, "111"},
+                 {2, MU_E_INVALID, "111"},
+                 {0, 0, "000"},
+                 {3, MU_E_INVALID, "000"},
+                 {1, 0, "111"}};
+    struct world w;
+    (void)state;
+    open_with(&w, 3);
+    put_and_wait(&w, daemon_of("v1"));
+    for (size_t i = 0; i < COUNT_OF(steps); i++) {
+        struct mu_app *a = daemon_of("v1");
+        a->instances = steps[i].sent;
+        uint64_t c = world_put(&w, a);
+        world_settle(&w);
+        assert_int_equal(world_reply(&w, c)->status, steps[i].status);
+        assert_string_equal(spread(&w, "v1"), steps[i].spread);
+    }
+    assert_int_equal(view_count(&w, MU_Q_APP_VERSIONS, "/d"), 3);
+    uint64_t c = world_ids(&w, MU_CMD_TASKS_KILL, fake_nth(&w, "/d", 0), false, true);
+    world_run(&w);
+    assert_int_equal(world_reply(&w, c)->status, MU_E_INVALID);
+    assert_has(world_reply(&w, c)->text, "has 'everyHost'");
+    world_close(&w);
+}
+
+static void an_app_without_hosts_is_not_suspended_by_its_own_definition(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with(&w, 2);
+    struct mu_app *a = daemon_of("v1");
+    add_constraint(a, "hostname", MU_OP_IS, "typo");
+    put_and_wait(&w, a);
+    a = daemon_of("v1");
+    a->instances = view_app(&w, "/d").instances;
+    assert_int_equal(a->instances, 0);
+    add_constraint(a, "hostname", MU_OP_IS, "h1");
+    put_and_wait(&w, a);
+    assert_string_equal(spread(&w, "v1"), "010");
+    world_close(&w);
+}
+
+static size_t fewest_running, most_on_a_host;
+
+static void watch_daemons(struct world *w)
+{
+    size_t on[WORLD_AGENTS] = {0}, running = fake_count(w, "/d", true, NULL);
+    mu_map_foreach (e, &w->tasks) {
+        const struct fake_task *t = e->value;
+        on[t->agent] += !mu_task_state_is_terminal(t->state);
+        most_on_a_host = on[t->agent] > most_on_a_host ? on[t->agent] : most_on_a_host;
+    }
+    fewest_running = running < fewest_running ? running : fewest_running;
+}
+
+static void an_update_goes_host_by_host_also_across_a_failover(void **state)
+{
+    static const struct {
+        uint32_t min_ppm;
+        size_t fewest;
+    } t[] = {{1000000, 2}, {300000, 1}, {0, 0}};
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(t) * 8; i++) {
+        struct world w;
+        open_with(&w, 3);
+        put_and_wait(&w, daemon_of("v1"));
+        struct mu_app *a = daemon_of("v2");
+        a->upgrade.min_health_ppm = t[i / 8].min_ppm;
+        fewest_running = 3;
+        most_on_a_host = 0;
+        w.watch = watch_daemons;
+        w.kill_takes_ms = 300;
+        w.crash_at = i % 8 == 0 ? 0 : w.durable + i % 8;
+        (void)world_put(&w, a);
+        world_advance(&w, MINUTE_MS);
+        assert_string_equal(spread(&w, "v2"), "111");
+        assert_false(view_deployment(&w).found);
+        assert_true(i % 8 == 0 ? fewest_running == t[i / 8].fewest
+                               : fewest_running >= t[i / 8].fewest);
+        assert_int_equal(most_on_a_host, 1);
+        world_close(&w);
+    }
+}
+
+static void a_bad_version_takes_one_host_and_a_cancel_stops_it(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with(&w, 3);
+    put_and_wait(&w, daemon_of("v1"));
+    w.auto_run = false;
+    put_and_wait(&w, daemon_of("v2"));
+    assert_int_equal(fake_count(&w, "/d", true, "v1"), 2);
+    (void)world_ids(&w, MU_CMD_DEPLOYMENT_STOP, view_deployment(&w).id, true, false);
+    fake_update(&w, fake_nth(&w, "/d", 2), MU_TASK_RUNNING);
+    world_advance(&w, MINUTE_MS);
+    assert_int_equal(fake_count(&w, "/d", true, "v1"), 2);
+    world_close(&w);
+}
+
+static void hosts_that_miss_an_update_catch_up(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with(&w, 3);
+    put_and_wait(&w, daemon_of("v1"));
+    fake_unreachable(&w, 0);
+    w.agents[1].is_drained = true; /* no inverse offer: it is only deactivated */
+    tell_host(&w, 1);
+    put_and_wait(&w, daemon_of("v2"));
+    assert_false(view_deployment(&w).found);
+    assert_string_equal(spread(&w, "v1"), "110");
+    fake_reachable(&w, 0);
+    fake_reactivate(&w, 1);
+    world_advance(&w, MINUTE_MS);
+    assert_string_equal(spread(&w, "v2"), "111");
+    assert_string_equal(spread(&w, "v1"), "000");
+    world_close(&w);
+}
+
+static void a_full_host_is_named(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with(&w, 2);
+    set_resources(&w, 0, "cpus:0.05;mem:100");
+    put_and_wait(&w, daemon_of("v1"));
+    assert_string_equal(spread(&w, "v1"), "010");
+    assert_has(view_deployment(&w).waiting_for,
+               "1 to launch: cpus: an instance needs 0.1, but h0 offers 0.05");
+    w.offer_nothing = true;
+    world_crash(&w);
+    world_run(&w);
+    assert_has(view_queue(&w, "/d").waiting_for, "no offer of h0: the host is full");
+    world_close(&w);
+}
+
+static void it_leaves_a_drained_host_last(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with(&w, 1);
+    put_and_wait(&w, daemon_of("v1"));
+    put_and_wait(&w, make_app("/a", 1));
+    w.agents[0].has_others = true;
+    fake_drain(&w, 0);
+    world_advance(&w, MINUTE_MS);
+    w.agents[0].has_others = false;
+    tell_host(&w, 0);
+    assert_string_equal(view_task(&w, fake_nth(&w, "/d", 0)).waiting_for,
+                        "the other tasks of its host to end");
+    w.agents[0].has_others = true;
+    tell_host(&w, 0);
+    join(&w, 1);
+    assert_string_equal(spread(&w, "sleep 1000"), "010");
+    assert_string_equal(spread(&w, "v1"), "110");
+    w.agents[0].has_others = false;
+    tell_host(&w, 0);
+    assert_string_equal(spread(&w, "v1"), "010");
+    assert_int_equal(view_app(&w, "/d").instances, 1);
+    fake_reactivate(&w, 0);
+    world_settle(&w);
+    assert_string_equal(spread(&w, "v1"), "110");
+    /* Now only the end of the other task wakes the app. */
+    w.kill_takes_ms = 5000;
+    fake_drain(&w, 1);
+    world_advance(&w, 8000);
+    assert_string_equal(spread(&w, "sleep 1000"), "100");
+    assert_string_equal(spread(&w, "v1"), "110");
+    world_advance(&w, 5000);
+    assert_string_equal(spread(&w, "v1"), "100");
+    world_close(&w);
+}
+
+static void late_agents_lose_nothing_after_a_failover(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with(&w, 3);
+    put_and_wait(&w, daemon_of("v1"));
+    w.agents_away_ms = MINUTE_MS;
+    world_crash(&w);
+    world_advance(&w, MINUTE_MS / 2);
+    assert_int_equal(view_app(&w, "/d").instances, 3);
+    world_advance(&w, 10 * MINUTE_MS);
+    assert_int_equal(w.kills, 0);
+    assert_int_equal(w.launched, 3);
+    world_close(&w);
+}
+
+static void the_member_is_turned_on_and_off_under_running_instances(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with(&w, 1);
+    put_and_wait(&w, make_app("/d", 3));
+    join(&w, 1);
+    put_and_wait(&w, daemon_of("sleep 1000"));
+    assert_string_equal(spread(&w, "sleep 1000"), "110");
+    assert_int_equal(w.launched, 4);
+    put_and_wait(&w, make_app("/d", 2));
+    join(&w, 2);
+    assert_string_equal(spread(&w, "sleep 1000"), "110");
+    assert_false(view_deployment(&w).found);
+    world_close(&w);
+}
+
+/* ---- the planner ---- */
+
+enum twist { PLAIN, UNIQUE_RACK, GROUPED, FIXED_PORT, OWN_ROLE, CLOSED };
+
+static struct mu_app *twisted_app(enum twist twist, size_t count)
+{
+    struct mu_app *a = make_app("/a", (uint32_t)count);
+    a->cpus_milli = 1000;
+    if (twist == UNIQUE_RACK || twist == GROUPED) {
+        add_constraint(a, "rack", twist == GROUPED ? MU_OP_GROUP_BY : MU_OP_UNIQUE, NULL);
+    }
+    a->require_ports = twist == FIXED_PORT;
+    mu_app_add_port(a)->port = 31000;
+    return a;
+}
+
+/* Each digit of `instances` is the host of an instance with 1 CPU. The hosts have 8 CPUs,
+ * and `others` says how many of them other apps use. The last two share a rack. */
+static void plan_once(enum twist twist, const char *others, char *instances)
+{
+    struct mu_offer offers[3] = {0};
+    struct balance_host hosts[3] = {0};
+    struct balance_instance all[8];
+    struct balance *b = MU_NEW(struct balance);
+    *b = (struct balance){"*", hosts, 3, all, strlen(instances), {0}, 0, false};
+    struct mu_app *a = twisted_app(twist, b->instance_count);
+    for (size_t i = 0; i < 3; i++) {
+        int used = others[i] - '0';
+        for (size_t k = 0; k < b->instance_count; k++) {
+            all[k] = (struct balance_instance){a, "t", (size_t)(instances[k] - '0'), 0};
+            used += all[k].from == i;
+        }
+        bool is_odd = i == 1;
+        const char *role = is_odd && twist == OWN_ROLE ? "other" : "*";
+        mu_auto_free char *left =
+            mu_xasprintf("cpus:%d;mem:9999;ports:[%d-31009]", 8 - used, 31000 + is_odd);
+        offers[i].hostname = mu_xasprintf("h%zu", i);
+        mu_pairs_add(&offers[i].attributes, "rack", i == 0 ? "a" : "b");
+        hosts[i] =
+            (struct balance_host){&offers[i], !(is_odd && twist == CLOSED), {0}, 0, 0};
+        assert_int_equal(mu_resources_parse("cpus:8;mem:9999;ports:[31000-31009]", role,
+                                            &offers[i].resources, NULL),
+                         0);
+        assert_int_equal(mu_resources_parse(left, role, &hosts[i].free, NULL), 0);
+    }
+    balance_plan(b);
+    for (size_t k = 0; k < b->move_count; k++) {
+        instances[b->moves[k]] = (char)('0' + all[b->moves[k]].to);
+    }
+    for (size_t i = 0; i < 3; i++) {
+        mu_offer_release(&offers[i]);
+        mu_resources_release(&hosts[i].free);
+    }
+    mu_app_unref(a);
+    free(b);
+}
+
+static void the_plan_is_small_obeys_the_app_and_converges(void **state)
+{
+    static const struct {
+        enum twist twist;
+        const char *others, *before, *after;
+    } t[] = {
+        {PLAIN, "000", "000000", "121200"}, {PLAIN, "000", "0012", "0012"},
+        {PLAIN, "000", "0", "0"},           {PLAIN, "401", "0", "1"},
+        {PLAIN, "606", "01", "01"}, /* two instances do not gather on a host */
+        {PLAIN, "401", "01", "21"},         {UNIQUE_RACK, "401", "01", "01"},
+        {GROUPED, "401", "01", "01"},       {GROUPED, "440", "01", "02"},
+        {FIXED_PORT, "401", "0", "2"},      {OWN_ROLE, "401", "0", "2"},
+        {CLOSED, "401", "0", "2"},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(t); i++) {
+        char places[9];
+        (void)snprintf(places, sizeof(places), "%s", t[i].before);
+        for (int run = 0; run < 2; run++) {
+            plan_once(t[i].twist, t[i].others, places);
+            if (strcmp(places, t[i].after) != 0) {
+                fail_msg("row %zu, run %d: %s", i, run, places);
+            }
+        }
+    }
+}
+
+static void apps_with_data_on_their_host_never_move(void **state)
+{
+    (void)state;
+    for (int kind = 0; kind < 7; kind++) {
+        struct mu_app *a = make_app("/a", 2);
+        if (kind <= 1) {
+            (void)mu_volumes_add(&a->volumes, "/data", "/srv", kind == 0);
+        } else if (kind == 2) {
+            (void)mu_app_add_disk(a);
+        } else if (kind == 3) {
+            mu_pairs_add(&a->parameters, "mount", "source=data,target=/data");
+        } else if (kind == 4) {
+            mu_external_volumes_add(&a->externals)->is_shared = true;
+        }
+        a->every_host = kind == 5;
+        a->upgrade.max_over_ppm = kind == 6 ? 0 : a->upgrade.max_over_ppm;
+        assert_int_equal(balance_may_move(a), kind == 0);
+        mu_app_unref(a);
+    }
+}
+
+/* ---- the moves ---- */
+
+static void put_move(void *arg, const void *data)
+{
+    const struct mu_move_row *row = data;
+    (void)mu_buf_printf(arg, "%s:%c%s%s ", row->to_host, "prdg"[row->state],
+                        row -> why != NULL ? " " : "", row->why != NULL ? row->why : "");
+}
+
+static const char *moves_of(struct world *w)
+{
+    clear_log(w);
+    (void)scheduler_query(w->s, &w->now, MU_Q_MOVES, NULL, put_move, &w->log);
+    return mu_buf_str(&w->log);
+}
+
+static int rebalance(struct world *w, bool is_dry_run)
+{
+    uint64_t c = world_command(
+        w, &(struct mu_command_request){.struct_size = sizeof(struct mu_command_request),
+                                        .type = MU_CMD_REBALANCE,
+                                        .dry_run = is_dry_run});
+    world_run(w);
+    return world_reply(w, c)->status;
+}
+
+/* Agent 0 has three instances of /d, and the other agents have joined later. */
+static void open_lopsided(struct world *w, uint32_t min_ppm, uint32_t over_ppm)
+{
+    struct mu_app *a = make_app("/d", 3);
+    a->upgrade = (struct mu_upgrade_strategy){min_ppm, over_ppm};
+    open_with(w, 1);
+    put_and_wait(w, a);
+    join(w, 1);
+    join(w, 2);
+}
+
+static void moves_reach_their_hosts_within_the_strategy(void **state)
+{
+    (void)state;
+    for (uint32_t is_tight = 0; is_tight <= 1; is_tight++) {
+        struct world w;
+        open_lopsided(&w, is_tight ? 500000 : 1000000, is_tight ? 0 : 1000000);
+        assert_int_equal(rebalance(&w, true), 0);
+        assert_int_equal(w.launched, 3);
+        fewest_running = 3;
+        w.watch = watch_daemons;
+        assert_int_equal(rebalance(&w, false), 0);
+        assert_int_equal(rebalance(&w, false), MU_E_CONFLICT);
+        world_advance(&w, 10000);
+        assert_string_equal(moves_of(&w), "h1:d h2:d ");
+        assert_int_equal(fewest_running, 3 - is_tight);
+        assert_int_equal(rebalance(&w, false), 0);
+        world_advance(&w, 10000);
+        assert_string_equal(spread(&w, "sleep 1000"), "111");
+        assert_int_equal(w.launched, 5);
+        world_close(&w);
+    }
+}
+
+static void a_move_that_cannot_finish_leaves_the_old_instance(void **state)
+{
+    static const char *const reasons[] = {
+        "h1:g h1 has offered no room for 60 s",  "h1:g its successor on h1 has ended",
+        "h1:g its successor on h1 was not up",   "h1:g h1 takes no tasks any more",
+        "h1:g a deployment has changed the app", ""};
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(reasons); i++) {
+        struct world w;
+        open_lopsided(&w, 1000000, 1000000);
+        w.cfg.launch_timeout_ms = w.cfg.launch_confirm_timeout_ms = 60 * MINUTE_MS;
+        world_crash(&w);
+        world_advance(&w, MINUTE_MS);
+        mu_auto_free char *first = mu_xstrdup(fake_nth(&w, "/d", 0));
+        w.offer_nothing = i == 0 || i == 3 || i == 4;
+        w.run_state = i == 1 ? 'f' : 0;
+        w.auto_run = i != 2;
+        assert_int_equal(rebalance(&w, false), 0);
+        if (i == 3) {
+            fake_unreachable(&w, 1);
+        } else if (i == 4) {
+            (void)world_put(&w, make_app("/d", 4));
+        } else if (i == 5) {
+            world_crash(&w);
+        }
+        world_advance(&w, 30 * MINUTE_MS);
+        assert_has(moves_of(&w), reasons[i]);
+        assert_string_equal(spread(&w, "sleep 1000"), "300");
+        assert_true(view_task(&w, first).found);
+        assert_string_equal(view_task(&w, first).waiting_for, "");
+        world_close(&w);
+    }
+}
+
+/* ---- fixed ports ---- */
+
+static struct mu_app *app_on_port(uint16_t port, const char *cmd, uint32_t instances)
+{
+    struct mu_app *a = make_app("/a", instances);
+    set_text(&a->cmd, cmd);
+    a->require_ports = true;
+    mu_app_add_port(a)->port = port;
+    return a;
+}
+
+static void a_missing_port_is_explained(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with(&w, 2);
+    put_and_wait(&w, app_on_port(31005, "v1", 2));
+    put_and_wait(&w, app_on_port(31005, "v2", 2));
+    assert_has(view_queue(&w, "/a").waiting_for,
+               "an old instance of this app has it. To let old instances stop first, set "
+               "\"upgradeStrategy\": {\"minimumHealthCapacity\": 0.5,");
+    struct mu_app *a = app_on_port(31005, "v2", 2);
+    a->upgrade = (struct mu_upgrade_strategy){500000, 0};
+    (void)world_put_forced(&w, a);
+    world_advance(&w, MINUTE_MS);
+    assert_string_equal(spread(&w, "v2"), "110");
+    put_and_wait(&w, app_on_port(31005, "v2", 3));
+    assert_has(view_queue(&w, "/a").waiting_for, "another instance of this app has it");
+    (void)world_put_forced(&w, app_on_port(6379, "v2", 1));
+    world_advance(&w, MINUTE_MS);
+    assert_has(view_queue(&w, "/a").waiting_for, "this one offers 31000 to ");
+    assert_has(view_queue(&w, "/a").waiting_for, "\"expose\": [{\"public\": 6379}]");
+    world_close(&w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(hosts_come_and_go_without_a_version),
+        cmocka_unit_test(only_suspending_and_resuming_change_the_instances),
+        cmocka_unit_test(an_app_without_hosts_is_not_suspended_by_its_own_definition),
+        cmocka_unit_test(an_update_goes_host_by_host_also_across_a_failover),
+        cmocka_unit_test(a_bad_version_takes_one_host_and_a_cancel_stops_it),
+        cmocka_unit_test(hosts_that_miss_an_update_catch_up),
+        cmocka_unit_test(a_full_host_is_named),
+        cmocka_unit_test(it_leaves_a_drained_host_last),
+        cmocka_unit_test(late_agents_lose_nothing_after_a_failover),
+        cmocka_unit_test(the_member_is_turned_on_and_off_under_running_instances),
+        cmocka_unit_test(the_plan_is_small_obeys_the_app_and_converges),
+        cmocka_unit_test(apps_with_data_on_their_host_never_move),
+        cmocka_unit_test(moves_reach_their_hosts_within_the_strategy),
+        cmocka_unit_test(a_move_that_cannot_finish_leaves_the_old_instance),
+        cmocka_unit_test(a_missing_port_is_explained),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
