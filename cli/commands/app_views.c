@@ -356,6 +356,22 @@ static void drop_idle_delays(json_t *checks)
     }
 }
 
+/* A configuration file would fill the screen. `muster app export` prints it. */
+static void shorten_files(json_t *files)
+{
+    size_t i;
+    json_t *one;
+    json_array_foreach (files, i, one) {
+        json_t *text = json_object_get(one, "text");
+        text = text != NULL ? text : json_object_get(one, "base64");
+        if (json_string_length(text) > 40) {
+            mu_auto_free char *size =
+                mu_xasprintf("(%zu bytes)", json_string_length(text));
+            (void)json_string_set(text, size);
+        }
+    }
+}
+
 /* With requirePorts, the tasks do listen on the ports of the definition. */
 static void explain_service_ports(struct cli_session *s, const json_t *definition)
 {
@@ -381,6 +397,7 @@ static void say_definition(struct cli_session *s, json_t *definition)
     const char *name;
     json_t *unused;
     drop_idle_delays(json_object_get(definition, "healthChecks"));
+    shorten_files(json_object_get(definition, "files"));
     for (size_t i = 0; i < MU_COUNT_OF(first); i++) {
         say_member(s, definition, first[i]);
         if (strcmp(first[i], "portDefinitions") == 0) {

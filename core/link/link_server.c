@@ -16,11 +16,18 @@
 
 #define PATH "/api/v1/agent-link"
 
+/* The HTTP server cuts a stream that has a few megabytes unsent, and the launches of one
+ * offer can be larger, for example with `files`. So after this many bytes, messages wait
+ * until the stream has sent all that it has. */
+enum { BURST_BYTES = 1024 * 1024 };
+
 struct link {
     struct link_server *server;
     struct mu_http_exchange *exchange; /* the stream to the agent */
     uint64_t number;
     struct mu_uuid stream;
+    size_t burst_bytes;    /* written since the stream was last known to be empty */
+    struct mu_buf waiting; /* whole frames */
 };
 
 struct link_server {
@@ -38,6 +45,7 @@ static void link_free(struct link *l)
     (void)mu_u64_format(l->number, key);
     mu_map_remove(&l->server->by_number, key);
     mu_map_remove(&l->server->by_stream, l->stream.s);
+    mu_buf_release(&l->waiting);
     free(l);
 }
 
@@ -234,6 +242,39 @@ int link_server_start(struct link_server *s, struct mu_error *err)
     return s->host->http_serve(s->host, &route, err);
 }
 
+static int write_waiting(struct link *l)
+{
+    int rc =
+        l->server->host->http_stream_write(l->exchange, l->waiting.data, l->waiting.len);
+    l->burst_bytes = l->waiting.len;
+    mu_buf_release(&l->waiting);
+    return rc;
+}
+
+static void on_drained(void *arg)
+{
+    struct link *l = arg;
+    if (l->waiting.len > 0) {
+        (void)write_waiting(l); /* after a failure, on_agent_gone() follows */
+    }
+}
+
+static int send_frame(struct link *l, const struct mu_buf *frame)
+{
+    const struct mu_host *h = l->server->host;
+    if (l->waiting.len == 0 && l->burst_bytes + frame->len <= BURST_BYTES) {
+        l->burst_bytes += frame->len;
+        return h->http_stream_write(l->exchange, frame->data, frame->len);
+    }
+    if (l->waiting.len == 0) {
+        mu_buf_init(&l->waiting, 3 * (size_t)MU_MESSAGE_MAX);
+        h->http_stream_drain(l->exchange, 1, on_drained, l);
+    }
+    (void)mu_buf_append(&l->waiting, frame->data, frame->len); /* fits */
+    /* If the agent reads too slowly, this write makes the server cut the stream. */
+    return l->waiting.len > MU_MESSAGE_MAX ? write_waiting(l) : 0;
+}
+
 void link_server_send(struct link_server *s, uint64_t link, const struct mu_msg *msg)
 {
     struct link *l = find_link(s, link);
@@ -253,7 +294,7 @@ void link_server_send(struct link_server *s, uint64_t link, const struct mu_msg 
             "agent link: message is too large and is dropped, the link stays open",
             "link=%" PRIu64 " type=%s max_bytes=%zu", link, type, (size_t)MU_MESSAGE_MAX);
     } else {
-        int rc = s->host->http_stream_write(l->exchange, frame.data, frame.len);
+        int rc = send_frame(l, &frame);
         if (rc < 0) { /* after a failed write, the server calls on_agent_gone() */
             s->host->log(s->host, MU_WARN,
                          "agent link: message not sent, the agent will come back",
@@ -269,6 +310,9 @@ void link_server_send(struct link_server *s, uint64_t link, const struct mu_msg 
  * link that the master closes. */
 static void close_link(struct link *l)
 {
+    if (l->waiting.len > 0) {
+        (void)write_waiting(l); /* the last message may say why the link ends */
+    }
     l->server->host->http_on_close(l->exchange, NULL, NULL);
     l->server->host->http_stream_end(l->exchange);
     link_free(l);

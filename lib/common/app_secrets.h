@@ -1,4 +1,4 @@
-/* Lists the secrets of an app or a pod. Pure; any thread. */
+/* Lists the secrets of an app or a pod, and measures its files. Pure; any thread. */
 #ifndef PLUG_APP_SECRETS_H
 #define PLUG_APP_SECRETS_H
 
@@ -80,6 +80,16 @@ static inline void plug_app_secrets(const struct mu_app *app,
 static inline bool plug_secrets_have(const struct mu_strings *sources, const char *source)
 {
     return plug_texts_have(sources, source + strspn(source, "/"));
+}
+
+/* The bytes of `files` that the launch of one instance carries. */
+static inline size_t plug_files_bytes(const struct mu_app *app)
+{
+    size_t bytes = 0;
+    for (size_t i = 0; i < app->files.count; i++) {
+        bytes += strlen(app->files.v[i].source);
+    }
+    return app->pod != NULL ? bytes * app->pod->container_count : bytes;
 }
 
 #endif

@@ -149,6 +149,15 @@ def a_command_gets_its_files(prefix, **more):
         if prefix:
             c.accepted("POST", "/v2/apps", {**app, "id": "absolute", "files": FILES})
             wait(lambda: re.search("files with absolute paths: the agent on .* is not root", json.dumps(c.get("/v2/queue?embed=waitingFor"))), "the app says why it waits")
+        else:
+            # These launches are more than a stream and its socket can hold at once.
+            large = {"id": "large", "cpus": 0.1, "mem": 32, "cmd": "exec sleep 1000", "instances": 30}
+            status, _, answer = c.ask("POST", "/v2/apps", {**large, "files": [{"path": "a", "text": "x" * (512 * 1024 + 1)}]})
+            check(status == 422 and "512 KiB" in str(answer), "the refusal states the limit", answer)
+            c.accepted("POST", "/v2/apps", {**large, "files": [{"path": "a", "text": "x" * 512 * 1024}]})
+            c.wait_running("large", 30)
+            check("no link to the master" not in (c.dir / "agent.log").read_text().split("registered with the master")[1], "the agent keeps its link")
+            check("(524288 bytes)" in User(c).out("app", "show", "large"), "a long text does not fill the screen")
         c.accepted("DELETE", "/v2/groups/?force=true")
 
 

@@ -9,6 +9,7 @@
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "common/app_executor.h"
+#include "common/app_secrets.h"
 #include "common/json_members.h"
 #include "definitions/codec_env.h"
 #include "definitions/json/codec_value.h"
@@ -17,7 +18,7 @@
 enum {
     FILES_MAX = 256, /* each path is compared with all others */
     FILE_PATH_MAX = 1024,
-    /* Of all texts and Base64 together. A stored definition has at most 1 MiB. */
+    /* A stored definition has at most 1 MiB, and one message launches a whole pod. */
     CONTENTS_MAX = 512 * 1024,
 };
 
@@ -171,7 +172,7 @@ static void read_file_entry(const struct mrt_at *in, const json_t *o, struct mu_
 void mrt_files_decode(const struct mrt_at *at, const json_t *body, struct mu_app *app)
 {
     const json_t *list = mrt_read_array(at, body, "files");
-    size_t i, bytes = 0;
+    size_t i;
     json_t *o;
     mu_files_release(&app->files);
     if (json_array_size(list) > FILES_MAX) {
@@ -183,15 +184,9 @@ void mrt_files_decode(const struct mrt_at *at, const json_t *body, struct mu_app
         mrt_path_index(at, "files", i, path);
         if (json_is_object(o)) {
             read_file_entry(&(struct mrt_at){at->problems, path}, o, app);
-            bytes += strlen(app->files.v[app->files.count - 1].source);
         } else {
             mrt_problem_add(at->problems, MRT_SHAPE, path, "error.expected.jsobject");
         }
-    }
-    if (bytes > CONTENTS_MAX) {
-        mrt_refuse(at, "files",
-                   "have more than 512 KiB of 'text' and 'base64' together. Put large "
-                   "files into the image, or download them with 'fetch'.");
     }
 }
 
@@ -271,6 +266,14 @@ void mrt_files_settle(const struct mrt_at *at, const struct mu_app *app, bool is
         mrt_problem_add(at->problems, MRT_MODEL, path,
                         "An app with a custom 'executor' cannot have 'files'. Remove one "
                         "of the two.%s",
+                        hint);
+    }
+    if (plug_files_bytes(app) > CONTENTS_MAX) {
+        mrt_path(at, "files", path);
+        mrt_problem_add(at->problems, MRT_MODEL, path,
+                        "have more than 512 KiB of 'text' and 'base64' together%s. Put "
+                        "large files into the image, or download them.%s",
+                        app->pod != NULL ? ", counted once for each container" : "",
                         hint);
     }
     struct mu_strings points = {0};
