@@ -1,4 +1,6 @@
-"""Files and secrets: `files`, secret volumes and pullConfig, for an app under each containerizer and for a pod. The image is private, and names its user."""
+"""`files`, secret volumes, variables and pullConfig, for an app under each containerizer and for a pod. The image is private, and names its user.
+Two secrets are stored in the cluster, and the others are below --secrets_dir."""
+import base64
 import hashlib
 import json
 import os
@@ -17,7 +19,10 @@ from without_root import AS_NOBODY, NOBODY, give
 
 MARK = b"the-content-of-the-key"
 KEY = bytes(range(256)) * 400 + MARK + b"\n"
-SECRETS = {"key": {"source": "/shop/key"}, "pull": {"source": "pull.json"}, "wrong": {"source": "wrong.json"}, "absent": {"source": "absent"}}
+SECRETS = {"key": {"source": "/shop/key"}, "pull": {"source": "pull.json"}, "wrong": {"source": "wrong.json"}, "absent": {"source": "absent"},
+           "word": {"source": "/shop/word"}}
+WORD = b"the-stored-value-of-a-variable"
+ENV = {"WORD": {"secret": "word"}}
 PATHS = ["/run/secrets/key", "keys/key"]
 LOOK = 'id -u; for f in /run/secrets/key $MESOS_SANDBOX/keys/key; do md5sum < $f; grep " $f " /proc/mounts | cut -d" " -f4 | cut -d, -f1; done'
 FOUND = "1234\n" + f"{hashlib.md5(KEY).hexdigest()}  -\nro\n" * 2
@@ -25,8 +30,8 @@ FILES = [{"path": "bin/look", "mode": "0500", "text": '#!/bin/sh\nfor f; do echo
          {"path": "conf/bytes", "base64": "AP8K"}, {"path": "own/key", "secret": "/shop/key", "mode": "0400"},
          {"path": "/etc/shop/empty", "text": "", "mode": "0600"}, {"path": "/etc/shop/key", "secret": "shop/key", "mode": "0400"}]
 SEEN = [f"{mode} {hashlib.md5(data).hexdigest()} -\n" for mode, data in ((444, b"\0\xff\n"), (400, KEY), (600, b""), (400, KEY))]
-LOOK += "; cd $MESOS_SANDBOX; bin/look conf/bytes own/key /etc/shop/empty /etc/shop/key"
-FOUND += "".join(f"1234 {line}" for line in SEEN)
+LOOK += "; cd $MESOS_SANDBOX; bin/look conf/bytes own/key /etc/shop/empty /etc/shop/key; printf %s $WORD | md5sum"
+FOUND += "".join(f"1234 {line}" for line in SEEN) + f"{hashlib.md5(WORD).hexdigest()}  -\n"
 TASKS = ["docker", "mesos", "pod:main"]
 
 
@@ -35,12 +40,12 @@ def post_app(c, name, kind, image, pull="pull", key="key"):
                  "volumes": [{"containerPath": PATHS[0], "secret": "key"}, {"containerPath": "/tmp", "hostPath": "/usr/share", "mode": "RO"},
                              {"containerPath": PATHS[1], "secret": key}]}
     c.accepted("POST", "/v2/apps", {"id": name, "cpus": 0.1, "mem": 32, "cmd": f"{LOOK}; exec sleep 1000", "backoffSeconds": 600,
-                                    "taskKillGracePeriodSeconds": 0, "secrets": SECRETS, "container": container, "files": FILES})
+                                    "taskKillGracePeriodSeconds": 0, "secrets": SECRETS, "container": container, "files": FILES, "env": ENV})
     return container
 
 
 def post_pod(c, image):
-    c.accepted("POST", "/v2/pods", {"id": "pod", "secrets": SECRETS, "files": FILES, "volumes": [{"name": "key", "secret": "key"}], "containers": [{
+    c.accepted("POST", "/v2/pods", {"id": "pod", "secrets": SECRETS, "files": FILES, "environment": ENV, "volumes": [{"name": "key", "secret": "key"}], "containers": [{
         "name": "main", "resources": {"cpus": 0.1, "mem": 32}, "exec": {"command": {"shell": f"{LOOK}; exec sleep 1000"}},
         "lifecycle": {"killGracePeriodSeconds": 0}, "image": {"kind": "DOCKER", "id": image, "forcePull": True, "pullConfig": {"secret": "pull"}},
         "volumeMounts": [{"name": "key", "mountPath": path} for path in PATHS]}]})
@@ -52,12 +57,16 @@ def check_hidden(c, copies):
     check(len(have) == 4 * len(TASKS) and all(p.parent.parent == copies for p in have), "no journal, log or sandbox has the secret", have)
     in_memory = {line.split()[1] for line in mounts_below(copies) if line.split()[2] == "tmpfs"}
     check(in_memory == {str(p.parent) for p in have}, "the copies are not on the disk", in_memory)
+    have_word = [p for p in files_below(c.dir) if p.is_file() and any(form in read(p) for form in (WORD, base64.b64encode(WORD)))]
+    check({str(p.parent) for p in have_word} == in_memory, "no registry, journal, log or supervisor has the stored value", have_word)
     check(copies.stat().st_mode & 0o077 == 0, "other users of the host cannot enter the directory")
     sandbox = c.executor_of(c.tasks("mesos")[0]["id"])["directory"]
     for path in (have[0], f"{sandbox}/keys/key", f"{sandbox}/own/key", f"{c.executor_of(c.tasks('docker')[0]['id'])['directory']}/keys/key"):
         status, _, answer = request(c.agent_port, "GET", f"/files/read?path={path}&offset=0")
         check(status != 200 or answer["data"] == "", "the file API does not show the secret", path, status)
     texts = [json.dumps(request(port, "GET", "/state")[2]) for port in (c.port, c.agent_port)] + [log.read_text() for log in c.dir.glob("*.log")]
+    texts += [json.dumps(c.get(path)) for path in ("/v2/apps?embed=apps.muster&embed=apps.tasks", "/v2/pods/::status", "/muster/apps/docker", "/muster/secrets")]
+    check(not any(WORD.decode() in text for text in texts), "no log or answer has the stored value")
     check(not any(login(PASSWORD)["auth"] in text for text in texts), "no log or answer has the registry's password")
 
 
@@ -67,16 +76,19 @@ def tasks_get_their_secret_files():
         (secrets / "shop").mkdir(parents=True, mode=0o700)
         (secrets / "shop/key").write_bytes(KEY)
         (secrets / "shop/key").chmod(0o600)
-        (secrets / "pull.json").write_text(json.dumps({"auths": {r.host: login(PASSWORD)}}))
+        (r.dir / "key").write_text("ab" * 32)
+        (r.dir / "key").chmod(0o600)
         (secrets / "wrong.json").write_text(json.dumps({"auths": {r.host: login("wrong")}}))
         image = r.push(save_image(r.dir / "image.tar", [busybox()], User="guest"), "team/private:1")
-        with Cluster(two_processes=True, agent_flags=[f"--secrets_dir={secrets}"]) as c:
+        with Cluster([f"--secrets_key={r.dir}/key"], two_processes=True, agent_flags=[f"--secrets_dir={secrets}"]) as c:
             user, copies = User(c), c.dir / "agent/task_files"
+            c.accepted("PUT", "/muster/secrets/pull.json", {"auths": {r.host: login(PASSWORD)}})
+            c.accepted("PUT", "/muster/secrets/shop/word", WORD + b"\n")
             sent = {kind: post_app(c, kind.lower(), kind, image) for kind in ("DOCKER", "MESOS")}
             post_pod(c, image)
             c.wait_quiet()
             for task in TASKS:
-                text = wait(lambda: (out := user.out("task", "logs", task)).count("\n") >= 9 and out, f"{task} has looked")
+                text = wait(lambda: (out := user.out("task", "logs", task)).count("\n") >= 10 and out, f"{task} has looked")
                 check(text == FOUND, "the image's user reads the secret, and cannot change it", task, text)
             check_hidden(c, copies)
 

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Let one version of Muster store data, and keep it as a set for the tests:
 
-    tests/stored/make.py MUSTER DIRECTORY [--newer] [--volumes] [--files] [--linux] [--roles] [--shared] [--releases] [--nested] [--expose]
+    tests/stored/make.py MUSTER DIRECTORY [--newer] [--volumes] [--files] [--linux] [--roles] [--shared] [--releases] [--nested] [--expose] [--texts]
 
 MUSTER is an executable that was built from the commit that DIRECTORY is named after. --newer: also use features that commit 9420823 lacks.
 --volumes: also a pod, persistent volumes and the settings of operators, which commit 5b289aa lacks.
+--texts: with --files, also a running app with `files`, which commit 4861f558 lacks.
 --expose: with --files, also an app with `expose`, which commit ff07d188 lacks.
 --nested: with --files, also a task with a terminal, a task group and nested containers of a custom executor.
 --releases: with --files, also the numbers and results of versions, which commit 11a62cc5 lacks.
@@ -31,8 +32,8 @@ import cluster  # noqa: E402
 import sharing  # noqa: E402
 import task_containers  # noqa: E402
 from cluster import Process, wait  # noqa: E402
-from contents import (AGENT_FLAGS, BROKEN, CHECKED, CLOCK, CONFINED, CONFINED_POD, EMPTY_GROUP, EXPOSED, KEYED, LEDGER, MASTER_PORTS, POD, RESIDENT_POD, SECRETIVE, SETTINGS,  # noqa: E402
-                      SHOP, SUBSCRIBER, TEAM, TOO_BIG, accepted, agents, containers, get, is_up, pods_and_settings, read, releases, shared_volumes)
+from contents import (AGENT_FLAGS, BROKEN, CHECKED, CLOCK, CONFINED, CONFINED_POD, EMPTY_GROUP, EXPOSED, FILED, KEYED, LEDGER, MASTER_PORTS, POD, RESIDENT_POD,  # noqa: E402
+                      SECRETIVE, SETTINGS, SHOP, SUBSCRIBER, TEAM, TOO_BIG, accepted, agents, containers, get, is_up, pods_and_settings, read, releases, shared_volumes)
 from zookeepers import ZooKeepers  # noqa: E402
 
 HOME = pathlib.Path("/srv/muster")  # in a mount namespace of our own
@@ -87,6 +88,8 @@ def fill(api, newer):
         accepted(api, "POST", "/v2/pods", CONFINED_POD)
     if "--expose" in sys.argv:
         accepted(api, "POST", "/v2/apps", EXPOSED)
+    if "--texts" in sys.argv:
+        accepted(api, "POST", "/v2/apps", FILED)
     if HAS_ROLES:
         accepted(api, "POST", "/v2/groups", TEAM)
         wait(lambda: [p for p in HOME.glob("*/volumes/roles/team/*/log") if p.stat().st_size], "the volume in the group's role has data")
@@ -100,7 +103,7 @@ def fill(api, newer):
     wait_deployed(api)
     accepted(api, "POST", "/v2/apps", TOO_BIG)
     accepted(api, "PUT", "/v2/apps/shop/web", {"cmd": "exec sleep 200000", "cpus": 1000})
-    steady = 5 + newer + HAS_VOLUMES + HAS_ROLES
+    steady = 5 + newer + HAS_VOLUMES + HAS_ROLES + ("--texts" in sys.argv)
     wait(lambda: len([t for t in get(api, "/v2/tasks")["tasks"] if t["state"] == "TASK_RUNNING"]) == steady, f"{steady} tasks run")
 
 

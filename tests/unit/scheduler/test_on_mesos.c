@@ -186,6 +186,27 @@ static void expose_is_refused_beside_any_remote_master(void **state)
     world_close(&w);
 }
 
+static void files_are_refused_where_a_remote_master_cannot_carry_them(void **state)
+{
+    (void)state;
+    static char text[32 * 1024 + 2];
+    memset(text, 'x', sizeof(text) - 1);
+    for (int is_muster = 0; is_muster < 2; is_muster++) {
+        struct world w;
+        open_remote(&w, is_muster ? MU_ABILITIES : 0);
+        struct mu_app *a = make_app("/a", 0);
+        (void)mu_files_add(&a->files, MU_FILE_TEXT, "conf", is_muster ? text : "");
+        assert_refused_with(
+            &w, world_put(&w, a), MU_E_INVALID,
+            is_muster
+                ? "'files' may have only 32 KiB here, because this app scheduler runs "
+                  "apart from the master. Download larger files with 'fetch'."
+                : "Mesos' agents cannot provide 'files'. Download them with 'fetch', "
+                  "or put them into the image.");
+        world_close(&w);
+    }
+}
+
 static struct mu_task_id run_app(struct world *w, struct mu_app *a)
 {
     uint64_t c = world_put(w, a);
@@ -384,6 +405,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(expose_is_refused_beside_any_remote_master),
+        cmocka_unit_test(files_are_refused_where_a_remote_master_cannot_carry_them),
         cmocka_unit_test(each_check_has_one_runner_or_is_refused),
         cmocka_unit_test(a_check_inside_a_bridge_network_goes_to_the_published_port),
         cmocka_unit_test(only_new_attempts_count_as_failures),

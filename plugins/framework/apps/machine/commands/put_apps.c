@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/vec.h"
+#include "common/app_secrets.h"
 #include "domain/app/app.h"
 #include "domain/pattern.h"
 #include "machine/apps/apps.h"
@@ -172,6 +173,20 @@ static int settle_every_host(const struct scheduler *s,
     return 0;
 }
 
+/* One request to a remote master launches up to 100 instances, each with all files, and
+ * has at most 8 MiB. */
+static int
+check_remote_files(const struct scheduler *s, const struct mu_app *app, struct outcome *o)
+{
+    if (!s->cfg.has_remote_master || plug_files_bytes(app) <= (size_t)32 * 1024) {
+        return 0;
+    }
+    o->path = "/files";
+    return mu_fail(&o->err, MU_E_INVALID,
+                   "'files' may have only 32 KiB here, because this app scheduler runs "
+                   "apart from the master. Download larger files with 'fetch'.");
+}
+
 static int put_app(struct scheduler *s,
                    struct proposal *p,
                    const struct mu_app *given,
@@ -197,6 +212,7 @@ static int put_app(struct scheduler *s,
     rc = rc == 0 ? check_exposed(s, old, given, o) : rc;
     rc = rc == 0 ? check_volumes(s, old, given, o) : rc;
     rc = rc == 0 ? check_runners(s, old, given, o) : rc;
+    rc = rc == 0 ? check_remote_files(s, given, o) : rc;
     if (rc != 0) {
         return rc;
     }
