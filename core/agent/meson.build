@@ -41,6 +41,7 @@ runtime_sources += files(
     'driver/disk/remove_tree.c',
     'driver/disk/volumes.c',
     'driver/exec_calls.c',
+    'driver/fetch/ahead.c',
     'driver/fetch/launch.c',
     'driver/host_resources.c',
     'driver/launches.c',

@@ -66,6 +66,7 @@ master_sources = files(
     'machine/tasks/descriptions.c',
     'machine/tasks/history.c',
     'machine/tasks/kill.c',
+    'machine/tasks/prepare.c',
     'machine/tasks/reconcile.c',
     'machine/tasks/status.c',
     'machine/tasks/tasks.c',

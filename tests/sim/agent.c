@@ -151,6 +151,18 @@ static void on_to_master(struct sim *s, struct event *e)
     mu_msg_release(&m);
 }
 
+static void send(struct sim *s, size_t i, struct agent_effect *fx);
+
+/* The agent's driver answers PREPARE, and its machine never sees that message. */
+static void on_prepare(struct sim *s, size_t i, const struct mu_msg *m)
+{
+    struct agent_effect fx = {.link = s->agents[i].conn.agent_link};
+    if (sim_ahead_hear(s, i, m, &fx.msg)) {
+        send(s, i, &fx);
+        mu_msg_release(&fx.msg);
+    }
+}
+
 static void on_to_agent(struct sim *s, struct event *e)
 {
     struct agent_node *n = &s->agents[e->agent];
@@ -167,7 +179,11 @@ static void on_to_agent(struct sim *s, struct event *e)
          times > 0 && sim_agent_runs(s, e); times--) {
         struct agent_event ev = {
             .type = AGENT_EV_MESSAGE, .link = n->conn.agent_link, .msg = &m};
-        sim_agent_step(s, e->agent, &ev);
+        if (m.type == MU_MSG_PREPARE) {
+            on_prepare(s, e->agent, &m);
+        } else {
+            sim_agent_step(s, e->agent, &ev);
+        }
     }
     bool registers = m.type == MU_MSG_REGISTERED || m.type == MU_MSG_REREGISTERED;
     if (registers && n->conn.open && n->conn.gen == e->number) {

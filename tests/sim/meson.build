@@ -1,4 +1,4 @@
-sim_exe = executable('sim', 'agent.c', 'checks.c', 'decliner.c', 'disaster.c', 'disks.c', 'election.c', 'health.c', 'launches.c', 'master.c', 'moves.c', 'operator.c', 'permits.c', 'placement.c', 'pods.c', 'probes.c', 'programs.c', 'residents.c', 'rivals.c', 'sim.c', 'store.c', 'traffic.c', 'user.c', 'waiting.c',
+sim_exe = executable('sim', 'agent.c', 'ahead.c', 'checks.c', 'decliner.c', 'disaster.c', 'disks.c', 'election.c', 'health.c', 'launches.c', 'master.c', 'moves.c', 'operator.c', 'permits.c', 'placement.c', 'pods.c', 'probes.c', 'programs.c', 'residents.c', 'rivals.c', 'sim.c', 'store.c', 'traffic.c', 'user.c', 'waiting.c',
     include_directories: [test_inc, inc_withdrawal], c_args: busy_args,
     link_with: [test_invariants, withdrawal_machine, mu_election, mu_codec, mu_master, mu_agent, mu_scheduler, mu_base], dependencies: dep_jansson)
 test('sim', sim_exe, args: ['--seeds', '21..200', '--once'], suite: 'sim', timeout: 900)

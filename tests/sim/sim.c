@@ -430,6 +430,7 @@ void sim_release(struct sim *s)
     mu_omap_release(&s->may_go);
     sim_health_release(s);
     sim_traffic_release(s);
+    sim_ahead_release(s);
 }
 
 static void run_seed(struct sim *s, uint64_t seed, bool trace)

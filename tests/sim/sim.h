@@ -21,6 +21,7 @@
  *   agent.c     the agents with their journals, containers and links
  *   probes.c    the checks of tasks
  *   launches.c  the progress of slow launches
+ *   ahead.c     what agents fetch before an old instance stops
  *   user.c      the user
  *   decliner.c  a framework that declines every offer
  *   rivals.c    other frameworks, which launch tasks and misbehave
@@ -322,6 +323,9 @@ struct sim {
     struct mu_omap wiped;
     /* Ids of homes whose data may be destroyed, because a user wants it. */
     struct mu_omap may_go;
+    /* Id of a preparation -> struct sim_fetch, and the ids of those that have succeeded.
+     */
+    struct mu_omap fetches, fetched;
 
     bool crowded; /* agents are small, so instances often fit on no agent */
     uint32_t tasks_per_offer;
@@ -523,6 +527,15 @@ void sim_check_destroyed(struct sim *s,
 void sim_check_volumes(struct sim *s, size_t i, const struct container *c);
 /* Check the homes at the end of the run. Master k is the leader. */
 void sim_check_homes(struct sim *s, size_t k);
+
+/* ahead.c */
+void sim_add_download(const struct sim *s, struct mu_app *app);
+/* Agent i gets PREPARE. Returns true if `out` is its answer. */
+bool sim_ahead_hear(struct sim *s, size_t i, const struct mu_msg *m, struct mu_msg *out);
+/* The scheduler of master k has decided to kill the task, and no user has asked for it.
+ */
+void sim_check_fetched(struct sim *s, size_t k, const struct scheduler_task_record *task);
+void sim_ahead_release(struct sim *s);
 
 /* disaster.c */
 void sim_disaster(struct sim *s);

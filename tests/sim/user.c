@@ -286,6 +286,7 @@ static void create(struct sim *s, struct app_truth *t)
     if (sim_is_pod(t->id)) {
         sim_make_pod(app);
     }
+    sim_add_download(s, app);
     if (sim_is_resident(t->id)) {
         sim_make_resident(s, app);
     }

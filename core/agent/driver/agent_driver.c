@@ -24,6 +24,7 @@
 #include "agent/driver/disk/keeper.h"
 #include "agent/driver/disk/volumes.h"
 #include "agent/driver/exec_calls.h"
+#include "agent/driver/fetch/ahead.h"
 #include "agent/driver/launches.h"
 #include "agent/driver/recovery.h"
 #include "agent/driver/sandbox.h"
@@ -63,6 +64,7 @@ struct agent_driver {
     struct prober *prober;      /* NULL: not started */
     struct mu_map preparations; /* container id -> struct sandbox_job */
     struct launches *launches;
+    struct fetch_ahead *ahead;
     struct mu_timer *deadline;
     struct recovery *recovery;
     struct usage_sampler *usage;
@@ -329,7 +331,9 @@ static void prepare(struct agent_driver *r, const struct agent_effect *fx)
 {
     const struct mu_executor_info *group =
         fx->task->group.s[0] != '\0' ? fx->task->executor : NULL;
+    mu_auto_free char *fetched = fetch_ahead_take(r->ahead, fx->task);
     const struct sandbox_wish wish = {.dir = fx->sandbox,
+                                      .fetched = fetched,
                                       .user = fx->task->command.user,
                                       .has_image = fx->task->container.image != NULL,
                                       .uris = &fx->task->command.uris,
@@ -816,14 +820,19 @@ static void on_message(void *arg, uint64_t link, const struct mu_msg *msg)
     struct agent_driver *r = arg;
     free(mu_steal(&r->link_problem));
     fixed_masters_link_works(r->masters);
-    if (msg->type == MU_MSG_RUN_TASK || msg->type == MU_MSG_RUN_GROUP) {
+    if (msg->type == MU_MSG_RUN_TASK || msg->type == MU_MSG_RUN_GROUP ||
+        msg->type == MU_MSG_PREPARE) {
         /* Only the agent knows its own flags, such as --switch_user. */
         task_defaults_apply(&r->cfg, r->work_dir, msg);
     }
     if (msg->type == MU_MSG_APPLY && msg->operation_count > 0) {
         volumes_expect(r->volumes, &msg->operations[0]);
     }
-    /* The driver handles the next two types itself. The machine does not need them. */
+    /* The driver handles the next three types itself. The machine does not need them. */
+    if (msg->type == MU_MSG_PREPARE) {
+        fetch_ahead_on_message(r->ahead, link, msg);
+        return;
+    }
     if (msg->type == MU_MSG_OPEN_CHANNEL) {
         channel_dialer_dial(r->channels, link_client_master(r->link), msg->text);
         return;
@@ -908,6 +917,15 @@ struct agent_driver *agent_driver_create(const struct agent_driver_config *cfg)
     r->link = link_client_create(cfg->host, &link_events, r);
     r->keeper = keeper_create(cfg->host, r->work_dir, cfg->volume_retention_ms,
                               r->machine, r->link);
+    r->ahead = fetch_ahead_create(&(struct fetch_ahead_config){
+        .host = cfg->host,
+        .work_dir = r->work_dir,
+        .fetcher = &r->cfg.fetcher,
+        .launches = r->launches,
+        .containerizers = r->containerizers,
+        .containerizer_count = cfg->containerizer_count,
+        .link = r->link,
+    });
     r->channels = channel_dialer_create(cfg->host, cfg->http);
     set_transports(r, cfg);
     r->recovery = recovery_create(&(struct recovery_config){
@@ -970,6 +988,7 @@ int agent_driver_start(struct agent_driver *r, struct mu_error *err)
         return mu_wrap(err, rc, "--resources");
     }
     fetcher_start_cache(&r->cfg.fetcher, r->host, r->work_dir);
+    fetch_ahead_start(r->ahead);
     cleaner_survey(r->cleaner);
     keeper_start(r->keeper);
     struct agent_event ev = {.type = AGENT_EV_REPLAYED};
@@ -1003,6 +1022,7 @@ void agent_driver_stop(struct agent_driver *r, mu_cb cb, void *arg)
      * removal. */
     cleaner_cancel(r->cleaner);
     launches_cancel(r->launches, NULL);
+    fetch_ahead_stop(r->ahead);
     volumes_cancel(r->volumes);
     keeper_stop(r->keeper);
     usage_sampler_stop(r->usage);
@@ -1043,6 +1063,7 @@ void agent_driver_destroy(struct agent_driver *r)
     attacher_destroy(r->attacher);
     mu_map_release(&r->preparations);
     launches_destroy(r->launches);
+    fetch_ahead_destroy(r->ahead);
     recovery_destroy(r->recovery);
     usage_sampler_destroy(r->usage);
     free(r->link_problem);

@@ -38,6 +38,8 @@ struct launch {
     struct mu_pairs env;
     void *request;          /* to the source of secrets */
     struct mu_pairs values; /* its answer */
+    mu_status_cb prepared;  /* NULL: the container is launched */
+    void *prepared_arg;
     int status;
     struct mu_error err;
 };
@@ -110,11 +112,21 @@ static void on_launched(void *arg,
                              .status = status,
                              .text = text,
                              .container = container};
-    if (status < 0 && one->task->files.count + one->task->secret_versions.count > 0) {
+    if ((status < 0 || one->prepared != NULL) &&
+        one->task->files.count + one->task->secret_versions.count > 0) {
         secrets_remove(one->of->work_dir, one->id.s);
     }
-    one->of->cb(one->of->arg, &ev);
+    if (one->prepared != NULL) {
+        one->prepared(one->prepared_arg, status, text);
+    } else {
+        one->of->cb(one->of->arg, &ev);
+    }
     launch_free(one);
+}
+
+static void on_image_prepared(void *arg, int status, const char *text)
+{
+    on_launched(arg, status, text, NULL);
 }
 
 static void on_failed(void *arg)
@@ -133,7 +145,10 @@ static void hand_over(struct launch *one)
         const struct secret_places at = places_of(one);
         one->status = secrets_add(&at, &one->task->secret_env, &one->env, &one->err);
     }
-    if (one->status == 0) {
+    if (one->status == 0 && one->prepared != NULL) {
+        one->status = one->by->ops->prepare(one->by->instance, &spec, on_image_prepared,
+                                            one, &one->err);
+    } else if (one->status == 0) {
         one->status =
             one->by->ops->launch(one->by->instance, &spec, on_launched, one, &one->err);
     }
@@ -226,27 +241,31 @@ void launches_lose_resolver(struct launches *l)
     mu_map_foreach (e, &l->asking) {
         struct launch *one = e->value;
         l->source->cancel(l->source->arg, one->request);
+        if (one->prepared != NULL) {
+            one->prepared(one->prepared_arg, -ECANCELED, "the agent is stopping");
+        }
         launch_free(one);
     }
     mu_map_release(&l->asking);
 }
 
-void launches_begin(struct launches *l,
-                    const struct agent_containerizer *by,
-                    const struct agent_effect *fx)
+static void begin_launch(struct launches *l,
+                         const struct agent_containerizer *by,
+                         const struct agent_effect *fx,
+                         mu_status_cb prepared,
+                         void *arg)
 {
     bool must_ask = fx->task->secret_versions.count > 0;
-    if (l->has_lost_plugins && (l->traffic != NULL || must_ask)) {
-        return;
-    }
     struct launch *one = MU_NEW(struct launch);
     *one = (struct launch){
         .of = l, .by = by, .id = fx->container_id, .sandbox = mu_xstrdup(fx->sandbox)};
+    one->prepared = prepared;
+    one->prepared_arg = arg;
     mu_pairs_copy(&one->env, &fx->env);
     bool has_mounts = fx->task->container.volumes.count + fx->task->files.count > 0;
     one->copy = has_mounts || must_ask ? task_info_copy(fx->task) : NULL;
     one->task = one->copy != NULL ? one->copy : mu_task_info_ref(fx->task);
-    if (l->traffic != NULL) {
+    if (l->traffic != NULL && prepared == NULL) {
         add_name_server(l->traffic, one);
     }
     if (by == NULL) {
@@ -265,6 +284,29 @@ void launches_begin(struct launches *l,
         return;
     }
     hand_over(one);
+}
+
+void launches_begin(struct launches *l,
+                    const struct agent_containerizer *by,
+                    const struct agent_effect *fx)
+{
+    bool needs_plugin = l->traffic != NULL || fx->task->secret_versions.count > 0;
+    if (!l->has_lost_plugins || !needs_plugin) {
+        begin_launch(l, by, fx, NULL, NULL);
+    }
+}
+
+void launches_prepare(struct launches *l,
+                      const struct agent_containerizer *by,
+                      const struct agent_effect *fx,
+                      mu_status_cb cb,
+                      void *arg)
+{
+    if (l->has_lost_plugins) {
+        cb(arg, -ECANCELED, "the agent is stopping");
+    } else {
+        begin_launch(l, by, fx, cb, arg);
+    }
 }
 
 void launches_cancel(struct launches *l, const struct mu_container_id *id)

@@ -9,9 +9,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agent/driver/disk/remove_tree.h"
 #include "agent/driver/disk/volumes.h"
 #include "agent/driver/fetch/launch.h"
 #include "agent/driver/mounts/plan.h"
@@ -23,7 +25,7 @@
 
 struct sandbox_job {
     const struct mu_host *host;
-    char *dir, *user;
+    char *dir, *user, *fetched;
     bool has_image;
     struct mu_uris uris;
     char *work_dir;
@@ -141,11 +143,19 @@ static int make_sandbox(const struct sandbox_job *p,
         open_the_way(p, user);
     }
     rc = rc == 0 ? give_volumes(p, user, &p->resources, err) : rc;
-    rc = rc == 0 ? give_volumes(p, user, &p->shared, err) : rc;
-    if (rc == 0) {
-        rc = make_output(p, user, "stdout", err);
+    return rc == 0 ? give_volumes(p, user, &p->shared, err) : rc;
+}
+
+/* Replace the empty sandbox by the directory that was fetched ahead. That fails if the
+ * two are on different file systems, or if an earlier attempt has left files. */
+static bool take_fetched(const struct sandbox_job *p)
+{
+    static const atomic_bool never;
+    if (p->status == 0 && rename(p->fetched, p->dir) == 0) {
+        return true;
     }
-    return rc == 0 ? make_output(p, user, "stderr", err) : rc;
+    (void)!remove_tree(p->fetched, &never, NULL); /* or the agent's next start does */
+    return false;
 }
 
 /* ---- the files ---- */
@@ -170,6 +180,11 @@ static void work(void *arg)
     if (p->status == 0) {
         p->status = make_sandbox(p, &user, &p->err);
     }
+    if (p->fetched != NULL && take_fetched(p)) {
+        return;
+    }
+    p->status = p->status < 0 ? p->status : make_output(p, &user, "stdout", &p->err);
+    p->status = p->status < 0 ? p->status : make_output(p, &user, "stderr", &p->err);
     if (p->status < 0 || p->map.board == NULL) {
         return;
     }
@@ -221,6 +236,7 @@ static void finish(void *arg)
     mu_resources_release(&p->shared);
     free(p->dir);
     free(p->user);
+    free(p->fetched);
     free(p);
 }
 
@@ -251,6 +267,7 @@ struct sandbox_job *sandbox_prepare(const struct mu_host *host,
     p->host = host;
     p->dir = mu_xstrdup(wish->dir);
     p->user = mu_xstrdup(wish->user);
+    p->fetched = mu_xstrdup(wish->fetched);
     p->has_image = wish->has_image;
     p->life[0] = p->life[1] = -1;
     p->fetcher = wish->fetcher;

@@ -15,6 +15,9 @@ struct sandbox_wish { /* copied */
     const char *user; /* owner of the sandbox; NULL: the user of this process */
     bool has_image;   /* the containerizer may find `user` there */
     const struct mu_uris *uris;
+    /* A directory with the files of these URIs (fetch/ahead.h). The job renames it to
+     * `dir`. If that fails, the job removes it and fetches the files. NULL: none. */
+    const char *fetched;
     /* These two fields locate the task's persistent volumes. Their directories must
      * exist, and `user` becomes their owner too. */
     const char *work_dir;

@@ -23,6 +23,7 @@
 #include "master/machine/structs.h"
 #include "master/machine/tasks/checks.h"
 #include "master/machine/tasks/kill.h"
+#include "master/machine/tasks/prepare.h"
 #include "master/machine/tasks/reconcile.h"
 #include "master/machine/tasks/updates.h"
 
@@ -82,6 +83,9 @@ from_framework(struct master *m, struct master_framework *f, const struct mu_msg
     case MU_MSG_DESCRIBE:
         master_on_describe(m, f, msg);
         break;
+    case MU_MSG_PREPARE:
+        master_on_prepare(m, f, msg);
+        break;
     case MU_MSG_REQUEST: /* Mesos' allocator ignores it, too */
         break;
     default: /* frameworks may not send this type */
@@ -113,6 +117,9 @@ static void from_agent(struct master *m, struct master_agent *a, const struct mu
         break;
     case MU_MSG_OPERATION_STATUS:
         master_on_operation_status(m, a, msg);
+        break;
+    case MU_MSG_PREPARED:
+        master_on_prepared(m, a, msg);
         break;
     case MU_MSG_EXECUTOR_EXITED:
         master_on_executor_exited(m, a, msg);

@@ -13,6 +13,7 @@
 #include "engine/engine.h"
 #include "exec/driver.h"
 #include "exec/terminal.h"
+#include "images/ahead.h"
 #include "images/image_gc.h"
 #include "signals/stop.h"
 
@@ -99,7 +100,8 @@ static int progress(void *instance,
                     struct mu_buf *text)
 {
     const struct dkr_container *c = dkr_container_find(instance, id->s);
-    return c == NULL ? -ESRCH : dkr_container_progress(c, out_mark, text);
+    return c == NULL ? dkr_ahead_progress(instance, id, out_mark, text)
+                     : dkr_container_progress(c, out_mark, text);
 }
 
 static int send_signal(void *instance,
@@ -182,6 +184,7 @@ destroy(void *instance, const struct mu_container_id *id, mu_status_cb cb, void 
         dkr_container_destroy(c, cb, arg);
         return;
     }
+    dkr_ahead_cancel(in, id);
     /* The container is gone already, which is what the agent wants. Answer in the next
      * loop iteration, because a callback must not run inside this call. */
     struct answer_later *a = plug_alloc(sizeof(*a));
@@ -234,4 +237,5 @@ const struct mu_containerizer_ops dkr_ops = {
     .terminal_pause = dkr_terminal_pause,
     .terminal_resize = dkr_terminal_resize,
     .terminal_close = dkr_terminal_close,
+    .prepare = dkr_ahead_begin,
 };

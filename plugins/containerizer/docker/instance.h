@@ -33,6 +33,7 @@ struct dkr_instance {
     uint64_t next_ping_ms; /* UINT64_MAX while a ping is under way */
     struct dkr_images *images;
     struct dkr_image_gc *image_gc;
+    struct dkr_ahead *aheads; /* images/ahead.c */
 
     const struct mu_containerizer_events *events;
     void *events_arg;

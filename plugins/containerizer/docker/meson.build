@@ -38,6 +38,7 @@ dkr_driver_sources = dkr_log_files + files(
     'exec/driver.c',
     'exec/terminal.c',
     'exec/tree.c',
+    'images/ahead.c',
     'images/image_gc.c',
     'images/pulls.c',
     'output/logs.c',

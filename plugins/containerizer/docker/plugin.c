@@ -26,6 +26,7 @@
 #include "containerizer.h"
 #include "engine/engine.h"
 #include "exec/driver.h"
+#include "images/ahead.h"
 #include "images/image_gc.h"
 #include "images/pulls.h"
 #include "signals/stop.h"
@@ -204,6 +205,7 @@ static void dkr_stop(void *instance, mu_cb stopped_cb, void *arg)
     /* First stop everything that begins new calls. */
     dkr_orphans_stop(in);
     dkr_image_gc_stop(in->image_gc);
+    dkr_ahead_cancel(in, NULL);
     dkr_stops_end(in);
     dkr_containers_stop(in);
     dkr_report_recovery_over(in, -ECANCELED, "stopping");

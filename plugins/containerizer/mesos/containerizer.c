@@ -17,6 +17,7 @@
 #include "container/supervisor.h"
 #include "exec/attach.h"
 #include "exec/exec.h"
+#include "images/ahead.h"
 #include "images/images.h"
 #include "rootfs/rootfs.h"
 #include "tool.h"
@@ -172,6 +173,7 @@ static void containerizer_destroy(void *instance,
     struct nat_waiter *w = plug_alloc(sizeof(*w));
     *w = (struct nat_waiter){.cb = cb, .arg = arg};
     if (c == NULL) {
+        nat_ahead_cancel(n, id);
         /* The container is gone already, which is what the agent wants. Answer in the
          * next loop iteration, because a callback must not run inside this call. */
         plug_jobs_later(&n->jobs, on_unknown_destroyed, w);
@@ -348,9 +350,11 @@ static int containerizer_progress(void *instance,
                                   struct mu_buf *text)
 {
     const struct nat_container *c = nat_container_find(instance, id->s);
-    return c == NULL || c->image_wait == NULL
-               ? -ESRCH
-               : nat_images_progress(c->image_wait, out_mark, text);
+    if (c == NULL) {
+        return nat_ahead_progress(instance, id, out_mark, text);
+    }
+    return c->image_wait == NULL ? -ESRCH
+                                 : nat_images_progress(c->image_wait, out_mark, text);
 }
 
 static void containerizer_prune_images(void *instance,
@@ -397,4 +401,5 @@ const struct mu_containerizer_ops nat_ops = {
     .terminal_pause = nat_attach_pause,
     .terminal_resize = nat_attach_resize,
     .terminal_close = nat_attach_close,
+    .prepare = nat_ahead_begin,
 };

@@ -70,6 +70,7 @@ struct nat_instance {
     struct nat_container *buckets[NAT_BUCKETS]; /* container/container.c */
     struct nat_recovery *recovery;              /* NULL: no recovery is running */
     struct nat_images *images;
+    struct nat_ahead *aheads; /* images/ahead.c */
     /* Whether the programs for images are installed, and when to look again. */
     bool has_image_tools;
     uint64_t look_for_tools_ms;

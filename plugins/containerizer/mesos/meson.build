@@ -33,6 +33,7 @@ native_sources = native_shared_sources + files(
     'exec/exec.c',
     'exec/exec_end.c',
     'exec/pipes.c',
+    'images/ahead.c',
     'images/codec_image.c',
     'images/collector.c',
     'images/images.c',

@@ -18,6 +18,7 @@
 #include "container/machine.h"
 #include "containerizer.h"
 #include "exec/exec.h"
+#include "images/ahead.h"
 #include "images/images.h"
 #include "network/networks.h"
 #include "spawn.h"
@@ -295,6 +296,7 @@ static void stop(void *instance, mu_cb stopped_cb, void *arg)
     nat_driver_stop(n);
     nat_execs_stop(n);
     nat_networks_stop(n->networks);
+    nat_ahead_cancel(n, NULL);
     nat_images_stop(n->images);
     if (n->is_started) {
         plug_jobs_begin(&n->jobs);

@@ -655,6 +655,26 @@ static void on_describe(struct world *w, const struct mu_msg *question)
     mu_buf_release(&text);
 }
 
+static void on_prepare(struct world *w, const struct mu_msg *question)
+{
+    size_t agent = agent_of(w, &question->agent_id);
+    assert_false(w->cfg.has_remote_master);
+    mu_msg_release(&w->last_prepare);
+    mu_msg_copy(&w->last_prepare, question);
+    w->prepares += question->task_count > 0;
+    if (question->task_count == 0 || w->prepared_state == 0 || agent >= WORLD_AGENTS ||
+        !w->agents[agent].is_up || !w->agents[agent].is_known) {
+        return;
+    }
+    struct mu_task_status st = {.state = w->agents[agent].is_old ? MU_TASK_DROPPED
+                                                                 : w->prepared_state};
+    snprintf(st.message, sizeof(st.message), "%s", w->prepared_text);
+    struct mu_msg *m = to_scheduler(w, MU_MSG_PREPARED);
+    m->agent_id = question->agent_id;
+    m->task_id = question->task_id;
+    mu_msg_add_status(m, &st);
+}
+
 static void on_subscribe(struct world *w, const struct mu_msg *m)
 {
     assert_non_null(m->framework);
@@ -715,6 +735,8 @@ void fake_on_message(struct world *w, const struct mu_msg *m)
         on_reconcile(w, m);
     } else if (m->type == MU_MSG_DESCRIBE) {
         on_describe(w, m);
+    } else if (m->type == MU_MSG_PREPARE) {
+        on_prepare(w, m);
     } else if (m->type == MU_MSG_ACKNOWLEDGE) {
         on_acknowledge(w, m);
     } else if (m->type == MU_MSG_SET_CHECKS) {

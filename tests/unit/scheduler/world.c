@@ -493,6 +493,8 @@ void world_crash(struct world *w)
 void world_create(struct world *w)
 {
     *w = (struct world){.now = {1000, 1600000000000}, .auto_run = true};
+    w->prepared_state = MU_TASK_FINISHED;
+    w->prepared_text = "";
     w->cfg = (struct scheduler_config){
         .name = "marathon",
         .user = "root",
@@ -546,6 +548,7 @@ void world_close(struct world *w)
     MU_VEC_RELEASE(&w->commits);
     drop_inbox(w);
     MU_VEC_RELEASE(&w->inbox);
+    mu_msg_release(&w->last_prepare);
     MU_VEC_RELEASE(&w->replies);
     mu_map_foreach (e, &w->tasks) {
         struct fake_task *t = e->value;

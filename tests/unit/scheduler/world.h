@@ -134,6 +134,11 @@ struct world {
     bool drops_operations;             /* as a master whose rules forbid reservations */
     /* The state that a launched task has at once: 0 for RUNNING, 'f' for FAILED. */
     char run_state;
+    /* How agents answer PREPARE. State 0: not at all. */
+    uint32_t prepared_state;
+    const char *prepared_text;
+    struct mu_msg last_prepare;
+    size_t prepares; /* that had tasks */
 
     /* what was seen */
     struct mu_buf log; /* events, one word each */

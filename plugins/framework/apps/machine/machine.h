@@ -18,6 +18,7 @@
 #include "base/prng.h"
 #include "machine/apps/service_ports.h"
 #include "machine/commands/commands.h"
+#include "machine/deployments/ahead.h"
 #include "machine/homes/homes.h"
 #include "machine/hosts/hosts.h"
 #include "machine/launch/demand.h"
@@ -102,6 +103,7 @@ struct scheduler {
     struct demand demand;
     struct sched_offers offers; /* the offers that arrived in this step */
     struct launches launches;
+    struct ahead ahead; /* what agents fetch before old tasks stop */
 
     struct homes homes;     /* reserved resources and volumes: homes/homes.h */
     struct orphans orphans; /* tasks and homes without a record: orphans/orphans.h */

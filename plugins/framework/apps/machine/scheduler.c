@@ -17,6 +17,7 @@
 #include "machine/apps/definition.h"
 #include "machine/commands/commands.h"
 #include "machine/commands/marks.h"
+#include "machine/deployments/ahead.h"
 #include "machine/deployments/converge.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/steps.h"
@@ -100,6 +101,7 @@ static void scheduler_clear(struct scheduler *s)
     /* app_free() requires an app without tasks, so free the tasks first. */
     clear_tasks(s);
     clear_apps(s);
+    ahead_clear(s);
     homes_clear(s);
     orphans_clear(s);
     marks_clear(s);
@@ -304,6 +306,10 @@ static void run_timer(struct scheduler *s, struct sched_timer *t)
     case TIMER_WALK:
         app_mark_dirty(s, mu_container_of(t, struct sched_app, walk_timer));
         return;
+    case TIMER_AHEAD:
+    case TIMER_PLACES:
+        ahead_on_timer(s, t);
+        return;
     case TIMER_RECONCILE:
         reconcile_all(s);
         return;
@@ -407,6 +413,8 @@ static void on_message(struct scheduler *s, const struct mu_msg *m)
         launch_on_rescind(s, m);
     } else if (m->type == MU_MSG_SET_CHECKS) {
         results_take_part(s, &m->task_id, RUNNER_PROCESS, &m->results);
+    } else if (m->type == MU_MSG_PREPARED) {
+        ahead_on_message(s, m);
     } else if (m->type == MU_MSG_UPDATE) {
         on_task_updates(s, m);
     } else if (m->type == MU_MSG_FAILURE && MU_ID_EMPTY(m->executor_id)) {

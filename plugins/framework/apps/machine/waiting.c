@@ -5,6 +5,7 @@
 
 #include "domain/app/verdict.h"
 #include "machine/apps/apps.h"
+#include "machine/deployments/ahead.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
 #include "machine/health/explain.h"
@@ -311,6 +312,7 @@ static void app_waiting_for(const struct scheduler *s,
     if (g.mode == GOAL_RESTART && old > 0) {
         (void)mu_buf_printf(out, ", %" PRIu32 " old left", old);
         resize_put_waiting(s, a->id, out);
+        ahead_put_waiting(s, a, now_ms, out);
     }
     if (ending > 0) {
         (void)mu_buf_printf(out, ", %" PRIu32 " ending", ending);

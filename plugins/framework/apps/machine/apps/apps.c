@@ -1,6 +1,7 @@
 /* See apps.h. */
 #include "machine/apps/apps.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,6 +12,8 @@
 #include "machine/health/announce.h"
 #include "machine/machine.h"
 #include "machine/store/records.h"
+#include "machine/tasks/containers.h"
+#include "machine/tasks/task_info.h"
 #include "machine/tasks/tasks.h"
 #include "machine/timers.h"
 
@@ -39,6 +42,22 @@ struct sched_app *app_make(struct scheduler *s, const char *id)
         mu_omap_put(&s->apps, id, a);
     }
     return a;
+}
+
+void app_task_id_make(const struct mu_app *app,
+                      const struct mu_uuid *uuid,
+                      struct mu_task_id *out)
+{
+    mu_auto_free char *path = app_id_safe_path(app->id);
+    /* Truncate the app's part of the id, so that the uuid always fits. The id of a pod
+     * instance has Marathon's format, and must leave space to append the name of a
+     * container. */
+    if (app->pod != NULL) {
+        int max = APP_ID_MAX - (int)strlen("instance-.") - (int)CONTAINER_NAME_MAX;
+        (void)snprintf(out->s, sizeof(out->s), "%.*s.instance-%s", max, path, uuid->s);
+    } else {
+        (void)snprintf(out->s, sizeof(out->s), "%.*s.%s", (int)APP_ID_MAX, path, uuid->s);
+    }
 }
 
 void app_mark_dirty(struct scheduler *s, struct sched_app *a)

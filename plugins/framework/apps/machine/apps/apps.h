@@ -53,6 +53,10 @@ struct sched_app *app_get(const struct scheduler *s, const char *id);
 /* The current definition. NULL: there is no such app. */
 const struct mu_app *app_definition(const struct scheduler *s, const char *id);
 struct sched_app *app_make(struct scheduler *s, const char *id);
+/* Build the id of an instance of the app. */
+void app_task_id_make(const struct mu_app *app,
+                      const struct mu_uuid *uuid,
+                      struct mu_task_id *out);
 /* Have converge() in scheduler.c update the app before the step ends. */
 void app_mark_dirty(struct scheduler *s, struct sched_app *a);
 void app_free_if_idle(struct scheduler *s, struct sched_app *a);

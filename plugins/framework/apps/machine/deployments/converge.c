@@ -15,6 +15,7 @@
 #include "domain/app/app.h"
 #include "domain/app/verdict.h"
 #include "machine/apps/apps.h"
+#include "machine/deployments/ahead.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
 #include "machine/deployments/rolling.h"
@@ -202,11 +203,16 @@ static uint32_t kill_running(struct scheduler *s,
     size_t victims =
         selection_pick(def, sel.v, sel.count, missing((uint32_t)sel.count, count));
     MU_ASSERT(victims <= sel.count);
+    uint32_t held = 0;
     for (size_t i = 0; i < victims; i++) {
-        task_kill(s, sel.v[i].task, false);
+        if (old == 0 || ahead_may_stop(s, sel.v[i].task, held)) {
+            task_kill(s, sel.v[i].task, false);
+        } else {
+            held++;
+        }
     }
     MU_VEC_RELEASE(&sel);
-    return (uint32_t)victims;
+    return (uint32_t)victims - held;
 }
 
 /* ---- convergence, by goal ---- */

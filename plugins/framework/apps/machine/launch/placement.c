@@ -15,6 +15,7 @@
 #include "domain/task_patch.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/wanted.h"
+#include "machine/deployments/ahead.h"
 #include "machine/homes/homes.h"
 #include "machine/homes/resize.h"
 #include "machine/launch/launches.h"
@@ -154,19 +155,10 @@ static void advance_task_time(struct scheduler *s, const struct sched_home *home
 
 static void make_id(struct scheduler *s, const struct mu_app *app, struct mu_task_id *out)
 {
-    mu_auto_free char *path = app_id_safe_path(app->id);
     struct mu_uuid uuid;
     mu_uuid_make_time(s->launches.last_task_ms, s->launches.task_seq++,
                       mu_prng_next(&s->prng), &uuid);
-    /* Truncate the app's part of the id, so that the uuid always fits. The id of a pod
-     * instance has Marathon's format, and must leave space to append the name of a
-     * container. */
-    if (app->pod != NULL) {
-        int max = APP_ID_MAX - (int)strlen("instance-.") - (int)CONTAINER_NAME_MAX;
-        (void)snprintf(out->s, sizeof(out->s), "%.*s.instance-%s", max, path, uuid.s);
-    } else {
-        (void)snprintf(out->s, sizeof(out->s), "%.*s.%s", (int)APP_ID_MAX, path, uuid.s);
-    }
+    app_task_id_make(app, &uuid, out);
 }
 
 static struct sched_task *make_task(struct scheduler *s,
@@ -324,6 +316,7 @@ static void place_instance(struct round *r,
         e->move->successor = item.id;
     }
     queue_taken(s, a);
+    ahead_on_placed(s, t);
     if (is_grouped(t->def)) {
         queue_places_changed(s, a);
     }
@@ -415,10 +408,18 @@ static bool try_place(struct round *r, size_t offer, size_t candidate)
 static bool try_all(struct round *r, size_t offer, size_t candidate)
 {
     const struct sched_offer *o = &r->s->offers.v[offer];
-    const struct need *n = r->candidates.v[candidate].need;
+    struct need *n = r->candidates.v[candidate].need;
     const struct cell *cell = &r->cells[offer * r->candidates.count + candidate];
     bool progress = false;
     for (size_t left = n->count; left > 0 && !cell->blocked; left--) {
+        struct launch_entry *e = next_in_line(n);
+        /* The offer may still suit the other apps of the need. */
+        if (ahead_refuses(r->s, mu_container_of(e, struct sched_app, launch),
+                          &o->offer.agent_id)) {
+            mu_list_remove(&e->in_need);
+            mu_list_append(&n->apps, &e->in_need);
+            continue;
+        }
         size_t taken = o->launch != NULL ? o->launch->items.count : 0;
         if (taken >= r->s->cfg.max_tasks_per_offer || !try_place(r, offer, candidate)) {
             break;

@@ -1,0 +1,323 @@
+/* See ahead.h. A preparation handles one task after the other: first the downloads, then
+ * the image, because the downloads may contain the credentials for the registry. */
+#include "agent/driver/fetch/ahead.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "agent/driver/disk/remove_tree.h"
+#include "agent/driver/sandbox.h"
+#include "base/alloc.h"
+#include "base/host_calls.h"
+#include "base/map.h"
+#include "domain/task.h"
+#include "domain/texts.h"
+#include "system/file.h"
+
+#define AHEAD_KEEP_MAX_MS (24u * 3600 * 1000)
+#define AHEAD_TEXT_MAX 4096u
+
+struct fetch_ahead {
+    struct fetch_ahead_config cfg;
+    char *root;
+    struct mu_map preparations; /* id -> struct preparation */
+    uint64_t last_number;
+    atomic_bool is_stopping;
+};
+
+struct preparation {
+    struct fetch_ahead *of;
+    struct mu_msg order; /* the first PREPARE */
+    uint64_t link;       /* of the last PREPARE */
+    struct mu_timer *expiry;
+    char **dirs; /* one for each task; NULL: not created, taken or removed */
+    size_t at;   /* the task that is being fetched */
+    struct mu_container_id container;
+    /* One of these two is set while the work goes on. */
+    struct sandbox_job *job;
+    const struct agent_containerizer *puller;
+    struct mu_task_status status;
+    uint64_t mark;   /* of the progress in the last answer */
+    bool is_dropped; /* it waits only for the end of its work */
+};
+
+/* ---- the directories ---- */
+
+struct ahead_removal {
+    struct fetch_ahead *of;
+    char *dir;
+};
+
+static void remove_on_worker(void *arg)
+{
+    const struct ahead_removal *r = arg;
+    /* After a failure, the next start of the agent tries again. */
+    (void)!remove_tree(r->dir, &r->of->is_stopping, NULL);
+}
+
+static void on_dir_removed(void *arg)
+{
+    struct ahead_removal *r = arg;
+    free(r->dir);
+    free(r);
+}
+
+static void remove_dir(struct preparation *p, size_t i)
+{
+    const struct mu_host *host = p->of->cfg.host;
+    struct ahead_removal *r = MU_NEW(struct ahead_removal);
+    *r = (struct ahead_removal){p->of, mu_steal(&p->dirs[i])};
+    if (r->dir == NULL || p->of->is_stopping ||
+        host->work(host, remove_on_worker, on_dir_removed, r) < 0) {
+        on_dir_removed(r);
+    }
+}
+
+static void remove_dirs(struct preparation *p)
+{
+    for (size_t i = 0; i < p->order.task_count; i++) {
+        remove_dir(p, i);
+    }
+}
+
+static bool is_for(const struct mu_task_info *prepared, const struct mu_task_info *task)
+{
+    const struct mu_command *a = &prepared->command, *b = &task->command;
+    bool is_same = strcmp(prepared->framework_id.s, task->framework_id.s) == 0 &&
+                   texts_equal(prepared->container.image, task->container.image) &&
+                   texts_equal(a->user, b->user) && mu_uris_equal(&a->uris, &b->uris);
+    for (size_t i = 0; is_same && i < a->env.count; i++) {
+        is_same = texts_equal(a->env.v[i].value, mu_pairs_get(&b->env, a->env.v[i].key));
+    }
+    return is_same;
+}
+
+char *fetch_ahead_take(struct fetch_ahead *f, const struct mu_task_info *task)
+{
+    mu_map_foreach (e, &f->preparations) {
+        struct preparation *p = e->value;
+        for (size_t i = 0; p->status.state == MU_TASK_FINISHED && i < p->at; i++) {
+            if (p->dirs[i] != NULL && is_for(p->order.tasks[i], task)) {
+                return mu_steal(&p->dirs[i]);
+            }
+        }
+    }
+    return NULL;
+}
+
+/* ---- the work ---- */
+
+static void report_preparation(struct preparation *p)
+{
+    struct mu_msg msg = {.type = MU_MSG_PREPARED,
+                         .task_id = p->order.task_id,
+                         .statuses = &p->status,
+                         .status_count = 1};
+    if (p->status.state == MU_TASK_STAGING) {
+        MU_AUTO_BUF(text, AHEAD_TEXT_MAX);
+        uint64_t mark = p->job != NULL ? sandbox_progress(p->job, &text) : 0;
+        if (p->job == NULL && !launches_look(p->of->cfg.launches, &p->container, &text)) {
+            (void)agent_containerizer_look(p->puller, &p->container, &mark, &text);
+        }
+        task_status_set_message(&p->status,
+                                text.len > 0 ? mu_buf_str(&text) : "starting to fetch");
+        msg.heartbeat_ms = mark != p->mark ? 1 : 0;
+        p->mark = mark;
+    }
+    link_client_send(p->of->cfg.link, p->link, &msg);
+}
+
+static void forget_preparation(struct preparation *p)
+{
+    host_timer_stop(p->of->cfg.host, &p->expiry);
+    (void)mu_map_remove(&p->of->preparations, p->order.task_id.s);
+    p->is_dropped = true;
+}
+
+static void end_preparation(struct preparation *p, int status, const char *text)
+{
+    const struct mu_host *host = p->of->cfg.host;
+    /* The agent is stopping, which must not fail a release. The scheduler asks again. */
+    if (status == -ECANCELED && !p->is_dropped) {
+        forget_preparation(p);
+    }
+    if (status < 0 || p->is_dropped) {
+        remove_dirs(p);
+    }
+    if (p->is_dropped) {
+        mu_msg_release(&p->order);
+        free(p->dirs);
+        free(p);
+        return;
+    }
+    host->log(host, status < 0 ? MU_WARN : MU_INFO,
+              status < 0 ? "fetching ahead failed" : "fetched ahead", "id=%s reason=%s",
+              p->order.task_id.s, status < 0 ? text : "none");
+    p->status.state = status < 0 ? MU_TASK_FAILED : MU_TASK_FINISHED;
+    task_status_set_message(&p->status, text);
+    report_preparation(p);
+}
+
+static void fetch_next(struct preparation *p);
+
+static void on_task_fetched(void *arg, int status, const char *text)
+{
+    struct preparation *p = arg;
+    p->puller = NULL;
+    if (p->order.tasks[p->at]->command.uris.count == 0) {
+        remove_dir(p, p->at); /* it is of no use to the launch */
+    }
+    if (status < 0 || p->is_dropped || ++p->at == p->order.task_count) {
+        end_preparation(p, status, text);
+    } else {
+        fetch_next(p);
+    }
+}
+
+static void on_downloaded(void *arg, int status, const char *text)
+{
+    struct preparation *p = arg;
+    const struct fetch_ahead_config *cfg = &p->of->cfg;
+    const struct agent_effect fx = {.container_id = p->container,
+                                    .task = p->order.tasks[p->at],
+                                    .sandbox = p->dirs[p->at]};
+    struct mu_error err;
+    p->job = NULL;
+    if (status < 0 || p->is_dropped || fx.task->container.image == NULL) {
+        on_task_fetched(p, status, text);
+        return;
+    }
+    const struct agent_containerizer *by = launches_choose(
+        cfg->launches, cfg->containerizers, cfg->containerizer_count, &fx, &err);
+    if (by == NULL) {
+        on_task_fetched(p, MU_E_UNSUPPORTED, err.text);
+    } else if (!MU_HAS(struct mu_containerizer_ops, by->ops, prepare) ||
+               by->ops->prepare == NULL) {
+        on_task_fetched(p, 0, ""); /* the launch gets the image */
+    } else {
+        p->puller = by;
+        launches_prepare(cfg->launches, by, &fx, on_task_fetched, p);
+    }
+}
+
+static void fetch_next(struct preparation *p)
+{
+    struct fetch_ahead *f = p->of;
+    const struct mu_task_info *t = p->order.tasks[p->at];
+    (void)snprintf(p->container.s, sizeof(p->container.s), "ahead-%" PRIu64,
+                   ++f->last_number);
+    p->dirs[p->at] = mu_xasprintf("%s/%s", f->root, p->container.s);
+    const struct sandbox_wish wish = {.dir = p->dirs[p->at],
+                                      .user = t->command.user,
+                                      .has_image = t->container.image != NULL,
+                                      .uris = &t->command.uris,
+                                      .fetcher = f->cfg.fetcher};
+    p->job = sandbox_prepare(f->cfg.host, &wish, on_downloaded, p);
+}
+
+static void on_pull_destroyed(void *arg, int status, const char *text)
+{
+    (void)arg; /* on_task_fetched() reports the end */
+    (void)status;
+    (void)text;
+}
+
+static void drop_preparation(struct preparation *p)
+{
+    forget_preparation(p);
+    if (p->job != NULL) {
+        sandbox_cancel(p->job);
+    } else if (p->puller != NULL) {
+        launches_cancel(p->of->cfg.launches, &p->container);
+        p->puller->ops->destroy(p->puller->instance, &p->container, on_pull_destroyed,
+                                NULL);
+    } else {
+        end_preparation(p, 0, "");
+    }
+}
+
+static void on_expired(void *arg)
+{
+    struct preparation *p = arg;
+    p->expiry = NULL;
+    drop_preparation(p);
+}
+
+static struct preparation *begin_preparation(struct fetch_ahead *f,
+                                             const struct mu_msg *msg)
+{
+    struct preparation *p = MU_NEW(struct preparation);
+    p->of = f;
+    mu_msg_copy(&p->order, msg);
+    p->dirs = mu_xcalloc(msg->task_count, sizeof(*p->dirs));
+    p->status =
+        (struct mu_task_status){.task_id = msg->task_id, .state = MU_TASK_STAGING};
+    (void)mu_map_put(&f->preparations, msg->task_id.s, p);
+    /* The mode keeps the running tasks of the same user out. If this call fails,
+     * sandbox_prepare() fails too, and reports the reason. */
+    (void)!file_make_dirs(f->root, 0700, NULL);
+    fetch_next(p);
+    return p;
+}
+
+void fetch_ahead_on_message(struct fetch_ahead *f,
+                            uint64_t link,
+                            const struct mu_msg *msg)
+{
+    const struct mu_host *host = f->cfg.host;
+    struct preparation *p = mu_map_get(&f->preparations, msg->task_id.s);
+    if (f->is_stopping || (p == NULL && msg->task_count == 0)) {
+        return;
+    }
+    p = p != NULL ? p : begin_preparation(f, msg);
+    p->link = link;
+    /* Drop it at once, because the next message may begin another attempt. */
+    if (msg->heartbeat_ms == 0) {
+        drop_preparation(p);
+        return;
+    }
+    uint64_t keep_ms =
+        msg->heartbeat_ms < AHEAD_KEEP_MAX_MS ? msg->heartbeat_ms : AHEAD_KEEP_MAX_MS;
+    host_timer_at(host, &p->expiry, host->now_ms(host) + keep_ms, on_expired, p);
+    if (msg->task_count > 0) {
+        report_preparation(p);
+    }
+}
+
+/* ---- life ---- */
+
+struct fetch_ahead *fetch_ahead_create(const struct fetch_ahead_config *cfg)
+{
+    struct fetch_ahead *f = MU_NEW(struct fetch_ahead);
+    f->cfg = *cfg;
+    f->root = mu_xasprintf("%s/fetched_ahead", cfg->work_dir);
+    return f;
+}
+
+void fetch_ahead_start(struct fetch_ahead *f)
+{
+    struct mu_error err;
+    if (remove_tree(f->root, &f->is_stopping, &err) < 0) {
+        f->cfg.host->log(f->cfg.host, MU_WARN, "files that were fetched ahead stay",
+                         "reason=%s", err.text);
+    }
+    /* New names must differ from those of the directories that stay. */
+    f->last_number = (uint64_t)f->cfg.host->wall_ms(f->cfg.host);
+}
+
+void fetch_ahead_stop(struct fetch_ahead *f)
+{
+    f->is_stopping = true;
+    mu_map_foreach_safe (e, &f->preparations) {
+        drop_preparation(e->value);
+    }
+}
+
+void fetch_ahead_destroy(struct fetch_ahead *f)
+{
+    mu_map_release(&f->preparations);
+    free(f->root);
+    free(f);
+}

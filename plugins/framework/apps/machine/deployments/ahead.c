@@ -1,0 +1,394 @@
+/* See ahead.h. The structs here hold ids and no pointers, so tasks and apps may end at
+ * any time. A preparation ends when no restart has asked for it between two of its
+ * timers. */
+#include "machine/deployments/ahead.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "domain/app/app.h"
+#include "machine/apps/apps.h"
+#include "machine/deployments/goals.h"
+#include "machine/emit.h"
+#include "machine/machine.h"
+#include "machine/tasks/ahead_info.h"
+#include "machine/tasks/tasks.h"
+#include "machine/timers.h"
+
+/* PREPARE is repeated after this time, and less often if there are many preparations. */
+#define REPEAT_MS 1000u
+#define REPEAT_MANY_MS 5000u
+#define MANY 100u
+/* The agent keeps a preparation for this long after a PREPARE. That covers a failover. */
+#define KEEP_MS 60000u
+/* When the old task is killed: for this long after the end of its grace period. */
+#define KEEP_FOR_LAUNCH_MS 300000u
+#define RETRY_MAX_MS 60000u
+
+enum preparation_state {
+    PREPARATION_PAUSED, /* until send_ms: at the start, or after a failure */
+    PREPARATION_ASKED,
+    PREPARATION_DONE,
+    PREPARATION_SKIPPED /* the agent is too old for PREPARE */
+};
+
+struct preparation {
+    struct mu_task_id id, old_id;
+    struct mu_agent_id agent_id;
+    char *app_id;
+    enum preparation_state state;
+    bool is_wanted; /* ahead_may_stop() has asked for it since the last timer */
+    uint64_t send_ms;
+    uint64_t retry_ms; /* the pause after the last failure */
+    char *doing;       /* the agent's last report; NULL: none in this attempt */
+    char *failure;     /* of the last attempt; NULL: none */
+    struct sched_timer timer;
+};
+
+/* The agents that are prepared for instances of one app which have no place yet. */
+struct prepared_places {
+    char *app_id;
+    struct mu_omap agents; /* id -> uint32_t: the number of instances */
+    uint32_t count;        /* their sum */
+    bool is_holding;       /* an offer was refused, and the timer ends the wait */
+    struct sched_timer timer;
+};
+
+/* ---- the places of the successors ---- */
+
+static void places_free(struct scheduler *s, struct prepared_places *p)
+{
+    timer_set(s, &p->timer, MU_NEVER_MS);
+    mu_omap_foreach (e, &p->agents) {
+        free(e->value);
+    }
+    mu_omap_release(&p->agents);
+    (void)mu_omap_remove(&s->ahead.places, p->app_id);
+    free(p->app_id);
+    /* The master holds back the offers that were refused. */
+    s->demand.new_work = s->demand.new_work || p->is_holding;
+    free(p);
+}
+
+static void places_add(struct scheduler *s, const struct sched_task *old, uint64_t for_ms)
+{
+    struct prepared_places *p = mu_omap_get(&s->ahead.places, old->app->id);
+    if (p == NULL) {
+        p = MU_NEW(struct prepared_places);
+        p->app_id = mu_xstrdup(old->app->id);
+        p->timer.kind = TIMER_PLACES;
+        mu_omap_put(&s->ahead.places, p->app_id, p);
+    }
+    uint32_t *count = mu_omap_get(&p->agents, old->agent->id.s);
+    if (count == NULL) {
+        count = MU_NEW(uint32_t);
+        mu_omap_put(&p->agents, old->agent->id.s, count);
+    }
+    ++*count;
+    p->count++;
+    if (!p->is_holding) {
+        timer_set(s, &p->timer, later_ms(s->now.mono_ms, for_ms));
+    }
+}
+
+bool ahead_refuses(struct scheduler *s,
+                   const struct sched_app *a,
+                   const struct mu_agent_id *agent)
+{
+    struct prepared_places *p = mu_omap_get(&s->ahead.places, a->id);
+    /* A place is of no use until its old task has ended. */
+    if (p == NULL || a->deployment == NULL || mu_omap_get(&p->agents, agent->s) != NULL ||
+        a->launch.want + a->tally.n[1][CLASS_KILLING] > p->count) {
+        return false;
+    }
+    /* The new version may not fit on the prepared agent, so the wait is short. */
+    if (!p->is_holding) {
+        p->is_holding = true;
+        timer_set(s, &p->timer, later_ms(s->now.mono_ms, AHEAD_HOLD_MS));
+    }
+    return true;
+}
+
+void ahead_on_placed(struct scheduler *s, const struct sched_task *t)
+{
+    struct prepared_places *p = mu_omap_get(&s->ahead.places, t->app->id);
+    uint32_t *count = p != NULL ? mu_omap_get(&p->agents, t->agent->id.s) : NULL;
+    if (count == NULL) {
+        return;
+    }
+    if (--*count == 0) {
+        free(mu_omap_remove(&p->agents, t->agent->id.s));
+    }
+    if (--p->count == 0) {
+        places_free(s, p);
+    }
+}
+
+/* ---- preparations ---- */
+
+/* With def NULL, the message only changes how long the agent keeps the preparation. */
+static void send_prepare(struct scheduler *s,
+                         const struct preparation *p,
+                         const struct mu_app *def,
+                         uint64_t keep_ms)
+{
+    if (s->link != LINK_SUBSCRIBED) {
+        return;
+    }
+    struct mu_msg m;
+    mu_msg_init(&m, MU_MSG_PREPARE);
+    m.agent_id = p->agent_id;
+    m.task_id = p->id;
+    m.heartbeat_ms = keep_ms;
+    if (def != NULL) {
+        const struct task_place place = {.app = def,
+                                         .task_id = p->id,
+                                         .framework_id = s->framework_id,
+                                         .agent_id = p->agent_id,
+                                         .default_user = s->cfg.user};
+        ahead_info_add(&place, &m);
+    }
+    emit_send(s, &m);
+}
+
+static uint64_t next_repeat_ms(const struct scheduler *s)
+{
+    return later_ms(s->now.mono_ms,
+                    s->ahead.preparations.count > MANY ? REPEAT_MANY_MS : REPEAT_MS);
+}
+
+/* May the successor start beside the old instance, if an offer fits? */
+static bool may_overlap(const struct goal *g)
+{
+    return !app_is_tied(g->def) && !g->def->every_host &&
+           (uint64_t)g->count * g->def->upgrade.max_over_ppm >= 1000000;
+}
+
+static struct preparation *preparation_add(struct scheduler *s,
+                                           const struct sched_task *old,
+                                           const struct mu_task_id *id,
+                                           const struct goal *g)
+{
+    struct preparation *p = MU_NEW(struct preparation);
+    p->id = *id;
+    p->old_id = task_id_of(old);
+    p->agent_id = old->agent->id;
+    p->app_id = mu_xstrdup(old->app->id);
+    p->timer.kind = TIMER_AHEAD;
+    mu_omap_put(&s->ahead.preparations, id->s, p);
+    /* Give a launch the time to find its offer, so that nothing is fetched twice. */
+    p->send_ms = may_overlap(g) ? next_repeat_ms(s) : 0;
+    timer_set(s, &p->timer, next_repeat_ms(s));
+    return p;
+}
+
+static void preparation_free(struct scheduler *s, struct preparation *p)
+{
+    timer_set(s, &p->timer, MU_NEVER_MS);
+    (void)mu_omap_remove(&s->ahead.preparations, p->id.s);
+    free(p->app_id);
+    free(p->doing);
+    free(p->failure);
+    free(p);
+}
+
+/* The old task is killed now. */
+static void hand_over(struct scheduler *s,
+                      struct preparation *p,
+                      const struct sched_task *old,
+                      const struct mu_app *def)
+{
+    if (p->state == PREPARATION_DONE) {
+        uint64_t keep_ms = later_ms(ahead_info_grace_ms(old->def), KEEP_FOR_LAUNCH_MS);
+        send_prepare(s, p, NULL, keep_ms);
+        /* An instance with volumes, or of everyHost, returns to its host anyway. */
+        if (def->disk_count == 0 && !def->every_host && !old->is_leaving) {
+            places_add(s, old, keep_ms);
+        }
+    }
+    preparation_free(s, p);
+}
+
+static uint32_t count_running(const struct tally *t)
+{
+    return tally_both(t, CLASS_FRESH) + tally_both(t, CLASS_SETTLING) +
+           tally_both(t, CLASS_UP) + tally_both(t, CLASS_SICK);
+}
+
+bool ahead_may_stop(struct scheduler *s, const struct sched_task *t, uint32_t held)
+{
+    const struct sched_app *a = t->app;
+    struct goal g;
+    goal_of(a, &g);
+    /* With a surplus, the successor runs already, or the instance gets none. With
+     * everyHost, the instances on other hosts are no successors. */
+    uint32_t running = count_running(&a->tally);
+    uint64_t count = g.def->every_host ? UINT32_MAX : g.count;
+    if (s->cfg.has_remote_master || running > count || t->counted_class == CLASS_SICK ||
+        !ahead_info_is_needed(t->def, g.def)) {
+        return true;
+    }
+    struct mu_task_id id;
+    ahead_info_id(g.def, t->id, &id);
+    struct preparation *p = mu_omap_get(&s->ahead.preparations, id.s);
+    if (p != NULL && (p->state == PREPARATION_DONE || p->state == PREPARATION_SKIPPED)) {
+        hand_over(s, p, t, g.def);
+        return true;
+    }
+    bool has_successor = running + a->tally.n[0][CLASS_STARTING] > count + held;
+    if (has_successor && (p == NULL || p->state == PREPARATION_PAUSED)) {
+        return false;
+    }
+    p = p != NULL ? p : preparation_add(s, t, &id, &g);
+    p->is_wanted = true;
+    if (s->now.mono_ms >= p->send_ms) {
+        p->state = PREPARATION_ASKED;
+        p->send_ms = next_repeat_ms(s);
+        send_prepare(s, p, g.def, KEEP_MS);
+    }
+    return false;
+}
+
+/* Return the old task that waits for p, or NULL. A preparation outlives its task and its
+ * deployment for a moment. */
+static const struct sched_task *waiting_task(const struct scheduler *s,
+                                             const struct preparation *p)
+{
+    const struct sched_task *old = task_get(s, p->old_id.s);
+    if (old == NULL || old->kill != KILL_NONE) {
+        return NULL;
+    }
+    struct goal g;
+    goal_of(old->app, &g);
+    struct mu_task_id id = {0};
+    if (g.def != NULL) {
+        ahead_info_id(g.def, old->id, &id);
+    }
+    return strcmp(id.s, p->id.s) == 0 ? old : NULL;
+}
+
+static void on_failure(struct scheduler *s,
+                       struct preparation *p,
+                       const struct sched_task *old,
+                       const char *why)
+{
+    if (p->failure == NULL || strcmp(p->failure, why) != 0) {
+        emit_log(s, MU_WARN,
+                 "an old instance stays, because its successor cannot be fetched: app=%s "
+                 "host=%s reason=%s",
+                 p->app_id, old->host->name, why);
+    }
+    mu_text_set(&p->failure, why);
+    mu_text_set(&p->doing, NULL);
+    p->state = PREPARATION_PAUSED;
+    p->retry_ms = p->retry_ms == 0 ? REPEAT_MS : 2 * p->retry_ms;
+    p->retry_ms = p->retry_ms < RETRY_MAX_MS ? p->retry_ms : RETRY_MAX_MS;
+    p->send_ms = later_ms(s->now.mono_ms, p->retry_ms);
+    timer_set(s, &p->timer, next_repeat_ms(s));
+    /* The agent would answer the next attempt with the same failure. */
+    send_prepare(s, p, NULL, 0);
+}
+
+void ahead_on_message(struct scheduler *s, const struct mu_msg *m)
+{
+    struct preparation *p = mu_omap_get(&s->ahead.preparations, m->task_id.s);
+    const struct sched_task *old = p != NULL ? waiting_task(s, p) : NULL;
+    if (old == NULL || p->state != PREPARATION_ASKED || m->status_count == 0 ||
+        strcmp(m->agent_id.s, p->agent_id.s) != 0) {
+        return; /* a late or repeated answer */
+    }
+    const struct mu_task_status *st = &m->statuses[0];
+    if (st->state == MU_TASK_STAGING) {
+        mu_text_set(&p->doing, st->message);
+    } else if (st->state == MU_TASK_FAILED) {
+        on_failure(s, p, old, st->message);
+    } else {
+        p->state = st->state == MU_TASK_FINISHED ? PREPARATION_DONE : PREPARATION_SKIPPED;
+        app_mark_dirty(s, old->app);
+    }
+}
+
+void ahead_on_timer(struct scheduler *s, struct sched_timer *t)
+{
+    if (t->kind == TIMER_PLACES) {
+        places_free(s, mu_container_of(t, struct prepared_places, timer));
+        return;
+    }
+    struct preparation *p = mu_container_of(t, struct preparation, timer);
+    struct sched_app *a = app_get(s, p->app_id);
+    if (a != NULL) {
+        app_mark_dirty(s, a);
+    }
+    if (p->is_wanted) {
+        p->is_wanted = false;
+        timer_set(s, t, next_repeat_ms(s));
+        return;
+    }
+    if (p->state == PREPARATION_ASKED || p->state == PREPARATION_DONE) {
+        send_prepare(s, p, NULL, 0);
+    }
+    preparation_free(s, p);
+}
+
+void ahead_clear(struct scheduler *s)
+{
+    mu_omap_foreach_safe (e, &s->ahead.preparations) {
+        preparation_free(s, e->value);
+    }
+    mu_omap_foreach_safe (e, &s->ahead.places) {
+        places_free(s, e->value);
+    }
+    mu_omap_release(&s->ahead.preparations);
+    mu_omap_release(&s->ahead.places);
+}
+
+/* ---- for users ---- */
+
+/* Return the preparation that says most: a failed one comes first. */
+static const struct preparation *most_telling(const struct scheduler *s,
+                                              const struct sched_app *a,
+                                              const struct sched_task **out_old)
+{
+    const struct preparation *found = NULL;
+    mu_omap_foreach (e, &s->ahead.preparations) {
+        const struct preparation *p = e->value;
+        bool is_telling =
+            p->failure != NULL || (found == NULL && p->state == PREPARATION_ASKED);
+        const struct sched_task *old =
+            is_telling && strcmp(p->app_id, a->id) == 0 ? waiting_task(s, p) : NULL;
+        if (old != NULL) {
+            found = p;
+            *out_old = old;
+        }
+    }
+    return found;
+}
+
+void ahead_put_waiting(const struct scheduler *s,
+                       const struct sched_app *a,
+                       uint64_t now_ms,
+                       struct mu_buf *out)
+{
+    const struct sched_task *old = NULL;
+    const struct preparation *p = most_telling(s, a, &old);
+    if (p == NULL) {
+        return;
+    }
+    (void)mu_buf_printf(out, ", and the instance on %s stays ", old->host->name);
+    if (p->state == PREPARATION_PAUSED) {
+        uint64_t left_ms = p->send_ms > now_ms ? p->send_ms - now_ms : 0;
+        (void)mu_buf_printf(out,
+                            "because the new version could not be fetched (next attempt "
+                            "in %" PRIu64 " s): %s",
+                            (left_ms + 999) / 1000, p->failure);
+        return;
+    }
+    (void)mu_buf_printf(out, "until the new version is fetched: the agent %s%s",
+                        p->doing != NULL ? "is " : "has not answered yet",
+                        p->doing != NULL ? p->doing : "");
+    if (p->failure != NULL) {
+        (void)mu_buf_printf(out, " (the last attempt failed: %s)", p->failure);
+    }
+}

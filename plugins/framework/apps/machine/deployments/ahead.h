@@ -1,0 +1,55 @@
+/* Fetching ahead: a restart stops an old instance only when the image and the downloads
+ * of its successor are on a host.
+ *
+ * If a successor runs or starts beside the old instance, its launch does the fetching.
+ * Otherwise the scheduler asks the old instance's agent with PREPARE, repeats that
+ * message while it waits, and then places the successor on that agent. Nothing is stored.
+ * A new leader asks with the same id, so the agent's work goes on.
+ * core/agent/driver/fetch/ahead.h describes the messages. */
+#ifndef MU_APPS_MACHINE_DEPLOYMENTS_AHEAD_H
+#define MU_APPS_MACHINE_DEPLOYMENTS_AHEAD_H
+
+#include <muster/app.h>
+#include <muster/buf.h>
+
+#include "base/omap.h"
+#include "domain/message.h"
+
+struct sched_app;
+struct sched_task;
+struct sched_timer;
+struct scheduler;
+
+/* The offers of other agents are refused for this long, while the prepared agent's offer
+ * is awaited. */
+#define AHEAD_HOLD_MS 500u
+
+struct ahead {
+    struct mu_omap preparations; /* id -> struct preparation */
+    struct mu_omap places;       /* app id -> struct prepared_places */
+};
+
+/* A restart wants to kill the running old task t. If this returns true, the caller must
+ * kill it. Otherwise the app is marked dirty later, and the caller must ask again each
+ * time, or else the preparation is cancelled. `held` is the number of the app's tasks for
+ * which the caller has just got false. */
+bool ahead_may_stop(struct scheduler *s, const struct sched_task *t, uint32_t held);
+/* m is PREPARED. */
+void ahead_on_message(struct scheduler *s, const struct mu_msg *m);
+/* For TIMER_AHEAD and TIMER_PLACES. */
+void ahead_on_timer(struct scheduler *s, struct sched_timer *t);
+/* Append ", and ..." if an old task of the app waits for its agent. */
+void ahead_put_waiting(const struct scheduler *s,
+                       const struct sched_app *a,
+                       uint64_t now_ms,
+                       struct mu_buf *out);
+void ahead_clear(struct scheduler *s);
+
+/* Return true if all instances that the app wants belong on other, prepared agents. */
+bool ahead_refuses(struct scheduler *s,
+                   const struct sched_app *a,
+                   const struct mu_agent_id *agent);
+/* The new task t has got its place. */
+void ahead_on_placed(struct scheduler *s, const struct sched_task *t);
+
+#endif
