@@ -236,7 +236,9 @@ static void update_one(struct mrt_call *c, bool may_create)
     if (b != NULL) {
         const struct update u = {c, b, MRT_WHOLE, c->rq.id, stored, &problems};
         struct mu_app *app = make_update(&u);
-        mrt_read_secrets_of(&c->rq, app, &problems);
+        if (app != NULL) { /* otherwise c is gone */
+            mrt_read_secrets_of(&c->rq, app, &problems);
+        }
         if (app != NULL && mrt_problems_any(&problems)) {
             mrt_call_problems(c, &problems);
         } else if (app != NULL) {

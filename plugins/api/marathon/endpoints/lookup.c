@@ -258,7 +258,7 @@ void mrt_read_secrets_of(const struct mrt_request *rq,
     char text[64];
     int64_t version_ms = 0;
     int len = mu_http_query_get(rq->http->query, "secretsOf", 0, text, sizeof(text));
-    if (app == NULL || len == MU_E_NOT_FOUND) {
+    if (len == MU_E_NOT_FOUND) {
         return;
     }
     if (len < 0 || mu_time_parse(text, &version_ms, NULL) < 0) {

@@ -63,7 +63,7 @@ void mrt_answer_missing(const struct mrt_request *rq, const char *what);
 bool mrt_read_version(const struct mrt_request *rq, const char *text, int64_t *out_ms);
 struct mrt_problems;
 /* With ?secretsOf=VERSION, let `app` have the values of stored secrets that this version
- * had. `muster app rollback` sends that with an old definition. app may be NULL. */
+ * had. `muster app rollback` sends that with an old definition. */
 void mrt_read_secrets_of(const struct mrt_request *rq,
                          struct mu_app *app,
                          struct mrt_problems *problems);
