@@ -9,8 +9,8 @@
 #define REST_MS (5u * 60 * 1000)
 
 struct definitions {
-    const struct mu_app *v[APPS_MAX];
-    uint32_t running[APPS_MAX];
+    const struct mu_app *v[APPS_MAX + 1]; /* with the app of placement.c */
+    uint32_t running[APPS_MAX + 1];
     size_t count;
     bool is_restless; /* an app lacks instances, or is being deployed */
 };
