@@ -229,6 +229,28 @@ static void a_bad_version_takes_one_host_and_a_cancel_stops_it(void **state)
     world_close(&w);
 }
 
+static void an_instance_stays_until_its_host_has_fetched_the_successor(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with(&w, 3);
+    put_and_wait(&w, daemon_of("v1"));
+    struct mu_app *a = daemon_of("v2");
+    (void)mu_uris_add(&a->fetch, "http://files/a");
+    w.prepared_state = MU_TASK_STAGING;
+    w.prepared_text = "downloading";
+    put_and_wait(&w, a);
+    assert_int_equal(w.kills, 0);
+    assert_has(view_deployment(&w).waiting_for, "until the new version is fetched");
+    fewest_running = 3;
+    w.watch = watch_daemons;
+    w.prepared_state = MU_TASK_FINISHED;
+    world_advance(&w, MINUTE_MS);
+    assert_string_equal(spread(&w, "v2"), "111");
+    assert_int_equal(fewest_running, 2);
+    world_close(&w);
+}
+
 static void hosts_that_miss_an_update_catch_up(void **state)
 {
     struct world w;
@@ -578,6 +600,7 @@ int main(void)
         cmocka_unit_test(an_app_without_hosts_is_not_suspended_by_its_own_definition),
         cmocka_unit_test(an_update_goes_host_by_host_also_across_a_failover),
         cmocka_unit_test(a_bad_version_takes_one_host_and_a_cancel_stops_it),
+        cmocka_unit_test(an_instance_stays_until_its_host_has_fetched_the_successor),
         cmocka_unit_test(hosts_that_miss_an_update_catch_up),
         cmocka_unit_test(a_full_host_is_named),
         cmocka_unit_test(it_leaves_a_drained_host_last),

@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/vec.h"
 #include "machine/apps/apps.h"
+#include "machine/deployments/ahead.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
 #include "machine/deployments/rolling.h"
@@ -168,7 +169,10 @@ static void kill_down_to(struct scheduler *s,
             if (is_known && (t->counted_class == CLASS_UP) == (up == 1) &&
                 (!does_serve(t) || v->serving > least)) {
                 v->serving -= does_serve(t);
-                task_kill(s, t, false);
+                /* A task that waits for the fetching keeps its turn. */
+                if (list != &v->outdated || !does_run(t) || ahead_may_stop(s, t, 0)) {
+                    task_kill(s, t, false);
+                }
             }
         }
     }
@@ -243,10 +247,9 @@ static void settle_slots(struct scheduler *s, struct sched_app *a, const struct 
         }
     }
     a->slots.count = v.open + v.aside;
-    if (is_sure && v.unfinished + v.unheard + v.extra.count == 0 &&
-        (g->mode == GOAL_SCALE || g->mode == GOAL_RESTART)) {
-        a->slots.done_ms = a->deployment->version_ms;
-    }
+    bool is_done = is_sure && v.unfinished + v.unheard + v.extra.count == 0 &&
+                   (g->mode == GOAL_SCALE || g->mode == GOAL_RESTART);
+    a->slots.done_ms = is_done ? a->deployment->version_ms : 0;
     queue_want(s, a, g->def, v.vacant);
     a->launch.only_checks_room = false;
     MU_VEC_RELEASE(&v.outdated);
@@ -260,7 +263,6 @@ bool every_host_settle(struct scheduler *s, struct sched_app *a, struct goal *g)
     bool is_new = a->slots.def != def;
     slots_define(s, a, def);
     if (def != NULL) {
-        a->slots.done_ms = 0;
         if (begin_survey(s, a, is_new)) {
             settle_slots(s, a, g);
         }
