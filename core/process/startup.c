@@ -17,8 +17,11 @@
 #include "flags/doubts.h"
 #include "flags/flags.h"
 #include "flags/zk_url.h"
+#include "join/secrets_key.h"
+#include "join/secure_dir.h"
 #include "loader/loader.h"
 #include "process/startup_help.h"
+#include "system/file.h"
 
 #define TEXT_MAX (4u * 1024 * 1024)
 
@@ -341,6 +344,28 @@ static int check_frameworks(struct startup *s)
     return status;
 }
 
+/* The default of --secrets_key lies in --secure_dir. `muster local` makes its own key. */
+static int choose_secrets_key(struct startup *s)
+{
+    bool is_local = s->command == OPTIONS_LOCAL;
+    const char *given = flags_text(s->flags, "secure_dir");
+    if (flags_text(s->flags, "secrets_key") != NULL || (given == NULL && !is_local)) {
+        return 0;
+    }
+    struct mu_error err;
+    mu_auto_free char *dir = given != NULL
+                                 ? file_absolute(given)
+                                 : mu_xasprintf("%s/secure", s->options.work_dir);
+    mu_auto_free char *path = mu_xasprintf("%s/" SECRETS_KEY_FILE, dir);
+    /* The flag is unknown if --api leaves its plugin out. */
+    if (flags_assign(s->flags, "secrets_key", path, &err) == 0 && given == NULL &&
+        secure_dir_provide_key(dir, &err) < 0) {
+        (void)mu_buf_printf(&s->errors, "the key of the secrets: %s\n", err.text);
+        return MU_E_INVALID;
+    }
+    return 0;
+}
+
 static enum startup_outcome
 prepare_run(struct startup *s, const struct startup_input *in, const struct arguments *a)
 {
@@ -365,7 +390,8 @@ prepare_run(struct startup *s, const struct startup_input *in, const struct argu
     resolved = resolved < 0 ? resolved : check_peers_have_election(s);
     resolved = resolved < 0 ? resolved : choose_master_election(s, in, a);
     loaded = loaded < 0 ? loaded : find_dialect(s);
-    return loaded < 0 || parsed < 0 || resolved < 0 ? STARTUP_REFUSED : STARTUP_RUN;
+    bool is_refused = loaded < 0 || parsed < 0 || resolved < 0;
+    return is_refused || choose_secrets_key(s) < 0 ? STARTUP_REFUSED : STARTUP_RUN;
 }
 
 /* For `muster log`, load one registry plugin. The plugin's flags are not needed, because

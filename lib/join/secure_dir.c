@@ -15,6 +15,7 @@
 #include "base/alloc.h"
 #include "credentials/credentials.h"
 #include "join/authority.h"
+#include "join/secrets_key.h"
 #include "system/file.h"
 
 enum { FILE_MAX = 1024 * 1024, SECRET_LEN = 24, MODE_PUBLIC = 0644, MODE_PRIVATE = 0600 };
@@ -102,6 +103,41 @@ static int make_tokens_dir(const char *dir, struct mu_error *err)
     return mkdir(tokens, 0700) < 0 && errno != EEXIST
                ? mu_fail(err, -errno, "folder '%s': %s", tokens, mu_strerror(-errno))
                : 0;
+}
+
+/* ---- the key of the secrets. It is not in `shared`, since it must not be replaced, and
+ * a cluster may have none. ---- */
+
+int secure_dir_provide_key(const char *dir, struct mu_error *err)
+{
+    mu_auto_free char *path = mu_xasprintf("%s/" SECRETS_KEY_FILE, dir);
+    int status = file_make_dirs(dir, 0755, err);
+    status = status < 0 ? status : secrets_key_provide(path, err);
+    return status < 0 ? status : 0;
+}
+
+static int give_key(const char *dir, json_t *files, struct mu_error *err)
+{
+    mu_auto_free char *path = mu_xasprintf("%s/" SECRETS_KEY_FILE, dir);
+    struct secrets_key key;
+    int status = secrets_key_read(path, &key, err);
+    if (status == 0) {
+        json_object_set_new(files, SECRETS_KEY_FILE, json_string(key.digits));
+    }
+    /* MU_E_INVALID would blame the host that wants to join. */
+    return status == -ENOENT ? 0 : status == MU_E_INVALID ? -EIO : status;
+}
+
+static int take_key(const char *dir, const json_t *files, struct mu_error *err)
+{
+    mu_auto_free char *path = mu_xasprintf("%s/" SECRETS_KEY_FILE, dir);
+    const char *text = json_string_value(json_object_get(files, SECRETS_KEY_FILE));
+    struct secrets_key key;
+    if (text == NULL) {
+        return 0;
+    }
+    int status = secrets_key_parse(text, &key, err);
+    return status < 0 ? status : secrets_key_write(path, &key, true, err);
 }
 
 /* ---- the first master ---- */
@@ -231,6 +267,7 @@ int secure_dir_create(const char *dir,
     mu_auto_free char *cert = NULL;
     int status = make_dir(dir, err);
     status = status < 0 ? status : make_tokens_dir(dir, err);
+    status = status < 0 ? status : secure_dir_provide_key(dir, err);
     status = status < 0 ? status : write_authority(dir, err);
     status = status < 0 ? status : write_all_credentials(dir, password, err);
     status = status < 0 ? status : write_acls(dir, err);
@@ -318,6 +355,11 @@ int secure_dir_export(const char *dir,
         json_object_set_new(files, name, json_string(text));
         free(text);
     }
+    int status = is_master ? give_key(dir, files, err) : 0;
+    if (status < 0) {
+        json_decref(files);
+        return status;
+    }
     *out_files = files;
     return 0;
 }
@@ -329,6 +371,7 @@ int secure_dir_import(const char *dir,
                       struct mu_error *err)
 {
     int status = make_dir(dir, err);
+    status = status < 0 ? status : take_key(dir, files, err);
     if (status == 0 && json_object_get(files, "ca.key") != NULL) {
         status = make_tokens_dir(dir, err);
     }

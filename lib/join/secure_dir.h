@@ -11,8 +11,9 @@
  *   credentials.json     the principals that may sign in, with their secrets
  *   acls.json            what each principal may do (agents have their own version)
  *   ca.key               the private key of the authority
- *   agent.json           the name that new agents get, with its password from
- * credentials.json tokens/              invitations, see join_tokens.h
+ *   agent.json           the name that new agents get, with its password
+ *   secrets.key          the key of the stored secrets, see secrets_key.h
+ *   tokens/              invitations, see join_tokens.h
  *
  * Only the owner can read the files with secrets. The calls block. */
 #ifndef MU_JOIN_SECURE_DIR_H
@@ -32,6 +33,8 @@ MU_NODISCARD int secure_dir_create(const char *dir,
                                    size_t name_count,
                                    char **out_password,
                                    struct mu_error *err);
+/* Make the folder and the key of the secrets, unless they exist. */
+MU_NODISCARD int secure_dir_provide_key(const char *dir, struct mu_error *err);
 /* Read one file. The caller frees *out. */
 MU_NODISCARD int
 secure_dir_read(const char *dir, const char *name, char **out, struct mu_error *err);

@@ -100,10 +100,7 @@ static int write_all(int fd, const char *data, size_t len)
     return 0;
 }
 
-/* If this process is root, give the file to the owner of its folder. Root sometimes
- * writes secrets for a master that runs as another user, and that master must be able to
- * read them. */
-static int take_owner_of_folder(int fd, const char *path)
+int file_take_owner_of_folder(int fd, const char *path)
 {
     const char *slash = strrchr(path, '/');
     size_t len = slash == path ? 1 : slash != NULL ? (size_t)(slash - path) : 0;
@@ -125,7 +122,7 @@ int file_write_text(const char *path,
     if (fd < 0) {
         return mu_fail(err, -errno, "file '%s': %s", path, mu_strerror(-errno));
     }
-    int status = take_owner_of_folder(fd, path);
+    int status = file_take_owner_of_folder(fd, path);
     status = status < 0 ? status : write_all(fd, text, strlen(text));
     /* The umask may have taken rights away. */
     if (status == 0 && (fchmod(fd, mode) < 0 || fsync(fd) < 0)) {

@@ -21,6 +21,9 @@ int file_read_start(const char *path, char *out, size_t size);
 /* The absolute path of an open file, without links. Unlike realpath(), this needs no
  * right to see the directories above the file. */
 MU_NODISCARD int file_path_of(int fd, char out[PATH_MAX]);
+/* If this process is root, give the open file at `path` to the owner of its folder. Root
+ * sometimes writes secrets for a master that runs as another user. */
+MU_NODISCARD int file_take_owner_of_folder(int fd, const char *path);
 /* Write a file with exactly these access rights, and sync it. A reader sees either the
  * old file or the whole new one. If root writes the file, the folder's owner becomes the
  * file's owner, so that a process of that user can read the file. Errors name the

@@ -61,6 +61,7 @@ def main():
         processes.append(master(0))
         wait(lambda: secure.port_answers(ports[0], c.ca), "the first master answers")
         join("master", 1)
+        check(hosts[1].key() == hosts[0].key(), "a master that joins gets the key of the secrets")
         processes.append(master(1))
         join("agent", 2)
         agent = [f"--port={ports[4]}", "--resources=cpus:4;mem:2048;disk:1000;ports:[31000-31100]", f"--cgroups_root={root.name}",

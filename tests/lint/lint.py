@@ -78,7 +78,7 @@ ARROWS = {
     "core/files": "base common",
     "core/flags": f"{PURE} codec system uv.h jansson.h",
     "core/loader": "locked base flags ltdl.h",
-    "core/process": f"locked {PURE} store system tls credentials access http journal host files flags loader election/driver master/driver master/backup "
+    "core/process": f"locked {PURE} store system tls credentials join access http journal host files flags loader election/driver master/driver master/backup "
                     "agent/driver remote uv.h",
 
     "cli": "base common system join backup definitions/json curl/ jansson.h yaml.h",
