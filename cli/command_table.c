@@ -15,6 +15,7 @@
 #include "cli/commands/logs.h"
 #include "cli/commands/orphans.h"
 #include "cli/commands/rebalance.h"
+#include "cli/commands/secrets.h"
 #include "cli/commands/secure.h"
 #include "cli/commands/services.h"
 #include "cli/commands/transfer.h"
@@ -346,6 +347,52 @@ static const struct cli_command table[] = {
      .most = 1,
      .first = CLI_APP,
      .run = cli_service_list},
+    {.name = "secret set",
+     .arguments = "NAME [FILE|-]",
+     .summary = "store a secret, and release it to the apps that use it",
+     .text = "The value comes from the file or from standard input. In a terminal, the "
+             "command asks for it. A single line of text is stored without its line end. "
+             "Several lines and binary data are stored as they are.\n"
+             "\n"
+             "  muster secret set shop/db\n"
+             "  openssl rand -hex 16 | muster secret set shop/db\n"
+             "  muster secret set shop/tls.key server.key",
+     .options =
+         CLI_DEPLOYS | CLI_BIT(CLI_DRY_RUN) | CLI_BIT(CLI_EXACT) | CLI_BIT(CLI_NEW_KEY),
+     .least = 1,
+     .most = 2,
+     .first = CLI_SECRET,
+     .rest = CLI_FILE,
+     .run = cli_secret_set},
+    {.name = "secret list",
+     .arguments = "",
+     .summary = "list the names of the secrets, and the apps that use them",
+     .run = cli_secret_list},
+    {.name = "secret delete",
+     .arguments = "NAME",
+     .summary = "delete a secret that no app uses",
+     .least = 1,
+     .most = 1,
+     .first = CLI_SECRET,
+     .run = cli_secret_delete},
+    {.name = "secret key",
+     .arguments = "create|export|import [FILE|-]",
+     .summary = "make, save or install the key that encrypts the secrets",
+     .text =
+         "Run it on a master. The key is the file secure/secrets.key below --dir, and "
+         "all masters need the same one. 'muster init', 'muster master join' and "
+         "'muster local' provide it. The command never replaces a file.\n"
+         "\n"
+         "  muster secret key create\n"
+         "  muster secret key export - | ssh m2 muster secret key import -\n"
+         "  muster secret key export /media/safe/muster.key",
+     .options = CLI_BIT(CLI_DIR),
+     .least = 1,
+     .most = 2,
+     .first = CLI_KEY_VERB,
+     .rest = CLI_FILE,
+     .is_local = true,
+     .run = cli_secret_key},
     {.name = "volume list",
      .arguments = "[APP|GROUP]",
      .summary = "list persistent volumes, and the kept data of deleted apps",
@@ -422,7 +469,8 @@ static const struct cli_command table[] = {
      .arguments = "FILE",
      .summary = "write the whole state of the cluster to a file",
      .text = "The file contains the apps' environment variables, which may include "
-             "passwords. Only you can read it. It does not contain the data of volumes.",
+             "passwords. Only you can read it. It contains neither the data of volumes "
+             "nor the key of its encrypted secrets.",
      .least = 1,
      .most = 1,
      .first = CLI_FILE,

@@ -180,6 +180,7 @@ static enum cli_kind propose_kind(const struct cli_completion *c, enum cli_kind 
         const char *words[9];
     } fixed[] = {
         {CLI_STREAM, {"stdout", "stderr"}},
+        {CLI_KEY_VERB, {"create", "export", "import"}},
         {CLI_SHELL, {"bash", "zsh", "fish"}},
         {CLI_MEMBER,
          {"cmd=", "cpus=", "mem=", "disk=", "image=", "instances=", "user=",
@@ -424,6 +425,8 @@ static void complete_names(struct cli_session *s,
                cli_view_own(s, "/muster/nodes", &answer) == CLI_DONE) {
         /* People know a node by its host's name, and `--node` accepts it. */
         add_all(c, json_object_get(answer, "nodes"), "hostname");
+    } else if (kind == CLI_SECRET && cli_get(s, "/muster/secrets", &answer) == CLI_DONE) {
+        add_all(c, json_object_get(answer, "secrets"), "name");
     } else if (kind == CLI_DEPLOYMENT &&
                cli_get(s, "/v2/deployments", &answer) == CLI_DONE) {
         add_all(c, answer, "id");

@@ -21,6 +21,7 @@ cli_sources = files(
     'commands/progress.c',
     'commands/rebalance.c',
     'commands/run_ports.c',
+    'commands/secrets.c',
     'commands/secure.c',
     'commands/services.c',
     'commands/transfer.c',

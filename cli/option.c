@@ -114,6 +114,12 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_NO_TTY] = {"no-tty", 'T', NULL, CLI_NOTHING, "Give the program no terminal."},
     [CLI_DIR] = {"dir", 0, "DIR", CLI_FILE,
                  "The folder with the configuration of this host. Default: /etc/muster."},
+    [CLI_EXACT] =
+        {"exact", 0, NULL, CLI_NOTHING,
+         "Store every byte, also the end of a single line, and accept an empty value."},
+    [CLI_NEW_KEY] = {"new-key", 0, NULL, CLI_NOTHING,
+                     "Use the leader's key although other secrets were stored with "
+                     "another one, which is lost."},
     [CLI_GRACE] = {"grace", 0, "TIME", CLI_DURATION,
                    "The longest time between a task's stop signal and its kill, such as "
                    "30s. A task with a shorter grace period keeps that period."},

@@ -18,10 +18,12 @@ enum cli_kind {
     CLI_TASK,
     CLI_NODE,
     CLI_DEPLOYMENT,
-    CLI_STREAM, /* stdout or stderr */
-    CLI_MEMBER, /* "cpus=0.5": a member of a definition */
-    CLI_SHELL,  /* bash, zsh or fish */
-    CLI_COMMAND /* a command of muster */
+    CLI_SECRET,
+    CLI_KEY_VERB, /* create, export or import */
+    CLI_STREAM,   /* stdout or stderr */
+    CLI_MEMBER,   /* "cpus=0.5": a member of a definition */
+    CLI_SHELL,    /* bash, zsh or fish */
+    CLI_COMMAND   /* a command of muster */
 };
 
 enum cli_option {
@@ -67,6 +69,8 @@ enum cli_option {
     CLI_TTY,
     CLI_NO_TTY,
     CLI_DIR,
+    CLI_EXACT,
+    CLI_NEW_KEY,
     CLI_GRACE,
     CLI_DEADLINE,
     CLI_GONE,

@@ -56,6 +56,42 @@ static void describe(struct cli_session *s,
             cli_format_bytes((double)len, size));
 }
 
+/* Return an object whose names are the ids of the keys that the file's secrets need. */
+static json_t *keys_of_secrets(const struct backup_file *file)
+{
+    json_t *ids = json_object();
+    struct backup_entries list = file->stores[BACKUP_APPS];
+    struct mu_registry_op e;
+    while (backup_entries_take(&list, &e)) {
+        if (strncmp(e.key, "secrets/", strlen("secrets/")) != 0) {
+            continue;
+        }
+        /* A sealed text is "FORMAT:KEY_ID:DATA". */
+        json_t *record = json_loadb(e.value, e.value_len, 0, NULL);
+        const char *colon = strchr(cli_text(record, "sealed"), ':');
+        if (colon != NULL) {
+            (void)json_object_setn_new(ids, colon + 1, strcspn(colon + 1, ":"),
+                                       json_true());
+        }
+        json_decref(record);
+    }
+    return ids;
+}
+
+/* This goes to standard output, because cron mails the errors of a nightly backup. */
+static void remind_of_key(struct cli_session *s, const struct backup_file *file)
+{
+    json_t *ids = keys_of_secrets(file), *unused;
+    const char *id;
+    json_object_foreach (ids, id, unused) {
+        cli_say(s,
+                "Its secrets need the key %s, which is not in the file. 'muster secret "
+                "key export' saves it.",
+                id);
+    }
+    json_decref(ids);
+}
+
 int cli_backup_save(struct cli_session *s)
 {
     const char *path = s->args.words.v[0];
@@ -77,6 +113,9 @@ int cli_backup_save(struct cli_session *s)
     }
     if (status == CLI_DONE) {
         describe(s, path, &file, body.len);
+    }
+    if (status == CLI_DONE && !s->wants_json) {
+        remind_of_key(s, &file);
     }
     mu_buf_release(&body);
     return status;
@@ -106,6 +145,32 @@ static void warn_of_down_machines(struct cli_session *s, const struct backup_fil
     }
 }
 
+/* A dry run asks no master, so it only names the keys. */
+static void warn_of_other_key(struct cli_session *s, const struct backup_file *file)
+{
+    json_t *ids = keys_of_secrets(file), *unused;
+    const char *id;
+    struct cli_reply r = {0};
+    /* A master answers this itself, also while it waits for a backup. */
+    bool is_known = json_object_size(ids) > 0 && !cli_has(&s->args, CLI_DRY_RUN) &&
+                    cli_ask(s, "GET", "/muster/secrets-key", NULL, &r) == CLI_DONE &&
+                    cli_reply_is_good(&r);
+    const char *own = cli_text(r.json, "key");
+    json_object_foreach (ids, id, unused) {
+        if (!is_known) {
+            cli_hint(s, "Its secrets need the key %s on every master.", id);
+        } else if (strcmp(own, id) != 0) {
+            cli_hint(s,
+                     "Its secrets need the key %s, but the master has %s%s. No task that "
+                     "uses them can start until every master gets that key with 'muster "
+                     "secret key import'.",
+                     id, own[0] != '\0' ? "the key " : "none", own);
+        }
+    }
+    cli_reply_release(&r);
+    json_decref(ids);
+}
+
 /* Send all pieces. *out is the last answer. */
 static int
 send_once(struct cli_session *s, const struct mu_buf *file, struct cli_reply *out)
@@ -117,7 +182,7 @@ send_once(struct cli_session *s, const struct mu_buf *file, struct cli_reply *ou
             mu_xasprintf("/muster/backup?offset=%zu&size=%zu&replace=%s", at, file->len,
                          cli_has(&s->args, CLI_REPLACE) ? "true" : "false");
         cli_reply_release(out);
-        status = cli_post_bytes(s, path, file->data + at,
+        status = cli_send_bytes(s, "POST", path, file->data + at,
                                 left < PIECE_BYTES ? left : PIECE_BYTES, out);
         if (status != CLI_DONE || !cli_reply_is_good(out)) {
             break;
@@ -180,6 +245,7 @@ int cli_backup_restore(struct cli_session *s)
     }
     describe(s, path, &file, bytes.len);
     warn_of_down_machines(s, &file);
+    warn_of_other_key(s, &file);
     int status = CLI_DONE;
     if (!cli_has(&s->args, CLI_DRY_RUN)) {
         /* A script is not asked. Without --replace, it cannot replace any state. */

@@ -10,5 +10,6 @@ int cli_agent_token(struct cli_session *s);
 int cli_master_token(struct cli_session *s);
 int cli_agent_join(struct cli_session *s);
 int cli_master_join(struct cli_session *s);
+int cli_secret_key(struct cli_session *s);
 
 #endif

@@ -70,24 +70,15 @@ static int ask(struct cli_session *s,
     return result;
 }
 
-int cli_ask_text(struct cli_session *s,
-                 const char *method,
-                 const char *path,
-                 const char *body,
-                 struct cli_reply *out)
-{
-    const struct cli_body json = {body, body != NULL ? strlen(body) : 0, false};
-    return ask(s, method, path, body != NULL ? &json : NULL, out, NULL);
-}
-
-int cli_post_bytes(struct cli_session *s,
+int cli_send_bytes(struct cli_session *s,
+                   const char *method,
                    const char *path,
                    const char *data,
                    size_t len,
                    struct cli_reply *out)
 {
     const struct cli_body bytes = {data, len, true};
-    return ask(s, "POST", path, &bytes, out, NULL);
+    return ask(s, method, path, &bytes, out, NULL);
 }
 
 int cli_put_bytes(struct cli_session *s,
@@ -118,7 +109,8 @@ int cli_ask(struct cli_session *s,
             struct cli_reply *out)
 {
     char *text = body == NULL ? NULL : json_dumps(body, JSON_COMPACT | JSON_ENCODE_ANY);
-    int status = cli_ask_text(s, method, path, text, out);
+    const struct cli_body json = {text, text != NULL ? strlen(text) : 0, false};
+    int status = ask(s, method, path, text != NULL ? &json : NULL, out, NULL);
     free(text);
     return status;
 }

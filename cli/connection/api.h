@@ -27,15 +27,9 @@ int cli_ask(struct cli_session *s,
             const char *path,
             const json_t *body,
             struct cli_reply *out);
-/* Like cli_ask(), but sends a string as the body without parsing it. The master can
- * explain a mistake in the body better than a parser in the client could. */
-int cli_ask_text(struct cli_session *s,
-                 const char *method,
-                 const char *path,
-                 const char *body,
-                 struct cli_reply *out);
-/* Like cli_ask(), for a POST whose body is not JSON. */
-int cli_post_bytes(struct cli_session *s,
+/* Like cli_ask(), for a body that is not JSON. */
+int cli_send_bytes(struct cli_session *s,
+                   const char *method,
                    const char *path,
                    const char *data,
                    size_t len,

@@ -47,6 +47,12 @@ class Host:
     def configure(self, *args, code=0):
         return self.run(*args, f"--dir={self.dir}/config", code=code)
 
+    def key(self):
+        """The key of the secrets, which only its owner may read."""
+        path = self.dir / "config/secure/secrets.key"
+        check(path.stat().st_mode & 0o777 == 0o600, f"{path} is private")
+        return path.read_text()
+
     def process(self, role, *flags):
         lines = (self.dir / f"config/{role}.conf").read_text().splitlines()
         # The hosts of a test share one network, so they serve neither names nor a gateway.
@@ -97,6 +103,7 @@ def agent_cannot_control_the_cluster(worker, ca, task):
         status, text = ask(5051, path, ca, user)
         check(status == 403, f"an agent's credential cannot use {path} on an agent", status, text)
     check(not (worker.dir / "config/secure/ca.key").exists(), "the agent has no key of the authority")
+    check(not (worker.dir / "config/secure/secrets.key").exists(), "the agent has no key of the secrets")
 
 
 def only_members_read_the_feed_of_services(m1, worker, ca):
@@ -151,6 +158,33 @@ def only_the_authority_of_the_token_is_trusted(root, ca, token):
     check(received == ["GET"] and "certificate" in text, "the token is not sent", received, text)
 
 
+def the_key_of_the_secrets_is_never_replaced(root, m1):
+    """m1 runs, and its key is taken away for a while, as if an older version had set it up."""
+    def join_as_master(host, code=0):
+        return host.configure("master", "join", "127.0.0.1", m1.configure("master", "token", host.name).split()[-1], code=code)
+
+    key, copy = m1.key(), root / "copy.key"
+    own, keyless = Host(root, "own-key"), Host(root, "keyless")
+    named = json.loads(m1.configure("secret", "key", "export", str(copy), "--json"))["key"]
+    check(copy.read_text() == key == m1.configure("secret", "key", "export", "-") and copy.stat().st_mode & 0o777 == 0o600, "export writes the key")
+    check("never replaced" in m1.configure("secret", "key", "create", code=5), "create keeps a key")
+    own.configure("secret", "key", "create")
+    other = own.key()
+    own.configure("secret", "key", "export", str(copy), code=5)
+    own.configure("secret", "key", "import", str(copy), code=5)
+    check("new token" in join_as_master(own, code=5), "a host with another key does not join as a master")
+    own.configure("init")
+    check(own.key() == other != key == copy.read_text(), "export, import, join and init keep a key")
+
+    (m1.dir / "config/secure/secrets.key").unlink()
+    check("no key" in join_as_master(keyless), "a cluster without a key takes masters, and says so")
+    keyless.configure("secret", "key", "export", "-", code=4)
+    check("64 hexadecimal" in m1.configure("secret", "key", "import", str(m1.dir / "config/secure/ca.key"), code=1), "import takes only a key")
+    copy.write_text(key.upper().replace("\n", "\r\n"), encoding="utf-16")
+    for _ in range(2):
+        check(named in m1.configure("secret", "key", "import", str(copy)) and m1.key() == key, "import installs the key, and can be repeated")
+
+
 def main():
     root = pathlib.Path(tempfile.mkdtemp(prefix="muster-secure-"))
     processes = []
@@ -198,6 +232,7 @@ def main():
         m1.run("run", "--name", "clock", "while :; do date; sleep 0.2; done")
         wait(lambda: "20" in m1.run("app", "logs", "clock"), "the output comes from the agent")
         check("hello" in m1.run("task", "exec", "clock", "echo", "hello"), "task exec runs a command in the container")
+        the_key_of_the_secrets_is_never_replaced(root, m1)
         only_members_read_the_feed_of_services(m1, worker, ca)
         requests_without_a_valid_password_are_refused(ca)
         agent_cannot_control_the_cluster(worker, ca, json.loads(m1.run("task", "list", "--json"))["tasks"][0]["id"])

@@ -19,6 +19,7 @@
 
 #include "base/alloc.h"
 #include "cli/command_table.h"
+#include "cli/commands/secrets.h"
 #include "cli/connection/client.h"
 #include "cli/exit_status.h"
 #include "cli/session.h"
@@ -252,6 +253,39 @@ static void logs_include_the_tasks_from_all_pages_of_the_task_list(void **state)
     assert_string_equal(out, "web.1 | one\nweb.2 | two\n");
 }
 
+static void a_secret_loses_only_the_end_of_a_single_line(void **state)
+{
+    (void)state;
+#define BYTES(text) text, sizeof(text) - 1
+    static const struct {
+        const char *given;
+        size_t len;
+        const char *stored; /* NULL: as it was given */
+    } rows[] = {
+        {BYTES("pw\n"), "pw"},
+        {BYTES(" p\tw \r\n"), " p\tw "},
+        {BYTES("\n"), ""},
+        {BYTES("\xef\xbb\xbfpw"), "pw"},
+        {BYTES("\xff\xfep\0w\0\r\0\n\0"), "pw"},
+        {BYTES(""), NULL},
+        {BYTES("pw"), NULL},
+        {BYTES("pw\n\n"), NULL},
+        {BYTES("-----BEGIN\r\nkey\r\n"), NULL},
+        {BYTES("\x93\xe4\n"), NULL},
+        {BYTES("\x01p\n"), NULL},
+        {BYTES("\xff\xfepw"), NULL},
+    };
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        const char *stored = rows[i].stored != NULL ? rows[i].stored : rows[i].given;
+        MU_AUTO_BUF(value, 100);
+        (void)mu_buf_append(&value, rows[i].given, rows[i].len);
+        cli_secret_trim(&value);
+        assert_int_equal(value.len,
+                         rows[i].stored != NULL ? strlen(stored) : rows[i].len);
+        assert_true(memcmp(mu_buf_str(&value), stored, value.len) == 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -262,6 +296,7 @@ int main(void)
         cmocka_unit_test(app_show_leaves_out_defaults_without_effect),
         cmocka_unit_test(logs_end_the_line_and_reset_the_colour_when_a_stream_breaks),
         cmocka_unit_test(logs_include_the_tasks_from_all_pages_of_the_task_list),
+        cmocka_unit_test(a_secret_loses_only_the_end_of_a_single_line),
     };
     return cmocka_run_group_tests_name("cli_commands", tests, NULL, NULL);
 }

@@ -1,0 +1,17 @@
+/* `muster secret set`, `list` and `delete`. No command prints a value. The commands for
+ * the key are in secure.h. */
+#ifndef MU_CLI_SECRETS_H
+#define MU_CLI_SECRETS_H
+
+struct cli_session;
+struct mu_buf;
+
+int cli_secret_set(struct cli_session *s);
+int cli_secret_list(struct cli_session *s);
+int cli_secret_delete(struct cli_session *s);
+
+/* If the value is a single line of text, remove what `echo` and editors add to it: the
+ * line end, a byte-order mark, and UTF-16. All other values stay as they are. */
+void cli_secret_trim(struct mu_buf *value);
+
+#endif
