@@ -56,9 +56,9 @@ def database(app_id):
 @contextlib.contextmanager
 def company(acls=TEAMS):
     """A cluster that demands authentication, with an app of each team."""
-    with files(users=USERS, agent="agent agent-secret", acls=json.dumps(acls)) as f, signed_in("ops", "ops-secret"):
+    with files(users=USERS, agent="agent agent-secret", acls=json.dumps(acls), key="5a" * 32) as f, signed_in("ops", "ops-secret"):
         common = ["--authenticate_http_readonly", "--authenticate_http_readwrite", f"--acls={f['acls']}", "--logging_level=TRACE", f"--log_dir={f['acls'].parent}"]
-        with Cluster(two_processes=True, docker="", flags=[f"--credentials={f['users']}", "--authenticate_agents", *common],
+        with Cluster(two_processes=True, docker="", flags=[f"--credentials={f['users']}", "--authenticate_agents", f"--secrets_key={f['key']}", *common],
                      agent_flags=[f"--http_credentials={f['users']}", f"--credential=file://{f['agent']}", *common]) as c:
             c.accepted("PUT", "/v2/groups", {"groups": [{"id": f"/team-{team}", "apps": [app(f"/team-{team}/web")]} for team in "ab"]})
             tasks = {team: c.wait_running(f"team-{team}/web", 1)[0]["id"] for team in "ab"}
@@ -242,7 +242,22 @@ def no_way_leads_around(acls, keeps_secrets, check_claims):
             for name, wanted in ("ops", 200), ("ann", 403), ("ben", 403):
                 status, text = c.ask(name, "GET", f"/files/download?path={log}", port=port)
                 check(status == wanted, f"{name} reads {log}", status, text[:200])
+        people_set_only_their_own_secrets(c)
         check_claims(c)
+
+
+def people_set_only_their_own_secrets(c):
+    mine = "/muster/secrets/team-a/stored"
+    c.cluster.accepted("PUT", "/muster/secrets/team-b/stored", b"x")
+    c.cluster.accepted("POST", "/v2/apps", app("/team-b/borrower", instances=0, files=[{"path": "a", "secret": "team-a/stored"}]))
+    for name, method, path, wanted in (("ann", "PUT", "/muster/secrets/team-b/stored", 403), ("ann", "DELETE", "/muster/secrets/team-b/stored", 403),
+                                       ("ann", "PUT", mine + "?force=true", 403), ("ann", "PUT", mine, 200), ("ann", "DELETE", mine, 409),
+                                       ("ann", "GET", "/muster/secrets", 200), ("ben", "PUT", mine, 403), ("agent", "PUT", mine, 403)):
+        status, text = c.ask(name, method, path, b"the-value" if method == "PUT" else None)
+        check(status == wanted and ("team-b" in path or "team-b" not in text), f"{name}: {method} {path}", status, text)
+    check(c.cluster.get("/muster/secrets")["secrets"][0]["apps"] == ["/team-b/borrower"], "Ann's value has reached an app that she cannot see")
+    log = c.cluster.processes[0].log.read_text(errors="replace")
+    check(f"audit principal=ann method=PUT path={mine} " in log and "the-value" not in log, "the audit log has the change, and no value")
 
 
 def only_allowed_claims_can_be_added(c):

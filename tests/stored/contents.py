@@ -47,6 +47,10 @@ EXPOSED = {"id": "/exposed", "cmd": "true", "instances": 0, "portDefinitions": [
            "expose": [{"port": "http", "as": 80, "public": 8000, "host": "shop.example.org", "path": "/api"}, {"port": 1, "protocol": "tcp"}]}
 FILED = {"id": "/filed", "cmd": "exec ./start", "cpus": 0.1, "mem": 32, "backoffSeconds": 3600,
          "files": [{"path": "start", "mode": "0755", "text": "#!/bin/sh\n# Grüße, in a text that is too long for a report\nexec sleep 100000\n"}, {"path": "a/b", "base64": "AP8K"}]}
+SECRETS_KEY = "5ec2e75" * 9 + "0"
+VAULT = {"id": "/vault", "cmd": "echo $PASSWORD $(cat password note); exec sleep 100000", "instances": 0, "cpus": 0.1, "mem": 32,
+         "env": {"PASSWORD": {"secret": "db"}}, "secrets": {"db": {"source": "/vault/db"}},
+         "files": [{"path": "password", "secret": "vault/db", "mode": "0400"}, {"path": "note", "text": "!"}]}
 TEAM = {"id": "/team", "enforceRole": True, "apps": [{**LEDGER, "id": "books"}]}
 SETTINGS = [("/weights", "PUT", [{"role": "batch", "weight": 2.5}]),
             ("/api/v1", "POST", {"type": "UPDATE_QUOTA", "update_quota": {"quota_configs": [{"role": "batch", "limits": {"cpus": {"value": 2}}}]}}),

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Let one version of Muster store data, and keep it as a set for the tests:
 
-    tests/stored/make.py MUSTER DIRECTORY [--newer] [--volumes] [--files] [--linux] [--roles] [--shared] [--releases] [--nested] [--expose] [--texts]
+    tests/stored/make.py MUSTER DIRECTORY [--newer] [--volumes] [--files] [--linux] [--roles] [--shared] [--releases] [--nested] [--expose] [--texts] [--secrets]
 
 MUSTER is an executable that was built from the commit that DIRECTORY is named after. --newer: also use features that commit 9420823 lacks.
 --volumes: also a pod, persistent volumes and the settings of operators, which commit 5b289aa lacks.
+--secrets: with --files, also an app that has the older of two values of a stored secret, which commit 4861f558 lacks.
 --texts: with --files, also a running app with `files`, which commit 4861f558 lacks.
 --expose: with --files, also an app with `expose`, which commit ff07d188 lacks.
 --nested: with --files, also a task with a terminal, a task group and nested containers of a custom executor.
@@ -33,7 +34,8 @@ import sharing  # noqa: E402
 import task_containers  # noqa: E402
 from cluster import Process, wait  # noqa: E402
 from contents import (AGENT_FLAGS, BROKEN, CHECKED, CLOCK, CONFINED, CONFINED_POD, EMPTY_GROUP, EXPOSED, FILED, KEYED, LEDGER, MASTER_PORTS, POD, RESIDENT_POD,  # noqa: E402
-                      SECRETIVE, SETTINGS, SHOP, SUBSCRIBER, TEAM, TOO_BIG, accepted, agents, containers, get, is_up, pods_and_settings, read, releases, shared_volumes)
+                      SECRETIVE, SECRETS_KEY, SETTINGS, SHOP, SUBSCRIBER, TEAM, TOO_BIG, VAULT, accepted, agents, containers, get, is_up, pods_and_settings, read, releases,
+                      shared_volumes)
 from zookeepers import ZooKeepers  # noqa: E402
 
 HOME = pathlib.Path("/srv/muster")  # in a mount namespace of our own
@@ -152,6 +154,14 @@ def cancel_twice(out, api):
     write_lines(out / "releases.json", {name: releases(api, name) for name in ("/clock", "/stopped")})
 
 
+def store_secrets(out, api):
+    (HOME / "secrets.key").write_text(SECRETS_KEY)
+    accepted(api, "PUT", "/muster/secrets/vault/db", b"older")
+    accepted(api, "POST", "/v2/apps", VAULT)
+    accepted(api, "PUT", "/muster/secrets/vault/db?roll=false", b"newer")
+    write_lines(out / "secrets.json", get(api, "/muster/secrets"))
+
+
 def nest(out, c):
     task_containers.EXECUTOR = shutil.copy(task_containers.EXECUTOR, HOME)
     a = task_containers.Site(c, name="nest", failover_timeout=600, checkpoint=True)
@@ -170,13 +180,16 @@ def nest(out, c):
 def make_one(out, newer):
     """A master alone with its log, and an agent. Both are stopped cleanly, with SIGTERM."""
     flags = ["--quorum=1", "--registry=replicated_log"]
-    m, a = master("one", 0, flags), agent("agent", "127.0.0.1:5050")
+    key = [f"--secrets_key={HOME}/secrets.key"] if "--secrets" in sys.argv else []
+    m, a = master("one", 0, flags + key), agent("agent", "127.0.0.1:5050")
     wait(lambda: is_up(8080), "the master leads")
     fill(8080, newer)
     if "--nested" in sys.argv:
         nest(out, types.SimpleNamespace(port=5050, agent_port=5051))
     if "--shared" in sys.argv:
         share(out, types.SimpleNamespace(port=5050))
+    if key:
+        store_secrets(out, 8080)
     if "--releases" in sys.argv:
         cancel_twice(out, 8080)
     expect(out, 8080, 5050, flags)

@@ -13,7 +13,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "integration"))
 import cluster  # noqa: E402
 from cluster import Process, check, request, wait  # noqa: E402
-from contents import AGENT_FLAGS, MASTER_PORTS, accepted, agents, containers, differences, get, is_up, pods_and_settings, read, releases, shared_volumes  # noqa: E402
+from contents import AGENT_FLAGS, MASTER_PORTS, SECRETS_KEY, accepted, agents, containers, differences, get, is_up, pods_and_settings, read, releases, shared_volumes  # noqa: E402
 from zookeepers import ZooKeepers  # noqa: E402
 
 SETS = sorted(p.parent for p in HERE.glob("*/one"))
@@ -183,6 +183,22 @@ def an_agent_knows_its_terminals_and_nested_containers(stored):
         wait(lambda: not any(p.exists() for p in nests), "the agent removes the sandboxes of the nested containers, which only their records name")
 
 
+def a_task_gets_the_stored_value_that_its_app_pins(stored):
+    api = MASTER_PORTS[0][1]
+    with host(stored / "one") as h:
+        h.copy("master")
+        h.copy("agent")
+        (h.dir / "key").write_text(SECRETS_KEY)
+        h.master("master", 0, f"--secrets_key={h.dir}/key")
+        h.wait_up()
+        check(get(api, "/muster/secrets") == json.loads((h.stored / "secrets.json").read_text()), "the secrets are listed as before", get(api, "/muster/secrets"))
+        check(not request(api, "PUT", "/muster/secrets/vault/db?dryRun=true", b"newer")[2]["changed"], "the newest value opens")
+        h.agent()
+        accepted(api, "PUT", "/v2/apps/vault", {"instances": 1})
+        wait(lambda: [p for p in cluster.paths(h.dir, "agent/slaves/*/frameworks/*/executors/vault.*/runs/*/stdout") if "older older!" in p.read_text()],
+             "the task has the older value, and its files")
+
+
 def three_masters_read_and_change_the_old_log(stored):
     with host(stored / "three") as h:
         zk = ZooKeepers().url(f"/{h.dir.name}")
@@ -235,7 +251,8 @@ def tests():
         of_registries = (master_and_agent_start_with_torn_journals, three_masters_read_and_change_the_old_log,
                          a_master_reads_and_changes_the_old_zk_registry) if (stored / "zk").exists() else ()
         of_containers = (an_agent_knows_its_terminals_and_nested_containers,) if (stored / "one/containers.json").exists() else ()
-        for test in (a_single_master_reads_and_changes_the_old_log, an_agent_keeps_its_id_and_replaces_the_old_tasks, *of_containers, *of_registries):
+        of_secrets = (a_task_gets_the_stored_value_that_its_app_pins,) if (stored / "one/secrets.json").exists() else ()
+        for test in (a_single_master_reads_and_changes_the_old_log, an_agent_keeps_its_id_and_replaces_the_old_tasks, *of_containers, *of_secrets, *of_registries):
             def run(test=test, stored=stored):
                 test(stored)
             run.__name__ = f"{test.__name__}_of_{stored.name}"

@@ -313,6 +313,74 @@ static void a_crash_at_any_commit_leaves_value_and_pins_together(void **state)
     }
 }
 
+struct pin_search {
+    const char *version;
+    bool is_found;
+};
+
+static void find_pin(void *arg, const void *row)
+{
+    struct pin_search *s = arg;
+    s->is_found |= strcmp(((const struct mu_secret_row *)row)->version, s->version) == 0;
+}
+
+static void assert_task_has_values(void *arg, const void *data)
+{
+    struct world *w = arg;
+    const struct mu_pairs *pins =
+        &((const struct mu_app_task_row *)data)->app->secret_versions;
+    for (size_t i = 0; i < pins->count; i++) {
+        struct pin_search s = {pins->v[i].value, false};
+        (void)scheduler_query(w->s, &w->now, MU_Q_SECRETS, pins->v[i].key, find_pin, &s);
+        assert_true(s.is_found);
+    }
+}
+
+static void assert_tasks_have_values(struct world *w)
+{
+    (void)scheduler_query(w->s, &w->now, MU_Q_APP_TASKS, NULL, assert_task_has_values, w);
+}
+
+static void change_at_random(struct world *w, struct mu_prng *prng)
+{
+    const char *id = mu_prng_next(prng) % 2 == 0 ? "/a" : "/b";
+    uint64_t roll = mu_prng_next(prng) % 12;
+    if (roll < 3) {
+        (void)send_set(w, "db", "x", (struct mu_command_request){.force = roll > 0});
+    } else if (roll < 6) {
+        (void)world_put_forced(w, user_of(id, roll > 3 ? "db" : "other"));
+    } else if (roll == 6) {
+        (void)world_ids(w, MU_CMD_APP_DELETE, id, true, false);
+    } else if (roll == 7) {
+        (void)world_ids(w, MU_CMD_SECRET_DELETE, "db", false, false);
+    } else if (roll < 10) {
+        (void)world_ids(w, MU_CMD_DEPLOYMENT_STOP, view_deployment(w).id, roll == 9,
+                        false);
+    } else {
+        w->crash_at = w->durable + 1 + mu_prng_next(prng) % 3;
+        w->crash_answered = roll == 10;
+    }
+}
+
+static void no_task_ever_lacks_a_value(void **state)
+{
+    struct mu_prng prng;
+    struct world w;
+    (void)state;
+    mu_prng_seed(&prng, 1);
+    world_open(&w);
+    w.cfg.max_versions = 1;
+    w.kill_takes_ms = 1500;
+    world_crash(&w);
+    w.watch = assert_tasks_have_values;
+    for (int i = 0; i < 600; i++) {
+        change_at_random(&w, &prng);
+        world_advance(&w, mu_prng_next(&prng) % 1200);
+    }
+    assert_true(w.crashes > 20 && w.launched > 100);
+    world_close(&w);
+}
+
 static void a_value_that_cannot_be_kept_is_refused(void **state)
 {
     struct world w;
@@ -350,6 +418,7 @@ int main(void)
         cmocka_unit_test(a_secret_in_use_cannot_be_deleted),
         cmocka_unit_test(an_old_value_goes_with_the_last_version_that_pins_it),
         cmocka_unit_test(a_crash_at_any_commit_leaves_value_and_pins_together),
+        cmocka_unit_test(no_task_ever_lacks_a_value),
         cmocka_unit_test(a_value_that_cannot_be_kept_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
