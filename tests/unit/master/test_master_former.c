@@ -216,6 +216,35 @@ static void another_framework_of_the_process_must_ask_for_gpus(void **state)
     kit_destroy(&k);
 }
 
+/* An agent of an older version would close its link if it read PREPARE. */
+static void only_an_able_agent_gets_the_prepare_of_the_app_scheduler(void **state)
+{
+    (void)state;
+    struct kit k;
+    struct scene s = begin(&k);
+    kit_message(&k, s.agent,
+                &(struct mu_msg){.type = MU_MSG_PONG, .abilities = MU_CAN_CHECK});
+    call(&k, s.framework, MU_MSG_PREPARE, "next");
+    assert_int_equal(kit_count(&k, s.agent, MU_MSG_PREPARE), 0);
+    assert_int_equal(kit_expect(&k, s.framework, MU_MSG_PREPARED)->statuses[0].state,
+                     MU_TASK_DROPPED);
+    kit_message(&k, s.agent,
+                &(struct mu_msg){.type = MU_MSG_PONG, .abilities = MU_ABILITIES});
+    kit_forget(&k);
+    call(&k, kit_subscribe(&k, "other"), MU_MSG_PREPARE, "theirs");
+    call(&k, s.framework, MU_MSG_PREPARE, "next");
+    assert_int_equal(kit_count(&k, s.agent, MU_MSG_PREPARE), 1);
+    assert_string_equal(kit_expect(&k, s.agent, MU_MSG_PREPARE)->task_id.s, "next");
+    kit_simple(&k, s.agent, MU_MSG_PREPARED);
+    assert_string_equal(kit_expect(&k, s.framework, MU_MSG_PREPARED)->agent_id.s, AGENT);
+    /* An agent that restarts is no reason to stop the old instance. */
+    kit_close(&k, s.agent);
+    kit_forget(&k);
+    call(&k, s.framework, MU_MSG_PREPARE, "next");
+    assert_int_equal(kit_count(&k, s.framework, MU_MSG_PREPARED), 0);
+    kit_destroy(&k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -226,6 +255,7 @@ int main(void)
         cmocka_unit_test(another_framework_of_the_process_inherits_nothing),
         cmocka_unit_test(another_framework_of_the_process_must_ask_for_gpus),
         cmocka_unit_test(other_frameworks_get_no_descriptions),
+        cmocka_unit_test(only_an_able_agent_gets_the_prepare_of_the_app_scheduler),
         cmocka_unit_test(a_former_framework_has_no_failover_timeout),
         cmocka_unit_test(the_heir_learns_of_a_teardown),
         cmocka_unit_test(a_drain_asks_the_heir_to_move_the_tasks),

@@ -96,8 +96,9 @@ static void the_wait_survives_a_failover_and_a_silent_agent(void **state)
     (void)state;
     open_with(&w, app_of("one", "i:1", NULL));
     put_ok(&w, app_of("two", "i:2", NULL));
-    assert_waits_for(&w, "stays until the new version is fetched: the agent is pulling "
-                         "image 'i:2': 3 MB of 9 MB");
+    assert_waits_for(&w,
+                     "stays until the new version is fetched: the agent on h0 is pulling "
+                     "image 'i:2': 3 MB of 9 MB");
     const struct mu_task_id id = w.last_prepare.task_id;
     assert_string_equal(w.last_prepare.tasks[0]->container.image, "i:2");
     w.prepared_state = 0;
@@ -106,7 +107,7 @@ static void the_wait_survives_a_failover_and_a_silent_agent(void **state)
     world_advance(&w, 60000);
     assert_in_range(w.prepares, 30, 61);
     assert_string_equal(w.last_prepare.task_id.s, id.s);
-    assert_waits_for(&w, "the agent has not answered yet");
+    assert_waits_for(&w, "the agent on h0 has not answered yet");
     assert_int_equal(w.kills, 0);
     assert_finishes(&w, 1);
     world_close(&w);
@@ -120,7 +121,8 @@ static void a_failed_fetch_keeps_the_old_instance_and_is_tried_again(void **stat
     w.prepared_state = MU_TASK_FAILED;
     w.prepared_text = "no such image";
     put_ok(&w, app_of("two", "i:2", NULL));
-    assert_waits_for(&w, "could not be fetched (next attempt in 1 s): no such image");
+    assert_waits_for(&w,
+                     "could not be fetched on h0 (next attempt in 1 s): no such image");
     assert_int_equal(w.last_prepare.heartbeat_ms, 0); /* the agent forgets the failure */
     world_advance(&w, HOUR_MS);
     assert_in_range(w.prepares, 60, 70);
@@ -190,7 +192,7 @@ static void a_fixed_port_makes_the_old_instance_wait(void **state)
     put_ok(&w, b);
     world_advance(&w, 60000);
     assert_int_equal(w.kills, 0);
-    assert_waits_for(&w, "the agent is pulling");
+    assert_waits_for(&w, "the agent on h0 is pulling");
     assert_finishes(&w, 1);
     world_close(&w);
 }
@@ -222,11 +224,36 @@ static void a_successor_that_does_not_fit_there_soon_takes_another_agent(void **
     struct world w;
     (void)state;
     open_on_second_agent(&w);
-    struct mu_app *a = app_of("two", "i:2", NULL);
-    (void)add_constraint(a, "hostname", MU_OP_UNLIKE, "h1");
+    struct mu_app *a = make_app("/large", 1);
+    a->cpus_milli = 7000;
+    (void)add_constraint(a, "hostname", MU_OP_CLUSTER, "h1");
     put_ok(&w, a);
+    a = app_of("two", "i:2", NULL);
+    a->cpus_milli = 2000;
+    put_ok(&w, a);
+    assert_string_equal(w.last_prepare.agent_id.s, "S1");
     world_advance(&w, 5000 + AHEAD_HOLD_MS + 100);
     assert_int_equal(fake_count(&w, "/a", true, "two"), 1);
+    world_close(&w);
+}
+
+static void a_successor_that_cannot_run_there_is_prepared_elsewhere(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with(&w, app_of("one", "i:1", NULL));
+    fake_reachable(&w, 2);
+    struct mu_app *a = app_of("two", "i:2", NULL);
+    (void)add_constraint(a, "hostname", MU_OP_UNLIKE, "h0");
+    put_ok(&w, a);
+    assert_waits_for(&w,
+                     "on h0 stays until the new version is fetched: the agent on h1 is");
+    fake_drain(&w, 1);
+    world_advance(&w, 2000);
+    assert_waits_for(&w, "the agent on h2 is");
+    assert_int_equal(w.kills, 0);
+    assert_finishes(&w, 1);
+    assert_int_equal(fake_task(&w, fake_nth(&w, "/a", 0))->agent, 2);
     world_close(&w);
 }
 
@@ -287,6 +314,7 @@ int main(void)
         cmocka_unit_test(a_fixed_port_makes_the_old_instance_wait),
         cmocka_unit_test(the_successor_starts_on_the_prepared_agent),
         cmocka_unit_test(a_successor_that_does_not_fit_there_soon_takes_another_agent),
+        cmocka_unit_test(a_successor_that_cannot_run_there_is_prepared_elsewhere),
         cmocka_unit_test(each_container_of_a_pod_is_prepared_with_its_credentials),
     };
     return cmocka_run_group_tests_name("ahead", tests, NULL, NULL);

@@ -12,7 +12,9 @@
 #include "machine/apps/apps.h"
 #include "machine/deployments/goals.h"
 #include "machine/emit.h"
+#include "machine/hosts/slots.h"
 #include "machine/machine.h"
+#include "machine/matching/constraints.h"
 #include "machine/tasks/ahead_info.h"
 #include "machine/tasks/tasks.h"
 #include "machine/timers.h"
@@ -37,7 +39,7 @@ enum preparation_state {
 struct preparation {
     struct mu_task_id id, old_id;
     struct mu_agent_id agent_id;
-    char *app_id;
+    char *app_id, *host;
     enum preparation_state state;
     bool is_wanted; /* ahead_may_stop() has asked for it since the last timer */
     uint64_t send_ms;
@@ -56,6 +58,64 @@ struct prepared_places {
     struct sched_timer timer;
 };
 
+/* ---- the choice of the agent ---- */
+
+static bool can_run_on(const struct scheduler *s,
+                       const struct known_host *h,
+                       const struct mu_app *def)
+{
+    const struct constraint_place place = {h->all.hostname, &h->all.attributes};
+    for (size_t i = 0; i < def->constraint_count; i++) {
+        if (!constraint_allows(&def->constraints[i], def->instances, &place, NULL, 0)) {
+            return false;
+        }
+    }
+    return slots_can_run(s, h, def);
+}
+
+static bool
+is_usable(const struct scheduler *s, const struct known_host *h, const struct mu_app *def)
+{
+    return h != NULL && (h->state & MU_HOST_IS_CONNECTED) != 0 &&
+           leaving_takes_tasks(s, h) && can_run_on(s, h, def);
+}
+
+/* The table of hosts does not say how much room they have, so use them in turn. */
+static const struct known_host *find_other_host(struct scheduler *s,
+                                                const struct mu_app *def)
+{
+    if (s->ahead.homeless == def && s->ahead.homeless_ms == s->now.mono_ms) {
+        return NULL;
+    }
+    const struct mu_omap_entry *e = mu_omap_upper_bound(&s->hosts.all, s->ahead.chosen.s);
+    for (size_t left = s->hosts.all.count; left > 0; left--, e = e->next) {
+        e = e != NULL ? e : s->hosts.all.first;
+        const struct known_host *h = e->value;
+        if (is_usable(s, h, def)) {
+            s->ahead.chosen = h->all.agent_id;
+            return h;
+        }
+    }
+    s->ahead.homeless = def;
+    s->ahead.homeless_ms = s->now.mono_ms;
+    return NULL;
+}
+
+/* An instance with volumes, or of everyHost, has no choice of its host. */
+static bool is_bound(const struct mu_app *def)
+{
+    return def->disk_count > 0 || def->every_host;
+}
+
+static bool must_move(const struct scheduler *s,
+                      const struct sched_task *old,
+                      const struct mu_app *def)
+{
+    const struct known_host *own = mu_omap_get(&s->hosts.all, old->agent->id.s);
+    return !is_bound(def) &&
+           (old->is_leaving || (own != NULL && !can_run_on(s, own, def)));
+}
+
 /* ---- the places of the successors ---- */
 
 static void places_free(struct scheduler *s, struct prepared_places *p)
@@ -72,19 +132,20 @@ static void places_free(struct scheduler *s, struct prepared_places *p)
     free(p);
 }
 
-static void places_add(struct scheduler *s, const struct sched_task *old, uint64_t for_ms)
+static void
+places_add(struct scheduler *s, const struct preparation *done, uint64_t for_ms)
 {
-    struct prepared_places *p = mu_omap_get(&s->ahead.places, old->app->id);
+    struct prepared_places *p = mu_omap_get(&s->ahead.places, done->app_id);
     if (p == NULL) {
         p = MU_NEW(struct prepared_places);
-        p->app_id = mu_xstrdup(old->app->id);
+        p->app_id = mu_xstrdup(done->app_id);
         p->timer.kind = TIMER_PLACES;
         mu_omap_put(&s->ahead.places, p->app_id, p);
     }
-    uint32_t *count = mu_omap_get(&p->agents, old->agent->id.s);
+    uint32_t *count = mu_omap_get(&p->agents, done->agent_id.s);
     if (count == NULL) {
         count = MU_NEW(uint32_t);
-        mu_omap_put(&p->agents, old->agent->id.s, count);
+        mu_omap_put(&p->agents, done->agent_id.s, count);
     }
     ++*count;
     p->count++;
@@ -174,7 +235,12 @@ static struct preparation *preparation_add(struct scheduler *s,
     struct preparation *p = MU_NEW(struct preparation);
     p->id = *id;
     p->old_id = task_id_of(old);
-    p->agent_id = old->agent->id;
+    const struct known_host *other =
+        must_move(s, old, g->def) ? find_other_host(s, g->def) : NULL;
+    /* If no agent can run the successor, its own still finds out whether the image
+     * exists. */
+    p->agent_id = other != NULL ? other->all.agent_id : old->agent->id;
+    p->host = mu_xstrdup(other != NULL ? other->all.hostname : old->host->name);
     p->app_id = mu_xstrdup(old->app->id);
     p->timer.kind = TIMER_AHEAD;
     mu_omap_put(&s->ahead.preparations, id->s, p);
@@ -189,6 +255,7 @@ static void preparation_free(struct scheduler *s, struct preparation *p)
     timer_set(s, &p->timer, MU_NEVER_MS);
     (void)mu_omap_remove(&s->ahead.preparations, p->id.s);
     free(p->app_id);
+    free(p->host);
     free(p->doing);
     free(p->failure);
     free(p);
@@ -203,9 +270,8 @@ static void hand_over(struct scheduler *s,
     if (p->state == PREPARATION_DONE) {
         uint64_t keep_ms = later_ms(ahead_info_grace_ms(old->def), KEEP_FOR_LAUNCH_MS);
         send_prepare(s, p, NULL, keep_ms);
-        /* An instance with volumes, or of everyHost, returns to its host anyway. */
-        if (def->disk_count == 0 && !def->every_host && !old->is_leaving) {
-            places_add(s, old, keep_ms);
+        if (!is_bound(def)) {
+            places_add(s, p, keep_ms);
         }
     }
     preparation_free(s, p);
@@ -230,9 +296,19 @@ bool ahead_may_stop(struct scheduler *s, const struct sched_task *t, uint32_t he
         !ahead_info_is_needed(t->def, g.def)) {
         return true;
     }
+    /* An agent gets a stored pullConfig only while it has an instance of the app. */
+    if (ahead_info_needs_stored_secret(g.def) && must_move(s, t, g.def)) {
+        return true;
+    }
     struct mu_task_id id;
     ahead_info_id(g.def, t->id, &id);
     struct preparation *p = mu_omap_get(&s->ahead.preparations, id.s);
+    if (p != NULL && strcmp(p->agent_id.s, t->agent->id.s) != 0 &&
+        !is_usable(s, mu_omap_get(&s->hosts.all, p->agent_id.s), g.def)) {
+        send_prepare(s, p, NULL, 0);
+        preparation_free(s, p);
+        p = NULL;
+    }
     if (p != NULL && (p->state == PREPARATION_DONE || p->state == PREPARATION_SKIPPED)) {
         hand_over(s, p, t, g.def);
         return true;
@@ -269,16 +345,13 @@ static const struct sched_task *waiting_task(const struct scheduler *s,
     return strcmp(id.s, p->id.s) == 0 ? old : NULL;
 }
 
-static void on_failure(struct scheduler *s,
-                       struct preparation *p,
-                       const struct sched_task *old,
-                       const char *why)
+static void on_failure(struct scheduler *s, struct preparation *p, const char *why)
 {
     if (p->failure == NULL || strcmp(p->failure, why) != 0) {
         emit_log(s, MU_WARN,
                  "an old instance stays, because its successor cannot be fetched: app=%s "
                  "host=%s reason=%s",
-                 p->app_id, old->host->name, why);
+                 p->app_id, p->host, why);
     }
     mu_text_set(&p->failure, why);
     mu_text_set(&p->doing, NULL);
@@ -303,7 +376,7 @@ void ahead_on_message(struct scheduler *s, const struct mu_msg *m)
     if (st->state == MU_TASK_STAGING) {
         mu_text_set(&p->doing, st->message);
     } else if (st->state == MU_TASK_FAILED) {
-        on_failure(s, p, old, st->message);
+        on_failure(s, p, st->message);
     } else {
         p->state = st->state == MU_TASK_FINISHED ? PREPARATION_DONE : PREPARATION_SKIPPED;
         app_mark_dirty(s, old->app);
@@ -342,6 +415,7 @@ void ahead_clear(struct scheduler *s)
     }
     mu_omap_release(&s->ahead.preparations);
     mu_omap_release(&s->ahead.places);
+    s->ahead.homeless = NULL;
 }
 
 /* ---- for users ---- */
@@ -380,13 +454,13 @@ void ahead_put_waiting(const struct scheduler *s,
     if (p->state == PREPARATION_PAUSED) {
         uint64_t left_ms = p->send_ms > now_ms ? p->send_ms - now_ms : 0;
         (void)mu_buf_printf(out,
-                            "because the new version could not be fetched (next attempt "
-                            "in %" PRIu64 " s): %s",
-                            (left_ms + 999) / 1000, p->failure);
+                            "because the new version could not be fetched on %s (next "
+                            "attempt in %" PRIu64 " s): %s",
+                            p->host, (left_ms + 999) / 1000, p->failure);
         return;
     }
-    (void)mu_buf_printf(out, "until the new version is fetched: the agent %s%s",
-                        p->doing != NULL ? "is " : "has not answered yet",
+    (void)mu_buf_printf(out, "until the new version is fetched: the agent on %s %s%s",
+                        p->host, p->doing != NULL ? "is " : "has not answered yet",
                         p->doing != NULL ? p->doing : "");
     if (p->failure != NULL) {
         (void)mu_buf_printf(out, " (the last attempt failed: %s)", p->failure);

@@ -2,9 +2,10 @@
  * of its successor are on a host.
  *
  * If a successor runs or starts beside the old instance, its launch does the fetching.
- * Otherwise the scheduler asks the old instance's agent with PREPARE, repeats that
- * message while it waits, and then places the successor on that agent. Nothing is stored.
- * A new leader asks with the same id, so the agent's work goes on.
+ * Otherwise the scheduler sends PREPARE to the old instance's agent, or to another agent
+ * if the successor cannot run there. It repeats that message while it waits, and then
+ * places the successor on that agent. Nothing is stored. A new leader asks with the same
+ * id, so the agent's work goes on.
  * core/agent/driver/fetch/ahead.h describes the messages. */
 #ifndef MU_APPS_MACHINE_DEPLOYMENTS_AHEAD_H
 #define MU_APPS_MACHINE_DEPLOYMENTS_AHEAD_H
@@ -27,6 +28,11 @@ struct scheduler;
 struct ahead {
     struct mu_omap preparations; /* id -> struct preparation */
     struct mu_omap places;       /* app id -> struct prepared_places */
+    /* The search for another agent goes on behind the agent that it has chosen last. */
+    struct mu_agent_id chosen;
+    /* No agent could run this definition at that time. The pointer is only compared. */
+    const struct mu_app *homeless;
+    uint64_t homeless_ms;
 };
 
 /* A restart wants to kill the running old task t. If this returns true, the caller must

@@ -79,16 +79,33 @@ void ahead_info_id(const struct mu_app *def, const char *old_id, struct mu_task_
     app_task_id_make(def, &uuid, out);
 }
 
+/* NULL: the image has no pullConfig. */
+static const char *pull_source(const struct mu_app *def, const char *part)
+{
+    const char *name = mu_pairs_get(&def->pull_secrets, part);
+    const char *source = name != NULL ? mu_pairs_get(&def->secrets, name) : NULL;
+    return source != NULL ? source + strspn(source, "/") : NULL;
+}
+
+bool ahead_info_needs_stored_secret(const struct mu_app *def)
+{
+    for (size_t i = 0; i < count_parts(def); i++) {
+        const char *source = pull_source(def, part_at(def, i).name);
+        if (source != NULL && mu_pairs_get(&def->secret_versions, source) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void add_pull_config(const struct mu_app *def,
                             const struct fetched_part *part,
                             struct mu_task_info *t)
 {
-    const char *name = mu_pairs_get(&def->pull_secrets, part->name);
-    const char *source = name != NULL ? mu_pairs_get(&def->secrets, name) : NULL;
+    const char *source = pull_source(def, part->name);
     if (source == NULL) {
         return;
     }
-    source += strspn(source, "/");
     (void)mu_files_add(&t->files, MU_FILE_PULL_CONFIG, NULL, source);
     const char *version = mu_pairs_get(&def->secret_versions, source);
     if (version != NULL) {
