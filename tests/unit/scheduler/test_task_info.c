@@ -110,6 +110,19 @@ static void environment_describes_the_task(void **state)
     release(&b);
 }
 
+static void a_label_leaves_out_the_host_and_the_ports(void **state)
+{
+    (void)state;
+    struct mu_app *a = make_app("/a", 1);
+    mu_pairs_add(&a->labels, "MUSTER_PORT_VARIABLES", "false");
+    mu_app_add_port(a)->port = 10000;
+    struct built b = build(a, (uint16_t[]){31005}, 1);
+    assert_null(env(&b, "HOST"));
+    assert_null(env(&b, "PORT"));
+    assert_string_equal(env(&b, "MARATHON_APP_ID"), "/a");
+    release(&b);
+}
+
 static void oversized_labels_do_not_become_environment_variables(void **state)
 {
     (void)state;
@@ -417,6 +430,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(port_variables_are_set_by_index_number_and_name),
         cmocka_unit_test(environment_describes_the_task),
+        cmocka_unit_test(a_label_leaves_out_the_host_and_the_ports),
         cmocka_unit_test(oversized_labels_do_not_become_environment_variables),
         cmocka_unit_test(safe_path_and_hostname_are_derived_from_the_app_id),
         cmocka_unit_test(cmd_is_a_shell_command),

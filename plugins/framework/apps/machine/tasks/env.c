@@ -179,8 +179,12 @@ void env_build(const struct task_place *place, struct mu_pairs *out)
     mu_pairs_add(out, "MARATHON_APP_ENFORCE_GROUP_ROLE",
                  place->enforces_role ? "TRUE" : "FALSE");
     add_labels(&app->labels, out);
-    mu_pairs_add(out, "HOST", place->host);
-    add_port_variables(place, out);
+    /* Many programs listen on $HOST and $PORT if they are set. In a bridge network, that
+     * is not where the container's port leads. */
+    if (!texts_equal(mu_pairs_get(&app->labels, "MUSTER_PORT_VARIABLES"), "false")) {
+        mu_pairs_add(out, "HOST", place->host);
+        add_port_variables(place, out);
+    }
     /* The last variable of a name wins, so the app's own variables come last. */
     add_all(out, &app->env);
     texts_pairs_merge(out);
