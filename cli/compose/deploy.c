@@ -163,12 +163,11 @@ write_upgrade(struct cmp_run *r, struct cmp_app *a, const struct cmp_node *updat
     const struct cmp_node *order = cmp_get(update, "order"),
                           *parallelism = cmp_get(update, "parallelism");
     bool starts_first = cmp_is(update, "order", "start-first");
-    if (cmp_is(a->service, "deploy.mode", "global")) {
-        if (parallelism != NULL && strcmp(parallelism->text, "1") != 0) {
-            cmp_warn(
-                r, parallelism,
-                "'parallelism' has no effect. A global service is updated host by host.");
-        }
+    bool is_global = cmp_is(a->service, "deploy.mode", "global");
+    if (is_global && parallelism != NULL && strcmp(parallelism->text, "1") != 0) {
+        cmp_warn(
+            r, parallelism,
+            "'parallelism' has no effect. A global service is updated host by host.");
     }
     if (starts_first && a->has_persistent_volume) {
         cmp_warn(
@@ -177,14 +176,15 @@ write_upgrade(struct cmp_run *r, struct cmp_app *a, const struct cmp_node *updat
     }
     bool stops_first =
         a->has_persistent_volume || (order != NULL ? !starts_first : a->must_stop_first);
-    if (!stops_first && order == NULL && parallelism == NULL) {
+    if (!stops_first && (is_global || (order == NULL && parallelism == NULL))) {
         return;
     }
     double count = fmax(instance_count(a), 1),
            at_once = cmp_number(update, "parallelism", 1);
     at_once = at_once < 1 || at_once > count ? count : at_once;
     /* The scheduler rounds the first share up, and the second one down. */
-    double stays = stops_first ? floor((count - at_once) * 10000 / count) / 10000 : 1;
+    double stays =
+        stops_first && !is_global ? floor((count - at_once) * 10000 / count) / 10000 : 1;
     double extra = stops_first ? 0 : ceil(at_once * 10000 / count) / 10000;
     cmp_json_set(a->json, "upgradeStrategy",
                  json_pack("{soso}", "minimumHealthCapacity", cmp_json_number(stays),
@@ -199,7 +199,7 @@ void cmp_deploy_write(struct cmp_run *r, struct cmp_app *a)
     }
     const char *most =
         cmp_text(a->service, "deploy.placement.max_replicas_per_node", "0");
-    if (strcmp(most, "0") != 0) {
+    if (strcmp(most, "0") != 0 && !cmp_is(a->service, "deploy.mode", "global")) {
         cmp_json_add(a->json, "constraints",
                      json_pack("[sss]", "hostname", "MAX_PER", most));
         /* All hosts may be full, so that no further instance can start. */

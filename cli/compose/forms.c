@@ -611,6 +611,7 @@ static void merge_maps(struct cmp_run *r,
             /* The new node gets its children below, where their tags count. */
             struct cmp_node *fresh = MU_ARENA_NEW(&r->arena, struct cmp_node);
             *fresh = *n;
+            r->counted_bytes += strlen(n->text) + strlen(n->key);
             fresh->first = fresh->last = NULL;
             fresh->count = 0;
             cmp_put(base, n->key, fresh);

@@ -97,6 +97,34 @@ static bool is_for_settings(const char *target)
     return false;
 }
 
+/* A file that holds a secret must not get into the definition, also not with its folder.
+ */
+static bool may_be_sent(struct mounting *m, const struct cmp_node *at, const char *path)
+{
+    const char *absolute = cmp_absolute(m->r, path);
+    CMP_EACH(secret, cmp_get(m->all->root, "secrets"))
+    {
+        const struct cmp_node *file = cmp_get(secret, "file");
+        if (file != NULL && !cmp_is_full(m->r) &&
+            strcmp(absolute,
+                   cmp_absolute(m->r, cmp_path(m->r, file->folder, file->text))) == 0) {
+            cmp_error(
+                m->r, at,
+                "'%s' holds the secret '%s', which must not get into the definition. "
+                "Name it in the service's 'secrets', and mount only other files.",
+                path, secret->key);
+            return false;
+        }
+    }
+    if (strcmp(strrchr(absolute, '/'), "/.env") == 0) {
+        cmp_warn(m->r, at,
+                 "Everybody who may see the app can read '%s'. If it has passwords, move "
+                 "it to 'secrets'.",
+                 path);
+    }
+    return true;
+}
+
 /* Send a file of the user's machine, or the files of a folder. */
 static bool send_path(struct mounting *m,
                       const struct cmp_node *entry,
@@ -139,7 +167,7 @@ static bool send_path(struct mounting *m,
         bool is_program = m->r->world->is_program(m->r->world->arg, path);
         put_content(m, add_sent_file(m, entry, target, is_program ? "0555" : "0444"),
                     mu_buf_str(&bytes), bytes.len);
-        return !is_sending_too_much(m, entry);
+        return may_be_sent(m, entry, path) && !is_sending_too_much(m, entry);
     }
     for (const char *name = mu_buf_str(&bytes); *name != '\0'; name += strlen(name) + 1) {
         if (!mu_utf8_is_valid(name, strlen(name))) {
@@ -203,6 +231,11 @@ static void mount_config(struct mounting *m, const struct cmp_node *entry)
         return;
     }
     const char *target = cmp_text(entry, "target", config->key);
+    const struct cmp_node *file = cmp_get(config, "file");
+    if (file != NULL &&
+        !may_be_sent(m, config, cmp_path(m->r, file->folder, file->text))) {
+        return;
+    }
     if (cmp_is(config, "external", "true")) {
         cmp_error(m->r, config,
                   "Muster stores no configs of their own. Give '%s' a 'file', or make it "
@@ -279,6 +312,11 @@ mount_host_path(struct mounting *m, const struct cmp_node *entry, const char *ta
             cmp_warn(m->r, entry,
                      "'create_host_path' has no effect. A missing path is created.");
         }
+        if (strstr(source, "/docker.sock") != NULL) {
+            cmp_warn(m->r, entry,
+                     "Through this socket, the service sees only the containers of its "
+                     "own host, and neither Swarm nor Compose's labels.");
+        }
         if (cmp_is(entry, "read_only", "true") || strstr(source, ".sock") != NULL) {
             return;
         }
@@ -333,7 +371,7 @@ static void mount_engine_volume(struct mounting *m,
     (void)mu_buf_puts(&text, cmp_is(entry, "read_only", "true") ? ",readonly" : "");
     (void)mu_buf_puts(&text,
                       cmp_is(entry, "volume.nocopy", "true") ? ",volume-nocopy" : "");
-    m->r->read_bytes += text.len;
+    m->r->counted_bytes += text.len;
     if (cmp_get(entry, "volume.subpath") != NULL || cmp_get(volume, "x-muster") != NULL ||
         !mu_buf_ok(&text)) {
         cmp_error(

@@ -311,21 +311,9 @@ static struct cmp_node *usual_files(struct cmp_run *r)
 /* The last name in the path of the folder, with only the characters of a project. */
 static const char *name_of_folder(struct cmp_run *r, const char *folder)
 {
-    const char *path = cmp_path(r, r->world->folder, folder);
-    const char *end = path + strlen(path), *start = end;
-    for (size_t skipped = 0; start > path;) {
-        for (end = start; start > path && start[-1] != '/'; start--) {
-        }
-        size_t len = (size_t)(end - start);
-        if (len == 2 && cmp_begins(start, "..")) {
-            skipped++;
-        } else if (len > (size_t)(start[0] == '.') && skipped-- == 0) {
-            break;
-        }
-        end = start -= start > path;
-    }
-    char *name = mu_arena_calloc(&r->arena, (size_t)(end - start) + 1, 1);
-    for (size_t len = 0; start < end; start++) {
+    const char *start = strrchr(cmp_absolute(r, folder), '/') + 1;
+    char *name = mu_arena_calloc(&r->arena, strlen(start) + 1, 1);
+    for (size_t len = 0; *start != '\0'; start++) {
         if (isalnum((unsigned char)*start) || (len > 0 && strchr("_-", *start) != NULL)) {
             name[len++] = (char)tolower((unsigned char)*start);
         }
@@ -366,6 +354,20 @@ static bool is_active(const struct cmp_node *service, const char *active)
     return cmp_first(cmp_get(service, "profiles")) == NULL;
 }
 
+static bool has_profile(const struct cmp_node *services, const char *name)
+{
+    CMP_EACH(service, services)
+    {
+        CMP_EACH(profile, cmp_get(service, "profiles"))
+        {
+            if (strcmp(profile->text, name) == 0) {
+                return true;
+            }
+        }
+    }
+    return strcmp(name, "*") == 0;
+}
+
 /* Put the pairs of the service's files below those of its member `key`. */
 static void read_pair_files(struct file_set *f,
                             struct cmp_node *service,
@@ -384,13 +386,14 @@ static void read_pair_files(struct file_set *f,
             cmp_env_file_read(r, &scope, file, path, cmp_is(file, "format", "raw"));
         }
     }
-    CMP_EACH(pair, own)
+    CMP_EACH(pair, cmp_is_full(r) ? NULL : own)
     {
         cmp_put(scope.map, pair->key, cmp_copy(r, pair));
     }
     CMP_EACH(pair, scope.map)
     {
-        if (!mu_utf8_is_valid(pair->text, strlen(pair->text))) {
+        r->counted_bytes += strlen(pair->text);
+        if (!cmp_is_full(r) && !mu_utf8_is_valid(pair->text, strlen(pair->text))) {
             cmp_error(r, pair, "The value of the variable %s is not UTF-8.", pair->key);
         }
     }
@@ -407,6 +410,10 @@ static void choose_services(struct file_set *f,
                         request->profiles.count == 0 && usual != NULL ? usual : "");
     for (size_t i = 0; i < request->profiles.count; i++) {
         (void)mu_buf_printf(&active, "%s,", request->profiles.v[i]);
+        if (!has_profile(cmp_get(root, "services"), request->profiles.v[i])) {
+            cmp_warn(f->r, NULL, "No service has the profile '%s'.",
+                     request->profiles.v[i]);
+        }
     }
     struct cmp_node *services = cmp_get(root, "services");
     cmp_sort(services, "");

@@ -117,8 +117,8 @@ static void warn_of_template(struct cmp_run *r, const struct cmp_node *n)
         (strstr(n->text, "{{.Task.") != NULL || strstr(n->text, "{{.Node.") != NULL ||
          strstr(n->text, "{{.Service.") != NULL)) {
         cmp_warn(r, n,
-                 "Muster does not fill in Swarm's templates. A task has the variables "
-                 "HOST and MESOS_TASK_ID.");
+                 "Muster does not fill in Swarm's templates. A task has its id in the "
+                 "variable MESOS_TASK_ID.");
     }
 }
 
@@ -158,6 +158,9 @@ static void write_command(struct cmp_run *r, struct cmp_app *a)
     }
     write_pairs(r, a, "environment", "env");
     write_pairs(r, a, "deploy.labels", "labels");
+    /* Compose sets neither HOST nor PORT, and many programs would listen there. */
+    cmp_json_set(json_object_get(a->json, "labels"), "MUSTER_PORT_VARIABLES",
+                 json_string("false"));
     warn_of_template(r, cmp_get(a->service, "hostname"));
 }
 
@@ -360,7 +363,7 @@ static void finish_app(struct cmp_apps *all, size_t index)
     drop_if_empty(a->container, "volumes");
     drop_if_empty(a->json, "files");
     drop_if_empty(a->json, "env");
-    drop_if_empty(a->json, "labels");
+
     const struct cmp_node *own = cmp_get(a->service, "x-muster");
     if (own != NULL &&
         (own->kind != CLI_NODE_MAP || own->overrides || cmp_member(own, "id") != NULL)) {

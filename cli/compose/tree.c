@@ -53,7 +53,7 @@ bool cmp_has_failed(const struct cmp_run *r)
 
 bool cmp_is_full(struct cmp_run *r)
 {
-    if (r->arena.total + r->read_bytes <= CMP_MEMORY_MAX) {
+    if (r->arena.total + r->counted_bytes <= CMP_MEMORY_MAX) {
         return false;
     }
     cmp_error(r, NULL,
@@ -72,7 +72,7 @@ int cmp_read(struct cmp_run *r, const char *path, struct mu_buf *out, bool *out_
     }
     int status = r->world->read(r->world->arg, path, out, out_is_folder);
     /* Empty files count too, so that their number has a limit. */
-    r->read_bytes += out->len + 4096;
+    r->counted_bytes += out->len + 4096;
     return status;
 }
 
@@ -110,6 +110,25 @@ const char *cmp_path(struct cmp_run *r, const char *folder, const char *path)
                : mu_arena_printf(&r->arena, "%s/%s", folder, path);
 }
 
+const char *cmp_absolute(struct cmp_run *r, const char *path)
+{
+    const char *from = cmp_path(r, r->world->folder, path);
+    char *clean = mu_arena_calloc(&r->arena, strlen(from) + 2, 1);
+    for (size_t used = 0, len; *(from += strspn(from, "/")) != '\0'; from += len) {
+        len = strcspn(from, "/");
+        if (len == 2 && cmp_begins(from, "..")) {
+            while (used > 0 && clean[--used] != '/') {
+            }
+        } else if (len > 1 || from[0] != '.') {
+            clean[used++] = '/';
+            memcpy(clean + used, from, len);
+            used += len;
+        }
+        clean[used] = '\0';
+    }
+    return clean[0] != '\0' ? clean : "/";
+}
+
 /* ---- changing ---- */
 
 struct cmp_node *
@@ -128,6 +147,7 @@ struct cmp_node *cmp_copy(struct cmp_run *r, const struct cmp_node *n)
 {
     struct cmp_node *copy = MU_ARENA_NEW(&r->arena, struct cmp_node);
     *copy = *n;
+    r->counted_bytes += strlen(n->text);
     copy->first = copy->last = copy->next = NULL;
     copy->count = 0;
     CMP_EACH(child, n)

@@ -39,7 +39,9 @@ struct cmp_run {
     /* The keys are the messages, in their order. So a value that an anchor repeats gets
      * only one message. */
     json_t *errors, *warnings;
-    size_t read_bytes;
+    /* Counts for CMP_MEMORY_MAX beside the arena: files that were read, and texts that
+     * nodes share but the definition repeats. */
+    size_t counted_bytes;
 };
 
 struct cmp_node {
@@ -84,6 +86,9 @@ bool cmp_read_file(struct cmp_run *r,
                    struct mu_buf *out);
 /* `path`, seen from `folder`. "" is the current folder. */
 const char *cmp_path(struct cmp_run *r, const char *folder, const char *path);
+
+/* The path from the root, without "." and "..". Links are not followed. */
+const char *cmp_absolute(struct cmp_run *r, const char *path);
 
 /* A new node with the place of `like`, which may be NULL. */
 struct cmp_node *

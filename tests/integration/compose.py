@@ -78,7 +78,7 @@ RESULTS = {
                              "gracePeriodSeconds": 65, "maxConsecutiveFailures": 4, "delaySeconds": 5}],
         "db.upgradeStrategy": STOPS_FIRST, "db.dependencies": None, "queue.expose.1.as": 6380, "queue.healthChecks": None,
         "web.expose": [{"port": "tcp-80", "as": 80, "public": 8000}], "web.instances": 2, "web.upgradeStrategy": None, "web.release": {"watchSeconds": 5},
-        "web.cpus": 0.1, "web.mem": 64, "web.resourceLimits": {"cpus": "unlimited", "mem": "unlimited"},
+        "web.labels": {"MUSTER_PORT_VARIABLES": "false"}, "web.cpus": 0.1, "web.mem": 64, "web.resourceLimits": {"cpus": "unlimited", "mem": "unlimited"},
         "worker.dependencies": ["/shop/db", "/shop/queue", "/shop/web"]},
     "blog": {"blog-db.healthChecks.0.protocol": "MESOS_TCP", "blog-db.healthChecks.0.maxConsecutiveFailures": 0,
              "blog-db.container.portMappings.0.labels": {"VIP_0": "/blog-database.blog.muster:3306"}},
@@ -87,7 +87,8 @@ RESULTS = {
     "hardened": {"app.mem": 128, "app.resourceLimits": {"cpus": 1.5, "mem": 512}, "app.container.docker.forcePullImage": True,
                  "app.container.docker.parameters.7.value": "1610612736", "app.container.docker.parameters.9.value": "nofile=1024:4096",
                  "root.container.docker.parameters": parameters("add-host gateway:10.0.0.1", "pid host", "no-healthcheck true")},
-    "monitoring": {"exporter.everyHost": True, "exporter.container.docker.parameters.1.value": "type=volume,target=/state,source=monitoring_state",
+    "monitoring": {"exporter.everyHost": True, "exporter.upgradeStrategy": {"minimumHealthCapacity": 1, "maximumOverCapacity": 0},
+                   "exporter.container.docker.parameters.1.value": "type=volume,target=/state,source=monitoring_state",
                    "prometheus.files.0.mode": "0440", "prometheus.constraints": [["disk", "LIKE", "ssd"], ["hostname", "UNLIKE", r"test\.example"]]},
     "names": {"search.expose": [{"port": "tcp-7701", "as": 7701}], "store.expose": [{"port": "tcp-27017", "as": 27017}]},
     "own": {"web.instances": 3, "web.expose.1": {"host": "shop.example.org"}, "web.release": {"watchSeconds": 60, "canary": 1}, "web.resourceLimits": None},
@@ -142,6 +143,7 @@ REFUSED = [  # compose.yaml, the message
     (service("volumes_from: [b]"), "Muster cannot do 'volumes_from'"),
     (service("volumes: ['d:/d']"), "not among the top-level 'volumes'"),
     (service("volumes: ['.:/d']"), "use a named volume, such as data:/d"),
+    (service("volumes: ['.:/d:ro']\nsecrets: {key: {file: sub/../open.env}}"), "holds the secret 'key'"),
     (service("volumes: ['./none:/d:ro']"), "'none' cannot be read"),
     (service("volumes: ['d:/d']\n  b: {image: b, volumes: ['d:/d']}\nvolumes: {d: }"), "'a' and 'b' both use the volume 'd'"),
     (service("depends_on: {b: {condition: service_completed_successfully}}\n  b: {image: b, restart: 'no'}"), "cannot wait for the end of 'b'"),
@@ -155,10 +157,11 @@ REFUSED = [  # compose.yaml, the message
     (service("env_file: latin.env"), "latin.env:1:"),
     (service("env_file: curly.env"), "typographic quotation mark"),
     (service("env_file: words.env"), "words.env:1:1: This line is not NAME=VALUE"),
-    ("x-a: &a {image: a, ports: [1-2000]}\nservices: {" + ", ".join(f"s{i}: *a" for i in range(200)) + "}", "more than 32 MiB"),
+    (service("env_file: large.env"), "more than 32 MiB"),
+    (service(f"user: {'u' * 200000}") + "".join(f"\n  s{i}: {{extends: a}}" for i in range(199)), "more than 32 MiB"),
 ]
 BAD_FILES = {"doubling.env": b"A=hidden\n" + b"A=$A$A\n" * 40, "open.env": b'A=1\nB="hidden\n', "latin.env": b"A=hidden\xe4\n",
-             "curly.env": "A=\u201chidden\u201d\n".encode(), "words.env": b"hidden words\n"}
+             "curly.env": "A=\u201chidden\u201d\n".encode(), "words.env": b"hidden words\n", "large.env": b"A=hidden\n" + b"A=$A$A\n" * 17 + b"B=$A\n" * 100}
 
 
 def faults_are_refused_with_the_way_out():
@@ -169,7 +172,7 @@ def faults_are_refused_with_the_way_out():
         for text, message in REFUSED:
             (folder / "compose.yaml").write_text(text + "\n")
             done = muster(folder, "convert", "--name", "shop", code=1)
-            check(message in done.stderr and "hidden" not in done.stderr and not done.stdout, "the refusal", text, done.stderr)
+            check(message in done.stderr and "hidden" not in done.stderr and not done.stdout, "the refusal", text[:300], done.stderr)
 
 
 def files_of_windows_give_the_same_apps():
