@@ -10,6 +10,7 @@
 
 #include "base/alloc.h"
 #include "cli/commands/logs.h"
+#include "cli/commands/progress.h"
 #include "cli/commands/services.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
@@ -280,6 +281,22 @@ static void say_why(struct cli_session *s, const json_t *row)
     }
 }
 
+static void say_failed_release(struct cli_session *s, const json_t *failure)
+{
+    char age[CLI_AMOUNT_TEXT];
+    if (failure == NULL) {
+        return;
+    }
+    cli_say(s, "%-10s Version %d failed %s ago%s. %s", "Release",
+            (int)cli_integer(failure, "number"),
+            cli_format_age(cli_text(failure, "at"), rt_clock_wall_ms(), age),
+            json_is_true(json_object_get(failure, "rolled_back"))
+                ? ", and was rolled back"
+                : "",
+            cli_text(failure, "reason"));
+    cli_say_release_output(s, failure);
+}
+
 static void say_app(struct cli_session *s, const json_t *row)
 {
     char age[CLI_AMOUNT_TEXT];
@@ -320,6 +337,7 @@ static void say_app(struct cli_session *s, const json_t *row)
     }
     say_sentences(s, "Warning", json_object_get(row, "warnings"));
     (void)say_failures(s, json_object_get(row, "failures"), 3);
+    say_failed_release(s, json_object_get(row, "release_failure"));
 }
 
 static bool is_among(const char *name, const char *const *names, size_t count)
@@ -472,6 +490,9 @@ int cli_app_why(struct cli_session *s)
         }
         say_why(s, row);
         const json_t *newest = say_failures(s, failures, 5);
+        if (newest == NULL) {
+            say_failed_release(s, json_object_get(row, "release_failure"));
+        }
         if (newest != NULL) {
             const char *task = cli_text(newest, "task");
             /* No other request may follow this one, see logs.h. */
@@ -577,6 +598,13 @@ int cli_app_versions(struct cli_session *s)
             add_version(&t, one, i == 0);
         }
         cli_print_table(s, &t);
+        json_array_foreach (json_object_get(answer, "versions"), i, one) {
+            const json_t *failure = json_object_get(one, "failure");
+            if (failure != NULL) {
+                cli_say(s, "Version %d has failed. %s", (int)cli_integer(one, "number"),
+                        cli_text(failure, "reason"));
+            }
+        }
         if (cli_integer(answer, "rollback") > 0) {
             cli_hint(s, "'muster app rollback %s' goes back to version %d.", id + 1,
                      (int)cli_integer(answer, "rollback"));

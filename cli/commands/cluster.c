@@ -596,6 +596,42 @@ int cli_deployment_list(struct cli_session *s)
     return CLI_DONE;
 }
 
+static int refuse_unknown_deployment(struct cli_session *s)
+{
+    cli_error(s, "There is no running deployment '%s', and none of an app with this id.",
+              s->args.words.v[0]);
+    cli_hint(s, "'muster deployment list' shows all of them.");
+    return CLI_NOT_FOUND;
+}
+
+int cli_deployment_promote(struct cli_session *s)
+{
+    const char *word = s->args.words.v[0];
+    json_t *all;
+    int status = cli_get(s, "/v2/deployments", &all);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    mu_auto_free char *app = cli_app_id(word);
+    const json_t *found = cli_find(all, "id", word);
+    found = found != NULL ? found : cli_find_deployment(all, app);
+    mu_auto_free char *path =
+        found != NULL
+            ? mu_xasprintf("/muster/deployments/%s/promote", cli_text(found, "id"))
+            : NULL;
+    json_decref(all);
+    if (path == NULL) {
+        return refuse_unknown_deployment(s);
+    }
+    struct cli_reply r;
+    status = cli_ask(s, "POST", path, NULL, &r);
+    if (status != CLI_DONE) {
+        cli_reply_release(&r);
+        return status;
+    }
+    return cli_follow_change(s, &r, CLI_OTHER_GOAL, NULL);
+}
+
 /* Undoing a deployment deletes the apps that it has created. Add their ids to `out`. */
 static void find_new_apps(const json_t *deployment, struct mu_strings *out)
 {
@@ -626,12 +662,7 @@ cancel(struct cli_session *s, const char *deployment, const struct mu_strings *n
     int status = cli_ask(s, "DELETE", path, NULL, &r);
     if (status != CLI_DONE || r.status == 404) {
         if (status == CLI_DONE) {
-            cli_error(
-                s,
-                "There is no running deployment '%s', and none of an app with this id.",
-                s->args.words.v[0]);
-            cli_hint(s, "'muster deployment list' shows all of them.");
-            status = CLI_NOT_FOUND;
+            status = refuse_unknown_deployment(s);
         }
         cli_reply_release(&r);
         return status;

@@ -11,6 +11,7 @@ int cli_node_show(struct cli_session *s);
 int cli_task_list(struct cli_session *s);
 int cli_task_kill(struct cli_session *s);
 int cli_deployment_list(struct cli_session *s);
+int cli_deployment_promote(struct cli_session *s);
 int cli_deployment_cancel(struct cli_session *s);
 
 #endif

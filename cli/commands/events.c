@@ -181,8 +181,8 @@ int cli_events(struct cli_session *s)
             has_tried = true;
             /* With plan-format=light, a deployment event leaves out the definitions of
              * all apps before and after the deployment. */
-            cli_streams_open(streams, "/v2/events?plan-format=light", "text/event-stream",
-                             &user, &e);
+            cli_streams_open(streams, "/v2/events?plan-format=light&embed=muster",
+                             "text/event-stream", &user, &e);
         }
         if (!cli_streams_run(streams, &s->interrupt, TURN_MS)) {
             e.status = CLI_INTERRUPTED;

@@ -21,7 +21,9 @@
 enum {
     /* How long watch_start() polls a new app, and the pause between two polls. */
     START_MS = 1000,
-    START_PAUSE_MS = 100
+    START_PAUSE_MS = 100,
+    /* How long the command waits for the last output of a failed release. */
+    OUTPUT_MS = 3000
 };
 
 struct follow {
@@ -30,6 +32,8 @@ struct follow {
     enum cli_goal goal;
     bool has_ended; /* an instance of a new app has ended without a failure */
     struct cli_status_line status;
+    json_t *outcome;    /* the answer of GET /muster/deployments/ID; NULL: none */
+    uint64_t failed_ms; /* when the command learnt that the release has failed */
 };
 
 /* Say what the deployment waits for. Marathon has no such text, only the current actions.
@@ -121,6 +125,31 @@ static bool has_failed(struct follow *f)
     return result;
 }
 
+/* The deployment is over or paused. An older master does not know how it has ended. */
+static int look_at_outcome(struct follow *f)
+{
+    struct cli_answer answer = {0};
+    struct mu_error err;
+    mu_auto_free char *path = mu_xasprintf("/muster/deployments/%s", f->deployment);
+    int status = cli_client_call(f->s->client, "GET", path, NULL, &answer, &err);
+    json_decref(f->outcome);
+    f->outcome = status == 0 && answer.status == 200
+                     ? json_loadb(mu_buf_str(&answer.body), answer.body.len, 0, NULL)
+                     : NULL;
+    mu_buf_release(&answer.body);
+    if (status < 0 || answer.status >= 500) {
+        return status == -ECANCELED ? CLI_INTERRUPTED : CLI_LOOK_NO_ANSWER;
+    }
+    const json_t *failure = json_object_get(f->outcome, "failure");
+    if (failure != NULL && f->failed_ms == 0) {
+        f->failed_ms = rt_clock_now_ms();
+    }
+    bool awaits_output = json_is_true(json_object_get(failure, "awaits_output")) &&
+                         rt_clock_now_ms() - f->failed_ms < OUTPUT_MS;
+    return awaits_output || cli_is(f->outcome, "result", "running") ? CLI_LOOK_AGAIN
+                                                                    : CLI_DONE;
+}
+
 /* Poll the deployment. cli_wait() calls this function. */
 static int look_at_deployment(void *arg)
 {
@@ -137,8 +166,9 @@ static int look_at_deployment(void *arg)
         /* The list has only running deployments. So a deployment that is missing has
          * ended. */
         const json_t *own = cli_find(all, "id", f->deployment);
-        result = CLI_DONE;
-        if (own != NULL) {
+        if (own == NULL || json_is_true(json_object_get(own, "paused"))) {
+            result = look_at_outcome(f);
+        } else {
             mu_auto_free char *text = explain(f, own);
             cli_status_line_show(&f->status, text);
             /* After a failure, stop waiting. report() prints the reason. */
@@ -154,8 +184,9 @@ static void print_result(struct follow *f, const char *result)
 {
     /* "s*" leaves out the member `app` if the change concerns several apps. */
     cli_print_json(f->s,
-                   json_pack("{s:s*, s:s, s:s, s:s}", "app", f->app, "deploymentId",
-                             f->deployment, "version", f->version, "result", result));
+                   json_pack("{s:s*, s:s, s:s, s:s, s:O*}", "app", f->app, "deploymentId",
+                             f->deployment, "version", f->version, "result", result,
+                             "failure", json_object_get(f->outcome, "failure")));
 }
 
 /* If the app's command is wrong, its task ends right after it starts, but by then the
@@ -268,9 +299,83 @@ static int report_app(struct follow *f)
     return status;
 }
 
+void cli_say_release_output(struct cli_session *s, const json_t *failure)
+{
+    const char *line = cli_text(failure, "output");
+    if (line[0] != '\0') {
+        cli_say(s, "The last output of that instance:");
+    }
+    /* cli_say() would show a line break as "\n". */
+    while (*line != '\0') {
+        size_t len = strcspn(line, "\n");
+        cli_say(s, "  %.*s", (int)len, line);
+        line += len + (line[len] == '\n');
+    }
+}
+
+/* A pipeline should go on only when the old version serves again. */
+static void follow_rollback(const struct follow *failed, const char *id)
+{
+    struct cli_session *s = failed->s;
+    struct follow f = {.s = s, .deployment = id, .goal = CLI_UNDONE};
+    cli_status_line_begin(&f.status, s, "The rollback");
+    f.status.began_ms = failed->status.began_ms; /* --timeout holds for both together */
+    int status = cli_wait(&f.status, look_at_deployment, &f);
+    cli_status_line_clear(&f.status);
+    if (status != CLI_DONE) {
+        cli_hint(s, "The rollback continues. 'muster deployment list' shows it.");
+    } else if (cli_is(f.outcome, "result", "cancelled")) {
+        cli_hint(s, "Another change has replaced the rollback.");
+    } else {
+        cli_hint(s, "It is rolled back.");
+    }
+    json_decref(f.outcome);
+    cli_status_line_release(&f.status);
+}
+
+static int report_failed_release(struct follow *f, const json_t *failure)
+{
+    struct cli_session *s = f->s;
+    const char *app = cli_text(failure, "app"), *rollback = cli_text(failure, "rollback");
+    cli_error(s, "The release of %s has failed. %s", app, cli_text(failure, "reason"));
+    if (s->wants_json) {
+        print_result(f, "failed");
+    } else {
+        cli_say_release_output(s, failure);
+    }
+    if (rollback[0] != '\0') {
+        follow_rollback(f, rollback);
+    } else if (cli_is(f->outcome, "phase", "paused")) {
+        cli_hint(s, "It is paused. To go back: muster deployment cancel %s",
+                 f->deployment);
+        cli_hint(s, "To go on all the same: muster deployment promote %s", f->deployment);
+    } else {
+        cli_hint(s, "It is not rolled back, so %s keeps its new definition.", app);
+    }
+    return CLI_FAILED;
+}
+
+/* It was cancelled, or the app that has failed is hidden from the user. */
+static int report_early_end(struct follow *f)
+{
+    if (f->s->wants_json) {
+        print_result(f, "replaced");
+    }
+    cli_error(f->s, "The deployment was cancelled or paused before it was done.");
+    return CLI_FAILED;
+}
+
 static int report(struct follow *f, int status)
 {
     struct cli_session *s = f->s;
+    const json_t *failure = json_object_get(f->outcome, "failure");
+    if (status == CLI_DONE && failure != NULL) {
+        return report_failed_release(f, failure);
+    }
+    if (status == CLI_DONE && f->app == NULL && f->outcome != NULL &&
+        !cli_is(f->outcome, "result", "succeeded")) {
+        return report_early_end(f);
+    }
     if (status == CLI_DONE && f->app != NULL) {
         return report_app(f);
     }
@@ -359,6 +464,7 @@ int cli_follow_change(struct cli_session *s,
         status = report(&f, status);
         cli_interrupt_close(&s->interrupt);
     }
+    json_decref(f.outcome);
     cli_status_line_release(&f.status);
     cli_reply_release(reply);
     return status;

@@ -85,6 +85,12 @@ static void put_failure(const json_t *event, struct mu_buf *out)
     put_reason(cli_text(event, "reason"), out);
 }
 
+static void put_failed_release(const json_t *event, struct mu_buf *out)
+{
+    (void)mu_buf_printf(out, "the release of %s has failed", cli_text(event, "appId"));
+    put_reason(cli_text(event, "reason"), out);
+}
+
 static void put_refusal(const json_t *event, struct mu_buf *out)
 {
     (void)mu_buf_puts(out, "a change was refused");
@@ -130,6 +136,7 @@ bool cli_event_text(json_t *event, struct mu_buf *out)
         {"deployment_step_success", NULL},
         {"deployment_success", put_success},
         {"deployment_failed", put_failure},
+        {"release_failed_event", put_failed_release},
         {"app_terminated_event", put_end_of_app},
         {"event_stream_attached", NULL},
         {"event_stream_detached", NULL},

@@ -227,6 +227,7 @@ static uint32_t events_for(const struct core_calls *calls, const struct mu_core 
 {
     return c == &calls->of_0_1   ? MU_EV_COUNT_0_1
            : c == &calls->of_0_5 ? MU_EV_COUNT_0_5
+           : c == &calls->of_0_8 ? MU_EV_COUNT_0_8
                                  : MU_EV_COUNT;
 }
 
@@ -521,12 +522,13 @@ void core_calls_init(struct core_calls *calls,
                                   .log_file = log_file_of(runtime->options)};
     /* All tables have the same functions. events_for() tells the plugins apart by the
      * address of their table. */
-    calls->of_0_1 = calls->of_0_5 = calls->latest.core;
+    calls->of_0_1 = calls->of_0_5 = calls->of_0_8 = calls->latest.core;
 }
 
 const struct mu_core *core_calls_for(const struct core_calls *calls, uint32_t abi_minor)
 {
     return abi_minor < 2   ? &calls->of_0_1
            : abi_minor < 6 ? &calls->of_0_5
+           : abi_minor < 9 ? &calls->of_0_8
                            : &calls->latest.core;
 }

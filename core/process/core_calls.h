@@ -26,8 +26,8 @@ struct role_drivers {
 };
 
 struct core_calls {
-    /* of_0_1 is for plugins of ABI 0.1, and of_0_5 for those of 0.2 to 0.5. */
-    struct mu_core of_0_1, of_0_5;
+    /* For plugins of ABI 0.1, of 0.2 to 0.5, and of 0.6 to 0.8. */
+    struct mu_core of_0_1, of_0_5, of_0_8;
     struct mu_locked_core latest; /* other plugins know only its first member */
     const struct runtime *runtime;
     uint32_t roles; /* enum mu_roles */

@@ -161,6 +161,8 @@ static const char *const metric_helps[][2] = {
     {"registrar/state_store_ms", "Duration of the latest change of the registry."},
     {"marathon.apps.active.*", "Apps and pods."},
     {"marathon.commands.waiting.*", "Changes of users that wait for their turn."},
+    {"marathon.releases.*",
+     "Releases that have failed, were rolled back, or are paused."},
     {"marathon.deployments.*", "Deployments that run, or have ended so."},
     {"marathon.instances.adopted.*",
      "Tasks that apps have taken back after the masters were lost."},

@@ -780,7 +780,8 @@ void plug_view_event(const struct plug_viewer *v,
         cb(arg, ev);
     } else if (ev->deployment != NULL) {
         struct plug_deployment_part part;
-        if (deployment_part(ev->deployment, is_app_wanted, &f, &part)) {
+        if (deployment_part(ev->deployment, is_app_wanted, &f, &part) &&
+            (ev->type != MU_EV_RELEASE_FAILED || sees_app(&f, ev->app_id))) {
             struct mu_event visible = *ev;
             visible.deployment = &part.row;
             cb(arg, &visible);

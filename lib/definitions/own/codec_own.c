@@ -7,6 +7,7 @@
 #include "definitions/own/codec_every_host.h"
 #include "definitions/own/codec_expose.h"
 #include "definitions/own/codec_files.h"
+#include "definitions/own/codec_release.h"
 
 static const struct own_member {
     const char *key;
@@ -20,6 +21,9 @@ static const struct own_member {
     {"everyHost", mrt_every_host_decode, mrt_every_host_keep, mrt_every_host_settle,
      mrt_every_host_write},
     {"files", mrt_files_decode, mrt_files_keep, mrt_files_settle, mrt_files_write},
+    /* It comes last, because its check reads other members. */
+    {"release", mrt_release_decode, mrt_release_keep, mrt_release_settle,
+     mrt_release_write},
 };
 
 void mrt_own_decode(const struct mrt_at *at,

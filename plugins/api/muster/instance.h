@@ -15,13 +15,14 @@ struct mst {
     const struct mu_core *core;
     uint32_t roles;
     bool is_stopping;
-    struct plug_jobs jobs;            /* work that delays the plugin's stop */
-    struct plug_to_leader to_leader;  /* master/leader.c */
-    struct plug_relays relays;        /* master/agents.c: requests for agents */
-    struct mst_changes *changes;      /* master/changes.c; NULL while unused */
-    struct mst_history *history;      /* master/history.c; NULL: no app scheduler */
-    struct plug_pieces *long_answers; /* answers being sent in pieces */
-    struct mst_upload *upload;        /* backup/backup.c; NULL: none */
+    struct plug_jobs jobs;               /* work that delays the plugin's stop */
+    struct plug_to_leader to_leader;     /* master/leader.c */
+    struct plug_relays relays;           /* master/agents.c: requests for agents */
+    struct mst_changes *changes;         /* master/changes.c; NULL while unused */
+    struct mst_history *history;         /* master/history.c; NULL: no app scheduler */
+    struct mst_last_output *last_output; /* releases/last_output.c; may be NULL */
+    struct plug_pieces *long_answers;    /* answers being sent in pieces */
+    struct mst_upload *upload;           /* backup/backup.c; NULL: none */
     /* agent/transfer.c */
     struct mst_transfer *transfers;
     size_t transfer_count;

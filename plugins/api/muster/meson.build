@@ -29,6 +29,8 @@ muster_api_sources = muster_api_pure + files(
     'master/tasks.c',
     'master/versions.c',
     'plugin.c',
+    'releases/last_output.c',
+    'releases/outcome.c',
     'requests/answers.c',
     'requests/arguments.c',
     'requests/task_names.c',
@@ -38,4 +40,4 @@ muster_api_sources = muster_api_pure + files(
     'volumes/list.c',
     'volumes/restore.c',
 )
-plugin_list += {'api_muster': {'sources': muster_api_sources, 'deps': [dep_common, dep_marathon_definitions, declare_dependency(include_directories: '.')]}}
+plugin_list += {'api_muster': {'sources': muster_api_sources, 'deps': [dep_common, dep_http_wire, dep_marathon_definitions, declare_dependency(include_directories: '.')]}}

@@ -13,6 +13,7 @@
 #include "master/changes.h"
 #include "master/history.h"
 #include "master/leader.h"
+#include "releases/last_output.h"
 #include "routes.h"
 
 static int muster_create(const struct mu_host *host,
@@ -44,6 +45,7 @@ static int muster_start(void *instance, struct mu_error *err)
     int rc = mst_routes_add(m, err);
     if (rc == 0) {
         mst_history_start(m);
+        mst_last_output_start(m);
     }
     return rc;
 }
@@ -57,6 +59,7 @@ static void muster_stop(void *instance, mu_cb stopped_cb, void *arg)
     plug_relays_stop(&m->relays);
     mst_changes_stop(m);
     mst_history_stop(m);
+    mst_last_output_stop(m);
     plug_pieces_stop(&m->long_answers);
     mst_restore_stop(m);
     mst_transfers_stop(m);

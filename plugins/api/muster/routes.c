@@ -23,6 +23,7 @@
 #include "master/task.h"
 #include "master/tasks.h"
 #include "master/versions.h"
+#include "releases/outcome.h"
 #include "volumes/delete.h"
 #include "volumes/list.h"
 #include "volumes/restore.h"
@@ -41,6 +42,8 @@ static const struct endpoint of_master[] = {
     {"GET", "/muster/apps", mst_on_apps, MU_ACTION_VIEW_APPS},
     {"GET", "/muster/apps/{id...}", mst_on_app, MU_ACTION_VIEW_APPS},
     {"GET", "/muster/versions/{id...}", mst_on_versions, MU_ACTION_VIEW_APPS},
+    {"GET", "/muster/deployments/{id}", mst_on_outcome, MU_ACTION_VIEW_APPS},
+    {"POST", "/muster/deployments/{id}/promote", mst_on_promote, MU_ACTION_CHANGE_APPS},
     {"GET", "/muster/history", mst_on_history, MU_ACTION_VIEW_APPS},
     {"GET", "/muster/nodes", mst_on_nodes, MU_ACTION_READ},
     {"GET", "/muster/nodes/{id}", mst_on_node, MU_ACTION_READ},

@@ -123,7 +123,8 @@ run(const struct answer *answers, const char *name, const char *const *argv, cha
 static void events_cannot_control_the_terminal(void **state)
 {
     (void)state;
-    static const struct answer answers[] = {{"/v2/events?plan-format=light", 200,
+    static const struct answer answers[] = {{"/v2/events?plan-format=light&embed=muster",
+                                             200,
                                              "data: {\"a\":\t\"\x7f\xc2\x9b"
                                              "2J\", \"b\": 0.1}\n\n",
                                              false},

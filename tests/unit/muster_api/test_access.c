@@ -477,6 +477,7 @@ static const struct {
     {"/muster/apps", {"/muster/apps", "/muster/apps?since=", "/muster/apps?search=web"}},
     {"/muster/apps/{id...}", {"/muster/apps/team-a/web", "/muster/apps/"}},
     {"/muster/versions/{id...}", {NULL}}, /* tests/integration/visibility.py */
+    {"/muster/deployments/{id}", {NULL}}, /* the same */
     {"/muster/history", {NULL}},          /* the same */
     {"/muster/nodes", {"/muster/nodes"}},
     {"/muster/nodes/{id}", {"/muster/nodes/S0"}},

@@ -145,6 +145,7 @@ static void log_event(struct world *w, const struct mu_event *ev)
         [MU_EV_POD_CREATED] = "pod_created",
         [MU_EV_POD_UPDATED] = "pod_updated",
         [MU_EV_POD_DELETED] = "pod_deleted",
+        [MU_EV_RELEASE_FAILED] = "release_failed",
     };
     assert_true(ev->type < MU_EV_COUNT && ev->struct_size == sizeof(*ev));
     if (ev->type == MU_EV_INSTANCE_CHANGED) {

@@ -54,6 +54,8 @@ const char *mrt_event_name(uint32_t type)
         return "pod_updated_event";
     case MU_EV_POD_DELETED:
         return "pod_deleted_event";
+    case MU_EV_RELEASE_FAILED:
+        return "release_failed_event";
     case MU_EV_LEADERSHIP_LOST:
     case MU_EV_COUNT:
         break;
@@ -64,8 +66,8 @@ const char *mrt_event_name(uint32_t type)
 bool mrt_event_is_rare(uint32_t type)
 {
     /* The client library marathon-python supports a fixed list of events, and fails on
-     * this event. */
-    return type == MU_EV_SCHEDULER_REGISTERED;
+     * these events. */
+    return type == MU_EV_SCHEDULER_REGISTERED || type == MU_EV_RELEASE_FAILED;
 }
 
 static const char *or_empty(const char *s)
@@ -264,6 +266,12 @@ static void fields(struct mu_jw *w, const struct mu_event *ev, bool light)
     case MU_EV_POD_UPDATED:
     case MU_EV_POD_DELETED:
         pod_request(w, ev);
+        break;
+    case MU_EV_RELEASE_FAILED:
+        mu_jw_kv_string(w, "appId", ev->app_id);
+        mrt_time_write(w, "version", ev->version_ms);
+        mu_jw_kv_string(w, "deploymentId", ev->deployment->id);
+        mu_jw_kv_string(w, "reason", ev->text);
         break;
     case MU_EV_LEADERSHIP_LOST:
     case MU_EV_COUNT:

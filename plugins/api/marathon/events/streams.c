@@ -43,6 +43,7 @@ struct mrt_stream {
     struct plug_viewer viewer;
     char peer[ADDRESS_MAX];
     bool light;
+    bool knows_muster; /* it gets release_failed_event without naming it */
     /* The event names that the client asked for. If empty, it gets all events except the
      * rare ones (event_json.h). */
     struct mu_strings types;
@@ -98,7 +99,8 @@ static bool wants(const struct mrt_stream *s, const struct event *e)
             return true;
         }
     }
-    return s->types.count == 0 && !e->rare;
+    bool is_own = e->core != NULL && e->core->type == MU_EV_RELEASE_FAILED;
+    return s->types.count == 0 && (!e->rare || (is_own && s->knows_muster));
 }
 
 static void on_drained(void *arg)
@@ -331,6 +333,7 @@ void mrt_events_stream(struct mrt_request *rq)
     s->x = rq->x;
     s->viewer = rq->viewer;
     s->light = mrt_query_has(rq->http, "plan-format", "light");
+    s->knows_muster = mrt_wants_own_members(rq->http);
     (void)snprintf(s->peer, sizeof(s->peer), "%s", rq->http->peer);
     read_types(rq->http, &s->types);
     begin(rq);

@@ -166,6 +166,9 @@ void mrt_deployment_write(struct mu_jw *w,
     if (parts->waiting) {
         mu_jw_kv_string(w, "waitingFor", d->waiting_for);
     }
+    if (parts->waiting && d->phase == MU_PHASE_PAUSED) {
+        mu_jw_kv_bool(w, "paused", true);
+    }
     mu_jw_object_end(w);
 }
 

@@ -20,6 +20,7 @@
 #include "master/scheduler_id.h"
 #include "master/task_row.h"
 #include "master/tasks.h"
+#include "releases/outcome.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
 #include "volumes/list.h"
@@ -142,6 +143,7 @@ static void on_deployment(void *arg, const void *row)
     }
     mu_jw_array_end(w);
     plug_kv_optional(w, "why", d->waiting_for);
+    mst_write_phase(w, d);
     mu_jw_object_end(w);
 }
 
@@ -355,6 +357,10 @@ static void on_app(void *arg, const void *row)
     mst_write_volumes(w, &wr->cluster.viewer, r->app);
     mu_jw_key(w, "failures");
     write_failures(w, &wr->cluster, r);
+    if (r->release_failure != NULL) {
+        mst_write_release_failure(w, "release_failure", &wr->cluster.viewer, r->app,
+                                  r->release_failure->version_ms);
+    }
     if (r->deployment_count > 0) {
         /* At most one deployment at a time changes an app. */
         wr->deployment = r->deployments[0];

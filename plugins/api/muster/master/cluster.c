@@ -117,6 +117,8 @@ static void on_deployment(void *arg, const void *row)
     *out = (struct mst_deployment){
         .id = keep(c, d->id),
         .step = d->current_step,
+        .is_paused = d->phase == MU_PHASE_PAUSED,
+        .is_rollback = d->undoes != NULL,
         .step_count = d->step_count,
         .waiting_for = keep(c, d->waiting_for),
     };

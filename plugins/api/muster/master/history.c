@@ -26,7 +26,8 @@ struct past_event {
 struct past_deployment {
     char *id;
     int64_t version_ms, ended_ms;
-    char *why; /* NULL: it has succeeded */
+    char *why;       /* NULL: it has succeeded */
+    bool has_failed; /* a release of it */
     struct past_action {
         uint32_t kind;
         char *app;
@@ -41,6 +42,8 @@ struct mst_history {
     struct past_event events[EVENTS_KEPT];
     struct past_deployment deployments[DEPLOYMENTS_KEPT];
     uint64_t event_count, deployment_count;
+    /* A release has just failed, so the end of its deployment follows at once. */
+    bool has_failed;
 };
 
 /* ---- remembering ---- */
@@ -137,8 +140,9 @@ add_deployment_event(struct mst_history *h, const struct mu_event *ev, const cha
 {
     const struct mu_deployment_row *d = ev->deployment;
     const char *app = d->affected_count == 1 ? d->affected[0] : NULL;
-    char *text = app != NULL ? plug_format("The deployment of %s %s.", app, what)
-                             : plug_format("The deployment of %zu apps %s.",
+    const char *kind = d->undoes != NULL ? "rollback" : "deployment";
+    char *text = app != NULL ? plug_format("The %s of %s %s.", kind, app, what)
+                             : plug_format("The %s of %zu apps %s.", kind,
                                            d->affected_count, what);
     add_event(h, ev->wall_ms, "deployment", app, text)->is_bad =
         ev->type == MU_EV_DEPLOYMENT_FAILED;
@@ -191,8 +195,12 @@ static void add_deployment(struct mst_history *h, const struct mu_event *ev)
     d->version_ms = ev->deployment->version_ms;
     d->ended_ms = ev->wall_ms;
     d->why = has_failed ? plug_format("It was %s.", ev->text) : NULL;
+    d->has_failed = h->has_failed || ev->deployment->phase == MU_PHASE_PAUSED;
     keep_actions(d, ev->deployment);
-    add_deployment_event(h, ev, has_failed ? "was cancelled" : "has succeeded");
+    add_deployment_event(h, ev,
+                         h->has_failed ? "was given up"
+                         : has_failed  ? "was cancelled"
+                                       : "has succeeded");
 }
 
 static void remember_event(void *arg, const struct mu_event *ev)
@@ -226,6 +234,11 @@ static void remember_event(void *arg, const struct mu_event *ev)
     case MU_EV_DEPLOYMENT_FAILED:
         add_deployment(h, ev);
         break;
+    case MU_EV_RELEASE_FAILED:
+        add_event(h, ev->wall_ms, "deployment", ev->app_id,
+                  plug_format("The release of %s has failed. %s", ev->app_id, ev->text))
+            ->is_bad = true;
+        break;
     case MU_EV_APP_TERMINATED:
         (void)add_event(h, ev->wall_ms, "app", ev->app_id,
                         plug_format("%s is deleted.", ev->app_id));
@@ -233,6 +246,8 @@ static void remember_event(void *arg, const struct mu_event *ev)
     default:
         break;
     }
+    h->has_failed =
+        ev->type == MU_EV_RELEASE_FAILED && ev->deployment->phase != MU_PHASE_PAUSED;
 }
 
 void mst_history_start(struct mst *m)
@@ -276,6 +291,24 @@ static bool is_asked_for(const struct history_filter *f, const char *app)
            (f->viewer.sees_apps || plug_may(&f->viewer, MU_ACTION_VIEW_APPS, app));
 }
 
+bool mst_history_find(const struct mst *m,
+                      const struct plug_viewer *v,
+                      const char *id,
+                      bool *out_was_cancelled)
+{
+    const struct history_filter f = {.viewer = *v};
+    for (size_t i = 0; m->history != NULL && i < DEPLOYMENTS_KEPT; i++) {
+        const struct past_deployment *d = &m->history->deployments[i];
+        for (size_t k = 0; k < d->count && strcmp(d->id, id) == 0; k++) {
+            if (is_asked_for(&f, d->actions[k].app)) {
+                *out_was_cancelled = d->why != NULL;
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* Returns false if the deployment has no app that the filter lets through. */
 static bool write_past_deployment(struct mu_jw *w,
                                   const struct history_filter *f,
@@ -294,7 +327,10 @@ static bool write_past_deployment(struct mu_jw *w,
     mu_jw_kv_string(w, "id", d->id);
     mst_write_time(w, "version", d->version_ms);
     mst_write_time(w, "ended", d->ended_ms);
-    mu_jw_kv_string(w, "result", d->why == NULL ? "succeeded" : "cancelled");
+    mu_jw_kv_string(w, "result",
+                    d->why == NULL  ? "succeeded"
+                    : d->has_failed ? "failed"
+                                    : "cancelled");
     plug_kv_optional(w, "why", d->why);
     plug_kv_array(w, "actions");
     for (size_t i = 0; i < count && i < ACTIONS_SHOWN; i++) {

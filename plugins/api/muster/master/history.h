@@ -6,6 +6,12 @@
 #include "instance.h"
 
 void mst_history_start(struct mst *m);
+/* Does this leader remember the end of the deployment, and may the person see one of its
+ * apps? */
+bool mst_history_find(const struct mst *m,
+                      const struct plug_viewer *v,
+                      const char *id,
+                      bool *out_was_cancelled);
 void mst_history_stop(struct mst *m);
 void mst_on_history(void *arg,
                     struct mu_http_exchange *x,

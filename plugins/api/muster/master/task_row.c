@@ -73,6 +73,7 @@ void mst_view_app_task(const struct mu_app_task_row *t, struct mst_task_view *ou
         .state = t->state,
         .has_healthy = t->has_healthy,
         .healthy = t->healthy,
+        .is_canary = t->is_canary,
         .staged_ms = t->staged_ms,
         .started_ms = t->started_ms,
         .version_ms = t->version_ms,
@@ -278,6 +279,9 @@ void mst_write_task_members(struct mu_jw *w, const struct mst_task_view *v)
     /* A task of another framework may have an id that looks like that of a container. */
     if (v->app_id != NULL && v->app_id[0] != '\0') {
         plug_kv_nonempty(w, "container", v->container);
+    }
+    if (v->is_canary) {
+        mu_jw_kv_bool(w, "canary", true);
     }
     plug_kv_nonempty(w, "node", v->node);
     plug_kv_nonempty(w, "host", v->host);

@@ -11,7 +11,7 @@ struct mst_task_view {
     const char *id, *app_id, *node, *host, *ip, *framework;
     const char *container; /* its name, if the task is a container of a pod */
     uint32_t state;
-    bool has_healthy, healthy;
+    bool has_healthy, healthy, is_canary;
     int64_t staged_ms, started_ms, ended_ms, version_ms;
     int64_t cpus_milli, mem_milli;
     const uint16_t *ports;

@@ -10,6 +10,7 @@
 #include "common/json_members.h"
 #include "definitions/changes/codec_differences.h"
 #include "master/leader.h"
+#include "releases/outcome.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
 #include "verdict/rollback.h"
@@ -23,6 +24,7 @@ struct versions {
     } * v;
     struct mst_version *facts;
     size_t count, missing;
+    const struct plug_viewer *viewer;
 };
 
 static void skip_version(void *arg, const void *row)
@@ -54,6 +56,7 @@ read_versions(const struct plug_viewer *v, const char *id, struct versions *out)
     if (rc <= 0) {
         return rc;
     }
+    out->viewer = v;
     out->count = out->missing = (size_t)rc;
     out->v = plug_alloc_array(out->count, sizeof(*out->v));
     out->facts = plug_alloc_array(out->count, sizeof(*out->facts));
@@ -120,6 +123,10 @@ write_version(struct mu_jw *w, const struct versions *all, size_t i, bool has_de
     mu_jw_kv_int(w, "number", all->v[i].number);
     mst_write_time(w, "version", all->v[i].app->version_ms);
     plug_kv_optional(w, "release", release_name(all->facts[i].release));
+    if (all->facts[i].release == MU_RELEASE_FAILED) {
+        mst_write_release_failure(w, "failure", all->viewer, all->v[i].app,
+                                  all->v[i].app->version_ms);
+    }
     if (restored < all->count) {
         mu_jw_kv_int(w, "restores", all->v[restored].number);
     }

@@ -55,6 +55,7 @@ void mst_put_deployment(const struct mst_deployment *d,
                         const char *app_id,
                         struct mu_buf *out)
 {
+    (void)mu_buf_puts(out, d->is_rollback ? "rolling back a failed release, " : "");
     put_step(d, out);
     if (is_about(d, app_id)) {
         (void)mu_buf_puts(out, d->waiting_for + strlen(app_id) + 2);
@@ -278,6 +279,12 @@ enum mst_status mst_app_verdict(const struct mst_app_facts *f, struct mu_buf *wh
     if (row->app->instances == 0) {
         return zero_wanted(f, why);
     }
+    if (f->deployment != NULL && f->deployment->is_paused &&
+        row->release_failure != NULL) {
+        mst_put_deployment(f->deployment, row->app->id, why);
+        (void)mu_buf_printf(why, ". %s", row->release_failure->reason);
+        return MST_FAILING;
+    }
     if (is_failing(f)) {
         why_failing(f, why);
         return MST_FAILING;
@@ -301,6 +308,13 @@ enum mst_status mst_app_verdict(const struct mst_app_facts *f, struct mu_buf *wh
     if (row->running < row->app->instances) {
         why_starting(f, why);
         return MST_DEPLOYING;
+    }
+    /* It stays in sight until the next change, because the app does not run what its
+     * owner has last asked for. */
+    if (row->release_failure != NULL && row->release_failure->rollback_id != NULL) {
+        (void)mu_buf_printf(why, "the last release was rolled back. %s",
+                            row->release_failure->reason);
+        return MST_RUNNING;
     }
     mention_failure(f, "", why);
     return MST_RUNNING;

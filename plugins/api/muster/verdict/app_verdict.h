@@ -54,6 +54,7 @@ struct mst_deployment {
     const char *id;
     size_t step, step_count; /* the first step is 1; 0: not begun */
     const char *waiting_for; /* the scheduler's words */
+    bool is_paused, is_rollback;
 };
 
 struct mst_app_facts {

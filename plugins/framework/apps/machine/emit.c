@@ -171,6 +171,7 @@ void emit_deployment_event(struct scheduler *s,
     row_of_deployment(d, row);
     /* Copy the strings, because d may be freed before the driver publishes the event. */
     row->id = mu_arena_strdup(&s->arena, row->id);
+    row->undoes = mu_arena_strdup(&s->arena, row->undoes);
     row->affected = keep_texts(s, row->affected, row->affected_count);
     row->pods = keep_texts(s, row->pods, row->pod_count);
     row->steps = emit_keep_steps(s, &d->plan);

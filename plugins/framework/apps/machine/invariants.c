@@ -136,7 +136,7 @@ static int check_deployments(const struct scheduler *s, struct mu_error *err)
             continue;
         }
         bool waits_for_registry = d->is_being_cancelled || d->trim == TRIM_STORING;
-        if (!waits(s, d) && !waits_for_registry) {
+        if (!waits(s, d) && !waits_for_registry && d->release.halt == HALT_NONE) {
             return mu_fail(err, MU_E_INVALID, "deployment %s waits for nothing", d->id.s);
         }
         for (size_t i = 0; i < d->change_count; i++) {

@@ -39,6 +39,7 @@
 struct sched_stats {
     uint64_t matches; /* offers compared with the needs of waiting apps */
     uint64_t launches, kills, failures, updates, deployments_done, deployments_failed;
+    uint64_t releases_failed, rollbacks;
 };
 
 struct sched_mark {

@@ -89,7 +89,9 @@ void row_of_task(const struct sched_task *t, struct mu_app_task_row *out)
     /* No agent checks a task that does not run, so the last check results of such a task
      * are outdated. */
     bool runs = t->state == MU_TASK_RUNNING;
+    const struct scheduler_change *release = release_of(t->app);
     *out = (struct mu_app_task_row){
+        .is_canary = release != NULL && release_canaries(release) > 0 && !t->is_old,
         .id = t->id,
         .app_id = t->app->id,
         .agent_id = t->agent->id.s,
@@ -123,5 +125,7 @@ void row_of_deployment(const struct deployment *d, struct mu_deployment_row *out
         .current_step = d->current,
         .pods = d->plan.pods,
         .pod_count = d->plan.pod_count,
+        .phase = release_phase(d),
+        .undoes = MU_ID_EMPTY(d->release.undoes) ? NULL : d->release.undoes.s,
     };
 }

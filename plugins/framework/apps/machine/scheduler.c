@@ -36,6 +36,7 @@
 #include "machine/orphans/adopt.h"
 #include "machine/orphans/reports.h"
 #include "machine/orphans/wait.h"
+#include "machine/releases/judge.h"
 #include "machine/roles.h"
 #include "machine/secrets/values.h"
 #include "machine/states.h"
@@ -310,6 +311,9 @@ static void run_timer(struct scheduler *s, struct sched_timer *t)
     case TIMER_PLACES:
         ahead_on_timer(s, t);
         return;
+    case TIMER_RELEASE:
+        app_mark_dirty(s, mu_container_of(t, struct sched_app, release_timer));
+        return;
     case TIMER_RECONCILE:
         reconcile_all(s);
         return;
@@ -498,6 +502,7 @@ static void converge(struct scheduler *s)
             struct sched_app *a = mu_list_entry(n, struct sched_app, dirty);
             orphans_adopt(s, a);
             converge_app(s, a);
+            release_judge(s, a);
             app_free_if_idle(s, a);
             continue;
         }

@@ -130,6 +130,11 @@ struct scheduler_change {
      * deployment contains only these numbers. The definitions are in the
      * SCHED_REC_VERSION records. */
     int64_t from_ms, to_ms;
+    /* See releases/release.h. `back` is the version that a release goes back to, as an
+     * owned reference, or NULL. The record has only its back_ms. */
+    bool is_release, is_promoted, is_paused;
+    const struct mu_app *back;
+    int64_t back_ms;
 };
 struct scheduler_deployment_record {
     struct mu_uuid id;
@@ -137,6 +142,7 @@ struct scheduler_deployment_record {
     struct scheduler_change *changes;
     size_t change_count;
     struct mu_strings victims; /* ids of tasks that users killed with scale=true */
+    struct mu_uuid undoes;     /* the deployment that has failed; empty: none */
 };
 struct scheduler_failure_record {
     char *app_id, *task_id, *host, *message;
@@ -185,13 +191,22 @@ struct scheduler_secret_record {
     char *name, *sealed;
     int64_t version_ms;
 };
+/* As struct mu_release_failure. releases/failure.h copies and frees it. */
+struct scheduler_release_failure {
+    char *reason, *task_id, *host, *output;
+    struct mu_agent_id agent_id;
+    int64_t wall_ms;
+    struct mu_uuid rollback_id;
+};
 /* What the record of a version says beside the definition: see apps/releases.h. Zeroed if
  * an older master has written the record. */
 struct scheduler_version_note {
     uint32_t number;
-    uint32_t stopped;  /* enum mu_release, if a command has stopped its deployment */
-    int64_t before_ms; /* the version that this one has replaced */
-    uint32_t before;   /* enum mu_release: the result of that version */
+    uint32_t stopped;       /* enum mu_release, if a command has stopped its deployment */
+    int64_t before_ms;      /* the version that this one has replaced */
+    uint32_t before;        /* enum mu_release: the result of that version */
+    struct mu_uuid made_by; /* its deployment */
+    struct scheduler_release_failure *failure; /* owned; NULL: none */
 };
 struct scheduler_record {
     uint32_t kind;

@@ -271,10 +271,37 @@ static void fill_failure(const struct scheduler_failure_record *f,
     };
 }
 
+/* Returns out, or NULL if the release has not failed. */
+static const struct mu_release_failure *
+fill_release_failure(const struct release *r, struct mu_release_failure *out)
+{
+    const struct scheduler_release_failure *f = r->failure;
+    if (f == NULL) {
+        return NULL;
+    }
+    *out = (struct mu_release_failure){
+        .reason = f->reason,
+        .task_id = f->task_id,
+        .agent_id = f->task_id != NULL ? f->agent_id.s : NULL,
+        .host = f->host,
+        .output = f->output,
+        .wall_ms = f->wall_ms,
+        .version_ms = r->version_ms,
+        .rollback_id = MU_ID_EMPTY(f->rollback_id) ? NULL : f->rollback_id.s,
+    };
+    return out;
+}
+
+static const char *maker_of(const struct release *r)
+{
+    return MU_ID_EMPTY(r->made_by) ? NULL : r->made_by.s;
+}
+
 static void show_app(const struct sched_app *a, mu_row_cb cb, void *arg)
 {
     const uint32_t *shown = a->tally.shown;
     struct mu_task_failure failure;
+    struct mu_release_failure of_release;
     /* At most one deployment at a time changes an app. */
     const char *deployment = a->deployment != NULL ? a->deployment->id.s : NULL;
     struct mu_app_row row = {
@@ -287,6 +314,9 @@ static void show_app(const struct sched_app *a, mu_row_cb cb, void *arg)
         .deployment_count = deployment != NULL ? 1 : 0,
         .number = a->releases.v[a->releases.count - 1].number,
         .release = releases_result(a, a->releases.count - 1),
+        .release_failure = fill_release_failure(
+            &a->releases.v[releases_latest(&a->releases)], &of_release),
+        .made_by = maker_of(&a->releases.v[a->releases.count - 1]),
     };
     if (a->failure != NULL) {
         fill_failure(a->failure, &failure);
@@ -342,9 +372,13 @@ static int query_versions(
     }
     /* The list begins with the oldest version, but the answer begins with the newest. */
     for (size_t i = a->versions.count; i > 0; i--) {
+        const struct release *r = &a->releases.v[i - 1];
+        struct mu_release_failure failure;
         struct mu_app_row row = {.app = a->versions.v[i - 1],
-                                 .number = a->releases.v[i - 1].number,
-                                 .release = releases_result(a, i - 1)};
+                                 .number = r->number,
+                                 .release = releases_result(a, i - 1),
+                                 .release_failure = fill_release_failure(r, &failure),
+                                 .made_by = maker_of(r)};
         cb(arg, &row);
     }
     return (int)a->versions.count;
@@ -686,6 +720,10 @@ void scheduler_metrics(const struct scheduler *s, mu_metric_cb cb, void *arg)
         wanted += a->launch.want;
         waiting += a->launch.want > 0;
     }
+    uint32_t paused = 0;
+    mu_list_each (const struct deployment, d, &s->deployments, link) {
+        paused += d->release.halt == HALT_PAUSED;
+    }
     uint64_t silent_seconds = store_slow_ms(s, s->now.mono_ms) / 1000;
     /* The names have the form of Marathon's metrics, and some names are identical to
      * Marathon's. */
@@ -697,6 +735,9 @@ void scheduler_metrics(const struct scheduler *s, mu_metric_cb cb, void *arg)
         {"marathon.deployments.active.gauge", s->running_deployments},
         {"marathon.deployments.finished.counter", (double)s->stats.deployments_done},
         {"marathon.deployments.failed.counter", (double)s->stats.deployments_failed},
+        {"marathon.releases.failed.counter", (double)s->stats.releases_failed},
+        {"marathon.releases.rolled-back.counter", (double)s->stats.rollbacks},
+        {"marathon.releases.paused.gauge", paused},
         {"marathon.instances.staged.gauge", shown[SHOWN_STAGED]},
         {"marathon.instances.running.gauge", running_of(shown)},
         {"marathon.instances.healthy.gauge", shown[SHOWN_HEALTHY]},

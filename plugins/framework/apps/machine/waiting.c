@@ -130,6 +130,13 @@ void waiting_put_on_its_way(const struct sched_app *a,
 
 /* ---- deployments ---- */
 
+/* During a step, a text becomes the stored reason of a failed release. That must not name
+ * tasks and quotas that are hidden from some of its readers. */
+static bool may_name_others(const struct scheduler *s)
+{
+    return s->out == NULL;
+}
+
 /* Return the word that describes an instance of def that is up. The word depends on the
  * app's checks. */
 static const char *up_means(const struct mu_app *def)
@@ -151,18 +158,35 @@ put_progress(const struct sched_app *a, const struct goal *g, struct mu_buf *out
 {
     const uint32_t *new = a->tally.n[0], *old = a->tally.n[1];
     /* A restart replaces the old instances, so old instances do not count as progress. */
-    bool all = g->mode != GOAL_RESTART;
+    bool all = g->mode != GOAL_RESTART && g->canaries == 0;
     uint32_t up = new[CLASS_UP] + (all ? old[CLASS_UP] : 0);
     uint32_t settling = new[CLASS_SETTLING] + new[CLASS_FRESH] +
                         (all ? old[CLASS_SETTLING] + old[CLASS_FRESH] : 0);
     uint32_t sick = new[CLASS_SICK] + (all ? old[CLASS_SICK] : 0);
-    (void)mu_buf_printf(out, "%s: %" PRIu32 " of %" PRIu32 " %s", a->id, up,
-                        g->mode == GOAL_STOP ? 0 : g->count, up_means(g->def));
+    (void)mu_buf_printf(out, "%s: %" PRIu32 " of %" PRIu32 " %s%s", a->id, up,
+                        g->canaries > 0        ? g->canaries
+                        : g->mode == GOAL_STOP ? 0
+                                               : g->count,
+                        g->canaries > 0 ? "canaries " : "",
+                        up_means(g->canaries > 0 ? a->def : g->def));
     if (settling > 0) {
         (void)mu_buf_printf(out, ", %" PRIu32 " not yet", settling);
     }
     if (sick > 0) {
         (void)mu_buf_printf(out, ", %" PRIu32 " unhealthy", sick);
+    }
+}
+
+static void put_watch(const struct sched_app *a, uint64_t now_ms, struct mu_buf *out)
+{
+    const struct release_watch *w = &a->deployment->states[a->change].watch;
+    if (w->phase == MU_PHASE_AWAITS_PROMOTION) {
+        (void)mu_buf_printf(out, ", until somebody runs 'muster deployment promote %s'",
+                            a->id + 1);
+    } else if (w->phase == MU_PHASE_WATCHING && !w->wants_promotion) {
+        uint64_t end_ms = later_ms(w->up_ms, a->def->release.watch_ms);
+        (void)mu_buf_printf(out, ", watched for another %" PRIu64 " s",
+                            seconds_since(now_ms, end_ms + 999));
     }
 }
 
@@ -201,7 +225,7 @@ static void put_refusal(const struct scheduler *s,
                         struct mu_buf *out)
 {
     (void)mu_buf_puts(out, text);
-    if (missed_port != 0) {
+    if (missed_port != 0 && may_name_others(s)) {
         holdups_put_port(s, a, agent_id, missed_port, out);
     }
 }
@@ -265,7 +289,7 @@ void waiting_put_launch(const struct scheduler *s,
             "the instance waits for an offer of %s, which has its volumes "
             "('muster node list' shows whether this host takes tasks)",
             awaited_home(s, a)->host);
-    } else if (holdups_put_quota(s, a->launch.def, now_ms, out)) {
+    } else if (may_name_others(s) && holdups_put_quota(s, a->launch.def, now_ms, out)) {
         return;
     } else if (slots_find_vacant(a) != NULL) {
         put_vacancy(s, a, out);
@@ -297,10 +321,10 @@ static const char *held_for(const struct sched_app *a)
     return NULL;
 }
 
-static void app_waiting_for(const struct scheduler *s,
-                            const struct sched_app *a,
-                            uint64_t now_ms,
-                            struct mu_buf *out)
+void waiting_put_app(const struct scheduler *s,
+                     const struct sched_app *a,
+                     uint64_t now_ms,
+                     struct mu_buf *out)
 {
     struct goal g;
     goal_of(a, &g);
@@ -309,6 +333,7 @@ static void app_waiting_for(const struct scheduler *s,
     /* The tasks that are being killed are listed as `ending`. */
     uint32_t old = tally_present(&a->tally, 1) - a->tally.n[1][CLASS_KILLING];
     put_progress(a, &g, out);
+    put_watch(a, now_ms, out);
     if (g.mode == GOAL_RESTART && old > 0) {
         (void)mu_buf_printf(out, ", %" PRIu32 " old left", old);
         resize_put_waiting(s, a->id, out);
@@ -337,7 +362,7 @@ static void app_waiting_for(const struct scheduler *s,
     waiting_put_on_its_way(a, now_ms, out);
     replacements_waiting_for(a, out);
     /* A restart replaces the old instances, so their checks do not matter. */
-    explain_put_checks(a, g.mode != GOAL_RESTART, now_ms, out);
+    explain_put_checks(a, g.mode != GOAL_RESTART && g.canaries == 0, now_ms, out);
     if (a->launch.want > 0) {
         (void)mu_buf_printf(out, ", %" PRIu32 " to launch: ", a->launch.want);
         waiting_put_launch(s, a, now_ms, out);
@@ -352,11 +377,21 @@ void waiting_put_deployment(const struct scheduler *s,
                             uint64_t now_ms,
                             struct mu_buf *out)
 {
-    if (d->state == DEPLOYMENT_ENDING || d->trim == TRIM_STORING || d->current == 0) {
+    if (d->state == DEPLOYMENT_ENDING || d->trim == TRIM_STORING || d->current == 0 ||
+        d->release.halt == HALT_FAILING) {
         (void)mu_buf_puts(out, "the registry");
         if (store_slow_ms(s, now_ms) > 0) {
             store_explain(s, out);
         }
+        return;
+    }
+    if (d->release.halt == HALT_PAUSED) {
+        const char *id = d->changes[d->release.culprit].app_id;
+        (void)mu_buf_printf(
+            out,
+            "%s: the release has failed and is paused, until somebody runs "
+            "'muster deployment promote %s' or 'muster deployment cancel %s'",
+            id, id + 1, id + 1);
         return;
     }
     const struct mu_deployment_step *step = &d->plan.steps[d->current - 1];
@@ -365,7 +400,7 @@ void waiting_put_deployment(const struct scheduler *s,
         if (a != NULL && a->deployment == d && !goal_is_reached(a)) {
             /* Describe only the first app that waits, because a step may have thousands
              * of apps. */
-            app_waiting_for(s, a, now_ms, out);
+            waiting_put_app(s, a, now_ms, out);
             return;
         }
     }

@@ -23,6 +23,11 @@ void waiting_put_launch(const struct scheduler *s,
                         uint64_t now_ms,
                         struct mu_buf *out);
 
+/* Append what the app's deployment waits for, as far as this app is concerned. */
+void waiting_put_app(const struct scheduler *s,
+                     const struct sched_app *a,
+                     uint64_t now_ms,
+                     struct mu_buf *out);
 void waiting_put_deployment(const struct scheduler *s,
                             const struct deployment *d,
                             uint64_t now_ms,

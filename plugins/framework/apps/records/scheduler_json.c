@@ -227,11 +227,16 @@ static void deployment_encode(struct mu_jw *w,
         mu_jw_opt_true(w, "restart", c->restart);
         definition_encode(w, "from", c->from, c->from_ms);
         definition_encode(w, "to", c->to, c->to_ms);
+        mu_jw_opt_true(w, "release", c->is_release);
+        definition_encode(w, "back", NULL, c->back_ms);
+        mu_jw_opt_true(w, "promoted", c->is_promoted);
+        mu_jw_opt_true(w, "paused", c->is_paused);
         mu_jw_object_end(w);
     }
     mu_jw_array_end(w);
     mu_jw_key(w, "victims");
     mu_strings_encode(w, &d->victims);
+    mu_jw_opt_string(w, "undoes", d->undoes.s);
     mu_jw_object_end(w);
 }
 
@@ -257,6 +262,10 @@ change_decode(struct mu_jr *r, const struct mu_jv *e, struct scheduler_change *c
     c->restart = mu_jr_bool(r, e, "restart");
     definition_decode(r, e, "from", &c->from, &c->from_ms);
     definition_decode(r, e, "to", &c->to, &c->to_ms);
+    c->is_release = mu_jr_bool(r, e, "release");
+    c->back_ms = mu_jr_int(r, e, "back");
+    c->is_promoted = mu_jr_bool(r, e, "promoted");
+    c->is_paused = mu_jr_bool(r, e, "paused");
     if (c->app_id == NULL) {
         mu_jr_fail(r, "app", "a change needs one");
     }
@@ -281,6 +290,7 @@ static struct scheduler_deployment_record *deployment_decode(struct mu_jr *r,
         change_decode(r, e, c++);
     }
     mu_strings_decode(r, o, "victims", &d->victims);
+    MU_JR_ID(r, o, "undoes", &d->undoes);
     return d;
 }
 
@@ -457,6 +467,37 @@ static struct scheduler_secret_record *secret_decode(struct mu_jr *r,
     return secret;
 }
 
+static void release_failure_encode(struct mu_jw *w,
+                                   const struct scheduler_release_failure *f)
+{
+    mu_jw_object_begin(w);
+    mu_jw_kv_string(w, "reason", f->reason);
+    mu_jw_opt_text(w, "task", f->task_id);
+    mu_jw_opt_string(w, "agent", f->agent_id.s);
+    mu_jw_opt_text(w, "host", f->host);
+    mu_jw_opt_text(w, "output", f->output);
+    mu_jw_kv_int(w, "time", f->wall_ms);
+    mu_jw_opt_string(w, "rollback", f->rollback_id.s);
+    mu_jw_object_end(w);
+}
+
+static struct scheduler_release_failure *release_failure_decode(struct mu_jr *r,
+                                                                const struct mu_jv *o)
+{
+    struct scheduler_release_failure *f = mu_xcalloc(1, sizeof(*f));
+    f->reason = mu_jr_strdup(r, o, "reason");
+    f->task_id = mu_jr_strdup(r, o, "task");
+    MU_JR_ID(r, o, "agent", &f->agent_id);
+    f->host = mu_jr_strdup(r, o, "host");
+    f->output = mu_jr_strdup(r, o, "output");
+    f->wall_ms = mu_jr_int(r, o, "time");
+    MU_JR_ID(r, o, "rollback", &f->rollback_id);
+    if (f->reason == NULL) {
+        mu_jr_fail(r, "reason", "the failure of a release needs one");
+    }
+    return f;
+}
+
 static void version_encode(struct mu_jw *w, const struct scheduler_record *rec)
 {
     mu_jw_object_begin(w);
@@ -466,6 +507,11 @@ static void version_encode(struct mu_jw *w, const struct scheduler_record *rec)
     if (rec->note.before != MU_RELEASE_UNKNOWN) {
         mu_jw_kv_int(w, "before", rec->note.before_ms);
         mu_jw_kv_int(w, "before_result", rec->note.before);
+    }
+    mu_jw_opt_string(w, "made_by", rec->note.made_by.s);
+    if (rec->note.failure != NULL) {
+        mu_jw_key(w, "failure");
+        release_failure_encode(w, rec->note.failure);
     }
     mu_jw_object_end(w);
 }
@@ -484,6 +530,9 @@ note_decode(struct mu_jr *r, const struct mu_jv *o, struct scheduler_version_not
     out->stopped = result_decode(r, o, "stopped");
     out->before_ms = mu_jr_int(r, o, "before");
     out->before = result_decode(r, o, "before_result");
+    MU_JR_ID(r, o, "made_by", &out->made_by);
+    const struct mu_jv *failure = mu_jr_object(r, o, "failure");
+    out->failure = failure != NULL ? release_failure_decode(r, failure) : NULL;
 }
 
 void scheduler_record_encode(struct mu_buf *out, const struct scheduler_record *rec)

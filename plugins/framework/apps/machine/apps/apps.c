@@ -11,6 +11,7 @@
 #include "machine/deployments/deployments.h"
 #include "machine/health/announce.h"
 #include "machine/machine.h"
+#include "machine/releases/failure.h"
 #include "machine/store/records.h"
 #include "machine/tasks/containers.h"
 #include "machine/tasks/task_info.h"
@@ -38,6 +39,7 @@ struct sched_app *app_make(struct scheduler *s, const char *id)
         mu_list_init(&a->dirty);
         a->launch.timer.kind = TIMER_APP;
         a->walk_timer.kind = TIMER_WALK;
+        a->release_timer.kind = TIMER_RELEASE;
         mu_list_init(&a->replacements.news);
         mu_omap_put(&s->apps, id, a);
     }
@@ -75,16 +77,25 @@ void app_versions_release(struct app_versions *v)
     MU_VEC_RELEASE(v);
 }
 
+void app_releases_clear(struct releases *all)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        release_failure_destroy(all->v[i].failure);
+    }
+    MU_VEC_RELEASE(all);
+}
+
 void app_free(struct scheduler *s, struct sched_app *a)
 {
     MU_PRE(a->tasks.count == 0 && a->launch.want == 0);
     timer_set(s, &a->launch.timer, MU_NEVER_MS);
     timer_set(s, &a->walk_timer, MU_NEVER_MS);
+    timer_set(s, &a->release_timer, MU_NEVER_MS);
     /* converge() in scheduler.c must not find the freed app in this list. */
     mu_list_remove(&a->dirty);
     mu_omap_remove(&s->apps, a->id);
     app_versions_release(&a->versions);
-    MU_VEC_RELEASE(&a->releases);
+    app_releases_clear(&a->releases);
     mu_app_unref(a->def);
     failure_release(a->failure);
     delay_release(a->launch.loaded);
@@ -147,10 +158,11 @@ void app_drop_version(struct sched_app *a, int64_t version_ms)
 /* Does the app, its deployment or one of its tasks refer to this version? */
 static bool is_in_use(const struct sched_app *a, const struct mu_app *version)
 {
-    const struct mu_app *from =
-        a->deployment != NULL ? a->deployment->changes[a->change].from : NULL;
-    /* A user may undo the deployment, which restores the version `from`. */
-    if (from != NULL && from->version_ms == version->version_ms) {
+    const struct scheduler_change *c =
+        a->deployment != NULL ? &a->deployment->changes[a->change] : NULL;
+    /* A user may undo the deployment, which restores one of these versions. */
+    if (c != NULL && ((c->from != NULL && c->from->version_ms == version->version_ms) ||
+                      (c->back != NULL && c->back->version_ms == version->version_ms))) {
         return true;
     }
     if (a->def != NULL && a->def->version_ms == version->version_ms) {

@@ -47,6 +47,8 @@ struct sched_app {
      * kill. 0: never. */
     uint64_t walked_ms;
     struct sched_timer walk_timer;
+    struct sched_timer release_timer;
+    bool is_held_back; /* a release keeps the old version running: releases/hold.h */
 };
 
 struct sched_app *app_get(const struct scheduler *s, const char *id);
@@ -65,6 +67,7 @@ void app_free(struct scheduler *s, struct sched_app *a);
 
 void app_add_version(struct sched_app *a, const struct mu_app *def);
 void app_drop_version(struct sched_app *a, int64_t version_ms);
+void app_releases_clear(struct releases *all);
 void app_versions_release(struct app_versions *v);
 const struct mu_app *app_version(const struct sched_app *a, int64_t version_ms);
 /* Append to out the versions that must be removed when a new version is added. These are

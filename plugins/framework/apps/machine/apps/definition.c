@@ -1,7 +1,6 @@
 /* See definition.h. */
 #include "machine/apps/definition.h"
 
-#include "base/vec.h"
 #include "domain/app/app.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/claims.h"
@@ -30,7 +29,7 @@ void app_define(struct scheduler *s, struct sched_app *a, const struct mu_app *d
     } else {
         /* The deployment that deletes the app keeps a reference to its last version. */
         app_versions_release(&a->versions);
-        MU_VEC_RELEASE(&a->releases);
+        app_releases_clear(&a->releases);
         failure_release(a->failure);
         a->failure = NULL;
     }

@@ -1,8 +1,11 @@
 /* See releases.h. */
 #include "machine/apps/releases.h"
 
+#include <string.h>
+
 #include "base/vec.h"
 #include "machine/apps/apps.h"
+#include "machine/releases/failure.h"
 
 static struct release *release_at(struct releases *all, int64_t version_ms)
 {
@@ -24,6 +27,9 @@ void releases_note(struct sched_app *a,
     struct release *own = release_at(&a->releases, version_ms);
     own->number = note->number;
     own->stopped = note->stopped;
+    own->made_by = note->made_by;
+    release_failure_destroy(own->failure);
+    own->failure = release_failure_copy(note->failure);
     if (note->before_ms != 0) {
         release_at(&a->releases, note->before_ms)->left = note->before;
     }
@@ -48,6 +54,7 @@ void releases_settle(struct sched_app *a)
 {
     for (size_t i = a->releases.count; i > 0; i--) {
         if (app_version(a, a->releases.v[i - 1].version_ms) == NULL) {
+            release_failure_destroy(a->releases.v[i - 1].failure);
             MU_VEC_REMOVE(&a->releases, i - 1);
         }
     }
@@ -57,9 +64,23 @@ void releases_settle(struct sched_app *a)
     number_releases(&a->releases);
 }
 
+size_t releases_latest(const struct releases *all)
+{
+    size_t last = all->count - 1;
+    const struct scheduler_release_failure *f =
+        last > 0 ? all->v[last - 1].failure : NULL;
+    return f != NULL && !MU_ID_EMPTY(f->rollback_id) &&
+                   strcmp(f->rollback_id.s, all->v[last].made_by.s) == 0
+               ? last - 1
+               : last;
+}
+
 enum mu_release releases_result(const struct sched_app *a, size_t index)
 {
     const struct release *r = &a->releases.v[index];
+    if (r->failure != NULL) {
+        return MU_RELEASE_FAILED;
+    }
     if (index + 1 < a->releases.count) {
         return r->left != MU_RELEASE_UNKNOWN ? r->left : r->stopped;
     }

@@ -18,6 +18,8 @@ struct release {
     uint32_t number;
     uint32_t stopped; /* enum mu_release, from the version's own record */
     uint32_t left;    /* enum mu_release, from the record of the next version */
+    struct mu_uuid made_by;
+    struct scheduler_release_failure *failure; /* owned; NULL: none */
 };
 struct releases { /* ascending by version_ms */
     struct release *v;
@@ -30,6 +32,8 @@ void releases_note(struct sched_app *a,
                    const struct scheduler_version_note *note);
 /* Give each version of the app exactly one release, at the same index, with a number. */
 void releases_settle(struct sched_app *a);
+/* The index of the newest version that no automatic rollback has made. */
+size_t releases_latest(const struct releases *all);
 /* The result of the version a->versions.v[index]. */
 enum mu_release releases_result(const struct sched_app *a, size_t index);
 

@@ -6,6 +6,7 @@
 #include "machine/apps/definition.h"
 #include "machine/commands/marks.h"
 #include "machine/commands/proposal.h"
+#include "machine/commands/release_commands.h"
 #include "machine/commands/replies.h"
 #include "machine/commands/restore_volumes.h"
 #include "machine/commands/version_notes.h"
@@ -119,6 +120,7 @@ static void forget_victims(struct scheduler *s, const struct deployment *d)
 void proposal_apply(struct scheduler *s, struct proposal *p)
 {
     bool undoes = p->command->type == MU_CMD_DEPLOYMENT_STOP && p->deployment != NULL;
+    release_apply(s, p);
     for (size_t i = 0; i < p->cancelled.count; i++) {
         struct deployment *d = deployment_get(s, p->cancelled.v[i].s);
         if (d != NULL && d->state == DEPLOYMENT_RUNNING) {
@@ -126,8 +128,10 @@ void proposal_apply(struct scheduler *s, struct proposal *p)
                 forget_victims(s, d);
             }
             deployment_cancel(s, d,
-                              p->deployment != NULL ? "superseded by another deployment"
-                                                    : "stopped by a user");
+                              p->command->is_automatic
+                                  ? "given up, because a release has failed"
+                              : p->deployment != NULL ? "superseded by another deployment"
+                                                      : "stopped by a user");
         }
     }
     /* Give up the homes before killing their tasks, because task_must_be_awaited()

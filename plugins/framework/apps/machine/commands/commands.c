@@ -16,6 +16,7 @@
 #include "machine/commands/marks.h"
 #include "machine/commands/proposal.h"
 #include "machine/commands/propose.h"
+#include "machine/commands/release_commands.h"
 #include "machine/commands/replies.h"
 #include "machine/commands/restore_volumes.h"
 #include "machine/commands/version_notes.h"
@@ -136,6 +137,7 @@ static void proposal_record(const struct scheduler *s,
     if (p->restored.home != NULL) {
         restore_record(s, p, out);
     }
+    release_record(s, p, out);
     marks_record(p, out);
     secrets_record_proposal(p, out);
 }
@@ -375,7 +377,12 @@ static void run_change(struct scheduler *s, struct queued_command *c)
     struct outcome o = {0};
     struct record_list records = {0};
     p->command = c;
-    propose(s, p, &o);
+    if (!release_propose(s, p, &o)) {
+        propose(s, p, &o);
+    }
+    if (o.status != 0 && c->is_automatic) {
+        release_refused(s, p, &o);
+    }
     /* A dry run changes nothing, so no event reports that it was refused. */
     o.refuses_tree = o.refuses_tree && !c->dry_run;
     if (o.status == 0 && c->dry_run && p->changes_tree) {
@@ -401,7 +408,16 @@ void commands_run(struct scheduler *s)
                                                  .type = MU_CMD_SECRET_DELETE};
         commands_add(s, SCHED_NO_TOKEN, &sweep);
     }
-    while (!s->commands.in_flight && !mu_list_empty(&s->commands.waiting)) {
+    while (!s->commands.in_flight) {
+        /* Until a failure is stored, a failover would lose it. So it comes first. */
+        struct queued_command *own = release_next_command(s);
+        if (own != NULL) {
+            run_change(s, own);
+            continue;
+        }
+        if (mu_list_empty(&s->commands.waiting)) {
+            return;
+        }
         struct mu_list *first = s->commands.waiting.next;
         struct queued_command *c = mu_list_entry(first, struct queued_command, link);
         mu_list_remove(first);
@@ -428,6 +444,8 @@ void commands_run(struct scheduler *s)
         case MU_CMD_APP_RESTART:
         case MU_CMD_TASKS_KILL:
         case MU_CMD_DEPLOYMENT_STOP:
+        case MU_CMD_DEPLOYMENT_PROMOTE:
+        case MU_CMD_RELEASE_OUTPUT:
         case MU_CMD_CALLBACK_ADD:
         case MU_CMD_CALLBACK_REMOVE:
         case MU_CMD_APP_VERSIONS_ADD:

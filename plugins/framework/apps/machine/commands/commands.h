@@ -15,6 +15,7 @@ struct commands {
     struct mu_list waiting; /* struct queued_command, in the order of arrival */
     size_t count;
     bool in_flight;              /* the registry is storing a command's change */
+    bool has_verdicts;           /* release_next_command() may have a command */
     struct oldest_master oldest; /* when the latest command arrived */
 };
 

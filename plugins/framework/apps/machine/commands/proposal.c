@@ -10,6 +10,7 @@
 #include "machine/commands/marks.h"
 #include "machine/deployments/deployments.h"
 #include "machine/machine.h"
+#include "machine/releases/failure.h"
 
 void queued_command_free(struct queued_command *c)
 {
@@ -49,8 +50,10 @@ void proposal_free(struct proposal *p)
     app_versions_release(&p->older);
     for (size_t i = 0; i < p->noted.count; i++) {
         mu_app_unref(p->noted.v[i].app);
+        release_failure_destroy(p->noted.v[i].note.failure);
     }
     MU_VEC_RELEASE(&p->noted);
+    MU_VEC_RELEASE(&p->promoted);
     marks_release(p);
     free(p);
 }

@@ -21,6 +21,7 @@ struct queued_command {  /* a copy of the request */
     struct mu_strings ids, groups, gone_groups, enforcing_groups, lenient_groups;
     struct mu_pairs expected;
     bool force, scale, create_only, dry_run, wipe;
+    bool is_automatic; /* a decision about a release: release_commands.h */
     char *client_ip, *uri;
 };
 
@@ -83,6 +84,10 @@ struct proposal {
         struct mark_change *v;
         size_t count, cap;
     } marks;
+    struct {
+        size_t *v;
+        size_t count, cap;
+    } promoted; /* indexes of the changes of a running deployment */
 };
 
 void queued_command_free(struct queued_command *c);

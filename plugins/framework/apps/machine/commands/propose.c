@@ -17,6 +17,7 @@
 #include "machine/commands/marks.h"
 #include "machine/commands/proposal.h"
 #include "machine/commands/put_apps.h"
+#include "machine/commands/release_commands.h"
 #include "machine/commands/restore_volumes.h"
 #include "machine/commands/role_check.h"
 #include "machine/commands/tree_check.h"
@@ -281,23 +282,27 @@ static void undo(struct scheduler *s, struct proposal *p, const struct deploymen
     for (size_t i = 0; i < d->change_count; i++) {
         const struct scheduler_change *c = &d->changes[i];
         const struct mu_app *now = app_definition(s, c->app_id);
-        if (c->from == NULL) {
+        const struct mu_app *old = release_old_version(c);
+        if (p->command->is_automatic && !release_restores(c)) {
+            continue;
+        }
+        if (old == NULL) {
             proposal_add_change(p, c->app_id, now, NULL);
             continue;
         }
-        if (now != NULL && put_apps_changes_nothing(now, c->from)) {
+        if (now != NULL && put_apps_changes_nothing(now, old)) {
             /* The definition has not changed, so the deployment was a restart. The
              * restart may have killed instances without replacing them yet, so deploy the
              * app again. */
             proposal_deploy_again(p, now);
             continue;
         }
-        struct mu_app *to = mu_app_clone(c->from);
+        struct mu_app *to = mu_app_clone(old);
         to->version_ms = to->last_scaling_ms = to->last_config_ms =
             p->deployment->version_ms;
         if (now != NULL && app_same_task(now, to)) {
             /* The configuration stays the same, so no instance has to be replaced. */
-            to->last_config_ms = c->from->last_config_ms;
+            to->last_config_ms = old->last_config_ms;
         }
         proposal_add_change(p, c->app_id, now, to);
         mu_app_unref(to);
@@ -370,7 +375,7 @@ static void find_conflicts(struct scheduler *s, struct proposal *p, struct outco
             keep_victims(s, p, a->deployment);
         }
         MU_VEC_PUSH(&p->cancelled, a->deployment->id);
-        if (!force) {
+        if (!force && !release_yields(s, p, a->deployment)) {
             mu_strings_add(&o->conflicts, a->deployment->id.s);
         }
     }
@@ -436,6 +441,7 @@ static void finish_tree_change(struct scheduler *s, struct proposal *p, struct o
         return;
     }
     take_over(s, p);
+    release_prepare(s, p);
     deployment_plan(s, d);
     check_limit(s, p, o);
     collect_pruned(s, p);
@@ -519,6 +525,8 @@ void propose(struct scheduler *s, struct proposal *p, struct outcome *o)
     case MU_CMD_SECRET_DELETE:
         secrets_propose_delete(s, p, o);
         break;
+    case MU_CMD_DEPLOYMENT_PROMOTE:
+    case MU_CMD_RELEASE_OUTPUT:
     case MU_CMD_QUEUE_RESET:
     case MU_CMD_ORPHANS_DELETE:
     case MU_CMD_ABDICATE:

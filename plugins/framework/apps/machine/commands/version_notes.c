@@ -9,6 +9,7 @@
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
 #include "machine/machine.h"
+#include "machine/releases/failure.h"
 #include "machine/store/records.h"
 #include "machine/tasks/tasks.h"
 
@@ -29,13 +30,14 @@ static bool has_failed_instance(const struct sched_app *a)
     return false;
 }
 
-/* The result of the app's current version, if its deployment is cancelled at this
- * moment. */
-static enum mu_release result_if_cancelled(const struct sched_app *a)
+enum mu_release version_notes_result(const struct sched_app *a)
 {
     const struct deployment *d = a->deployment;
     if (d == NULL) {
         return releases_result(a, a->releases.count - 1);
+    }
+    if (release_is_culprit(a)) {
+        return MU_RELEASE_FAILED;
     }
     /* The deployment may only be waiting for another app. */
     if (d->states[a->change].step <= d->current && goal_is_reached(a)) {
@@ -52,13 +54,17 @@ static struct scheduler_version_note *add_note(struct proposal *p, const struct 
     return &n->note;
 }
 
-/* Store a version again. The caller changes the note. */
-static struct scheduler_version_note *
-note_again(struct proposal *p, const struct sched_app *a, size_t index)
+struct scheduler_version_note *
+version_notes_again(struct proposal *p, const struct sched_app *a, size_t index)
 {
     struct scheduler_version_note *note = add_note(p, a->versions.v[index]);
     note->number = a->releases.v[index].number;
     note->stopped = a->releases.v[index].stopped;
+    note->made_by = a->releases.v[index].made_by;
+    bool is_failing = index + 1 == a->versions.count && release_is_culprit(a) &&
+                      a->deployment->release.halt == HALT_FAILING;
+    note->failure = release_failure_copy(is_failing ? a->deployment->release.failure
+                                                    : a->releases.v[index].failure);
     if (index > 0) {
         note->before_ms = a->releases.v[index - 1].version_ms;
         note->before = a->releases.v[index - 1].left;
@@ -66,21 +72,54 @@ note_again(struct proposal *p, const struct sched_app *a, size_t index)
     return note;
 }
 
+struct scheduler_version_note *version_notes_forgive(struct proposal *p,
+                                                     const struct sched_app *a)
+{
+    struct scheduler_version_note *note =
+        version_notes_again(p, a, a->versions.count - 1);
+    note->stopped = MU_RELEASE_UNKNOWN;
+    release_failure_destroy(note->failure);
+    note->failure = NULL;
+    return note;
+}
+
+static struct scheduler_version_note *
+note_successor(struct proposal *p, const struct sched_app *a, const struct mu_app *to)
+{
+    enum mu_release before = version_notes_result(a);
+    bool rolls_back = p->command->type == MU_CMD_DEPLOYMENT_STOP &&
+                      a->deployment != NULL && a->deployment->release.halt != HALT_NONE;
+    if (release_is_culprit(a)) {
+        struct scheduler_release_failure *f =
+            version_notes_again(p, a, a->versions.count - 1)->failure;
+        if (f != NULL && rolls_back) {
+            f->rollback_id = p->deployment->id;
+        }
+    } else if (rolls_back && before == MU_RELEASE_SUCCEEDED) {
+        /* It goes back with the app that has failed, so no later release returns to it.
+         */
+        before = MU_RELEASE_CANCELLED;
+    }
+    struct scheduler_version_note *note = add_note(p, to);
+    note->number = a->releases.v[a->releases.count - 1].number + 1;
+    note->before_ms = a->def->version_ms;
+    note->before = before;
+    return note;
+}
+
 static void
 note_change(struct proposal *p, const struct sched_app *a, const struct mu_app *to)
 {
+    struct scheduler_version_note *note;
     if (a == NULL || a->def == NULL) {
-        add_note(p, to)->number = 1;
+        note = add_note(p, to);
+        note->number = 1;
     } else if (to->version_ms == a->def->version_ms) {
-        /* The version is deployed again, so it gets another chance. */
-        note_again(p, a, a->versions.count - 1)->stopped = MU_RELEASE_UNKNOWN;
+        note = version_notes_forgive(p, a); /* the version is deployed again */
     } else {
-        *add_note(p, to) = (struct scheduler_version_note){
-            .number = a->releases.v[a->releases.count - 1].number + 1,
-            .before_ms = a->def->version_ms,
-            .before = result_if_cancelled(a),
-        };
+        note = note_successor(p, a, to);
     }
+    note->made_by = p->deployment->id;
 }
 
 /* The apps of a cancelled deployment that get no new version. */
@@ -92,9 +131,9 @@ note_stopped(const struct scheduler *s, struct proposal *p, const struct deploym
         if (a == NULL || a->def == NULL || proposal_has_app(p, a->id)) {
             continue;
         }
-        enum mu_release result = result_if_cancelled(a);
+        enum mu_release result = version_notes_result(a);
         if (result != MU_RELEASE_SUCCEEDED) {
-            note_again(p, a, a->versions.count - 1)->stopped = result;
+            version_notes_again(p, a, a->versions.count - 1)->stopped = result;
         }
     }
 }
@@ -111,7 +150,7 @@ static void note_older(struct proposal *p, const struct sched_app *a)
              next++) {
             add_note(p, p->older.v[next])->number = ++number;
         }
-        note_again(p, a, i)->number = ++number;
+        version_notes_again(p, a, i)->number = ++number;
     }
 }
 
@@ -136,6 +175,8 @@ void version_notes_record(const struct proposal *p, struct record_list *out)
     for (size_t i = 0; i < p->noted.count; i++) {
         record_version(out, p->noted.v[i].app, false);
         out->v[out->count - 1].note = p->noted.v[i].note;
+        out->v[out->count - 1].note.failure =
+            release_failure_copy(p->noted.v[i].note.failure);
     }
 }
 

@@ -7,6 +7,16 @@
 
 struct record_list;
 
+/* The result of the app's current version, if its deployment is cancelled at this
+ * moment. */
+enum mu_release version_notes_result(const struct sched_app *a);
+/* Store the version a->versions.v[index] again. The caller may change the note. */
+struct scheduler_version_note *
+version_notes_again(struct proposal *p, const struct sched_app *a, size_t index);
+/* The current version gets another chance, so its failure is forgotten. */
+struct scheduler_version_note *version_notes_forgive(struct proposal *p,
+                                                     const struct sched_app *a);
+
 /* Fill p->noted. This is the last step of a proposal. */
 void version_notes_propose(const struct scheduler *s, struct proposal *p);
 void version_notes_record(const struct proposal *p, struct record_list *out);

@@ -51,11 +51,19 @@ const struct mu_app *changes_result(const struct scheduler_change *changes,
     return i < count ? changes[i].to : mu_omap_get(tree, id);
 }
 
+int64_t changes_restart_ms(const struct scheduler_change *c)
+{
+    bool restarts = c->restart && c->to != NULL &&
+                    (c->from == NULL || c->from->version_ms != c->to->version_ms);
+    return restarts ? c->to->last_config_ms : 0;
+}
+
 void changes_release(struct scheduler_change *changes, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
         mu_app_unref(changes[i].from);
         mu_app_unref(changes[i].to);
+        mu_app_unref(changes[i].back);
         free(changes[i].app_id);
     }
     free(changes);

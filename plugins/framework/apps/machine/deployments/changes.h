@@ -17,6 +17,11 @@ const struct mu_app *changes_result(const struct scheduler_change *changes,
                                     size_t count,
                                     const struct mu_omap *tree,
                                     const char *id);
+/* If c is a restart, return the version of the restart. All tasks with an older version
+ * are replaced. Returns 0 if c is not a restart. c->restart alone does not identify a
+ * restart, because proposal_deploy_again() sets that flag too. Only a real restart also
+ * gives the app a new version. */
+int64_t changes_restart_ms(const struct scheduler_change *c);
 void changes_release(struct scheduler_change *changes, size_t count);
 
 #endif

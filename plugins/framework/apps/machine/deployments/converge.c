@@ -30,6 +30,7 @@
 #include "machine/machine.h"
 #include "machine/moves/moves.h"
 #include "machine/moves/plan.h"
+#include "machine/releases/hold.h"
 #include "machine/states.h"
 #include "machine/tasks/kills.h"
 #include "machine/tasks/tally.h"
@@ -394,7 +395,7 @@ static void pursue_goal(struct scheduler *s, struct sched_app *a, const struct g
         converge_keep(s, a, g);
         break;
     case GOAL_HOLD:
-        moves_settle(s, a, g);
+        hold_settle(s, a, g);
         break;
     case GOAL_SCALE:
         converge_scale(s, a, g);
@@ -414,6 +415,7 @@ void converge_app(struct scheduler *s, struct sched_app *a)
     kill_wiped(s, a);
     struct goal g;
     goal_of(a, &g);
+    a->is_held_back = g.is_held_back;
     resize_settle(s, a, &g);
     if (!every_host_settle(s, a, &g)) {
         pursue_goal(s, a, &g);

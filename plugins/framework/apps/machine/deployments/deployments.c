@@ -9,6 +9,7 @@
 #include "machine/deployments/changes.h"
 #include "machine/deployments/planner.h"
 #include "machine/machine.h"
+#include "machine/releases/failure.h"
 #include "machine/store/records.h"
 
 struct deployment *deployment_create(void)
@@ -40,6 +41,7 @@ void deployment_free(struct deployment *d)
     planner_plan_release(&d->plan);
     changes_release(d->changes, d->change_count);
     free(d->states);
+    release_failure_destroy(d->release.failure);
     mu_strings_release(&d->victims);
     free(d);
 }
@@ -66,6 +68,13 @@ void deployment_mark_dirty(struct scheduler *s, struct deployment *d)
 {
     if (!mu_list_linked(&d->dirty)) {
         mu_list_append(&s->dirty_deployments, &d->dirty);
+    }
+}
+
+void deployment_mark_apps_dirty(struct scheduler *s, const struct deployment *d)
+{
+    for (size_t i = 0; i < d->change_count; i++) {
+        app_mark_dirty(s, app_get(s, d->changes[i].app_id));
     }
 }
 

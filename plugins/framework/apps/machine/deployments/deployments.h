@@ -4,6 +4,7 @@
 
 #include "base/list.h"
 #include "machine/deployments/planner.h"
+#include "machine/releases/release.h"
 
 struct record_list;
 
@@ -15,6 +16,7 @@ struct change_state {
     uint32_t kind; /* enum mu_action_kind */
     /* The scheduler has decided to kill all victims that belong to this app. */
     bool has_killed_victims;
+    struct release_watch watch;
 };
 /* Before a deployment gives up the volumes of deleted apps, it trims its record: only the
  * deletions stay in the record. steps.c explains why. */
@@ -37,6 +39,7 @@ struct deployment {
     /* A kill left fewer healthy instances than the app demands. This must never happen,
      * so scheduler_check() fails if the flag is set. */
     bool broke_min_health;
+    struct release_state release;
     struct mu_list link;  /* in scheduler.deployments */
     struct mu_list dirty; /* in scheduler.dirty_deployments */
 };
@@ -49,6 +52,8 @@ bool deployment_is_victim(const struct mu_strings *victims, const char *task_id)
 /* Have converge() in scheduler.c advance the deployment before scheduler_step()
  * returns. */
 void deployment_mark_dirty(struct scheduler *s, struct deployment *d);
+/* Call this when the goals of d's apps have changed. */
+void deployment_mark_apps_dirty(struct scheduler *s, const struct deployment *d);
 /* Append to l the removal of d's record. Also remove the versions of deleted apps that
  * the registry kept only so that d could be undone. */
 void deployment_record_end(const struct scheduler *s,

@@ -2,12 +2,31 @@
 #include "machine/deployments/goals.h"
 
 #include "base/omap.h"
+#include "domain/app/app.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/deployments.h"
 #include "machine/moves/plan.h"
 #include "machine/scheduler.h"
 #include "machine/tasks/tally.h"
 #include "machine/tasks/tasks.h"
+
+static void hold_back(const struct sched_app *a, struct goal *out)
+{
+    const struct scheduler_change *c = &a->deployment->changes[a->change];
+    const uint32_t *n = a->tally.n[0];
+    out->mode = GOAL_HOLD;
+    out->is_held_back = true;
+    out->def = release_old_version(c);
+    out->count = out->def->instances;
+    out->canaries = a->deployment->release.halt == HALT_NONE ? release_canaries(c) : 0;
+    /* Canaries come in addition. Other new instances count as capacity if they may be
+     * serving users, or if they have the place that an old instance would need. */
+    if (release_canaries(c) > 0) {
+        out->count += tally_present(&a->tally, 0);
+    } else if (!app_is_tied(out->def) && !app_is_tied(a->def) && !out->def->every_host) {
+        out->count += n[CLASS_STARTING] + n[CLASS_SETTLING] + n[CLASS_SICK];
+    }
+}
 
 static void find_goal(const struct sched_app *a, struct goal *out)
 {
@@ -17,13 +36,18 @@ static void find_goal(const struct sched_app *a, struct goal *out)
         return;
     }
     const struct change_state *st = &a->deployment->states[a->change];
+    if (release_holds(a)) {
+        hold_back(a, out);
+        return;
+    }
     if (st->step == 0 || st->step < a->deployment->current) {
         return;
     }
     if (st->step > a->deployment->current) {
         /* The app already has its new definition. But until its step begins, it keeps
          * running the old one. */
-        const struct mu_app *from = a->deployment->changes[a->change].from;
+        const struct mu_app *from =
+            release_old_version(&a->deployment->changes[a->change]);
         out->mode = GOAL_HOLD;
         out->def = from;
         out->count = from != NULL ? from->instances : 0;
@@ -92,6 +116,11 @@ static bool restart_is_done(const struct sched_app *a, const struct goal *g)
 }
 
 bool goal_is_reached(const struct sched_app *a)
+{
+    return (a->deployment == NULL || release_has_passed(a)) && goal_has_its_instances(a);
+}
+
+bool goal_has_its_instances(const struct sched_app *a)
 {
     struct goal g;
     goal_of(a, &g);

@@ -14,8 +14,8 @@ enum goal_mode {
     /* The app's step is over, or there is no deployment. The app stays as it is
      * defined. */
     GOAL_KEEP,
-    /* The app's step has not begun. Instances that end are replaced by instances of the
-     * old version. */
+    /* The app's step has not begun, or a release holds it back (releases/hold.h).
+     * Instances that end are replaced by instances of the old version. */
     GOAL_HOLD,
     /* The app's step is running. These three modes say what the deployment does with the
      * app. */
@@ -27,11 +27,15 @@ struct goal {
     enum goal_mode mode;
     const struct mu_app *def; /* the version to launch; NULL: launch nothing */
     uint32_t count;           /* instances that the app should have */
+    bool is_held_back;        /* by a release */
+    uint32_t canaries;        /* new instances that must run beside the old ones */
 };
 
 void goal_of(const struct sched_app *a, struct goal *out);
 /* Return true if the current step of the app's deployment has nothing left to do for the
  * app. */
 bool goal_is_reached(const struct sched_app *a);
+/* The same, but a release may still be watching the instances. */
+bool goal_has_its_instances(const struct sched_app *a);
 
 #endif

@@ -82,17 +82,6 @@ void deployment_plan(struct scheduler *s, struct deployment *d)
     index_steps(d);
 }
 
-/* If c is a restart, return the version of the restart. All tasks with an older version
- * are replaced. Returns 0 if c is not a restart. c->restart alone does not identify a
- * restart, because proposal_deploy_again() sets that flag too. Only a real restart also
- * gives the app a new version. */
-static int64_t restart_of(const struct scheduler_change *c)
-{
-    bool restarts = c->restart && c->to != NULL &&
-                    (c->from == NULL || c->from->version_ms != c->to->version_ms);
-    return restarts ? c->to->last_config_ms : 0;
-}
-
 static void set_restart(struct scheduler *s, struct sched_app *a, int64_t restart_ms)
 {
     if (a->restart_ms != restart_ms) {
@@ -112,8 +101,14 @@ void deployment_install(struct scheduler *s, struct deployment *d)
         MU_ASSERT(a->deployment == NULL);
         a->deployment = d;
         a->change = i;
-        set_restart(s, a, restart_of(&d->changes[i]));
+        set_restart(s, a, changes_restart_ms(&d->changes[i]));
         app_mark_dirty(s, a);
+        /* An earlier leader has paused the deployment. */
+        if (d->changes[i].is_paused) {
+            d->release.halt = HALT_PAUSED;
+            d->release.culprit = i;
+            d->current = d->states[i].step;
+        }
     }
     /* For each task in d->victims, its app was scaled down by one. Clients repeat
      * requests, and is_scaled keeps a repeated request from scaling the app down
@@ -253,7 +248,8 @@ void deployment_trimmed(struct scheduler *s, const struct mu_uuid *id)
 
 void deployment_advance(struct scheduler *s, struct deployment *d)
 {
-    if (d->state != DEPLOYMENT_RUNNING || d->trim == TRIM_STORING) {
+    if (d->state != DEPLOYMENT_RUNNING || d->trim == TRIM_STORING ||
+        d->release.halt != HALT_NONE) {
         return;
     }
     /* The registry may already have stored a command that restores the deleted app. So

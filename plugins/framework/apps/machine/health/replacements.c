@@ -10,6 +10,7 @@
 #include "machine/health/replacement_counts.h"
 #include "machine/launch/queue.h"
 #include "machine/machine.h"
+#include "machine/releases/faults.h"
 #include "machine/states.h"
 #include "machine/tasks/failures.h"
 #include "machine/tasks/kills.h"
@@ -53,6 +54,7 @@ static void remember(struct scheduler *s, const struct sched_task *t, const char
                                      ? mu_xasprintf("a health check failed (%s)", cause)
                                      : mu_xstrdup("a health check failed");
     failure_remember(s, t, MU_TASK_KILLED, message);
+    release_on_fault(s, t, NULL, "was unhealthy", cause);
 }
 
 void replacements_take_end(struct scheduler *s,

@@ -107,7 +107,9 @@ static void find_placed(const struct scheduler *s, struct candidate *c)
     }
     mu_omap_foreach (e, &a->tasks) {
         const struct sched_task *t = e->value;
-        if (t->phase == TASK_ENDED || t->inactive || t->is_leaving ||
+        /* Canaries come in addition, so they take no place from the old version. */
+        bool is_extra = a->is_held_back && entry->def != a->def && !t->is_old;
+        if (t->phase == TASK_ENDED || t->inactive || t->is_leaving || is_extra ||
             wanted_version(t) < entry->def->last_config_ms) {
             continue;
         }

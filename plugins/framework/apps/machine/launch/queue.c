@@ -138,12 +138,13 @@ void queue_taken(struct scheduler *s, struct sched_app *a)
 /* Instances that were launched before the last failure probably fail for the same reason.
  * So they do not make the delay longer: failures that happen together count as one. A
  * failure of an old configuration does not count either, because the next launch uses the
- * wanted configuration. */
+ * wanted configuration, unless a release holds the app back. */
 void queue_failed(struct scheduler *s, struct sched_app *a, const struct sched_task *t)
 {
     struct launch_entry *e = &a->launch;
     const struct mu_app *params = a->def != NULL ? a->def : t->def;
-    if (t->is_old || (e->failed_ms != 0 && t->launched_ms <= e->failed_ms)) {
+    if ((t->is_old && !a->is_held_back) ||
+        (e->failed_ms != 0 && t->launched_ms <= e->failed_ms)) {
         return;
     }
     /* If the task never ran, the time that it spent starting does not count as quiet

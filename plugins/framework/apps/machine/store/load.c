@@ -98,6 +98,7 @@ static void load_deployment(struct scheduler *s,
     struct deployment *d = deployment_create();
     d->id = r->id;
     d->version_ms = r->version_ms;
+    d->release.undoes = r->undoes;
     d->change_count = r->change_count;
     d->changes = mu_xcalloc(r->change_count, sizeof(*d->changes));
     /* Most records only name the versions. resolve_change() finds the definitions when
@@ -111,6 +112,10 @@ static void load_deployment(struct scheduler *s,
             .restart = c->restart,
             .from_ms = c->from_ms,
             .to_ms = c->to_ms,
+            .is_release = c->is_release,
+            .is_promoted = c->is_promoted,
+            .is_paused = c->is_release && c->is_paused,
+            .back_ms = c->back_ms,
         };
     }
     mu_strings_copy(&d->victims, &r->victims);
@@ -224,6 +229,9 @@ static void resolve_change(struct scheduler *s, struct scheduler_change *c)
             c->restart = true;
         }
     }
+    if (c->back_ms != 0) {
+        c->back = definition_of(s, c->app_id, c->back_ms);
+    }
 }
 
 static void resolve_deployments(struct scheduler *s)
@@ -296,8 +304,8 @@ static bool is_sound(const struct scheduler *s, const struct deployment *d)
     for (size_t i = 0; i < d->change_count; i++) {
         const struct scheduler_change *c = &d->changes[i];
         const struct sched_app *a = app_get(s, c->app_id);
-        bool is_lost =
-            (c->from == NULL && c->from_ms != 0) || (c->to == NULL && c->to_ms != 0);
+        bool is_lost = (c->from == NULL && c->from_ms != 0) ||
+                       (c->to == NULL && (c->to_ms != 0 || c->is_release));
         /* Only one deployment at a time may change an app. */
         if ((a != NULL && a->deployment != NULL) || (c->from == NULL && c->to == NULL) ||
             is_lost || !is_current(a, c)) {

@@ -11,6 +11,7 @@
 #include "machine/deployments/changes.h"
 #include "machine/deployments/deployments.h"
 #include "machine/homes/homes.h"
+#include "machine/releases/failure.h"
 #include "machine/scheduler.h"
 #include "machine/states.h"
 #include "machine/tasks/containers.h"
@@ -82,6 +83,7 @@ add_deployment(struct record_list *l, const struct deployment *d, bool has_only_
     struct scheduler_deployment_record *r = MU_NEW(struct scheduler_deployment_record);
     r->id = d->id;
     r->version_ms = d->version_ms;
+    r->undoes = d->release.undoes;
     r->changes = mu_xcalloc(d->change_count, sizeof(*r->changes));
     for (size_t i = 0; i < d->change_count; i++) {
         const struct scheduler_change *c = &d->changes[i];
@@ -96,6 +98,10 @@ add_deployment(struct record_list *l, const struct deployment *d, bool has_only_
             .to_ms = c->to != NULL ? c->to->version_ms : 0,
             .app_id = mu_xstrdup(c->app_id),
             .restart = c->restart,
+            .is_release = c->is_release,
+            .is_promoted = c->is_promoted,
+            .is_paused = c->is_paused,
+            .back_ms = c->back != NULL ? c->back->version_ms : 0,
         };
     }
     add(l, SCHED_REC_DEPLOYMENT, false)->deployment = r;
@@ -266,6 +272,7 @@ void scheduler_record_release(struct scheduler_record *r)
 {
     /* Only the member that belongs to the kind is set. The others are NULL. */
     mu_app_unref(r->app);
+    release_failure_destroy(r->note.failure);
     if (r->deployment != NULL) {
         deployment_release(r->deployment);
     }

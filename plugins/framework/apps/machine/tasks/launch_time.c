@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "machine/launch/launches.h"
 #include "machine/machine.h"
+#include "machine/releases/faults.h"
 #include "machine/states.h"
 #include "machine/tasks/tasks.h"
 #include "machine/timers.h"
@@ -46,6 +47,9 @@ void launch_time_on_progress(const struct scheduler *s,
      * new deadline. */
     launch_time_begin_anew(s, t);
     t->next_report_ms = next_ms;
+    if (!t->is_old) {
+        release_progress(s, t->app, next_ms);
+    }
     free(t->doing);
     t->doing = doing[0] != '\0' ? mu_xstrdup(doing) : NULL;
 }

@@ -8,6 +8,7 @@
 #include "machine/emit.h"
 #include "machine/launch/queue.h"
 #include "machine/machine.h"
+#include "machine/releases/faults.h"
 #include "machine/states.h"
 #include "machine/tasks/failures.h"
 #include "machine/tasks/kills.h"
@@ -35,6 +36,7 @@ static void give_up_launch(struct scheduler *s, struct sched_task *t)
     queue_failed(s, t->app, t);
     /* Users see the reason as lastTaskFailure. */
     failure_remember(s, t, MU_TASK_FAILED, why);
+    release_on_fault(s, t, NULL, "has not started", why);
     task_kill(s, t, false);
 }
 

@@ -30,6 +30,7 @@
 #include "machine/orphans/delete.h"
 #include "machine/orphans/ended.h"
 #include "machine/orphans/reports.h"
+#include "machine/releases/faults.h"
 #include "machine/states.h"
 #include "machine/store/batch.h"
 #include "machine/tasks/containers.h"
@@ -145,6 +146,12 @@ static void count_end(struct scheduler *s,
     }
     if (is_failure(state)) {
         failure_remember(s, t, state, st->message);
+    }
+    /* In the other states, the task has ended because of its host or a kill. */
+    if (state == MU_TASK_FAILED || state == MU_TASK_ERROR || state == MU_TASK_FINISHED) {
+        release_on_fault(s, t, st->task_id.s,
+                         state == MU_TASK_FINISHED ? "has ended by itself" : "has failed",
+                         st->message);
     }
 }
 

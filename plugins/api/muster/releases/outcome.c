@@ -1,0 +1,243 @@
+/* See outcome.h. */
+#include "releases/outcome.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/json_members.h"
+#include "master/history.h"
+#include "master/leader.h"
+#include "requests/answers.h"
+#include "volumes/inventory.h"
+
+void mst_each_version(const struct plug_viewer *v,
+                      const struct mu_app *app,
+                      mu_row_cb cb,
+                      void *arg)
+{
+    (void)plug_view(v, app->pod != NULL ? MU_Q_POD_VERSIONS : MU_Q_APP_VERSIONS, app->id,
+                    cb, arg);
+}
+
+void mst_write_phase(struct mu_jw *w, const struct mu_deployment_row *d)
+{
+    static const char *const names[] = {
+        [MU_PHASE_ROLLING] = "rolling",
+        [MU_PHASE_CANARIES] = "canaries",
+        [MU_PHASE_WATCHING] = "watching",
+        [MU_PHASE_AWAITS_PROMOTION] = "awaiting_promotion",
+        [MU_PHASE_PAUSED] = "paused",
+    };
+    mu_jw_kv_string(w, "phase", names[d->phase]);
+    plug_kv_optional(w, "undoes", d->undoes);
+}
+
+/* ---- the failure ---- */
+
+struct failure_writer {
+    struct mu_jw *w;
+    const char *key;
+    const struct plug_viewer *viewer;
+    int64_t version_ms;
+    const struct mu_app_row *row;
+    bool may_read;
+};
+
+/* The master has forgotten the task after a failover. So ask about a task that has the
+ * same id and user. */
+static void ask_about_sandbox(void *arg, const void *row)
+{
+    struct failure_writer *f = arg;
+    struct mu_task_info info = {.command.user = f->row->app->user};
+    (void)snprintf(info.id.s, sizeof(info.id.s), "%s", f->row->release_failure->task_id);
+    const struct mu_local_task_row task = {
+        .info = &info, .framework_user = ((const struct mu_scheduler_row *)row)->user};
+    const struct mu_pod *pod = f->row->app->pod;
+    const char *name = strrchr(info.id.s, '.');
+    for (size_t i = 0; pod != NULL && name != NULL && i < pod->container_count; i++) {
+        const struct mu_pod_container *c = &pod->containers[i];
+        if (strcmp(c->name, name + 1) == 0 && c->command.user != NULL) {
+            info.command.user = c->command.user;
+        }
+    }
+    f->may_read = plug_may_with_local_task(f->viewer, MU_ACTION_ACCESS_SANDBOXES, &task);
+}
+
+static void write_failed_version(void *arg, const void *row)
+{
+    struct failure_writer *f = arg;
+    struct mu_jw *w = f->w;
+    f->row = row;
+    const struct mu_release_failure *r = f->row->release_failure;
+    if (r == NULL || r->version_ms != f->version_ms) {
+        return;
+    }
+    plug_kv_object(w, f->key);
+    mu_jw_kv_string(w, "app", f->row->app->id);
+    mst_write_time(w, "version", r->version_ms);
+    mu_jw_kv_int(w, "number", f->row->number);
+    mu_jw_kv_string(w, "reason", r->reason);
+    mst_write_time(w, "at", r->wall_ms);
+    plug_kv_optional(w, "task", r->task_id);
+    plug_kv_optional(w, "host", r->host);
+    if (r->task_id != NULL) {
+        (void)f->viewer->core->query(f->viewer->core, MU_Q_SCHEDULER, NULL,
+                                     ask_about_sandbox, f);
+    }
+    if (f->may_read && r->output != NULL) {
+        mu_jw_kv_string(w, "output", r->output);
+    } else if (f->may_read) {
+        mu_jw_kv_bool(w, "awaits_output", true);
+    }
+    mu_jw_kv_bool(w, "rolled_back", r->rollback_id != NULL);
+    plug_kv_optional(w, "rollback", r->rollback_id);
+    mu_jw_object_end(w);
+}
+
+void mst_write_release_failure(struct mu_jw *w,
+                               const char *key,
+                               const struct plug_viewer *v,
+                               const struct mu_app *app,
+                               int64_t version_ms)
+{
+    struct failure_writer f = {.w = w, .key = key, .viewer = v, .version_ms = version_ms};
+    mst_each_version(v, app, write_failed_version, &f);
+}
+
+/* ---- the outcome ---- */
+
+struct outcome {
+    const char *id;
+    struct plug_viewer viewer;
+    struct mst_object answer;
+    bool is_running, is_known, is_cancelled, has_failed;
+};
+
+static void find_in_version(void *arg, const void *row)
+{
+    struct outcome *o = arg;
+    const struct mu_app_row *r = row;
+    if (r->made_by == NULL || strcmp(r->made_by, o->id) != 0) {
+        return;
+    }
+    o->is_known = true;
+    o->is_cancelled = o->is_cancelled || r->release == MU_RELEASE_CANCELLED ||
+                      r->release == MU_RELEASE_FAILED;
+    if (r->release_failure != NULL && !o->has_failed) {
+        o->has_failed = true;
+        mst_write_release_failure(&o->answer.w, "failure", &o->viewer, r->app,
+                                  r->app->version_ms);
+    }
+}
+
+static void find_in_app(void *arg, const void *row)
+{
+    struct outcome *o = arg;
+    mst_each_version(&o->viewer, ((const struct mu_app_row *)row)->app, find_in_version,
+                     o);
+}
+
+static void find_running(void *arg, const void *row)
+{
+    struct outcome *o = arg;
+    const struct mu_deployment_row *d = row;
+    if (strcmp(d->id, o->id) == 0) {
+        o->is_known = true;
+        o->is_running = d->phase != MU_PHASE_PAUSED;
+        o->is_cancelled = !o->is_running; /* the failed app may be hidden */
+        mst_write_phase(&o->answer.w, d);
+        plug_kv_optional(&o->answer.w, "why", d->waiting_for);
+    }
+}
+
+void mst_on_outcome(void *arg,
+                    struct mu_http_exchange *x,
+                    const struct mu_http_request *req)
+{
+    struct mst *m = arg;
+    struct outcome o = {.id = req->params[0]};
+    if (!mst_lead(m, x, mst_on_outcome)) {
+        return;
+    }
+    mst_viewer_init(m, req, &o.viewer);
+    mst_object_begin(&o.answer);
+    int rc = plug_view(&o.viewer, MU_Q_DEPLOYMENTS, NULL, find_running, &o);
+    /* Most deployments have just succeeded, and need no search through all versions. The
+     * history also knows those that have made no version, such as a deletion. */
+    bool is_remembered = rc >= 0 && mst_history_find(m, &o.viewer, o.id, &o.is_cancelled);
+    o.is_known = o.is_known || is_remembered;
+    if (rc >= 0 && !o.is_running && (!is_remembered || o.is_cancelled)) {
+        (void)plug_view(&o.viewer, MU_Q_APPS, NULL, find_in_app, &o);
+        (void)plug_view(&o.viewer, MU_Q_PODS, NULL, find_in_app, &o);
+    }
+    if (!o.is_known) {
+        mst_object_drop(&o.answer);
+        if (rc < 0) {
+            mst_refuse_code(m, x, rc);
+        } else {
+            mst_refuse(m, x, 404, "No deployment '%.64s' runs, and none is remembered.",
+                       o.id);
+        }
+        return;
+    }
+    mu_jw_kv_string(&o.answer.w, "id", o.id);
+    mu_jw_kv_string(&o.answer.w, "result",
+                    o.is_running     ? "running"
+                    : o.has_failed   ? "failed"
+                    : o.is_cancelled ? "cancelled"
+                                     : "succeeded");
+    mst_object_reply(&o.answer, m, x);
+}
+
+/* ---- the promotion ---- */
+
+struct promotion {
+    const char *id;
+    struct plug_viewer viewer;
+    int64_t version_ms;
+    bool is_visible, is_forbidden;
+};
+
+static void ask_about_apps(void *arg, const void *row)
+{
+    struct promotion *p = arg;
+    const struct mu_deployment_row *d = row;
+    for (size_t i = 0; strcmp(d->id, p->id) == 0 && i < d->affected_count; i++) {
+        bool sees = plug_may(&p->viewer, MU_ACTION_VIEW_APPS, d->affected[i]);
+        p->version_ms = d->version_ms;
+        p->is_visible = p->is_visible || sees;
+        p->is_forbidden = p->is_forbidden || !sees ||
+                          !plug_may(&p->viewer, MU_ACTION_CHANGE_APPS, d->affected[i]);
+    }
+}
+
+void mst_on_promote(void *arg,
+                    struct mu_http_exchange *x,
+                    const struct mu_http_request *req)
+{
+    struct mst *m = arg;
+    struct promotion p = {.id = req->params[0]};
+    if (!mst_lead(m, x, mst_on_promote)) {
+        return;
+    }
+    mst_viewer_init(m, req, &p.viewer);
+    /* The promotion concerns the hidden apps too, so read the rows unfiltered. */
+    int rc = m->core->query(m->core, MU_Q_DEPLOYMENTS, NULL, ask_about_apps, &p);
+    if (rc < 0) {
+        mst_refuse_code(m, x, rc);
+    } else if (!p.is_visible) {
+        mst_refuse(m, x, 404, "No deployment '%.64s' runs.", p.id);
+    } else if (p.is_forbidden) {
+        mst_refuse(
+            m, x, 403,
+            "You may not change all apps of this deployment: --acls does not allow it.");
+    } else {
+        struct mu_command_request command = {
+            .type = MU_CMD_DEPLOYMENT_PROMOTE, .ids = &p.id, .id_count = 1};
+        struct mst_object answer;
+        mst_object_begin(&answer);
+        mu_jw_kv_string(&answer.w, "deploymentId", p.id);
+        mst_write_time(&answer.w, "version", p.version_ms);
+        mst_submit(m, x, &command, &answer);
+    }
+}

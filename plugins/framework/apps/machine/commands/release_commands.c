@@ -1,0 +1,347 @@
+/* See release_commands.h. */
+#include "machine/commands/release_commands.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/vec.h"
+#include "domain/app/app.h"
+#include "domain/texts.h"
+#include "machine/commands/put_apps.h"
+#include "machine/commands/version_notes.h"
+#include "machine/deployments/changes.h"
+#include "machine/deployments/goals.h"
+#include "machine/emit.h"
+#include "machine/machine.h"
+#include "machine/releases/failure.h"
+
+/* The type of a command that no user can give. */
+#define CMD_RELEASE_PAUSE 1000u
+#define RELEASE_OUTPUT_MAX 8192u
+
+/* ---- the commands that the scheduler gives itself ---- */
+
+bool release_restores(const struct scheduler_change *c)
+{
+    const struct mu_app *old = c->is_release ? c->back : c->from;
+    return old != NULL && (c->to == NULL || !put_apps_changes_nothing(c->to, old));
+}
+
+static void choose_answer_to_failure(const struct deployment *d, struct queued_command *c)
+{
+    const struct scheduler_change *culprit = &d->changes[d->release.culprit];
+    bool restores = false;
+    for (size_t i = 0; i < d->change_count; i++) {
+        restores = restores || release_restores(&d->changes[i]);
+    }
+    bool pauses = d->release.must_pause || (culprit->to->release.pauses_on_failure &&
+                                            (restores || culprit->back != NULL));
+    c->type = pauses ? CMD_RELEASE_PAUSE : MU_CMD_DEPLOYMENT_STOP;
+    /* With nothing to restore, the deployment just ends. */
+    c->force = !restores;
+}
+
+static bool has_verdict(const struct deployment *d)
+{
+    bool has = d->release.halt == HALT_FAILING;
+    for (size_t i = 0; d->release.halt == HALT_NONE && i < d->change_count; i++) {
+        has = has || d->states[i].watch.wants_promotion;
+    }
+    return has && d->state == DEPLOYMENT_RUNNING;
+}
+
+struct queued_command *release_next_command(struct scheduler *s)
+{
+    if (!s->commands.has_verdicts) {
+        return NULL;
+    }
+    mu_list_each (struct deployment, d, &s->deployments, link) {
+        if (d->release.ask_again_ms > s->now.mono_ms || !has_verdict(d)) {
+            continue;
+        }
+        d->release.ask_again_ms = later_ms(s->now.mono_ms, SCHED_STORE_RETRY_MS);
+        struct queued_command *c = MU_NEW(struct queued_command);
+        c->token = SCHED_NO_TOKEN;
+        c->type = MU_CMD_DEPLOYMENT_PROMOTE;
+        c->is_automatic = true;
+        mu_strings_add(&c->ids, d->id.s);
+        if (d->release.halt == HALT_FAILING) {
+            choose_answer_to_failure(d, c);
+        }
+        return c;
+    }
+    s->commands.has_verdicts = false;
+    return NULL;
+}
+
+/* Another app may have taken a port or a name that the old version needs. */
+void release_refused(struct scheduler *s,
+                     const struct proposal *p,
+                     const struct outcome *o)
+{
+    struct deployment *d = deployment_get(s, p->command->ids.v[0]);
+    if (d->release.halt == HALT_FAILING && !d->release.must_pause) {
+        char *reason = mu_xasprintf("%s The rollback was refused: %s",
+                                    d->release.failure->reason, o->err.text);
+        free(d->release.failure->reason);
+        d->release.failure->reason = reason;
+        d->release.must_pause = true;
+        d->release.ask_again_ms = 0;
+    }
+}
+
+/* ---- promotion, pause and output ---- */
+
+static struct sched_app *culprit_of(const struct scheduler *s, const struct deployment *d)
+{
+    return app_get(s, d->changes[d->release.culprit].app_id);
+}
+
+static int propose_promotion(struct scheduler *s,
+                             struct proposal *p,
+                             const struct deployment *d,
+                             struct mu_error *err)
+{
+    if (d->release.halt == HALT_FAILING) {
+        return mu_fail(err, MU_E_CONFLICT, "The release has just failed. %s",
+                       d->release.failure->reason);
+    }
+    if (d->release.halt == HALT_PAUSED) {
+        const struct sched_app *a = culprit_of(s, d);
+        version_notes_forgive(p, a);
+        if (release_canaries(release_of(a)) > 0) {
+            MU_VEC_PUSH(&p->promoted, d->release.culprit);
+        }
+        return 0;
+    }
+    for (size_t i = 0; i < d->change_count; i++) {
+        const struct release_watch *w = &d->states[i].watch;
+        bool is_up =
+            w->phase == MU_PHASE_WATCHING || w->phase == MU_PHASE_AWAITS_PROMOTION;
+        if (release_canaries(&d->changes[i]) > 0 &&
+            (p->command->is_automatic ? w->wants_promotion : is_up)) {
+            MU_VEC_PUSH(&p->promoted, i);
+        }
+    }
+    if (p->promoted.count > 0) {
+        return 0;
+    }
+    return mu_fail(err, MU_E_CONFLICT, "%s",
+                   release_phase(d) == MU_PHASE_CANARIES
+                       ? "The canaries are not up yet. Promote them when they are."
+                       : "The deployment has no canaries that wait, and is not paused.");
+}
+
+static int
+propose_output(const struct scheduler *s, struct proposal *p, struct mu_error *err)
+{
+    const struct mu_strings *ids = &p->command->ids;
+    if (ids->count != 3 || strlen(ids->v[2]) > RELEASE_OUTPUT_MAX) {
+        return mu_fail(err, MU_E_INVALID,
+                       "Give an app, a task, and at most %u bytes of output.",
+                       RELEASE_OUTPUT_MAX);
+    }
+    const struct sched_app *a = app_get(s, ids->v[0]);
+    for (size_t i = 0; a != NULL && i < a->releases.count; i++) {
+        const struct scheduler_release_failure *f = a->releases.v[i].failure;
+        if (f != NULL && texts_equal(f->task_id, ids->v[1])) {
+            mu_text_set(&version_notes_again(p, a, i)->failure->output, ids->v[2]);
+            return 0;
+        }
+    }
+    return mu_fail(err, MU_E_NOT_FOUND, "No release has failed because of this task.");
+}
+
+bool release_propose(struct scheduler *s, struct proposal *p, struct outcome *o)
+{
+    const struct queued_command *c = p->command;
+    if (c->type == MU_CMD_RELEASE_OUTPUT) {
+        o->status = propose_output(s, p, &o->err);
+        return true;
+    }
+    if (c->type != MU_CMD_DEPLOYMENT_PROMOTE && c->type != CMD_RELEASE_PAUSE) {
+        return false;
+    }
+    const char *id = c->ids.count > 0 ? c->ids.v[0] : "";
+    const struct deployment *d = deployment_get(s, id);
+    if (d == NULL || d->state != DEPLOYMENT_RUNNING) {
+        o->status = mu_fail(&o->err, MU_E_NOT_FOUND, "No deployment '%.64s' runs.", id);
+    } else if (c->type == CMD_RELEASE_PAUSE) {
+        (void)version_notes_again(p, culprit_of(s, d),
+                                  culprit_of(s, d)->versions.count - 1);
+    } else {
+        o->status = propose_promotion(s, p, d, &o->err);
+    }
+    return true;
+}
+
+/* The deployment whose record p changes. It cannot end while p is being stored, because
+ * it waits for p. */
+static struct deployment *changed_by(const struct scheduler *s, const struct proposal *p)
+{
+    const struct queued_command *c = p->command;
+    return c->type == MU_CMD_DEPLOYMENT_PROMOTE || c->type == CMD_RELEASE_PAUSE
+               ? deployment_get(s, c->ids.v[0])
+               : NULL;
+}
+
+void release_record(const struct scheduler *s,
+                    const struct proposal *p,
+                    struct record_list *out)
+{
+    const struct deployment *d = changed_by(s, p);
+    if (d == NULL) {
+        return;
+    }
+    /* Change only the record. The deployment changes when the record is stored. */
+    record_deployment(out, d);
+    struct scheduler_change *changes = out->v[out->count - 1].deployment->changes;
+    changes[d->release.culprit].is_paused = p->command->type == CMD_RELEASE_PAUSE;
+    for (size_t i = 0; i < p->promoted.count; i++) {
+        changes[p->promoted.v[i]].is_promoted = true;
+    }
+}
+
+static void announce_failure(struct scheduler *s, const struct proposal *p)
+{
+    const struct deployment *d = deployment_get(s, p->command->ids.v[0]);
+    const char *app_id = d->changes[d->release.culprit].app_id;
+    emit_log(s, MU_WARN, "release failed: deployment=%s app=%s next=%s reason=%s",
+             d->id.s, app_id,
+             p->deployment != NULL                   ? "rollback"
+             : p->command->type == CMD_RELEASE_PAUSE ? "pause"
+                                                     : "end",
+             d->release.failure->reason);
+    emit_deployment_event(s, MU_EV_RELEASE_FAILED, d, d->release.failure->reason);
+    s->out->v[s->out->count - 1].event.app_id = mu_arena_strdup(&s->arena, app_id);
+    s->stats.releases_failed++;
+    s->stats.rollbacks += p->deployment != NULL;
+}
+
+static void
+apply_promotion(struct scheduler *s, const struct proposal *p, struct deployment *d)
+{
+    emit_log(s, MU_INFO, "release promoted: deployment=%s by=%s", d->id.s,
+             p->command->is_automatic ? "health" : "user");
+    for (size_t i = 0; i < p->promoted.count; i++) {
+        struct scheduler_change *c = &d->changes[p->promoted.v[i]];
+        c->is_promoted = true;
+        d->states[p->promoted.v[i]].watch = (struct release_watch){0};
+        /* Failures of the old version must not delay the new one. */
+        queue_reset(s, app_get(s, c->app_id));
+    }
+    if (d->release.halt == HALT_PAUSED) {
+        size_t culprit = d->release.culprit;
+        queue_reset(s, culprit_of(s, d));
+        d->changes[culprit].is_paused = false;
+        d->states[culprit].watch = (struct release_watch){0};
+        d->release = (struct release_state){0};
+        /* The app may have failed after its step, and may have old instances again. */
+        d->current = d->states[culprit].step;
+    }
+}
+
+void release_apply(struct scheduler *s, const struct proposal *p)
+{
+    struct deployment *d = changed_by(s, p);
+    if (p->command->type == CMD_RELEASE_PAUSE) {
+        d->changes[d->release.culprit].is_paused = true;
+        d->release.halt = HALT_PAUSED;
+        announce_failure(s, p);
+        release_failure_destroy(d->release.failure);
+        d->release.failure = NULL;
+    } else if (d != NULL) {
+        apply_promotion(s, p, d);
+    } else if (p->command->is_automatic) {
+        announce_failure(s, p);
+    }
+    if (d != NULL) {
+        d->release.ask_again_ms = 0;
+        deployment_mark_apps_dirty(s, d);
+    }
+}
+
+/* ---- new deployments ---- */
+
+/* The newest version that has proved itself. If there is none, a version that serves
+ * users is still better than nothing. */
+static const struct mu_app *find_way_back(const struct sched_app *a)
+{
+    for (size_t i = a->versions.count; i-- > 0;) {
+        enum mu_release result =
+            i + 1 == a->versions.count ? version_notes_result(a) : releases_result(a, i);
+        if (result == MU_RELEASE_SUCCEEDED || result == MU_RELEASE_UNKNOWN) {
+            return a->versions.v[i];
+        }
+    }
+    if (release_of(a) != NULL && release_of(a)->back != NULL) {
+        return release_of(a)->back;
+    }
+    return tally_both(&a->tally, CLASS_UP) > 0 ? a->def : NULL;
+}
+
+static void prepare_change(const struct sched_app *a, struct scheduler_change *c)
+{
+    const struct mu_app *back = a != NULL && a->def != NULL ? find_way_back(a) : NULL;
+    /* Scaling is no release, and neither is the return to the version that works. */
+    c->is_release =
+        back == NULL || changes_restart_ms(c) != 0 || !app_same_task(back, c->to);
+    if (c->is_release && back != NULL) {
+        const struct scheduler_change *running = release_of(a);
+        c->back = mu_app_ref(back);
+        c->is_promoted = running != NULL && running->is_promoted &&
+                         running->to->last_config_ms == c->to->last_config_ms;
+    }
+}
+
+void release_prepare(const struct scheduler *s, struct proposal *p)
+{
+    struct deployment *d = p->deployment;
+    /* A rollback has no releases, so it cannot fail and start another rollback. */
+    if (p->command->is_automatic) {
+        d->release.undoes = p->cancelled.v[0];
+        return;
+    }
+    for (size_t i = 0; i < d->change_count; i++) {
+        struct scheduler_change *c = &d->changes[i];
+        if (c->to != NULL && c->to->release.is_set && c->to->instances > 0) {
+            prepare_change(app_get(s, c->app_id), c);
+        }
+    }
+}
+
+/* Has the app nothing left to do in its deployment? */
+static bool is_through(const struct sched_app *a)
+{
+    return a->deployment->states[a->change].step <= a->deployment->current &&
+           goal_is_reached(a);
+}
+
+bool release_yields(const struct scheduler *s,
+                    const struct proposal *p,
+                    const struct deployment *d)
+{
+    if (release_phase(d) < MU_PHASE_AWAITS_PROMOTION && MU_ID_EMPTY(d->release.undoes)) {
+        return false;
+    }
+    struct mu_map named = {0};
+    for (size_t i = 0; i < p->results.count; i++) {
+        mu_map_put(&named, p->results.v[i]->id, &named);
+    }
+    const struct deployment *next = p->deployment;
+    bool is_fix = false, is_covered = true;
+    for (size_t i = 0; i < d->change_count; i++) {
+        const char *id = d->changes[i].app_id;
+        size_t k = changes_find(next->changes, next->change_count, id);
+        if (k < next->change_count) {
+            const struct scheduler_change *c = &next->changes[k];
+            is_fix = is_fix || c->from == NULL || c->to == NULL ||
+                     !app_same_task(c->from, c->to);
+        } else if (mu_map_get(&named, id) == NULL && !is_through(app_get(s, id))) {
+            /* No deployment would finish the change of this app. */
+            is_covered = false;
+        }
+    }
+    mu_map_release(&named);
+    return is_fix && is_covered;
+}

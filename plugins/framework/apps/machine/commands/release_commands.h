@@ -1,0 +1,36 @@
+/* The commands that promote, pause and roll back releases (releases/release.h).
+ *
+ * The scheduler gives itself a command for each decision about a release. So the decision
+ * takes effect only when it is stored, in order with the commands of users. If the commit
+ * fails, the decision still stands, and the command is repeated. */
+#ifndef MU_APPS_MACHINE_COMMANDS_RELEASE_COMMANDS_H
+#define MU_APPS_MACHINE_COMMANDS_RELEASE_COMMANDS_H
+
+#include "machine/commands/proposal.h"
+
+/* The next command that the scheduler gives itself, or NULL. The caller owns it. */
+struct queued_command *release_next_command(struct scheduler *s);
+/* Such a command was refused. */
+void release_refused(struct scheduler *s,
+                     const struct proposal *p,
+                     const struct outcome *o);
+
+/* Fill p, if its command changes nothing but a release. Returns false for all other
+ * commands. */
+bool release_propose(struct scheduler *s, struct proposal *p, struct outcome *o);
+/* Decide which changes of p's new deployment are releases, and what they go back to. */
+void release_prepare(const struct scheduler *s, struct proposal *p);
+/* Would an automatic rollback give this app another definition? It deletes no app. */
+bool release_restores(const struct scheduler_change *c);
+/* May p replace the running deployment d without `force`? */
+bool release_yields(const struct scheduler *s,
+                    const struct proposal *p,
+                    const struct deployment *d);
+
+void release_record(const struct scheduler *s,
+                    const struct proposal *p,
+                    struct record_list *out);
+/* Call this before the deployments that p cancels are freed. */
+void release_apply(struct scheduler *s, const struct proposal *p);
+
+#endif

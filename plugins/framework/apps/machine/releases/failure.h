@@ -1,0 +1,13 @@
+/* The record of why a release has failed. The version of the app that was at fault keeps
+ * it (apps/releases.h). Each holder owns its own copy. */
+#ifndef MU_APPS_MACHINE_RELEASES_FAILURE_H
+#define MU_APPS_MACHINE_RELEASES_FAILURE_H
+
+#include "machine/scheduler.h"
+
+/* Both functions accept NULL. */
+struct scheduler_release_failure *
+release_failure_copy(const struct scheduler_release_failure *f);
+void release_failure_destroy(struct scheduler_release_failure *f);
+
+#endif

@@ -1,0 +1,157 @@
+/* See judge.h. */
+#include "machine/releases/judge.h"
+
+#include <inttypes.h>
+
+#include "base/alloc.h"
+#include "machine/apps/apps.h"
+#include "machine/deployments/deployments.h"
+#include "machine/deployments/goals.h"
+#include "machine/machine.h"
+#include "machine/orphans/wait.h"
+#include "machine/releases/faults.h"
+#include "machine/tasks/tasks.h"
+#include "machine/waiting.h"
+
+/* No event marks the app as dirty when the master is back, or when a commit has failed.
+ * So the scheduler looks again after this time. */
+#define JUDGE_AGAIN_MS 1000u
+#define JUDGE_REASON_MAX 2000u
+
+/* Nobody can blame the release for what does not happen at such a time. */
+static bool is_blind(struct scheduler *s, const struct sched_app *a)
+{
+    return s->link != LINK_SUBSCRIBED || tally_both(&a->tally, CLASS_UNSURE) > 0 ||
+           a->tally.n[0][CLASS_UNREACHABLE] > 0 || orphans_hold_launches(s) ||
+           store_slow_ms(s, s->now.mono_ms) > 0;
+}
+
+/* An instance that ends through its own fault fails the release at once. So if fewer new
+ * instances run, a host was lost or somebody has killed one, and the replacement gets its
+ * full time. A launch alone is no progress, and neither is health that comes and goes. */
+static void
+note_progress(struct scheduler *s, struct sched_app *a, struct release_watch *w)
+{
+    const uint32_t *n = a->tally.n[0];
+    uint32_t running = n[CLASS_FRESH] + n[CLASS_SETTLING] + n[CLASS_UP] + n[CLASS_SICK];
+    uint32_t old = release_holds(a) ? UINT32_MAX : tally_present(&a->tally, 1);
+    bool is_anew = !w->has_begun || running < w->running;
+    bool is_blind_now = is_blind(s, a);
+    if (is_anew || running > w->running || n[CLASS_UP] > w->most_up ||
+        old < w->fewest_old || is_blind_now || w->was_blind) {
+        release_progress(s, a, 0);
+    }
+    w->most_up = is_anew || n[CLASS_UP] > w->most_up ? n[CLASS_UP] : w->most_up;
+    w->fewest_old = is_anew || old < w->fewest_old ? old : w->fewest_old;
+    w->running = running;
+    w->was_blind = is_blind_now;
+    w->has_begun = true;
+}
+
+/* A new instance that is not up. One that runs has more to tell. NULL: there is none. */
+static const struct sched_task *find_laggard(const struct sched_app *a)
+{
+    const struct sched_task *found = NULL;
+    mu_omap_foreach (e, &a->tasks) {
+        const struct sched_task *t = e->value;
+        if (t->phase == TASK_LAUNCHED && !t->is_old && t->counted_class != CLASS_UP &&
+            (found == NULL || t->state == MU_TASK_RUNNING)) {
+            found = t;
+        }
+    }
+    return found;
+}
+
+static void fail_overdue(struct scheduler *s, struct sched_app *a)
+{
+    MU_AUTO_BUF(text, JUDGE_REASON_MAX);
+    (void)mu_buf_printf(&text, "There was no progress for %" PRIu64 " s. It waited for ",
+                        a->def->release.deadline_ms / 1000);
+    waiting_put_app(s, a, s->now.mono_ms, &text);
+    (void)mu_buf_puts(&text, ".");
+    (void)release_fail_with(s, a, find_laggard(a), NULL, mu_buf_str(&text));
+}
+
+static uint64_t ask_registry(struct scheduler *s)
+{
+    s->commands.has_verdicts = true;
+    return later_ms(s->now.mono_ms, JUDGE_AGAIN_MS);
+}
+
+/* All instances that the watch is about are up. Returns when to look again. */
+static uint64_t watch_instances(struct scheduler *s,
+                                const struct scheduler_change *c,
+                                struct release_watch *w)
+{
+    if (w->phase != MU_PHASE_WATCHING && w->phase != MU_PHASE_AWAITS_PROMOTION) {
+        w->phase = MU_PHASE_WATCHING;
+        w->up_ms = s->now.mono_ms;
+    }
+    uint64_t end_ms = later_ms(w->up_ms, c->to->release.watch_ms);
+    if (s->now.mono_ms < end_ms) {
+        return end_ms;
+    }
+    if (release_canaries(c) == 0) {
+        *w = (struct release_watch){.has_passed = true};
+    } else if (c->to->release.promotes_by_hand) {
+        w->phase = MU_PHASE_AWAITS_PROMOTION;
+    } else {
+        w->wants_promotion = true;
+        return ask_registry(s);
+    }
+    return MU_NEVER_MS;
+}
+
+static uint64_t keep_deadline(struct scheduler *s,
+                              struct sched_app *a,
+                              const struct scheduler_change *c,
+                              struct release_watch *w)
+{
+    /* The time of a watch does not count, but the time before it still does. So a release
+     * ends even if its instances are healthy every now and then. */
+    if (w->phase == MU_PHASE_WATCHING || w->phase == MU_PHASE_AWAITS_PROMOTION) {
+        uint64_t spent_ms = w->up_ms > w->progress_ms ? w->up_ms - w->progress_ms : 0;
+        w->progress_ms = s->now.mono_ms - spent_ms;
+    }
+    w->phase = release_canaries(c) > 0 ? MU_PHASE_CANARIES : MU_PHASE_ROLLING;
+    w->wants_promotion = false;
+    uint64_t end_ms = later_ms(w->progress_ms, c->to->release.deadline_ms);
+    if (w->was_blind) {
+        return later_ms(s->now.mono_ms, JUDGE_AGAIN_MS);
+    }
+    if (s->now.mono_ms < end_ms) {
+        return end_ms;
+    }
+    fail_overdue(s, a);
+    return MU_NEVER_MS;
+}
+
+static uint64_t judge_app(struct scheduler *s, struct sched_app *a)
+{
+    const struct scheduler_change *c = release_of(a);
+    struct deployment *d = a->deployment;
+    if (c == NULL || d->trim != TRIM_NONE) {
+        return MU_NEVER_MS;
+    }
+    struct release_watch *w = &d->states[a->change].watch;
+    if (d->release.halt != HALT_NONE || d->states[a->change].step != d->current ||
+        goal_is_reached(a)) {
+        *w = (struct release_watch){.has_passed = w->has_passed};
+        return d->release.halt == HALT_FAILING && release_is_culprit(a) ? ask_registry(s)
+                                                                        : MU_NEVER_MS;
+    }
+    note_progress(s, a, w);
+    struct goal g;
+    goal_of(a, &g);
+    uint32_t up = a->tally.n[0][CLASS_UP], canaries = release_canaries(c);
+    bool is_up =
+        canaries > 0 ? up >= canaries : up >= g.count && goal_has_its_instances(a);
+    /* Without a master, the scheduler would not hear of a failure. */
+    return is_up && s->link == LINK_SUBSCRIBED ? watch_instances(s, c, w)
+                                               : keep_deadline(s, a, c, w);
+}
+
+void release_judge(struct scheduler *s, struct sched_app *a)
+{
+    timer_set(s, &a->release_timer, judge_app(s, a));
+}

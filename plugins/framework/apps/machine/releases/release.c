@@ -1,0 +1,69 @@
+/* See release.h. */
+#include "machine/releases/release.h"
+
+#include "machine/apps/apps.h"
+#include "machine/deployments/deployments.h"
+
+struct scheduler_change *release_of(const struct sched_app *a)
+{
+    struct scheduler_change *c =
+        a->deployment != NULL ? &a->deployment->changes[a->change] : NULL;
+    return c != NULL && c->is_release ? c : NULL;
+}
+
+const struct mu_app *release_old_version(const struct scheduler_change *c)
+{
+    return c->back != NULL ? c->back : c->from;
+}
+
+uint32_t release_canaries(const struct scheduler_change *c)
+{
+    /* Without an old version, there is nothing that canaries could protect. */
+    if (!c->is_release || c->is_promoted || c->back == NULL) {
+        return 0;
+    }
+    uint32_t wanted = c->to->release.canaries;
+    return wanted < c->to->instances ? wanted : c->to->instances;
+}
+
+bool release_is_culprit(const struct sched_app *a)
+{
+    const struct deployment *d = a->deployment;
+    return d != NULL && d->release.halt != HALT_NONE && d->release.culprit == a->change;
+}
+
+bool release_holds(const struct sched_app *a)
+{
+    const struct deployment *d = a->deployment;
+    const struct scheduler_change *c = &d->changes[a->change];
+    const struct change_state *st = &d->states[a->change];
+    if (release_is_culprit(a)) {
+        return c->back != NULL;
+    }
+    bool is_halted = d->release.halt != HALT_NONE && st->kind == MU_ACTION_RESTART &&
+                     c->from != NULL && tally_present(&a->tally, 1) > 0;
+    return st->step == d->current && (is_halted || release_canaries(c) > 0);
+}
+
+bool release_has_passed(const struct sched_app *a)
+{
+    const struct deployment *d = a->deployment;
+    const struct scheduler_change *c = &d->changes[a->change];
+    const struct change_state *st = &d->states[a->change];
+    if (release_is_culprit(a) || release_holds(a)) {
+        return false;
+    }
+    /* Canaries were watched before their promotion, so no second watch follows. */
+    return !c->is_release || st->step != d->current || c->is_promoted ||
+           st->watch.has_passed;
+}
+
+enum mu_release_phase release_phase(const struct deployment *d)
+{
+    uint32_t phase = d->release.halt == HALT_PAUSED ? MU_PHASE_PAUSED : MU_PHASE_ROLLING;
+    /* A deployment without steps has no states. */
+    for (size_t i = 0; d->states != NULL && i < d->change_count; i++) {
+        phase = d->states[i].watch.phase > phase ? d->states[i].watch.phase : phase;
+    }
+    return (enum mu_release_phase)phase;
+}

@@ -1,0 +1,61 @@
+/* A release is the change of an app with the member `release`, if that change brings
+ * instances of a configuration that has not proved itself. The command that makes the
+ * change decides this once (is_release of struct scheduler_change).
+ *
+ * The registry stores what a failover must not undo: the promotion, the pause, and the
+ * rollback. The clocks of the watch and the deadline begin again with each leader.
+ *
+ * The functions here change nothing. */
+#ifndef MU_APPS_MACHINE_RELEASES_RELEASE_H
+#define MU_APPS_MACHINE_RELEASES_RELEASE_H
+
+#include "machine/scheduler.h"
+
+struct deployment;
+struct sched_app;
+
+/* What judge.c remembers of one app. Times are monotonic. Zeroed: it has not begun. */
+struct release_watch {
+    uint32_t phase; /* enum mu_release_phase */
+    bool has_begun;
+    bool has_passed; /* the watch at the end of the roll is over */
+    bool wants_promotion;
+    bool was_blind;       /* the scheduler could not see whether there is progress */
+    uint64_t progress_ms; /* the deadline counts from here */
+    uint64_t up_ms;       /* while the phase is MU_PHASE_WATCHING: since when */
+    uint64_t hold_ms;     /* when hold.c first wanted canaries */
+    uint32_t running, most_up, fewest_old; /* instances */
+};
+
+enum release_halt {
+    HALT_NONE,
+    /* A release has failed, and the registry does not know yet. */
+    HALT_FAILING,
+    HALT_PAUSED
+};
+/* What concerns a whole deployment. */
+struct release_state {
+    uint32_t halt;  /* enum release_halt */
+    size_t culprit; /* while halted: the index of the change that has failed */
+    struct scheduler_release_failure *failure; /* owned; only with HALT_FAILING */
+    bool must_pause;                           /* the rollback was refused */
+    uint64_t ask_again_ms; /* the registry is not asked again before this time */
+    struct mu_uuid undoes; /* of an automatic rollback; empty for other deployments */
+};
+
+/* The change that the app's running deployment makes to it, if that is a release. */
+struct scheduler_change *release_of(const struct sched_app *a);
+/* The version that serves users until the change is done, and that an undo restores.
+ * NULL: the app is new. */
+const struct mu_app *release_old_version(const struct scheduler_change *c);
+/* How many canaries the change wants at this moment. 0: it has none, or they are
+ * promoted. */
+uint32_t release_canaries(const struct scheduler_change *c);
+bool release_is_culprit(const struct sched_app *a);
+/* Must the old version keep its capacity, although the app's step has begun? */
+bool release_holds(const struct sched_app *a);
+/* May the deployment leave the app's step, as far as the release is concerned? */
+bool release_has_passed(const struct sched_app *a);
+enum mu_release_phase release_phase(const struct deployment *d);
+
+#endif

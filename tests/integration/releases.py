@@ -1,0 +1,80 @@
+"""What users see of releases: the member `release`, the command line, the views, the event and the metric.
+
+tests/unit/scheduler/test_releases.c and the simulator test the decisions. Needs no Docker engine and no ZooKeeper."""
+import http.client
+import json
+
+import cluster
+from cluster import Cluster, check, wait
+from command_line import User
+
+GOOD = "exec sleep 1000"
+BAD = r"echo starting; printf 'no database \377\n' >&2; exit 3"
+WEB = {"id": "web", "cmd": GOOD, "cpus": 0.1, "mem": 32, "instances": 2, "release": {"canary": 1, "watchSeconds": 0}}
+
+
+def subscribe(c, query):
+    connection = http.client.HTTPConnection("127.0.0.1", c.api, timeout=60)
+    connection.request("GET", "/v2/events" + query, headers={"Accept": "text/event-stream"})
+    return connection, connection.getresponse()
+
+
+def read_until(subscription, word):
+    text = ""
+    while word not in text:
+        line = subscription[1].readline().decode()
+        check(line, "the stream stays open", text)
+        text += line
+    subscription[0].close()
+    return text
+
+
+def what_cannot_work_is_refused(c):
+    volume = {"container": {"type": "MESOS", "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 1}}]}}
+    for more, words in ((volume, "a volume belongs to one instance"), ({"everyHost": True, "instances": None}, "'everyHost' allows one instance"),
+                        ({"release": {"promote": "manual"}}, "no canaries to promote"), ({"release": {"deadlineSeconds": 0}}, "/release/deadlineSeconds")):
+        text = json.dumps(c.accepted("POST", "/v2/apps", {**WEB, **more}, want=(400, 422)))
+        check(words in text and "/release/" in text, "the refusal names the member and the cause", text)
+
+
+def a_bad_release_rolls_back_and_says_why(c, user):
+    user.run("app", "create", "-", stdin=json.dumps(WEB))
+    tasks = {t["id"] for t in c.tasks("web")}
+    plain, own = subscribe(c, ""), subscribe(c, "?embed=muster")
+    done = user.run("app", "set", "web", f"cmd={BAD}", code=1)
+    check("The release of /web has failed" in done.stderr and "It is rolled back" in done.stderr, "the command tells the end", done.stderr)
+    check("  starting\n  no database ?\n" in done.stdout, "and the last output", done.stdout)
+    check({t["id"] for t in c.tasks("web")} == tasks and c.app("web")["cmd"] == GOOD, "the old instances have stayed")
+    check("release_failed" not in read_until(plain, "deployment_failed"), "Marathon's clients do not get the event")
+    check('"reason":"A new instance' in read_until(own, "deployment_failed"), "other clients do")
+    check("was rolled back" in user.out("app", "show", "web") and "Version 2 has failed" in user.out("app", "versions", "web"), "the views keep the failure")
+    check(c.get("/muster/history")["deployments"][1]["result"] == "failed", "so does the history")
+    check("marathon_releases_failed_counter 1" in str(c.ask("GET", "/metrics/prometheus")[2]), "a metric counts it")
+
+
+def a_person_promotes_or_goes_back(c, user):
+    def wait_for_phase(phase):
+        wait(lambda: c.get("/muster/apps/web").get("deployment", {}).get("phase") == phase, f"the phase is {phase}")
+    user.run("app", "set", "web", "mem=33", "release.promote=manual", "release.onFailure=pause", "--detach")
+    wait_for_phase("awaiting_promotion")
+    check([t.get("canary") for t in c.get("/muster/apps/web")["tasks"]].count(True) == 1, "one task is a canary")
+    user.run("deployment", "promote", "web")
+    result = user.json("app", "set", "web", f"cmd={BAD}", code=1)
+    check(result["result"] == "failed" and not result["failure"]["rolled_back"], "a pause ends the command", result)
+    check(c.get("/muster/apps/web")["status"] == "failing", "the app needs attention")
+    user.run("deployment", "cancel", "web")
+    outcome = c.get(f"/muster/deployments/{result['deploymentId']}")
+    check(outcome["result"] == "failed" and c.get(f"/muster/deployments/{outcome['failure']['rollback']}")["result"] == "succeeded", "both ends are known", outcome)
+    check((c.app("web")["cmd"], c.app("web")["mem"]) == (GOOD, 33), "the promoted version is back")
+    user.run("deployment", "promote", "web", code=4)
+
+
+def releases_end_by_themselves():
+    with Cluster(docker="") as c:
+        what_cannot_work_is_refused(c)
+        a_bad_release_rolls_back_and_says_why(c, User(c))
+        a_person_promotes_or_goes_back(c, User(c))
+
+
+if __name__ == "__main__":
+    cluster.main(releases_end_by_themselves)

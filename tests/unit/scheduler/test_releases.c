@@ -1,0 +1,561 @@
+/* Deployments of apps with the member `release`: canaries, the watch, the deadline, and
+ * what follows a failure. The command of an app names its version. */
+#include "residents_kit.h"
+
+#define WATCH_MS 10000u
+#define DEADLINE_MS 60000u
+
+static struct mu_app *version(const char *id, const char *cmd, uint32_t canaries)
+{
+    struct mu_app *a = make_app(id, 3);
+    set_text(&a->cmd, cmd);
+    a->release = (struct mu_release_policy){.is_set = true,
+                                            .canaries = canaries,
+                                            .watch_ms = WATCH_MS,
+                                            .deadline_ms = DEADLINE_MS};
+    return a;
+}
+
+static struct mu_app *by_hand(struct mu_app *a)
+{
+    a->release.promotes_by_hand = true;
+    return a;
+}
+
+static struct mu_app *pausing(struct mu_app *a)
+{
+    a->release.pauses_on_failure = true;
+    return a;
+}
+
+/* One instance at a time is replaced, and it ends first. */
+static struct mu_app *slowly(struct mu_app *a)
+{
+    a->upgrade = (struct mu_upgrade_strategy){.min_health_ppm = 600000};
+    return a;
+}
+
+static struct mu_app *checked(struct mu_app *a)
+{
+    struct mu_check *c = mu_checks_add(&a->checks);
+    c->purpose = MU_CHECK_HEALTH;
+    c->protocol = MU_CHECK_TCP;
+    c->max_failures = 3;
+    (void)mu_app_add_port(a);
+    return a;
+}
+
+/* No time passes. */
+static void deploy(struct world *w, struct mu_app *a)
+{
+    uint64_t c = world_put(w, a);
+    world_run(w);
+    assert_ok(w, c);
+}
+
+/* /a runs three instances of "old", which has no member `release`. */
+static void open_with_old(struct world *w)
+{
+    struct mu_app *a = make_app("/a", 3);
+    set_text(&a->cmd, "old");
+    world_open(w);
+    deploy(w, a);
+    world_advance(w, 20000);
+    clear_log(w);
+}
+
+static size_t count(struct world *w, const char *cmd)
+{
+    return fake_count(w, "/a", false, cmd);
+}
+
+/* NULL: no such task runs. */
+static const char *task_with(struct world *w, const char *cmd)
+{
+    mu_map_foreach (e, &w->tasks) {
+        const struct fake_task *t = e->value;
+        if (!mu_task_state_is_terminal(t->state) &&
+            strcmp(t->info->command.value, cmd) == 0) {
+            return t->info->id.s;
+        }
+    }
+    return NULL;
+}
+
+static void end_one(struct world *w, const char *cmd, uint32_t state)
+{
+    assert_non_null(task_with(w, cmd));
+    fake_update(w, task_with(w, cmd), state);
+    world_run(w);
+}
+
+struct story {
+    char results[200], reason[400], output[40], task[MU_ID_MAX];
+    size_t rollbacks;
+};
+
+static void tell_version(void *arg, const void *row)
+{
+    static const char *const names[] = {"?", "running", "succeeded", "failed",
+                                        "cancelled"};
+    struct story *s = arg;
+    const struct mu_app_row *r = row;
+    const struct mu_release_failure *f = r->release_failure;
+    size_t len = strlen(s->results);
+    (void)snprintf(s->results + len, sizeof(s->results) - len, "%s%s %s",
+                   len > 0 ? ", " : "", r->app->cmd, names[r->release]);
+    if (f != NULL) {
+        (void)snprintf(s->reason, sizeof(s->reason), "%s", f->reason);
+        (void)snprintf(s->output, sizeof(s->output), "%s",
+                       f->output != NULL ? f->output : "-");
+        (void)snprintf(s->task, sizeof(s->task), "%s",
+                       f->task_id != NULL ? f->task_id : "");
+        s->rollbacks += f->rollback_id != NULL;
+    }
+}
+
+static struct story story_of(struct world *w, const char *id)
+{
+    struct story s = {0};
+    (void)scheduler_query(w->s, &w->now, MU_Q_APP_VERSIONS, id, tell_version, &s);
+    return s;
+}
+
+#define assert_story(w, id, text) assert_string_equal(story_of(w, id).results, text)
+
+static void assert_has(const char *text, const char *part)
+{
+    if (strstr(text, part) == NULL) {
+        fail_msg("'%s' lacks '%s'", text, part);
+    }
+}
+
+static int promote(struct world *w)
+{
+    uint64_t c =
+        world_ids(w, MU_CMD_DEPLOYMENT_PROMOTE, view_deployment(w).id, false, false);
+    world_run(w);
+    assert_true(world_reply(w, c)->seen);
+    return world_reply(w, c)->status;
+}
+
+static void
+put_both(struct world *w, struct mu_app *a, struct mu_app *b, const char *deleted)
+{
+    const struct mu_app *apps[] = {a, b};
+    const struct mu_command_request c = {.struct_size = sizeof(c),
+                                         .type = MU_CMD_APPS_PUT,
+                                         .apps = apps,
+                                         .app_count = 2,
+                                         .ids = &deleted,
+                                         .id_count = deleted != NULL};
+    uint64_t token = world_command(w, &c);
+    world_run(w);
+    assert_ok(w, token);
+    mu_app_unref(a);
+    mu_app_unref(b);
+}
+
+/* ---- canaries ---- */
+
+static void canaries_run_beside_the_old_version_until_the_watch_is_over(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_old(&w);
+    deploy(&w, slowly(version("/a", "new", 1)));
+    world_advance(&w, 2000);
+    assert_string_equal(view_deployment(&w).waiting_for,
+                        "/a: 1 of 1 canaries running, watched for another 9 s");
+    end_one(&w, "old", MU_TASK_FAILED);
+    world_advance(&w, 8999);
+    assert_true(count(&w, "old") == 3 && count(&w, "new") == 1 && w.kills == 0);
+    world_advance(&w, 4000);
+    assert_true(count(&w, "old") == 0 && count(&w, "new") == 3);
+    assert_story(&w, "/a", "new succeeded, old succeeded");
+    world_close(&w);
+}
+
+static void waiting_for_a_person_has_no_deadline(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_old(&w);
+    deploy(&w, by_hand(version("/a", "new", 2)));
+    assert_int_equal(promote(&w), MU_E_CONFLICT);
+    world_advance(&w, (uint64_t)10 * DEADLINE_MS);
+    assert_has(view_deployment(&w).waiting_for, "'muster deployment promote a'");
+    assert_true(count(&w, "old") == 3 && count(&w, "new") == 2);
+    w.offer_nothing = true;
+    assert_int_equal(promote(&w), 0);
+    world_crash(&w);
+    w.offer_nothing = false;
+    world_advance(&w, 5000);
+    assert_story(&w, "/a", "new succeeded, old succeeded");
+    world_close(&w);
+}
+
+static void a_canary_that_fits_nowhere_lets_the_old_version_heal(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_old(&w);
+    struct mu_app *a = version("/a", "huge", 1);
+    a->mem_milli = 900000000;
+    deploy(&w, a);
+    end_one(&w, "old", MU_TASK_FAILED);
+    world_advance(&w, DEADLINE_MS - 1);
+    assert_int_equal(count(&w, "old"), 3);
+    assert_story(&w, "/a", "huge running, old succeeded");
+    world_advance(&w, 1);
+    assert_story(&w, "/a", "old succeeded, huge failed, old succeeded");
+    assert_has(story_of(&w, "/a").reason, "no progress for 60 s");
+    assert_has(story_of(&w, "/a").reason, "mem");
+    world_close(&w);
+}
+
+/* ---- faults ---- */
+
+static void only_its_own_faults_fail_a_release(void **state)
+{
+    (void)state;
+    static const struct {
+        uint32_t state;
+        bool fails;
+    } cases[] = {{MU_TASK_FAILED, true}, {MU_TASK_FINISHED, true},
+                 {MU_TASK_ERROR, true},  {MU_TASK_KILLED, false},
+                 {MU_TASK_GONE, false},  {MU_TASK_GONE_BY_OPERATOR, false}};
+    for (size_t i = 0; i < 2 * COUNT_OF(cases); i++) {
+        struct world w;
+        open_with_old(&w);
+        deploy(&w, version("/a", "new", i % 2));
+        world_advance(&w, WATCH_MS);
+        end_one(&w, "new", cases[i / 2].state);
+        world_advance(&w, WATCH_MS);
+        assert_story(&w, "/a",
+                     cases[i / 2].fails ? "old succeeded, new failed, old succeeded"
+                                        : "new running, old succeeded");
+        world_advance(&w, WATCH_MS);
+        assert_int_equal(count(&w, cases[i / 2].fails ? "old" : "new"), 3);
+        assert_true(count(&w, NULL) == 3 && !view_deployment(&w).found);
+        world_close(&w);
+    }
+}
+
+static void a_lost_or_drained_host_is_not_the_fault_of_the_release(void **state)
+{
+    (void)state;
+    for (int drains = 0; drains < 2; drains++) {
+        struct world w;
+        open_with_old(&w);
+        struct mu_app *a = version("/a", "new", 1);
+        a->unreachable.inactive_after_ms = a->unreachable.expunge_after_ms =
+            (uint64_t)3 * DEADLINE_MS;
+        deploy(&w, a);
+        world_advance(&w, 2000);
+        (drains ? fake_drain
+                : fake_unreachable)(&w, fake_task(&w, task_with(&w, "new"))->agent);
+        world_advance(&w, (uint64_t)4 * DEADLINE_MS);
+        assert_story(&w, "/a", "new succeeded, old succeeded");
+        world_close(&w);
+    }
+}
+
+static void an_unhealthy_canary_fails_and_keeps_its_output(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_old(&w);
+    deploy(&w, checked(version("/a", "new", 1)));
+    mu_auto_free char *task = mu_xstrdup(task_with(&w, "new"));
+    const char *ids[] = {"/a", task, "last words"};
+    fake_check(&w, ids[1], 0, true);
+    for (int i = 0; i < 4; i++) {
+        world_run(&w);
+        fake_check(&w, ids[1], 0, false);
+    }
+    world_settle(&w);
+    assert_has(mu_buf_str(&w.log), "release_failed failed");
+    assert_has(story_of(&w, "/a").reason, "was unhealthy");
+    assert_string_equal(story_of(&w, "/a").task, ids[1]);
+    const struct mu_command_request output = {.struct_size = sizeof(output),
+                                              .type = MU_CMD_RELEASE_OUTPUT,
+                                              .ids = ids,
+                                              .id_count = 3};
+    (void)world_command(&w, &output);
+    world_run(&w);
+    world_crash(&w);
+    assert_string_equal(story_of(&w, "/a").output, "last words");
+    assert_story(&w, "/a", "old succeeded, new failed, old succeeded");
+    world_close(&w);
+}
+
+static void health_that_comes_and_goes_is_no_progress(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_old(&w);
+    deploy(&w, checked(version("/a", "new", 1)));
+    unsigned turns = 0;
+    for (; task_with(&w, "new") != NULL && turns < 100; turns++) {
+        fake_check(&w, task_with(&w, "new"), 0, turns % 2 == 0);
+        world_advance(&w, 5000);
+    }
+    /* Only the unhealthy turns count. */
+    assert_int_equal(turns, 2 * DEADLINE_MS / 5000);
+    assert_has(story_of(&w, "/a").reason, "no progress");
+    world_close(&w);
+}
+
+static void a_pull_is_progress_while_it_advances(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_old(&w);
+    w.auto_run = false;
+    deploy(&w, version("/a", "new", 1));
+    end_one(&w, "new", MU_TASK_STARTING);
+    for (int i = 0; i < 5; i++) {
+        fake_progress(&w, task_with(&w, "new"), "pulling", 1000);
+        world_advance(&w, DEADLINE_MS);
+    }
+    assert_story(&w, "/a", "new running, old succeeded");
+    world_advance(&w, 1000);
+    assert_has(story_of(&w, "/a").reason, "is pulling");
+    world_close(&w);
+}
+
+/* ---- after a failure ---- */
+
+static void a_rollback_never_starts_another(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    deploy(&w, version("/a", "old", 0));
+    world_advance(&w, (uint64_t)2 * WATCH_MS);
+    deploy(&w, version("/a", "new", 0));
+    world_advance(&w, 2000);
+    w.run_state = 'f';
+    end_one(&w, "new", MU_TASK_FAILED);
+    world_crash(&w);
+    world_advance(&w, (uint64_t)2 * DEADLINE_MS);
+    assert_story(&w, "/a", "old running, new failed, old succeeded");
+    /* A fix needs no force. */
+    w.run_state = 0;
+    deploy(&w, version("/a", "fix", 0));
+    world_close(&w);
+}
+
+static void a_pause_keeps_the_capacity_with_the_old_version(void **state)
+{
+    (void)state;
+    for (int goes_on = 0; goes_on < 2; goes_on++) {
+        struct world w;
+        open_with_old(&w);
+        deploy(&w, pausing(slowly(version("/a", "new", 0))));
+        end_one(&w, "new", MU_TASK_FAILED);
+        world_crash(&w);
+        size_t kills = w.kills;
+        world_advance(&w, (uint64_t)2 * DEADLINE_MS);
+        assert_true(count(&w, "old") == 3 && count(&w, "new") == 0 && w.kills == kills);
+        assert_has(view_deployment(&w).waiting_for, "is paused");
+        assert_story(&w, "/a", "new failed, old succeeded");
+        (void)world_ids(&w, goes_on ? MU_CMD_DEPLOYMENT_PROMOTE : MU_CMD_DEPLOYMENT_STOP,
+                        view_deployment(&w).id, false, false);
+        world_run(&w);
+        world_crash(&w);
+        world_advance(&w, (uint64_t)2 * WATCH_MS);
+        assert_story(&w, "/a",
+                     goes_on ? "new succeeded, old succeeded"
+                             : "old succeeded, new failed, old succeeded");
+        world_close(&w);
+    }
+}
+
+static void a_first_release_ends_as_failed_and_the_app_stays(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    w.run_state = 'f';
+    deploy(&w, pausing(by_hand(version("/a", "bad", 1))));
+    world_settle(&w);
+    deploy(&w, version("/a", "worse", 1));
+    world_settle(&w);
+    assert_story(&w, "/a", "worse failed, bad failed");
+    assert_false(view_deployment(&w).found);
+    world_close(&w);
+}
+
+static void all_apps_go_back_and_none_is_lost(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_old(&w);
+    deploy(&w, resident_app(1));
+    deploy(&w, make_app("/b", 1));
+    world_advance(&w, 2000);
+    /* The new app fails. /a has changed, and /db was deleted. */
+    put_both(&w, version("/a", "new", 0), version("/c", "bad", 0), "/db");
+    world_advance(&w, 3000);
+    end_one(&w, "bad", MU_TASK_FAILED);
+    world_advance(&w, 5000);
+    assert_story(&w, "/a", "old succeeded, new cancelled, old succeeded");
+    assert_story(&w, "/c", "bad failed");
+    assert_int_equal(view_app(&w, "/db").running, 1);
+    assert_true(count_volumes(&w) == 1 && w.volumes_kept + w.volumes_destroyed == 0);
+    world_close(&w);
+}
+
+static void a_refused_rollback_becomes_a_pause(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_old(&w);
+    deploy(&w, make_app("/x", 0));
+    /* The deleted app cannot come back, because its id is now that of a group. */
+    put_both(&w, version("/a", "new", 1), make_app("/x/y", 0), "/x");
+    end_one(&w, "new", MU_TASK_FAILED);
+    assert_has(story_of(&w, "/a").reason, "The rollback was refused");
+    assert_has(view_deployment(&w).waiting_for, "is paused");
+    world_close(&w);
+}
+
+static void a_failure_waits_for_the_registry(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_old(&w);
+    deploy(&w, version("/a", "new", 1));
+    w.fail_commits = 1000;
+    end_one(&w, "new", MU_TASK_FAILED);
+    world_advance(&w, (uint64_t)2 * WATCH_MS);
+    assert_null(strstr(mu_buf_str(&w.log), "release_failed"));
+    w.fail_commits = 0;
+    world_advance(&w, 3000);
+    assert_story(&w, "/a", "old succeeded, new failed, old succeeded");
+    assert_int_equal(w.kills, 0);
+    world_close(&w);
+}
+
+/* ---- other changes ---- */
+
+static void scaling_is_no_release_but_a_restart_is(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_old(&w);
+    struct mu_app *a = version("/a", "old", 1);
+    a->instances = 4;
+    deploy(&w, a);
+    assert_true(count(&w, "old") == 4 && !view_deployment(&w).found);
+    (void)world_ids(&w, MU_CMD_APP_RESTART, "/a", false, false);
+    world_advance(&w, 2000);
+    assert_int_equal(count(&w, "old"), 5);
+    fake_update(&w, fake_nth(&w, "/a", 4), MU_TASK_FAILED);
+    world_advance(&w, 5000);
+    assert_story(&w, "/a", "old failed, old succeeded, old succeeded");
+    assert_true(count(&w, "old") == 4 && w.kills == 0 && !view_deployment(&w).found);
+    world_close(&w);
+}
+
+static void a_fix_replaces_a_waiting_release_and_inherits_its_way_back(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_old(&w);
+    deploy(&w, by_hand(version("/a", "new", 1)));
+    uint64_t early = world_put(&w, version("/a", "fix", 1));
+    world_advance(&w, (uint64_t)2 * WATCH_MS);
+    struct mu_app *scaled = by_hand(version("/a", "new", 1));
+    scaled->instances = 5;
+    uint64_t scaling = world_put(&w, scaled);
+    deploy(&w, version("/a", "fix", 1));
+    assert_int_equal(world_reply(&w, early)->status, MU_E_CONFLICT);
+    assert_int_equal(world_reply(&w, scaling)->status, MU_E_CONFLICT);
+    world_crash(&w);
+    world_advance(&w, 2000);
+    assert_true(count(&w, "old") == 3 && count(&w, "new") == 0 && count(&w, "fix") == 1);
+    end_one(&w, "fix", MU_TASK_FAILED);
+    assert_story(&w, "/a", "old succeeded, fix failed, new cancelled, old succeeded");
+    world_close(&w);
+}
+
+/* ---- failovers ---- */
+
+/* Returns false if the story has fewer commits than `nth`. The new version is bad if it
+ * has a life, and each of its instances then fails at that age. */
+static bool
+crash_in_story(struct mu_app *a, uint64_t life_ms, uint64_t nth, bool answered)
+{
+    struct world w;
+    const struct mu_release_policy policy = a->release;
+    uint64_t age_ms = 0;
+    open_with_old(&w);
+    deploy(&w, a);
+    w.agents_away_ms = 1500;
+    w.crash_at = w.durable + nth;
+    w.crash_answered = answered;
+    for (uint64_t ms = 0; ms < 40000; ms += 500) {
+        const char *task = task_with(&w, "new");
+        age_ms = task != NULL ? age_ms + 500 : 0;
+        if (life_ms != 0 && age_ms >= life_ms) {
+            fake_update(&w, task, MU_TASK_FAILED);
+        }
+        if (ms <= WATCH_MS) {
+            assert_true(policy.canaries == 0 || w.kills == 0);
+            assert_true(life_ms != 0 || view_deployment(&w).found);
+        }
+        world_advance(&w, 500);
+    }
+    assert_story(&w, "/a",
+                 life_ms == 0               ? "new succeeded, old succeeded"
+                 : policy.pauses_on_failure ? "new failed, old succeeded"
+                                            : "old succeeded, new failed, old succeeded");
+    assert_int_equal(story_of(&w, "/a").rollbacks,
+                     life_ms != 0 && !policy.pauses_on_failure);
+    assert_true(count(&w, life_ms == 0 ? "new" : "old") == 3 && count(&w, NULL) == 3);
+    assert_true(life_ms == 0 || policy.canaries == 0 || w.kills == 0);
+    bool has_crashed = w.crashes > 0;
+    world_close(&w);
+    return has_crashed;
+}
+
+static void a_release_ends_alike_after_a_crash_at_every_commit(void **state)
+{
+    (void)state;
+    for (unsigned kind = 0; kind < 6; kind++) {
+        uint64_t n = 2;
+        for (bool has_crashed = true; has_crashed; n++) {
+            struct mu_app *a = slowly(version("/a", "new", kind % 2));
+            a->release.pauses_on_failure = kind / 2 == 2;
+            has_crashed = crash_in_story(a, kind / 2 == 0 ? 0 : 5000, n / 2, n % 2 == 1);
+        }
+        assert_true(n > 6);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(canaries_run_beside_the_old_version_until_the_watch_is_over),
+        cmocka_unit_test(waiting_for_a_person_has_no_deadline),
+        cmocka_unit_test(a_canary_that_fits_nowhere_lets_the_old_version_heal),
+        cmocka_unit_test(only_its_own_faults_fail_a_release),
+        cmocka_unit_test(a_lost_or_drained_host_is_not_the_fault_of_the_release),
+        cmocka_unit_test(an_unhealthy_canary_fails_and_keeps_its_output),
+        cmocka_unit_test(health_that_comes_and_goes_is_no_progress),
+        cmocka_unit_test(a_pull_is_progress_while_it_advances),
+        cmocka_unit_test(a_rollback_never_starts_another),
+        cmocka_unit_test(a_pause_keeps_the_capacity_with_the_old_version),
+        cmocka_unit_test(a_first_release_ends_as_failed_and_the_app_stays),
+        cmocka_unit_test(all_apps_go_back_and_none_is_lost),
+        cmocka_unit_test(a_refused_rollback_becomes_a_pause),
+        cmocka_unit_test(a_failure_waits_for_the_registry),
+        cmocka_unit_test(scaling_is_no_release_but_a_restart_is),
+        cmocka_unit_test(a_fix_replaces_a_waiting_release_and_inherits_its_way_back),
+        cmocka_unit_test(a_release_ends_alike_after_a_crash_at_every_commit),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
