@@ -62,8 +62,8 @@ static void print_loads(struct cli_session *s, const json_t *moves)
     cli_table_init(&t, columns, MU_COUNT_OF(columns));
     size_t count = json_array_size(moves);
     for (size_t i = 0; i < 2 * count; i++) {
-        const json_t *side =
-            json_object_get(json_array_get(moves, i % count), i < count ? "from" : "to");
+        const json_t *side = json_object_get(
+            json_array_get(moves, i < count ? i : i - count), i < count ? "from" : "to");
         const char *host = cli_text(side, "host");
         if (json_object_get(seen, host) == NULL) {
             mu_auto_free char *before =

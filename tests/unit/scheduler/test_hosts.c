@@ -557,6 +557,22 @@ static void a_move_that_cannot_finish_leaves_the_old_instance(void **state)
     }
 }
 
+static void a_scheduler_apart_from_its_master_refuses_both(void **state)
+{
+    struct world w;
+    (void)state;
+    world_open(&w);
+    w.cfg.has_remote_master = true;
+    w.cfg.query_master = list_agents;
+    w.cfg.explain_arg = &w;
+    world_crash(&w);
+    uint64_t c = world_put(&w, daemon_of("v1"));
+    world_run(&w);
+    assert_has(world_reply(&w, c)->text, "'everyHost' cannot work here");
+    assert_int_equal(rebalance(&w, true), MU_E_UNSUPPORTED);
+    world_close(&w);
+}
+
 /* ---- fixed ports ---- */
 
 static struct mu_app *app_on_port(uint16_t port, const char *cmd, uint32_t instances)
@@ -610,6 +626,7 @@ int main(void)
         cmocka_unit_test(apps_with_data_on_their_host_never_move),
         cmocka_unit_test(moves_reach_their_hosts_within_the_strategy),
         cmocka_unit_test(a_move_that_cannot_finish_leaves_the_old_instance),
+        cmocka_unit_test(a_scheduler_apart_from_its_master_refuses_both),
         cmocka_unit_test(a_missing_port_is_explained),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

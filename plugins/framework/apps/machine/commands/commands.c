@@ -356,9 +356,11 @@ static void run_rebalance(struct scheduler *s, struct queued_command *c)
         struct scheduler_reply *r = reply_begin(s, c->token, 0);
         r->moves = moves;
         r->move_count = count;
-        r->text = mu_xstrdup(rc > 0 ? "The plan has reached its limit. Rebalance again "
-                                      "afterwards for further moves."
-                                    : NULL);
+        r->text = mu_xstrdup(rc == 0     ? NULL
+                             : count > 0 ? "The plan has reached its limit. Rebalance "
+                                           "again afterwards for further moves."
+                                         : "The planner has reached its limit of work "
+                                           "before it has looked at all hosts.");
     }
     queued_command_free(c);
 }
