@@ -213,6 +213,27 @@ static void an_update_goes_host_by_host_also_across_a_failover(void **state)
     }
 }
 
+static void a_new_leader_waits_for_the_host_whose_instance_has_just_ended(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with(&w, 3);
+    put_and_wait(&w, daemon_of("v1"));
+    w.offer_nothing = true;
+    put_and_wait(&w, daemon_of("v2"));
+    size_t empty = strcspn(spread(&w, "v1"), "0");
+    w.agents[empty].is_known = false;
+    world_crash(&w);
+    world_advance(&w, 10000);
+    assert_int_equal(w.kills, 1);
+    assert_has(view_deployment(&w).waiting_for, "agents may still return");
+    w.offer_nothing = false;
+    fake_reachable(&w, empty);
+    world_advance(&w, MINUTE_MS);
+    assert_string_equal(spread(&w, "v2"), "111");
+    world_close(&w);
+}
+
 static void a_bad_version_takes_one_host_and_a_cancel_stops_it(void **state)
 {
     struct world w;
@@ -615,6 +636,7 @@ int main(void)
         cmocka_unit_test(only_suspending_and_resuming_change_the_instances),
         cmocka_unit_test(an_app_without_hosts_is_not_suspended_by_its_own_definition),
         cmocka_unit_test(an_update_goes_host_by_host_also_across_a_failover),
+        cmocka_unit_test(a_new_leader_waits_for_the_host_whose_instance_has_just_ended),
         cmocka_unit_test(a_bad_version_takes_one_host_and_a_cancel_stops_it),
         cmocka_unit_test(an_instance_stays_until_its_host_has_fetched_the_successor),
         cmocka_unit_test(hosts_that_miss_an_update_catch_up),
