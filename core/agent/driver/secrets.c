@@ -185,8 +185,9 @@ static int write_content(const struct provision *p,
         c.len = bytes.len;
     }
     rc = rc < 0 ? rc : file_place(dir, f->path, &c, err);
-    if (f->kind != MU_FILE_TEXT && c.len > 0) {
-        explicit_bzero(secret != NULL ? secret : bytes.data, c.len);
+    char *decoded = secret != NULL ? secret : bytes.data;
+    if (decoded != NULL) {
+        explicit_bzero(decoded, c.len);
     }
     return rc;
 }

@@ -249,6 +249,30 @@ static void fill_message(struct mu_msg *m, enum mu_msg_type type)
     mu_agent_info_release(&a);
 }
 
+static void only_a_launch_carries_the_whole_text_of_a_file(void **state)
+{
+    (void)state;
+    static char text[1000];
+    memset(text, 'x', sizeof(text) - 1);
+    struct mu_msg m, back;
+    struct mu_task_info *t = full_task("t.2");
+    mu_files_release(&t->files);
+    (void)mu_files_add(&t->files, MU_FILE_TEXT, "conf", text);
+    fill_message(&m, MU_MSG_RUN_TASK);
+    mu_msg_add_task(&m, t);
+    mu_msg_add_record(&m,
+                      &(struct mu_task_record){.info = t, .status = m.records[0].status});
+    MU_AUTO_BUF(json, MU_MESSAGE_MAX);
+    message_encode(&json, &m);
+    assert_int_equal(message_decode(json.data, json.len, &back, NULL), 0);
+    assert_string_equal(back.tasks[back.task_count - 1]->files.v[0].source, text);
+    const char *reported = back.records[back.record_count - 1].info->files.v[0].source;
+    assert_memory_equal(reported, "(999 bytes, ", 12);
+    mu_msg_release(&back);
+    mu_msg_release(&m);
+    mu_task_info_unref(t);
+}
+
 static void every_message_type_reads_back_the_same(void **state)
 {
     (void)state;
@@ -514,6 +538,7 @@ static void master_records_read_back_the_same(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_a_launch_carries_the_whole_text_of_a_file),
         cmocka_unit_test(every_message_type_reads_back_the_same),
         cmocka_unit_test(a_cut_message_is_refused_at_every_byte),
         cmocka_unit_test(the_error_for_a_bad_message_names_the_wrong_member),

@@ -2,6 +2,7 @@
  * an older copy, and those that it has ended itself. */
 #include "residents_kit.h"
 
+#include "domain/task.h"
 #include "lib/stride.h"
 #include "machine/orphans/ended.h"
 #include "machine/orphans/wait.h"
@@ -336,11 +337,34 @@ static void set_grace(struct mu_app *a)
     a->kill_grace_ms = 7000;
 }
 
+static void add_file(struct mu_app *a)
+{
+    (void)mu_files_add(&a->files, MU_FILE_TEXT, "conf",
+                       "a text that is too long for the report of an agent");
+}
+
+static void a_task_that_is_reported_with_the_hash_of_its_file_is_adopted(void **state)
+{
+    WORLD(w);
+    struct mu_app *defined = web(1), *reported = web(1);
+    char room[TASK_FILE_BRIEF];
+    add_file(defined);
+    assert_ptr_equal(task_file_brief(defined->files.v, room), room);
+    (void)mu_files_add(&reported->files, MU_FILE_TEXT, "conf", room);
+    put_ok(&w, reported);
+    replace_registry(&w, NULL);
+    put_ok(&w, defined);
+    world_advance(&w, MINUTE_MS);
+    assert_untouched(&w);
+    assert_int_equal(view_app(&w, "/shop/web").running, 1);
+    world_close(&w);
+}
+
 static void a_task_that_differs_is_replaced_by_a_deployment(void **state)
 {
     void (*const changes[])(struct mu_app *) = {set_cmd,  set_variable, set_label,
                                                 set_mem,  set_user,     add_port,
-                                                fix_port, set_grace};
+                                                fix_port, set_grace,    add_file};
     for (size_t i = 0; i < 2 * COUNT_OF(changes); i++) {
         WORLD(w);
         put_ok(&w, web(1));
@@ -789,6 +813,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_next_leader_waits_too_while_there_are_orphans),
         cmocka_unit_test(an_adopted_task_keeps_its_health),
+        cmocka_unit_test(a_task_that_is_reported_with_the_hash_of_its_file_is_adopted),
         cmocka_unit_test(orphans_are_listed_until_their_apps_are_defined),
         cmocka_unit_test(agents_may_come_back_one_by_one_after_the_import),
         cmocka_unit_test(the_adoption_survives_a_crash_at_every_commit),
