@@ -5,6 +5,7 @@ import subprocess
 
 import cluster
 from cluster import Cluster, check, wait
+from howto import Page
 
 SMALL = "cpus: 0.1, mem: 32"
 
@@ -139,13 +140,69 @@ def a_running_deployment_is_followed_or_in_the_way(c):
     wait(lambda: c.app("r/a")["cmd"].endswith("1001"), "the second change is stored")
     gate.touch()
     r.finish(second, 0)
-    first.communicate()
+    r.finish(first, 1)
+
+
+def files_of_a_folder_are_sent_and_compared(c):
+    r = Repository(c, "files")
+    r.write("d/app.yaml", "{id: /f, cmd: x, instances: 0, files: [{path: a, from: conf/a.yaml}, {path: b, from: ./b.bin}, {path: tls.key, text: hunter}]}")
+    r.write("d/conf/a.yaml", "{{ no definition\r\npassword: hunter\n")
+    r.write("d/b.bin", b"\xff\0")
+    shown = r.run("diff -f d", 7, "+password: (hidden)", "files.b.base64: (2 bytes)")
+    check("hunter" not in shown, "files with passwords are hidden", shown)
+    r.run("apply -f d", 0)
+    files = c.get("/v2/apps/f?embed=app.muster")["app"]["files"]
+    check(files[0]["text"] == "{{ no definition\r\npassword: hunter\n" and files[1]["base64"] == "/wA=", "the bytes arrive", files)
+
+
+def the_diff_says_what_would_not_fit(c):
+    r = Repository(c, "fit")
+    base = {"id": "/n/a", "cmd": "exec sleep 1000", "cpus": 0.1, "mem": 2500, "portDefinitions": [{"port": 31999}]}
+    r.write("a.json", json.dumps(base))
+    r.run("apply -f a.json", 0)
+    stop_first = {"upgradeStrategy": {"minimumHealthCapacity": 0}, "cmd": "x"}
+    small = {"id": "/n/b", "mem": 32}
+    disk = {"type": "MESOS", "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 20000}}]}
+    for change, *words in (({"labels": {"a": "b"}}, "that 'minimumHealthCapacity' keeps (memory: "), (stop_first,),
+                           ({**stop_first, "release": {"canary": 1}}, "which canaries need"),
+                           ({**stop_first, "requirePorts": True, "instances": 2, "mem": 32}, "1 of 2 new instances", "31999"),
+                           ({"instances": 2}, "0 of 1 new instance would find room (memory: "),
+                           ({**small, "instances": 2, "constraints": [["hostname", "UNIQUE"]]}, "1 of 2", "UNIQUE"),
+                           ({**small, "container": {"type": "DOCKER", "docker": {"image": "x"}}}, "Docker: "),
+                           ({**small, "container": disk}, "disk: "), ({"id": "/n/b", "everyHost": True}, "1 host would have no room"),
+                           ({**small, "everyHost": True},)):
+        r.write("a.json", json.dumps({**base, **change}))
+        check(("Does not fit" in r.run("diff -f a.json", 7, *words)) == bool(words), "the forecast is right", change)
+    r.write("a.json", json.dumps({**base, "id": "/n/b"}))
+    check("Does not fit" not in r.run("diff -f a.json --prune --group=n", 7), "a deleted app makes room")
+
+
+def the_how_to_works(c):
+    page, r = Page("release-from-git.md"), Repository(c, "how-to")
+    r.write("deploy/shop.yaml", page.block("id: /shop"))
+
+    def served():
+        return {cluster.request(t["ports"][0], "GET", "/")[2].strip() for t in c.running("shop/web")}
+
+    page.run("echo Open", cwd=r.dir, **r.env)
+    check(served() == {"Open"}, "the file is served")
+    shown = page.run("echo Closed", code=7, cwd=r.dir, **r.env)
+    check(all(line in shown for line in page.block("echo Closed").splitlines()[2:7]), "the diff is that of the page", shown)
+    page.run("--expect=\"$token", cwd=r.dir, **r.env)
+    check(served() == {"Closed"}, "the change is released")
+
+    r.write("deploy/shop.yaml", page.block("id: /shop").replace("exec python3", "exit 3; python3"))
+    r.run("apply -f deploy", 1, "status 3")
+    r.write("new.yaml", f"{{id: /broken, cmd: exit 3, {SMALL}, release: {{}}}}")
+    r.run("apply -f new.yaml", 1)
+    r.run("apply -f new.yaml", 1)
 
 
 def files_are_applied():
     with Cluster(docker="") as c:
         for part in (only_what_differs_is_changed, all_errors_have_a_place, prune_deletes_only_in_named_groups_and_no_volumes,
-                     a_running_deployment_is_followed_or_in_the_way):
+                     a_running_deployment_is_followed_or_in_the_way, files_of_a_folder_are_sent_and_compared, the_how_to_works,
+                     the_diff_says_what_would_not_fit):
             part(c)
 
 

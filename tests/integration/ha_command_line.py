@@ -1,4 +1,5 @@
 """The commands for users while masters come and go. Run under with-zookeeper 3."""
+import json
 import os
 import re
 import subprocess
@@ -27,8 +28,17 @@ def a_failover_neither_cuts_nor_repeats_output():
         def numbers():
             return [int(n) for n in re.findall(r"(\d+)\n", path.read_text())]
         wait(lambda: len(numbers()) > 20, "the output is followed")
+        gate, definition = c.dir / "gate", c.dir / "gated.json"
+        definition.write_text(json.dumps({"id": "gated", "cmd": "exec sleep 1000", "cpus": 0.1, "mem": 32, "healthChecks": [
+            {"protocol": "COMMAND", "command": {"value": f"test -e {gate}"}, "intervalSeconds": 2, "timeoutSeconds": 1}]}))
+        applying = subprocess.Popen([cluster.MUSTER, "apply", "-f", definition], env=env)
+        wait(lambda: "gated" in muster("app", "list"), "the release has begun")
         leader = c.leader()
         leader.kill()
+        muster("apply", "-f", definition, "--detach")
+        check(applying.poll() is None, "apply waits through the failover")
+        gate.touch()
+        check(applying.wait(60) == 0, "and ends with the deployment")
         before = len(numbers())
         check("counter" in muster("app", "list"), "the other master answers")
         muster("app", "scale", "counter", "2")

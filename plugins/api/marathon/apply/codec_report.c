@@ -17,6 +17,9 @@
 /* The steps that all line diffs of a request may take. They need some milliseconds. */
 #define LINES_BUDGET ((size_t)4 * 1000 * 1000)
 
+/* Of longer texts, only the size is shown. */
+enum { SHOWN_VALUE_BYTES = 16 * 1024, COMPARED_BYTES = 1024 * 1024 };
+
 struct report {
     struct mu_jw w;
     const struct plug_viewer *v;
@@ -64,7 +67,9 @@ static json_t *hidden_copy(const char *member, json_t *v)
     size_t i;
     json_t *inner, *copy;
     if (json_is_string(v)) {
-        char *text = mrt_text_hidden(json_string_value(v));
+        size_t len = json_string_length(v);
+        char *text = len > SHOWN_VALUE_BYTES ? plug_format("(%zu bytes)", len)
+                                             : mrt_text_hidden(json_string_value(v));
         copy = json_string_nocheck(
             is_secret_member(member) && text[0] != '\0' ? MRT_HIDDEN : text);
         free(text);
@@ -123,6 +128,7 @@ static void write_change(void *arg, const char *member, json_t *before, json_t *
     const char *end = strncmp(member, "files.", 6) == 0 ? strrchr(member, '.') : "";
     bool has_lines = strcmp(end, ".text") == 0 || strchr(old, '\n') != NULL ||
                      strchr(new, '\n') != NULL;
+    has_lines = has_lines && strlen(old) + strlen(new) <= COMPARED_BYTES;
     bool is_new = r->item->stored == NULL;
     if (is_new && after == NULL) {
         return;
