@@ -2,6 +2,7 @@
 import json
 import os
 import subprocess
+import tempfile
 
 import cluster
 from cluster import Cluster, check, wait
@@ -177,6 +178,16 @@ def the_diff_says_what_would_not_fit(c):
     check("Does not fit" not in r.run("diff -f a.json --prune --group=n", 7), "a deleted app makes room")
 
 
+def pins_and_numbers_of_hosts_are_no_change(c):
+    r = Repository(c, "pins")
+    r.write("a.yaml", f"{{id: /s/a, cmd: exec sleep 1000, {SMALL}, everyHost: true, instances: 3, env: {{P: {{secret: p}}}}, secrets: {{p: {{source: s/p}}}}}}")
+    r.run("diff -f a.yaml", 7, "The secret s/p is not stored.")
+    c.accepted("PUT", "/muster/secrets/s/p", b"hunter")
+    check("not stored" not in r.run("apply -f a.yaml", 0), "a stored secret is not missed")
+    c.accepted("PUT", "/muster/secrets/s/p?roll=false", b"hunter2")
+    r.run("diff -f a.yaml", 0)
+
+
 def the_how_to_works(c):
     page, r = Page("release-from-git.md"), Repository(c, "how-to")
     r.write("deploy/shop.yaml", page.block("id: /shop"))
@@ -199,10 +210,11 @@ def the_how_to_works(c):
 
 
 def files_are_applied():
-    with Cluster(docker="") as c:
+    with tempfile.NamedTemporaryFile("w") as key, Cluster([f"--secrets_key={key.name}"], docker="") as c:
+        print("ab" * 32, file=key, flush=True)
         for part in (only_what_differs_is_changed, all_errors_have_a_place, prune_deletes_only_in_named_groups_and_no_volumes,
                      a_running_deployment_is_followed_or_in_the_way, files_of_a_folder_are_sent_and_compared, the_how_to_works,
-                     the_diff_says_what_would_not_fit):
+                     the_diff_says_what_would_not_fit, pins_and_numbers_of_hosts_are_no_change):
             part(c)
 
 

@@ -121,6 +121,10 @@ static struct mu_app *read_definition(void *arg,
         free(path);
         return NULL;
     }
+    /* The scheduler would take another number for an attempt to scale the app. */
+    if (app->every_host && app->instances > 1) {
+        app->instances = 1;
+    }
     for (size_t i = 0; i < r->newest_secrets.count; i++) {
         mu_pairs_add(&app->secret_versions, r->newest_secrets.v[i], "newest");
     }

@@ -9,6 +9,7 @@ scheduler_sources = files(
     'machine/apps/wanted.c',
     'machine/commands/apply.c',
     'machine/commands/commands.c',
+    'machine/commands/forecast.c',
     'machine/commands/marks.c',
     'machine/commands/pod_check.c',
     'machine/commands/proposal.c',

@@ -18,6 +18,7 @@
 #include "base/log_fields.h"
 #include "base/map.h"
 #include "base/vec.h"
+#include "machine/commands/forecast.h"
 #include "records/scheduler_json.h"
 #include "remote_checks.h"
 #include "store/registry_store.h"
@@ -211,7 +212,14 @@ static void reply_effect(struct scheduler_driver *r, const struct scheduler_effe
         .move_count = rep->move_count,
         .replaced = rep->replaced,
     };
+    struct forecast *f = rep->replaced != NULL ? forecast_create(r->machine) : NULL;
+    /* Nothing is known about the agents of a remote master. */
+    if (f != NULL &&
+        r->core->query_master(r->core, MU_Q_AGENTS, NULL, forecast_add_agent, f) >= 0) {
+        result.misfits = forecast_run(f, rep);
+    }
     reply(r, fx->token, &result);
+    forecast_destroy(f);
 }
 
 /* ---- effects ---- */

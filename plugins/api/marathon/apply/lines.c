@@ -20,6 +20,7 @@ struct side {
 static void split_side(const char *text, struct side *out)
 {
     *out = (struct side){.hidden = mrt_text_hidden(text)};
+    out->v = plug_grow(NULL, 0, &out->cap, sizeof(*out->v));
     for (const char *shown = out->hidden; *text != '\0';) {
         size_t len = strcspn(text, "\n");
         len += text[len] != '\0';
@@ -36,6 +37,27 @@ static bool is_same_line(const struct line *a, const struct line *b)
     return a->len == b->len && memcmp(a->text, b->text, a->len) == 0;
 }
 
+/* Return the table, with rows of m + 1 cells. NULL: the budget does not suffice. */
+static uint16_t *count_common(
+    const struct line *a, size_t n, const struct line *b, size_t m, size_t *budget)
+{
+    size_t width = m + 1;
+    if (n == 0 || m == 0 || (n + 1) * width > *budget) {
+        return NULL;
+    }
+    *budget -= (n + 1) * width; /* a budget is far below 65,536 squared */
+    uint16_t *common = plug_alloc_array((n + 1) * width, sizeof(*common));
+    for (size_t i = n; i-- > 0;) {
+        for (size_t k = m; k-- > 0;) {
+            uint16_t *c = &common[i * width + k];
+            *c = is_same_line(&a[i], &b[k]) ? (uint16_t)(c[width + 1] + 1)
+                 : c[width] > c[1]          ? c[width]
+                                            : c[1];
+        }
+    }
+    return common;
+}
+
 /* Write one of ' ', '-' and '+' for each step that leads from a to b. */
 static void find_edits(const struct line *a,
                        size_t n,
@@ -45,19 +67,7 @@ static void find_edits(const struct line *a,
                        char *out)
 {
     size_t width = m + 1;
-    uint16_t *common = NULL; /* a budget is far below 65,536 squared */
-    if (n > 0 && m > 0 && (n + 1) * width <= *budget) {
-        *budget -= (n + 1) * width;
-        common = plug_alloc_array((n + 1) * width, sizeof(*common));
-    }
-    for (size_t i = n; common != NULL && i-- > 0;) {
-        for (size_t k = m; k-- > 0;) {
-            uint16_t *c = &common[i * width + k];
-            *c = is_same_line(&a[i], &b[k]) ? (uint16_t)(c[width + 1] + 1)
-                 : c[width] > c[1]          ? c[width]
-                                            : c[1];
-        }
-    }
+    uint16_t *common = count_common(a, n, b, m, budget);
     for (size_t i = 0, k = 0; i < n || k < m; out++) {
         if (i == n || k == m || common == NULL) {
             *out = i < n ? '-' : '+';
@@ -131,9 +141,8 @@ void mrt_lines_compare(const char *before,
     }
     char *edits = plug_alloc(a.count + b.count + 1);
     memset(edits, ' ', head);
-    find_edits(a.count > 0 ? a.v + head : NULL, a.count - head - tail,
-               b.count > 0 ? b.v + head : NULL, b.count - head - tail, budget,
-               edits + head);
+    find_edits(a.v + head, a.count - head - tail, b.v + head, b.count - head - tail,
+               budget, edits + head);
     memset(edits + strlen(edits), ' ', tail);
     show_edits(edits, &a, &b, out);
     free(edits);

@@ -193,6 +193,10 @@ int mrt_plan_begin(struct mrt_plan *p, const struct plug_viewer *v)
  * variables, or a detail that an older version did not store. */
 static bool looks_the_same(const struct mu_app *a, const struct mu_app *b)
 {
+    /* While no host matches, such an app looks suspended. */
+    if (b->every_host && b->instances == 0) {
+        return false;
+    }
     struct json_t *x = mrt_comparable_create(a), *y = mrt_comparable_create(b);
     bool is_same = mrt_configuration_equal(x, y);
     mrt_configuration_destroy(x);
