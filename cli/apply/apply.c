@@ -278,6 +278,29 @@ static bool report_failed_apps(struct cli_session *s, const json_t *answer)
     return has_failed;
 }
 
+/* A deployment that only deletes makes no version, so the master forgets how it has
+ * ended. If it was undone, all its apps are back. */
+static int check_pruned(struct cli_session *s, const json_t *answer)
+{
+    struct cli_reply r;
+    const char *id =
+        cli_text(cli_find(json_object_get(answer, "apps"), "action", "delete"), "id");
+    if (id[0] == '\0' || cli_has(&s->args, CLI_DETACH)) {
+        return CLI_DONE;
+    }
+    mu_auto_free char *encoded = cli_encode_app(id);
+    mu_auto_free char *path = mu_xasprintf("/muster/versions%s", encoded);
+    int status = cli_ask(s, "GET", path, NULL, &r);
+    if (cli_reply_is_good(&r)) {
+        cli_error(
+            s, "%s is back: somebody has cancelled the deployment, or created it again.",
+            id);
+        status = CLI_FAILED;
+    }
+    cli_reply_release(&r);
+    return status;
+}
+
 static int finish_applying(struct applying *a)
 {
     struct cli_session *s = a->s;
@@ -289,6 +312,7 @@ static int finish_applying(struct applying *a)
             cli_say(s, "These definitions are being deployed already.");
         }
         status = follow_all(s, deployments);
+        status = status != CLI_DONE ? status : check_pruned(s, a->reply.json);
     } else if (s->wants_json) {
         cli_print_json(s, json_pack("{s:s}", "result",
                                     has_failed       ? "failed"

@@ -125,6 +125,18 @@ def prune_deletes_only_in_named_groups_and_no_volumes(c):
     check(sorted(versions(c, "/p")) == ["/p/db", "/p/web", "/px"], "the volume and other groups stay", versions(c, "/p"))
 
 
+def a_prune_that_is_cancelled_has_failed(c):
+    r = Repository(c, "undone")
+    c.accepted("POST", "/v2/apps", {"id": "/u/a", "cmd": "trap '' TERM; touch deaf; exec sleep 1000", "cpus": 0.1, "mem": 32, "taskKillGracePeriodSeconds": 600})
+    c.wait_quiet()
+    wait(lambda: cluster.files_below(c.dir, "deaf"), "the task ignores its signal")
+    r.write("u.yaml", "{id: /u, apps: []}")
+    pruning = r.start("apply", "-f", "u.yaml", "--prune")
+    wait(lambda: c.get("/v2/deployments"), "the deletion has begun")
+    c.accepted("DELETE", f"/v2/deployments/{c.get('/v2/deployments')[0]['id']}")
+    r.finish(pruning, 1)
+
+
 def a_running_deployment_is_followed_or_in_the_way(c):
     r = Repository(c, "running")
     gate = c.dir / "gate"
@@ -195,11 +207,11 @@ def the_how_to_works(c):
     def served():
         return {cluster.request(t["ports"][0], "GET", "/")[2].strip() for t in c.running("shop/web")}
 
-    page.run("echo Open", cwd=r.dir, **r.env)
+    page.run("echo Open", cwd=r.dir, MUSTER_URL=r.env["MUSTER_URL"])
     check(served() == {"Open"}, "the file is served")
-    shown = page.run("echo Closed", code=7, cwd=r.dir, **r.env)
+    shown = page.run("echo Closed", code=7, cwd=r.dir, MUSTER_URL=r.env["MUSTER_URL"])
     check(all(line in shown for line in page.block("echo Closed").splitlines()[2:7]), "the diff is that of the page", shown)
-    page.run("--expect=\"$token", cwd=r.dir, **r.env)
+    page.run("--expect=\"$token", cwd=r.dir, MUSTER_URL=r.env["MUSTER_URL"])
     check(served() == {"Closed"}, "the change is released")
 
     r.write("deploy/shop.yaml", page.block("id: /shop").replace("exec python3", "exit 3; python3"))
@@ -214,7 +226,7 @@ def files_are_applied():
         print("ab" * 32, file=key, flush=True)
         for part in (only_what_differs_is_changed, all_errors_have_a_place, prune_deletes_only_in_named_groups_and_no_volumes,
                      a_running_deployment_is_followed_or_in_the_way, files_of_a_folder_are_sent_and_compared, the_how_to_works,
-                     the_diff_says_what_would_not_fit, pins_and_numbers_of_hosts_are_no_change):
+                     the_diff_says_what_would_not_fit, pins_and_numbers_of_hosts_are_no_change, a_prune_that_is_cancelled_has_failed):
             part(c)
 
 
