@@ -20,6 +20,7 @@ import time
 
 import cluster
 from cluster import Cluster, check, free_ports, wait
+from howto import Page
 
 SLEEP = "while :; do sleep 0.1; done"
 
@@ -488,6 +489,51 @@ def task_exec_runs_programs_in_the_container_of_a_task():
             check(termios.tcgetattr(t.slave) == t.settings, "the terminal's settings are restored")
 
 
+def secrets_are_typed_or_piped_and_released():
+    with Cluster(docker="") as c:
+        user, work = User(c), c.dir / "work"
+
+        def has_value(value):
+            """The app's only task has printed the value in hexadecimal."""
+            return [user.out("task", "logs", t["id"], "--stream=stdout").split() for t in c.running("web")] == [[f"{b:02x}" for b in value]]
+
+        check("There are no secrets" in user.out("secret", "list"), "secret list reports that there are none")
+        (c.dir / "server.key").write_text("two\nlines\n")
+        Page("store-secrets.md").run("secret list", cwd=c.dir, MUSTER_URL=user.env["MUSTER_URL"])
+        app = f"id: web\nmem: 32\ncmd: 'od -An -tx1 value; {SLEEP}'\nfiles:\n- {{path: value, secret: shop/db}}\n"
+        user.run("app", "create", "-", stdin=app)
+        check("released to /web" in user.out("secret", "set", "shop/db", stdin="piped\r\n"), "set names the apps")
+        check(not c.get("/v2/deployments"), "set waits for the release")
+        wait(lambda: has_value(b"piped"), "the task gets the line without its end")
+        check(user.json("secret", "set", "/shop/db", stdin="piped")["changed"] is False, "the same value changes nothing")
+        check("would be released" in user.out("secret", "set", "--dry-run", "--exact", "shop/db", stdin="piped\n"), "--exact keeps the line end")
+        for typed, code in ("hunter2\n", 0), ("hunter3\nhunter4", 1), ("hunter5\x03", 130):
+            with user.terminal("secret", "set", "shop/db") as t:
+                t.expect("not shown")
+                t.type(typed)
+                check("hunter" not in t.end(code) and termios.tcgetattr(t.slave) == t.settings, "the terminal shows no value, and is restored", t.text)
+        for words, code in (("shop/db", "hunter6"), 1), (("shop/db=hunter7",), 2), (("../hunter8",), 2), (("shop/db",), 1):
+            check("hunter" not in user.error("secret", "set", *words, code=code), "a value among the arguments, or none, is refused and not repeated")
+        wait(lambda: has_value(b"hunter2"), "the task has the typed value")
+        check(re.search(r"^shop/db +\S+ +/web$", user.out("secret", "list"), re.M), "secret list names the apps")
+        check(user.out("completion", "words", "3", "muster", "secret", "delete", "sh").split() == ["shop/db"], "names of secrets are completed")
+        check("/web" in user.error("secret", "delete", "shop/db", code=5), "a secret in use stays")
+        user.run("secret", "delete", "shop/tls.key", code=4)
+
+        key, backup = user.json("secret", "key", "export", str(c.dir / "saved.key"), f"--dir={work}")["key"], str(c.dir / "backup")
+        check(f"need the key {key}" in user.out("backup", "save", backup), "a backup names the key that muster local has made")
+        check("key" not in user.error("backup", "restore", backup, code=5), "the right key needs no warning")
+        (work / "secure/secrets.key").unlink()
+        other = user.json("secret", "key", "create", f"--dir={work}")["key"]
+        check(f"need the key {key}, but the master has the key {other}" in user.error("backup", "restore", backup, code=5), "a restore warns of another key")
+        check("--new-key" in user.error("secret", "set", "shop/db", stdin="new", code=5), "another key is not used by accident")
+        check(user.json("secret", "set", "shop/db", "--new-key", stdin="new")["deploymentId"], "--json names the release")
+        wait(lambda: has_value(b"new"), "the task gets a value under the new key")
+
+        user.run("app", "create", "-", stdin=Page("yaml.md").block("id: /shop/web"))
+        check(c.app("shop/worker")["env"] == {"VERSION": "1.10", "QUEUE": "orders"}, "the manual's YAML creates its apps", c.app("shop/worker"))
+
+
 def shells_complete_ids():
     with Cluster(docker="") as c:
         user = User(c)
@@ -519,4 +565,4 @@ if __name__ == "__main__":
                  a_deployment_shows_what_it_waits_for, a_blocked_drain_shows_what_each_app_waits_for, a_drain_continues_after_its_agent_is_killed_and_restarted,
                  escape_codes_in_app_definitions_do_not_reach_the_terminal, export_and_import_copy_apps_groups_and_versions, apps_are_imported_from_a_running_marathon,
                  events_are_printed_live, output_is_followed_until_the_task_ends, task_exec_runs_programs_in_the_container_of_a_task, shells_complete_ids,
-                 only_requests_need_libcurl)
+                 secrets_are_typed_or_piped_and_released, only_requests_need_libcurl)
