@@ -327,6 +327,7 @@ static const struct cli_command table[] = {
      .first = CLI_NODE,
      .run = cli_node_remove},
     {.name = "rebalance",
+     .arguments = "",
      .summary = "move instances to emptier hosts",
      .text = "The load of a host is the share of its CPUs or memory that is reserved, "
              "whichever is larger. Each move follows its app's upgradeStrategy, as in a "
