@@ -122,10 +122,10 @@ def story(c):
     check(len(first) == 2 and programs() == first, "a second agent starts and ends nothing", first, programs())
 
     local.stop()
-    logged(local, "tasks keep running, but can look up no name")
+    logged(local, "names and gateway keep running for the tasks")
+    wait(lambda: look_up("web.shop.muster") == address and fetch(f"{address}:7000") == "hello", "tasks that outlive muster local keep their names")
     local.start()
-    wait(lambda: look_up("web.shop.muster") == address and fetch(f"{address}:7000") == "hello", "names and traffic are back")
-    first = programs()
+    c.wait_ready()
     local.kill()
     wait(lambda: look_up("web.shop.muster") == address and fetch(f"{address}:7000") == "hello", "names and traffic outlive the agent")
     local.args += ["--no-services", "--no-gateway"]
@@ -141,7 +141,7 @@ def story(c):
     local.args = local.args[:-2]
     local.start()
     wait(lambda: len(traces()) == 4, "route, rules and both programs are back")
-    check(local.stop() == 0 and not traces(), "muster local removes all when it stops", traces())
+    check(local.stop() == 0 and not traces(), "muster local removes all when it stops without tasks", traces())
 
 
 def a_stored_table_is_served_without_a_master(c):

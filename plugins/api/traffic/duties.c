@@ -176,13 +176,15 @@ void trf_duties_close(struct trf_duties *d, mu_cb closed_cb, void *arg)
     size_t tasks =
         d->settings.is_local && d->table.names != NULL ? count_tasks(d, INT64_MAX) : 0;
     if (tasks > 0) {
-        d->host->log(d->host, MU_WARN,
-                     "tasks keep running, but can look up no name until 'muster local' "
-                     "runs again. Tasks that start with --no-services do not need it",
+        d->host->log(d->host, MU_INFO,
+                     "names and gateway keep running for the tasks. To remove them, "
+                     "delete all apps before you stop 'muster local'",
                      "tasks=%zu", tasks);
     }
-    close_names(d, d->settings.is_local);
-    close_hap_and_store(d, d->settings.is_local);
+    /* The tasks' resolv.conf names our server, so without it they would find no name. */
+    bool must_end = d->settings.is_local && tasks == 0;
+    close_names(d, must_end);
+    close_hap_and_store(d, must_end);
     d->closing_count++;
     (void)d->host->timer_start(d->host, 0, on_duty_closed, d); /* never cancelled */
 }

@@ -11,8 +11,9 @@
 /* The flags. The strings must live as long as the duties. */
 struct trf_settings {
     bool wants_names, wants_gateway;
-    /* `muster local` shares its host with other programs. So its stop ends ours too, and
-     * it takes the ports for host names only when it needs them. */
+    /* `muster local` shares its host with other programs. So its stop ends ours too,
+     * unless tasks need them. It takes the ports for host names only when it needs them.
+     */
     bool is_local;
     struct trf_range range;
     const char *gateway_ip, *groups, *certificates_dir;
