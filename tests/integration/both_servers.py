@@ -14,6 +14,7 @@ from registry import busybox, entry
 
 NGINX = "/usr/sbin/nginx"
 POSTGRES = max(glob.glob("/usr/lib/postgresql/*/bin/postgres"), default="").removesuffix("/bin/postgres")
+PGDATA = "/var/lib/postgresql/data"
 IS_INSTALLED = os.path.exists(NGINX) and POSTGRES and shutil.which("jlink")
 
 
@@ -86,22 +87,28 @@ def nginx_finishes_a_slow_request_and_keeps_the_upload(c):
     for_both(story, create(c, "nginx", "/srv", 80))
 
 
-def postgresql_shuts_down_cleanly_and_keeps_its_rows(c):
-    programs = [f"{POSTGRES}/{name}" for name in ("bin/postgres", "bin/initdb", "lib/plpgsql.so", "lib/dict_snowball.so")]
+def postgres_image(*more):
+    """The layers and the configuration, with more programs of PostgreSQL."""
+    programs = [f"{POSTGRES}/{name}" for name in (*more, "bin/postgres", "bin/initdb", "lib/plpgsql.so", "lib/dict_snowball.so")]
     script = b"""#!/bin/sh
         set -e
         chmod 700 "$PGDATA"
         if [ ! -s "$PGDATA/PG_VERSION" ]; then
-            initdb --auth=trust --no-sync
-            echo "host all all all trust" >>"$PGDATA/pg_hba.conf"
+            initdb --auth=trust --no-sync ${POSTGRES_PASSWORD_FILE:+--pwfile=$POSTGRES_PASSWORD_FILE}
+            method=${POSTGRES_PASSWORD_FILE:+scram-sha-256}
+            echo "host all all all ${method:-trust}" >>"$PGDATA/pg_hba.conf"
         fi
         exec "$@"
     """
-    data = "/var/lib/postgresql/data"
-    c.add_image("postgres", [[*system("postgres", 999), *files(*programs, POSTGRES.replace("/lib/", "/share/"), "/usr/share/zoneinfo/UTC"), *libraries(*programs),
-                              owned(entry("var/run/postgresql"), 0o3777, 999, 999), owned(entry(data[1:]), 0o1777, 999, 999), entry("entrypoint.sh", script)]],
-                Entrypoint=["/entrypoint.sh"], Cmd=["postgres", "-c", "listen_addresses=*"], User="postgres", StopSignal="SIGINT", Volumes={data: {}},
-                Env=[f"PATH={POSTGRES}/bin:/bin", f"PGDATA={data}"])
+    layer = [*system("postgres", 999), *files(*programs, POSTGRES.replace("/lib/", "/share/"), "/usr/share/zoneinfo/UTC"), *libraries(*programs),
+             owned(entry("var/run/postgresql"), 0o3777, 999, 999), owned(entry(PGDATA[1:]), 0o1777, 999, 999), entry("entrypoint.sh", script)]
+    return [layer], {"Entrypoint": ["/entrypoint.sh"], "Cmd": ["postgres", "-c", "listen_addresses=*"], "User": "postgres", "StopSignal": "SIGINT",
+                     "Volumes": {PGDATA: {}}, "Env": [f"PATH={POSTGRES}/bin:/bin", f"PGDATA={PGDATA}"]}
+
+
+def postgresql_shuts_down_cleanly_and_keeps_its_rows(c):
+    layers, config = postgres_image()
+    c.add_image("postgres", layers, **config)
 
     def psql(task, statement):
         return [f"{POSTGRES}/bin/psql", "-XAtq", "-h", "127.0.0.1", "-p", str(task["ports"][0]), "-U", "postgres", "-c", statement]
@@ -126,7 +133,7 @@ def postgresql_shuts_down_cleanly_and_keeps_its_rows(c):
         check(run(*psql(again, "select note from notes")) == "kept\n", f"{app_id} has kept its rows")
         c.stop(app_id)
         c.wait_ended(again)
-    for_both(story, create(c, "postgres", data, 5432))
+    for_both(story, create(c, "postgres", PGDATA, 5432))
 
 
 JAVA = """

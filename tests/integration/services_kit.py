@@ -2,6 +2,7 @@
 
 The first host is the network of the test itself, which also has the masters, ZooKeeper and any Docker engine. The hosts' own name server is a thread of the test."""
 import contextlib
+import http.client
 import json
 import os
 import socket
@@ -87,11 +88,12 @@ class ThreeHosts(HaCluster):
     def service(self, app_id):
         return self.get(f"/muster/services?app={app_id}")["services"][0]
 
-    def muster(self, *words):
+    def muster(self, *words, status=0, given=""):
+        """Returns the output. If a failure is expected, that includes the errors."""
         env = {**os.environ, "MUSTER_URL": ",".join(f"{m.ip}:{m.api}" for m in self.masters)}
-        done = subprocess.run([cluster.MUSTER, *words], capture_output=True, text=True, timeout=180, env=env)
-        check(done.returncode == 0, f"muster {words} succeeds", done.returncode, done.stdout, done.stderr)
-        return done.stdout
+        done = subprocess.run([cluster.MUSTER, *words], input=given, capture_output=True, text=True, timeout=180, env=env)
+        check(done.returncode == status, f"muster {words} exits with {status}", done.returncode, done.stdout, done.stderr)
+        return done.stdout + (done.stderr if status else "")
 
     def restart(self, app_id):
         self.accepted("POST", f"/v2/apps{app_id}/restart")
@@ -119,6 +121,54 @@ def on_host(agent, *words):
 def dig(agent, name, kind="A"):
     """The sorted answers of this host's name server."""
     return sorted(on_host(agent, "dig", "+short", "+time=30", f"@{NAME_SERVER}", name, kind).splitlines())
+
+
+class Client(threading.Thread):
+    """Sends requests until it is told to stop, and repeats none. They are POSTs, so HAProxy may not repeat them either."""
+
+    def __init__(self, ip, port, keeps_alive):
+        super().__init__(daemon=True)
+        self.connection, self.keeps_alive = http.client.HTTPConnection(ip, port, timeout=60), keeps_alive
+        self.over, self.count, self.failures, self.seen = threading.Event(), 0, [], set()
+
+    def run(self):
+        while not self.over.wait(0.02):
+            try:
+                self.connection.request("POST", "/", headers={"Host": "shop.example.org"})
+                answer = self.connection.getresponse()
+                body = answer.read().decode()
+                check(body.startswith("shop_web.") and answer.status == 200, "an instance answers", answer.status)
+                self.seen.add(body)
+            except (OSError, http.client.HTTPException, cluster.Failed) as error:
+                self.failures.append((self.connection.host, self.connection.port, repr(error)))
+                self.connection.close()
+            if not self.keeps_alive:
+                self.connection.close()
+            self.count += 1
+
+
+@contextlib.contextmanager
+def no_request_fails(c, crashes=0):
+    """Each crash of an instance may cut the one request that a client has there."""
+    inner = dig(c.agents[0], "web.shop.muster")[0]
+    clients = [Client(inner, 80, True), Client(c.agents[1].ip, 8000, False), Client(c.agents[2].ip, 8000, True), Client(c.agents[2].ip, 80, False)]
+
+    def flows():
+        """Returns all answers so far."""
+        before = [client.count for client in clients]
+        wait(lambda: all(client.count > count + 5 for client, count in zip(clients, before)), "the clients get answers")
+        check(all(len(client.failures) <= crashes for client in clients), "no request fails", *(f for client in clients for f in client.failures[:3]))
+        return set().union(*(client.seen.copy() for client in clients))
+    for client in clients:
+        client.start()
+    try:
+        flows()
+        yield flows
+        flows()
+    finally:
+        for client in clients:
+            client.over.set()
+            client.join()
 
 
 def write_bridge(directory):

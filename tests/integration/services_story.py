@@ -1,17 +1,15 @@
 """Names, gateways and withdrawals on three hosts, with Redis, nginx, dig and a Docker engine. Run under with-dockerd and with-zookeeper 1."""
 import contextlib
-import http.client
 import os
 import pathlib
 import socket
 import ssl
 import subprocess
 import tempfile
-import threading
 
 import cluster
 from cluster import check, request, wait
-from services_kit import NAME_SERVER, OTHER_ADDRESS, PATIENT, SMALL, WEB, ThreeHosts, dig, on_host, write_bridge
+from services_kit import NAME_SERVER, OTHER_ADDRESS, PATIENT, SMALL, WEB, ThreeHosts, dig, no_request_fails, on_host, write_bridge
 
 DB = {**SMALL, "id": "/shop/db", "cmd": "exec redis-server --set-proc-title no --port $PORT0 --protected-mode no --save ''", "constraints": [["number", "IS", "n1"]],
       "portDefinitions": [{"name": "redis", "labels": {"VIP_0": "/store:7000"}}], "healthChecks": [{"protocol": "TCP", **PATIENT}],
@@ -36,49 +34,6 @@ class Redis:
     def close(self):
         self.reader.close()
         self.socket.close()
-
-
-class Client(threading.Thread):
-    """Sends requests until it is told to stop, and repeats none. They are POSTs, so HAProxy may not repeat them either."""
-
-    def __init__(self, ip, port, keeps_alive):
-        super().__init__(daemon=True)
-        self.connection, self.keeps_alive = http.client.HTTPConnection(ip, port, timeout=60), keeps_alive
-        self.over, self.count, self.failures = threading.Event(), 0, []
-
-    def run(self):
-        while not self.over.wait(0.02):
-            try:
-                self.connection.request("POST", "/", headers={"Host": "shop.example.org"})
-                answer = self.connection.getresponse()
-                check(answer.read().startswith(b"shop_web.") and answer.status == 200, "an instance answers", answer.status)
-            except (OSError, http.client.HTTPException, cluster.Failed) as error:
-                self.failures.append((self.connection.host, self.connection.port, repr(error)))
-                self.connection.close()
-            if not self.keeps_alive:
-                self.connection.close()
-            self.count += 1
-
-
-@contextlib.contextmanager
-def no_request_fails(c):
-    inner = dig(c.agents[0], "web.shop.muster")[0]
-    clients = [Client(inner, 80, True), Client(c.agents[1].ip, 8000, False), Client(c.agents[2].ip, 8000, True), Client(c.agents[2].ip, 80, False)]
-
-    def flows():
-        before = [client.count for client in clients]
-        wait(lambda: all(client.count > count + 5 for client, count in zip(clients, before)), "the clients get answers")
-        check(not any(client.failures for client in clients), "no request fails", *(f for client in clients for f in client.failures[:3]))
-    for client in clients:
-        client.start()
-    try:
-        flows()
-        yield flows
-        flows()
-    finally:
-        for client in clients:
-            client.over.set()
-            client.join()
 
 
 def tasks_of_every_kind_reach_the_database_by_name(c):

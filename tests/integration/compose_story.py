@@ -1,0 +1,124 @@
+"""A Compose file with a web service, a worker and PostgreSQL on three hosts, each with a Docker engine. Run under with-dockerd and with-zookeeper 1."""
+import contextlib
+import os
+import pathlib
+import subprocess
+import tempfile
+
+import cluster
+from both_servers import POSTGRES, postgres_image
+from cluster import check, request, wait
+from registry import busybox, save_image
+from services_kit import ThreeHosts
+
+PASSWORD = "correct-horse-7f3a"
+# The file names no port of the database, as most files do not.
+COMPOSE = """
+services:
+  web:
+    image: busybox
+    command: httpd -f -p 80 -h /srv
+    ports: ["8000:80"]
+    configs: [{source: page, target: /srv/index.html}]
+    healthcheck: {test: [CMD, wget, -qO-, "http://127.0.0.1/"], interval: 1s, timeout: 60s, start_period: 5m}
+    stop_grace_period: 1s
+    deploy: {mode: global}
+  worker:
+    image: postgres
+    entrypoint: [sh, -c]
+    command:
+      - |
+        export PGPASSWORD="$$(cat /run/secrets/password)"
+        while sleep 0.3; do
+          page=$$(wget -qO- http://web/) &&
+            psql -XAtq -h db -U postgres -c "create table if not exists seen (page text); insert into seen values ('$$page')"
+        done
+    secrets: [password]
+    depends_on: {db: {condition: service_healthy}, web: {condition: service_started}}
+    stop_grace_period: 1s
+    deploy: {placement: {constraints: [node.labels.number == n2]}}
+  db:
+    image: postgres
+    command: postgres -c listen_addresses=* -c max_connections=${CONNECTIONS}
+    environment: {POSTGRES_PASSWORD_FILE: /run/secrets/password}
+    secrets: [password]
+    volumes: ["data:/var/lib/postgresql/data"]
+    healthcheck: {test: psql -XAtq -U postgres -c 'select 1', interval: 1s, timeout: 60s, start_period: 5m}
+    deploy: {placement: {constraints: [node.labels.number == n1]}}
+volumes:
+  data:
+configs:
+  page: {file: ./index.html}
+secrets:
+  password: {file: ./password.txt}
+"""
+
+
+def ask_engine(socket, *words):
+    return subprocess.run(["curl", "-sSf", "--unix-socket", socket, *words], capture_output=True).returncode == 0
+
+
+@contextlib.contextmanager
+def engine(agent, directory, images):
+    """Give the agent's host an engine with these images."""
+    socket = directory / "docker.sock"
+    directory.mkdir()
+    with open(directory / "log", "w") as log:
+        process = subprocess.Popen([*agent.prefix, "dockerd", "--data-root", directory / "data", "--exec-root", directory / "exec", "-H", f"unix://{socket}",
+                                    "--pidfile", directory / "pid", "--cgroup-parent", f"/{directory.parent.name}-{directory.name}",
+                                    "--exec-opt", "native.cgroupdriver=cgroupfs", "--shutdown-timeout", "1"], stdout=log, stderr=log)
+    try:
+        wait(lambda: ask_engine(socket, "http://localhost/_ping"), "the engine answers", 120, every=0.2)
+        for image in images:
+            check(ask_engine(socket, "-X", "POST", "-H", "Content-Type: application/x-tar", "-T", image, "http://localhost/images/load"), "the engine has the image")
+        agent.args = [*(a for a in agent.args if not a.startswith("--containerizers")), "--containerizers=docker,mesos", f"--docker_socket={socket}"]
+        yield
+    finally:
+        process.terminate()
+        process.wait(120)
+        for mount in sorted(cluster.mounts_below(directory), reverse=True):
+            subprocess.run(["umount", "-l", mount], check=False)
+        cluster.remove_cgroups(f"{directory.parent.name}-{directory.name}")
+
+
+def ask_database(c, statement, password=PASSWORD):
+    task = c.tasks("shop/db")[0]
+    return subprocess.run([f"{POSTGRES}/bin/psql", "-XAtqw", "-h", task["host"], "-p", str(task["ports"][0]), "-U", "postgres", "-c", statement],
+                          capture_output=True, text=True, timeout=60, env={**os.environ, "PGPASSWORD": password}).stdout.strip()
+
+
+def release(c, git, page, connections):
+    (git / "index.html").write_text(page)
+    (git / ".env").write_bytes(f"\ufeffCONNECTIONS={connections}\r\n".encode())
+    words = "-f", str(git / "compose.yaml"), "--name", "shop"
+    check(PASSWORD not in c.muster("diff", *words, status=7) + c.muster("apply", *words) + c.muster("convert", *words), "no command shows the password")
+    c.muster("diff", *words)
+    for agent in c.agents:
+        check(request(8000, "GET", "/", host=agent.ip)[2] == page, "each gateway serves the page")
+    wait(lambda: page in ask_database(c, "select distinct page from seen"), "the worker finds both other services by their names", every=0.3)
+    check(ask_database(c, "show max_connections") == str(connections), "the database has the value of .env")
+
+
+def compose():
+    with tempfile.TemporaryDirectory(prefix="muster-compose-") as name, contextlib.ExitStack() as stack:
+        git = pathlib.Path(name)
+        (git / "compose.yaml").write_text(COMPOSE)
+        (git / "password.txt").write_text(PASSWORD)
+        subprocess.run([cluster.MUSTER, "secret", "key", "create", git / "key"], check=True, capture_output=True)
+        layers, config = postgres_image("bin/psql")
+        images = [save_image(git / "postgres.tar", layers, name="postgres:latest", **config), save_image(git / "busybox.tar", [busybox()], name="busybox:latest")]
+        c = ThreeHosts([f"--secrets_key={git}/key"])
+        for agent in c.agents[1:]:
+            stack.enter_context(engine(agent, git / agent.name, images))
+        with c:
+            release(c, git, "spring", 20)
+            check({t["host"] for t in c.tasks("shop/web")} == {agent.ip for agent in c.agents}, "the web service runs on each host")
+            check(ask_database(c, "select 1", "wrong") == "", "the database has got its password")
+            database, worker = c.tasks("shop/db")[0]["id"], c.tasks("shop/worker")[0]["id"]
+            release(c, git, "summer", 30)
+            check(c.tasks("shop/db")[0]["id"] != database and c.tasks("shop/worker")[0]["id"] == worker, "only the changed services have restarted")
+            check(ask_database(c, "select distinct page from seen order by 1").split() == ["spring", "summer"], "the database has kept its rows")
+
+
+if __name__ == "__main__":
+    cluster.main(compose)
