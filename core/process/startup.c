@@ -345,12 +345,12 @@ static int check_frameworks(struct startup *s)
 }
 
 /* The default of --secrets_key lies in --secure_dir. `muster local` makes its own key. */
-static int choose_secrets_key(struct startup *s)
+static void choose_secrets_key(struct startup *s)
 {
     bool is_local = s->command == OPTIONS_LOCAL;
     const char *given = flags_text(s->flags, "secure_dir");
     if (flags_text(s->flags, "secrets_key") != NULL || (given == NULL && !is_local)) {
-        return 0;
+        return;
     }
     struct mu_error err;
     mu_auto_free char *dir = given != NULL
@@ -360,10 +360,9 @@ static int choose_secrets_key(struct startup *s)
     /* The flag is unknown if --api leaves its plugin out. */
     if (flags_assign(s->flags, "secrets_key", path, &err) == 0 && given == NULL &&
         secure_dir_provide_key(dir, &err) < 0) {
-        (void)mu_buf_printf(&s->errors, "the key of the secrets: %s\n", err.text);
-        return MU_E_INVALID;
+        /* A full disk must not keep the tasks of a cluster without secrets down. */
+        (void)mu_buf_printf(&s->warnings, "no key for secrets was made: %s\n", err.text);
     }
-    return 0;
 }
 
 static enum startup_outcome
@@ -390,8 +389,11 @@ prepare_run(struct startup *s, const struct startup_input *in, const struct argu
     resolved = resolved < 0 ? resolved : check_peers_have_election(s);
     resolved = resolved < 0 ? resolved : choose_master_election(s, in, a);
     loaded = loaded < 0 ? loaded : find_dialect(s);
-    bool is_refused = loaded < 0 || parsed < 0 || resolved < 0;
-    return is_refused || choose_secrets_key(s) < 0 ? STARTUP_REFUSED : STARTUP_RUN;
+    if (loaded < 0 || parsed < 0 || resolved < 0) {
+        return STARTUP_REFUSED;
+    }
+    choose_secrets_key(s);
+    return STARTUP_RUN;
 }
 
 /* For `muster log`, load one registry plugin. The plugin's flags are not needed, because

@@ -179,10 +179,12 @@ def the_key_of_the_secrets_is_never_replaced(root, m1):
     (m1.dir / "config/secure/secrets.key").unlink()
     check("no key" in join_as_master(keyless), "a cluster without a key takes masters, and says so")
     keyless.configure("secret", "key", "export", "-", code=4)
+    check("muster secret key create" in m1.run("secret", "set", "a", __file__, code=5), "a master without a key says how to make one")
     check("64 hexadecimal" in m1.configure("secret", "key", "import", str(m1.dir / "config/secure/ca.key"), code=1), "import takes only a key")
     copy.write_text(key.upper().replace("\n", "\r\n"), encoding="utf-16")
     for _ in range(2):
         check(named in m1.configure("secret", "key", "import", str(copy)) and m1.key() == key, "import installs the key, and can be repeated")
+    check(json.loads(m1.run("secret", "list", "--json"))["key"] == named, "the master finds the key in its --secure_dir, without a restart")
 
 
 def main():
