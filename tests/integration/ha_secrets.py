@@ -4,6 +4,7 @@ import hashlib
 import http.client
 import json
 import os
+import pathlib
 import subprocess
 
 import cluster
@@ -104,6 +105,11 @@ def only_the_agent_gets_values(c, leader):
     refused(request(c.agents[0].port, "POST", "/api/v1/secrets-ticket", ask), 403, "has not asked")
 
 
+def unread_bytes_from(port):
+    rows = [line.split() for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()[1:]]
+    return max((int(row[4].split(":")[1], 16) for row in rows if row[2].endswith(f":{port:04X}") and row[3] == "01"), default=0)
+
+
 def fail_over_during_a_launch(c, leader, standby):
     def problems():
         return " ".join(c.get("/muster/secrets")["problems"] + c.get("/muster/status")["problems"])
@@ -114,7 +120,8 @@ def fail_over_during_a_launch(c, leader, standby):
     agent, old = c.agents[0], c.tasks("web")[0]["id"]
     agent.freeze()
     c.accepted("PUT", "/v2/apps/web", {"instances": 2})
-    new = wait(lambda: [t["id"] for t in c.get("/muster/tasks?app=/web")["tasks"] if t["id"] != old], "the master has sent the task")[0]
+    new = wait(lambda: [t["id"] for t in c.get("/muster/tasks?app=/web")["tasks"] if t["id"] != old], "the master has the task")[0]
+    wait(lambda: unread_bytes_from(leader.port) > 500, "the task has left the master")  # a ping is shorter
     leader.freeze()
     agent.resume()
     wait(lambda: new in json.dumps(c.state(agent)), "the agent has the task")

@@ -172,6 +172,26 @@ static void a_running_deployment_is_a_conflict_and_can_be_undone(void **state)
     world_close(&w);
 }
 
+static void a_failed_release_brings_the_old_value_back(void **state)
+{
+    struct world w;
+    (void)state;
+    world_open(&w);
+    set_settled(&w, "db", "good");
+    struct mu_app *a = user_of("/a", "db");
+    a->release = (struct mu_release_policy){
+        .is_set = true, .canaries = 1, .watch_ms = 2000, .deadline_ms = 60000};
+    put_settled(&w, a);
+    size_t launched = w.launched;
+    w.run_state = 'f';
+    set_settled(&w, "db", "bad");
+    assert_string_equal(table(&w), "db=bad;db=good /a;");
+    assert_false(view_deployment(&w).found);
+    assert_int_equal(w.launched, launched + 1);
+    assert_int_equal(fake_count(&w, "/a", true, NULL), 2);
+    world_close(&w);
+}
+
 static void only_a_wish_moves_a_pin_in_an_update(void **state)
 {
     struct world w;
@@ -413,6 +433,7 @@ int main(void)
         cmocka_unit_test(names_are_spelled_in_one_way),
         cmocka_unit_test(a_new_value_rolls_its_users_with_one_commit),
         cmocka_unit_test(a_running_deployment_is_a_conflict_and_can_be_undone),
+        cmocka_unit_test(a_failed_release_brings_the_old_value_back),
         cmocka_unit_test(only_a_wish_moves_a_pin_in_an_update),
         cmocka_unit_test(an_imported_version_gets_the_present_value),
         cmocka_unit_test(a_secret_in_use_cannot_be_deleted),

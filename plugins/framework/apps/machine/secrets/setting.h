@@ -12,6 +12,7 @@
 #define SECRETS_COUNT_MAX 10000u
 #define SECRETS_BYTES_MAX (64u * 1024 * 1024)
 
+/* With create_only, the command stores the value and changes no app. */
 void secrets_propose_set(struct scheduler *s, struct proposal *p, struct outcome *o);
 /* Without an id, the command removes the old values that nothing pins. */
 void secrets_propose_delete(struct scheduler *s, struct proposal *p, struct outcome *o);
