@@ -6,12 +6,12 @@ import os
 import threading
 import time
 
-from cluster import Cluster, check, docker, files_below, if_docker, main, wait
+from cluster import Cluster, check, docker, files_below, if_docker, main, paths, wait
 from registry import PASSWORD, Registry, busybox, entry, login, save_image, tar_of
 
 ARCHIVE = tar_of([entry("version", b"from the archive\n")])
 # Each instance appends a line to its volume ten times a second.
-COMMAND = "while :; do echo {} $(cat /proc/uptime) >> $MESOS_SANDBOX/data/beats; sleep 0.1; done"
+COMMAND = "while :; do read now < /proc/uptime; echo {} $now >> $MESOS_SANDBOX/data/beats; sleep 0.1; done"
 
 
 class Downloads(http.server.ThreadingHTTPServer):
@@ -72,8 +72,14 @@ def story(kind):
             save_image(r.dir / f"{tag}.tar", [busybox(entry("tag", tag.encode()))])
         old_image, image = r.push(r.dir / "1.tar", "db:1"), f"{r.host}/db:2"
         (r.dir / "secrets").mkdir()
-        (r.dir / "secrets/registry").write_text(json.dumps({"auths": {r.host: login(PASSWORD)}}))
-        with Cluster(two_processes=True, agent_flags=[f"--secrets_dir={r.dir}/secrets"], docker=None if kind == "DOCKER" else "") as c:
+        (r.dir / "key").touch(0o600)
+        (r.dir / "key").write_text("ab" * 32)
+        credentials = json.dumps({"auths": {r.host: login(PASSWORD)}}).encode()
+        with Cluster([f"--secrets_key={r.dir}/key"], two_processes=True, agent_flags=[f"--secrets_dir={r.dir}/secrets"], docker=None if kind == "DOCKER" else "") as c:
+            if kind == "DOCKER":  # each containerizer gets one of the two kinds of secrets
+                (r.dir / "secrets/registry").write_bytes(credentials)
+            else:
+                c.accepted("PUT", "/muster/secrets/registry", credentials)
             c.accepted("POST", "/v2/apps", app(kind, old_image, "old"))
             old, = c.wait_running("db", 1)
             c.wait_quiet()
@@ -101,6 +107,7 @@ def story(kind):
             check(c.read_sandbox(new["id"], "version") == "from the archive\n", "the sandbox has the unpacked archive")
             check(files.requests["/new.tar"] == 2, "the launch has not downloaded it again", files.requests)
             check(not os.listdir(c.dir / "agent/fetched_ahead"), "nothing is left")
+            check(not paths(c.dir / "agent/task_files", "ahead-*"), "no copy of the credentials is left")
             wait(lambda: beats(c)[-1][0] == "new", "the new instance writes")
             last_old = max(at for version, at in beats(c) if version == "old")
             print(f"     no instance ran for {min(at for version, at in beats(c) if version == 'new') - last_old:.2f} s; "
