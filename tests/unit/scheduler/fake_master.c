@@ -672,6 +672,7 @@ static void on_prepare(struct world *w, const struct mu_msg *question)
     struct mu_msg *m = to_scheduler(w, MU_MSG_PREPARED);
     m->agent_id = question->agent_id;
     m->task_id = question->task_id;
+    m->heartbeat_ms = w->prepare_advances;
     mu_msg_add_status(m, &st);
 }
 

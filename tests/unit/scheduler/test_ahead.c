@@ -131,6 +131,48 @@ static void a_failed_fetch_keeps_the_old_instance_and_is_tried_again(void **stat
     world_close(&w);
 }
 
+static void take_reason(void *arg, const void *data)
+{
+    const struct mu_release_failure *f =
+        ((const struct mu_app_row *)data)->release_failure;
+    (void)mu_buf_puts(arg, f != NULL ? f->reason : "");
+}
+
+static void a_release_goes_back_if_the_fetch_fails_or_stands_still(void **state)
+{
+    static const struct {
+        uint32_t answer;
+        bool advances;
+        const char *reason; /* NULL: the release goes on */
+    } rows[] = {
+        {MU_TASK_FAILED, false, "The new version could not be fetched on h0: why."},
+        {MU_TASK_LOST, false, "There was no progress for 60 s."},
+        {MU_TASK_STAGING, false, "There was no progress for 60 s."},
+        {MU_TASK_STAGING, true, NULL},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct world w;
+        open_with(&w, app_of("one", "i:1", NULL));
+        w.prepared_state = rows[i].answer;
+        w.prepared_text = "why";
+        w.prepare_advances = rows[i].advances;
+        struct mu_app *a = app_of("two", "i:2", NULL);
+        a->release = (struct mu_release_policy){.is_set = true, .deadline_ms = 60000};
+        put_ok(&w, a);
+        world_advance(&w, 300000);
+        assert_int_equal(w.kills, 0);
+        assert_string_equal(view_app(&w, "/a").cmd,
+                            rows[i].reason != NULL ? "one" : "two");
+        MU_AUTO_BUF(reason, 4096);
+        (void)scheduler_query(w.s, &w.now, MU_Q_APPS, "/a", take_reason, &reason);
+        assert_true(rows[i].reason != NULL
+                        ? strstr(mu_buf_str(&reason), rows[i].reason) != NULL
+                        : reason.len == 0);
+        world_close(&w);
+    }
+}
+
 static void a_cancelled_deployment_cancels_its_preparation(void **state)
 {
     struct world w;
@@ -308,6 +350,7 @@ int main(void)
         cmocka_unit_test(only_a_launch_that_would_fetch_something_is_prepared),
         cmocka_unit_test(the_wait_survives_a_failover_and_a_silent_agent),
         cmocka_unit_test(a_failed_fetch_keeps_the_old_instance_and_is_tried_again),
+        cmocka_unit_test(a_release_goes_back_if_the_fetch_fails_or_stands_still),
         cmocka_unit_test(a_cancelled_deployment_cancels_its_preparation),
         cmocka_unit_test(an_instance_that_serves_nobody_does_not_wait),
         cmocka_unit_test(a_successor_that_starts_beside_the_old_instance_fetches_itself),

@@ -137,6 +137,7 @@ struct world {
     /* How agents answer PREPARE. State 0: not at all. */
     uint32_t prepared_state;
     const char *prepared_text;
+    bool prepare_advances;
     struct mu_msg last_prepare;
     size_t prepares; /* that had tasks */
 

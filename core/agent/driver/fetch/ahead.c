@@ -152,10 +152,15 @@ static void end_preparation(struct preparation *p, int status, const char *text)
         free(p);
         return;
     }
-    host->log(host, status < 0 ? MU_WARN : MU_INFO,
-              status < 0 ? "fetching ahead failed" : "fetched ahead", "id=%s reason=%s",
-              p->order.task_id.s, status < 0 ? text : "none");
-    p->status.state = status < 0 ? MU_TASK_FAILED : MU_TASK_FINISHED;
+    const char *id = p->order.task_id.s;
+    if (status < 0) {
+        host->log(host, MU_WARN, "fetching ahead failed", "id=%s reason=%s", id, text);
+    } else {
+        host->log(host, MU_INFO, "fetched ahead", "id=%s", id);
+    }
+    p->status.state = status == MU_E_UNAVAILABLE ? MU_TASK_LOST
+                      : status < 0               ? MU_TASK_FAILED
+                                                 : MU_TASK_FINISHED;
     task_status_set_message(&p->status, text);
     report_preparation(p);
 }

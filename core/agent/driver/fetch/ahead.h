@@ -6,8 +6,9 @@
  *   time, and gets no answer.
  * - PREPARED answers each other PREPARE, and also reports the end of the work. It has the
  *   same task_id. statuses[0] is TASK_STAGING with the progress, TASK_FINISHED, or
- *   TASK_FAILED with the reason. heartbeat_ms is not 0 if the work has made progress
- *   since the last answer. The master answers TASK_DROPPED for an older agent.
+ *   TASK_FAILED with the reason. It is TASK_LOST if the host is at fault, such as with an
+ *   engine that is away. heartbeat_ms is not 0 if the work has made progress since the
+ *   last answer. The master answers TASK_DROPPED for an older agent.
  *
  * The downloads of each task go into a directory below <work_dir>/fetched_ahead, which
  * the launch renames to its sandbox. Nothing is journalled, and a start removes all. */

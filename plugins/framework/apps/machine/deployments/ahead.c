@@ -15,6 +15,7 @@
 #include "machine/hosts/slots.h"
 #include "machine/machine.h"
 #include "machine/matching/constraints.h"
+#include "machine/releases/faults.h"
 #include "machine/tasks/ahead_info.h"
 #include "machine/tasks/tasks.h"
 #include "machine/timers.h"
@@ -375,8 +376,18 @@ void ahead_on_message(struct scheduler *s, const struct mu_msg *m)
     const struct mu_task_status *st = &m->statuses[0];
     if (st->state == MU_TASK_STAGING) {
         mu_text_set(&p->doing, st->message);
+        if (m->heartbeat_ms > 0) {
+            release_progress(s, old->app, next_repeat_ms(s) - s->now.mono_ms);
+        }
+    } else if (st->state == MU_TASK_LOST) {
+        on_failure(s, p, st->message); /* the new version is not to blame */
     } else if (st->state == MU_TASK_FAILED) {
         on_failure(s, p, st->message);
+        size_t len = strlen(st->message);
+        mu_auto_free char *reason =
+            mu_xasprintf("The new version could not be fetched on %s: %s%s", p->host,
+                         st->message, len > 0 && st->message[len - 1] == '.' ? "" : ".");
+        (void)release_fail(s, old->app, reason);
     } else {
         p->state = st->state == MU_TASK_FINISHED ? PREPARATION_DONE : PREPARATION_SKIPPED;
         app_mark_dirty(s, old->app);
