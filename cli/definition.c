@@ -37,6 +37,7 @@ static const char *const members[] = {
     "portDefinitions",
     "ports",
     "expose",
+    "release",
     "files",
     "requirePorts",
     "healthChecks",

@@ -552,8 +552,10 @@ static int choose_version(struct cli_session *s, const char *id, json_t **out)
 }
 
 /* A rollback takes the place of a release that is stuck. But cancelling a deployment of
- * several apps would leave the other apps half changed, so that needs --force. */
-static int check_deployment(struct cli_session *s, const char *id)
+ * several apps would leave the other apps half changed, so that needs --force. A
+ * deployment that begins after this check must not be cancelled unseen, so the request
+ * gets `force` only if *out_forces. */
+static int check_deployment(struct cli_session *s, const char *id, bool *out_forces)
 {
     json_t *all;
     int status = cli_get(s, "/v2/deployments", &all);
@@ -563,6 +565,7 @@ static int check_deployment(struct cli_session *s, const char *id)
     const json_t *running = cli_find_deployment(all, id);
     size_t count = json_array_size(json_object_get(running, "affectedApps")) +
                    json_array_size(json_object_get(running, "affectedPods"));
+    *out_forces = running != NULL || cli_has(&s->args, CLI_FORCE);
     if (count > 1 && !cli_has(&s->args, CLI_FORCE)) {
         cli_error(s, "A running deployment changes %s and %zu more.", id, count - 1);
         cli_hint(s, "To take all of them back: muster deployment cancel %s", id + 1);
@@ -575,14 +578,15 @@ static int check_deployment(struct cli_session *s, const char *id)
 
 /* Keep the present number of instances, so that a rollback does not scale down an app
  * that is under load. */
-static int
-deploy_old(struct cli_session *s, const char *id, json_t *old, json_t *instances)
+static int deploy_old(
+    struct cli_session *s, const char *id, json_t *old, json_t *instances, bool forces)
 {
     struct cli_reply r;
     int status;
     /* A definition does not say which values of stored secrets it had. */
     mu_auto_free char *version = cli_encode(cli_text(old, "version"));
-    mu_auto_free char *query = mu_xasprintf("force=true&secretsOf=%s", version);
+    mu_auto_free char *query =
+        mu_xasprintf("%ssecretsOf=%s", forces ? "force=true&" : "", version);
     strip(old);
     if (is_pod(old)) {
         (void)json_object_set(json_object_get(old, "scaling"), "instances", instances);
@@ -608,11 +612,12 @@ int cli_app_rollback(struct cli_session *s)
     mu_auto_free char *id = cli_app_id(s->args.words.v[0]);
     json_t *current = NULL;
     json_t *old = NULL;
+    bool forces = false;
     int status = cli_view_app(s, id, &current);
-    status = status == CLI_DONE ? check_deployment(s, id) : status;
+    status = status == CLI_DONE ? check_deployment(s, id, &forces) : status;
     status = status == CLI_DONE ? choose_version(s, id, &old) : status;
     if (status == CLI_DONE) {
-        status = deploy_old(s, id, old, json_object_get(current, "instances"));
+        status = deploy_old(s, id, old, json_object_get(current, "instances"), forces);
     }
     json_decref(old);
     json_decref(current);

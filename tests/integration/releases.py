@@ -69,11 +69,37 @@ def a_person_promotes_or_goes_back(c, user):
     user.run("deployment", "promote", "web", code=4)
 
 
+def the_next_leader_gets_the_output_of_a_pod(c):
+    def container(name, command, **more):
+        return {"name": name, "exec": {"command": {"shell": command}}, "resources": {"cpus": 0.1, "mem": 32}, **more}
+
+    def failure():
+        return c.get("/muster/apps/pod").get("release_failure", {})
+
+    def is_checked():
+        return "a health check fails" in json.dumps(c.get("/muster/apps/pod")["tasks"])
+    check_fails = {"exec": {"command": {"shell": "false"}}, "delaySeconds": 0, "intervalSeconds": 2, "timeoutSeconds": 1}
+    c.accepted("POST", "/v2/pods", {"id": "pod", "release": {"deadlineSeconds": 3},
+                                    "containers": [container("good", GOOD), container("sick", f"echo not yet; {GOOD}", healthCheck=check_fails)]})
+    wait(is_checked, "a check has failed")
+    was_in_time = not failure()  # on a slow host, the deadline may pass before the pod runs
+    master, agent = c.processes
+    agent.kill()
+    wait(failure, "the deadline passes")
+    master.kill()
+    master.start()
+    agent.start()
+    c.wait_ready()
+    wait(lambda: "output" in failure(), "the output is stored")
+    check(not was_in_time or failure()["output"] == "not yet\n", "it is that of the container whose check fails", failure())
+
+
 def releases_end_by_themselves():
-    with Cluster(docker="") as c:
+    with Cluster(docker="", two_processes=True) as c:
         what_cannot_work_is_refused(c)
         a_bad_release_rolls_back_and_says_why(c, User(c))
         a_person_promotes_or_goes_back(c, User(c))
+        the_next_leader_gets_the_output_of_a_pod(c)
 
 
 if __name__ == "__main__":

@@ -20,6 +20,9 @@ def an_app_is_updated_and_a_stuck_release_is_taken_back():
         check((app["mem"], app["env"]) == (64, {"LEVEL": "debug"}), "the app has the last version that ran well", app, shown)
         check(kept == tasks, "the instances of that version have kept running", kept, tasks)
 
+        _, _, kept = run("release.canary")
+        check(c.get("/muster/apps/web")["definition"]["release"]["canary"] == 1 and kept == tasks, "the member is set without a restart")
+
         _, app, kept = run("upgradeStrategy")
         check(app["upgradeStrategy"] == {"minimumHealthCapacity": 0.5, "maximumOverCapacity": 0} and kept == tasks, "the pace changes without a restart", app)
 

@@ -148,8 +148,24 @@ def no_answer_reveals_the_apps_of_another_team():
             check(c.ask("ann", "GET", path)[0] == 404, "a hidden app, group or task gets 404", path)
 
 
+def the_output_of_a_failed_release_needs_the_sandbox(c):
+    def failure_of(name):
+        return "/muster/deployments/" + c.cluster.accepted("POST", "/v2/apps", app(name, cmd="echo last $0; exit 1", release={}))["deployments"][0]["id"]
+    own, other = failure_of("/team-a/bad"), failure_of("/team-b/bad")
+    wait(lambda: '"output": "last' in c.ask("ben", "GET", own)[1], "Ben reads the output")
+    for path in own, "/muster/apps/team-a/bad", "/muster/versions/team-a/bad":
+        text = c.ask("eva", "GET", path)[1]
+        check("A new instance" in text and 'output"' not in text, "Eva gets only the reason", path, text)
+    check(c.ask("ann", "GET", other)[0] == 404, "the deployment of another team is hidden")
+    for team in "ab":
+        c.cluster.accepted("DELETE", f"/v2/apps/team-{team}/bad?force=true")
+    waits = c.cluster.app("team-b/waits")["deployments"][0]["id"]
+    check([c.ask(name, "POST", f"/muster/deployments/{waits}/promote")[0] for name in ("ann", "ops")] == [404, 409], "only its team may promote a deployment")
+
+
 def users_can_change_only_what_the_acls_allow():
     with company() as c:
+        the_output_of_a_failed_release_needs_the_sandbox(c)
         own, other = c.tasks["a"], c.tasks["b"]
         for name, method, path, body, wanted in (
                 ("ben", "PUT", "/v2/apps/team-a/web", {"instances": 2}, 403),

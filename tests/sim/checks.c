@@ -57,6 +57,7 @@ void sim_check_apps_change(struct sim *s,
                            const struct mu_buf *value)
 {
     static const char prefix[] = "tasks/";
+    sim_check_release_change(s, key, value);
     if (strncmp(key, "homes/", 6) == 0) {
         sim_check_home_change(s, key, value);
     }
@@ -175,6 +176,9 @@ static void raise_bound(struct sim *s, struct bound *b, const char *key)
                        &l);
         size_t most =
             l.max_capacity > rec.app->instances ? l.max_capacity : rec.app->instances;
+        /* The canaries of a replaced release may stand in for unhealthy old instances. */
+        size_t canaries = rec.app->release.canaries;
+        most += canaries > 0 ? canaries + rec.app->instances : 0;
         b->most = most > b->most ? most : b->most;
     }
     scheduler_record_release(&rec);
@@ -448,7 +452,7 @@ static void check_versions(struct sim *s,
     (void)scheduler_query(scheduler, &s->now, sim_view(t->id, MU_Q_APPS), t->id, take_app,
                           &e);
     struct versions v = {s, e.cmd};
-    if (e.found && !e.is_deploying && !t->stopped) {
+    if (e.found && !e.is_deploying && !t->stopped && !t->has_given_up) {
         (void)scheduler_query(scheduler, &s->now, sim_view(t->id, MU_Q_APP_TASKS), t->id,
                               check_version, &v);
     }

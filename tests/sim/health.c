@@ -156,6 +156,7 @@ void sim_check_ends(struct sim *s, size_t k, const struct scheduler_effect *comm
             const struct app_truth *of = truth_of(s, r->task->app_id);
             if (of != NULL && (of->killed_ms == 0 || !user_acts(of, s->now.mono_ms))) {
                 sim_check_fetched(s, k, r->task);
+                sim_check_canaries(s, k, r->task);
             }
             (void)mu_omap_put(&s->ending, r->task->id.s, s);
             app_id = was_healthy(r->task) ? r->task->app_id : app_id;

@@ -463,6 +463,7 @@ static void run_seed(struct sim *s, uint64_t seed, bool trace)
     sim_user_start(s);
     sim_operator_start(s);
     sim_placement_start(s);
+    sim_releases_start(s);
     sim_later(s, 5000, "faults", on_faults);
     sim_run_until(s, FAULT_TIME_MS);
     if (!s->failed) {
@@ -473,6 +474,7 @@ static void run_seed(struct sim *s, uint64_t seed, bool trace)
         sim_check_end(s);
         sim_traffic_check_end(s);
         sim_placement_check_end(s);
+        sim_releases_check_end(s);
     }
     if (!s->failed && seed >= SIM_DISASTER_SEEDS) {
         sim_disaster(s);

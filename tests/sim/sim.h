@@ -29,6 +29,7 @@
  *   operator.c  an operator, who drains agents
  *   moves.c     the rule that apps leave drained agents
  *   placement.c an app on every host, and the rebalancing of the others
+ *   releases.c  canaries and rollbacks, and the rules for them
  *   pods.c      the apps that are pods
  *   disks.c     the directories of persistent volumes on the agents
  *   residents.c the apps with persistent volumes, which must not lose their data
@@ -71,6 +72,8 @@
 #define SIM_RESIDENT_POD_SEEDS 90000u
 /* The 10,000 seeds from here on, in each 100,000, use placement.c. */
 #define SIM_PLACEMENT_SEEDS 70000u
+/* In the 10,000 seeds from these last five digits on, apps have the member `release`. */
+#define SIM_RELEASE_SEEDS 40000u
 /* The masters' --agent_reregister_timeout. */
 #define SIM_REREGISTER_MS 600000u
 /* Faults and the user's commands end at this time. */
@@ -203,6 +206,8 @@ struct app_truth {
     uint64_t killed_ms; /* when the user last asked to kill a task; 0: never */
     /* The user stopped a deployment, so tasks of an older version may stay. */
     bool stopped;
+    /* The same after a release that has failed without a rollback. */
+    bool has_given_up;
     /* When the scheduler last replaced an unhealthy instance, and the epoch of that
      * leader. The time is 0 if there was none, or if an instance became healthy since. */
     uint64_t replaced_ms, replaced_epoch;
@@ -593,6 +598,18 @@ void sim_check_plan(struct sim *s, const struct scheduler_reply *reply);
 /* Does a move tie the app's next launch to one host? */
 bool sim_is_moving(const struct sim *s, size_t k, const char *app_id);
 void sim_placement_check_end(struct sim *s);
+
+/* releases.c */
+void sim_releases_start(struct sim *s);
+void sim_add_release(struct sim *s, struct mu_app *app);
+/* The store "apps" is about to accept this change. */
+void sim_check_release_change(struct sim *s, const char *key, const struct mu_buf *value);
+/* The scheduler of master k has decided to kill this task, and no user has asked for it.
+ */
+void sim_check_canaries(struct sim *s,
+                        size_t k,
+                        const struct scheduler_task_record *task);
+void sim_releases_check_end(struct sim *s);
 
 /* moves.c */
 /* Fail the run if a task stays on this drained host without a valid reason. */

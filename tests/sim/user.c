@@ -290,6 +290,7 @@ static void create(struct sim *s, struct app_truth *t)
     if (sim_is_resident(t->id)) {
         sim_make_resident(s, app);
     }
+    sim_add_release(s, app);
     put(s, t, app);
     mu_app_unref(app);
 }

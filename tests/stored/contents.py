@@ -95,8 +95,10 @@ def read(port):
 
 
 def releases(port, name):
-    """The numbers and results of an app's versions, newest first."""
-    return [[v["number"], v.get("release")] for v in get(port, "/muster/versions" + name)["versions"]]
+    """The numbers and results of an app's versions, newest first. A failed release adds its failure and the phase of its deployment."""
+    def failure(v):
+        return [v["failure"], get(port, "/muster/apps" + name)["deployment"]["phase"]] if "failure" in v else []
+    return [[v["number"], v.get("release"), *failure(v)] for v in get(port, "/muster/versions" + name)["versions"]]
 
 
 def agents(port):

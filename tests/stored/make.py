@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Let one version of Muster store data, and keep it as a set for the tests:
 
-    tests/stored/make.py MUSTER DIRECTORY [--newer] [--volumes] [--files] [--linux] [--roles] [--shared] [--releases] [--nested] [--expose] [--texts] [--secrets]
+    tests/stored/make.py MUSTER DIRECTORY [--newer] [--volumes] [--files] [--linux] [--roles] [--shared] [--releases] [--nested] [--expose] [--texts] [--secrets] [--paused]
 
 MUSTER is an executable that was built from the commit that DIRECTORY is named after. --newer: also use features that commit 9420823 lacks.
 --volumes: also a pod, persistent volumes and the settings of operators, which commit 5b289aa lacks.
+--paused: with --releases, also a release that has failed and is paused, which commit 4861f558 lacks.
 --secrets: with --files, also an app that has the older of two values of a stored secret, which commit 4861f558 lacks.
 --texts: with --files, also a running app with `files`, which commit 4861f558 lacks.
 --expose: with --files, also an app with `expose`, which commit ff07d188 lacks.
@@ -151,7 +152,13 @@ def cancel_twice(out, api):
     accepted(api, "PUT", "/v2/apps/stopped?force=true", {"cmd": "false"})
     deployment = get(api, "/v2/apps/stopped")["app"]["deployments"][0]["id"]
     cluster.check(cluster.request(api, "DELETE", f"/v2/deployments/{deployment}?force=true")[0] == 202, "the deployment is stopped")
-    write_lines(out / "releases.json", {name: releases(api, name) for name in ("/clock", "/stopped")})
+    names = ["/clock", "/stopped"]
+    if "--paused" in sys.argv:
+        names.append("/paused")
+        accepted(api, "POST", "/v2/apps", {"id": "/paused", "cmd": "true", "cpus": 0.1, "mem": 32, "instances": 0})
+        accepted(api, "PUT", "/v2/apps/paused", {"cmd": "echo last words; exit 1", "instances": 1, "release": {"canary": 1, "onFailure": "pause"}})
+        wait(lambda: "last words" in str(releases(api, "/paused")), "the failure has its output")
+    write_lines(out / "releases.json", {name: releases(api, name) for name in names})
 
 
 def store_secrets(out, api):

@@ -20,23 +20,24 @@ static bool is_stray(const struct sched_task *t, const struct mu_app *old)
     return t->is_old && t->def != old && !app_same_task(t->def, old);
 }
 
+static uint32_t count_old(const struct sched_app *a)
+{
+    return tally_present(&a->tally, 1) - a->tally.n[1][CLASS_KILLING];
+}
+
 /* The canaries of a release that this one has replaced run neither version. They end as
- * soon as the old version has all its instances without them. */
+ * far as the old version has its instances without them. */
 static void
 kill_strays(struct scheduler *s, struct sched_app *a, const struct mu_app *old)
 {
-    uint32_t up = 0;
-    if (tally_present(&a->tally, 1) - a->tally.n[1][CLASS_KILLING] <= old->instances) {
-        return;
-    }
-    mu_omap_foreach (e, &a->tasks) {
-        const struct sched_task *t = e->value;
-        up += t->is_counted && t->is_old && t->counted_class == CLASS_UP &&
-              !is_stray(t, old);
-    }
-    mu_omap_foreach (e, &a->tasks) {
-        if (up >= old->instances && is_stray(e->value, old)) {
-            task_kill(s, e->value, false);
+    for (struct mu_omap_entry *e = a->tasks.first;
+         e != NULL && count_old(a) > old->instances; e = e->next) {
+        struct sched_task *t = e->value;
+        bool is_needed =
+            t->counted_class == CLASS_UNSURE ||
+            (t->counted_class == CLASS_UP && a->tally.n[1][CLASS_UP] <= old->instances);
+        if (!is_needed && is_stray(t, old)) {
+            task_kill(s, t, false);
         }
     }
 }

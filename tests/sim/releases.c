@@ -1,0 +1,218 @@
+/* Apps with the member `release`, and a person who answers their pauses. The rules:
+ *
+ * - No instance of the old version is stopped before the canaries are promoted.
+ * - A rollback is no release, and no deployment is rolled back twice.
+ * - Every release ends, even if it fits on no agent. */
+#include "sim.h"
+
+#include <string.h>
+
+#include "records/scheduler_json.h"
+
+#define ANSWER_EVERY_MS 20000u
+
+static bool has_releases(const struct sim *s)
+{
+    return s->seed % 100000 / 10000 == SIM_RELEASE_SEEDS / 10000;
+}
+
+void sim_add_release(struct sim *s, struct mu_app *app)
+{
+    if (!has_releases(s)) {
+        return;
+    }
+    struct mu_release_policy *p = &app->release;
+    p->is_set = true;
+    p->canaries = app->disk_count > 0 ? 0 : (uint32_t)sim_rand(s, 0, 2);
+    p->promotes_by_hand = p->canaries > 0 && sim_rand(s, 0, 2) == 0;
+    p->pauses_on_failure = sim_rand(s, 0, 2) == 0;
+    p->watch_ms = sim_rand(s, 0, 60) * 1000;
+    p->deadline_ms = sim_rand(s, 10, 120) * 1000;
+}
+
+/* Returns false if the registry has no such record. */
+static bool read_record(struct sim *s, const char *key, struct scheduler_record *out)
+{
+    const struct mu_buf *value = mu_omap_get(&s->shared[1].map, key);
+    return value != NULL &&
+           scheduler_record_decode(key, value->data, value->len, out, NULL) == 0;
+}
+
+/* ---- the person ---- */
+
+struct answer {
+    const struct sim *s;
+    uint32_t type;
+    char id[40];
+};
+
+static void choose_answer(void *arg, const void *data)
+{
+    struct answer *a = arg;
+    const struct mu_deployment_row *d = data;
+    if (d->phase < MU_PHASE_AWAITS_PROMOTION) {
+        return;
+    }
+    /* The same deployment gets the same answer, so that a late one does no harm. A
+     * release that fits nowhere would pause for ever. */
+    bool goes_back =
+        d->phase == MU_PHASE_PAUSED &&
+        (d->id[0] % 2 == 0 || a->s->now.mono_ms > (uint64_t)2 * FAULT_TIME_MS);
+    a->type = goes_back ? MU_CMD_DEPLOYMENT_STOP : MU_CMD_DEPLOYMENT_PROMOTE;
+    (void)snprintf(a->id, sizeof(a->id), "%s", d->id);
+}
+
+static void on_answer(struct sim *s, struct event *e)
+{
+    (void)e;
+    struct answer a = {.s = s};
+    size_t k = sim_ready(s);
+    if (s->now.mono_ms < CONVERGE_TIME_MS) {
+        sim_later(s, ANSWER_EVERY_MS, "answer", on_answer);
+    }
+    if (k != MASTERS_MAX) {
+        (void)scheduler_query(s->masters[k].scheduler, &s->now, MU_Q_DEPLOYMENTS, NULL,
+                              choose_answer, &a);
+    }
+    const char *id = a.id;
+    const struct mu_command_request command = {
+        .struct_size = sizeof(command), .type = a.type, .ids = &id, .id_count = 1};
+    if (a.type != 0) {
+        sim_note(s, "a person answers deployment %s with command %u", id, a.type);
+        sim_command(s, k, &command, ++s->command_token);
+    }
+}
+
+void sim_releases_start(struct sim *s)
+{
+    if (has_releases(s)) {
+        sim_later(s, ANSWER_EVERY_MS, "answer", on_answer);
+    }
+}
+
+/* ---- what the registry stores ---- */
+
+/* The same commit has just stored the definition that the app goes back to. */
+static void expect_rollback(struct sim *s, struct app_truth *t)
+{
+    mu_auto_free char *key = mu_xasprintf("apps%s", t->id);
+    struct scheduler_record rec;
+    if (!read_record(s, key, &rec)) {
+        sim_fail(s, "a rollback has deleted %s", t->id);
+        return;
+    }
+    t->exists = true;
+    t->instances = rec.app->instances;
+    (void)snprintf(t->cmd, sizeof(t->cmd), "%s", sim_app_cmd(rec.app));
+    if (t->wish.type != MU_CMD_APPS_PUT) {
+        t->want_instances = t->instances;
+        memcpy(t->want_cmd, t->cmd, sizeof(t->cmd));
+    }
+    scheduler_record_release(&rec);
+}
+
+static void
+check_failed_version(struct sim *s, const char *key, const struct scheduler_record *rec)
+{
+    const struct scheduler_release_failure *f = rec->note.failure;
+    struct scheduler_record before = {0};
+    bool was_rolled_back = read_record(s, key, &before) && before.note.failure != NULL &&
+                           !MU_ID_EMPTY(before.note.failure->rollback_id);
+    if (was_rolled_back &&
+        strcmp(before.note.failure->rollback_id.s, f->rollback_id.s) != 0) {
+        sim_fail(s, "%s is rolled back twice", key);
+    }
+    for (size_t i = 0; i < s->app_count && !was_rolled_back; i++) {
+        struct app_truth *t = &s->apps[i];
+        if (strcmp(t->id, rec->app->id) == 0 && !MU_ID_EMPTY(f->rollback_id)) {
+            expect_rollback(s, t);
+        } else if (strcmp(t->id, rec->app->id) == 0) {
+            t->has_given_up = true;
+        }
+    }
+    scheduler_record_release(&before);
+}
+
+void sim_check_release_change(struct sim *s, const char *key, const struct mu_buf *value)
+{
+    struct scheduler_record rec;
+    if (!has_releases(s) || value->data == NULL ||
+        scheduler_record_decode(key, value->data, value->len, &rec, NULL) < 0) {
+        return;
+    }
+    if (rec.note.failure != NULL) {
+        check_failed_version(s, key, &rec);
+    }
+    const struct scheduler_deployment_record *d = rec.deployment;
+    for (size_t i = 0; d != NULL && !MU_ID_EMPTY(d->undoes) && i < d->change_count; i++) {
+        if (d->changes[i].is_release) {
+            sim_fail(s, "the rollback %s could fail and start another", d->id.s);
+        }
+    }
+    scheduler_record_release(&rec);
+}
+
+/* ---- canaries ---- */
+
+struct trial {
+    const struct scheduler_task_record *task;
+    char key[64];
+};
+
+static void find_trial(void *arg, const void *data)
+{
+    struct trial *t = arg;
+    const struct mu_deployment_row *d = data;
+    if (strcmp(d->affected[0], t->task->app_id) == 0) {
+        (void)snprintf(t->key, sizeof(t->key), "deployments/%s", d->id);
+    }
+}
+
+static bool is_sick(const struct scheduler_task_record *r)
+{
+    bool is = r->state != MU_TASK_RUNNING;
+    for (size_t i = 0; i < r->results.count; i++) {
+        is = is || !r->results.v[i].is_good;
+    }
+    for (size_t i = 0; i < r->containers.count; i++) {
+        is = is || r->containers.v[i].state != MU_TASK_RUNNING;
+    }
+    return is;
+}
+
+void sim_check_canaries(struct sim *s, size_t k, const struct scheduler_task_record *task)
+{
+    struct trial t = {.task = task};
+    struct scheduler_record d, to = {0};
+    /* A drain may move old instances. */
+    if (!has_releases(s) || s->seed >= SIM_OPERATOR_SEEDS || is_sick(task)) {
+        return;
+    }
+    (void)scheduler_query(s->masters[k].scheduler, &s->now, MU_Q_DEPLOYMENTS, NULL,
+                          find_trial, &t);
+    if (!read_record(s, t.key, &d)) {
+        return;
+    }
+    const struct scheduler_change *c = &d.deployment->changes[0];
+    mu_auto_free char *key =
+        mu_xasprintf("versions%s/%020lld", c->app_id, (long long)c->to_ms);
+    if (c->is_release && !c->is_promoted && task->version_ms == c->back_ms &&
+        read_record(s, key, &to) && to.app->release.canaries > 0) {
+        sim_fail(s, "task %s is stopped before the canaries are promoted", task->id.s);
+    }
+    scheduler_record_release(&d);
+    scheduler_record_release(&to);
+}
+
+void sim_releases_check_end(struct sim *s)
+{
+    mu_omap_foreach (e, &s->shared[1].map) {
+        struct scheduler_record rec;
+        if (strncmp(e->key, "deployments/", 12) == 0 && read_record(s, e->key, &rec)) {
+            if (rec.deployment->changes[0].is_release) {
+                sim_fail(s, "the release in %s has not ended", e->key);
+            }
+            scheduler_record_release(&rec);
+        }
+    }
+}
