@@ -8,8 +8,8 @@ import subprocess
 import tempfile
 
 import cluster
-from cluster import check
-from howto import ROOT
+from cluster import Cluster, check
+from howto import ROOT, Page
 
 PROJECTS = sorted(path.parent for path in (ROOT / "tests/compose").glob("*/compose.yaml"))
 MUSTER = os.path.abspath(cluster.MUSTER)
@@ -186,6 +186,34 @@ def files_of_windows_give_the_same_apps():
                 check(convert(copy) == convert(project), f"{name} in {encoding}", convert(copy))
 
 
+def a_master_takes_each_project_and_its_conversion_alike():
+    """No host has Docker, so nothing starts. `diff` ends with 0 if a file has the apps that are stored."""
+    page = Page("compose.md", "how-to")
+    with tempfile.TemporaryDirectory() as scratch:
+        folder = pathlib.Path(scratch)
+        (folder / "key").write_text(os.urandom(32).hex())
+        (folder / "key").chmod(0o600)
+        for name, text in (("compose.yaml", page.block("postgres:16")), ("own.yaml", page.block("canary")), ("password.txt", "hidden")):
+            (folder / name).write_text(text)
+        with Cluster(docker="", flags=[f"--secrets_key={folder}/key"]) as c:
+            url = f"--url=127.0.0.1:{c.api}"
+            c.accepted("PUT", "/muster/secrets/company/licence", "hidden")
+            for project in PROJECTS:
+                arguments = arguments_of(project) if project.name == "stages" else ["-f", "compose.yaml", *arguments_of(project)]
+                arguments += ["-f", "compose.override.yaml"] if project.name == "override" else []
+                (folder / "converted.yaml").write_text(muster(project, "convert", *arguments).stdout)
+                muster(project, "apply", url, "--detach", *arguments)
+                muster(folder, "diff", url, "-f", "converted.yaml")
+                c.accepted("DELETE", f"/v2/groups/{json.loads((project / 'answer.json').read_text())['name']}?force=true")
+            page.run("muster convert", cwd=folder)
+            muster(folder, "diff", url, "-f", "own.yaml", "--name", "own", code=7)
+            said = muster(folder, "apply", url, "--detach", "--force", "-f", "compose.yaml", "--name", "shop")
+            muster(folder, "diff", url, "-f", "shop.yaml")
+            (folder / "password.txt").write_text("hidden too")
+            changed = muster(folder, "diff", url, "-f", "compose.yaml", "--name", "shop", code=7)
+            check("hidden" not in said.stdout + said.stderr + changed.stdout + changed.stderr + json.dumps(c.get("/v2/apps?embed=apps.muster")), "no value is shown")
+
+
 def the_reference_lists_the_table_of_keys():
     rows = re.findall(r'\{(S )?"([^"]+)",\s+CMP_\w+,\s+CMP_(\w+),', (ROOT / "cli/compose/keys.c").read_text())
     taken, warned, refused = re.split("## Keys that get a warning|## Keys that are refused", (ROOT / "docs/reference/compose.md").read_text())
@@ -199,4 +227,4 @@ def the_reference_lists_the_table_of_keys():
 
 if __name__ == "__main__":
     cluster.main(projects_are_read_as_compose_reads_them, services_become_apps, faults_are_refused_with_the_way_out, files_of_windows_give_the_same_apps,
-                 the_reference_lists_the_table_of_keys)
+                 a_master_takes_each_project_and_its_conversion_alike, the_reference_lists_the_table_of_keys)
