@@ -272,6 +272,38 @@ static void an_instance_stays_until_its_host_has_fetched_the_successor(void **st
     world_close(&w);
 }
 
+static void a_release_ends_by_itself_beside_a_closed_host(void **state)
+{
+    enum { GOOD, CRASHES, NEVER_RUNS, MATCHES_NO_HOST, KINDS };
+    (void)state;
+    for (int kind = 0; kind < KINDS; kind++) {
+        struct world w;
+        open_with(&w, 3);
+        put_and_wait(&w, daemon_of("v1"));
+        w.agents[2].is_drained = true;
+        tell_host(&w, 2);
+        struct mu_app *a = daemon_of("v2");
+        a->release = (struct mu_release_policy){
+            .is_set = true, .watch_ms = 30000, .deadline_ms = MINUTE_MS};
+        if (kind == MATCHES_NO_HOST) {
+            add_constraint(a, "hostname", MU_OP_IS, "typo");
+        }
+        w.auto_run = kind != NEVER_RUNS;
+        put_and_wait(&w, a);
+        assert_true(view_deployment(&w).found);
+        w.auto_run = true;
+        if (kind == CRASHES) {
+            fake_update(&w, fake_nth(&w, "/d", 2), MU_TASK_FAILED);
+        }
+        world_advance(&w, 3 * MINUTE_MS);
+        assert_false(view_deployment(&w).found);
+        assert_string_equal(spread(&w, "v1"), kind == GOOD ? "001" : "111");
+        assert_string_equal(spread(&w, "v2"), kind == GOOD ? "110" : "000");
+        assert_true(kind != MATCHES_NO_HOST || w.kills == 0);
+        world_close(&w);
+    }
+}
+
 static void hosts_that_miss_an_update_catch_up(void **state)
 {
     struct world w;
@@ -639,6 +671,7 @@ int main(void)
         cmocka_unit_test(a_new_leader_waits_for_the_host_whose_instance_has_just_ended),
         cmocka_unit_test(a_bad_version_takes_one_host_and_a_cancel_stops_it),
         cmocka_unit_test(an_instance_stays_until_its_host_has_fetched_the_successor),
+        cmocka_unit_test(a_release_ends_by_itself_beside_a_closed_host),
         cmocka_unit_test(hosts_that_miss_an_update_catch_up),
         cmocka_unit_test(a_full_host_is_named),
         cmocka_unit_test(it_leaves_a_drained_host_last),

@@ -358,6 +358,8 @@ void waiting_put_app(const struct scheduler *s,
     }
     if (slots_are_wanted(g.def) && every_host_awaits_agents(s, a)) {
         (void)mu_buf_puts(out, ", and agents may still return after the failover");
+    } else if (slots_are_wanted(g.def) && g.count == 0) {
+        (void)mu_buf_puts(out, ", and no host meets the constraints and can run it");
     }
     waiting_put_on_its_way(a, now_ms, out);
     replacements_waiting_for(a, out);

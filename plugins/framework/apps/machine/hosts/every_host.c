@@ -193,11 +193,15 @@ static void kill_unwanted(struct scheduler *s,
     struct rolling_limits strict, tied;
     rolling_limits(v->open + v->unheard, &g->def->upgrade, false, 0, &strict);
     rolling_limits(v->open + v->unheard, &g->def->upgrade, true, 0, &tied);
+    /* A version that matches no host is probably a mistake, so it replaces nothing. */
+    bool is_doubtful = g->mode != GOAL_KEEP && v->open + v->aside == 0 &&
+                       MU_ID_EMPTY(a->deployment->release.undoes);
+    if (!may_replace(a, g) || is_doubtful) {
+        return;
+    }
     /* In a deployment, extra instances stand in for those that are not up yet. */
     kill_down_to(s, &v->extra, g->mode == GOAL_KEEP ? 0 : strict.min_healthy, v);
-    if (may_replace(a, g)) {
-        kill_down_to(s, &v->outdated, tied.min_healthy, v);
-    }
+    kill_down_to(s, &v->outdated, tied.min_healthy, v);
 }
 
 static bool is_last_on_host(const struct scheduler *s, const struct sched_task *t)

@@ -7,6 +7,7 @@
 #include "machine/apps/apps.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
+#include "machine/hosts/every_host.h"
 #include "machine/machine.h"
 #include "machine/orphans/wait.h"
 #include "machine/releases/faults.h"
@@ -21,8 +22,12 @@
 /* Nobody can blame the release for what does not happen at such a time. */
 static bool is_blind(struct scheduler *s, const struct sched_app *a)
 {
-    return s->link != LINK_SUBSCRIBED || tally_both(&a->tally, CLASS_UNSURE) > 0 ||
-           a->tally.n[0][CLASS_UNREACHABLE] > 0 || orphans_hold_launches(s) ||
+    /* An app with `everyHost` goes on without its lost hosts. */
+    bool misses_hosts = slots_are_wanted(a->def)
+                            ? every_host_awaits_agents(s, a)
+                            : tally_both(&a->tally, CLASS_UNSURE) > 0 ||
+                                  a->tally.n[0][CLASS_UNREACHABLE] > 0;
+    return s->link != LINK_SUBSCRIBED || misses_hosts || orphans_hold_launches(s) ||
            store_slow_ms(s, s->now.mono_ms) > 0;
 }
 
@@ -144,8 +149,9 @@ static uint64_t judge_app(struct scheduler *s, struct sched_app *a)
     struct goal g;
     goal_of(a, &g);
     uint32_t up = a->tally.n[0][CLASS_UP], canaries = release_canaries(c);
-    bool is_up =
-        canaries > 0 ? up >= canaries : up >= g.count && goal_has_its_instances(a);
+    /* The count of an app with `everyHost` includes hosts that are updated later. */
+    bool has_all = up >= g.count || slots_are_wanted(g.def);
+    bool is_up = canaries > 0 ? up >= canaries : has_all && goal_has_its_instances(a);
     /* Without a master, the scheduler would not hear of a failure. */
     return is_up && s->link == LINK_SUBSCRIBED ? watch_instances(s, c, w)
                                                : keep_deadline(s, a, c, w);
