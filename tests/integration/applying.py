@@ -145,6 +145,9 @@ def a_running_deployment_is_followed_or_in_the_way(c):
     r.write("b.yaml", f"{{id: /r/a, cmd: exec sleep 1001, {SMALL}, {check_}}}")
     r.run("apply -f a.yaml --detach", 0, "has begun")
     r.run("apply -f a.yaml --timeout=100ms", 6, "being deployed already")
+    r.write("c.yaml", "{id: /r/c, cmd: x, instances: 0}")
+    r.run("apply -f a.yaml -f c.yaml --timeout=100ms --json", 6, '"running"')
+    check(c.app("r/c") is not None, "the other app is changed meanwhile")
     r.run("diff -f b.yaml", 7, "is in the way")
     r.run("apply -f b.yaml", 5, "--force")
     first = r.start("apply", "-f", "a.yaml")
@@ -178,7 +181,7 @@ def the_diff_says_what_would_not_fit(c):
     disk = {"type": "MESOS", "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 20000}}]}
     for change, *words in (({"labels": {"a": "b"}}, "that 'minimumHealthCapacity' keeps (memory: "), (stop_first,),
                            ({**stop_first, "release": {"canary": 1}}, "which canaries need"),
-                           ({**stop_first, "requirePorts": True, "instances": 2, "mem": 32}, "1 of 2 new instances", "31999"),
+                           ({**stop_first, "requirePorts": True, "instances": 2, "mem": 32}, " of 2 new instances", "31999"),
                            ({"instances": 2}, "0 of 1 new instance would find room (memory: "),
                            ({**small, "instances": 2, "constraints": [["hostname", "UNIQUE"]]}, "1 of 2", "UNIQUE"),
                            ({**small, "container": {"type": "DOCKER", "docker": {"image": "x"}}}, "Docker: "),
@@ -205,14 +208,17 @@ def the_how_to_works(c):
     r.write("deploy/shop.yaml", page.block("id: /shop"))
 
     def served():
-        return {cluster.request(t["ports"][0], "GET", "/")[2].strip() for t in c.running("shop/web")}
+        try:
+            return {cluster.request(t["ports"][0], "GET", "/")[2].strip() for t in c.running("shop/web")}
+        except OSError:  # without a health check, an instance is up before it listens
+            return None
 
     page.run("echo Open", cwd=r.dir, MUSTER_URL=r.env["MUSTER_URL"])
-    check(served() == {"Open"}, "the file is served")
+    wait(lambda: served() == {"Open"}, "the file is served")
     shown = page.run("echo Closed", code=7, cwd=r.dir, MUSTER_URL=r.env["MUSTER_URL"])
     check(all(line in shown for line in page.block("echo Closed").splitlines()[2:7]), "the diff is that of the page", shown)
     page.run("--expect=\"$token", cwd=r.dir, MUSTER_URL=r.env["MUSTER_URL"])
-    check(served() == {"Closed"}, "the change is released")
+    wait(lambda: served() == {"Closed"}, "the change is released")
 
     r.write("deploy/shop.yaml", page.block("id: /shop").replace("exec python3", "exit 3; python3"))
     r.run("apply -f deploy", 1, "status 3")

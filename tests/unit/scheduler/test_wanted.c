@@ -1,6 +1,8 @@
 /* A deployment replaces exactly the tasks that do not run the wanted configuration. */
 #include "world.h"
 
+#include <stdio.h>
+
 #define WORLD(w)                                                                         \
     struct world w;                                                                      \
     (void)state;                                                                         \
@@ -349,6 +351,40 @@ static void offers_are_revived_when_a_restart_is_stopped(void **state)
     world_close(&w);
 }
 
+static void a_change_that_expects_another_version_is_refused(void **state)
+{
+    WORLD(w);
+    char now[32];
+    run_app(&w, version("/a", 1, "v1"));
+    (void)snprintf(now, sizeof(now), "%lld", (long long)view_app(&w, "/a").version_ms);
+    const struct {
+        const char *id, *version;
+        int status;
+    } cases[] = {{"/a", "0", MU_E_CONFLICT},
+                 {"/a", "7", MU_E_CONFLICT},
+                 {"/gone", now, MU_E_CONFLICT},
+                 {"/a", now, 0}};
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct mu_pairs expected = {0};
+        const struct mu_app *app = version("/a", 1, "v2");
+        mu_pairs_add(&expected, "/new", "0");
+        mu_pairs_add(&expected, cases[i].id, cases[i].version);
+        struct mu_command_request r = {.struct_size = sizeof(r),
+                                       .type = MU_CMD_APPS_PUT,
+                                       .apps = &app,
+                                       .app_count = 1,
+                                       .force = true,
+                                       .expected = &expected};
+        uint64_t c = world_command(&w, &r);
+        world_settle(&w);
+        assert_int_equal(world_reply(&w, c)->status, cases[i].status);
+        assert_int_equal(fake_count(&w, "/a", true, "v2"), cases[i].status == 0);
+        mu_pairs_release(&expected);
+        mu_app_unref(app);
+    }
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -365,6 +401,7 @@ int main(void)
         cmocka_unit_test(interrupted_restart_replaces_only_the_remaining_old_tasks),
         cmocka_unit_test(offers_are_revived_when_a_restart_is_stopped),
         cmocka_unit_test(undone_restart_waits_for_instances_that_are_missing),
+        cmocka_unit_test(a_change_that_expects_another_version_is_refused),
     };
     return cmocka_run_group_tests_name("wanted", tests, NULL, NULL);
 }
