@@ -20,7 +20,7 @@ services:
     command: httpd -f -p 80 -h /srv
     ports: ["8000:80"]
     configs: [{source: page, target: /srv/index.html}]
-    healthcheck: {test: [CMD, wget, -qO-, "http://127.0.0.1/"], interval: 1s, timeout: 60s, start_period: 5m}
+    healthcheck: {test: [CMD, wget, -qO-, "http://127.0.0.1/"], interval: 3s, timeout: 60s, start_period: 5m}
     stop_grace_period: 1s
     deploy: {mode: global}
   worker:
@@ -30,8 +30,8 @@ services:
       - |
         export PGPASSWORD="$$(cat /run/secrets/password)"
         while sleep 0.3; do
-          page=$$(wget -qO- http://web/) &&
-            psql -XAtq -h db -U postgres -c "create table if not exists seen (page text); insert into seen values ('$$page')"
+          page=$$(wget -qO- http://web/) && [ "$$page" != "$$last" ] &&
+            psql -XAtq -h db -U postgres -c "create table if not exists seen (page text); insert into seen values ('$$page')" && last=$$page
         done
     secrets: [password]
     depends_on: {db: {condition: service_healthy}, web: {condition: service_started}}
@@ -43,7 +43,7 @@ services:
     environment: {POSTGRES_PASSWORD_FILE: /run/secrets/password}
     secrets: [password]
     volumes: ["data:/var/lib/postgresql/data"]
-    healthcheck: {test: psql -XAtq -U postgres -c 'select 1', interval: 1s, timeout: 60s, start_period: 5m}
+    healthcheck: {test: psql -XAtq -U postgres -c 'select 1', interval: 3s, timeout: 60s, start_period: 5m}
     deploy: {placement: {constraints: [node.labels.number == n1]}}
 volumes:
   data:
