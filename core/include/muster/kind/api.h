@@ -70,8 +70,8 @@ enum mu_command_type {
     MU_CMD_DEPLOYMENT_PROMOTE = 40, /* ids[0]: a deployment with canaries, or paused */
     /* ids: an app, the task of its struct mu_release_failure, and that task's output. */
     MU_CMD_RELEASE_OUTPUT,
-    /* ids: a secret's name, and its sealed value, or "" to keep the newest value. One
-     * deployment brings all apps that use the secret to that value. */
+    /* ids: a secret's name, and its sealed value, or "" for the newest value. Unless
+     * create_only is set, one deployment brings all its users to that value. */
     MU_CMD_SECRET_SET = 50,
     MU_CMD_SECRET_DELETE, /* ids[0]: the name of a secret that no app uses */
     /* Move instances to emptier hosts. With dry_run, only return the `moves`. */
@@ -151,7 +151,7 @@ struct mu_command_result { /* valid during the callback */
     /* Since 0.9. APPS_PUT with dry_run, for each of `apps`: why its instances would not
      * fit into the cluster, or NULL. And the tasks that the deployment would replace. */
     const char *const *misfits;
-    const struct mu_strings *replaced;
+    const struct mu_strings *replaced; /* one list for each of `apps` */
 };
 typedef void (*mu_command_cb)(void *arg, const struct mu_command_result *result);
 
