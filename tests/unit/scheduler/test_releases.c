@@ -393,13 +393,17 @@ static void all_apps_go_back_and_none_is_lost(void **state)
     (void)state;
     struct world w;
     open_with_old(&w);
-    deploy(&w, resident_app(1));
-    deploy(&w, make_app("/b", 1));
+    struct mu_app *db = resident_app(1);
+    db->release = (struct mu_release_policy){.is_set = true, .deadline_ms = DEADLINE_MS};
+    deploy(&w, db);
     world_advance(&w, 2000);
     /* The new app fails. /a has changed, and /db was deleted. */
     put_both(&w, version("/a", "new", 0), version("/c", "bad", 0), "/db");
     world_advance(&w, 3000);
     end_one(&w, "bad", MU_TASK_FAILED);
+    /* /db has no earlier version any more, but its return is no release that could fail.
+     */
+    fake_update(&w, fake_nth(&w, "/db", 0), MU_TASK_FAILED);
     world_advance(&w, 5000);
     assert_story(&w, "/a", "old succeeded, new cancelled, old succeeded");
     assert_story(&w, "/c", "bad failed");
