@@ -95,10 +95,10 @@
  *   UPDATE_FRAMEWORK  [MU_CAN_V0] framework, whose member `driver` may have changed
  *
  * app scheduler -> master -> agent, and back
- *   PREPARE        [MU_CAN_PREPARE] agent_id, tasks. Fetch what these tasks need, and start
- *                  nothing. The sender repeats the message until the work is over
- *   PREPARED       agent_id, statuses[0]: TASK_STAGING with the progress, TASK_FINISHED,
- *                  or TASK_FAILED with the reason
+ *   PREPARE        [MU_CAN_PREPARE] agent_id, task_id, tasks, heartbeat_ms, frameworks[0]
+ *                  from the master. Fetch what these tasks need, and start nothing
+ *   PREPARED       agent_id, task_id, statuses[0], heartbeat_ms. The details of both are in
+ *                  core/agent/driver/fetch/ahead.h
  */
 /* clang-format on */
 #ifndef MU_DOMAIN_MESSAGE_H
