@@ -127,6 +127,27 @@ def tasks_get_their_secret_files():
             wait(lambda: not list(copies.iterdir()), "no copy outlives its task")
 
 
+def an_agent_in_a_container_provides_secrets():
+    """The engine does not see the mounts of this agent, and the next agent would not either."""
+    c = Cluster(two_processes=True)
+    work = c.dir / "agent"
+    work.mkdir()
+    (c.dir / "key").write_text("ab" * 32)
+    (c.dir / "key").chmod(0o600)
+    c.processes[0].args.append(f"--secrets_key={c.dir}/key")
+    c.processes[1].prefix = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" "$0" && exec "$@"', work]
+    with c:
+        c.accepted("PUT", "/muster/secrets/word", WORD)
+        c.accepted("POST", "/v2/apps", {"id": "web", "cpus": 0.1, "mem": 32, "cmd": "echo $(cat /word); exec sleep 1000", "taskKillGracePeriodSeconds": 0,
+                                        "container": {"docker": {"image": "busybox"}}, "files": [{"path": "/word", "secret": "word"}]})
+        task = c.wait_running("web", 1)[0]["id"]
+        text = wait(lambda: c.read_sandbox(task, "stdout"), "the task has looked")
+        check(text.strip() == WORD.decode(), "the container has the file", text)
+        check("stored secrets lie on the disk" in (c.dir / "agent.log").read_text(), "the agent says what it does")
+        c.accepted("DELETE", "/v2/groups/?force=true")
+        wait(lambda: not list((work / "task_files").iterdir()), "no copy outlives its task")
+
+
 def a_command_gets_its_files(prefix, **more):
     c = Cluster(docker="", two_processes=True)
     c.dir.chmod(0o755)
@@ -150,6 +171,7 @@ def a_command_gets_its_files(prefix, **more):
         text = wait(lambda: (out := c.read_sandbox(task, "stdout")).count("\n") >= 2 and out, "the task has looked")
         check(text == "".join(f"{NOBODY.pw_uid} {line}" for line in SEEN[:2]), "the task's user owns the files", text)
         check(c.read_sandbox(task, "own/key") == "", "the file API does not show the secret")
+        check(not mounts_below(c.dir / "agent/task_files"), "a secret of --secrets_dir leaves no mount in the way of rm -rf")
         text = wait(lambda: c.app("through").get("lastTaskFailure"), "the other task fails")["message"]
         check("file outside/victim: 'outside' is a link" in text, "the failure names the link", text)
         check((c.dir / "victim").read_text() == "untouched", "the agent follows no downloaded link")
@@ -192,4 +214,5 @@ if __name__ == "__main__":
     if not cluster.DOCKER_SOCKET or not all(shutil.which(program) for program in ("docker-registry", "skopeo", "busybox")):
         print("docker-registry, skopeo, busybox or an engine is missing")
         sys.exit(1 if "docker" in os.environ.get("MU_REQUIRE", "").split(",") else 77)
-    cluster.main(tasks_get_their_secret_files, a_command_of_another_user_gets_its_files, an_agent_that_is_not_root_provides_files)
+    cluster.main(tasks_get_their_secret_files, an_agent_in_a_container_provides_secrets, a_command_of_another_user_gets_its_files,
+                 an_agent_that_is_not_root_provides_files)

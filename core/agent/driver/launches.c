@@ -22,7 +22,7 @@ struct launches {
     const char *work_dir, *secrets_dir;
     const struct mu_traffic_host *traffic; /* NULL: there is no resolver */
     const struct mu_secret_source *source; /* NULL: there is none */
-    bool has_lost_plugins;
+    bool has_lost_plugins, has_warned_of_disk;
     launches_cb cb;
     void *arg;
     struct mu_map asking, resolving; /* container id -> struct launch */
@@ -38,7 +38,8 @@ struct launch {
     struct mu_pairs env;
     void *request;          /* to the source of secrets */
     struct mu_pairs values; /* its answer */
-    mu_status_cb prepared;  /* NULL: the container is launched */
+    bool has_values_on_disk;
+    mu_status_cb prepared; /* NULL: the container is launched */
     void *prepared_arg;
     int status;
     struct mu_error err;
@@ -176,6 +177,7 @@ static void work_resolve(void *arg)
     struct mu_task_info *t = one->copy;
     const struct secret_places at = places_of(one);
     int rc = secrets_provide(&at, &one->values, one->sandbox, t, &one->err);
+    one->has_values_on_disk = rc == SECRETS_ON_DISK;
     one->status = rc < 0 ? rc : mount_paths_resolve(t, one->sandbox, &one->err);
     list_volumes(l, &t->resources, t);
     if (t->group.s[0] != '\0' && t->executor != NULL) {
@@ -186,7 +188,16 @@ static void work_resolve(void *arg)
 static void on_resolved(void *arg)
 {
     struct launch *one = arg;
-    if (mu_map_remove(&one->of->resolving, one->id.s) == NULL) {
+    struct launches *l = one->of;
+    if (one->has_values_on_disk && !l->has_warned_of_disk) {
+        l->has_warned_of_disk = true;
+        l->host->log(l->host, MU_WARN,
+                     "stored secrets lie on the disk while their tasks run, because the "
+                     "host would not see a tmpfs of this agent. To keep them in memory, "
+                     "mount --work_dir with the propagation rshared",
+                     "work_dir=%s", l->work_dir);
+    }
+    if (mu_map_remove(&l->resolving, one->id.s) == NULL) {
         on_launched(one, -ECANCELED, "the launch was cancelled", NULL);
     } else {
         hand_over(one);

@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
@@ -159,7 +160,7 @@ struct provision {
     const char *sandbox, *own; /* own: the directory of the copies */
     struct mu_task_info *task;
     struct fetch_user user;
-    bool is_in_memory;
+    bool can_mount, would_hide_mount;
 };
 
 /* Write a file of the given kind to dir/path. */
@@ -211,7 +212,7 @@ static int provide_file(const struct provision *p, size_t i, struct mu_error *er
     int rc = write_content(p, &f, p->own, c, err);
     /* An agent that cannot mount makes a link. The routes for files do not follow it,
      * because it leaves the sandbox. */
-    if (rc == 0 && !p->is_in_memory && path[0] != '/' && !p->user.must_switch &&
+    if (rc == 0 && !p->can_mount && path[0] != '/' && !p->user.must_switch &&
         t->container.image == NULL && t->container.type != MU_CONTAINER_DOCKER) {
         return file_place(p->sandbox, path,
                           &(struct file_content){.data = copy, .is_link = true}, err);
@@ -221,21 +222,62 @@ static int provide_file(const struct provision *p, size_t i, struct mu_error *er
     return rc;
 }
 
+/* Would a mount on `dir` appear on the host? If the agent runs in a container or in a
+ * sandbox of systemd, a Docker engine would not see it, and neither would the next agent.
+ * In a container, the work directory is a mount of its own. */
+static bool does_host_see_mounts(const char *dir)
+{
+    struct statx at, root;
+    struct stat own, first;
+    if (statx(AT_FDCWD, dir, 0, STATX_MNT_ID, &at) < 0 ||
+        statx(AT_FDCWD, "/", 0, STATX_MNT_ID, &root) < 0 ||
+        (at.stx_mask & STATX_MNT_ID) == 0) {
+        return false;
+    }
+    bool is_on_root = at.stx_mnt_id == root.stx_mnt_id;
+    bool can_compare =
+        stat("/proc/self/ns/mnt", &own) == 0 && stat("/proc/1/ns/mnt", &first) == 0;
+    if (is_on_root && can_compare && own.st_ino == first.st_ino) {
+        return true;
+    }
+    FILE *table = fopen("/proc/self/mountinfo", "re");
+    mu_auto_free char *line = NULL;
+    mu_auto_free char *id = mu_xasprintf("%llu ", (unsigned long long)at.stx_mnt_id);
+    bool is_found = false;
+    for (size_t size = 0;
+         table != NULL && !is_found && getline(&line, &size, table) > 0;) {
+        is_found = strncmp(line, id, strlen(id)) == 0;
+    }
+    if (table != NULL) {
+        (void)fclose(table); /* nothing was written */
+    }
+    return is_found && strstr(line, " master:") == NULL &&
+           (strstr(line, " shared:") != NULL || (is_on_root && !can_compare));
+}
+
+/* Only stored secrets get a tmpfs. The others are on this host's disk anyway, and a mount
+ * would be in the way of those who remove a work directory. */
 static int make_own_directory(struct provision *p, struct mu_error *err)
 {
-    bool has_secrets = p->at->stored->count > 0, has_copies = false;
+    bool has_stored = p->at->stored->count > 0, has_copies = has_stored;
     for (size_t i = 0; i < p->task->files.count; i++) {
         const struct mu_task_file *f = &p->task->files.v[i];
-        has_secrets = has_secrets || f->kind == MU_FILE_SECRET;
-        has_copies = has_copies || (f->path != NULL && f->path[0] == '/');
+        has_copies = has_copies || f->kind == MU_FILE_SECRET ||
+                     (f->path != NULL && f->path[0] == '/');
     }
-    int rc = has_secrets || has_copies ? file_make_dirs(p->own, 0700, err) : 0;
-    /* The agent may have restarted during an earlier attempt. */
-    p->is_in_memory =
-        rc == 0 && has_secrets &&
-        (file_is_mount(p->own) || mount("muster-secrets", p->own, "tmpfs",
-                                        MS_NOSUID | MS_NODEV, "mode=0700") == 0);
-    return rc;
+    int rc = has_copies ? file_make_dirs(p->own, 0700, err) : 0;
+    if (rc < 0 || !has_copies) {
+        return rc;
+    }
+    /* The agent may have restarted during an earlier attempt. Without the right to mount,
+     * the error is EPERM. */
+    p->can_mount = umount2(p->own, MNT_DETACH | UMOUNT_NOFOLLOW) == 0 || errno == EINVAL;
+    p->would_hide_mount = p->can_mount && has_stored && !does_host_see_mounts(p->own);
+    if (p->can_mount && has_stored && !p->would_hide_mount) {
+        p->can_mount = mount("muster-secrets", p->own, "tmpfs", MS_NOSUID | MS_NODEV,
+                             "mode=0700") == 0;
+    }
+    return 0;
 }
 
 int secrets_provide(const struct secret_places *at,
@@ -274,7 +316,7 @@ int secrets_provide(const struct secret_places *at,
                      : mu_wrap(err, rc, "file %s", f->path);
         }
     }
-    return rc;
+    return rc == 0 && p.would_hide_mount ? SECRETS_ON_DISK : rc;
 }
 
 void secrets_remove(const char *work_dir, const char *container)

@@ -3,9 +3,10 @@
  *
  * Texts with a relative path go into the sandbox. All other files, and the stored values,
  * go into <work_dir>/task_files/<container>. Only the agent may enter that directory, and
- * a container sees its copies as volumes. With secrets, the directory is a tmpfs if the
- * agent may mount one. The mount outlives the agent, which needs the values after a
- * restart for the programs that it starts in the container, even without a master.
+ * a container sees its copies as volumes. With stored secrets, the directory is a tmpfs
+ * if the agent can mount one on the host. The mount outlives the agent, which needs the
+ * values after a restart for the programs that it starts in the container, even without a
+ * master.
  *
  * The journal, the logs, the APIs and error texts contain only the names of secrets. The
  * functions use small files and block until this is done. Any thread. */
@@ -34,7 +35,9 @@ MU_NODISCARD int secrets_add(const struct secret_places *at,
                              struct mu_pairs *env,
                              struct mu_error *err);
 /* Keep the `values` of mu_secrets_cb. Write the task's files, and add the copies to its
- * volumes and own_volumes. Set the path of its MU_FILE_PULL_CONFIG. */
+ * volumes and own_volumes. Set the path of its MU_FILE_PULL_CONFIG. Returns 0, an error,
+ * or SECRETS_ON_DISK if the host would not have seen a tmpfs. */
+enum { SECRETS_ON_DISK = 1 };
 MU_NODISCARD int secrets_provide(const struct secret_places *at,
                                  const struct mu_pairs *values,
                                  const char *sandbox,
