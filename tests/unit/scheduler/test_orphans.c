@@ -392,6 +392,47 @@ static void a_task_that_differs_is_replaced_by_a_deployment(void **state)
     }
 }
 
+static void set_secret(struct world *w, const char *sealed)
+{
+    const char *ids[] = {"shop/db", sealed};
+    const struct mu_command_request set = {
+        .struct_size = sizeof(set), .type = MU_CMD_SECRET_SET, .ids = ids, .id_count = 2};
+    uint64_t c = world_command(w, &set);
+    world_advance(w, 1000);
+    assert_ok(w, c);
+}
+
+static struct mu_app *web_with_secret(void)
+{
+    struct mu_app *a = web(1);
+    mu_pairs_add(&a->secrets, "password", "shop/db");
+    mu_pairs_add(&a->secret_env, "PASSWORD", "password");
+    return a;
+}
+
+static void a_task_is_replaced_only_for_another_stored_value(void **state)
+{
+    enum { SAME, OTHER, LOST };
+    for (int value = SAME; value <= LOST; value++) {
+        WORLD(w);
+        struct mu_omap copy = {0};
+        set_secret(&w, "one");
+        world_copy_records(&copy, value == LOST ? NULL : &w.records);
+        put_ok(&w, web_with_secret());
+        restore(&w, &copy);
+        if (value == OTHER) {
+            set_secret(&w, "two");
+        }
+        put_ok(&w, web_with_secret());
+        world_advance(&w, LONG_MS);
+        assert_int_equal(w.launched, value == OTHER);
+        assert_int_equal(w.kills, value == OTHER);
+        assert_int_equal(orphans(&w), 0);
+        assert_int_equal(view_app(&w, "/shop/web").running, 1);
+        world_close(&w);
+    }
+}
+
 static void a_database_and_a_pod_that_differ_are_replaced_too(void **state)
 {
     WORLD(w);
@@ -818,6 +859,7 @@ int main(void)
         cmocka_unit_test(agents_may_come_back_one_by_one_after_the_import),
         cmocka_unit_test(the_adoption_survives_a_crash_at_every_commit),
         cmocka_unit_test(a_task_that_differs_is_replaced_by_a_deployment),
+        cmocka_unit_test(a_task_is_replaced_only_for_another_stored_value),
         cmocka_unit_test(a_database_and_a_pod_that_differ_are_replaced_too),
         cmocka_unit_test(a_volume_without_a_task_gets_the_next_instance),
         cmocka_unit_test(a_new_volume_waits_longer_and_a_stand_in_gives_way),

@@ -550,9 +550,9 @@ secrets_limits_volumes_and_networks_need_an_agent_that_supports_them(void **stat
     struct mu_app *a = make_app("/a", 1);
     mu_pairs_add(&a->secrets, "password", "db");
     mu_pairs_add(&a->secret_env, "PASSWORD", "password");
-    assert_ability_needed(
-        a, MU_CAN_SECRETS,
-        "secrets: the agent on n1 has no --secrets_dir (version 0.1.0)");
+    assert_ability_needed(a, MU_CAN_SECRETS,
+                          "secrets that are not stored: the agent on n1 has no "
+                          "--secrets_dir (version 0.1.0)");
     mu_app_unref(a);
     for (int i = 0; i < 2; i++) {
         a = make_app("/a", 1);

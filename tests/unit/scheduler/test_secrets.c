@@ -278,9 +278,52 @@ static void a_secret_in_use_cannot_be_deleted(void **state)
                        "no stored secret 'db'");
     assert_refusal_has(&w, set_now(&w, "db", ""), MU_E_NOT_FOUND, "no stored secret");
     /* An old version still pins a value of the deleted secret. */
-    set_settled(&w, "db", "again");
-    go_back(&w, "/a", "db", first);
+    for (int i = 0; i < 2; i++) {
+        struct mu_app *a = user_of("/a", "db");
+        plug_wish_pins_of(a, first);
+        uint64_t c = world_put(&w, a);
+        world_run(&w);
+        assert_refusal_has(&w, c, MU_E_CONFLICT, "the secret 'db' that was deleted");
+        set_settled(&w, "db", "again");
+    }
+    put_settled(&w, user_of("/a", "db"));
     assert_string_equal(table(&w), "db=again /a;");
+    world_close(&w);
+}
+
+static void release_without_secret(struct world *w, const char *cmd)
+{
+    struct mu_app *a = make_app("/a", 2);
+    set_text(&a->cmd, cmd);
+    a->upgrade = (struct mu_upgrade_strategy){0};
+    a->release = (struct mu_release_policy){.is_set = true, .deadline_ms = 600000};
+    uint64_t c = world_put_forced(w, a);
+    world_advance(w, 5000);
+    assert_ok(w, c);
+}
+
+static void a_release_never_goes_back_to_a_deleted_value(void **state)
+{
+    struct world w;
+    (void)state;
+    world_open(&w);
+    set_settled(&w, "db", "one");
+    put_settled(&w, user_of("/a", "db"));
+    w.offer_nothing = true;
+    release_without_secret(&w, "second");
+    release_without_secret(&w, "third");
+    assert_int_equal(fake_count(&w, "/a", true, NULL), 0);
+    /* Only the way back, which is the first version, still has the secret. */
+    assert_refusal_has(&w, delete_now(&w, MU_CMD_SECRET_DELETE, "db"), MU_E_CONFLICT,
+                       ": /a.");
+    (void)world_ids(&w, MU_CMD_DEPLOYMENT_STOP, view_deployment(&w).id, true, false);
+    world_run(&w);
+    assert_ok(&w, delete_now(&w, MU_CMD_SECRET_DELETE, "db"));
+    release_without_secret(&w, "fourth");
+    int64_t fourth = view_app(&w, "/a").version_ms;
+    world_advance(&w, 700000);
+    assert_false(view_deployment(&w).found);
+    assert_int_equal(view_app(&w, "/a").version_ms, fourth);
     world_close(&w);
 }
 
@@ -437,6 +480,7 @@ int main(void)
         cmocka_unit_test(only_a_wish_moves_a_pin_in_an_update),
         cmocka_unit_test(an_imported_version_gets_the_present_value),
         cmocka_unit_test(a_secret_in_use_cannot_be_deleted),
+        cmocka_unit_test(a_release_never_goes_back_to_a_deleted_value),
         cmocka_unit_test(an_old_value_goes_with_the_last_version_that_pins_it),
         cmocka_unit_test(a_crash_at_any_commit_leaves_value_and_pins_together),
         cmocka_unit_test(no_task_ever_lacks_a_value),

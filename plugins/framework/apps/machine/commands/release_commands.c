@@ -14,6 +14,7 @@
 #include "machine/emit.h"
 #include "machine/machine.h"
 #include "machine/releases/failure.h"
+#include "machine/secrets/pins.h"
 
 /* The type of a command that no user can give. */
 #define CMD_RELEASE_PAUSE 1000u
@@ -265,12 +266,14 @@ void release_apply(struct scheduler *s, const struct proposal *p)
 
 /* The newest version that has proved itself. If there is none, a version that serves
  * users is still better than nothing. */
-static const struct mu_app *find_way_back(const struct sched_app *a)
+static const struct mu_app *find_way_back(const struct scheduler *s,
+                                          const struct sched_app *a)
 {
     for (size_t i = a->versions.count; i-- > 0;) {
         enum mu_release result =
             i + 1 == a->versions.count ? version_notes_result(a) : releases_result(a, i);
-        if (result == MU_RELEASE_SUCCEEDED || result == MU_RELEASE_UNKNOWN) {
+        if ((result == MU_RELEASE_SUCCEEDED || result == MU_RELEASE_UNKNOWN) &&
+            pins_are_kept(s, a->versions.v[i])) {
             return a->versions.v[i];
         }
     }
@@ -280,9 +283,10 @@ static const struct mu_app *find_way_back(const struct sched_app *a)
     return tally_both(&a->tally, CLASS_UP) > 0 ? a->def : NULL;
 }
 
-static void prepare_change(const struct sched_app *a, struct scheduler_change *c)
+static void prepare_change(const struct scheduler *s, struct scheduler_change *c)
 {
-    const struct mu_app *back = a != NULL && a->def != NULL ? find_way_back(a) : NULL;
+    const struct sched_app *a = app_get(s, c->app_id);
+    const struct mu_app *back = a != NULL && a->def != NULL ? find_way_back(s, a) : NULL;
     /* Scaling is no release, and neither is the return to the version that works. */
     c->is_release =
         back == NULL || changes_restart_ms(c) != 0 || !app_same_task(back, c->to);
@@ -305,7 +309,7 @@ void release_prepare(const struct scheduler *s, struct proposal *p)
     for (size_t i = 0; i < d->change_count; i++) {
         struct scheduler_change *c = &d->changes[i];
         if (c->to != NULL && c->to->release.is_set && c->to->instances > 0) {
-            prepare_change(app_get(s, c->app_id), c);
+            prepare_change(s, c);
         }
     }
 }

@@ -246,8 +246,8 @@ static bool match_abilities(const struct match_request *in, struct match_result 
         const char *what, *why;
     } needs[] = {
         {MU_CAN_SECRETS,
-         (in->abilities & MU_CAN_SECRETS) == 0 && needs_secrets_dir(in->app), "secrets",
-         "has no --secrets_dir"},
+         (in->abilities & MU_CAN_SECRETS) == 0 && needs_secrets_dir(in->app),
+         "secrets that are not stored", "has no --secrets_dir"},
         {MU_GETS_SECRETS, in->app->secret_versions.count > 0, "stored secrets",
          "lacks the plugin 'secrets'"},
         {MU_CAN_WRITE_FILES, in->app->files.count > 0, "files", "needs an upgrade"},

@@ -63,7 +63,7 @@ int pins_choose(const struct scheduler *s,
 {
     const struct mu_app *model = old;
     int rc = find_pin_model(s, app, &model, err);
-    if (rc < 0 || s->secrets.by_name.count == 0) {
+    if (rc < 0 || (s->secrets.by_name.count == 0 && model == old)) {
         mu_pairs_release(&app->secret_versions);
         return rc;
     }
@@ -82,13 +82,18 @@ int pins_choose(const struct scheduler *s,
             (void)mu_omap_remove(&had, name.s);
         }
     }
-    for (size_t k = 0; k < keys.count; k++) {
+    for (size_t k = 0; k < keys.count && rc == 0; k++) {
         const struct sched_secret *secret = secret_of_source(s, keys.v[k]);
         const char *pin =
             plug_secret_name(keys.v[k], &name) ? mu_omap_get(&had, name.s) : NULL;
-        if (secret != NULL && (pin == NULL || pin[0] != '\0')) {
-            /* An old version may pin a value of a secret that was deleted since. */
-            bool is_kept = secret_value_get(secret, pin) != NULL;
+        bool is_kept = secret_value_get(secret, pin) != NULL;
+        if (model != old && pin != NULL && pin[0] != '\0' && !is_kept) {
+            rc = mu_fail(err, MU_E_CONFLICT,
+                         "That version of '%.50s' had a value of the secret '%.50s' that "
+                         "was deleted since. Set the secret, and send the old definition "
+                         "as an update.",
+                         app->id, name.s);
+        } else if (secret != NULL && (pin == NULL || pin[0] != '\0')) {
             mu_pairs_add(&pins, keys.v[k], is_kept ? pin : secret->v[0].version);
         }
     }
@@ -96,7 +101,7 @@ int pins_choose(const struct scheduler *s,
     mu_omap_release(&had);
     mu_pairs_release(&app->secret_versions);
     app->secret_versions = pins;
-    return 0;
+    return rc;
 }
 
 struct mu_app *pins_move(const struct mu_app *app, const char *name, const char *version)
@@ -134,4 +139,15 @@ bool pins_have_name(const struct mu_app *app, const char *name)
         }
     }
     return false;
+}
+
+bool pins_are_kept(const struct scheduler *s, const struct mu_app *app)
+{
+    for (size_t i = 0; i < app->secret_versions.count; i++) {
+        const struct mu_pair *pin = &app->secret_versions.v[i];
+        if (secret_value_get(secret_of_source(s, pin->key), pin->value) == NULL) {
+            return false;
+        }
+    }
+    return true;
 }

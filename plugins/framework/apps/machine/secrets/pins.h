@@ -9,7 +9,8 @@
 /* Replace the pins of `app`, which follows `old`. old is NULL for a new app. A source
  * that `old` has keeps its pin, or stays without one. A new source gets the newest value.
  * common/secret_names.h has the wishes that change this. Returns MU_E_NOT_FOUND if `app`
- * wishes for the pins of a version that does not exist. */
+ * wishes for the pins of a version that does not exist, and MU_E_CONFLICT if one of its
+ * values was deleted. */
 MU_NODISCARD int pins_choose(const struct scheduler *s,
                              const struct mu_app *old,
                              struct mu_app *app,
@@ -19,5 +20,7 @@ MU_NODISCARD int pins_choose(const struct scheduler *s,
 struct mu_app *pins_move(const struct mu_app *app, const char *name, const char *version);
 /* Does `app` pin any version of the secret `name`? app may be NULL. */
 bool pins_have_name(const struct mu_app *app, const char *name);
+/* False for an old version whose secret was deleted. Its tasks cannot start. */
+bool pins_are_kept(const struct scheduler *s, const struct mu_app *app);
 
 #endif

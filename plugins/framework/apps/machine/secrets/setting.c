@@ -184,9 +184,10 @@ bool secrets_need_sweep(struct scheduler *s)
  * while an instance has it. */
 static bool needs_secret(const struct sched_app *a, const char *name)
 {
+    const struct scheduler_change *c =
+        a->deployment != NULL ? &a->deployment->changes[a->change] : NULL;
     if (pins_have_name(a->def, name) ||
-        (a->deployment != NULL &&
-         pins_have_name(a->deployment->changes[a->change].from, name))) {
+        (c != NULL && (pins_have_name(c->from, name) || pins_have_name(c->back, name)))) {
         return true;
     }
     mu_omap_foreach (e, &a->tasks) {
