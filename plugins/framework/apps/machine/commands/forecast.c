@@ -132,6 +132,11 @@ static int try_host(struct forecast *f, struct forecast_app *a, struct forecast_
         .version = h->agent->version,
     };
     f->tries += 1 + a->def->constraint_count * (1 + a->placed.count / 16);
+    /* Each instance cuts a range of free ports in two, which slows the next comparison.
+     */
+    for (size_t i = 0; i < h->free.count; i++) {
+        f->tries += h->free.v[i].range_count / 32;
+    }
     match_offer(&in, &f->prng, &m);
     int reason = m.matched && mu_resources_subtract(&h->free, &m.resources, NULL) == 0
                      ? -1
