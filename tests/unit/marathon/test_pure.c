@@ -268,6 +268,7 @@ static void passwords_are_hidden_in_texts(void **state)
     } cases[] = {
         {"", NULL},
         {"postgres://u:p@db/x", "postgres://(hidden)@db/x"},
+        {"u:p/w@tcp(db:3306)/x", "u:(hidden)@tcp(db:3306)/x"},
         {"redis://:a/b@c@db:1 x@y", "redis://(hidden)@db:1 x@y"},
         {"https://ghp_1@git/x", "https://(hidden)@git/x"},
         {"https://registry/@scope/x", NULL},

@@ -17,14 +17,15 @@
 /* The steps that all line diffs of a request may take. They need some milliseconds. */
 #define LINES_BUDGET ((size_t)4 * 1000 * 1000)
 
-/* Of longer texts, only the size is shown. */
-enum { SHOWN_VALUE_BYTES = 16 * 1024, COMPARED_BYTES = 1024 * 1024 };
+/* Of longer texts, only the size is shown. The second limit is for all line diffs of a
+ * request together, because the search for passwords blocks the leader. */
+enum { SHOWN_VALUE_BYTES = 16 * 1024, COMPARED_BYTES = 2 * 1024 * 1024 };
 
 struct report {
     struct mu_jw w;
     const struct plug_viewer *v;
     const struct mrt_item *item;
-    size_t budget;
+    size_t budget, compared_bytes;
 };
 
 /* ---- members ---- */
@@ -128,7 +129,8 @@ static void write_change(void *arg, const char *member, json_t *before, json_t *
     const char *end = strncmp(member, "files.", 6) == 0 ? strrchr(member, '.') : "";
     bool has_lines = strcmp(end, ".text") == 0 || strchr(old, '\n') != NULL ||
                      strchr(new, '\n') != NULL;
-    has_lines = has_lines && strlen(old) + strlen(new) <= COMPARED_BYTES;
+    size_t compared_bytes = r->compared_bytes + strlen(old) + strlen(new);
+    has_lines = has_lines && compared_bytes <= COMPARED_BYTES;
     bool is_new = r->item->stored == NULL;
     if (is_new && after == NULL) {
         return;
@@ -140,6 +142,7 @@ static void write_change(void *arg, const char *member, json_t *before, json_t *
         write_size(&r->w, "after", new);
     } else if (has_lines && !is_secret_member(member)) {
         struct mu_strings lines = {0};
+        r->compared_bytes = compared_bytes;
         mrt_lines_compare(old, new, &r->budget, &lines);
         mrt_strings_write(&r->w, "lines", &lines);
         mu_strings_release(&lines);

@@ -103,6 +103,14 @@ static size_t credentials_length(const char *s)
     return len;
 }
 
+/* `s` follows a name and a colon. Programs in Go name a database as
+ * "USER:PASSWORD@tcp(HOST)". Return the length of such a password, or 0. */
+static size_t go_password_length(const char *s)
+{
+    size_t len = strcspn(s, BLANKS ":@");
+    return strncmp(s + len, "@tcp(", 5) == 0 ? len : 0;
+}
+
 static void hide_line(const char *line, struct mu_buf *out)
 {
     const char *first = line + strspn(line, BLANKS "#;"), *done = line;
@@ -114,6 +122,9 @@ static void hide_line(const char *line, struct mu_buf *out)
             hidden = credentials_length(value);
         } else if (mrt_name_is_secret(s, len)) {
             hidden = find_value(s + len, *s == '-', s == first, &value);
+        } else if (len > 0 && s[len] == ':') {
+            value = s + len + 1;
+            hidden = go_password_length(value);
         }
         s += len > 0 ? len : 1;
         if (hidden > 0) {
