@@ -21,6 +21,8 @@
 #include "cli/session.h"
 
 #define APPLY_PATH_MAX ((size_t)64 * 1024)
+#define STALE_HINT                                                                       \
+    "No app is changed. 'muster diff' shows what the files would overwrite."
 
 struct applying {
     struct cli_session *s;
@@ -77,10 +79,13 @@ static int explain_refusal(struct applying *a)
     }
     bool is_stale =
         a->reply.status == 409 && json_object_get(a->reply.json, "deployments") == NULL;
+    bool is_too_large = a->reply.status == 413;
     int status = cli_follow_change(s, &a->reply, CLI_OTHER_GOAL, NULL);
     if (is_stale) {
-        cli_hint(
-            s, "Nothing is changed. 'muster diff' shows what the files would overwrite.");
+        cli_hint(s, STALE_HINT);
+    } else if (is_too_large) {
+        cli_hint(s, "The definitions and their files are too large for one change. Apply "
+                    "them in parts.");
     }
     return status;
 }
@@ -171,8 +176,8 @@ static int begin_applying(struct applying *a)
     json_object_foreach (a->sources.stack.secrets, name, unused) {
         (void)json_array_append_new(names, json_string(name));
     }
-    json_t *body = json_pack("{s:O, s:o}", "definitions", a->sources.definitions,
-                             "newestSecrets", names);
+    json_t *body = json_pack("{s:O, s:o, s:O*}", "definitions", a->sources.definitions,
+                             "newestSecrets", names, "keep", a->sources.stack.inactive);
     a->body = json_dumps(body, JSON_COMPACT);
     json_decref(body);
     a->secrets = json_array();
@@ -196,6 +201,59 @@ static bool has_changes(const struct applying *a)
 {
     return json_is_true(json_object_get(a->diff, "changed")) ||
            json_array_size(a->secrets) > 0;
+}
+
+static bool uses_new_secret(const struct applying *a, const char *id)
+{
+    const json_t *app =
+        cli_find(json_object_get(a->sources.stack.group, "apps"), "id", id);
+    bool uses = false;
+    for (size_t i = 0; i < json_array_size(a->secrets); i++) {
+        uses = uses || cli_find(json_object_get(app, "files"), "secret",
+                                json_string_value(json_array_get(a->secrets, i))) != NULL;
+    }
+    return uses;
+}
+
+/* The secrets are stored before the change is sent. So look for the reasons for which the
+ * master would refuse that change, although it has accepted the dry run. */
+static int check_before_secrets(const struct applying *a)
+{
+    const char *token = cli_value(&a->s->args, CLI_EXPECT);
+    size_t i;
+    json_t *app;
+    if (token != NULL && !cli_is(a->diff, "token", token)) {
+        cli_error(a->s, "Somebody has changed one of the apps since the diff.");
+        cli_hint(a->s, STALE_HINT);
+        return CLI_CONFLICT;
+    }
+    json_array_foreach (json_object_get(a->diff, "apps"), i, app) {
+        bool changes = cli_is(app, "action", "none")
+                           ? uses_new_secret(a, cli_text(app, "id"))
+                           : !cli_is(app, "action", "unlisted");
+        if (changes && json_object_get(app, "deployment") != NULL &&
+            !cli_has(&a->s->args, CLI_FORCE)) {
+            return cli_refuse_locked(a->s);
+        }
+    }
+    return CLI_DONE;
+}
+
+static int send_change(struct applying *a)
+{
+    const char *token = cli_value(&a->s->args, CLI_EXPECT);
+    bool has_secrets = json_array_size(a->secrets) > 0;
+    int status = has_secrets ? check_before_secrets(a) : CLI_DONE;
+    status = status != CLI_DONE ? status : put_secrets(a, false);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    status = ask_to_apply(a, false, token != NULL ? token : cli_text(a->diff, "token"));
+    if (status != CLI_DONE && has_secrets) {
+        cli_hint(a->s, "The new values of the secrets are stored. The apps get them with "
+                       "the next 'muster apply'.");
+    }
+    return status;
 }
 
 static void print_changes(const struct applying *a, bool is_brief)
@@ -306,7 +364,7 @@ static int finish_applying(struct applying *a)
     struct cli_session *s = a->s;
     json_t *deployments = deployments_of(a->reply.json);
     bool has_failed = report_failed_apps(s, a->reply.json);
-    int status = has_failed ? CLI_FAILED : CLI_DONE;
+    int status = CLI_DONE;
     if (json_object_size(deployments) > 0) {
         if (!has_changes(a) && !s->wants_json) {
             cli_say(s, "These definitions are being deployed already.");
@@ -322,7 +380,7 @@ static int finish_applying(struct applying *a)
         cli_say(s, has_changes(a) ? "The change is done." : "Nothing to change.");
     }
     json_decref(deployments);
-    return status;
+    return status == CLI_DONE && has_failed ? CLI_FAILED : status;
 }
 
 int cli_diff(struct cli_session *s)
@@ -361,12 +419,7 @@ int cli_apply(struct cli_session *s)
         cli_diff_print_unlisted(s, a.diff);
     }
     if (status == CLI_DONE && has_changes(&a)) {
-        const char *token = cli_value(&s->args, CLI_EXPECT);
-        status = put_secrets(&a, false);
-        status = status != CLI_DONE
-                     ? status
-                     : ask_to_apply(&a, false,
-                                    token != NULL ? token : cli_text(a.diff, "token"));
+        status = send_change(&a);
     }
     status = status != CLI_DONE ? status : finish_applying(&a);
     end_applying(&a);

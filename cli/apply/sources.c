@@ -124,11 +124,6 @@ static int is_not_hidden(const struct dirent *e)
     return e->d_name[0] != '.';
 }
 
-static int by_entry_name(const struct dirent **a, const struct dirent **b)
-{
-    return strcmp((*a)->d_name, (*b)->d_name);
-}
-
 /* Return the number of files. A file that is skipped in silence would look deleted to
  * --prune, so each obstacle is an error. */
 /* NOLINTNEXTLINE(misc-no-recursion): the depth is limited */
@@ -143,7 +138,7 @@ static size_t add_folder(struct gathering *g, const char *folder, unsigned depth
                        folder, (int)SOURCE_DEPTH_MAX);
         return 0;
     }
-    int count = scandir(folder, &entries, is_not_hidden, by_entry_name);
+    int count = scandir(folder, &entries, is_not_hidden, alphasort);
     if (count < 0) {
         GATHERING_FAIL(g, "%s: %s", folder, mu_strerror(-errno));
     }
@@ -311,6 +306,28 @@ static void mark_all_included(struct gathering *g, const struct cli_node *node)
     visit_from(g, node, NULL, mark_included);
 }
 
+/* A template that has failed leaves "apps:" with nothing behind it. */
+/* NOLINTNEXTLINE(misc-no-recursion): the reader limits the depth */
+static void refuse_missing_lists(struct gathering *g, const struct cli_node *group)
+{
+    for (size_t i = 0; group->kind == CLI_NODE_MAP && i < group->count; i++) {
+        const struct cli_node *list = &group->children[i];
+        bool has_groups = strcmp(list->key, "groups") == 0;
+        if (list->kind == CLI_NODE_NULL &&
+            (has_groups || strcmp(list->key, "apps") == 0 ||
+             strcmp(list->key, "pods") == 0)) {
+            GATHERING_FAIL(
+                g,
+                CLI_PLACE
+                ": '%s' has no value. To let --prune delete them all, write '%s: []'.",
+                CLI_PLACE_OF(list->key_place), list->key, list->key);
+        }
+        for (size_t k = 0; has_groups && k < list->count; k++) {
+            refuse_missing_lists(g, &list->children[k]);
+        }
+    }
+}
+
 static void add_definition(struct gathering *g, const struct cli_node *node)
 {
     /* An export of the root group may lack the id. */
@@ -320,6 +337,9 @@ static void add_definition(struct gathering *g, const struct cli_node *node)
             g, CLI_PLACE ": This is no app, pod or group, because it has no 'id'.",
             CLI_PLACE_OF(node->place));
         return;
+    }
+    if (cli_has(&g->s->args, CLI_PRUNE)) {
+        refuse_missing_lists(g, node);
     }
     json_t *json = cli_node_json(node);
     visit_from(g, node, json, include_file);

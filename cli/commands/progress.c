@@ -415,18 +415,21 @@ static const char *deployment_of(const json_t *answer)
     return cli_text(json_array_get(json_object_get(answer, "deployments"), 0), "id");
 }
 
+int cli_refuse_locked(struct cli_session *s)
+{
+    cli_error(s,
+              "A running deployment is in the way. 'muster deployment list' shows it.");
+    cli_hint(s, "To cancel it and make this change, add --force.");
+    return CLI_CONFLICT;
+}
+
 static int refuse(struct cli_session *s, const struct cli_reply *reply)
 {
     /* Marathon's answer 409 lists the deployments that lock the app. Without the list,
      * 409 means that the id is taken. */
     json_t *blocking = json_object_get(reply->json, "deployments");
-    if (json_array_size(blocking) == 0) {
-        return cli_reply_explain(s, reply);
-    }
-    cli_error(s,
-              "A running deployment is in the way. 'muster deployment list' shows it.");
-    cli_hint(s, "To cancel it and make this change, add --force.");
-    return CLI_CONFLICT;
+    return json_array_size(blocking) > 0 ? cli_refuse_locked(s)
+                                         : cli_reply_explain(s, reply);
 }
 
 int cli_follow_change(struct cli_session *s,

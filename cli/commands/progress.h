@@ -29,6 +29,9 @@ int cli_follow_change(struct cli_session *s,
 /* Print the member `output` of a release's failure, if it has any. */
 void cli_say_release_output(struct cli_session *s, const json_t *failure);
 
+/* Say that a running deployment is in the way, and return the exit status. */
+int cli_refuse_locked(struct cli_session *s);
+
 /* Return the item of GET /v2/deployments that changes this app or pod, or NULL. */
 json_t *cli_find_deployment(const json_t *all, const char *app);
 

@@ -16,15 +16,10 @@
 
 #define CONVERTED_MAX ((size_t)512 * 1024 * 1024)
 
-static int by_bytes_of_name(const struct dirent **a, const struct dirent **b)
-{
-    return strcmp((*a)->d_name, (*b)->d_name);
-}
-
 static int list_folder(const char *path, struct mu_buf *out)
 {
     struct dirent **entries;
-    int count = scandir(path, &entries, NULL, by_bytes_of_name);
+    int count = scandir(path, &entries, NULL, alphasort);
     if (count < 0) {
         return -errno;
     }
@@ -52,18 +47,34 @@ read_local_path(void *arg, const char *path, struct mu_buf *out, bool *out_is_fo
                : cli_read_bytes(strcmp(path, "-") == 0 ? "/dev/stdin" : path, out);
 }
 
-static bool is_local_program(void *arg, const char *path)
+static unsigned find_local_path(void *arg, const char *path, struct mu_buf *out)
 {
     struct stat st;
+    mu_auto_free char *real = realpath(path, NULL);
     (void)arg;
-    return stat(path, &st) == 0 && (st.st_mode & S_IXUSR) != 0;
+    return real != NULL && stat(real, &st) == 0 && mu_buf_puts(out, real) == 0
+               ? st.st_mode
+               : 0;
+}
+
+static bool has_any_key(const json_t *object, const char *const *keys, size_t count)
+{
+    bool has = false;
+    for (size_t i = 0; i < count; i++) {
+        has = has || json_object_get(object, keys[i]) != NULL;
+    }
+    return has;
 }
 
 bool cli_is_compose(const json_t *document)
 {
-    return json_object_get(document, "id") == NULL &&
-           (json_object_get(document, "services") != NULL ||
-            json_object_get(document, "include") != NULL);
+    /* A file that overrides another may lack services. An app or pod that lacks its id
+     * may have `secrets` or `volumes` too, but it also says what to run. */
+    static const char *const sections[] = {"services", "include",  "volumes",
+                                           "configs",  "networks", "secrets"};
+    static const char *const members[] = {"id", "cmd", "args", "container", "containers"};
+    return has_any_key(document, sections, MU_COUNT_OF(sections)) &&
+           !has_any_key(document, members, MU_COUNT_OF(members));
 }
 
 static int read_stack(struct cli_session *s,
@@ -73,7 +84,7 @@ static int read_stack(struct cli_session *s,
                       struct cli_stack *out)
 {
     mu_auto_free char *folder = getcwd(NULL, 0);
-    const struct cmp_world world = {NULL, read_local_path, is_local_program,
+    const struct cmp_world world = {NULL, read_local_path, find_local_path,
                                     (const char *const *)environ,
                                     folder != NULL ? folder : "/"};
     struct cmp_request request = {.name = cli_value(&s->args, CLI_NAME)};
@@ -101,7 +112,7 @@ static int read_stack(struct cli_session *s,
     int status = result.group != NULL ? CLI_DONE : CLI_FAILED;
     if (status == CLI_DONE) {
         *out = (struct cli_stack){mu_steal(&result.group), mu_steal(&result.secrets),
-                                  mu_steal(&result.places)};
+                                  mu_steal(&result.places), mu_steal(&result.inactive)};
     }
     cmp_result_release(&result);
     MU_VEC_RELEASE(&request.paths);
@@ -123,6 +134,7 @@ void cli_stack_release(struct cli_stack *stack)
     json_decref(stack->group);
     json_decref(stack->secrets);
     json_decref(stack->places);
+    json_decref(stack->inactive);
     *stack = (struct cli_stack){0};
 }
 

@@ -11,9 +11,10 @@
 struct cli_session;
 
 struct cli_stack {
-    json_t *group;   /* the definition of a group, with absolute ids */
-    json_t *secrets; /* name -> value in Base64. These must be stored, and never shown */
-    json_t *places;  /* an app's id -> "FILE:LINE:COLUMN" of its service */
+    json_t *group;    /* the definition of a group, with absolute ids */
+    json_t *secrets;  /* name -> value in Base64. These must be stored, and never shown */
+    json_t *places;   /* an app's id -> "FILE:LINE:COLUMN" of its service */
+    json_t *inactive; /* the ids of the services whose profiles are off */
 };
 
 /* Whether the document of a file is Compose's, and not a definition. */

@@ -134,7 +134,9 @@ static void fill_short_volume(struct cmp_run *r, const char *given, struct cmp_n
             cmp_put_text(r, inner_map(r, to, "bind"), "propagation", option);
         } else if (is_among(option, "cached delegated consistent")) {
             cmp_put_text(r, to, "consistency", option);
-        } else if (strcmp(option, "nocopy") != 0) {
+        } else if (strcmp(option, "nocopy") == 0) {
+            cmp_put_text(r, inner_map(r, to, "volume"), "nocopy", "true");
+        } else {
             cmp_error(r, to, "'%s' is no option of a volume. Write SOURCE:TARGET:ro.",
                       option);
         }

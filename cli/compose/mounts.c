@@ -2,8 +2,10 @@
 #include "cli/compose/mounts.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <math.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/alloc.h"
 #include "base/base64.h"
@@ -26,6 +28,7 @@ struct mounting {
     struct cmp_app *a;
     size_t sent_bytes;
     struct cmp_node *files; /* a list of maps with the members of `files` */
+    const char *sent_root;  /* the real path of the mount that is being sent */
 };
 
 static json_t *base64_json(const char *data, size_t len)
@@ -97,17 +100,33 @@ static bool is_for_settings(const char *target)
     return false;
 }
 
+/* Return the absolute path without links. *out_mode is 0 if there is no such file. */
+static const char *real_path_of(struct cmp_run *r, const char *path, unsigned *out_mode)
+{
+    MU_AUTO_BUF(real, PATH_MAX);
+    *out_mode = r->world->find(r->world->arg, path, &real);
+    return *out_mode != 0 ? mu_arena_strdup(&r->arena, mu_buf_str(&real))
+                          : cmp_absolute(r, path);
+}
+
+static bool lies_in_folder(const char *path, const char *folder)
+{
+    size_t len = strlen(folder);
+    return cmp_begins(path, folder) && (path[len] == '/' || path[len] == '\0');
+}
+
 /* A file that holds a secret must not get into the definition, also not with its folder.
  */
 static bool may_be_sent(struct mounting *m, const struct cmp_node *at, const char *path)
 {
-    const char *absolute = cmp_absolute(m->r, path);
+    unsigned mode;
+    const char *real = real_path_of(m->r, path, &mode);
     CMP_EACH(secret, cmp_get(m->all->root, "secrets"))
     {
         const struct cmp_node *file = cmp_get(secret, "file");
         if (file != NULL && !cmp_is_full(m->r) &&
-            strcmp(absolute,
-                   cmp_absolute(m->r, cmp_path(m->r, file->folder, file->text))) == 0) {
+            strcmp(real, real_path_of(m->r, cmp_path(m->r, file->folder, file->text),
+                                      &mode)) == 0) {
             cmp_error(
                 m->r, at,
                 "'%s' holds the secret '%s', which must not get into the definition. "
@@ -116,11 +135,42 @@ static bool may_be_sent(struct mounting *m, const struct cmp_node *at, const cha
             return false;
         }
     }
-    if (strcmp(strrchr(absolute, '/'), "/.env") == 0) {
+    if (strcmp(strrchr(real, '/'), "/.env") == 0) {
         cmp_warn(m->r, at,
                  "Everybody who may see the app can read '%s'. If it has passwords, move "
                  "it to 'secrets'.",
                  path);
+    }
+    return true;
+}
+
+/* Return false if the path must not be opened. */
+static bool check_sent_path(struct mounting *m,
+                            const struct cmp_node *entry,
+                            const char *path,
+                            int depth,
+                            unsigned *out_mode)
+{
+    const char *real = real_path_of(m->r, path, out_mode);
+    m->sent_root = depth == 0 ? real : m->sent_root;
+    if (*out_mode == 0) {
+        return true; /* the reading names the cause */
+    }
+    /* A container would see only the link, and not the user's file behind it. */
+    if (!lies_in_folder(real, m->sent_root)) {
+        cmp_error(m->r, entry,
+                  "'%s' is a link that leads out of the mounted folder. Remove it, or "
+                  "mount its target.",
+                  path);
+        return false;
+    }
+    /* The opening of a pipe would wait for a writer. */
+    if (!S_ISREG(*out_mode) && !S_ISDIR(*out_mode)) {
+        cmp_error(m->r, entry,
+                  "'%s' is a pipe, a socket or a device, so it cannot be sent along. For "
+                  "one of the host, write an absolute path.",
+                  path);
+        return false;
     }
     return true;
 }
@@ -134,6 +184,10 @@ static bool send_path(struct mounting *m,
 {
     MU_AUTO_BUF(bytes, SENT_BYTES_MAX);
     bool is_folder, is_read_only = cmp_is(entry, "read_only", "true");
+    unsigned mode;
+    if (!check_sent_path(m, entry, path, depth, &mode)) {
+        return false;
+    }
     int status =
         depth > SENT_DEPTH_MAX ? -ELOOP : cmp_read(m->r, path, &bytes, &is_folder);
     if (status == -EFBIG) {
@@ -164,7 +218,7 @@ static bool send_path(struct mounting *m,
                  path);
     }
     if (!is_folder) {
-        bool is_program = m->r->world->is_program(m->r->world->arg, path);
+        bool is_program = (mode & S_IXUSR) != 0;
         put_content(m, add_sent_file(m, entry, target, is_program ? "0555" : "0444"),
                     mu_buf_str(&bytes), bytes.len);
         return may_be_sent(m, entry, path) && !is_sending_too_much(m, entry);
@@ -305,9 +359,22 @@ mount_host_path(struct mounting *m, const struct cmp_node *entry, const char *ta
     if (source[0] == '\0') {
         cmp_error(m->r, entry, "A bind mount needs a 'source'.");
     } else if (source[0] != '/') {
-        (void)send_path(m, entry, cmp_path(m->r, entry->folder, source), target, 0);
+        if (send_path(m, entry, cmp_path(m->r, entry->folder, source), target, 0) &&
+            source[0] == '~') {
+            cmp_warn(m->r, entry,
+                     "'%s' is copied from this machine, and everybody who may see the "
+                     "app can read it. If it has passwords, move it to 'secrets'.",
+                     source);
+        }
     } else {
         add_mount(m, entry, target, source);
+        /* This is mostly ${PWD}/NAME. */
+        if (lies_in_folder(source, m->r->world->folder)) {
+            cmp_warn(m->r, entry,
+                     "'%s' means a path of the host that runs the service. To send your "
+                     "files along, write a relative path.",
+                     source);
+        }
         if (cmp_is(entry, "bind.create_host_path", "false")) {
             cmp_warn(m->r, entry,
                      "'create_host_path' has no effect. A missing path is created.");
@@ -334,7 +401,7 @@ mount_host_path(struct mounting *m, const struct cmp_node *entry, const char *ta
 /* Append a member of `docker run --mount`, which is a line of CSV. */
 static void put_mount_member(struct mu_buf *out, const char *key, const char *value)
 {
-    bool needs_quotes = strpbrk(value, ",\"") != NULL;
+    bool needs_quotes = strpbrk(value, ",\"\r\n") != NULL;
     (void)mu_buf_printf(out, ",%s%s=", needs_quotes ? "\"" : "", key);
     for (; *value != '\0'; value++) {
         (void)mu_buf_append(out, *value == '"' ? "\"\"" : value, *value == '"' ? 2 : 1);
@@ -452,6 +519,11 @@ static void mount_persistent(struct mounting *m,
     const char *name =
         mu_arena_printf(&m->r->arena, "%s%s", is_taken ? "volume-" : "", volume->key);
     const char *below = cmp_text(entry, "volume.subpath", NULL);
+    if (below != NULL &&
+        strstr(mu_arena_printf(&m->r->arena, "/%s/", below), "/../") != NULL) {
+        cmp_error(m->r, entry,
+                  "A 'subpath' must stay inside its volume. Write it without '..'.");
+    }
     add_persistent(m, volume, name);
     add_mount(m, entry, target,
               below != NULL ? mu_arena_printf(&m->r->arena, "%s/%s", name, below) : name);
@@ -504,6 +576,8 @@ static void mount_entry(struct mounting *m, const struct cmp_node *entry)
         mount_host_path(m, entry, target);
     } else if (cmp_is(entry, "type", "volume")) {
         mount_volume(m, entry, target);
+    } else if (strchr(target, ':') != NULL) {
+        cmp_error(m->r, entry, "The 'target' of a tmpfs must not have a colon.");
     } else {
         cmp_app_parameter(
             m->a, "tmpfs",
@@ -516,7 +590,7 @@ static void mount_entry(struct mounting *m, const struct cmp_node *entry)
 
 void cmp_mounts_write(struct cmp_apps *all, struct cmp_app *a)
 {
-    struct mounting m = {all, all->r, a, 0, cmp_new(all->r, CLI_NODE_LIST, NULL)};
+    struct mounting m = {all, all->r, a, 0, cmp_new(all->r, CLI_NODE_LIST, NULL), ""};
     /* With sorted entries, another order in the file restarts nothing. */
     cmp_sort(cmp_get(a->service, "volumes"), "target");
     CMP_EACH(entry, cmp_get(a->service, "volumes"))

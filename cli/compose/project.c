@@ -183,7 +183,9 @@ static void read_variables(struct file_set *f, const struct cmp_node *env_files)
 {
     f->scope.map = cmp_new(f->r, CLI_NODE_MAP, NULL);
     const char *usual = cmp_path(f->r, f->folder, ".env");
-    if (cmp_first(env_files) == NULL && is_a_file(f->r, usual)) {
+    const char *off = cmp_variable(&f->scope, "COMPOSE_DISABLE_ENV_FILE");
+    bool is_off = off != NULL && (strcmp(off, "1") == 0 || strcasecmp(off, "true") == 0);
+    if (cmp_first(env_files) == NULL && !is_off && is_a_file(f->r, usual)) {
         cmp_env_file_read(f->r, &f->scope, NULL, usual, false);
     }
     CMP_EACH(file, env_files)
@@ -276,13 +278,33 @@ static struct cmp_node *merge_documents(struct file_set *f, struct cmp_node *doc
 
 /* ---- the project ---- */
 
+static void append_text(struct cmp_run *r, struct cmp_node *list, const char *text)
+{
+    cmp_append(list, cmp_new(r, CLI_NODE_SCALAR, NULL));
+    list->last->text = text;
+}
+
 static struct cmp_node *
 list_of_texts(struct cmp_run *r, const char *const *texts, size_t count)
 {
     struct cmp_node *list = cmp_new(r, CLI_NODE_LIST, NULL);
     for (size_t i = 0; i < count; i++) {
-        cmp_append(list, cmp_new(r, CLI_NODE_SCALAR, NULL));
-        list->last->text = texts[i];
+        append_text(r, list, texts[i]);
+    }
+    return list;
+}
+
+/* The paths in one of Compose's own variables. */
+static struct cmp_node *
+list_in_variable(const struct file_set *f, const char *name, const char *separators)
+{
+    struct cmp_node *list = cmp_new(f->r, CLI_NODE_LIST, NULL);
+    const char *s = cmp_variable(&f->scope, name);
+    for (size_t len;
+         s != NULL && *(s += strspn(s, separators)) != '\0' && !cmp_is_full(f->r);
+         s += len) {
+        len = strcspn(s, separators);
+        append_text(f->r, list, mu_arena_memdup(&f->r->arena, s, len));
     }
     return list;
 }
@@ -306,6 +328,22 @@ static struct cmp_node *usual_files(struct cmp_run *r)
         cmp_error(r, NULL, "This folder has no compose.yaml. Name a file with -f.");
     }
     return list_of_texts(r, found, count);
+}
+
+static struct cmp_node *choose_files(const struct file_set *f,
+                                     const struct cmp_request *request)
+{
+    const char *separator = cmp_variable(&f->scope, "COMPOSE_PATH_SEPARATOR");
+    struct cmp_node *named = list_in_variable(
+        f, "COMPOSE_FILE", separator != NULL && separator[0] != '\0' ? separator : ":");
+    if (request->paths.count == 0) {
+        return named->count > 0 ? named : usual_files(f->r);
+    }
+    if (named->count > request->paths.count) {
+        cmp_warn(f->r, NULL,
+                 "COMPOSE_FILE has no effect beside -f. Name each of its files with -f.");
+    }
+    return list_of_texts(f->r, request->paths.v, request->paths.count);
 }
 
 /* The last name in the path of the folder, with only the characters of a project. */
@@ -402,9 +440,11 @@ static void read_pair_files(struct file_set *f,
 
 static void choose_services(struct file_set *f,
                             const struct cmp_request *request,
-                            struct cmp_node *root)
+                            struct cmp_project *project)
 {
     MU_AUTO_BUF(active, CMP_TEXT_MAX);
+    const struct cmp_node *root = project->root;
+    project->inactive = cmp_new(f->r, CLI_NODE_LIST, NULL);
     const char *usual = cmp_variable(&f->scope, "COMPOSE_PROFILES");
     (void)mu_buf_printf(&active, ",%s,",
                         request->profiles.count == 0 && usual != NULL ? usual : "");
@@ -423,6 +463,7 @@ static void choose_services(struct file_set *f,
             read_pair_files(f, service, "env_file", "environment");
             read_pair_files(f, service, "label_file", "labels");
         } else {
+            append_text(f->r, project->inactive, service->key);
             cmp_remove(services, service);
         }
     }
@@ -436,17 +477,27 @@ bool cmp_project_read(struct cmp_run *r,
                       const struct cmp_request *request,
                       struct cmp_project *out)
 {
-    const struct cmp_node *paths =
-        request->paths.count > 0
-            ? list_of_texts(r, request->paths.v, request->paths.count)
-            : usual_files(r);
+    const struct cmp_scope process = {NULL, cmp_process_variables(r)};
+    struct file_set start = {r,
+                             {&process, NULL},
+                             request->paths.count > 0 ? folder_of(r, request->paths.v[0])
+                                                      : "",
+                             0};
+    const struct cmp_node *env_files =
+        request->env_files.count > 0
+            ? list_of_texts(r, request->env_files.v, request->env_files.count)
+            : list_in_variable(&start, "COMPOSE_ENV_FILES", ",");
+    read_variables(&start, env_files);
+    const struct cmp_node *paths = choose_files(&start, request);
     if (paths->first == NULL) {
         return false;
     }
-    const struct cmp_scope process = {NULL, cmp_process_variables(r)};
-    struct file_set f = {r, {&process, NULL}, folder_of(r, paths->first->text), 0};
+    struct file_set f = {r, {&start.scope, NULL}, folder_of(r, paths->first->text), 0};
+    /* COMPOSE_FILE may lead to another folder, which has its own .env. */
+    if (env_files->count == 0 && strcmp(f.folder, start.folder) != 0) {
+        read_variables(&f, NULL);
+    }
     struct cmp_node *documents = cmp_new(r, CLI_NODE_LIST, NULL);
-    read_variables(&f, list_of_texts(r, request->env_files.v, request->env_files.count));
     CMP_EACH(path, paths)
     {
         read_documents(r, NULL, path->text, f.folder, documents);
@@ -455,7 +506,7 @@ bool cmp_project_read(struct cmp_run *r,
     cmp_put_text(r, process.map, "COMPOSE_PROJECT_NAME", out->name);
     out->root = merge_documents(&f, documents);
     if (!cmp_has_failed(r)) {
-        choose_services(&f, request, out->root);
+        choose_services(&f, request, out);
     }
     return !cmp_has_failed(r);
 }

@@ -17,6 +17,7 @@ struct cmp_project {
     /* In the forms of keys.h, with sorted services. The `environment` of a secret or
      * config has its `value`. */
     struct cmp_node *root;
+    struct cmp_node *inactive; /* a list: the names of services whose profiles are off */
     const char *name;
 };
 

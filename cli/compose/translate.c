@@ -450,8 +450,8 @@ void cmp_translate(const struct cmp_world *world,
                    bool reads_secrets,
                    struct cmp_result *out)
 {
-    *out = (struct cmp_result){NULL, json_object(), json_object(), json_object(),
-                               json_object()};
+    *out = (struct cmp_result){NULL,         json_object(), json_object(),
+                               json_array(), json_object(), json_object()};
     struct cmp_run r = {.world = world, .errors = out->errors, .warnings = out->warnings};
     struct cmp_project project;
     struct cmp_apps all = {
@@ -459,6 +459,14 @@ void cmp_translate(const struct cmp_world *world,
     if (cmp_project_read(&r, request, &project) && name_group(&all, project.name)) {
         all.root = project.root;
         translate_project(&all, out);
+        CMP_EACH(service, project.inactive)
+        {
+            const char *name = cmp_id_part(&r, service->text);
+            if (name != NULL) {
+                (void)json_array_append_new(out->inactive,
+                                            json_sprintf("%s/%s", all.group, name));
+            }
+        }
     }
     if (cmp_has_failed(&r)) {
         json_decref(out->group);
@@ -472,6 +480,7 @@ void cmp_result_release(struct cmp_result *result)
     json_decref(result->group);
     json_decref(result->secrets);
     json_decref(result->places);
+    json_decref(result->inactive);
     json_decref(result->errors);
     json_decref(result->warnings);
     *result = (struct cmp_result){0};

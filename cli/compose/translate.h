@@ -11,6 +11,7 @@ struct cmp_result {
      * null without `reads_secrets`. */
     json_t *secrets;
     json_t *places;            /* an app's id -> "FILE:LINE:COLUMN" of its service */
+    json_t *inactive;          /* the ids of the services whose profiles are off */
     json_t *errors, *warnings; /* the keys are the messages */
 };
 

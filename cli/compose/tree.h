@@ -28,7 +28,9 @@ struct cmp_world {
     /* Append the file's bytes. For a folder, set *out_is_folder and append the names in
      * it, each with a NUL byte. Errors: errno codes, -EFBIG (`out` is full). */
     int (*read)(void *arg, const char *path, struct mu_buf *out, bool *out_is_folder);
-    bool (*is_program)(void *arg, const char *path);
+    /* Return the file's st_mode, and append its absolute path without links. Returns 0 if
+     * that fails. */
+    unsigned (*find)(void *arg, const char *path, struct mu_buf *out);
     const char *const *environment; /* "NAME=value", and NULL at the end */
     const char *folder;             /* the current one, as an absolute path */
 };

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdint.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/alloc.h"
 #include "base/check.h"
@@ -35,10 +36,12 @@ static int read_part(void *arg, const char *path, struct mu_buf *out, bool *out_
     return mu_buf_append(out, at, part < 2 ? strnlen(at, left) : left) < 0 ? -EFBIG : 0;
 }
 
-static bool is_program(void *arg, const char *path)
+static unsigned find_part(void *arg, const char *path, struct mu_buf *out)
 {
     (void)arg;
-    return strlen(path) % 2 == 0;
+    return mu_buf_printf(out, "/shop/%s", path) < 0
+               ? 0
+               : S_IFREG | (strlen(path) % 2 == 0 ? 0755 : 0644);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -48,7 +51,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     static const char *const environment[] = {"A=1", "EMPTY=", "BAD=\xff", "HOME=/h",
                                               NULL};
     struct input in = {(const char *)data, size};
-    const struct cmp_world world = {&in, read_part, is_program, environment, "/shop"};
+    const struct cmp_world world = {&in, read_part, find_part, environment, "/shop"};
     const char *path = "compose.yaml";
     const struct cmp_request request = {.paths = {&path, 1, 1}};
     struct cmp_result result;

@@ -104,7 +104,7 @@ def all_errors_have_a_place(c):
     r.run("apply -f none", 1, "none: The folder has no file")
     r.run("apply", 2, "-f")
     body = {"definitions": [{"id": "/e/a", "cmd": "x"}]}
-    for query in ("dryrun=true", "dryRun=yes", "prune=true&group="):
+    for query in ("dryrun=true", "dryRun=yes", "prune=true&group=", "prune=true&group=.", "prune=true&group=//"):
         check(c.ask("POST", f"/muster/apply?{query}", body)[0] == 400, "a mistyped parameter is refused", query)
     check(not versions(c, "/e/"), "nothing is created")
 
@@ -118,6 +118,7 @@ def prune_deletes_only_in_named_groups_and_no_volumes(c):
     r.write("root.json", json.dumps({"id": "/", "apps": [{"id": "/p/web", **idle}]}))
     r.run("apply -f root.json --prune", 1, "name no group")
     r.run("diff -f root.json --prune --group /", 7, "delete /px")
+    r.run("apply -f - --prune", 1, "standard input:4:3: 'apps' has no value.", stdin="id: /\ngroups:\n- id: p\n  apps:\n")
     r.write("p.json", json.dumps({"id": "/p", "apps": [{"id": "web", **idle}]}))
     r.run("apply -f p.json", 0, "/p/old is not in the files. It stays", "/p/sub/old is not in the files.")
     r.run("diff -f p.json", 0)
@@ -168,6 +169,8 @@ def files_of_a_folder_are_sent_and_compared(c):
     check("hunter" not in shown, "files with passwords are hidden", shown)
     r.run("apply -f d", 0)
     files = c.get("/v2/apps/f?embed=app.muster")["app"]["files"]
+    r.write("large.json", json.dumps([{"id": f"/l{i}", "cmd": "x", "files": [{"path": "a", "text": "." * 500000}]} for i in range(5)]))
+    check(r.run("diff -f large.json", 7).count("files.a.text: (500000 bytes)") == 1, "the lines of one request have a limit")
     check(files[0]["text"] == "{{ no definition\r\npassword: hunter\n" and files[1]["base64"] == "/wA=", "the bytes arrive", files)
 
 
@@ -203,6 +206,20 @@ def pins_and_numbers_of_hosts_are_no_change(c):
     r.run("diff -f a.yaml", 0)
 
 
+def a_compose_project_loses_no_service_and_no_secret(c):
+    r = Repository(c, "stack")
+    r.write("compose.yaml", "services: {a: {image: a, secrets: [p]}, B_1: {image: b, scale: 0, profiles: [x]}}\nsecrets: {p: {file: p}}")
+    r.write("secret.yaml", "secrets: {p: {file: p}}")
+    r.write("p", "one")
+    r.run("apply -f compose.yaml --profile x --detach", 0)  # no host has Docker, so the deployment stays
+    check(r.run("diff -f compose.yaml -f secret.yaml --prune", 0) == "Nothing to change.\n", "a service whose profile is off is not pruned")
+    r.write("p", "two")
+    r.run("apply -f compose.yaml", 5, "--force")
+    r.run("apply -f compose.yaml --force --expect=1-1", 5, "since the diff")
+    r.run("diff -f compose.yaml", 7, "set the secret stack/p")  # neither has stored it
+    c.accepted("DELETE", "/v2/groups/stack?force=true")
+
+
 def the_how_to_works(c):
     page, r = Page("release-from-git.md"), Repository(c, "how-to")
     r.write("deploy/shop.yaml", page.block("id: /shop"))
@@ -225,6 +242,8 @@ def the_how_to_works(c):
     r.write("new.yaml", f"{{id: /broken, cmd: exit 3, {SMALL}, release: {{}}}}")
     r.run("apply -f new.yaml", 1)
     r.run("apply -f new.yaml", 1)
+    r.write("idle.yaml", "{id: /idle, cmd: x, instances: 0}")
+    r.run("apply -f new.yaml -f idle.yaml", 1, "its release has failed")
 
 
 def files_are_applied():
@@ -232,7 +251,8 @@ def files_are_applied():
         print("ab" * 32, file=key, flush=True)
         for part in (only_what_differs_is_changed, all_errors_have_a_place, prune_deletes_only_in_named_groups_and_no_volumes,
                      a_running_deployment_is_followed_or_in_the_way, files_of_a_folder_are_sent_and_compared, the_how_to_works,
-                     the_diff_says_what_would_not_fit, pins_and_numbers_of_hosts_are_no_change, a_prune_that_is_cancelled_has_failed):
+                     the_diff_says_what_would_not_fit, pins_and_numbers_of_hosts_are_no_change,
+                     a_compose_project_loses_no_service_and_no_secret, a_prune_that_is_cancelled_has_failed):
             part(c)
 
 

@@ -144,6 +144,11 @@ REFUSED = [  # compose.yaml, the message
     (service("volumes: ['d:/d']"), "not among the top-level 'volumes'"),
     (service("volumes: ['.:/d']"), "use a named volume, such as data:/d"),
     (service("volumes: ['.:/d:ro']\nsecrets: {key: {file: sub/../open.env}}"), "holds the secret 'key'"),
+    (service("volumes: ['./link/out:/d:ro']\nsecrets: {key: {file: open.env}}"), "holds the secret 'key'"),
+    (service("volumes: ['./link:/d:ro']"), "'link/out' is a link that leads out of the mounted folder"),
+    (service("volumes: ['./pipe:/d:ro']"), "'pipe/p' is a pipe"),
+    (service("volumes: [{type: tmpfs, target: '/a:exec'}]"), "must not have a colon"),
+    (service("volumes: [{type: volume, source: d, target: /d, volume: {subpath: a/../..}}]\nvolumes: {d: }"), "must stay inside its volume"),
     (service("volumes: ['./none:/d:ro']"), "'none' cannot be read"),
     (service("volumes: ['d:/d']\n  b: {image: b, volumes: ['d:/d']}\nvolumes: {d: }"), "'a' and 'b' both use the volume 'd'"),
     (service("depends_on: {b: {condition: service_completed_successfully}}\n  b: {image: b, restart: 'no'}"), "cannot wait for the end of 'b'"),
@@ -169,10 +174,29 @@ def faults_are_refused_with_the_way_out():
         folder = pathlib.Path(scratch)
         for name, data in BAD_FILES.items():
             (folder / name).write_bytes(data)
+        for name in ("link", "pipe"):
+            (folder / name).mkdir()
+        (folder / "link/out").symlink_to("../open.env")
+        os.mkfifo(folder / "pipe/p")
         for text, message in REFUSED:
             (folder / "compose.yaml").write_text(text + "\n")
             done = muster(folder, "convert", "--name", "shop", code=1)
             check(message in done.stderr and "hidden" not in done.stderr and not done.stdout, "the refusal", text[:300], done.stderr)
+
+
+def compose_variables_choose_the_files():
+    with tempfile.TemporaryDirectory() as scratch:
+        folder = pathlib.Path(scratch).resolve()
+        (folder / "sub").mkdir()
+        for name, text in ((".env", "COMPOSE_FILE=sub/a.yaml:b.yaml"), ("sub/.env", "TAG=2"),
+                           ("sub/a.yaml", service(f"volumes: ['d:/d:nocopy', '{folder}/x:/x:ro']\nvolumes: {{d: {{external: true}}}}")),
+                           ("b.yaml", "services: {a: {image: 'a:${TAG}'}}")):
+            (folder / name).write_text(text)
+        apps, said = convert(folder)
+        docker = at(apps, "a.container.docker")
+        check(docker["image"] == "a:2" and at(docker, "parameters.0.value").endswith(",volume-nocopy"), "both files and both .env count", docker)
+        check("/x' means a path of the host" in said, "${PWD}/x gets a warning", said)
+        check("COMPOSE_FILE has no effect" in convert(folder, "-f", "b.yaml", "--name", "b")[1], "the variable is not ignored in silence")
 
 
 def files_of_windows_give_the_same_apps():
@@ -227,4 +251,4 @@ def the_reference_lists_the_table_of_keys():
 
 if __name__ == "__main__":
     cluster.main(projects_are_read_as_compose_reads_them, services_become_apps, faults_are_refused_with_the_way_out, files_of_windows_give_the_same_apps,
-                 a_master_takes_each_project_and_its_conversion_alike, the_reference_lists_the_table_of_keys)
+                 compose_variables_choose_the_files, a_master_takes_each_project_and_its_conversion_alike, the_reference_lists_the_table_of_keys)

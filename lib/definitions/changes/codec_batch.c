@@ -282,6 +282,7 @@ static const json_t *read_envelope(struct batch_reader *r, const json_t *root)
     const struct mrt_at at = {&p, ""};
     const json_t *all = mrt_read_array(&at, root, "definitions");
     (void)mrt_read_strings(&at, root, "newestSecrets", &r->newest_secrets); /* optional */
+    (void)mrt_read_strings(&at, root, "keep", &r->out->kept);               /* optional */
     mrt_unknown_find(&p, root,
                      &(struct mrt_subject){.kind = "requests", .is_flat = true});
     if (json_array_size(all) == 0) {
@@ -355,6 +356,7 @@ void mrt_batch_release(struct mrt_batch *b)
     free(b->apps);
     free(b->groups);
     free(b->faults);
+    mu_strings_release(&b->kept);
     mrt_notes_release(&b->notes);
     *b = (struct mrt_batch){0};
 }

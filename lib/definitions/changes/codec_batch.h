@@ -27,6 +27,7 @@ struct mrt_batch { /* zeroed: empty */
     size_t app_count, app_cap;
     struct mrt_batch_group *groups;
     size_t group_count, group_cap;
+    struct mu_strings kept; /* ids of other apps, which are neither pruned nor listed */
     /* If there are any, the lists above are incomplete. */
     struct mrt_batch_fault *faults;
     size_t fault_count, fault_cap;

@@ -209,9 +209,11 @@ static bool read_query(struct mrt_call *c, struct mrt_plan *p)
                                                  "prune=false force=true force=false ",
                                                  flag) != NULL);
         free(flag);
-        /* An empty variable in a script must not name the root. */
-        if (strncmp(text, "group=", 6) == 0 && text[6] != '\0' &&
-            mrt_app_id_normalise(text + 6, NULL, id, sizeof(id)) == 0) {
+        /* Neither the name of a folder, such as ".", nor empty variables in a script may
+         * name the root. */
+        if (strncmp(text, "group=", 6) == 0 &&
+            mrt_app_id_normalise(text + 6, NULL, id, sizeof(id)) == 0 &&
+            (strcmp(id, "/") != 0 || strcmp(text, "group=/") == 0)) {
             mu_strings_add(&p->named_groups, id);
         } else if (!is_known) {
             mrt_call_refuse(

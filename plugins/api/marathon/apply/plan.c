@@ -79,7 +79,8 @@ static int find_unlisted(struct mrt_plan *p,
             continue;
         }
         add_parents(app->id, existing);
-        if (mrt_batch_find(&p->batch, app->id) == NULL) {
+        if (mrt_batch_find(&p->batch, app->id) == NULL &&
+            !has_text(&p->batch.kept, app->id)) {
             /* The deletion of an app may destroy its persistent volumes, and a line that
              * is missing from a file must not do that. */
             bool goes = p->prunes && app->disk_count == 0;
@@ -181,6 +182,7 @@ int mrt_plan_begin(struct mrt_plan *p, const struct plug_viewer *v)
         mu_strings_add(&p->named_groups, p->batch.groups[i].id);
     }
     sort_texts(&p->named_groups);
+    sort_texts(&p->batch.kept);
     int rc = find_given(p, v);
     rc = rc < 0 ? rc : find_unlisted(p, v, &existing);
     rc = rc < 0 ? rc : plan_groups(p, v, &existing);
