@@ -20,7 +20,7 @@ export async function saveEditor(page: Page): Promise<void> {
   await page.getByLabel("JSON").waitFor({ state: "detached" });
 }
 
-const settled = (cluster: Cluster, id: string) =>
+export const settled = (cluster: Cluster, id: string) =>
   until(`${id} is deployed`, async () => ((await definitionOf(cluster, id)).deployments as unknown[]).length === 0);
 
 const TOO_BIG = { cmd: "sleep 1000", cpus: 0.1, mem: 99_999_999 };
@@ -111,7 +111,7 @@ export const changeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     await page.getByLabel("Command", { exact: true }).fill("true");
     await page.getByLabel("Instances", { exact: true }).fill("0");
     for (const title of ["Volumes", "Files", "Constraints", "Upgrade strategy"]) await page.locator("summary", { hasText: title }).click();
-    for (const name of ["Add a persistent volume", "Add a file", "Add a constraint"]) await page.getByRole("button", { name }).click();
+    for (const name of ["Add a persistent volume", "Add a download", "Add a constraint"]) await page.getByRole("button", { name }).click();
     await page.getByLabel("Size").clear();
     await page.getByLabel("Size").fill("20");
     await page.getByLabel("Address").fill("/etc/hostname");

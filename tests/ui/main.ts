@@ -9,6 +9,7 @@ import { changeTests, definitionOf, openEditor, saveEditor } from "./changes";
 import { Cluster, until } from "./cluster";
 import { Masters, PASSWORD } from "./masters";
 import { Proxy } from "./proxy";
+import { releaseTests } from "./releases";
 import { ClosedCluster, signIn, signInTests, useTerminal } from "./signin";
 import { texts } from "./texts";
 import { volumeTests } from "./volumes";
@@ -498,7 +499,7 @@ async function testFailover(): Promise<number> {
 }
 
 async function testAll(): Promise<number> {
-  return testTexts() + (await testPage(new Cluster(), [...tests, ...changeTests, ...volumeTests])) + (await testPage(new ClosedCluster(), signInTests));
+  return testTexts() + (await testPage(new Cluster(), [...tests, ...changeTests, ...releaseTests, ...volumeTests])) + (await testPage(new ClosedCluster(), signInTests));
 }
 
 (process.argv[2] === "failover" ? testFailover() : testAll()).then(

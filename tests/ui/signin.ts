@@ -27,7 +27,7 @@ export class ClosedCluster extends Cluster {
     this.edit<Credentials>("credentials", (all) => all.credentials.push({ principal: READER, secret: SECRET }));
     const rule = (object: string) => ({ principals: { values: [READER] }, [object]: { type: "NONE" } });
     this.edit<Rules>("acls", (rules) => {
-      for (const [action, object] of [["change_apps", "apps"], ["change_cluster", "cluster"], ["launch_nested_container_sessions_under_parent_with_user", "users"]]) {
+      for (const [action, object] of [["change_apps", "apps"], ["change_cluster", "cluster"], ["set_secrets", "secrets"], ["launch_nested_container_sessions_under_parent_with_user", "users"]]) {
         rules[action] = [rule(object), ...(rules[action] ?? [])];
       }
     });
@@ -174,6 +174,12 @@ export const signInTests: [string, (w: { cluster: ClosedCluster; page: Page }) =
     await page.getByRole("button", { name: "Drain" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Drain" }).click();
     await page.getByRole("alert").getByText("You may not do this").waitFor();
+    await page.goto(`${cluster.url}/ui/secrets`);
+    await page.getByRole("button", { name: "Add secret" }).click();
+    await page.getByLabel("Name", { exact: true }).fill("db");
+    await page.getByLabel("Value").fill("word");
+    await page.keyboard.press("Control+Enter");
+    await page.getByRole("alert").getByText("You may not set or delete the secret").waitFor();
   }],
 
   ["the list of apps appears only after the sign-in", async ({ cluster, page }) => {

@@ -9,11 +9,13 @@ import { linesOf } from "../../plugins/api/ui/page/screens/apps/filter";
 import { spansOf } from "../../plugins/api/ui/page/text/ansi";
 import { dependentsOf, fateOf } from "../../plugins/api/ui/page/text/deletion";
 import { factsOf } from "../../plugins/api/ui/page/text/definition";
-import { differences, inBrief, versionText } from "../../plugins/api/ui/page/text/differences";
+import { differences, inBrief, secretsBack, versionText } from "../../plugins/api/ui/page/text/differences";
 import { duration, number, sentence, shortTask, size, sizeOf, webAddress, whole } from "../../plugins/api/ui/page/text/format";
 import { addressOn, servingMaster } from "../../plugins/api/ui/page/text/masters";
 import { sortedBy } from "../../plugins/api/ui/page/text/order";
 import { MAX_ROWS, type Source, withGap, withText } from "../../plugins/api/ui/page/text/output";
+import { canPromote, withoutCommands } from "../../plugins/api/ui/page/text/releases";
+import { secretName, trimmedValue } from "../../plugins/api/ui/page/text/secrets";
 import { amountsText, historyOf, ownReason, problemText, rollBackText, splitAtApps, stepsOf, stepText, sumUpApps } from "../../plugins/api/ui/page/text/sentences";
 
 const MB = 1024 ** 2;
@@ -204,6 +206,29 @@ export const texts: [string, () => void][] = [
     for (const [here, other, want] of cases) assert.equal(addressOn(other, [m1, other], new URL(here), "/ui/x?y"), want, here);
     assert.equal(servingMaster([m1, m2], new URL("http://m2:8080")), m2);
     assert.equal(servingMaster([m1, m2], new URL("http://alias:8080")), undefined);
+  }],
+
+  ["a secret's name and value follow the rules of the command line", () => {
+    for (const [text, name] of [["/shop//./db ", "shop/db"], ["../apps", null], ["a?b", null], ["/", null], ["x".repeat(201), null]] as const) assert.equal(secretName(text), name, text);
+    const values = [["a\n", "a"], ["a\tb \r\n", "a\tb "], ["\xef\xbb\xbfa", "a"], ["\xff\xfea\0\r\0\n\0", "a"], ["\0a\0\n", "a"], ["\n", ""], ["a"], ["a\n\n"], ["a\nb\n"], ["a\r"], ["\xff\n"], ["a\0b\0"], ["ab\0\n"]];
+    for (const [given, stored = given] of values) assert.equal(Buffer.from(trimmedValue(Buffer.from(given, "latin1"))).toString("latin1"), stored, JSON.stringify(given));
+  }],
+
+  ["differences name files by their paths, and show the lines and secrets that change", () => {
+    const [before, after] = [{ files: [{ path: "conf", text: "a\nb\nc\n" }] }, { files: [{ path: "key", base64: "AAAA" }, { path: "conf", text: "a\nB\nc\n" }] }];
+    assert.deepEqual(differences(before, after), [{ member: "files.conf.text", before: "b", after: "B", line: 2 }, { member: "files.key.base64", before: "nothing", after: "new data, 3 B" }]);
+    assert.equal(inBrief(differences(before, after)), "It changes the file conf and adds the file key.");
+    assert.notDeepEqual(differences({}, { release: {} }), []);
+    const pin = (version: string, before: string, after: string) => ({ version, changes: [{ member: "secretVersions.db", before, after }] });
+    const versions = [pin("3", "y", "x"), pin("2", "x", "y"), { version: "1" }];
+    assert.deepEqual([secretsBack(versions, "3", versions[1]).length, secretsBack(versions, "3", versions[2]).length, secretsBack(versions, "2", versions[2]).length], [1, 0, 1]);
+    assert.equal(restored({ instances: 1 }, { instances: 5 }, true).instances, 5);
+  }],
+
+  ["only canaries are promoted, and reasons name no commands", () => {
+    const watching = (why: string) => canPromote({ id: "d", step: 1, steps: [], phase: "watching", why });
+    assert.deepEqual([watching("/a: 1 of 1 canaries running"), watching("/canaries: 2 of 2 running")], [true, false]);
+    assert.equal(withoutCommands("it is paused, until somebody runs 'muster deployment promote a' or 'muster deployment cancel a'. Why."), "it is paused. Why.");
   }],
 
   ["a deletion names dependent apps and the fate of data", () => {

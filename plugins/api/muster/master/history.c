@@ -28,6 +28,7 @@ struct past_deployment {
     int64_t version_ms, ended_ms;
     char *why;       /* NULL: it has succeeded */
     bool has_failed; /* a release of it */
+    char *undoes;    /* NULL: it is no automatic rollback */
     struct past_action {
         uint32_t kind;
         char *app;
@@ -64,6 +65,7 @@ static void forget_deployment(struct past_deployment *d)
     free(d->actions);
     free(d->id);
     free(d->why);
+    free(d->undoes);
     *d = (struct past_deployment){0};
 }
 
@@ -140,7 +142,7 @@ add_deployment_event(struct mst_history *h, const struct mu_event *ev, const cha
 {
     const struct mu_deployment_row *d = ev->deployment;
     const char *app = d->affected_count == 1 ? d->affected[0] : NULL;
-    const char *kind = d->undoes != NULL ? "rollback" : "deployment";
+    const char *kind = d->undoes != NULL ? "automatic rollback" : "deployment";
     char *text = app != NULL ? plug_format("The %s of %s %s.", kind, app, what)
                              : plug_format("The %s of %zu apps %s.", kind,
                                            d->affected_count, what);
@@ -196,6 +198,8 @@ static void add_deployment(struct mst_history *h, const struct mu_event *ev)
     d->ended_ms = ev->wall_ms;
     d->why = has_failed ? plug_format("It was %s.", ev->text) : NULL;
     d->has_failed = h->has_failed || ev->deployment->phase == MU_PHASE_PAUSED;
+    d->undoes =
+        ev->deployment->undoes != NULL ? plug_strdup(ev->deployment->undoes) : NULL;
     keep_actions(d, ev->deployment);
     add_deployment_event(h, ev,
                          h->has_failed ? "was given up"
@@ -332,6 +336,7 @@ static bool write_past_deployment(struct mu_jw *w,
                     : d->has_failed ? "failed"
                                     : "cancelled");
     plug_kv_optional(w, "why", d->why);
+    plug_kv_optional(w, "undoes", d->undoes);
     plug_kv_array(w, "actions");
     for (size_t i = 0; i < count && i < ACTIONS_SHOWN; i++) {
         mu_jw_object_begin(w);

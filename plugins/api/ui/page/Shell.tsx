@@ -14,6 +14,7 @@ import { Person, SignIn } from "./SignIn";
 const TABS: [string, string, RegExp][] = [
   ["/apps", "Apps", /^\/(apps|create|edit|tasks)/],
   ["/deployments", "Deployments", /^\/deployments/],
+  ["/secrets", "Secrets", /^\/secrets/],
   ["/cluster", "Cluster", /^\/(cluster|nodes|frameworks|volumes)/],
 ];
 

@@ -9,6 +9,7 @@ export const SHORTCUTS: [string, string][] = [
   ["e", "Edit the app on the screen"],
   ["g a", "Go to the apps"],
   ["g d", "Go to the deployments"],
+  ["g s", "Go to the secrets"],
   ["g c", "Go to the cluster"],
   ["↑ ↓", "Move in the list of apps"],
   ["Ctrl Enter", "Submit a form"],
@@ -16,7 +17,7 @@ export const SHORTCUTS: [string, string][] = [
   ["?", "Show this help"],
 ];
 
-const PLACES: Record<string, string> = { a: "/apps", d: "/deployments", c: "/cluster", f: "/frameworks" };
+const PLACES: Record<string, string> = { a: "/apps", d: "/deployments", s: "/secrets", c: "/cluster", f: "/frameworks" };
 const SECOND_KEY_MS = 1_500;
 
 function isTyping(event: KeyboardEvent): boolean {

@@ -15,6 +15,7 @@ import { Create, Edit } from "./screens/edit/Edit";
 import { Framework } from "./screens/Framework";
 import { Frameworks } from "./screens/Frameworks";
 import { Node } from "./screens/Node";
+import { Secrets } from "./screens/secrets/Secrets";
 import { Task } from "./screens/Task";
 import { Volumes } from "./screens/Volumes";
 import { Shell } from "./Shell";
@@ -55,6 +56,8 @@ function screenOf(path: string): [string, ReactNode] {
       return [tail, <Task key={tail} id={tail} />];
     case "deployments":
       return ["Deployments", <Deployments />];
+    case "secrets":
+      return ["Secrets", <Secrets />];
     case "cluster":
       return ["Cluster", <Cluster />];
     case "nodes":

@@ -1,8 +1,8 @@
 /* Everything that the user can change. Apps are changed through Marathon's API, and hosts through
  * Mesos' operator API, so that the page can do no more than a script. */
-import type { AppRow, Definition, Volume } from "./types";
+import type { AppRow, Definition, SecretChange, Volume } from "./types";
 import { readAgain } from "./feed";
-import { send } from "./http";
+import { ask, Failed, send } from "./http";
 
 export interface Started {
   deploymentId?: string;
@@ -33,9 +33,12 @@ async function change(method: string, path: string, body?: unknown, force = fals
 
 export const createApp = (app: Definition) => change("POST", isPod(app) ? "/v2/pods" : "/v2/apps", app);
 
-/* The page knows Muster's own members, so a definition without them removes them. */
-export const replaceApp = (id: string, definition: Definition, force: boolean) =>
-  change("PUT", isPod(definition) ? `/v2/pods${inUrl(id)}?keepMusterMembers=false` : `/v2/apps${inUrl(id)}?partialUpdate=false&keepMusterMembers=false`, definition, force);
+/* The page knows Muster's own members, so a definition without them removes them. A definition
+ * does not say which values of stored secrets it had, so `secretsOf` can name a version for that. */
+export function replaceApp(id: string, definition: Definition, force: boolean, secretsOf?: string): Promise<Started> {
+  const query = `keepMusterMembers=false${secretsOf === undefined ? "" : `&secretsOf=${encodeURIComponent(secretsOf)}`}`;
+  return change("PUT", isPod(definition) ? `/v2/pods${inUrl(id)}?${query}` : `/v2/apps${inUrl(id)}?partialUpdate=false&${query}`, definition, force);
+}
 
 /* Send only the members that have changed. The server keeps all other members. Such a
  * partial update cannot remove a top-level member. So if a member was removed, send the
@@ -66,9 +69,27 @@ export const stopTask = (id: string, isScaled: boolean, force = false) =>
 export const stopDeployment = (id: string, isForced: boolean) =>
   change("DELETE", `/v2/deployments/${encodeURIComponent(id)}`, undefined, isForced);
 
+export const promoteDeployment = (id: string) => change("POST", `/muster/deployments/${encodeURIComponent(id)}/promote`);
+
 export const deleteGroup = (id: string, force = false) => change("DELETE", `/v2/groups${inUrl(id)}`, undefined, force);
 export const scaleGroup = (id: string, scaleBy: number, force = false) =>
   change("PUT", `/v2/groups${inUrl(id)}`, { scaleBy }, force);
+
+/* ---- secrets ---- */
+
+export const SECRETS = "/muster/secrets";
+
+async function putSecret(name: string, value: Uint8Array, query: string): Promise<SecretChange> {
+  const answer = await ask(`${SECRETS}/${inUrl(name)}?${query}`, { method: "PUT", headers: { "Content-Type": "application/octet-stream" }, body: value as BodyInit });
+  return (await answer.json()) as SecretChange;
+}
+
+/* What setSecret() would do. If a deployment is in the way, only a forced dry run names the apps. */
+export const trySecret = (name: string, value: Uint8Array) =>
+  putSecret(name, value, "dryRun=true").catch((error: Error) =>
+    error instanceof Failed && error.deployments.length > 0 ? putSecret(name, value, "dryRun=true&force=true").catch(() => Promise.reject(error)) : Promise.reject(error));
+export const setSecret = (name: string, value: Uint8Array, force: boolean) => putSecret(name, value, `force=${force}`).finally(readAgain);
+export const deleteSecret = (name: string) => change("DELETE", `${SECRETS}/${inUrl(name)}`);
 
 /* ---- volumes ---- */
 

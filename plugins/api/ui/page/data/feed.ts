@@ -111,7 +111,7 @@ interface News {
  * only the number of deployments must be updated at once. */
 function concerns(path: string, { apps, deployments }: NonNullable<News["changed"]>): boolean {
   if (path.startsWith("/v2/deployments") || path === "/muster/status") return deployments === true;
-  if (path.endsWith("view=problems")) return deployments === true;
+  if (path.endsWith("view=problems") || /^\/muster\/(deployments|secrets)/.test(path)) return deployments === true;
   const app = /^\/(?:muster|v2)\/(?:apps|versions|history\?app=|services\?app=)(\/[^&]+)/.exec(decodeURIComponent(path))?.[1];
   return app === undefined || apps === undefined || apps.some((id) => app === id || app.startsWith(`${id}/`));
 }

@@ -107,6 +107,8 @@ export interface AppPage extends AppRow {
   warnings?: string[];
   failures?: Failure[];
   deployment?: Deployment | null;
+  /* Of the latest release that was no automatic rollback. */
+  release_failure?: ReleaseFailure;
   /* Missing: the app has no persistent volumes. */
   volumes?: Volume[];
   /* Missing if the permission is not known. The page then lets the user try. */
@@ -151,6 +153,54 @@ export interface Deployment {
   step: number;
   steps: { actions: { action: string; app: string }[] }[];
   why?: string | null;
+  /* Missing if the leader is too old to have releases. */
+  phase?: "rolling" | "canaries" | "watching" | "awaiting_promotion" | "paused";
+  /* The id of the failed deployment, if this one is its automatic rollback. */
+  undoes?: string;
+}
+
+export interface ReleaseFailure {
+  app: string;
+  /* Of the version that has failed. */
+  number: number;
+  reason: string;
+  at: string;
+  task?: string;
+  host?: string;
+  /* Both are missing if the user may not read the task's sandbox. */
+  output?: string;
+  awaits_output?: boolean;
+  rolled_back: boolean;
+  /* The id of the automatic rollback. */
+  rollback?: string;
+}
+
+/* GET /muster/deployments/ID */
+export interface Outcome extends Pick<Deployment, "phase" | "undoes"> {
+  failure?: ReleaseFailure;
+}
+
+export interface Secret {
+  name: string;
+  set: string;
+  apps: string[];
+  /* The apps among them that have an older value. */
+  outdated: string[];
+}
+
+export interface SecretList {
+  /* The id of the leader's key. Missing: it has none. */
+  key?: string;
+  secrets: Secret[];
+  problems: string[];
+}
+
+export interface SecretChange {
+  name: string;
+  /* The value is new, or differs from the stored one. */
+  changed: boolean;
+  /* The apps whose instances are replaced. */
+  apps: string[];
 }
 
 export interface Version {
@@ -158,6 +208,7 @@ export interface Version {
   version: string;
   number?: number;
   release?: "running" | "succeeded" | "failed" | "cancelled";
+  failure?: ReleaseFailure;
   /* The number of an earlier version with the same configuration. */
   restores?: number;
   /* Against the version before. Missing for the oldest version. */
@@ -176,7 +227,9 @@ export interface EndedDeployment {
   /* The time at which it began. */
   version: string;
   ended: string;
-  result: "succeeded" | "cancelled";
+  result: "succeeded" | "failed" | "cancelled";
+  /* As in Deployment. */
+  undoes?: string;
   why?: string;
   actions: { action: string; app: string }[];
   app_count: number;
@@ -209,6 +262,7 @@ export interface TaskRow {
   /* "running", "failed" and so on */
   state: string;
   healthy?: boolean;
+  canary?: boolean;
   staged?: string;
   started?: string;
   ended?: string;

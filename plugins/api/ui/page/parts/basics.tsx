@@ -14,6 +14,17 @@ export function Breakable({ text }: { text: string }) {
   return <>{text.split(/([./=](?=[A-Za-z]))/).map((part, n) => <Fragment key={n}>{part}{n % 2 === 1 && <wbr />}</Fragment>)}</>;
 }
 
+/* Its children exist only while it is open, so they may read from the master. */
+export function Fold({ title, children }: { title: string; children: ReactNode }) {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <div>
+      <button type="button" className="fold why" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}><span className="arrow" aria-hidden="true" />{title}</button>
+      {isOpen && children}
+    </div>
+  );
+}
+
 /* Shows the time that has passed since `at`, and updates itself with a timer. */
 export function Age({ at, suffix = "" }: { at?: string | null; suffix?: string }) {
   const [, tick] = useState(0);

@@ -12,8 +12,8 @@ export function Changes({ changes }: { changes: Difference[] }) {
   ) : (
     <dl className="changes">
       {changes.map((d) => (
-        <div key={d.member}>
-          <dt><Breakable text={d.member} /></dt>
+        <div key={d.member} className={d.line === undefined ? undefined : "lines"}>
+          <dt><Breakable text={d.member} />{d.line !== undefined && `, from line ${d.line}`}</dt>
           <dd><del>{d.before}</del> <ins>{d.after}</ins></dd>
         </div>
       ))}

@@ -49,6 +49,8 @@ interface ChangeProps {
   isGrave?: boolean;
   /* Whether the change can be made, for example after the right name is typed. */
   isReady?: boolean;
+  /* What another deployment may be changing, if that is not "this app". */
+  locked?: string;
   run: (force: boolean) => Promise<unknown>;
   /* The notice after the change has begun. */
   done: string;
@@ -110,7 +112,7 @@ export function ChangeDialog(p: ChangeProps) {
         {p.children}
         {isLocked && (
           <p className="problem" role="alert">
-            Another deployment is changing this app. You can wait until it is done, or stop it and continue with this change.
+            Another deployment is changing {p.locked ?? "this app"}. You can wait until it is done, or stop it and continue with this change.
           </p>
         )}
         {error !== null && error.deployments.length > 0 && !isLocked && <p role="status">The other deployment has ended. You can make this change now.</p>}

@@ -5,7 +5,8 @@ import type { EndedDeployment, Happening, History } from "../data/types";
 import { Link, toApp, toTask } from "../router";
 import { count, duration, sentence, shortTask } from "../text/format";
 import { verbOf } from "../text/sentences";
-import { Age, Status } from "./basics";
+import { Age, Fold, Status } from "./basics";
+import { FailureOf } from "./releases";
 
 /* The newest entries of the history, of one app or of all. One entry more than `limit` tells
  * that there are older ones. `history` is missing if the leader is too old to keep one. */
@@ -52,6 +53,7 @@ export function Events({ events, ...shown }: Shown & { events: Happening[] }) {
 }
 
 const NAMED = 3;
+const RESULTS = { succeeded: "succeeded", failed: "failed", cancelled: "was cancelled" };
 const after = (ms: number) => (ms < 1_000 ? "within a second" : `after ${duration(ms)}`);
 
 export function EndedDeployments({ deployments, ...shown }: Shown & { deployments: EndedDeployment[] }) {
@@ -61,15 +63,16 @@ export function EndedDeployments({ deployments, ...shown }: Shown & { deployment
       <ol>
         {deployments.slice(0, shown.limit).map((d) => (
           <li key={d.id}>
-            <span className="grow">
+            <div className="grow">
               {d.actions.slice(0, NAMED).map((a) => <div key={a.app}>{verbOf(a.action)} <Link to={toApp(a.app)}>{a.app}</Link></div>)}
               {d.app_count > NAMED && <div>and {count(d.app_count - NAMED, "more app")}</div>}
               {d.actions.length === 0 && <div>No instance had to change</div>}
               <div className="why">
-                <Status tone={d.result === "succeeded" ? "good" : "bad"}>{d.result === "succeeded" ? "It succeeded" : "It was cancelled"} {after(Date.parse(d.ended) - Date.parse(d.version))}.</Status>
+                <Status tone={d.result === "succeeded" ? "good" : "bad"}>{d.undoes === undefined ? "It" : "The automatic rollback"} {RESULTS[d.result]} {after(Date.parse(d.ended) - Date.parse(d.version))}.</Status>
                 {d.why && <div>{sentence(d.why)}</div>}
               </div>
-            </span>
+              {d.result === "failed" && <Fold title="Why it failed"><FailureOf id={d.id} /></Fold>}
+            </div>
             <span className="muted"><Age at={d.ended} suffix=" ago" /></span>
           </li>
         ))}

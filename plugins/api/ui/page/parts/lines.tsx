@@ -1,4 +1,5 @@
 /* Lines that a program wrote, with its colours. */
+import { useLayoutEffect, useRef } from "react";
 import { spansOf } from "../text/ansi";
 
 /* Show the text, and highlight every occurrence of `find`. */
@@ -32,4 +33,11 @@ export function Line({ line, find = "", isHit = false, from, kind = "stdout" }: 
       ))}
     </div>
   );
+}
+
+/* The end of a program's output. It can be scrolled with the keyboard, and begins at its last line. */
+export function LastLines({ text }: { text: string }) {
+  const box = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => void box.current?.scrollTo(0, box.current.scrollHeight), [text]);
+  return <div ref={box} className="log tail" tabIndex={0} role="group" aria-label="Last output"><div>{text.trimEnd().split("\n").map((line, n) => <Line key={n} line={line} />)}</div></div>;
 }

@@ -96,6 +96,7 @@ export function TaskTable({ tasks, shows, versions, traffic }: TableProps) {
           <tr key={task.id}>
             <td>
               <Link className="mono name" to={toTask(task.id)} title={task.id}>{shortTask(task.id)}</Link>
+              {task.canary && <span className="label canary" title="It runs the new version beside the old instances.">canary</span>}
               {shows !== "app" && <div className="narrow why"><HostAndPorts task={task} /></div>}
             </td>
             <td className="flexible">

@@ -5,12 +5,13 @@ import { stopDeployment } from "../data/changes";
 import { useAnswer } from "../data/store";
 import type { AppList, AppRow, Deployment } from "../data/types";
 import { Age, Loading, Notice } from "../parts/basics";
-import { RollBackDialog } from "../parts/changes";
 import { ChangeDialog } from "../parts/dialog";
 import { EndedDeployments, Events, useHistory } from "../parts/history";
+import { DeploymentButtons, FailureOf, useOutcome } from "../parts/releases";
 import { Steps } from "../parts/steps";
 import { Link, toApp } from "../router";
 import { count, exactMoment } from "../text/format";
+import { phaseText } from "../text/releases";
 import { ownReason } from "../text/sentences";
 
 interface Action {
@@ -31,6 +32,7 @@ interface Row {
   currentStep: number;
   steps: { actions: Action[] }[];
   waitingFor?: string | null;
+  paused?: boolean;
 }
 
 export const DEPLOYMENTS = "/v2/deployments?embed=waitingFor";
@@ -72,6 +74,32 @@ function Affected({ ids }: { ids: string[] }) {
   return <h2>{ids.slice(0, 6).map((id) => <Link key={id} to={toApp(id)}>{id}</Link>)}{ids.length > 6 && ` and ${ids.length - 6} more`}</h2>;
 }
 
+/* The phase of each deployment costs a request. */
+const MOST_PHASES = 12;
+
+function Running({ row, apps, asksPhase, onStop }: { row: Row; apps: AppRow[]; asksPhase: boolean; onStop: () => void }) {
+  const { data: outcome } = useOutcome(asksPhase ? row.id : null);
+  const deployment: Deployment = { ...toDeployment(row), phase: row.paused ? "paused" : outcome?.phase, undoes: outcome?.undoes };
+  const phase = phaseText(deployment);
+  const failed = row.paused ? row.id : deployment.undoes;
+  return (
+    <section className="card pad deployment">
+      <div className="over">
+        <Affected ids={[...row.affectedApps, ...(row.affectedPods ?? [])]} />
+        <span className="muted">began <Age at={row.version} suffix=" ago" /></span>
+        <span className="grow" />
+        <div className="together">
+          <DeploymentButtons deployment={deployment} />
+          <button type="button" onClick={onStop}>Stop</button>
+        </div>
+      </div>
+      {phase !== undefined && <p className={failed === undefined ? "phase" : "phase grave"}>{phase}</p>}
+      {failed !== undefined && <FailureOf id={failed} />}
+      {row.paused ? <Steps deployment={{ ...deployment, why: null }} /> : <Progress row={row} apps={apps} />}
+    </section>
+  );
+}
+
 function Past() {
   const { history, ...shown } = useHistory(20);
   return history === undefined ? null : (
@@ -85,12 +113,10 @@ function Past() {
   );
 }
 
-type Question = { row: Row; isForced: boolean };
-
 export function Deployments() {
   const { data, error } = useAnswer<Row[]>(DEPLOYMENTS);
   const { data: list } = useAnswer<AppList>(APPS);
-  const [question, setQuestion] = useState<Question | null>(null);
+  const [stopping, setStopping] = useState<string | null>(null);
   if (data === undefined) {
     return error === undefined ? <Loading /> : <Notice tone="bad" title="The deployments cannot be shown."><p>{error.message}</p></Notice>;
   }
@@ -103,25 +129,11 @@ export function Deployments() {
         </div>
       </div>
       <div className="stack">
-        {data.map((row) => (
-          <section key={row.id} className="card pad deployment">
-            <div className="over">
-              <Affected ids={[...row.affectedApps, ...(row.affectedPods ?? [])]} />
-              <span className="muted">began <Age at={row.version} suffix=" ago" /></span>
-              <span className="grow" />
-              <span className="together">
-                <button type="button" onClick={() => setQuestion({ row, isForced: false })}>Roll back</button>
-                <button type="button" onClick={() => setQuestion({ row, isForced: true })}>Stop</button>
-              </span>
-            </div>
-            <Progress row={row} apps={list?.apps ?? []} />
-          </section>
-        ))}
+        {data.map((row, n) => <Running key={row.id} row={row} apps={list?.apps ?? []} asksPhase={n < MOST_PHASES} onStop={() => setStopping(row.id)} />)}
       </div>
       <Past />
-      {question?.isForced === false && <RollBackDialog deployment={toDeployment(question.row)} onClose={() => setQuestion(null)} />}
-      {question?.isForced === true && (
-        <ChangeDialog title="Stop the deployment?" verb="Stop" run={() => stopDeployment(question.row.id, true)} done="The deployment has stopped." onClose={() => setQuestion(null)}>
+      {stopping !== null && (
+        <ChangeDialog title="Stop the deployment?" verb="Stop" run={() => stopDeployment(stopping, true)} done="The deployment has stopped." onClose={() => setStopping(null)}>
           <p>All apps stay as they are at this moment, perhaps half changed.</p>
         </ChangeDialog>
       )}

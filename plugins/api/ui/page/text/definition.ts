@@ -1,7 +1,8 @@
 /* A definition as lines that people read. Only default values are left out. A member that this
  * file does not know is shown with its name and value. */
 import type { Definition } from "../data/types";
-import { isEmpty, isObject, withoutComputed } from "./differences";
+import { base64Size, isEmpty, isObject, withoutComputed } from "./differences";
+import { size } from "./format";
 
 type Json = unknown;
 type Members = Record<string, Json>;
@@ -48,8 +49,8 @@ function check({ protocol, path, command, portIndex, intervalSeconds, timeoutSec
 }
 
 function volume({ containerPath, name, hostPath, mode, persistent, ...rest }: Members): string {
-  const { size, type, ...more } = objectOf(persistent);
-  return `${plain(containerPath ?? name)}: ${words(given("persistent, % MB", size), type !== "root" && given("type %", type), given("from %", hostPath), mode === "RO" && "read-only", ...others({ ...more, ...rest })) || "temporary"}`;
+  const { size: megabytes, type, ...more } = objectOf(persistent);
+  return `${plain(containerPath ?? name)}: ${words(given("persistent, % MB", megabytes), type !== "root" && given("type %", type), given("from %", hostPath), mode === "RO" && "read-only", ...others({ ...more, ...rest })) || "temporary"}`;
 }
 
 const variables = (env: Json): string[] => Object.entries(objectOf(env)).map(([key, value]) => (isObject(value) ? `${key} is the secret ${plain(value.secret)}` : `${key}=${plain(value)}`));
@@ -68,9 +69,21 @@ function upgrade({ minimumHealthCapacity, maximumOverCapacity, ...rest }: Member
   return [words(given("at least % healthy", percent(minimumHealthCapacity)), given("at most % extra", percent(maximumOverCapacity))), ...others(rest)];
 }
 
+function file({ path, text, base64, secret, mode, ...rest }: Members): string {
+  const content = typeof text === "string" ? `${size(new Blob([text]).size)} of text` : typeof base64 === "string" ? `${base64Size(base64)} of data` : given("the secret %", secret);
+  return `${plain(path)}: ${words(content, given("mode %", mode), ...others(rest))}`;
+}
+
+function releasing({ canary = 0, promote, watchSeconds, deadlineSeconds, onFailure, ...rest }: Members): string[] {
+  return [
+    words(canary === 0 ? "no canaries" : `${plain(canary)} ${canary === 1 ? "canary" : "canaries"}`, given("watched for % s", watchSeconds), promote === "manual" && "promoted by hand"),
+    given("fails after % s without progress", deadlineSeconds), onFailure === "pause" ? "a failure pauses it" : "a failure rolls it back", ...others(rest),
+  ];
+}
+
 /* The labels are not among the facts, because the screen shows them as links. */
 export function factsOf(definition: Definition): Fact[] {
-  const { cmd, args, instances, cpus, mem, disk, gpus, env, environment, secrets, container, containers, networks, portDefinitions, requirePorts, expose, healthChecks, constraints, fetch, dependencies, upgradeStrategy, volumes, scaling, scheduling, ...rest } =
+  const { cmd, args, instances, cpus, mem, disk, gpus, env, environment, secrets, container, containers, networks, portDefinitions, requirePorts, expose, healthChecks, constraints, fetch, dependencies, upgradeStrategy, volumes, scaling, scheduling, files, release, everyHost, ...rest } =
     withoutComputed({ ...definition, labels: undefined });
   const { docker, portMappings, volumes: mounted, type, ...ofContainer } = objectOf(container);
   const { image, ...ofDocker } = objectOf(docker);
@@ -81,7 +94,7 @@ export function factsOf(definition: Definition): Fact[] {
     ["Image", [plain(image), image !== undefined && type === "MESOS" ? "in a native container" : "", ...others(ofDocker)]],
     ["Command", [plain(cmd), isEmpty(args) ? "" : plain(args)]],
     ...listOf(containers).map((one) => podContainer(objectOf(one))),
-    ["Instances", [words(plain(instances ?? count), given("each with %", amounts({ cpus, mem, disk, gpus })))]],
+    ["Instances", [words(everyHost === true ? "one on every matching host" : plain(instances ?? count), given("each with %", amounts({ cpus, mem, disk, gpus })))]],
     ["Networks", each(networks, ({ mode, ...more }) => (mode === "host" ? "" : words(plain(mode), ...others(more))))],
     ["Ports", [portDefinitions, portMappings].flatMap((list) => each(list, (one) => port(one, requirePorts === true)))],
     ["Exposed", each(expose, exposed)],
@@ -89,10 +102,11 @@ export function factsOf(definition: Definition): Fact[] {
     ["Secrets", Object.entries(objectOf(secrets)).map(([name, secret]) => `${name} from ${plain(objectOf(secret).source)}`)],
     ["Health checks", each(healthChecks, check)],
     ["Volumes", each(mounted ?? volumes, volume)],
-    ["Files", each(fetch, ({ uri, ...more }) => words(plain(uri), ...others(more)))],
+    ["Files", [...each(files, file), ...each(fetch, ({ uri, ...more }) => words(plain(uri), ...others(more)))]],
     ["Constraints", listOf(constraints).map((one) => listOf(one).map(plain).join(" "))],
     ["Depends on", listOf(dependencies).map(plain)],
     ["During an update", upgrade(objectOf(upgradeStrategy ?? ofPod))],
+    ["Releases", isObject(release) ? releasing(release) : []],
     ["Other settings", others({ ...rest, container: ofContainer, scaling: ofScaling, scheduling: ofScheduling })],
   ];
   return facts.map(([title, lines]): Fact => [title, lines.filter((line) => line !== "")]).filter(([, lines]) => lines.length > 0);

@@ -1,6 +1,7 @@
 /* Sentences that sum up what a screen shows. */
 import type { Amounts, AppRow, CheckResult, Deployment, ServiceList } from "../data/types";
 import { count, nameOf, number, sentence, size, whole } from "./format";
+import { withoutCommands } from "./releases";
 
 const NUMBERS = ["no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten", "eleven", "twelve"];
 const inWords = (n: number) => NUMBERS[n] ?? whole(n);
@@ -60,6 +61,9 @@ export function stepText(actions: { action: string; app: string }[]): string {
 
 const appsWith = ({ steps }: Deployment, verb: string) => new Set(steps.flatMap((s) => s.actions).filter((a) => verbOf(a.action) === verb).map((a) => a.app));
 
+/* The names of the deployment's apps except `id`, or "". */
+export const othersIn = ({ steps }: Deployment, id: string): string => someOf([...new Set(steps.flatMap((s) => s.actions).map((a) => a.app))].filter((app) => app !== id));
+
 /* The steps as users think of them, each with its number in the deployment. Marathon's plan
  * first "starts" a new app without instances, and then scales it. That is shown as one step. */
 export function stepsOf(deployment: Deployment): { number: number; text: string }[] {
@@ -71,7 +75,7 @@ export function stepsOf(deployment: Deployment): { number: number; text: string 
 }
 
 /* The numbers of the server's steps do not fit those of stepsOf(). */
-export const withoutStep = (why: string): string => why.replace(/(^|; )step \d+ of \d+: /i, "$1");
+export const withoutStep = (why: string): string => withoutCommands(why).replace(/(^|; )(rolling back a failed release, )?step \d+ of \d+: /i, "$1");
 
 /* What a rollback of the deployment does. New apps have no version to return to. */
 export function rollBackText(deployment: Deployment): { text: string; deletes: boolean } {
@@ -110,7 +114,7 @@ export function trafficProblems({ services, hosts }: ServiceList = { services: [
 /* Return why the app itself is not ready, without the words about the step of its
  * deployment. Returns "" if the app only waits for other apps. */
 export function ownReason(why: string): string {
-  return why.replace(/(^|; )step \d+ of \d+: (waits for \S+$)?/, "");
+  return withoutCommands(why).replace(/(^|; )(rolling back a failed release, )?step \d+ of \d+: (waits for \S+$)?/, "");
 }
 
 /* What is known about the past of a check. While a check keeps passing, its agent sends no new reports, so last_success is out of date. For this reason,

@@ -1,22 +1,24 @@
 /* The screen of one app: its problems, its instances, their output, and its history. */
-import { useState } from "react";
+import { useEffect, useState } from "react";
 import { inUrl } from "../../data/changes";
+import { readAgain } from "../../data/feed";
 import { useAnswer } from "../../data/store";
 import type { AppPage, Service, TaskRow, VolumeList } from "../../data/types";
 import { useVersions } from "../../data/versions";
 import { olderVolumes, volumesUrl } from "../../data/volumes";
 import { Empty, Loading, Notice } from "../../parts/basics";
-import { RollBackDialog } from "../../parts/changes";
 import { Events, useHistory } from "../../parts/history";
 import { AppStatusMark } from "../../parts/instances";
 import { Inside } from "../../parts/inside";
+import { DeploymentButtons, FailedInstance } from "../../parts/releases";
 import { Steps } from "../../parts/steps";
 import { TaskTable } from "../../parts/tasks";
 import { VolumeTable } from "../../parts/volumes";
 import { Link } from "../../router";
 import { count, groupOf, nameOf, sentence, shortTask } from "../../text/format";
+import { failureText, phaseText } from "../../text/releases";
 import { withoutStep } from "../../text/sentences";
-import { Actions } from "./actions";
+import { Actions, isSuspended } from "./actions";
 import { Addresses, isServed, ServiceProblems, useServices } from "./Addresses";
 import { Facts } from "./Facts";
 import { Failures } from "./Failures";
@@ -42,20 +44,30 @@ function details(app: AppPage): string[] {
 }
 
 function Why({ app }: { app: AppPage }) {
-  const [isAsking, setAsking] = useState(false);
+  const { deployment, release_failure: failure } = app;
+  const phase = deployment ? phaseText(deployment) : undefined;
   const title = TITLES[app.status];
   if (title === undefined) return null;
+  const buttons = deployment && <div className="together"><DeploymentButtons deployment={deployment} isDisabled={app.may_change === false} /></div>;
+  if (deployment?.phase === "paused" && failure !== undefined) {
+    return <Notice tone="bad" title={phase} action={buttons}><p>{sentence(failure.reason)}</p><FailedInstance failure={failure} /></Notice>;
+  }
   const why = app.why ? sentence(withoutStep(app.why)) : "";
   /* The reason for a failure is a whole sentence. Other reasons are shown below a fixed
    * title. */
-  const isWhole = app.status === "failing" && why !== "";
-  const id = app.deployment?.id;
+  const isWhole = app.status === "failing" && why !== "" && phase === undefined;
   return (
-    <Notice tone={app.status === "failing" || app.status === "unhealthy" ? "bad" : "busy"} title={isWhole ? why : title} action={id === undefined ? undefined : <button type="button" disabled={app.may_change === false} onClick={() => setAsking(true)}>Roll back</button>}>
+    <Notice tone={app.status === "failing" || app.status === "unhealthy" ? "bad" : "busy"} title={isWhole ? why : phase ?? title} action={buttons}>
       {!isWhole && why !== "" && <p>{why}</p>}
-      {details(app).map((text) => <p key={text}>{sentence(text)}</p>)}
-      {isAsking && app.deployment && <RollBackDialog deployment={app.deployment} onClose={() => setAsking(false)} />}
+      {details(app).map((text) => <p key={text}>{sentence(withoutStep(text))}</p>)}
     </Notice>
+  );
+}
+
+/* It stays until the next change, because the app does not run what its owner has asked for. */
+function FailedRelease({ app: { release_failure: failure, deployment } }: { app: AppPage }) {
+  return failure === undefined || deployment?.phase === "paused" ? null : (
+    <Notice tone="bad" title={failureText(failure, deployment)}><p>{sentence(failure.reason)}</p><FailedInstance failure={failure} /></Notice>
   );
 }
 
@@ -71,8 +83,8 @@ function Instances({ app, service }: { app: AppPage; service?: Service }) {
   if (app.tasks.length === 0) {
     return (
       <div className="card">
-        <Empty title={app.instances === 0 ? "This app is suspended" : "No instance is running"}>
-          <p>{NEXT[app.status] ?? "The first one appears here as soon as a host has room for it."}</p>
+        <Empty title={isSuspended(app) ? "This app is suspended" : "No instance is running"}>
+          <p>{app.status === "suspended" && app.definition.everyHost === true ? "Resume it to start it on every matching host." : NEXT[app.status] ?? "The first one appears here as soon as a host has room for it."}</p>
         </Empty>
       </div>
     );
@@ -143,9 +155,22 @@ export function Crumbs({ id }: { id: string }) {
   );
 }
 
+const WATCH_POLL_MS = 1_500;
+
+/* No news says that canaries are up or that their watch has ended, and the user waits for that. */
+function useWatch(app?: AppPage): void {
+  const isWatched = app?.deployment?.phase === "canaries" || app?.deployment?.phase === "watching";
+  useEffect(() => {
+    if (!isWatched) return undefined;
+    const timer = setInterval(() => document.hidden || readAgain(), WATCH_POLL_MS);
+    return () => clearInterval(timer);
+  }, [isWatched]);
+}
+
 export function App({ id }: { id: string }) {
   const { data: app, error } = useAnswer<AppPage>(`/muster/apps${inUrl(id)}`);
   const { services, gateways } = useServices(id, app);
+  useWatch(app);
   if (app === undefined) {
     if (error === undefined) return <Loading />;
     return error.status === 404 ? (
@@ -170,6 +195,7 @@ export function App({ id }: { id: string }) {
         <Actions app={app} />
       </div>
       <Why app={app} />
+      <FailedRelease app={app} />
       <AppWarnings app={app} />
       <ServiceProblems services={services} />
       <div className="two">
@@ -178,7 +204,7 @@ export function App({ id }: { id: string }) {
           <Instances app={app} service={services[0]} />
           {app.volumes !== undefined && <Volumes id={id} app={app} />}
           {/* Old failures of an app that runs again must not push its output down. */}
-          {app.status === "failing" && <Failures failures={app.failures ?? []} isOpen />}
+          {app.status === "failing" && <Failures failures={app.failures ?? []} isOpen={app.release_failure === undefined} />}
           <Live tasks={app.tasks} />
           {app.status !== "failing" && <Failures failures={app.failures ?? []} isOpen={false} />}
           <AppEvents id={id} />

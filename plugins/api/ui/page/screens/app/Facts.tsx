@@ -8,7 +8,7 @@ import { factsOf } from "../../text/definition";
 import { nameOf } from "../../text/format";
 import { editable } from "../edit/members";
 
-const IN_WORDS = ["Instances", "Ports", "Exposed", "Health checks", "Volumes", "During an update"];
+const IN_WORDS = ["Instances", "Ports", "Exposed", "Health checks", "Volumes", "During an update", "Releases"];
 
 /* A line must not break between a number and its unit. */
 const withUnits = (line: string) => line.replace(/(\d) (s\b|%|MB|CPU)/g, "$1\u00a0$2");

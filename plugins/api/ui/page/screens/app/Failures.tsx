@@ -3,7 +3,7 @@ import { useEffect, useState } from "react";
 import { lastLines } from "../../data/output";
 import type { Failure } from "../../data/types";
 import { Age } from "../../parts/basics";
-import { Line } from "../../parts/lines";
+import { LastLines } from "../../parts/lines";
 import { Link, toTask } from "../../router";
 import { sentence, shortTask } from "../../text/format";
 
@@ -23,7 +23,7 @@ function Tail({ task }: { task: string }) {
       isGone = true;
     };
   }, [task]);
-  return <div className="log tail"><div>{(text ?? "").trimEnd().split("\n").map((line, n) => <Line key={n} line={line} />)}</div></div>;
+  return <LastLines text={text ?? ""} />;
 }
 
 function One({ failure, times, isFirst }: { failure: Failure; times: number; isFirst: boolean }) {

@@ -1,15 +1,18 @@
 /* The versions of an app: what each has changed, whether its release succeeded, and buttons
  * to go back. */
 import { useEffect, useState } from "react";
-import { replaceApp, versionUrl } from "../../data/changes";
+import { inUrl, replaceApp, versionUrl } from "../../data/changes";
+import { ask, Failed } from "../../data/http";
 import { readOnce } from "../../data/store";
 import type { AppPage, Definition, Version } from "../../data/types";
 import { useVersions } from "../../data/versions";
-import { Breakable, Status, type Tone } from "../../parts/basics";
+import { Breakable, Fold, Status, type Tone } from "../../parts/basics";
 import { Changes } from "../../parts/changes";
 import { ChangeDialog } from "../../parts/dialog";
-import { differences, versionText } from "../../text/differences";
-import { exactMoment, moment, nameOf } from "../../text/format";
+import { FailedInstance } from "../../parts/releases";
+import { differences, secretsBack, versionText } from "../../text/differences";
+import { exactMoment, moment, nameOf, sentence } from "../../text/format";
+import { othersIn } from "../../text/sentences";
 import { restored } from "../edit/members";
 
 const FIRST_SHOWN = 5;
@@ -23,19 +26,32 @@ const RELEASES: Record<string, [Tone, string]> = {
 
 const titleOf = (v: Version): string => (v.number === undefined ? `the version of ${moment(v.version)}` : `version ${v.number}`);
 
-function GoBack({ app, to, onClose }: { app: AppPage; to: Version; onClose: () => void }) {
+function GoBack({ app: atFirst, versions, to, onClose }: { app: AppPage; versions: Version[]; to: Version; onClose: () => void }) {
+  /* The app as the dialog describes it. It does not follow the news, so that the user confirms
+   * only what they have read. */
+  const [app, setApp] = useState(atFirst);
   const [answer, setAnswer] = useState<{ old?: Definition; error?: Error }>({});
   const url = versionUrl(app, to.version);
   useEffect(() => void readOnce<Definition>(url).then((old) => setAnswer({ old }), (error: Error) => setAnswer({ error })), [url]);
-  const next = answer.old && restored(answer.old, app.definition);
-  /* A release that is stuck is the usual reason to go back, so the dialog does not ask twice. */
-  const isDeploying = Boolean(app.deployment);
+  const secrets = secretsBack(versions, app.version, to);
+  const next = answer.old && restored(answer.old, app.definition, secrets.length > 0);
+  const others = app.deployment ? othersIn(app.deployment, app.id) : "";
+  const run = async (force: boolean) => {
+    const now = (await (await ask(`/muster/apps${inUrl(app.id)}`)).json()) as AppPage;
+    if (now.version !== app.version || (now.deployment && now.deployment.id !== app.deployment?.id)) {
+      setApp(now);
+      throw new Failed(409, "The app has changed since this dialog opened, so nothing was done. Read the differences again, and confirm if you still want to go back.");
+    }
+    /* A release that is stuck is the usual reason to go back, so the dialog does not ask twice. */
+    await replaceApp(app.id, next ?? {}, force || Boolean(now.deployment), to.version);
+  };
   return (
-    <ChangeDialog title={`Go back to ${titleOf(to)}?`} verb="Go back" isReady={next !== undefined} run={(force) => replaceApp(app.id, next ?? {}, force || isDeploying)} done={`${nameOf(app.id)} goes back to ${titleOf(to)}.`} onClose={onClose}>
+    <ChangeDialog title={`Go back to ${titleOf(to)}?`} verb="Go back" isReady={next !== undefined} run={run} done={`${nameOf(app.id)} goes back to ${titleOf(to)}.`} onClose={onClose}>
       {to.release === "failed" && <p className="problem">The release of this version failed.</p>}
-      {isDeploying && <p>This stops the deployment that is running.</p>}
+      {app.deployment && <p>This stops the deployment that is running.</p>}
+      {others !== "" && <p className="problem">That deployment also changes {others}, which may stay half changed. Its button &quot;Roll back&quot; takes all its apps back.</p>}
       {answer.error && <p className="problem" role="alert">{answer.error.message}</p>}
-      {next && <Changes changes={differences(app.definition, next)} />}
+      {next && <Changes changes={[...differences(app.definition, next), ...secrets]} />}
     </ChangeDialog>
   );
 }
@@ -62,14 +78,15 @@ export function Versions({ app }: { app: AppPage }) {
                   <button type="button" className={v.release === "failed" ? "quiet faint" : "quiet"} disabled={app.may_change === false} aria-label={v.release === "failed" ? `Try again with ${titleOf(v)}` : `Go back to ${titleOf(v)}`} onClick={() => setBack(v)}>{v.release === "failed" ? "Try again" : "Go back"}</button>
                 )}
               </div>
-              <div className="why"><Breakable text={versionText(v)} /></div>
+              <div className="why"><Breakable text={versionText(v, versions[versions.indexOf(v) + 1])} /></div>
+              {v.failure && <Fold title="Why it failed"><p className="why">{sentence(v.failure.reason)}</p><FailedInstance failure={v.failure} /></Fold>}
               <div className="hint" title={exactMoment(v.version)}>{moment(v.version)}</div>
             </li>
           );
         })}
       </ol>
       {versions.length > shown.length && <button type="button" className="quiet" onClick={() => setLong(true)}>Show older ones</button>}
-      {back !== null && <GoBack app={app} to={back} onClose={() => setBack(null)} />}
+      {back !== null && <GoBack app={app} versions={versions} to={back} onClose={() => setBack(null)} />}
     </section>
   );
 }

@@ -9,7 +9,7 @@ import { say } from "../../parts/toast";
 import { go, Link, toApp } from "../../router";
 import { count, nameOf } from "../../text/format";
 
-type Question = "scale" | "restart" | "suspend" | "delete";
+type Question = "scale" | "restart" | "suspend" | "resume" | "delete";
 
 interface AskProps {
   app: AppRow;
@@ -54,20 +54,33 @@ function dialogOf(question: Question, app: AppRow, onClose: () => void): ReactNo
     case "suspend":
       return (
         <ChangeDialog title={`Suspend ${name}?`} verb="Suspend" run={(force) => scaleApp(app, 0, force)} done={`${name} is being suspended.`} onClose={onClose}>
-          <p>All instances stop. The definition stays, and you can scale the app up again at any time.</p>
+          <p>All instances stop. The definition stays, and you can start the app again at any time.</p>
+        </ChangeDialog>
+      );
+    case "resume":
+      return (
+        <ChangeDialog title={`Resume ${name}?`} verb="Resume" run={(force) => scaleApp(app, 1, force)} done={`${name} is being resumed.`} onClose={onClose}>
+          <p>One instance starts on every host that matches the app.</p>
         </ChangeDialog>
       );
   }
 }
 
+/* An app with everyHost also has no instances if no host matches it. It waits then. */
+export const isSuspended = (app: AppRow): boolean => app.instances === 0 && app.status !== "waiting";
+
 export function Actions({ app }: { app: AppPage }) {
   const [question, setQuestion] = useState<Question | null>(null);
   useEffect(() => setQuestion(null), [app.id]);
   const isRefused = app.may_change === false;
+  /* The hosts decide the number of instances of such an app. While none matches, the server
+   * takes 0 for that number, and would not suspend the app. */
+  const isOnEveryHost = app.definition.everyHost === true;
+  const [first, firstText]: [Question, string] = !isOnEveryHost ? ["scale", "Scale"] : isSuspended(app) ? ["resume", "Resume"] : ["suspend", "Suspend"];
   const clone = { text: "Clone", act: () => go(`/create?from=${encodeURIComponent(app.id)}`) };
   const more = isRefused ? [clone] : [
     clone,
-    ...(app.instances > 0 ? [{ text: "Suspend", act: () => setQuestion("suspend") }] : []),
+    ...(app.instances > 0 && !isOnEveryHost ? [{ text: "Suspend", act: () => setQuestion("suspend") }] : []),
     ...(app.status === "failing" || app.status === "waiting"
       ? [{ text: "Try again now", act: () => void resetDelay(app.id).then(() => say("The next attempt starts now."), (e: Error) => say(e.message)) }]
       : []),
@@ -76,7 +89,7 @@ export function Actions({ app }: { app: AppPage }) {
   return (
     <div className="actions">
       {isRefused && <span className="muted">You may not change this app.</span>}
-      <button type="button" disabled={isRefused} onClick={() => setQuestion("scale")}>Scale</button>
+      <button type="button" disabled={isRefused || (first === "suspend" && app.instances === 0)} onClick={() => setQuestion(first)}>{firstText}</button>
       <button type="button" disabled={isRefused} onClick={() => setQuestion("restart")}>Restart</button>
       {isRefused ? <button type="button" disabled>Edit</button> : <Link className="button" to={`/edit${toApp(app.id).slice("/apps".length)}`}>Edit</Link>}
       <Menu label="More actions" items={more}>More</Menu>

@@ -6,6 +6,7 @@ import { Age, Meter } from "../../parts/basics";
 import { AppStatusMark, Instances, wordOf } from "../../parts/instances";
 import { Link, toApp } from "../../router";
 import { count, nameOf, number, sentence, size, sizeOf } from "../../text/format";
+import { withoutCommands } from "../../text/releases";
 import { labelText, type Line } from "./filter";
 
 type AppEntry = Extract<Line, { app: AppRow }>;
@@ -21,7 +22,7 @@ export function heightOf(line: Line, isNarrow: boolean): number {
 }
 
 function Why({ text, isNarrow }: { text?: string | null; isNarrow: boolean }) {
-  return text ? <div className={isLong(text, isNarrow) ? "why long" : "why"} title={text}>{sentence(text)}</div> : null;
+  return text ? <div className={isLong(text, isNarrow) ? "why long" : "why"} title={text}>{sentence(withoutCommands(text))}</div> : null;
 }
 
 const COLUMNS: [string, string, string][] = [

@@ -84,7 +84,7 @@ function Editor({ start, id }: EditorProps) {
   const isMended = error !== null && error.problems.length > 0 && problems.length === 0;
   /* The form has only the members of apps, so a pod is edited as JSON alone. */
   const hasForm = !isPod(definition);
-  const atFields = new Set((hasForm ? IN_FORM : []).flatMap((path) => problemsAt(problems, path)));
+  const atFields = new Set((hasForm ? IN_FORM : []).filter((path) => path !== "instances" || definition.everyHost !== true).flatMap((path) => problemsAt(problems, path)));
   const elsewhere = problems.filter((p) => !atFields.has(p));
   const verb = id === null ? "Create" : "Save and deploy";
   return (

@@ -2,8 +2,9 @@
  * form has all members. */
 import { useState } from "react";
 import type { Definition } from "../../data/types";
+import { isObject, RELEASE_DEFAULTS } from "../../text/differences";
 import { Choice, type FormProps, NumberField, PairsField, TextField } from "./fields";
-import { Addresses, Checks, Constraints, Fetched, Ports, Volumes } from "./lists";
+import { Addresses, Checks, Constraints, Fetched, GivenFiles, Ports, Volumes } from "./lists";
 import { afterImageChange, isSet, member, withMember } from "./members";
 
 interface Props extends FormProps {
@@ -57,6 +58,41 @@ function Upgrade(p: FormProps) {
   );
 }
 
+/* A check box for a member that is on or missing. */
+function Presence({ definition, onChange, path, label, value }: FormProps & { path: string; label: string; value: unknown }) {
+  return (
+    <label className="check presence">
+      <input type="checkbox" checked={Boolean(definition[path])} onChange={(e) => onChange(withMember(definition, path, e.target.checked ? value : undefined))} /> {label}
+    </label>
+  );
+}
+
+function Release(given: FormProps) {
+  /* Emptying the last field must not turn releases off. */
+  const p = { ...given, onChange: (next: Definition) => given.onChange({ ...next, release: next.release ?? {} }) };
+  const choice = (key: "promote" | "onFailure", label: string, choices: [string, string][]) => (
+    <Choice label={label} value={member(p.definition, `release.${key}`) ?? RELEASE_DEFAULTS[key]} choices={choices} onChange={(next) => p.onChange(withMember(p.definition, `release.${key}`, next))} />
+  );
+  return (
+    <>
+      <Presence {...given} path="release" label="Let a bad release end by itself" value={RELEASE_DEFAULTS} />
+      {isObject(p.definition.release) && (
+        <>
+          <div className="row">
+            <NumberField {...p} path="release.canary" label="Canaries" standard={RELEASE_DEFAULTS.canary} />
+            <NumberField {...p} path="release.watchSeconds" label="Watch for" unit="s" standard={RELEASE_DEFAULTS.watchSeconds} />
+            <NumberField {...p} path="release.deadlineSeconds" label="Deadline" unit="s" standard={RELEASE_DEFAULTS.deadlineSeconds} />
+          </div>
+          <div className="row two-fields">
+            {choice("promote", "Promote the canaries", [["auto", "after the watch"], ["manual", "by hand"]])}
+            {choice("onFailure", "After a failure", [["rollback", "roll back"], ["pause", "pause"]])}
+          </div>
+        </>
+      )}
+    </>
+  );
+}
+
 /* A part of the form that stays closed until the user opens it or isOpen is set. */
 function Section({ title, isOpen, children }: { title: string; isOpen: boolean; children: React.ReactNode }) {
   /* It stays open when isOpen ends, because the user may be mending an error in it. */
@@ -82,18 +118,20 @@ export function Form(p: Props) {
       <Image {...p} />
       <TextField {...p} path="cmd" label="Command" isLong placeholder={has("container.docker") ? "The image's own command" : "while sleep 1; do date; done"} />
       <div className="row">
-        <NumberField {...p} path="instances" label="Instances" standard={1} />
+        {p.definition.everyHost !== true && <NumberField {...p} path="instances" label="Instances" standard={1} />}
         <NumberField {...p} path="cpus" label="CPUs" standard={1} />
         <NumberField {...p} path="mem" label="Memory" unit="MB" standard={128} />
       </div>
+      <Presence {...p} path="everyHost" label="Run once on every matching host" value />
       <Section title="Ports" isOpen={has("portDefinitions") || has("container.portMappings") || isAt("/portDefinitions", "/container/portMappings")}><Ports {...p} /></Section>
       <Section title="Addresses" isOpen={has("expose") || isAt("/expose")}><Addresses {...p} /></Section>
       <Section title="Environment" isOpen={has("env") || isAt("/env")}><PairsField {...p} path="env" label="Variables" names="NAME" values="value" /></Section>
       <Section title="Health checks" isOpen={has("healthChecks") || isAt("/healthChecks")}><Checks {...p} /></Section>
       <Section title="Volumes" isOpen={has("container.volumes") || isAt("/container/volumes")}><Volumes {...p} /></Section>
-      <Section title="Files" isOpen={has("fetch") || isAt("/fetch")}><Fetched {...p} /></Section>
+      <Section title="Files" isOpen={has("files") || has("fetch") || isAt("/files", "/fetch")}><GivenFiles {...p} /><Fetched {...p} /></Section>
       <Section title="Constraints" isOpen={has("constraints") || isAt("/constraints")}><Constraints {...p} /></Section>
       <Section title="Upgrade strategy" isOpen={isAt("/upgradeStrategy")}><Upgrade {...p} /></Section>
+      <Section title="Releases" isOpen={has("release") || isAt("/release")}><Release {...p} /></Section>
       <Section title="Labels" isOpen={has("labels") || isAt("/labels")}><PairsField {...p} path="labels" label="Labels" names="name" values="value" /></Section>
     </>
   );

@@ -44,7 +44,7 @@ export function TextField(p: FieldProps & { isLong?: boolean; isFixed?: boolean;
     "aria-invalid": problemsAt(p.problems, p.path).length > 0,
     onChange: (e: { target: { value: string } }) => p.onChange(withMember(p.definition, p.path, e.target.value === "" ? undefined : e.target.value)),
   };
-  return <Field id={id} p={p}>{p.isLong ? <textarea rows={3} {...common} /> : <input type="text" autoComplete="off" {...common} />}</Field>;
+  return <Field id={id} p={p}>{p.isLong ? <textarea rows={Math.min(Math.max(common.value.split("\n").length, 3), 16)} {...common} /> : <input type="text" autoComplete="off" {...common} />}</Field>;
 }
 
 export function NumberField(p: FieldProps & { unit?: string; standard?: number }) {

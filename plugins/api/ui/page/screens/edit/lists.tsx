@@ -142,9 +142,35 @@ export function Volumes(p: FormProps) {
   );
 }
 
+/* The form shows the path and the mode of a file with `base64`, and leaves its content alone. */
+export function GivenFiles(p: FormProps) {
+  return (
+    <List {...p} path="files" add={{ "Add a text": { path: "", text: "" }, "Add a secret": { path: "", secret: "" } }}>
+      {(item) => {
+        /* An emptied field must keep its member, because that tells the kind of the file. */
+        const keeping = (key: string) => (next: Item) => {
+          const [old, text] = [item.definition[key], (next[key] ?? "") as string];
+          /* A text field turns every line end into "\n". */
+          item.onChange({ ...next, [key]: typeof old === "string" && old.includes("\r\n") ? text.replace(/\n/g, "\r\n") : text });
+        };
+        return (
+          <>
+            <div className="row two-fields">
+              <TextField {...item} path="path" label="Path of the file" placeholder="conf/app.conf" />
+              <TextField {...item} path="mode" label="Mode" placeholder="0444" />
+            </div>
+            {"text" in item.definition && <TextField {...item} onChange={keeping("text")} path="text" label="Text" isLong hint="Everybody who may see the app can read it." />}
+            {"secret" in item.definition && <TextField {...item} onChange={keeping("secret")} path="secret" label="Name of the secret" placeholder="shop/db" />}
+          </>
+        );
+      }}
+    </List>
+  );
+}
+
 export function Fetched(p: FormProps) {
   return (
-    <List {...p} path="fetch" add={{ "Add a file": { uri: "" } }}>
+    <List {...p} path="fetch" add={{ "Add a download": { uri: "" } }}>
       {(item) => (
         <>
           <TextField {...item} path="uri" label="Address" hint="The host downloads the file into the sandbox before the program starts." />

@@ -81,10 +81,10 @@ export function editable(definition: Definition): Definition {
 
 /* The definition with which an app goes back to an old version. It keeps its present number of
  * instances, as with `muster app rollback`, unless the versions differ in nothing else. */
-export function restored(old: Definition, present: Definition): Definition {
+export function restored(old: Definition, present: Definition, hasOtherSecrets = false): Definition {
   const path = Array.isArray(present.containers) ? "scaling.instances" : "instances";
   const next = withMember(old, path, member(present, path));
-  return editable(differences(present, next).length === 0 ? old : next);
+  return editable(differences(present, next).length === 0 && !hasOtherSecrets ? old : next);
 }
 
 /* Return the definition of a new app that is a copy of this app. A service port can

@@ -1,0 +1,80 @@
+/* Releases: their phase, their promotion, and why one has failed. */
+import { useState } from "react";
+import { promoteDeployment } from "../data/changes";
+import { useAnswer } from "../data/store";
+import type { Deployment, Outcome, ReleaseFailure } from "../data/types";
+import { Link, toApp, toTask } from "../router";
+import { sentence, shortTask } from "../text/format";
+import { canPromote } from "../text/releases";
+import { Age } from "./basics";
+import { RollBackDialog } from "./changes";
+import { ChangeDialog } from "./dialog";
+import { LastLines } from "./lines";
+
+/* If id is null, nothing is requested. An older leader knows no outcomes. */
+export const useOutcome = (id: string | null) => useAnswer<Outcome>(id === null ? null : `/muster/deployments/${encodeURIComponent(id)}`);
+
+/* The instance that has failed the release, and its last output. */
+export function FailedInstance({ failure: { task, host, at, output, awaits_output: isAwaited } }: { failure: ReleaseFailure }) {
+  return (
+    <>
+      <p className="why">
+        {task !== undefined && <><Link className="mono" to={toTask(task)}>{shortTask(task)}</Link> on {host ?? "an unknown host"}, </>}
+        <Age at={at} suffix=" ago" />
+        {isAwaited && ". Its output has not arrived"}
+        {output?.trim() === "" && ". It left no output"}
+      </p>
+      {output?.trim() && <LastLines text={output} />}
+    </>
+  );
+}
+
+/* The reason why a deployment has failed, for screens that show many apps. */
+export function FailureOf({ id }: { id: string }) {
+  const { data, error } = useOutcome(id);
+  const failure = data?.failure;
+  if (failure === undefined) return (data ?? error) ? <p className="why">The reason is not known any more, or you may not see its app.</p> : null;
+  return (
+    <>
+      <p className="why"><Link to={toApp(failure.app)}>{failure.app}</Link>, version {failure.number}: {sentence(failure.reason)}</p>
+      <FailedInstance failure={failure} />
+    </>
+  );
+}
+
+function PromoteDialog({ deployment: { id, phase }, onClose }: { deployment: Deployment; onClose: () => void }) {
+  const run = () => promoteDeployment(id);
+  return phase === "paused" ? (
+    <ChangeDialog title="Continue the failed release?" verb="Continue" isGrave run={run} done="The release continues." onClose={onClose}>
+      <p>The version that has failed replaces the remaining old instances.</p>
+    </ChangeDialog>
+  ) : (
+    <ChangeDialog title="Promote the canaries?" verb="Promote" run={run} done="The canaries are promoted." onClose={onClose}>
+      <p>{phase === "watching" && "This ends their watch early. "}The new version replaces all old instances.</p>
+    </ChangeDialog>
+  );
+}
+
+/* The buttons of a running deployment. An automatic rollback has none, because undoing it
+ * would bring the failed version back. */
+export function DeploymentButtons({ deployment, isDisabled = false }: { deployment: Deployment; isDisabled?: boolean }) {
+  /* A dialog is about the deployment that the user saw. That of a promotion closes if the release
+   * fails meanwhile, because the same request would continue the failed release. */
+  const [question, setQuestion] = useState<{ promotes: boolean; about: Deployment } | null>(null);
+  const close = () => setQuestion(null);
+  const isPaused = deployment.phase === "paused";
+  const hasJustFailed = question?.promotes === true && isPaused && question.about.phase !== "paused";
+  if (hasJustFailed) close();
+  return deployment.undoes !== undefined ? null : (
+    <>
+      {canPromote(deployment) && (
+        <button type="button" className={deployment.phase === "awaiting_promotion" ? "first" : ""} disabled={isDisabled} onClick={() => setQuestion({ promotes: true, about: deployment })}>
+          {isPaused ? "Continue anyway" : "Promote"}
+        </button>
+      )}
+      <button type="button" disabled={isDisabled} onClick={() => setQuestion({ promotes: false, about: deployment })}>Roll back</button>
+      {question?.promotes === true && <PromoteDialog deployment={question.about} onClose={close} />}
+      {question?.promotes === false && <RollBackDialog deployment={question.about} onClose={close} />}
+    </>
+  );
+}

@@ -1,0 +1,108 @@
+/* The stored secrets, and the apps that use them. No answer of the master has a value. */
+import { Fragment, useState } from "react";
+import { deleteSecret, SECRETS } from "../../data/changes";
+import { useAnswer } from "../../data/store";
+import type { Secret, SecretList } from "../../data/types";
+import { Age, Breakable, Empty, Loading, Notice, Status } from "../../parts/basics";
+import { ChangeDialog, TypeToConfirm } from "../../parts/dialog";
+import { Link, toApp } from "../../router";
+import { count } from "../../text/format";
+import { SetSecret } from "./SetSecret";
+
+const NAMED = 6;
+
+function AppLinks({ ids }: { ids: string[] }) {
+  return (
+    <>
+      {ids.slice(0, NAMED).map((id, n) => <Fragment key={id}>{n > 0 && ", "}<Link className="out" to={toApp(id)}>{id}</Link></Fragment>)}
+      {ids.length > NAMED && ` and ${count(ids.length - NAMED, "more app")}`}
+    </>
+  );
+}
+
+function Users({ secret: { apps, outdated } }: { secret: Secret }) {
+  return (
+    <>
+      {apps.length === 0 ? <span className="muted">No app uses it</span> : <AppLinks ids={apps} />}
+      {outdated.length > 0 && <div className="why"><Status tone="busy">With an older value:</Status> <AppLinks ids={outdated} /></div>}
+    </>
+  );
+}
+
+function Delete({ secret: { name, apps }, onClose }: { secret: Secret; onClose: () => void }) {
+  const [typed, setTyped] = useState("");
+  return (
+    <ChangeDialog title={`Delete the secret ${name}?`} verb="Delete" isGrave isReady={apps.length === 0 && typed === name} run={() => deleteSecret(name)} done={`The secret ${name} is deleted.`} onClose={onClose}>
+      {apps.length > 0 ? <p>It cannot be deleted, because it is used by <AppLinks ids={apps} />. Remove it from {apps.length === 1 ? "that app" : "these apps"} first.</p> : (
+        <>
+          <p>This removes its older values too, so an app that goes back to an old version will miss them. It cannot be undone.</p>
+          <TypeToConfirm name={name} typed={typed} onChange={setTyped} />
+        </>
+      )}
+    </ChangeDialog>
+  );
+}
+
+export function Secrets() {
+  const { data, error } = useAnswer<SecretList>(SECRETS);
+  /* The name of the secret that is being set. "": a new one. */
+  const [setting, setSetting] = useState<string | null>(null);
+  const [deleting, setDeleting] = useState<Secret | null>(null);
+  if (data === undefined) {
+    if (error === undefined) return <Loading />;
+    return (
+      <Notice tone={error.status === 404 ? "off" : "bad"} title="The secrets cannot be shown.">
+        <p>{error.status === 404 ? "This cluster stores no secrets. Its masters are too old, run no app scheduler, or leave the plugin secrets out of --api." : error.message}</p>
+      </Notice>
+    );
+  }
+  const { secrets, problems } = data;
+  return (
+    <>
+      <div className="top">
+        <div>
+          <h1>Secrets</h1>
+          {secrets.length > 0 && <p>{count(secrets.length, "secret")}. A value is never shown again.</p>}
+        </div>
+        <span className="grow" />
+        <button type="button" className="first" onClick={() => setSetting("")}>Add secret</button>
+      </div>
+      {(problems.length > 0 || data.key === undefined) && (
+        <Notice tone="bad" title={data.key === undefined ? "No secret can be set, because the leading master has no key." : "The key for secrets needs attention."}>
+          {problems.map((text) => <p key={text}>{text}</p>)}
+          {problems.length === 0 && <p>Run <code>muster secret key create</code> on one master, and give the key to the others with <code>muster secret key import</code>.</p>}
+        </Notice>
+      )}
+      {secrets.length === 0 ? (
+        <Empty title="No secrets yet"><p>A secret is a password or a key that the masters keep encrypted. An app names it in <code>secrets</code> or <code>files</code>, and gets it as a variable or a file.</p></Empty>
+      ) : (
+        <div className="card">
+          <table className="secrets">
+            <thead>
+              <tr><th scope="col">Secret</th><th scope="col" className="wide">Used by</th><th scope="col" className="wide num">Set</th><th scope="col"><span className="sr-only">Actions</span></th></tr>
+            </thead>
+            <tbody>
+              {secrets.map((secret) => (
+                <tr key={secret.name}>
+                  <td className="flexible">
+                    <span className="mono name"><Breakable text={secret.name} /></span>
+                    <div className="narrow why"><div>set <Age at={secret.set} suffix=" ago" /></div><Users secret={secret} /></div>
+                  </td>
+                  <td className="flexible wide"><Users secret={secret} /></td>
+                  <td className="wide num"><Age at={secret.set} suffix=" ago" /></td>
+                  <td className="num">
+                    <button type="button" className="quiet" aria-label={`Set ${secret.name}`} onClick={() => setSetting(secret.name)}>Set</button>
+                    <button type="button" className="quiet" aria-label={`Delete ${secret.name}`} onClick={() => setDeleting(secret)}>Delete</button>
+                  </td>
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        </div>
+      )}
+      {secrets.some((secret) => secret.outdated.length > 0) && <p className="hint">An app has an older value after a rollback. Setting the newest value again releases it to that app.</p>}
+      {setting !== null && <SetSecret fixedName={setting} secrets={secrets} onClose={() => setSetting(null)} />}
+      {deleting !== null && <Delete secret={deleting} onClose={() => setDeleting(null)} />}
+    </>
+  );
+}
