@@ -76,6 +76,9 @@ fail_unknown(const struct cli_command *command, const char *arg, struct mu_error
         return mu_fail(err, MU_E_INVALID, "no option '--%.40s'; write %.40s=VALUE", name,
                        name);
     }
+    if (strcmp(command->name, "apply") == 0 && strcmp(name, "dry-run") == 0) {
+        return mu_fail(err, MU_E_INVALID, "no option '--dry-run'; use 'muster diff'");
+    }
     return mu_fail(err, MU_E_INVALID, "muster %s has no option '%.40s'", command->name,
                    arg);
 }
@@ -210,8 +213,11 @@ static int check_count(const struct cli_command *command,
                        command->arguments);
     }
     if (command->most != CLI_ANY_NUMBER && a->words.count > command->most) {
-        return mu_fail(err, MU_E_INVALID, "muster %s: '%.60s' is one argument too many",
-                       command->name, a->words.v[command->most]);
+        return mu_fail(err, MU_E_INVALID, "muster %s: '%.60s' is one argument too many%s",
+                       command->name, a->words.v[command->most],
+                       (command->options & CLI_BIT(CLI_SOURCE)) != 0
+                           ? "; put -f before each file"
+                           : "");
     }
     return 0;
 }

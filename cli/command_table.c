@@ -112,7 +112,7 @@ static const struct cli_command table[] = {
      .run = cli_app_why},
     {.name = "app create",
      .arguments = "FILE|-",
-     .summary = "create an app, a pod, a list of apps or a group from JSON",
+     .summary = "create an app, a pod, a list of apps or a group from a file",
      .text = "Definitions have the form of Marathon's API. If FILE is -, the command "
              "reads standard input. An unknown member is refused in a terminal. Scripts "
              "get a warning.\n"

@@ -9,7 +9,7 @@
 #include "base/alloc.h"
 #include "cli/command_table.h"
 
-enum { WIDTH = 80, OPTION_INDENT = 26, COMMAND_WIDTH = 20 };
+enum { WIDTH = 80, OPTION_INDENT = 26, COMMAND_WIDTH = 21 };
 
 /* Append a text with line breaks between words. The caller has already filled the first
  * line up to the column `indent`. Wrapped lines are indented to the same column. Lines

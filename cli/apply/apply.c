@@ -408,6 +408,30 @@ int cli_diff(struct cli_session *s)
     return status;
 }
 
+/* Such a deployment would wait forever, and be in the way of `muster secret set`. */
+static int check_secrets_exist(const struct applying *a)
+{
+    size_t i, k;
+    json_t *app, *name;
+    json_array_foreach (json_object_get(a->diff, "apps"), i, app) {
+        if (strstr(cli_text(app, "misfit"), "--secrets_dir") == NULL) {
+            continue;
+        }
+        json_array_foreach (json_object_get(app, "unstoredSecrets"), k, name) {
+            if (json_object_get(a->sources.stack.secrets, json_string_value(name)) ==
+                NULL) {
+                cli_error(a->s, "Nothing is changed, because %s needs the secret %s.",
+                          cli_text(app, "id"), json_string_value(name));
+                cli_hint(
+                    a->s,
+                    "Store it first, or add --force to wait for an agent that has it.");
+                return CLI_FAILED;
+            }
+        }
+    }
+    return CLI_DONE;
+}
+
 int cli_apply(struct cli_session *s)
 {
     struct applying a = {.s = s};
@@ -419,7 +443,8 @@ int cli_apply(struct cli_session *s)
         cli_diff_print_unlisted(s, a.diff);
     }
     if (status == CLI_DONE && has_changes(&a)) {
-        status = send_change(&a);
+        status = cli_has(&s->args, CLI_FORCE) ? CLI_DONE : check_secrets_exist(&a);
+        status = status != CLI_DONE ? status : send_change(&a);
     }
     status = status != CLI_DONE ? status : finish_applying(&a);
     end_applying(&a);

@@ -59,6 +59,8 @@ static const char *plain_fault(const char *member, const char *text)
         {"error.expected.jsboolean", "This must be true or false."},
         {"error.expected.jsarray", "This must be a list."},
         {"error.expected.jsobject", "This must be a map of names and values."},
+        {"references an undefined secret",
+         "This must be a name in 'secrets', as in secrets: {NAME: {source: shop/db}}."},
         {"AppDefinition must either contain one of 'cmd' or 'args', and/or a "
          "'container'.",
          "An app needs 'cmd', 'args' or an image, and cannot have both 'cmd' and "
@@ -71,6 +73,10 @@ static const char *plain_fault(const char *member, const char *text)
     }
     if (strcmp(member, "id") == 0 && strncmp(text, "must fully match", 16) == 0) {
         return "Use lower-case letters, digits and hyphens. A slash makes a group.";
+    }
+    if (strcmp(member, "image") == 0 &&
+        strstr(text, "apps have no such member") != NULL) {
+        return "Write container: {docker: {image: NAME}}.";
     }
     const char *colon = strstr(text, ": ");
     return strncmp(text, "error.", 6) == 0 && colon != NULL ? colon + 2 : text;

@@ -94,10 +94,19 @@ static void put_change(const json_t *change, struct mu_buf *out)
 {
     const json_t *before = json_object_get(change, "before");
     const json_t *after = json_object_get(change, "after");
-    bool is_image = cli_is(change, "member", "container.docker.image");
-    (void)mu_buf_printf(out, "%s ", is_image ? "image" : cli_text(change, "member"));
+    static const char pin[] = "secretVersions.";
+    const char *member = cli_text(change, "member");
+    bool is_pin = strncmp(member, pin, strlen(pin)) == 0;
+    bool is_image = strcmp(member, "container.docker.image") == 0;
+    (void)mu_buf_printf(out, "%s%s ", is_pin ? "secret " : "",
+                        is_image ? "image" : member + (is_pin ? strlen(pin) : 0));
     if (after == NULL) {
         (void)mu_buf_puts(out, "removed");
+        return;
+    }
+    /* The version of a secret says nothing to people, and files fill whole screens. */
+    if (is_pin || strncmp(member, "files", strlen("files")) == 0) {
+        (void)mu_buf_puts(out, before != NULL ? "changed" : "added");
         return;
     }
     MU_AUTO_BUF(old, BEFORE_MAX);

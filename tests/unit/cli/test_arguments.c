@@ -94,6 +94,8 @@ static void mistakes_are_refused_with_a_hint(void **state)
         {"app show", {"web", "api", NULL}, "'api' is one argument too many"},
         {"app show", {"web", "--jsn", NULL}, "did you mean '--json'"},
         {"app show", {"web", "--force", NULL}, "has no option '--force'"},
+        {"apply", {"web.yaml", NULL}, "put -f before each file"},
+        {"apply", {"--dry-run", NULL}, "use 'muster diff'"},
         {"app show", {"web", "-x", NULL}, "has no option '-x'"},
         {"app set", {"web", "--mem=64", NULL}, "write mem=VALUE"},
         {"run", {"--cpus", NULL}, "--cpus needs a value"},
