@@ -1,4 +1,4 @@
-"""The commands and files of the tutorial, in its order. A cluster of the test stands in for scripts/quickstart.
+"""The commands and files of the tutorials, in their order. A cluster of the test stands in for scripts/quickstart.
 
 It changes routes and rules, so it runs only in a network namespace of its own (with-own-network)."""
 import json
@@ -38,6 +38,26 @@ def the_how_to_works(c, muster):
     run("app set shop/front")
     wait(lambda: how.run("Host: shop", "set +e; trap 'exit 0' EXIT") == "Tea costs 3 euros\n", "the host name leads to the app", every=0.1)
     muster("app delete shop/front shop/prices")
+
+
+def the_reader_releases_from_git(c):
+    """Each command of the second tutorial prints what the page shows, where "..." stands for any text."""
+    page = Page("first-release.md")
+    git = {f"GIT_{who}_{what}": "reader" for who in ("AUTHOR", "COMMITTER") for what in ("NAME", "EMAIL")}
+    variables = {**git, "GIT_CONFIG_GLOBAL": os.devnull, "MUSTER_URL": f"http://127.0.0.1:{c.api}"}
+    page.run("git init", cwd=c.dir, **variables)
+    (c.dir / "shop/web.py").write_text(page.block("import os"))
+    (c.dir / "shop/web.yaml").write_text(page.block("id: /shop/web"))
+    for block in page.blocks:
+        for command, shown in re.findall(r"^\$ (.*)\n((?:[^$].*\n)*)", block, re.M):
+            pattern = ".*".join(re.escape(part.strip()) for part in " ".join(shown.split()).split("..."))
+            code = 7 if "muster diff" in command else 1 if "rolled back" in shown else 0
+            if command.startswith("curl"):
+                wait(lambda: is_open(9000) and request(9000, "GET", "/")[0] == 200, "the gateway has a route", every=0.1)
+            said = page.run(block, f"{command} || exit; exit", code, cwd=c.dir / "shop", **variables)
+            said = re.sub(r"^(The deployment waits for|'muster app rollback).*", "", said, flags=re.M)
+            check(re.fullmatch(pattern, " ".join(said.split())), f"`{command}` prints what the tutorial shows", said)
+    page.run("secret delete", **variables)
 
 
 def a_reader_follows_the_tutorial():
@@ -90,13 +110,14 @@ def a_reader_follows_the_tutorial():
         check(len(re.findall(r"^Started at \d\d:\d\d:\d\d$", said, re.M)) == 2, "the second task has the data of the first, at the same address", said)
         the_how_to_works(c, muster)
         check("3 days" in run("app delete"), "the data is kept")
+        the_reader_releases_from_git(c)
         check(c.get("/v2/apps")["apps"] == [], "no app is left")
         check(used == set(PAGE.blocks), "the test has used all examples of the page", set(PAGE.blocks) - used)
 
 
 if __name__ == "__main__":
-    if os.geteuid() != 0 or [name for _, name in socket.if_nameindex()] != ["lo"] or not all(map(shutil.which, ("haproxy", "nft"))):
-        print("This test needs root, a network of its own, haproxy and nft.")
+    if os.geteuid() != 0 or [name for _, name in socket.if_nameindex()] != ["lo"] or not all(map(shutil.which, ("haproxy", "nft", "git"))):
+        print("This test needs root, a network of its own, haproxy, nft and git.")
         sys.exit(77)
     del os.environ["MUSTER_SERVICES"], os.environ["MUSTER_GATEWAY"]
     main(a_reader_follows_the_tutorial)
