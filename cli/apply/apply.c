@@ -411,22 +411,16 @@ int cli_diff(struct cli_session *s)
 /* Such a deployment would wait forever, and be in the way of `muster secret set`. */
 static int check_secrets_exist(const struct applying *a)
 {
-    size_t i, k;
-    json_t *app, *name;
+    size_t i;
+    json_t *app;
     json_array_foreach (json_object_get(a->diff, "apps"), i, app) {
-        if (strstr(cli_text(app, "misfit"), "--secrets_dir") == NULL) {
-            continue;
-        }
-        json_array_foreach (json_object_get(app, "unstoredSecrets"), k, name) {
-            if (json_object_get(a->sources.stack.secrets, json_string_value(name)) ==
-                NULL) {
-                cli_error(a->s, "Nothing is changed, because %s needs the secret %s.",
-                          cli_text(app, "id"), json_string_value(name));
-                cli_hint(
-                    a->s,
-                    "Store it first, or add --force to wait for an agent that has it.");
-                return CLI_FAILED;
-            }
+        const char *name = cli_diff_missing_secret(app, a->sources.stack.secrets);
+        if (name != NULL) {
+            cli_error(a->s, "Nothing is changed, because %s needs the secret %s.",
+                      cli_text(app, "id"), name);
+            cli_hint(a->s,
+                     "Store it first, or add --force to wait for an agent that has it.");
+            return CLI_FAILED;
         }
     }
     return CLI_DONE;

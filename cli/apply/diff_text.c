@@ -70,11 +70,30 @@ static void append_names(struct mu_buf *out, const json_t *list)
     }
 }
 
+static bool lacks_secrets_dir(const json_t *app)
+{
+    return strstr(cli_text(app, "misfit"), "--secrets_dir") != NULL;
+}
+
+const char *cli_diff_missing_secret(const json_t *app, const json_t *provided)
+{
+    const json_t *secrets = json_object_get(app, "unstoredSecrets");
+    for (size_t i = 0; lacks_secrets_dir(app) && i < json_array_size(secrets); i++) {
+        const char *name = json_string_value(json_array_get(secrets, i));
+        if (name != NULL && json_object_get(provided, name) == NULL) {
+            return name;
+        }
+    }
+    return NULL;
+}
+
 static void
 print_obstacles(struct cli_session *s, const json_t *app, const json_t *provided)
 {
     const json_t *secrets = json_object_get(app, "unstoredSecrets");
-    if (json_object_get(app, "misfit") != NULL) {
+    /* The forecast does not know the secrets that this command will store. */
+    if (json_object_get(app, "misfit") != NULL &&
+        (!lacks_secrets_dir(app) || cli_diff_missing_secret(app, provided) != NULL)) {
         cli_say(s, "    Does not fit: %s", cli_text(app, "misfit"));
     }
     for (size_t i = 0; i < json_array_size(secrets); i++) {
@@ -125,7 +144,8 @@ static void print_app_diff(struct cli_session *s, const json_t *app, bool is_bri
     }
     if (json_object_get(app, "deployment") != NULL) {
         cli_say(s,
-                "    The deployment %s is in the way. 'muster apply --force' cancels it.",
+                "    The deployment %s is not over. If it is in the way, 'muster apply "
+                "--force' cancels it.",
                 cli_text(app, "deployment"));
     }
 }

@@ -724,7 +724,10 @@ static void add_task(struct cli_table *t, const json_t *row, bool has_app)
     put_task_ports(row, &ports);
     (void)cli_format_state(cli_text(row, "state"), state);
     bool is_running = strcmp(state, "running") == 0;
-    cli_table_add(t, CLI_PLAIN, plug_task_name(cli_text(row, "id"), &name));
+    mu_auto_free char *shown =
+        mu_xasprintf("%s%s", plug_task_name(cli_text(row, "id"), &name),
+                     json_is_true(json_object_get(row, "canary")) ? " (canary)" : "");
+    cli_table_add(t, CLI_PLAIN, shown);
     cli_table_add(t, CLI_PLAIN, has_app ? cli_text(row, "app") : "");
     /* Health says more than "running", but only tasks with checks have it. */
     if (health != NULL) {

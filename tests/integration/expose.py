@@ -105,12 +105,16 @@ def run_chooses_between_host_ports_and_public_ports(c):
     check("reached at 127.0.0.1:32500" in text and exposed(c, "fixed") is None, "a port that the agent offers is a port of the host", text)
     text = user.out("run", "--name=open", "-p", "8000", "--mem=32", "exec sleep 1000")
     check("No host is a gateway" in text and exposed(c, "open") == [{"port": 0, "public": 8000}], "any other port is public", text)
+    c.accepted("POST", "/v2/apps", {"id": "reserving", "cmd": "exec sleep 1000", "cpus": 0.1, "mem": 32, "container": {
+        "type": "MESOS", "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 1}}]}})
+    c.wait_running("reserving", 1)
     c.accepted("POST", "/v2/apps", {"id": "low", **WEB, "portDefinitions": [{"port": 80}], "requirePorts": True})
 
     def reason():
         return [q["waitingFor"] for q in c.get("/v2/queue?embed=waitingFor")["queue"] if "this one offers 31000 to 31999, 32500 to 32500" in q["waitingFor"]]
     check('"expose": [{"public": 80}]' in wait(reason, "the reason names the offered ports")[0], "the reason names the way out")
     c.accepted("DELETE", "/v2/apps/low")
+    c.accepted("DELETE", "/v2/apps/reserving")
 
 
 def the_member_works_in_one_cluster():

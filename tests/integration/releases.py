@@ -58,6 +58,7 @@ def a_person_promotes_or_goes_back(c, user):
     user.run("app", "set", "web", "mem=33", "release.promote=manual", "release.onFailure=pause", "--detach")
     wait_for_phase("awaiting_promotion")
     check([t.get("canary") for t in c.get("/muster/apps/web")["tasks"]].count(True) == 1, "one task is a canary")
+    check(user.out("app", "show", "web").count(" (canary) ") == 1, "the command line marks it")
     user.run("deployment", "promote", "web")
     result = user.json("app", "set", "web", f"cmd={BAD}", code=1)
     check(result["result"] == "failed" and not result["failure"]["rolled_back"], "a pause ends the command", result)

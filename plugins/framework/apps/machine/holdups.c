@@ -295,10 +295,18 @@ static void take_ranges(void *arg, const void *row)
     for (size_t i = 0; strcmp(a->id, q->agent_id) == 0 && i < a->total->count; i++) {
         const struct mu_resource *r = &a->total->v[i];
         for (size_t k = 0; k < r->range_count && strcmp(r->name, "ports") == 0; k++) {
+            /* Reservations cut a range into pieces, which are shown as one. */
+            unsigned begin = (unsigned)r->ranges[k].begin,
+                     end = (unsigned)r->ranges[k].end;
+            if (begin > 0 && has_port(a->total, (uint16_t)(begin - 1))) {
+                continue;
+            }
             if (q->ranges->len < 60) {
-                (void)mu_buf_printf(
-                    q->ranges, "%s%u to %u", q->ranges->len > 0 ? ", " : "",
-                    (unsigned)r->ranges[k].begin, (unsigned)r->ranges[k].end);
+                while (end < UINT16_MAX && has_port(a->total, (uint16_t)(end + 1))) {
+                    end++;
+                }
+                (void)mu_buf_printf(q->ranges, "%s%u to %u",
+                                    q->ranges->len > 0 ? ", " : "", begin, end);
             } else if (q->ranges->data[q->ranges->len - 1] != '.') {
                 (void)mu_buf_puts(q->ranges, ", ...");
             }

@@ -271,10 +271,11 @@ static bool match_abilities(const struct match_request *in, struct match_result 
     for (size_t i = 0; i < sizeof(needs) / sizeof(needs[0]); i++) {
         if (needs[i].is_needed && (in->abilities & needs[i].ability) == 0) {
             char text[160];
-            (void)snprintf(text, sizeof(text),
-                           "%s: the agent on %.80s %s (version %.20s)", needs[i].what,
-                           in->place.host, needs[i].why,
-                           in->version != NULL ? in->version : "unknown");
+            bool has_version = in->version != NULL;
+            (void)snprintf(text, sizeof(text), "%s: the agent on %.80s %s%s%.20s%s",
+                           needs[i].what, in->place.host, needs[i].why,
+                           has_version ? " (version " : "",
+                           has_version ? in->version : "", has_version ? ")" : "");
             /* Marathon's list has no reason for a missing ability. MATCH_CONSTRAINT is
              * the closest. */
             refuse(out, MATCH_CONSTRAINT, text);
