@@ -302,12 +302,14 @@ void fake_host_state(struct world *w, size_t agent)
         return;
     }
     struct mu_msg *m = to_scheduler(w, MU_MSG_HOST_STATE);
-    mu_msg_add_offer(m, &(struct mu_offer){.agent_id = a->id,
-                                           .hostname = a->host,
-                                           .abilities = MU_ABILITIES,
-                                           .resources = a->total,
-                                           .attributes = a->attributes,
-                                           .unavailable = a->unavailable});
+    mu_msg_add_offer(
+        m,
+        &(struct mu_offer){.agent_id = a->id,
+                           .hostname = a->host,
+                           .abilities = MU_ABILITIES | (a->is_old ? 0u : MU_GETS_SECRETS),
+                           .resources = a->total,
+                           .attributes = a->attributes,
+                           .unavailable = a->unavailable});
     m->latest_state = MU_HOST_IS_CONNECTED | (a->is_drained ? 0u : MU_HOST_TAKES_TASKS) |
                       (a->has_others ? MU_HOST_HAS_OTHERS : 0u);
 }

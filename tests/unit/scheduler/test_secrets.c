@@ -454,6 +454,15 @@ static void a_value_that_cannot_be_kept_is_refused(void **state)
     assert_refusal_has(&w, set_now(&w, "a/../b", "x"), MU_E_INVALID, "name");
     w.fail_commits = 1;
     assert_refusal_has(&w, set_now(&w, "db", "x"), MU_E_UNAVAILABLE, "registry");
+    for (int is_old = 1; is_old >= 0; is_old--) {
+        w.agents[fake_task(&w, fake_nth(&w, "/a", 0))->agent].is_old = is_old;
+        world_crash(&w);
+        settle_all(&w);
+        uint64_t c =
+            send_set(&w, "db", "x", (struct mu_command_request){.dry_run = true});
+        world_run(&w);
+        assert_int_equal(world_reply(&w, c)->status, is_old ? MU_E_INVALID : 0);
+    }
     const struct mu_command_request nothing = {.struct_size = sizeof(nothing)};
     world_step(&w, &(struct scheduler_event){
                        .type = SCHED_EV_COMMAND,

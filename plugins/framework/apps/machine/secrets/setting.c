@@ -64,15 +64,42 @@ static bool is_getting_value(const struct sched_app *a, const char *name, const 
     return is_getting;
 }
 
-static void
-roll_secret_users(struct scheduler *s, struct proposal *p, const char *name, int64_t ms)
+/* An instance that reads the secret from a file may have to stop first, and its successor
+ * may have no other host. The person who sets a secret does not expect that outage. */
+static int check_agents_get_secrets(const struct scheduler *s,
+                                    const struct mu_app *old,
+                                    struct mu_error *err)
 {
+    mu_omap_foreach (e, &app_get(s, old->id)->tasks) {
+        const struct sched_task *t = e->value;
+        const struct known_host *h =
+            t->phase != TASK_ENDED ? mu_omap_get(&s->hosts.all, t->agent->id.s) : NULL;
+        if (h != NULL && (h->all.abilities & MU_GETS_SECRETS) == 0) {
+            return mu_fail(
+                err, MU_E_INVALID,
+                "'%.50s' uses this secret, and runs on %.50s, whose agent "
+                "cannot get stored secrets. Upgrade that agent first, and keep "
+                "'secrets' in its --api.",
+                old->id, h->all.hostname);
+        }
+    }
+    return 0;
+}
+
+static int roll_secret_users(struct scheduler *s,
+                             struct proposal *p,
+                             const char *name,
+                             int64_t ms,
+                             struct mu_error *err)
+{
+    int rc = 0;
     char pin[24];
     (void)snprintf(pin, sizeof(pin), "%" PRId64, ms);
     mu_omap_foreach (e, &s->tree) {
         const struct mu_app *old = e->value;
         struct mu_app *app = pins_move(old, name, pin);
         if (app != NULL) {
+            rc = rc < 0 ? rc : check_agents_get_secrets(s, old, err);
             app->version_ms = app->last_config_ms = app->last_scaling_ms =
                 p->deployment->version_ms;
             proposal_add_change(p, app->id, old, app);
@@ -83,6 +110,7 @@ roll_secret_users(struct scheduler *s, struct proposal *p, const char *name, int
             proposal_note_under_way(s, p, old->id);
         }
     }
+    return rc;
 }
 
 void secrets_propose_set(struct scheduler *s, struct proposal *p, struct outcome *o)
@@ -116,7 +144,7 @@ void secrets_propose_set(struct scheduler *s, struct proposal *p, struct outcome
         version_ms = secret->v[0].version_ms;
     }
     if (!c->create_only) {
-        roll_secret_users(s, p, name.s, version_ms);
+        o->status = roll_secret_users(s, p, name.s, version_ms, &o->err);
     }
 }
 
