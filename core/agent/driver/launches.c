@@ -38,7 +38,7 @@ struct launch {
     struct mu_pairs env;
     void *request;          /* to the source of secrets */
     struct mu_pairs values; /* its answer */
-    bool has_values_on_disk;
+    bool has_values_on_disk, is_accepted;
     mu_status_cb prepared; /* NULL: the container is launched */
     void *prepared_arg;
     int status;
@@ -113,7 +113,10 @@ static void on_launched(void *arg,
                              .status = status,
                              .text = text,
                              .container = container};
-    if ((status < 0 || one->prepared != NULL) &&
+    /* A containerizer that stops reports an error, although the container may still
+     * start. The next agent finds out, and removes the files if it has not. */
+    bool may_run = one->of->has_lost_plugins && one->is_accepted;
+    if (((status < 0 && !may_run) || one->prepared != NULL) &&
         one->task->files.count + one->task->secret_versions.count > 0) {
         secrets_remove(one->of->work_dir, one->id.s);
     }
@@ -152,6 +155,7 @@ static void hand_over(struct launch *one)
     } else if (one->status == 0) {
         one->status =
             one->by->ops->launch(one->by->instance, &spec, on_launched, one, &one->err);
+        one->is_accepted = one->status == 0;
     }
     /* The plugin calls on_launched() only if it has accepted the call. */
     if (one->status < 0) {

@@ -443,6 +443,51 @@ static void a_launch_waits_for_its_stored_secrets(void **state)
     mu_task_info_unref(t);
 }
 
+struct accepted {
+    bool is_set;
+    mu_launched_cb cb;
+    void *arg;
+};
+
+static int accept_launch(void *instance,
+                         const struct mu_container_spec *spec,
+                         mu_launched_cb cb,
+                         void *arg,
+                         struct mu_error *err)
+{
+    (void)spec;
+    (void)err;
+    *(struct accepted *)instance = (struct accepted){true, cb, arg};
+    return 0;
+}
+
+static void a_stopping_agent_leaves_the_files_to_a_starting_container(void **state)
+{
+    struct test_host *th = *state;
+    static const struct mu_containerizer_ops ops = {.launch = accept_launch};
+    struct mu_task_info *t = mu_task_info_create();
+    (void)mu_files_add(&t->files, MU_FILE_TEXT, "/conf", "text");
+    const struct agent_effect fx = {
+        .container_id = {"c"}, .task = t, .sandbox = th->work_dir};
+    mu_auto_free char *copy = mu_xasprintf("%s/task_files/c/0", th->work_dir);
+    for (int stops = 0; stops < 2; stops++) {
+        struct seen seen = {0};
+        struct accepted got = {0};
+        const struct agent_containerizer by = {.ops = &ops, .instance = &got};
+        struct launches *l =
+            launches_create(th->host, th->work_dir, NULL, NULL, NULL, on_answer, &seen);
+        launches_begin(l, &by, &fx);
+        assert_true(test_host_run_until(th, &got.is_set, TEST_LIMIT_MS));
+        if (stops) {
+            launches_cancel(l, NULL);
+        }
+        got.cb(got.arg, -ECANCELED, "cancelled", NULL);
+        assert_int_equal(access(copy, F_OK) == 0, stops);
+        launches_destroy(l);
+    }
+    mu_task_info_unref(t);
+}
+
 #define ON_DISK(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 
 int main(void)
@@ -455,6 +500,7 @@ int main(void)
         ON_DISK(only_sandboxes_with_stranded_files_are_held),
         ON_DISK(a_cancelled_launch_never_reaches_the_containerizer),
         ON_DISK(a_launch_waits_for_its_stored_secrets),
+        ON_DISK(a_stopping_agent_leaves_the_files_to_a_starting_container),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
