@@ -183,7 +183,7 @@ static bool send_path(struct mounting *m,
                       int depth)
 {
     MU_AUTO_BUF(bytes, SENT_BYTES_MAX);
-    bool is_folder, is_read_only = cmp_is(entry, "read_only", "true");
+    bool is_folder = false, is_read_only = cmp_is(entry, "read_only", "true");
     unsigned mode;
     if (!check_sent_path(m, entry, path, depth, &mode)) {
         return false;
