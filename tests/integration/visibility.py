@@ -313,6 +313,13 @@ def only_allowed_claims_can_be_added(c):
             ("POST", "/v2/apps", {**new, "expose": [{"host": own, "public": 8099}], **rule(f"Host(`{own}`) && PathPrefix(`/a`)")}, None)):
         status, text = c.ask("ann", method, path, body)
         check(status == 403 and refused in text and "claim_" in text if refused else status in (200, 201), f"Ann: {method} {path}", body, status, text)
+    hidden = {**new, "id": "/team-b/holder", "expose": [{"public": 8098}]}
+    c.cluster.accepted("POST", "/v2/apps", hidden)
+    for port, owner in (8098, "Another app"), (8099, "/team-a/claims"):
+        rival = {**new, "id": "/team-a/rival", "expose": [{"public": port}]}
+        for path, body in ("/v2/apps", rival), ("/muster/apply", {"definitions": [rival]}):
+            status, text = c.ask("ann", "POST", path, body)
+            check(status == 422 and f"{owner} and /team-a/rival both claim the public port {port}" in text and "team-b" not in text, "a refusal names only visible apps", status, text)
     # An administrator takes a host away, in a deployment that cannot end.
     c.cluster.accepted("PUT", blog, host(other))
     deployment = c.cluster.accepted("PUT", blog, {"expose": None, "instances": 1, "cpus": 9999})["deploymentId"]

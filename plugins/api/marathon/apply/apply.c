@@ -123,9 +123,9 @@ static void on_trial(struct mrt_call *c, const struct mu_command_result *r)
         drop_old_notes(p, &c->notes);
     } else if (r->status == MU_E_INVALID || r->status == MU_E_EXISTS) {
         const struct mrt_batch_app *a = find_refused(&p->batch, r);
+        mu_auto_free char *text = mrt_refusal_text(c->rq.m, c->rq.x, r->text);
         mrt_batch_add_fault(&p->batch, a != NULL ? a->path : "/definitions",
-                            a != NULL && r->path != NULL ? r->path : "",
-                            mrt_refusal_text(c->rq.m, c->rq.x, r->text));
+                            a != NULL && r->path != NULL ? r->path : "", text);
     }
 }
 

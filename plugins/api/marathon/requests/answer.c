@@ -7,6 +7,7 @@
 
 #include <muster/time.h>
 
+#include "common/alloc.h"
 #include "common/hops.h"
 #include "common/json_members.h"
 #include "requests/leader.h"
@@ -289,16 +290,25 @@ static void answer_conflict(struct mrt *m,
     mu_buf_release(&body);
 }
 
-const char *mrt_refusal_text(struct mrt *m, struct mu_http_exchange *x, const char *text)
+char *mrt_refusal_text(struct mrt *m, struct mu_http_exchange *x, const char *text)
 {
-    /* Only this refusal names an app that the request does not name. */
-    if (strstr(text, "of same name in app(s)") != NULL &&
-        !m->host->may(m->host, m->host->http_request_of(x)->principal,
-                      MU_ACTION_VIEW_APPS, NULL)) {
-        return "Another app has an external volume of the same name. Choose another "
-               "name.";
+    const char *principal = m->host->http_request_of(x)->principal;
+    /* Only these two refusals name an app that the request does not name. */
+    if (m->host->may(m->host, principal, MU_ACTION_VIEW_APPS, NULL)) {
+        return plug_strdup(text);
     }
-    return text;
+    if (strstr(text, "of same name in app(s)") != NULL) {
+        return plug_strdup(
+            "Another app has an external volume of the same name. Choose another name.");
+    }
+    /* The scheduler cuts an id at 80 bytes, and rules cannot judge a part of one. */
+    size_t len = strcspn(text, " ");
+    mu_auto_free char *owner = plug_format("%.*s", (int)len, text);
+    if (text[0] == '/' && strstr(text, " both claim ") != NULL &&
+        (len >= 80 || !m->host->may(m->host, principal, MU_ACTION_VIEW_APPS, owner))) {
+        return plug_format("Another app%s", text + len);
+    }
+    return plug_strdup(text);
 }
 
 static void answer_invalid(struct mrt *m,
@@ -309,7 +319,8 @@ static void answer_invalid(struct mrt *m,
      * dependencies. Clients get these faults in the same form as the problems that the
      * decoders find. */
     struct mrt_problems p = {0};
-    const char *text = mrt_refusal_text(m, x, r->text == NULL ? "not valid" : r->text);
+    mu_auto_free char *text =
+        mrt_refusal_text(m, x, r->text == NULL ? "not valid" : r->text);
     mrt_problem_add(&p, MRT_MODEL, r->path == NULL ? "/" : r->path, "%s", text);
     mrt_answer_problems(m, x, &p);
     mrt_problems_release(&p);
