@@ -178,10 +178,15 @@ static void add_service(struct cli_table *t, const json_t *service)
 {
     int up = (int)cli_integer(service, "up");
     int all = (int)cli_integer(service, "instance_count");
+    /* The id of an alias is its long name. */
+    const char *name = cli_text(service, "name");
+    mu_auto_free char *title = cli_is(service, "kind", "vip") && name[0] != '\0'
+                                   ? mu_xasprintf("vip:%s", name)
+                                   : mu_xstrdup(cli_text(service, "id"));
     size_t i;
     json_t *address;
     json_array_foreach (json_object_get(service, "addresses"), i, address) {
-        cli_table_add(t, CLI_BOLD, i == 0 ? cli_text(service, "id") : "");
+        cli_table_add(t, CLI_BOLD, i == 0 ? title : "");
         if (i == 0) {
             cli_table_addf(t,
                            all == 0    ? CLI_DIM

@@ -181,6 +181,12 @@ void svl_claims_enter(struct svl_catalog *c,
     }
 }
 
+bool svl_claims_have_name(const struct svl_catalog *c, const char *name)
+{
+    mu_auto_free char *text = plug_format("the name %s", name);
+    return mu_map_get(&c->claims, text) != NULL;
+}
+
 /* Takes `text`. */
 static bool is_lost(struct svl_app *a, char *text, const char *advice)
 {

@@ -1,6 +1,7 @@
 /* See report.h. */
 #include "report.h"
 
+#include "claims.h"
 #include "common/alloc.h"
 #include "common/json_members.h"
 #include "common/leadership.h"
@@ -263,7 +264,23 @@ write_route(struct report *r, const struct svc_port *p, const struct svc_door *d
     mu_jw_object_end(&r->w);
 }
 
-static void write_addresses(struct report *r, const struct svc_service *s)
+/* The label VIP_0=/NAME.muster:PORT gives an alias, unless an app has that name. Returns
+ * the name that a task types, or NULL. The caller frees it. */
+static char *typed_name(const struct report *r, const struct svc_service *s)
+{
+    const char *name = s != NULL ? s->name : NULL;
+    const char *domain =
+        name != NULL && s->id[0] != '/' ? strstr(name, "." SVC_DOMAIN ".") : NULL;
+    if (domain == NULL) {
+        return plug_strdup(name);
+    }
+    mu_auto_free char *alias =
+        plug_format("%.*s." SVC_DOMAIN, (int)(domain - name), name);
+    return plug_strdup(svl_claims_have_name(&r->leader->catalog, alias) ? name : alias);
+}
+
+static void
+write_addresses(struct report *r, const struct svc_service *s, const char *name)
 {
     plug_kv_array(&r->w, "addresses");
     for (size_t i = 0; s != NULL && i < s->port_count; i++) {
@@ -272,8 +289,7 @@ static void write_addresses(struct report *r, const struct svc_service *s)
             const struct svc_door *d = &p->doors[k];
             if (d->kind == SVC_INNER) {
                 begin_address(r, "inner", p, r->has_names);
-                write_place(r, p->is_http, s->name != NULL ? s->name : s->address,
-                            d->port);
+                write_place(r, p->is_http, name != NULL ? name : s->address, d->port);
             } else if (d->kind == SVC_PUBLIC) {
                 write_public(r, p, d);
             } else {
@@ -485,8 +501,9 @@ static void write_service(struct report *r,
         return;
     }
     mu_jw_kv_string(w, "kind", a == NULL ? "vip" : a->def->pod != NULL ? "pod" : "app");
-    plug_kv_optional(w, "name", s != NULL ? s->name : NULL);
-    write_addresses(r, s);
+    mu_auto_free char *name = typed_name(r, s);
+    plug_kv_optional(w, "name", name);
+    write_addresses(r, s, name);
     plug_kv_array(w, "instances");
     for (const struct svl_task *t = a != NULL ? a->tasks : NULL; t != NULL; t = t->next) {
         /* A pod's container without ports is no instance that could get traffic. */
