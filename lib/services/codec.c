@@ -33,7 +33,8 @@ static const char *const instance_states[] = {[SVC_UNKNOWN] = "unknown",
 static const char *const node_kinds[] = {[SVC_LEADER] = "leader",
                                          [SVC_MASTER] = "master",
                                          [SVC_AGENT] = "agent",
-                                         [SVC_FRAMEWORK] = "framework"};
+                                         [SVC_FRAMEWORK] = "framework",
+                                         [SVC_KEPT] = "kept"};
 
 /* ---- the rules for values ---- */
 

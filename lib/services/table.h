@@ -84,8 +84,9 @@ struct svc_instance {
     size_t host_port_count;
 };
 
-/* A master, an agent or a scheduler, for Mesos-DNS' names. */
-enum svc_node_kind { SVC_LEADER = 1, SVC_MASTER, SVC_AGENT, SVC_FRAMEWORK };
+/* A master, an agent or a scheduler, for Mesos-DNS' names. SVC_KEPT is a port that a
+ * gateway on the host with this address must leave alone, and `name` says for whom. */
+enum svc_node_kind { SVC_LEADER = 1, SVC_MASTER, SVC_AGENT, SVC_FRAMEWORK, SVC_KEPT };
 struct svc_node {
     char *id; /* unique among all kinds */
     uint32_t kind;

@@ -293,6 +293,41 @@ def a_crash_and_a_gap_are_bridged():
         check(waiting.result().port == b.server_port, "a connection waits for the next instance")
 
 
+def only_connections_to_a_dead_host_are_ended():
+    pooled, busy, database, alive = servers = [Server() for _ in range(4)]
+    lines = [service(f"/{k}", public(7001 + k), is_http=server is not database) for k, server in enumerate(servers)]
+    with Proxy(*lines, *(instance(f"/{k}", server) for k, server in enumerate(servers)), service("/tcp", public(7005), is_http=False), instance("/tcp", alive)) as p, \
+            socket.create_server(("127.0.0.1", 0)) as deaf, ThreadPoolExecutor(8) as pool:
+        at = [("127.0.0.1", 7001 + k) for k in range(6)]
+        quiet, doomed, idle = tunnel(at[4]), tunnel(at[2]), tunnel(at[2])
+        p.apply(service("/deaf", public(7006), is_http=False), instance("/deaf", deaf.getsockname()[1]))
+        wait(lambda: p.metric("haproxy/old_workers") == 1, "an old worker has the tunnels")
+        sender, content = socket.create_connection(at[5], 60), bytes(32 << 20)
+        upload, receiver = pool.submit(sender.sendall, content), deaf.accept()[0]
+        slow, lost = pool.submit(ask, at[3], "", "/slow"), pool.submit(ask, at[1], "", "/slow", "POST")
+        wait(lambda: "/slow" in busy.paths and "/slow" in alive.paths, "the requests arrive")
+        client = http.client.HTTPConnection(*at[0], timeout=60)
+        ask(None, connection=client)
+        own = socket.create_connection(pooled.server_address, 60)
+        ports = ", ".join(str(server.server_port) for server in (pooled, busy, database))
+        subprocess.run(["nft", f"table ip dead {{ chain in {{ type filter hook input priority 0; tcp dport {{ {ports} }} drop; }}; }}"], check=True)
+        try:
+            own.sendall(b"GET")
+            doomed.sendall(b"hello\n")
+            with contextlib.suppress(http.client.RemoteDisconnected):  # HAProxy may pass the end of a reused connection on
+                check(ask(None, method="POST", connection=client).status == 502, "a request on a pooled connection fails")
+            check(lost.result().status == 502, "a request that had arrived fails")
+            for s in doomed, idle:
+                with contextlib.suppress(ConnectionResetError):
+                    check(s.recv(1) == b"", "the connections of an old worker end too")
+            check(own.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) == 0, "another program's connection is left alone")
+        finally:
+            subprocess.run(["nft", "delete table ip dead"], check=True)
+            alive.may_answer.set()
+        check(slow.result().status == 200 and echoes(quiet), "a slow instance and a quiet connection are left alone")
+        check(len(receiver.makefile("rb").read(len(content))) == len(content) and upload.result() is None, "so is an instance that reads nothing for long")
+
+
 def make_certificate(name, chain, key):
     subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=" + name, "-out", chain, "-keyout", key],
                    check=True, capture_output=True)
@@ -357,8 +392,8 @@ def haproxy_outlives_the_agent_and_is_watched():
 
 
 if __name__ == "__main__":
-    if os.geteuid() != 0 or b"with-own-network" not in pathlib.Path("/proc/1/cmdline").read_bytes() or not HAPROXY:
-        print("skipped: this test needs HAProxy, and a network namespace of its own")
+    if os.geteuid() != 0 or b"with-own-network" not in pathlib.Path("/proc/1/cmdline").read_bytes() or not HAPROXY or not shutil.which("nft"):
+        print("skipped: this test needs HAProxy, nft, and a network namespace of its own")
         sys.exit(77)
     cluster.main(requests_find_their_app_without_a_reload, an_instance_is_drained_in_old_workers_too, no_request_is_lost_in_replacements_and_reloads, a_crash_and_a_gap_are_bridged,
-                 a_bad_certificate_or_a_taken_port_stops_nothing_else, haproxy_outlives_the_agent_and_is_watched)
+                 only_connections_to_a_dead_host_are_ended, a_bad_certificate_or_a_taken_port_stops_nothing_else, haproxy_outlives_the_agent_and_is_watched)

@@ -12,7 +12,8 @@ from cluster import check, request, wait
 from services_kit import NAME_SERVER, OTHER_ADDRESS, PATIENT, SMALL, WEB, ThreeHosts, dig, no_request_fails, on_host, write_bridge
 
 DB = {**SMALL, "id": "/shop/db", "cmd": "exec redis-server --set-proc-title no --port $PORT0 --protected-mode no --save ''", "constraints": [["number", "IS", "n1"]],
-      "portDefinitions": [{"name": "redis", "labels": {"VIP_0": "/store:7000"}}], "healthChecks": [{"protocol": "TCP", **PATIENT}],
+      "portDefinitions": [{"name": "redis", "labels": {"VIP_0": "/store:7000", "VIP_1": "/cache.shop.muster:6379", "VIP_2": "/web.shop.muster:6379"}}],
+      "healthChecks": [{"protocol": "TCP", **PATIENT}],
       "expose": [{"port": "redis", "as": 6379, "public": 16379}]}
 # It has no `expose`, so its name leads to the container's port.
 BLOG = {**SMALL, "id": "/blog", "cmd": "echo blog > /tmp/index.html; exec httpd -f -p 8080 -h /tmp", "networks": [{"mode": "container/bridge"}],
@@ -75,6 +76,27 @@ def names_list_only_healthy_instances(c):
     check(on_host(c.agents[2], "curl", "-s", f"http://{dig(c.agents[2], 'blog.muster')[0]}:8080/") == "blog\n", "a container's port is reached from another host")
     check(c.service("/sick")["up"] == 0, "an unhealthy instance gets no traffic")
     c.accepted("DELETE", "/v2/apps/sick?force=true")
+    listed = c.muster("service", "list")
+    check("cache.shop.muster:6379" in listed and "cache.shop.muster.marathon" not in listed, "an alias is listed as a task types it", listed)
+    check("web.shop.muster.marathon.l4lb.thisdcos.directory:6379" in listed, "but not if an app has that name", listed)
+
+
+def gateways_leave_the_ports_of_muster_alone(c):
+    standby = next(master for master in c.masters if master is not c.leader())
+    offered = c.tasks("shop/db")[0]["ports"][0]  # no other task can get it on that host
+    wanted = {"/api": (standby.api, "a master", c.agents[:1]), "/zk": (2181, "ZooKeeper", c.agents[:1]), "/agent": (c.agents[1].port, "the agent", c.agents[1:2]),
+              "/offered": (offered, "tasks", c.agents[1:2])}
+    standby.kill()
+    c.accepted("PUT", "/v2/groups/kept", {"apps": [{**SICK, "id": "/kept" + name, "instances": 0, "expose": [{"public": port}]} for name, (port, _, _) in wanted.items()]})
+    for name, (port, keeper, agents) in wanted.items():
+        def hosts():
+            return {p.get("host") for p in c.service("/kept" + name)["problems"] if f"{port} is kept for {keeper}" in p["text"]}
+        wait(lambda: hosts() >= {agent.ip for agent in agents}, f"the port of {keeper} is refused")
+    wait(lambda: f":{standby.api} " in on_host(c.agents[1], "ss", "-ltn"), "a host without a master opens the port")
+    check(f":{standby.api} " not in on_host(c.agents[0], "ss", "-ltn"), "the master can return")
+    standby.start()
+    c.accepted("DELETE", "/v2/groups/kept")
+    c.wait_ready()
 
 
 def gateways_route_by_port_and_host(c, certificates):
@@ -126,6 +148,10 @@ def planned_stops_drop_no_request(c):
         wait(lambda: killed not in [t["id"] for t in c.tasks("shop/web")] and c.service("/shop/web")["up"] == 3, "the killed instance is replaced")
         busy = {t["host"] for t in c.tasks("shop/web")}
         c.drain(next(agent for agent in c.agents[1:] if agent.ip in busy))
+        wait(lambda: c.service("/shop/web")["up"] == len(c.tasks("shop/web")) == 3, "the drained instances are replaced")
+        before = {t["id"] for t in c.tasks("shop/web")}
+        said = c.muster("rebalance")
+        check({t["id"] for t in c.tasks("shop/web")} - before, "an instance moves to the emptied host", said)
         c.accepted("POST", "/v2/apps/shop/web/restart")
         c.fail_over()
         c.wait_quiet()
@@ -184,6 +210,7 @@ def three_hosts():
                 c.accepted("POST", "/v2/apps", definition)
             c.wait_quiet()
             c.wait_hosts()
+            gateways_leave_the_ports_of_muster_alone(c)
             tasks_of_every_kind_reach_the_database_by_name(c)
             names_list_only_healthy_instances(c)
             gateways_route_by_port_and_host(c, directory / "certificates")

@@ -203,28 +203,80 @@ static void add_master(struct svl_catalog *c, const char *ip, uint32_t port)
     }
 }
 
+struct master_reader {
+    struct svl_catalog *c;
+    uint32_t app_port; /* the leader's */
+    bool has_zookeeper;
+};
+
+static void
+keep_port(struct svl_catalog *c, const char *ip, uint32_t port, const char *who)
+{
+    if (ip != NULL && port != 0) {
+        char *id = plug_format("kept:%s:%u", ip, port);
+        (void)mu_map_put(&c->masters, id, c);
+        set_node(c, id, SVC_KEPT, who, ip, port);
+    }
+}
+
+/* ZooKeeper usually runs beside the masters, with a port for clients and two for its
+ * peers. */
+static void keep_ports(const struct master_reader *r,
+                       const char *ip,
+                       uint32_t port,
+                       uint32_t app_port)
+{
+    static const uint16_t zookeeper[] = {2181, 2888, 3888};
+    keep_port(r->c, ip, port, "a master");
+    keep_port(r->c, ip, app_port, "a master");
+    for (size_t i = 0; r->has_zookeeper && i < PLUG_COUNT_OF(zookeeper); i++) {
+        keep_port(r->c, ip, zookeeper[i], "ZooKeeper");
+    }
+}
+
+static void on_master_flag(void *arg, const void *data)
+{
+    const struct mu_flag_row *row = data;
+    struct master_reader *r = arg;
+    r->has_zookeeper |= strcmp(row->name, "zk") == 0 && row->value[0] != '\0';
+}
+
+static void on_own_process(void *arg, const void *data)
+{
+    const struct mu_process_row *row = data;
+    ((struct master_reader *)arg)->app_port = row->marathon_port;
+}
+
 static void on_own_row(void *arg, const void *data)
 {
     const struct mu_master_row *row = data;
-    set_node(arg, plug_strdup("leader"), SVC_LEADER, NULL, row->ip, row->port);
-    add_master(arg, row->ip, row->port);
+    const struct master_reader *r = arg;
+    set_node(r->c, plug_strdup("leader"), SVC_LEADER, NULL, row->ip, row->port);
+    add_master(r->c, row->ip, row->port);
+    keep_ports(r, row->ip, row->port, r->app_port);
 }
 
 static void on_member_row(void *arg, const void *data)
 {
     const struct mu_member_row *row = data;
+    const struct master_reader *r = arg;
     if (row->state != MU_MEMBER_AWAY) {
-        add_master(arg, row->member->ip, row->member->port);
+        add_master(r->c, row->member->ip, row->member->port);
     }
+    /* A master that is away needs its ports to return. */
+    keep_ports(r, row->member->ip, row->member->port, row->member->app_port);
 }
 
 void svl_masters_read(struct svl_catalog *c)
 {
     struct mu_map old = c->masters;
     c->masters = (struct mu_map){0};
-    (void)c->core->query(c->core, MU_Q_MASTER, NULL, on_own_row, c);
+    struct master_reader r = {.c = c};
+    (void)c->core->query(c->core, MU_Q_FLAGS, NULL, on_master_flag, &r);
+    (void)c->core->query(c->core, MU_Q_PROCESS, NULL, on_own_process, &r);
+    (void)c->core->query(c->core, MU_Q_MASTER, NULL, on_own_row, &r);
     /* Not every election can list its members. */
-    (void)c->core->query(c->core, MU_Q_MASTERS, NULL, on_member_row, c);
+    (void)c->core->query(c->core, MU_Q_MASTERS, NULL, on_member_row, &r);
     mu_map_foreach (e, &old) {
         if (mu_map_get(&c->masters, e->key) == NULL) {
             set_node(c, plug_strdup(e->key), SVC_MASTER, NULL, NULL, 0);

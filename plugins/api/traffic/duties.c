@@ -404,6 +404,48 @@ static bool may_be_gateway(struct trf_duties *d)
     return d->settings.wants_gateway;
 }
 
+struct keeper_search {
+    uint16_t port;
+    const char *keeper;
+};
+
+static void find_own_port(void *arg, const void *data)
+{
+    struct keeper_search *s = arg;
+    const struct mu_process_row *row = data;
+    if (s->port == row->master_port || s->port == row->marathon_port) {
+        s->keeper = "a master";
+    } else if (s->port == row->agent_port) {
+        s->keeper = "the agent";
+    }
+}
+
+static void find_offered_port(void *arg, const void *data)
+{
+    struct keeper_search *s = arg;
+    const struct mu_resources *all = ((const struct mu_agent_row *)data)->total;
+    for (size_t i = 0; i < all->count; i++) {
+        const struct mu_resource *r = &all->v[i];
+        for (size_t k = 0; k < r->range_count && strcmp(r->name, "ports") == 0; k++) {
+            if (r->ranges[k].begin <= s->port && s->port <= r->ranges[k].end) {
+                s->keeper = "tasks (the agent's --resources)";
+            }
+        }
+    }
+}
+
+static const char *keeper_of_port(void *arg, uint16_t port, bool is_label)
+{
+    const struct trf_duties *d = arg;
+    struct keeper_search s = {port, trf_table_keeper(&d->table, port)};
+    /* The hosts of marathon-lb offer its ports, and the gateway takes its place. */
+    if (!is_label && s.keeper == NULL) {
+        (void)d->core->query(d->core, MU_Q_LOCAL_AGENT, NULL, find_offered_port, &s);
+    }
+    (void)d->core->query(d->core, MU_Q_PROCESS, NULL, find_own_port, &s);
+    return s.keeper;
+}
+
 static void start_hap(struct trf_duties *d)
 {
     struct trf_table *t = &d->table;
@@ -425,7 +467,9 @@ static void start_hap(struct trf_duties *d)
                                         .https_port = s->https_port,
                                         .spares_web_ports = s->is_local,
                                         .certificates_dir = s->certificates_dir,
-                                        .groups = s->groups};
+                                        .groups = s->groups,
+                                        .keeper = keeper_of_port,
+                                        .keeper_arg = d};
     struct mu_error err;
     if (hap_open(d->host, &options, &trf_table_hap_events, t, &t->hap, &err) < 0) {
         complain(d, "proxy", "This host forwards no traffic to services: %s.", err.text);

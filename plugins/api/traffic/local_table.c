@@ -144,6 +144,14 @@ static void
 on_node(void *arg, const struct svc_node *before, const struct svc_node *after)
 {
     struct trf_table *t = arg;
+    bool is_kept = after != NULL && after->kind == SVC_KEPT;
+    bool was_kept = before != NULL && mu_map_remove(&t->kept, before->id) != NULL;
+    if (is_kept) {
+        (void)mu_map_put(&t->kept, after->id, t);
+    }
+    if ((is_kept || was_kept) && t->hap != NULL) {
+        hap_keepers_changed(t->hap);
+    }
     if (t->is_loading) {
         return;
     }
@@ -152,6 +160,18 @@ on_node(void *arg, const struct svc_node *before, const struct svc_node *after)
     } else if (before != NULL) {
         note_gone(t, SVC_LINE_NODE_GONE, before->id);
     }
+}
+
+const char *trf_table_keeper(const struct trf_table *t, uint16_t port)
+{
+    mu_map_foreach (e, &t->kept) {
+        const struct svc_node *n = mu_map_get(&t->copy.table.nodes, e->key);
+        if (n->port == port && n->ip != NULL && trf_ip_parse(n->ip) != 0 &&
+            trf_address_is_local(trf_ip_parse(n->ip))) {
+            return n->name;
+        }
+    }
+    return NULL;
 }
 
 static void apply_line(struct trf_table *t, struct svc_line *line)
@@ -380,6 +400,7 @@ void trf_table_release(struct trf_table *t)
     }
     mu_map_release(&t->problems);
     mu_map_release(&t->busy);
+    mu_map_release(&t->kept);
     mu_buf_release(&t->changes);
     svc_copy_release(&t->copy);
     trf_addresses_release(&t->addresses);

@@ -33,6 +33,7 @@ struct trf_table {
     struct mu_buf changes;  /* the lines since the feed last paused */
     struct mu_map problems; /* id -> struct trf_problem */
     struct mu_map busy;     /* the leaving instances whose last count was not 0 */
+    struct mu_map kept;     /* the ids of the nodes of the kind SVC_KEPT */
     /* HAProxy's marks grow from feed to feed, while each leader counts anew. */
     uint64_t mark_base, last_mark;
 };
@@ -47,6 +48,8 @@ void trf_table_load(struct trf_table *t, const char *dir, bool do_programs_run);
 /* Pass the table on to the network, or to HAProxy, after setting that member. */
 void trf_table_tell_network(struct trf_table *t);
 void trf_table_tell_hap(struct trf_table *t);
+/* Return for whom the leader keeps this port of this host, or NULL. */
+const char *trf_table_keeper(const struct trf_table *t, uint16_t port);
 /* Log a problem, and report it to this leader and each later one. service_id NULL: it is
  * the host's. text NULL: it is over. */
 void trf_table_problem(struct trf_table *t,

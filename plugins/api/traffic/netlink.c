@@ -3,10 +3,13 @@
 #include <arpa/inet.h>
 #include <endian.h>
 #include <errno.h>
+#include <linux/inet_diag.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/rtnetlink.h>
+#include <linux/sock_diag.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -17,6 +20,8 @@
 enum {
     OUR_PROTOCOL = 109, /* marks our route; no routing daemon has this number */
     ANSWER_BYTES = 64 * 1024,
+    /* TCP's pauses begin at 0.2 seconds and double, so these take about 13 seconds. */
+    UNANSWERED_TRIES = 6,
     /* VPNs replace the default route with a few routes of shorter prefixes. */
     NARROWEST_DEFAULT_BITS = 7
 };
@@ -294,4 +299,56 @@ uint64_t trf_packets_count(const char *table, const char *chain)
     uint64_t count = 0;
     (void)ask_kernel(NETLINK_NETFILTER, &r, on_counter, &count); /* then it stays 0 */
     return be64toh(count);
+}
+
+/* ---- connections ---- */
+
+struct unanswered_search {
+    struct inet_diag_req_v2 request;
+    uint32_t uid;
+    bool (*is_ours)(void *arg, const char *peer);
+    void *arg;
+    int result;
+};
+
+static void on_tcp_socket(void *arg, struct kernel_bytes payload)
+{
+    struct unanswered_search *s = arg;
+    struct inet_diag_msg m;
+    char ip[INET6_ADDRSTRLEN];
+    (void)take_fixed(payload, &m, sizeof(m)); /* the attributes are of no use */
+    /* A peer that only reads nothing answers the probes, which resets this count. */
+    if (m.idiag_retrans < UNANSWERED_TRIES || m.idiag_uid != s->uid ||
+        inet_ntop(m.idiag_family, m.id.idiag_dst, ip, sizeof(ip)) == NULL) {
+        return;
+    }
+    mu_auto_free char *peer = plug_format("%s:%u", ip, ntohs(m.id.idiag_dport));
+    if (s->is_ours(s->arg, peer)) {
+        struct inet_diag_req_v2 one = s->request;
+        one.id = m.id; /* its cookie tells the socket from a later one */
+        struct kernel_request r = new_request(SOCK_DESTROY, NLM_F_ACK, &one, sizeof(one));
+        int rc = ask_kernel(NETLINK_SOCK_DIAG, &r, NULL, NULL);
+        if (rc != -ENOENT && rc != -ESTALE && s->result >= 0) {
+            s->result = rc < 0 ? rc : s->result + 1;
+        }
+    }
+}
+
+int trf_abort_unanswered(uint32_t uid,
+                         bool (*is_ours)(void *arg, const char *peer),
+                         void *arg)
+{
+    static const uint8_t families[] = {AF_INET, AF_INET6};
+    struct unanswered_search s = {.uid = uid, .is_ours = is_ours, .arg = arg};
+    for (size_t i = 0; i < PLUG_COUNT_OF(families); i++) {
+        s.request = (struct inet_diag_req_v2){.sdiag_family = families[i],
+                                              .sdiag_protocol = IPPROTO_TCP,
+                                              .idiag_states = 1u << TCP_ESTABLISHED |
+                                                              1u << TCP_FIN_WAIT1};
+        struct kernel_request r =
+            new_request(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &s.request, sizeof(s.request));
+        /* A kernel may lack IPv6. */
+        (void)ask_kernel(NETLINK_SOCK_DIAG, &r, on_tcp_socket, &s);
+    }
+    return s.result;
 }

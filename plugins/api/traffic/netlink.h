@@ -33,5 +33,11 @@ int trf_rules_count(const char *table);
 /* The packets that the counter has seen with which this chain begins. 0 after an error.
  */
 uint64_t trf_packets_count(const char *table, const char *chain);
+/* Abort each TCP connection of this user whose data the peer has not acknowledged for
+ * about 13 seconds, if is_ours() agrees. `peer` is "IP:PORT", also for IPv6. Only root
+ * may do this. Returns the number of aborted connections, or the first error. */
+int trf_abort_unanswered(uint32_t uid,
+                         bool (*is_ours)(void *arg, const char *peer),
+                         void *arg);
 
 #endif

@@ -42,7 +42,7 @@ static const char common_defaults[] =
     "    timeout tunnel 24d\n"
     "    option tcpka\n"
     "    clitcpka-idle 60s\n    clitcpka-intvl 10s\n    clitcpka-cnt 6\n"
-    "    srvtcpka-idle 60s\n    srvtcpka-intvl 10s\n    srvtcpka-cnt 6\n"
+    "    srvtcpka-idle 5s\n    srvtcpka-intvl 2s\n    srvtcpka-cnt 5\n"
     "    retries 5\n"
     "    option redispatch 1\n";
 

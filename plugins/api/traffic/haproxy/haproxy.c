@@ -6,11 +6,13 @@
 
 #include <inttypes.h>
 #include <signal.h>
+#include <unistd.h>
 
 #include "answers.h"
 #include "base/hash.h"
 #include "common/alloc.h"
 #include "metrics.h"
+#include "netlink.h"
 #include "program.h"
 #include "setup.h"
 #include "socket.h"
@@ -27,6 +29,7 @@ enum hap_times {
     HAP_GAP_AFTER_FAILURE_MS = 5000,
     HAP_MARK_WAITS_MS = 500, /* for a reload that is this near */
     HAP_STATS_TICKS = 5,
+    HAP_UNANSWERED_TICKS = 2,
     HAP_SILENT_TICKS = 3, /* until it is reported */
     HAP_OLD_DEAD_TICKS = 5,
     HAP_DEAD_TICKS = 10,
@@ -88,6 +91,7 @@ struct hap {
     uint64_t timer_ms, ticks;
     unsigned silent_ticks;
     size_t progress; /* of the call at the last tick */
+    bool cannot_abort;
 
     bool is_closing;
     mu_cb closed_cb;
@@ -629,6 +633,37 @@ static void watch_silence(struct hap *h)
     }
 }
 
+static bool is_server(void *arg, const char *peer)
+{
+    const struct hap_model *m = arg;
+    mu_map_foreach (e, &m->pools) {
+        if (mu_map_get(&((const struct hap_pool *)e->value)->servers, peer) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* TCP sends no keep-alives while it repeats data, and repeats them for 15 minutes.
+ * HAProxy's tcp-ut is no remedy: "add server" refuses it, and it also cuts a living
+ * instance that reads nothing for that long. */
+static void abort_unanswered(struct hap *h)
+{
+    uint32_t uid = h->setup.frame.uid != 0 ? h->setup.frame.uid : geteuid();
+    int count = trf_abort_unanswered(uid, is_server, &h->model);
+    h->cannot_abort = count < 0;
+    if (count < 0) {
+        h->host->log(h->host, MU_WARN,
+                     "connections to dead hosts cannot be ended early, which needs root "
+                     "and a kernel with CONFIG_INET_DIAG_DESTROY",
+                     "error=%s", mu_strerror(count));
+    } else if (count > 0) {
+        h->host->log(h->host, MU_INFO,
+                     "connections to hosts that do not answer are ended", "count=%d",
+                     count);
+    }
+}
+
 static void on_hap_tick(void *arg)
 {
     struct hap *h = arg;
@@ -642,6 +677,10 @@ static void on_hap_tick(void *arg)
     h->must_compare |= h->setup.lacks_ports;
     if (h->runs) {
         watch_silence(h);
+    }
+    if (h->ticks % HAP_UNANSWERED_TICKS == 0 && h->model.pools.count > 0 &&
+        !h->cannot_abort) {
+        abort_unanswered(h);
     }
     advance(h);
 }
@@ -805,6 +844,12 @@ void hap_instance_changed(struct hap *h,
                           const struct svc_instance *after)
 {
     hap_model_change_instance(&h->model, before, after);
+    wake_in(h, 0);
+}
+
+void hap_keepers_changed(struct hap *h)
+{
+    h->model.are_ports_changed = true;
     wake_in(h, 0);
 }
 

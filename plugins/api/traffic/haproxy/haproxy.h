@@ -28,6 +28,10 @@ struct hap_options {
     bool spares_web_ports;          /* open these two only while there is a route */
     const char *certificates_dir;   /* NULL: none */
     const char *groups;             /* --gateway_groups, with commas; NULL: none */
+    /* Return for whom this host keeps the port, such as "a master", or NULL if it may be
+     * a public port. is_label: marathon-lb's labels ask for it. May be NULL. */
+    const char *(*keeper)(void *arg, uint16_t port, bool is_label);
+    void *keeper_arg;
 };
 
 struct hap_events {
@@ -61,6 +65,8 @@ void hap_service_changed(struct hap *h,
 void hap_instance_changed(struct hap *h,
                           const struct svc_instance *before,
                           const struct svc_instance *after);
+/* keeper() may have other answers. */
+void hap_keepers_changed(struct hap *h);
 /* Ask for the event applied(). A later mark may stand in for an earlier one. */
 void hap_mark(struct hap *h, uint64_t mark);
 /* Repeat the events connections() and problem() for all that have a value, as a new

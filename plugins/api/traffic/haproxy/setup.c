@@ -216,6 +216,24 @@ static bool add_own_listener(struct hap_setup *s,
     return refusal == NULL;
 }
 
+static char *add_public_listener(struct hap_setup *s,
+                                 const struct hap_facts *facts,
+                                 struct hap_door *d)
+{
+    const struct hap_options *o = &s->options;
+    const struct hap_listener l = {HAP_PUBLIC, o->gateway_ip, d->public_port};
+    bool is_label = hap_door_winner(d)->has_groups;
+    const char *keeper =
+        o->keeper != NULL ? o->keeper(o->keeper_arg, l.port, is_label) : NULL;
+    if (keeper != NULL) {
+        return plug_format("The public port %u is kept for %s on this host. Choose "
+                           "another public port.",
+                           l.port, keeper);
+    }
+    /* The ports of marathon-lb pass to the gateway without a pause. */
+    return add_listener(s, facts, l, is_label ? NULL : d);
+}
+
 /* A gateway without routes leaves its web ports to an app that asks for them. */
 static uint16_t
 web_port(const struct hap_setup *s, const struct hap_model *m, uint16_t port)
@@ -247,16 +265,13 @@ static void add_gateway_listeners(struct hap_setup *s,
         if (port == 0 || hap_door_winner(d) == NULL) {
             continue;
         }
-        /* The ports of marathon-lb pass to the gateway without a pause. */
-        struct hap_door *patient = hap_door_winner(d)->has_groups ? NULL : d;
         mu_auto_free char *refusal =
             port == plain || port == tls
                 ? plug_format(
                       "The public port %u is where the gateway serves host names. "
                       "Give the app a host name, or another public port.",
                       port)
-                : add_listener(s, facts, (struct hap_listener){HAP_PUBLIC, ip, port},
-                               patient);
+                : add_public_listener(s, facts, d);
         hap_door_set_refusal(m, d, refusal);
     }
 }

@@ -301,5 +301,7 @@ void records_of_node(const struct records_sink *to, const struct svc_node *n)
             put_host(to, n, framework, service);
         }
         break;
+    case SVC_KEPT:
+        break;
     }
 }
