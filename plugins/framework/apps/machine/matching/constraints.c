@@ -1,9 +1,7 @@
-/* See constraints.h. Counting the values takes quadratic time in the number of distinct
- * values. That is acceptable, because a cluster has few racks, and the instances of one
- * app are on few hosts.
- */
+/* See constraints.h. */
 #include "machine/matching/constraints.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include <muster/resources.h>
@@ -31,6 +29,12 @@ struct tallies {
     size_t count, cap;
 };
 
+static int compare_tallies(const void *a, const void *b)
+{
+    return strcmp(((const struct tally *)a)->value, ((const struct tally *)b)->value);
+}
+
+/* An app may run on thousands of hosts, so sorting brings equal values together. */
 static void count_values(const char *field,
                          const struct constraint_place *placed,
                          size_t count,
@@ -39,19 +43,24 @@ static void count_values(const char *field,
     for (size_t i = 0; i < count; i++) {
         const char *value =
             constraint_field_value(field, placed[i].host, placed[i].attributes);
-        /* The agent of this instance does not have the attribute. */
-        if (value == NULL) {
-            continue;
+        /* The agent of an instance may lack the attribute. */
+        if (value != NULL) {
+            MU_VEC_PUSH(out, ((struct tally){value, 1}));
         }
-        size_t t = 0;
-        while (t < out->count && strcmp(out->v[t].value, value) != 0) {
-            t++;
-        }
-        if (t == out->count) {
-            MU_VEC_PUSH(out, ((struct tally){.value = value}));
-        }
-        out->v[t].count++;
     }
+    if (out->count == 0) {
+        return;
+    }
+    qsort(out->v, out->count, sizeof(*out->v), compare_tallies);
+    size_t last = 0;
+    for (size_t i = 1; i < out->count; i++) {
+        if (compare_tallies(&out->v[last], &out->v[i]) == 0) {
+            out->v[last].count++;
+        } else {
+            out->v[++last] = out->v[i];
+        }
+    }
+    out->count = last + 1;
 }
 
 static uint64_t count_of(const struct tallies *t, const char *value)
