@@ -316,8 +316,8 @@ static int follow_all(struct cli_session *s, json_t *deployments)
     return status;
 }
 
-/* An app keeps a version that has failed if it has no older one. A second run of the same
- * pipeline must not succeed then. */
+/* An app keeps a version that has failed if it has no older one, or if somebody has
+ * stopped its deployment. A second run of the same pipeline must not succeed then. */
 static bool report_failed_apps(struct cli_session *s, const json_t *answer)
 {
     size_t i;
@@ -325,9 +325,11 @@ static bool report_failed_apps(struct cli_session *s, const json_t *answer)
     bool has_failed = false;
     json_array_foreach (json_object_get(answer, "apps"), i, app) {
         const char *id = cli_text(app, "id");
-        if (cli_is(app, "action", "none") && cli_is(app, "release", "failed")) {
-            cli_error(s, "%s has this definition already, but its release has failed.",
-                      id);
+        if (cli_is(app, "action", "none") && json_object_get(app, "release") != NULL) {
+            cli_error(s, "%s has this definition already, but %s.", id,
+                      cli_is(app, "release", "failed")
+                          ? "its release has failed"
+                          : "its deployment was stopped, and not all instances run");
             cli_hint(s, "Correct the definition, or try it again: muster app restart %s",
                      id + (id[0] == '/'));
             has_failed = true;

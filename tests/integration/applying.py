@@ -194,6 +194,9 @@ def the_diff_says_what_would_not_fit(c):
         check(("Does not fit" in r.run("diff -f a.json", 7, *words)) == bool(words), "the forecast is right", change)
     r.write("a.json", json.dumps({**base, "id": "/n/b"}))
     check("Does not fit" not in r.run("diff -f a.json --prune --group=n", 7), "a deleted app makes room")
+    stuck = json.loads(r.run("apply -f a.json --detach --json", 0))["deploymentId"]
+    c.accepted("DELETE", f"/v2/deployments/{stuck}?force=true", want=(202,))
+    r.run("apply -f a.json", 1, "its deployment was stopped")
 
 
 def pins_and_numbers_of_hosts_are_no_change(c):

@@ -217,6 +217,8 @@ static void write_state(void *arg, const void *row)
         mu_jw_kv_string(w, "deployment", a->deployments[0]);
     } else if (a->release == MU_RELEASE_FAILED) {
         mu_jw_kv_string(w, "release", "failed");
+    } else if (a->release == MU_RELEASE_CANCELLED && a->running < a->app->instances) {
+        mu_jw_kv_string(w, "release", "cancelled");
     }
 }
 
