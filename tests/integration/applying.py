@@ -218,7 +218,8 @@ def a_compose_project_loses_no_service_and_no_secret(c):
     r.write("compose.yaml", "services: {a: {image: a, secrets: [p]}, B_1: {image: b, scale: 0, profiles: [x]}}\nsecrets: {p: {file: p}}")
     r.write("secret.yaml", "secrets: {p: {file: p}}")
     r.write("p", "one")
-    check("--secrets_dir" not in r.run("diff -f compose.yaml", 7), "a secret that the command will store is not missed")
+    r.write("native.yaml", f"{{id: /native, cmd: x, {SMALL}, files: [{{path: p, secret: stack/p}}]}}")
+    check("--secrets_dir" not in r.run("diff -f compose.yaml -f native.yaml", 7), "a secret that the command will store is not missed")
     r.run("apply -f compose.yaml --profile x --detach", 0)  # no host has Docker, so the deployment stays
     check(r.run("diff -f compose.yaml -f secret.yaml --prune", 0) == "Nothing to change.\n", "a service whose profile is off is not pruned")
     r.write("p", "two")
