@@ -20,7 +20,7 @@ async function release(cluster: Cluster, page: Page, word: string): Promise<void
   await page.getByLabel("Or a file").setInputFiles({ name: "word.txt", mimeType: "text/plain", buffer: Buffer.from(`\ufeff${word}\r\n`) });
   await press(page, "Continue");
   await page.locator(".affected").getByText("/picky").waitFor();
-  await press(page, "Store and release");
+  await press(page, "Store");
   await page.getByRole("dialog").waitFor({ state: "detached" });
   await page.getByRole("link", { name: "/picky" }).first().click();
 }
@@ -85,6 +85,15 @@ export const releaseTests: [string, (w: { cluster: Cluster; page: Page }) => Pro
     await press(page, "Go back");
     /* Only a version with the same values of secrets counts as a return. */
     await page.getByText("It goes back to version 1.").waitFor();
+  }],
+
+  ["a paused release is rolled back by hand, and that is not called automatic", async ({ cluster, page }) => {
+    await settled(cluster, "/picky");
+    await cluster.ask("PUT", "/v2/apps/picky", { cmd: "exit 1", release: { onFailure: "pause" } });
+    await page.getByRole("button", { name: "Continue anyway" }).waitFor();
+    await page.getByRole("button", { name: "Roll back" }).click();
+    await press(page, "Roll back");
+    await page.getByText("has failed, and was rolled back.").waitFor();
   }],
 
   ["an app on every host is suspended and resumed, not scaled", async ({ cluster, page }) => {

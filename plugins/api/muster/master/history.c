@@ -28,7 +28,8 @@ struct past_deployment {
     int64_t version_ms, ended_ms;
     char *why;       /* NULL: it has succeeded */
     bool has_failed; /* a release of it */
-    char *undoes;    /* NULL: it is no automatic rollback */
+    char *undoes;    /* NULL: it is no rollback */
+    bool is_given_up, is_automatic;
     struct past_action {
         uint32_t kind;
         char *app;
@@ -137,12 +138,27 @@ static void add_status(struct mst_history *h, const struct mu_event *ev)
     }
 }
 
+/* Is d a rollback that no user has asked for? A new leader does not know. */
+static bool is_automatic_rollback(const struct mst_history *h,
+                                  const struct mu_deployment_row *d)
+{
+    for (size_t i = 0; d->undoes != NULL && i < DEPLOYMENTS_KEPT; i++) {
+        const struct past_deployment *past = &h->deployments[i];
+        if (past->is_given_up && strcmp(past->id, d->undoes) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 add_deployment_event(struct mst_history *h, const struct mu_event *ev, const char *what)
 {
     const struct mu_deployment_row *d = ev->deployment;
     const char *app = d->affected_count == 1 ? d->affected[0] : NULL;
-    const char *kind = d->undoes != NULL ? "automatic rollback" : "deployment";
+    const char *kind = is_automatic_rollback(h, d) ? "automatic rollback"
+                       : d->undoes != NULL         ? "rollback"
+                                                   : "deployment";
     char *text = app != NULL ? plug_format("The %s of %s %s.", kind, app, what)
                              : plug_format("The %s of %zu apps %s.", kind,
                                            d->affected_count, what);
@@ -198,6 +214,8 @@ static void add_deployment(struct mst_history *h, const struct mu_event *ev)
     d->ended_ms = ev->wall_ms;
     d->why = has_failed ? plug_format("It was %s.", ev->text) : NULL;
     d->has_failed = h->has_failed || ev->deployment->phase == MU_PHASE_PAUSED;
+    d->is_given_up = h->has_failed;
+    d->is_automatic = is_automatic_rollback(h, ev->deployment);
     d->undoes =
         ev->deployment->undoes != NULL ? plug_strdup(ev->deployment->undoes) : NULL;
     keep_actions(d, ev->deployment);
@@ -337,6 +355,9 @@ static bool write_past_deployment(struct mu_jw *w,
                                     : "cancelled");
     plug_kv_optional(w, "why", d->why);
     plug_kv_optional(w, "undoes", d->undoes);
+    if (d->is_automatic) {
+        mu_jw_kv_bool(w, "automatic", true);
+    }
     plug_kv_array(w, "actions");
     for (size_t i = 0; i < count && i < ACTIONS_SHOWN; i++) {
         mu_jw_object_begin(w);

@@ -91,6 +91,12 @@ static void write_failed_version(void *arg, const void *row)
     }
     mu_jw_kv_bool(w, "rolled_back", r->rollback_id != NULL);
     plug_kv_optional(w, "rollback", r->rollback_id);
+    /* Only a user rolls a paused release back. A release pauses if its definition says
+     * so, or after the refusal that release_refused() adds to the reason. */
+    if (r->rollback_id != NULL && !f->row->app->release.pauses_on_failure &&
+        strstr(r->reason, "The rollback was refused") == NULL) {
+        mu_jw_kv_bool(w, "automatic", true);
+    }
     mu_jw_object_end(w);
 }
 

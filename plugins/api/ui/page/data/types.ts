@@ -155,7 +155,7 @@ export interface Deployment {
   why?: string | null;
   /* Missing if the leader is too old to have releases. */
   phase?: "rolling" | "canaries" | "watching" | "awaiting_promotion" | "paused";
-  /* The id of the failed deployment, if this one is its automatic rollback. */
+  /* The id of the deployment that this one rolls back. */
   undoes?: string;
 }
 
@@ -171,8 +171,10 @@ export interface ReleaseFailure {
   output?: string;
   awaits_output?: boolean;
   rolled_back: boolean;
-  /* The id of the automatic rollback. */
+  /* The id of the rollback. */
   rollback?: string;
+  /* No user has asked for the rollback. */
+  automatic?: boolean;
 }
 
 /* GET /muster/deployments/ID */
@@ -228,8 +230,9 @@ export interface EndedDeployment {
   version: string;
   ended: string;
   result: "succeeded" | "failed" | "cancelled";
-  /* As in Deployment. */
+  /* As in Deployment and ReleaseFailure. */
   undoes?: string;
+  automatic?: boolean;
   why?: string;
   actions: { action: string; app: string }[];
   app_count: number;

@@ -68,7 +68,7 @@ export function EndedDeployments({ deployments, ...shown }: Shown & { deployment
               {d.app_count > NAMED && <div>and {count(d.app_count - NAMED, "more app")}</div>}
               {d.actions.length === 0 && <div>No instance had to change</div>}
               <div className="why">
-                <Status tone={d.result === "succeeded" ? "good" : "bad"}>{d.undoes === undefined ? "It" : "The automatic rollback"} {RESULTS[d.result]} {after(Date.parse(d.ended) - Date.parse(d.version))}.</Status>
+                <Status tone={d.result === "succeeded" ? "good" : "bad"}>{d.undoes === undefined ? "It" : d.automatic ? "The automatic rollback" : "The rollback"} {RESULTS[d.result]} {after(Date.parse(d.ended) - Date.parse(d.version))}.</Status>
                 {d.why && <div>{sentence(d.why)}</div>}
               </div>
               {d.result === "failed" && <Fold title="Why it failed"><FailureOf id={d.id} /></Fold>}

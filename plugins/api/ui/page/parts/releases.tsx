@@ -55,8 +55,8 @@ function PromoteDialog({ deployment: { id, phase }, onClose }: { deployment: Dep
   );
 }
 
-/* The buttons of a running deployment. An automatic rollback has none, because undoing it
- * would bring the failed version back. */
+/* The buttons of a running deployment. A rollback has none, because undoing it
+ * would bring the bad version back. */
 export function DeploymentButtons({ deployment, isDisabled = false }: { deployment: Deployment; isDisabled?: boolean }) {
   /* A dialog is about the deployment that the user saw. That of a promotion closes if the release
    * fails meanwhile, because the same request would continue the failed release. */

@@ -80,8 +80,9 @@ const MOST_PHASES = 12;
 function Running({ row, apps, asksPhase, onStop }: { row: Row; apps: AppRow[]; asksPhase: boolean; onStop: () => void }) {
   const { data: outcome } = useOutcome(asksPhase ? row.id : null);
   const deployment: Deployment = { ...toDeployment(row), phase: row.paused ? "paused" : outcome?.phase, undoes: outcome?.undoes };
-  const phase = phaseText(deployment);
-  const failed = row.paused ? row.id : deployment.undoes;
+  const { data: undone } = useOutcome(deployment.undoes ?? null);
+  const phase = phaseText(deployment, undone?.failure);
+  const failed = row.paused ? row.id : undone?.failure && deployment.undoes;
   return (
     <section className="card pad deployment">
       <div className="over">

@@ -125,7 +125,7 @@ export function inBrief(changes: Difference[]): string {
 
 /* What a version has changed, or "" if that is not known. `previous` is the version before it. */
 export function versionText({ number, restores, changes }: Version, previous?: Version): string {
-  if (restores !== undefined) return previous?.failure?.rolled_back ? `It is the automatic rollback to version ${restores}.` : `It goes back to version ${restores}.`;
+  if (restores !== undefined) return previous?.failure?.automatic ? `It is the automatic rollback to version ${restores}.` : `It goes back to version ${restores}.`;
   if (changes === undefined) return number === 1 ? "The app was created." : "";
   const found = changes.flatMap(({ member, before, after }) => differences({ [member]: before }, { [member]: after }));
   /* If the app begins or ceases to use a secret, other members say so. */

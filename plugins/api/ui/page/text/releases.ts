@@ -6,9 +6,10 @@ const hasCanaries = ({ why }: Deployment): boolean => / of \d+ canaries /.test(w
 
 export const canPromote = (d: Deployment): boolean => d.phase === "paused" || d.phase === "awaiting_promotion" || (d.phase === "watching" && hasCanaries(d));
 
-/* What is special about the deployment at this moment, or undefined if nothing is. */
-export function phaseText(d: Deployment): string | undefined {
-  if (d.undoes !== undefined) return "A failed release is being rolled back automatically.";
+/* What is special about the deployment at this moment, or undefined if nothing is. `failure` is
+ * that of the release which `d` may be rolling back. */
+export function phaseText(d: Deployment, failure?: ReleaseFailure): string | undefined {
+  if (d.undoes !== undefined) return failure?.automatic && failure.rollback === d.id ? "An automatic rollback is running." : "A rollback is running.";
   switch (d.phase) {
     case "canaries":
       return "The canaries are starting.";
@@ -23,8 +24,8 @@ export function phaseText(d: Deployment): string | undefined {
   }
 }
 
-export function failureText({ number, rolled_back: isRolledBack, rollback }: ReleaseFailure, running?: Deployment | null): string {
-  const end = isRolledBack ? `, and ${running?.id === rollback ? "is being" : "was"} rolled back automatically` : "";
+export function failureText({ number, rolled_back: isRolledBack, rollback, automatic }: ReleaseFailure, running?: Deployment | null): string {
+  const end = isRolledBack ? `, and ${running?.id === rollback ? "is being" : "was"} rolled back${automatic ? " automatically" : ""}` : "";
   return `The release of version ${number} has failed${end}.`;
 }
 

@@ -45,7 +45,7 @@ function details(app: AppPage): string[] {
 
 function Why({ app }: { app: AppPage }) {
   const { deployment, release_failure: failure } = app;
-  const phase = deployment ? phaseText(deployment) : undefined;
+  const phase = deployment ? phaseText(deployment, failure) : undefined;
   const title = TITLES[app.status];
   if (title === undefined) return null;
   const buttons = deployment && <div className="together"><DeploymentButtons deployment={deployment} isDisabled={app.may_change === false} /></div>;

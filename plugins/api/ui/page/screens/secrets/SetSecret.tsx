@@ -89,7 +89,7 @@ export function SetSecret({ fixedName, secrets, onClose }: Props) {
   const what = `${size(value.length)}${plan.isTrimmed ? ", as one line without its end" : ""}`;
   const exists = secrets.some((secret) => secret.name === name);
   return (
-    <ChangeDialog title={`Store the secret ${name}?`} verb={!rolls ? "Store" : changed ? "Store and release" : "Release"} isReady={changed || rolls} locked="an app that uses this secret" run={(force) => setSecret(name, value, force)} done={`The secret ${name} is stored${rolls ? ", and is being released" : ""}.`} doneLink={rolls ? "/deployments" : undefined} onClose={onClose}>
+    <ChangeDialog title={`Store the secret ${name}?`} verb={changed || !rolls ? "Store" : "Release"} isReady={changed || rolls} locked="an app that uses this secret" run={(force) => setSecret(name, value, force)} done={`The secret ${name} is stored${rolls ? ", and is being released" : ""}.`} doneLink={rolls ? "/deployments" : undefined} onClose={onClose}>
       <p>{!changed ? "The secret has this value already." : exists ? `The new value (${what}) replaces the stored one.` : `The value has ${what}.`}</p>
       <p>{rolls ? `It is released to ${count(apps.length, "app")}, whose instances are replaced:` : "No app is restarted."}</p>
       {rolls && <ul className="affected">{apps.map((id) => <li key={id}>{id}</li>)}</ul>}
