@@ -486,6 +486,241 @@ static void a_fix_replaces_a_waiting_release_and_inherits_its_way_back(void **st
     world_close(&w);
 }
 
+/* ---- deployments with several steps ---- */
+
+/* /b depends on /a. */
+static struct mu_app *dependent(const char *cmd, uint32_t instances)
+{
+    struct mu_app *b = version("/b", cmd, 0);
+    b->instances = instances;
+    mu_strings_add(&b->dependencies, "/a");
+    return b;
+}
+
+static void open_with_both(struct world *w)
+{
+    open_with_old(w);
+    deploy(w, dependent("b-old", 1));
+    world_advance(w, (uint64_t)2 * WATCH_MS);
+}
+
+static void cancel(struct world *w)
+{
+    uint64_t c =
+        world_ids(w, MU_CMD_DEPLOYMENT_STOP, view_deployment(w).id, false, false);
+    world_run(w);
+    assert_ok(w, c);
+}
+
+static void a_rollback_launches_nothing_of_the_version_that_it_leaves(void **state)
+{
+    (void)state;
+    for (int pauses = 0; pauses < 2; pauses++) {
+        struct world w;
+        open_with_both(&w);
+        struct mu_app *a = slowly(version("/a", "new", 0));
+        put_both(&w, pauses ? pausing(a) : a, dependent("b-new", 3), NULL);
+        w.auto_run = false; /* so /a cannot finish its rollback */
+        end_one(&w, "new", MU_TASK_FAILED);
+        if (pauses) {
+            cancel(&w);
+        }
+        world_crash(&w);
+        end_one(&w, "b-old", MU_TASK_FAILED);
+        world_advance(&w, 5000);
+        assert_null(task_with(&w, "b-new"));
+        assert_non_null(task_with(&w, "b-old"));
+        world_close(&w);
+    }
+}
+
+static void a_cancelled_release_goes_back_without_another_release(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_old(&w);
+    deploy(&w, by_hand(version("/a", "old", 1)));
+    put_both(&w, version("/a", "new", 0), dependent("b-new", 1), NULL);
+    world_advance(&w, WATCH_MS + 3000);
+    assert_non_null(task_with(&w, "b-new"));
+    cancel(&w);
+    world_advance(&w, 3000);
+    assert_true(count(&w, "old") == 3 && !view_deployment(&w).found);
+    world_close(&w);
+}
+
+static void a_new_leader_does_not_watch_finished_steps_again(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_both(&w);
+    put_both(&w, version("/a", "new", 0), dependent("b-new", 1), NULL);
+    world_advance(&w, WATCH_MS + 3000);
+    world_crash(&w);
+    world_advance(&w, WATCH_MS + 3000);
+    assert_story(&w, "/b", "b-new succeeded, b-old succeeded");
+    world_close(&w);
+}
+
+static void a_fix_of_a_dependency_is_not_failed_by_what_it_mends(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_both(&w);
+    put_both(&w, version("/a", "new", 0), pausing(dependent("b-new", 2)), NULL);
+    world_advance(&w, WATCH_MS + 3000);
+    end_one(&w, "b-new", MU_TASK_FAILED);
+    put_both(&w, version("/a", "fix", 0), pausing(dependent("b-new", 2)), NULL);
+    end_one(&w, "b-new", MU_TASK_FAILED);
+    world_advance(&w, (uint64_t)3 * WATCH_MS);
+    assert_story(&w, "/a", "fix succeeded, new succeeded, old succeeded");
+    assert_story(&w, "/b", "b-new succeeded, b-old succeeded");
+    world_close(&w);
+}
+
+static void only_force_ends_a_failed_deployment_that_deletes_volumes(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_old(&w);
+    deploy(&w, resident_app(1));
+    world_advance(&w, 2000);
+    put_both(&w, pausing(version("/a", "new", 1)), make_app("/c", 1), "/db");
+    end_one(&w, "new", MU_TASK_FAILED);
+    world_advance(&w, 2000);
+    uint64_t fix = world_put(&w, version("/a", "fix", 1));
+    world_advance(&w, 2000);
+    assert_true(count_volumes(&w) == 1 && w.volumes_kept + w.volumes_destroyed == 0);
+    assert_int_equal(world_reply(&w, fix)->status, MU_E_CONFLICT);
+    world_close(&w);
+}
+
+/* ---- the way back ---- */
+
+static void stop_with_force(struct world *w)
+{
+    (void)world_ids(w, MU_CMD_DEPLOYMENT_STOP, view_deployment(w).id, true, false);
+    world_run(w);
+}
+
+static void a_version_that_serves_is_the_way_back_although_it_was_stopped(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_old(&w);
+    deploy(&w, version("/a", "serves", 0));
+    world_advance(&w, 3000);
+    stop_with_force(&w);
+    deploy(&w, version("/a", "new", 1));
+    end_one(&w, "new", MU_TASK_FAILED);
+    assert_story(&w, "/a",
+                 "serves succeeded, new failed, serves cancelled, old succeeded");
+    world_close(&w);
+}
+
+static void the_way_back_is_not_pruned(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_old(&w);
+    w.cfg.max_versions = 2;
+    world_crash(&w);
+    deploy(&w, pausing(version("/a", "bad", 0)));
+    world_advance(&w, 3000);
+    w.offer_nothing = true;
+    end_one(&w, "bad", MU_TASK_FAILED);
+    stop_with_force(&w);
+    w.offer_nothing = false;
+    deploy(&w, version("/a", "new", 0));
+    world_crash(&w);
+    end_one(&w, "new", MU_TASK_FAILED);
+    world_advance(&w, 5000);
+    assert_int_equal(count(&w, "old"), 3);
+    world_close(&w);
+}
+
+static void a_pause_does_not_delay_the_old_version(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_old(&w);
+    struct mu_app *a = pausing(version("/a", "new", 0));
+    a->upgrade = (struct mu_upgrade_strategy){0};
+    a->backoff_ms = DEADLINE_MS;
+    deploy(&w, a);
+    for (size_t i = 1; i <= 3; i++) {
+        world_advance(&w, 100);
+        end_one(&w, "new", MU_TASK_FAILED);
+        assert_int_equal(count(&w, "old"), i);
+    }
+    world_close(&w);
+}
+
+static void a_failed_release_obeys_the_maximum_capacity(void **state)
+{
+    (void)state;
+    for (uint32_t over = 0; over < 2; over++) {
+        struct world w;
+        open_with_old(&w);
+        struct mu_app *a = pausing(checked(version("/a", "new", 0)));
+        a->upgrade = (struct mu_upgrade_strategy){.max_over_ppm = over * 1000000};
+        deploy(&w, a);
+        world_advance(&w, (uint64_t)2 * DEADLINE_MS);
+        assert_story(&w, "/a", "new failed, old succeeded");
+        assert_true(count(&w, "new") == 3 && count(&w, "old") == (over ? 3 : 0));
+        world_close(&w);
+    }
+}
+
+/* The instance ends before its successor starts, which needs more of everything. */
+static void a_resized_app_comes_back_with_its_volume(void **state)
+{
+    (void)state;
+    bool has_crashed = true;
+    for (uint64_t n = 2; has_crashed; n++) {
+        struct world w;
+        world_open(&w);
+        put_ok(&w, resident_app(1));
+        mu_auto_free char *volume = mu_xstrdup(volume_of(&w, fake_nth(&w, "/db", 0)));
+        struct mu_app *a = resident_app(1);
+        set_text(&a->cmd, "new");
+        a->mem_milli *= 2;
+        a->disks[0].size_milli *= 2;
+        a->release = (struct mu_release_policy){.is_set = true,
+                                                .pauses_on_failure = n % 2 == 1,
+                                                .watch_ms = WATCH_MS,
+                                                .deadline_ms = DEADLINE_MS};
+        w.crash_at = w.durable + n / 2;
+        (void)world_put(&w, a);
+        for (int i = 0; i < 40; i++) {
+            world_advance(&w, 1000);
+            if (task_with(&w, "new") != NULL) {
+                end_one(&w, "new", MU_TASK_FAILED);
+            }
+        }
+        assert_has(story_of(&w, "/db").results, "new failed");
+        assert_int_equal(fake_count(&w, "/db", true, "sleep 1000"), 1);
+        assert_string_equal(volume_of(&w, fake_nth(&w, "/db", 0)), volume);
+        assert_true(count_volumes(&w) == 1 && w.volumes_kept + w.volumes_destroyed == 0);
+        has_crashed = w.crashes > 0;
+        world_close(&w);
+    }
+}
+
+static void a_rollback_that_is_too_large_becomes_a_pause(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_old(&w);
+    put_both(&w, version("/a", "new", 1), make_app("/c", 1), NULL);
+    w.commit_records_max = 3;
+    end_one(&w, "new", MU_TASK_FAILED);
+    world_advance(&w, 3000);
+    assert_has(story_of(&w, "/a").reason, "The rollback was refused");
+    assert_has(view_deployment(&w).waiting_for, "is paused");
+    world_close(&w);
+}
+
 /* ---- failovers ---- */
 
 /* Returns false if the story has fewer commits than `nth`. The new version is bad if it
@@ -559,6 +794,17 @@ int main(void)
         cmocka_unit_test(a_failure_waits_for_the_registry),
         cmocka_unit_test(scaling_is_no_release_but_a_restart_is),
         cmocka_unit_test(a_fix_replaces_a_waiting_release_and_inherits_its_way_back),
+        cmocka_unit_test(a_rollback_launches_nothing_of_the_version_that_it_leaves),
+        cmocka_unit_test(a_cancelled_release_goes_back_without_another_release),
+        cmocka_unit_test(a_new_leader_does_not_watch_finished_steps_again),
+        cmocka_unit_test(a_fix_of_a_dependency_is_not_failed_by_what_it_mends),
+        cmocka_unit_test(only_force_ends_a_failed_deployment_that_deletes_volumes),
+        cmocka_unit_test(a_version_that_serves_is_the_way_back_although_it_was_stopped),
+        cmocka_unit_test(the_way_back_is_not_pruned),
+        cmocka_unit_test(a_pause_does_not_delay_the_old_version),
+        cmocka_unit_test(a_failed_release_obeys_the_maximum_capacity),
+        cmocka_unit_test(a_resized_app_comes_back_with_its_volume),
+        cmocka_unit_test(a_rollback_that_is_too_large_becomes_a_pause),
         cmocka_unit_test(a_release_ends_alike_after_a_crash_at_every_commit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

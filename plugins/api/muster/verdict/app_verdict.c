@@ -55,7 +55,7 @@ void mst_put_deployment(const struct mst_deployment *d,
                         const char *app_id,
                         struct mu_buf *out)
 {
-    (void)mu_buf_puts(out, d->is_rollback ? "rolling back a failed release, " : "");
+    (void)mu_buf_puts(out, d->is_rollback ? "rolling back a release, " : "");
     put_step(d, out);
     if (is_about(d, app_id)) {
         (void)mu_buf_puts(out, d->waiting_for + strlen(app_id) + 2);

@@ -142,7 +142,7 @@ struct scheduler_deployment_record {
     struct scheduler_change *changes;
     size_t change_count;
     struct mu_strings victims; /* ids of tasks that users killed with scale=true */
-    struct mu_uuid undoes;     /* the deployment that has failed; empty: none */
+    struct mu_uuid undoes;     /* the release that this one rolls back; empty: none */
 };
 struct scheduler_failure_record {
     char *app_id, *task_id, *host, *message;

@@ -180,6 +180,7 @@ static bool is_in_use(const struct sched_app *a, const struct mu_app *version)
 
 void app_prunable(const struct scheduler *s,
                   const struct sched_app *a,
+                  const struct mu_app *kept,
                   struct app_versions *out)
 {
     /* The new version is not in the list yet. */
@@ -187,7 +188,8 @@ void app_prunable(const struct scheduler *s,
     size_t surplus = after > s->cfg.max_versions ? after - s->cfg.max_versions : 0;
     size_t enough = out->count + surplus; /* out may have versions of other apps */
     for (size_t i = 0; i < a->versions.count && out->count < enough; i++) {
-        if (!is_in_use(a, a->versions.v[i])) {
+        bool is_kept = kept != NULL && kept->version_ms == a->versions.v[i]->version_ms;
+        if (!is_kept && !is_in_use(a, a->versions.v[i])) {
             MU_VEC_PUSH(out, mu_app_ref(a->versions.v[i]));
         }
     }

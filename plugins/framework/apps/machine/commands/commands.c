@@ -283,6 +283,9 @@ void proposal_committed(struct scheduler *s,
         /* A change that is too big is the user's mistake, not the registry's. */
         emit_log(s, status == -E2BIG ? MU_INFO : MU_ERROR,
                  "the registry could not store a user's change: reason=%s", text);
+        if (status == -E2BIG && p->command->is_automatic) {
+            release_refused(s, p, why);
+        }
         if (p->changes_tree) {
             reply_to_watches(s, why);
         }
@@ -383,7 +386,7 @@ static void run_change(struct scheduler *s, struct queued_command *c)
         propose(s, p, &o);
     }
     if (o.status != 0 && c->is_automatic) {
-        release_refused(s, p, &o);
+        release_refused(s, p, o.err.text);
     }
     /* A dry run changes nothing, so no event reports that it was refused. */
     o.refuses_tree = o.refuses_tree && !c->dry_run;

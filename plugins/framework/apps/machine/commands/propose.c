@@ -419,7 +419,7 @@ static void collect_pruned(struct scheduler *s, struct proposal *p)
         const struct scheduler_change *c = &p->deployment->changes[i];
         const struct sched_app *a = app_get(s, c->app_id);
         if (a != NULL && c->to != NULL) {
-            app_prunable(s, a, &p->pruned);
+            app_prunable(s, a, c->back, &p->pruned);
         }
     }
 }

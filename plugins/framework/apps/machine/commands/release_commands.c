@@ -12,6 +12,7 @@
 #include "machine/deployments/changes.h"
 #include "machine/deployments/goals.h"
 #include "machine/emit.h"
+#include "machine/homes/homes.h"
 #include "machine/machine.h"
 #include "machine/releases/failure.h"
 #include "machine/secrets/pins.h"
@@ -76,14 +77,12 @@ struct queued_command *release_next_command(struct scheduler *s)
 }
 
 /* Another app may have taken a port or a name that the old version needs. */
-void release_refused(struct scheduler *s,
-                     const struct proposal *p,
-                     const struct outcome *o)
+void release_refused(struct scheduler *s, const struct proposal *p, const char *why)
 {
     struct deployment *d = deployment_get(s, p->command->ids.v[0]);
-    if (d->release.halt == HALT_FAILING && !d->release.must_pause) {
+    if (p->command->type == MU_CMD_DEPLOYMENT_STOP) {
         char *reason = mu_xasprintf("%s The rollback was refused: %s",
-                                    d->release.failure->reason, o->err.text);
+                                    d->release.failure->reason, why);
         free(d->release.failure->reason);
         d->release.failure->reason = reason;
         d->release.must_pause = true;
@@ -248,6 +247,10 @@ void release_apply(struct scheduler *s, const struct proposal *p)
     if (p->command->type == CMD_RELEASE_PAUSE) {
         d->changes[d->release.culprit].is_paused = true;
         d->release.halt = HALT_PAUSED;
+        /* The failure of the new version must not delay the old one. */
+        if (d->changes[d->release.culprit].back != NULL) {
+            queue_reset(s, culprit_of(s, d));
+        }
         announce_failure(s, p);
         release_failure_destroy(d->release.failure);
         d->release.failure = NULL;
@@ -263,6 +266,16 @@ void release_apply(struct scheduler *s, const struct proposal *p)
 }
 
 /* ---- new deployments ---- */
+
+/* A user may have stopped the deployment of the current version, and may have lived with
+ * that version ever since. `proved` is the result of find_way_back(). */
+static bool is_in_service(const struct sched_app *a, const struct mu_app *proved)
+{
+    uint32_t up = a->tally.n[0][CLASS_UP];
+    bool serves = up > 0 && up >= a->def->instances && tally_present(&a->tally, 1) == 0 &&
+                  a->releases.v[a->releases.count - 1].failure == NULL;
+    return a->deployment == NULL && (serves || app_same_task(proved, a->def));
+}
 
 /* The newest version that has proved itself. If there is none, a version that serves
  * users is still better than nothing. */
@@ -287,6 +300,9 @@ static void prepare_change(const struct scheduler *s, struct scheduler_change *c
 {
     const struct sched_app *a = app_get(s, c->app_id);
     const struct mu_app *back = a != NULL && a->def != NULL ? find_way_back(s, a) : NULL;
+    if (back != NULL && is_in_service(a, back)) {
+        back = a->def;
+    }
     /* Scaling is no release, and neither is the return to the version that works. */
     c->is_release =
         back == NULL || changes_restart_ms(c) != 0 || !app_same_task(back, c->to);
@@ -298,11 +314,21 @@ static void prepare_change(const struct scheduler *s, struct scheduler_change *c
     }
 }
 
+static bool has_release(const struct deployment *d)
+{
+    bool has = false;
+    for (size_t i = 0; i < d->change_count; i++) {
+        has = has || d->changes[i].is_release;
+    }
+    return has;
+}
+
 void release_prepare(const struct scheduler *s, struct proposal *p)
 {
     struct deployment *d = p->deployment;
     /* A rollback has no releases, so it cannot fail and start another rollback. */
-    if (p->command->is_automatic) {
+    if (p->command->type == MU_CMD_DEPLOYMENT_STOP &&
+        has_release(deployment_get(s, p->cancelled.v[0].s))) {
         d->release.undoes = p->cancelled.v[0];
         return;
     }
@@ -315,8 +341,12 @@ void release_prepare(const struct scheduler *s, struct proposal *p)
 }
 
 /* Has the app nothing left to do in its deployment? */
-static bool is_through(const struct sched_app *a)
+static bool is_through(const struct scheduler *s, const struct sched_app *a)
 {
+    /* Only the end of the deployment gives up the volumes of a deleted app. */
+    if (a->def == NULL && homes_first(s, a->id) != NULL) {
+        return false;
+    }
     return a->deployment->states[a->change].step <= a->deployment->current &&
            goal_is_reached(a);
 }
@@ -341,7 +371,7 @@ bool release_yields(const struct scheduler *s,
             const struct scheduler_change *c = &next->changes[k];
             is_fix = is_fix || c->from == NULL || c->to == NULL ||
                      !app_same_task(c->from, c->to);
-        } else if (mu_map_get(&named, id) == NULL && !is_through(app_get(s, id))) {
+        } else if (mu_map_get(&named, id) == NULL && !is_through(s, app_get(s, id))) {
             /* No deployment would finish the change of this app. */
             is_covered = false;
         }

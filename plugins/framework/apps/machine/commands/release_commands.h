@@ -11,9 +11,7 @@
 /* The next command that the scheduler gives itself, or NULL. The caller owns it. */
 struct queued_command *release_next_command(struct scheduler *s);
 /* Such a command was refused. */
-void release_refused(struct scheduler *s,
-                     const struct proposal *p,
-                     const struct outcome *o);
+void release_refused(struct scheduler *s, const struct proposal *p, const char *why);
 
 /* Fill p, if its command changes nothing but a release. Returns false for all other
  * commands. */

@@ -87,8 +87,7 @@ static struct scheduler_version_note *
 note_successor(struct proposal *p, const struct sched_app *a, const struct mu_app *to)
 {
     enum mu_release before = version_notes_result(a);
-    bool rolls_back = p->command->type == MU_CMD_DEPLOYMENT_STOP &&
-                      a->deployment != NULL && a->deployment->release.halt != HALT_NONE;
+    bool rolls_back = !MU_ID_EMPTY(p->deployment->release.undoes);
     if (release_is_culprit(a)) {
         struct scheduler_release_failure *f =
             version_notes_again(p, a, a->versions.count - 1)->failure;

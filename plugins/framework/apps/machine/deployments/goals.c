@@ -5,10 +5,22 @@
 #include "domain/app/app.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/deployments.h"
+#include "machine/deployments/rolling.h"
 #include "machine/moves/plan.h"
 #include "machine/scheduler.h"
 #include "machine/tasks/tally.h"
 #include "machine/tasks/tasks.h"
+
+/* How many instances may exist in addition to those of `old`? Both versions must allow
+ * them. */
+static uint32_t room_beside(const struct mu_app *old, const struct mu_app *next)
+{
+    struct rolling_limits x, y;
+    rolling_limits(old->instances, &old->upgrade, false, 0, &x);
+    rolling_limits(old->instances, &next->upgrade, false, 0, &y);
+    uint32_t most = x.max_capacity < y.max_capacity ? x.max_capacity : y.max_capacity;
+    return old->instances > 0 ? most - old->instances : 0;
+}
 
 static void hold_back(const struct sched_app *a, struct goal *out)
 {
@@ -24,7 +36,9 @@ static void hold_back(const struct sched_app *a, struct goal *out)
     if (release_canaries(c) > 0) {
         out->count += tally_present(&a->tally, 0);
     } else if (!app_is_tied(out->def) && !app_is_tied(a->def) && !out->def->every_host) {
-        out->count += n[CLASS_STARTING] + n[CLASS_SETTLING] + n[CLASS_SICK];
+        uint32_t idle = n[CLASS_STARTING] + n[CLASS_SETTLING] + n[CLASS_SICK];
+        uint32_t room = room_beside(out->def, a->def);
+        out->count += idle < room ? idle : room;
     }
 }
 

@@ -240,8 +240,8 @@ void planner_plan(const struct planner_input *in, struct planner_plan *out)
         if (kind != 0) {
             (void)walk_from(&w, c->app_id, false);
             const struct node *n = mu_map_get(&w.nodes, c->app_id);
-            MU_VEC_PUSH(&all,
-                        ((struct layered){LAYER_FIRST + n->depth, kind, c->app_id}));
+            uint32_t layer = LAYER_FIRST + (in->ignores_dependencies ? 0 : n->depth);
+            MU_VEC_PUSH(&all, ((struct layered){layer, kind, c->app_id}));
         }
         if (all.count > before) {
             /* A deleted pod has only its old definition. */

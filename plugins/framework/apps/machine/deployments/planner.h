@@ -23,6 +23,7 @@ struct planner_input {
     /* One flag per change: true if a task of the app runs a configuration other than
      * `to`. NULL means that all flags are false. */
     const bool *has_old;
+    bool ignores_dependencies; /* all apps are in one layer */
 };
 
 /* The plan owns its arrays. The ids are borrowed from the changes. */

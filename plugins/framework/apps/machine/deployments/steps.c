@@ -74,6 +74,8 @@ void deployment_plan(struct scheduler *s, struct deployment *d)
         .change_count = d->change_count,
         .has_victims = has_victims,
         .has_old = has_old,
+        /* An app that waited for its step would launch the version that has failed. */
+        .ignores_dependencies = !MU_ID_EMPTY(d->release.undoes),
     };
     planner_plan(&in, &d->plan);
     free(has_victims);

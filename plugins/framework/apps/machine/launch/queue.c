@@ -9,6 +9,7 @@
 #include "machine/launch/backoff.h"
 #include "machine/machine.h"
 #include "machine/matching/needs.h"
+#include "machine/releases/release.h"
 #include "machine/roles.h"
 #include "machine/store/batch.h"
 #include "machine/store/records.h"
@@ -138,13 +139,15 @@ void queue_taken(struct scheduler *s, struct sched_app *a)
 /* Instances that were launched before the last failure probably fail for the same reason.
  * So they do not make the delay longer: failures that happen together count as one. A
  * failure of an old configuration does not count either, because the next launch uses the
- * wanted configuration, unless a release holds the app back. */
+ * wanted configuration, unless a release holds the app back. A release that has failed
+ * launches only the old one. */
 void queue_failed(struct scheduler *s, struct sched_app *a, const struct sched_task *t)
 {
     struct launch_entry *e = &a->launch;
     const struct mu_app *params = a->def != NULL ? a->def : t->def;
-    if ((t->is_old && !a->is_held_back) ||
-        (e->failed_ms != 0 && t->launched_ms <= e->failed_ms)) {
+    bool is_launched_again =
+        t->is_old ? a->is_held_back : !a->is_held_back || !release_is_culprit(a);
+    if (!is_launched_again || (e->failed_ms != 0 && t->launched_ms <= e->failed_ms)) {
         return;
     }
     /* If the task never ran, the time that it spent starting does not count as quiet

@@ -85,6 +85,12 @@ void release_on_fault(struct scheduler *s,
     if (c == NULL || t->is_old || t->version_ms < c->to->last_config_ms) {
         return;
     }
+    /* An instance from before the deployment may fail because an earlier step has not
+     * mended its dependency yet. */
+    const struct deployment *d = t->app->deployment;
+    if (d->states[t->app->change].step > d->current && t->version_ms < d->version_ms) {
+        return;
+    }
     size_t len = strlen(cause);
     while (len > 0 && strchr(". \n", cause[len - 1]) != NULL) {
         len--;

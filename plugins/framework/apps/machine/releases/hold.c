@@ -34,8 +34,7 @@ kill_strays(struct scheduler *s, struct sched_app *a, const struct mu_app *old)
          e != NULL && count_old(a) > old->instances; e = e->next) {
         struct sched_task *t = e->value;
         bool is_needed =
-            t->counted_class == CLASS_UNSURE ||
-            (t->counted_class == CLASS_UP && a->tally.n[1][CLASS_UP] <= old->instances);
+            t->counted_class == CLASS_UP && a->tally.n[1][CLASS_UP] <= old->instances;
         if (!is_needed && is_stray(t, old)) {
             task_kill(s, t, false);
         }
@@ -59,7 +58,8 @@ is_turn_of_canaries(struct scheduler *s, struct sched_app *a, const struct goal 
 
 void hold_settle(struct scheduler *s, struct sched_app *a, const struct goal *g)
 {
-    if (g->canaries > 0) {
+    /* After a failover, a scan for each confirmed task would take quadratic time. */
+    if (g->canaries > 0 && a->tally.n[1][CLASS_UNSURE] == 0) {
         kill_strays(s, a, g->def);
     }
     uint32_t there = tally_present(&a->tally, 0);

@@ -18,8 +18,9 @@ const struct mu_app *release_old_version(const struct scheduler_change *c)
 
 uint32_t release_canaries(const struct scheduler_change *c)
 {
-    /* Without an old version, there is nothing that canaries could protect. */
-    if (!c->is_release || c->is_promoted || c->back == NULL) {
+    /* Without an old version, there is nothing that canaries could protect. A version
+     * with `everyHost` has no place for an additional instance. */
+    if (!c->is_release || c->is_promoted || c->back == NULL || c->back->every_host) {
         return 0;
     }
     uint32_t wanted = c->to->release.canaries;

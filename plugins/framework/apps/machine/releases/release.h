@@ -40,7 +40,7 @@ struct release_state {
     struct scheduler_release_failure *failure; /* owned; only with HALT_FAILING */
     bool must_pause;                           /* the rollback was refused */
     uint64_t ask_again_ms; /* the registry is not asked again before this time */
-    struct mu_uuid undoes; /* of an automatic rollback; empty for other deployments */
+    struct mu_uuid undoes; /* of the rollback of a release; empty for other deployments */
 };
 
 /* The change that the app's running deployment makes to it, if that is a release. */

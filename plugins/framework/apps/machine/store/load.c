@@ -320,6 +320,32 @@ static bool is_sound(const struct scheduler *s, const struct deployment *d)
     return true;
 }
 
+static bool has_task_of(const struct sched_app *a, int64_t version_ms)
+{
+    mu_omap_foreach (e, &a->tasks) {
+        if (((const struct sched_task *)e->value)->version_ms == version_ms) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A task with the deployment's version proves that its step has begun. So the releases of
+ * the earlier steps have passed their watches. */
+static void skip_passed_watches(const struct scheduler *s, struct deployment *d)
+{
+    size_t begun = 0;
+    for (size_t i = 0; i < d->change_count; i++) {
+        if (d->states[i].step > begun &&
+            has_task_of(app_get(s, d->changes[i].app_id), d->version_ms)) {
+            begun = d->states[i].step;
+        }
+    }
+    for (size_t i = 0; i < d->change_count; i++) {
+        d->states[i].watch.has_passed = d->states[i].step < begun;
+    }
+}
+
 static void resume_deployments(struct scheduler *s)
 {
     /* deployment_install() appends to s->deployments, so first move the loaded
@@ -344,6 +370,7 @@ static void resume_deployments(struct scheduler *s)
         emit_log(s, MU_INFO, "deployment continues: deployment=%s", d->id.s);
         deployment_plan(s, d);
         deployment_install(s, d);
+        skip_passed_watches(s, d);
     }
 }
 
