@@ -132,6 +132,40 @@ static void a_private_registry_misses_agents_only_beside_a_new_framework(void **
     }
 }
 
+static size_t count_all_back(const struct kit *k)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < k->sent.count; i++) {
+        const struct mu_msg *m = &k->sent.v[i].msg;
+        n += m->type == MU_MSG_HOST_STATE && m->offer_count == 0;
+    }
+    return n;
+}
+
+static void the_scheduler_learns_when_all_agents_are_back(void **state)
+{
+    (void)state;
+    for (size_t kind = 0; kind < 3; kind++) {
+        bool is_late = kind == 1, is_private = kind == 2;
+        struct kit k;
+        kit_create(&k, is_private ? keep_agents_in_memory : NULL);
+        kit_elect(&k, 1);
+        kit_entry(&k, AGENT, MASTER_AGENT_ADMITTED);
+        kit_entry_on(&k, OLD_MASTER_ID "-S1", "host2", MASTER_AGENT_ADMITTED, 5);
+        kit_recovered(&k, 0);
+        uint64_t own = is_late ? 0 : subscribe_own(&k, "old");
+        (void)return_agent(&k);
+        assert_true(is_late || kit_count(&k, own, MU_MSG_HOST_STATE) > 0);
+        assert_int_equal(count_all_back(&k), 0);
+        (void)kit_reregister(&k, OLD_MASTER_ID "-S1", "host2");
+        if (is_late) {
+            (void)subscribe_own(&k, "old");
+        }
+        assert_int_equal(count_all_back(&k), !is_private);
+        kit_destroy(&k);
+    }
+}
+
 static void the_agent_gets_the_heirs_calls_with_the_old_id(void **state)
 {
     (void)state;
@@ -251,6 +285,7 @@ int main(void)
         cmocka_unit_test(a_private_registry_misses_agents_only_beside_a_new_framework),
         cmocka_unit_test(the_heir_gets_only_the_tasks_of_the_lost_app_scheduler),
         cmocka_unit_test(a_scheduler_that_subscribes_after_the_agent_gets_the_ids),
+        cmocka_unit_test(the_scheduler_learns_when_all_agents_are_back),
         cmocka_unit_test(the_agent_gets_the_heirs_calls_with_the_old_id),
         cmocka_unit_test(another_framework_of_the_process_inherits_nothing),
         cmocka_unit_test(another_framework_of_the_process_must_ask_for_gpus),

@@ -304,6 +304,40 @@ static void a_release_ends_by_itself_beside_a_closed_host(void **state)
     }
 }
 
+static void a_new_leader_goes_on_when_all_agents_are_back(void **state)
+{
+    struct world w;
+    struct mu_msg all_back;
+    (void)state;
+    open_with(&w, 3);
+    put_and_wait(&w, daemon_of("v1"));
+    (void)world_put(&w, daemon_of("v2"));
+    world_run(&w);
+    world_crash(&w);
+    world_advance(&w, 3000);
+    assert_true(view_deployment(&w).found);
+    mu_msg_init(&all_back, MU_MSG_HOST_STATE);
+    MU_VEC_PUSH(&w.inbox, all_back);
+    world_advance(&w, 4000);
+    assert_string_equal(spread(&w, "v2"), "111");
+    world_close(&w);
+}
+
+static void a_release_that_turns_the_member_off_waits_for_no_canary(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with(&w, 3);
+    put_and_wait(&w, daemon_of("v1"));
+    struct mu_app *a = make_app("/d", 2);
+    a->release = (struct mu_release_policy){
+        .is_set = true, .canaries = 1, .watch_ms = 1000, .deadline_ms = MINUTE_MS};
+    put_and_wait(&w, a);
+    assert_int_equal(fake_count(&w, "/d", true, "sleep 1000"), 2);
+    assert_false(view_deployment(&w).found);
+    world_close(&w);
+}
+
 static void hosts_that_miss_an_update_catch_up(void **state)
 {
     struct world w;
@@ -672,6 +706,8 @@ int main(void)
         cmocka_unit_test(a_bad_version_takes_one_host_and_a_cancel_stops_it),
         cmocka_unit_test(an_instance_stays_until_its_host_has_fetched_the_successor),
         cmocka_unit_test(a_release_ends_by_itself_beside_a_closed_host),
+        cmocka_unit_test(a_new_leader_goes_on_when_all_agents_are_back),
+        cmocka_unit_test(a_release_that_turns_the_member_off_waits_for_no_canary),
         cmocka_unit_test(hosts_that_miss_an_update_catch_up),
         cmocka_unit_test(a_full_host_is_named),
         cmocka_unit_test(it_leaves_a_drained_host_last),

@@ -106,6 +106,18 @@ void master_report_host(struct master *m, const struct master_agent *a)
     master_send(m, own_link(m), &msg);
 }
 
+/* A HOST_STATE without a host says that no agent is missing after the failover. */
+static void report_completion(struct master *m)
+{
+    const struct leadership *l = m->leadership;
+    if (own_link(m) != 0 && !l->failover.is_over && !l->may_lack_agents &&
+        l->agents_in[AGENT_RECOVERED] + l->agents_in[AGENT_READMITTING] == 0) {
+        struct mu_msg msg;
+        mu_msg_init(&msg, MU_MSG_HOST_STATE);
+        master_send(m, own_link(m), &msg);
+    }
+}
+
 void master_report_agent(struct master *m, struct master_agent *a, bool is_unlisted)
 {
     /* The updates that follow a re-registration name the agent's tasks. */
@@ -114,6 +126,7 @@ void master_report_agent(struct master *m, struct master_agent *a, bool is_unlis
         report(m, a, is_sign);
     }
     master_report_host(m, a);
+    report_completion(m);
 }
 
 void master_report_release(struct master *m, struct master_agent *a)
@@ -155,6 +168,7 @@ void master_report_on_connect(struct master *m, const struct master_framework *f
             report(m, a, false);
         }
     }
+    report_completion(m);
 }
 
 static void add_description(const struct master_task *t, struct mu_msg *out)

@@ -220,7 +220,8 @@ static bool is_last_on_host(const struct scheduler *s, const struct sched_task *
 bool every_host_awaits_agents(const struct scheduler *s, const struct sched_app *a)
 {
     /* No task tells of a host whose instance ended just before the failover. */
-    return !s->may_kill_surplus &&
+    bool are_back = s->hosts.is_complete && tally_both(&a->tally, CLASS_UNSURE) == 0;
+    return !s->may_kill_surplus && !are_back &&
            (a->deployment == NULL ||
             a->deployment->version_ms <= s->hosts.early_version_ms);
 }

@@ -19,6 +19,12 @@ static void tell_apps(struct scheduler *s, const char *id, const struct known_ho
 void hosts_on_message(struct scheduler *s, const struct mu_msg *m)
 {
     const struct mu_offer *o = m->offers;
+    if (m->offer_count == 0) {
+        s->hosts.is_complete = true;
+        mu_omap_foreach (e, &s->hosts.apps) {
+            app_mark_dirty(s, e->value);
+        }
+    }
     if (m->offer_count != 1 || o->hostname == NULL) {
         return;
     }

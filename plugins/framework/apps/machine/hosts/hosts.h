@@ -20,9 +20,10 @@ struct hosts {
     struct mu_omap apps; /* id -> struct sched_app: the apps that have slots */
     /* The deployments up to this version are older than the subscription. */
     int64_t early_version_ms;
+    bool is_complete; /* the master has reported all agents, and awaits no more */
 };
 
-/* Handle HOST_STATE. */
+/* Handle HOST_STATE. One without a host says that all agents are back. */
 void hosts_on_message(struct scheduler *s, const struct mu_msg *m);
 /* The master has removed this agent, or cannot reach it. */
 void hosts_forget(struct scheduler *s, const char *agent_id);
