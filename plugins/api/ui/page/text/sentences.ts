@@ -75,7 +75,7 @@ export function stepsOf(deployment: Deployment): { number: number; text: string 
 }
 
 /* The numbers of the server's steps do not fit those of stepsOf(). */
-export const withoutStep = (why: string): string => withoutCommands(why).replace(/(^|; )(rolling back a failed release, )?step \d+ of \d+: /i, "$1");
+export const withoutStep = (why: string): string => withoutCommands(why).replace(/(^|; )(rolling back a release, )?step \d+ of \d+: /i, "$1");
 
 /* What a rollback of the deployment does. New apps have no version to return to. */
 export function rollBackText(deployment: Deployment): { text: string; deletes: boolean } {
@@ -114,7 +114,7 @@ export function trafficProblems({ services, hosts }: ServiceList = { services: [
 /* Return why the app itself is not ready, without the words about the step of its
  * deployment. Returns "" if the app only waits for other apps. */
 export function ownReason(why: string): string {
-  return withoutCommands(why).replace(/(^|; )(rolling back a failed release, )?step \d+ of \d+: (waits for \S+$)?/, "");
+  return withoutCommands(why).replace(/(^|; )(rolling back a release, )?step \d+ of \d+: (waits for \S+$)?/, "");
 }
 
 /* What is known about the past of a check. While a check keeps passing, its agent sends no new reports, so last_success is out of date. For this reason,
