@@ -351,6 +351,10 @@ static int report_failed_release(struct follow *f, const json_t *failure)
         cli_hint(s, "To go on all the same: muster deployment promote %s", f->deployment);
     } else {
         cli_hint(s, "It is not rolled back, so %s keeps its new definition.", app);
+        if (f->app == NULL) {
+            cli_hint(
+                s, "If the deployment has changed or deleted other apps, they go back.");
+        }
     }
     return CLI_FAILED;
 }

@@ -412,6 +412,33 @@ static void all_apps_go_back_and_none_is_lost(void **state)
     world_close(&w);
 }
 
+static struct mu_app *at_port_8000(struct mu_app *a)
+{
+    (void)mu_app_add_port(a);
+    mu_app_add_exposed(a)->public_port = 8000;
+    return a;
+}
+
+static void a_renamed_app_gets_its_public_port_back(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_old(&w);
+    deploy(&w, at_port_8000(make_app("/x", 1)));
+    /* The same files fail in the same way again. */
+    for (int round = 0; round < 2; round++) {
+        put_both(&w, at_port_8000(version("/y", "bad", 0)), make_app("/z", 0), "/x");
+        world_advance(&w, 3000);
+        end_one(&w, "bad", MU_TASK_FAILED);
+        world_advance(&w, 5000);
+        assert_int_equal(view_app(&w, "/x").running, 1);
+        assert_null(task_with(&w, "bad"));
+        assert_int_equal(view_count(&w, MU_Q_DEPLOYMENTS, NULL), 0);
+    }
+    assert_int_equal(story_of(&w, "/y").rollbacks, 2);
+    world_close(&w);
+}
+
 static void a_refused_rollback_becomes_a_pause(void **state)
 {
     (void)state;
@@ -790,6 +817,7 @@ int main(void)
         cmocka_unit_test(a_pause_keeps_the_capacity_with_the_old_version),
         cmocka_unit_test(a_first_release_ends_as_failed_and_the_app_stays),
         cmocka_unit_test(all_apps_go_back_and_none_is_lost),
+        cmocka_unit_test(a_renamed_app_gets_its_public_port_back),
         cmocka_unit_test(a_refused_rollback_becomes_a_pause),
         cmocka_unit_test(a_failure_waits_for_the_registry),
         cmocka_unit_test(scaling_is_no_release_but_a_restart_is),

@@ -49,6 +49,26 @@ void claims_replace(struct scheduler *s,
     }
 }
 
+void claims_collect(const struct mu_app *app, struct mu_map *set)
+{
+    char claim[CLAIM_MAX];
+    for (size_t n = 0; n < claim_places(app); n++) {
+        if (claim_at(app, n, claim)) {
+            mu_map_put(set, claim, set);
+        }
+    }
+}
+
+bool claims_meet(const struct mu_app *app, const struct mu_map *set)
+{
+    char claim[CLAIM_MAX];
+    bool meets = false;
+    for (size_t n = 0; n < claim_places(app) && !meets; n++) {
+        meets = claim_at(app, n, claim) && mu_map_get(set, claim) != NULL;
+    }
+    return meets;
+}
+
 /* Return the id of an app that has the claim and that the command does not change. */
 static const char *unchanged_owner(const struct scheduler *s,
                                    const struct scheduler_change *changes,

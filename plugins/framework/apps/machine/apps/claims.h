@@ -7,12 +7,16 @@
 #ifndef MU_APPS_MACHINE_APPS_CLAIMS_H
 #define MU_APPS_MACHINE_APPS_CLAIMS_H
 
+#include "base/map.h"
 #include "machine/scheduler.h"
 
 /* An app's definition changes. Either definition may be NULL. */
 void claims_replace(struct scheduler *s,
                     const struct mu_app *before,
                     const struct mu_app *after);
+/* Add the claims of app to a set, or tell whether the set has one of them. */
+void claims_collect(const struct mu_app *app, struct mu_map *set);
+bool claims_meet(const struct mu_app *app, const struct mu_map *set);
 /* Return MU_E_INVALID if two apps would have the same claim after the changes, which are
  * sorted. So one command can move a claim from one app to another. */
 MU_NODISCARD int claims_check(const struct scheduler *s,

@@ -307,6 +307,9 @@ static void undo(struct scheduler *s, struct proposal *p, const struct deploymen
         proposal_add_change(p, c->app_id, now, to);
         mu_app_unref(to);
     }
+    if (p->command->is_automatic) {
+        release_return_claims(p, d);
+    }
 }
 
 static void propose_stop(struct scheduler *s, struct proposal *p, struct outcome *o)

@@ -7,6 +7,7 @@
 #include "base/vec.h"
 #include "domain/app/app.h"
 #include "domain/texts.h"
+#include "machine/apps/claims.h"
 #include "machine/commands/put_apps.h"
 #include "machine/commands/version_notes.h"
 #include "machine/deployments/changes.h"
@@ -27,6 +28,29 @@ bool release_restores(const struct scheduler_change *c)
 {
     const struct mu_app *old = c->is_release ? c->back : c->from;
     return old != NULL && (c->to == NULL || !put_apps_changes_nothing(c->to, old));
+}
+
+void release_return_claims(struct proposal *p, const struct deployment *d)
+{
+    struct mu_map needed = {0};
+    for (size_t i = 0; i < d->change_count; i++) {
+        if (release_restores(&d->changes[i])) {
+            claims_collect(release_old_version(&d->changes[i]), &needed);
+        }
+    }
+    for (size_t i = 0; i < d->change_count; i++) {
+        const struct scheduler_change *c = &d->changes[i];
+        if (!release_restores(c) && claims_meet(c->to, &needed)) {
+            /* With instances, the rollback would wait for an app that may never start. */
+            struct mu_app *to = mu_app_clone(c->to);
+            to->instances = 0;
+            to->version_ms = to->last_scaling_ms = p->deployment->version_ms;
+            mu_app_clear_exposed(to);
+            proposal_add_change(p, c->app_id, c->to, to);
+            mu_app_unref(to);
+        }
+    }
+    mu_map_release(&needed);
 }
 
 static void choose_answer_to_failure(const struct deployment *d, struct queued_command *c)
@@ -277,6 +301,15 @@ static bool is_in_service(const struct sched_app *a, const struct mu_app *proved
     return a->deployment == NULL && (serves || app_same_task(proved, a->def));
 }
 
+/* A version without instances succeeds at once, which says nothing about a fault. */
+static bool only_suspends_a_failure(const struct sched_app *a, size_t i)
+{
+    return i > 0 && a->versions.v[i]->instances == 0 &&
+           releases_result(a, i - 1) != MU_RELEASE_SUCCEEDED &&
+           releases_result(a, i - 1) != MU_RELEASE_UNKNOWN &&
+           app_same_task(a->versions.v[i - 1], a->versions.v[i]);
+}
+
 /* The newest version that has proved itself. If there is none, a version that serves
  * users is still better than nothing. */
 static const struct mu_app *find_way_back(const struct scheduler *s,
@@ -286,7 +319,7 @@ static const struct mu_app *find_way_back(const struct scheduler *s,
         enum mu_release result =
             i + 1 == a->versions.count ? version_notes_result(a) : releases_result(a, i);
         if ((result == MU_RELEASE_SUCCEEDED || result == MU_RELEASE_UNKNOWN) &&
-            pins_are_kept(s, a->versions.v[i])) {
+            pins_are_kept(s, a->versions.v[i]) && !only_suspends_a_failure(a, i)) {
             return a->versions.v[i];
         }
     }
