@@ -136,8 +136,8 @@ static void agent_has_a_fixed_master_or_follows_an_election(void **state)
     assert_null(x.o.plugins.election);
     assert_null(x.o.plugins.registry);
     assert_int_equal(x.o.agent_port, 5051);
-    assert_int_equal(x.o.plugins.api_count, 5);
-    assert_string_equal(x.o.plugins.apis[4], "mesos_v1");
+    assert_int_equal(x.o.plugins.api_count, 6);
+    assert_string_equal(x.o.plugins.apis[5], "mesos_v1");
     end(&x);
     x = RESOLVE(OPTIONS_AGENT, "--master=zk://h:2181/mesos", "--work_dir=%D");
     assert_int_equal(x.status, 0);
