@@ -27,11 +27,12 @@
 struct applying {
     struct cli_session *s;
     struct cli_sources sources;
-    char *body;
+    json_t *request;
+    bool is_diff;
     json_t *diff;    /* the answer to the dry run */
     json_t *secrets; /* the names of the Compose files' secrets that change */
     /* The request that is being sent. */
-    const char *path;
+    const char *path, *body;
     bool has_contact;
     struct cli_reply reply;
 };
@@ -96,7 +97,8 @@ static int ask_to_apply(struct applying *a, bool is_dry, const char *token)
     struct cli_session *s = a->s;
     struct cli_status_line line;
     MU_AUTO_BUF(path, APPLY_PATH_MAX);
-    (void)mu_buf_printf(&path, "/muster/apply?dryRun=%s%s%s", is_dry ? "true" : "false",
+    (void)mu_buf_printf(&path, "/muster/apply?dryRun=%s%s%s%s", is_dry ? "true" : "false",
+                        a->is_diff ? "&allWarnings=true" : "",
                         cli_has(&s->args, CLI_PRUNE) ? "&prune=true" : "",
                         cli_has(&s->args, CLI_FORCE) ? "&force=true" : "");
     for (size_t i = 0; i < s->args.values.count; i++) {
@@ -109,12 +111,14 @@ static int ask_to_apply(struct applying *a, bool is_dry, const char *token)
         mu_auto_free char *encoded = cli_encode(token);
         (void)mu_buf_printf(&path, "&expect=%s", encoded);
     }
+    mu_auto_free char *body = json_dumps(a->request, JSON_COMPACT);
     a->path = mu_buf_str(&path);
+    a->body = body;
     cli_status_line_begin(&line, s, "The change");
     int status = cli_wait(&line, send_definitions, a);
     cli_status_line_clear(&line);
     cli_status_line_release(&line);
-    a->path = NULL;
+    a->path = a->body = NULL;
     for (const char *text; (text = cli_client_next_warning(s->client)) != NULL;) {
         cli_hint(s, "%s", text);
     }
@@ -176,14 +180,20 @@ static int begin_applying(struct applying *a)
     json_object_foreach (a->sources.stack.secrets, name, unused) {
         (void)json_array_append_new(names, json_string(name));
     }
-    json_t *body = json_pack("{s:O, s:o, s:O*}", "definitions", a->sources.definitions,
-                             "newestSecrets", names, "keep", a->sources.stack.inactive);
-    a->body = json_dumps(body, JSON_COMPACT);
-    json_decref(body);
+    a->request = json_pack("{s:O, s:o, s:O*}", "definitions", a->sources.definitions,
+                           "newestSecrets", names, "keep", a->sources.stack.inactive);
     a->secrets = json_array();
-    status = ask_to_apply(a, true, cli_value(&a->s->args, CLI_EXPECT));
+    const char *token = cli_value(&a->s->args, CLI_EXPECT);
+    status = ask_to_apply(a, true, token);
+    status = status != CLI_DONE ? status : put_secrets(a, true);
+    if (status == CLI_DONE && json_array_size(a->secrets) > 0) {
+        /* Ask again, as if the new values were stored. */
+        (void)json_object_set(a->request, "changedSecrets", a->secrets);
+        status = ask_to_apply(a, true, token);
+        (void)json_object_del(a->request, "changedSecrets");
+    }
     a->diff = json_incref(a->reply.json);
-    return status != CLI_DONE ? status : put_secrets(a, true);
+    return status;
 }
 
 static void end_applying(struct applying *a)
@@ -192,7 +202,7 @@ static void end_applying(struct applying *a)
     cli_reply_release(&a->reply);
     json_decref(a->diff);
     json_decref(a->secrets);
-    free(a->body);
+    json_decref(a->request);
 }
 
 /* ---- results ---- */
@@ -201,18 +211,6 @@ static bool has_changes(const struct applying *a)
 {
     return json_is_true(json_object_get(a->diff, "changed")) ||
            json_array_size(a->secrets) > 0;
-}
-
-static bool uses_new_secret(const struct applying *a, const char *id)
-{
-    const json_t *app =
-        cli_find(json_object_get(a->sources.stack.group, "apps"), "id", id);
-    bool uses = false;
-    for (size_t i = 0; i < json_array_size(a->secrets); i++) {
-        uses = uses || cli_find(json_object_get(app, "files"), "secret",
-                                json_string_value(json_array_get(a->secrets, i))) != NULL;
-    }
-    return uses;
 }
 
 /* The secrets are stored before the change is sent. So look for the reasons for which the
@@ -228,9 +226,8 @@ static int check_before_secrets(const struct applying *a)
         return CLI_CONFLICT;
     }
     json_array_foreach (json_object_get(a->diff, "apps"), i, app) {
-        bool changes = cli_is(app, "action", "none")
-                           ? uses_new_secret(a, cli_text(app, "id"))
-                           : !cli_is(app, "action", "unlisted");
+        bool changes =
+            !cli_is(app, "action", "none") && !cli_is(app, "action", "unlisted");
         if (changes && json_object_get(app, "deployment") != NULL &&
             !cli_has(&a->s->args, CLI_FORCE)) {
             return cli_refuse_locked(a->s);
@@ -262,7 +259,7 @@ static void print_changes(const struct applying *a, bool is_brief)
         cli_say(a->s, "set the secret %s (restarts the apps that use it)",
                 json_string_value(json_array_get(a->secrets, i)));
     }
-    cli_diff_print(a->s, a->diff, a->sources.stack.secrets, is_brief);
+    cli_diff_print(a->s, a->diff, is_brief);
 }
 
 /* Return the deployments that bring the apps to the state of the files: id -> version.
@@ -285,19 +282,20 @@ static json_t *deployments_of(const json_t *answer)
 }
 
 /* Standard output gets the result of the last deployment only, so it is one JSON value.
- */
-static int follow_all(struct cli_session *s, json_t *deployments)
+ * If an app has failed before, that result is not the result of the command. */
+static int follow_all(struct cli_session *s, json_t *deployments, bool has_failed)
 {
     const struct cli_screen out = s->out;
     const bool wants_json = s->wants_json;
-    size_t left = json_object_size(deployments);
+    size_t left = json_object_size(deployments) + (has_failed && wants_json);
     int status = CLI_DONE;
-    const char *id;
+    const char *id, *last = NULL;
     json_t *version;
     json_object_foreach (deployments, id, version) {
         struct cli_reply reply = {
             200, json_pack("{s:s, s:O}", "deploymentId", id, "version", version)};
         bool is_last = --left == 0;
+        last = id;
         s->out = is_last ? out : s->err;
         s->wants_json = is_last && wants_json;
         status = cli_follow_change(s, &reply, CLI_OTHER_GOAL, NULL);
@@ -310,30 +308,44 @@ static int follow_all(struct cli_session *s, json_t *deployments)
         s->wants_json = wants_json;
     }
     if (left > 0 && wants_json) {
-        cli_print_json(s, json_pack("{s:s, s:s}", "deploymentId", id, "result",
-                                    status == CLI_FAILED ? "failed" : "running"));
+        cli_print_json(
+            s,
+            json_pack("{s:s, s:s}", "deploymentId", last, "result",
+                      status == CLI_FAILED || status == CLI_DONE ? "failed" : "running"));
     }
     return status;
 }
 
 /* An app keeps a version that has failed if it has no older one, or if somebody has
  * stopped its deployment. A second run of the same pipeline must not succeed then. */
-static bool report_failed_apps(struct cli_session *s, const json_t *answer)
+static bool report_failed_apps(const struct applying *a, const json_t *answer)
 {
+    struct cli_session *s = a->s;
     size_t i;
     json_t *app;
     bool has_failed = false;
     json_array_foreach (json_object_get(answer, "apps"), i, app) {
         const char *id = cli_text(app, "id");
-        if (cli_is(app, "action", "none") && json_object_get(app, "release") != NULL) {
-            cli_error(s, "%s has this definition already, but %s.", id,
-                      cli_is(app, "release", "failed")
-                          ? "its release has failed"
-                          : "its deployment was stopped, and not all instances run");
+        bool is_paused = cli_is(app, "release", "paused");
+        /* `muster apply` follows a paused deployment, and reports it then. */
+        if (!cli_is(app, "action", "none") || json_object_get(app, "release") == NULL ||
+            (is_paused && !a->is_diff)) {
+            continue;
+        }
+        (a->is_diff ? cli_say : cli_error)(
+            s, "%s has this definition already, but %s.", id,
+            is_paused ? "its release has failed and is paused"
+            : cli_is(app, "release", "failed")
+                ? "its release has failed"
+                : "its deployment was stopped, and not all instances run");
+        if (is_paused) {
+            cli_hint(s, "Correct the definition, or go back: muster deployment cancel %s",
+                     cli_text(app, "deployment"));
+        } else {
             cli_hint(s, "Correct the definition, or try it again: muster app restart %s",
                      id + (id[0] == '/'));
-            has_failed = true;
         }
+        has_failed = true;
     }
     return has_failed;
 }
@@ -365,13 +377,13 @@ static int finish_applying(struct applying *a)
 {
     struct cli_session *s = a->s;
     json_t *deployments = deployments_of(a->reply.json);
-    bool has_failed = report_failed_apps(s, a->reply.json);
+    bool has_failed = report_failed_apps(a, a->reply.json);
     int status = CLI_DONE;
     if (json_object_size(deployments) > 0) {
         if (!has_changes(a) && !s->wants_json) {
             cli_say(s, "These definitions are being deployed already.");
         }
-        status = follow_all(s, deployments);
+        status = follow_all(s, deployments, has_failed);
         status = status != CLI_DONE ? status : check_pruned(s, a->reply.json);
     } else if (s->wants_json) {
         cli_print_json(s, json_pack("{s:s}", "result",
@@ -387,7 +399,7 @@ static int finish_applying(struct applying *a)
 
 int cli_diff(struct cli_session *s)
 {
-    struct applying a = {.s = s};
+    struct applying a = {.s = s, .is_diff = true};
     int status = begin_applying(&a);
     if (status == CLI_DONE && s->wants_json) {
         (void)json_object_set(a.diff, "secrets", a.secrets);
@@ -395,12 +407,13 @@ int cli_diff(struct cli_session *s)
         cli_print_json(s, json_incref(a.diff));
     } else if (status == CLI_DONE) {
         print_changes(&a, false);
+        bool has_failed = report_failed_apps(&a, a.diff);
         if (has_changes(&a)) {
             cli_say(
                 s,
                 "To apply this only if nobody changes these apps first, add --expect=%s",
                 cli_text(a.diff, "token"));
-        } else {
+        } else if (!has_failed) {
             cli_say(s, "Nothing to change.");
         }
         cli_diff_print_unlisted(s, a.diff);
@@ -410,13 +423,13 @@ int cli_diff(struct cli_session *s)
     return status;
 }
 
-/* Such a deployment would wait forever, and be in the way of `muster secret set`. */
+/* Such a deployment would wait forever, and may be in the way of `muster secret set`. */
 static int check_secrets_exist(const struct applying *a)
 {
     size_t i;
     json_t *app;
     json_array_foreach (json_object_get(a->diff, "apps"), i, app) {
-        const char *name = cli_diff_missing_secret(app, a->sources.stack.secrets);
+        const char *name = cli_diff_missing_secret(app);
         if (name != NULL) {
             cli_error(a->s, "Nothing is changed, because %s needs the secret %s.",
                       cli_text(app, "id"), name);

@@ -70,35 +70,23 @@ static void append_names(struct mu_buf *out, const json_t *list)
     }
 }
 
-static bool lacks_secrets_dir(const json_t *app)
+const char *cli_diff_missing_secret(const json_t *app)
 {
-    return strstr(cli_text(app, "misfit"), "--secrets_dir") != NULL;
+    return strstr(cli_text(app, "misfit"), "--secrets_dir") != NULL
+               ? json_string_value(
+                     json_array_get(json_object_get(app, "unstoredSecrets"), 0))
+               : NULL;
 }
 
-const char *cli_diff_missing_secret(const json_t *app, const json_t *provided)
+static void print_obstacles(struct cli_session *s, const json_t *app)
 {
     const json_t *secrets = json_object_get(app, "unstoredSecrets");
-    for (size_t i = 0; lacks_secrets_dir(app) && i < json_array_size(secrets); i++) {
-        const char *name = json_string_value(json_array_get(secrets, i));
-        if (name != NULL && json_object_get(provided, name) == NULL) {
-            return name;
-        }
-    }
-    return NULL;
-}
-
-static void
-print_obstacles(struct cli_session *s, const json_t *app, const json_t *provided)
-{
-    const json_t *secrets = json_object_get(app, "unstoredSecrets");
-    /* The forecast does not know the secrets that this command will store. */
-    if (json_object_get(app, "misfit") != NULL &&
-        (!lacks_secrets_dir(app) || cli_diff_missing_secret(app, provided) != NULL)) {
+    if (json_object_get(app, "misfit") != NULL) {
         cli_say(s, "    Does not fit: %s", cli_text(app, "misfit"));
     }
     for (size_t i = 0; i < json_array_size(secrets); i++) {
         const char *name = json_string_value(json_array_get(secrets, i));
-        if (name != NULL && json_object_get(provided, name) == NULL) {
+        if (name != NULL) {
             cli_say(s,
                     "    The secret %s is not stored. Run 'muster secret set %s', unless "
                     "it is a file in the agents' --secrets_dir.",
@@ -150,10 +138,7 @@ static void print_app_diff(struct cli_session *s, const json_t *app, bool is_bri
     }
 }
 
-void cli_diff_print(struct cli_session *s,
-                    const json_t *diff,
-                    const json_t *provided,
-                    bool is_brief)
+void cli_diff_print(struct cli_session *s, const json_t *diff, bool is_brief)
 {
     size_t i;
     json_t *one;
@@ -168,7 +153,7 @@ void cli_diff_print(struct cli_session *s,
     json_array_foreach (json_object_get(diff, "apps"), i, one) {
         if (!cli_is(one, "action", "none") && !cli_is(one, "action", "unlisted")) {
             print_app_diff(s, one, is_brief);
-            print_obstacles(s, one, provided);
+            print_obstacles(s, one);
         }
     }
 }

@@ -8,14 +8,10 @@
 
 struct cli_session;
 
-/* Print each change: with its values, or in one line if is_brief is true. The keys of
- * `provided` are secrets that the command stores itself. It may be NULL. */
-void cli_diff_print(struct cli_session *s,
-                    const json_t *diff,
-                    const json_t *provided,
-                    bool is_brief);
+/* Print each change: with its values, or in one line if is_brief is true. */
+void cli_diff_print(struct cli_session *s, const json_t *diff, bool is_brief);
 /* Return a secret that this app of the diff cannot get on any host, or NULL. */
-const char *cli_diff_missing_secret(const json_t *app, const json_t *provided);
+const char *cli_diff_missing_secret(const json_t *app);
 /* Name the apps that the files lack and that stay, on standard error. */
 void cli_diff_print_unlisted(struct cli_session *s, const json_t *diff);
 

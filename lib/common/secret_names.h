@@ -1,7 +1,7 @@
 /* The names of stored secrets, and the wishes that a request may have for their pins.
  *
  * A pin is an entry of `secret_versions` in struct mu_app. The app scheduler chooses the
- * pins, and ignores those of a definition that it is given, except for the two wishes
+ * pins, and ignores those of a definition that it is given, except for the wishes
  * below. The functions are pure. */
 #ifndef PLUG_SECRET_NAMES_H
 #define PLUG_SECRET_NAMES_H
@@ -19,6 +19,8 @@
 
 /* The entry NAME -> PLUG_PIN_NEWEST asks for the newest value of that secret. */
 #define PLUG_PIN_NEWEST "newest"
+/* In a dry run, the entry NAME -> PLUG_PIN_NEXT pins a value that is not stored yet. */
+#define PLUG_PIN_NEXT "(new value)"
 /* The entry PLUG_PINS_OF -> version_ms asks for the pins of that version of the app. */
 #define PLUG_PINS_OF ""
 

@@ -106,6 +106,9 @@ def all_errors_have_a_place(c):
     body = {"definitions": [{"id": "/e/a", "cmd": "x"}]}
     for query in ("dryrun=true", "dryRun=yes", "prune=true&group=", "prune=true&group=.", "prune=true&group=//"):
         check(c.ask("POST", f"/muster/apply?{query}", body)[0] == 400, "a mistyped parameter is refused", query)
+    for member, name, words in (("newestSecrets", "", "invalid name"), ("changedSecrets", "a", "dryRun=true")):
+        answer = c.ask("POST", "/muster/apply", {**body, member: [name]})
+        check(answer[0] == 422 and member in str(answer) and words in str(answer), "a wrong list of secrets is refused", answer)
     check(not versions(c, "/e/"), "nothing is created")
 
 
@@ -185,6 +188,7 @@ def the_diff_says_what_would_not_fit(c):
     for change, *words in (({"labels": {"a": "b"}}, "that 'minimumHealthCapacity' keeps (memory: "), (stop_first,),
                            ({**stop_first, "release": {"canary": 1}}, "which canaries need"),
                            ({**stop_first, "requirePorts": True, "instances": 2, "mem": 32}, " of 2 new instances", "31999"),
+                           ({**small, "requirePorts": True, "portDefinitions": [{"port": 80}]}, "; no agent offers this port, and this one offers ", '[{"public": 80}]).'),
                            ({"instances": 2}, "0 of 1 new instance would find room (memory: "),
                            ({**small, "instances": 2, "constraints": [["hostname", "UNIQUE"]]}, "1 of 2", "UNIQUE"),
                            ({**small, "container": {"type": "DOCKER", "docker": {"image": "x"}}}, "Docker: "),
@@ -207,7 +211,13 @@ def pins_and_numbers_of_hosts_are_no_change(c):
     r.run("apply -f b.yaml --timeout=5s", 1, "Nothing is changed, because /s/b needs the secret s/p.")
     r.run("diff -f -", 1, "env.P.secret: This must be a name in 'secrets'", stdin="id: b\ncmd: x\nenv: {P: {secret: s/p}}")
     r.run("diff -f -", 1, "image: Write container: {docker: {image: NAME}}.", stdin="id: b\nimage: nginx")
-    c.accepted("PUT", "/muster/secrets/s/p", b"hunter")
+    waits = {"cmd": "exec sleep 1000", "cpus": 0.1, "mem": 32, "files": [{"path": "p", "secret": "s/p"}]}
+    c.accepted("PUT", "/v2/apps", [{"id": "/w/a", **waits}, {"id": "/w/b", "cmd": "x", "cpus": 1000}])
+    r.run("secret set s/p", 5, "--force", stdin="hunter")  # nothing would finish the deployment of /w/b
+    c.accepted("DELETE", "/v2/groups/w?force=true")
+    c.accepted("POST", "/v2/apps", {"id": "/s/waits", **waits})
+    r.run("secret set s/p", 0, stdin="hunter")
+    check(len(c.running("s/waits")) == 1, "the missing secret lets the app start")
     check("not stored" not in r.run("apply -f a.yaml", 0), "a stored secret is not missed")
     c.accepted("PUT", "/muster/secrets/s/p?roll=false", b"hunter2")
     r.run("diff -f a.yaml", 0)
@@ -220,6 +230,8 @@ def a_compose_project_loses_no_service_and_no_secret(c):
     r.write("p", "one")
     r.write("native.yaml", f"{{id: /native, cmd: x, {SMALL}, files: [{{path: p, secret: stack/p}}]}}")
     check("--secrets_dir" not in r.run("diff -f compose.yaml -f native.yaml", 7), "a secret that the command will store is not missed")
+    r.write("large.yaml", "{id: /large, cmd: x, mem: 1000000, files: [{path: p, secret: stack/p}]}")
+    r.run("diff -f compose.yaml -f large.yaml", 7, "would find room (memory: ")
     r.run("apply -f compose.yaml --profile x --detach", 0)  # no host has Docker, so the deployment stays
     check(r.run("diff -f compose.yaml -f secret.yaml --prune", 0) == "Nothing to change.\n", "a service whose profile is off is not pruned")
     r.write("p", "two")
@@ -227,6 +239,9 @@ def a_compose_project_loses_no_service_and_no_secret(c):
     r.run("apply -f compose.yaml --force --expect=1-1", 5, "since the diff")
     r.run("diff -f compose.yaml", 7, "set the secret stack/p")  # neither has stored it
     c.accepted("DELETE", "/v2/groups/stack?force=true")
+    r.write("native.yaml", f"{{id: /native, cmd: exec sleep 1000, {SMALL}, files: [{{path: p, secret: stack/p}}]}}")
+    r.run("apply -f native.yaml", 0)
+    r.run("diff -f compose.yaml -f native.yaml", 7, "update /native", "-> (new value)", f"Restarts 1 instance: native.{task_ids(c, 'native')[0][-6:]}")
 
 
 def the_how_to_works(c):
@@ -253,6 +268,17 @@ def the_how_to_works(c):
     r.run("apply -f new.yaml", 1)
     r.write("idle.yaml", "{id: /idle, cmd: x, instances: 0}")
     r.run("apply -f new.yaml -f idle.yaml", 1, "its release has failed")
+    r.write("idle.yaml", "{id: /idle, cmd: y, instances: 0}")
+    check('"done"' not in r.run("apply -f new.yaml -f idle.yaml --json", 1, '"failed"'), "the result agrees with the exit status")
+    check("Nothing" not in r.run("diff -f new.yaml", 0, "its release has failed."), "the diff names the failure")
+    r.run("apply -f -", 0, stdin=f"---\n{{id: /broken, cmd: exec sleep 1000, {SMALL}}}")
+    r.write("new.yaml", f"{{id: /broken, cmd: exit 4, {SMALL}, release: {{onFailure: pause}}}}")
+    r.run("apply -f new.yaml", 1, "It is paused.")
+    check("Nothing" not in r.run("diff -f new.yaml", 0, "is paused.", "deployment cancel"), "the diff names the pause")
+    c.accepted("DELETE", "/v2/apps/broken?force=true")
+    r.write("idle.yaml", "{id: /idle, cmd: y, instances: 0, taskRateLimit: 2}")
+    r.run("diff -f idle.yaml", 0, "no effect")
+    check(r.run("apply -f idle.yaml", 0) == "Nothing to change.\n", "only the diff warns of an app that stays")
 
 
 def files_are_applied():

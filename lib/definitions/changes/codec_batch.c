@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "common/secret_names.h"
 #include "definitions/codec_body.h"
 #include "definitions/codec_definition.h"
 #include "definitions/codec_group.h"
@@ -19,7 +20,7 @@ struct batch_reader {
     const char *scheduler_role;
     const char *path; /* of the element of `definitions` that is being read */
     size_t spent_bytes, app_count;
-    struct mu_strings newest_secrets;
+    struct mu_pairs wishes; /* for the pins of each app */
 };
 
 void mrt_batch_add_fault(struct mrt_batch *b,
@@ -125,8 +126,8 @@ static struct mu_app *read_definition(void *arg,
     if (app->every_host && app->instances > 1) {
         app->instances = 1;
     }
-    for (size_t i = 0; i < r->newest_secrets.count; i++) {
-        mu_pairs_add(&app->secret_versions, r->newest_secrets.v[i], "newest");
+    for (size_t i = 0; i < r->wishes.count; i++) {
+        mu_pairs_add(&app->secret_versions, r->wishes.v[i].key, r->wishes.v[i].value);
     }
     b->apps = plug_grow(b->apps, b->app_count, &b->app_cap, sizeof(*b->apps));
     b->apps[b->app_count++] = (struct mrt_batch_app){mu_app_ref(app), path};
@@ -275,21 +276,44 @@ static void merge_groups(struct mrt_batch *b)
     b->group_count = count;
 }
 
+/* Read an optional list of secrets, and return whether it has any. */
+static bool read_wishes(struct batch_reader *r,
+                        const struct mrt_at *at,
+                        const json_t *root,
+                        const char *key,
+                        const char *wish)
+{
+    struct mu_strings names = {0};
+    struct plug_secret_name name;
+    (void)mrt_read_strings(at, root, key, &names);
+    size_t i = 0;
+    for (;
+         i < names.count && i < BATCH_SECRETS_MAX && plug_secret_name(names.v[i], &name);
+         i++) {
+        mu_pairs_add(&r->wishes, name.s, wish);
+    }
+    if (names.count > BATCH_SECRETS_MAX) {
+        mrt_refuse(at, key, "must not have more than 256 names");
+    } else if (i < names.count) {
+        mrt_refuse(at, key, "has an invalid name. " PLUG_SECRET_NAME_RULE);
+    }
+    mu_strings_release(&names);
+    return i > 0;
+}
+
 /* Return the list of definitions, or NULL. */
 static const json_t *read_envelope(struct batch_reader *r, const json_t *root)
 {
     struct mrt_problems p = {0};
     const struct mrt_at at = {&p, ""};
     const json_t *all = mrt_read_array(&at, root, "definitions");
-    (void)mrt_read_strings(&at, root, "newestSecrets", &r->newest_secrets); /* optional */
-    (void)mrt_read_strings(&at, root, "keep", &r->out->kept);               /* optional */
+    (void)read_wishes(r, &at, root, "newestSecrets", PLUG_PIN_NEWEST);
+    r->out->imagines_secrets = read_wishes(r, &at, root, "changedSecrets", PLUG_PIN_NEXT);
+    (void)mrt_read_strings(&at, root, "keep", &r->out->kept); /* optional */
     mrt_unknown_find(&p, root,
                      &(struct mrt_subject){.kind = "requests", .is_flat = true});
     if (json_array_size(all) == 0) {
         mrt_refuse(&at, "definitions", "must list at least one app, pod or group");
-    }
-    if (r->newest_secrets.count > BATCH_SECRETS_MAX) {
-        mrt_refuse(&at, "newestSecrets", "must not have more than 256 names");
     }
     for (size_t i = 0; i < p.unknown_count; i++) {
         add_unknown(r->out, "", &p.unknown[i]);
@@ -323,7 +347,7 @@ void mrt_batch_decode(const struct mrt_body *b,
     }
     sort_apps(out);
     merge_groups(out);
-    mu_strings_release(&r.newest_secrets);
+    mu_pairs_release(&r.wishes);
 }
 
 static int compare_id_to_batch_app(const void *id, const void *app)

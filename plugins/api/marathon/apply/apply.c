@@ -95,7 +95,8 @@ static const struct mrt_batch_app *find_refused(const struct mrt_batch *b,
     return found;
 }
 
-/* Warn only about apps that change, so that the same files are applied quietly. */
+/* Warn only about apps that change, so that the same files are applied quietly. But a
+ * member that is not stored changes no app, so a diff may ask for its warning. */
 static void drop_old_notes(const struct mrt_plan *p, struct mrt_notes *notes)
 {
     struct mrt_notes kept = {0};
@@ -104,7 +105,9 @@ static void drop_old_notes(const struct mrt_plan *p, struct mrt_notes *notes)
         const struct mrt_batch_app *a = mrt_batch_find(&p->batch, note->id);
         /* calls.c finds the warnings of stored definitions again. */
         bool is_repeated = note->kind == MRT_STORED && !p->is_dry;
-        if (a != NULL && p->items[a - p->batch.apps].fate != MRT_STAYS && !is_repeated) {
+        bool is_wanted = p->warns_of_all && note->kind != MRT_STORED;
+        if (a != NULL && !is_repeated &&
+            (is_wanted || p->items[a - p->batch.apps].fate != MRT_STAYS)) {
             mrt_notes_add(&kept, note->kind == MRT_UNENFORCED ? MRT_DROPPED : note->kind,
                           note->id, note->member, note->why);
         }
@@ -206,7 +209,8 @@ static bool read_query(struct mrt_call *c, struct mrt_plan *p)
         bool is_known =
             strncmp(text, "expect=", 7) == 0 || len == 0 ||
             (strchr(text, ' ') == NULL && strstr(" dryRun=true dryRun=false prune=true "
-                                                 "prune=false force=true force=false ",
+                                                 "prune=false force=true force=false "
+                                                 "allWarnings=true allWarnings=false ",
                                                  flag) != NULL);
         free(flag);
         /* Neither the name of a folder, such as ".", nor empty variables in a script may
@@ -219,7 +223,7 @@ static bool read_query(struct mrt_call *c, struct mrt_plan *p)
             mrt_call_refuse(
                 c, 400,
                 "The parameter '%.*s' is not valid. There are dryRun=true, prune=true, "
-                "force=true, expect=TOKEN and group=ID.",
+                "force=true, allWarnings=true, expect=TOKEN and group=ID.",
                 len < 100 ? (int)len : 100, s);
             return false;
         }
@@ -228,6 +232,7 @@ static bool read_query(struct mrt_call *c, struct mrt_plan *p)
     p->is_dry = mrt_query_flag(req, "dryRun", false);
     p->prunes = mrt_query_flag(req, "prune", false);
     p->forces = mrt_query_flag(req, "force", false);
+    p->warns_of_all = mrt_query_flag(req, "allWarnings", false);
     return true;
 }
 
@@ -269,6 +274,9 @@ void mrt_apply(struct mrt_call *c)
     }
     mrt_batch_decode(b, c->rq.m->role, &p->batch);
     mrt_body_free(b);
+    if (p->batch.imagines_secrets && !p->is_dry) {
+        mrt_batch_add_fault(&p->batch, "/changedSecrets", "", "This needs dryRun=true.");
+    }
     if (p->batch.fault_count > 0) {
         refuse_faults(c, 422);
     } else {

@@ -25,6 +25,7 @@ struct report {
     struct mu_jw w;
     const struct plug_viewer *v;
     const struct mrt_item *item;
+    char *failed_in; /* the running deployment in which the item has failed; NULL: none */
     size_t budget, compared_bytes;
 };
 
@@ -208,13 +209,25 @@ static void write_unstored(struct report *r)
     mu_strings_release(&had);
 }
 
+static void write_paused(void *arg, const void *row)
+{
+    struct report *r = arg;
+    const struct mu_deployment_row *d = row;
+    if (d->phase == MU_PHASE_PAUSED && strcmp(d->id, r->failed_in) == 0) {
+        mu_jw_kv_string(&r->w, "release", "paused");
+    }
+}
+
 static void write_state(void *arg, const void *row)
 {
-    struct mu_jw *w = arg;
+    struct report *r = arg;
+    struct mu_jw *w = &r->w;
     const struct mu_app_row *a = row;
     mrt_time_write(w, "version", a->app->version_ms);
     if (a->deployment_count > 0) {
         mu_jw_kv_string(w, "deployment", a->deployments[0]);
+        mu_text_set(&r->failed_in,
+                    a->release == MU_RELEASE_FAILED ? a->deployments[0] : NULL);
     } else if (a->release == MU_RELEASE_FAILED) {
         mu_jw_kv_string(w, "release", "failed");
     } else if (a->release == MU_RELEASE_CANCELLED && a->running < a->app->instances) {
@@ -241,7 +254,11 @@ static void write_item(struct report *r)
         mu_jw_kv_bool(&r->w, "hasVolumes", true);
     }
     /* An app that does not exist has no row. */
-    (void)plug_view(r->v, is_pod ? MU_Q_PODS : MU_Q_APPS, item->id, write_state, &r->w);
+    (void)plug_view(r->v, is_pod ? MU_Q_PODS : MU_Q_APPS, item->id, write_state, r);
+    if (r->failed_in != NULL) {
+        (void)plug_view(r->v, MU_Q_DEPLOYMENTS, r->failed_in, write_paused, r);
+        mu_text_set(&r->failed_in, NULL);
+    }
     if (item->settled != NULL && item->fate != MRT_STAYS) {
         write_changes(r);
         plug_kv_array(&r->w, "replaces");

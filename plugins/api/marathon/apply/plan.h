@@ -31,7 +31,7 @@ enum { MRT_TOKEN_TEXT = 40 };
 
 struct mrt_plan {
     struct mrt_batch batch;
-    bool is_dry, prunes, forces;
+    bool is_dry, prunes, forces, warns_of_all;
     struct mu_strings named_groups; /* sorted */
     /* One for each of batch.apps, in that order. The unlisted ones follow. */
     struct mrt_item *items;

@@ -315,20 +315,24 @@ static void take_ranges(void *arg, const void *row)
 }
 
 /* People who come from Docker ask for ports such as 80, and would wait for ever. */
-static void put_unoffered(const struct scheduler *s,
-                          const char *agent_id,
-                          uint16_t port,
-                          struct mu_buf *out)
+bool holdups_put_unoffered(const struct scheduler *s,
+                           const char *agent_id,
+                           uint16_t port,
+                           const char *before,
+                           struct mu_buf *out)
 {
     MU_AUTO_BUF(ranges, 128);
     struct range_search q = {port, agent_id, false, &ranges};
-    if (ask_master(s, MU_Q_AGENTS, NULL, take_ranges, &q) > 0 && !q.is_offered) {
-        (void)mu_buf_printf(out,
-                            " (no agent offers this port, and this one offers %s; to "
-                            "open it on the gateways, let Muster choose the host's port "
-                            "and add \"expose\": [{\"public\": %u}])",
-                            ranges.len > 0 ? mu_buf_str(&ranges) : "no ports", q.port);
+    if (ask_master(s, MU_Q_AGENTS, NULL, take_ranges, &q) <= 0 || q.is_offered) {
+        return false;
     }
+    (void)mu_buf_printf(out,
+                        "%sno agent offers this port, and this one offers %s; to "
+                        "open it on the gateways, let Muster choose the host's port "
+                        "and add \"expose\": [{\"public\": %u}]",
+                        before, ranges.len > 0 ? mu_buf_str(&ranges) : "no ports",
+                        q.port);
+    return true;
 }
 
 void holdups_put_port(const struct scheduler *s,
@@ -350,7 +354,9 @@ void holdups_put_port(const struct scheduler *s,
         (void)ask_master(s, MU_Q_AGENT_TASKS, agent_id->s, take_holder, &p);
     }
     if (p.task[0] == '\0') {
-        put_unoffered(s, agent_id->s, port, out);
+        if (holdups_put_unoffered(s, agent_id->s, port, " (", out)) {
+            (void)mu_buf_putc(out, ')');
+        }
         return;
     }
     (void)mu_buf_puts(out, " (held by task ");

@@ -31,5 +31,11 @@ void holdups_put_port(const struct scheduler *s,
                       const struct mu_agent_id *agent_id,
                       uint16_t port,
                       struct mu_buf *out);
+/* If no agent has the port at all, append `before` and advice, and return true. */
+bool holdups_put_unoffered(const struct scheduler *s,
+                           const char *agent_id,
+                           uint16_t port,
+                           const char *before,
+                           struct mu_buf *out);
 
 #endif

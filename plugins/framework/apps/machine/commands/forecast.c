@@ -9,6 +9,7 @@
 #include "domain/app/app.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/rolling.h"
+#include "machine/holdups.h"
 #include "machine/homes/homes.h"
 #include "machine/hosts/hosts.h"
 #include "machine/machine.h"
@@ -44,6 +45,8 @@ struct forecast_app {
     /* The refusal of the host that came closest. */
     int reason;
     char refusal[sizeof(((struct match_result *)NULL)->text)];
+    const char *refused_by; /* the id of that agent */
+    uint16_t missed_port;
 };
 
 struct forecast *forecast_create(const struct scheduler *s)
@@ -144,6 +147,8 @@ static int try_host(struct forecast *f, struct forecast_app *a, struct forecast_
     if (reason > a->reason) {
         a->reason = reason;
         memcpy(a->refusal, m.text, sizeof(a->refusal));
+        a->refused_by = h->agent->agent_id.s;
+        a->missed_port = m.missed_port;
     }
     match_result_release(&m);
     return reason;
@@ -181,10 +186,8 @@ static char *play_roll(struct forecast *f, struct forecast_app *a, size_t missin
                 : i < canaries
                     ? " beside the old ones, which canaries need"
                     : " beside the old ones that 'minimumHealthCapacity' keeps";
-            return mu_xasprintf("%zu of %zu new instance%s would find room%s (%s).", i,
-                                missing, missing == 1 ? "" : "s", beside,
-                                f->hosts.count > 0 ? a->refusal
-                                                   : "no agent accepts tasks");
+            return mu_xasprintf("%zu of %zu new instance%s would find room%s", i, missing,
+                                missing == 1 ? "" : "s", beside);
         }
     }
     return NULL;
@@ -202,8 +205,7 @@ static char *play_every_host(struct forecast *f, struct forecast_app *a)
         full += reason >= MATCH_CPUS;
     }
     if (full > 0) {
-        return mu_xasprintf("%zu host%s would have no room (%s).", full,
-                            full == 1 ? "" : "s", a->refusal);
+        return mu_xasprintf("%zu host%s would have no room", full, full == 1 ? "" : "s");
     }
     return NULL;
 }
@@ -218,8 +220,7 @@ static char *play_resident(struct forecast *f, struct forecast_app *a)
         give_back(f, t);
         a->reason = -1;
         if (h != NULL && f->tries <= FORECAST_TRIES && try_host(f, a, h) >= MATCH_CPUS) {
-            return mu_xasprintf("An instance must stay with its volumes (%s).",
-                                a->refusal);
+            return mu_xstrdup("An instance must stay with its volumes");
         }
     }
     for (const struct sched_home *h = homes_first(f->s, a->def->id); h != NULL;
@@ -260,6 +261,21 @@ static void sort_tasks(struct forecast *f,
     }
 }
 
+/* Complete the sentence that begins with `misfit`, and free that. */
+static char *
+add_refusal(const struct forecast *f, const struct forecast_app *a, char *misfit)
+{
+    MU_AUTO_BUF(advice, 512);
+    if (a->missed_port != 0) {
+        (void)holdups_put_unoffered(f->s, a->refused_by, a->missed_port, "; ", &advice);
+    }
+    char *text = mu_xasprintf("%s (%s%s).", misfit,
+                              f->hosts.count > 0 ? a->refusal : "no agent accepts tasks",
+                              mu_buf_str(&advice));
+    free(misfit);
+    return text;
+}
+
 /* def is NULL for an app that is deleted. */
 static char *play_app(struct forecast *f,
                       const char *id,
@@ -281,6 +297,7 @@ static char *play_app(struct forecast *f,
         misfit = def->every_host       ? play_every_host(f, &a)
                  : def->disk_count > 0 ? play_resident(f, &a)
                                        : play_roll(f, &a, def->instances - a.kept.count);
+        misfit = misfit != NULL ? add_refusal(f, &a, misfit) : NULL;
     }
     for (size_t i = 0; i < a.old.count && misfit == NULL; i++) {
         give_back(f, a.old.v[i]);

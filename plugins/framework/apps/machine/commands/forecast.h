@@ -1,4 +1,4 @@
-/* Predicts whether the instances of a dry run would find room. Pure.
+/* Predicts whether the instances of a dry run would find room. It changes nothing.
  *
  * The forecast plays the deployment on a copy of the agents' free resources: step by
  * step, with canaries, and with the old instances that `minimumHealthCapacity` keeps. It

@@ -20,6 +20,7 @@
 #include "machine/deployments/deployments.h"
 #include "machine/health/on_mesos.h"
 #include "machine/machine.h"
+#include "machine/secrets/pins.h"
 #include "machine/secrets/setting.h"
 
 /* Set the timestamps of `app`, which replaces `old` at the time `now`. `old` is NULL for
@@ -223,6 +224,9 @@ static int put_app(struct scheduler *s,
     rc = service_ports_assign(s, app, old, ports, &o->err);
     rc = rc == 0 ? role_settle_app(s, p, old, app, o) : rc;
     rc = rc == 0 ? secrets_settle_app(s, old, app, o) : rc;
+    if (p->command->dry_run) {
+        pins_imagine(given, &app);
+    }
     rc = rc == 0 ? settle_every_host(s, old, app, o) : rc;
     if (rc == 0 && put_apps_changes_nothing(old, app)) {
         const struct sched_app *a = app_get(s, old->id);

@@ -131,6 +131,22 @@ struct mu_app *pins_move(const struct mu_app *app, const char *name, const char 
     return moved;
 }
 
+void pins_imagine(const struct mu_app *given, struct mu_app **app)
+{
+    for (size_t i = 0; i < given->secret_versions.count; i++) {
+        const struct mu_pair *wish = &given->secret_versions.v[i];
+        struct plug_secret_name name;
+        struct mu_app *moved =
+            strcmp(wish->value, PLUG_PIN_NEXT) == 0 && plug_secret_name(wish->key, &name)
+                ? pins_move(*app, name.s, PLUG_PIN_NEXT)
+                : NULL;
+        if (moved != NULL) {
+            mu_app_unref(*app);
+            *app = moved;
+        }
+    }
+}
+
 bool pins_have_name(const struct mu_app *app, const char *name)
 {
     for (size_t i = 0; app != NULL && i < app->secret_versions.count; i++) {

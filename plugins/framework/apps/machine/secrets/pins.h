@@ -18,6 +18,8 @@ MU_NODISCARD int pins_choose(const struct scheduler *s,
 /* Return a copy of `app` that pins this version of the secret `name`. Returns NULL if the
  * app does not name the secret, or has that version already. */
 struct mu_app *pins_move(const struct mu_app *app, const char *name, const char *version);
+/* For dry runs: grant the wishes PLUG_PIN_NEXT of `given`. This may replace *app. */
+void pins_imagine(const struct mu_app *given, struct mu_app **app);
 /* Does `app` pin any version of the secret `name`? app may be NULL. */
 bool pins_have_name(const struct mu_app *app, const char *name);
 /* False for an old version whose secret was deleted. Its tasks cannot start. */

@@ -5,6 +5,7 @@
 #include "base/vec.h"
 #include "common/secret_names.h"
 #include "machine/commands/version_check.h"
+#include "machine/deployments/deployments.h"
 #include "machine/machine.h"
 #include "machine/secrets/pins.h"
 #include "machine/secrets/values.h"
@@ -113,6 +114,22 @@ static int roll_secret_users(struct scheduler *s,
     return rc;
 }
 
+/* Does d only deploy apps that lack this secret, and that have no new instance up? Then
+ * the deployment that brings the secret does all its work. */
+static bool awaits_secret(const struct scheduler *s,
+                          const struct proposal *p,
+                          const struct deployment *d,
+                          const char *name)
+{
+    bool awaits = d->change_count > 0 && d->victims.count == 0;
+    for (size_t i = 0; i < d->change_count && awaits; i++) {
+        const struct sched_app *a = app_get(s, d->changes[i].app_id);
+        awaits = proposal_has_app(p, d->changes[i].app_id) && a->deployment == d &&
+                 !pins_have_name(a->def, name) && a->tally.n[0][CLASS_UP] == 0;
+    }
+    return awaits;
+}
+
 void secrets_propose_set(struct scheduler *s, struct proposal *p, struct outcome *o)
 {
     const struct queued_command *c = p->command;
@@ -145,6 +162,11 @@ void secrets_propose_set(struct scheduler *s, struct proposal *p, struct outcome
     }
     if (!c->create_only) {
         o->status = roll_secret_users(s, p, name.s, version_ms, &o->err);
+    }
+    mu_list_each (const struct deployment, d, &s->deployments, link) {
+        if (awaits_secret(s, p, d, name.s)) {
+            MU_VEC_PUSH(&p->cancelled, d->id);
+        }
     }
 }
 
