@@ -121,6 +121,11 @@ static int core_query_master(const struct mu_framework_core *c,
                                                       type, key, cb, arg);
 }
 
+static const struct mu_locked_core *core_api(const struct mu_framework_core *c)
+{
+    return &of_core(c)->roles->calls.latest;
+}
+
 /* ---- the store ---- */
 
 static void on_entry(void *arg, const char *key, const void *value, size_t len)
@@ -235,6 +240,7 @@ static void attach(struct roles *r, struct framework *f, const struct runtime_pl
         .commit = core_commit,
         .explain_store = core_explain_store,
         .query_master = core_query_master,
+        .api = core_api,
     };
     if (f->ops->store != NULL) {
         f->store =

@@ -147,6 +147,7 @@ static void release_members(struct mu_task_info *own)
     free(own->name_server);
     free(own->search_domains);
     mu_pairs_release(&own->secret_versions);
+    mu_pairs_release(&own->borrowed_volumes);
     mu_files_release(&own->files);
 }
 

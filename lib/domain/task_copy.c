@@ -68,6 +68,7 @@ struct mu_task_info *task_info_copy(const struct mu_task_info *src)
     t->search_domains = mu_xstrdup(src->search_domains);
     mu_files_append(&t->files, &src->files);
     mu_pairs_copy(&t->secret_versions, &src->secret_versions);
+    mu_pairs_copy(&t->borrowed_volumes, &src->borrowed_volumes);
     return t;
 }
 

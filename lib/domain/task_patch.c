@@ -21,7 +21,8 @@
 
 /* If you add a member to struct mu_task_info, compare it in is_similar() or make it a
  * part. The members that exist only in a launch never leave the agent. */
-_Static_assert(offsetof(struct mu_task_info, secret_versions) + sizeof(struct mu_pairs) ==
+_Static_assert(offsetof(struct mu_task_info, borrowed_volumes) +
+                       sizeof(struct mu_pairs) ==
                    sizeof(struct mu_task_info),
                "task_patch.c does not know the last member of struct mu_task_info");
 
@@ -110,6 +111,7 @@ static bool is_similar(const struct mu_task_info *a, const struct mu_task_info *
            texts_pairs_same_order(&a->secret_env, &b->secret_env) &&
            task_files_equal(&a->files, &b->files) &&
            mu_pairs_equal(&a->secret_versions, &b->secret_versions) &&
+           mu_pairs_equal(&a->borrowed_volumes, &b->borrowed_volumes) &&
            same_externals(&a->externals, &b->externals);
 }
 

@@ -52,9 +52,12 @@ ARROWS = {
     "lib/store": f"{PURE} backup",
     "lib/checks": PURE,
     "lib/probe": f"{PURE} system curl/",
+    "lib/cron": "base",
+    "lib/jobs": PURE,
 
     "lib/common": "llhttp.h uv.h",
     "lib/definitions": "common",
+    "lib/definitions/jobs": "common definitions cron jobs",
     "lib/services": "base common jansson.h",
     "lib/zk": "common uv.h zookeeper/",
 
@@ -101,8 +104,11 @@ ARROWS = {
 
     "plugins/framework/apps/machine": PURE,
     "plugins/framework/apps": f"locked {PURE} codec store checks probe uv.h jansson.h",
+    "plugins/framework/jobs/machine": f"{PURE} cron jobs",
+    "plugins/framework/jobs": f"locked {PURE} codec store cron jobs jansson.h",
     "plugins/framework/skeleton": f"locked {PURE}",
 
+    "plugins/api/jobs": f"locked {PURE} common definitions cron jobs",
     "plugins/api/mesos_v1": f"locked {PURE} common codec mesos protobuf-c/",
     "plugins/api/mesos_v0": f"locked {PURE} common codec mesos uv.h protobuf-c/",
 }

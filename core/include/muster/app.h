@@ -263,6 +263,8 @@ struct mu_app {
     /* Set by the scheduler: source -> version, for each secret that the cluster stores
      * (MU_Q_SECRETS). Other sources are files below the agents' --secrets_dir. */
     struct mu_pairs secret_versions;
+    /* `before` of `release`: the jobs that must succeed before a release begins. */
+    struct mu_strings jobs_before;
 };
 
 /* Create an app with one reference and Marathon's defaults: 1 instance, 1 CPU, 128 MiB of

@@ -394,6 +394,10 @@ struct mu_task_info {
      * the search list, with blanks between them. */
     char *name_server, *search_domains;
     struct mu_pairs secret_versions; /* since 0.9; as in struct mu_app */
+    /* Since 0.9. Persistent volumes of another task on the same agent, which are not
+     * among `resources`: container path -> the volume's id. Only a framework in the
+     * master's process can ask for them. */
+    struct mu_pairs borrowed_volumes;
 };
 
 /* Create a description with one reference and zeroed members. Fill it, and do not change

@@ -145,6 +145,7 @@ void mu_app_unref(const struct mu_app *a)
     mu_app_clear_exposed(own);
     mu_files_release(&own->files);
     mu_pairs_release(&own->secret_versions);
+    mu_strings_release(&own->jobs_before);
     free(own);
 }
 
@@ -208,6 +209,7 @@ static struct mu_app *clone_plain(const struct mu_app *src)
     a->exposed_count = 0;
     a->files = (struct mu_files){0};
     a->secret_versions = (struct mu_pairs){0};
+    a->jobs_before = (struct mu_strings){0};
     return a;
 }
 
@@ -244,6 +246,7 @@ struct mu_app *mu_app_clone(const struct mu_app *src)
     app_exposed_copy(a, src);
     mu_files_append(&a->files, &src->files);
     mu_pairs_copy(&a->secret_versions, &src->secret_versions);
+    mu_strings_copy(&a->jobs_before, &src->jobs_before);
     return a;
 }
 

@@ -16,6 +16,8 @@
 
 #include "domain/message.h"
 
+struct mu_locked_core; /* <muster/locked/api.h> */
+
 /* A bit for a flag with MU_FLAG_GLOBAL_NAME. If a plugin of another kind has a flag with
  * the same full name, that plugin gets the value, and this flag keeps its default. */
 #define MU_FLAG_YIELDS (1u << 31)
@@ -62,6 +64,9 @@ struct mu_framework_core {
                         const char *key,
                         mu_row_cb cb,
                         void *arg);
+    /* What a locked api plugin gets: all views, and the calls of other frameworks. Use it
+     * only between start and the end of stop. */
+    const struct mu_locked_core *(*api)(const struct mu_framework_core *c);
 };
 
 /* The part of struct mu_core that an app scheduler answers. All methods are required. */
