@@ -31,6 +31,8 @@ mu_probe = static_library('mu_probe', probe_sources, kwargs: lib_kwargs, link_wi
 
 subdir('mesos')
 subdir('common')
+subdir('launch')
+subdir('records')
 subdir('jobs')
 subdir('definitions')
 subdir('services')

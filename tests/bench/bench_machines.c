@@ -24,7 +24,7 @@
 #include "base/parse.h"
 #include "base/vec.h"
 #include "codec/message_json.h"
-#include "machine/tasks/task_info.h"
+#include "launch/task_info.h"
 #include "master/codec/master_json.h"
 #include "master/machine/master.h"
 #include "records/scheduler_json.h"

@@ -52,6 +52,8 @@ ARROWS = {
     "lib/store": f"{PURE} backup",
     "lib/checks": PURE,
     "lib/probe": f"{PURE} system curl/",
+    "lib/launch": PURE,
+    "lib/records": f"{PURE} codec jansson.h",
     "lib/cron": "base",
     "lib/jobs": PURE,
 
@@ -102,10 +104,10 @@ ARROWS = {
     "plugins/api/traffic/names": "base system services uv.h ldns/",  # a program, and no plugin
     "plugins/api/ui": "common wslay/ openssl/",
 
-    "plugins/framework/apps/machine": PURE,
-    "plugins/framework/apps": f"locked {PURE} codec store checks probe uv.h jansson.h",
-    "plugins/framework/jobs/machine": f"{PURE} cron jobs",
-    "plugins/framework/jobs": f"locked {PURE} codec store cron jobs jansson.h",
+    "plugins/framework/apps/machine": f"{PURE} launch",
+    "plugins/framework/apps": f"locked {PURE} codec launch records store checks probe uv.h jansson.h",
+    "plugins/framework/jobs/machine": f"{PURE} launch cron jobs",
+    "plugins/framework/jobs": f"locked {PURE} codec launch records store cron jobs jansson.h",
     "plugins/framework/skeleton": f"locked {PURE}",
 
     "plugins/api/jobs": f"locked {PURE} common definitions cron jobs",

@@ -12,8 +12,8 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "launch/matcher.h"
 #include "machine/homes/resources.h"
-#include "machine/matching/matcher.h"
 
 #define START_WITHIN_MS 1000u
 #define COMMIT_SOON_MS 100u /* a slower registry may delay the launch */

@@ -1,5 +1,5 @@
 /* Writes the members of an app's JSON object that are the same in Marathon's API and in
- * the app's registry record. plugins/framework/apps/records/app_extra_json.c reads them
+ * the app's registry record. lib/records/app_extra_json.c reads them
  * from the record.
  *
  * An old master (built from commit 9420823) does not interpret these members. It keeps

@@ -55,15 +55,12 @@ scheduler_sources = files(
     'machine/launch/backoff.c',
     'machine/launch/demand.c',
     'machine/launch/launches.c',
+    'machine/launch/needs.c',
     'machine/launch/offers.c',
     'machine/launch/placement.c',
     'machine/launch/queue.c',
     'machine/launch/residents.c',
     'machine/link.c',
-    'machine/matching/constraints.c',
-    'machine/matching/matcher.c',
-    'machine/matching/needs.c',
-    'machine/matching/ports.c',
     'machine/moves/balance.c',
     'machine/moves/leaving.c',
     'machine/moves/moves.c',
@@ -96,7 +93,6 @@ scheduler_sources = files(
     'machine/tasks/agents.c',
     'machine/tasks/ahead_info.c',
     'machine/tasks/containers.c',
-    'machine/tasks/env.c',
     'machine/tasks/executor_info.c',
     'machine/tasks/failures.c',
     'machine/tasks/kills.c',
@@ -104,22 +100,18 @@ scheduler_sources = files(
     'machine/tasks/pod_info.c',
     'machine/tasks/reconcile.c',
     'machine/tasks/tally.c',
-    'machine/tasks/task_info.c',
     'machine/tasks/tasks.c',
     'machine/tasks/timeouts.c',
     'machine/tasks/updates.c',
     'machine/timers.c',
     'machine/views.c',
     'machine/waiting.c',
-    'records/app_extra_json.c',
-    'records/app_json.c',
-    'records/pod_json.c',
     'records/scheduler_json.c',
 )
 foreach list : is_batched ? ['scheduler_sources'] : []
     set_variable(list, run_command(batch, list, get_variable(list), check: true).stdout().strip().split('\n'))
 endforeach
 mu_scheduler = static_library('mu_scheduler', scheduler_sources, include_directories: [inc_plugins, inc_apps], pic: true,
-    gnu_symbol_visibility: 'hidden', link_with: mu_codec, dependencies: dep_jansson, build_by_default: false)
+    gnu_symbol_visibility: 'hidden', link_with: [mu_launch, mu_records], dependencies: dep_jansson, build_by_default: false)
 plugin_list += {'framework_apps': {'sources': files('plugin.c', 'remote_checks.c', 'scheduler_driver.c'), 'locked': true,
     'deps': [declare_dependency(link_with: [mu_scheduler, mu_checks, mu_probe], include_directories: inc_apps), dep_jansson, dep_uv]}}

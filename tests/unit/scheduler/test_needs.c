@@ -5,7 +5,7 @@
 
 #include <muster/buf.h>
 
-#include "machine/matching/matcher.h"
+#include "launch/matcher.h"
 
 #define ROUNDS 20000
 

@@ -4,8 +4,8 @@
 
 #include "domain/message.h"
 #include "domain/pattern.h"
-#include "machine/matching/constraints.h"
-#include "machine/matching/matcher.h"
+#include "launch/constraints.h"
+#include "launch/matcher.h"
 
 #define RACKS 8
 

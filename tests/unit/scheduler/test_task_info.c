@@ -2,8 +2,8 @@
  * delay between launches. */
 #include "kit.h"
 
+#include "launch/task_info.h"
 #include "machine/launch/backoff.h"
-#include "machine/tasks/task_info.h"
 
 static void assert_port_env(size_t count,
                             const uint16_t *requested,

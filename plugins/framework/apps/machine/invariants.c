@@ -4,15 +4,15 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "launch/ports.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/wanted.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
 #include "machine/launch/launches.h"
+#include "machine/launch/needs.h"
 #include "machine/launch/queue.h"
 #include "machine/machine.h"
-#include "machine/matching/needs.h"
-#include "machine/matching/ports.h"
 #include "machine/states.h"
 #include "machine/store/batch.h"
 #include "machine/store/commits.h"
@@ -318,7 +318,7 @@ static int check_index(const struct scheduler *s, struct mu_error *err)
     mu_omap_foreach (e, &s->needs) {
         const struct need *n = e->value;
         in_needs += n->count;
-        /* Only placement_run() holds references to a need (matching/needs.h), and it
+        /* Only placement_run() holds references to a need (launch/needs.h), and it
          * releases them before the step ends. */
         if (n->count == 0 || n->holders != 0) {
             return mu_fail(err, MU_E_INVALID, "a need without apps: '%.64s'", n->key);

@@ -100,7 +100,7 @@ struct scheduler {
 
     /* Launching the missing instances of apps: the files in launch/. */
     struct launch_queue queue;
-    struct mu_omap needs; /* ready apps, grouped by what they need: matching/needs.h */
+    struct mu_omap needs; /* ready apps, grouped by what they need: launch/needs.h */
     struct demand demand;
     struct sched_offers offers; /* the offers that arrived in this step */
     struct launches launches;

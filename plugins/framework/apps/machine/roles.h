@@ -29,7 +29,7 @@ struct sched_role {
 
 struct sched_roles {
     struct mu_omap used; /* name -> struct sched_role */
-    /* Name -> size_t: the number of needs (matching/needs.h) that wait for offers of that
+    /* Name -> size_t: the number of needs (launch/needs.h) that wait for offers of that
      * role. The needs of apps with persistent volumes have the name "". */
     struct mu_omap needs;
     bool is_stale; /* `used` may be wrong: see roles_update() */

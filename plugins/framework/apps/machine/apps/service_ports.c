@@ -1,8 +1,8 @@
 /* See service_ports.h. */
 #include "machine/apps/service_ports.h"
 
+#include "launch/ports.h"
 #include "machine/machine.h"
-#include "machine/matching/ports.h"
 
 static uint16_t service_port(const struct mu_app *app, size_t i)
 {

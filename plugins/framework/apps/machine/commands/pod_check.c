@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "machine/matching/ports.h"
+#include "launch/ports.h"
 #include "machine/tasks/containers.h"
 
 /* A container's name is the last part of its task id, and the task id is also used as a

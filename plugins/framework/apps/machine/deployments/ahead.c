@@ -9,12 +9,12 @@
 
 #include "base/alloc.h"
 #include "domain/app/app.h"
+#include "launch/constraints.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/goals.h"
 #include "machine/emit.h"
 #include "machine/hosts/slots.h"
 #include "machine/machine.h"
-#include "machine/matching/constraints.h"
 #include "machine/releases/faults.h"
 #include "machine/tasks/ahead_info.h"
 #include "machine/tasks/tasks.h"

@@ -8,7 +8,7 @@
 
 #include "base/alloc.h"
 #include "base/vec.h"
-#include "machine/matching/constraints.h"
+#include "launch/constraints.h"
 
 uint32_t selection_rank(uint32_t task_state)
 {

@@ -7,14 +7,14 @@
 #include "base/alloc.h"
 #include "common/check_left_out.h"
 #include "domain/app/verdict.h"
+#include "launch/env.h"
+#include "launch/ports.h"
+#include "launch/task_info.h"
 #include "machine/emit.h"
 #include "machine/health/replacements.h"
 #include "machine/machine.h"
-#include "machine/matching/ports.h"
 #include "machine/states.h"
 #include "machine/store/batch.h"
-#include "machine/tasks/env.h"
-#include "machine/tasks/task_info.h"
 #include "machine/tasks/tasks.h"
 
 /* Length limits for the strings in a check result. Agents limit these strings too. The

@@ -11,7 +11,7 @@
 #include "base/decimal.h"
 #include "base/vec.h"
 #include "domain/reservation.h"
-#include "machine/matching/ports.h"
+#include "launch/ports.h"
 
 void home_operations_add(struct home_operations *ops,
                          uint32_t type,

@@ -4,12 +4,12 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "launch/task_info.h"
 #include "machine/apps/apps.h"
 #include "machine/emit.h"
 #include "machine/homes/resources.h"
 #include "machine/homes/settle.h"
 #include "machine/machine.h"
-#include "machine/tasks/task_info.h"
 
 void missing_begin(struct scheduler *s)
 {

@@ -9,7 +9,7 @@
 #include "base/check.h"
 #include "domain/reservation.h"
 #include "domain/texts.h"
-#include "machine/tasks/task_info.h"
+#include "launch/task_info.h"
 
 /* ---- new homes ---- */
 

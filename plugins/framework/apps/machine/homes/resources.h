@@ -8,7 +8,7 @@
 #define MU_APPS_MACHINE_HOMES_RESOURCES_H
 
 #include "domain/message.h"
-#include "machine/matching/matcher.h"
+#include "launch/matcher.h"
 
 /* The maximum length in bytes of a persistent volume's container path. The path is
  * limited because it is part of the volume's id. */

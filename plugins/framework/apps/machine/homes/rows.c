@@ -6,7 +6,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "domain/reservation.h"
-#include "machine/tasks/task_info.h"
+#include "launch/task_info.h"
 #include "machine/tasks/tasks.h"
 
 static void add_volume(struct home_row *out, const struct mu_resource *r)

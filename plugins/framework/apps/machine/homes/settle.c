@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "domain/texts.h"
+#include "launch/task_info.h"
 #include "machine/apps/apps.h"
 #include "machine/emit.h"
 #include "machine/homes/resources.h"
@@ -15,7 +16,6 @@
 #include "machine/roles.h"
 #include "machine/store/batch.h"
 #include "machine/tasks/reconcile.h"
-#include "machine/tasks/task_info.h"
 #include "machine/tasks/tasks.h"
 
 /* If no offer contains a new home within this time, the request may have been lost. The

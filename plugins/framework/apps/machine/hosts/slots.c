@@ -5,9 +5,9 @@
 
 #include "base/alloc.h"
 #include "domain/app/app.h"
+#include "launch/matcher.h"
 #include "machine/apps/apps.h"
 #include "machine/machine.h"
-#include "machine/matching/matcher.h"
 
 static bool meets_constraints(const struct known_host *h, const struct mu_app *def)
 {

@@ -1,7 +1,7 @@
 /* All offers of a step are matched together, in several passes. In each pass an offer
  * takes at most one instance of each waiting app, so that the instances spread over the
  * agents. Apps that need the same resources wait in one list, called a need
- * (matching/needs.h). If the first app of a need does not fit into an offer, no other app
+ * (launch/needs.h). If the first app of a need does not fit into an offer, no other app
  * of that need fits. */
 #include "machine/launch/placement.h"
 
@@ -13,29 +13,29 @@
 #include "base/check.h"
 #include "base/vec.h"
 #include "domain/task_patch.h"
+#include "launch/constraints.h"
+#include "launch/env.h"
+#include "launch/matcher.h"
+#include "launch/ports.h"
+#include "launch/task_info.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/wanted.h"
 #include "machine/deployments/ahead.h"
 #include "machine/homes/homes.h"
 #include "machine/homes/resize.h"
 #include "machine/launch/launches.h"
+#include "machine/launch/needs.h"
 #include "machine/launch/offers.h"
 #include "machine/launch/queue.h"
 #include "machine/launch/residents.h"
 #include "machine/machine.h"
-#include "machine/matching/constraints.h"
-#include "machine/matching/matcher.h"
-#include "machine/matching/needs.h"
-#include "machine/matching/ports.h"
 #include "machine/moves/moves.h"
 #include "machine/orphans/wait.h"
 #include "machine/roles.h"
 #include "machine/states.h"
 #include "machine/tasks/containers.h"
-#include "machine/tasks/env.h"
 #include "machine/tasks/executor_info.h"
 #include "machine/tasks/pod_info.h"
-#include "machine/tasks/task_info.h"
 #include "machine/tasks/tasks.h"
 
 /* The result of comparing one offer with one need. */

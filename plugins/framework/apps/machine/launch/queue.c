@@ -7,8 +7,8 @@
 #include "machine/apps/apps.h"
 #include "machine/emit.h"
 #include "machine/launch/backoff.h"
+#include "machine/launch/needs.h"
 #include "machine/machine.h"
-#include "machine/matching/needs.h"
 #include "machine/releases/release.h"
 #include "machine/roles.h"
 #include "machine/store/batch.h"
@@ -113,7 +113,7 @@ void queue_want(struct scheduler *s,
     set_def(e, want > 0 ? def : NULL);
     if (want == e->want) {
         /* A need is a group of apps that require the same from an offer
-         * (matching/needs.h). The code above took the entry out of its group, because the
+         * (launch/needs.h). The code above took the entry out of its group, because the
          * new version may belong in another one. So join a group again. */
         if (e->is_ready && e->need == NULL) {
             needs_join(s, e);

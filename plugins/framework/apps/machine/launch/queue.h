@@ -6,7 +6,7 @@
 
 #include "base/omap.h"
 #include "machine/launch/backoff.h"
-#include "machine/matching/needs.h"
+#include "machine/launch/needs.h"
 #include "machine/timers.h"
 
 struct planned_move;
@@ -31,7 +31,7 @@ struct launch_entry {
     /* The record of the delay, as loaded from the registry. queue_restore() uses and
      * frees it after all records are loaded. */
     struct scheduler_delay_record *loaded;
-    struct need *need;          /* while the entry is ready; matching/needs.h */
+    struct need *need;          /* while the entry is ready; launch/needs.h */
     struct mu_list in_need;     /* in need->apps */
     struct offer_counts counts; /* relative; read them with needs_counts() */
     uint64_t refused_before; /* need->counts.processed when the entry joined the need */

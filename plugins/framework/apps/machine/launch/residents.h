@@ -3,8 +3,8 @@
 #ifndef MU_APPS_MACHINE_LAUNCH_RESIDENTS_H
 #define MU_APPS_MACHINE_LAUNCH_RESIDENTS_H
 
+#include "launch/matcher.h"
 #include "machine/launch/offers.h"
-#include "machine/matching/matcher.h"
 
 struct sched_app;
 struct sched_home;

@@ -8,8 +8,8 @@
 #include "base/check.h"
 #include "base/prng.h"
 #include "base/vec.h"
+#include "launch/matcher.h"
 #include "machine/deployments/rolling.h"
-#include "machine/matching/matcher.h"
 
 /* A host gets instances only from hosts whose load is more than a tenth higher. */
 #define TOLERANCE 1.1

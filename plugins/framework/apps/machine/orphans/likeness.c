@@ -13,11 +13,11 @@
 #include "domain/reservation.h"
 #include "domain/task.h"
 #include "domain/texts.h"
+#include "launch/task_info.h"
 #include "machine/machine.h"
 #include "machine/roles.h"
 #include "machine/tasks/executor_info.h"
 #include "machine/tasks/pod_info.h"
-#include "machine/tasks/task_info.h"
 
 #define UUID_LEN 36u
 #define UUID_VERSION_AT 14u

@@ -9,7 +9,7 @@
 #ifndef MU_APPS_MACHINE_ORPHANS_LIKENESS_H
 #define MU_APPS_MACHINE_ORPHANS_LIKENESS_H
 
-#include "machine/matching/ports.h"
+#include "launch/ports.h"
 #include "machine/orphans/orphans.h"
 #include "machine/scheduler.h"
 

@@ -7,9 +7,9 @@
 #include "base/alloc.h"
 #include "base/vec.h"
 #include "domain/reservation.h"
+#include "launch/task_info.h"
 #include "machine/apps/apps.h"
 #include "machine/machine.h"
-#include "machine/tasks/task_info.h"
 
 /* A space can separate the two parts, because app ids never contain spaces. */
 static char *make_key(const char *app_id, const char *id)

@@ -6,9 +6,9 @@
 #include "base/alloc.h"
 #include "base/hash.h"
 #include "domain/texts.h"
+#include "launch/task_info.h"
 #include "machine/apps/apps.h"
 #include "machine/tasks/containers.h"
-#include "machine/tasks/task_info.h"
 
 /* An app, or one container of a pod. All members are borrowed. */
 struct fetched_part {

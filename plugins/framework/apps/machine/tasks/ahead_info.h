@@ -4,7 +4,7 @@
 #define MU_APPS_MACHINE_TASKS_AHEAD_INFO_H
 
 #include "domain/message.h"
-#include "machine/tasks/env.h"
+#include "launch/env.h"
 
 /* Would a launch of def fetch anything on a host where an instance of old runs? */
 bool ahead_info_is_needed(const struct mu_app *old, const struct mu_app *def);

@@ -7,8 +7,8 @@
 
 #include "base/alloc.h"
 #include "common/app_executor.h"
+#include "launch/task_info.h"
 #include "machine/tasks/pod_info.h"
-#include "machine/tasks/task_info.h"
 
 void app_executor_id(const char *task_id, struct mu_executor_id *out)
 {

@@ -2,7 +2,7 @@
 #ifndef MU_APPS_MACHINE_TASKS_EXECUTOR_INFO_H
 #define MU_APPS_MACHINE_TASKS_EXECUTOR_INFO_H
 
-#include "machine/tasks/env.h"
+#include "launch/env.h"
 
 void app_executor_id(const char *task_id, struct mu_executor_id *out);
 /* Like task_info_build(), but the task gets the app's executor, if the app has one. */

@@ -11,8 +11,8 @@
 #include "domain/reservation.h"
 #include "domain/task.h"
 #include "domain/texts.h"
+#include "launch/task_info.h"
 #include "machine/tasks/containers.h"
-#include "machine/tasks/task_info.h"
 
 /* ---- resources ---- */
 

@@ -4,7 +4,7 @@
 #define MU_APPS_MACHINE_TASKS_POD_INFO_H
 
 #include "domain/operation.h"
-#include "machine/tasks/env.h"
+#include "launch/env.h"
 
 /* Add the tasks to out. `resources` is the part of the offer that the whole instance
  * uses. */

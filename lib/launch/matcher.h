@@ -5,13 +5,13 @@
  * fails gives the reason for the refusal. The instance takes resources that are reserved
  * for an accepted role first, and then unreserved ones. Amounts are integers that count
  * thousandths, so they are exact. */
-#ifndef MU_APPS_MACHINE_MATCHING_MATCHER_H
-#define MU_APPS_MACHINE_MATCHING_MATCHER_H
+#ifndef MU_LAUNCH_MATCHER_H
+#define MU_LAUNCH_MATCHER_H
 
 #include <muster/buf.h>
 
-#include "machine/matching/constraints.h"
-#include "machine/matching/ports.h"
+#include "launch/constraints.h"
+#include "launch/ports.h"
 
 /* Why an offer was refused. The queue's summary lists the reasons in this order. */
 enum match_reason {

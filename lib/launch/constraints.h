@@ -1,6 +1,6 @@
 /* Placement constraints: may an instance be launched on the agent of an offer? Pure. */
-#ifndef MU_APPS_MACHINE_MATCHING_CONSTRAINTS_H
-#define MU_APPS_MACHINE_MATCHING_CONSTRAINTS_H
+#ifndef MU_LAUNCH_CONSTRAINTS_H
+#define MU_LAUNCH_CONSTRAINTS_H
 
 #include <muster/app.h>
 

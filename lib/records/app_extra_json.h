@@ -4,8 +4,8 @@
  * An old master (built from commit 9420823) drops unknown members when it writes the
  * record again, but keeps `extra`. So newer properties of an app are stored in `extra`,
  * where they survive if an old master leads during an upgrade. */
-#ifndef MU_APPS_RECORDS_APP_EXTRA_JSON_H
-#define MU_APPS_RECORDS_APP_EXTRA_JSON_H
+#ifndef MU_RECORDS_APP_EXTRA_JSON_H
+#define MU_RECORDS_APP_EXTRA_JSON_H
 
 #include <muster/app.h>
 

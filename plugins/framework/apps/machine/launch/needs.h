@@ -4,11 +4,11 @@
  * no other app with the same needs fits. So the scheduler compares and counts the offer
  * once for the whole group, which is called a need. An app with constraints has a need of
  * its own, because the answer also depends on where its other instances are. */
-#ifndef MU_APPS_MACHINE_MATCHING_NEEDS_H
-#define MU_APPS_MACHINE_MATCHING_NEEDS_H
+#ifndef MU_APPS_MACHINE_LAUNCH_NEEDS_H
+#define MU_APPS_MACHINE_LAUNCH_NEEDS_H
 
 #include "base/list.h"
-#include "machine/matching/matcher.h"
+#include "launch/matcher.h"
 
 struct scheduler;
 struct launch_entry;

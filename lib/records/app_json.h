@@ -1,8 +1,8 @@
 /* Converts app definitions (muster/app.h) to the registry's JSON and back. This format is
  * Muster's own. It stores every value exactly: resources in thousandths, shares in
  * millionths and times in ms. */
-#ifndef MU_APPS_RECORDS_APP_JSON_H
-#define MU_APPS_RECORDS_APP_JSON_H
+#ifndef MU_RECORDS_APP_JSON_H
+#define MU_RECORDS_APP_JSON_H
 
 #include <muster/app.h>
 

@@ -1,7 +1,7 @@
 /* The environment variables that Marathon gives its tasks, in the same order and form.
  * Resources are written with at least one decimal ("128.0"), but GPUs as an integer.
  */
-#include "machine/tasks/env.h"
+#include "launch/env.h"
 
 #include <ctype.h>
 #include <inttypes.h>

@@ -1,9 +1,9 @@
 /* Builds the description of one task from the app's definition and the place where the
  * task will run. Pure. */
-#ifndef MU_APPS_MACHINE_TASKS_TASK_INFO_H
-#define MU_APPS_MACHINE_TASKS_TASK_INFO_H
+#ifndef MU_LAUNCH_TASK_INFO_H
+#define MU_LAUNCH_TASK_INFO_H
 
-#include "machine/tasks/env.h"
+#include "launch/env.h"
 
 /* app_id_safe_path() turns "/a/b" into "a_b", and app_id_hostname() turns it into "b.a".
  * The caller frees the result. */

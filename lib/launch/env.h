@@ -1,6 +1,6 @@
 /* The environment variables of a task. Pure. */
-#ifndef MU_APPS_MACHINE_TASKS_ENV_H
-#define MU_APPS_MACHINE_TASKS_ENV_H
+#ifndef MU_LAUNCH_ENV_H
+#define MU_LAUNCH_ENV_H
 
 #include <muster/app.h>
 

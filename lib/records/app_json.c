@@ -15,7 +15,7 @@
 static void ports_encode(struct mu_jw *w, const struct mu_app *a)
 {
     /* Write both lists. The app's network mode decides which list is used. See
-     * ports_defined() in plugins/framework/apps/machine/matching/ports.h. */
+     * ports_defined() in lib/launch/ports.h. */
     mu_jw_key(w, "ports");
     mu_jw_array_begin(w);
     for (size_t i = 0; i < a->port_count; i++) {

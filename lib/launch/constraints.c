@@ -1,5 +1,5 @@
 /* See constraints.h. */
-#include "machine/matching/constraints.h"
+#include "launch/constraints.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
  * to a need, the entry's counts are relative to the need's counts: joining subtracts the
  * need's counts, and leaving adds them. The unsigned numbers may wrap around in between,
  * which does no harm. */
-#include "machine/matching/needs.h"
+#include "machine/launch/needs.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,9 +10,9 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "launch/matcher.h"
 #include "machine/launch/queue.h"
 #include "machine/machine.h"
-#include "machine/matching/matcher.h"
 #include "machine/roles.h"
 
 #define KEY_MAX (1u << 20)

@@ -4,7 +4,7 @@
  * first word is the program. If it has args and an image, all words are arguments of the
  * image's entrypoint. If it has neither cmd nor args, the image's entrypoint runs alone.
  */
-#include "machine/tasks/task_info.h"
+#include "launch/task_info.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +17,7 @@
 #include "common/app_secrets.h"
 #include "common/linux_info.h"
 #include "domain/texts.h"
-#include "machine/tasks/env.h"
+#include "launch/env.h"
 
 #define DISCOVERY_MAX (256u * 1024)
 

@@ -1,7 +1,7 @@
 /* A pod is stored like an app, with one additional member `pod`. This file converts that
  * member to JSON and back. See app_json.h for the rest of the record. */
-#ifndef MU_APPS_RECORDS_POD_JSON_H
-#define MU_APPS_RECORDS_POD_JSON_H
+#ifndef MU_RECORDS_POD_JSON_H
+#define MU_RECORDS_POD_JSON_H
 
 #include <muster/app.h>
 

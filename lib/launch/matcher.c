@@ -1,7 +1,7 @@
 /* See matcher.h. Marathon's summary of the queue lists every reason for which it refuses
  * an offer. So this file has all of Marathon's reasons, although two never occur here:
  * maintenance windows and scarce resources. */
-#include "machine/matching/matcher.h"
+#include "launch/matcher.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -15,8 +15,8 @@
 #include "common/app_secrets.h"
 #include "domain/linux_info.h"
 #include "domain/message.h"
-#include "machine/matching/constraints.h"
-#include "machine/matching/ports.h"
+#include "launch/constraints.h"
+#include "launch/ports.h"
 
 static const char *const reason_names[MATCH_REASON_COUNT] = {
     [MATCH_ROLE] = "UnfulfilledRole",

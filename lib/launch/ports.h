@@ -1,7 +1,7 @@
 /* Chooses the host ports of one instance from the ports of an offer. Pure: the same
  * random numbers give the same choice. */
-#ifndef MU_APPS_MACHINE_MATCHING_PORTS_H
-#define MU_APPS_MACHINE_MATCHING_PORTS_H
+#ifndef MU_LAUNCH_PORTS_H
+#define MU_LAUNCH_PORTS_H
 
 #include <muster/app.h>
 #include <muster/buf.h>

@@ -3,7 +3,7 @@
  * the end of an offered range they continue in the next range. Consecutive ports need
  * only one range in a message. The random start makes it unlikely that a port is used
  * again soon after its task has ended. */
-#include "machine/matching/ports.h"
+#include "launch/ports.h"
 
 #include <stdlib.h>
 #include <string.h>
