@@ -35,6 +35,31 @@ static inline const char *plug_container_of_task(const char *task_id)
     return plug_app_of_task(instance, &pod) ? dot + 1 : NULL;
 }
 
+/* The task of a job's run has the id of an app's task at the job's path, such as
+ * "shop_backup.2c4b4a5e-6f1d-8b0c-9d3c-0d6f5a3b7e11". So agents of all versions apply the
+ * rules of that path to it. The version of the UUID tells the two apart. */
+#define PLUG_RUN_UUID_VERSION '8'
+#define PLUG_UUID_VERSION_AT 14
+/* A label of such a task: the id of the app that the run is like. */
+#define PLUG_LABEL_LIKE "MUSTER_JOB_LIKE"
+
+static inline bool plug_is_task_of_run(const char *task_id)
+{
+    enum { UUID_CHARS = 36 };
+    struct plug_app_id path;
+    const char *dot = strrchr(task_id, '.');
+    return dot != NULL && strlen(dot + 1) == UUID_CHARS &&
+           dot[1 + PLUG_UUID_VERSION_AT] == PLUG_RUN_UUID_VERSION &&
+           plug_app_of_task(task_id, &path) && plug_container_of_task(task_id) == NULL;
+}
+
+/* The app that the task's run is like, or NULL. */
+static inline const char *plug_like_of_task(const struct mu_task_info *t)
+{
+    const char *like = mu_pairs_get(&t->labels, PLUG_LABEL_LIKE);
+    return like != NULL && plug_is_task_of_run(t->id.s) ? like : NULL;
+}
+
 struct plug_task_name {
     char s[MU_ID_MAX];
 };

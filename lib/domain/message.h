@@ -286,6 +286,8 @@ enum mu_ability {
     /* A plugin of the agent has called provide_secrets(). Not part of MU_ABILITIES. */
     MU_GETS_SECRETS = 1u << 28,
 };
+/* Mounts the `borrowed_volumes` of a task. This last bit does not fit into an enum. */
+#define MU_CAN_LEND (1u << 31)
 /* The abilities of this version. When you implement a new ability, add its bit here. */
 #define MU_ABILITIES                                                                     \
     ((uint32_t)(MU_CAN_CHECK | MU_CAN_SECRETS | MU_CAN_LIMIT | MU_CAN_PROGRESS |         \
@@ -293,7 +295,8 @@ enum mu_ability {
                 MU_CAN_RESERVE | MU_CAN_DRAIN | MU_CAN_TERMINAL | MU_CAN_ATTACH |        \
                 MU_CAN_RESIZE | MU_CAN_NETWORK | MU_CAN_V0 | MU_CAN_KEEP |               \
                 MU_CAN_RESTORE | MU_CAN_LINUX_INFO | MU_CAN_FILES | MU_CAN_JUDGE_IDS |   \
-                MU_CAN_FOLLOW | MU_CAN_SHARE | MU_CAN_WRITE_FILES | MU_CAN_PREPARE))
+                MU_CAN_FOLLOW | MU_CAN_SHARE | MU_CAN_WRITE_FILES | MU_CAN_PREPARE |     \
+                MU_CAN_LEND))
 
 struct mu_agent_info {
     struct mu_agent_id id;
