@@ -15,7 +15,7 @@ OPEN, READ, CHANGE, MEMBERS = "open", "read", "change", "members"
 FRAMEWORKS = "frameworks"  # the master decides by the roles in the call: frameworks.py tests it
 # For each value of enum mu_action: the kind of permission that its routes need.
 REALMS = {1: OPEN, 2: READ, 3: CHANGE, 4: READ, 5: CHANGE, 6: READ, 7: READ, 8: READ, 9: CHANGE, 10: READ, 11: READ, 12: READ, 13: MEMBERS, 14: MEMBERS, 16: FRAMEWORKS,
-          22: READ, 24: READ, 26: CHANGE}
+          22: READ, 24: READ, 26: CHANGE, 56: CHANGE}
 USERS = "agent a-secret\nops o-secret\nreader r-secret\n"
 NOBODY = {"principals": {"type": "NONE"}}
 ANY = {"type": "ANY"}

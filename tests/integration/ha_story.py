@@ -263,14 +263,14 @@ def an_ensemble_that_comes_up_later_is_found():
 
 
 def a_master_with_the_wrong_zookeeper_password_is_denied_access():
-    with HaCluster(masters=2, auths=("cluster:secret", "cluster:guessed")) as c:  # agents read without a password
+    with HaCluster(masters=2, auths=("cluster:sesame", "cluster:guessed")) as c:  # agents read without a password
         leader = c.wait_leader()  # the master that starts first owns the znodes
         other = next(m for m in c.masters if m is not leader)
         wait(lambda: logged(other, "denies access"), "the other master logs that ZooKeeper denies access")
         before = processor_ticks(other)
         time.sleep(3)  # the period of the measurement
         check(processor_ticks(other) - before < 60, "the refused master is not in a busy loop")
-        check(other.alive() and "secret" not in other.log.read_text() and "guessed" not in other.log.read_text(), "the password is in no log")
+        check(other.alive() and "sesame" not in other.log.read_text() and "guessed" not in other.log.read_text(), "the password is in no log")
         c.accepted("POST", "/v2/apps", {**NATIVE, "id": "guarded"})
         c.wait_running("guarded", 1)
 

@@ -188,11 +188,11 @@ def commands_trust_the_masters_ca():
 
 def marathons_https_flags_replace_its_http_port():
     with authorities("ours") as [ours], HaCluster(masters=2, agents=0, docker="") as c:
-        store = ours.keystore("secret")
+        store = ours.keystore("sesame")
         for master in [*c.standbys(), c.leader()]:
             master.stop()
             # The port for https gets the number of the port for http, which --disable_http closes.
-            master.args += [f"--ssl_keystore_path={store}", "--ssl_keystore_password=secret", f"--https_port={master.api}", "--disable_http"]
+            master.args += [f"--ssl_keystore_path={store}", "--ssl_keystore_password=sesame", f"--https_port={master.api}", "--disable_http"]
             master.start()
             c.wait_leader()
         leader = c.wait_leader()
@@ -206,7 +206,7 @@ def marathons_https_flags_replace_its_http_port():
             check(status == 201 and headers["Location"] == f"https://127.0.0.1:{standby.api}/v2/apps/one", "the standby asks the leader with TLS", status, headers, value)
         status, _, value = request(leader.api, "GET", "/v2/apps")
         check(status == 400 and "use https://" in value["message"], "the port speaks only TLS", status, value)
-        check("secret" not in leader.log.read_text(), "the password is not in the log")
+        check("sesame" not in leader.log.read_text(), "the password is not in the log")
 
 
 def peers_without_a_trusted_certificate_are_refused():

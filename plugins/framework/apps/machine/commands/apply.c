@@ -117,10 +117,9 @@ static void forget_victims(struct scheduler *s, const struct deployment *d)
     }
 }
 
-void proposal_apply(struct scheduler *s, struct proposal *p)
+static void cancel_deployments(struct scheduler *s, const struct proposal *p)
 {
     bool undoes = p->command->type == MU_CMD_DEPLOYMENT_STOP && p->deployment != NULL;
-    release_apply(s, p);
     for (size_t i = 0; i < p->cancelled.count; i++) {
         struct deployment *d = deployment_get(s, p->cancelled.v[i].s);
         if (d != NULL && d->state == DEPLOYMENT_RUNNING) {
@@ -134,6 +133,12 @@ void proposal_apply(struct scheduler *s, struct proposal *p)
                                                       : "stopped by a user");
         }
     }
+}
+
+void proposal_apply(struct scheduler *s, struct proposal *p)
+{
+    release_apply(s, p);
+    cancel_deployments(s, p);
     /* Give up the homes before killing their tasks, because task_must_be_awaited()
      * depends on the state of a task's home. */
     for (size_t i = 0; i < p->given_up.count; i++) {
