@@ -1,51 +1,12 @@
 /* Converts wall-clock time from milliseconds since 1970 to ISO 8601 text in UTC, and
- * back.
- *
- * The calendar is the Gregorian one, also for dates before its introduction. The
- * arithmetic follows Howard Hinnant's days_from_civil. It needs no time zone data and no
- * function of the C library. As in POSIX time, there are no leap seconds.
- */
+ * back. As in POSIX time, there are no leap seconds. */
 #include <muster/time.h>
 
 #include <stdio.h>
 
+#include "base/calendar.h"
+
 #define MS_PER_DAY INT64_C(86400000)
-
-struct civil {
-    int64_t year;
-    int month, day; /* both count from 1 */
-};
-
-static int64_t days_from_civil(struct civil c)
-{
-    /* Each year begins in March here, so the leap day is the last day of the year and
-     * does not shift any other day. */
-    int64_t y = c.month <= 2 ? c.year - 1 : c.year;
-    int64_t era = (y >= 0 ? y : y - 399) / 400;
-    int64_t year_of_era = y - era * 400;
-    int64_t day_of_year = (153 * (c.month + (c.month > 2 ? -3 : 9)) + 2) / 5 + c.day - 1;
-    int64_t day_of_era =
-        year_of_era * 365 + year_of_era / 4 - year_of_era / 100 + day_of_year;
-    /* 400 years have 146097 days. 1970-01-01 is day 719468 of this count, which begins
-     * with 0000-03-01. */
-    return era * 146097 + day_of_era - 719468;
-}
-
-static struct civil civil_from_days(int64_t days)
-{
-    days += 719468;
-    int64_t era = (days >= 0 ? days : days - 146096) / 146097;
-    int64_t doe = days - era * 146097; /* day of the era, which has 400 years */
-    int64_t yoe = (doe - doe / 1460 + doe / 36524 - doe / 146096) / 365;
-    int64_t doy = doe - (365 * yoe + yoe / 4 - yoe / 100);
-    int64_t mp = (5 * doy + 2) / 153; /* the month, where March is 0 */
-    struct civil c = {
-        .month = (int)(mp < 10 ? mp + 3 : mp - 9),
-        .day = (int)(doy - (153 * mp + 2) / 5 + 1),
-    };
-    c.year = yoe + era * 400 + (c.month <= 2 ? 1 : 0);
-    return c;
-}
 
 static char *put_number(char *at, int digits, int v, char behind)
 {
@@ -67,7 +28,7 @@ void mu_time_format(int64_t wall_ms, char *out)
         rest += MS_PER_DAY;
         days--;
     }
-    struct civil c = civil_from_days(days);
+    struct mu_date c = mu_date_from_days(days);
     int ms = (int)(rest % 1000);
     int s = (int)(rest / 1000);
     /* A response may contain thousands of dates, so avoid the slow snprintf() for all
@@ -118,27 +79,20 @@ static bool take_char(const char **p, const char *any_of)
     return false;
 }
 
-static int days_in_month(int64_t year, int month)
-{
-    static const int days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-    bool leap = (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
-    return month == 2 && leap ? 29 : days[month - 1];
-}
-
 static bool take_date(const char **p, int64_t *out_days)
 {
     int year;
-    struct civil c;
+    struct mu_date c;
     if (!take_number(p, 4, &year) || !take_char(p, "-") || !take_number(p, 2, &c.month) ||
         !take_char(p, "-") || !take_number(p, 2, &c.day)) {
         return false;
     }
     c.year = year;
     if (c.month < 1 || c.month > 12 || c.day < 1 ||
-        c.day > days_in_month(c.year, c.month)) {
+        c.day > mu_days_in_month(c.year, c.month)) {
         return false;
     }
-    *out_days = days_from_civil(c);
+    *out_days = mu_date_to_days(c);
     return true;
 }
 

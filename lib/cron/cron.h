@@ -16,7 +16,7 @@ struct cron_zone;
 struct cron_zones; /* the zones that have been read; one thread only */
 
 /* Errors: MU_E_INVALID, with a sentence that names the wrong field. That includes a line
- * whose date never comes, such as 31 February. */
+ * whose date never comes, such as 31 February, but not one whose years have passed. */
 MU_NODISCARD int
 cron_parse(const char *text, struct cron_line **out, struct mu_error *err);
 void cron_line_destroy(struct cron_line *line);
@@ -29,7 +29,11 @@ struct cron_zones *cron_zones_create(const char *folder);
 void cron_zones_destroy(struct cron_zones *zones);
 /* Read a zone such as "Europe/Berlin", or find it among those that have been read. It
  * lives as long as `zones`. "UTC" needs no database. Errors: MU_E_NOT_FOUND and
- * MU_E_INVALID, with a sentence. */
+ * MU_E_INVALID, with a sentence.
+ *
+ * Each call costs one stat(). If the system has updated the file, the zone keeps its
+ * address and gets the new rules. If the file is gone or damaged, it keeps the old ones.
+ */
 MU_NODISCARD int cron_zone_get(struct cron_zones *zones,
                                const char *name,
                                const struct cron_zone **out,
