@@ -16,6 +16,8 @@ FRAMEWORKS = "frameworks"  # the master decides by the roles in the call: framew
 # For each value of enum mu_action: the kind of permission that its routes need.
 REALMS = {1: OPEN, 2: READ, 3: CHANGE, 4: READ, 5: CHANGE, 6: READ, 7: READ, 8: READ, 9: CHANGE, 10: READ, 11: READ, 12: READ, 13: MEMBERS, 14: MEMBERS, 16: FRAMEWORKS,
           22: READ, 24: READ, 26: CHANGE, 56: CHANGE}
+TICKET = "/api/v1/secrets-ticket"  # only the answer to the agent's own question is welcome there
+STRICTER = {TICKET, "/muster/rebalance"}  # their handlers ask for more than the action of the route
 USERS = "agent a-secret\nops o-secret\nreader r-secret\n"
 NOBODY = {"principals": {"type": "NONE"}}
 ANY = {"type": "ANY"}
@@ -105,13 +107,13 @@ def every_route_enforces_the_access_rule_of_its_action():
             status = status_of(port, method, path, basic("reader", "r-secret"))
             # ACLS allows a reader only to read, so routes that need CHANGE or MEMBERS must answer 403. The routes that serve other masters (MEMBERS) are tested
             # on the master only, because an agent has none.
-            if (status == 403) != (realm in (CHANGE, MEMBERS)) or status == 401:
+            if (status == 403) != (realm in (CHANGE, MEMBERS) or path in STRICTER) or status == 401:
                 wrong.append(("reader", port, method, path, realm, status))
         check(not wrong, f"{len(wrong)} answers do not match the access rule of their route", *wrong[:20])
         # Test the operator last, because one of the operator's requests makes the master resign.
         for port, method, path, action in table:
             status = status_of(port, method, path, basic("ops", "o-secret"))
-            if status in (401, 403):
+            if status in (401, 403) and path != TICKET:
                 wrong.append(("ops", port, method, path, action, status))
         check(not wrong, f"{len(wrong)} requests of the operator are refused", *wrong[:20])
         print(f"     {len(table)} routes")
