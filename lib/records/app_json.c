@@ -252,8 +252,9 @@ static void exposed_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app
     }
 }
 
-static void release_policy_encode(struct mu_jw *w, const struct mu_release_policy *p)
+static void release_policy_encode(struct mu_jw *w, const struct mu_app *a)
 {
+    const struct mu_release_policy *p = &a->release;
     if (!p->is_set) {
         return;
     }
@@ -264,13 +265,17 @@ static void release_policy_encode(struct mu_jw *w, const struct mu_release_polic
     mu_jw_opt_uint(w, "canaries", p->canaries);
     mu_jw_opt_uint(w, "watch", p->watch_ms);
     mu_jw_opt_uint(w, "deadline", p->deadline_ms);
+    if (a->jobs_before.count > 0) {
+        mu_jw_key(w, "before");
+        mu_strings_encode(w, &a->jobs_before);
+    }
     mu_jw_object_end(w);
 }
 
-static void release_policy_decode(struct mu_jr *r,
-                                  const struct mu_jv *o,
-                                  struct mu_release_policy *out)
+static void
+release_policy_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app *a)
 {
+    struct mu_release_policy *out = &a->release;
     const struct mu_jv *p = mu_jr_object(r, o, "release");
     if (p != NULL) {
         out->is_set = true;
@@ -279,6 +284,7 @@ static void release_policy_decode(struct mu_jr *r,
         out->canaries = (uint32_t)mu_jr_uint(r, p, "canaries", UINT32_MAX);
         out->watch_ms = mu_jr_uint(r, p, "watch", INT64_MAX);
         out->deadline_ms = mu_jr_uint(r, p, "deadline", INT64_MAX);
+        mu_strings_decode(r, p, "before", &a->jobs_before);
     }
 }
 
@@ -343,7 +349,7 @@ void app_encode_members(struct mu_jw *w, const struct mu_app *a)
     mu_jw_opt_text(w, "volume_order", a->volume_order);
     exposed_encode(w, a);
     files_encode(w, "files", &a->files);
-    release_policy_encode(w, &a->release);
+    release_policy_encode(w, a);
     mu_jw_opt_true(w, "every_host", a->every_host);
     list_encode(w, "secret_versions", &a->secret_versions);
     /* Newer properties are stored in `extra`, because an old master that leads during an
@@ -409,7 +415,7 @@ struct mu_app *app_decode(struct mu_jr *r, const struct mu_jv *o)
     a->volume_order = mu_jr_strdup(r, o, "volume_order");
     exposed_decode(r, o, a);
     files_decode(r, o, "files", &a->files);
-    release_policy_decode(r, o, &a->release);
+    release_policy_decode(r, o, a);
     a->every_host = mu_jr_bool(r, o, "every_host");
     mu_pairs_decode(r, o, "secret_versions", &a->secret_versions);
     app_pod_collect_checks(a);

@@ -1,12 +1,110 @@
 /* See codec_release.h. */
 #include "definitions/own/codec_release.h"
 
+#include <stdio.h>
+#include <string.h>
+
 #include "common/json_members.h"
+#include "definitions/app_id.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
 
 static const char *const release_promotions[] = {"auto", "manual", NULL};
 static const char *const release_reactions[] = {"rollback", "pause", NULL};
+
+/* The second limit is JOB_ID_MAX of jobs/job.h. */
+enum { BEFORE_JOBS_MAX = 32, BEFORE_ID_MAX = 160 };
+
+static bool is_job_id(const char *id)
+{
+    for (const char *name = id;; name++) {
+        size_t len = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-");
+        if (len == 0 || name[0] == '-' || name[len - 1] == '-') {
+            return false;
+        }
+        name += len;
+        if (*name != '.') {
+            return *name == '\0' && name - id <= BEFORE_ID_MAX;
+        }
+    }
+}
+
+/* A text with a dot and no slash is a whole id. Any other text is a path, which may begin
+ * at the app's group. */
+static bool resolve_job(const char *text, const char *app_id, char out[MU_APP_ID_MAX])
+{
+    char parent[MU_APP_ID_MAX + 4], path[MU_APP_ID_MAX];
+    bool is_whole = strchr(text, '.') != NULL && strchr(text, '/') == NULL;
+    (void)snprintf(parent, sizeof(parent), "%s/..", is_whole ? "" : app_id);
+    if (text[0] == '\0' || mrt_app_id_normalise(text, parent, path, sizeof(path)) < 0) {
+        return false;
+    }
+    (void)snprintf(out, MU_APP_ID_MAX, "%s", path + 1);
+    for (char *slash = out; (slash = strchr(slash, '/')) != NULL;) {
+        *slash = '.';
+    }
+    return is_job_id(out);
+}
+
+static void
+add_job(const struct mrt_at *at, const char *path, const char *text, struct mu_app *app)
+{
+    char id[MU_APP_ID_MAX];
+    if (!resolve_job(text, app->id != NULL ? app->id : "", id)) {
+        mrt_problem_add(at->problems, MRT_MODEL, path,
+                        "is no id of a job. An id has at most %d characters: names of "
+                        "lower-case letters, digits and inner dashes, joined by dots.",
+                        BEFORE_ID_MAX);
+        return;
+    }
+    for (size_t i = 0; i < app->jobs_before.count; i++) {
+        if (strcmp(app->jobs_before.v[i], id) == 0) {
+            mrt_problem_add(at->problems, MRT_MODEL, path,
+                            "names the job %s a second time. Name each job once.", id);
+            return;
+        }
+    }
+    mu_strings_add(&app->jobs_before, id);
+}
+
+static void read_before(const struct mrt_at *at, const json_t *o, struct mu_app *app)
+{
+    char path[MRT_PATH_MAX];
+    const json_t *v = mrt_get(at, o, "before");
+    struct mu_strings texts = {0};
+    mrt_path(at, "before", path);
+    if (json_is_string(v)) {
+        add_job(at, path, json_string_value(v), app);
+    } else if (json_array_size(v) > BEFORE_JOBS_MAX) {
+        mrt_problem_add(at->problems, MRT_MODEL, path, "may name at most %d jobs.",
+                        BEFORE_JOBS_MAX);
+    } else {
+        (void)mrt_read_strings(at, o, "before", &texts);
+    }
+    for (size_t i = 0; i < texts.count; i++) {
+        mrt_path_index(at, "before", i, path);
+        add_job(at, path, texts.v[i], app);
+    }
+    mu_strings_release(&texts);
+}
+
+static void write_before(struct mu_jw *w, const struct mu_app *app)
+{
+    if (app->jobs_before.count == 0) {
+        return;
+    }
+    bool is_in_group = strrchr(app->id, '/') != app->id;
+    plug_kv_array(w, "before");
+    for (size_t i = 0; i < app->jobs_before.count; i++) {
+        char text[MU_APP_ID_MAX];
+        const char *id = app->jobs_before.v[i];
+        /* Without the slash, this name would be read as a job of the app's group. */
+        (void)snprintf(text, sizeof(text), "%s%s",
+                       is_in_group && strchr(id, '.') == NULL ? "/" : "", id);
+        mu_jw_string(w, text);
+    }
+    mu_jw_array_end(w);
+}
 
 void mrt_release_decode(const struct mrt_at *at, const json_t *body, struct mu_app *app)
 {
@@ -15,6 +113,7 @@ void mrt_release_decode(const struct mrt_at *at, const json_t *body, struct mu_a
     char path[MRT_PATH_MAX];
     int64_t canaries = 0, watch = 30, deadline = 600;
     *p = (struct mu_release_policy){0};
+    mu_strings_release(&app->jobs_before);
     if (o == NULL) {
         return;
     }
@@ -29,11 +128,14 @@ void mrt_release_decode(const struct mrt_at *at, const json_t *body, struct mu_a
     p->deadline_ms = (uint64_t)deadline * 1000;
     p->promotes_by_hand = mrt_read_enum(&in, o, "promote", release_promotions) == 1;
     p->pauses_on_failure = mrt_read_enum(&in, o, "onFailure", release_reactions) == 1;
+    read_before(&in, o, app);
 }
 
 void mrt_release_keep(struct mu_app *app, const struct mu_app *stored)
 {
     app->release = stored->release;
+    mu_strings_release(&app->jobs_before);
+    mu_strings_copy(&app->jobs_before, &stored->jobs_before);
 }
 
 /* Return why no additional instance can run beside the others, or NULL. */
@@ -80,5 +182,6 @@ void mrt_release_write(struct mu_jw *w, const struct mu_app *app)
     plug_kv_uint(w, "watchSeconds", p->watch_ms / 1000);
     plug_kv_uint(w, "deadlineSeconds", p->deadline_ms / 1000);
     mu_jw_kv_string(w, "onFailure", release_reactions[p->pauses_on_failure]);
+    write_before(w, app);
     mu_jw_object_end(w);
 }

@@ -369,7 +369,8 @@ static bool same_policy(const struct mu_app *a, const struct mu_app *b)
            x->disabled == y->disabled && x->inactive_after_ms == y->inactive_after_ms &&
            x->expunge_after_ms == y->expunge_after_ms &&
            a->kill_oldest_first == b->kill_oldest_first &&
-           a->every_host == b->every_host && same_release(&a->release, &b->release);
+           a->every_host == b->every_host && same_release(&a->release, &b->release) &&
+           mu_strings_equal(&a->jobs_before, &b->jobs_before);
 }
 
 bool app_same_task(const struct mu_app *a, const struct mu_app *b)

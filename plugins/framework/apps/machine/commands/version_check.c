@@ -64,6 +64,11 @@ static bool uses_release(const struct mu_app *a)
     return a->release.is_set;
 }
 
+static bool uses_jobs_before(const struct mu_app *a)
+{
+    return a->jobs_before.count > 0;
+}
+
 static bool uses_every_host(const struct mu_app *a)
 {
     return a->every_host;
@@ -84,6 +89,7 @@ static const struct {
     {uses_expose, "0.2.0", "definitions with 'expose'", "/expose"},
     {uses_files, "0.2.0", "definitions with 'files'", "/files"},
     {uses_release, "0.2.0", "definitions with 'release'", "/release"},
+    {uses_jobs_before, "0.2.0", "releases with 'before'", "/release/before"},
     {uses_every_host, "0.2.0", "definitions with 'everyHost'", "/everyHost"},
 };
 
