@@ -105,6 +105,11 @@ static void core_commit(const struct mu_framework_core *c,
     registry_store_commit(of_core(c)->store, ops, count, token);
 }
 
+static bool core_is_restored(const struct mu_framework_core *c)
+{
+    return registry_store_is_restored(of_core(c)->store);
+}
+
 static void core_explain_store(const struct mu_framework_core *c, struct mu_buf *out)
 {
     registry_explain_framework(of_core(c)->roles->runtime, of_core(c)->ops->store, out);
@@ -241,6 +246,7 @@ static void attach(struct roles *r, struct framework *f, const struct runtime_pl
         .explain_store = core_explain_store,
         .query_master = core_query_master,
         .api = core_api,
+        .is_restored = core_is_restored,
     };
     if (f->ops->store != NULL) {
         f->store =

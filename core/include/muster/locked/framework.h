@@ -67,6 +67,9 @@ struct mu_framework_core {
     /* What a locked api plugin gets: all views, and the calls of other frameworks. Use it
      * only between start and the end of stop. */
     const struct mu_locked_core *(*api)(const struct mu_framework_core *c);
+    /* True if the entries of this leadership come from a backup that was just restored.
+     * They may then be much older than the tasks on the agents. */
+    bool (*is_restored)(const struct mu_framework_core *c);
 };
 
 /* The part of struct mu_core that an app scheduler answers. All methods are required. */

@@ -1,0 +1,571 @@
+/* See driver.h. */
+#include "driver.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include <muster/locked/api.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/host_calls.h"
+#include "base/list.h"
+#include "base/log_fields.h"
+#include "base/vec.h"
+#include "records/job_json.h"
+#include "resolve.h"
+
+#define FIRST_VERSION_WITH_JOBS "0.2.0"
+
+struct link_input {
+    uint32_t type; /* enum jobs_event_type */
+    struct mu_msg msg;
+};
+
+/* A command that has not been answered. */
+struct open_command {
+    struct mu_list node;
+    uint64_t token;
+    job_result_cb cb;
+    void *arg;
+};
+
+struct job_watch {
+    struct jobs_driver *driver;
+    struct mu_list node;
+    job_run_cb cb; /* NULL: unwatched during tell_watches() */
+    void *arg;
+};
+
+struct jobs_driver {
+    const struct mu_flags *flags;
+    const struct mu_framework_core *core;
+    const struct mu_host *host;
+    struct jobs_machine *machine; /* NULL: not started */
+    struct cron_zones *zones;
+    struct resolve_cache cache; /* empty between two steps */
+    MU_VEC(struct link_input) inputs;
+    struct jobs_effects effects; /* not carried out yet */
+    struct mu_list commands, watches;
+    struct mu_timer *turn, *deadline;
+    uint64_t last_token;
+    uint64_t reign; /* how many leaderships have ended */
+    size_t telling; /* running calls of tell_watches() */
+    bool is_leading;
+    /* The store has a record of a newer format, so the machine never becomes ready. */
+    bool is_store_newer;
+};
+
+/* ---- effects ---- */
+
+static void commit_records(struct jobs_driver *d, const struct jobs_effect *fx)
+{
+    struct mu_registry_op *ops = mu_xcalloc(fx->record_count + 1, sizeof(*ops));
+    /* Each key is followed by its value. The buffer moves while it grows, so the pointers
+     * are set afterwards. */
+    MU_AUTO_BUF(bytes, SIZE_MAX / 2);
+    for (size_t i = 0; i < fx->record_count; i++) {
+        char key[JOBS_KEY_MAX];
+        jobs_record_key(&fx->records[i], key);
+        (void)mu_buf_append(&bytes, key, strlen(key) + 1);
+        size_t before = bytes.len;
+        if (!fx->records[i].remove) {
+            jobs_record_encode(&bytes, &fx->records[i]);
+        }
+        ops[i].value_len = bytes.len - before;
+    }
+    const char *at = mu_buf_str(&bytes);
+    for (size_t i = 0; i < fx->record_count; i++) {
+        ops[i].key = at;
+        at += strlen(at) + 1;
+        ops[i].value = fx->records[i].remove ? NULL : at;
+        at += ops[i].value_len;
+    }
+    d->core->commit(d->core, ops, fx->record_count, fx->token);
+    free(ops);
+}
+
+static void answer_command(struct jobs_driver *d, const struct jobs_effect *fx)
+{
+    /* Most answers come in the order of the commands, so this search is short. */
+    mu_list_each (struct open_command, c, &d->commands, node) {
+        if (c->token == fx->token) {
+            mu_list_remove(&c->node);
+            c->cb(c->arg, &fx->result);
+            free(c);
+            return;
+        }
+    }
+}
+
+static void tell_watches(struct jobs_driver *d, const struct job_run_row *run)
+{
+    d->telling++;
+    mu_list_each (struct job_watch, w, &d->watches, node) {
+        if (w->cb != NULL) {
+            w->cb(w->arg, run);
+        }
+    }
+    if (--d->telling > 0) {
+        return;
+    }
+    mu_list_each_safe (struct job_watch, w, &d->watches, node) {
+        if (w->cb == NULL) {
+            mu_list_remove(&w->node);
+            free(w);
+        }
+    }
+}
+
+/* Without may_act, another master may lead. Answers still go out, because they tell only
+ * what is stored. */
+static void carry_out(struct jobs_driver *d, const struct jobs_effect *fx, bool may_act)
+{
+    switch ((enum jobs_effect_type)fx->type) {
+    case JOBS_FX_LOAD:
+        if (may_act) {
+            d->core->recover(d->core, fx->epoch);
+        }
+        break;
+    case JOBS_FX_COMMIT:
+        if (may_act) {
+            commit_records(d, fx);
+        }
+        break;
+    case JOBS_FX_SEND:
+        if (may_act) {
+            d->core->send(d->core, &fx->msg);
+        }
+        break;
+    case JOBS_FX_ABDICATE:
+        if (may_act) {
+            d->core->abdicate(d->core);
+        }
+        break;
+    case JOBS_FX_REPLY:
+        answer_command(d, fx);
+        break;
+    case JOBS_FX_RUN:
+        tell_watches(d, fx->result.run);
+        break;
+    case JOBS_FX_LOG:
+        log_line_send(d->host, fx->level, fx->text);
+        break;
+    }
+}
+
+static void on_deadline(void *arg);
+
+/* Carry out the effects of the steps so far. */
+static void settle_effects(struct jobs_driver *d)
+{
+    /* Callbacks can submit commands, whose effects belong to the next turn. */
+    struct jobs_effects fx = d->effects;
+    d->effects = (struct jobs_effects){0};
+    uint64_t reign = d->reign;
+    /* If this process was frozen since the step began, another master may lead by now. */
+    bool is_lost = d->is_leading && fx.count > 0 && !d->core->may_act(d->core);
+    for (size_t i = 0; i < fx.count; i++) {
+        /* Any callback can end the leadership. */
+        carry_out(d, &fx.v[i], d->is_leading && d->reign == reign && !is_lost);
+    }
+    jobs_effects_release(&fx);
+    uint64_t at_ms = d->is_leading ? jobs_machine_deadline_ms(d->machine) : MU_NEVER_MS;
+    host_timer_at(d->host, &d->deadline, at_ms, on_deadline, d);
+    if (is_lost) {
+        d->core->check_lease(d->core);
+    }
+}
+
+/* ---- events ---- */
+
+static void feed_machine(struct jobs_driver *d, struct jobs_event ev)
+{
+    ev.now = (struct mu_now){d->host->now_ms(d->host), d->host->wall_ms(d->host)};
+    jobs_machine_step(d->machine, &ev, &d->effects);
+    resolve_cache_release(&d->cache);
+}
+
+static void step_machine(struct jobs_driver *d, struct jobs_event ev)
+{
+    feed_machine(d, ev);
+    settle_effects(d);
+}
+
+static void on_deadline(void *arg)
+{
+    struct jobs_driver *d = arg;
+    d->deadline = NULL;
+    step_machine(d, (struct jobs_event){.type = JOBS_EV_TICK});
+}
+
+static void drop_inputs(struct jobs_driver *d)
+{
+    for (size_t i = 0; i < d->inputs.count; i++) {
+        mu_msg_release(&d->inputs.v[i].msg);
+    }
+    MU_VEC_RELEASE(&d->inputs);
+}
+
+static void on_turn(void *arg)
+{
+    struct jobs_driver *d = arg;
+    d->turn = NULL;
+    /* Only effects lead to new inputs, so the list stays as it is during this loop. */
+    for (size_t i = 0; i < d->inputs.count; i++) {
+        const struct link_input *in = &d->inputs.v[i];
+        feed_machine(d, (struct jobs_event){.type = in->type, .msg = &in->msg});
+    }
+    drop_inputs(d);
+    settle_effects(d);
+}
+
+static void turn_later(struct jobs_driver *d)
+{
+    if (d->turn == NULL) {
+        d->turn = d->host->timer_start(d->host, 0, on_turn, d);
+    }
+}
+
+void jobs_driver_connected(void *instance, bool is_connected)
+{
+    struct jobs_driver *d = instance;
+    const struct link_input in = {.type = is_connected ? JOBS_EV_CONNECTED
+                                                       : JOBS_EV_DISCONNECTED};
+    MU_VEC_PUSH(&d->inputs, in);
+    turn_later(d);
+}
+
+void jobs_driver_receive(void *instance, struct mu_msg *msg)
+{
+    struct jobs_driver *d = instance;
+    struct link_input in = {.type = JOBS_EV_MESSAGE};
+    mu_msg_move(&in.msg, msg);
+    MU_VEC_PUSH(&d->inputs, in);
+    turn_later(d);
+}
+
+void jobs_driver_lead(void *instance, uint64_t epoch)
+{
+    struct jobs_driver *d = instance;
+    d->is_leading = true;
+    d->is_store_newer = false;
+    step_machine(d, (struct jobs_event){.type = JOBS_EV_START, .epoch = epoch});
+}
+
+void jobs_driver_follow(void *instance)
+{
+    struct jobs_driver *d = instance;
+    d->is_leading = false;
+    d->reign++;
+    drop_inputs(d);
+    step_machine(d, (struct jobs_event){.type = JOBS_EV_STOP});
+}
+
+void jobs_driver_entry(void *instance, const char *key, const void *value, size_t len)
+{
+    struct jobs_driver *d = instance;
+    struct jobs_record rec;
+    struct mu_error err;
+    int rc = jobs_record_decode(key, value, len, &rec, &err);
+    if (rc == MU_E_UNSUPPORTED) {
+        d->is_store_newer = true;
+    } else if (rc < 0) {
+        /* One damaged record must not keep all other jobs from running. */
+        d->host->log(d->host, MU_ERROR, "job scheduler: registry entry left out",
+                     "error=%s", err.text);
+    } else {
+        feed_machine(d, (struct jobs_event){.type = JOBS_EV_ENTRY, .record = &rec});
+        jobs_record_release(&rec);
+    }
+}
+
+void jobs_driver_recovered(void *instance, int status, const char *text)
+{
+    struct jobs_driver *d = instance;
+    /* With a part of the records, the machine could repeat runs or delete the rest. The
+     * leadership goes on, because the apps need it. */
+    if (status == 0 && d->is_store_newer) {
+        d->host->log(d->host, MU_ERROR,
+                     "job scheduler: a newer version has stored the jobs, so none runs "
+                     "until that version leads",
+                     NULL);
+        return;
+    }
+    step_machine(
+        d, (struct jobs_event){.type = JOBS_EV_LOADED, .status = status, .text = text});
+}
+
+void jobs_driver_committed(void *instance, uint64_t token, int status, const char *text)
+{
+    step_machine(instance, (struct jobs_event){.type = JOBS_EV_COMMITTED,
+                                               .token = token,
+                                               .status = status,
+                                               .text = text});
+}
+
+/* ---- lookups ---- */
+
+static int look_up_zone(void *arg,
+                        const char *name,
+                        const struct cron_zone **out,
+                        struct mu_error *err)
+{
+    const struct jobs_driver *d = arg;
+    return cron_zone_get(d->zones, name, out, err);
+}
+
+static void look_up_launch(void *arg,
+                           const struct job *job,
+                           const struct mu_app *release,
+                           struct jobs_launch *out)
+{
+    struct jobs_driver *d = arg;
+    resolve_launch(&d->core->api(d->core)->core, &d->cache, job, release, out);
+}
+
+static size_t look_up_size(void *arg, const struct job *job)
+{
+    (void)arg;
+    return jobs_record_size(&(struct jobs_record){.kind = JOBS_REC_JOB, .job = job});
+}
+
+static void explain_store(void *arg, struct mu_buf *out)
+{
+    const struct jobs_driver *d = arg;
+    if (d->is_store_newer) {
+        (void)mu_buf_puts(out, "a newer version of Muster has stored the jobs");
+    } else {
+        d->core->explain_store(d->core, out);
+    }
+}
+
+static int
+look_up_master(void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg)
+{
+    const struct jobs_driver *d = arg;
+    return d->core->query_master(d->core, type, key, cb, cb_arg);
+}
+
+/* ---- life ---- */
+
+struct jobs_driver *jobs_driver_create(const struct mu_flags *flags)
+{
+    struct jobs_driver *d = MU_NEW(struct jobs_driver);
+    d->flags = flags;
+    d->zones = cron_zones_create(NULL);
+    mu_list_init(&d->commands);
+    mu_list_init(&d->watches);
+    return d;
+}
+
+const struct mu_flags *jobs_driver_flags(const struct jobs_driver *d)
+{
+    return d->flags;
+}
+
+const struct mu_framework_core *jobs_driver_core(const struct jobs_driver *d)
+{
+    return d->core;
+}
+
+void jobs_driver_attach(void *instance, const struct mu_framework_core *core)
+{
+    struct jobs_driver *d = instance;
+    d->core = core;
+    d->host = core->host;
+}
+
+void jobs_driver_start(struct jobs_driver *d, struct jobs_config *cfg)
+{
+    cfg->lookups = (struct jobs_lookups){.arg = d,
+                                         .zone = look_up_zone,
+                                         .resolve = look_up_launch,
+                                         .stored_size = look_up_size,
+                                         .explain_store = explain_store,
+                                         .query_master = look_up_master};
+    d->machine = jobs_machine_create(cfg);
+}
+
+/* The last follow has answered all commands, and has stopped the deadline. */
+void jobs_driver_stop(void *instance, mu_cb cb, void *arg)
+{
+    struct jobs_driver *d = instance;
+    host_timer_stop(d->host, &d->turn);
+    (void)d->host->timer_start(d->host, 0, cb, arg);
+}
+
+void jobs_driver_destroy(void *instance)
+{
+    struct jobs_driver *d = instance;
+    MU_PRE(mu_list_empty(&d->commands));
+    mu_list_each_safe (struct job_watch, w, &d->watches, node) {
+        free(w);
+    }
+    jobs_machine_destroy(d->machine);
+    cron_zones_destroy(d->zones);
+    free(d);
+}
+
+/* ---- struct job_calls ---- */
+
+static int call_job(void *instance, const char *id, job_row_cb cb, void *arg)
+{
+    const struct jobs_driver *d = instance;
+    return d->is_leading ? jobs_view_job(d->machine, id, cb, arg) : MU_E_NOT_LEADER;
+}
+
+static int
+call_jobs(void *instance, const char *after, size_t max, job_row_cb cb, void *arg)
+{
+    const struct jobs_driver *d = instance;
+    return d->is_leading ? jobs_view_jobs(d->machine, after, max, cb, arg)
+                         : MU_E_NOT_LEADER;
+}
+
+static int call_runs(void *instance,
+                     const char *job_id,
+                     const char *run_id,
+                     size_t max,
+                     job_run_cb cb,
+                     void *arg)
+{
+    const struct jobs_driver *d = instance;
+    return d->is_leading ? jobs_view_runs(d->machine, job_id, run_id, max, cb, arg)
+                         : MU_E_NOT_LEADER;
+}
+
+static const struct mu_app *
+call_task_definition(void *instance, const char *task_id, const char *agent_id)
+{
+    const struct jobs_driver *d = instance;
+    return d->is_leading ? jobs_view_task_definition(d->machine, task_id, agent_id)
+                         : NULL;
+}
+
+static void ignore_job(void *arg, const struct job_row *row)
+{
+    (void)arg;
+    (void)row;
+}
+
+static void note_older_master(void *arg, const void *row)
+{
+    const struct mu_member_row *listed = row;
+    const struct mu_member *m = listed->member;
+    struct mu_buf *why = arg;
+    if (why->len == 0 && listed->state != MU_MEMBER_AWAY && m->version != NULL &&
+        m->version[0] != '\0' && strverscmp(m->version, FIRST_VERSION_WITH_JOBS) < 0) {
+        (void)mu_buf_printf(why,
+                            "The master %.80s:%u has version %.20s, which cannot run "
+                            "jobs. Upgrade all masters to version %s or later first.",
+                            m->hostname, (unsigned)m->port, m->version,
+                            FIRST_VERSION_WITH_JOBS);
+    }
+}
+
+/* While an older master leads, no job runs. Such a master damages nothing, so the jobs
+ * that exist can still be changed and deleted. */
+static int
+check_masters(struct jobs_driver *d, const struct job_command *cmd, struct mu_error *err)
+{
+    MU_AUTO_BUF(why, 512);
+    d->core->list_masters(d->core, note_older_master, &why);
+    for (size_t i = 0; why.len > 0 && i < cmd->job_count; i++) {
+        if (call_job(d, cmd->jobs[i]->id, ignore_job, NULL) == MU_E_NOT_FOUND) {
+            return mu_fail(err, MU_E_INVALID, "%s", mu_buf_str(&why));
+        }
+    }
+    return 0;
+}
+
+static int call_submit(void *instance,
+                       const struct job_command *cmd,
+                       job_result_cb cb,
+                       void *arg,
+                       struct mu_error *err)
+{
+    struct jobs_driver *d = instance;
+    if (!d->is_leading) {
+        return mu_fail(err, MU_E_NOT_LEADER, "This master does not lead.");
+    }
+    int rc = check_masters(d, cmd, err);
+    if (rc < 0) {
+        return rc;
+    }
+    struct open_command *c = MU_NEW(struct open_command);
+    *c = (struct open_command){.token = ++d->last_token, .cb = cb, .arg = arg};
+    mu_list_init(&c->node);
+    mu_list_append(&d->commands, &c->node);
+    feed_machine(d, (struct jobs_event){
+                        .type = JOBS_EV_COMMAND, .token = c->token, .command = cmd});
+    turn_later(d);
+    return 0;
+}
+
+static struct job_watch *call_watch(void *instance, job_run_cb cb, void *arg)
+{
+    struct jobs_driver *d = instance;
+    struct job_watch *w = MU_NEW(struct job_watch);
+    *w = (struct job_watch){.driver = d, .cb = cb, .arg = arg};
+    mu_list_init(&w->node);
+    mu_list_append(&d->watches, &w->node);
+    return w;
+}
+
+static void call_unwatch(struct job_watch *w)
+{
+    if (w != NULL && w->driver->telling > 0) {
+        w->cb = NULL;
+    } else if (w != NULL) {
+        mu_list_remove(&w->node);
+        free(w);
+    }
+}
+
+const struct job_calls jobs_driver_calls = {
+    .submit = call_submit,
+    .job = call_job,
+    .jobs = call_jobs,
+    .runs = call_runs,
+    .task_definition = call_task_definition,
+    .watch = call_watch,
+    .unwatch = call_unwatch,
+};
+
+/* ---- metrics ---- */
+
+struct metric_sink {
+    mu_metric_cb cb;
+    void *arg;
+};
+
+static void on_job_metrics(void *arg, const struct job_row *row)
+{
+    const struct metric_sink *sink = arg;
+    const struct {
+        const char *name;
+        double value;
+    } values[] = {
+        {"last_success_timestamp_seconds", (double)row->last_success_ms / 1000},
+        {"last_failure_timestamp_seconds", (double)row->last_failure_ms / 1000},
+        {"active_runs", (double)row->active_count},
+        {"missed_total", (double)row->missed_count},
+    };
+    /* One-off jobs come and go, and each would leave its series behind. */
+    for (size_t i = 0; i < MU_COUNT_OF(values) && !row->job->is_once; i++) {
+        char name[JOB_ID_MAX + 64];
+        (void)snprintf(name, sizeof(name), "job/%s/%s", row->job->id, values[i].name);
+        sink->cb(sink->arg, name, values[i].value);
+    }
+}
+
+void jobs_driver_metrics(void *instance, mu_metric_cb cb, void *arg)
+{
+    struct jobs_driver *d = instance;
+    struct metric_sink sink = {cb, arg};
+    if (d->machine != NULL) {
+        jobs_view_metrics(d->machine, cb, arg);
+        (void)call_jobs(d, NULL, SIZE_MAX, on_job_metrics, &sink);
+    }
+}
