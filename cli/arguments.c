@@ -244,7 +244,8 @@ int cli_arguments_parse(const struct cli_command *command,
             status = arg[1] == '-' ? take_long(&r, arg, err) : take_letters(&r, arg, err);
         } else {
             MU_VEC_PUSH(&out->words, arg);
-            status = command->has_program ? take_program(&r, err) : 0;
+            bool is_all_its_own = only_words && command->first == CLI_PROGRAM;
+            status = command->has_program && !is_all_its_own ? take_program(&r, err) : 0;
         }
     }
     return status < 0 ? status : check_count(command, out, err);

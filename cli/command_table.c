@@ -21,6 +21,9 @@
 #include "cli/commands/transfer.h"
 #include "cli/commands/volumes.h"
 #include "cli/compose/compose.h"
+#include "cli/jobs/changes.h"
+#include "cli/jobs/runs.h"
+#include "cli/jobs/views.h"
 
 #define DEFINES (CLI_BIT(CLI_ENV) | CLI_BIT(CLI_LABEL))
 #define RUNS                                                                             \
@@ -32,6 +35,14 @@
     (CLI_BIT(CLI_SOURCE) | CLI_BIT(CLI_PRUNE) | CLI_BIT(CLI_OWN_GROUP) |                 \
      CLI_BIT(CLI_NAME) | CLI_BIT(CLI_ENV_FILE) | CLI_BIT(CLI_PROFILE))
 #define LOGS (CLI_BIT(CLI_FOLLOW) | CLI_BIT(CLI_TAIL) | CLI_BIT(CLI_ONE_STREAM))
+#define DEFINES_JOB                                                                      \
+    (DEFINES | CLI_BIT(CLI_JOB_NAME) | CLI_BIT(CLI_CPUS) | CLI_BIT(CLI_MEM) |            \
+     CLI_BIT(CLI_IMAGE) | CLI_BIT(CLI_LIKE) | CLI_BIT(CLI_LIKE_VOLUMES) |                \
+     CLI_BIT(CLI_TIME_LIMIT) | CLI_BIT(CLI_RETRIES))
+#define RUN_TEXT                                                                         \
+    "The exit status is that of the task, or 125 if the run has failed in another way. " \
+    "Ctrl-C stops the task, and a second Ctrl-C leaves at once. With --json, the run "   \
+    "is printed at its end, and all of the task's output goes to standard error."
 #define TASK_TEXT                                                                        \
     "TASK is a name such as web.3b7e11, an id, the beginning of an id, an app that has " \
     "a single task, or POD:CONTAINER."
@@ -210,6 +221,97 @@ static const struct cli_command table[] = {
      .most = 1,
      .first = CLI_APP,
      .run = cli_app_logs},
+    {.name = "job run",
+     .arguments = "[--] COMMAND [ARGUMENT...]",
+     .summary = "run a command once, and show its output",
+     .text = "Several words reach the program as they are. A single word may be a line "
+             "for the shell. With --image alone, the image's own command runs.\n"
+             "\n" RUN_TEXT "\n"
+             "\n"
+             "  muster job run -- uname -a\n"
+             "  muster job run --image debian 'ls /etc | wc -l'\n"
+             "  muster job run --name shop.migrate --like shop/web -- ./migrate --all",
+     .options = DEFINES_JOB | CLI_BIT(CLI_DETACH),
+     .most = CLI_ANY_NUMBER,
+     .first = CLI_PROGRAM,
+     .has_program = true,
+     .run = cli_job_run},
+    {.name = "job create",
+     .arguments = "[--] COMMAND [ARGUMENT...]",
+     .summary = "store a job that runs on a schedule, or by hand",
+     .text = "The command is read as by 'muster job run'. For all other members of a "
+             "job, write a file for 'muster apply'.\n"
+             "\n"
+             "  muster job create --name tidy --schedule '30 2 * * *' -- /opt/tidy",
+     .options = DEFINES_JOB | CLI_BIT(CLI_SCHEDULE) | CLI_BIT(CLI_TIMEZONE) |
+                CLI_BIT(CLI_REPLACE),
+     .most = CLI_ANY_NUMBER,
+     .first = CLI_PROGRAM,
+     .has_program = true,
+     .run = cli_job_create},
+    {.name = "job list",
+     .arguments = "[GROUP]",
+     .summary = "list the jobs, with their last and their next run",
+     .most = 1,
+     .first = CLI_JOB,
+     .run = cli_job_list},
+    {.name = "job show",
+     .arguments = "JOB",
+     .summary = "show a job: its definition, its next five times and its last run",
+     .text = "JOB is an id such as shop.backup, or a path such as /shop/backup.",
+     .least = 1,
+     .most = 1,
+     .first = CLI_JOB,
+     .run = cli_job_show},
+    {.name = "job start",
+     .arguments = "JOB",
+     .summary = "run a stored job now, and show its output",
+     .text = "The run starts even if another one is active.\n\n" RUN_TEXT,
+     .options = CLI_BIT(CLI_DETACH),
+     .least = 1,
+     .most = 1,
+     .first = CLI_JOB,
+     .run = cli_job_start},
+    {.name = "job stop",
+     .arguments = "JOB [RUN]",
+     .summary = "stop the active runs of a job, or one of them",
+     .text = "The command waits until they have ended. They count as failed, and the "
+             "schedule goes on. After --force, a task on an unreachable host may still "
+             "run until that host returns.",
+     .options = CLI_BIT(CLI_FORCE_RUNS) | CLI_BIT(CLI_DETACH),
+     .least = 1,
+     .most = 2,
+     .first = CLI_JOB,
+     .rest = CLI_TEXT,
+     .run = cli_job_stop},
+    {.name = "job runs",
+     .arguments = "JOB",
+     .summary = "list the runs of a job, and the times that it has missed",
+     .options = CLI_BIT(CLI_LAST),
+     .least = 1,
+     .most = 1,
+     .first = CLI_JOB,
+     .run = cli_job_runs},
+    {.name = "job logs",
+     .arguments = "JOB [RUN]",
+     .summary = "print the output of a job's last run, or of the named one",
+     .text = "The attempts of a run follow each other. Ctrl-C does not stop the run.",
+     .options = LOGS,
+     .least = 1,
+     .most = 2,
+     .first = CLI_JOB,
+     .rest = CLI_TEXT,
+     .run = cli_job_logs},
+    {.name = "job delete",
+     .arguments = "JOB...",
+     .summary = "delete jobs, with their history",
+     .text = "A job with an active run is deleted only with --force.",
+     .options = CLI_BIT(CLI_FORCE_RUNS),
+     .least = 1,
+     .most = CLI_ANY_NUMBER,
+     .first = CLI_JOB,
+     .rest = CLI_JOB,
+     .run = cli_job_delete},
     {.name = "task list",
      .arguments = "[APP|GROUP]",
      .summary = "list the tasks, with their hosts and ports",

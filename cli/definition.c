@@ -304,15 +304,20 @@ static bool looks_like_image(const char *word, size_t word_count)
     return word_count == 1 || strpbrk(word, "/:@") != NULL;
 }
 
+static bool is_plain_word(const char *word)
+{
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+                                "0123456789-._/:@%+=,";
+    return word[0] != '\0' && word[strspn(word, plain)] == '\0';
+}
+
 /* Quote an argument for the shell, if necessary. Between single quotes the shell changes
  * nothing, but a single quote cannot appear there (POSIX, Shell Command Language, 2.2.2).
  * So each single quote of the argument is written outside the quotes, with a
  * backslash. */
 static void quote(struct mu_buf *out, const char *word)
 {
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-                                "0123456789-._/:@%+=,";
-    if (word[0] != '\0' && word[strspn(word, plain)] == '\0') {
+    if (is_plain_word(word)) {
         (void)mu_buf_puts(out, word);
         return;
     }
@@ -345,7 +350,7 @@ static char *join_command(const char *const *words, size_t count)
 
 /* Derive an app id from an image ("ghcr.io/acme/shop:1.2" gives "shop") or from a
  * command. */
-static char *make_id(const char *from, bool is_image)
+static char *make_id(const char *from, bool is_image, const char *if_empty)
 {
     /* The digest of an image follows "@". The name of a program ends at the first blank
      * or operator of the shell. */
@@ -377,7 +382,7 @@ static char *make_id(const char *from, bool is_image)
     }
     if (out.len == 0) {
         /* Nothing is left of a command such as `[ -f x ]`. */
-        (void)mu_buf_puts(&out, "app");
+        (void)mu_buf_puts(&out, if_empty);
     }
     return mu_buf_take(&out);
 }
@@ -598,8 +603,6 @@ add_options(json_t *app, const struct cli_arguments *args, struct mu_error *err)
         MU_ASSERT(status == 0); /* the parser of the arguments has checked it */
     }
     (void)json_object_set_new(app, "cpus", json_real(cores));
-    (void)json_object_set_new(
-        app, "instances", json_integer((json_int_t)cli_count(args, CLI_INSTANCES, 1)));
     int status = 0;
     for (size_t i = 0; i < args->values.count && status == 0; i++) {
         const struct cli_option_value *v = &args->values.v[i];
@@ -640,7 +643,7 @@ static int add_program(json_t *app,
                        "--volume is for images; name one with --image. A command on the "
                        "host sees all directories.");
     }
-    *out_id = make_id(image != NULL ? image : command, image != NULL);
+    *out_id = make_id(image != NULL ? image : command, image != NULL, "app");
     *out_note = image != NULL ? mu_xasprintf("the image %s%s%s", image,
                                              command == NULL ? "" : " with the command ",
                                              command == NULL ? "" : command)
@@ -672,6 +675,9 @@ int cli_definition_of_run(const struct cli_arguments *args,
     mu_auto_free char *note = NULL;
     int status = add_program(app, args, nodes, &id, &note, err);
     if (status == 0) {
+        (void)json_object_set_new(
+            app, "instances",
+            json_integer((json_int_t)cli_count(args, CLI_INSTANCES, 1)));
         status = add_options(app, args, err);
     }
     if (status < 0) {
@@ -682,5 +688,154 @@ int cli_definition_of_run(const struct cli_arguments *args,
     (void)json_object_set_new(app, "id", json_string(name != NULL ? name : id));
     *out = app;
     *out_note = mu_steal(&note);
+    return 0;
+}
+
+/* ---- muster job run ---- */
+
+char *cli_job_id(const char *text)
+{
+    char *id = mu_xstrdup(text + (text[0] == '/'));
+    size_t len = strlen(id);
+    while (len > 0 && id[len - 1] == '/') {
+        id[--len] = '\0';
+    }
+    for (char *slash = id; (slash = strchr(slash, '/')) != NULL;) {
+        *slash = '.';
+    }
+    return id;
+}
+
+static bool is_text(const char *word)
+{
+    json_auto_t *text = json_string(word);
+    return text != NULL;
+}
+
+static const char *mistake_of_job(const struct cli_arguments *args)
+{
+    uint64_t limit_ms = 1;
+    const char *limit = cli_value(args, CLI_TIME_LIMIT);
+    /* JSON could not hold such a text, and the job would silently lack it. */
+    for (size_t i = 0; i < args->words.count; i++) {
+        if (!is_text(args->words.v[i])) {
+            return "A word of the command is not UTF-8.";
+        }
+    }
+    for (size_t i = 0; i < args->values.count; i++) {
+        if (args->values.v[i].text != NULL && !is_text(args->values.v[i].text)) {
+            return "The value of an option is not UTF-8.";
+        }
+    }
+    if (args->words.count == 0 && !cli_has(args, CLI_IMAGE)) {
+        return "A job needs a command, or an image in --image.";
+    }
+    if (cli_has(args, CLI_LIKE_VOLUMES) && !cli_has(args, CLI_LIKE)) {
+        return "--volumes needs --like, which names the app that has them.";
+    }
+    if (cli_has(args, CLI_TIMEZONE) && !cli_has(args, CLI_SCHEDULE)) {
+        return "--timezone needs --schedule.";
+    }
+    if (limit != NULL &&
+        (mu_duration_parse(limit, &limit_ms, NULL) < 0 || limit_ms == 0)) {
+        return "--time-limit must be more than 0. Leave it out for no limit.";
+    }
+    return cli_count(args, CLI_RETRIES, 0) > UINT32_MAX ? "--retries is too large."
+                                                        : NULL;
+}
+
+/* As in `muster run`, an image gets the words as `args`, so that it needs no shell. The
+ * app of --like may have an image too. */
+static void add_job_command(json_t *run, const struct cli_arguments *args)
+{
+    const char *const *words = args->words.v;
+    size_t count = args->words.count;
+    bool may_have_image = cli_has(args, CLI_IMAGE) || cli_has(args, CLI_LIKE);
+    if (count == 0) {
+        return;
+    }
+    if (may_have_image && (count > 1 || is_plain_word(words[0]))) {
+        json_t *list = json_array();
+        for (size_t i = 0; i < count; i++) {
+            (void)json_array_append_new(list, json_string(words[i]));
+        }
+        (void)json_object_set_new(run, "args", list);
+    } else {
+        mu_auto_free char *command = join_command(words, count);
+        (void)json_object_set_new(run, "cmd", json_string(command));
+    }
+}
+
+static void add_job_options(json_t *run, const struct cli_arguments *args)
+{
+    const char *image = cli_value(args, CLI_IMAGE), *like = cli_value(args, CLI_LIKE);
+    const char *limit = cli_value(args, CLI_TIME_LIMIT);
+    uint64_t retries = cli_count(args, CLI_RETRIES, 0), limit_ms;
+    if (image != NULL) {
+        (void)json_object_set_new(run, "docker", json_pack("{s:s}", "image", image));
+    }
+    if (like != NULL) {
+        (void)json_object_set_new(run, "like",
+                                  json_sprintf("%s%s", like[0] == '/' ? "" : "/", like));
+    }
+    if (cli_has(args, CLI_LIKE_VOLUMES)) {
+        (void)json_object_set_new(run, "likeVolumes", json_true());
+    }
+    if (limit != NULL && mu_duration_parse(limit, &limit_ms, NULL) == 0) {
+        (void)json_object_set_new(run, "timeLimitSeconds",
+                                  json_integer((json_int_t)((limit_ms - 1) / 1000 + 1)));
+    }
+    if (retries > 0) {
+        (void)json_object_set_new(run, "restart",
+                                  json_pack("{s:s, s:I}", "policy", "ON_FAILURE",
+                                            "retries", (json_int_t)retries));
+    }
+}
+
+/* A job without a name lies in the group of its app, because the rules of access may
+ * allow the user nothing else. */
+static char *choose_job_id(const struct cli_arguments *args)
+{
+    const char *like = cli_value(args, CLI_LIKE);
+    if (cli_has(args, CLI_JOB_NAME)) {
+        return cli_job_id(cli_value(args, CLI_JOB_NAME));
+    }
+    bool is_image = args->words.count == 0;
+    mu_auto_free char *name = make_id(
+        is_image ? cli_value(args, CLI_IMAGE) : args->words.v[0], is_image, "job");
+    const char *slash = like != NULL ? strrchr(like, '/') : NULL;
+    mu_auto_free char *path =
+        slash == NULL ? mu_xstrdup(name)
+                      : mu_xasprintf("%.*s/%s", (int)(slash - like), like, name);
+    return cli_job_id(path);
+}
+
+int cli_definition_of_job(const struct cli_arguments *args,
+                          json_t **out,
+                          struct mu_error *err)
+{
+    const char *mistake = mistake_of_job(args);
+    if (mistake != NULL) {
+        return mu_fail(err, MU_E_INVALID, "%s", mistake);
+    }
+    json_auto_t *run = json_object();
+    int status = add_options(run, args, err);
+    if (status < 0) {
+        return status;
+    }
+    add_job_command(run, args);
+    add_job_options(run, args);
+    mu_auto_free char *id = choose_job_id(args);
+    json_t *job = json_pack("{s:s, s:O*, s:O}", "id", id, "labels",
+                            json_object_get(run, "labels"), "run", run);
+    (void)json_object_del(run, "labels");
+    if (cli_has(args, CLI_SCHEDULE)) {
+        (void)json_object_set_new(job, "schedules",
+                                  json_pack("[{s:s, s:s, s:s*, s:s}]", "id", "default",
+                                            "cron", cli_value(args, CLI_SCHEDULE),
+                                            "timezone", cli_value(args, CLI_TIMEZONE),
+                                            "concurrencyPolicy", "FORBID"));
+    }
+    *out = job;
     return 0;
 }

@@ -1,4 +1,4 @@
-/* Creates and changes app definitions from arguments such as "cpus=0.5". These functions
+/* Creates and changes definitions from arguments such as "cpus=0.5". These functions
  * do no I/O. */
 #ifndef MU_CLI_DEFINITION_H
 #define MU_CLI_DEFINITION_H
@@ -35,6 +35,14 @@ MU_NODISCARD int cli_definition_of_run(const struct cli_arguments *args,
                                        const json_t *nodes,
                                        json_t **out,
                                        char **out_note,
+                                       struct mu_error *err);
+
+/* Return the id of a job that the user has typed: "/shop/backup" becomes "shop.backup".
+ * The caller frees the result. */
+char *cli_job_id(const char *text);
+/* The definition for `muster job run` and `job create`. The caller owns *out. */
+MU_NODISCARD int cli_definition_of_job(const struct cli_arguments *args,
+                                       json_t **out,
                                        struct mu_error *err);
 
 #endif

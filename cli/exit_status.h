@@ -11,8 +11,9 @@ enum cli_exit_status {
     CLI_CONFLICT = 5,    /* the app exists, or a deployment blocks the change */
     CLI_TIMED_OUT = 6,   /* --timeout is over */
     CLI_DIFFERENT = 7,   /* `muster diff` has found changes */
-    /* `muster task exec` exits with the status of the program that it runs. So its own
-     * errors need a distinct status. `docker exec` and `env` also use 125. */
+    /* `muster task exec` and `job run` exit with the status of the program that they run.
+     * So their own errors need a distinct status. `docker exec` and `env` also use 125.
+     */
     CLI_NOT_RUN = 125,
     CLI_INTERRUPTED = 130 /* Ctrl-C */
 };

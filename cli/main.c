@@ -91,6 +91,8 @@ static bool find_synonym(const char *group, const char *word, char meant[NAME_MA
         {" add apply deploy run ", "create", ""},
         {" undo revert ", "rollback", ""},
         {" history ", "versions", ""},
+        {" history ", "runs", ""},
+        {" kill cancel abort ", "stop", ""},
         {" shell ssh sh ", "exec", ""},
     };
     char wanted[NAME_MAX_BYTES];

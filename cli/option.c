@@ -27,6 +27,8 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_FORCE] = {"force", 0, NULL, CLI_NOTHING,
                    "Cancel running deployments that are in the way of the change. For a "
                    "drain: stop all tasks of the host now, as with --deadline=0s."},
+    [CLI_FORCE_RUNS] = {"force", 0, NULL, CLI_NOTHING,
+                        "End the job's active runs, even if their hosts do not answer."},
     [CLI_YES] = {"yes", 'y', NULL, CLI_NOTHING, "Do not ask."},
     [CLI_DRY_RUN] = {"dry-run", 0, NULL, CLI_NOTHING,
                      "Show what would change, and change nothing."},
@@ -35,6 +37,9 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
         {"name", 0, "ID", CLI_TEXT,
          "The id of the app, or of the group for a Compose file. Default: derived "
          "from the image or the command, or the name that Compose would choose."},
+    [CLI_JOB_NAME] =
+        {"name", 0, "ID", CLI_JOB,
+         "The id of the job. Default: derived from the command or the image."},
     [CLI_ENV_FILE] = {"env-file", 0, "FILE", CLI_FILE,
                       "For a Compose file: take variables from this file instead of "
                       ".env. Can be repeated."},
@@ -43,11 +48,10 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
          "For a Compose file: include the services of this profile. Can be repeated."},
     [CLI_INSTANCES] = {"instances", 'n', "N", CLI_COUNT,
                        "How many instances to run. Default: 1."},
-    [CLI_CPUS] = {"cpus", 0, "N", CLI_NUMBER,
-                  "CPU cores of each instance. Default: 0.1."},
+    [CLI_CPUS] = {"cpus", 0, "N", CLI_NUMBER, "CPU cores of each task. Default: 0.1."},
     /* Sizes may have units, and definition.c checks them. */
     [CLI_MEM] = {"mem", 'm', "SIZE", CLI_TEXT,
-                 "Memory of each instance, in MB, or with a unit such as 2GB. Default: "
+                 "Memory of each task, in MB, or with a unit such as 2GB. Default: "
                  "128."},
     [CLI_ENV] = {"env", 'e', "KEY=VALUE", CLI_TEXT,
                  "An environment variable. Can be repeated."},
@@ -67,7 +71,23 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                    "Run this image. All arguments are its command."},
     [CLI_NATIVE] = {"native", 0, NULL, CLI_NOTHING,
                     "Run a command on the host, even if it looks like an image."},
-    [CLI_REPLACE] = {"replace", 0, NULL, CLI_NOTHING, "Replace apps that exist."},
+    [CLI_LIKE] = {"like", 0, "APP", CLI_APP,
+                  "Use the image, user, variables, secrets and files of this app."},
+    [CLI_LIKE_VOLUMES] = {"volumes", 0, NULL, CLI_NOTHING,
+                          "With --like: run on the host of an instance of that app, with "
+                          "its persistent volumes."},
+    [CLI_TIME_LIMIT] = {"time-limit", 0, "TIME", CLI_DURATION,
+                        "Stop each attempt after this time, such as 30s or 2h."},
+    [CLI_RETRIES] =
+        {"retries", 0, "N", CLI_COUNT,
+         "After a failure, try again up to N times, with a growing delay. Default: 0."},
+    [CLI_SCHEDULE] = {"schedule", 0, "CRON", CLI_TEXT,
+                      "When the job runs, as a cron line such as '30 2 * * *'. A time is "
+                      "skipped while the run before is still active."},
+    [CLI_TIMEZONE] =
+        {"timezone", 0, "ZONE", CLI_TEXT,
+         "The time zone of the schedule, such as Europe/Berlin. Default: UTC."},
+    [CLI_REPLACE] = {"replace", 0, NULL, CLI_NOTHING, "Replace apps or jobs that exist."},
     [CLI_SUSPENDED] = {"suspended", 0, NULL, CLI_NOTHING,
                        "Create the apps without instances. 'muster app scale' starts "
                        "them."},
@@ -104,6 +124,8 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                     "Keep printing new output until the task ends."},
     /* tail(1) uses the same letter. */
     [CLI_TAIL] = {"tail", 'n', "N", CLI_COUNT, "Begin with the last N lines."},
+    [CLI_LAST] = {"last", 'n', "N", CLI_COUNT,
+                  "How many ended runs to list. Default: 20."},
     [CLI_ONE_STREAM] = {"stream", 0, "NAME", CLI_STREAM, "Only stdout, or only stderr."},
     [CLI_INTERACTIVE] = {"interactive", 'i', NULL, CLI_NOTHING,
                          "Accepted as in Docker. The input is always passed on."},

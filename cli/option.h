@@ -19,6 +19,8 @@ enum cli_kind {
     CLI_NODE,
     CLI_DEPLOYMENT,
     CLI_SECRET,
+    CLI_JOB,
+    CLI_PROGRAM,  /* a command to run; behind `--`, all words are its own */
     CLI_KEY_VERB, /* create, export or import */
     CLI_STREAM,   /* stdout or stderr */
     CLI_MEMBER,   /* "cpus=0.5": a member of a definition */
@@ -34,10 +36,12 @@ enum cli_option {
     CLI_DETACH,
     CLI_TIMEOUT,
     CLI_FORCE,
+    CLI_FORCE_RUNS,
     CLI_YES,
     CLI_DRY_RUN,
     CLI_SOURCE,
     CLI_NAME,
+    CLI_JOB_NAME,
     CLI_ENV_FILE,
     CLI_PROFILE,
     CLI_INSTANCES,
@@ -49,6 +53,12 @@ enum cli_option {
     CLI_VOLUME,
     CLI_IMAGE,
     CLI_NATIVE,
+    CLI_LIKE,
+    CLI_LIKE_VOLUMES,
+    CLI_TIME_LIMIT,
+    CLI_RETRIES,
+    CLI_SCHEDULE,
+    CLI_TIMEZONE,
     CLI_REPLACE,
     CLI_SUSPENDED,
     CLI_PRUNE,
@@ -64,6 +74,7 @@ enum cli_option {
     CLI_INSTEAD_OF,
     CLI_FOLLOW,
     CLI_TAIL,
+    CLI_LAST,
     CLI_ONE_STREAM,
     CLI_INTERACTIVE,
     CLI_TTY,

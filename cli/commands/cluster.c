@@ -18,6 +18,7 @@
 #include "cli/connection/views.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/jobs/views.h"
 #include "cli/output/amounts.h"
 #include "cli/session.h"
 #include "common/app_of_task.h"
@@ -166,6 +167,7 @@ int cli_status(struct cli_session *s)
     }
     if (json_is_object(json_object_get(answer, "leader"))) {
         cli_add_service_problems(s, json_object_get(answer, "problems"));
+        cli_add_job_problems(s, json_object_get(answer, "problems"));
     }
     if (s->wants_json) {
         cli_print_json(s, answer);

@@ -14,6 +14,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include <muster/time.h>
+
 #include "base/alloc.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
@@ -40,10 +42,8 @@ enum {
     LINE_MAX_BYTES = 256 * 1024
 };
 
-struct logs;
-
 struct source {
-    struct logs *l;
+    struct cli_logs *l;
     char *task, *prefix; /* prefix is NULL if there is only one task */
     const char *stream;  /* "stdout" or "stderr" */
     struct cli_screen *screen;
@@ -56,7 +56,7 @@ struct source {
     bool is_lost; /* the user has been notified of the retries */
 };
 
-struct logs {
+struct cli_logs {
     struct cli_session *s;
     struct cli_streams *streams;
     MU_VEC(struct source *) sources;
@@ -64,6 +64,9 @@ struct logs {
     const char *app; /* new tasks of this app are added; NULL: none */
     /* The source whose line on the terminal has no end yet. */
     struct source *in_line;
+    /* For the task of a run (logs.h), and otherwise NULL. */
+    const struct cli_run_task *of_run;
+    uint64_t retries_until_ms;
     int status;
 };
 
@@ -169,10 +172,49 @@ static void on_begin(void *arg, int64_t offset)
     }
 }
 
+/* The caller knows from the run whether more output can come, and tells the user what the
+ * run waits for. So this function retries in silence. */
+static void end_of_run_source(struct source *so, const struct cli_stream_end *end)
+{
+    struct cli_logs *l = so->l;
+    const struct cli_run_task *t = l->of_run;
+    /* After a failover, the new leader may not know the agent yet. */
+    bool is_gone = end->status == 404 && strncmp(end->message, "No agent", 8) != 0;
+    bool is_final =
+        end->is_complete && end->status < 502 && (end->status != 404 || is_gone);
+    if (!is_final && rt_clock_now_ms() < l->retries_until_ms) {
+        so->retry_ms = rt_clock_now_ms() + RETRY_MS;
+        return;
+    }
+    /* The last read, which does not follow, reports what is still wrong then. */
+    if (l->follows) {
+        return;
+    }
+    finish(so);
+    if ((is_final && end->status == 200) || l->status != CLI_DONE ||
+        (is_gone && !t->has_started)) {
+        return;
+    }
+    struct plug_task_name name;
+    if (is_gone && strncmp(end->message, "The task has no", 15) == 0) {
+        cli_error(l->s, "The output of %s is gone: %s has removed its sandbox.",
+                  plug_task_name(t->id, &name), t->host);
+    } else {
+        cli_error(l->s, "The output of %s on %s cannot be read. %s%s",
+                  plug_task_name(t->id, &name), t->host, end->message,
+                  end->is_complete ? "" : ".");
+    }
+    l->status = is_gone ? CLI_NOT_FOUND : is_final ? CLI_FAILED : CLI_UNREACHABLE;
+}
+
 static void on_end(void *arg, const struct cli_stream_end *end)
 {
     struct source *so = arg;
-    struct logs *l = so->l;
+    struct cli_logs *l = so->l;
+    if (l->of_run != NULL) {
+        end_of_run_source(so, end);
+        return;
+    }
     /* The master has accepted this stream, so the stream has worked until now, even if
      * the task has written nothing for hours. */
     if (end->status == 200) {
@@ -220,7 +262,7 @@ static const struct cli_stream_user user = {on_begin, on_data, on_end};
 
 static void open_source(struct source *so)
 {
-    struct logs *l = so->l;
+    struct cli_logs *l = so->l;
     mu_auto_free char *task = cli_encode(so->task);
     const char *tail = cli_value(&l->s->args, CLI_TAIL);
     char from[64] = "";
@@ -231,9 +273,19 @@ static void open_source(struct source *so)
     } else if (tail != NULL) {
         (void)snprintf(from, sizeof(from), "&tail=%s", tail);
     }
-    mu_auto_free char *path =
-        mu_xasprintf("/muster/tasks/%s/output?stream=%s%s%s", task, so->stream,
-                     l->follows ? "&follow=true" : "", from);
+    mu_auto_free char *query =
+        mu_xasprintf("stream=%s%s%s", so->stream, l->follows ? "&follow=true" : "", from);
+    mu_auto_free char *path = NULL;
+    if (l->of_run == NULL) {
+        path = mu_xasprintf("/muster/tasks/%s/output?%s", task, query);
+    } else {
+        /* A new leader does not know the tasks that had ended, so name their place. */
+        mu_auto_free char *agent = cli_encode(l->of_run->agent_id);
+        mu_auto_free char *framework = cli_encode(l->of_run->framework_id);
+        path =
+            mu_xasprintf("/muster/nodes/%s/agent/muster/tasks/%s/output?%s&framework=%s",
+                         agent, task, query, framework);
+    }
     so->retry_ms = 0;
     cli_streams_open(l->streams, path, "text/plain", &user, so);
 }
@@ -254,7 +306,7 @@ static char *make_prefix(const struct cli_screen *screen, const char *task, size
 }
 
 static void
-add_source(struct logs *l, const char *task, const char *stream, bool has_prefix)
+add_source(struct cli_logs *l, const char *task, const char *stream, bool has_prefix)
 {
     const char *only = cli_value(&l->s->args, CLI_ONE_STREAM);
     if (only != NULL && strcmp(only, stream) != 0) {
@@ -264,7 +316,9 @@ add_source(struct logs *l, const char *task, const char *stream, bool has_prefix
     so->l = l;
     so->task = mu_xstrdup(task);
     so->stream = stream;
-    so->screen = strcmp(stream, "stdout") == 0 ? &l->s->out : &l->s->err;
+    bool is_out = strcmp(stream, "stdout") == 0 &&
+                  (l->of_run == NULL || !l->of_run->keeps_stdout_free);
+    so->screen = is_out ? &l->s->out : &l->s->err;
     /* Each task has two sources, and both get the same colour. */
     so->prefix = has_prefix ? make_prefix(so->screen, task, l->sources.count / 2) : NULL;
     mu_buf_init(&so->line, LINE_MAX_BYTES);
@@ -278,13 +332,13 @@ add_source(struct logs *l, const char *task, const char *stream, bool has_prefix
 
 /* The task's stdout goes to our stdout and its stderr to our stderr, as with `docker
  * logs`. So a shell can redirect them separately. */
-static void add_task(struct logs *l, const char *task, bool has_prefix)
+static void add_task(struct cli_logs *l, const char *task, bool has_prefix)
 {
     add_source(l, task, "stdout", has_prefix);
     add_source(l, task, "stderr", has_prefix);
 }
 
-static bool has_task(const struct logs *l, const char *task)
+static bool has_task(const struct cli_logs *l, const char *task)
 {
     for (size_t i = 0; i < l->sources.count; i++) {
         if (strcmp(l->sources.v[i]->task, task) == 0) {
@@ -296,7 +350,7 @@ static bool has_task(const struct logs *l, const char *task)
 
 /* Add the new tasks of one page of the app's list, which begins at `offset`. Returns
  * where the next page begins, or 0 if there is none. */
-static size_t look_at_page(struct logs *l, const char *app, size_t offset)
+static size_t look_at_page(struct cli_logs *l, const char *app, size_t offset)
 {
     mu_auto_free char *path =
         mu_xasprintf("/muster/tasks?offset=%zu&app=%s", offset, app);
@@ -326,7 +380,7 @@ static size_t look_at_page(struct logs *l, const char *app, size_t offset)
 
 /* Add tasks that the app has started meanwhile. If no master answers, the next poll will
  * find them. */
-static void look_for_new_tasks(struct logs *l)
+static void look_for_new_tasks(struct cli_logs *l)
 {
     mu_auto_free char *app = cli_encode(l->app);
     size_t offset = 0;
@@ -337,7 +391,7 @@ static void look_for_new_tasks(struct logs *l)
 
 /* Open the sources whose retry_ms has been reached. Returns false if nothing is left to
  * do. */
-static bool open_sources(struct logs *l)
+static bool open_sources(struct cli_logs *l)
 {
     bool has_work = cli_streams_count(l->streams) > 0;
     uint64_t now_ms = rt_clock_now_ms();
@@ -356,7 +410,24 @@ static bool open_sources(struct logs *l)
     return has_work || (l->follows && l->app != NULL);
 }
 
-static int read_all(struct logs *l)
+static void close_sources(struct cli_logs *l)
+{
+    cli_streams_destroy(l->streams);
+    for (size_t i = 0; i < l->sources.count; i++) {
+        struct source *so = l->sources.v[i];
+        /* Streams that have come to their end were finished by on_end(). */
+        if (l->status == CLI_INTERRUPTED) {
+            finish(so);
+        }
+        free(so->task);
+        free(so->prefix);
+        mu_buf_release(&so->line);
+        free(so);
+    }
+    MU_VEC_RELEASE(&l->sources);
+}
+
+static int read_all(struct cli_logs *l)
 {
     static const int signals[] = {SIGINT, SIGTERM, 0};
     cli_interrupt_open(&l->s->interrupt, signals);
@@ -373,26 +444,14 @@ static int read_all(struct logs *l)
             looked_ms = rt_clock_now_ms();
         }
     }
-    cli_streams_destroy(l->streams);
-    for (size_t i = 0; i < l->sources.count; i++) {
-        struct source *so = l->sources.v[i];
-        /* Streams that have come to their end were finished by on_end(). */
-        if (l->status == CLI_INTERRUPTED) {
-            finish(so);
-        }
-        free(so->task);
-        free(so->prefix);
-        mu_buf_release(&so->line);
-        free(so);
-    }
-    MU_VEC_RELEASE(&l->sources);
+    close_sources(l);
     cli_interrupt_close(&l->s->interrupt);
     return l->status;
 }
 
 int cli_task_logs(struct cli_session *s)
 {
-    struct logs l = {.s = s, .follows = cli_has(&s->args, CLI_FOLLOW)};
+    struct cli_logs l = {.s = s, .follows = cli_has(&s->args, CLI_FOLLOW)};
     mu_auto_free char *task = NULL;
     int status = cli_find_task(s, s->args.words.v[0], &task);
     /* For a complete task id, cli_find_task() sends no request, so no address has been
@@ -431,7 +490,7 @@ static int view_app(struct cli_session *s, const char *id, json_t **out)
 
 int cli_app_logs(struct cli_session *s)
 {
-    struct logs l = {.s = s, .follows = cli_has(&s->args, CLI_FOLLOW)};
+    struct cli_logs l = {.s = s, .follows = cli_has(&s->args, CLI_FOLLOW)};
     mu_auto_free char *id = cli_app_id(s->args.words.v[0]);
     json_t *app;
     int status = view_app(s, id, &app);
@@ -458,6 +517,59 @@ int cli_app_logs(struct cli_session *s)
     }
     json_decref(app);
     return read_all(&l);
+}
+
+/* ---- the task of a run ---- */
+
+struct cli_logs *cli_logs_open(struct cli_session *s, const struct cli_run_task *task)
+{
+    struct cli_logs *l = MU_NEW(struct cli_logs);
+    l->s = s;
+    l->of_run = task;
+    l->follows = true;
+    l->retries_until_ms = MU_NEVER_MS;
+    l->streams = cli_streams_create(s->client);
+    add_task(l, task->id, false);
+    return l;
+}
+
+void cli_logs_reconnect(struct cli_logs *l)
+{
+    cli_streams_destroy(l->streams);
+    l->streams = cli_streams_create(l->s->client);
+    for (size_t i = 0; i < l->sources.count; i++) {
+        l->sources.v[i]->retry_ms = rt_clock_now_ms();
+    }
+}
+
+void cli_logs_read_rest(struct cli_logs *l, uint64_t patience_ms)
+{
+    /* A stream that follows would notice the end only some time later. */
+    l->follows = false;
+    l->retries_until_ms = rt_clock_now_ms() + patience_ms;
+    cli_logs_reconnect(l);
+}
+
+bool cli_logs_step(struct cli_logs *l, uint64_t ms)
+{
+    if (!open_sources(l) && !l->follows) {
+        return false;
+    }
+    (void)cli_streams_run(l->streams, &l->s->interrupt,
+                          ms); /* the caller sees the signal */
+    return true;
+}
+
+int cli_logs_close(struct cli_logs *l)
+{
+    int status = l->status;
+    if (l->in_line != NULL) {
+        write_text(l->in_line, "\n", 1);
+    }
+    l->status = CLI_INTERRUPTED; /* so that the filters give up what they hold */
+    close_sources(l);
+    free(l);
+    return status;
 }
 
 /* ---- the last output ---- */

@@ -3,10 +3,33 @@
 #ifndef MU_CLI_LOGS_H
 #define MU_CLI_LOGS_H
 
+#include <stdbool.h>
+#include <stdint.h>
+
+struct cli_logs;
 struct cli_session;
 
 int cli_app_logs(struct cli_session *s);
 int cli_task_logs(struct cli_session *s);
+
+/* The output of one attempt of a job's run. The caller follows the run between the steps,
+ * and handles the signals. */
+struct cli_run_task {
+    const char *id, *agent_id, *framework_id, *host;
+    bool has_started;       /* false: it is no error if the task has no sandbox */
+    bool keeps_stdout_free; /* both streams go to standard error */
+};
+/* Follow the output. `task` must outlive the result. */
+struct cli_logs *cli_logs_open(struct cli_session *s, const struct cli_run_task *task);
+/* Go on at the master that has answered last. */
+void cli_logs_reconnect(struct cli_logs *l);
+/* Stop following, and read up to the present end. If the agent cannot be reached, try
+ * again for patience_ms. */
+void cli_logs_read_rest(struct cli_logs *l, uint64_t patience_ms);
+/* Print what arrives, or wait for at most `ms`. Returns false when the rest is read. */
+bool cli_logs_step(struct cli_logs *l, uint64_t ms);
+/* Returns the exit status. Errors have been printed. */
+int cli_logs_close(struct cli_logs *l);
 
 /* To explain why a task failed, print the last lines of the task's stderr, or of its
  * stdout if stderr is empty. If the task's agent cannot be reached, print nothing,

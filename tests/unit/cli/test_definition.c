@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -271,12 +272,66 @@ static void set_refuses_members_that_apps_do_not_have(void **state)
     json_decref(current);
 }
 
+static void options_define_a_job(void **state)
+{
+    (void)state;
+#define JOB(id, run) "{'id':'" id "','run':{'mem':128,'cpus':0.1," run "}"
+    static const struct {
+        const char *argv[8];
+        const char *wanted;
+    } cases[] = {
+        {{"--", "git", "--", "a b", "$X"},
+         JOB("git", "'cmd':'git -- \\u0027a b\\u0027 \\u0027$X\\u0027'") "}"},
+        {{"--", "ls", "--json"}, JOB("ls", "'cmd':'ls --json'") "}"},
+        {{"--name=/shop/count/", "ls|wc"}, JOB("shop.count", "'cmd':'ls|wc'") "}"},
+        {{"--image=acme/tidy:1"}, JOB("tidy", "'docker':{'image':'acme/tidy:1'}") "}"},
+        {{"--image=i", "ls|wc"}, JOB("ls", "'cmd':'ls|wc','docker':{'image':'i'}") "}"},
+        {{"--like=shop/db", "--volumes", "/bin/dump", "a b"},
+         JOB("shop.dump",
+             "'args':['/bin/dump','a b'],'like':'/shop/db','likeVolumes':true") "}"},
+        {{"--like=/db", "dump"}, JOB("dump", "'args':['dump'],'like':'/db'") "}"},
+        {{"--time-limit=1500ms", "--retries=2", "-eA=1", "-lb=2", "[ -f x ]"},
+         JOB("job",
+             "'cmd':'[ -f x ]','timeLimitSeconds':2,'env':{'A':'1'},"
+             "'restart':{'policy':'ON_FAILURE','retries':2}") ",'labels':{'b':'2'}}"},
+        {{"--schedule=0 3 * * *", "--timezone=Asia/Tokyo", "x"},
+         JOB("x", "'cmd':'x'") ",'schedules':[{'id':'default','cron':'0 3 * * *',"
+                               "'timezone':'Asia/Tokyo','concurrencyPolicy':'FORBID'}]}"},
+        {{"--like=db"}, "A job needs a command"},
+        {{"--volumes", "x"}, "--volumes needs --like"},
+        {{"--timezone=UTC", "x"}, "--timezone needs --schedule"},
+        {{"--time-limit=0s", "x"}, "--time-limit must be more than 0"},
+        {{"--retries=99999999999999999", "x"}, "--retries is too large"},
+        {{"--image=i", "rm", "\xff"}, "A word of the command is not UTF-8"},
+        {{"--name=\xff", "x"}, "The value of an option is not UTF-8"},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        int argc = 0;
+        while (cases[i].argv[argc] != NULL) {
+            argc++;
+        }
+        struct cli_arguments a = {0};
+        struct mu_error err;
+        json_t *job = NULL;
+        assert_int_equal(cli_arguments_parse(cli_command_find("job create"), argc,
+                                             cases[i].argv, &a, &err),
+                         0);
+        if (cli_definition_of_job(&a, &job, &err) < 0) {
+            assert_memory_equal(err.text, cases[i].wanted, strlen(cases[i].wanted));
+        } else {
+            check_json(job, cases[i].wanted);
+        }
+        cli_arguments_release(&a);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(run_builds_an_app_from_an_image_or_a_command),
         cmocka_unit_test(run_makes_a_port_public_if_no_agent_offers_it),
         cmocka_unit_test(run_refuses_invalid_and_conflicting_options),
+        cmocka_unit_test(options_define_a_job),
         cmocka_unit_test(set_changes_a_member_and_keeps_the_rest_of_its_object),
         cmocka_unit_test(set_refuses_arguments_without_a_name_or_a_valid_value),
         cmocka_unit_test(set_changes_an_element_of_a_list),

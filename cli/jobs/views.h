@@ -1,0 +1,20 @@
+/* The commands that show jobs and their runs. Each returns the exit status. */
+#ifndef MU_CLI_JOBS_VIEWS_H
+#define MU_CLI_JOBS_VIEWS_H
+
+#include <jansson.h>
+
+struct cli_session;
+
+int cli_job_list(struct cli_session *s);
+int cli_job_show(struct cli_session *s);
+int cli_job_runs(struct cli_session *s);
+
+/* Print the schedule, the next times and the notes of a job as the master describes it.
+ */
+void cli_say_job_times(struct cli_session *s, const json_t *job);
+/* For `muster status`: append a sentence on each stored job whose last run has failed or
+ * was missed. A master without jobs adds nothing. `problems` may be NULL. */
+void cli_add_job_problems(struct cli_session *s, json_t *problems);
+
+#endif
