@@ -87,6 +87,10 @@ void task_info_encode(struct mu_jw *w, const struct mu_task_info *t)
         mu_jw_key(w, "secret_versions");
         mu_pairs_encode(w, &t->secret_versions);
     }
+    if (t->borrowed_volumes.count > 0) {
+        mu_jw_key(w, "borrowed");
+        mu_pairs_encode(w, &t->borrowed_volumes);
+    }
     mu_jw_opt_true(w, "tty", t->has_terminal);
     mu_jw_opt_uint(w, "rows", t->terminal_rows);
     mu_jw_opt_uint(w, "columns", t->terminal_columns);
@@ -136,6 +140,7 @@ static struct mu_task_info *decode(struct mu_jr *r, const struct mu_jv *o, bool 
     externals_decode(r, o, "externals", &t->externals);
     files_decode(r, o, "files", &t->files);
     mu_pairs_decode(r, o, "secret_versions", &t->secret_versions);
+    mu_pairs_decode(r, o, "borrowed", &t->borrowed_volumes);
     t->has_terminal = mu_jr_bool(r, o, "tty");
     t->terminal_rows = (uint16_t)mu_jr_uint(r, o, "rows", UINT16_MAX);
     t->terminal_columns = (uint16_t)mu_jr_uint(r, o, "columns", UINT16_MAX);

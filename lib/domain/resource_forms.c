@@ -374,3 +374,82 @@ int resources_remake(struct mu_resources *r,
     *r = out;
     return 0;
 }
+
+/* ---- borrowed volumes ---- */
+
+/* If r is the volume with this id, return its `role` for the container path `path`.
+ * Otherwise return NULL. The caller frees the result. */
+static char *lent_role(const struct mu_resource *r, const char *id, const char *path)
+{
+    struct resource_details d;
+    if (!reservation_is_volume(r->role) ||
+        resource_details_parse(r->role, &d, NULL) < 0) {
+        return NULL;
+    }
+    mu_text_set(&d.container_path, path);
+    char *role = strcmp(d.volume_id, id) == 0 ? resource_details_format(&d) : NULL;
+    resource_details_release(&d);
+    return role;
+}
+
+static int resolve_borrowed(const struct mu_pair *wanted,
+                            const struct mu_resources *total,
+                            struct mu_resources *out,
+                            struct mu_error *err)
+{
+    mu_auto_free char *role = NULL;
+    struct mu_resource found = {0};
+    for (size_t i = 0; i < total->count; i++) {
+        mu_auto_free char *other = lent_role(&total->v[i], wanted->value, wanted->key);
+        /* An id is unique only within a role, and any framework can choose it. */
+        if (other != NULL && role != NULL) {
+            return mu_fail(err, MU_E_CONFLICT,
+                           "Two roles have a volume with the id '%.150s' on this host, "
+                           "so the task cannot borrow it. Destroy one of them",
+                           wanted->value);
+        }
+        if (other != NULL) {
+            found = total->v[i];
+            found.role = role = mu_steal(&other);
+        }
+    }
+    if (role == NULL) {
+        return mu_fail(err, MU_E_NOT_FOUND,
+                       "The task borrows the volume '%.60s' (%.120s), but this host "
+                       "does not have it any more",
+                       wanted->key, wanted->value);
+    }
+    int rc = reservation_check(role, err);
+    return rc < 0 ? rc
+                  : mu_resources_add(out, &(struct mu_resources){.v = &found, .count = 1},
+                                     err);
+}
+
+int resources_borrowed(const struct mu_task_info *t,
+                       const struct mu_resources *total,
+                       struct mu_resources *out,
+                       struct mu_error *err)
+{
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < t->borrowed_volumes.count; i++) {
+        rc = resolve_borrowed(&t->borrowed_volumes.v[i], total, out, err);
+    }
+    return rc;
+}
+
+int resources_check_not_lent(const struct mu_task_info *t,
+                             const char *task_id,
+                             const struct mu_resource *volume,
+                             struct mu_error *err)
+{
+    for (size_t i = 0; i < t->borrowed_volumes.count; i++) {
+        const struct mu_pair *p = &t->borrowed_volumes.v[i];
+        mu_auto_free char *role = lent_role(volume, p->value, p->key);
+        if (role != NULL) {
+            return mu_fail(err, MU_E_INVALID,
+                           "Persistent volumes in use: the task %.200s borrows one",
+                           task_id);
+        }
+    }
+    return 0;
+}

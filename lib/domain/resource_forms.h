@@ -61,4 +61,21 @@ MU_NODISCARD int resources_remake(struct mu_resources *r,
                                   const struct mu_resources *made,
                                   struct mu_error *err);
 
+/* A volume that a task borrows (`borrowed_volumes`) stays a resource of its owner, who
+ * may start, stop and resize it at any time. Masters and agents only refuse to destroy it
+ * while the borrower runs. */
+
+/* Add the volumes that t borrows to `out`, with the container paths that t has chosen.
+ * `total` has the volumes of the agent. The caller releases `out`, also after a failure.
+ * Errors: MU_E_NOT_FOUND, MU_E_CONFLICT (two roles have the id) and MU_E_INVALID. */
+MU_NODISCARD int resources_borrowed(const struct mu_task_info *t,
+                                    const struct mu_resources *total,
+                                    struct mu_resources *out,
+                                    struct mu_error *err);
+/* Returns MU_E_INVALID if t borrows `volume`. `task_id` names t in the error. */
+MU_NODISCARD int resources_check_not_lent(const struct mu_task_info *t,
+                                          const char *task_id,
+                                          const struct mu_resource *volume,
+                                          struct mu_error *err);
+
 #endif

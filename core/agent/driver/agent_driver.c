@@ -36,6 +36,7 @@
 #include "base/log_fields.h"
 #include "base/map.h"
 #include "base/vec.h"
+#include "domain/resource_forms.h"
 #include "link/fixed_masters.h"
 #include "link/link_client.h"
 #include "probe/prober.h"
@@ -332,7 +333,11 @@ static void prepare(struct agent_driver *r, const struct agent_effect *fx)
     const struct mu_executor_info *group =
         fx->task->group.s[0] != '\0' ? fx->task->executor : NULL;
     mu_auto_free char *fetched = fetch_ahead_take(r->ahead, fx->task);
+    struct mu_resources borrowed = {0};
+    /* The machine has found these volumes, and keeps them until the task has ended. */
+    (void)!resources_borrowed(fx->task, agent_reserved(r->machine), &borrowed, NULL);
     const struct sandbox_wish wish = {.dir = fx->sandbox,
+                                      .borrowed = &borrowed,
                                       .fetched = fetched,
                                       .user = fx->task->command.user,
                                       .has_image = fx->task->container.image != NULL,
@@ -343,6 +348,7 @@ static void prepare(struct agent_driver *r, const struct agent_effect *fx)
                                       .fetcher = &r->cfg.fetcher};
     struct sandbox_job *job =
         sandbox_prepare(r->host, &wish, on_prepared, ask(r, &fx->container_id, NULL));
+    mu_resources_release(&borrowed);
     /* on_prepared() runs later, from the loop, so it always finds the job in the map. */
     (void)mu_map_put(&r->preparations, fx->container_id.s, job);
 }
@@ -823,7 +829,7 @@ static void on_message(void *arg, uint64_t link, const struct mu_msg *msg)
     if (msg->type == MU_MSG_RUN_TASK || msg->type == MU_MSG_RUN_GROUP ||
         msg->type == MU_MSG_PREPARE) {
         /* Only the agent knows its own flags, such as --switch_user. */
-        task_defaults_apply(&r->cfg, r->work_dir, msg);
+        task_defaults_apply(&r->cfg, r->work_dir, agent_reserved(r->machine), msg);
     }
     if (msg->type == MU_MSG_APPLY && msg->operation_count > 0) {
         volumes_expect(r->volumes, &msg->operations[0]);

@@ -19,7 +19,8 @@
     ((uint32_t)(MU_CAN_CHECK | MU_CAN_LIMIT | MU_CAN_PROGRESS | MU_CAN_CHANNEL |         \
                 MU_CAN_USAGE | MU_CAN_GROUP | MU_CAN_RESERVE | MU_CAN_DRAIN |            \
                 MU_CAN_RESIZE | MU_CAN_NETWORK | MU_CAN_RESTORE | MU_CAN_FILES |         \
-                MU_CAN_SHARE | MU_CAN_TERMINAL | MU_CAN_WRITE_FILES | MU_CAN_PREPARE))
+                MU_CAN_SHARE | MU_CAN_TERMINAL | MU_CAN_WRITE_FILES | MU_CAN_PREPARE |   \
+                MU_CAN_LEND))
 
 struct agent_driver;
 struct http_server;

@@ -398,11 +398,19 @@ static void choose_user(const struct agent_driver_config *cfg,
 
 static void complete_task(const struct agent_driver_config *cfg,
                           const char *work_dir,
+                          const struct mu_resources *reserved,
                           const struct mu_msg *msg,
                           struct mu_task_info *t)
 {
     choose_user(cfg, msg, &t->command);
     volumes_add_to_container(work_dir, &t->resources, &t->container.volumes);
+    /* These do not become own_volumes, so their owners and modes stay. The machine fails
+     * a task that borrows a missing volume. */
+    struct mu_resources borrowed = {0};
+    if (resources_borrowed(t, reserved, &borrowed, NULL) == 0) {
+        volumes_add_to_container(work_dir, &borrowed, &t->container.volumes);
+    }
+    mu_resources_release(&borrowed);
     mount_points_add(work_dir, &t->externals, &t->container.volumes);
     if (t->container.type == MU_CONTAINER_DOCKER && !t->has_kill_grace) {
         t->has_kill_grace = true;
@@ -412,6 +420,7 @@ static void complete_task(const struct agent_driver_config *cfg,
 
 void task_defaults_apply(const struct agent_driver_config *cfg,
                          const char *work_dir,
+                         const struct mu_resources *reserved,
                          const struct mu_msg *msg)
 {
     for (size_t i = 0; i < msg->task_count; i++) {
@@ -425,7 +434,7 @@ void task_defaults_apply(const struct agent_driver_config *cfg,
             const struct mu_executor_info *in;
             struct mu_executor_info *out;
         } executor = {.in = task.in->executor};
-        complete_task(cfg, work_dir, msg, task.out);
+        complete_task(cfg, work_dir, reserved, msg, task.out);
         if (executor.in != NULL) {
             choose_user(cfg, msg, &executor.out->command);
             volumes_add_to_container(work_dir, &executor.out->resources,

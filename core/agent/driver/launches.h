@@ -70,9 +70,11 @@ bool launches_look(const struct launches *l,
 /* msg is a RUN_TASK or RUN_GROUP. This function changes the tasks in msg, although msg is
  * const. That is safe, because the link has just decoded msg, and no other code refers to
  * the tasks yet. The agent journals the changed tasks. So a task keeps these values if
- * the agent restarts with other flags. */
+ * the agent restarts with other flags. `reserved` has the volumes that a task can borrow.
+ */
 void task_defaults_apply(const struct agent_driver_config *cfg,
                          const char *work_dir,
+                         const struct mu_resources *reserved,
                          const struct mu_msg *msg);
 
 #endif

@@ -29,7 +29,7 @@ struct sandbox_job {
     bool has_image;
     struct mu_uris uris;
     char *work_dir;
-    struct mu_resources resources, shared; /* with the persistent volumes */
+    struct mu_resources resources, shared, borrowed; /* with the persistent volumes */
     struct fetcher *fetcher;
     struct fetch_map map; /* empty if there are no URIs */
     bool has_fetched;     /* the fetcher was started */
@@ -142,6 +142,7 @@ static int make_sandbox(const struct sandbox_job *p,
     if (rc == 0 && user->must_switch && !p->has_image && p->work_dir != NULL) {
         open_the_way(p, user);
     }
+    rc = rc == 0 ? volumes_check(p->work_dir, &p->borrowed, err) : rc;
     rc = rc == 0 ? give_volumes(p, user, &p->resources, err) : rc;
     return rc == 0 ? give_volumes(p, user, &p->shared, err) : rc;
 }
@@ -234,6 +235,7 @@ static void finish(void *arg)
     free(p->work_dir);
     mu_resources_release(&p->resources);
     mu_resources_release(&p->shared);
+    mu_resources_release(&p->borrowed);
     free(p->dir);
     free(p->user);
     free(p->fetched);
@@ -280,6 +282,9 @@ struct sandbox_job *sandbox_prepare(const struct mu_host *host,
     }
     if (wish->shared != NULL) {
         mu_resources_copy(&p->shared, wish->shared);
+    }
+    if (wish->borrowed != NULL) {
+        mu_resources_copy(&p->borrowed, wish->borrowed);
     }
     /* Do not assign the result to p->status directly, because the worker can set that
      * field before begin() returns. */

@@ -25,6 +25,8 @@ struct sandbox_wish { /* copied */
     /* The same for the executor of a task group, whose volumes its tasks can mount. NULL:
      * none. */
     const struct mu_resources *shared;
+    /* Volumes of another task, which must exist and keep their owner. NULL: none. */
+    const struct mu_resources *borrowed;
     struct fetcher *fetcher; /* borrowed until the callback; needed for URIs */
 };
 

@@ -289,6 +289,8 @@ uint64_t agent_deadline_ms(const struct agent *a);
  * journal. The error names the reservation or volume that does not fit. Call this after
  * all REPLAY events. */
 MU_NODISCARD int agent_check_reservations(const struct agent *a, struct mu_error *err);
+/* The reservations and persistent volumes. They are valid until the next step. */
+const struct mu_resources *agent_reserved(const struct agent *a);
 /* Return true if the agent can still make room by removing sandboxes of ended tasks. */
 bool agent_may_remove_sandboxes(const struct agent *a);
 

@@ -85,7 +85,26 @@ change_made(struct agent *a, const struct mu_resources *to, struct mu_error *err
     return 0;
 }
 
-/* A volume must not lose its data while a task uses it. */
+const struct mu_resources *agent_reserved(const struct agent *a)
+{
+    return &a->reservations.made;
+}
+
+static int
+check_not_lent(const struct agent *a, const struct mu_resource *v, struct mu_error *err)
+{
+    mu_omap_foreach (e, &a->tasks) {
+        const struct task *t = e->value;
+        if (!t->terminal &&
+            resources_check_not_lent(t->info, t->info->id.s, v, err) < 0) {
+            return MU_E_INVALID;
+        }
+    }
+    return 0;
+}
+
+/* A volume must not lose its data while a task uses it. A new size does not concern a
+ * task that only borrows the volume. */
 static int
 check_unused(const struct agent *a, const struct mu_operation *o, struct mu_error *err)
 {
@@ -96,6 +115,8 @@ check_unused(const struct agent *a, const struct mu_operation *o, struct mu_erro
         const struct mu_resource *v = &o->resources.v[i];
         if (mu_resources_find(&used, v->name, v->role) != NULL) {
             status = mu_fail(err, MU_E_INVALID, "a task uses the volume");
+        } else if (o->type != MU_OPERATION_GROW && o->type != MU_OPERATION_SHRINK) {
+            status = check_not_lent(a, v, err);
         }
     }
     mu_resources_release(&used);

@@ -150,7 +150,19 @@ void agent_task_on_run(struct agent *a, const struct mu_msg *m)
     mu_auto_free char *sandbox =
         agent_sandbox_path(a, &f->id, info->id.s, &place.container_id);
     place.sandbox = sandbox;
-    agent_task_choose(a, agent_task_add(a, info, f, &place, PHASE_CHOOSING));
+    struct task *t = agent_task_add(a, info, f, &place, PHASE_CHOOSING);
+    struct mu_resources borrowed = {0};
+    struct mu_error err;
+    int rc = resources_borrowed(info, agent_reserved(a), &borrowed, &err);
+    mu_resources_release(&borrowed);
+    if (rc == 0) {
+        agent_task_choose(a, t);
+        return;
+    }
+    /* A refusal would make the scheduler repeat the launch, so the task fails. */
+    agent_task_on_chosen(a, &(struct agent_event){.container_id = &t->container_id,
+                                                  .status = rc,
+                                                  .text = err.text});
 }
 
 /* The task ends before its container runs, so there is no container to remove. */

@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "domain/task.h"
 #include "world.h"
 
 #define RESERVED "web dynamic=web,ops"
@@ -189,6 +190,59 @@ static void a_volume_in_use_is_not_destroyed(void **state)
     world_settle(&w);
     assert_int_equal(state_of(4), MU_OPERATION_FINISHED);
     assert_null(world_volume(&w, VOLUME));
+}
+
+static void run_beside(const char *task, const char *volume_id)
+{
+    world_run(&w, task, "cpus:0.1;mem:32");
+    struct mu_msg *m = &w.due.v[w.due.count - 1].msg;
+    struct mu_task_info *copy = task_info_copy(m->tasks[0]);
+    mu_pairs_add(&copy->borrowed_volumes, "data", volume_id);
+    mu_task_info_unref(m->tasks[0]);
+    m->tasks[0] = copy;
+    world_settle(&w);
+}
+
+static void a_borrowed_volume_can_grow_but_is_not_destroyed(void **state)
+{
+    (void)state;
+    make_volume();
+    run_beside("backup", "data-1");
+    assert_true(world_container(&w, "backup")->running);
+    order_resize(3, MU_OPERATION_GROW, VOLUME, 100, 50);
+    world_settle(&w);
+    assert_int_equal(state_of(3), MU_OPERATION_FINISHED);
+    world_crash(&w);
+    world_boot(&w);
+    world_settle(&w);
+    order(4, MU_OPERATION_DESTROY, VOLUME, 150);
+    world_pass(&w, 1000);
+    assert_int_equal(registered(VOLUME), 150);
+    assert_int_equal(state_of(4), MU_OPERATION_FAILED);
+    world_exit(&w, world_container(&w, "backup"), 0, false);
+    world_settle(&w);
+    order(5, MU_OPERATION_DESTROY, VOLUME, 150);
+    world_settle(&w);
+    assert_null(world_volume(&w, VOLUME));
+}
+
+static void a_task_fails_unless_one_volume_has_the_borrowed_id(void **state)
+{
+    (void)state;
+    make_volume();
+    run_beside("missing", "data-2");
+    order(3, MU_OPERATION_RESERVE, "db dynamic=db,ops", 100);
+    order(4, MU_OPERATION_CREATE, "db dynamic=db,ops volume=data-1,ops,data,rw", 100);
+    world_settle(&w);
+    run_beside("twice", "data-1");
+    static const char *const cases[][2] = {{"missing", "does not have it"},
+                                           {"twice", "Two roles"}};
+    for (size_t i = 0; i < 2; i++) {
+        const struct mu_task_status *s = world_last_status(&w, cases[i][0]);
+        assert_int_equal(s->state, MU_TASK_FAILED);
+        assert_non_null(strstr(s->message, cases[i][1]));
+        assert_null(world_container(&w, cases[i][0]));
+    }
 }
 
 static void the_new_size_of_a_volume_survives_a_crash_of_the_agent(void **state)
@@ -464,6 +518,8 @@ int main(void)
         T(a_finished_operation_is_reported_until_it_is_acknowledged),
         T(an_older_master_gets_no_operation_status_updates),
         T(a_volume_in_use_is_not_destroyed),
+        T(a_borrowed_volume_can_grow_but_is_not_destroyed),
+        T(a_task_fails_unless_one_volume_has_the_borrowed_id),
         T(the_new_size_of_a_volume_survives_a_crash_of_the_agent),
         T(an_operation_that_needs_missing_resources_fails),
         T(an_operation_that_comes_twice_counts_once),

@@ -329,6 +329,61 @@ static int order(struct scenery *s, uint32_t type, const char *volume)
     return kit_order(&s->k, &o);
 }
 
+/* Launch a task that borrows VOLUME, and return its refusal or "". */
+static const char *borrow(struct scenery *s, const char *id)
+{
+    struct mu_operation op = {.type = MU_OPERATION_LAUNCH};
+    struct mu_task_info *info = task_info(s->framework.s, S0, id, "cpus:1;mem:10");
+    mu_pairs_add(&info->borrowed_volumes, "data", "data-1");
+    mu_operation_add_task(&op, info);
+    mu_task_info_unref(info);
+    mu_msg_add_operation(&s->msg, &op);
+    mu_operation_release(&op);
+    send(s);
+    return kit_count(&s->k, s->agent, MU_MSG_RUN_TASK) > 0
+               ? ""
+               : kit_status(&s->k, s->link, id)->message;
+}
+
+static void subscribe_as_plugin(struct scenery *s)
+{
+    struct mu_framework_info info = framework_info(s->framework.s, "fw");
+    struct mu_msg msg;
+    info.capabilities |= (uint32_t)MU_CAP_MUSTER;
+    mu_text_set(&info.role, ROLE);
+    mu_text_set(&info.principal, "ops");
+    mu_msg_init(&msg, MU_MSG_SUBSCRIBE);
+    mu_msg_set_framework(&msg, &info);
+    s->link = kit_link(&s->k);
+    kit_step(&s->k, &(struct master_event){.type = MASTER_EV_MESSAGE,
+                                           .link = s->link,
+                                           .msg = &msg,
+                                           .is_own = true});
+    mu_msg_release(&msg);
+    mu_framework_info_release(&info);
+}
+
+static void only_a_plugin_borrows_a_volume_which_then_stays(void **state)
+{
+    (void)state;
+    struct scenery s;
+    begin(&s);
+    create(&s, VOLUME);
+    assert_non_null(strstr(borrow(&s, "foreign"), "in the master's process"));
+    subscribe_as_plugin(&s);
+    begin_accept(&s);
+    assert_non_null(strstr(borrow(&s, "early"), "too old"));
+    kit_message(&s.k, s.agent,
+                &(struct mu_msg){.type = MU_MSG_PONG, .abilities = MU_ABILITIES});
+    subscribe_as_plugin(&s); /* brings a new offer */
+    begin_accept(&s);
+    assert_string_equal(borrow(&s, "backup"), "");
+    assert_int_equal(order(&s, MU_OPERATION_DESTROY, VOLUME), MU_E_INVALID);
+    finish(&s, &s.framework, "backup");
+    assert_int_equal(order(&s, MU_OPERATION_DESTROY, VOLUME), 0);
+    end(&s);
+}
+
 static void a_task_chooses_path_and_mode_of_its_volume(void **state)
 {
     (void)state;
@@ -771,6 +826,7 @@ int main(void)
         cmocka_unit_test(a_volume_needs_a_unique_id_and_cannot_be_destroyed_twice),
         cmocka_unit_test(a_volume_id_must_also_be_unique_on_the_disk_of_a_parent_role),
         cmocka_unit_test(a_task_chooses_path_and_mode_of_its_volume),
+        cmocka_unit_test(only_a_plugin_borrows_a_volume_which_then_stays),
         cmocka_unit_test(an_older_agent_gets_no_new_use_of_a_volume),
         cmocka_unit_test(several_frameworks_use_a_shared_volume_that_counts_once),
         cmocka_unit_test(a_changed_shared_volume_leaves_all_offers),

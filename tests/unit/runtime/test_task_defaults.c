@@ -32,7 +32,7 @@ static void a_task_runs_as_its_own_user_else_as_its_frameworks(void **state)
         mu_msg_add_task(&msg, task);
         mu_msg_add_framework(&msg, &framework);
         const struct agent_driver_config cfg = {.keep_user = cases[i].keep_user};
-        task_defaults_apply(&cfg, "/w", &msg);
+        task_defaults_apply(&cfg, "/w", &(struct mu_resources){0}, &msg);
         if (cases[i].want == NULL) {
             assert_null(task->command.user);
         } else {

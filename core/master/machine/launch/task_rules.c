@@ -207,6 +207,28 @@ static int check_volumes(const struct master_launch_site *s,
                          s->a->info.id.s);
 }
 
+/* No offer and no rule of --acls covers a borrowed volume. So only the master's own
+ * frameworks, which check the rights of their users, may ask for one. */
+static int check_borrowing(const struct master_launch_site *s,
+                           const struct mu_task_info *info,
+                           struct mu_error *err)
+{
+    if (info->borrowed_volumes.count == 0) {
+        return 0;
+    }
+    if (!s->f->is_own || info->executor != NULL) {
+        return mu_fail(err, MU_E_INVALID,
+                       "Only a task without an executor, of a framework in the master's "
+                       "process, can borrow volumes");
+    }
+    return (s->a->info.abilities & MU_CAN_LEND) != 0
+               ? 0
+               : mu_fail(err, MU_E_INVALID,
+                         "Task borrows volumes, but agent %.80s is too old for that. "
+                         "Upgrade it",
+                         s->a->info.id.s);
+}
+
 /* A task must not run without a restriction that it asks for. A custom executor starts
  * its tasks itself, so only the executor's own container counts. */
 static int check_linux_info(const struct master_launch_site *s,
@@ -285,6 +307,7 @@ int master_task_check(const struct master_launch_site *s,
         (status = check_limit(s, info, "cpus", info->limits.cpus_milli, err)) < 0 ||
         (status = check_limit(s, info, "mem", info->limits.mem_milli, err)) < 0 ||
         (status = check_linux_info(s, info, err)) < 0 ||
+        (status = check_borrowing(s, info, err)) < 0 ||
         (status = check_volumes(s, info, err)) < 0) {
         return status;
     }

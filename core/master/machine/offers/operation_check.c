@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "domain/reservation.h"
+#include "domain/resource_forms.h"
 #include "domain/resource_words.h"
 #include "master/machine/offers/feedback.h"
 #include "master/machine/permission.h"
@@ -183,6 +184,12 @@ static int check_destroy(const struct subject *s)
     }
     if (mu_resources_find(&a->used, s->resource->name, s->resource->role) != NULL) {
         return mu_fail(s->err, MU_E_INVALID, "Persistent volumes in use");
+    }
+    mu_list_each (struct master_task, t, &s->site->a->tasks, on_agent) {
+        if (t->is_booked &&
+            resources_check_not_lent(t->model->info, t->id, s->resource, s->err) < 0) {
+            return MU_E_INVALID;
+        }
     }
     return may(s, MU_ACTION_DESTROY_VOLUMES, d->volume_principal)
                ? 0
