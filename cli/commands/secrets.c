@@ -215,11 +215,20 @@ static void print_secrets(struct cli_session *s, const json_t *secrets)
     json_array_foreach (secrets, i, secret) {
         char age[CLI_AMOUNT_TEXT];
         mu_auto_free char *apps = join_app_ids(json_object_get(secret, "apps"));
+        const json_t *job_ids = json_object_get(secret, "jobs");
+        mu_auto_free char *jobs = join_app_ids(job_ids);
+        size_t count = json_array_size(job_ids);
+        mu_auto_free char *users =
+            mu_xasprintf("%s%s%s%s", apps, apps[0] != '\0' && count > 0 ? "; " : "",
+                         count > 1    ? "jobs "
+                         : count == 1 ? "job "
+                                      : "",
+                         jobs);
         mu_auto_free char *outdated = join_app_ids(json_object_get(secret, "outdated"));
         cli_table_add(&t, CLI_PLAIN, cli_text(secret, "name"));
         cli_table_add(&t, CLI_PLAIN,
                       cli_format_age(cli_text(secret, "set"), rt_clock_wall_ms(), age));
-        cli_table_add(&t, CLI_PLAIN, apps);
+        cli_table_add(&t, CLI_PLAIN, users);
         cli_table_add(&t, CLI_YELLOW, outdated);
     }
     cli_print_table(s, &t);

@@ -9,6 +9,7 @@
 #include "common/http_wire.h"
 #include "common/json_members.h"
 #include "common/secret_names.h"
+#include "jobs.h"
 #include "sealing.h"
 
 enum { CHANNEL_MS = 10 * 1000 };
@@ -183,9 +184,19 @@ static void judge_next_pull(void *arg, const void *data)
         pins_all(((const struct mu_app_row *)data)->app, &c->ask->versions, true);
 }
 
+static int judge_run(const struct mu_core *core, const struct sec_message *ask)
+{
+    const struct mu_app *task;
+    int rc = sec_jobs_find_task(core, ask->task, ask->agent, &task);
+    return rc < 0 ? rc : task != NULL && pins_all(task, &ask->versions, false);
+}
+
 /* Returns 1 if the agent may have the values, 0 if not, or the error of a view. */
 static int judge_ask(const struct mu_core *core, const struct sec_message *ask)
 {
+    if (plug_is_task_of_run(ask->task)) {
+        return judge_run(core, ask);
+    }
     const char *container = plug_container_of_task(ask->task);
     bool is_pod = container != NULL;
     struct claim c = {.ask = ask,
@@ -210,16 +221,27 @@ static int judge_ask(const struct mu_core *core, const struct sec_message *ask)
 struct opening {
     const struct sec_key *key;
     const struct mu_pair *wanted; /* source and version */
+    char *version;                /* the one to open */
     struct mu_jw *w;
     int status;
     struct mu_error err;
 };
 
+/* The newest value comes first, and the pinned one takes its place if it is stored. */
+static void choose_for_run(void *arg, const void *data)
+{
+    struct opening *o = arg;
+    const struct mu_secret_row *row = data;
+    if (o->version == NULL || strcmp(row->version, o->wanted->value) == 0) {
+        mu_text_set(&o->version, row->version);
+    }
+}
+
 static void open_wanted(void *arg, const void *data)
 {
     struct opening *o = arg;
     const struct mu_secret_row *row = data;
-    if (strcmp(row->version, o->wanted->value) != 0) {
+    if (strcmp(row->version, o->version) != 0) {
         return;
     }
     struct mu_buf value, text;
@@ -247,9 +269,19 @@ static void send_values(const struct sec_delivery *d,
         struct plug_secret_name name;
         o.wanted = &ask->versions.v[i];
         o.status = mu_fail(&o.err, MU_E_NOT_FOUND, "The value is not stored any more.");
-        if (plug_secret_name(o.wanted->key, &name)) {
+        if (!plug_secret_name(o.wanted->key, &name)) {
+            break;
+        }
+        /* The app scheduler keeps an old value only for the pins of apps. */
+        if (plug_is_task_of_run(ask->task)) {
+            (void)d->core->query(d->core, MU_Q_SECRETS, name.s, choose_for_run, &o);
+        } else {
+            o.version = plug_strdup(o.wanted->value);
+        }
+        if (o.version != NULL) {
             (void)d->core->query(d->core, MU_Q_SECRETS, name.s, open_wanted, &o);
         }
+        free(mu_steal(&o.version));
     }
     mu_jw_object_end(&a.w);
     sec_key_release(&key);
@@ -288,8 +320,9 @@ answer_ask(struct sec_delivery *d, struct mu_http_exchange *x, struct sec_messag
         d->host->log(d->host, MU_WARN, "an agent was refused stored secrets",
                      "agent=%s task=%s", ask->agent, ask->task);
         sec_refuse(d->host, x, 409,
-                   "The app scheduler knows no such task with these secrets on this "
-                   "agent.");
+                   "The %s scheduler knows no such task with these secrets on this "
+                   "agent.",
+                   plug_is_task_of_run(ask->task) ? "job" : "app");
     } else {
         send_values(d, x, ask);
     }

@@ -10,8 +10,9 @@
  * 3. The agent asks again, with the ticket. It keeps the ticket for later tasks, until
  *    the agent registers again.
  *
- * The app scheduler's own record says which values the task may get. The master's row of
- * a task would not do, because agents report those rows after a failover. */
+ * The record of the app scheduler, or of the job scheduler, says which values the task
+ * may get. The master's row of a task would not do, because agents report those rows
+ * after a failover. */
 #ifndef SEC_DELIVERY_H
 #define SEC_DELIVERY_H
 

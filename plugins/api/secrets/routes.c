@@ -10,8 +10,9 @@
 #include "common/hops.h"
 #include "common/json_members.h"
 #include "common/secret_names.h"
+#include "jobs.h"
 
-enum { LEADER_WAIT_MS = 10 * 1000 };
+enum { LEADER_WAIT_MS = 10 * 1000, NAMED_JOBS_MAX = 5 };
 
 static bool is_allowed(const struct mu_host *host,
                        const char *who,
@@ -32,6 +33,7 @@ struct listing {
     bool is_visible;
     int64_t version_count;
     struct mu_strings apps, outdated;
+    struct sec_job_users jobs;
     struct mu_map keys; /* id -> the name of a visible secret that has this key */
 };
 
@@ -48,6 +50,10 @@ static void close_listed(struct listing *l)
 {
     if (l->is_visible) {
         write_texts(l->w, "apps", &l->apps);
+        struct mu_strings jobs = {0};
+        (void)sec_job_users_show(&l->jobs, l->name.s, l->host, l->principal, &jobs);
+        write_texts(l->w, "jobs", &jobs);
+        mu_strings_release(&jobs);
         write_texts(l->w, "outdated", &l->outdated);
         mu_jw_kv_int(l->w, "versions", l->version_count);
         mu_jw_object_end(l->w);
@@ -115,8 +121,10 @@ void sec_on_list(void *routes,
     sec_answer_begin(&a);
     plug_kv_nonempty(&a.w, "key", own.s);
     plug_kv_array(&a.w, "secrets");
-    int rc = r->core->query(r->core, MU_Q_SECRETS, NULL, list_row, &l);
+    int rc = sec_job_users_read(r->core, &l.jobs);
+    rc = rc < 0 ? rc : r->core->query(r->core, MU_Q_SECRETS, NULL, list_row, &l);
     close_listed(&l);
+    sec_job_users_release(&l.jobs);
     mu_jw_array_end(&a.w);
     plug_kv_array(&a.w, "problems");
     sec_keys_write_problems(r->keys, &a.w);
@@ -331,6 +339,45 @@ static struct change *begin_change(struct sec_routes *r,
     return NULL;
 }
 
+static void ignore_value(void *arg, const void *row)
+{
+    (void)arg;
+    (void)row;
+}
+
+/* The app scheduler does not know the jobs. Returns false after a refusal. */
+static bool check_no_job_uses(const struct change *c)
+{
+    const struct sec_routes *r = c->routes;
+    /* A job may name a file of --secrets_dir. Then there is nothing to delete. */
+    if (r->core->query(r->core, MU_Q_SECRETS, c->name.s, ignore_value, NULL) == 0) {
+        return true;
+    }
+    struct sec_job_users users;
+    struct mu_strings seen = {0};
+    int rc = sec_job_users_read(r->core, &users);
+    size_t count =
+        sec_job_users_show(&users, c->name.s, r->host, c->req->principal, &seen);
+    MU_AUTO_BUF(names, 2048);
+    for (size_t i = 0; i < seen.count && i < NAMED_JOBS_MAX; i++) {
+        (void)mu_buf_printf(&names, "%s%s", i > 0 ? ", " : ", such as ", seen.v[i]);
+    }
+    if (rc < 0) {
+        sec_refuse_code(r->host, c->x, rc);
+    } else if (count == 1 && seen.count == 1) {
+        sec_refuse(r->host, c->x, 409,
+                   "The job %s uses the secret '%s'. Remove it from that job first.",
+                   seen.v[0], c->name.s);
+    } else if (count > 0) {
+        sec_refuse(r->host, c->x, 409,
+                   "Jobs use the secret '%s'%s. Remove it from these jobs first.",
+                   c->name.s, mu_buf_str(&names));
+    }
+    mu_strings_release(&seen);
+    sec_job_users_release(&users);
+    return rc == 0 && count == 0;
+}
+
 void sec_on_delete(void *routes,
                    struct mu_http_exchange *x,
                    const struct mu_http_request *req)
@@ -339,8 +386,10 @@ void sec_on_delete(void *routes,
     struct change *c = plug_to_leader(&r->to_leader, x, sec_on_delete, r)
                            ? begin_change(r, x, req)
                            : NULL;
-    if (c != NULL) {
+    if (c != NULL && check_no_job_uses(c)) {
         submit_change(c);
+    } else if (c != NULL) {
+        free_change(c);
     }
 }
 

@@ -7,16 +7,20 @@
 #include <cmocka.h>
 #include <unistd.h>
 
+#include <muster/locked/api.h>
+
 #include "api/secrets/codec.h"
 #include "api/secrets/delivery.h"
 #include "api/secrets/sealing.h"
 #include "common/alloc.h"
+#include "jobs/calls.h"
 
 #define KEY "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f"
 /* "tiger" as shop/db, from Python's package `cryptography`. Stored values must open for
  * ever, so never change this text. */
 #define SEALED "1:630dcd2966c43366:AAECAwQFBgcICQoLM2uxfreSamKmpo9R5tfmMl5keqWY"
 #define UUID "2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e1"
+#define RUN "web.2c4b4a5e-6f1d-8b0c-9d3c-0d6f5a3b7e1"
 
 static char key_path[] = "/tmp/muster-test-key-XXXXXX";
 
@@ -82,7 +86,7 @@ static void a_value_opens_only_unchanged_with_its_name_and_key(void **state)
 /* ---- a leader with the agents a1 and a2. Only a1 has instances. ---- */
 
 static struct {
-    struct mu_app *old, *present;
+    struct mu_app *old, *present, *run;
     int64_t registered_ms;
     int load_status, status;
     char answer[512], ticket[2][SEC_TOKEN_DIGITS + 1];
@@ -113,6 +117,29 @@ static int fake_query(
         cb(arg, &(struct mu_secret_row){.name = key, .version = "2", .sealed = SEALED});
     }
     return leader.load_status;
+}
+
+static int
+fake_jobs(void *instance, const char *after, size_t max, job_row_cb cb, void *arg)
+{
+    (void)instance, (void)after, (void)max, (void)cb, (void)arg;
+    return leader.load_status;
+}
+
+static const struct mu_app *fake_run(void *instance, const char *task, const char *agent)
+{
+    (void)instance;
+    return strcmp(task, RUN "1") == 0 && strcmp(agent, "a1") == 0 ? leader.run : NULL;
+}
+
+static const void *
+fake_framework(const struct mu_locked_core *c, const char *name, void **out_instance)
+{
+    static const struct job_calls calls = {.jobs = fake_jobs,
+                                           .task_definition = fake_run};
+    (void)c, (void)name;
+    *out_instance = NULL;
+    return &calls;
 }
 
 static int fake_connect(const struct mu_core *c,
@@ -202,6 +229,11 @@ static void an_agent_gets_only_the_values_of_its_own_tasks(void **state)
         {"a1", leader.ticket[0], "web." UUID "1", "\"shop/db\":\"1\",\"b\":\"1\"", 409},
         {"a1", leader.ticket[0], "web." UUID "3", pull, 200},
         {"a2", leader.ticket[1], "web." UUID "3", pull, 409},
+        {"a1", leader.ticket[0], RUN "1", "\"shop/db\":\"removed\"", 200},
+        {"a2", leader.ticket[1], RUN "1", "\"shop/db\":\"removed\"", 409},
+        {"a1", leader.ticket[0], RUN "2", "\"shop/db\":\"removed\"", 409},
+        {"a1", leader.ticket[0], RUN "1", db, 409},
+        {"a1", leader.ticket[0], RUN "2", pull, 409},
         {"a1", leader.ticket[0], "web." UUID "1", "", 400},
         {"a1", leader.ticket[0], "web." UUID "1", "\"shop/db\":1", 400},
     };
@@ -210,13 +242,17 @@ static void an_agent_gets_only_the_values_of_its_own_tasks(void **state)
                                  .stream_close = fake_close,
                                  .now_ms = fake_now,
                                  .log = fake_log};
-    const struct mu_core core = {.query = fake_query, .agent_connect = fake_connect};
-    struct sec_delivery d = {.host = &host, .core = &core, .key_path = key_path};
+    const struct mu_locked_core core = {
+        .core = {.query = fake_query, .agent_connect = fake_connect},
+        .framework = fake_framework};
+    struct sec_delivery d = {.host = &host, .core = &core.core, .key_path = key_path};
     struct sec_key key;
     (void)state;
     assert_int_equal(read_key_from(KEY, &key), 0);
     leader.old = mu_app_create();
     mu_pairs_add(&leader.old->secret_versions, "shop/db", "1");
+    leader.run = mu_app_create();
+    mu_pairs_add(&leader.run->secret_versions, "shop/db", "removed");
     leader.present = mu_app_create();
     mu_pairs_add(&leader.present->secret_versions, "shop/db", "2");
     mu_pairs_add(&leader.present->secret_versions, "shop/./db", "2");
@@ -229,11 +265,13 @@ static void an_agent_gets_only_the_values_of_its_own_tasks(void **state)
     }
     leader.load_status = MU_E_UNAVAILABLE;
     assert_int_equal(ask(&d, "a1", leader.ticket[0], "web." UUID "1", db), 503);
+    assert_int_equal(ask(&d, "a1", leader.ticket[0], RUN "2", db), 503);
     leader.load_status = 0;
     leader.registered_ms++;
     assert_int_equal(ask(&d, "a1", leader.ticket[0], "web." UUID "1", db), 202);
     assert_int_equal(ask(&d, "a1", leader.ticket[0], "web." UUID "1", db), 200);
     sec_delivery_stop(&d);
+    mu_app_unref(leader.run);
     mu_app_unref(leader.old);
     mu_app_unref(leader.present);
 }
