@@ -131,10 +131,16 @@ static void put_reasons(const json_t *tasks, struct mu_buf *out)
         const char *name = app[0] != '\0' ? app : cli_text(task, "id");
         const char *state =
             cli_is(task, "state", "killing") ? "being killed" : cli_text(task, "state");
-        mu_auto_free char *line = strncmp(why, "waits for ", strlen("waits for ")) == 0
-                                      ? mu_xasprintf("%s %s", name, why)
-                                      : mu_xasprintf("%s is %s%s%s", name, state,
-                                                     why[0] != '\0' ? ": " : "", why);
+        const char *job = cli_text(task, "job");
+        bool may_finish = job[0] != '\0' && !cli_is(task, "state", "killing");
+        mu_auto_free char *line =
+            may_finish ? mu_xasprintf("The drain waits for a run of the job %s. To end "
+                                      "it now: muster job stop %s",
+                                      job, job)
+            : strncmp(why, "waits for ", strlen("waits for ")) == 0
+                ? mu_xasprintf("%s %s", name, why)
+                : mu_xasprintf("%s is %s%s%s", name, state, why[0] != '\0' ? ": " : "",
+                               why);
         if (json_object_get(seen, line) == NULL && json_object_size(seen) < REASONS_MAX) {
             (void)json_object_set_new(seen, line, json_true());
             (void)mu_buf_printf(out, "\n%s", line);

@@ -53,6 +53,20 @@ static inline bool plug_is_task_of_run(const char *task_id)
            plug_app_of_task(task_id, &path) && plug_container_of_task(task_id) == NULL;
 }
 
+/* Find the job of such a task: "shop.backup" for "shop_backup.UUID". */
+static inline bool plug_job_of_task(const char *task_id, struct plug_app_id *out)
+{
+    if (!plug_is_task_of_run(task_id)) {
+        return false;
+    }
+    size_t len = (size_t)(strrchr(task_id, '.') - task_id);
+    for (size_t i = 0; i < len; i++) {
+        out->s[i] = (char)(task_id[i] == '_' ? '.' : task_id[i]);
+    }
+    out->s[len] = '\0';
+    return true;
+}
+
 /* The app that the task's run is like, or NULL. */
 static inline const char *plug_like_of_task(const struct mu_task_info *t)
 {

@@ -143,8 +143,11 @@ static bool sees_app_of(struct filter *f, const char *id)
 static bool
 sees_task(struct filter *f, const struct mu_task_info *t, const char *framework_user)
 {
+    /* A run has the variables, the files and perhaps the data of the app that it is like.
+     */
+    const char *like = plug_like_of_task(t);
     return ask(f, &f->user, MU_ACTION_VIEW_TASKS, user_of(t, framework_user)) &&
-           sees_app_of(f, t->id.s);
+           sees_app_of(f, t->id.s) && (like == NULL || sees_app(f, like));
 }
 
 static void filter_release(struct filter *f)
@@ -204,6 +207,10 @@ static bool may_with_app(const struct plug_viewer *v,
             !plug_may(v, MU_ACTION_KEEP_SECRETS, f->source)) {
             return false;
         }
+    }
+    const char *like = is_change ? plug_like_of_task(t) : NULL;
+    if (like != NULL && !plug_may(v, MU_ACTION_CHANGE_APPS, like)) {
+        return false;
     }
     return !is_change || !plug_app_of_task(t->id.s, &app) ||
            plug_may(v, MU_ACTION_CHANGE_APPS, app.s);

@@ -47,6 +47,10 @@ static const char *what_for(const struct master_task *t)
     if (t->kill_asked) {
         return "to end";
     }
+    /* Of the frameworks in this process, only the app scheduler replaces its tasks. */
+    if (is_here && f->is_own && (f->info.capabilities & MU_CAP_MUSTER) != 0) {
+        return "to finish";
+    }
     return is_here ? "to move away" : "to move away, but its scheduler is not connected";
 }
 

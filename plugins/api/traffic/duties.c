@@ -7,6 +7,7 @@
 
 #include "claims.h"
 #include "common/alloc.h"
+#include "common/app_of_task.h"
 #include "common/files.h"
 #include "common/os/tree.h"
 #include "local_table.h"
@@ -339,14 +340,9 @@ static void start_names(struct trf_duties *d, const struct trf_claim *claim)
     }
 }
 
-/* "/shop/eu/api" gives "eu.shop.muster shop.muster muster". The resolver asks for each
- * domain in turn, and old ones keep only six, so the list is short. */
-static void write_search_list(const char *task_id, struct mu_buf *out)
+/* Add the domains of the groups above `app`, the innermost first. */
+static void add_search_domains(char *app, struct mu_strings *domains)
 {
-    char app[MU_APP_ID_MAX];
-    if (!mu_app_of_task(task_id, app)) {
-        app[0] = '\0';
-    }
     MU_AUTO_BUF(domain, 2 * MU_APP_ID_MAX);
     char *slash = strrchr(app, '/');
     while (slash != NULL && slash != app) {
@@ -356,13 +352,38 @@ static void write_search_list(const char *task_id, struct mu_buf *out)
     }
     mu_buf_puts(&domain, SVC_DOMAIN);
     const char *at = mu_buf_str(&domain);
-    for (int count = 0; strchr(at, '.') != NULL; at = strchr(at, '.') + 1) {
-        if (count < SEARCH_GROUPS_MAX && svc_is_name(at)) {
-            mu_buf_printf(out, "%s ", at);
-            count++;
+    for (; strchr(at, '.') != NULL; at = strchr(at, '.') + 1) {
+        bool is_new = true;
+        for (size_t i = 0; i < domains->count; i++) {
+            is_new = is_new && strcmp(domains->v[i], at) != 0;
+        }
+        if (is_new && domains->count < SEARCH_GROUPS_MAX && svc_is_name(at)) {
+            mu_strings_add(domains, at);
         }
     }
+}
+
+/* "/shop/eu/api" gives "eu.shop.muster shop.muster muster". The resolver asks for each
+ * domain in turn, and old ones keep only six, so the list is short. */
+static void write_search_list(const struct mu_task_info *task, struct mu_buf *out)
+{
+    char app[MU_APP_ID_MAX];
+    struct mu_strings domains = {0};
+    /* A run has the variables and files of the app that it is like. The names in them
+     * must mean what they mean to that app, so its groups come first. */
+    const char *like = plug_like_of_task(task);
+    if (like != NULL) {
+        (void)snprintf(app, sizeof(app), "%s", like); /* the id of an app always fits */
+        add_search_domains(app, &domains);
+    }
+    if (mu_app_of_task(task->id.s, app)) {
+        add_search_domains(app, &domains);
+    }
+    for (size_t i = 0; i < domains.count; i++) {
+        mu_buf_printf(out, "%s ", domains.v[i]);
+    }
     mu_buf_puts(out, SVC_DOMAIN);
+    mu_strings_release(&domains);
 }
 
 static bool has_own_network(const struct mu_task_info *task)
@@ -383,7 +404,7 @@ void trf_duties_resolver(const struct trf_duties *d,
         !(d->is_walled && has_own_network(task)) && trf_names_can_answer(t->names) &&
         (t->copy.is_complete || !trf_feed_is_refused(t->feed))) {
         mu_buf_puts(out_server, trf_ip_format(trf_server_address(d->claim.range)).s);
-        write_search_list(task->id.s, out_search);
+        write_search_list(task, out_search);
     }
 }
 

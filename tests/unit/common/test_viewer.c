@@ -337,6 +337,38 @@ static void the_sandbox_of_a_hidden_task_cannot_be_accessed(void **state)
     }
 }
 
+static void a_run_has_the_rules_of_its_path_and_of_the_app_that_it_is_like(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *task, *like, *job;
+        bool may;
+    } cases[] = {
+        {"team-a_dump.2c4b4a5e-6f1d-8b0c-9d3c-0d6f5a3b7e11", "/team-a/db", "team-a.dump",
+         true},
+        {"team-a_dump.2c4b4a5e-6f1d-8b0c-9d3c-0d6f5a3b7e11", "/team-b/db", "team-a.dump",
+         false},
+        {"team-b_dump.2c4b4a5e-6f1d-8b0c-9d3c-0d6f5a3b7e11", "/team-a/db", "team-b.dump",
+         false},
+        /* The label of an app means nothing. */
+        {"team-a_web.2c4b4a5e-6f1d-1b0c-9d3c-0d6f5a3b7e11", "/team-b/db", "", true},
+    };
+    struct plug_viewer ann = viewer_of("ann");
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct mu_task_info info = {.command.user = (char[]){"ann"}};
+        struct plug_app_id job;
+        (void)snprintf(info.id.s, sizeof(info.id.s), "%s", cases[i].task);
+        mu_pairs_add(&info.labels, PLUG_LABEL_LIKE, cases[i].like);
+        const struct mu_local_task_row row = {.info = &info,
+                                              .framework_user = "scheduler"};
+        assert_int_equal(plug_may_with_local_task(&ann, MU_ACTION_ACCESS_SANDBOXES, &row),
+                         cases[i].may);
+        assert_string_equal(plug_job_of_task(cases[i].task, &job) ? job.s : "",
+                            cases[i].job);
+        mu_pairs_release(&info.labels);
+    }
+}
+
 /* ---- task ids ---- */
 
 static void the_id_of_a_task_names_its_app(void **state)
@@ -396,6 +428,7 @@ int main(void)
         cmocka_unit_test(reservations_of_other_teams_are_not_shown),
         cmocka_unit_test(a_list_of_resources_loses_the_reservations_of_other_teams),
         cmocka_unit_test(the_sandbox_of_a_hidden_task_cannot_be_accessed),
+        cmocka_unit_test(a_run_has_the_rules_of_its_path_and_of_the_app_that_it_is_like),
         cmocka_unit_test(the_id_of_a_task_names_its_app),
         cmocka_unit_test(the_id_of_a_container_names_its_pod),
     };

@@ -257,7 +257,7 @@ static void on_failed_task(void *arg, const void *row)
     const struct mu_task_row *t = row;
     struct plug_app_id app;
     struct mst_task_view v;
-    if (!is_failure(t->state) || !is_explained(t) ||
+    if (!is_failure(t->state) || !is_explained(t) || plug_is_task_of_run(t->info->id.s) ||
         !plug_app_of_task(t->info->id.s, &app) || strcmp(app.s, l->row->app->id) != 0) {
         return;
     }

@@ -272,10 +272,14 @@ void mst_write_task_members(struct mu_jw *w, const struct mst_task_view *v)
 {
     char state[32];
     struct plug_task_name name;
+    struct plug_app_id job;
     mst_state_name(v->state, state);
     mu_jw_kv_string(w, "id", v->id);
     mu_jw_kv_string(w, "name", plug_task_name(v->id, &name));
     plug_kv_nonempty(w, "app", v->app_id);
+    if (plug_job_of_task(v->id, &job)) {
+        mu_jw_kv_string(w, "job", job.s);
+    }
     /* A task of another framework may have an id that looks like that of a container. */
     if (v->app_id != NULL && v->app_id[0] != '\0') {
         plug_kv_nonempty(w, "container", v->container);
