@@ -43,17 +43,19 @@ static void describe(struct cli_session *s,
     char when[MU_TIME_TEXT], size[CLI_AMOUNT_TEXT];
     mu_time_format(file->saved_ms, when);
     if (s->wants_json) {
-        cli_print_json(s, json_pack("{s:s, s:I, s:I, s:I, s:I}", "saved", when, "bytes",
-                                    (json_int_t)len, "apps", (json_int_t)n.apps, "tasks",
-                                    (json_int_t)n.tasks, "agents", (json_int_t)n.agents));
+        cli_print_json(s, json_pack("{s:s, s:I, s:I, s:I, s:I, s:I}", "saved", when,
+                                    "bytes", (json_int_t)len, "apps", (json_int_t)n.apps,
+                                    "tasks", (json_int_t)n.tasks, "agents",
+                                    (json_int_t)n.agents, "jobs", (json_int_t)n.jobs));
         return;
     }
     mu_auto_free char *agents =
         file->has_master ? mu_xasprintf("%zu agent%s", n.agents, plural(n.agents))
                          : mu_xstrdup("nothing of the masters");
-    cli_say(s, "%s holds the state of %s: %zu app%s, %zu task%s and %s (%s).", path, when,
-            n.apps, plural(n.apps), n.tasks, plural(n.tasks), agents,
-            cli_format_bytes((double)len, size));
+    mu_auto_free char *jobs = mu_xasprintf("%zu job%s, ", n.jobs, plural(n.jobs));
+    cli_say(s, "%s holds the state of %s: %s%zu app%s, %zu task%s and %s (%s).", path,
+            when, n.jobs > 0 ? jobs : "", n.apps, plural(n.apps), n.tasks,
+            plural(n.tasks), agents, cli_format_bytes((double)len, size));
 }
 
 /* Return an object whose names are the ids of the keys that the file's secrets need. */

@@ -15,7 +15,8 @@ runtime_sources += files(
 built_plugins = configuration_data()
 foreach macro, wanted : {
     'CONTAINERIZERS': ['containerizer', ['docker', 'mesos']],
-    'FRAMEWORKS': ['framework', ['apps']],
+    'MASTER_FRAMEWORKS': ['framework', ['apps', 'jobs']],
+    'SCHEDULER_FRAMEWORKS': ['framework', ['apps']],
     'MASTER_APIS': ['api', ['mesos', 'marathon', 'muster', 'ui', 'mesos_v0', 'services', 'secrets']],
     'BARE_MASTER_APIS': ['api', ['mesos', 'muster', 'ui', 'mesos_v0', 'services', 'secrets']],
     'AGENT_APIS': ['api', ['mesos', 'muster', 'mesos_v0', 'traffic', 'secrets']],

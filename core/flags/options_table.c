@@ -47,11 +47,10 @@ static const struct option option_table[] = {
      .flag = {"app_registry", MU_FLAG_STRING, 0, NULL, "NAME",
               "Registry plugin for the apps. Default: zk when --zk is given, "
               "replicated_log in --work_dir otherwise."}},
-    {MASTERS, .flag = {"app_registry", MU_FLAG_STRING, 0, NULL, "NAME",
-                       "Registry plugin for the app scheduler's apps. Default: the same "
-                       "as --registry, "
-                       "but "
-                       "zk when that is in_memory and the election is zk."}},
+    {MASTERS,
+     .flag = {"app_registry", MU_FLAG_STRING, 0, NULL, "NAME",
+              "Registry plugin for the apps and the jobs. Default: the same as "
+              "--registry, but zk when that is in_memory and the election is zk."}},
     {SCHEDULERS,
      .flag = {"empty_registry", MU_FLAG_STRING, 0, "check", "check|restore|start",
               "What to do if the registry is empty. check: exit if another registry has "
@@ -61,8 +60,12 @@ static const struct option option_table[] = {
      .flag = {"containerizers", MU_FLAG_LIST, 0, MUSTER_CONTAINERIZERS, "NAME,...",
               "Containerizer plugins, in the order in which they are asked to take a "
               "container."}},
-    {SCHEDULERS,
-     .flag = {"frameworks", MU_FLAG_LIST, FLAGS_YIELDS, MUSTER_FRAMEWORKS, "NAME,...",
+    {OPTIONS_SCHEDULER,
+     .flag = {"frameworks", MU_FLAG_LIST, FLAGS_YIELDS, MUSTER_SCHEDULER_FRAMEWORKS,
+              "NAME,...", "Framework plugins: the schedulers that run in this process."}},
+    {MASTERS,
+     .flag = {"frameworks", MU_FLAG_LIST, FLAGS_YIELDS, MUSTER_MASTER_FRAMEWORKS,
+              "NAME,...",
               "Framework plugins: the schedulers that run in this process. Without apps, "
               "a master has neither Marathon's API nor its port."}},
     {OPTIONS_MASTER, .flag = {"api", MU_FLAG_LIST, 0, MUSTER_MASTER_APIS, "NAME,...",

@@ -300,6 +300,8 @@ struct backup_counts backup_file_count(const struct backup_file *file)
         struct mu_registry_op e;
         while (backup_entries_take(&list, &e)) {
             counts.settings += backup_is_setting(store.key, e.key);
+            counts.jobs +=
+                strcmp(store.key, "jobs") == 0 && begins_with(e.key, "states/");
         }
     }
     return counts;

@@ -42,7 +42,7 @@ struct backup_file {
 
 struct backup_counts {
     size_t apps; /* and pods */
-    size_t tasks, agents;
+    size_t tasks, agents, jobs;
     size_t settings; /* all entries for which backup_is_setting() is true */
 };
 

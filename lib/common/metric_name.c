@@ -34,6 +34,11 @@ static const char *const patterns[] = {
     "traffic/apps/{app*}/errors_total",
     "traffic/apps/{app*}/connections_total",
     "traffic/apps/{app*}/connections_open",
+    /* Prometheus keeps the label `job` for itself. */
+    "job/{job_id}/last_success_timestamp_seconds",
+    "job/{job_id}/last_failure_timestamp_seconds",
+    "job/{job_id}/active_runs",
+    "job/{job_id}/missed_total",
 };
 
 /* Return true if the rest of the name matches the rest of the pattern. Add the variable
@@ -68,7 +73,7 @@ bool plug_metric_parse(const char *name, struct plug_metric_name *out)
     /* Only names with these prefixes can match a pattern. */
     if (strncmp(name, "master/frameworks/", 18) != 0 &&
         strncmp(name, "frameworks/", 11) != 0 &&
-        strncmp(name, "traffic/apps/", 13) != 0 &&
+        strncmp(name, "traffic/apps/", 13) != 0 && strncmp(name, "job/", 4) != 0 &&
         strncmp(name, "allocator/mesos/", 16) != 0) {
         return false;
     }

@@ -839,6 +839,16 @@ static bool sees_metric(struct metric_filter *m, const char *name)
         is_visible = text[0] == '/' && plug_may(m->f.v, MU_ACTION_VIEW_APPS, text);
         free(text);
     }
+    const struct plug_metric_part *job = plug_metric_part(&parsed, "job_id");
+    if (job != NULL && !m->f.v->sees_apps) {
+        /* The rules for /shop/backup apply to the job shop.backup. */
+        char *path = plug_format("/%.*s", (int)job->len, job->value);
+        for (char *dot = strchr(path, '.'); dot != NULL; dot = strchr(dot, '.')) {
+            *dot = '/';
+        }
+        is_visible = plug_may(m->f.v, MU_ACTION_VIEW_APPS, path);
+        free(path);
+    }
     return is_visible;
 }
 

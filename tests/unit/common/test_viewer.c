@@ -136,6 +136,8 @@ static void each_metric(const struct mu_host *h,
         "master/frameworks/f/of-team-b/calls",
         "master/frameworks/f/unknown/calls",
         "master/frameworks_active",
+        "job/team-a.backup/active_runs",
+        "job/team-b.backup/active_runs",
         "traffic/apps//team-a/web/errors_total",
         "traffic/apps//team-b/web/errors_total",
         "traffic/apps/vip:db/errors_total",
@@ -183,6 +185,7 @@ static void metrics_do_not_name_hidden_frameworks_and_roles(void **state)
                         "master/frameworks/f/of-ann/calls "
                         "master/frameworks/f/of-ann/roles/team-a/suppressed "
                         "master/frameworks_active "
+                        "job/team-a.backup/active_runs "
                         "traffic/apps//team-a/web/errors_total ");
     mu_buf_clear(&out);
     plug_viewer_init_person(&v, &all, &frameworks, "ops");

@@ -213,7 +213,8 @@ static void prepare(struct kit *k, bool has_apps)
         "--app_registry=in_memory",
         "--marathon_port=0",
         has_apps ? "--api=mesos,marathon,probe" : "--api=mesos,probe",
-        has_apps ? "--marathon_leader_wait=0secs" : "--frameworks=",
+        has_apps ? "--frameworks=apps" : "--frameworks=",
+        "--marathon_leader_wait=0secs", /* the last one needs the app scheduler */
     };
     const struct loader_config config = {.dirs = dirs, .dir_count = 1};
     k->s.command = OPTIONS_MASTER;
@@ -234,7 +235,8 @@ static void prepare(struct kit *k, bool has_apps)
     }
     choose(k, &probe);
     choose_file(k, MU_KIND_API, "mesos_v1");
-    const struct flags_input in = {.argc = MU_COUNT_OF(argv), .argv = argv};
+    const struct flags_input in = {.argc = (int)MU_COUNT_OF(argv) - !has_apps,
+                                   .argv = argv};
     if (flags_parse(k->s.flags, &in, &k->s.errors, &k->s.warnings) < 0 ||
         options_resolve(OPTIONS_MASTER, k->s.core, &k->s.options, &k->s.errors) < 0) {
         fail_msg("%s", mu_buf_str(&k->s.errors));
