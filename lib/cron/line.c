@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/calendar.h"
+#include "base/check.h"
 
 #define CRON_TEXT_MAX 1024u
 #define FIRST_YEAR 1970
@@ -83,6 +84,7 @@ static int nearest_workday(int day, int first_weekday, int last_day)
 static uint64_t matching_days(const struct cron_line *line, int64_t year, int month)
 {
     int last = mu_days_in_month(year, month);
+    MU_ASSERT(last >= 28);
     int first_weekday = mu_weekday(mu_date_to_days((struct mu_date){year, month, 1}));
     uint64_t by_day = line->values[DAY][0] << 1;
     uint64_t by_weekday = 0;

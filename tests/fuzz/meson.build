@@ -8,6 +8,7 @@ if get_option('fuzz')
     fuzz_targets = { # target: the plugin whose code it calls
         'access': '',
         'compose': '',
+        'cron': '',
         'docker': 'containerizer_docker',
         'http_client': '',
         'http_router': '',
@@ -33,7 +34,7 @@ if get_option('fuzz')
         if fs.is_dir('corpus' / name)
             fuzz_dirs += meson.current_source_dir() / 'corpus' / name
         endif
-        test('fuzz_' + name, executable('fuzz_' + name, 'fuzz_' + name + '.c', link_with: [plugin == '' ? [] : plugin_parts[plugin], name in ['compose', 'yaml'] ? mu_cli : [], mu_mesos, mu_runtime, mu_codec, mu_base], kwargs: fuzz_kwargs),
+        test('fuzz_' + name, executable('fuzz_' + name, 'fuzz_' + name + '.c', link_with: [plugin == '' ? [] : plugin_parts[plugin], name in ['compose', 'yaml'] ? mu_cli : [], name == 'cron' ? mu_cron : [], mu_mesos, mu_runtime, mu_codec, mu_base], kwargs: fuzz_kwargs),
             args: ['-max_total_time=10', '-error_exitcode=1', '-timeout=10', '-print_final_stats=1', '-artifact_prefix=' + fuzz_dir / 'crash-', fuzz_dirs],
             suite: 'fuzz', timeout: 120)
     endforeach

@@ -1,6 +1,7 @@
 subdir('base')
 subdir('access')
 subdir('common')
+subdir('cron')
 subdir('domain')
 subdir('files')
 subdir('haproxy')
