@@ -123,8 +123,9 @@ parameters_from_object(struct mrt_net *n, const struct mrt_at *in, json_t *optio
 /* Read `parameters`, a list of options for `docker run`. In place of the list, users also
  * write a single {"key": ..., "value": ...} object, or an object that maps options to
  * values. */
-static void
-decode_parameters(struct mrt_net *n, const struct mrt_at *in, const json_t *docker)
+void mrt_parameters_decode(struct mrt_net *n,
+                           const struct mrt_at *in,
+                           const json_t *docker)
 {
     json_t *list = mrt_get(in, docker, "parameters");
     if (json_is_object(list) && !is_one_parameter(list)) {
@@ -159,7 +160,7 @@ decode_docker(struct mrt_net *n, const struct mrt_at *in, const json_t *containe
     }
     (void)mrt_read_bool(&here, docker, "forcePullImage", &n->app->force_pull);
     (void)mrt_read_bool(&here, docker, "privileged", &n->app->privileged);
-    decode_parameters(n, &here, docker);
+    mrt_parameters_decode(n, &here, docker);
     mrt_drop(&here, docker, "credential",
              "has no effect. Put the login into the agents' --docker_config.");
     bool is_native = n->app->container_type == MU_CONTAINER_MESOS;
@@ -275,8 +276,9 @@ decode_volume(struct mrt_net *n, const struct mrt_at *in, size_t i, const json_t
     return kind;
 }
 
-static void
-decode_volumes(struct mrt_net *n, const struct mrt_at *in, const json_t *container)
+void mrt_volumes_decode(struct mrt_net *n,
+                        const struct mrt_at *in,
+                        const json_t *container)
 {
     const json_t *list = mrt_read_array(in, container, "volumes");
     char *order = plug_alloc(json_array_size(list) + 1);
@@ -344,7 +346,7 @@ void mrt_container_decode(struct mrt_net *n, const json_t *body)
     } else if (json_object_size(mrt_read_object(&in, c, "linuxInfo")) > 0) {
         mrt_refuse(&in, "linuxInfo", "is only for containers of the type MESOS");
     }
-    decode_volumes(n, &in, c);
+    mrt_volumes_decode(n, &in, c);
     if (app->container_type == MU_CONTAINER_DOCKER && app->image == NULL) {
         mrt_refuse(n->at, "container/docker/image", "must not be empty");
     }
@@ -352,11 +354,8 @@ void mrt_container_decode(struct mrt_net *n, const json_t *body)
 
 /* ---- writing ---- */
 
-static void docker_write(struct mu_jw *w, const struct mu_app *app)
+void mrt_parameters_write(struct mu_jw *w, const struct mu_app *app)
 {
-    plug_kv_object(w, "docker");
-    mu_jw_kv_bool(w, "forcePullImage", app->force_pull);
-    mu_jw_kv_string(w, "image", app->image);
     plug_kv_array(w, "parameters");
     for (size_t i = 0; i < app->parameters.count; i++) {
         mu_jw_object_begin(w);
@@ -365,6 +364,14 @@ static void docker_write(struct mu_jw *w, const struct mu_app *app)
         mu_jw_object_end(w);
     }
     mu_jw_array_end(w);
+}
+
+static void docker_write(struct mu_jw *w, const struct mu_app *app)
+{
+    plug_kv_object(w, "docker");
+    mu_jw_kv_bool(w, "forcePullImage", app->force_pull);
+    mu_jw_kv_string(w, "image", app->image);
+    mrt_parameters_write(w, app);
     mu_jw_kv_bool(w, "privileged", app->privileged);
     mrt_pull_config_write(w, "", app);
     mu_jw_object_end(w);
@@ -399,7 +406,7 @@ static bool volume_write(struct mu_jw *w, const struct mu_app *app, char kind, s
     return true;
 }
 
-static void volumes_write(struct mu_jw *w, const struct mu_app *app)
+void mrt_volumes_write(struct mu_jw *w, const struct mu_app *app)
 {
     size_t written[sizeof(volume_kinds)] = {0};
     plug_kv_array(w, "volumes");
@@ -433,7 +440,7 @@ void mrt_container_write(struct mu_jw *w, const struct mu_app *app)
     if (app->container_type == MU_CONTAINER_MESOS) {
         mrt_linux_write(w, NULL, app);
     }
-    volumes_write(w, app);
+    mrt_volumes_write(w, app);
     /* An app in the host's network has port definitions instead of port mappings. */
     if (app->network_mode != MU_APP_NET_HOST) {
         mrt_mappings_write(w, app);

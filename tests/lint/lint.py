@@ -59,7 +59,7 @@ ARROWS = {
 
     "lib/common": "llhttp.h uv.h",
     "lib/definitions": "common",
-    "lib/definitions/jobs": "common definitions cron jobs",
+    "lib/definitions/jobs": f"{PURE} common definitions cron jobs",
     "lib/services": "base common jansson.h",
     "lib/zk": "common uv.h zookeeper/",
 

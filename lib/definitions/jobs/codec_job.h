@@ -12,6 +12,8 @@
 struct cron_zones;
 struct json_t;
 struct mrt_at;
+struct mrt_body;
+struct mrt_problems;
 
 struct mrt_job_source {
     /* The id that the URL names. It replaces the body's. NULL: the body names the job. */
@@ -37,5 +39,16 @@ void mrt_job_warnings(const struct job *job, mrt_warning_cb cb, void *arg);
 
 /* Return what is wrong with a job's id, or NULL. */
 const char *mrt_job_id_fault(const char *id);
+
+/* The same as mrt_job_decode(), for the whole body of a request (codec_request.h). */
+struct job *mrt_request_job(const struct mrt_body *b,
+                            const struct mrt_job_source *source,
+                            struct mrt_problems *problems);
+/* Read {"id": RUN, "job": definition}. Both members are optional. The caller frees
+ * *out_run_id. Returns NULL if there is no `job`. Its paths begin at the job. */
+struct job *mrt_request_start(const struct mrt_body *b,
+                              const struct mrt_job_source *source,
+                              char **out_run_id,
+                              struct mrt_problems *problems);
 
 #endif
