@@ -341,7 +341,7 @@ static const char *make_challenge(struct access_gate *g, const struct http_visit
     if (is_from_script(r)) {
         return NULL;
     }
-    if (strcmp(r->listener, "marathon") == 0) {
+    if (strcmp(r->listener, "master") != 0 && strcmp(r->listener, "agent") != 0) {
         (void)snprintf(realm, sizeof(realm), "%s", g->cfg.marathon_realm);
     } else {
         (void)snprintf(realm, sizeof(realm), "mesos-%s-%s", r->listener,

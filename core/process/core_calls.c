@@ -457,6 +457,16 @@ core_framework(const struct mu_locked_core *c, const char *name, void **out_inst
     return NULL;
 }
 
+static int core_listen(const struct mu_locked_core *c,
+                       const char *listener,
+                       const char *flag,
+                       uint16_t port,
+                       struct mu_error *err)
+{
+    const struct runtime *rt = of_core(&c->core)->runtime;
+    return rt->listen(rt, listener, flag, port, err);
+}
+
 void core_calls_init(struct core_calls *calls,
                      const struct runtime *runtime,
                      uint32_t roles,
@@ -486,6 +496,7 @@ void core_calls_init(struct core_calls *calls,
         .watch_kept = http_crowd_watch,
         .keeps_another = http_crowd_keeps_another,
         .path_key = http_exchange_path_key,
+        .listen = core_listen,
     };
     calls->latest.core = (struct mu_core){
         .struct_size = sizeof(calls->latest.core),

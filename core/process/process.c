@@ -30,6 +30,7 @@
 #include "process/access_setup.h"
 #include "process/backup_setup.h"
 #include "process/certificates.h"
+#include "process/framework_role.h"
 #include "process/startup.h"
 #include "system/clock.h"
 #include "system/clock_watch.h"
@@ -536,6 +537,33 @@ static int listen_for_marathon(struct process *p, struct mu_error *err)
                                             : listen_one(p, &secure, &second, err);
 }
 
+static void check_lease_for_plugin(void *arg)
+{
+    const struct runtime *rt = arg;
+    if (rt->roles != NULL) {
+        framework_role_check_lease(rt->roles);
+    }
+}
+
+static int listen_for_plugin(const struct runtime *rt,
+                             const char *listener,
+                             const char *flag,
+                             uint16_t port,
+                             struct mu_error *err)
+{
+    struct process *p = (struct process *)(uintptr_t)rt; /* its first member */
+    const struct certificates *c = p->certificates;
+    const char *https_ip = mu_flags_string(rt->options->flags, "https_address");
+    struct place place = {listener, flag, rt->options->marathon_ip, port,
+                          certificates_for_ports(c)};
+    if (certificates_is_plain_port_closed(c)) {
+        place.ip = https_ip != NULL ? https_ip : place.ip;
+        place.tls = certificates_for_marathon(c);
+    }
+    http_server_set_guard(rt->http, listener, check_lease_for_plugin, &p->rt);
+    return listen_one(p, &place, &port, err);
+}
+
 static int listen_all(struct process *p, struct mu_error *err)
 {
     const struct options *o = p->rt.options;
@@ -605,6 +633,7 @@ int process_run(const struct startup *s)
     p->rt.dialect = s->dialect;
     p->rt.start_wall_ms = rt_clock_wall_ms();
     p->rt.request_stop = request_stop;
+    p->rt.listen = listen_for_plugin;
     if (open_process(p, s, &err) < 0) {
         (void)fprintf(stderr, "muster: %s\n", err.text);
         free(p);

@@ -68,6 +68,12 @@ struct runtime {
      * exit_code of 0 means that the stop was requested, so the reason is logged as info.
      * Other codes are errors. Further calls can only raise the exit code. */
     void (*request_stop)(struct runtime *rt, int exit_code, const char *reason);
+    /* listen() of struct mu_locked_core. */
+    int (*listen)(const struct runtime *rt,
+                  const char *listener,
+                  const char *flag,
+                  uint16_t port,
+                  struct mu_error *err);
 };
 
 /* After an error, roles_stop ends the parts that have already started. */

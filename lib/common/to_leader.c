@@ -226,7 +226,8 @@ bool plug_to_leader(struct plug_to_leader *t,
                     void *arg)
 {
     const struct mu_http_request *req = t->host->http_request_of(x);
-    bool is_marathon = req->listener != NULL && strcmp(req->listener, "marathon") == 0;
+    /* The API on a plugin's own port is on Marathon's port too. */
+    bool is_marathon = req->listener != NULL && strcmp(req->listener, "master") != 0;
     struct leader l;
     find_leader(t, is_marathon, &l);
     if (l.place == HERE) {

@@ -67,6 +67,15 @@ struct mu_locked_core {
     bool (*keeps_another)(struct mu_http_exchange *x, uint64_t keeper);
     /* The secret key that the server has removed from the request's path, or "". */
     const char *(*path_key)(struct mu_http_exchange *x);
+
+    /* Open a port for a scheduler's own API, during start. The port has the address, the
+     * TLS and the sign-in of Marathon's port. `listener` is a new name for routes, and
+     * `flag` is named in the error. */
+    int (*listen)(const struct mu_locked_core *c,
+                  const char *listener,
+                  const char *flag,
+                  uint16_t port,
+                  struct mu_error *err);
 };
 
 static inline const struct mu_locked_core *mu_locked_core_of(const struct mu_core *core)
