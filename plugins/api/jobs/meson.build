@@ -1,0 +1,15 @@
+jobs_api_sources = files(
+    'answers.c',
+    'changes.c',
+    'info.c',
+    'listing.c',
+    'metronome.c',
+    'metronome_rows.c',
+    'own.c',
+    'own_rows.c',
+    'plugin.c',
+    'request.c',
+    'rights.c',
+    'routes.c',
+)
+plugin_list += {'api_jobs': {'sources': jobs_api_sources, 'locked': true, 'deps': [dep_common, dep_job_definitions]}}

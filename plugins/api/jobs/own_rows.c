@@ -1,0 +1,246 @@
+/* See own_rows.h. */
+#include "own_rows.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <muster/time.h>
+
+#include "base/alloc.h"
+#include "common/json_members.h"
+#include "cron/cron.h"
+#include "definitions/jobs/codec_job.h"
+#include "rights.h"
+
+enum { NEXT_TIMES_MAX = 5 };
+
+static void write_text_or_null(struct mu_jw *w, const char *key, const char *text)
+{
+    mu_jw_key(w, key);
+    if (text != NULL) {
+        mu_jw_string(w, text);
+    } else {
+        mu_jw_null(w);
+    }
+}
+
+static void write_moment(struct mu_jw *w, const char *key, int64_t wall_ms)
+{
+    char text[MU_TIME_TEXT];
+    mu_time_format(wall_ms, text);
+    write_text_or_null(w, key, wall_ms != 0 ? text : NULL);
+}
+
+static void write_sentence(struct mu_jw *w,
+                           const struct jap_request *rq,
+                           const char *key,
+                           const char *text)
+{
+    mu_auto_free char *shown =
+        text == NULL
+            ? NULL
+            : mu_xasprintf("%.*s", (int)jap_visible_length(&rq->viewer, text), text);
+    write_text_or_null(w, key, shown);
+}
+
+/* ---- runs ---- */
+
+static void write_exit_status(struct mu_jw *w, const struct job_task_row *t)
+{
+    mu_jw_key(w, "exitStatus");
+    if (t != NULL && t->has_exited) {
+        mu_jw_int(w, t->exit_status);
+    } else {
+        mu_jw_null(w);
+    }
+}
+
+static void write_attempt(struct mu_jw *w, const struct job_task_row *t)
+{
+    mu_jw_object_begin(w);
+    mu_jw_kv_string(w, "id", t->id);
+    write_text_or_null(w, "agentId", t->agent_id);
+    write_text_or_null(w, "host", t->host);
+    mu_jw_kv_string(w, "state", mu_task_state_name(t->state));
+    write_moment(w, "launchedAt", t->launched_ms);
+    write_moment(w, "startedAt", t->started_ms);
+    write_moment(w, "finishedAt", t->finished_ms);
+    write_exit_status(w, t);
+    write_text_or_null(w, "message", t->message);
+    mu_jw_object_end(w);
+}
+
+void jap_write_run(struct mu_jw *w,
+                   const struct jap_request *rq,
+                   const struct job_run_row *run)
+{
+    static const char *const states[] = {[JOB_RUN_STARTING] = "STARTING",
+                                         [JOB_RUN_ACTIVE] = "ACTIVE",
+                                         [JOB_RUN_SUCCESS] = "SUCCESS",
+                                         [JOB_RUN_FAILED] = "FAILED",
+                                         [JOB_RUN_MISSED] = "MISSED"};
+    static const char *const causes[] = {[JOB_BY_HAND] = "hand",
+                                         [JOB_BY_SCHEDULE] = "schedule",
+                                         [JOB_BY_DEPENDENCIES] = "dependencies",
+                                         [JOB_BY_RELEASE] = "release"};
+    mu_jw_kv_string(w, "id", run->id);
+    mu_jw_kv_string(w, "jobId", run->job_id);
+    write_text_or_null(w, "frameworkId", run->framework_id);
+    mu_jw_kv_string(w, "status", states[run->state]);
+    mu_jw_kv_string(w, "cause", causes[run->cause]);
+    write_moment(w, "dueAt", run->due_ms);
+    write_moment(w, "createdAt", run->created_ms);
+    write_moment(w, "finishedAt", run->finished_ms);
+    plug_kv_uint(w, "missedCount", run->missed_count);
+    bool has_end = !jap_is_active(run) && run->task_count > 0;
+    write_exit_status(w, has_end ? &run->tasks[run->task_count - 1] : NULL);
+    write_sentence(w, rq, "reason", run->reason);
+    write_sentence(w, rq, "waitsFor", run->waits_for);
+    plug_kv_uint(w, "attempts", run->attempts);
+    plug_kv_array(w, "tasks");
+    for (size_t i = 0; i < run->task_count; i++) {
+        write_attempt(w, &run->tasks[i]);
+    }
+    mu_jw_array_end(w);
+}
+
+struct run_writer {
+    struct mu_jw *w;
+    const struct jap_request *rq;
+    bool has_written;
+};
+
+static void on_listed_run(void *arg, const struct job_run_row *run)
+{
+    struct run_writer *s = arg;
+    mu_jw_object_begin(s->w);
+    jap_write_run(s->w, s->rq, run);
+    mu_jw_object_end(s->w);
+    s->has_written = true;
+}
+
+static void on_last_run(void *arg, const struct job_run_row *run)
+{
+    if (!jap_is_active(run) && !((struct run_writer *)arg)->has_written) {
+        on_listed_run(arg, run);
+    }
+}
+
+void jap_write_runs(struct mu_jw *w,
+                    const struct jap_request *rq,
+                    const char *key,
+                    const char *job_id,
+                    size_t history_max)
+{
+    struct run_writer s = {.w = w, .rq = rq};
+    plug_kv_array(w, key);
+    (void)rq->api->calls->runs(rq->api->scheduler, job_id, NULL, history_max,
+                               on_listed_run, &s); /* the caller has just found the job */
+    mu_jw_array_end(w);
+}
+
+/* ---- schedules ---- */
+
+struct due_times {
+    int64_t ms[NEXT_TIMES_MAX];
+    unsigned count;
+    const struct cron_zone *zone; /* NULL: no schedule, or its zone is gone */
+    bool restricts_both_days;
+};
+
+static void find_due_times(const struct jap *api,
+                           const struct job_schedule *s,
+                           unsigned max,
+                           struct due_times *out)
+{
+    struct cron_line *line;
+    *out = (struct due_times){0};
+    if (s->id == NULL || cron_parse(s->cron, &line, NULL) < 0) {
+        return;
+    }
+    out->restricts_both_days = cron_restricts_both_days(line);
+    int64_t at = cron_zone_get(api->zones, s->timezone, &out->zone, NULL) == 0
+                     ? api->host->wall_ms(api->host)
+                     : 0;
+    while (at != 0 && out->count < max && out->count < NEXT_TIMES_MAX) {
+        at = cron_next(line, out->zone, at);
+        out->ms[out->count] = at;
+        out->count += at != 0;
+    }
+    cron_line_destroy(line);
+}
+
+int64_t jap_next_time(const struct jap *api, const struct job_schedule *s)
+{
+    struct due_times due;
+    find_due_times(api, s, 1, &due);
+    return due.ms[0];
+}
+
+/* "2026-03-29T03:00:00+02:00" */
+static void write_local_time(struct mu_jw *w, const struct cron_zone *zone, int64_t at_ms)
+{
+    char local[MU_TIME_TEXT], text[MU_TIME_TEXT + 24];
+    int minutes = cron_zone_offset_s(zone, at_ms) / 60;
+    mu_time_format(at_ms + (int64_t)minutes * 60000, local);
+    (void)snprintf(text, sizeof(text), "%.19s%c%02d:%02d", local, minutes < 0 ? '-' : '+',
+                   abs(minutes) / 60, abs(minutes) % 60);
+    mu_jw_string(w, text);
+}
+
+void jap_write_times(struct mu_jw *w,
+                     const struct jap *api,
+                     const struct job *job,
+                     unsigned next_count)
+{
+    struct due_times due;
+    find_due_times(api, &job->schedule, next_count, &due);
+    plug_kv_array(w, "next");
+    for (unsigned i = 0; i < due.count && job->schedule.is_enabled; i++) {
+        write_local_time(w, due.zone, due.ms[i]);
+    }
+    mu_jw_array_end(w);
+    plug_kv_array(w, "notes");
+    if (due.restricts_both_days) {
+        mu_jw_string(
+            w, "The schedule restricts the day of the month and the day of the week, and "
+               "both must match. In the cron of Unix, one of them is enough.");
+    }
+    if (due.zone != NULL && due.count == 0) {
+        mu_jw_string(w,
+                     "All times of the schedule have passed, so it starts no more runs.");
+    }
+    mu_jw_array_end(w);
+}
+
+/* ---- jobs ---- */
+
+void jap_write_job(struct mu_jw *w,
+                   const struct jap_request *rq,
+                   const struct job_row *row,
+                   unsigned next_count)
+{
+    const struct job *job = row->job;
+    struct run_writer last = {.w = w, .rq = rq};
+    mu_jw_kv_string(w, "id", job->id);
+    plug_kv_object(w, "definition");
+    mrt_job_write(w, job, true);
+    mu_jw_object_end(w);
+    write_moment(w, "version", job->version_ms);
+    mu_jw_kv_bool(w, "once", job->is_once);
+    jap_write_times(w, rq->api, job, next_count);
+    write_text_or_null(w, "waitsFor", row->waits_for);
+    jap_write_runs(w, rq, "activeRuns", job->id, 0);
+    mu_jw_key(w, "lastRun");
+    (void)rq->api->calls->runs(rq->api->scheduler, job->id, NULL, 1, on_last_run,
+                               &last); /* the caller has just found the job */
+    if (!last.has_written) {
+        mu_jw_null(w);
+    }
+    plug_kv_uint(w, "successCount", row->success_count);
+    plug_kv_uint(w, "failureCount", row->failure_count);
+    plug_kv_uint(w, "missedCount", row->missed_count);
+    write_moment(w, "lastSuccessAt", row->last_success_ms);
+    write_moment(w, "lastFailureAt", row->last_failure_ms);
+}

@@ -1,0 +1,93 @@
+/* The api plugin `jobs`: /muster/jobs and Metronome's API. See README.md. */
+#include <muster/locked/plugin.h>
+
+#include "common/alloc.h"
+#include "common/pieces.h"
+#include "cron/cron.h"
+#include "routes.h"
+
+static const struct mu_flag jobs_api_flags[] = {
+    {"metronome_port", MU_FLAG_INT, MU_FLAG_GLOBAL_NAME, NULL, "PORT",
+     "Also serve Metronome's API on this port, such as 9000. It has the address, the TLS "
+     "and the sign-in of --marathon_port. With 0, the system chooses a port, which is "
+     "logged."},
+    {0},
+};
+
+static int jobs_api_create(const struct mu_host *host,
+                           const struct mu_flags *values,
+                           void **out_instance,
+                           struct mu_error *err)
+{
+    bool has_port = mu_flags_is_set(values, "metronome_port");
+    int64_t port = has_port ? mu_flags_int(values, "metronome_port") : -1;
+    if (has_port && (port < 0 || port > UINT16_MAX)) {
+        return mu_fail(err, MU_E_INVALID, "--metronome_port must be from 0 to 65535");
+    }
+    struct jap *api = PLUG_NEW(struct jap);
+    *api = (struct jap){.host = host,
+                        .metronome_port = port,
+                        .zones = cron_zones_create(NULL),
+                        .unfinished = {.host = host},
+                        .to_leader = {.host = host}};
+    *out_instance = api;
+    return 0;
+}
+
+static void jobs_api_attach(void *instance, uint32_t roles, const struct mu_core *core)
+{
+    struct jap *api = instance;
+    api->roles = roles;
+    api->core = core;
+}
+
+static int jobs_api_start(void *instance, struct mu_error *err)
+{
+    struct jap *api = instance;
+    const struct mu_locked_core *core = mu_locked_core_of(api->core);
+    if ((api->roles & (MU_ROLE_MASTER | MU_ROLE_SCHEDULER)) == 0) {
+        return mu_fail(err, MU_E_UNSUPPORTED,
+                       "--api: jobs is a plugin for masters. Remove it here");
+    }
+    api->calls = core->framework(core, "jobs", &api->scheduler);
+    int rc = jap_routes_add(api, err);
+    if (rc == 0 && api->metronome_port >= 0) {
+        rc = core->listen(core, JAP_LISTENER, "metronome_port",
+                          (uint16_t)api->metronome_port, err);
+    }
+    return rc;
+}
+
+static void jobs_api_stop(void *instance, mu_cb stopped_cb, void *arg)
+{
+    struct jap *api = instance;
+    api->is_stopping = true;
+    plug_to_leader_stop(&api->to_leader);
+    plug_pieces_stop(&api->long_answers);
+    plug_jobs_wait(&api->unfinished, stopped_cb, arg);
+}
+
+static void jobs_api_destroy(void *instance)
+{
+    struct jap *api = instance;
+    cron_zones_destroy(api->zones);
+    free(api->bindings);
+    free(api);
+}
+
+static const struct mu_locked_api_ops jobs_api_ops = {
+    .api = {.struct_size = sizeof(jobs_api_ops), .attach = jobs_api_attach}};
+
+MU_PLUGIN_DEFINE(api_jobs) = {
+    MU_LOCKED_HEAD,
+    .kind = MU_KIND_API,
+    .name = "jobs",
+    .version = MU_PLUGIN_VERSION,
+    .summary = "/muster/jobs and Metronome's HTTP API in front of the job scheduler",
+    .flags = jobs_api_flags,
+    .ops = &jobs_api_ops,
+    .create = jobs_api_create,
+    .start = jobs_api_start,
+    .stop = jobs_api_stop,
+    .destroy = jobs_api_destroy,
+};

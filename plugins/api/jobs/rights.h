@@ -1,0 +1,27 @@
+/* The rules of --acls for jobs. A job has the rules of an app at job_path(), and
+ * plugins/api/marathon/requests/permission.c has the same checks for apps. All ids must
+ * be valid.
+ *
+ * A job that the person may not change is refused in the same way whether it exists or
+ * not. The functions that return int give 0, or else an HTTP status, with the reason in
+ * `out`. */
+#ifndef JAP_RIGHTS_H
+#define JAP_RIGHTS_H
+
+#include "common/viewer.h"
+#include "jobs/job.h"
+
+bool jap_may_see(const struct plug_viewer *v, const char *id);
+/* Enough to delete the job, and to stop its runs. */
+int jap_change_refusal(const struct plug_viewer *v, const char *id, struct mu_buf *out);
+/* Everything that it takes to store or to start `job`. stored is the definition that the
+ * scheduler has under this id, or NULL. To start a stored job, pass it twice. */
+int jap_job_refusal(const struct plug_viewer *v,
+                    const struct job *job,
+                    const struct job *stored,
+                    struct mu_buf *out);
+
+/* The length of the part of a scheduler's sentence that the person may read. */
+size_t jap_visible_length(const struct plug_viewer *v, const char *sentence);
+
+#endif
