@@ -1,2 +1,3 @@
 subdir('apps')
+subdir('jobs')
 subdir('skeleton')

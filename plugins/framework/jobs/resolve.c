@@ -111,6 +111,7 @@ static bool apply_like(struct resolution *r)
         return false;
     }
     like_merge(change_task(r), r->model, r->job->has_like_volumes);
+    r->out->like = mu_xstrdup(r->model->id);
     return true;
 }
 

@@ -2,8 +2,7 @@
  * master sees an ordinary framework.
  *
  * Nothing is answered, launched, killed or acknowledged before the store has it. At most
- * one commit is under way, and the changes that arrive meanwhile share the next one. If a
- * commit fails, the machine stops and asks for another leader.
+ * one commit is under way, and the changes that arrive meanwhile share the next one.
  *
  * The driver carries out the effects in their order, and then clears the list. Effects
  * own all that they point to, so the driver may run further steps meanwhile. All times
@@ -23,17 +22,17 @@ struct jobs_machine;
 /* ---- what the driver supplies ---- */
 
 /* What the next attempt of a run executes. The machine passes a zeroed struct, and owns
- * what the lookup puts there. */
+ * what the lookup puts there. Strings come from malloc. */
 struct jobs_launch {
-    /* A reference: the job's task with what `like` adds, and with secret_versions. Pass
-     * the job's own task if nothing differs, because then nothing is stored for it. NULL:
+    /* A reference: the job's task with what `like` adds, and with secret_versions. NULL:
      * the run cannot start yet, and waits_for says why. */
     const struct mu_app *app;
     /* With likeVolumes: the only agent that may run it, and its borrowed_volumes. */
     struct mu_agent_id agent_id;
     char *host;
     struct mu_pairs volumes;
-    char *waits_for; /* a sentence, from malloc */
+    char *like;      /* the app that the run is like; NULL: none */
+    char *waits_for; /* a sentence */
 };
 
 /* The machine calls these during steps and views. They must not call the machine. */
@@ -91,7 +90,7 @@ enum jobs_record_kind {
     JOBS_REC_RUN,   /* "runs/<job_id>/<run_id>": run */
     /* The next two exist only while the run is active, and most runs have neither. */
     JOBS_REC_RELEASE, /* "releases/<job_id>/<run_id>": app, of struct job_command */
-    JOBS_REC_LAUNCH   /* "launches/<job_id>/<run_id>": app, with its secret_versions */
+    JOBS_REC_LAUNCH   /* "launches/<job_id>/<run_id>": app, if it has secret_versions */
 };
 
 /* A job exists if, and only if, it has this record. */
@@ -103,8 +102,9 @@ struct jobs_state_record {
     uint64_t success_count, failure_count, missed_count;
     int64_t last_success_ms, last_failure_ms;
     /* The members named `order` are values of one counter of the machine, which no clock
-     * can disturb. They tell when the job was created, when its latest run has succeeded
-     * (0 after a failure), and when its dependencies have last started it. */
+     * can disturb. They tell when the job has got its present dependencies, when its
+     * latest run has succeeded (0 after a failure), and when its dependencies have last
+     * started it. */
     uint64_t created_order, success_order, trigger_order;
 };
 
@@ -175,6 +175,7 @@ struct jobs_event { /* borrows all that it points to */
     uint64_t token, epoch;
     int status;
     const char *text;
+    bool is_restored; /* LOADED: the store comes from a backup, so it is out of date */
     const struct jobs_record *record;
     const struct mu_msg *msg;
     const struct job_command *command;

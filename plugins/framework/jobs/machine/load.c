@@ -1,0 +1,231 @@
+/* See load.h. */
+#include "machine/load.h"
+
+#include <muster/log.h>
+
+#include "machine/attempts.h"
+#include "machine/dependencies.h"
+#include "machine/effects.h"
+#include "machine/entries.h"
+#include "machine/runs.h"
+#include "machine/schedules.h"
+#include "machine/store.h"
+
+void jobs_load_record(struct jobs_machine *m, const struct jobs_record *rec)
+{
+    struct jobs_record *copy = MU_NEW(struct jobs_record);
+    jobs_record_copy(copy, rec);
+    MU_VEC_PUSH(&m->loaded, copy);
+}
+
+void jobs_load_clear(struct jobs_machine *m)
+{
+    for (size_t i = 0; i < m->loaded.count; i++) {
+        jobs_record_release(m->loaded.v[i]);
+        free(m->loaded.v[i]);
+    }
+    MU_VEC_RELEASE(&m->loaded);
+}
+
+/* The kinds are numbered so that each record comes behind those that it needs. */
+static int compare_records(const void *left, const void *right)
+{
+    const struct jobs_record *a = *(struct jobs_record *const *)left;
+    const struct jobs_record *b = *(struct jobs_record *const *)right;
+    if (a->kind != b->kind) {
+        return a->kind < b->kind ? -1 : 1;
+    }
+    if (a->run.order != b->run.order) {
+        return a->run.order < b->run.order ? -1 : 1;
+    }
+    char a_key[JOBS_KEY_MAX], b_key[JOBS_KEY_MAX];
+    jobs_record_key(a, a_key);
+    jobs_record_key(b, b_key);
+    return strcmp(a_key, b_key);
+}
+
+struct loading {
+    struct jobs_machine *m;
+    struct mu_map versions; /* key -> struct jobs_record */
+};
+
+static const struct job *
+find_version(const struct loading *l, const struct jobs_record *of, int64_t version_ms)
+{
+    const struct jobs_record wanted = {
+        .kind = JOBS_REC_JOB, .job_id = of->job_id, .version_ms = version_ms};
+    char key[JOBS_KEY_MAX];
+    jobs_record_key(&wanted, key);
+    const struct jobs_record *found = mu_map_get(&l->versions, key);
+    return found != NULL ? found->job : NULL;
+}
+
+static void note_order(struct jobs_machine *m, uint64_t order)
+{
+    m->order = order > m->order ? order : m->order;
+}
+
+static bool load_state(struct loading *l, const struct jobs_record *rec)
+{
+    const struct job *def = find_version(l, rec, rec->state.version_ms);
+    if (def == NULL) {
+        jobs_emit_log(l->m, MU_ERROR, "a stored job has no definition: job=%s",
+                      rec->job_id);
+        return false;
+    }
+    jobs_entry_add(l->m, def)->state = rec->state;
+    note_order(l->m, rec->state.created_order);
+    note_order(l->m, rec->state.success_order);
+    note_order(l->m, rec->state.trigger_order);
+    return true;
+}
+
+static bool is_usable(const struct jobs_record *rec)
+{
+    const struct jobs_run_record *run = &rec->run;
+    return strlen(rec->run_id) == JOB_RUN_ID_LEN &&
+           run->task_count <= JOBS_ATTEMPTS_KEPT && run->task_count <= run->attempts &&
+           (run->task_count > 0 || (run->attempts == 0 && run->state != JOB_RUN_ACTIVE));
+}
+
+static bool load_run(struct loading *l, struct jobs_entry *e, struct jobs_record *rec)
+{
+    bool is_active =
+        rec->run.state == JOB_RUN_STARTING || rec->run.state == JOB_RUN_ACTIVE;
+    const struct job *def = is_active ? find_version(l, rec, rec->run.version_ms) : NULL;
+    if (!is_usable(rec) || (is_active && def == NULL)) {
+        jobs_emit_log(l->m, MU_ERROR, "a stored run is incomplete: job=%s run=%s", e->id,
+                      rec->run_id);
+        return false;
+    }
+    note_order(l->m, rec->run.order);
+    (void)jobs_run_add(l->m, e, rec->run_id, &rec->run, def);
+    return true;
+}
+
+static bool load_app(struct jobs_entry *e, const struct jobs_record *rec)
+{
+    struct jobs_run *r = jobs_run_find(e, rec->run_id);
+    if (r == NULL || r->live == NULL) {
+        return false;
+    }
+    if (rec->kind == JOBS_REC_RELEASE) {
+        r->live->release = mu_app_ref(rec->app);
+    } else if (r->rec.state == JOB_RUN_ACTIVE) {
+        r->live->launch.app = mu_app_ref(rec->app);
+        r->live->has_launch_record = true;
+    }
+    return rec->kind == JOBS_REC_RELEASE || r->live->has_launch_record;
+}
+
+/* Returns false if nothing needs the record. */
+static bool load_one(struct loading *l, struct jobs_record *rec)
+{
+    struct jobs_machine *m = l->m;
+    struct jobs_entry *e =
+        rec->job_id != NULL ? mu_omap_get(&m->entries, rec->job_id) : NULL;
+    char key[JOBS_KEY_MAX];
+    switch ((enum jobs_record_kind)rec->kind) {
+    case JOBS_REC_FRAMEWORK:
+        m->framework_id = rec->framework_id;
+        break;
+    case JOBS_REC_JOB:
+        jobs_record_key(rec, key);
+        mu_map_put(&l->versions, key, rec);
+        m->version_ms = rec->version_ms > m->version_ms ? rec->version_ms : m->version_ms;
+        break;
+    case JOBS_REC_STATE:
+        return load_state(l, rec);
+    case JOBS_REC_RUN:
+        return e != NULL && load_run(l, e, rec);
+    case JOBS_REC_RELEASE:
+    case JOBS_REC_LAUNCH:
+        return e != NULL && load_app(e, rec);
+    }
+    return true;
+}
+
+static void drop_unused_versions(struct loading *l)
+{
+    mu_map_foreach (v, &l->versions) {
+        const struct jobs_record *rec = v->value;
+        const struct jobs_entry *e = mu_omap_get(&l->m->entries, rec->job_id);
+        jobs_store_cut(l->m);
+        if (e != NULL) {
+            jobs_run_forget_version(l->m, e, rec->version_ms);
+        } else {
+            jobs_store_drop(l->m, rec);
+        }
+    }
+}
+
+/* After the backup was made, a run may have gone on in ways that no record shows. So
+ * nothing is launched for it again. */
+static void resume_restored(struct jobs_machine *m, struct jobs_run *r)
+{
+    if (r->rec.state == JOB_RUN_STARTING) {
+        jobs_run_end(
+            m, r, JOB_RUN_FAILED,
+            "A backup was restored. It is not known whether the run has started.");
+        return;
+    }
+    r->live->is_from_backup = true;
+    jobs_last_attempt(r)->has_arrived = true;
+    jobs_store_run(m, r);
+    jobs_attempt_launched(m, r);
+}
+
+static void resume_run(struct jobs_machine *m, struct jobs_run *r)
+{
+    if (m->is_restored) {
+        resume_restored(m, r);
+    } else if (r->rec.state == JOB_RUN_ACTIVE) {
+        jobs_attempt_launched(m, r);
+    } else {
+        if (r->rec.task_count > 0) {
+            r->live->ready_ms = jobs_after_wall(m, jobs_last_attempt(r)->finished_ms,
+                                                jobs_run_retry_delay_ms(r));
+        }
+        jobs_run_wait(m, r);
+    }
+}
+
+static void resume_entry(struct jobs_machine *m, struct jobs_entry *e)
+{
+    jobs_dependencies_link(m, e);
+    jobs_run_mark_trigger(m, e);
+    jobs_store_cut(m);
+    jobs_run_trim_history(m, e);
+    mu_list_each_safe (struct jobs_run, r, &e->active, link) {
+        jobs_store_cut(m);
+        resume_run(m, r);
+    }
+    jobs_schedule_open(m, e);
+    if (m->is_restored) {
+        jobs_schedule_catch_up(m, e);
+    }
+    jobs_run_set_expiry(m, e);
+}
+
+void jobs_load_finish(struct jobs_machine *m)
+{
+    struct loading l = {.m = m};
+    mu_map_init(&l.versions, m->cfg.seed);
+    if (m->loaded.count > 0) {
+        qsort(m->loaded.v, m->loaded.count, sizeof(struct jobs_record *),
+              compare_records);
+    }
+    for (size_t i = 0; i < m->loaded.count; i++) {
+        if (!load_one(&l, m->loaded.v[i])) {
+            jobs_store_cut(m);
+            jobs_store_drop(m, m->loaded.v[i]);
+        }
+    }
+    drop_unused_versions(&l);
+    mu_map_release(&l.versions);
+    jobs_load_clear(m);
+    mu_omap_foreach (e, &m->entries) {
+        resume_entry(m, e->value);
+    }
+    jobs_dependencies_settle(m, m->is_restored);
+}

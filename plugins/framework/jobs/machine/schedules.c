@@ -1,0 +1,222 @@
+/* See schedules.h. */
+#include "machine/schedules.h"
+
+#include <inttypes.h>
+
+#include <muster/log.h>
+
+#include "machine/attempts.h"
+#include "machine/effects.h"
+#include "machine/runs.h"
+#include "machine/store.h"
+
+/* Timers are monotonic. The machine looks this often whether the wall clock has
+ * jumped. */
+#define LOOK_AT_CLOCK_MS 15000u
+#define READ_AGAIN_MS 60000
+/* A step does this much work. Counting a missed time is one unit. */
+#define WORK_PER_STEP 20000u
+#define WORK_PER_JOB 40u
+#define COUNTED_MAX 100000u
+/* See should_hear_first(). */
+#define HEARING_MS 15000u
+#define HEARING_PAUSE_MS 100
+
+/* The due times after the job's last one, up to now. */
+struct passed {
+    uint64_t count;
+    int64_t first_ms, before_newest_ms, newest_ms;
+};
+
+static void wake_at(struct jobs_machine *m, struct jobs_entry *e, int64_t wall_ms)
+{
+    jobs_heap_set(&m->due, &e->due, wall_ms > 0 ? (uint64_t)wall_ms : MU_NEVER_MS);
+}
+
+static void await_next(struct jobs_machine *m, struct jobs_entry *e)
+{
+    e->next_wall_ms = cron_next(e->line, e->zone, e->state.last_due_ms);
+    wake_at(m, e, e->next_wall_ms);
+}
+
+void jobs_schedule_close(struct jobs_machine *m, struct jobs_entry *e)
+{
+    cron_line_destroy(e->line);
+    e->line = NULL;
+    e->next_wall_ms = 0;
+    mu_text_set(&e->fault, NULL);
+    wake_at(m, e, 0);
+}
+
+void jobs_schedule_open(struct jobs_machine *m, struct jobs_entry *e)
+{
+    const struct job_schedule *s = &e->def->schedule;
+    const struct jobs_lookups *l = &m->cfg.lookups;
+    bool was_faulty = e->fault != NULL;
+    struct mu_error err;
+    jobs_schedule_close(m, e);
+    if (s->id == NULL || !s->is_enabled) {
+        return;
+    }
+    if (l->zone(l->arg, s->timezone, &e->zone, &err) == 0 &&
+        cron_parse(s->cron, &e->line, &err) == 0) {
+        await_next(m, e);
+        return;
+    }
+    /* This leader's host may lack a zone that another one had. */
+    e->fault = mu_xstrdup(err.text);
+    if (!was_faulty) {
+        jobs_emit_log(m, MU_ERROR, "cannot read a job's schedule: job=%s reason=%s",
+                      e->id, err.text);
+    }
+    wake_at(m, e, m->now.wall_ms + READ_AGAIN_MS);
+}
+
+/* Return a due time that is shortly before now. One must have passed. */
+static int64_t recent_due_ms(const struct jobs_entry *e, int64_t now_ms)
+{
+    for (int64_t back_ms = 60000;; back_ms *= 2) {
+        int64_t at_ms = cron_next(e->line, e->zone, now_ms - back_ms);
+        if (at_ms != 0 && at_ms <= now_ms) {
+            return at_ms;
+        }
+    }
+}
+
+static struct passed count_passed(const struct jobs_entry *e, int64_t now_ms)
+{
+    struct passed p = {.first_ms = e->next_wall_ms};
+    for (int64_t at_ms = p.first_ms; at_ms != 0 && at_ms <= now_ms;) {
+        p.before_newest_ms = p.newest_ms;
+        p.newest_ms = at_ms;
+        at_ms = cron_next(e->line, e->zone, at_ms);
+        /* A clock may jump by decades. The count is then too low. */
+        if (++p.count == COUNTED_MAX && at_ms != 0 && at_ms <= now_ms) {
+            int64_t recent_ms = recent_due_ms(e, now_ms);
+            at_ms = recent_ms > at_ms ? recent_ms : at_ms;
+        }
+    }
+    return p;
+}
+
+static void
+miss_one(struct jobs_machine *m, struct jobs_entry *e, int64_t due_ms, const char *reason)
+{
+    jobs_run_miss(m, e, (const int64_t[]){due_ms, due_ms}, 1, reason);
+}
+
+static void start_due(struct jobs_machine *m, struct jobs_entry *e, int64_t due_ms)
+{
+    char id[JOB_RUN_ID_LEN + 1];
+    uint32_t overlap = e->def->schedule.overlap;
+    jobs_run_make_id(m, e, due_ms, JOBS_DUE_SUFFIX, id);
+    if (overlap == JOB_REPLACE && e->active_count > 0) {
+        mu_auto_free char *reason = mu_xasprintf("Run %s has replaced this run.", id);
+        mu_list_each_safe (struct jobs_run, r, &e->active, link) {
+            jobs_attempt_stop(m, r, JOBS_STOP_REPLACED, reason);
+        }
+    }
+    if (overlap == JOB_FORBID && e->active_count > 0) {
+        mu_auto_free char *reason =
+            mu_xasprintf("Run %s was still active, and the concurrencyPolicy is FORBID.",
+                         jobs_first_active(e)->id);
+        miss_one(m, e, due_ms, reason);
+    } else if (e->active_count >= m->cfg.active_max) {
+        mu_auto_free char *reason =
+            mu_xasprintf("The job had %" PRIu32 " active runs, which is the limit.",
+                         m->cfg.active_max);
+        miss_one(m, e, due_ms, reason);
+    } else {
+        const struct jobs_start s = {id, JOB_BY_SCHEDULE, due_ms, NULL};
+        e->state.last_due_ms = due_ms;
+        (void)jobs_run_start(m, e, &s);
+    }
+}
+
+static bool
+is_in_time(const struct jobs_machine *m, const struct jobs_entry *e, int64_t due_ms)
+{
+    return (uint64_t)(m->now.wall_ms - due_ms) < e->def->schedule.starting_deadline_ms;
+}
+
+static void account_for(struct jobs_machine *m, struct jobs_entry *e, struct passed p)
+{
+    bool was_leaderless = p.first_ms <= m->loaded_at.wall_ms;
+    bool is_unknown = m->is_restored && p.newest_ms <= m->loaded_at.wall_ms;
+    bool starts = !is_unknown && is_in_time(m, e, p.newest_ms);
+    uint64_t missed = starts ? p.count - 1 : p.count;
+    if (missed > 0) {
+        mu_auto_free char *reason = mu_xasprintf(
+            "%s %s",
+            m->is_restored && was_leaderless ? "A backup was restored."
+            : was_leaderless
+                ? "No master led at the due time."
+                : "The leader's clock has jumped ahead, or the leader was held up.",
+            m->is_restored && was_leaderless ? "It is not known whether the job has run."
+            : starts ? "Only the newest of the missed times is caught up."
+                     : "Afterwards, startingDeadlineSeconds had passed.");
+        const int64_t span[] = {p.first_ms, starts ? p.before_newest_ms : p.newest_ms};
+        jobs_run_miss(m, e, span, missed, reason);
+    }
+    if (starts) {
+        start_due(m, e, p.newest_ms);
+    }
+    jobs_store_state(m, e);
+    await_next(m, e);
+}
+
+void jobs_schedule_catch_up(struct jobs_machine *m, struct jobs_entry *e)
+{
+    if (e->next_wall_ms != 0 && e->next_wall_ms <= m->now.wall_ms) {
+        account_for(m, e, count_passed(e, m->now.wall_ms));
+    }
+}
+
+/* A run that the store calls active may have ended while no master led. It should not
+ * make FORBID drop a due time, so the machine waits a little for its agent. */
+static bool should_hear_first(const struct jobs_machine *m,
+                              const struct jobs_entry *e,
+                              const struct passed *p)
+{
+    const struct jobs_run *r = jobs_first_active(e);
+    const struct job_schedule *s = &e->def->schedule;
+    return s->overlap == JOB_FORBID && r != NULL && r->live->phase == JOBS_LAUNCHED &&
+           !r->live->is_confirmed && !m->is_restored &&
+           m->now.mono_ms < jobs_later(m->loaded_at.mono_ms, HEARING_MS) &&
+           (uint64_t)(m->now.wall_ms - p->newest_ms) < s->starting_deadline_ms / 2;
+}
+
+void jobs_schedules_settle(struct jobs_machine *m)
+{
+    for (uint64_t work = 0; work < WORK_PER_STEP && m->now.wall_ms > 0 &&
+                            jobs_heap_first(&m->due) <= (uint64_t)m->now.wall_ms;
+         work += WORK_PER_JOB) {
+        struct jobs_entry *e =
+            mu_container_of(mu_heap_top(&m->due), struct jobs_entry, due);
+        if (e->fault != NULL) {
+            jobs_schedule_open(m, e);
+            continue;
+        }
+        struct passed p = count_passed(e, m->now.wall_ms);
+        work += p.count;
+        if (p.count == 0) {
+            await_next(m, e); /* the clock has jumped back during a hearing */
+        } else if (should_hear_first(m, e, &p)) {
+            wake_at(m, e, m->now.wall_ms + HEARING_PAUSE_MS);
+        } else {
+            jobs_store_cut(m);
+            account_for(m, e, p);
+        }
+    }
+}
+
+uint64_t jobs_schedules_deadline_ms(const struct jobs_machine *m)
+{
+    uint64_t due_ms = jobs_heap_first(&m->due);
+    uint64_t now_ms = m->now.wall_ms > 0 ? (uint64_t)m->now.wall_ms : 0;
+    if (due_ms == MU_NEVER_MS) {
+        return MU_NEVER_MS;
+    }
+    uint64_t left_ms = due_ms > now_ms ? due_ms - now_ms : 0;
+    return jobs_later(m->now.mono_ms, jobs_earlier_of(left_ms, LOOK_AT_CLOCK_MS));
+}

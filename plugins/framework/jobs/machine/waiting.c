@@ -1,0 +1,150 @@
+/* See waiting.h. */
+#include "machine/waiting.h"
+
+#include <inttypes.h>
+
+#include <muster/buf.h>
+#include <muster/time.h>
+
+#include "launch/quota.h"
+
+#define PARENTS_NAMED 10u
+#define CLOCK_BEHIND_MS 60000
+
+static char *wait_for_offer(const struct jobs_machine *m, const struct jobs_live *l)
+{
+    if (m->link != JOBS_SUBSCRIBED) {
+        return m->link_error != NULL
+                   ? mu_xasprintf("The run waits for the master, which has refused the "
+                                  "job scheduler: %s.",
+                                  m->link_error)
+                   : mu_xstrdup("The run waits for the connection to the master.");
+    }
+    MU_AUTO_BUF(quota, 1024);
+    const struct quota_question question = {
+        .app = l->launch.app,
+        .role = l->need->role->name,
+        .subject = "a run",
+        .now_ms = m->now.mono_ms,
+        .query_master = m->cfg.lookups.query_master,
+        .query_arg = m->cfg.lookups.arg,
+    };
+    if (quota_explain(m->quotas, &question, &quota)) {
+        return mu_xasprintf("The run waits for quota: %s.", mu_buf_str(&quota));
+    }
+    if (l->need->refusal[0] != '\0') {
+        return mu_xasprintf("The run waits for an offer that fits. The last one did not: "
+                            "%s.",
+                            l->need->refusal);
+    }
+    if (!MU_ID_EMPTY(l->launch.agent_id)) {
+        return mu_xasprintf("The run waits for an offer of %s, which has the volumes.",
+                            l->launch.host != NULL ? l->launch.host
+                                                   : l->launch.agent_id.s);
+    }
+    return mu_xstrdup("The run waits for an offer. If none comes, the agents are full or "
+                      "take no tasks ('muster node list' shows them).");
+}
+
+static char *wait_for_delay(const struct jobs_machine *m, const struct jobs_run *r)
+{
+    const struct jobs_live *l = r->live;
+    if (l->refusal != NULL) {
+        return mu_xasprintf("The run waits for another launch, because the last one was "
+                            "refused: %s.",
+                            l->refusal);
+    }
+    char at[MU_TIME_TEXT];
+    uint64_t left_ms = l->ready_ms > m->now.mono_ms ? l->ready_ms - m->now.mono_ms : 0;
+    mu_time_format(m->now.wall_ms + (int64_t)jobs_earlier_of(left_ms, INT64_MAX / 2), at);
+    return mu_xasprintf("The run waits until %.19sZ for attempt %" PRIu32 ".", at,
+                        r->rec.attempts + 1);
+}
+
+static char *wait_for_task(const struct jobs_run *r)
+{
+    const struct jobs_attempt *a = jobs_last_attempt(r);
+    if (a->state == MU_TASK_UNREACHABLE) {
+        return mu_xasprintf("The run waits for %s, which is unreachable. Its task may "
+                            "still run there. 'muster job stop --force' ends the run.",
+                            a->host);
+    }
+    if (r->rec.reason != NULL) {
+        return mu_xasprintf("The run waits for its task on %s to stop.", a->host);
+    }
+    if (a->started_ms == 0) {
+        return mu_xasprintf("The run waits for its task to start on %s%s%s.", a->host,
+                            a->message != NULL ? ": " : "",
+                            a->message != NULL ? a->message : "");
+    }
+    return NULL;
+}
+
+char *jobs_waiting_of_run(const struct jobs_machine *m, const struct jobs_run *r)
+{
+    const struct jobs_live *l = r->live;
+    if (l == NULL) {
+        return NULL;
+    }
+    if (m->store_fault != NULL && l->phase != JOBS_LAUNCHED) {
+        return mu_xasprintf("The run waits for the registry: %s.", m->store_fault);
+    }
+    switch ((enum jobs_phase)l->phase) {
+    case JOBS_WAITS_TURN:
+        return mu_xasprintf("The run waits for the end of run %s, which it replaces.",
+                            jobs_first_active(r->entry)->id);
+    case JOBS_WAITS_DELAY:
+        return wait_for_delay(m, r);
+    case JOBS_WAITS_LOOKUP:
+        return mu_xstrdup(l->launch.waits_for);
+    case JOBS_WAITS_OFFER:
+        return wait_for_offer(m, l);
+    case JOBS_STORING:
+    case JOBS_LAUNCHED:
+        return wait_for_task(r);
+    case JOBS_NEW:
+        break;
+    }
+    return NULL;
+}
+
+bool jobs_parent_is_done(const struct jobs_entry *child, const struct jobs_entry *parent)
+{
+    return parent != NULL && parent->state.success_order > child->state.created_order &&
+           parent->state.success_order > child->state.trigger_order;
+}
+
+static char *wait_for_parents(const struct jobs_machine *m, const struct jobs_entry *e)
+{
+    const struct mu_strings *parents = &e->def->dependencies;
+    MU_AUTO_BUF(names, (size_t)PARENTS_NAMED * (JOB_ID_MAX + 8));
+    size_t count = 0;
+    for (size_t i = 0; i < parents->count; i++) {
+        if (!jobs_parent_is_done(e, mu_omap_get(&m->entries, parents->v[i])) &&
+            count++ < PARENTS_NAMED) {
+            (void)mu_buf_printf(&names, "%s%s", count > 1 ? ", " : "", parents->v[i]);
+        }
+    }
+    if (count == 0) {
+        return mu_xstrdup("The job waits for the end of one of its active runs.");
+    }
+    return mu_xasprintf("The job waits for the next success of %s%s.", mu_buf_str(&names),
+                        count > PARENTS_NAMED ? " and others" : "");
+}
+
+char *jobs_waiting_of_job(const struct jobs_machine *m, const struct jobs_entry *e)
+{
+    if (e->fault != NULL) {
+        return mu_xasprintf("The job waits until the leader can read its schedule: %s",
+                            e->fault);
+    }
+    if (e->next_wall_ms != 0 && e->state.last_due_ms > m->now.wall_ms + CLOCK_BEHIND_MS) {
+        char at[MU_TIME_TEXT];
+        mu_time_format(e->state.last_due_ms, at);
+        return mu_xasprintf("The job waits until the clock has passed %.19sZ again, "
+                            "because no due time runs twice. To begin anew, delete the "
+                            "job and create it again.",
+                            at);
+    }
+    return e->def->dependencies.count > 0 ? wait_for_parents(m, e) : NULL;
+}

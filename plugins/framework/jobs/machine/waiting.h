@@ -1,0 +1,13 @@
+/* Tells users what a run or a job waits for. The results are whole sentences, which the
+ * caller frees, or NULL if it waits for nothing. */
+#ifndef MU_JOBS_MACHINE_WAITING_H
+#define MU_JOBS_MACHINE_WAITING_H
+
+#include "machine/tables.h"
+
+char *jobs_waiting_of_run(const struct jobs_machine *m, const struct jobs_run *r);
+char *jobs_waiting_of_job(const struct jobs_machine *m, const struct jobs_entry *e);
+/* Has the latest run of `parent` succeeded since the child was last triggered? */
+bool jobs_parent_is_done(const struct jobs_entry *child, const struct jobs_entry *parent);
+
+#endif
