@@ -104,8 +104,8 @@ ARROWS = {
     "plugins/api/traffic/names": "base system services uv.h ldns/",  # a program, and no plugin
     "plugins/api/ui": "common wslay/ openssl/",
 
-    "plugins/framework/apps/machine": f"{PURE} launch",
-    "plugins/framework/apps": f"locked {PURE} codec launch records store checks probe uv.h jansson.h",
+    "plugins/framework/apps/machine": f"{PURE} launch jobs",
+    "plugins/framework/apps": f"locked {PURE} codec launch jobs records store checks probe uv.h jansson.h",
     "plugins/framework/jobs/machine": f"{PURE} launch cron jobs",
     "plugins/framework/jobs": f"locked {PURE} codec launch records store cron jobs jansson.h",
     "plugins/framework/skeleton": f"locked {PURE}",

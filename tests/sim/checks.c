@@ -414,7 +414,7 @@ check_app(struct sim *s, const struct scheduler *scheduler, const struct app_tru
                  t->exists ? "there" : "gone", t->instances, t->cmd);
     }
     bool is_complete = e.running == e.instances || sim_lacks_room(s, t->id) ||
-                       sim_is_oversized(s, t->id);
+                       sim_is_oversized(s, t->id) || sim_owes_jobs(s, t->id);
     if (e.found && (!is_complete || e.staged != 0)) {
         (void)scheduler_query(scheduler, &s->now, MU_Q_QUEUE, NULL, take_reason, &e);
         sim_fail(s,

@@ -314,6 +314,9 @@ static void scheduler_apply(struct sim *s, size_t k, struct scheduler_effect *fx
     case SCHED_FX_ABDICATE:
         abdicate(s, k);
         break;
+    case SCHED_FX_JOB:
+        sim_job_command(s, k, fx);
+        break;
     case SCHED_FX_LOG:
         sim_note(s, "scheduler %zu: %s", k, fx->text);
         break;
@@ -440,8 +443,10 @@ void sim_master_start(struct sim *s, size_t k)
         .max_versions = 5,
         .max_running_deployments = 100,
         .query_master = sim_has_placement(s) ? ask_own_master : NULL,
+        .find_jobs = sim_find_jobs,
         .explain_arg = n,
     };
+    n->jobs = &s->jobs;
     n->up = true;
     n->leading = n->abdicating = false;
     n->frozen_until = 0;

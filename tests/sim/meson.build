@@ -1,4 +1,4 @@
-sim_exe = executable('sim', 'agent.c', 'ahead.c', 'checks.c', 'decliner.c', 'disaster.c', 'disks.c', 'election.c', 'health.c', 'launches.c', 'master.c', 'moves.c', 'operator.c', 'permits.c', 'placement.c', 'pods.c', 'probes.c', 'programs.c', 'releases.c', 'residents.c', 'rivals.c', 'sim.c', 'store.c', 'traffic.c', 'user.c', 'waiting.c',
+sim_exe = executable('sim', 'agent.c', 'ahead.c', 'checks.c', 'decliner.c', 'disaster.c', 'disks.c', 'election.c', 'health.c', 'launches.c', 'master.c', 'moves.c', 'operator.c', 'permits.c', 'placement.c', 'pods.c', 'probes.c', 'programs.c', 'releases.c', 'residents.c', 'rivals.c', 'sim.c', 'store.c', 'traffic.c', 'user.c', 'waiting.c', '../lib/fake_jobs.c',
     include_directories: [test_inc, inc_withdrawal], c_args: busy_args,
     link_with: [test_invariants, withdrawal_machine, mu_election, mu_codec, mu_master, mu_agent, mu_scheduler, mu_base], dependencies: dep_jansson)
 test('sim', sim_exe, args: ['--seeds', '21..200', '--once'], suite: 'sim', timeout: 900)
@@ -22,6 +22,8 @@ test('sim_placement', sim_exe, args: ['--seeds', '2070001..2070016', '--once'], 
 # In these seeds the apps have the member `release`. The second range has drains and persistent volumes.
 test('sim_releases', sim_exe, args: ['--seeds', '40001..40016', '--once'], suite: 'sim', timeout: 900)
 test('sim_releases_volumes', sim_exe, args: ['--seeds', '2540001..2540004', '--once'], suite: 'sim', timeout: 900)
+# In these seeds the releases wait for jobs.
+test('sim_releases_jobs', sim_exe, args: ['--seeds', '45001..45008', '--once'], suite: 'sim', timeout: 900)
 # Each of these seeds fails without the fix for the bug that seeds.txt describes.
 foreach seed : ['500016', '505033', '505053', '520121', '2005167', '2500021', '2505032', '2505098', '2755017', '2755032', '2755041', '2755125', '2759033', '2780030']
     test('sim_seed_' + seed, sim_exe, args: ['--seeds', seed + '..' + seed, '--once'], suite: 'sim', timeout: 300)

@@ -2,11 +2,14 @@
  *
  * - No instance of the old version is stopped before the canaries are promoted.
  * - A rollback is no release, and no deployment is rolled back twice.
+ * - No instance starts, and no old one is stopped, before the jobs of `before` succeed.
+ * - A job of a release has one run at a time, and a success is not repeated.
  * - Every release ends, even if it fits on no agent. */
 #include "sim.h"
 
 #include <string.h>
 
+#include "domain/app/app.h"
 #include "records/scheduler_json.h"
 
 #define ANSWER_EVERY_MS 20000u
@@ -14,6 +17,11 @@
 static bool has_releases(const struct sim *s)
 {
     return s->seed % 100000 / 10000 == SIM_RELEASE_SEEDS / 10000;
+}
+
+static bool has_jobs(const struct sim *s)
+{
+    return has_releases(s) && s->seed % 10000 >= 5000;
 }
 
 void sim_add_release(struct sim *s, struct mu_app *app)
@@ -28,6 +36,14 @@ void sim_add_release(struct sim *s, struct mu_app *app)
     p->pauses_on_failure = sim_rand(s, 0, 2) == 0;
     p->watch_ms = sim_rand(s, 0, 60) * 1000;
     p->deadline_ms = sim_rand(s, 10, 120) * 1000;
+    if (has_jobs(s)) {
+        /* All apps name the second job. A pod cannot, and keeps to its own. */
+        mu_auto_free char *own = mu_xasprintf("migrate%s", app->id);
+        mu_strings_add(&app->jobs_before, own);
+        if (app->pod == NULL) {
+            mu_strings_add(&app->jobs_before, "each");
+        }
+    }
 }
 
 /* Returns false if the registry has no such record. */
@@ -90,6 +106,133 @@ void sim_releases_start(struct sim *s)
     }
 }
 
+/* ---- jobs before a release ---- */
+
+const struct job_calls *sim_find_jobs(void *arg, void **out_instance)
+{
+    *out_instance = ((struct master_node *)arg)->jobs;
+    return &fake_job_calls;
+}
+
+static void tell_leader(struct sim *s, const struct fake_run *r)
+{
+    char job_id[sizeof(r->job_id)];
+    struct scheduler_event ev = {.type = SCHED_EV_RUN_CHANGED, .text = job_id};
+    size_t k = sim_ready(s);
+    memcpy(job_id, r->job_id, sizeof(job_id));
+    if (k != MASTERS_MAX && s->masters[k].frozen_until <= s->now.mono_ms) {
+        sim_scheduler_step(s, k, &ev);
+    }
+}
+
+static void on_run_moves(struct sim *s, struct event *e)
+{
+    struct fake_run *r = &s->jobs.runs.v[e->number];
+    if (r->state == JOB_RUN_STARTING) {
+        r->state = JOB_RUN_ACTIVE;
+        sim_later(s, sim_rand(s, 1, 30000), "run", on_run_moves)->number = e->number;
+    } else if (r->state == JOB_RUN_ACTIVE) {
+        r->state = sim_rand(s, 0, 3) == 0 ? JOB_RUN_FAILED : JOB_RUN_SUCCESS;
+    }
+    sim_note(s, "run %s of %s has state %u", r->id, r->job_id, r->state);
+    tell_leader(s, r);
+}
+
+static void on_job_answer(struct sim *s, struct event *e)
+{
+    struct scheduler_event ev = {.type = SCHED_EV_JOB_ANSWERED, .token = e->token};
+    if (sim_master_runs(s, e)) {
+        sim_scheduler_step(s, e->master, &ev);
+    }
+}
+
+static void note_deployment(void *arg, const void *row)
+{
+    struct fake_run *r = arg;
+    const struct mu_deployment_row *d = row;
+    if (strcmp(d->affected[0], r->release->id) == 0) {
+        (void)snprintf(r->deployment, sizeof(r->deployment), "%s", d->id);
+    }
+}
+
+static void check_new_run(struct sim *s, size_t k, struct fake_run *r)
+{
+    (void)scheduler_query(s->masters[k].scheduler, &s->now, MU_Q_DEPLOYMENTS, NULL,
+                          note_deployment, r);
+    for (const struct fake_run *o = s->jobs.runs.v; o < r; o++) {
+        if (strcmp(o->job_id, r->job_id) != 0) {
+            continue;
+        }
+        if (o->state <= JOB_RUN_ACTIVE) {
+            sim_fail(s, "the job %s has two runs at once", r->job_id);
+        }
+        if (o->state == JOB_RUN_SUCCESS && strcmp(o->deployment, r->deployment) == 0) {
+            sim_fail(s, "the run %s repeats the run %s", r->id, o->id);
+        }
+    }
+}
+
+void sim_job_command(struct sim *s, size_t k, const struct scheduler_effect *fx)
+{
+    /* The registry refuses the commits of an old leader. */
+    struct fake_run *r =
+        sim_election_leader(s) == k ? fake_jobs_submit(&s->jobs, fx->job) : NULL;
+    if (r != NULL) {
+        check_new_run(s, k, r);
+        /* Some runs fit on no host. */
+        if (sim_rand(s, 0, 7) != 0) {
+            sim_later(s, sim_rand(s, 1, 5000), "run", on_run_moves)->number =
+                s->jobs.runs.count - 1;
+        }
+    }
+    sim_master_later(s, k, sim_rand(s, 1, 500), "job_answer", on_job_answer)->token =
+        fx->token;
+}
+
+static bool
+has_succeeded(const struct sim *s, const struct mu_app *app, const char *job_id)
+{
+    bool has = false;
+    for (size_t i = 0; i < s->jobs.runs.count; i++) {
+        const struct fake_run *r = &s->jobs.runs.v[i];
+        has = has || (r->state == JOB_RUN_SUCCESS && strcmp(r->job_id, job_id) == 0 &&
+                      app_same_task(r->release, app));
+    }
+    return has;
+}
+
+static void check_jobs_ran(struct sim *s, const struct scheduler_task_record *task)
+{
+    struct scheduler_record v;
+    mu_auto_free char *key =
+        mu_xasprintf("versions%s/%020lld", task->app_id, (long long)task->version_ms);
+    if (!read_record(s, key, &v)) {
+        return;
+    }
+    for (size_t i = 0; i < v.app->jobs_before.count; i++) {
+        if (!has_succeeded(s, v.app, v.app->jobs_before.v[i])) {
+            sim_fail(s, "task %s starts before the job %s has succeeded", task->id.s,
+                     v.app->jobs_before.v[i]);
+        }
+    }
+    scheduler_record_release(&v);
+}
+
+bool sim_owes_jobs(struct sim *s, const char *app_id)
+{
+    struct scheduler_record app = {0}, v = {0};
+    mu_auto_free char *key = mu_xasprintf("apps%s", app_id);
+    if (!has_jobs(s) || !read_record(s, key, &app)) {
+        return false;
+    }
+    mu_auto_free char *version =
+        mu_xasprintf("versions%s/%020lld", app_id, (long long)app.app->version_ms);
+    bool owes = read_record(s, version, &v) && v.note.owes_jobs;
+    scheduler_record_release(&app);
+    scheduler_record_release(&v);
+    return owes;
+}
+
 /* ---- what the registry stores ---- */
 
 /* The same commit has just stored the definition that the app goes back to. */
@@ -139,6 +282,9 @@ void sim_check_release_change(struct sim *s, const char *key, const struct mu_bu
     if (!has_releases(s) || value->data == NULL ||
         scheduler_record_decode(key, value->data, value->len, &rec, NULL) < 0) {
         return;
+    }
+    if (rec.task != NULL && has_jobs(s)) {
+        check_jobs_ran(s, rec.task);
     }
     if (rec.note.failure != NULL) {
         check_failed_version(s, key, &rec);
@@ -200,12 +346,21 @@ void sim_check_canaries(struct sim *s, size_t k, const struct scheduler_task_rec
         read_record(s, key, &to) && to.app->release.canaries > 0) {
         sim_fail(s, "task %s is stopped before the canaries are promoted", task->id.s);
     }
+    if (c->before.since_ms != 0 && c->before.done.count == 0 &&
+        task->version_ms == c->back_ms) {
+        sim_fail(s, "task %s is stopped before the jobs have succeeded", task->id.s);
+    }
     scheduler_record_release(&d);
     scheduler_record_release(&to);
 }
 
 void sim_releases_check_end(struct sim *s)
 {
+    for (size_t i = 0; i < s->jobs.runs.count; i++) {
+        if (s->jobs.runs.v[i].state == JOB_RUN_STARTING) {
+            sim_fail(s, "the run %s waits without a release", s->jobs.runs.v[i].id);
+        }
+    }
     mu_omap_foreach (e, &s->shared[1].map) {
         struct scheduler_record rec;
         if (strncmp(e->key, "deployments/", 12) == 0 && read_record(s, e->key, &rec)) {

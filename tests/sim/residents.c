@@ -361,7 +361,8 @@ static void take_home(void *arg, const void *data)
     struct owners *o = arg;
     const struct mu_home_row *row = data;
     o->homes++;
-    if (row->is_wanted && row->task_id == NULL && !sim_is_oversized(o->s, row->app_id)) {
+    if (row->is_wanted && row->task_id == NULL && !sim_is_oversized(o->s, row->app_id) &&
+        !sim_owes_jobs(o->s, row->app_id)) {
         sim_fail(o->s, "the instance of home %s on %s does not run", row->id, row->host);
     }
     /* A restore goes on only when the app wants the instance. */

@@ -431,6 +431,7 @@ void sim_release(struct sim *s)
     sim_health_release(s);
     sim_traffic_release(s);
     sim_ahead_release(s);
+    fake_jobs_release(&s->jobs);
 }
 
 static void run_seed(struct sim *s, uint64_t seed, bool trace)

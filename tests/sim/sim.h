@@ -49,6 +49,7 @@
 #include "base/prng.h"
 #include "base/vec.h"
 #include "election/machine/permits.h"
+#include "lib/fake_jobs.h"
 #include "machine/scheduler.h"
 #include "master/machine/master.h"
 
@@ -262,6 +263,7 @@ struct master_node {
     uint64_t gen, wake_gen, scheduler_link, decliner_link;
     struct master *master;
     struct scheduler *scheduler;
+    struct fake_jobs *jobs; /* those of the simulation */
     bool leading, abdicating;
     size_t told_leader; /* as last reported by ZooKeeper; MASTERS_MAX: none */
     uint64_t epoch, lease_until;
@@ -331,6 +333,8 @@ struct sim {
     /* Id of a preparation -> struct sim_fetch, and the ids of those that have succeeded.
      */
     struct mu_omap fetches, fetched;
+
+    struct fake_jobs jobs; /* the runs that releases have started */
 
     bool crowded; /* agents are small, so instances often fit on no agent */
     uint32_t tasks_per_offer;
@@ -609,6 +613,11 @@ void sim_check_release_change(struct sim *s, const char *key, const struct mu_bu
 void sim_check_canaries(struct sim *s,
                         size_t k,
                         const struct scheduler_task_record *task);
+const struct job_calls *sim_find_jobs(void *arg, void **out_instance);
+/* The scheduler of master k asks for the start or the stop of a run. */
+void sim_job_command(struct sim *s, size_t k, const struct scheduler_effect *fx);
+/* Does the app wait for a deployment that runs its jobs? */
+bool sim_owes_jobs(struct sim *s, const char *app_id);
 void sim_releases_check_end(struct sim *s);
 
 /* moves.c */

@@ -66,12 +66,14 @@ static void add_place(struct places *p, const char *host)
                 ((struct constraint_place){host, n != NULL ? &n->attributes : NULL}));
 }
 
-/* Constraints do not count the instances of an older configuration. */
+/* Constraints do not count the instances of an older configuration, and canaries take no
+ * place from the old version. */
 static void take_place(void *arg, const void *data)
 {
     struct places *p = arg;
     const struct mu_app_task_row *row = data;
-    if (row->version_ms >= p->app->last_config_ms) {
+    bool is_extra = row->is_canary && row->version_ms > p->app->version_ms;
+    if (row->version_ms >= p->app->last_config_ms && !is_extra) {
         add_place(p, row->host);
         p->unsure = p->unsure || row->state == MU_TASK_UNREACHABLE;
     }

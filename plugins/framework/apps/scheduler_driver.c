@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include <muster/locked/api.h>
 #include <muster/time.h>
 
 #include "base/alloc.h"
@@ -18,6 +19,7 @@
 #include "base/log_fields.h"
 #include "base/map.h"
 #include "base/vec.h"
+#include "jobs/calls.h"
 #include "machine/commands/forecast.h"
 #include "records/scheduler_json.h"
 #include "remote_checks.h"
@@ -27,11 +29,13 @@
  * capacity is at most this number. */
 #define EFFECTS_KEPT 16u
 
-/* An input that waits for its step: a message from the master, a command, or a change of
- * the link. */
+/* An input that waits for its step: a message from the master, a command, a change of
+ * the link, or news from the job scheduler. */
 struct input {
     uint32_t type;
     uint64_t token;
+    int status;
+    char *text;
     struct mu_msg msg;
     struct mu_command_request command; /* deep copy */
 };
@@ -57,6 +61,7 @@ struct scheduler_driver {
     const struct mu_host *host;
     struct scheduler *machine;
     struct remote_checks *checks;     /* NULL: this process has run no check */
+    struct job_watch *job_watch;      /* from the first leadership on; NULL: none */
     struct scheduler_effects effects; /* empty between two steps */
     MU_VEC(struct input) inputs;
     MU_VEC(struct waiting) waiting;
@@ -70,6 +75,7 @@ struct scheduler_driver {
 };
 
 static void step(struct scheduler_driver *r, struct scheduler_event *ev);
+static struct input *queue(struct scheduler_driver *r, uint32_t type);
 
 static struct mu_now now(const struct scheduler_driver *r)
 {
@@ -222,6 +228,66 @@ static void reply_effect(struct scheduler_driver *r, const struct scheduler_effe
     forecast_destroy(f);
 }
 
+/* ---- the job scheduler ---- */
+
+static const struct job_calls *find_jobs(void *arg, void **out_instance)
+{
+    const struct scheduler_driver *r = arg;
+    const struct mu_locked_core *api = r->core->api(r->core);
+    return api->framework(api, "jobs", out_instance);
+}
+
+struct job_request {
+    struct scheduler_driver *driver;
+    uint64_t token;
+};
+
+static void on_job_answer(void *arg, const struct job_result *result)
+{
+    struct job_request *request = arg;
+    if (request->driver->leading) {
+        struct input *in = queue(request->driver, SCHED_EV_JOB_ANSWERED);
+        in->token = request->token;
+        in->status = result->status;
+        in->text = mu_xstrdup(result->text);
+    }
+    free(request);
+}
+
+static void submit_job(struct scheduler_driver *r, const struct scheduler_effect *fx)
+{
+    void *instance = NULL;
+    const struct job_calls *calls = find_jobs(r, &instance);
+    struct mu_error err;
+    struct job_request *request = MU_NEW(struct job_request);
+    *request = (struct job_request){r, fx->token};
+    int rc = calls->submit(instance, fx->job, on_job_answer, request, &err);
+    if (rc < 0) {
+        on_job_answer(request, &(struct job_result){.status = rc, .text = err.text});
+    }
+}
+
+static void on_run_changed(void *arg, const struct job_run_row *row)
+{
+    struct scheduler_driver *r = arg;
+    if (r->leading && row->cause == JOB_BY_RELEASE) {
+        queue(r, SCHED_EV_RUN_CHANGED)->text = mu_xstrdup(row->job_id);
+    }
+}
+
+static void watch_jobs(struct scheduler_driver *r, bool is_on)
+{
+    void *instance = NULL;
+    const struct job_calls *calls =
+        is_on == (r->job_watch == NULL) ? find_jobs(r, &instance) : NULL;
+    if (calls != NULL && is_on) {
+        r->job_watch = calls->watch(instance, on_run_changed, r);
+    } else if (calls != NULL) {
+        calls->unwatch(r->job_watch);
+        r->job_watch = NULL;
+    }
+}
+
 /* ---- effects ---- */
 
 static void publish(struct scheduler_driver *r, const struct mu_event *ev)
@@ -317,6 +383,9 @@ static void apply(struct scheduler_driver *r, struct scheduler_effect *fx)
     case SCHED_FX_LOG:
         log_line_send(r->host, fx->level, fx->text);
         break;
+    case SCHED_FX_JOB:
+        submit_job(r, fx);
+        break;
     }
 }
 
@@ -341,6 +410,10 @@ static void apply_lost(struct scheduler_driver *r, struct scheduler_effect *fx)
 {
     if (fx->type == SCHED_FX_REPLY) {
         reply_lost(r, fx->token);
+    } else if (fx->type == SCHED_FX_JOB) {
+        struct input *in = queue(r, SCHED_EV_JOB_ANSWERED);
+        in->token = fx->token;
+        in->status = MU_E_NOT_LEADER;
     } else if (fx->type == SCHED_FX_LOG) {
         apply(r, fx);
     }
@@ -381,6 +454,7 @@ static void step(struct scheduler_driver *r, struct scheduler_event *ev)
 static void input_release(struct input *in)
 {
     mu_msg_release(&in->msg);
+    free(in->text);
     if (in->type == SCHED_EV_COMMAND) {
         command_release(&in->command);
     }
@@ -414,6 +488,8 @@ static void take_inputs(struct scheduler_driver *r)
         struct input *in = &batch[i];
         struct scheduler_event ev = {.type = in->type,
                                      .token = in->token,
+                                     .status = in->status,
+                                     .text = in->text,
                                      .msg = &in->msg,
                                      .command = &in->command};
         struct oldest_master oldest;
@@ -535,6 +611,7 @@ void scheduler_driver_attach(struct scheduler_driver *r,
     struct scheduler_config cfg = *machine;
     cfg.explain_registry = explain_registry;
     cfg.query_master = query_master;
+    cfg.find_jobs = find_jobs;
     cfg.explain_arg = r;
     r->core = core;
     r->host = core->host;
@@ -545,6 +622,7 @@ void scheduler_driver_lead(void *instance, uint64_t epoch)
 {
     struct scheduler_driver *r = instance;
     r->leading = true;
+    watch_jobs(r, true);
     struct scheduler_event ev = {.type = SCHED_EV_START, .epoch = epoch};
     /* The machine first loads the apps of the last leader, and then subscribes with the
      * master. */
@@ -590,6 +668,7 @@ void scheduler_driver_stop(void *instance, mu_cb cb, void *arg)
     struct scheduler_driver *r = instance;
     scheduler_driver_follow(r); /* answers every command */
     r->stopping = true;
+    watch_jobs(r, false);
     r->host->timer_cancel(r->host, r->deadline);
     r->host->timer_cancel(r->host, r->turn);
     r->deadline = r->turn = NULL;

@@ -802,6 +802,305 @@ static void a_release_ends_alike_after_a_crash_at_every_commit(void **state)
     }
 }
 
+/* ---- jobs before a release ---- */
+
+static struct mu_app *after(const char *job, struct mu_app *a)
+{
+    mu_strings_add(&a->jobs_before, job);
+    return a;
+}
+
+/* Answer the requests for runs, and let the time pass. */
+static void pass(struct world *w, uint64_t ms)
+{
+    for (uint64_t done_ms = 0;; done_ms += 500) {
+        for (world_run(w); w->job_answered < w->job_token; world_run(w)) {
+            world_step(w, &(struct scheduler_event){.type = SCHED_EV_JOB_ANSWERED,
+                                                    .token = ++w->job_answered});
+        }
+        if (done_ms >= ms) {
+            return;
+        }
+        world_advance(w, 500);
+    }
+}
+
+static void move_run(struct world *w, size_t index, uint32_t state)
+{
+    pass(w, 0);
+    assert_true(index < w->jobs.runs.count);
+    w->jobs.runs.v[index].state = state;
+    world_step(w, &(struct scheduler_event){.type = SCHED_EV_RUN_CHANGED,
+                                            .text = w->jobs.runs.v[index].job_id});
+    pass(w, 0);
+}
+
+static void force(struct world *w, struct mu_app *a)
+{
+    uint64_t c = world_put_forced(w, a);
+    pass(w, 0);
+    assert_ok(w, c);
+}
+
+static void stop_deployment(struct world *w, bool is_forced)
+{
+    (void)world_ids(w, MU_CMD_DEPLOYMENT_STOP, view_deployment(w).id, is_forced, false);
+    pass(w, 0);
+}
+
+static struct mu_app *of_kind(unsigned kind, const char *cmd)
+{
+    struct mu_app *a = kind == 2 ? resident_app(2) : make_app("/a", 2);
+    set_text(&a->id, "/a");
+    set_text(&a->cmd, cmd);
+    a->release = (struct mu_release_policy){
+        .is_set = true, .canaries = kind == 1, .deadline_ms = DEADLINE_MS};
+    a->every_host = kind == 3;
+    return a;
+}
+
+static void nothing_changes_until_all_jobs_have_succeeded(void **state)
+{
+    (void)state;
+    /* Plain, with a canary, with volumes, and on every host. */
+    for (unsigned kind = 0; kind < 4; kind++) {
+        struct world w;
+        world_open(&w);
+        deploy(&w, of_kind(kind, "old"));
+        pass(&w, 20000);
+        deploy(&w, after("second", after("first", of_kind(kind, "new"))));
+        pass(&w, 2000);
+        assert_has(view_deployment(&w).waiting_for, "/a: the job first, whose run 2020");
+        assert_has(view_deployment(&w).waiting_for, "not started (It fits on no host)");
+        move_run(&w, 0, JOB_RUN_ACTIVE);
+        end_one(&w, "old", MU_TASK_FAILED);
+        pass(&w, 2 * DEADLINE_MS);
+        assert_int_equal(w.jobs.runs.count, 1);
+        assert_string_equal(w.jobs.runs.v[0].release->cmd, "new");
+        move_run(&w, 0, JOB_RUN_SUCCESS);
+        w.jobs.runs.v[0].is_trimmed = true;
+        world_crash(&w);
+        move_run(&w, 1, JOB_RUN_ACTIVE);
+        pass(&w, 5000);
+        assert_string_equal(w.jobs.runs.v[1].job_id, "second");
+        assert_true(count(&w, "old") == 2 && count(&w, "new") == 0 && w.kills == 0);
+        move_run(&w, 1, JOB_RUN_SUCCESS);
+        pass(&w, 30000);
+        assert_true(count(&w, "old") == 0 && count(&w, "new") == 2);
+        assert_story(&w, "/a", "new succeeded, old succeeded");
+        assert_int_equal(w.jobs.runs.count, 2);
+        world_close(&w);
+    }
+}
+
+static void only_a_new_configuration_runs_jobs(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_old(&w);
+    deploy(&w, after("migrate", version("/a", "old", 0)));
+    struct mu_app *scaled = after("migrate", version("/a", "old", 0));
+    scaled->instances = 4;
+    force(&w, scaled);
+    (void)world_ids(&w, MU_CMD_APP_RESTART, "/a", true, false);
+    pass(&w, 30000);
+    assert_true(w.jobs.runs.count == 0 && !view_deployment(&w).found);
+    /* A suspended app runs its jobs when it gets instances. */
+    struct mu_app *idle = after("migrate", version("/a", "new", 0));
+    idle->instances = 0;
+    deploy(&w, idle);
+    pass(&w, 5000);
+    assert_int_equal(w.jobs.runs.count, 0);
+    deploy(&w, after("migrate", version("/a", "new", 0)));
+    pass(&w, 5000);
+    assert_int_equal(count(&w, NULL), 0);
+    move_run(&w, 0, JOB_RUN_SUCCESS);
+    pass(&w, 30000);
+    /* A user rolls back by sending an older version. */
+    deploy(&w, after("migrate", version("/a", "old", 0)));
+    pass(&w, 30000);
+    assert_true(w.jobs.runs.count == 1 && count(&w, "old") == 3);
+    world_close(&w);
+}
+
+static void a_failed_run_fails_the_release_and_a_promotion_repeats_it(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_old(&w);
+    deploy(&w, after("migrate", version("/a", "bad", 0)));
+    move_run(&w, 0, JOB_RUN_FAILED);
+    pass(&w, 5000);
+    assert_story(&w, "/a", "old succeeded, bad failed, old succeeded");
+    assert_has(story_of(&w, "/a").reason, w.jobs.runs.v[0].id);
+    assert_has(story_of(&w, "/a").reason,
+               "job migrate has failed with the exit status 3.");
+    assert_string_equal(story_of(&w, "/a").task, "run.task");
+    deploy(&w, after("migrate", pausing(by_hand(version("/a", "new", 1)))));
+    move_run(&w, 1, JOB_RUN_FAILED);
+    assert_has(view_deployment(&w).waiting_for, "is paused");
+    assert_int_equal(promote(&w), 0);
+    world_crash(&w);
+    pass(&w, 5000);
+    assert_true(w.kills == 0 && w.launched == 3);
+    move_run(&w, 2, JOB_RUN_SUCCESS);
+    pass(&w, 30000);
+    /* That promotion was not meant for the canary. */
+    assert_true(count(&w, "old") == 3 && count(&w, "new") == 1);
+    world_close(&w);
+}
+
+static void a_run_that_cannot_start_is_stopped_at_the_deadline(void **state)
+{
+    (void)state;
+    for (int pauses = 0; pauses < 2; pauses++) {
+        struct world w;
+        open_with_old(&w);
+        struct mu_app *a = after("migrate", version("/a", "new", 0));
+        deploy(&w, pauses ? pausing(a) : a);
+        w.jobs.is_loading = true;
+        pass(&w, 2 * DEADLINE_MS);
+        w.jobs.is_loading = false;
+        pass(&w, DEADLINE_MS - 2000);
+        assert_story(&w, "/a", "new running, old succeeded");
+        pass(&w, 5000);
+        assert_has(story_of(&w, "/a").reason, "It waited for /a: the job migrate");
+        assert_true(w.jobs.runs.v[0].is_stopped && w.kills == 0);
+        world_close(&w);
+    }
+}
+
+static void a_version_owes_its_jobs_when_its_deployment_is_gone(void **state)
+{
+    (void)state;
+    /* A first version fails, or a user stops the deployment of a second one. */
+    for (int has_old = 0; has_old < 2; has_old++) {
+        struct world w;
+        (has_old ? open_with_old : world_open)(&w);
+        deploy(&w, after("migrate", version("/a", "new", 0)));
+        if (has_old) {
+            stop_deployment(&w, true);
+            end_one(&w, "old", MU_TASK_FAILED);
+        } else {
+            move_run(&w, 0, JOB_RUN_FAILED);
+        }
+        world_crash(&w);
+        pass(&w, 30000);
+        assert_false(view_deployment(&w).found);
+        assert_true(count(&w, "new") == 0 && count(&w, "old") == (has_old ? 3 : 0));
+        deploy(&w, after("migrate", version("/a", "new", 0)));
+        pass(&w, 5000);
+        assert_int_equal(count(&w, "new"), 0);
+        move_run(&w, 1, JOB_RUN_SUCCESS);
+        pass(&w, 30000);
+        assert_true(count(&w, "new") == 3 && count(&w, NULL) == 3);
+        world_close(&w);
+    }
+}
+
+static void a_replaced_release_never_has_two_runs_at_once(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    deploy(&w, after("migrate", version("/a", "one", 0)));
+    move_run(&w, 0, JOB_RUN_ACTIVE);
+    struct mu_app *scaled = after("migrate", version("/a", "one", 0));
+    scaled->instances = 4;
+    force(&w, scaled);
+    pass(&w, 2000);
+    assert_has(view_deployment(&w).waiting_for, "whose run");
+    force(&w, after("renamed", version("/a", "two", 0)));
+    pass(&w, 2 * DEADLINE_MS);
+    assert_has(view_deployment(&w).waiting_for, "starts after another run of migrate");
+    assert_true(w.jobs.runs.count == 1 && !w.jobs.runs.v[0].is_stopped);
+    move_run(&w, 0, JOB_RUN_SUCCESS);
+    pass(&w, 2000);
+    assert_true(w.jobs.runs.count == 2 && w.launched == 0);
+    /* The leader dies before it can stop the run that has no task. */
+    w.jobs.is_loading = true;
+    stop_deployment(&w, false);
+    world_crash(&w);
+    pass(&w, 2000);
+    w.jobs.is_loading = false;
+    pass(&w, 2000);
+    assert_true(w.jobs.runs.v[1].is_stopped && w.launched == 0);
+    world_close(&w);
+}
+
+static void apps_share_a_run_unless_it_is_like_each_of_them(void **state)
+{
+    (void)state;
+    for (unsigned kind = 0; kind < 4; kind++) {
+        struct world w;
+        const char *job = kind % 2 == 0 ? "migrate" : "each";
+        struct mu_app *b = after(job, version("/b", "new", 0));
+        if (kind >= 2) {
+            mu_strings_add(&b->dependencies, "/a");
+        }
+        world_open(&w);
+        put_both(&w, after(job, version("/a", "new", 0)), b, NULL);
+        pass(&w, 2000);
+        assert_int_equal(w.jobs.runs.count, 1);
+        move_run(&w, 0, JOB_RUN_SUCCESS);
+        w.jobs.runs.v[0].is_trimmed = true;
+        assert_int_equal(w.jobs.runs.count, kind == 1 ? 2 : 1);
+        pass(&w, 30000);
+        assert_int_equal(fake_count(&w, "/b", true, NULL), kind % 2 == 0 ? 3 : 0);
+        assert_int_equal(w.jobs.runs.count, 1 + kind % 2);
+        world_close(&w);
+    }
+}
+
+static void a_job_that_cannot_run_is_refused(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    uint64_t c = world_put(&w, after("missing", version("/a", "new", 0)));
+    world_run(&w);
+    assert_int_equal(world_reply(&w, c)->status, MU_E_INVALID);
+    assert_string_equal(world_reply(&w, c)->path, "/release/before");
+    const struct mu_app *a = after("missing", version("/a", "new", 0));
+    c = world_command(
+        &w, &(struct mu_command_request){.struct_size = sizeof(struct mu_command_request),
+                                         .type = MU_CMD_APPS_PUT,
+                                         .apps = &a,
+                                         .app_count = 1,
+                                         .dry_run = true});
+    assert_ok(&w, c);
+    mu_app_unref(a);
+    w.cfg.find_jobs = NULL;
+    world_crash(&w);
+    world_run(&w);
+    c = world_put(&w, after("migrate", version("/a", "new", 0)));
+    assert_has(world_reply(&w, c)->text, "needs the plugin framework/jobs");
+    world_close(&w);
+}
+
+static void a_crash_at_any_commit_starts_no_second_run(void **state)
+{
+    (void)state;
+    uint64_t n = 2;
+    for (bool has_crashed = true; has_crashed; n++) {
+        struct world w;
+        open_with_old(&w);
+        deploy(&w, after("second", after("first", version("/a", "new", 1))));
+        w.crash_at = w.durable + n / 2;
+        w.crash_answered = n % 2 == 1;
+        for (size_t i = 0; i < 2; i++) {
+            pass(&w, 2000);
+            assert_true(count(&w, "new") == 0 && w.kills == 0);
+            move_run(&w, i, JOB_RUN_SUCCESS);
+        }
+        pass(&w, 60000);
+        assert_true(w.jobs.runs.count == 2 && count(&w, "new") == 3);
+        has_crashed = w.crashes > 0;
+        world_close(&w);
+    }
+    assert_true(n > 6);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -834,6 +1133,15 @@ int main(void)
         cmocka_unit_test(a_resized_app_comes_back_with_its_volume),
         cmocka_unit_test(a_rollback_that_is_too_large_becomes_a_pause),
         cmocka_unit_test(a_release_ends_alike_after_a_crash_at_every_commit),
+        cmocka_unit_test(nothing_changes_until_all_jobs_have_succeeded),
+        cmocka_unit_test(only_a_new_configuration_runs_jobs),
+        cmocka_unit_test(a_failed_run_fails_the_release_and_a_promotion_repeats_it),
+        cmocka_unit_test(a_run_that_cannot_start_is_stopped_at_the_deadline),
+        cmocka_unit_test(a_version_owes_its_jobs_when_its_deployment_is_gone),
+        cmocka_unit_test(a_replaced_release_never_has_two_runs_at_once),
+        cmocka_unit_test(apps_share_a_run_unless_it_is_like_each_of_them),
+        cmocka_unit_test(a_job_that_cannot_run_is_refused),
+        cmocka_unit_test(a_crash_at_any_commit_starts_no_second_run),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -246,6 +246,10 @@ static void handle(struct world *w, struct scheduler_effect *fx)
     case SCHED_FX_ABDICATE:
         w->abdicated = true;
         break;
+    case SCHED_FX_JOB:
+        (void)fake_jobs_submit(&w->jobs, fx->job);
+        w->job_token = fx->token;
+        break;
     case SCHED_FX_LOG:
         w->warnings += fx->level == MU_WARN;
         if (getenv("WORLD_LOG") != NULL) {
@@ -478,6 +482,7 @@ static void drop_commits(struct world *w)
 void world_crash(struct world *w)
 {
     w->crashes++;
+    w->job_token = w->job_answered = 0;
     scheduler_destroy(w->s);
     drop_commits(w);
     drop_inbox(w);
@@ -489,6 +494,12 @@ void world_crash(struct world *w)
     w->s = scheduler_create(&w->cfg);
     world_start(w);
     world_connect(w);
+}
+
+static const struct job_calls *find_jobs(void *arg, void **out_instance)
+{
+    *out_instance = &((struct world *)arg)->jobs;
+    return &fake_job_calls;
 }
 
 void world_create(struct world *w)
@@ -517,6 +528,8 @@ void world_create(struct world *w)
         .local_port_max = 20000,
         .max_versions = 50,
         .max_running_deployments = 100,
+        .find_jobs = find_jobs,
+        .explain_arg = w,
     };
     for (size_t i = 0; i < WORLD_AGENTS; i++) {
         struct fake_agent *a = &w->agents[i];
@@ -549,6 +562,7 @@ void world_close(struct world *w)
     MU_VEC_RELEASE(&w->commits);
     drop_inbox(w);
     MU_VEC_RELEASE(&w->inbox);
+    fake_jobs_release(&w->jobs);
     mu_msg_release(&w->last_prepare);
     MU_VEC_RELEASE(&w->replies);
     mu_map_foreach (e, &w->tasks) {

@@ -14,6 +14,7 @@
 #include "base/omap.h"
 #include "base/prng.h"
 #include "base/vec.h"
+#include "lib/fake_jobs.h"
 #include "machine/scheduler.h"
 
 #define WORLD_AGENTS 3
@@ -140,6 +141,10 @@ struct world {
     bool prepare_advances;
     struct mu_msg last_prepare;
     size_t prepares; /* that had tasks */
+
+    /* job scheduler: the test answers the commands up to job_token */
+    struct fake_jobs jobs;
+    uint64_t job_token, job_answered;
 
     /* what was seen */
     struct mu_buf log; /* events, one word each */

@@ -72,6 +72,40 @@ static int check_subgroups(const struct plug_viewer *v,
     return s.is_refused ? refuse(out, "group", cmd->gone_groups[0]) : 0;
 }
 
+struct job_search {
+    const char *id;
+    bool is_named;
+};
+
+static void on_stored_jobs(void *arg, const void *row)
+{
+    struct job_search *s = arg;
+    const struct mu_strings *jobs = &((const struct mu_app_row *)row)->app->jobs_before;
+    for (size_t i = 0; i < jobs->count; i++) {
+        s->is_named = s->is_named || strcmp(jobs->v[i], s->id) == 0;
+    }
+}
+
+/* A release starts its jobs, possibly with the app's image. So naming a job needs the
+ * right to change it, unless the stored definition names it too. */
+static int
+check_jobs(const struct plug_viewer *v, const struct mu_app *app, struct mu_buf *out)
+{
+    int rc = 0;
+    for (size_t i = 0; i < app->jobs_before.count && rc == 0; i++) {
+        struct job_search s = {.id = app->jobs_before.v[i]};
+        char *path = plug_format("/%s", s.id);
+        for (char *dot = path; (dot = strchr(dot, '.')) != NULL;) {
+            *dot = '/';
+        }
+        (void)v->core->query(v->core, app->pod != NULL ? MU_Q_PODS : MU_Q_APPS, app->id,
+                             on_stored_jobs, &s);
+        rc = s.is_named || may_change(v, path) ? 0 : refuse(out, "job", s.id);
+        free(path);
+    }
+    return rc;
+}
+
 static int check_tree(const struct plug_viewer *v,
                       const struct mu_command_request *cmd,
                       struct mu_buf *out)
@@ -79,6 +113,9 @@ static int check_tree(const struct plug_viewer *v,
     for (size_t i = 0; i < cmd->app_count; i++) {
         if (!may_change(v, cmd->apps[i]->id)) {
             return refuse(out, "app", cmd->apps[i]->id);
+        }
+        if (check_jobs(v, cmd->apps[i], out) != 0) {
+            return 403;
         }
     }
     int rc = check_ids(v, cmd->ids, cmd->id_count, "app", out);

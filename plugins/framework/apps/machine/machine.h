@@ -28,6 +28,7 @@
 #include "machine/moves/leaving.h"
 #include "machine/moves/rebalance.h"
 #include "machine/orphans/orphans.h"
+#include "machine/releases/runs.h"
 #include "machine/roles.h"
 #include "machine/scheduler.h"
 #include "machine/secrets/values.h"
@@ -97,6 +98,7 @@ struct scheduler {
     struct leaving leaving; /* agents to move tasks off: moves/leaving.c */
     struct rebalance rebalance;
     struct hosts hosts;
+    struct release_runs runs; /* of the jobs that releases wait for */
 
     /* Launching the missing instances of apps: the files in launch/. */
     struct launch_queue queue;

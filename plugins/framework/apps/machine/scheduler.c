@@ -37,6 +37,7 @@
 #include "machine/orphans/reports.h"
 #include "machine/orphans/wait.h"
 #include "machine/releases/judge.h"
+#include "machine/releases/runs.h"
 #include "machine/roles.h"
 #include "machine/secrets/values.h"
 #include "machine/states.h"
@@ -111,6 +112,7 @@ static void scheduler_clear(struct scheduler *s)
     leaving_clear(s);
     rebalance_clear(s);
     hosts_clear(s);
+    runs_clear(s);
     /* A timer of the old state must not fire while the records are being loaded. */
     for (size_t i = 0; i < sizeof(timers) / sizeof(timers[0]); i++) {
         timer_set(s, timers[i], MU_NEVER_MS);
@@ -185,6 +187,7 @@ struct scheduler *scheduler_create(const struct scheduler_config *cfg)
     s->load_timer.kind = TIMER_LOAD;
     s->leaving.timer.kind = TIMER_LEAVING;
     s->rebalance.timer.kind = TIMER_MOVES;
+    s->runs.timer.kind = TIMER_RUNS;
     s->homes.timer.kind = TIMER_HOMES;
     s->orphans.wait_timer.kind = TIMER_RETURNS;
     s->orphans.redeploy_timer.kind = TIMER_REDEPLOY;
@@ -313,6 +316,9 @@ static void run_timer(struct scheduler *s, struct sched_timer *t)
         return;
     case TIMER_RELEASE:
         app_mark_dirty(s, mu_container_of(t, struct sched_app, release_timer));
+        return;
+    case TIMER_RUNS:
+        s->runs.must_sweep = true;
         return;
     case TIMER_RECONCILE:
         reconcile_all(s);
@@ -488,6 +494,14 @@ static void dispatch(struct scheduler *s, const struct scheduler_event *ev)
         }
         commands_add(s, ev->token, ev->command);
         return;
+    case SCHED_EV_RUN_CHANGED:
+        if (s->state == SCHED_READY) {
+            runs_on_change(s, ev->text);
+        }
+        return;
+    case SCHED_EV_JOB_ANSWERED:
+        runs_on_answer(s, ev->token, ev->status, reason_of(ev));
+        return;
     }
 }
 
@@ -527,6 +541,7 @@ static void settle(struct scheduler *s)
     converge(s);
     offers_settle(s);
     converge(s);
+    runs_sweep(s);
     orphans_wait_settle(s);
     link_settle(s);
     store_flush(s);

@@ -20,6 +20,8 @@
 #include "domain/message.h"
 #include "domain/now.h"
 
+struct job_calls;
+struct job_command;
 struct scheduler;
 
 struct scheduler_config {
@@ -65,7 +67,10 @@ struct scheduler_config {
      * only during a query. May be NULL. */
     int (*query_master)(
         void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg);
-    void *explain_arg; /* for both functions */
+    /* Return the calls of the job scheduler, or NULL if this process has none. The
+     * machine only reads their views, during a step or a query. May be NULL. */
+    const struct job_calls *(*find_jobs)(void *arg, void **out_instance);
+    void *explain_arg; /* for all three functions */
 };
 
 /* The records in the registry. Keys: "framework", "apps/<id>" (current),
@@ -118,6 +123,15 @@ struct scheduler_task_record {
     struct scheduler_containers containers; /* of an instance of a pod */
     struct mu_uuid home_id; /* see homes/homes.h; empty: no persistent volumes */
 };
+/* How far a change is with the jobs of `release.before`: see releases/before.h. */
+struct scheduler_before {
+    /* The deployment that began with the jobs, and its version. since_ms is 0 if the
+     * change runs none. */
+    struct mu_uuid origin;
+    int64_t since_ms;
+    uint32_t tries;         /* promotions after a pause, which repeat failed runs */
+    struct mu_strings done; /* the jobs that have succeeded */
+};
 /* The change that a deployment makes to one app. */
 struct scheduler_change {
     /* The definitions before and after the deployment, as counted references that this
@@ -135,6 +149,8 @@ struct scheduler_change {
     bool is_release, is_promoted, is_paused;
     const struct mu_app *back;
     int64_t back_ms;
+    struct scheduler_before before;
+    bool owes_jobs; /* for the note of `to`; the deployment's record lacks it */
 };
 struct scheduler_deployment_record {
     struct mu_uuid id;
@@ -206,6 +222,7 @@ struct scheduler_version_note {
     int64_t before_ms;      /* the version that this one has replaced */
     uint32_t before;        /* enum mu_release: the result of that version */
     struct mu_uuid made_by; /* its deployment */
+    bool owes_jobs;         /* see releases/before.h */
     struct scheduler_release_failure *failure; /* owned; NULL: none */
 };
 struct scheduler_record {
@@ -248,6 +265,10 @@ enum scheduler_event_type {
     /* command, and a token that the driver chooses. SCHED_FX_REPLY follows with that
      * token. */
     SCHED_EV_COMMAND,
+    /* text: the id of a job. A run that a release has started has a new state. */
+    SCHED_EV_RUN_CHANGED,
+    /* token, status, text: the job scheduler's answer to SCHED_FX_JOB. */
+    SCHED_EV_JOB_ANSWERED,
 };
 /* The token of the commands that the scheduler gives itself. A driver never chooses it,
  * and ignores their replies. */
@@ -288,6 +309,9 @@ enum scheduler_effect_type {
     SCHED_FX_ABDICATE,
     /* level, text */
     SCHED_FX_LOG,
+    /* token, job: submit it to the job scheduler. SCHED_EV_JOB_ANSWERED follows. The
+     * command borrows from the machine, like an event. */
+    SCHED_FX_JOB,
 };
 struct scheduler_reply {
     int status;
@@ -315,6 +339,7 @@ struct scheduler_effect {
     size_t record_count;
     struct scheduler_reply reply;
     struct mu_event event;
+    const struct job_command *job;
 };
 struct scheduler_effects {
     struct scheduler_effect *v;

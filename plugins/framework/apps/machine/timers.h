@@ -18,6 +18,7 @@ enum sched_timer_kind {
     TIMER_AHEAD,   /* PREPARE is repeated: deployments/ahead.h */
     TIMER_PLACES,  /* the prepared agents are not awaited any longer */
     TIMER_RELEASE, /* end of a watch or a deadline: releases/judge.c */
+    TIMER_RUNS,    /* a sweep is repeated: releases/runs.h */
     TIMER_RECONCILE,
     TIMER_UNSURE,
     TIMER_SCALE,

@@ -21,6 +21,7 @@
 #include "machine/launch/needs.h"
 #include "machine/machine.h"
 #include "machine/orphans/wait.h"
+#include "machine/releases/runs.h"
 #include "machine/states.h"
 #include "machine/store/commits.h"
 #include "machine/tasks/tally.h"
@@ -326,6 +327,10 @@ void waiting_put_app(const struct scheduler *s,
                      uint64_t now_ms,
                      struct mu_buf *out)
 {
+    if (release_awaited_job(a) != NULL) {
+        runs_put_waiting(s, a, out);
+        return;
+    }
     struct goal g;
     goal_of(a, &g);
     uint32_t ending = tally_both(&a->tally, CLASS_KILLING);

@@ -231,6 +231,13 @@ static void deployment_encode(struct mu_jw *w,
         definition_encode(w, "back", NULL, c->back_ms);
         mu_jw_opt_true(w, "promoted", c->is_promoted);
         mu_jw_opt_true(w, "paused", c->is_paused);
+        if (c->before.since_ms != 0) {
+            mu_jw_kv_string(w, "jobs_origin", c->before.origin.s);
+            mu_jw_kv_int(w, "jobs_since", c->before.since_ms);
+            mu_jw_opt_uint(w, "jobs_tries", c->before.tries);
+            mu_jw_key(w, "jobs_done");
+            mu_strings_encode(w, &c->before.done);
+        }
         mu_jw_object_end(w);
     }
     mu_jw_array_end(w);
@@ -266,6 +273,10 @@ change_decode(struct mu_jr *r, const struct mu_jv *e, struct scheduler_change *c
     c->back_ms = mu_jr_int(r, e, "back");
     c->is_promoted = mu_jr_bool(r, e, "promoted");
     c->is_paused = mu_jr_bool(r, e, "paused");
+    MU_JR_ID(r, e, "jobs_origin", &c->before.origin);
+    c->before.since_ms = mu_jr_int(r, e, "jobs_since");
+    c->before.tries = (uint32_t)mu_jr_uint(r, e, "jobs_tries", INT32_MAX / 2);
+    mu_strings_decode(r, e, "jobs_done", &c->before.done);
     if (c->app_id == NULL) {
         mu_jr_fail(r, "app", "a change needs one");
     }
@@ -509,6 +520,7 @@ static void version_encode(struct mu_jw *w, const struct scheduler_record *rec)
         mu_jw_kv_int(w, "before_result", rec->note.before);
     }
     mu_jw_opt_string(w, "made_by", rec->note.made_by.s);
+    mu_jw_opt_true(w, "owes_jobs", rec->note.owes_jobs);
     if (rec->note.failure != NULL) {
         mu_jw_key(w, "failure");
         release_failure_encode(w, rec->note.failure);
@@ -531,6 +543,7 @@ note_decode(struct mu_jr *r, const struct mu_jv *o, struct scheduler_version_not
     out->before_ms = mu_jr_int(r, o, "before");
     out->before = result_decode(r, o, "before_result");
     MU_JR_ID(r, o, "made_by", &out->made_by);
+    out->owes_jobs = mu_jr_bool(r, o, "owes_jobs");
     const struct mu_jv *failure = mu_jr_object(r, o, "failure");
     out->failure = failure != NULL ? release_failure_decode(r, failure) : NULL;
 }

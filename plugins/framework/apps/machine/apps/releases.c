@@ -28,6 +28,7 @@ void releases_note(struct sched_app *a,
     own->number = note->number;
     own->stopped = note->stopped;
     own->made_by = note->made_by;
+    own->owes_jobs = note->owes_jobs;
     release_failure_destroy(own->failure);
     own->failure = release_failure_copy(note->failure);
     if (note->before_ms != 0) {

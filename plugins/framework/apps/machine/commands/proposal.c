@@ -54,6 +54,7 @@ void proposal_free(struct proposal *p)
     }
     MU_VEC_RELEASE(&p->noted);
     MU_VEC_RELEASE(&p->promoted);
+    mu_pairs_release(&p->jobs_done);
     marks_release(p);
     free(p);
 }

@@ -87,7 +87,8 @@ struct proposal {
     struct {
         size_t *v;
         size_t count, cap;
-    } promoted; /* indexes of the changes of a running deployment */
+    } promoted;                /* indexes of the changes of a running deployment */
+    struct mu_pairs jobs_done; /* app -> a job that has succeeded for it */
 };
 
 void queued_command_free(struct queued_command *c);

@@ -20,6 +20,8 @@
 #include "machine/deployments/deployments.h"
 #include "machine/health/on_mesos.h"
 #include "machine/machine.h"
+#include "machine/releases/before.h"
+#include "machine/releases/runs.h"
 #include "machine/secrets/pins.h"
 #include "machine/secrets/setting.h"
 
@@ -188,6 +190,19 @@ check_remote_files(const struct scheduler *s, const struct mu_app *app, struct o
                    "apart from the master. Download larger files with 'fetch'.");
 }
 
+static int check_jobs(const struct scheduler *s,
+                      const struct proposal *p,
+                      const struct mu_app *old,
+                      const struct mu_app *app,
+                      struct outcome *o)
+{
+    int rc = runs_check(s, old, app, p->command->dry_run, &o->err);
+    if (rc != 0) {
+        o->path = "/release/before";
+    }
+    return rc;
+}
+
 static int put_app(struct scheduler *s,
                    struct proposal *p,
                    const struct mu_app *given,
@@ -214,6 +229,7 @@ static int put_app(struct scheduler *s,
     rc = rc == 0 ? check_volumes(s, old, given, o) : rc;
     rc = rc == 0 ? check_runners(s, old, given, o) : rc;
     rc = rc == 0 ? check_remote_files(s, given, o) : rc;
+    rc = rc == 0 ? check_jobs(s, p, old, given, o) : rc;
     if (rc != 0) {
         return rc;
     }
@@ -231,9 +247,10 @@ static int put_app(struct scheduler *s,
     if (rc == 0 && put_apps_changes_nothing(old, app)) {
         const struct sched_app *a = app_get(s, old->id);
         MU_VEC_PUSH(&p->results, mu_app_ref(old));
-        /* A deployment that was stopped may have left tasks of another configuration.
-         * Replace them, although the definition stays the same. */
-        if (a->deployment == NULL && wanted_has_outdated_tasks(a, old)) {
+        /* A deployment that was stopped may have left tasks of another configuration,
+         * or jobs that have not run. Go on, although the definition stays the same. */
+        if (a->deployment == NULL &&
+            (wanted_has_outdated_tasks(a, old) || before_is_stalled(a))) {
             proposal_deploy_again(p, old);
         }
         proposal_note_under_way(s, p, old->id);

@@ -15,11 +15,13 @@
 #include "machine/emit.h"
 #include "machine/homes/homes.h"
 #include "machine/machine.h"
+#include "machine/releases/before.h"
 #include "machine/releases/failure.h"
 #include "machine/secrets/pins.h"
 
-/* The type of a command that no user can give. */
+/* The types of commands that no user can give. */
 #define CMD_RELEASE_PAUSE 1000u
+#define CMD_RELEASE_JOBS_DONE 1001u
 #define RELEASE_OUTPUT_MAX 8192u
 
 /* ---- the commands that the scheduler gives itself ---- */
@@ -67,9 +69,18 @@ static void choose_answer_to_failure(const struct deployment *d, struct queued_c
     c->force = !restores;
 }
 
+static bool has_job_success(const struct deployment *d)
+{
+    bool has = false;
+    for (size_t i = 0; i < d->change_count; i++) {
+        has = has || d->states[i].job.success != SUCCESS_NONE;
+    }
+    return has;
+}
+
 static bool has_verdict(const struct deployment *d)
 {
-    bool has = d->release.halt == HALT_FAILING;
+    bool has = d->release.halt == HALT_FAILING || has_job_success(d);
     for (size_t i = 0; d->release.halt == HALT_NONE && i < d->change_count; i++) {
         has = has || d->states[i].watch.wants_promotion;
     }
@@ -88,7 +99,7 @@ struct queued_command *release_next_command(struct scheduler *s)
         d->release.ask_again_ms = later_ms(s->now.mono_ms, SCHED_STORE_RETRY_MS);
         struct queued_command *c = MU_NEW(struct queued_command);
         c->token = SCHED_NO_TOKEN;
-        c->type = MU_CMD_DEPLOYMENT_PROMOTE;
+        c->type = has_job_success(d) ? CMD_RELEASE_JOBS_DONE : MU_CMD_DEPLOYMENT_PROMOTE;
         c->is_automatic = true;
         mu_strings_add(&c->ids, d->id.s);
         if (d->release.halt == HALT_FAILING) {
@@ -114,7 +125,7 @@ void release_refused(struct scheduler *s, const struct proposal *p, const char *
     }
 }
 
-/* ---- promotion, pause and output ---- */
+/* ---- promotion, pause, jobs and output ---- */
 
 static struct sched_app *culprit_of(const struct scheduler *s, const struct deployment *d)
 {
@@ -133,7 +144,8 @@ static int propose_promotion(struct scheduler *s,
     if (d->release.halt == HALT_PAUSED) {
         const struct sched_app *a = culprit_of(s, d);
         version_notes_forgive(p, a);
-        if (release_canaries(release_of(a)) > 0) {
+        /* If a job has failed, no canary was on trial yet. */
+        if (release_canaries(release_of(a)) > 0 && release_awaited_job(a) == NULL) {
             MU_VEC_PUSH(&p->promoted, d->release.culprit);
         }
         return 0;
@@ -154,6 +166,32 @@ static int propose_promotion(struct scheduler *s,
                    release_phase(d) == MU_PHASE_CANARIES
                        ? "The canaries are not up yet. Promote them when they are."
                        : "The deployment has no canaries that wait, and is not paused.");
+}
+
+/* A shared run also counts for the apps whose step comes later. */
+static void propose_jobs_done(struct proposal *p, const struct deployment *d)
+{
+    size_t first = 0;
+    while (d->states[first].job.success == SUCCESS_NONE) {
+        first++;
+    }
+    const char *job_id = release_next_job(&d->changes[first]);
+    bool is_shared = d->states[first].job.success == SUCCESS_SHARED;
+    for (size_t i = 0; i < d->change_count; i++) {
+        const struct scheduler_change *c = &d->changes[i];
+        if ((i == first || is_shared) &&
+            c->before.since_ms == d->changes[first].before.since_ms &&
+            release_names_job(&c->to->jobs_before, job_id) &&
+            !release_names_job(&c->before.done, job_id)) {
+            mu_pairs_add(&p->jobs_done, c->app_id, job_id);
+        }
+    }
+}
+
+static bool changes_a_record(const struct queued_command *c)
+{
+    return c->type == MU_CMD_DEPLOYMENT_PROMOTE || c->type == CMD_RELEASE_PAUSE ||
+           c->type == CMD_RELEASE_JOBS_DONE;
 }
 
 static int
@@ -183,13 +221,15 @@ bool release_propose(struct scheduler *s, struct proposal *p, struct outcome *o)
         o->status = propose_output(s, p, &o->err);
         return true;
     }
-    if (c->type != MU_CMD_DEPLOYMENT_PROMOTE && c->type != CMD_RELEASE_PAUSE) {
+    if (!changes_a_record(c)) {
         return false;
     }
     const char *id = c->ids.count > 0 ? c->ids.v[0] : "";
     const struct deployment *d = deployment_get(s, id);
     if (d == NULL || d->state != DEPLOYMENT_RUNNING) {
         o->status = mu_fail(&o->err, MU_E_NOT_FOUND, "No deployment '%.64s' runs.", id);
+    } else if (c->type == CMD_RELEASE_JOBS_DONE) {
+        propose_jobs_done(p, d);
     } else if (c->type == CMD_RELEASE_PAUSE) {
         (void)version_notes_again(p, culprit_of(s, d),
                                   culprit_of(s, d)->versions.count - 1);
@@ -203,10 +243,23 @@ bool release_propose(struct scheduler *s, struct proposal *p, struct outcome *o)
  * it waits for p. */
 static struct deployment *changed_by(const struct scheduler *s, const struct proposal *p)
 {
-    const struct queued_command *c = p->command;
-    return c->type == MU_CMD_DEPLOYMENT_PROMOTE || c->type == CMD_RELEASE_PAUSE
-               ? deployment_get(s, c->ids.v[0])
-               : NULL;
+    return changes_a_record(p->command) ? deployment_get(s, p->command->ids.v[0]) : NULL;
+}
+
+/* `changes` belongs to d, or to a record of d. */
+static void note_jobs(const struct proposal *p,
+                      const struct deployment *d,
+                      struct scheduler_change *changes)
+{
+    for (size_t i = 0; i < p->jobs_done.count; i++) {
+        size_t k = changes_find(changes, d->change_count, p->jobs_done.v[i].key);
+        mu_strings_add(&changes[k].before.done, p->jobs_done.v[i].value);
+    }
+    bool resumes =
+        p->command->type == MU_CMD_DEPLOYMENT_PROMOTE && d->release.halt == HALT_PAUSED;
+    for (size_t i = 0; resumes && i < d->change_count; i++) {
+        changes[i].before.tries++;
+    }
 }
 
 void release_record(const struct scheduler *s,
@@ -220,7 +273,10 @@ void release_record(const struct scheduler *s,
     /* Change only the record. The deployment changes when the record is stored. */
     record_deployment(out, d);
     struct scheduler_change *changes = out->v[out->count - 1].deployment->changes;
-    changes[d->release.culprit].is_paused = p->command->type == CMD_RELEASE_PAUSE;
+    if (p->command->type != CMD_RELEASE_JOBS_DONE) {
+        changes[d->release.culprit].is_paused = p->command->type == CMD_RELEASE_PAUSE;
+    }
+    note_jobs(p, d, changes);
     for (size_t i = 0; i < p->promoted.count; i++) {
         changes[p->promoted.v[i]].is_promoted = true;
     }
@@ -265,10 +321,32 @@ apply_promotion(struct scheduler *s, const struct proposal *p, struct deployment
     }
 }
 
+static void
+apply_jobs_done(struct scheduler *s, const struct proposal *p, struct deployment *d)
+{
+    for (size_t i = 0; i < p->jobs_done.count; i++) {
+        struct sched_app *a = app_get(s, p->jobs_done.v[i].key);
+        emit_log(s, MU_INFO, "job of a release succeeded: deployment=%s app=%s job=%s",
+                 d->id.s, a->id, p->jobs_done.v[i].value);
+        d->states[a->change].job = (struct job_state){0};
+        d->states[a->change].watch = (struct release_watch){0};
+        /* Failures of the old version must not delay the new one. */
+        if (release_awaited_job(a) == NULL) {
+            queue_reset(s, a);
+        }
+    }
+}
+
 void release_apply(struct scheduler *s, const struct proposal *p)
 {
     struct deployment *d = changed_by(s, p);
-    if (p->command->type == CMD_RELEASE_PAUSE) {
+    if (d != NULL) {
+        note_jobs(p, d, d->changes);
+    }
+    if (p->command->type == CMD_RELEASE_JOBS_DONE) {
+        apply_jobs_done(s, p, d);
+    } else if (p->command->type == CMD_RELEASE_PAUSE) {
+        s->runs.must_sweep = true;
         d->changes[d->release.culprit].is_paused = true;
         d->release.halt = HALT_PAUSED;
         /* The failure of the new version must not delay the old one. */
@@ -337,8 +415,8 @@ static void prepare_change(const struct scheduler *s, struct scheduler_change *c
         back = a->def;
     }
     /* Scaling is no release, and neither is the return to the version that works. */
-    c->is_release =
-        back == NULL || changes_restart_ms(c) != 0 || !app_same_task(back, c->to);
+    c->is_release = back == NULL || c->before.since_ms != 0 ||
+                    changes_restart_ms(c) != 0 || !app_same_task(back, c->to);
     if (c->is_release && back != NULL) {
         const struct scheduler_change *running = release_of(a);
         c->back = mu_app_ref(back);
@@ -359,6 +437,10 @@ static bool has_release(const struct deployment *d)
 void release_prepare(const struct scheduler *s, struct proposal *p)
 {
     struct deployment *d = p->deployment;
+    for (size_t i = 0; i < d->change_count; i++) {
+        before_prepare(app_get(s, d->changes[i].app_id), &d->changes[i], d,
+                       p->command->type == MU_CMD_DEPLOYMENT_STOP);
+    }
     /* A rollback has no releases, so it cannot fail and start another rollback. */
     if (p->command->type == MU_CMD_DEPLOYMENT_STOP &&
         has_release(deployment_get(s, p->cancelled.v[0].s))) {

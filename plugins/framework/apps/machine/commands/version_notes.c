@@ -61,6 +61,7 @@ version_notes_again(struct proposal *p, const struct sched_app *a, size_t index)
     note->number = a->releases.v[index].number;
     note->stopped = a->releases.v[index].stopped;
     note->made_by = a->releases.v[index].made_by;
+    note->owes_jobs = a->releases.v[index].owes_jobs;
     bool is_failing = index + 1 == a->versions.count && release_is_culprit(a) &&
                       a->deployment->release.halt == HALT_FAILING;
     note->failure = release_failure_copy(is_failing ? a->deployment->release.failure
@@ -83,14 +84,23 @@ struct scheduler_version_note *version_notes_forgive(struct proposal *p,
     return note;
 }
 
+/* The deployment of the current version ends early. */
+static struct scheduler_version_note *note_left(struct proposal *p,
+                                                const struct sched_app *a)
+{
+    struct scheduler_version_note *note =
+        version_notes_again(p, a, a->versions.count - 1);
+    note->owes_jobs = note->owes_jobs || release_awaited_job(a) != NULL;
+    return note;
+}
+
 static struct scheduler_version_note *
 note_successor(struct proposal *p, const struct sched_app *a, const struct mu_app *to)
 {
     enum mu_release before = version_notes_result(a);
     bool rolls_back = !MU_ID_EMPTY(p->deployment->release.undoes);
-    if (release_is_culprit(a)) {
-        struct scheduler_release_failure *f =
-            version_notes_again(p, a, a->versions.count - 1)->failure;
+    if (release_is_culprit(a) || release_awaited_job(a) != NULL) {
+        struct scheduler_release_failure *f = note_left(p, a)->failure;
         if (f != NULL && rolls_back) {
             f->rollback_id = p->deployment->id;
         }
@@ -106,9 +116,11 @@ note_successor(struct proposal *p, const struct sched_app *a, const struct mu_ap
     return note;
 }
 
-static void
-note_change(struct proposal *p, const struct sched_app *a, const struct mu_app *to)
+static void note_change(struct proposal *p,
+                        const struct sched_app *a,
+                        const struct scheduler_change *c)
 {
+    const struct mu_app *to = c->to;
     struct scheduler_version_note *note;
     if (a == NULL || a->def == NULL) {
         note = add_note(p, to);
@@ -119,6 +131,7 @@ note_change(struct proposal *p, const struct sched_app *a, const struct mu_app *
         note = note_successor(p, a, to);
     }
     note->made_by = p->deployment->id;
+    note->owes_jobs = c->owes_jobs;
 }
 
 /* The apps of a cancelled deployment that get no new version. */
@@ -132,7 +145,7 @@ note_stopped(const struct scheduler *s, struct proposal *p, const struct deploym
         }
         enum mu_release result = version_notes_result(a);
         if (result != MU_RELEASE_SUCCEEDED) {
-            version_notes_again(p, a, a->versions.count - 1)->stopped = result;
+            note_left(p, a)->stopped = result;
         }
     }
 }
@@ -158,7 +171,7 @@ void version_notes_propose(const struct scheduler *s, struct proposal *p)
     const struct deployment *d = p->deployment;
     for (size_t i = 0; d != NULL && i < d->change_count; i++) {
         if (d->changes[i].to != NULL) {
-            note_change(p, app_get(s, d->changes[i].app_id), d->changes[i].to);
+            note_change(p, app_get(s, d->changes[i].app_id), &d->changes[i]);
         }
     }
     for (size_t i = 0; i < p->cancelled.count; i++) {

@@ -58,12 +58,20 @@ int64_t changes_restart_ms(const struct scheduler_change *c)
     return restarts ? c->to->last_config_ms : 0;
 }
 
+void changes_copy_before(struct scheduler_before *dst, const struct scheduler_before *src)
+{
+    *dst = *src;
+    dst->done = (struct mu_strings){0};
+    mu_strings_copy(&dst->done, &src->done);
+}
+
 void changes_release(struct scheduler_change *changes, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
         mu_app_unref(changes[i].from);
         mu_app_unref(changes[i].to);
         mu_app_unref(changes[i].back);
+        mu_strings_release(&changes[i].before.done);
         free(changes[i].app_id);
     }
     free(changes);

@@ -23,5 +23,7 @@ const struct mu_app *changes_result(const struct scheduler_change *changes,
  * gives the app a new version. */
 int64_t changes_restart_ms(const struct scheduler_change *c);
 void changes_release(struct scheduler_change *changes, size_t count);
+void changes_copy_before(struct scheduler_before *dst,
+                         const struct scheduler_before *src);
 
 #endif

@@ -17,6 +17,7 @@ struct change_state {
     /* The scheduler has decided to kill all victims that belong to this app. */
     bool has_killed_victims;
     struct release_watch watch;
+    struct job_state job;
 };
 /* Before a deployment gives up the volumes of deleted apps, it trims its record: only the
  * deletions stay in the record. steps.c explains why. */

@@ -7,6 +7,7 @@
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/rolling.h"
 #include "machine/moves/plan.h"
+#include "machine/releases/before.h"
 #include "machine/scheduler.h"
 #include "machine/tasks/tally.h"
 #include "machine/tasks/tasks.h"
@@ -22,14 +23,24 @@ static uint32_t room_beside(const struct mu_app *old, const struct mu_app *next)
     return old->instances > 0 ? most - old->instances : 0;
 }
 
+/* Keep the instances of `old`, as far as its jobs allow that. */
+static void
+hold_version(const struct sched_app *a, const struct mu_app *old, struct goal *out)
+{
+    out->mode = GOAL_HOLD;
+    out->def = before_launchable(a, old);
+    out->count = out->def != NULL ? out->def->instances : 0;
+}
+
 static void hold_back(const struct sched_app *a, struct goal *out)
 {
     const struct scheduler_change *c = &a->deployment->changes[a->change];
     const uint32_t *n = a->tally.n[0];
-    out->mode = GOAL_HOLD;
+    hold_version(a, release_old_version(c), out);
     out->is_held_back = true;
-    out->def = release_old_version(c);
-    out->count = out->def->instances;
+    if (out->def == NULL || release_next_job(c) != NULL) {
+        return;
+    }
     out->canaries = a->deployment->release.halt == HALT_NONE ? release_canaries(c) : 0;
     /* Canaries come in addition. Other new instances count as capacity if they may be
      * serving users, or if they have the place that an old instance would need. */
@@ -46,6 +57,11 @@ static void find_goal(const struct sched_app *a, struct goal *out)
 {
     *out = (struct goal){.mode = GOAL_KEEP, .def = a->def};
     out->count = a->def != NULL ? a->def->instances : 0;
+    if (before_is_stalled(a)) {
+        hold_version(a, a->def, out);
+        out->is_held_back = true;
+        return;
+    }
     if (a->deployment == NULL) {
         return;
     }
@@ -60,11 +76,7 @@ static void find_goal(const struct sched_app *a, struct goal *out)
     if (st->step > a->deployment->current) {
         /* The app already has its new definition. But until its step begins, it keeps
          * running the old one. */
-        const struct mu_app *from =
-            release_old_version(&a->deployment->changes[a->change]);
-        out->mode = GOAL_HOLD;
-        out->def = from;
-        out->count = from != NULL ? from->instances : 0;
+        hold_version(a, release_old_version(&a->deployment->changes[a->change]), out);
         return;
     }
     out->mode = st->kind == MU_ACTION_STOP      ? GOAL_STOP

@@ -145,6 +145,7 @@ void deployment_cancel(struct scheduler *s, struct deployment *d, const char *re
              reason);
     emit_deployment_event(s, MU_EV_DEPLOYMENT_FAILED, d, reason);
     s->stats.deployments_failed++;
+    s->runs.must_sweep = true;
     /* The command that cancels d has already removed its record from the registry. */
     unlock(s, d);
     deployment_free(d);

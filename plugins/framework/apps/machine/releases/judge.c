@@ -11,6 +11,7 @@
 #include "machine/machine.h"
 #include "machine/orphans/wait.h"
 #include "machine/releases/faults.h"
+#include "machine/releases/runs.h"
 #include "machine/tasks/tasks.h"
 #include "machine/waiting.h"
 
@@ -118,7 +119,8 @@ static uint64_t keep_deadline(struct scheduler *s,
         uint64_t spent_ms = w->up_ms > w->progress_ms ? w->up_ms - w->progress_ms : 0;
         w->progress_ms = s->now.mono_ms - spent_ms;
     }
-    w->phase = release_canaries(c) > 0 ? MU_PHASE_CANARIES : MU_PHASE_ROLLING;
+    bool has_canaries = release_canaries(c) > 0 && release_next_job(c) == NULL;
+    w->phase = has_canaries ? MU_PHASE_CANARIES : MU_PHASE_ROLLING;
     w->wants_promotion = false;
     uint64_t end_ms = later_ms(w->progress_ms, c->to->release.deadline_ms);
     if (w->was_blind) {
@@ -146,6 +148,9 @@ static uint64_t judge_app(struct scheduler *s, struct sched_app *a)
                                                                         : MU_NEVER_MS;
     }
     note_progress(s, a, w);
+    if (release_next_job(c) != NULL) {
+        return keep_deadline(s, a, c, w);
+    }
     struct goal g;
     goal_of(a, &g);
     uint32_t up = a->tally.n[0][CLASS_UP], canaries = release_canaries(c);
@@ -159,5 +164,13 @@ static uint64_t judge_app(struct scheduler *s, struct sched_app *a)
 
 void release_judge(struct scheduler *s, struct sched_app *a)
 {
-    timer_set(s, &a->release_timer, judge_app(s, a));
+    const struct deployment *d = a->deployment;
+    uint64_t run_ms = MU_NEVER_MS;
+    if (release_awaited_job(a) != NULL) {
+        run_ms = runs_pursue(s, a,
+                             d->release.halt == HALT_NONE &&
+                                 d->states[a->change].step == d->current);
+    }
+    uint64_t judge_ms = judge_app(s, a);
+    timer_set(s, &a->release_timer, run_ms < judge_ms ? run_ms : judge_ms);
 }

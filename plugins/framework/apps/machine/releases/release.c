@@ -1,6 +1,8 @@
 /* See release.h. */
 #include "machine/releases/release.h"
 
+#include <string.h>
+
 #include "machine/apps/apps.h"
 #include "machine/deployments/deployments.h"
 
@@ -27,6 +29,31 @@ uint32_t release_canaries(const struct scheduler_change *c)
     return wanted < c->to->instances ? wanted : c->to->instances;
 }
 
+bool release_names_job(const struct mu_strings *jobs, const char *id)
+{
+    bool has = false;
+    for (size_t i = 0; i < jobs->count; i++) {
+        has = has || strcmp(jobs->v[i], id) == 0;
+    }
+    return has;
+}
+
+const char *release_next_job(const struct scheduler_change *c)
+{
+    for (size_t i = 0; c->before.since_ms != 0 && i < c->to->jobs_before.count; i++) {
+        if (!release_names_job(&c->before.done, c->to->jobs_before.v[i])) {
+            return c->to->jobs_before.v[i];
+        }
+    }
+    return NULL;
+}
+
+const char *release_awaited_job(const struct sched_app *a)
+{
+    const struct scheduler_change *c = release_of(a);
+    return c != NULL ? release_next_job(c) : NULL;
+}
+
 bool release_is_culprit(const struct sched_app *a)
 {
     const struct deployment *d = a->deployment;
@@ -38,6 +65,9 @@ bool release_holds(const struct sched_app *a)
     const struct deployment *d = a->deployment;
     const struct scheduler_change *c = &d->changes[a->change];
     const struct change_state *st = &d->states[a->change];
+    if (st->step <= d->current && release_awaited_job(a) != NULL) {
+        return true;
+    }
     if (release_is_culprit(a)) {
         return c->back != NULL;
     }

@@ -27,6 +27,14 @@ struct release_watch {
     uint32_t running, most_up, fewest_old; /* instances */
 };
 
+/* What runs.c remembers of the job that one app waits for. */
+enum job_success { SUCCESS_NONE, SUCCESS_OWN, SUCCESS_SHARED };
+struct job_state {
+    uint32_t success; /* enum job_success: the deployment's record does not have it yet */
+    uint64_t ask_ms;  /* the run is not requested again before this time */
+    bool has_logged_rival;
+};
+
 enum release_halt {
     HALT_NONE,
     /* A release has failed, and the registry does not know yet. */
@@ -51,6 +59,11 @@ const struct mu_app *release_old_version(const struct scheduler_change *c);
 /* How many canaries the change wants at this moment. 0: it has none, or they are
  * promoted. */
 uint32_t release_canaries(const struct scheduler_change *c);
+bool release_names_job(const struct mu_strings *jobs, const char *id);
+/* The first job of `release.before` that the change still needs, or NULL (before.h). */
+const char *release_next_job(const struct scheduler_change *c);
+/* The same for the app's running deployment. */
+const char *release_awaited_job(const struct sched_app *a);
 bool release_is_culprit(const struct sched_app *a);
 /* Must the old version keep its capacity, although the app's step has begun? */
 bool release_holds(const struct sched_app *a);

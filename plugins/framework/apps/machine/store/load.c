@@ -117,6 +117,7 @@ static void load_deployment(struct scheduler *s,
             .is_paused = c->is_release && c->is_paused,
             .back_ms = c->back_ms,
         };
+        changes_copy_before(&d->changes[i].before, &c->before);
     }
     mu_strings_copy(&d->victims, &r->victims);
     mu_list_append(&s->deployments, &d->link);
@@ -228,6 +229,9 @@ static void resolve_change(struct scheduler *s, struct scheduler_change *c)
             c->from = mu_app_ref(c->to);
             c->restart = true;
         }
+    }
+    if (c->to == NULL) {
+        c->before.since_ms = 0; /* the registry may have lost the version */
     }
     if (c->back_ms != 0) {
         c->back = definition_of(s, c->app_id, c->back_ms);

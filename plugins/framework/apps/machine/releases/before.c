@@ -1,0 +1,86 @@
+/* See before.h. */
+#include "machine/releases/before.h"
+
+#include "domain/app/app.h"
+#include "machine/apps/apps.h"
+#include "machine/deployments/changes.h"
+#include "machine/deployments/deployments.h"
+
+static bool version_owes(const struct sched_app *a, size_t index)
+{
+    return a->releases.v[index].owes_jobs ||
+           (index + 1 == a->releases.count && release_awaited_job(a) != NULL);
+}
+
+static bool version_has_served(const struct sched_app *a, size_t index)
+{
+    enum mu_release result = releases_result(a, index);
+    return !version_owes(a, index) &&
+           (result == MU_RELEASE_SUCCEEDED || result == MU_RELEASE_UNKNOWN);
+}
+
+/* The current configuration keeps its debt, or its freedom from it. A return to an older
+ * one is a rollback if that one has served, or if the change undoes a deployment. */
+static bool would_owe(const struct sched_app *a, const struct mu_app *to, bool is_undo)
+{
+    if (a == NULL || a->def == NULL) {
+        return !is_undo;
+    }
+    for (size_t i = a->versions.count; i-- > 0;) {
+        if (!app_same_task(a->versions.v[i], to)) {
+            continue;
+        }
+        if (is_undo || i + 1 == a->versions.count) {
+            return version_owes(a, i);
+        }
+        if (version_has_served(a, i)) {
+            return false;
+        }
+    }
+    return !is_undo;
+}
+
+void before_prepare(const struct sched_app *a,
+                    struct scheduler_change *c,
+                    const struct deployment *d,
+                    bool is_undo)
+{
+    if (c->to == NULL || c->to->jobs_before.count == 0 || !would_owe(a, c->to, is_undo)) {
+        return;
+    }
+    if (is_undo || c->to->instances == 0) {
+        c->owes_jobs = true;
+    } else if (a != NULL && release_awaited_job(a) != NULL &&
+               app_same_task(a->def, c->to)) {
+        /* The new deployment goes on with the runs of the one that it replaces. */
+        changes_copy_before(&c->before, &release_of(a)->before);
+    } else {
+        c->before.origin = d->id;
+        c->before.since_ms = d->version_ms;
+    }
+}
+
+bool before_is_stalled(const struct sched_app *a)
+{
+    return a->def != NULL && a->def->jobs_before.count > 0 && a->def->instances > 0 &&
+           a->releases.count > 0 && a->releases.v[a->releases.count - 1].owes_jobs;
+}
+
+const struct mu_app *before_launchable(const struct sched_app *a,
+                                       const struct mu_app *wanted)
+{
+    size_t i = wanted != NULL && wanted->jobs_before.count > 0 ? a->releases.count : 0;
+    while (i > 0 && a->releases.v[i - 1].version_ms != wanted->version_ms) {
+        i--;
+    }
+    if (i == 0 || !version_owes(a, i - 1)) {
+        return wanted;
+    }
+    /* An app that was suspended in between stays so. */
+    while (i-- > 0 && a->versions.v[i]->instances > 0) {
+        if (version_has_served(a, i)) {
+            return a->versions.v[i];
+        }
+    }
+    return NULL;
+}

@@ -1,0 +1,29 @@
+/* Decides whether a change runs the jobs of `release.before`.
+ *
+ * A configuration "owes" its jobs until they have all succeeded. No instance of such a
+ * configuration starts, and no instance ends for its sake. While a deployment runs the
+ * jobs, its record has the progress. If the deployment ends earlier, or the app has no
+ * instances, the record of the version keeps the debt for the next deployment.
+ *
+ * runs.h talks to the job scheduler. The functions here only read the apps. */
+#ifndef MU_APPS_MACHINE_RELEASES_BEFORE_H
+#define MU_APPS_MACHINE_RELEASES_BEFORE_H
+
+#include "machine/scheduler.h"
+
+struct deployment;
+struct sched_app;
+
+/* Set `before` and `owes_jobs` of a change of the new deployment d. `a` may be NULL. */
+void before_prepare(const struct sched_app *a,
+                    struct scheduler_change *c,
+                    const struct deployment *d,
+                    bool is_undo);
+/* Does the current version want instances, but owe jobs that no deployment runs? */
+bool before_is_stalled(const struct sched_app *a);
+/* Return `wanted` unless it owes its jobs. Otherwise return the newest version that has
+ * succeeded, or NULL. `wanted` may be NULL. */
+const struct mu_app *before_launchable(const struct sched_app *a,
+                                       const struct mu_app *wanted);
+
+#endif
