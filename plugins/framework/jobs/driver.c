@@ -11,6 +11,7 @@
 #include "base/host_calls.h"
 #include "base/list.h"
 #include "base/log_fields.h"
+#include "base/map.h"
 #include "base/vec.h"
 #include "records/job_json.h"
 #include "resolve.h"
@@ -479,6 +480,49 @@ check_masters(struct jobs_driver *d, const struct job_command *cmd, struct mu_er
     return 0;
 }
 
+struct deletion {
+    struct mu_map ids; /* no values */
+    struct mu_error *err;
+    int rc;
+};
+
+static void note_named_job(void *arg, const void *row)
+{
+    struct deletion *del = arg;
+    const struct mu_app *app = ((const struct mu_app_row *)row)->app;
+    for (size_t i = 0; i < app->jobs_before.count && del->rc == 0; i++) {
+        if (mu_map_get(&del->ids, app->jobs_before.v[i]) != NULL) {
+            del->rc =
+                mu_fail(del->err, MU_E_CONFLICT,
+                        "%s names the job %s in 'release.before'. Remove it there first.",
+                        app->id, app->jobs_before.v[i]);
+        }
+    }
+}
+
+/* A dry run passes, because its client may change the app before it deletes the job. */
+static int
+check_deletion(struct jobs_driver *d, const struct job_command *cmd, struct mu_error *err)
+{
+    if (cmd->type != JOB_CMD_PUT || cmd->id_count == 0 || cmd->dry_run) {
+        return 0;
+    }
+    const struct mu_core *core = &d->core->api(d->core)->core;
+    struct deletion del = {.err = err};
+    for (size_t i = 0; i < cmd->id_count; i++) {
+        mu_map_put(&del.ids, cmd->ids[i], &del);
+    }
+    int rc = core->query(core, MU_Q_APPS, NULL, note_named_job, &del);
+    rc = rc < 0 ? rc : core->query(core, MU_Q_PODS, NULL, note_named_job, &del);
+    mu_map_release(&del.ids);
+    /* A process without the app scheduler has no apps. */
+    if (rc < 0 && rc != MU_E_UNSUPPORTED) {
+        return mu_fail(err, MU_E_UNAVAILABLE,
+                       "The leader is still loading the apps. Try again.");
+    }
+    return del.rc;
+}
+
 static int call_submit(void *instance,
                        const struct job_command *cmd,
                        job_result_cb cb,
@@ -490,6 +534,7 @@ static int call_submit(void *instance,
         return mu_fail(err, MU_E_NOT_LEADER, "This master does not lead.");
     }
     int rc = check_masters(d, cmd, err);
+    rc = rc < 0 ? rc : check_deletion(d, cmd, err);
     if (rc < 0) {
         return rc;
     }
