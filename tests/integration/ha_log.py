@@ -8,7 +8,7 @@ import time
 import cluster
 from cluster import check, wait
 from ha_cluster import HaCluster
-from ha_log_kit import REGISTRY, Writes, begin, log_cluster, logged, make_master, third, votes, wait_votes
+from ha_log_kit import LOGS, REGISTRY, Writes, begin, log_cluster, logged, make_master, third, votes, wait_votes
 from log_tool import muster_log
 
 
@@ -69,7 +69,7 @@ def a_master_that_lost_its_disk_rejoins_as_a_new_replica():
             node.kill()
             shutil.rmtree(log_dir(c, node))
             node.start()
-            wait(lambda: votes(node, 2), f"{node.name} has read the logs and votes", 60)
+            wait(lambda: votes(node, len(LOGS)), f"{node.name} has read the logs and votes", 60)
             writes.more()
         other = third(c, node, c.wait_leader())
         other.kill()  # now the quorum may need the two masters that lost their disks
@@ -113,7 +113,7 @@ def a_new_master_replaces_a_dead_member_of_the_log():
         new = make_master(c)
         new.start()
         try:
-            wait(lambda: votes(new, 2), "the new machine votes", 90)
+            wait(lambda: votes(new, len(LOGS)), "the new machine votes", 90)
             c.masters[c.masters.index(old)] = new
             writes.more()
             c.wait_leader().kill()  # the leader is one of the two old masters, so the quorum now needs the new master

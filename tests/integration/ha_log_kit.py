@@ -8,7 +8,7 @@ from ha_chaos import Client, settle
 from ha_cluster import NATIVE, HaCluster, identities, wait_identities
 
 REGISTRY = ("replicated_log", 2)
-LOGS = ("registrar/log/", "registry/apps/log/")  # the prefixes of the two replicated logs in /metrics/snapshot
+LOGS = ("registrar/log/", "registry/apps/log/", "registry/jobs/log/")  # the prefixes of the replicated logs in /metrics/snapshot
 
 
 def log_cluster(**kw):
@@ -58,7 +58,7 @@ def logged(node, text):
 
 
 def votes(node, count):
-    """Return true if the master has logged at least `count` times that it votes. Each of its two replicated logs writes that line once."""
+    """Return true if the master has logged at least `count` times that it votes. Each of its replicated logs writes that line once."""
     return node.log.read_text(errors="replace").count("this replica votes now") >= count
 
 
@@ -72,11 +72,11 @@ def metrics(node):
 
 
 def wait_votes(node, seconds=60):
-    """Wait until the master votes in both replicated logs and reaches all other masters."""
-    def both():
+    """Wait until the master votes in all replicated logs and reaches all other masters."""
+    def in_all():
         values = metrics(node)
         return all(values.get(log + "recovered") == 1 and values.get(log + "ensemble_size") == 3 for log in LOGS)
-    wait(both, f"{node.name} votes, and reaches the others", seconds)
+    wait(in_all, f"{node.name} votes, and reaches the others", seconds)
 
 
 def third(c, *two):

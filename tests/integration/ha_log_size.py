@@ -23,7 +23,7 @@ def start_again(c, node, quorum):
 
 
 def have_size(nodes, count):
-    """Return true if each of these masters votes in both logs, and reports that each log has `count` members that are all up."""
+    """Return true if each of these masters votes in all logs, and reports that each log has `count` members that are all up."""
     want = {"recovered": 1, "members": count, "members_up": count, "quorum": count // 2 + 1}
     return all(metrics(n).get(log + name) == value for n in nodes for log in LOGS for name, value in want.items())
 
@@ -40,7 +40,7 @@ def grow(c, writes, quorum):
     wait(lambda: logged(old, GROWS), "the leader writes the new members", 60, every=0.005)
     old.kill()
     old.start()
-    wait(lambda: have_size(c.masters, 2 * quorum - 1), f"{2 * quorum - 1} masters keep both logs", 90)
+    wait(lambda: have_size(c.masters, 2 * quorum - 1), f"{2 * quorum - 1} masters keep all logs", 90)
     writes.more()
 
 
@@ -106,7 +106,7 @@ def a_master_without_zookeeper_gets_two_more_as_the_manual_says():
         agent.stop()
         run_as_service(c, agent, "agent.conf", address + "\n")
         agent.start()
-        wait(lambda: have_size(c.masters, 3), "three masters keep both logs", 90)
+        wait(lambda: have_size(c.masters, 3), "three masters keep all logs", 90)
         first.stop()
         c.wait_ready()  # the agent has found another master
         c.wait_write()
@@ -123,7 +123,7 @@ def the_log_shrinks_from_five_masters_to_three():
         for node in gone:
             node.stop()
         c.masters = c.masters[:3]
-        wait(lambda: have_size(c.masters, 3), "three masters keep both logs", 90)
+        wait(lambda: have_size(c.masters, 3), "three masters keep all logs", 90)
         c.wait_leader().kill()
         c.wait_write()
         writes.more()

@@ -51,7 +51,7 @@ def an_old_master_shares_the_log_before_and_after_it_has_grown():
         c.masters += new
         for node in new:
             node.start()
-        wait(lambda: have_size(c.masters, 5), "five masters keep both logs", 90)
+        wait(lambda: have_size(c.masters, 5), "five masters keep all logs", 90)
         run_old(old, 3)
         elect(c, old)
         c.wait_write()
@@ -79,7 +79,7 @@ def the_log_of_a_single_old_master_grows_to_three_masters():
         c.masters += new
         for node in new:
             node.start()
-        wait(lambda: have_size(c.masters, 3), "three masters keep both logs", 90)
+        wait(lambda: have_size(c.masters, 3), "three masters keep all logs", 90)
         first.kill()
         check(c.app("kept") is not None, "the new masters have the app of the old master")
         check(not logged(new[0], "another version"), "the new master logs no version conflict")

@@ -53,7 +53,7 @@ def every_master_reports_the_state_of_its_replicas():
         c.accepted("POST", "/v2/apps", {**EMPTY, "id": "a"})
         for node in c.masters:
             role = "leading" if node is leader else "following"
-            for store in ("master", "apps"):
+            for store in ("master", "apps", "jobs"):
                 # Two masters are a quorum, so the third may still be catching up.
                 r = wait(lambda: (now := registry(node)[store])["role"] == role and now["behind"] == 0 and now, f"{node.name} is {role} and not behind")
                 check(r["plugin"] == "replicated_log" and r["votes"] and r["quorum"] == 2 and "waiting_for" not in r, "the replica votes, has quorum 2 and waits for nothing", r)
@@ -151,7 +151,7 @@ def two_addresses_of_one_master_share_one_connection():
         leader = c.wait_leader()
         c.accepted("POST", "/v2/apps", {**EMPTY, "id": "a"})
         for node in c.masters:
-            wait(lambda: node.log.read_text().count("two addresses lead to the same replica") >= 4, f"{node.name} logs the duplicate addresses")
+            wait(lambda: node.log.read_text().count("two addresses lead to the same replica") >= 6, f"{node.name} logs the duplicate addresses")
             wait(lambda: logged(node, "an address leads to this master itself"), f"{node.name} logs that an address is its own")
         for node in c.masters:
             wait(lambda: all(m["up"] for m in registry(node)["apps"]["members"]), "all members are up")
