@@ -11,6 +11,7 @@ from cluster import check, request, wait
 from ha_cluster import NATIVE, HaCluster, identities, wait_identities
 from ha_log_kit import begin, logged
 from howto import Page
+from job_kit import HeldJob
 
 PAGE = Page("backup.md")
 IDLE = {**NATIVE, "instances": 0}
@@ -129,7 +130,16 @@ def what_began_after_the_backup_keeps_running():
     later = {**NATIVE, "id": "later", "container": volume}
     with HaCluster(masters=1, docker="", registry=("replicated_log", 1)) as c:
         before = begin(c)[0]
-        muster(url_of(c), "backup", "save", c.dir / "cluster.backup")
+        muster(url_of(c), "backup", "save", c.dir / "without-jobs.backup")
+        over, going, newer = (HeldJob(c, name) for name in ("over", "going", "newer"))
+        for job in over, going:
+            job.store()
+        over_run, going_run = over.start(), going.start()
+        check("2 jobs, 1 app" in muster(url_of(c), "backup", "save", c.dir / "cluster.backup"), "the file holds the jobs")
+        over.let_end()
+        over.wait_status(over_run, "SUCCESS")
+        newer.store()
+        newer.start()
         ended = min(before)
         c.accepted("DELETE", f"/v2/apps/steady/tasks/{ended}")
         c.accepted("POST", "/v2/apps", later)
@@ -142,6 +152,17 @@ def what_began_after_the_backup_keeps_running():
         wait(lambda: sorted((o["app"], o["kind"]) for o in c.get("/muster/orphans")["orphans"]) == [("/later", "task"), ("/later", "volumes")], "the later app's parts are listed")
         c.accepted("POST", "/v2/apps", later)
         wait(lambda: identities(c, "steady", "later")[0].keys() == both, "the app that is defined again gets its task back")
+
+        check([job["id"] for job in c.get("/muster/jobs")["jobs"]] == ["going", "over"], "the jobs are those of the backup")
+        wait(lambda: c.get(over.path)["activeRuns"] == [], "the run that has ended since the backup ends again")
+        check(over.count("start") == 1, "it is neither repeated nor retried")
+        going.let_end()
+        going.wait_status(going_run, "SUCCESS")
+        muster(url_of(c), "backup", "restore", "--replace", c.dir / "without-jobs.backup")
+        wait(lambda: c.get("/muster/jobs")["jobs"] == [], "a backup from before the jobs has none")
+        over.store()
+        over.wait_status(over.start(), "SUCCESS")
+        newer.let_end()  # neither restore has killed the task that its store does not know
 
 
 def the_registry_is_changed_and_changed_back():

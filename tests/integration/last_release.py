@@ -10,6 +10,7 @@ import sharing
 import versions
 from cluster import check, wait
 from ha_cluster import NATIVE, HaCluster
+from job_kit import HeldJob
 
 SLEEP = "exec sleep 1000"
 ON_EACH_AGENT = {"instances": 2, "constraints": [["rack", "UNIQUE"]]}
@@ -99,6 +100,10 @@ def upgrade_host_by_host(**more):
             c.elect(master)
             works(c, starts)
         use_new_features(c, 422)
+        job = HeldJob(c, "nightly")
+        c.get("/muster/jobs")
+        status, _, said = c.ask("PUT", job.path, job.definition)
+        check(status == 422 and "Upgrade all masters" in json.dumps(said), "a job is refused while an old master could lead", status, said)
         own = c.get("/muster/status")["version"]
         wait(lambda: sorted(a["muster_version"] for a in c.state(new)["slaves"]) == ["0.1.0", own], "the new leader shows the version of each agent")
         for node in (*c.masters[1:], c.agents[1]):
@@ -106,6 +111,14 @@ def upgrade_host_by_host(**more):
             c.wait_ready()
         works(c, 4)
         use_new_features(c, 201)
+        job.store()
+        held = job.start()
+        run(old, versions.OLD)
+        c.elect(old)
+        job.let_end()
+        c.elect(new)
+        job.wait_status(held, "SUCCESS")
+        check(job.count("start") == 1, "the job and its run have outlasted an old leader")
         check(set(first) <= set(c.processes()), "the app and the pod have kept their processes", first, c.processes())
 
 
