@@ -10,7 +10,7 @@ class HeldJob:
         self.lines, self.gate = c.dir / f"{name}.lines", c.dir / f"{name}.gate"
         self.lines.touch()
         command = f"echo start >>{self.lines}; until test -e {self.gate}; do sleep 0.2; done; echo end >>{self.lines}"
-        self.definition = {"id": name, "run": {"cmd": command, "cpus": 0.1, "mem": 16, "restart": {"policy": "ON_FAILURE"}}}
+        self.definition = {"id": name, "run": {"cmd": command, "cpus": 0.1, "mem": 32, "restart": {"policy": "ON_FAILURE"}}}
 
     def store(self):
         wait(lambda: self.c.try_ask("GET", "/muster/jobs")[0] == 200, "the leader has loaded the jobs")

@@ -293,8 +293,10 @@ void jobs_driver_recovered(void *instance, int status, const char *text)
                      NULL);
         return;
     }
-    step_machine(
-        d, (struct jobs_event){.type = JOBS_EV_LOADED, .status = status, .text = text});
+    step_machine(d, (struct jobs_event){.type = JOBS_EV_LOADED,
+                                        .status = status,
+                                        .text = text,
+                                        .is_restored = d->core->is_restored(d->core)});
 }
 
 void jobs_driver_committed(void *instance, uint64_t token, int status, const char *text)

@@ -219,7 +219,7 @@ static void a_run_waits_for_a_missing_or_huge_app(void **state)
     s->job->like = mu_xstrdup("/shop/gone");
     assert_null(resolve(s, NULL));
     assert_non_null(strstr(s->launch.waits_for, "/shop/gone"));
-    mu_auto_free char *half = mu_xasprintf("%600000s", "");
+    mu_auto_free char *half = mu_xasprintf("%400000s", "");
     mu_text_set(&s->job->like, "/shop/web");
     mu_pairs_add(&s->app->env, "C", half);
     assert_non_null(resolve(s, NULL));
