@@ -458,7 +458,7 @@ static int add_mapping(json_t *app,
                        const char *text,
                        struct mu_error *err)
 {
-    struct published p;
+    struct published p = {.protocol = "tcp"};
     int status = parse_port(text, &p, err);
     if (status < 0) {
         return status;
@@ -481,7 +481,7 @@ static int add_command_port(json_t *app,
                             const char *text,
                             struct mu_error *err)
 {
-    struct published p;
+    struct published p = {.protocol = "tcp"};
     int status = parse_port(text, &p, err);
     if (status < 0) {
         return status;
@@ -637,7 +637,8 @@ static int add_program(json_t *app,
         words++;
         count--;
     }
-    mu_auto_free char *command = count == 0 ? NULL : join_command(words, count);
+    mu_auto_free char *command =
+        count == 0 && image != NULL ? NULL : join_command(words, count);
     if (image == NULL && cli_has(args, CLI_VOLUME)) {
         return mu_fail(err, MU_E_INVALID,
                        "--volume is for images; name one with --image. A command on the "
@@ -744,17 +745,17 @@ static const char *mistake_of_job(const struct cli_arguments *args)
                                                         : NULL;
 }
 
-/* As in `muster run`, an image gets the words as `args`, so that it needs no shell. The
- * app of --like may have an image too. */
+/* As in `muster run`, an image gets the words as `args`, so that it needs no shell. With
+ * --like, the words go through the shell. As `args` they could become the arguments of
+ * the app's own program. */
 static void add_job_command(json_t *run, const struct cli_arguments *args)
 {
     const char *const *words = args->words.v;
     size_t count = args->words.count;
-    bool may_have_image = cli_has(args, CLI_IMAGE) || cli_has(args, CLI_LIKE);
     if (count == 0) {
         return;
     }
-    if (may_have_image && (count > 1 || is_plain_word(words[0]))) {
+    if (cli_has(args, CLI_IMAGE) && (count > 1 || is_plain_word(words[0]))) {
         json_t *list = json_array();
         for (size_t i = 0; i < count; i++) {
             (void)json_array_append_new(list, json_string(words[i]));
@@ -782,8 +783,9 @@ static void add_job_options(json_t *run, const struct cli_arguments *args)
         (void)json_object_set_new(run, "likeVolumes", json_true());
     }
     if (limit != NULL && mu_duration_parse(limit, &limit_ms, NULL) == 0) {
+        uint64_t limit_s = (limit_ms - 1) / 1000 + 1;
         (void)json_object_set_new(run, "timeLimitSeconds",
-                                  json_integer((json_int_t)((limit_ms - 1) / 1000 + 1)));
+                                  json_integer((json_int_t)limit_s));
     }
     if (retries > 0) {
         (void)json_object_set_new(run, "restart",

@@ -285,11 +285,13 @@ static void options_define_a_job(void **state)
         {{"--", "ls", "--json"}, JOB("ls", "'cmd':'ls --json'") "}"},
         {{"--name=/shop/count/", "ls|wc"}, JOB("shop.count", "'cmd':'ls|wc'") "}"},
         {{"--image=acme/tidy:1"}, JOB("tidy", "'docker':{'image':'acme/tidy:1'}") "}"},
+        {{"--image=i", "ls", "a b"},
+         JOB("ls", "'args':['ls','a b'],'docker':{'image':'i'}") "}"},
         {{"--image=i", "ls|wc"}, JOB("ls", "'cmd':'ls|wc','docker':{'image':'i'}") "}"},
         {{"--like=shop/db", "--volumes", "/bin/dump", "a b"},
-         JOB("shop.dump",
-             "'args':['/bin/dump','a b'],'like':'/shop/db','likeVolumes':true") "}"},
-        {{"--like=/db", "dump"}, JOB("dump", "'args':['dump'],'like':'/db'") "}"},
+         JOB("shop.dump", "'cmd':'/bin/dump \\u0027a "
+                          "b\\u0027','like':'/shop/db','likeVolumes':true") "}"},
+        {{"--like=/db", "dump"}, JOB("dump", "'cmd':'dump','like':'/db'") "}"},
         {{"--time-limit=1500ms", "--retries=2", "-eA=1", "-lb=2", "[ -f x ]"},
          JOB("job",
              "'cmd':'[ -f x ]','timeLimitSeconds':2,'env':{'A':'1'},"
