@@ -25,6 +25,7 @@
 struct output {
     /* the request */
     char *task_id, *sandbox;
+    char *old_run;    /* the folder of a sandbox that the worker has yet to find */
     const char *name; /* "stdout" or "stderr" */
     bool follows, has_offset, has_tail;
     uint64_t offset, tail, limit;
@@ -60,6 +61,9 @@ static void place(struct output *o)
 static int open_output(struct output *o)
 {
     struct stat st;
+    if (o->sandbox == NULL && (o->sandbox = mst_old_run_sandbox(o->old_run)) == NULL) {
+        return -ENOENT;
+    }
     int rc = mst_output_open(&o->file, o->sandbox, o->name);
     if (rc == 0) {
         place(o);
@@ -146,6 +150,7 @@ static void release(void *source)
     mst_output_close(&o->file);
     free(o->task_id);
     free(o->sandbox);
+    free(o->old_run);
     free(o);
 }
 
@@ -194,12 +199,14 @@ void mst_on_output(void *arg,
                    const struct mu_http_request *req)
 {
     struct mst *m = arg;
-    struct mst_sandbox sandbox;
+    struct mst_sandbox sandbox = {.has_ended = true};
     struct output *o = PLUG_NEW(struct output);
     (void)req;
     o->file.fd = -1;
+    o->old_run = mst_old_run_wanted(m, x);
     if (!read_request(m, x, o) ||
-        !mst_sandbox_wanted(m, x, MU_ACTION_ACCESS_SANDBOXES, &sandbox)) {
+        (o->old_run == NULL &&
+         !mst_sandbox_wanted(m, x, MU_ACTION_ACCESS_SANDBOXES, &sandbox))) {
         release(o);
         return;
     }

@@ -18,5 +18,11 @@ bool mst_sandbox_wanted(struct mst *m,
                         struct mu_http_exchange *x,
                         enum mu_action action,
                         struct mst_sandbox *out);
+/* For the task of a run that this agent has forgotten, and a request with `framework`:
+ * return the folder that holds the task's sandbox, if the user may read the output.
+ * Otherwise return NULL, and answer nothing. The caller frees the result. */
+char *mst_old_run_wanted(struct mst *m, struct mu_http_exchange *x);
+/* Return the sandbox in that folder, or NULL. The caller frees it. This blocks. */
+char *mst_old_run_sandbox(const char *folder);
 
 #endif

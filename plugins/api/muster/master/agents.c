@@ -204,6 +204,9 @@ may_ask_agent(const struct plug_viewer *v, const char *agent_id, const char *pat
     if (slash != NULL && (size_t)(slash - task) < sizeof(task_id)) {
         struct plug_task_place place;
         (void)snprintf(task_id, sizeof(task_id), "%.*s", (int)(slash - task), task);
+        if (strcmp(slash + 1, "output") == 0 && mst_may_read_old_run(v, task_id)) {
+            return PLUG_ALLOWED;
+        }
         enum plug_permission p = may_ask_task(v, task_id, slash + 1, &place);
         return strcmp(place.agent_id, agent_id) == 0 ? p : PLUG_UNKNOWN;
     }

@@ -95,3 +95,9 @@ const char *mst_get_task(struct mst *m,
     *room = s.found[0];
     return room->s;
 }
+
+bool mst_may_read_old_run(const struct plug_viewer *v, const char *task_id)
+{
+    return plug_is_task_of_run(task_id) && v->sees_all &&
+           plug_may(v, MU_ACTION_ACCESS_SANDBOXES, NULL);
+}

@@ -14,4 +14,9 @@ const char *mst_get_task(struct mst *m,
                          enum mu_query_type view,
                          struct mu_task_id *room);
 
+/* Masters and agents forget ended tasks long before the sandboxes go, and the history of
+ * a job still names them. Return true if the id is that of a run's task, and the person
+ * may read its output whichever user it has had, and whichever app it was like. */
+bool mst_may_read_old_run(const struct plug_viewer *v, const char *task_id);
+
 #endif
