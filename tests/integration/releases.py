@@ -3,6 +3,8 @@
 tests/unit/scheduler/test_releases.c and the simulator test the decisions. Needs no Docker engine and no ZooKeeper."""
 import http.client
 import json
+import pathlib
+import tempfile
 
 import cluster
 from cluster import Cluster, check, wait
@@ -95,11 +97,48 @@ def the_next_leader_gets_the_output_of_a_pod(c):
     check(not was_in_time or failure()["output"] == "not yet\n", "it is that of the container whose check fails", failure())
 
 
+def a_migration_runs_once_before_its_version(c, user, folder):
+    def app(version):
+        return {**WEB, "id": "/shop/web", "env": {"V": version}, "cmd": f"echo start $V >> {log}; {GOOD}", "release": {"before": "migrate", "watchSeconds": 0}}
+
+    def lines():
+        return log.read_text().splitlines()
+
+    def waits_for():
+        return json.dumps(c.get("/v2/deployments?embed=waitingFor"))
+    log, gate = folder / "log", folder / "gate"
+    text = json.dumps(c.accepted("POST", "/v2/apps", app("1"), want=(422,)))
+    check("/release/before" in text and "no stored job shop.migrate" in text, "a missing job is refused", text)
+    c.accepted("PUT", "/muster/jobs/shop.migrate", {"id": "shop.migrate", "run": {"cpus": 0.1, "mem": 32, "cmd": (
+        f"echo migrate $V >> {log}; if [ $V = bad ]; then echo no such column >&2; exit 3; fi; while [ -e {gate} ]; do sleep 0.1; done")}})
+    user.run("app", "create", "-", stdin=json.dumps(app("1")))
+    check(lines() == ["migrate 1", "start 1", "start 1"], "the first version waits for its job", lines())
+    check("/shop/web names the job" in json.dumps(c.accepted("DELETE", "/muster/jobs/shop.migrate", want=(409,))), "the job cannot be deleted")
+
+    tasks = {t["id"] for t in c.tasks("shop/web")}
+    done = user.run("app", "set", "shop/web", "--env", "V=bad", code=1)
+    check("of the job shop.migrate has failed with the exit status 3" in done.stderr and "no such column" in done.stdout, "the command tells why", done)
+    c.wait_quiet()
+
+    gate.touch()
+    c.accepted("PUT", "/v2/apps/shop/web", app("2"))
+    wait(lambda: "the job shop.migrate, whose run" in waits_for() and "migrate 2" in lines(), "the deployment names the run")
+    check({t["id"] for t in c.tasks("shop/web")} == tasks, "the old instances have noticed nothing")
+    c.processes[0].kill()
+    gate.unlink()
+    c.processes[0].start()
+    c.wait_ready()
+    c.wait_quiet()
+    check(lines()[3:] == ["migrate bad", "migrate 2", "start 2", "start 2"], "the next leader starts no second run", lines())
+
+
 def releases_end_by_themselves():
     with Cluster(docker="", two_processes=True) as c:
         what_cannot_work_is_refused(c)
         a_bad_release_rolls_back_and_says_why(c, User(c))
         a_person_promotes_or_goes_back(c, User(c))
+        with tempfile.TemporaryDirectory() as folder:
+            a_migration_runs_once_before_its_version(c, User(c), pathlib.Path(folder))
         the_next_leader_gets_the_output_of_a_pod(c)
 
 

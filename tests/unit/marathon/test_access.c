@@ -319,6 +319,21 @@ static void an_app_cannot_run_as_a_forbidden_user(void **state)
     fake_close(c.f);
 }
 
+static void a_release_cannot_name_the_job_of_another_team(void **state)
+{
+    (void)state;
+    struct cluster c;
+    open_cluster(&c);
+    c.f->principal = "ann";
+    const struct mu_http_exchange *x =
+        fake_ask(c.f, "PUT", "/v2/apps/team-a/web",
+                 "{\"release\":{\"before\":[\"own\",\"team-b.migrate\"]}}");
+    assert_int_equal(x->status, 403);
+    assert_non_null(strstr(mu_buf_str(&x->body), "the job 'team-b.migrate'"));
+    assert_null(c.f->commands);
+    fake_close(c.f);
+}
+
 static void a_read_only_user_cannot_change_anything(void **state)
 {
     (void)state;
@@ -506,6 +521,7 @@ int main(void)
         cmocka_unit_test(a_hidden_app_gets_the_same_answers_as_a_missing_app),
         cmocka_unit_test(an_app_cannot_run_as_a_forbidden_user),
         cmocka_unit_test(a_container_cannot_run_as_a_forbidden_user),
+        cmocka_unit_test(a_release_cannot_name_the_job_of_another_team),
         cmocka_unit_test(a_read_only_user_cannot_change_anything),
         cmocka_unit_test(a_change_of_a_group_leaves_hidden_apps_alone),
         cmocka_unit_test(a_group_with_a_hidden_subgroup_cannot_be_deleted),

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "definitions/own/codec_own.h"
 #include "rows/app_row.h"
 
 static struct mu_app *app_of(const json_t *definition, const struct mu_app *base)
@@ -130,6 +131,56 @@ static void read_only_and_unknown_members_are_ignored_in_requests(void **state)
     assert_string_equal(app->id, "/a");
     assert_int_equal(app->version_ms, 0);
     mu_app_unref(app);
+}
+
+static void the_jobs_of_a_release_get_whole_ids(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *app, *before, *job; /* job: NULL if the app is refused */
+    } cases[] = {
+        {"/web", "\"migrate\"", "migrate"},
+        {"/shop/web", "\"migrate\"", "shop.migrate"},
+        {"/shop/web", "[\"db.migrate\"]", "db.migrate"},
+        {"/shop/web", "[\"/migrate\"]", "migrate"},
+        {"/shop/web", "\"../db/migrate\"", "db.migrate"},
+        {"/shop/web", "[\"migrate\",\"shop.migrate\"]", NULL},
+        {"/web", "\"Migrate\"", NULL},
+        {"/web", "\"a..b\"", NULL},
+        {"/web", "\"/\"", NULL},
+        {"/web", "\"\"", NULL},
+        {"/web", "{}", NULL},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        char text[200];
+        struct mrt_problems problems = {0};
+        snprintf(text, sizeof(text),
+                 "{\"id\":\"%s\",\"cmd\":\"x\",\"release\":{\"before\":%s}}",
+                 cases[i].app, cases[i].before);
+        struct mrt_body *b = mrt_body_parse(text, strlen(text), NULL);
+        struct mu_app *app =
+            mrt_request_app(b, MRT_WHOLE, &(struct mrt_app_source){0}, &problems);
+        assert_int_equal(mrt_problems_any(&problems), cases[i].job == NULL);
+        if (cases[i].job != NULL) {
+            struct mu_buf out;
+            struct mu_jw w;
+            mu_buf_init(&out, 4096);
+            mu_jw_init(&w, &out);
+            mu_jw_object_begin(&w);
+            mu_jw_kv_string(&w, "id", app->id);
+            mu_jw_kv_string(&w, "cmd", "x");
+            mrt_own_write(&w, app);
+            mu_jw_object_end(&w);
+            struct mu_app *again = kit_app(mu_buf_str(&out), NULL);
+            assert_string_equal(app->jobs_before.v[0], cases[i].job);
+            assert_true(mu_strings_equal(&app->jobs_before, &again->jobs_before));
+            mu_app_unref(again);
+            mu_buf_release(&out);
+        }
+        mu_app_unref(app);
+        mrt_body_free(b);
+        mrt_problems_release(&problems);
+    }
 }
 
 static void at_most_100_validation_problems_are_kept(void **state)
@@ -336,6 +387,7 @@ int main(void)
         cmocka_unit_test(secrets_and_limits_come_back_as_they_were_given),
         cmocka_unit_test(invalid_definitions_get_marathons_error_path_and_text),
         cmocka_unit_test(read_only_and_unknown_members_are_ignored_in_requests),
+        cmocka_unit_test(the_jobs_of_a_release_get_whole_ids),
         cmocka_unit_test(at_most_100_validation_problems_are_kept),
         cmocka_unit_test(long_port_lists_are_refused),
         cmocka_unit_test(long_lists_of_checks_are_refused),
