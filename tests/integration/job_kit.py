@@ -13,7 +13,7 @@ class HeldJob:
         self.definition = {"id": name, "run": {"cmd": command, "cpus": 0.1, "mem": 32, "restart": {"policy": "ON_FAILURE"}}}
 
     def store(self):
-        wait(lambda: self.c.try_ask("GET", "/muster/jobs")[0] == 200, "the leader has loaded the jobs")
+        self.c.get("/muster/jobs")  # waits until the leader has loaded the jobs
         self.c.accepted("PUT", self.path, self.definition)
 
     def start(self):

@@ -101,8 +101,8 @@ def upgrade_host_by_host(**more):
             works(c, starts)
         use_new_features(c, 422)
         job = HeldJob(c, "nightly")
-        c.get("/muster/jobs")
-        status, _, said = c.ask("PUT", job.path, job.definition)
+        c.get("/muster/jobs", master=new)
+        status, _, said = c.ask("PUT", job.path, job.definition, master=new)
         check(status == 422 and "Upgrade all masters" in json.dumps(said), "a job is refused while an old master could lead", status, said)
         own = c.get("/muster/status")["version"]
         wait(lambda: sorted(a["muster_version"] for a in c.state(new)["slaves"]) == ["0.1.0", own], "the new leader shows the version of each agent")

@@ -342,7 +342,8 @@ accept_request(struct warden *k, mu_backup_cb cb, void *arg, struct mu_error *er
     }
     if (k->phase != IDLE || has_state(k, REGISTRY_STORE_CLOSED) ||
         has_state(k, REGISTRY_STORE_STAGED)) {
-        return mu_fail(err, MU_E_UNAVAILABLE, "the registry is not loaded yet");
+        return mu_fail(err, MU_E_UNAVAILABLE,
+                       "the registry is not loaded yet, and 'muster status' says why");
     }
     if (has_state(k, REGISTRY_STORE_EMPTY) && !k->waits_for_restore) {
         return mu_fail(err, MU_E_UNAVAILABLE, "the registry is not checked yet");

@@ -108,7 +108,9 @@ static void on_agent(void *arg, const void *row)
 static void on_registry(void *arg, const void *row)
 {
     const struct mu_registry_row *r = row;
-    problem(arg, "registry: ", r->waiting_for);
+    /* Apps work while only the store of jobs waits, so that store is named. */
+    problem(arg, strcmp(r->store, "jobs") == 0 ? "registry of jobs: " : "registry: ",
+            r->waiting_for);
 }
 
 static void on_scheduler(void *arg, const void *row)
