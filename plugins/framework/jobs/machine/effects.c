@@ -2,7 +2,8 @@
 #include "machine/effects.h"
 
 #include <stdarg.h>
-#include <stdio.h>
+
+#include "base/log_fields.h"
 
 struct owned_row {
     struct jobs_row view;
@@ -57,14 +58,13 @@ void jobs_emit_send(struct jobs_machine *m, struct mu_msg *msg)
 
 void jobs_emit_log(struct jobs_machine *m, int level, const char *fmt, ...)
 {
-    char text[1024];
     va_list args;
     va_start(args, fmt);
-    (void)vsnprintf(text, sizeof(text), fmt, args); /* a longer line is cut */
+    char *text = log_line_format(fmt, args);
     va_end(args);
     struct jobs_effect *fx = jobs_effects_add(m->out, JOBS_FX_LOG);
     fx->level = level;
-    fx->text = mu_xstrdup(text);
+    fx->text = text;
 }
 
 void jobs_row_fill(const struct jobs_machine *m,
