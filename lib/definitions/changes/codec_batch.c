@@ -38,8 +38,10 @@ void mrt_batch_add_fault(struct mrt_batch *b,
         .text = plug_strdup(text)};
 }
 
-static void
-add_clash(struct mrt_batch *b, const char *path, const char *other, const char *text)
+void mrt_batch_add_clash(struct mrt_batch *b,
+                         const char *path,
+                         const char *other,
+                         const char *text)
 {
     size_t count = b->fault_count;
     mrt_batch_add_fault(b, path, "/id", text);
@@ -243,7 +245,7 @@ static void sort_apps(struct mrt_batch *b)
     for (size_t i = 1; i < b->app_count; i++) {
         if (strcmp(b->apps[i - 1].app->id, b->apps[i].app->id) == 0) {
             char *text = plug_format("%s is defined twice.", b->apps[i].app->id);
-            add_clash(b, b->apps[i].path, b->apps[i - 1].path, text);
+            mrt_batch_add_clash(b, b->apps[i].path, b->apps[i - 1].path, text);
             free(text);
         }
     }
@@ -265,8 +267,8 @@ static void merge_groups(struct mrt_batch *b)
         struct mrt_batch_group *kept = &b->groups[count - 1];
         if (g->has_enforce_role && kept->has_enforce_role &&
             g->enforces_role != kept->enforces_role) {
-            add_clash(b, g->path, kept->path,
-                      "The group has two different values of 'enforceRole'.");
+            mrt_batch_add_clash(b, g->path, kept->path,
+                                "The group has two different values of 'enforceRole'.");
         }
         kept->has_enforce_role = kept->has_enforce_role || g->has_enforce_role;
         kept->enforces_role = kept->enforces_role || g->enforces_role;

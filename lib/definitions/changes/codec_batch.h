@@ -44,6 +44,11 @@ void mrt_batch_add_fault(struct mrt_batch *b,
                          const char *path,
                          const char *below,
                          const char *text);
+/* The same for the ids of two definitions that exclude each other. */
+void mrt_batch_add_clash(struct mrt_batch *b,
+                         const char *path,
+                         const char *other,
+                         const char *text);
 const struct mrt_batch_app *mrt_batch_find(const struct mrt_batch *b, const char *id);
 void mrt_batch_release(struct mrt_batch *b);
 

@@ -51,9 +51,8 @@ json_t *mrt_configuration_create(const struct mu_app *app)
     return c;
 }
 
-json_t *mrt_comparable_create(const struct mu_app *app)
+void mrt_files_by_path(json_t *c)
 {
-    json_t *c = mrt_configuration_create(app);
     json_t *files = json_object(), *file;
     size_t i;
     json_array_foreach (json_object_get(c, "files"), i, file) {
@@ -61,9 +60,15 @@ json_t *mrt_comparable_create(const struct mu_app *app)
                               file);
         (void)json_object_del(file, "path");
     }
-    /* These fail only if c is NULL. */
+    (void)json_object_set_new(c, "files", files); /* fails only if c is NULL */
+}
+
+json_t *mrt_comparable_create(const struct mu_app *app)
+{
+    json_t *c = mrt_configuration_create(app);
+    /* This fails only if c is NULL. */
     (void)json_object_set_new(c, "instances", json_integer(app->instances));
-    (void)json_object_set_new(c, "files", files);
+    mrt_files_by_path(c);
     return c;
 }
 

@@ -15,6 +15,8 @@ struct json_t *mrt_configuration_create(const struct mu_app *app);
 /* The same with all that `muster apply` can change: also the instances. `files` is an
  * object whose keys are the paths. */
 struct json_t *mrt_comparable_create(const struct mu_app *app);
+/* Give the member `files` of c that form. */
+void mrt_files_by_path(struct json_t *c);
 void mrt_configuration_destroy(struct json_t *c);
 bool mrt_configuration_equal(const struct json_t *a, const struct json_t *b);
 /* A value that is missing or empty is NULL. */

@@ -2,8 +2,6 @@
 marathon_sources = files(
     'apply/apply.c',
     'apply/codec_report.c',
-    'apply/hiding.c',
-    'apply/lines.c',
     'apply/plan.c',
     'endpoints/app_view.c',
     'endpoints/apps_read.c',

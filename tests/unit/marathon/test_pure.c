@@ -8,9 +8,9 @@
 
 #include <muster/json_writer.h>
 
-#include "apply/hiding.h"
-#include "apply/lines.h"
 #include "common/hops.h"
+#include "definitions/changes/hiding.h"
+#include "definitions/changes/lines.h"
 #include "endpoints/selector.h"
 #include "requests/arguments.h"
 #include "rows/endpoint_lines.h"

@@ -8,6 +8,7 @@
 #include "apply/plan.h"
 #include "common/alloc.h"
 #include "definitions/app_id.h"
+#include "definitions/changes/codec_shown.h"
 #include "requests/arguments.h"
 #include "requests/calls.h"
 #include "requests/permission.h"

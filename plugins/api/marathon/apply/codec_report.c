@@ -5,154 +5,23 @@
 
 #include <muster/json_writer.h>
 
-#include "apply/hiding.h"
-#include "apply/lines.h"
 #include "common/alloc.h"
 #include "common/app_secrets.h"
 #include "common/json_members.h"
 #include "common/list.h"
 #include "definitions/changes/codec_differences.h"
+#include "definitions/changes/codec_shown.h"
 #include "definitions/json/members.h"
-
-/* The steps that all line diffs of a request may take. They need some milliseconds. */
-#define LINES_BUDGET ((size_t)4 * 1000 * 1000)
-
-/* Of longer texts, only the size is shown. The second limit is for all line diffs of a
- * request together, because the search for passwords blocks the leader. */
-enum { SHOWN_VALUE_BYTES = 16 * 1024, COMPARED_BYTES = 2 * 1024 * 1024 };
 
 struct report {
     struct mu_jw w;
     const struct plug_viewer *v;
     const struct mrt_item *item;
     char *failed_in; /* the running deployment in which the item has failed; NULL: none */
-    size_t budget, compared_bytes;
+    struct mrt_shown shown;
 };
 
 /* ---- members ---- */
-
-/* Do the keys below this member belong to the user, and so say what their values are? */
-static bool is_map_name(const char *name, size_t len)
-{
-    static const char *const maps[] = {"env", "environment", "labels", "options"};
-    bool is = false;
-    for (size_t i = 0; i < PLUG_COUNT_OF(maps); i++) {
-        is = is || (strlen(maps[i]) == len && strncmp(name, maps[i], len) == 0);
-    }
-    return is;
-}
-
-/* Does the path lead to an entry of such a map with a secret name, or into a file with
- * such a name? "env.PASSWORD.secret" leads to the name of a secret, and not its value. */
-static bool is_secret_member(const char *member)
-{
-    const char *end = strrchr(member, '.');
-    if (strncmp(member, "files.", 6) == 0) {
-        return strcmp(end, ".text") == 0 &&
-               mrt_name_is_secret(member, (size_t)(end - member));
-    }
-    for (const char *s = member; end != NULL && s < end; s += strcspn(s, ".") + 1) {
-        size_t len = strcspn(s, ".");
-        if (is_map_name(s, len)) {
-            bool is_reference =
-                strcmp(end, ".secret") == 0 && end != s + len && s[0] == 'e';
-            return !is_reference && mrt_name_is_secret(s + len, strlen(s + len));
-        }
-    }
-    return false;
-}
-
-/* NOLINTNEXTLINE(misc-no-recursion): the reader of definitions limits their depth */
-static json_t *hidden_copy(const char *member, json_t *v)
-{
-    const char *key;
-    size_t i;
-    json_t *inner, *copy;
-    if (json_is_string(v)) {
-        size_t len = json_string_length(v);
-        char *text = len > SHOWN_VALUE_BYTES ? plug_format("(%zu bytes)", len)
-                                             : mrt_text_hidden(json_string_value(v));
-        copy = json_string_nocheck(
-            is_secret_member(member) && text[0] != '\0' ? MRT_HIDDEN : text);
-        free(text);
-    } else if (json_is_array(v)) {
-        copy = json_array();
-        json_array_foreach (v, i, inner) {
-            /* ["--password", "..."] */
-            const char *last = i > 0 ? json_string_value(json_array_get(v, i - 1)) : NULL;
-            bool is_value = last != NULL && last[0] == '-' &&
-                            strpbrk(last, "= ") == NULL &&
-                            mrt_name_is_secret(last, strlen(last));
-            (void)json_array_append_new(copy, is_value ? json_string(MRT_HIDDEN)
-                                                       : hidden_copy(member, inner));
-        }
-    } else if (json_is_object(v)) {
-        copy = json_object();
-        json_object_foreach (v, key, inner) {
-            char *below = plug_format("%s.%s", member, key);
-            (void)json_object_set_new(copy, key, hidden_copy(below, inner));
-            free(below);
-        }
-    } else {
-        copy = json_incref(v);
-    }
-    return copy;
-}
-
-static void write_value(struct mu_jw *w, const char *key, const char *member, json_t *v)
-{
-    json_t *copy = v != NULL ? hidden_copy(member, v) : NULL;
-    char *text =
-        copy != NULL
-            ? json_dumps(copy, JSON_COMPACT | JSON_ENCODE_ANY | JSON_REAL_PRECISION(15))
-            : NULL;
-    if (text != NULL) {
-        mu_jw_key(w, key);
-        mu_jw_raw(w, text, strlen(text));
-    }
-    free(text);
-    json_decref(copy);
-}
-
-static void write_size(struct mu_jw *w, const char *key, const char *base64)
-{
-    size_t digits = strcspn(base64, "=");
-    char *text = plug_format("(%zu bytes)", digits * 3 / 4);
-    plug_kv_optional(w, key, digits > 0 ? text : NULL);
-    free(text);
-}
-
-static void write_change(void *arg, const char *member, json_t *before, json_t *after)
-{
-    struct report *r = arg;
-    const char *old = json_is_string(before) ? json_string_value(before) : "";
-    const char *new = json_is_string(after) ? json_string_value(after) : "";
-    const char *end = strncmp(member, "files.", 6) == 0 ? strrchr(member, '.') : "";
-    bool has_lines = strcmp(end, ".text") == 0 || strchr(old, '\n') != NULL ||
-                     strchr(new, '\n') != NULL;
-    size_t compared_bytes = r->compared_bytes + strlen(old) + strlen(new);
-    has_lines = has_lines && compared_bytes <= COMPARED_BYTES;
-    bool is_new = r->item->stored == NULL;
-    if (is_new && after == NULL) {
-        return;
-    }
-    mu_jw_object_begin(&r->w);
-    mu_jw_kv_string(&r->w, "member", member);
-    if (strcmp(end, ".base64") == 0) {
-        write_size(&r->w, "before", old);
-        write_size(&r->w, "after", new);
-    } else if (has_lines && !is_secret_member(member)) {
-        struct mu_strings lines = {0};
-        r->compared_bytes = compared_bytes;
-        mrt_lines_compare(old, new, &r->budget, &lines);
-        mrt_strings_write(&r->w, "lines", &lines);
-        mu_strings_release(&lines);
-    } else {
-        write_value(&r->w, "before", member, is_new ? NULL : before);
-        write_value(&r->w, "after", member, after);
-    }
-    mu_jw_object_end(&r->w);
-}
 
 /* A new app is compared with the defaults. */
 static void write_changes(struct report *r)
@@ -164,9 +33,7 @@ static void write_changes(struct report *r)
                      : item->settled->pod == NULL ? mrt_comparable_create(blank)
                                                   : json_pack("{s:s}", "id", item->id);
     json_t *after = mrt_comparable_create(item->settled);
-    plug_kv_array(&r->w, "changes");
-    mrt_differences_each(before, after, write_change, r);
-    mu_jw_array_end(&r->w);
+    mrt_shown_write(&r->w, &r->shown, before, after, item->stored == NULL);
     json_decref(before);
     json_decref(after);
     mu_app_unref(blank);
@@ -235,6 +102,13 @@ static void write_state(void *arg, const void *row)
     }
 }
 
+static bool runs_jobs(const struct mrt_item *item)
+{
+    return mrt_item_changes(item) && item->settled->instances > 0 &&
+           (item->stored == NULL || item->replaced.count > 0 ||
+            !mu_app_same_config(item->stored, item->settled));
+}
+
 static void write_item(struct report *r)
 {
     static const char *const actions[] = {
@@ -252,6 +126,10 @@ static void write_item(struct report *r)
     mu_jw_kv_int(&r->w, "instances", app->instances);
     if (app->disk_count > 0) {
         mu_jw_kv_bool(&r->w, "hasVolumes", true);
+    }
+    if (app->jobs_before.count > 0 && item->fate != MRT_DELETED) {
+        mrt_strings_write(&r->w, "before", &app->jobs_before);
+        mu_jw_kv_bool(&r->w, "runsJobs", runs_jobs(item));
     }
     /* An app that does not exist has no row. */
     (void)plug_view(r->v, is_pod ? MU_Q_PODS : MU_Q_APPS, item->id, write_state, r);
@@ -289,11 +167,12 @@ void mrt_report_write(const struct mrt_plan *p,
                       const struct mu_command_result *result,
                       struct mu_buf *out)
 {
-    struct report r = {.v = v, .budget = LINES_BUDGET};
+    struct report r = {.v = v};
     mu_jw_init(&r.w, out);
     mu_jw_object_begin(&r.w);
     mu_jw_kv_bool(&r.w, "changed", mrt_plan_changes(p));
     mu_jw_kv_string(&r.w, "token", p->token);
+    mu_jw_kv_bool(&r.w, "knowsJobs", true); /* a client may ask POST /muster/jobs */
     if (result != NULL) {
         mrt_time_write(&r.w, "version", result->version_ms);
         plug_kv_optional(&r.w, "deploymentId", result->deployment_id);
@@ -310,28 +189,4 @@ void mrt_report_write(const struct mrt_plan *p,
     write_groups(&r.w, &p->lenient, "freeRole");
     mu_jw_array_end(&r.w);
     mu_jw_object_end(&r.w);
-}
-
-void mrt_faults_write(const struct mrt_batch *b, struct mu_buf *out)
-{
-    struct mu_jw w;
-    mu_jw_init(&w, out);
-    mu_jw_object_begin(&w);
-    mu_jw_kv_string(&w, "message",
-                    "The definitions are refused, and nothing is changed.");
-    plug_kv_array(&w, "details");
-    for (size_t i = 0; i < b->fault_count; i++) {
-        char *text = mrt_text_hidden(b->faults[i].text); /* it may quote a URL */
-        mu_jw_object_begin(&w);
-        mu_jw_kv_string(&w, "path", b->faults[i].path);
-        plug_kv_optional(&w, "otherPath", b->faults[i].other_path);
-        plug_kv_array(&w, "errors");
-        mu_jw_string(&w,
-                     strstr(b->faults[i].text, "://") != NULL ? text : b->faults[i].text);
-        mu_jw_array_end(&w);
-        mu_jw_object_end(&w);
-        free(text);
-    }
-    mu_jw_array_end(&w);
-    mu_jw_object_end(&w);
 }

@@ -10,6 +10,5 @@ void mrt_report_write(const struct mrt_plan *p,
                       const struct plug_viewer *v,
                       const struct mu_command_result *r,
                       struct mu_buf *out);
-void mrt_faults_write(const struct mrt_batch *b, struct mu_buf *out);
 
 #endif

@@ -7,6 +7,7 @@
 #include "common/list.h"
 #include "definitions/app_id.h"
 #include "definitions/changes/codec_differences.h"
+#include "definitions/changes/codec_shown.h"
 #include "endpoints/lookup.h"
 
 static struct mrt_item *add_item(struct mrt_plan *p, const char *id, enum mrt_fate fate)
@@ -129,27 +130,18 @@ plan_groups(struct mrt_plan *p, const struct plug_viewer *v, struct mu_strings *
     return rc;
 }
 
-/* FNV-1a. The token only detects accidents. */
-static uint64_t hash_text(uint64_t hash, const char *text)
-{
-    for (; *text != '\0'; text++) {
-        hash = (hash ^ (unsigned char)*text) * UINT64_C(0x100000001b3);
-    }
-    return hash;
-}
-
 #define TOKEN_TIME "%011" PRIx64
 
 /* The token begins with the newest version, so that a refusal can name an app. */
 static void make_token(struct mrt_plan *p)
 {
-    uint64_t hash = UINT64_C(0xcbf29ce484222325), newest_ms = 0;
+    uint64_t hash = MRT_TOKEN_SEED, newest_ms = 0;
     for (size_t i = 0; i < p->item_count; i++) {
         const struct mrt_item *item = &p->items[i];
         uint64_t ms = item->stored != NULL ? (uint64_t)item->stored->version_ms : 0;
         if (item->fate != MRT_UNLISTED) {
             char *text = plug_format("%s %" PRIu64 "\n", item->id, ms);
-            hash = hash_text(hash, text);
+            hash = mrt_token_add(hash, text);
             newest_ms = ms > newest_ms ? ms : newest_ms;
             free(text);
         }

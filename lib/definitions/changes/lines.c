@@ -1,9 +1,9 @@
 /* See lines.h. The common beginning and end are skipped. Between them, a table holds the
  * length of the longest common subsequence for each pair of remainders. */
-#include "apply/lines.h"
+#include "definitions/changes/lines.h"
 
-#include "apply/hiding.h"
 #include "common/alloc.h"
+#include "definitions/changes/hiding.h"
 
 enum { SHOWN_LINES_MAX = 1000, SHOWN_LINE_BYTES = 1000 };
 

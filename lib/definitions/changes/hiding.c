@@ -1,5 +1,5 @@
 /* See hiding.h. */
-#include "apply/hiding.h"
+#include "definitions/changes/hiding.h"
 
 #include <ctype.h>
 #include <string.h>
