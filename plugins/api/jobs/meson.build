@@ -1,5 +1,7 @@
 jobs_api_sources = files(
     'answers.c',
+    'batch/batch.c',
+    'batch/codec_job_batch.c',
     'changes.c',
     'info.c',
     'listing.c',
@@ -12,4 +14,4 @@ jobs_api_sources = files(
     'rights.c',
     'routes.c',
 )
-plugin_list += {'api_jobs': {'sources': jobs_api_sources, 'locked': true, 'deps': [dep_common, dep_job_definitions]}}
+plugin_list += {'api_jobs': {'sources': jobs_api_sources, 'locked': true, 'deps': [dep_common, dep_job_definitions, declare_dependency(include_directories: '.')]}}

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "answers.h"
+#include "batch/batch.h"
 #include "common/alloc.h"
 #include "info.h"
 #include "metronome.h"
@@ -21,6 +22,7 @@ struct jap_route {
 
 static const struct jap_route job_routes[] = {
     {"GET", "/muster/jobs", jap_own_list, 0},
+    {"POST", "/muster/jobs", jap_batch_handle, 0},
     {"GET", "/muster/jobs/{id}", jap_own_get, 0},
     {"PUT", "/muster/jobs/{id}", jap_own_put, 0},
     {"DELETE", "/muster/jobs/{id}", jap_own_delete, 0},
