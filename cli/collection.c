@@ -69,9 +69,13 @@ void cli_collection_strip(json_t *group)
 
 /* ---- reading ---- */
 
-/* The absolute form of an id that is relative to a group, as in "db", "../db" and "/db".
- * The caller frees it. */
-static char *resolve(const char *group, const char *id)
+bool cli_is_job(const json_t *definition)
+{
+    return json_object_get(definition, "run") != NULL ||
+           json_object_get(definition, "schedules") != NULL;
+}
+
+char *cli_collection_resolve(const char *group, const char *id)
 {
     mu_auto_free char *base = mu_xstrdup(id[0] == '/' ? "" : group);
     size_t len = strlen(base);
@@ -129,7 +133,8 @@ static void add_dependencies(struct cli_collection *c,
         dependencies == NULL || json_is_null(dependencies) || json_is_array(dependencies);
     json_array_foreach (dependencies, i, one) {
         if (json_is_string(one)) {
-            mu_auto_free char *other = resolve(group, json_string_value(one));
+            mu_auto_free char *other =
+                cli_collection_resolve(group, json_string_value(one));
             add_text(list, other);
         }
         is_whole = is_whole && json_is_string(one);
@@ -144,7 +149,7 @@ static void
 add_app(struct cli_collection *c, const char *group, const json_t *app, json_t *inherited)
 {
     json_t *copy = json_deep_copy(app);
-    mu_auto_free char *id = resolve(group, cli_text(app, "id"));
+    mu_auto_free char *id = cli_collection_resolve(group, cli_text(app, "id"));
     json_t *dependencies = json_array();
     (void)json_array_extend(dependencies, inherited);
     /* Marathon resolves the dependencies of an app relative to the app's own group. */
@@ -167,7 +172,7 @@ add_app(struct cli_collection *c, const char *group, const json_t *app, json_t *
 static void
 add_pod(struct cli_collection *c, const char *group, const json_t *pod, json_t *inherited)
 {
-    mu_auto_free char *id = resolve(group, cli_text(pod, "id"));
+    mu_auto_free char *id = cli_collection_resolve(group, cli_text(pod, "id"));
     json_t *copy = json_deep_copy(pod);
     (void)json_object_del(copy, "version");
     (void)json_object_set_new(copy, "id", json_string(id));
@@ -190,7 +195,7 @@ static void add_rest(struct cli_collection *c, const char *id, const json_t *gro
 {
     static const char *const used[] = {"id",          "apps",         "pods",
                                        "groups",      "dependencies", "version",
-                                       "enforceRole", "$schema"};
+                                       "enforceRole", "$schema",      "jobs"};
     json_t *rest = json_copy((json_t *)(uintptr_t)group);
     for (size_t i = 0; i < MU_COUNT_OF(used); i++) {
         (void)json_object_del(rest, used[i]);
@@ -200,6 +205,12 @@ static void add_rest(struct cli_collection *c, const char *id, const json_t *gro
         (void)json_array_append(c->rests, rest);
     }
     json_decref(rest);
+}
+
+static void add_job(struct cli_collection *c, const char *group, const json_t *job)
+{
+    (void)json_array_append_new(
+        c->jobs, json_pack("{s:s, s:o}", "group", group, "job", json_deep_copy(job)));
 }
 
 static void add_group(struct cli_collection *c,
@@ -233,11 +244,14 @@ static void add_group(struct cli_collection *c,
     json_array_foreach (json_object_get(group, "pods"), i, one) {
         add_pod(c, id, one, dependencies);
     }
+    json_array_foreach (json_object_get(group, "jobs"), i, one) {
+        add_job(c, id, one);
+    }
     json_array_foreach (json_object_get(group, "groups"), i, one) {
         /* A file can be nested deeper than any cluster, and must not exhaust the
          * stack. */
         if (depth < DEPTH_MAX) {
-            mu_auto_free char *child = resolve(id, cli_text(one, "id"));
+            mu_auto_free char *child = cli_collection_resolve(id, cli_text(one, "id"));
             add_group(c, child, one, dependencies, depth + 1);
         } else if (i == 0) {
             note_dropped(c, id,
@@ -254,6 +268,7 @@ int cli_collection_read(const json_t *json,
     *out = (struct cli_collection){.apps = json_array(),
                                    .groups = json_array(),
                                    .pods = json_array(),
+                                   .jobs = json_array(),
                                    .changed = json_object(),
                                    .rests = json_array(),
                                    .enforcing = json_object(),
@@ -262,10 +277,13 @@ int cli_collection_read(const json_t *json,
     int status = 0;
     const json_t *list = json_is_array(json) ? json : NULL;
     if (json_object_get(json, "apps") != NULL || json_object_get(json, "pods") != NULL ||
-        json_object_get(json, "groups") != NULL) {
+        json_object_get(json, "groups") != NULL ||
+        json_object_get(json, "jobs") != NULL) {
         const char *id = cli_text(json, "id");
-        mu_auto_free char *root = resolve("/", id);
+        mu_auto_free char *root = cli_collection_resolve("/", id);
         add_group(out, root, json, none, 0);
+    } else if (cli_is_job(json)) {
+        add_job(out, "/", json);
     } else if (json_object_get(json, "id") != NULL) {
         add_definition(out, json, none);
     } else if (json_is_object(json_object_get(json, "app"))) {
@@ -279,11 +297,16 @@ int cli_collection_read(const json_t *json,
     size_t i;
     json_t *one;
     json_array_foreach (list, i, one) {
-        add_definition(out, one, none);
+        if (cli_is_job(one)) {
+            add_job(out, "/", one);
+        } else {
+            add_definition(out, one, none);
+        }
     }
     json_decref(none);
     json_array_foreach (out->apps, i, one) {
-        /* For a missing id, resolve() returns the path of the group and a slash. */
+        /* For a missing id, cli_collection_resolve() returns the path of the group and a
+         * slash. */
         const char *id = cli_text(one, "id");
         if (status == 0 && (id[0] == '\0' || id[strlen(id) - 1] == '/')) {
             status = mu_fail(err, MU_E_INVALID, "app %zu has no id", i + 1);
@@ -297,6 +320,7 @@ void cli_collection_release(struct cli_collection *c)
     json_decref(c->apps);
     json_decref(c->groups);
     json_decref(c->pods);
+    json_decref(c->jobs);
     json_decref(c->changed);
     json_decref(c->rests);
     json_decref(c->enforcing);
@@ -306,8 +330,24 @@ void cli_collection_release(struct cli_collection *c)
 
 /* ---- parts ---- */
 
+/* The place of a job in the tree of groups. The caller frees it. */
+static char *path_of_job(const json_t *item)
+{
+    const char *group = cli_text(item, "group");
+    mu_auto_free char *name =
+        mu_xasprintf("/%s", cli_text(json_object_get(item, "job"), "id"));
+    for (char *p = name; (p = strchr(p, '.')) != NULL;) {
+        *p = '/';
+    }
+    return cli_collection_resolve(group, name + !cli_is_below(name, group));
+}
+
 static bool is_within(const json_t *item, const char *group)
 {
+    if (json_object_get(item, "job") != NULL) {
+        mu_auto_free char *path = path_of_job(item);
+        return cli_is_below(path, group);
+    }
     const char *id =
         json_is_string(item) ? json_string_value(item) : cli_text(item, "id");
     return cli_is_below(id, group);
@@ -315,7 +355,7 @@ static bool is_within(const json_t *item, const char *group)
 
 const char *cli_collection_select(struct cli_collection *c, const json_t *ids)
 {
-    json_t *const lists[] = {c->apps, c->pods, c->groups};
+    json_t *const lists[] = {c->apps, c->pods, c->groups, c->jobs};
     json_t *found = json_object();
     size_t k;
     json_t *id;

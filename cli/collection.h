@@ -14,6 +14,7 @@ struct cli_collection {
     json_t *apps;    /* definitions with absolute ids and dependencies, without state */
     json_t *groups;  /* the ids of all groups below the root */
     json_t *pods;    /* definitions with absolute ids, without versions */
+    json_t *jobs;    /* [{"group": "/shop", "job": DEFINITION}] */
     json_t *changed; /* for the id of each app, when its configuration last changed */
     json_t *rests; /* groups with only their ids and the members that are not imported */
     json_t *enforcing; /* its keys are the ids of the groups with enforceRole */
@@ -24,6 +25,10 @@ struct cli_collection {
  * counts, and older spellings of the same member. */
 void cli_collection_strip(json_t *group);
 
+/* The absolute form of an id that is relative to a group, as in "db", "../db" and "/db".
+ * The caller frees it. */
+char *cli_collection_resolve(const char *group, const char *id);
+
 /* Read a group with all its contents, `{"apps": [...]}`, a list of apps and pods, or one
  * of them. The dependencies of a group are added to its apps, as the masters do. Returns
  * MU_E_INVALID if `json` has none of these forms, or if an app has no id. The caller
@@ -32,8 +37,11 @@ MU_NODISCARD int
 cli_collection_read(const json_t *json, struct cli_collection *out, struct mu_error *err);
 void cli_collection_release(struct cli_collection *c);
 
-/* Keep only the apps, pods and groups that have one of the absolute `ids`, or are inside
- * a group with such an id. Returns the first id that matches nothing, or NULL. */
+/* True if the definition is that of a job, and not of an app, pod or group. */
+bool cli_is_job(const json_t *definition);
+
+/* Keep only the apps, pods, jobs and groups that have one of the absolute `ids`, or are
+ * inside a group with such an id. Returns the first id that matches nothing, or NULL. */
 const char *cli_collection_select(struct cli_collection *c, const json_t *ids);
 
 /* The number of instances in the definition of an app or a pod. */

@@ -1,5 +1,9 @@
 /* See apply.h. Both commands begin with a dry run. `muster apply` then sends the same
- * definitions again, with the token of that dry run. */
+ * definitions again, with the token of that dry run.
+ *
+ * Jobs have a route and a store of their own. Both dry runs must pass before anything is
+ * stored. The jobs are stored before the apps, whose releases may run them. They are
+ * deleted after the deployment, because its rollback would need them again. */
 #include "cli/apply/apply.h"
 
 #include <errno.h>
@@ -29,11 +33,14 @@ struct applying {
     struct cli_sources sources;
     json_t *request;
     bool is_diff;
-    json_t *diff;    /* the answer to the dry run */
+    json_t *diff;     /* the answer to the dry run */
+    json_t *job_diff; /* the same for jobs; NULL: the master was not asked */
+    /* The two parts of --expect=APPS.JOBS. NULL without that option. */
+    char *token, *job_token;
     json_t *secrets; /* the names of the Compose files' secrets that change */
     /* The request that is being sent. */
     const char *path, *body;
-    bool has_contact;
+    bool has_contact, has_faults;
     struct cli_reply reply;
 };
 
@@ -62,11 +69,16 @@ static int send_definitions(void *arg)
                : CLI_DONE;
 }
 
+static bool lacks_route(const struct cli_reply *r)
+{
+    return cli_reply_has_no_route(r) || r->status == 405;
+}
+
 static int explain_refusal(struct applying *a)
 {
     struct cli_session *s = a->s;
     const json_t *details = json_object_get(a->reply.json, "details");
-    if (cli_reply_has_no_route(&a->reply) || a->reply.status == 405) {
+    if (lacks_route(&a->reply)) {
         cli_error(s, "%s does not know 'muster %s'.", cli_client_shown_url(s->client),
                   s->command->name);
         cli_hint(s, "All masters need version 0.2.0 or later, and 'marathon' in --api. "
@@ -74,7 +86,10 @@ static int explain_refusal(struct applying *a)
         return CLI_FAILED;
     }
     if (json_is_array(details)) {
-        cli_error(s, "%s", cli_text(a->reply.json, "message"));
+        if (!a->has_faults) {
+            cli_error(s, "%s", cli_text(a->reply.json, "message"));
+        }
+        a->has_faults = true;
         cli_faults_print(s, &a->sources, details);
         return CLI_FAILED;
     }
@@ -91,28 +106,14 @@ static int explain_refusal(struct applying *a)
     return status;
 }
 
-/* On success, a->reply has the answer. token may be NULL. */
-static int ask_to_apply(struct applying *a, bool is_dry, const char *token)
+/* Returns CLI_DONE for every answer, which a->reply then has. */
+static int
+post_change(struct applying *a, const char *path, const json_t *request, bool is_dry)
 {
     struct cli_session *s = a->s;
     struct cli_status_line line;
-    MU_AUTO_BUF(path, APPLY_PATH_MAX);
-    (void)mu_buf_printf(&path, "/muster/apply?dryRun=%s%s%s%s", is_dry ? "true" : "false",
-                        a->is_diff ? "&allWarnings=true" : "",
-                        cli_has(&s->args, CLI_PRUNE) ? "&prune=true" : "",
-                        cli_has(&s->args, CLI_FORCE) ? "&force=true" : "");
-    for (size_t i = 0; i < s->args.values.count; i++) {
-        if (s->args.values.v[i].option == CLI_OWN_GROUP) {
-            mu_auto_free char *group = cli_encode_app(s->args.values.v[i].text);
-            (void)mu_buf_printf(&path, "&group=%s", group);
-        }
-    }
-    if (token != NULL) {
-        mu_auto_free char *encoded = cli_encode(token);
-        (void)mu_buf_printf(&path, "&expect=%s", encoded);
-    }
-    mu_auto_free char *body = json_dumps(a->request, JSON_COMPACT);
-    a->path = mu_buf_str(&path);
+    mu_auto_free char *body = json_dumps(request, JSON_COMPACT);
+    a->path = path;
     a->body = body;
     cli_status_line_begin(&line, s, "The change");
     int status = cli_wait(&line, send_definitions, a);
@@ -130,10 +131,153 @@ static int ask_to_apply(struct applying *a, bool is_dry, const char *token)
             is_dry ? "Nothing is changed."
                    : "The change may have been made. It is safe to repeat the command.");
     }
+    return status;
+}
+
+/* On success, a->reply has the answer. token may be NULL. */
+static int ask_to_apply(struct applying *a, bool is_dry, const char *token)
+{
+    struct cli_session *s = a->s;
+    MU_AUTO_BUF(path, APPLY_PATH_MAX);
+    (void)mu_buf_printf(&path, "/muster/apply?dryRun=%s%s%s%s", is_dry ? "true" : "false",
+                        a->is_diff ? "&allWarnings=true" : "",
+                        cli_has(&s->args, CLI_PRUNE) ? "&prune=true" : "",
+                        cli_has(&s->args, CLI_FORCE) ? "&force=true" : "");
+    for (size_t i = 0; i < s->args.values.count; i++) {
+        if (s->args.values.v[i].option == CLI_OWN_GROUP) {
+            mu_auto_free char *group = cli_encode_app(s->args.values.v[i].text);
+            (void)mu_buf_printf(&path, "&group=%s", group);
+        }
+    }
+    if (token != NULL) {
+        mu_auto_free char *encoded = cli_encode(token);
+        (void)mu_buf_printf(&path, "&expect=%s", encoded);
+    }
+    int status = post_change(a, mu_buf_str(&path), a->request, is_dry);
     return status != CLI_DONE             ? status
            : cli_reply_is_good(&a->reply) ? CLI_DONE
                                           : explain_refusal(a);
 }
+
+/* ---- jobs ---- */
+
+static json_t *job_request(const struct applying *a)
+{
+    const struct cli_job_list *list = &a->sources.jobs;
+    const struct cli_arguments *args = &a->s->args;
+    json_t *groups = json_copy(list->groups);
+    for (size_t i = 0; i < args->values.count; i++) {
+        if (args->values.v[i].option == CLI_OWN_GROUP) {
+            (void)json_array_append_new(groups, json_string(args->values.v[i].text));
+        }
+    }
+    return json_pack("{s:O, s:o, s:O*, s:b, s:b}", "jobs", list->jobs, "groups", groups,
+                     "keep", a->sources.stack.inactive, "prune", cli_has(args, CLI_PRUNE),
+                     "force", cli_has(args, CLI_FORCE));
+}
+
+static int check_needed_jobs(const struct applying *a)
+{
+    size_t i;
+    json_t *job;
+    int status = CLI_DONE;
+    json_array_foreach (json_object_get(a->job_diff, "jobs"), i, job) {
+        const char *id = cli_text(job, "id");
+        const json_t *app = cli_diff_app_with_job(a->diff, id);
+        bool is_pruned = cli_is(job, "action", "delete");
+        if (app != NULL && (is_pruned || cli_is(job, "action", "missing"))) {
+            cli_error(a->s,
+                      "%s names the job %s in release.before, but %s. Add the job to the "
+                      "files, or correct the app.",
+                      cli_text(app, "id"), id,
+                      is_pruned ? "--prune would delete it" : "there is no such job");
+            status = CLI_FAILED;
+        }
+    }
+    return status;
+}
+
+/* The dry run of the jobs. It follows that of the apps, whose answer tells whether the
+ * master is new enough to be asked about files without jobs. */
+static int try_jobs(struct applying *a)
+{
+    struct cli_session *s = a->s;
+    size_t i;
+    json_t *app, *warning;
+    json_auto_t *needed = json_array();
+    json_array_foreach (json_object_get(a->diff, "apps"), i, app) {
+        (void)json_array_extend(needed, json_object_get(app, "before")); /* optional */
+    }
+    bool has_jobs = a->sources.jobs.nodes.count + json_array_size(needed) > 0;
+    if (!has_jobs && !(cli_has(&s->args, CLI_PRUNE) &&
+                       json_is_true(json_object_get(a->diff, "knowsJobs")))) {
+        return CLI_DONE;
+    }
+    json_auto_t *request = job_request(a);
+    (void)json_object_set(request, "needed", needed);
+    (void)json_object_set_new(request, "allWarnings", json_boolean(a->is_diff));
+    int status = post_change(a, "/muster/jobs?dryRun=true", request, true);
+    /* 501: the masters run no job scheduler. */
+    if (status != CLI_DONE ||
+        (!has_jobs && (lacks_route(&a->reply) || a->reply.status == 501))) {
+        return status;
+    }
+    if (lacks_route(&a->reply)) {
+        cli_error(s, "%s does not know jobs, so nothing is changed.",
+                  cli_client_shown_url(s->client));
+        cli_hint(s, "All masters need version 0.2.0 or later, and 'jobs' in --api.");
+        return CLI_FAILED;
+    }
+    if (!cli_reply_is_good(&a->reply)) {
+        return explain_refusal(a);
+    }
+    a->job_diff = json_incref(a->reply.json);
+    json_array_foreach (json_object_get(a->job_diff, "warnings"), i, warning) {
+        cli_hint(s, "Warning: %s: %s", cli_text(warning, "id"),
+                 cli_text(warning, "message"));
+    }
+    return check_needed_jobs(a);
+}
+
+static bool has_job_action(const struct applying *a, const char *action)
+{
+    return cli_find(json_object_get(a->job_diff, "jobs"), "action", action) != NULL;
+}
+
+/* Store the jobs of the files, or delete the others. The master changes a job only if it
+ * has the version that the dry run has seen. */
+static int send_jobs(struct applying *a, bool prunes)
+{
+    size_t i;
+    json_t *job, *expected = json_object();
+    json_auto_t *request = job_request(a);
+    json_array_foreach (json_object_get(a->job_diff, "jobs"), i, job) {
+        if (prunes ? cli_is(job, "action", "delete")
+                   : json_object_get(job, "changes") != NULL) {
+            (void)json_object_set(expected, cli_text(job, "id"),
+                                  json_object_get(job, "version"));
+        }
+    }
+    if (prunes) {
+        /* Others may have changed or created jobs during the deployment. Those stay. */
+        json_t *ids = json_array();
+        const char *id;
+        json_object_foreach (expected, id, job) {
+            (void)json_array_append_new(ids, json_string(id));
+        }
+        (void)json_object_set_new(request, "delete", ids);
+        (void)json_object_set_new(request, "jobs", json_array());
+    }
+    (void)json_object_set_new(request, "prune", json_false());
+    (void)json_object_set_new(request, "expected", expected);
+    int status = post_change(a, "/muster/jobs", request, false);
+    return status != CLI_DONE || cli_reply_is_good(&a->reply) ? status
+           : json_object_get(a->reply.json, "details") != NULL
+               ? explain_refusal(a)
+               : cli_reply_explain(a->s, &a->reply);
+}
+
+/* ---- the dry runs ---- */
 
 /* Store the secrets of Compose files without rolling their apps, because the one
  * deployment of this command does that. A dry run only fills a->secrets. */
@@ -165,6 +309,11 @@ static int put_secrets(struct applying *a, bool is_dry)
     return status;
 }
 
+static bool is_changed(const json_t *diff)
+{
+    return json_is_true(json_object_get(diff, "changed"));
+}
+
 static int begin_applying(struct applying *a)
 {
     if (!cli_has(&a->s->args, CLI_SOURCE)) {
@@ -184,6 +333,11 @@ static int begin_applying(struct applying *a)
                            "newestSecrets", names, "keep", a->sources.stack.inactive);
     a->secrets = json_array();
     const char *token = cli_value(&a->s->args, CLI_EXPECT);
+    if (token != NULL) {
+        size_t len = strcspn(token, ".");
+        a->job_token = mu_xstrdup(token + len + (token[len] != '\0'));
+        token = a->token = mu_xstrndup(token, len);
+    }
     status = ask_to_apply(a, true, token);
     status = status != CLI_DONE ? status : put_secrets(a, true);
     if (status == CLI_DONE && json_array_size(a->secrets) > 0) {
@@ -193,7 +347,19 @@ static int begin_applying(struct applying *a)
         (void)json_object_del(a->request, "changedSecrets");
     }
     a->diff = json_incref(a->reply.json);
-    return status;
+    /* One attempt shall name the faults of both kinds. */
+    int job_status =
+        status == CLI_DONE || (a->has_faults && a->sources.jobs.nodes.count > 0)
+            ? try_jobs(a)
+            : status;
+    if (status == CLI_DONE && job_status == CLI_DONE && token != NULL &&
+        is_changed(a->job_diff) && !cli_is(a->job_diff, "token", a->job_token)) {
+        cli_error(a->s, "Somebody has changed one of the jobs since the diff, or the "
+                        "token is that of a diff with other jobs or options.");
+        cli_hint(a->s, STALE_HINT);
+        return CLI_CONFLICT;
+    }
+    return status != CLI_DONE ? status : job_status;
 }
 
 static void end_applying(struct applying *a)
@@ -201,6 +367,9 @@ static void end_applying(struct applying *a)
     cli_sources_release(&a->sources);
     cli_reply_release(&a->reply);
     json_decref(a->diff);
+    json_decref(a->job_diff);
+    free(a->token);
+    free(a->job_token);
     json_decref(a->secrets);
     json_decref(a->request);
 }
@@ -209,18 +378,19 @@ static void end_applying(struct applying *a)
 
 static bool has_changes(const struct applying *a)
 {
-    return json_is_true(json_object_get(a->diff, "changed")) ||
+    return is_changed(a->diff) || is_changed(a->job_diff) ||
            json_array_size(a->secrets) > 0;
 }
 
-/* The secrets are stored before the change is sent. So look for the reasons for which the
- * master would refuse that change, although it has accepted the dry run. */
-static int check_before_secrets(const struct applying *a)
+/* Secrets and jobs are stored before the apps' change is sent. So look for the reasons
+ * for which the master would refuse that change, although it has accepted the dry run. */
+static int check_before_storing(const struct applying *a)
 {
-    const char *token = cli_value(&a->s->args, CLI_EXPECT);
     size_t i;
     json_t *app;
-    if (token != NULL && !cli_is(a->diff, "token", token)) {
+    /* The dry run has checked the token if an app changes. */
+    if (a->token != NULL && json_array_size(a->secrets) > 0 &&
+        !cli_is(a->diff, "token", a->token)) {
         cli_error(a->s, "Somebody has changed one of the apps since the diff.");
         cli_hint(a->s, STALE_HINT);
         return CLI_CONFLICT;
@@ -233,19 +403,38 @@ static int check_before_secrets(const struct applying *a)
             return cli_refuse_locked(a->s);
         }
     }
+    json_t *job;
+    json_array_foreach (json_object_get(a->job_diff, "jobs"), i, job) {
+        if (cli_is(job, "action", "delete") && cli_integer(job, "activeRuns") > 0 &&
+            !cli_has(&a->s->args, CLI_FORCE)) {
+            cli_error(a->s, "Nothing is changed, because the job %s is running.",
+                      cli_text(job, "id"));
+            cli_hint(a->s, "Wait for its end, or add --force to stop and delete it.");
+            return CLI_CONFLICT;
+        }
+    }
     return CLI_DONE;
 }
 
 static int send_change(struct applying *a)
 {
-    const char *token = cli_value(&a->s->args, CLI_EXPECT);
     bool has_secrets = json_array_size(a->secrets) > 0;
-    int status = has_secrets ? check_before_secrets(a) : CLI_DONE;
+    bool has_jobs = has_job_action(a, "create") || has_job_action(a, "update");
+    int status =
+        has_secrets || is_changed(a->job_diff) ? check_before_storing(a) : CLI_DONE;
     status = status != CLI_DONE ? status : put_secrets(a, false);
     if (status != CLI_DONE) {
         return status;
     }
-    status = ask_to_apply(a, false, token != NULL ? token : cli_text(a->diff, "token"));
+    status = has_jobs ? send_jobs(a, false) : CLI_DONE;
+    if (status == CLI_DONE) {
+        status = ask_to_apply(a, false,
+                              a->token != NULL ? a->token : cli_text(a->diff, "token"));
+        if (status != CLI_DONE && has_jobs) {
+            cli_hint(a->s,
+                     "The jobs are stored, although the change of the apps has failed.");
+        }
+    }
     if (status != CLI_DONE && has_secrets) {
         cli_hint(a->s, "The new values of the secrets are stored. The apps get them with "
                        "the next 'muster apply'.");
@@ -259,7 +448,14 @@ static void print_changes(const struct applying *a, bool is_brief)
         cli_say(a->s, "set the secret %s (restarts the apps that use it)",
                 json_string_value(json_array_get(a->secrets, i)));
     }
+    cli_diff_print_jobs(a->s, a->job_diff, a->diff, is_brief);
     cli_diff_print(a->s, a->diff, is_brief);
+}
+
+static void print_unlisted(const struct applying *a)
+{
+    cli_diff_print_unlisted(a->s, a->diff);
+    cli_diff_print_unlisted(a->s, a->job_diff);
 }
 
 /* Return the deployments that bring the apps to the state of the files: id -> version.
@@ -376,15 +572,26 @@ static int check_pruned(struct cli_session *s, const json_t *answer)
 static int finish_applying(struct applying *a)
 {
     struct cli_session *s = a->s;
-    json_t *deployments = deployments_of(a->reply.json);
-    bool has_failed = report_failed_apps(a, a->reply.json);
-    int status = CLI_DONE;
+    json_auto_t *answer = json_incref(has_changes(a) ? a->reply.json : a->diff);
+    json_auto_t *deployments = deployments_of(answer);
+    bool has_failed = report_failed_apps(a, answer), prunes = has_job_action(a, "delete");
+    int status =
+        prunes && json_object_size(deployments) == 0 ? send_jobs(a, true) : CLI_DONE;
+    if (status != CLI_DONE) {
+        return status;
+    }
     if (json_object_size(deployments) > 0) {
         if (!has_changes(a) && !s->wants_json) {
             cli_say(s, "These definitions are being deployed already.");
         }
         status = follow_all(s, deployments, has_failed);
-        status = status != CLI_DONE ? status : check_pruned(s, a->reply.json);
+        status = status != CLI_DONE ? status : check_pruned(s, answer);
+        if (prunes && (status != CLI_DONE || cli_has(&s->args, CLI_DETACH))) {
+            cli_hint(s, "No job is deleted yet, because a rollback may need it. Repeat "
+                        "the command when the deployment has succeeded.");
+        } else if (prunes) {
+            status = send_jobs(a, true);
+        }
     } else if (s->wants_json) {
         cli_print_json(s, json_pack("{s:s}", "result",
                                     has_failed       ? "failed"
@@ -393,7 +600,6 @@ static int finish_applying(struct applying *a)
     } else if (!has_failed) {
         cli_say(s, has_changes(a) ? "The change is done." : "Nothing to change.");
     }
-    json_decref(deployments);
     return status == CLI_DONE && has_failed ? CLI_FAILED : status;
 }
 
@@ -401,7 +607,15 @@ int cli_diff(struct cli_session *s)
 {
     struct applying a = {.s = s, .is_diff = true};
     int status = begin_applying(&a);
+    json_t *jobs = json_object_get(a.job_diff, "jobs");
+    if (status == CLI_DONE && json_array_size(jobs) > 0) {
+        (void)json_object_set_new(a.diff, "token",
+                                  json_sprintf("%s.%s", cli_text(a.diff, "token"),
+                                               cli_text(a.job_diff, "token")));
+        (void)json_object_set(a.diff, "jobs", jobs);
+    }
     if (status == CLI_DONE && s->wants_json) {
+        (void)json_object_del(a.diff, "knowsJobs");
         (void)json_object_set(a.diff, "secrets", a.secrets);
         (void)json_object_set_new(a.diff, "changed", json_boolean(has_changes(&a)));
         cli_print_json(s, json_incref(a.diff));
@@ -410,13 +624,13 @@ int cli_diff(struct cli_session *s)
         bool has_failed = report_failed_apps(&a, a.diff);
         if (has_changes(&a)) {
             cli_say(
-                s,
-                "To apply this only if nobody changes these apps first, add --expect=%s",
+                s, "To apply this only if nobody changes these %s first, add --expect=%s",
+                json_array_size(jobs) > 0 ? "definitions" : "apps",
                 cli_text(a.diff, "token"));
         } else if (!has_failed) {
             cli_say(s, "Nothing to change.");
         }
-        cli_diff_print_unlisted(s, a.diff);
+        print_unlisted(&a);
     }
     status = status == CLI_DONE && has_changes(&a) ? CLI_DIFFERENT : status;
     end_applying(&a);
@@ -449,7 +663,7 @@ int cli_apply(struct cli_session *s)
         if (!s->wants_json) {
             print_changes(&a, true);
         }
-        cli_diff_print_unlisted(s, a.diff);
+        print_unlisted(&a);
     }
     if (status == CLI_DONE && has_changes(&a)) {
         status = cli_has(&s->args, CLI_FORCE) ? CLI_DONE : check_secrets_exist(&a);

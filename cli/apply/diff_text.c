@@ -49,7 +49,7 @@ static void print_change(struct cli_session *s, const json_t *change, bool is_ne
     }
 }
 
-/* Append the first few members or tasks. */
+/* Append the first few members, tasks or texts. */
 static void append_names(struct mu_buf *out, const json_t *list)
 {
     size_t count = json_array_size(list);
@@ -61,6 +61,8 @@ static void append_names(struct mu_buf *out, const json_t *list)
             (void)mu_buf_printf(out, "%s on %s",
                                 plug_task_name(cli_text(one, "id"), &name),
                                 cli_text(one, "host"));
+        } else if (json_is_string(one)) {
+            (void)mu_buf_puts(out, json_string_value(one));
         } else {
             (void)mu_buf_puts(out, cli_text(one, "member"));
         }
@@ -81,6 +83,13 @@ const char *cli_diff_missing_secret(const json_t *app)
 static void print_obstacles(struct cli_session *s, const json_t *app)
 {
     const json_t *secrets = json_object_get(app, "unstoredSecrets");
+    const json_t *jobs = json_object_get(app, "before");
+    if (json_is_true(json_object_get(app, "runsJobs"))) {
+        MU_AUTO_BUF(names, DIFF_LINE_MAX);
+        append_names(&names, jobs);
+        cli_say(s, "    First runs the job%s %s, which must succeed.",
+                plural_s(json_array_size(jobs)), mu_buf_str(&names));
+    }
     if (json_object_get(app, "misfit") != NULL) {
         cli_say(s, "    Does not fit: %s", cli_text(app, "misfit"));
     }
@@ -158,10 +167,83 @@ void cli_diff_print(struct cli_session *s, const json_t *diff, bool is_brief)
     }
 }
 
+const json_t *cli_diff_app_with_job(const json_t *apps, const char *id)
+{
+    size_t i, k;
+    json_t *app, *job, *found = NULL;
+    json_array_foreach (json_object_get(apps, "apps"), i, app) {
+        json_array_foreach (json_object_get(app, "before"), k, job) {
+            if (json_is_string(job) && strcmp(json_string_value(job), id) == 0 &&
+                (found == NULL || json_is_true(json_object_get(app, "runsJobs")))) {
+                found = app;
+            }
+        }
+    }
+    return found;
+}
+
+static void print_job_diff(struct cli_session *s, const json_t *job, bool is_brief)
+{
+    MU_AUTO_BUF(names, DIFF_LINE_MAX);
+    const json_t *changes = json_object_get(job, "changes"),
+                 *notes = json_object_get(job, "notes");
+    bool is_new = cli_is(job, "action", "create");
+    size_t active = (size_t)cli_integer(job, "activeRuns");
+    append_names(&names, is_brief && !is_new ? changes : NULL);
+    cli_say(s, "%s the job %s%s%s", cli_text(job, "action"), cli_text(job, "id"),
+            names.len > 0 ? ": " : "", mu_buf_str(&names));
+    for (size_t i = 0; !is_brief && i < json_array_size(changes); i++) {
+        print_change(s, json_array_get(changes, i), is_new);
+    }
+    const char *next = json_string_value(json_array_get(json_object_get(job, "next"), 0));
+    if (next != NULL) {
+        cli_say(s, "    Next run: %s", next);
+    }
+    for (size_t i = 0; i < json_array_size(notes); i++) {
+        const char *note = json_string_value(json_array_get(notes, i));
+        cli_say(s, "    %s", note != NULL ? note : "");
+    }
+    if (active > 0) {
+        cli_say(s, "    It has %zu active run%s, which %s.", active, plural_s(active),
+                cli_is(job, "action", "delete") ? "'muster apply --force' stops"
+                                                : "this change does not affect");
+    }
+}
+
+void cli_diff_print_jobs(struct cli_session *s,
+                         const json_t *diff,
+                         const json_t *apps,
+                         bool is_brief)
+{
+    size_t i;
+    json_t *job;
+    json_array_foreach (json_object_get(diff, "jobs"), i, job) {
+        const char *id = cli_text(job, "id");
+        if (cli_is(job, "action", "none") || cli_is(job, "action", "unlisted")) {
+            continue;
+        }
+        print_job_diff(s, job, is_brief);
+        const json_t *app = cli_diff_app_with_job(apps, id);
+        if (app != NULL && !json_is_true(json_object_get(app, "runsJobs"))) {
+            cli_say(s,
+                    "    It does not run before the next release of %s. To run it now: "
+                    "muster job start %s",
+                    cli_text(app, "id"), id);
+        }
+    }
+}
+
 void cli_diff_print_unlisted(struct cli_session *s, const json_t *diff)
 {
     size_t i;
     json_t *one;
+    json_array_foreach (json_object_get(diff, "jobs"), i, one) {
+        if (cli_is(one, "action", "unlisted")) {
+            cli_hint(s,
+                     "The job %s is not in the files. It stays, unless you add --prune.",
+                     cli_text(one, "id"));
+        }
+    }
     json_array_foreach (json_object_get(diff, "apps"), i, one) {
         const char *id = cli_text(one, "id");
         if (!cli_is(one, "action", "unlisted")) {

@@ -1,4 +1,4 @@
-/* Prints an answer of POST /muster/apply for people. */
+/* Prints an answer of POST /muster/apply or POST /muster/jobs for people. */
 #ifndef MU_CLI_APPLY_DIFF_TEXT_H
 #define MU_CLI_APPLY_DIFF_TEXT_H
 
@@ -10,9 +10,18 @@ struct cli_session;
 
 /* Print each change: with its values, or in one line if is_brief is true. */
 void cli_diff_print(struct cli_session *s, const json_t *diff, bool is_brief);
+/* The same for jobs. `apps` is the diff of
+ * the apps. */
+void cli_diff_print_jobs(struct cli_session *s,
+                         const json_t *diff,
+                         const json_t *apps,
+                         bool is_brief);
+/* Return an app of the diff whose release.before names this job, or NULL. An app that
+ * will run the job comes first. */
+const json_t *cli_diff_app_with_job(const json_t *apps, const char *id);
 /* Return a secret that this app of the diff cannot get on any host, or NULL. */
 const char *cli_diff_missing_secret(const json_t *app);
-/* Name the apps that the files lack and that stay, on standard error. */
+/* Name the apps or jobs that the files lack and that stay, on standard error. */
 void cli_diff_print_unlisted(struct cli_session *s, const json_t *diff);
 
 #endif

@@ -26,13 +26,30 @@ static size_t skip_index(const char **path, const char *key)
     return (size_t)index;
 }
 
+static char *place_in_job(const struct cli_sources *all, size_t index, const char **path)
+{
+    const json_t *job = json_object_get(json_array_get(all->jobs.jobs, index), "job");
+    *path += strncmp(*path, "/job", 4) == 0 ? 4 : 0;
+    if (all->jobs.nodes.v[index] == NULL) {
+        return mu_xstrdup(cli_text(all->stack.places, cli_text(job, "id")));
+    }
+    const struct cli_node *node = cli_node_find(all->jobs.nodes.v[index], *path, NULL);
+    return mu_xasprintf(CLI_PLACE, CLI_PLACE_OF(node->key_place));
+}
+
 /* Return "FILE:LINE:COLUMN", or "" if the path leads into no file. *path becomes the path
- * inside the app, pod or group. The caller frees the result. */
+ * inside the app, pod, job or group. The caller frees the result. */
 static char *place_of_path(const struct cli_sources *all, const char **path)
 {
-    size_t index = skip_index(path, "definitions");
+    size_t index = skip_index(path, "jobs");
+    if (index < all->jobs.nodes.count) {
+        return place_in_job(all, index, path);
+    }
+    index = skip_index(path, "definitions");
     if (index >= all->nodes.count) {
-        *path += strcmp(*path, "/definitions") == 0 ? strlen(*path) : 0;
+        *path += strcmp(*path, "/definitions") == 0 || strcmp(*path, "/jobs") == 0
+                     ? strlen(*path)
+                     : 0;
         return mu_xstrdup("");
     }
     if (all->nodes.v[index] == NULL) {
@@ -77,6 +94,10 @@ static const char *plain_fault(const char *member, const char *text)
     if (strcmp(member, "image") == 0 &&
         strstr(text, "apps have no such member") != NULL) {
         return "Write container: {docker: {image: NAME}}.";
+    }
+    if (strcmp(member, "jobs") == 0 &&
+        strstr(text, "groups have no such member") != NULL) {
+        return "This must be a list.";
     }
     const char *colon = strstr(text, ": ");
     return strncmp(text, "error.", 6) == 0 && colon != NULL ? colon + 2 : text;

@@ -12,6 +12,7 @@
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "base/utf8.h"
+#include "cli/collection.h"
 #include "cli/documents/document.h"
 #include "cli/exit_status.h"
 #include "cli/session.h"
@@ -195,7 +196,12 @@ typedef void (*from_cb)(struct gathering *g, const struct cli_node *from, json_t
 static void
 visit_from(struct gathering *g, const struct cli_node *node, json_t *json, from_cb cb)
 {
-    static const char *const lists[] = {"files", "apps", "pods", "groups", "containers"};
+    static const char *const lists[] = {"files",  "apps",       "pods",
+                                        "groups", "containers", "jobs"};
+    const struct cli_node *run = cli_node_get(node, "run");
+    if (run != NULL) {
+        visit_from(g, run, json_object_get(json, "run"), cb);
+    }
     for (size_t i = 0; i < MU_COUNT_OF(lists); i++) {
         const struct cli_node *list = cli_node_get(node, lists[i]);
         for (size_t k = 0; list != NULL && list->kind == CLI_NODE_LIST && k < list->count;
@@ -315,7 +321,7 @@ static void refuse_missing_lists(struct gathering *g, const struct cli_node *gro
         bool has_groups = strcmp(list->key, "groups") == 0;
         if (list->kind == CLI_NODE_NULL &&
             (has_groups || strcmp(list->key, "apps") == 0 ||
-             strcmp(list->key, "pods") == 0)) {
+             strcmp(list->key, "pods") == 0 || strcmp(list->key, "jobs") == 0)) {
             GATHERING_FAIL(
                 g,
                 CLI_PLACE
@@ -332,9 +338,10 @@ static void add_definition(struct gathering *g, const struct cli_node *node)
 {
     /* An export of the root group may lack the id. */
     if (cli_node_get(node, "id") == NULL && cli_node_get(node, "apps") == NULL &&
-        cli_node_get(node, "pods") == NULL && cli_node_get(node, "groups") == NULL) {
+        cli_node_get(node, "pods") == NULL && cli_node_get(node, "groups") == NULL &&
+        cli_node_get(node, "jobs") == NULL) {
         GATHERING_FAIL(
-            g, CLI_PLACE ": This is no app, pod or group, because it has no 'id'.",
+            g, CLI_PLACE ": This is no app, pod, job or group, because it has no 'id'.",
             CLI_PLACE_OF(node->place));
         return;
     }
@@ -343,8 +350,12 @@ static void add_definition(struct gathering *g, const struct cli_node *node)
     }
     json_t *json = cli_node_json(node);
     visit_from(g, node, json, include_file);
-    (void)json_array_append_new(g->out->definitions, json);
-    MU_VEC_PUSH(&g->out->nodes, node);
+    cli_job_list_take(&g->out->jobs, json, node);
+    if (!cli_is_job(json)) {
+        (void)json_array_append(g->out->definitions, json);
+        MU_VEC_PUSH(&g->out->nodes, node);
+    }
+    json_decref(json);
 }
 
 static int add_stack(struct gathering *g, const char *const *paths, size_t count)
@@ -361,6 +372,7 @@ static int add_stack(struct gathering *g, const char *const *paths, size_t count
     }
     int status = cli_compose_read(g->s, paths, count, &g->out->stack);
     if (status == CLI_DONE) {
+        cli_job_list_take(&g->out->jobs, g->out->stack.group, NULL);
         (void)json_array_append(g->out->definitions, g->out->stack.group);
         MU_VEC_PUSH(&g->out->nodes, NULL);
     }
@@ -372,6 +384,7 @@ int cli_sources_read(struct cli_session *s, struct cli_sources *out)
     struct gathering g = {.s = s, .out = out};
     MU_VEC(const char *) stack = {0};
     *out = (struct cli_sources){.definitions = json_array()};
+    cli_job_list_init(&out->jobs);
     for (size_t i = 0; i < s->args.values.count; i++) {
         if (s->args.values.v[i].option == CLI_SOURCE) {
             add_argument(&g, s->args.values.v[i].text);
@@ -395,6 +408,10 @@ int cli_sources_read(struct cli_session *s, struct cli_sources *out)
     }
     int status = g.has_failed ? CLI_FAILED : add_stack(&g, stack.v, stack.count);
     MU_VEC_RELEASE(&stack);
+    /* Files that have only jobs say nothing about any app. */
+    if (json_array_size(out->definitions) == 0 && out->jobs.nodes.count > 0) {
+        (void)json_array_append_new(out->definitions, json_pack("{s:[]}", "groups"));
+    }
     return status;
 }
 
@@ -408,6 +425,7 @@ void cli_sources_release(struct cli_sources *all)
     }
     MU_VEC_RELEASE(&all->files);
     MU_VEC_RELEASE(&all->nodes);
+    cli_job_list_release(&all->jobs);
     cli_stack_release(&all->stack);
     json_decref(all->definitions);
 }

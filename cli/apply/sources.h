@@ -1,10 +1,12 @@
-/* Reads the files and folders of -f into the definitions of POST /muster/apply. */
+/* Reads the files and folders of -f into the definitions of POST /muster/apply, and
+ * the jobs of POST /muster/jobs. */
 #ifndef MU_CLI_APPLY_SOURCES_H
 #define MU_CLI_APPLY_SOURCES_H
 
 #include <jansson.h>
 
 #include "base/vec.h"
+#include "cli/apply/job_list.h"
 #include "cli/compose/compose.h"
 
 struct cli_node;
@@ -15,6 +17,7 @@ struct cli_sources { /* zeroed: none */
     json_t *definitions;
     /* For each definition; NULL for the group of the Compose files. */
     MU_VEC(const struct cli_node *) nodes;
+    struct cli_job_list jobs;
     struct cli_stack stack; /* zeroed: no Compose file */
     MU_VEC(struct cli_source_file *) files;
 };

@@ -10,6 +10,7 @@
 
 #include "base/alloc.h"
 #include "cli/collection.h"
+#include "cli/commands/job_transfer.h"
 #include "cli/commands/old_versions.h"
 #include "cli/commands/progress.h"
 #include "cli/connection/addresses.h"
@@ -129,7 +130,8 @@ struct plan {
     json_t *versions;                /* older versions to copy (old_versions.h) */
     bool lacks_versions;             /* some versions cannot be read or copied */
     bool is_whole_cluster;           /* the source has the root group */
-    struct cli_choice choice;        /* the apps that a move takes or leaves */
+    struct cli_job_plan jobs;
+    struct cli_choice choice; /* the apps that a move takes or leaves */
 };
 
 /* A move sets the numbers of instances itself. So give each imported definition the
@@ -462,6 +464,7 @@ static void say_plan(struct cli_session *s, const struct plan *p, bool is_cluste
     }
     say_apps(s, NULL, "move", p->choice.moving);
     say_apps(s, NULL, "stay", p->choice.staying);
+    cli_job_plan_print(s, &p->jobs);
     if (json_array_size(p->keep) > 0) {
         cli_say(s,
                 "The apps marked 'keep' already exist. Use --replace to replace them.");
@@ -643,6 +646,8 @@ static int apply(struct cli_session *s, struct plan *p, const struct source *fro
      * dependencies. */
     (void)json_array_extend(apps, p->replace);
     int status = create_groups(s, p);
+    /* The releases of the apps may run jobs. */
+    status = status == CLI_DONE ? cli_job_plan_store(s, &p->jobs) : status;
     if (status == CLI_DONE && json_array_size(apps) > 0) {
         struct cli_reply r;
         mu_auto_free char *path = mu_xasprintf("/v2/apps?partialUpdate=false&%s", query);
@@ -694,6 +699,8 @@ static int make_plan(struct cli_session *s, struct plan *p, const struct source 
     status = status == CLI_DONE ? check_apps(s, p, "pods", p->new_pods) : status;
     status = status == CLI_DONE ? check_apps(s, p, "pods", p->changed_pods) : status;
     status = status == CLI_DONE ? check_claims(s, p, present.apps) : status;
+    status = status == CLI_DONE ? cli_job_plan_make(s, p->c.jobs, p->warnings, &p->jobs)
+                                : status;
     status = status == CLI_DONE ? find_versions(s, p, from->cluster) : status;
     if (status == CLI_DONE && moves) {
         const struct cli_choice_input input = {.source = &source,
@@ -709,15 +716,16 @@ static int make_plan(struct cli_session *s, struct plan *p, const struct source 
 
 static void print_plan(struct cli_session *s, const struct plan *p)
 {
-    /* "O*" leaves out the two members that only a move has. */
+    /* "O*" leaves out the members that only a move or a source with jobs has. */
     cli_print_json(
-        s, json_pack(
-               "{s:O, s:O, s:O, s:O, s:O, s:O, s:O, s:O, s:O, s:O, s:o, s:O*, s:O*}",
-               "create", p->create, "groups", p->c.groups, "replace", p->replace, "keep",
-               p->keep, "same", p->same, "refuse", p->refused, "versions", p->versions,
-               "create_pods", p->new_pods, "replace_pods", p->changed_pods, "warnings",
-               p->warnings, "notes", cli_collection_notes(&p->c), "move",
-               p->choice.moving, "stay", p->choice.staying));
+        s,
+        json_pack(
+            "{s:O, s:O, s:O, s:O, s:O, s:O, s:O, s:O, s:O, s:O, s:o, s:O*, s:O*, s:O*}",
+            "create", p->create, "groups", p->c.groups, "replace", p->replace, "keep",
+            p->keep, "same", p->same, "refuse", p->refused, "versions", p->versions,
+            "create_pods", p->new_pods, "replace_pods", p->changed_pods, "warnings",
+            p->warnings, "notes", cli_collection_notes(&p->c), "move", p->choice.moving,
+            "stay", p->choice.staying, "jobs", p->jobs.rows));
 }
 
 static int import_plan(struct cli_session *s, struct plan *p, const struct source *from)
@@ -729,11 +737,12 @@ static int import_plan(struct cli_session *s, struct plan *p, const struct sourc
     if (!s->wants_json) {
         say_plan(s, p, from->cluster != NULL);
     }
-    bool has_work = json_array_size(p->create) + json_array_size(p->replace) > 0 ||
-                    json_array_size(p->new_pods) + json_array_size(p->changed_pods) > 0 ||
-                    json_array_size(p->c.groups) > 0 ||
-                    json_object_size(p->versions) > 0 ||
-                    json_array_size(p->choice.moving) > 0;
+    bool has_work =
+        json_array_size(p->create) + json_array_size(p->replace) > 0 ||
+        json_array_size(p->new_pods) + json_array_size(p->changed_pods) > 0 ||
+        json_array_size(p->c.groups) > 0 || cli_job_plan_has(&p->jobs, "create") ||
+        cli_job_plan_has(&p->jobs, "replace") || json_object_size(p->versions) > 0 ||
+        json_array_size(p->choice.moving) > 0;
     if (cli_has(&s->args, CLI_DRY_RUN) || !has_work) {
         if (s->wants_json) {
             print_plan(s, p);
@@ -753,6 +762,7 @@ static int import_plan(struct cli_session *s, struct plan *p, const struct sourc
     /* A script must learn that something is missing, although the rest has been
      * imported. */
     bool is_partial = json_array_size(p->refused) > 0 || p->lacks_versions ||
+                      cli_job_plan_has(&p->jobs, "refuse") ||
                       json_array_size(p->choice.staying) > 0;
     return status == CLI_DONE && is_partial ? CLI_FAILED : status;
 }
@@ -822,6 +832,7 @@ import_source(struct cli_session *s, const struct source *from, const json_t *js
         status = status == CLI_DONE ? import_plan(s, &p, from) : status;
     }
     cli_choice_release(&p.choice);
+    cli_job_plan_release(&p.jobs);
     json_decref(p.create);
     json_decref(p.replace);
     json_decref(p.keep);
@@ -900,6 +911,11 @@ int cli_export(struct cli_session *s)
     if (status != CLI_DONE) {
         return status;
     }
+    status = cli_jobs_export(s, root);
+    if (status != CLI_DONE) {
+        json_decref(root);
+        return status;
+    }
     struct cli_collection c;
     struct mu_error err;
     /* The export itself is `root`. The collection only checks the answer, and counts
@@ -927,8 +943,13 @@ int cli_export(struct cli_session *s)
             mu_auto_free char *of_pods =
                 pods == 0 ? mu_xstrdup("")
                           : mu_xasprintf(", %zu pod%s", pods, pods == 1 ? "" : "s");
-            cli_say(s, "%s has %zu app%s%s and %zu group%s. 'muster import %s' reads it.",
-                    path, apps, apps == 1 ? "" : "s", of_pods, groups,
+            size_t jobs = json_array_size(c.jobs);
+            mu_auto_free char *of_jobs =
+                jobs == 0 ? mu_xstrdup("")
+                          : mu_xasprintf(", %zu job%s", jobs, jobs == 1 ? "" : "s");
+            cli_say(s,
+                    "%s has %zu app%s%s%s and %zu group%s. 'muster import %s' reads it.",
+                    path, apps, apps == 1 ? "" : "s", of_pods, of_jobs, groups,
                     groups == 1 ? "" : "s", path);
         }
     }

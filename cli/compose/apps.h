@@ -24,7 +24,9 @@ struct cmp_app {
     const struct cmp_node *named_at; /* where another service refers to this one */
     /* By the index of the other app: its name is in a value, and it must start first. */
     bool calls[CMP_SERVICES_MAX], needs[CMP_SERVICES_MAX];
-    bool is_database; /* by the name of its image */
+    bool is_job;                  /* see jobs.h */
+    const struct cmp_app *lender; /* the job uses the volumes of this app; NULL: none */
+    bool is_database;             /* by the name of its image */
     bool has_persistent_volume;
     bool must_stop_first; /* two instances on one host would share data or a port */
 };

@@ -50,12 +50,12 @@ static void write_amount(
 void cmp_sizes_write(struct cmp_run *r, struct cmp_app *a)
 {
     const struct cmp_node *mode = cmp_get(a->service, "deploy.mode");
-    if (mode != NULL && strstr(mode->text, "-job") != NULL) {
-        cmp_error(
-            r, mode,
-            "Muster cannot do 'mode: %s', because it starts every service again that "
-            "ends. Run that command from the entrypoint of a service.",
-            mode->text);
+    if (mode != NULL && !a->is_job && strstr(mode->text, "-job") != NULL) {
+        cmp_error(r, mode,
+                  "Muster cannot do 'mode: %s' unless another service waits for this one "
+                  "with 'condition: service_completed_successfully'. Add that, or use "
+                  "'muster job run'.",
+                  mode->text);
     }
     (void)amount_of(r, a, "deploy.replicas", "scale");
     if (!cmp_is(a->service, "deploy.mode", "global")) {
@@ -140,11 +140,11 @@ static void write_restarts(struct cmp_run *r, struct cmp_app *a)
 {
     const struct cmp_node *when = cmp_get(a->service, "deploy.restart_policy.condition");
     when = when != NULL ? when : cmp_get(a->service, "restart");
-    if (when != NULL && strcmp(when->text, "any") != 0 &&
+    if (when != NULL && !a->is_job && strcmp(when->text, "any") != 0 &&
         strcmp(when->text, "always") != 0 && strcmp(when->text, "unless-stopped") != 0) {
         cmp_warn(r, when,
                  "'%s: %s' has no effect. Muster starts a service again however it ends, "
-                 "even with status 0.",
+                 "even with status 0, unless another one waits for its end.",
                  when->key, when->text);
     }
     double delay_ms = cmp_number(a->service, "deploy.restart_policy.delay", -1);
@@ -191,7 +191,7 @@ write_upgrade(struct cmp_run *r, struct cmp_app *a, const struct cmp_node *updat
                            "maximumOverCapacity", cmp_json_number(extra)));
 }
 
-void cmp_deploy_write(struct cmp_run *r, struct cmp_app *a)
+void cmp_deploy_write(struct cmp_run *r, struct cmp_app *a, json_t *before)
 {
     CMP_EACH(rule, cmp_get(a->service, "deploy.placement.constraints"))
     {
@@ -199,23 +199,35 @@ void cmp_deploy_write(struct cmp_run *r, struct cmp_app *a)
     }
     const char *most =
         cmp_text(a->service, "deploy.placement.max_replicas_per_node", "0");
-    if (strcmp(most, "0") != 0 && !cmp_is(a->service, "deploy.mode", "global")) {
+    if (strcmp(most, "0") != 0 && !a->is_job &&
+        !cmp_is(a->service, "deploy.mode", "global")) {
         cmp_json_add(a->json, "constraints",
                      json_pack("[sss]", "hostname", "MAX_PER", most));
         /* All hosts may be full, so that no further instance can start. */
         a->must_stop_first = true;
     }
     write_restarts(r, a);
+    if (a->is_job) {
+        return;
+    }
     const struct cmp_node *update = cmp_get(a->service, "deploy.update_config");
     write_upgrade(r, a, update);
     if (cmp_is(update, "failure_action", "continue")) {
-        return;
+        if (json_array_size(before) == 0) {
+            return;
+        }
+        cmp_warn(r, cmp_get(update, "failure_action"),
+                 "'continue' has no effect on a service that waits for a job. A release "
+                 "that fails is rolled back.");
     }
     json_t *release =
         json_pack("{so}", "watchSeconds",
                   cmp_json_number(ceil(cmp_number(update, "monitor", WATCH_MS) / 1000)));
     if (cmp_is(update, "failure_action", "pause")) {
         cmp_json_set(release, "onFailure", json_string("pause"));
+    }
+    if (json_array_size(before) > 0) {
+        cmp_json_set(release, "before", json_incref(before));
     }
     cmp_json_set(a->json, "release", release);
 }

@@ -455,7 +455,8 @@ static const struct cmp_app *other_user(const struct mounting *m, const char *vo
     for (const struct cmp_app *other = m->all->v; other < m->a; other++) {
         CMP_EACH(entry, cmp_get(other->service, "volumes"))
         {
-            if (cmp_is(entry, "type", "volume") && cmp_is(entry, "source", volume)) {
+            if (!other->is_job && cmp_is(entry, "type", "volume") &&
+                cmp_is(entry, "source", volume)) {
                 return other;
             }
         }
@@ -529,6 +530,43 @@ static void mount_persistent(struct mounting *m,
               below != NULL ? mu_arena_printf(&m->r->arena, "%s/%s", name, below) : name);
 }
 
+/* A job has no instance that could own a volume. It can use those of a service that runs
+ * before it, at the paths at which that service has them. */
+static void borrow_volume(struct mounting *m, const struct cmp_node *entry)
+{
+    const char *source = cmp_text(entry, "source", "");
+    CMP_EACH(need, cmp_get(m->a->service, "depends_on"))
+    {
+        const struct cmp_app *other = cmp_app_find(m->all, need->key);
+        if (other == NULL || other->is_job ||
+            cmp_is(other->service, "deploy.mode", "global") ||
+            (m->a->lender != NULL && m->a->lender != other)) {
+            continue;
+        }
+        CMP_EACH(own, cmp_get(other->service, "volumes"))
+        {
+            if (cmp_is(own, "source", source) &&
+                cmp_is(own, "target", cmp_text(entry, "target", "")) &&
+                strcmp(cmp_text(own, "volume.subpath", ""),
+                       cmp_text(entry, "volume.subpath", "")) == 0) {
+                m->a->lender = other;
+                cmp_warn(m->r, entry,
+                         "'%s' runs as a job on the host of '%s', and gets all volumes, "
+                         "variables, secrets and files of that service, as that service "
+                         "has them.",
+                         m->a->service->key, other->service->key);
+                return;
+            }
+        }
+    }
+    cmp_error(m->r, entry,
+              "'%s' runs as a job, which can use the volume '%s' only if one service in "
+              "its 'depends_on' has it at the same path. "
+              "Otherwise put the volume on NFS with 'driver_opts', or do this work in "
+              "the entrypoint of the service that has it.",
+              m->a->service->key, source);
+}
+
 static void
 mount_volume(struct mounting *m, const struct cmp_node *entry, const char *target)
 {
@@ -557,6 +595,8 @@ mount_volume(struct mounting *m, const struct cmp_node *entry, const char *targe
     /* An app for every host has no instances that could own persistent volumes. */
     if (has_driver || is_external || cmp_is(m->a->service, "deploy.mode", "global")) {
         mount_engine_volume(m, entry, target, volume);
+    } else if (m->a->is_job) {
+        borrow_volume(m, entry);
     } else {
         mount_persistent(m, entry, target, volume);
     }

@@ -385,7 +385,7 @@ void cmp_ports_find(struct cmp_apps *all)
     }
     for (size_t i = 0; i < all->count; i++) {
         read_aliases(all, names, &all->v[i]);
-        if (is_on_bridge(&all->v[i])) {
+        if (is_on_bridge(&all->v[i]) && !all->v[i].is_job) {
             read_declared_ports(all, &all->v[i]);
         }
     }
@@ -478,6 +478,9 @@ void cmp_ports_write(struct cmp_apps *all, struct cmp_app *a)
         a->json, "networks",
         json_pack("{ss}", "mode",
                   is_on_bridge(a) || mode == NULL ? "container/bridge" : mode->text));
+    if (a->is_job) {
+        return;
+    }
     if (a->ports.count > APP_PORTS_MAX) {
         cmp_error(all->r, a->service,
                   "'%s' has more than %d ports. Use fewer, or 'network_mode: host'.",

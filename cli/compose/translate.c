@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "cli/compose/deploy.h"
 #include "cli/compose/forms.h"
+#include "cli/compose/jobs.h"
 #include "cli/compose/mounts.h"
 #include "cli/compose/ports.h"
 #include "cli/compose/values.h"
@@ -234,17 +235,10 @@ static void read_depends_on(struct cmp_apps *all, struct cmp_app *a)
         if (other == NULL && !cmp_is(n, "required", "false")) {
             cmp_error(all->r, n, "There is no service '%s', or it needs a --profile.",
                       n->key);
-        } else if (other != NULL &&
-                   cmp_is(n, "condition", "service_completed_successfully")) {
-            cmp_error(
-                all->r, n,
-                "Muster cannot wait for the end of '%s', because it starts every service "
-                "again that ends. Run that command from the entrypoint of '%s'.",
-                n->key, a->service->key);
         } else if (other != NULL) {
             a->needs[other - all->v] = true;
             other->named_at = other->named_at != NULL ? other->named_at : n;
-            if (cmp_is(n, "condition", "service_healthy") &&
+            if (cmp_is(n, "condition", "service_healthy") && !other->is_job &&
                 cmp_get(other->service, "healthcheck.test") == NULL &&
                 cmp_get(other->service, "x-muster.healthChecks") == NULL) {
                 cmp_warn(all->r, n,
@@ -270,7 +264,7 @@ static bool leads_to(const struct cmp_apps *all, size_t from, size_t to, bool *s
 
 /* A service also waits for those that it calls, unless they wait for it. The address of a
  * database is often in the program, so all other services count as its callers. */
-static void write_dependencies(struct cmp_apps *all, size_t index)
+static void add_implied_needs(struct cmp_apps *all, size_t index)
 {
     struct cmp_app *a = &all->v[index];
     if (leads_to(all, index, index, (bool[CMP_SERVICES_MAX]){0})) {
@@ -284,14 +278,11 @@ static void write_dependencies(struct cmp_apps *all, size_t index)
     bool seen[CMP_SERVICES_MAX] = {0};
     for (size_t i = 0; i < all->count; i++) {
         bool calls = a->calls[i] || (all->v[i].is_database && !a->is_database);
-        if (calls && !a->needs[i] && !all->v[i].calls[index]) {
+        if (calls && !all->v[i].is_job && !a->needs[i] && !all->v[i].calls[index]) {
             a->needs[i] = !leads_to(all, i, index, seen);
             if (!a->needs[i]) {
                 memset(seen, 0, sizeof(seen));
             }
-        }
-        if (a->needs[i]) {
-            cmp_json_add(a->json, "dependencies", json_string(all->v[i].id));
         }
     }
 }
@@ -329,6 +320,7 @@ static void begin_app(struct cmp_apps *all, const struct cmp_node *service)
     a->service = service;
     a->name = name;
     a->id = mu_arena_printf(&all->r->arena, "%s/%s", all->group, name);
+    cmp_job_begin(all, a);
     a->aliases = cmp_new(all->r, CLI_NODE_MAP, service);
     a->json = json_pack("{sss{sss{}s[]}}", "id", a->id, "container", "type", "DOCKER",
                         "docker", "volumes");
@@ -356,19 +348,25 @@ static void finish_app(struct cmp_apps *all, size_t index)
         }
     }
     cmp_ports_write(all, a);
-    write_health(all->r, a);
-    write_dependencies(all, index);
-    cmp_deploy_write(all->r, a);
+    if (!a->is_job) {
+        write_health(all->r, a);
+    }
+    json_auto_t *before = a->is_job ? NULL : cmp_order_write(all, a);
+    cmp_deploy_write(all->r, a, before);
     drop_if_empty(a->docker, "parameters");
     drop_if_empty(a->container, "volumes");
     drop_if_empty(a->json, "files");
     drop_if_empty(a->json, "env");
+    if (a->is_job) {
+        cmp_job_write(all, a);
+    }
 
     const struct cmp_node *own = cmp_get(a->service, "x-muster");
     if (own != NULL &&
         (own->kind != CLI_NODE_MAP || own->overrides || cmp_member(own, "id") != NULL)) {
         cmp_error(all->r, own,
-                  "'x-muster' must be a map with members of an app, without 'id'.");
+                  "'x-muster' must be a map with members of %s, without 'id'.",
+                  a->is_job ? "a job" : "an app");
     } else if (own != NULL) {
         a->json = cmp_json_merge(a->json, own);
     }
@@ -417,6 +415,9 @@ static void translate_services(struct cmp_apps *all, struct cmp_result *out)
             read_depends_on(all, &all->v[i]);
         }
         for (size_t i = 0; i < all->count; i++) {
+            add_implied_needs(all, i);
+        }
+        for (size_t i = 0; i < all->count; i++) {
             finish_app(all, i);
         }
     }
@@ -426,7 +427,7 @@ static void translate_services(struct cmp_apps *all, struct cmp_result *out)
         mu_auto_free char *place =
             mu_xasprintf(CLI_PLACE, CLI_PLACE_OF(a->service->place));
         cmp_json_set(out->places, a->id, json_string_nocheck(place));
-        cmp_json_add(out->group, "apps", a->json);
+        cmp_json_add(out->group, a->is_job ? "jobs" : "apps", a->json);
         MU_VEC_RELEASE(&a->ports);
     }
 }

@@ -281,13 +281,113 @@ def the_how_to_works(c):
     check(r.run("apply -f idle.yaml", 0) == "Nothing to change.\n", "only the diff warns of an app that stays")
 
 
+def job(c, name):
+    return c.get(f"/muster/jobs/{name}")
+
+
+def job_ids(c, prefix):
+    return sorted(j["id"] for j in c.get("/muster/jobs")["jobs"] if j["id"].startswith(prefix))
+
+
+def jobs_are_applied_like_apps(c):
+    r = Repository(c, "jobs")
+
+    def write(cron="0 3 1-7 * 1", password="hunter1", mem=32, more=""):
+        r.write("d/j.yaml", f"""id: /j
+jobs:
+  - id: backup
+    schedules: [{{id: nightly, cron: "{cron}", timezone: UTC}}]
+    run:
+      cmd: sh backup.yaml
+      mem: {mem}
+      env: {{DB_PASSWORD: {password}, VERSION: 1.10}}
+      files: [{{path: backup.yaml, from: backup.yaml}}]
+groups:
+  - id: sub
+    jobs: [{{id: report, dependencies: [/j/backup], run: {{cmd: "true"}}}}]
+{more}""")
+
+    r.write("d/backup.yaml", "echo [ one\n")
+    r.write("d/own.json", json.dumps([{"id": "j.plain", "run": {"cmd": "true", "cpus": 0.1, "mem": 32, "disk": 0}}]))
+    write(cron="0 3 31 2 *", mem="much", more="apps: [{id: web, cmd: x, instances: many}]")
+    shown = r.run("apply -f d", 1, "d/j.yaml:7:7: run.mem: ", "d/j.yaml:13:26: instances: ")
+    check(shown.count("nothing is changed") == 1, "both kinds of faults are one refusal", shown)
+    write(cron="0 3 31 2 *", more="apps: [{id: web, cmd: x, instances: 0}]")
+    r.run("apply -f d", 1, "d/j.yaml:4:31: schedules[0].cron: ")
+    write(more="apps: [{id: web, cmd: x, instances: many}]")
+    r.run("apply -f d", 1)
+    write(more="apps: [{id: web, cmd: x, instances: 0, release: {before: typo}}]")
+    r.run("apply -f d", 1, "/j/web names the job j.typo in release.before, but there is no such job.")
+    write()
+    r.run("apply -f d -f -", 1, "j.plain is defined twice. The other is at d/own.json", stdin="---\n{id: /j, jobs: [{id: plain, run: {cmd: x}}]}")
+    r.run("apply -f -", 1, "input:2:26: dependencies", stdin="---\n{id: j.x, run: {cmd: x}, dependencies: [{id: j.none}]}")
+    r.run("apply -f -", 1, "input:2:10: jobs: This must be a list.", stdin="---\n{id: /j, jobs: {id: x}}")
+    shown = r.run("diff -f d", 7, "create the job j.backup", "create the job j.sub.report", 'run.env.VERSION: "1.10"', "+echo [ one", "Next run: 20", "both")
+    check("hunter" not in shown and not job_ids(c, "j.") and not versions(c, "/j/"), "no fault and no diff has stored anything", shown)
+
+    r.run("apply -f d", 0, "create the job j.plain")
+    first = job(c, "j.backup")
+    check(job_ids(c, "j.") == ["j.backup", "j.plain", "j.sub.report"], "all jobs are stored")
+    check(r.run("diff -f d", 0) == r.run("apply -f d", 0) == "Nothing to change.\n" and job(c, "j.backup") == first, "the same files change nothing")
+    r.run("export all.json", 0, " jobs and ")
+    r.write("all.json", json.dumps({"jobs": [j for j in json.loads((r.dir / "all.json").read_text())["jobs"] if j["id"].startswith("j.")]}))
+    r.run("diff -f all.json", 0)
+
+    write(password="hunter2")
+    r.write("d/backup.yaml", "echo [ two\n")
+    shown = r.run("diff -f d", 7, "update the job j.backup", "run.env.DB_PASSWORD: (hidden), changed", "-echo [ one")
+    check("hunter" not in shown + r.run("diff -f d --json", 7) and "Next run" not in shown, "no password and no unchanged schedule is shown", shown)
+    expect = shown[shown.index("--expect="):].split()[0]
+    c.accepted("PUT", "/muster/jobs/j.plain", {"run": {"cmd": "false"}})
+    r.run(f"apply -f d {expect}", 5, "Somebody has changed one of the jobs")
+    status = c.ask("POST", "/muster/jobs", {"jobs": [{"id": "j.plain", "run": {"cmd": "x"}}], "expected": {"j.plain": "1"}})[0]
+    check(status == 409 and job(c, "j.plain")["definition"]["run"]["cmd"] == "false" and job(c, "j.backup") == first, "the other change is kept")
+    expect = "--expect=" + json.loads(r.run("diff -f d --json", 7))["token"]
+    r.run(f"apply -f d {expect}", 0, "update the job j.plain: ")
+    r.run(f"apply -f d {expect}", 0, "Nothing to change.")
+
+    r.run("import all.json --yes", 0, "keep     j.backup (job)", "same     j.plain (job)")
+    r.run("import all.json --yes --replace --group=/j", 0, "replace  j.backup (job)")
+    check(job(c, "j.backup")["definition"] == first["definition"], "an import brings the exported job back")
+    answer = c.ask("PUT", "/v2/groups/j?dryRun=true&embed=warnings", {"jobs": []})
+    check("'jobs'" in json.dumps(answer[-1]), "Marathon's API says that it does not take jobs", answer)
+
+
+def a_job_is_pruned_after_its_app_has_changed(c):
+    r = Repository(c, "before")
+
+    def write(release, jobs):
+        r.write("k.yaml", f"{{id: /k, apps: [{{id: web, cmd: exec sleep 1000, {SMALL}, {release}}}], {jobs}}}")
+
+    before = "release: {before: migrate, watchSeconds: 0}"
+    write(before, f"jobs: [{{id: migrate, run: {{cmd: 'true', {SMALL}}}}}]")
+    r.run("diff -f k.yaml", 7, "First runs the job k.migrate")
+    r.run("apply -f k.yaml", 0)
+    write(before, f"jobs: [{{id: migrate, run: {{cmd: exit 0, {SMALL}}}}}]")
+    r.run("apply -f k.yaml", 0, "It does not run before the next release of /k/web.")
+    check(job(c, "k.migrate")["successCount"] == 1, "the release has run the job, and its change has not")
+    c.accepted("POST", "/muster/jobs/k.once/runs", {"job": {"id": "k.once", "run": {"cmd": "true", "cpus": 0.1, "mem": 32}}})
+    c.accepted("PUT", "/muster/jobs/k.slow", {"run": {"cmd": "exec sleep 1000", "cpus": 0.1, "mem": 32}})
+    c.accepted("PUT", "/muster/jobs/kk", {"run": {"cmd": "true"}})
+    c.accepted("POST", "/muster/jobs/k.slow/runs", {})
+    r.run("diff -f k.yaml", 0, "The job k.slow is not in the files.")
+    write(before, "")
+    r.run("apply -f k.yaml --prune", 1, "--prune would delete it")
+    write("env: {A: b}", "")
+    r.run("apply -f k.yaml --prune", 5, "the job k.slow is running")
+    check(not c.app("k/web")["env"], "the app is not changed either")
+    r.run("apply -f k.yaml --prune --force", 0, "delete the job k.migrate")
+    wait(lambda: job_ids(c, "k") == ["k.once", "kk"], "only the stored jobs of the group are gone")
+
+
 def files_are_applied():
     with tempfile.NamedTemporaryFile("w") as key, Cluster([f"--secrets_key={key.name}"], docker="") as c:
         print("ab" * 32, file=key, flush=True)
         for part in (only_what_differs_is_changed, all_errors_have_a_place, prune_deletes_only_in_named_groups_and_no_volumes,
                      a_running_deployment_is_followed_or_in_the_way, files_of_a_folder_are_sent_and_compared, the_how_to_works,
                      the_diff_says_what_would_not_fit, pins_and_numbers_of_hosts_are_no_change,
-                     a_compose_project_loses_no_service_and_no_secret, a_prune_that_is_cancelled_has_failed):
+                     a_compose_project_loses_no_service_and_no_secret, a_prune_that_is_cancelled_has_failed, jobs_are_applied_like_apps,
+                     a_job_is_pruned_after_its_app_has_changed):
             part(c)
 
 

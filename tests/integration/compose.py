@@ -27,9 +27,10 @@ def arguments_of(project):
 
 
 def convert(folder, *arguments):
-    """(the apps by the last part of their ids, the warnings)"""
+    """(the apps and jobs by the last part of their ids, the warnings)"""
     done = muster(folder, "convert", "--json", *arguments)
-    return {app["id"].rsplit("/")[-1]: app for app in json.loads(done.stdout)["apps"]}, done.stderr
+    group = json.loads(done.stdout)
+    return {**{app["id"].rsplit("/")[-1]: app for app in group["apps"]}, **{job["id"].rsplit(".")[-1]: job for job in group.get("jobs", [])}}, done.stderr
 
 
 def at(value, path):
@@ -61,7 +62,8 @@ def projects_are_read_as_compose_reads_them():
             app = ours[name.lower().replace("_", "-")]
             wanted = (answer["name"], service["image"], {k: v for k, v in service.get("environment", {}).items() if v is not None},
                       (service["entrypoint"] or [])[1:] + (service["command"] or []))
-            check((app["id"].split("/")[1], at(app, "container.docker.image"), app.get("env", {}), app.get("args", [])) == wanted, f"{name} runs the same", app, wanted)
+            group, task, container = (app["id"].split(".")[0], app["run"], app["run"]) if "run" in app else (app["id"].split("/")[1], app, app["container"])
+            check((group, container["docker"]["image"], task.get("env", {}), task.get("args", [])) == wanted, f"{name} runs the same", app, wanted)
 
 
 def parameters(*pairs):
@@ -87,6 +89,11 @@ RESULTS = {
     "hardened": {"app.mem": 128, "app.resourceLimits": {"cpus": 1.5, "mem": 512}, "app.container.docker.forcePullImage": True,
                  "app.container.docker.parameters.7.value": "1610612736", "app.container.docker.parameters.9.value": "nofile=1024:4096",
                  "root.container.docker.parameters": parameters("add-host gateway:10.0.0.1", "pid host", "no-healthcheck true")},
+    "migration": {"web.release.before": ["migration.migrate", "migration.load-data"], "web.dependencies": ["/migration/db", "/migration/search"],
+                  "worker.release.before": ["migration.migrate"], "worker.dependencies": ["/migration/db", "/migration/web"], "db.dependencies": None,
+                  "load-data.run.restart": {"policy": "ON_FAILURE", "retries": 3}, "load-data.run.files.0.secret": "migration/password",
+                  "load-data.run.resourceLimits.mem": "unlimited", "migrate.run.restart": None, "migrate.run.like": "/migration/db",
+                  "migrate.run.likeVolumes": True, "migrate.run.placement.constraints": [{"attribute": "disk", "operator": "LIKE", "value": "ssd"}]},
     "monitoring": {"exporter.everyHost": True, "exporter.upgradeStrategy": {"minimumHealthCapacity": 1, "maximumOverCapacity": 0},
                    "exporter.container.docker.parameters.1.value": "type=volume,target=/state,source=monitoring_state",
                    "prometheus.files.0.mode": "0440", "prometheus.constraints": [["disk", "LIKE", "ssd"], ["hostname", "UNLIKE", r"test\.example"]]},
@@ -107,6 +114,7 @@ RESULTS = {
 }
 WARNINGS = {
     "shop": [], "blog": ["1:1: 'version'", "6:13: Masters listen on port 8080"], "names": ["7:7: The name 'mailer' leads nowhere"], "proxy": ["13:5: 'build'"],
+    "migration": ["on the host of 'db'", "'ports' has no effect, because 'load_data' runs as a job"],
     "catalog": ["30:1: 'networks'"], "monitoring": ["4:5: Muster does not fill in", "21:23: 'node.role'"], "secrets": ["6:52: 'secrets.uid'"],
     "ports": ["'ports.name'", "only 7000", "10:9: Port 5432 is bound to 127.0.0.1", "bound to ::1", "53/udp", "'mode: host'"],
     "storage": ["selinux", "the volume 'old'", "its own '/srv/uploads'", "has no name"], "voting": ["update_config.delay", "max_attempts", "on-failure"],
@@ -126,6 +134,10 @@ def services_become_apps():
 
 def service(text):
     return "services:\n  a:\n    image: a\n    " + text
+
+
+def awaited(text):
+    return service("depends_on: {b: {condition: service_completed_successfully}}\n  b: {image: b, " + text + "}")
 
 
 REFUSED = [  # compose.yaml, the message
@@ -151,7 +163,11 @@ REFUSED = [  # compose.yaml, the message
     (service("volumes: [{type: volume, source: d, target: /d, volume: {subpath: a/../..}}]\nvolumes: {d: }"), "must stay inside its volume"),
     (service("volumes: ['./none:/d:ro']"), "'none' cannot be read"),
     (service("volumes: ['d:/d']\n  b: {image: b, volumes: ['d:/d']}\nvolumes: {d: }"), "'a' and 'b' both use the volume 'd'"),
-    (service("depends_on: {b: {condition: service_completed_successfully}}\n  b: {image: b, restart: 'no'}"), "cannot wait for the end of 'b'"),
+    (awaited("restart: always"), "waits for the end of 'b', so it cannot have 'restart: always'"),
+    (awaited("scale: 2"), "'b' runs as a job, which has one task"),
+    (awaited("depends_on: [a]"), "Break that circle"),
+    (awaited("volumes: ['d:/d']") + "\nvolumes: {d: }", "can use the volume 'd' only if"),
+    (service("deploy: {mode: replicated-job}"), "unless another service waits for this one"),
     (service("depends_on: [b]\n  b: {image: b, links: [a]}"), "Break that circle"),
     (service("network_mode: service:b"), "cannot do 'network_mode: service:b'"),
     (service("extends: a"), "forms a circle"),

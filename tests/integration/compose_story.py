@@ -1,4 +1,4 @@
-"""A Compose file with a web service, a worker and PostgreSQL on three hosts, each with a Docker engine. Run under with-dockerd and with-zookeeper 1."""
+"""A Compose file with a web service, a worker, a migration and PostgreSQL on three hosts, each with a Docker engine. Run under with-dockerd and with-zookeeper 1."""
 import contextlib
 import os
 import pathlib
@@ -31,12 +31,20 @@ services:
         export PGPASSWORD="$$(cat /run/secrets/password)"
         while sleep 0.3; do
           page=$$(wget -qO- http://web/) && [ "$$page" != "$$last" ] &&
-            psql -XAtq -h db -U postgres -c "create table if not exists seen (page text); insert into seen values ('$$page')" && last=$$page
+            psql -XAtq -h db -U postgres -c "insert into seen values ('$$page')" && last=$$page
         done
     secrets: [password]
-    depends_on: {db: {condition: service_healthy}, web: {condition: service_started}}
+    depends_on: {migrate: {condition: service_completed_successfully}, web: {condition: service_started}}
     stop_grace_period: 1s
     deploy: {placement: {constraints: [node.labels.number == n2]}}
+  migrate:
+    image: postgres
+    entrypoint: [sh, -c]
+    command: ['PGPASSWORD="$$(cat /run/secrets/password)" psql -Xq -v ON_ERROR_STOP=1 -h db -U postgres -f /schema.sql']
+    restart: "no"
+    secrets: [password]
+    configs: [{source: schema, target: /schema.sql}]
+    depends_on: {db: {condition: service_healthy}}
   db:
     image: postgres
     command: postgres -c listen_addresses=* -c max_connections=${CONNECTIONS}
@@ -49,6 +57,7 @@ volumes:
   data:
 configs:
   page: {file: ./index.html}
+  schema: {content: "create table seen (page text);"}
 secrets:
   password: {file: ./password.txt}
 """
@@ -118,6 +127,8 @@ def compose():
             release(c, git, "summer", 30)
             check(c.tasks("shop/db")[0]["id"] != database and c.tasks("shop/worker")[0]["id"] == worker, "only the changed services have restarted")
             check(ask_database(c, "select distinct page from seen order by 1").split() == ["spring", "summer"], "the database has kept its rows")
+            job = c.get("/muster/jobs/shop.migrate")
+            check((job["successCount"], job["failureCount"]) == (1, 0), "the migration has run once, when the database was up", job)
 
 
 if __name__ == "__main__":

@@ -75,7 +75,8 @@ def members_in(node, path, with_old_parts=True):
 
 
 def members(**options):
-    return [member for kind, node in KINDS.items() for member in members_in(node, kind, **options)]
+    # The command line takes the jobs out of a group, so these decoders never see them.
+    return [member for kind, node in KINDS.items() for member in members_in(node, kind, **options) if member[0] != "group.jobs"]
 
 
 def objects_in(node, value, at=()):
@@ -257,6 +258,12 @@ class Validation(unittest.TestCase):
             if kind != "group" and result != "refused":
                 stored = json.loads(result)[0]
                 VALIDATOR.validate({key: value for key, value in stored.items() if key != "waits" and not key.startswith("executor_")})
+
+    def test_jobs_are_valid_in_groups_and_alone(self):
+        job = {"id": "j", "schedules": [{"id": "s", "cron": "0 3 * * *"}], "run": {"like": "web", "files": [{"path": "a", "from": "a"}]}}
+        for right in (job, [job], {"id": "g", "jobs": [job]}):
+            VALIDATOR.validate(right)
+        self.assertFalse(VALIDATOR.is_valid({"id": "g", "jobs": [{**job, "run": {"command": "x"}}]}))
 
     def test_mistakes_are_marked(self):
         app = {"id": "a", "cmd": "x"}

@@ -1,0 +1,166 @@
+/* See jobs.h. */
+#include "cli/compose/jobs.h"
+
+#include <math.h>
+#include <string.h>
+
+#include "base/parse.h"
+#include "cli/compose/values.h"
+
+static const struct cmp_node *restart_rule_of(const struct cmp_app *a)
+{
+    const struct cmp_node *when = cmp_get(a->service, "deploy.restart_policy.condition");
+    return when != NULL ? when : cmp_get(a->service, "restart");
+}
+
+void cmp_job_begin(struct cmp_apps *all, struct cmp_app *a)
+{
+    CMP_EACH(other, cmp_get(all->root, "services"))
+    {
+        a->is_job |= cmp_is(cmp_member(cmp_get(other, "depends_on"), a->service->key),
+                            "condition", "service_completed_successfully");
+    }
+    if (!a->is_job) {
+        return;
+    }
+    if (strchr(a->id, '.') != NULL) {
+        cmp_error(all->r, a->service,
+                  "'%s' runs as a job, so neither its name nor the project's may have a "
+                  "dot. Rename it.",
+                  a->service->key);
+    }
+    char *id = mu_arena_strdup(&all->r->arena, a->id + 1);
+    for (char *p = id; (p = strchr(p, '/')) != NULL;) {
+        *p = '.';
+    }
+    a->id = id;
+}
+
+/* ---- the definition ---- */
+
+static void warn_of_service_keys(struct cmp_run *r, const struct cmp_app *a)
+{
+    static const char *const keys[] = {"ports", "expose", "healthcheck.test",
+                                       "deploy.update_config",
+                                       "deploy.placement.max_replicas_per_node"};
+    static const char *const counts[] = {"scale", "deploy.replicas"};
+    for (size_t i = 0; i < MU_COUNT_OF(keys); i++) {
+        const struct cmp_node *n = cmp_get(a->service, keys[i]);
+        if (n != NULL) {
+            cmp_warn(r, n, "'%s' has no effect, because '%s' runs as a job.", keys[i],
+                     a->service->key);
+        }
+    }
+    for (size_t i = 0; i < MU_COUNT_OF(counts); i++) {
+        if (cmp_number(a->service, counts[i], 1) != 1) {
+            cmp_error(r, cmp_get(a->service, counts[i]),
+                      "'%s' runs as a job, which has one task. Remove '%s'.",
+                      a->service->key, counts[i]);
+        }
+    }
+    if (cmp_begins(cmp_text(a->service, "deploy.mode", ""), "global")) {
+        cmp_error(r, cmp_get(a->service, "deploy.mode"),
+                  "'%s' runs as a job, which has one task. Remove 'mode'.",
+                  a->service->key);
+    }
+}
+
+static void write_job_retries(struct cmp_run *r, const struct cmp_app *a, json_t *run)
+{
+    const struct cmp_node *when = restart_rule_of(a);
+    if (when == NULL || strcmp(when->text, "no") == 0 ||
+        strcmp(when->text, "none") == 0 || strcmp(when->text, "false") == 0) {
+        return;
+    }
+    uint64_t retries = 0;
+    if (strcmp(when->text, "on-failure") != 0 &&
+        (!cmp_begins(when->text, "on-failure:") ||
+         mu_parse_u64(when->text + strlen("on-failure:"), &retries, NULL) < 0)) {
+        cmp_error(r, when,
+                  "Another service waits for the end of '%s', so it cannot have '%s: "
+                  "%s'. Write restart: \"no\".",
+                  a->service->key, when->key, when->text);
+        return;
+    }
+    json_t *restart = json_pack("{ss}", "policy", "ON_FAILURE");
+    double delay_ms = cmp_number(a->service, "deploy.restart_policy.delay", 0);
+    if (retries > 0) {
+        cmp_json_set(restart, "retries", cmp_json_number((double)retries));
+    }
+    if (delay_ms > 0) {
+        cmp_json_set(restart, "delaySeconds", cmp_json_number(ceil(delay_ms / 1000)));
+    }
+    cmp_json_set(run, "restart", restart);
+}
+
+static void copy_member(json_t *to, const json_t *from, const char *key)
+{
+    (void)json_object_set(to, key, json_object_get(from, key)); /* it may be absent */
+}
+
+void cmp_job_write(struct cmp_apps *all, struct cmp_app *a)
+{
+    static const char *const same[] = {
+        "args",           "env",   "cpus",     "mem",
+        "resourceLimits", "files", "networks", "taskKillGracePeriodSeconds"};
+    json_t *run = json_pack("{sO}", "docker", a->docker), *rules = json_object();
+    warn_of_service_keys(all->r, a);
+    for (size_t i = 0; i < MU_COUNT_OF(same); i++) {
+        copy_member(run, a->json, same[i]);
+    }
+    copy_member(run, a->container, "volumes");
+    size_t index;
+    const json_t *rule;
+    json_array_foreach (json_object_get(a->json, "constraints"), index, rule) {
+        cmp_json_add(rules, "constraints",
+                     json_pack("{sOsOsO}", "attribute", json_array_get(rule, 0),
+                               "operator", json_array_get(rule, 1), "value",
+                               json_array_get(rule, 2)));
+    }
+    if (json_object_size(rules) > 0) {
+        cmp_json_set(run, "placement", json_incref(rules));
+    }
+    json_decref(rules);
+    write_job_retries(all->r, a, run);
+    if (a->lender != NULL) {
+        cmp_json_set(run, "like", json_string(a->lender->id));
+        cmp_json_set(run, "likeVolumes", json_true());
+    }
+    json_t *job = json_pack("{sssOso}", "id", a->id, "labels",
+                            json_object_get(a->json, "labels"), "run", run);
+    json_decref(a->json);
+    a->json = job;
+    a->container = a->docker = a->parameters = a->volumes = a->files = NULL;
+}
+
+/* ---- the order ---- */
+
+/* A job has no deployment that could wait. So the app waits for the services that its
+ * jobs need, and runs each job after those that this job needs. */
+static void
+add_needs(struct cmp_apps *all, const struct cmp_app *of, bool *seen, json_t *before)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        if (!of->needs[i] || seen[i]) {
+            continue;
+        }
+        seen[i] = true;
+        if (all->v[i].is_job) {
+            add_needs(all, &all->v[i], seen, before);
+            (void)json_array_append_new(before, json_string(all->v[i].id));
+        }
+    }
+}
+
+json_t *cmp_order_write(struct cmp_apps *all, struct cmp_app *a)
+{
+    bool seen[CMP_SERVICES_MAX] = {0};
+    json_t *before = json_array();
+    add_needs(all, a, seen, before);
+    for (size_t i = 0; i < all->count; i++) {
+        if (seen[i] && !all->v[i].is_job) {
+            cmp_json_add(a->json, "dependencies", json_string(all->v[i].id));
+        }
+    }
+    return before;
+}

@@ -1,0 +1,16 @@
+/* A service whose end another one awaits becomes a job. It is built as an app first, and
+ * then put into the form of a job. */
+#ifndef MU_CLI_COMPOSE_JOBS_H
+#define MU_CLI_COMPOSE_JOBS_H
+
+#include "cli/compose/apps.h"
+
+/* Set a->is_job, and a->id if it is a job. */
+void cmp_job_begin(struct cmp_apps *all, struct cmp_app *a);
+/* Replace a->json, which has no ports and checks, with the definition of the job. */
+void cmp_job_write(struct cmp_apps *all, struct cmp_app *a);
+/* Write the app's `dependencies`, when all `needs` are known. Returns the list for its
+ * release.before, which the caller owns. */
+json_t *cmp_order_write(struct cmp_apps *all, struct cmp_app *a);
+
+#endif
