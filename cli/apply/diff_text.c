@@ -131,7 +131,9 @@ static void print_app_diff(struct cli_session *s, const json_t *app, bool is_bri
         print_change(s, json_array_get(changes, i), is_new);
     }
     if (cli_is(app, "action", "redeploy")) {
-        cli_say(s, "    The definition stays, but some instances run another version.");
+        cli_say(s, "    The definition stays, but %s.",
+                restarts > 0 ? "some instances run another version"
+                             : "its jobs have not succeeded yet");
     }
     if (restarts > 0) {
         cli_say(s, "    Restarts %zu instance%s: %s", restarts, plural_s(restarts),

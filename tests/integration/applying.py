@@ -360,9 +360,14 @@ def a_job_is_pruned_after_its_app_has_changed(c):
         r.write("k.yaml", f"{{id: /k, apps: [{{id: web, cmd: exec sleep 1000, {SMALL}, {release}}}], {jobs}}}")
 
     before = "release: {before: migrate, watchSeconds: 0}"
-    write(before, f"jobs: [{{id: migrate, run: {{cmd: 'true', {SMALL}}}}}]")
+    write(before, f"jobs: [{{id: migrate, run: {{cmd: exit 3, {SMALL}}}}}]")
     r.run("diff -f k.yaml", 7, "First runs the job k.migrate")
-    r.run("apply -f k.yaml", 0)
+    r.run("apply -f k.yaml", 1, "k.migrate")
+    write(before, f"jobs: [{{id: migrate, run: {{cmd: 'true', {SMALL}}}}}]")
+    r.run("apply -f k.yaml", 0, "redeploy /k/web", "First runs the job k.migrate")
+    check(len(c.running("k/web")) == 1, "the corrected job lets the unchanged app start")
+    write(f"{before}, instances: 2", f"jobs: [{{id: migrate, run: {{cmd: 'true', {SMALL}}}}}]")
+    check("First runs" not in r.run("diff -f k.yaml", 7), "scaling runs no job")
     write(before, f"jobs: [{{id: migrate, run: {{cmd: exit 0, {SMALL}}}}}]")
     r.run("apply -f k.yaml", 0, "It does not run before the next release of /k/web.")
     check(job(c, "k.migrate")["successCount"] == 1, "the release has run the job, and its change has not")

@@ -18,6 +18,8 @@ struct report {
     const struct plug_viewer *v;
     const struct mrt_item *item;
     char *failed_in; /* the running deployment in which the item has failed; NULL: none */
+    uint32_t running; /* instances of the item */
+    bool has_served;
     struct mrt_shown shown;
 };
 
@@ -90,6 +92,7 @@ static void write_state(void *arg, const void *row)
     struct report *r = arg;
     struct mu_jw *w = &r->w;
     const struct mu_app_row *a = row;
+    r->running = a->running;
     mrt_time_write(w, "version", a->app->version_ms);
     if (a->deployment_count > 0) {
         mu_jw_kv_string(w, "deployment", a->deployments[0]);
@@ -102,11 +105,28 @@ static void write_state(void *arg, const void *row)
     }
 }
 
-static bool runs_jobs(const struct mrt_item *item)
+static void find_served(void *arg, const void *row)
 {
-    return mrt_item_changes(item) && item->settled->instances > 0 &&
-           (item->stored == NULL || item->replaced.count > 0 ||
-            !mu_app_same_config(item->stored, item->settled));
+    struct report *r = arg;
+    const struct mu_app_row *a = row;
+    r->has_served =
+        r->has_served || (a->release == MU_RELEASE_SUCCEEDED && a->app->instances > 0 &&
+                          mu_app_same_config(a->app, r->item->settled));
+}
+
+/* A forecast of the scheduler's releases/before.c: the jobs run before a new
+ * configuration starts, but not before a return to one that has served. */
+static bool runs_jobs(struct report *r)
+{
+    const struct mrt_item *item = r->item;
+    if (!mrt_item_changes(item) || item->settled->instances == 0 ||
+        (item->replaced.count == 0 && r->running > 0)) {
+        return false;
+    }
+    r->has_served = false;
+    /* A new app has no versions. */
+    (void)plug_view(r->v, MU_Q_APP_VERSIONS, item->id, find_served, r);
+    return !r->has_served;
 }
 
 static void write_item(struct report *r)
@@ -127,12 +147,13 @@ static void write_item(struct report *r)
     if (app->disk_count > 0) {
         mu_jw_kv_bool(&r->w, "hasVolumes", true);
     }
-    if (app->jobs_before.count > 0 && item->fate != MRT_DELETED) {
-        mrt_strings_write(&r->w, "before", &app->jobs_before);
-        mu_jw_kv_bool(&r->w, "runsJobs", runs_jobs(item));
-    }
+    r->running = 0;
     /* An app that does not exist has no row. */
     (void)plug_view(r->v, is_pod ? MU_Q_PODS : MU_Q_APPS, item->id, write_state, r);
+    if (app->jobs_before.count > 0 && item->fate != MRT_DELETED) {
+        mrt_strings_write(&r->w, "before", &app->jobs_before);
+        mu_jw_kv_bool(&r->w, "runsJobs", runs_jobs(r));
+    }
     if (r->failed_in != NULL) {
         (void)plug_view(r->v, MU_Q_DEPLOYMENTS, r->failed_in, write_paused, r);
         mu_text_set(&r->failed_in, NULL);

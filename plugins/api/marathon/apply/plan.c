@@ -198,6 +198,20 @@ static bool looks_the_same(const struct mu_app *a, const struct mu_app *b)
     return is_same;
 }
 
+/* A release whose job has failed leaves a definition without instances. The scheduler
+ * plans a step for it, although the definition stays and no task is replaced. */
+static bool repeats_jobs(const struct mu_app *app, const struct mu_command_result *r)
+{
+    for (size_t i = 0; i < r->step_count && app->jobs_before.count > 0; i++) {
+        for (size_t k = 0; k < r->steps[i].count; k++) {
+            if (strcmp(r->steps[i].actions[k].app_id, app->id) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 void mrt_plan_settle(struct mrt_plan *p, const struct mu_command_result *r)
 {
     for (size_t i = 0; i < p->batch.app_count && i < r->app_count; i++) {
@@ -206,8 +220,9 @@ void mrt_plan_settle(struct mrt_plan *p, const struct mu_command_result *r)
         if (item->stored == NULL) {
             item->fate = MRT_CREATED;
         } else if (item->stored->version_ms == item->settled->version_ms) {
-            item->fate = r->replaced != NULL && r->replaced[i].count > 0 ? MRT_REDEPLOYED
-                                                                         : MRT_STAYS;
+            bool replaces = r->replaced != NULL && r->replaced[i].count > 0;
+            item->fate =
+                replaces || repeats_jobs(item->stored, r) ? MRT_REDEPLOYED : MRT_STAYS;
         } else {
             item->fate =
                 looks_the_same(item->stored, item->settled) ? MRT_STAYS : MRT_UPDATED;

@@ -12,7 +12,8 @@ enum mrt_fate {
     MRT_STAYS,
     MRT_CREATED,
     MRT_UPDATED,
-    /* The definition stays, but a deployment that was stopped has left older tasks. */
+    /* The definition stays, but a deployment that was stopped has left older tasks,
+     * or jobs that have not succeeded. */
     MRT_REDEPLOYED,
     MRT_DELETED,
     MRT_UNLISTED, /* it is in a named group, and the request lacks it */
