@@ -14,6 +14,7 @@ if get_option('fuzz')
         'http_router': '',
         'http_server': '',
         'http_text': '',
+        'jobs': 'api_jobs',
         'journal': '',
         'json': '',
         'marathon': 'api_marathon',

@@ -58,7 +58,7 @@ def a_master_without_frameworks_has_no_marathon():
         check("--marathon_port has no effect" in c.log(), "the log says so", c.log())
         wanted = {200: ["/health", "/metrics/snapshot", "/metrics/prometheus", "/muster/status", "/muster/nodes", "/muster/tasks", "/muster/frameworks", "/muster/roles",
                         "/muster/volumes", "/muster/backup"],
-                  404: ["/v2/apps"], 501: ["/muster/apps", "/muster/apps/web", "/muster/orphans"]}
+                  404: ["/v2/apps"], 501: ["/muster/apps", "/muster/apps/web", "/muster/orphans", "/muster/jobs", "/v1/jobs"]}
         got = {path: request(c.port, "GET", path)[0] for paths in wanted.values() for path in paths}
         check(got == {path: status for status, paths in wanted.items() for path in paths}, "the other APIs answer", got)
         for words in (["app", "list"], ["deployment", "list"], ["events"]):

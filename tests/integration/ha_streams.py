@@ -4,6 +4,7 @@ Run under with-zookeeper 3. The test plugin `echo` sends everything back."""
 import contextlib
 import os
 import random
+import re
 import select
 import ssl
 import tempfile
@@ -14,7 +15,7 @@ from authority import Authority, secure
 from cluster import check, request
 from ha_cluster import HaCluster
 
-FLAGS = [f"--plugin_dir={os.environ['MUSTER_TEST_PLUGINS']}", "--api=mesos,marathon,muster,echo"]
+FLAGS = [f"--plugin_dir={os.environ['MUSTER_TEST_PLUGINS']}", "--api=mesos,marathon,muster,jobs,echo", "--metronome_port=0"]
 
 
 def address(node):
@@ -63,6 +64,9 @@ def a_standby_forwards_requests_and_upgraded_connections(flags=()):
         for port in standby.port, standby.api:
             status, _, body = request(port, "GET", "/muster/status")
             check(status == 200 and body["this"]["port"] == leader.port, "the standby answers with the leader's status", status, body)
+        metronome = int(re.search(r"for=metronome \S+ port=(\d+)", standby.log.read_text())[1])
+        check(request(metronome, "POST", "/v1/jobs", {"id": "passed", "run": {"cmd": "true"}})[0] == 201, "Metronome's port passes a job on")
+        check([request(port, "GET", "/muster/jobs/passed")[0] for port in (leader.api, standby.port)] == [200, 200], "the leader has the job")
         data = random.Random(1).randbytes(20_000_000)
         with upgraded(standby) as s:
             got = exchange(s, data)

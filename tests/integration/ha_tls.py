@@ -189,10 +189,11 @@ def commands_trust_the_masters_ca():
 def marathons_https_flags_replace_its_http_port():
     with authorities("ours") as [ours], HaCluster(masters=2, agents=0, docker="") as c:
         store = ours.keystore("sesame")
+        metronome = dict(zip(c.masters, cluster.free_ports(2)))
         for master in [*c.standbys(), c.leader()]:
             master.stop()
             # The port for https gets the number of the port for http, which --disable_http closes.
-            master.args += [f"--ssl_keystore_path={store}", "--ssl_keystore_password=sesame", f"--https_port={master.api}", "--disable_http"]
+            master.args += [f"--ssl_keystore_path={store}", "--ssl_keystore_password=sesame", f"--https_port={master.api}", "--disable_http", f"--metronome_port={metronome[master]}"]
             master.start()
             c.wait_leader()
         leader = c.wait_leader()
@@ -204,6 +205,8 @@ def marathons_https_flags_replace_its_http_port():
             check(ports["https_port"] == leader.api, "/v2/info names the HTTPS port", ports)
             status, headers, value = c.ask("POST", "/v2/apps", {**NATIVE, "id": "one", "instances": 0}, master=standby)
             check(status == 201 and headers["Location"] == f"https://127.0.0.1:{standby.api}/v2/apps/one", "the standby asks the leader with TLS", status, headers, value)
+            answer = request(metronome[standby], "GET", "/v1/jobs")
+            check(answer[::2] == (200, []), "Metronome's port has the same TLS", answer)
         status, _, value = request(leader.api, "GET", "/v2/apps")
         check(status == 400 and "use https://" in value["message"], "the port speaks only TLS", status, value)
         check("sesame" not in leader.log.read_text(), "the password is not in the log")

@@ -69,7 +69,9 @@ read_span(const struct mrt_at *at, const json_t *o, const char *key, uint64_t *o
     mrt_amount_decode(at, o, key, &ms);
     if (ms > (int64_t)INT32_MAX * 1000) {
         mrt_refuse(at, key, "must not be longer than 2147483647 seconds");
-    } else if (ms >= 0) {
+        return false;
+    }
+    if (ms >= 0) {
         *out_ms = (uint64_t)ms;
     }
     return ms >= 0;

@@ -1,0 +1,249 @@
+"""Jobs through Muster's routes and Metronome's. The tests of ROWS share one cluster, so each uses ids of its own."""
+import concurrent.futures
+import datetime
+import json
+import pathlib
+import re
+
+from access import basic, files, signed_in
+from cluster import Cluster, check, free_ports, main, request, wait
+
+C = None  # the shared cluster
+METRONOME = free_ports(1)[0]
+SMALL = {"cpus": 0.01, "mem": 32}
+NEVER = {"id": "rare", "cron": "0 0 1 1 * 2099"}
+METRONOME_TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}\+0000")
+
+
+def job(job_id, cmd="true", schedules=None, dependencies=None, **run):
+    more = {key: value for key, value in {"schedules": schedules, "dependencies": dependencies}.items() if value}
+    return {"id": job_id, "run": {"cmd": cmd, **SMALL, **run}, **more}
+
+
+def expect(status, method, path, body=None, port=None, **kw):
+    got, _, value = request(port or C.api, method, path, body, **kw)
+    check(got == status, f"{method} {path} answers {status}", got, value)
+    return value
+
+
+def metronome(status, method, path, body=None):
+    return expect(status, method, path, body, METRONOME)
+
+
+def wait_run(job_id, run_id, status):
+    def reached():
+        run = expect(200, "GET", f"/muster/jobs/{job_id}/runs/{run_id}")
+        return run if run["status"] == status else None
+    return wait(reached, f"the run of {job_id} is {status}")
+
+
+def paths_of(refusal):
+    check(refusal["message"] == "Object is not valid", "the refusal has Metronome's form", refusal)
+    return [detail["path"] for detail in refusal["details"]]
+
+
+# ---- Muster's routes ----
+
+def a_job_for_one_run_starts_once_and_keeps_its_exit_status():
+    body = {"id": "20260105030000abcde", "job": job("one.off", f"echo ran >> {C.dir}/one-off; exit 3")}
+    first = expect(201, "POST", "/muster/jobs/one.off/runs", body)
+    check((first["id"], first["jobId"], first["cause"], first["exitStatus"]) == (body["id"], "one.off", "hand", None), "the run is new", first)
+    run = wait_run("one.off", body["id"], "FAILED")
+    check((run["exitStatus"], run["attempts"], run["tasks"][0]["host"], run["tasks"][0]["state"]) == (3, 1, "127.0.0.1", "TASK_FAILED"), "the run has its end", run)
+    check(expect(201, "POST", "/muster/jobs/one.off/runs", body)["status"] == "FAILED", "the same request gets the old run")
+    shown = expect(200, "GET", "/muster/jobs/one.off", port=C.port)
+    check((shown["once"], shown["activeRuns"], shown["lastRun"], shown["failureCount"], shown["lastSuccessAt"]) == (True, [], run, 1, None), "the job has one run", shown)
+    check((C.dir / "one-off").read_text() == "ran\n", "the command ran once")
+    check([len(expect(200, "GET", f"/muster/jobs/one.off/runs{query}")["runs"]) for query in ("", "?limit=0")] == [1, 0], "limit cuts the history")
+
+
+def the_job_of_the_reference_has_its_next_times():
+    page = (pathlib.Path(__file__).resolve().parents[2] / "docs/reference/jobs.md").read_text()
+    definition = json.loads(re.search(r"```json\n(.*?)```", page, re.S)[1])
+    stored = expect(200, "PUT", "/muster/jobs/shop.backup", definition)
+    times = [datetime.datetime.fromisoformat(text) for text in stored["next"]]
+    check(len(times) == 5 and times == sorted(set(times)) and all(text[10:] in ("T02:30:00+01:00", "T02:30:00+02:00", "T03:00:00+02:00") for text in stored["next"]),
+          "the times are Berlin's", stored["next"])
+    check((stored["warnings"], stored["notes"]) == ([], []), "nothing is doubtful", stored)
+    again = expect(200, "PUT", "/muster/jobs/shop.backup", stored["definition"])
+    check((again["definition"], again["version"]) == (stored["definition"], stored["version"]), "the answer's definition is no change", again)
+    expect(200, "DELETE", "/muster/jobs/shop.backup")
+    for schedule, first, note in [({"cron": "0 0 1 1 * 2099", "timezone": "America/St_Johns"}, ["2099-01-01T00:00:00-03:30"], ""), ({**NEVER, "enabled": False}, [], ""),
+                                  ({"cron": "0 0 1-7 1 1 2099"}, ["2099-01-05T00:00:00+00:00"], "both must match"), ({"cron": "0 0 1 1 * 2001"}, [], "have passed")]:
+        shown = expect(200, "PUT", "/muster/jobs/times", job("times", schedules=[schedule]))
+        check(shown["next"] == first and len(shown["notes"]) == bool(note) and note in "".join(shown["notes"]), "the times and the notes fit", schedule, shown)
+
+
+def wrong_requests_are_refused_and_store_nothing():
+    for method, path, body, member in [
+            ("PUT", "/muster/jobs/wrong", job("wrong", memory=64), "/run/memory"),
+            ("PUT", "/muster/jobs/Wrong", job("wrong"), "/id"),
+            ("POST", "/v1/jobs", {"id": "wrong"}, "/run"),
+            ("POST", "/v1/jobs", job("wrong", dependencies=[{"id": "nobody"}]), "/dependencies"),
+            ("POST", "/v0/scheduled-jobs", job("wrong", schedules=[{**NEVER, "timezone": "Mars/Olympus"}]), "/schedules(0)/timezone"),
+            ("POST", "/muster/jobs/wrong/runs", {"id": "1", "job": job("wrong")}, "/id"),
+            ("POST", "/muster/jobs/wrong/runs", {"job": job("wrong", schedules=[NEVER])}, "/schedules")]:
+        check(paths_of(expect(422, method, path, body)) == [member], "the refusal names the member", body)
+    for status, method, path, body in [(400, "POST", "/v1/jobs", "{"), (400, "GET", "/v1/jobs?embed=schedules,tasks", None), (400, "DELETE", "/muster/jobs/wrong?force=1", None),
+                                       (400, "GET", "/muster/jobs/wrong/runs?limit=-1", None), (404, "GET", "/muster/jobs/" + "a" * 500, None),
+                                       (404, "POST", "/muster/jobs/wrong/runs", None), (404, "GET", "/muster/jobs/wrong", None)]:
+        check("message" in expect(status, method, path, body), "the refusal has a message")
+
+
+def a_long_list_comes_in_parts_and_is_complete():
+    ids = [f"many.{number:03}" for number in range(30)]
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        list(pool.map(lambda job_id: expect(201, "POST", "/v1/jobs", {**job(job_id), "description": "x" * 16000}), ids))
+        for path, jobs_of in ("/muster/jobs", lambda answer: answer["jobs"]), ("/v1/jobs?embed=history", lambda answer: answer):
+            _, headers, answer = C.ask("GET", path)
+            check(headers.get("Transfer-Encoding") == "chunked", "the list is written in parts", headers)
+            check([j["id"] for j in jobs_of(answer) if j["id"].startswith("many.")] == ids, "each job is there once")
+        list(pool.map(lambda job_id: expect(200, "DELETE", f"/v1/jobs/{job_id}"), ids))
+
+
+# ---- Metronome's routes ----
+
+def metronome_stores_jobs_and_schedules():
+    one, schedules = "/v1/jobs/met.stored", "/v1/jobs/met.stored/schedules"
+    check(metronome(404, "PUT", one, job("met.stored")) == {"id": "met.stored", "message": "Job not found"}, "PUT creates nothing")
+    _, headers, created = request(METRONOME, "POST", "/v1/jobs", job("met.stored", restart={"policy": "NEVER", "activeDeadlineSeconds": 120}))
+    check("timeLimitSeconds" in headers["Warning"] and created == metronome(200, "GET", one), "the job is stored, with a warning", headers, created)
+    metronome(409, "POST", "/v1/jobs", job("met.stored"))
+    check(paths_of(metronome(422, "POST", schedules, {"cron": NEVER["cron"]})) == ["/id"], "a schedule needs an id here")
+    schedule = metronome(201, "POST", schedules, {**NEVER, "enabled": False})
+    check(schedule == {**NEVER, "timezone": "UTC", "startingDeadlineSeconds": 900, "concurrencyPolicy": "ALLOW", "enabled": False,
+                       "nextRunAt": "2099-01-01T00:00:00.000+0000"}, "the schedule has Metronome's defaults", schedule)
+    metronome(409, "POST", schedules, {**NEVER, "id": "second"})
+    check(metronome(404, "GET", f"{schedules}/other") == {"id": "other", "message": "Schedule not found"}, "the schedule's id counts")
+    check(metronome(200, "PUT", one, job("other", "false"))["id"] == "met.stored" and metronome(200, "GET", schedules) == [schedule], "the URL's id wins, and the schedule stays")
+    changed = metronome(200, "PUT", f"{schedules}/rare", {**schedule, "concurrencyPolicy": "FORBID"})
+    check(changed["concurrencyPolicy"] == "FORBID" and changed == metronome(200, "GET", f"{schedules}/rare"), "an answer can be sent back", changed)
+    metronome(201, "POST", "/v1/jobs", job("met.child", dependencies=[{"id": "met.stored"}]))
+    metronome(422, "POST", "/v1/jobs/met.child/schedules", NEVER)
+    metronome(409, "DELETE", one)
+    check(metronome(200, "DELETE", f"{schedules}/rare") == "" and metronome(200, "GET", schedules) == [], "the schedule is gone")
+    check(paths_of(metronome(422, "PUT", one, job("met.stored", dependencies=["met.child"]))) == ["/dependencies"], "a cycle is refused")
+    metronome(200, "PUT", "/v0/scheduled-jobs/met.stored", job("met.stored", schedules=[NEVER]))
+    check(metronome(200, "GET", f"{one}?embed=schedules")["schedules"][0]["enabled"], "this route replaces the schedule")
+    check([metronome(200, "DELETE", f"/v1/jobs/met.{name}")["id"] for name in ("child", "stored")] == ["met.child", "met.stored"], "DELETE answers with the job")
+
+
+def concurrent_changes_of_a_job_and_its_schedule_lose_nothing():
+    metronome(201, "POST", "/v0/scheduled-jobs", job("met.race", schedules=[NEVER]))
+    with concurrent.futures.ThreadPoolExecutor(2) as pool:
+        for number in range(1, 11):
+            list(pool.map(lambda change: metronome(200, "PUT", *change), [("/v1/jobs/met.race", job("met.race", f"echo {number}")),
+                                                                          ("/v1/jobs/met.race/schedules/rare", {**NEVER, "startingDeadlineSeconds": number})]))
+            stored = metronome(200, "GET", "/v1/jobs/met.race")
+            check((stored["run"]["cmd"], stored["schedules"][0]["startingDeadlineSeconds"]) == (f"echo {number}", number), "both changes are stored", stored)
+
+
+def metronome_starts_and_stops_runs_and_keeps_their_history():
+    one = "/v1/jobs/met.runs"
+    metronome(201, "POST", "/v1/jobs", job("met.runs", f"test -e {C.dir}/quick || exec sleep 1000"))
+    run = metronome(201, "POST", f"{one}/runs")
+    check((run["jobId"], run["status"], run["completedAt"]) == ("met.runs", "INITIAL", None) and METRONOME_TIME.fullmatch(run["createdAt"]), "the run is new", run)
+    wait(lambda: [task["status"] for task in metronome(200, "GET", f"{one}/runs/{run['id']}")["tasks"]] == ["TASK_RUNNING"], "the task runs")
+    active = metronome(200, "GET", f"{one}/runs")
+    check([r["status"] for r in active] == ["ACTIVE"] and metronome(200, "GET", f"{one}?embed=activeRuns")["activeRuns"] == active, "the run is active", active)
+    check("stopCurrentJobRuns" in metronome(409, "DELETE", one)["message"], "the refusal names the way out")
+    metronome(200, "POST", f"{one}/runs/{run['id']}/actions/stop")
+    wait_run("met.runs", run["id"], "FAILED")
+    for method, end in ("GET", ""), ("POST", "/actions/stop"):
+        check(metronome(404, method, f"{one}/runs/{run['id']}{end}") == {"jobSpec": "met.runs", "id": run["id"], "message": "Job Run not found"}, "an ended run is gone")
+    (C.dir / "quick").touch()
+    good = wait_run("met.runs", metronome(201, "POST", f"{one}/runs")["id"], "SUCCESS")
+    shown = metronome(200, "GET", f"{one}?embed=history,activeRuns&embed=historySummary")
+    history, summary = shown["history"], shown["historySummary"]
+    check((summary["successCount"], summary["failureCount"]) == (1, 1) and METRONOME_TIME.fullmatch(summary["lastSuccessAt"]), "both are counted", shown)
+    check(summary.items() <= history.items(), "the history has the summary too", shown)
+    check([(r["id"], r["tasks"]) for r in history["successfulFinishedRuns"] + history["failedFinishedRuns"]] ==
+          [(good["id"], [good["tasks"][0]["id"]]), (run["id"], [active[0]["tasks"][0]["id"]])], "the history has both", history)
+    metronome(200, "PUT", one, job("met.runs", mem=999999))
+    queued = {"jobId": "met.runs", "runs": [{"runId": metronome(201, "POST", f"{one}/runs")["id"]}]}
+    check(queued in metronome(200, "GET", "/v1/queue"), "a run without a host is in the queue")
+    metronome(200, "DELETE", f"{one}?stopCurrentJobRuns=true")
+    check(queued not in metronome(200, "GET", "/v1/queue"), "the run goes with its job")
+    check(metronome(200, "GET", "/v1/metrics")["counters"]["metronome.jobs.started.counter"]["count"] >= 2, "the runs are counted")
+
+
+def metronomes_port_tells_about_the_server():
+    check([metronome(200, "GET", path) for path in ("/ping", "/leader")] == ["pong", {"leader": f"127.0.0.1:{C.api}"}], "it answers, and names the leader")
+    check(set(metronome(200, "GET", "/info")) == {"version", "libVersion", "config"}, "it has Metronome's members")
+    check(all("message" in metronome(404, "GET", path) for path in ("/v2/apps", "/muster/jobs")), "it has no other API")
+
+
+ROWS = [a_job_for_one_run_starts_once_and_keeps_its_exit_status, the_job_of_the_reference_has_its_next_times, wrong_requests_are_refused_and_store_nothing,
+        a_long_list_comes_in_parts_and_is_complete, metronome_stores_jobs_and_schedules, concurrent_changes_of_a_job_and_its_schedule_lose_nothing,
+        metronome_starts_and_stops_runs_and_keeps_their_history, metronomes_port_tells_about_the_server]
+
+
+# ---- with a cluster of its own ----
+
+def jobs_have_the_rules_of_apps():
+    def rule(name, **what):
+        return {"principals": {"values": [name]}, **{key: {"values": value} if value else {"type": "ANY"} for key, value in what.items()}}
+
+    def as_ann(status, method, path, body=None):
+        value = expect(status, method, path, body, c.api, headers=basic("ann", "ann-secret"))
+        check("team-b" not in json.dumps(value) or "team-b" in path + json.dumps(body), "no hidden job is named", path, value)
+        return value
+
+    def secret(source):
+        return {"env": {"S": {"secret": "s"}}, "secrets": {"s": {"source": source}}}
+
+    acls = {"permissive": False, "view_apps": [rule("ops", apps=None), rule("ann", apps=["/team-a/%", "/public/%"])],
+            "change_apps": [rule("ops", apps=None), rule("ann", apps=["/team-a/%"])],
+            "run_tasks": [rule("ops", users=None), rule("ann", users=["nobody"])], "use_secrets": [rule("ops", secrets=None), rule("ann", secrets=["team-a/%"])],
+            "view_cluster": [rule("ops", cluster=None)], "register_agents": [{"principals": {"type": "ANY"}, "agents": {"type": "ANY"}}]}
+    port = free_ports(1)[0]
+    with files(users="ops ops-secret\nann ann-secret\n", acls=json.dumps(acls)) as f, signed_in("ops", "ops-secret"), \
+            Cluster(docker="", flags=["--authenticate_http_readonly", "--authenticate_http_readwrite", f"--credentials={f['users']}", f"--acls={f['acls']}",
+                                      f"--metronome_port={port}"]) as c:
+        big = {"user": "nobody", "mem": 999999}  # so that no task starts
+        for name, more in {"team-a/plain": {"user": "nobody"}, "team-a/root": {}, "team-a/keyed": {"user": "nobody", **secret("other/key")}, "public/web": {"user": "nobody"}}.items():
+            c.accepted("POST", "/v2/apps", {"id": name, "cmd": "true", "instances": 0, **more})
+        for stored in [job("team-a.parent", **big), job("team-a.root"), job("team-a.keyed", **big, **secret("other/key")), job("team-a.borrower", like="/public/web"),
+                       job("team-b.child", dependencies=["team-a.parent"], **big), job("public.report", **big)]:
+            c.accepted("POST", "/v1/jobs", stored)
+        hidden_run = c.accepted("POST", "/v1/jobs/team-b.child/runs")["id"]
+
+        check(len(as_ann(200, "GET", "/muster/jobs")["jobs"]) == len(as_ann(200, "GET", "/v1/jobs")) == 5 and as_ann(200, "GET", "/v1/queue") == [], "the lists are filtered")
+        for name in "team-b.child", "team-b.missing":
+            for prefix in "/muster/jobs", "/v1/jobs":
+                for end in "", "/runs", f"/runs/{hidden_run}":
+                    as_ann(404, "GET", f"{prefix}/{name}{end}")
+                as_ann(403, "PUT", f"{prefix}/{name}", job(name, **big))
+                as_ann(403, "DELETE", f"{prefix}/{name}")
+                as_ann(403, "POST", f"{prefix}/{name}/runs")
+            as_ann(403, "POST", "/v1/jobs", job(name, **big))
+            as_ann(403, "POST", f"/v1/jobs/{name}/schedules", NEVER)
+            as_ann(403, "POST", f"/muster/jobs/{name}/runs/{hidden_run}/stop")
+            as_ann(403, "PUT", "/muster/jobs/team-a.new", job("team-a.new", dependencies=[name], **big))
+        as_ann(409, "DELETE", "/muster/jobs/team-a.parent")
+
+        for status, run in [(403, {}), (403, {"user": "root"}), (403, {**big, **secret("other/key")}), (403, {**big, "files": [{"path": "key", "secret": "other/key"}]}),
+                            (403, {"like": "/public/web"}), (403, {"like": "/team-a/root"}), (403, {"like": "/team-a/keyed"}), (403, {"like": "/team-a/missing"}),
+                            (200, {"like": "/team-a/plain", "mem": 999999}), (200, {**big, **secret("team-a/key")})]:
+            as_ann(status, "PUT", "/muster/jobs/team-a.new", job("team-a.new", **run))
+            as_ann(201 if status == 200 else status, "POST", "/muster/jobs/team-a.once/runs", {"job": job("team-a.once", **run)})
+        for name in "team-a.root", "team-a.keyed", "team-a.borrower", "public.report":
+            as_ann(403, "POST", f"/muster/jobs/{name}/runs")
+            as_ann(403, "POST", f"/v1/jobs/{name}/schedules", NEVER)
+
+        run_id = as_ann(201, "POST", "/v1/jobs/team-a.new/runs")["id"]
+        check("ann" in as_ann(200, "POST", f"/muster/jobs/team-a.new/runs/{run_id}/stop")["reason"], "the history names the person")
+        as_ann(200, "DELETE", "/muster/jobs/team-a.new")
+        lines = re.findall(r"audit.* principal=ann action=(\w+) job=team-a.new run=(\S+)", c.processes[0].log.read_text())
+        check(lines == [("store", "-"), ("store", "-"), ("start", run_id), ("stop", run_id), ("delete", "-")], "the audit log names each change", lines)
+        for path, status in ("/ping", 200), ("/info", 401), ("/leader", 401), ("/v1/metrics", 401), ("/v1/jobs", 401):
+            check(request(port, "GET", path, headers=basic("ann", "wrong"))[0] == status, "Metronome's port has the same sign-in", path)
+
+
+if __name__ == "__main__":
+    with Cluster(docker="", flags=[f"--metronome_port={METRONOME}"]) as C:
+        try:
+            main(*ROWS, jobs_have_the_rules_of_apps)
+        except SystemExit as end:
+            if end.code:  # the cluster then prints its log
+                raise
