@@ -8,6 +8,7 @@
 
 #include "agent/codec/agent_json.h"
 #include "codec/message_json.h"
+#include "jobs.h"
 
 static void connect_later(struct sim *s, size_t i);
 
@@ -80,6 +81,27 @@ void sim_agent_cut(struct sim *s, size_t i)
     }
 }
 
+static void on_closed(struct sim *s, struct event *e)
+{
+    if (s->agents[e->agent].conn.gen == e->number) {
+        sim_agent_cut(s, e->agent);
+    }
+}
+
+void sim_agent_close(struct sim *s, size_t i)
+{
+    struct conn *c = &s->agents[i].conn;
+    c->master_link = 0;
+    /* Only the seeds for jobs need a last message: it shuts the agent down. */
+    if (s->jobs == NULL || c->to_agent_at < s->now.mono_ms) {
+        sim_agent_cut(s, i);
+        return;
+    }
+    c->is_closing = true;
+    sim_agent_later(s, i, c->to_agent_at - s->now.mono_ms, "closed", on_closed)->number =
+        c->gen;
+}
+
 static void on_connect(struct sim *s, struct event *e)
 {
     struct agent_node *n = &s->agents[e->agent];
@@ -116,7 +138,7 @@ static void connect_later(struct sim *s, size_t i)
 static void on_to_master(struct sim *s, struct event *e)
 {
     struct agent_node *n = &s->agents[e->agent];
-    if (n->conn.gen != e->number || !n->conn.open) {
+    if (n->conn.gen != e->number || !n->conn.open || n->conn.is_closing) {
         return; /* the message was lost with its connection */
     }
     size_t k = n->conn.master;
@@ -312,12 +334,21 @@ static void end_container(struct sim *s,
                                          .oom = oom,
                                          .message = message};
     sim_note(s, "container of %s ends: %s", c->task.s, message);
+    if (s->jobs != NULL) {
+        sim_jobs_note_end(s, c);
+    }
     if (wait_status != 0) {
         sim_container_lost(s, c->task.s);
     }
     if (s->agents[i].up) {
         sim_agent_later(s, i, sim_rand(s, 0, 20), "exited", on_exited)->id = c->id;
     }
+}
+
+void sim_container_end(
+    struct sim *s, size_t i, struct container *c, int wait_status, const char *message)
+{
+    end_container(s, i, c, wait_status, false, message);
 }
 
 static void on_own_end(struct sim *s, struct event *e)
@@ -369,6 +400,9 @@ static void launch(struct sim *s, size_t i, const struct agent_effect *fx)
         c->running = true;
         sim_note(s, "container of %s starts on agent %zu", c->task.s, i);
         sim_check_start(s, i, c);
+        if (s->jobs != NULL) {
+            sim_jobs_check_start(s, i, c, fx->task);
+        }
         sim_check_volumes(s, i, c);
         sim_program_start(s, i, c, fx->task);
         if (c->starts > 1) {
@@ -619,7 +653,7 @@ static void apply(struct sim *s, size_t i, struct agent_effect *fx)
         compact(s, i);
         break;
     case AGENT_FX_SHUTDOWN:
-        sim_fail(s, "agent %zu shuts down unexpectedly: %s", i, fx->text);
+        sim_jobs_expelled(s, i, fx->text);
         break;
     case AGENT_FX_LOG:
         sim_note(s, "agent %zu: %s", i, fx->text);
@@ -764,6 +798,22 @@ void sim_agent_crash(struct sim *s, size_t i)
                                     ? sim_rand(s, 0, n->journal.count - n->durable)
                                     : 0);
     while (n->journal.count > kept) {
+        mu_buf_release(&n->journal.v[--n->journal.count]);
+    }
+    n->durable = n->journal.count;
+}
+
+void sim_agent_lose(struct sim *s, size_t i, bool loses_journal)
+{
+    struct agent_node *n = &s->agents[i];
+    sim_note(s, "the host of agent %zu is lost%s", i,
+             loses_journal ? " with its disk" : "");
+    sim_agent_crash(s, i);
+    for (size_t k = 0; k < n->containers.count; k++) {
+        end_container(s, i, n->containers.v[k], SIGKILL, false, "with its host");
+        n->containers.v[k]->removed = true;
+    }
+    while (loses_journal && n->journal.count > 0) {
         mu_buf_release(&n->journal.v[--n->journal.count]);
     }
     n->durable = n->journal.count;

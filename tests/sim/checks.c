@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "domain/resource_forms.h"
+#include "jobs.h"
 #include "lib/invariants.h"
 #include "machine/deployments/rolling.h"
 #include "records/scheduler_json.h"
@@ -103,7 +104,9 @@ void sim_check_stop(struct sim *s, const struct container *c, const char *how)
     if (!c->running || is_bereft) {
         return;
     }
-    if (mu_omap_get(&s->asked_to_stop, c->task.s) == NULL) {
+    if (s->jobs != NULL) {
+        sim_jobs_check_stop(s, c);
+    } else if (mu_omap_get(&s->asked_to_stop, c->task.s) == NULL) {
         sim_fail(s, "the running container of %s gets %s, but no scheduler has sent KILL",
                  c->task.s, how);
     } else if (!may_stop(s, c)) {
@@ -485,6 +488,13 @@ static void take_pending(void *arg, const char *name, double value)
     }
 }
 
+double sim_pending_updates(const struct sim *s, size_t i)
+{
+    double pending = 0;
+    agent_metrics(s->agents[i].a, take_pending, &pending);
+    return pending;
+}
+
 static void take_task_row(void *arg, const void *data)
 {
     (void)data;
@@ -536,9 +546,8 @@ void sim_check_end(struct sim *s)
     known += pods.containers;
     for (size_t i = 0; i < s->agent_count; i++) {
         struct live l = {s, i, 0};
-        double pending = 0;
+        double pending = sim_pending_updates(s, i);
         (void)agent_query(s->agents[i].a, MU_Q_LOCAL_TASKS, NULL, take_local_task, &l);
-        agent_metrics(s->agents[i].a, take_pending, &pending);
         running += sim_running_containers(s, i);
         if (l.tasks != sim_running_containers(s, i)) {
             sim_fail(s, "agent %zu has %zu tasks and %zu running containers", i, l.tasks,

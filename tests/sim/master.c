@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "codec/message_json.h"
+#include "jobs.h"
 #include "master/codec/master_json.h"
 #include "records/scheduler_json.h"
 
@@ -28,6 +29,11 @@ bool sim_leads(const struct sim *s, size_t k)
     const struct master_node *n = &s->masters[k];
     return n->up && n->leading && n->frozen_until <= s->now.mono_ms &&
            s->now.mono_ms < sim_lease_until(s, k);
+}
+
+struct mu_now sim_master_now(const struct sim *s, size_t k)
+{
+    return (struct mu_now){s->now.mono_ms, s->now.wall_ms + s->masters[k].skew_ms};
 }
 
 bool sim_master_runs(struct sim *s, struct event *e)
@@ -115,6 +121,9 @@ void sim_master_elected(struct sim *s, size_t k, uint64_t epoch)
     sim_master_step(s, k, &ev);
     struct scheduler_event start = {.type = SCHED_EV_START, .epoch = epoch};
     sim_scheduler_step(s, k, &start);
+    if (s->jobs != NULL) {
+        sim_jobs_elected(s, k);
+    }
     for (size_t i = 0; i < s->agent_count; i++) {
         sim_agent_new_leader(s, i);
     }
@@ -139,6 +148,9 @@ void sim_master_lost(struct sim *s, size_t k, const char *why)
     sim_commits_lost(s, k);
     struct scheduler_event stop = {.type = SCHED_EV_STOP};
     sim_scheduler_step(s, k, &stop);
+    if (s->jobs != NULL) {
+        sim_jobs_lost(s, k);
+    }
     cut_agents(s, k);
     struct master_event ev = {.type = MASTER_EV_LOST, .text = why};
     sim_master_step(s, k, &ev);
@@ -156,7 +168,7 @@ static void on_abdicate(struct sim *s, struct event *e)
 /* Both state machines may ask to give up the leadership, but the leadership ends only
  * once. It ends in a later event, because the current step has not applied all its
  * effects yet. */
-static void abdicate(struct sim *s, size_t k)
+void sim_master_abdicate(struct sim *s, size_t k)
 {
     if (!s->masters[k].abdicating) {
         s->masters[k].abdicating = true;
@@ -174,7 +186,7 @@ static void send(struct sim *s, size_t k, uint64_t link, const struct mu_msg *m)
         sim_decliner_hear(s, k, m);
         return;
     }
-    if (sim_rivals_hear(s, k, link, m)) {
+    if (sim_rivals_hear(s, k, link, m) || sim_jobs_hear(s, k, link, m)) {
         return;
     }
     sim_traffic_look(s, k, m);
@@ -200,10 +212,12 @@ static void close_link(struct sim *s, size_t k, uint64_t link)
         e->number = 0;
         return;
     }
+    if (sim_jobs_closed(s, k, link)) {
+        return;
+    }
     for (size_t i = 0; i < s->agent_count; i++) {
         if (s->agents[i].conn.open && s->agents[i].conn.master_link == link) {
-            s->agents[i].conn.master_link = 0;
-            sim_agent_cut(s, i);
+            sim_agent_close(s, i);
         }
     }
 }
@@ -221,7 +235,7 @@ static void master_apply(struct sim *s, size_t k, struct master_effect *fx)
         sim_recover(s, k, fx->epoch);
         break;
     case MASTER_FX_COMMIT: {
-        struct commit *c = sim_commit_create(s, k, false, fx->token);
+        struct commit *c = sim_commit_create(s, k, STORE_MASTER, fx->token);
         struct mu_buf key, value = {0};
         mu_buf_init(&key, 512);
         master_record_key(&fx->record, &key);
@@ -246,7 +260,7 @@ static void master_apply(struct sim *s, size_t k, struct master_effect *fx)
         break;
     case MASTER_FX_ABDICATE:
         sim_note(s, "master %zu gives up: %s", k, fx->text);
-        abdicate(s, k);
+        sim_master_abdicate(s, k);
         break;
     }
 }
@@ -270,7 +284,7 @@ note_launch(struct sim *s, size_t k, const struct scheduler_record *r, const cha
 
 static void scheduler_commit(struct sim *s, size_t k, const struct scheduler_effect *fx)
 {
-    struct commit *c = sim_commit_create(s, k, true, fx->token);
+    struct commit *c = sim_commit_create(s, k, STORE_APPS, fx->token);
     sim_check_ends(s, k, fx);
     for (size_t i = 0; i < fx->record_count; i++) {
         struct mu_buf key, value = {0};
@@ -312,7 +326,7 @@ static void scheduler_apply(struct sim *s, size_t k, struct scheduler_effect *fx
         sim_check_health_event(s, k, &fx->event);
         break;
     case SCHED_FX_ABDICATE:
-        abdicate(s, k);
+        sim_master_abdicate(s, k);
         break;
     case SCHED_FX_JOB:
         sim_job_command(s, k, fx);
@@ -357,7 +371,7 @@ void sim_master_arm(struct sim *s, size_t k)
 
 void sim_master_step(struct sim *s, size_t k, struct master_event *ev)
 {
-    ev->now = s->now;
+    ev->now = sim_master_now(s, k);
     struct master_effects fx = {0};
     s->masters[k].is_changed = true;
     master_step(s->masters[k].master, ev, &fx);
@@ -404,7 +418,8 @@ void sim_master_start(struct sim *s, size_t k)
         .seed = sim_rand(s, 1, UINT64_MAX - 1),
         .agent_ping_timeout_ms = 15000,
         .max_agent_ping_timeouts = 5,
-        .agent_reregister_timeout_ms = SIM_REREGISTER_MS,
+        /* With jobs, it must also pass while the faults go on. */
+        .agent_reregister_timeout_ms = s->jobs != NULL ? 60000 : SIM_REREGISTER_MS,
         .allocation_interval_ms = 1000,
         .framework_heartbeat_ms = 15000,
         /* The frameworks of rivals.c keep offers for up to a minute. */
@@ -446,7 +461,7 @@ void sim_master_start(struct sim *s, size_t k)
         .find_jobs = sim_find_jobs,
         .explain_arg = n,
     };
-    n->jobs = &s->jobs;
+    n->jobs = &s->release_jobs;
     n->up = true;
     n->leading = n->abdicating = false;
     n->frozen_until = 0;
@@ -454,6 +469,9 @@ void sim_master_start(struct sim *s, size_t k)
     n->gen++;
     n->master = master_create(&mc);
     n->scheduler = scheduler_create(&sc);
+    if (s->jobs != NULL) {
+        sim_jobs_start(s, k);
+    }
     sim_note(s, "master %zu starts", k);
     sim_election_start(s, k);
     sim_permits_start(s, k);
@@ -476,6 +494,9 @@ void sim_master_crash(struct sim *s, size_t k)
     scheduler_destroy(n->scheduler);
     n->master = NULL;
     n->scheduler = NULL;
+    if (s->jobs != NULL) {
+        sim_jobs_lost(s, k);
+    }
     sim_store_release(&n->own);
     cut_agents(s, k);
     sim_user_master_died(s, k);

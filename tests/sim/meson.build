@@ -1,6 +1,6 @@
-sim_exe = executable('sim', 'agent.c', 'ahead.c', 'checks.c', 'decliner.c', 'disaster.c', 'disks.c', 'election.c', 'health.c', 'launches.c', 'master.c', 'moves.c', 'operator.c', 'permits.c', 'placement.c', 'pods.c', 'probes.c', 'programs.c', 'releases.c', 'residents.c', 'rivals.c', 'sim.c', 'store.c', 'traffic.c', 'user.c', 'waiting.c', '../lib/fake_jobs.c',
-    include_directories: [test_inc, inc_withdrawal], c_args: busy_args,
-    link_with: [test_invariants, withdrawal_machine, mu_election, mu_codec, mu_master, mu_agent, mu_scheduler, mu_base], dependencies: dep_jansson)
+sim_exe = executable('sim', 'agent.c', 'ahead.c', 'checks.c', 'decliner.c', 'disaster.c', 'disks.c', 'election.c', 'health.c', 'job_driver.c', 'job_rules.c', 'job_user.c', 'launches.c', 'master.c', 'moves.c', 'operator.c', 'permits.c', 'placement.c', 'pods.c', 'probes.c', 'programs.c', 'releases.c', 'residents.c', 'rivals.c', 'sim.c', 'store.c', 'traffic.c', 'user.c', 'waiting.c', '../lib/fake_jobs.c',
+    include_directories: [inc_jobs, test_inc, inc_withdrawal], c_args: busy_args,
+    link_with: [test_invariants, withdrawal_machine, mu_election, mu_codec, mu_master, mu_agent, mu_scheduler, mu_job_machine, mu_base], dependencies: dep_jansson)
 test('sim', sim_exe, args: ['--seeds', '21..200', '--once'], suite: 'sim', timeout: 900)
 # Seeds from 1000000 on have several frameworks.
 test('sim_frameworks', sim_exe, args: ['--seeds', '1000007..1000060', '--once'], suite: 'sim', timeout: 900)
@@ -24,6 +24,10 @@ test('sim_releases', sim_exe, args: ['--seeds', '40001..40016', '--once'], suite
 test('sim_releases_volumes', sim_exe, args: ['--seeds', '2540001..2540004', '--once'], suite: 'sim', timeout: 900)
 # In these seeds the releases wait for jobs.
 test('sim_releases_jobs', sim_exe, args: ['--seeds', '45001..45008', '--once'], suite: 'sim', timeout: 900)
+# Seeds from 4000000 on have jobs.
+test('sim_jobs', sim_exe, args: ['--seeds', '4000005..4000250', '--once'], suite: 'sim', timeout: 900)
+test('sim_jobs_twice', sim_exe, args: ['--seeds', '4000001..4000004'], suite: 'sim', timeout: 900)
+test('sim_jobs_all', sim_exe, args: ['--seeds', '4000251..4002000', '--once'], suite: ['sim', 'long'], timeout: 1800)
 # Each of these seeds fails without the fix for the bug that seeds.txt describes.
 foreach seed : ['500016', '505033', '505053', '520121', '2005167', '2500021', '2505032', '2505098', '2755017', '2755032', '2755041', '2755125', '2759033', '2780030']
     test('sim_seed_' + seed, sim_exe, args: ['--seeds', seed + '..' + seed, '--once'], suite: 'sim', timeout: 300)
@@ -34,3 +38,4 @@ foreach story : ['life', 'restart', 'failover', 'lost_host']
 endforeach
 # For the build with sanitizers, which is many times slower.
 test('sim_few', sim_exe, args: ['--seeds', '1001..1010', '--once'], suite: 'sanitized', timeout: 300)
+test('sim_few_jobs', sim_exe, args: ['--seeds', '4000001..4000009', '--once'], suite: 'sanitized', timeout: 300)

@@ -62,8 +62,9 @@ order(struct sim *s, size_t k, const struct view *v, uint32_t type, bool force)
         o.has_grace = true;
         o.grace_ms = sim_rand(s, 0, 30000);
     }
-    /* Only seeds with persistent volumes have drains that must wait for a deadline. */
-    if (type == MU_ORDER_DRAIN && sim_has_residents(s) && sim_rand(s, 0, 1) == 0) {
+    /* Only persistent volumes and runs of jobs make drains wait for a deadline. */
+    if (type == MU_ORDER_DRAIN && (sim_has_residents(s) || s->jobs != NULL) &&
+        sim_rand(s, 0, 1) == 0) {
         o.has_deadline = true;
         o.deadline_ms = sim_rand(s, 0, 4) * 30000;
     }
@@ -168,7 +169,7 @@ void sim_operator_look(struct sim *s, size_t k, size_t i, const struct mu_msg *m
     /* The master itself kills the tasks of other frameworks during a drain, and all tasks
      * after its deadline. No scheduler sends KILL for these tasks, so record here that
      * they may stop. */
-    bool is_late = v.deadline_ms != 0 && v.deadline_ms <= s->now.wall_ms;
+    bool is_late = v.deadline_ms != 0 && v.deadline_ms <= sim_master_now(s, k).wall_ms;
     if (v.drain == MU_DRAINING && m->type == MU_MSG_KILL_TASK &&
         (is_late || sim_is_foreign(s, m->framework_id.s))) {
         mu_omap_put(&s->asked_to_stop, m->task_id.s, s);

@@ -127,7 +127,7 @@ static void tell_leader(struct sim *s, const struct fake_run *r)
 
 static void on_run_moves(struct sim *s, struct event *e)
 {
-    struct fake_run *r = &s->jobs.runs.v[e->number];
+    struct fake_run *r = &s->release_jobs.runs.v[e->number];
     if (r->state == JOB_RUN_STARTING) {
         r->state = JOB_RUN_ACTIVE;
         sim_later(s, sim_rand(s, 1, 30000), "run", on_run_moves)->number = e->number;
@@ -159,7 +159,7 @@ static void check_new_run(struct sim *s, size_t k, struct fake_run *r)
 {
     (void)scheduler_query(s->masters[k].scheduler, &s->now, MU_Q_DEPLOYMENTS, NULL,
                           note_deployment, r);
-    for (const struct fake_run *o = s->jobs.runs.v; o < r; o++) {
+    for (const struct fake_run *o = s->release_jobs.runs.v; o < r; o++) {
         if (strcmp(o->job_id, r->job_id) != 0) {
             continue;
         }
@@ -176,13 +176,13 @@ void sim_job_command(struct sim *s, size_t k, const struct scheduler_effect *fx)
 {
     /* The registry refuses the commits of an old leader. */
     struct fake_run *r =
-        sim_election_leader(s) == k ? fake_jobs_submit(&s->jobs, fx->job) : NULL;
+        sim_election_leader(s) == k ? fake_jobs_submit(&s->release_jobs, fx->job) : NULL;
     if (r != NULL) {
         check_new_run(s, k, r);
         /* Some runs fit on no host. */
         if (sim_rand(s, 0, 7) != 0) {
             sim_later(s, sim_rand(s, 1, 5000), "run", on_run_moves)->number =
-                s->jobs.runs.count - 1;
+                s->release_jobs.runs.count - 1;
         }
     }
     sim_master_later(s, k, sim_rand(s, 1, 500), "job_answer", on_job_answer)->token =
@@ -193,8 +193,8 @@ static bool
 has_succeeded(const struct sim *s, const struct mu_app *app, const char *job_id)
 {
     bool has = false;
-    for (size_t i = 0; i < s->jobs.runs.count; i++) {
-        const struct fake_run *r = &s->jobs.runs.v[i];
+    for (size_t i = 0; i < s->release_jobs.runs.count; i++) {
+        const struct fake_run *r = &s->release_jobs.runs.v[i];
         has = has || (r->state == JOB_RUN_SUCCESS && strcmp(r->job_id, job_id) == 0 &&
                       app_same_task(r->release, app));
     }
@@ -356,9 +356,10 @@ void sim_check_canaries(struct sim *s, size_t k, const struct scheduler_task_rec
 
 void sim_releases_check_end(struct sim *s)
 {
-    for (size_t i = 0; i < s->jobs.runs.count; i++) {
-        if (s->jobs.runs.v[i].state == JOB_RUN_STARTING) {
-            sim_fail(s, "the run %s waits without a release", s->jobs.runs.v[i].id);
+    for (size_t i = 0; i < s->release_jobs.runs.count; i++) {
+        if (s->release_jobs.runs.v[i].state == JOB_RUN_STARTING) {
+            sim_fail(s, "the run %s waits without a release",
+                     s->release_jobs.runs.v[i].id);
         }
     }
     mu_omap_foreach (e, &s->shared[1].map) {

@@ -22,6 +22,7 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "jobs.h"
 #include "lib/stride.h"
 
 uint64_t sim_rand(struct sim *s, uint64_t low, uint64_t high)
@@ -92,7 +93,7 @@ static void on_agent_back(struct sim *s, struct event *e)
     }
 }
 
-static void crash_master(struct sim *s, size_t k)
+void sim_master_fails(struct sim *s, size_t k)
 {
     if (s->masters[k].up) {
         sim_master_crash(s, k);
@@ -165,11 +166,11 @@ static void hurt_masters(struct sim *s)
     }
     struct master_node *n = &s->masters[k];
     if (sim_chance(s, s->faults.master_crash)) {
-        crash_master(s, k);
+        sim_master_fails(s, k);
     }
     if (sim_chance(s, s->faults.all_masters_crash)) {
         for (size_t i = 0; i < s->master_count; i++) {
-            crash_master(s, i);
+            sim_master_fails(s, i);
         }
     }
     if (sim_chance(s, s->faults.master_freeze) && n->up) {
@@ -236,7 +237,7 @@ static void on_faults(struct sim *s, struct event *e)
         s->outage_until = s->now.mono_ms + sim_rand(s, 30000, 180000);
         sim_note(s, "an outage makes the checks of all tasks fail for a while");
     }
-    if (sim_rand(s, 0, 99) == 0) {
+    if (s->jobs == NULL && sim_rand(s, 0, 99) == 0) { /* job_user.c has its own jumps */
         /* The wall clock jumps by up to an hour in either direction. */
         s->now.wall_ms += (int64_t)sim_rand(s, 0, 7200000) - 3600000;
     }
@@ -317,7 +318,9 @@ static void end_faults(struct sim *s)
 
 void sim_init(struct sim *s, uint64_t seed)
 {
-    *s = (struct sim){.seed = seed, .now = {1000, 1399360089000}};
+    memset(s, 0, sizeof(*s));
+    s->seed = seed;
+    s->now = (struct mu_now){1000, 1399360089000};
     mu_prng_seed(&s->prng, seed);
     mu_prng_seed(&s->permit_prng, seed);
     mu_heap_init(&s->heap);
@@ -329,8 +332,9 @@ void sim_init(struct sim *s, uint64_t seed)
     mu_omap_init(&s->shown);
     mu_omap_init(&s->ending);
     s->user_pause_ms = 20000;
-    mu_omap_init(&s->shared[0].map);
-    mu_omap_init(&s->shared[1].map);
+    for (size_t i = 0; i < STORE_COUNT; i++) {
+        mu_omap_init(&s->shared[i].map);
+    }
     for (size_t k = 0; k < MASTERS_MAX; k++) {
         mu_omap_init(&s->masters[k].own.map);
         mu_omap_init(&s->masters[k].chosen);
@@ -394,8 +398,10 @@ void sim_run_until(struct sim *s, uint64_t mono_ms)
         e->run(s, e);
         event_free(e);
         sim_check_always(s);
-        sim_check_waiting(s);
-        sim_check_health(s);
+        if (s->jobs == NULL) {
+            sim_check_waiting(s);
+            sim_check_health(s);
+        }
     }
     if (!s->failed && s->now.mono_ms < mono_ms) {
         s->now.wall_ms += (int64_t)(mono_ms - s->now.mono_ms);
@@ -421,8 +427,10 @@ void sim_release(struct sim *s)
     sim_user_release(s);
     sim_decliner_release(s);
     sim_rivals_release(s);
-    sim_store_release(&s->shared[0]);
-    sim_store_release(&s->shared[1]);
+    sim_jobs_release(s);
+    for (size_t i = 0; i < STORE_COUNT; i++) {
+        sim_store_release(&s->shared[i]);
+    }
     mu_omap_release(&s->asked_to_stop);
     mu_omap_release(&s->may_stop);
     mu_omap_release(&s->bereft);
@@ -431,7 +439,30 @@ void sim_release(struct sim *s)
     sim_health_release(s);
     sim_traffic_release(s);
     sim_ahead_release(s);
-    fake_jobs_release(&s->jobs);
+    fake_jobs_release(&s->release_jobs);
+}
+
+static void start_nodes(struct sim *s)
+{
+    for (size_t k = 0; k < s->master_count; k++) {
+        sim_master_start(s, k);
+    }
+    for (size_t i = 0; i < s->agent_count; i++) {
+        sim_agent_start(s, i);
+    }
+}
+
+static void run_jobs(struct sim *s)
+{
+    s->app_count = 0;
+    sim_jobs_begin(s);
+    start_nodes(s);
+    sim_later(s, 5000, "faults", on_faults);
+    sim_run_until(s, FAULT_TIME_MS);
+    if (!s->failed) {
+        end_faults(s);
+        sim_jobs_finish(s);
+    }
 }
 
 static void run_seed(struct sim *s, uint64_t seed, bool trace)
@@ -446,6 +477,10 @@ static void run_seed(struct sim *s, uint64_t seed, bool trace)
     if (sim_rand(s, 0, 1) == 0) {
         choose_sizes(s);
     }
+    if (seed >= SIM_JOB_SEEDS) {
+        run_jobs(s);
+        return;
+    }
     s->has_decliner = sim_rand(s, 0, 1) == 0;
     if (sim_rand(s, 0, 2) == 0) {
         /* With long pauses, instances live long enough to fail and be replaced. */
@@ -455,12 +490,7 @@ static void run_seed(struct sim *s, uint64_t seed, bool trace)
     if (seed >= SIM_RIVAL_SEEDS) {
         sim_rivals_start(s);
     }
-    for (size_t k = 0; k < s->master_count; k++) {
-        sim_master_start(s, k);
-    }
-    for (size_t i = 0; i < s->agent_count; i++) {
-        sim_agent_start(s, i);
-    }
+    start_nodes(s);
     sim_user_start(s);
     sim_operator_start(s);
     sim_placement_start(s);
@@ -575,6 +605,7 @@ static int run_many(uint64_t from, uint64_t to, bool once)
     uint64_t failovers = 0, freezes = 0, master_cuts = 0, fenced = 0, unknown = 0,
              replaced = 0, partitions = 0, pair_cuts = 0, early = 0, passed_on = 0,
              silent = 0;
+    struct job_counts jobs = {0};
     static struct sim s;
     for (uint64_t seed = from; seed <= to; seed++) {
         uint64_t hash[2] = {0, 0};
@@ -603,6 +634,7 @@ static int run_many(uint64_t from, uint64_t to, bool once)
             for (size_t i = 0; i < s.agent_count; i++) {
                 starts += s.agents[i].total_starts;
             }
+            sim_jobs_count(&s, &jobs);
             sim_release(&s);
         }
         if (!once && hash[0] != hash[1]) {
@@ -620,6 +652,7 @@ static int run_many(uint64_t from, uint64_t to, bool once)
            from, to, once ? "" : ", each twice", events, acknowledged, starts, crashes,
            cuts, failovers, freezes, master_cuts, partitions, pair_cuts, early, silent,
            passed_on, fenced, unknown, replaced);
+    sim_jobs_print(&jobs);
     return 0;
 }
 

@@ -37,6 +37,7 @@
  *   waiting.c   the rule that an instance starts as soon as it fits on an agent
  *   health.c    the rules for the health of instances
  *   traffic.c   hosts that send traffic to tasks, and the rules for held kills
+ *   job_*.c     the seeds for jobs: see jobs.h
  */
 #ifndef SIM_H
 #define SIM_H
@@ -63,6 +64,8 @@
 #define SIM_OPERATOR_SEEDS 2000000u
 /* Runs with this seed or a higher one end with a disaster. */
 #define SIM_DISASTER_SEEDS 3000000u
+/* Runs with this seed or a higher one have jobs, and nothing of the three above. */
+#define SIM_JOB_SEEDS 4000000u
 /* A run has an app with persistent volumes if its seed modulo 1,000,000 is at least this
  * number. */
 #define SIM_RESIDENT_SEEDS 500000u
@@ -123,7 +126,7 @@ struct conn {
     uint64_t master_gen;
     uint64_t agent_link, master_link; /* master_link: 0 until the first message arrives */
     uint64_t gen, opened_at;
-    bool open;
+    bool open, is_closing; /* is_closing: the master reads no more */
     /* When the last message of each direction arrives. The next message must not arrive
      * earlier. */
     uint64_t to_master_at, to_agent_at;
@@ -166,8 +169,10 @@ struct agent_node {
     size_t total_starts;
 };
 
+enum store_name { STORE_MASTER, STORE_APPS, STORE_JOBS, STORE_COUNT };
+
 struct commit {
-    bool is_apps;
+    enum store_name store;
     uint64_t token, gen, serial, epoch, submitted_at;
     MU_VEC(char *) keys;
     MU_VEC(struct mu_buf) values; /* data NULL: delete the key */
@@ -267,6 +272,7 @@ struct master_node {
     bool leading, abdicating;
     size_t told_leader; /* as last reported by ZooKeeper; MASTERS_MAX: none */
     uint64_t epoch, lease_until;
+    int64_t skew_ms;       /* how far its wall clock is ahead of the others */
     uint64_t frozen_until; /* the end of a SIGSTOP, which delays all its events */
     uint64_t cut_until;    /* the master is cut off from all nodes until this time */
     uint64_t zk_cut_until; /* it is cut off from ZooKeeper until this time */
@@ -312,7 +318,7 @@ struct sim {
     /* A master and another node cannot reach each other until this time. All other nodes
      * still reach both. The second index counts the masters first and then the agents. */
     uint64_t apart_until[MASTERS_MAX][MASTERS_MAX + AGENTS_MAX];
-    struct store shared[2]; /* "master" and "apps", which all masters use */
+    struct store shared[STORE_COUNT]; /* all masters use these */
     /* If true, each process has its own store "master", as with the registry
      * `in_memory`. */
     bool own_master_store;
@@ -334,7 +340,7 @@ struct sim {
      */
     struct mu_omap fetches, fetched;
 
-    struct fake_jobs jobs; /* the runs that releases have started */
+    struct fake_jobs release_jobs; /* the runs that releases have started */
 
     bool crowded; /* agents are small, so instances often fit on no agent */
     uint32_t tasks_per_offer;
@@ -346,6 +352,8 @@ struct sim {
     MU_VEC(struct refusal) refusals;
 
     struct sim_traffic *traffic; /* NULL: no host sends traffic to tasks */
+
+    struct sim_jobs *jobs; /* NULL: the masters have no job scheduler */
 
     size_t rival_count;
     struct sim_rival rivals[RIVALS_MAX];
@@ -384,6 +392,8 @@ void sim_note(struct sim *s, const char *fmt, ...) MU_PRINTF(2, 3);
 void sim_init(struct sim *s, uint64_t seed);
 void sim_run_until(struct sim *s, uint64_t mono_ms);
 void sim_release(struct sim *s);
+/* Master k dies, and starts again later. */
+void sim_master_fails(struct sim *s, size_t k);
 
 /* pods.c */
 bool sim_is_pod(const char *app_id);
@@ -417,6 +427,9 @@ size_t sim_ready(const struct sim *s);
 bool sim_leads(const struct sim *s, size_t k);
 void sim_master_elected(struct sim *s, size_t k, uint64_t epoch);
 void sim_master_lost(struct sim *s, size_t k, const char *why);
+/* A state machine of master k gives up the leadership. */
+void sim_master_abdicate(struct sim *s, size_t k);
+struct mu_now sim_master_now(const struct sim *s, size_t k);
 void sim_master_release(struct sim *s, size_t k);
 /* Schedule an event of master k's process. Its run function must begin with
  * sim_master_runs(). */
@@ -457,7 +470,8 @@ void sim_permits_start(struct sim *s, size_t k);
 uint64_t sim_lease_until(const struct sim *s, size_t k);
 
 /* store.c */
-struct commit *sim_commit_create(struct sim *s, size_t k, bool is_apps, uint64_t token);
+struct commit *
+sim_commit_create(struct sim *s, size_t k, enum store_name store, uint64_t token);
 void sim_commit_add(struct commit *c, struct mu_buf *key, struct mu_buf *value);
 void sim_commit_submit(struct sim *s, size_t k, struct commit *c);
 /* Master k dies or steps down. The store applies a random number of the master's waiting
@@ -467,15 +481,20 @@ void sim_recover(struct sim *s, size_t k, uint64_t epoch);
 /* Return true if the registry of master k lists the agent as unreachable. */
 bool sim_is_unreachable(struct sim *s, size_t k, const struct mu_agent_id *id);
 void sim_load(struct sim *s, size_t k, uint64_t epoch);
+void sim_load_jobs(struct sim *s, size_t k, uint64_t epoch);
 void sim_store_release(struct store *store);
 
 /* agent.c */
 void sim_agent_start(struct sim *s, size_t i);
 void sim_agent_crash(struct sim *s, size_t i);
+/* The host dies with its containers, and perhaps with its journal. */
+void sim_agent_lose(struct sim *s, size_t i, bool loses_journal);
 /* Send a message from the agent's master to the agent, with the delay of the link. */
 void sim_agent_deliver(struct sim *s, size_t i, const struct mu_msg *m);
 /* Break the connection. Both ends notice the break later. */
 void sim_agent_cut(struct sim *s, size_t i);
+/* The master closes the connection. What it has sent still arrives. */
+void sim_agent_close(struct sim *s, size_t i);
 /* The leader has changed. The agent's leader detector notifies the agent later. */
 void sim_agent_new_leader(struct sim *s, size_t i);
 void sim_agent_release(struct sim *s, size_t i);
@@ -494,6 +513,10 @@ struct event *sim_agent_later(struct sim *s,
 bool sim_agent_runs(const struct sim *s, const struct event *e);
 /* A container on agent i, or NULL. */
 struct container *sim_container(struct sim *s, size_t i, const char *id);
+
+/* The container ends, if it runs. */
+void sim_container_end(
+    struct sim *s, size_t i, struct container *c, int wait_status, const char *message);
 
 /* probes.c: the answer to AGENT_FX_PROBE */
 void sim_probe(struct sim *s, size_t i, const struct agent_effect *fx);
@@ -646,6 +669,8 @@ void sim_check_stop(struct sim *s, const struct container *c, const char *how);
 void sim_check_leaves(struct sim *s, size_t i, uint64_t epoch);
 void sim_check_always(struct sim *s);
 size_t sim_running_containers(const struct sim *s, size_t i);
+/* The updates of agent i that are not acknowledged. */
+double sim_pending_updates(const struct sim *s, size_t i);
 void sim_check_end(struct sim *s);
 
 /* health.c */

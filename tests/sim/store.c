@@ -5,7 +5,9 @@
 
 #include <errno.h>
 
+#include "jobs.h"
 #include "master/codec/master_json.h"
+#include "records/job_json.h"
 #include "records/scheduler_json.h"
 
 static void commit_free(struct commit *c)
@@ -19,22 +21,26 @@ static void commit_free(struct commit *c)
     free(c);
 }
 
-static struct store *store_of(struct sim *s, size_t k, bool is_apps)
+static struct store *store_of(struct sim *s, size_t k, enum store_name name)
 {
-    return !is_apps && s->own_master_store ? &s->masters[k].own : &s->shared[is_apps];
+    return name == STORE_MASTER && s->own_master_store ? &s->masters[k].own
+                                                       : &s->shared[name];
 }
 
 /* Apply the batch. Return false if another leader has taken over the store. */
 static bool apply(struct sim *s, size_t k, struct commit *c)
 {
-    struct store *store = store_of(s, k, c->is_apps);
+    struct store *store = store_of(s, k, c->store);
     if (store->epoch != c->epoch) {
         s->fenced++;
         return false;
     }
+    if (c->store == STORE_JOBS) {
+        sim_jobs_check_commit(s, c);
+    }
     for (size_t i = 0; i < c->keys.count; i++) {
         struct mu_buf *old;
-        if (c->is_apps) {
+        if (c->store == STORE_APPS) {
             sim_check_apps_change(s, k, c->keys.v[i], &c->values.v[i]);
         }
         if (c->values.v[i].data == NULL) {
@@ -56,12 +62,16 @@ static bool apply(struct sim *s, size_t k, struct commit *c)
 static void tell(struct sim *s, size_t k, const struct commit *c, int status)
 {
     const char *text = status == MU_E_FENCED ? "fenced" : "the registry failed";
-    if (c->is_apps) {
+    if (c->store == STORE_APPS) {
         struct scheduler_event ev = {.type = SCHED_EV_COMMITTED,
                                      .token = c->token,
                                      .status = status,
                                      .text = text};
         sim_scheduler_step(s, k, &ev);
+    } else if (c->store == STORE_JOBS) {
+        struct jobs_event ev = {
+            .type = JOBS_EV_COMMITTED, .token = c->token, .status = status, .text = text};
+        sim_jobs_step(s, k, &ev);
     } else {
         struct master_event ev = {.type = MASTER_EV_COMMITTED,
                                   .token = c->token,
@@ -126,7 +136,8 @@ static void on_commit_done(struct sim *s, struct event *e)
     n->answered_in = s->now.mono_ms - c->submitted_at;
     int status = sim_chance(s, s->faults.commit_fails) ? MU_E_UNKNOWN_OUTCOME : 0;
     s->unknown += status != 0;
-    bool may_refuse = c->is_apps && status == 0 && s->faults.commit_refused != 0;
+    bool may_refuse =
+        c->store != STORE_MASTER && status == 0 && s->faults.commit_refused != 0;
     if (may_refuse && sim_chance(s, s->faults.commit_refused)) {
         n->refused_at = s->now.mono_ms;
         tell(s, e->master, c, -ENOSPC);
@@ -144,10 +155,11 @@ static void on_commit_done(struct sim *s, struct event *e)
     commit_free(c);
 }
 
-struct commit *sim_commit_create(struct sim *s, size_t k, bool is_apps, uint64_t token)
+struct commit *
+sim_commit_create(struct sim *s, size_t k, enum store_name name, uint64_t token)
 {
     struct commit *c = MU_NEW(struct commit);
-    c->is_apps = is_apps;
+    c->store = name;
     c->token = token;
     c->gen = s->masters[k].gen;
     c->epoch = s->masters[k].epoch;
@@ -205,9 +217,9 @@ void sim_store_release(struct store *store)
 
 /* ---- taking over ---- */
 
-static bool take(struct sim *s, size_t k, bool is_apps, uint64_t epoch)
+static bool take(struct sim *s, size_t k, enum store_name name, uint64_t epoch)
 {
-    struct store *store = store_of(s, k, is_apps);
+    struct store *store = store_of(s, k, name);
     if (epoch < store->epoch) {
         return false;
     }
@@ -240,13 +252,13 @@ static void on_recover(struct sim *s, struct event *e)
     }
     size_t k = e->master;
     struct master_event done = {.type = MASTER_EV_RECOVERED, .epoch = e->number};
-    if (!take(s, k, false, e->number)) {
+    if (!take(s, k, STORE_MASTER, e->number)) {
         done.status = MU_E_FENCED;
         done.text = "fenced";
         sim_master_step(s, k, &done);
         return;
     }
-    mu_omap_foreach (entry, &store_of(s, k, false)->map) {
+    mu_omap_foreach (entry, &store_of(s, k, STORE_MASTER)->map) {
         const struct mu_buf *value = entry->value;
         struct master_record rec;
         struct mu_error err;
@@ -263,6 +275,9 @@ static void on_recover(struct sim *s, struct event *e)
     sim_scheduler_step(s, k, &connected);
     sim_decliner_join(s, k);
     sim_rivals_join(s, k);
+    if (s->jobs != NULL) {
+        sim_jobs_connect(s, k);
+    }
 }
 
 static void on_load(struct sim *s, struct event *e)
@@ -272,7 +287,7 @@ static void on_load(struct sim *s, struct event *e)
     }
     size_t k = e->master;
     struct scheduler_event done = {.type = SCHED_EV_LOADED};
-    if (!take(s, k, true, e->number)) {
+    if (!take(s, k, STORE_APPS, e->number)) {
         done.status = MU_E_FENCED;
         done.text = "fenced";
         sim_scheduler_step(s, k, &done);
@@ -294,10 +309,37 @@ static void on_load(struct sim *s, struct event *e)
     sim_scheduler_step(s, k, &done);
 }
 
+static void on_load_jobs(struct sim *s, struct event *e)
+{
+    if (!may_answer(s, e, on_load_jobs)) {
+        return;
+    }
+    struct jobs_event done = {.type = JOBS_EV_LOADED};
+    if (!take(s, e->master, STORE_JOBS, e->number)) {
+        done.status = MU_E_FENCED;
+        done.text = "fenced";
+        sim_jobs_step(s, e->master, &done);
+        return;
+    }
+    mu_omap_foreach (entry, &s->shared[STORE_JOBS].map) {
+        const struct mu_buf *value = entry->value;
+        struct jobs_record rec;
+        struct mu_error err;
+        if (jobs_record_decode(entry->key, value->data, value->len, &rec, &err) < 0) {
+            sim_fail(s, "registry entry %s: %s", entry->key, err.text);
+            return;
+        }
+        sim_jobs_step(s, e->master,
+                      &(struct jobs_event){.type = JOBS_EV_ENTRY, .record = &rec});
+        jobs_record_release(&rec);
+    }
+    sim_jobs_step(s, e->master, &done);
+}
+
 bool sim_is_unreachable(struct sim *s, size_t k, const struct mu_agent_id *id)
 {
     mu_auto_free char *key = mu_xasprintf("agents/%s", id->s);
-    const struct mu_buf *value = mu_omap_get(&store_of(s, k, false)->map, key);
+    const struct mu_buf *value = mu_omap_get(&store_of(s, k, STORE_MASTER)->map, key);
     struct master_record rec;
     struct mu_error err;
     if (value == NULL ||
@@ -317,4 +359,9 @@ void sim_recover(struct sim *s, size_t k, uint64_t epoch)
 void sim_load(struct sim *s, size_t k, uint64_t epoch)
 {
     sim_master_later(s, k, sim_rand(s, 1, 100), "load", on_load)->number = epoch;
+}
+
+void sim_load_jobs(struct sim *s, size_t k, uint64_t epoch)
+{
+    sim_master_later(s, k, sim_rand(s, 1, 100), "load", on_load_jobs)->number = epoch;
 }
