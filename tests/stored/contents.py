@@ -1,4 +1,5 @@
 """The apps of a stored set, and functions that read them from a master. make.py uses this with the old version, and stored.py with the current build."""
+import re
 
 import cluster
 from cluster import check, request, wait
@@ -95,10 +96,19 @@ def read(port):
 
 
 def releases(port, name):
-    """The numbers and results of an app's versions, newest first. A failed release adds its failure and the phase of its deployment."""
+    """The numbers and results of an app's versions, newest first. A failed release adds its failure and the phase of its deployment.
+
+    An app with `release.before` adds the run that it waits for, and whether it is in the launch queue."""
     def failure(v):
-        return [v["failure"], get(port, "/muster/apps" + name)["deployment"]["phase"]] if "failure" in v else []
-    return [[v["number"], v.get("release"), *failure(v)] for v in get(port, "/muster/versions" + name)["versions"]]
+        return [v["failure"], get(port, "/muster/apps" + name).get("deployment", {}).get("phase")] if "failure" in v else []
+
+    def awaited_run():
+        texts = [d["waitingFor"] for d in get(port, "/v2/deployments?embed=waitingFor") if name in d["affectedApps"]]
+        return re.findall(r"the job \S+, whose run \w+", texts[0]) if texts else ["none"]
+    found = [[v["number"], v.get("release"), *failure(v)] for v in get(port, "/muster/versions" + name)["versions"]]
+    if "before" in get(port, "/muster/apps" + name)["definition"].get("release", {}):
+        found.append([wait(awaited_run, "the jobs are loaded"), any(q["app"]["id"] == name for q in get(port, "/v2/queue")["queue"])])
+    return found
 
 
 def agents(port):

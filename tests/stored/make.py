@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """Let one version of Muster store data, and keep it as a set for the tests:
 
-    tests/stored/make.py MUSTER DIRECTORY [--newer] [--volumes] [--files] [--linux] [--roles] [--shared] [--releases] [--nested] [--expose] [--texts] [--secrets] [--paused]
+    tests/stored/make.py MUSTER DIRECTORY [--newer] [--volumes] [--files] [--linux] [--roles] [--shared] [--releases] [--nested] [--expose] [--texts] [--secrets] [--paused] [--before]
 
 MUSTER is an executable that was built from the commit that DIRECTORY is named after. --newer: also use features that commit 9420823 lacks.
 --volumes: also a pod, persistent volumes and the settings of operators, which commit 5b289aa lacks.
 --paused: with --releases, also a release that has failed and is paused, which commit 4861f558 lacks.
+--before: with --releases, also a release that waits for its second job, and a version that owes its job, which commit ec4d940d lacks.
 --secrets: with --files, also an app that has the older of two values of a stored secret, which commit 4861f558 lacks.
 --texts: with --files, also a running app with `files`, which commit 4861f558 lacks.
 --expose: with --files, also an app with `expose`, which commit ff07d188 lacks.
@@ -158,6 +159,13 @@ def cancel_twice(out, api):
         accepted(api, "POST", "/v2/apps", {"id": "/paused", "cmd": "true", "cpus": 0.1, "mem": 32, "instances": 0})
         accepted(api, "PUT", "/v2/apps/paused", {"cmd": "echo last words; exit 1", "instances": 1, "release": {"canary": 1, "onFailure": "pause"}})
         wait(lambda: "last words" in str(releases(api, "/paused")), "the failure has its output")
+    if "--before" in sys.argv:
+        names += ["/migrating", "/owing"]
+        for job, cmd, cpus in ("first", "true", 0.1), ("second", "true", 900), ("fails", "exit 3", 0.1):
+            accepted(api, "PUT", f"/muster/jobs/before.{job}", {"id": f"before.{job}", "run": {"cmd": cmd, "cpus": cpus, "mem": 32}})
+        for app, jobs in ("/migrating", ["before.first", "before.second"]), ("/owing", ["before.fails"]):
+            accepted(api, "POST", "/v2/apps", {"id": app, "cmd": "true", "cpus": 0.1, "mem": 32, "release": {"before": jobs}})
+        wait(lambda: "before.second" in str(releases(api, "/migrating")) and "'output'" in str(releases(api, "/owing")), "one job has succeeded, and one has failed")
     write_lines(out / "releases.json", {name: releases(api, name) for name in names})
 
 
