@@ -16,6 +16,7 @@
 #include "cli/fields.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
+#include "common/app_of_task.h"
 #include "system/clock.h"
 
 enum {
@@ -303,7 +304,8 @@ void cli_say_release_output(struct cli_session *s, const json_t *failure)
 {
     const char *line = cli_text(failure, "output");
     if (line[0] != '\0') {
-        cli_say(s, "The last output of that instance:");
+        cli_say(s, "The last output of that %s:",
+                plug_is_task_of_run(cli_text(failure, "task")) ? "run" : "instance");
     }
     /* cli_say() would show a line break as "\n". */
     while (*line != '\0') {
@@ -348,7 +350,10 @@ static int report_failed_release(struct follow *f, const json_t *failure)
     } else if (cli_is(f->outcome, "phase", "paused")) {
         cli_hint(s, "It is paused. To go back: muster deployment cancel %s",
                  f->deployment);
-        cli_hint(s, "To go on all the same: muster deployment promote %s", f->deployment);
+        cli_hint(s, "To %s: muster deployment promote %s",
+                 plug_is_task_of_run(cli_text(failure, "task")) ? "run the job again"
+                                                                : "go on all the same",
+                 f->deployment);
     } else {
         cli_hint(s, "It is not rolled back, so %s keeps its new definition.", app);
         if (f->app == NULL) {

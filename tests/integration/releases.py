@@ -111,13 +111,15 @@ def a_migration_runs_once_before_its_version(c, user, folder):
     check("/release/before" in text and "no stored job shop.migrate" in text, "a missing job is refused", text)
     c.accepted("PUT", "/muster/jobs/shop.migrate", {"id": "shop.migrate", "run": {"cpus": 0.1, "mem": 32, "cmd": (
         f"echo migrate $V >> {log}; if [ $V = bad ]; then echo no such column >&2; exit 3; fi; while [ -e {gate} ]; do sleep 0.1; done")}})
-    user.run("app", "create", "-", stdin=json.dumps(app("1")))
-    check(lines() == ["migrate 1", "start 1", "start 1"], "the first version waits for its job", lines())
+    user.run("app", "create", "-", stdin=json.dumps(app("bad")), code=1)
+    wait(lambda: "no instance starts until" in json.dumps(c.get("/muster/apps/shop/web")), "the app says why it has no instance")
+    user.run("app", "set", "shop/web", "--env", "V=1")
+    check(lines() == ["migrate bad", "migrate 1", "start 1", "start 1"], "the first version waits for its job", lines())
     check("/shop/web names the job" in json.dumps(c.accepted("DELETE", "/muster/jobs/shop.migrate", want=(409,))), "the job cannot be deleted")
 
     tasks = {t["id"] for t in c.tasks("shop/web")}
     done = user.run("app", "set", "shop/web", "--env", "V=bad", code=1)
-    check("of the job shop.migrate has failed with the exit status 3" in done.stderr and "no such column" in done.stdout, "the command tells why", done)
+    check("of the job shop.migrate has failed with the exit status 3" in done.stderr and "that run:\n  no such column" in done.stdout, "the command tells why", done)
     c.wait_quiet()
 
     gate.touch()
@@ -129,7 +131,7 @@ def a_migration_runs_once_before_its_version(c, user, folder):
     c.processes[0].start()
     c.wait_ready()
     c.wait_quiet()
-    check(lines()[3:] == ["migrate bad", "migrate 2", "start 2", "start 2"], "the next leader starts no second run", lines())
+    check(lines()[4:] == ["migrate bad", "migrate 2", "start 2", "start 2"], "the next leader starts no second run", lines())
 
 
 def releases_end_by_themselves():

@@ -271,6 +271,16 @@ static enum mst_status zero_wanted(const struct mst_app_facts *f, struct mu_buf 
     return MST_DEPLOYING;
 }
 
+/* The scheduler launches no instance of a version whose deployment has ended before its
+ * jobs have succeeded. */
+static bool owes_jobs(const struct mst_app_facts *f)
+{
+    const struct mu_app_row *row = f->row;
+    return row->app->jobs_before.count > 0 && f->queued == NULL &&
+           row->running + row->staged == 0 &&
+           (row->release == MU_RELEASE_FAILED || row->release == MU_RELEASE_CANCELLED);
+}
+
 enum mst_status mst_app_verdict(const struct mst_app_facts *f, struct mu_buf *why)
 {
     const struct mu_app_row *row = f->row;
@@ -304,6 +314,13 @@ enum mst_status mst_app_verdict(const struct mst_app_facts *f, struct mu_buf *wh
     if (f->crowd != NULL && f->crowd->away.count > 0) {
         why_away(f, why);
         return MST_WAITING;
+    }
+    if (owes_jobs(f)) {
+        (void)mu_buf_printf(why,
+                            "no instance starts until the jobs of 'release.before' have "
+                            "succeeded. 'muster app restart %s' runs them again",
+                            row->app->id + 1);
+        return MST_FAILING;
     }
     if (row->running < row->app->instances) {
         why_starting(f, why);
