@@ -191,7 +191,9 @@ def a_task_gets_the_stored_value_that_its_app_pins(stored):
         (h.dir / "key").write_text(SECRETS_KEY)
         h.master("master", 0, f"--secrets_key={h.dir}/key")
         h.wait_up()
-        check(get(api, "/muster/secrets") == json.loads((h.stored / "secrets.json").read_text()), "the secrets are listed as before", get(api, "/muster/secrets"))
+        listed = json.loads((h.stored / "secrets.json").read_text())
+        listed["secrets"] = [{"jobs": [], **secret} for secret in listed["secrets"]]
+        check(get(api, "/muster/secrets") == listed, "the secrets are listed as before", get(api, "/muster/secrets"))
         check(not request(api, "PUT", "/muster/secrets/vault/db?dryRun=true", b"newer")[2]["changed"], "the newest value opens")
         h.agent()
         accepted(api, "PUT", "/v2/apps/vault", {"instances": 1})
