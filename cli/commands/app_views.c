@@ -668,6 +668,7 @@ static void say_task(struct cli_session *s, const json_t *row)
     say_fact(s, "Task", cli_text(row, "name"));
     say_fact(s, "Id", cli_text(row, "id"));
     say_fact(s, "App", cli_text(row, "app"));
+    say_fact(s, "Job", cli_text(row, "job"));
     say_fact(s, "Framework", cli_text(row, "framework"));
     say_fact(s, "State", cli_text(row, "state"));
     say_fact(s, "Health", health_of(row));
@@ -728,7 +729,12 @@ static void add_task(struct cli_table *t, const json_t *row, bool has_app)
         mu_xasprintf("%s%s", plug_task_name(cli_text(row, "id"), &name),
                      json_is_true(json_object_get(row, "canary")) ? " (canary)" : "");
     cli_table_add(t, CLI_PLAIN, shown);
-    cli_table_add(t, CLI_PLAIN, has_app ? cli_text(row, "app") : "");
+    const char *job = cli_text(row, "job");
+    mu_auto_free char *of_job = job[0] != '\0' ? mu_xasprintf("job %s", job) : NULL;
+    cli_table_add(t, CLI_PLAIN,
+                  !has_app         ? ""
+                  : of_job != NULL ? of_job
+                                   : cli_text(row, "app"));
     /* Health says more than "running", but only tasks with checks have it. */
     if (health != NULL) {
         cli_table_add(t, strcmp(health, "healthy") == 0 ? CLI_GREEN : CLI_RED, health);

@@ -500,7 +500,16 @@ int cli_task_kill(struct cli_session *s)
             return found;
         }
         (void)json_array_append_new(ids, json_string(id));
+        struct plug_app_id job;
+        bool is_run = plug_job_of_task(id, &job);
         free(id);
+        if (is_run) {
+            cli_error(s, "'%s' is a run of a job, so no task was killed.",
+                      s->args.words.v[i]);
+            cli_hint(s, "To stop it: muster job stop %s", job.s);
+            json_decref(ids);
+            return CLI_FAILED;
+        }
     }
     /* With scale=true, the master also lowers the number of instances. This is a
      * deployment, and the answer names it instead of the tasks. */
