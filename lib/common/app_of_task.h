@@ -47,6 +47,7 @@ static inline bool plug_is_task_of_run(const char *task_id)
 {
     enum { UUID_CHARS = 36 };
     struct plug_app_id path;
+    /* NOLINTNEXTLINE(clang-analyzer-core.NonNullParamChecker): ids are arrays */
     const char *dot = strrchr(task_id, '.');
     return dot != NULL && strlen(dot + 1) == UUID_CHARS &&
            dot[1 + PLUG_UUID_VERSION_AT] == PLUG_RUN_UUID_VERSION &&
@@ -70,8 +71,8 @@ static inline bool plug_job_of_task(const char *task_id, struct plug_app_id *out
 /* The app that the task's run is like, or NULL. */
 static inline const char *plug_like_of_task(const struct mu_task_info *t)
 {
-    const char *like = mu_pairs_get(&t->labels, PLUG_LABEL_LIKE);
-    return like != NULL && plug_is_task_of_run(t->id.s) ? like : NULL;
+    return plug_is_task_of_run(t->id.s) ? mu_pairs_get(&t->labels, PLUG_LABEL_LIKE)
+                                        : NULL;
 }
 
 struct plug_task_name {

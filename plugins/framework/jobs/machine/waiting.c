@@ -11,6 +11,27 @@
 #define PARENTS_NAMED 10u
 #define CLOCK_BEHIND_MS 60000
 
+static void note_host_state(void *arg, const void *row)
+{
+    const struct mu_agent_row *a = row;
+    *(const char **)arg = !a->connected               ? "its agent is away"
+                          : a->drain != MU_DRAIN_NONE ? "it is drained"
+                          : a->deactivated            ? "it is deactivated"
+                                                      : NULL;
+}
+
+/* Return why the only host of a run makes no offers, or NULL. */
+static const char *why_host_is_out(const struct jobs_machine *m, const char *agent_id)
+{
+    const struct jobs_lookups *look = &m->cfg.lookups;
+    const char *why = "it is unreachable"; /* the view leaves such agents out */
+    return look->query_master != NULL && agent_id[0] != '\0' &&
+                   look->query_master(look->arg, MU_Q_AGENTS, agent_id, note_host_state,
+                                      (void *)&why) >= 0
+               ? why
+               : NULL;
+}
+
 static char *wait_for_offer(const struct jobs_machine *m, const struct jobs_live *l)
 {
     if (m->link != JOBS_SUBSCRIBED) {
@@ -19,6 +40,12 @@ static char *wait_for_offer(const struct jobs_machine *m, const struct jobs_live
                                   "job scheduler: %s.",
                                   m->link_error)
                    : mu_xstrdup("The run waits for the connection to the master.");
+    }
+    const char *host = l->launch.host != NULL ? l->launch.host : l->launch.agent_id.s;
+    const char *why = why_host_is_out(m, l->launch.agent_id.s);
+    if (why != NULL) {
+        return mu_xasprintf("The run waits for %s, which has the volumes, but %s.", host,
+                            why);
     }
     MU_AUTO_BUF(quota, 1024);
     const struct quota_question question = {
@@ -39,8 +66,7 @@ static char *wait_for_offer(const struct jobs_machine *m, const struct jobs_live
     }
     if (!MU_ID_EMPTY(l->launch.agent_id)) {
         return mu_xasprintf("The run waits for an offer of %s, which has the volumes.",
-                            l->launch.host != NULL ? l->launch.host
-                                                   : l->launch.agent_id.s);
+                            host);
     }
     return mu_xstrdup("The run waits for an offer. If none comes, the agents are full or "
                       "take no tasks ('muster node list' shows them).");
