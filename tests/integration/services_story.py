@@ -51,8 +51,13 @@ def tasks_of_every_kind_reach_the_database_by_name(c):
         c.accepted("POST", "/v2/apps", {**SMALL, "id": app_id, "cmd": command(app_id, name), **members})
     c.accepted("POST", "/v2/pods", {"id": "/shop/pod", **bridge, "containers": [
         {"name": "one", "resources": {"cpus": 0.1, "mem": 32}, "exec": {"command": {"shell": command("/shop/pod", "db 6379")}}}]})
+    # A run finds the names of its own group, and those of the app that it is like.
+    runs = {"shop.run": {**bridge}, "migrate": {"like": "/shop/docker"}, "shop.boxed": {**bridge, "docker": {"image": "busybox"}}}
+    for job, members in runs.items():
+        run = {"cpus": 0.1, "mem": 32, "cmd": command(job, "db 6379").replace("exec sleep 1000", "true"), **members}
+        c.accepted("POST", f"/muster/jobs/{job}/runs", {"job": {"id": job, "run": run}})
     with contextlib.closing(Redis(c.agents[2].ip)) as redis:
-        for key in [*kinds, "/shop/pod"]:
+        for key in [*kinds, "/shop/pod", *runs]:
             seen = wait(lambda: redis.ask(f"get {key}"), f"{key} writes to the database")
             check(seen == OTHER_ADDRESS, f"{key} resolves other names as its host does", seen)
     for app_id in kinds:

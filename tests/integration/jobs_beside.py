@@ -1,0 +1,179 @@
+"""The runs of jobs get what apps have on a host: volumes, stored secrets, a role with a quota, and time to finish in a drain. Run under with-dockerd."""
+import os
+import pathlib
+import signal
+import subprocess
+import tempfile
+
+import cluster
+from cluster import Cluster, check, files_below, mounts_below, paths, wait
+from native_images import save_image
+from placement import set_quota
+
+DATA = {"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}
+IMAGE = {"docker": {"image": "busybox"}}
+KINDS = {"docker": ({"type": "DOCKER", **IMAGE}, "/var/lib/db"), "image": ({"type": "MESOS", **IMAGE}, "/var/lib/db"), "plain": ({"type": "MESOS"}, "db")}
+SMALL = {"cpus": 0.1, "mem": 32}
+UNTIL_GO = "until [ -e $MESOS_SANDBOX/go ]; do sleep 0.1; done"
+
+
+def muster(c, *words, status=0):
+    done = subprocess.run([cluster.MUSTER, *words], env={**os.environ, "MUSTER_URL": f"127.0.0.1:{c.api}"}, capture_output=True, text=True, timeout=120)
+    check(done.returncode == status, f"muster {' '.join(words)}", done)
+    return done.stdout + done.stderr
+
+
+def start(c, job, cmd, **run):
+    """Store the job, start it, and return the path of the run."""
+    c.accepted("PUT", f"/muster/jobs/{job}", {"id": job, "run": {"cmd": cmd, **SMALL, "taskKillGracePeriodSeconds": 0, **run}})
+    return f"/muster/jobs/{job}/runs/" + c.accepted("POST", f"/muster/jobs/{job}/runs")["id"]
+
+
+def beside(c, app, cmd, **run):
+    return start(c, f"dump-{app}", cmd, like=f"/shop/{app}", likeVolumes=True, **run)
+
+
+def ended(c, path, status="SUCCESS"):
+    run = wait(lambda: (lambda r: r if r["finishedAt"] else None)(c.get(path)), f"{path} ends")
+    texts = [c.read_sandbox(t["id"], name) for t in run["tasks"][-1:] for name in ("stdout", "stderr")]
+    check(run["status"] == status, f"{path} is {status}", run, texts)
+    return {**run, "output": "".join(texts[:1])}
+
+
+def running(c, path):
+    """Wait until the run's task runs, and return its id."""
+    return wait(lambda: [t["id"] for t in c.get(path)["tasks"] if t["startedAt"]], f"{path} runs")[0]
+
+
+def let_go(c, task):
+    pathlib.Path(c.executor_of(task)["directory"], "go").touch()
+
+
+def waits_for(c, path, text):
+    wait(lambda: text in (c.get(path)["waitsFor"] or ""), f"{path} waits for {text!r}")
+
+
+def volume_of(c, app):
+    return paths(c.dir, f"agent/volumes/roles/*/shop_{app}#*")[0]
+
+
+def owners(directory):
+    return {p: (p.stat().st_uid, p.stat().st_gid, p.stat().st_mode, os.listxattr(p)) for p in [directory, *directory.rglob("*")]}
+
+
+def a_run_reads_the_volume_in_every_kind_of_container(c):
+    for app, (container, at) in KINDS.items():
+        volumes = [DATA, {"containerPath": at, "hostPath": "data/sub", "mode": "RW"}]
+        c.accepted("POST", "/v2/apps", {"id": f"/shop/{app}", "cmd": f"umask 077; echo {app} >{at}/table; chmod 700 {at}; echo up; exec sleep 1000", "user": "1234:1234", **SMALL,
+                                        "taskKillGracePeriodSeconds": 0, "container": {**container, "volumes": volumes}})
+    for app, (_, at) in KINDS.items():
+        wait(lambda: [t for t in c.running(f"shop/{app}") if c.read_sandbox(t["id"], "stdout")], f"{app} has written")
+        before = owners(volume_of(c, app))
+        output = ended(c, beside(c, app, f"echo $(id -u) $(cat {at}/table $MESOS_SANDBOX/data/sub/table)"))["output"]
+        check(output == f"1234 {app} {app}\n", "the run has the app's user and paths", output)
+        ended(c, beside(c, app, f"[ -d {at} ] && ! cat {at}/table", user="4321:4321"))
+        check(owners(volume_of(c, app)) == before, "a run of another user leaves the owners and modes alone", before)
+
+
+def a_borrowed_volume_outlives_its_instance_and_its_app(c):
+    c.accepted("PUT", "/v2/apps/shop/image", {"instances": 0})
+    c.wait_quiet()
+    runs = {app: beside(c, app, f"{UNTIL_GO}; cat {at}/table") for app, (_, at) in KINDS.items()}
+    tasks = [running(c, run) for run in runs.values()]
+    agent = c.processes[1]
+    agent.kill()
+    agent.args.append("--gc_delay=1secs")
+    agent.start()
+    c.wait_ready()
+    c.accepted("PUT", "/v2/apps/shop/docker", {"container": {**KINDS["docker"][0], "volumes": [{**DATA, "persistent": {"size": 20}}]}, "cmd": "exec sleep 1000"})
+    c.wait_quiet()
+    c.accepted("DELETE", "/v2/apps/shop/plain")
+    wait(lambda: "borrows" in c.processes[0].log.read_text(), "the master refuses to destroy the volume")
+    check((volume_of(c, "plain") / "sub/table").exists(), "the data stays in its place")
+    check(not c.get("/muster/orphans")["orphans"], "a run is no orphan")
+    check("muster job stop dump-plain" in muster(c, "task", "kill", tasks[2], status=1), "a run is stopped as a run")
+    sandboxes = [pathlib.Path(c.executor_of(task)["directory"]) for task in tasks]
+    for task in tasks:
+        let_go(c, task)
+    for run in runs.values():
+        ended(c, run)
+    wait(lambda: [v for v in c.get("/muster/volumes")["volumes"] if v["state"] == "kept"], "the data of the deleted app is kept")
+    wait(lambda: not any(s.exists() for s in sandboxes), "the sandboxes of the runs are removed")
+    check(sorted(p.read_text() for p in files_below(c.dir, "table")) == [f"{app}\n" for app in KINDS], "all data is there")
+    check(not [line for line in mounts_below(c.dir) if "dump" in line], "no mount is left")
+    agent.stop()
+    agent.args.pop()
+    agent.start()
+    c.wait_ready()
+
+
+def a_run_fails_without_the_directory_of_its_volume(c):
+    volume = volume_of(c, "docker")
+    volume.rename(c.dir / "away")
+    run = ended(c, beside(c, "docker", "true"), "FAILED")
+    check("has no directory" in run["reason"] and not volume.exists(), "the reason is the volume, and the engine makes no empty one", run)
+    (c.dir / "away").rename(volume)
+
+
+def a_run_gets_the_newest_value_of_a_stored_secret(c):
+    uses = {"secrets": {"p": {"source": "/shop/key"}}, "env": {"KEY": {"secret": "p"}}, "files": [{"path": "key", "secret": "shop/key"}]}
+    for value in "first", "second":
+        c.accepted("PUT", "/muster/secrets/shop/key", value)
+        check(ended(c, start(c, "shop.sign", "echo $KEY $(cat key)", **uses))["output"] == f"{value} {value}\n", f"the run has the {value} value")
+    check("job shop.sign" in muster(c, "secret", "list"), "the list names the job")
+    check("The job shop.sign uses" in c.accepted("DELETE", "/muster/secrets/shop/key", want=(409,))["message"], "the refusal names the job")
+    c.accepted("DELETE", "/muster/jobs/shop.sign", want=(200, 204))
+    c.accepted("DELETE", "/muster/secrets/shop/key")
+
+
+def a_run_counts_for_the_quota_of_its_group(c):
+    c.accepted("POST", "/v2/groups", {"id": "/team", "enforceRole": True})
+    set_quota(c, "team", limits=1)
+    first = running(c, start(c, "team.first", UNTIL_GO, cpus=1))
+    second = start(c, "team.second", "true")
+    waits_for(c, second, "more than the quota allows (role team: limit 1, 1 in use)")
+    let_go(c, first)
+    ended(c, second)
+
+
+def a_drain_lets_a_run_finish_until_its_deadline(c):
+    c.accepted("PUT", "/v2/apps/shop/docker", {"instances": 0})
+    c.wait_quiet()
+    quick, slow = start(c, "quick", UNTIL_GO), start(c, "slow", "exec sleep 1000")
+    task = running(c, quick)
+    running(c, slow)
+    muster(c, "node", "drain", "127.0.0.1", "--detach")
+    check("2 tasks of framework jobs to finish" in c.get("/muster/nodes")["nodes"][0]["why"], "the node says what it waits for", c.get("/muster/nodes"))
+    with tempfile.TemporaryFile("w+") as said:
+        following = subprocess.Popen([cluster.MUSTER, "node", "drain", "127.0.0.1", f"--url=127.0.0.1:{c.api}"], stdout=said, stderr=said)
+        wait(lambda: b"waits for a run of the job slow" in os.pread(said.fileno(), 9999, 0), "the command says so too")
+        following.send_signal(signal.SIGINT)
+        following.wait(60)
+    late = beside(c, "image", "true")
+    waits_for(c, late, "drained")
+    let_go(c, task)
+    ended(c, quick)
+    muster(c, "node", "drain", "127.0.0.1", "--force")
+    run = ended(c, slow, "FAILED")
+    check("drain" in run["reason"] and "deadline" in run["reason"], "the history names the drain", run)
+    check(not c.get(late)["tasks"], "no run has started on the host")
+    muster(c, "node", "undrain", "127.0.0.1")
+    ended(c, late)
+
+
+def runs_beside_apps():
+    with tempfile.TemporaryDirectory() as folder:
+        save_image(pathlib.Path(folder), "busybox", Cmd=["sh"])
+        key = pathlib.Path(folder, "key")
+        key.write_text("ab" * 32)
+        key.chmod(0o600)
+        with Cluster([f"--secrets_key={key}", "--decline_offer_duration=1000"], two_processes=True, agent_flags=[f"--docker_registry={folder}"]) as c:
+            c.dir.chmod(0o755)
+            for step in (a_run_reads_the_volume_in_every_kind_of_container, a_borrowed_volume_outlives_its_instance_and_its_app,
+                         a_run_fails_without_the_directory_of_its_volume, a_run_gets_the_newest_value_of_a_stored_secret, a_run_counts_for_the_quota_of_its_group,
+                         a_drain_lets_a_run_finish_until_its_deadline):
+                step(c)
+
+
+if __name__ == "__main__":
+    cluster.main(runs_beside_apps)
