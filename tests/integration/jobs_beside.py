@@ -7,12 +7,13 @@ import tempfile
 
 import cluster
 from cluster import Cluster, check, files_below, mounts_below, paths, wait
+from howto import Page
 from native_images import save_image
 from placement import set_quota
 
 DATA = {"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}
 IMAGE = {"docker": {"image": "busybox"}}
-KINDS = {"docker": ({"type": "DOCKER", **IMAGE}, "/var/lib/db"), "image": ({"type": "MESOS", **IMAGE}, "/var/lib/db"), "plain": ({"type": "MESOS"}, "db")}
+KINDS = {"docker": ({"type": "DOCKER", **IMAGE}, "/var/lib/db"), "image": ({"type": "MESOS", **IMAGE}, "/var/lib/db"), "db": ({"type": "MESOS"}, "db")}
 SMALL = {"cpus": 0.1, "mem": 32}
 UNTIL_GO = "until [ -e $MESOS_SANDBOX/go ]; do sleep 0.1; done"
 
@@ -73,6 +74,7 @@ def a_run_reads_the_volume_in_every_kind_of_container(c):
         check(output == f"1234 {app} {app}\n", "the run has the app's user and paths", output)
         ended(c, beside(c, app, f"[ -d {at} ] && ! cat {at}/table", user="4321:4321"))
         check(owners(volume_of(c, app)) == before, "a run of another user leaves the owners and modes alone", before)
+    check("data/sub/table" in Page("run-jobs.md").run("--volumes", MUSTER_URL=f"127.0.0.1:{c.api}"), "the manual's example archives the volume")
 
 
 def a_borrowed_volume_outlives_its_instance_and_its_app(c):
@@ -87,11 +89,11 @@ def a_borrowed_volume_outlives_its_instance_and_its_app(c):
     c.wait_ready()
     c.accepted("PUT", "/v2/apps/shop/docker", {"container": {**KINDS["docker"][0], "volumes": [{**DATA, "persistent": {"size": 20}}]}, "cmd": "exec sleep 1000"})
     c.wait_quiet()
-    c.accepted("DELETE", "/v2/apps/shop/plain")
+    c.accepted("DELETE", "/v2/apps/shop/db")
     wait(lambda: "borrows" in c.processes[0].log.read_text(), "the master refuses to destroy the volume")
-    check((volume_of(c, "plain") / "sub/table").exists(), "the data stays in its place")
+    check((volume_of(c, "db") / "sub/table").exists(), "the data stays in its place")
     check(not c.get("/muster/orphans")["orphans"], "a run is no orphan")
-    check("muster job stop dump-plain" in muster(c, "task", "kill", tasks[2], status=1), "a run is stopped as a run")
+    check("muster job stop dump-db" in muster(c, "task", "kill", tasks[2], status=1), "a run is stopped as a run")
     sandboxes = [pathlib.Path(c.executor_of(task)["directory"]) for task in tasks]
     for task in tasks:
         let_go(c, task)
@@ -99,7 +101,7 @@ def a_borrowed_volume_outlives_its_instance_and_its_app(c):
         ended(c, run)
     wait(lambda: [v for v in c.get("/muster/volumes")["volumes"] if v["state"] == "kept"], "the data of the deleted app is kept")
     wait(lambda: not any(s.exists() for s in sandboxes), "the sandboxes of the runs are removed")
-    check(sorted(p.read_text() for p in files_below(c.dir, "table")) == [f"{app}\n" for app in KINDS], "all data is there")
+    check(sorted(p.read_text() for p in files_below(c.dir, "table")) == [f"{app}\n" for app in sorted(KINDS)], "all data is there")
     check(not [line for line in mounts_below(c.dir) if "dump" in line], "no mount is left")
     agent.stop()
     agent.args.pop()
