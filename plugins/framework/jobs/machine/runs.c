@@ -13,8 +13,7 @@
 #include "machine/waiting.h"
 
 #define LOOK_AGAIN_MS 1000u
-/* While a run waits for an offer, the app that it is like may change or move. */
-#define LIKE_AGAIN_MS 5000u
+#define REFRESH_MS 5000u
 #define RUN_ID_DIGITS 14u
 
 struct jobs_run *jobs_run_find(const struct jobs_entry *e, const char *id)
@@ -343,6 +342,14 @@ static bool must_wait_turn(const struct jobs_run *r)
            jobs_first_active(r->entry) != r;
 }
 
+/* While a run waits for an offer, the app that it is like may change or move, and a
+ * secret may be stored. Other agents may then be able to run it. */
+static bool may_need_something_else(const struct jobs_live *l)
+{
+    const struct mu_app *app = l->launch.app;
+    return l->def->like != NULL || app->secrets.count > 0 || app->files.count > 0;
+}
+
 void jobs_run_wait(struct jobs_machine *m, struct jobs_run *r)
 {
     struct jobs_live *l = r->live;
@@ -360,8 +367,8 @@ void jobs_run_wait(struct jobs_machine *m, struct jobs_run *r)
         jobs_queue_look_up(m, l);
         if (l->phase == JOBS_WAITS_LOOKUP) {
             wake_ms = jobs_later(now_ms, LOOK_AGAIN_MS);
-        } else if (l->def->like != NULL) {
-            wake_ms = jobs_later(now_ms, LIKE_AGAIN_MS);
+        } else if (may_need_something_else(l)) {
+            wake_ms = jobs_later(now_ms, REFRESH_MS);
         }
     }
     jobs_heap_set(&m->timers, &l->timer, jobs_earlier_of(wake_ms, jobs_run_latest_ms(r)));

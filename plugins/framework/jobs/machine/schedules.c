@@ -60,6 +60,7 @@ void jobs_schedule_open(struct jobs_machine *m, struct jobs_entry *e)
     }
     if (l->zone(l->arg, s->timezone, &e->zone, &err) == 0 &&
         cron_parse(s->cron, &e->line, &err) == 0) {
+        e->fault_wall_ms = was_faulty ? m->now.wall_ms : e->fault_wall_ms;
         await_next(m, e);
         return;
     }
@@ -139,22 +140,33 @@ is_in_time(const struct jobs_machine *m, const struct jobs_entry *e, int64_t due
     return (uint64_t)(m->now.wall_ms - due_ms) < e->def->schedule.starting_deadline_ms;
 }
 
+static char *explain_miss(const struct jobs_machine *m,
+                          const struct jobs_entry *e,
+                          int64_t due_ms,
+                          bool is_caught_up)
+{
+    const char *why = "The leader's clock has jumped ahead, or the leader was held up.";
+    if (due_ms <= m->loaded_at.wall_ms && m->is_restored) {
+        return mu_xstrdup(
+            "A backup was restored. It is not known whether the job has run.");
+    }
+    if (due_ms <= e->fault_wall_ms) {
+        why = "The leader could not read the schedule or its time zone.";
+    } else if (due_ms <= m->loaded_at.wall_ms) {
+        why = "No master led at the due time.";
+    }
+    return mu_xasprintf("%s %s", why,
+                        is_caught_up ? "Only the newest of the missed times is caught up."
+                                     : "Afterwards, startingDeadlineSeconds had passed.");
+}
+
 static void account_for(struct jobs_machine *m, struct jobs_entry *e, struct passed p)
 {
-    bool was_leaderless = p.first_ms <= m->loaded_at.wall_ms;
     bool is_unknown = m->is_restored && p.newest_ms <= m->loaded_at.wall_ms;
     bool starts = !is_unknown && is_in_time(m, e, p.newest_ms);
     uint64_t missed = starts ? p.count - 1 : p.count;
     if (missed > 0) {
-        mu_auto_free char *reason = mu_xasprintf(
-            "%s %s",
-            m->is_restored && was_leaderless ? "A backup was restored."
-            : was_leaderless
-                ? "No master led at the due time."
-                : "The leader's clock has jumped ahead, or the leader was held up.",
-            m->is_restored && was_leaderless ? "It is not known whether the job has run."
-            : starts ? "Only the newest of the missed times is caught up."
-                     : "Afterwards, startingDeadlineSeconds had passed.");
+        mu_auto_free char *reason = explain_miss(m, e, p.first_ms, starts);
         const int64_t span[] = {p.first_ms, starts ? p.before_newest_ms : p.newest_ms};
         jobs_run_miss(m, e, span, missed, reason);
     }

@@ -69,8 +69,9 @@ struct jobs_entry {
     struct jobs_run *last_success, *last_failure; /* in `history`; NULL: none */
     struct cron_line *line;
     const struct cron_zone *zone;
-    char *fault;          /* why the schedule cannot be read; NULL: it can */
-    int64_t next_wall_ms; /* the first due time after state.last_due_ms; 0: none */
+    char *fault;           /* why the schedule cannot be read; NULL: it can */
+    int64_t next_wall_ms;  /* the first due time after state.last_due_ms; 0: none */
+    int64_t fault_wall_ms; /* when the last fault has ended; 0: there was none */
     /* The last due time in the newest row of `history`, if that is a missed row. */
     int64_t missed_wall_ms;
     struct mu_heap_node due, expiry;

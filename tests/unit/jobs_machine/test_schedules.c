@@ -1,0 +1,392 @@
+/* Due times, overlap, dependencies, and many jobs at once. The first due time of
+ * job_every_minute() is 30 s after the world's beginning. */
+#include "world.h"
+
+static void a_run_is_created_at_its_due_time(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(put(w, job_every_minute("a", JOB_ALLOW)), 0);
+    assert_int_equal(job_row_of(w, "a").next_ms, NOON_MS + MINUTE);
+    pass_time(w, 30 * SECOND - 1);
+    assert_int_equal(count_runs(w, "a"), 0);
+    pass_time(w, 1);
+    assert_int_equal(w->sent[MU_MSG_REVIVE], 1);
+    (void)launch(w);
+    pass_time(w, MINUTE);
+    assert_int_equal(offer(w, 8), 1);
+    assert_int_equal(job_row_of(w, "a").active_count, 2);
+}
+
+/* A run needs four commits. The leader dies at each, before or after it is stored. */
+static void a_failover_at_any_commit_runs_a_due_time_once(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(put(w, job_every_minute("a", JOB_ALLOW)), 0);
+    for (int crash = 0; crash < 8; crash++) {
+        size_t tasks = w->tasks.count;
+        int last = crash / 2;
+        w->holds_commits = last == 0;
+        pass_time(w, crash == 0 ? 30 * SECOND : MINUTE);
+        for (int i = 1; i <= last; i++) {
+            w->holds_commits = i == last;
+            if (i == 1) {
+                (void)offer(w, 8);
+            } else {
+                agent_says(w, last_task(w), i == 2 ? MU_TASK_RUNNING : MU_TASK_FINISHED,
+                           "");
+            }
+        }
+        if (crash % 2 == 1) {
+            store_silently(w);
+        }
+        fail_over(w, 0);
+        if (w->tasks.count > tasks) {
+            assert_int_equal(offer(w, 8), 0);
+            agent_says(w, last_task(w), MU_TASK_FINISHED, "");
+        } else {
+            if (run_at(w, "a", 0).state == JOB_RUN_ACTIVE) {
+                struct mu_task_info lost = {.id = w->asked};
+                master_says(w, &lost, MU_TASK_GONE);
+            }
+            run_to_end(w, MU_TASK_FINISHED);
+        }
+        assert_int_equal(w->tasks.count, crash + 1);
+        assert_int_equal(job_row_of(w, "a").success_count, crash + 1);
+        assert_int_equal(count_runs(w, "a"), crash + 1);
+    }
+}
+
+static void after_an_outage_the_newest_time_runs_if_it_is_in_time(void **state)
+{
+    static const struct {
+        uint64_t gap_ms, missed;
+        const char *started, *why;
+    } rows[] = {
+        {69 * SECOND, 0, "20260601120100sched", NULL},
+        {70 * SECOND, 1, NULL, "startingDeadlineSeconds had passed"},
+        {10 * MINUTE, 9, "20260601121000sched", "Only the newest"},
+        {10 * MINUTE + 20 * SECOND, 10, NULL, "No master led"},
+        /* Ten years are not counted to their end. */
+        {3650ull * 1440 * MINUTE, 100000, "20360529120000sched", "No master led"},
+    };
+    struct world *w = *state;
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        w->now.wall_ms = NOON_MS + 30 * SECOND;
+        assert_int_equal(put(w, job_every_minute("a", JOB_ALLOW)), 0);
+        fail_over(w, rows[i].gap_ms);
+        fail_over(w, 0);
+        size_t started = rows[i].started != NULL;
+        assert_int_equal(count_runs(w, "a"), started + (rows[i].missed > 0));
+        assert_int_equal(job_row_of(w, "a").missed_count, rows[i].missed);
+        if (rows[i].started != NULL) {
+            assert_string_equal(run_at(w, "a", 0).id, rows[i].started);
+        }
+        if (rows[i].missed > 0) {
+            assert_string_equal(run_at(w, "a", started).id, "20260601120100sched");
+            assert_int_equal(run_at(w, "a", started).missed_count, rows[i].missed);
+            assert_has(run_at(w, "a", started).reason, rows[i].why);
+        }
+        assert_int_equal(delete_job(w, "a", true), 0);
+    }
+}
+
+static void a_jump_of_the_clock_is_noticed_and_repeats_nothing(void **state)
+{
+    struct world *w = *state;
+    struct job *hourly = job_every_minute("a", JOB_ALLOW);
+    mu_text_set(&hourly->schedule.cron, "0 * * * *");
+    assert_int_equal(put(w, hourly), 0);
+    pass_time(w, 20 * MINUTE);
+    w->now.wall_ms = NOON_MS + 180 * MINUTE;
+    pass_time(w, 15 * SECOND);
+    assert_has(run_at(w, "a", 1).reason, "clock has jumped");
+    run_to_end(w, MU_TASK_FINISHED);
+
+    w->now.wall_ms = NOON_MS + 170 * MINUTE;
+    fail_over(w, 0);
+    assert_int_equal(put(w, job_every_minute("a", JOB_ALLOW)), 0);
+    (void)job_row_of(w, "a");
+    assert_has(w->text, "clock has passed 2026-06-01T15:00:00Z");
+    pass_time(w, 11 * MINUTE - 1);
+    assert_int_equal(count_runs(w, "a"), 2);
+    pass_time(w, 1);
+    assert_string_equal(run_at(w, "a", 0).id, "20260601150100sched");
+}
+
+static void a_schedule_begins_at_its_change(void **state)
+{
+    struct world *w = *state;
+    struct job *disabled = job_every_minute("a", JOB_ALLOW);
+    disabled->schedule.is_enabled = false;
+    assert_int_equal(put(w, job_ref(disabled)), 0);
+    fail_over(w, 10 * MINUTE);
+    assert_int_equal(job_row_of(w, "a").next_ms, 0);
+    assert_int_equal(put(w, job_every_minute("a", JOB_ALLOW)), 0);
+    assert_int_equal(count_runs(w, "a"), 0);
+    w->now.wall_ms += 30 * SECOND; /* the command overtakes the timer */
+    assert_int_equal(put(w, disabled), 0);
+    assert_int_equal(count_runs(w, "a"), 1);
+}
+
+static void a_run_that_cannot_start_in_time_is_missed(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(put(w, job_every_minute("a", JOB_ALLOW)), 0);
+    pass_time(w, 30 * SECOND);
+    assert_int_equal(offer(w, 0), 0);
+    pass_time(w, 40 * SECOND);
+    assert_int_equal(run_at(w, "a", 0).state, JOB_RUN_MISSED);
+    assert_has(run_at(w, "a", 0).reason, "cpus");
+
+    pass_time(w, 20 * SECOND);
+    w->holds_commits = true;
+    (void)offer(w, 1);
+    pass_time(w, 40 * SECOND);
+    answer_commit(w, 0);
+    assert_int_equal(w->tasks.count, 0);
+    assert_int_equal(job_row_of(w, "a").missed_count, 2);
+}
+
+static void forbid_drops_times_into_one_row_also_behind_an_unreachable_host(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(put(w, job_every_minute("a", JOB_FORBID)), 0);
+    pass_time(w, 30 * SECOND);
+    const struct mu_task_info *t = launch(w);
+    pass_time(w, MINUTE);
+    master_says(w, t, MU_TASK_UNREACHABLE);
+    pass_time(w, 2 * MINUTE);
+    assert_int_equal(count_runs(w, "a"), 2);
+    assert_int_equal(run_at(w, "a", 1).missed_count, 3);
+    assert_has(run_at(w, "a", 1).reason, "FORBID");
+    assert_int_equal(start(w, "a"), 0); /* by hand */
+    run_to_end(w, MU_TASK_FINISHED);
+    agent_says(w, t, MU_TASK_FINISHED, "");
+    pass_time(w, MINUTE);
+    assert_int_equal(offer(w, 8), 1);
+}
+
+static void forbid_hears_of_a_run_that_has_ended_during_the_failover(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(put(w, job_every_minute("a", JOB_FORBID)), 0);
+    pass_time(w, 30 * SECOND);
+    const struct mu_task_info *t = launch(w);
+    fail_over(w, MINUTE);
+    pass_time(w, 3 * SECOND);
+    agent_says(w, t, MU_TASK_FINISHED, "");
+    pass_time(w, SECOND);
+    (void)launch(w);
+    fail_over(w, MINUTE);
+    pass_time(w, 16 * SECOND); /* without a word of the agent */
+    assert_int_equal(job_row_of(w, "a").missed_count, 1);
+}
+
+static void replace_waits_for_the_end_of_the_old_run(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(put(w, job_every_minute("a", JOB_REPLACE)), 0);
+    pass_time(w, 30 * SECOND);
+    const struct mu_task_info *t = launch(w);
+    pass_time(w, MINUTE);
+    assert_int_equal(w->sent[MU_MSG_KILL], 1);
+    fail_over(w, 0);
+    assert_int_equal(offer(w, 8), 0);
+    assert_has(run_at(w, "a", 0).waits_for, "20260601120100sched");
+    agent_says(w, t, MU_TASK_KILLED, "");
+    assert_has(run_at(w, "a", 1).reason, "20260601120200sched has replaced");
+
+    master_says(w, launch(w), MU_TASK_UNREACHABLE);
+    pass_time(w, MINUTE + 40 * SECOND);
+    assert_int_equal(offer(w, 8), 0);
+    assert_int_equal(run_at(w, "a", 1).state, JOB_RUN_MISSED);
+    assert_has(run_at(w, "a", 1).reason, "which it replaces");
+}
+
+static void a_due_time_beyond_the_limit_of_active_runs_is_missed(void **state)
+{
+    struct world *w = *state;
+    w->cfg.active_max = 1;
+    fail_over(w, 0);
+    assert_int_equal(put(w, job_every_minute("a", JOB_ALLOW)), 0);
+    assert_int_equal(start(w, "a"), 0);
+    pass_time(w, MINUTE);
+    assert_has(run_at(w, "a", 1).reason, "the limit");
+}
+
+static void a_leader_without_the_zone_says_so_and_tries_again(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(put(w, job_every_minute("a", JOB_ALLOW)), 0);
+    w->lacks_zones = true;
+    assert_int_equal(put(w, job_every_minute("b", JOB_ALLOW)), MU_E_INVALID);
+    assert_string_equal(w->path, "/schedules(0)/timezone");
+    fail_over(w, 0);
+    pass_time(w, 2 * MINUTE);
+    (void)job_row_of(w, "a");
+    assert_has(w->text, "no such zone");
+    w->lacks_zones = false;
+    pass_time(w, MINUTE);
+    assert_int_equal(job_row_of(w, "a").missed_count, 2);
+    assert_has(run_at(w, "a", 1).reason, "could not read");
+    assert_int_equal(offer(w, 8), 1);
+}
+
+static void run_by_hand(struct world *w, const char *id, uint32_t end)
+{
+    assert_int_equal(start(w, id), 0);
+    run_to_end(w, end);
+    w->now.wall_ms -= MINUTE;
+    fail_over(w, 0);
+}
+
+static void a_child_starts_when_the_latest_run_of_each_parent_has_succeeded(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(put(w, job_named("a")), 0);
+    assert_int_equal(put(w, job_named("b")), 0);
+    run_by_hand(w, "b", MU_TASK_FINISHED); /* before the child exists */
+    assert_int_equal(put(w, job_after("child", "a", "b")), 0);
+    run_by_hand(w, "a", MU_TASK_FINISHED);
+    run_by_hand(w, "a", MU_TASK_FAILED);
+    run_by_hand(w, "b", MU_TASK_FINISHED);
+    assert_int_equal(job_row_of(w, "child").active_count, 0);
+    assert_has(w->text, "success of a.");
+    run_by_hand(w, "a", MU_TASK_FINISHED);
+    assert_int_equal(run_at(w, "child", 0).cause, JOB_BY_DEPENDENCIES);
+    run_to_end(w, MU_TASK_FAILED);
+    run_by_hand(w, "a", MU_TASK_FINISHED);
+    assert_int_equal(count_runs(w, "child"), 1);
+    run_by_hand(w, "b", MU_TASK_FINISHED);
+    assert_int_equal(count_runs(w, "child"), 2);
+}
+
+static void a_child_with_too_many_runs_starts_later(void **state)
+{
+    struct world *w = *state;
+    w->cfg.active_max = 1;
+    assert_int_equal(put(w, job_named("a")), 0);
+    assert_int_equal(put(w, job_after("child", "a", NULL)), 0);
+    run_by_hand(w, "a", MU_TASK_FINISHED);
+    const struct mu_task_info *t = launch(w);
+    run_by_hand(w, "a", MU_TASK_FINISHED);
+    assert_int_equal(count_runs(w, "child"), 1);
+    agent_says(w, t, MU_TASK_FINISHED, "");
+    assert_int_equal(count_runs(w, "child"), 2);
+}
+
+static void wrong_dependencies_are_refused(void **state)
+{
+    static const char *const rows[][4] = {
+        {"x", "nobody", NULL, "no such job"},
+        {"x", "a", "a", "twice"},
+        {"x", "x", NULL, "itself"},
+        {"a", "c", NULL, "'a' would depend on itself"},
+    };
+    struct world *w = *state;
+    assert_int_equal(put(w, job_named("a")), 0);
+    assert_int_equal(put(w, job_after("b", "a", NULL)), 0);
+    assert_int_equal(put(w, job_after("c", "b", "a")), 0);
+    size_t commits = w->commits;
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        assert_int_equal(put(w, job_after(rows[i][0], rows[i][1], rows[i][2])),
+                         MU_E_INVALID);
+        assert_string_equal(w->path, "/dependencies");
+        assert_has(w->text, rows[i][3]);
+    }
+    assert_int_equal(delete_job(w, "b", true), MU_E_CONFLICT);
+    assert_int_equal(w->commits, commits);
+
+    /* One command may name a parent behind its child, and delete the old parents. */
+    const struct job *jobs[] = {job_after("c", "d", NULL), job_named("d")};
+    const char *ids[] = {"a", "b"};
+    assert_int_equal(command(w, (struct job_command){.type = JOB_CMD_PUT,
+                                                     .jobs = jobs,
+                                                     .job_count = 2,
+                                                     .ids = ids,
+                                                     .id_count = 2}),
+                     0);
+    job_unref(jobs[0]);
+    job_unref(jobs[1]);
+    run_by_hand(w, "d", MU_TASK_FINISHED);
+    assert_int_equal(count_runs(w, "c"), 1);
+}
+
+static void a_restored_backup_starts_nothing_that_may_have_run(void **state)
+{
+    struct world *w = *state;
+    struct job *job = job_every_minute("a", JOB_ALLOW);
+    const struct mu_task_info newer = {.id = {"unknown"}};
+    job->restart.is_on_failure = true;
+    assert_int_equal(put(w, job), 0);
+    assert_int_equal(start(w, "a"), 0);
+    assert_int_equal(offer(w, 1), 1);
+    assert_int_equal(start(w, "a"), 0);
+    w->is_restored = true;
+    fail_over(w, 2 * MINUTE);
+    master_says(w, last_task(w), MU_TASK_GONE);
+    master_says(w, &newer, MU_TASK_RUNNING);
+    struct job_row row = job_row_of(w, "a");
+    assert_int_equal(row.active_count + w->sent[MU_MSG_KILL], 0);
+    assert_int_equal(row.failure_count, 2);
+    assert_int_equal(row.missed_count, 2);
+    pass_time(w, 30 * SECOND);
+    assert_int_equal(offer(w, 8), 1);
+}
+
+static void many_due_jobs_share_commits_of_a_bounded_size(void **state)
+{
+    enum { JOBS = 4000 };
+    struct world *w = *state;
+    const struct job **jobs = mu_xcalloc(JOBS, sizeof(const struct job *));
+    struct mu_error err;
+    for (int i = 0; i < JOBS; i++) {
+        mu_auto_free char *id = mu_xasprintf("j%d", i);
+        jobs[i] = job_every_minute(id, JOB_FORBID);
+    }
+    w->is_large = true;
+    assert_int_equal(command(w, (struct job_command){.type = JOB_CMD_PUT,
+                                                     .jobs = jobs,
+                                                     .job_count = JOBS}),
+                     0);
+    for (int i = 0; i < JOBS; i++) {
+        job_unref(jobs[i]);
+    }
+    free(jobs);
+    w->commits = w->largest_commit = 0;
+    w->holds_commits = true;
+    pass_time(w, 30 * SECOND);
+    for (int i = 0; i < JOBS / 20; i++) {
+        (void)offer(w, 20);
+    }
+    w->holds_commits = false;
+    answer_commit(w, 0);
+    assert_int_equal(w->tasks.count, JOBS);
+    assert_in_range(w->commits, 2, 15);
+    assert_in_range(w->largest_commit, 1, 2100);
+    assert_int_equal(w->sent[MU_MSG_REVIVE], 1);
+    assert_int_equal(jobs_machine_check(w->m, &err), 0);
+}
+
+int run_schedule_tests(void)
+{
+    const struct CMUnitTest tests[] = {
+        WORLD_TEST(a_run_is_created_at_its_due_time),
+        WORLD_TEST(a_failover_at_any_commit_runs_a_due_time_once),
+        WORLD_TEST(after_an_outage_the_newest_time_runs_if_it_is_in_time),
+        WORLD_TEST(a_jump_of_the_clock_is_noticed_and_repeats_nothing),
+        WORLD_TEST(a_schedule_begins_at_its_change),
+        WORLD_TEST(a_run_that_cannot_start_in_time_is_missed),
+        WORLD_TEST(forbid_drops_times_into_one_row_also_behind_an_unreachable_host),
+        WORLD_TEST(forbid_hears_of_a_run_that_has_ended_during_the_failover),
+        WORLD_TEST(replace_waits_for_the_end_of_the_old_run),
+        WORLD_TEST(a_due_time_beyond_the_limit_of_active_runs_is_missed),
+        WORLD_TEST(a_leader_without_the_zone_says_so_and_tries_again),
+        WORLD_TEST(a_child_starts_when_the_latest_run_of_each_parent_has_succeeded),
+        WORLD_TEST(a_child_with_too_many_runs_starts_later),
+        WORLD_TEST(wrong_dependencies_are_refused),
+        WORLD_TEST(a_restored_backup_starts_nothing_that_may_have_run),
+        WORLD_TEST(many_due_jobs_share_commits_of_a_bounded_size),
+    };
+    return cmocka_run_group_tests_name("schedules", tests, NULL, NULL);
+}
