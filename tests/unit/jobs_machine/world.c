@@ -80,6 +80,9 @@ static void on_send(struct world *w, struct mu_msg *msg)
     if (msg->status_count > 0) {
         w->asked = msg->statuses[0].task_id;
     }
+    if (msg->type != MU_MSG_SUBSCRIBE) {
+        assert_string_equal(msg->framework_id.s, "f-1");
+    }
     struct mu_msg *last = &w->last[msg->type];
     w->sent[msg->type]++;
     mu_msg_release(last);

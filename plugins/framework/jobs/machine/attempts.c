@@ -98,6 +98,7 @@ static void send_kill(struct jobs_machine *m, const char *task_id, const char *a
     if (m->link == JOBS_SUBSCRIBED) {
         struct mu_msg *msg = &jobs_store_hold(m, JOBS_FX_SEND)->msg;
         mu_msg_init(msg, MU_MSG_KILL);
+        msg->framework_id = m->framework_id;
         /* Both ids come from structs of these types. */
         (void)snprintf(msg->task_id.s, sizeof(msg->task_id.s), "%s", task_id);
         (void)snprintf(msg->agent_id.s, sizeof(msg->agent_id.s), "%s", agent_id);
@@ -109,6 +110,7 @@ static void send_acknowledgement(struct jobs_machine *m, const struct mu_task_st
     if (!MU_ID_EMPTY(s->uuid)) {
         struct mu_msg *msg = &jobs_store_hold(m, JOBS_FX_SEND)->msg;
         mu_msg_init(msg, MU_MSG_ACKNOWLEDGE);
+        msg->framework_id = m->framework_id;
         msg->task_id = s->task_id;
         msg->agent_id = s->agent_id;
         msg->uuid = s->uuid;

@@ -374,8 +374,7 @@ static bool check_start(struct request *q, const struct job *once, struct jobs_e
             e->id, e->active_count);
     }
     return release == NULL ||
-           jobs_store_app_size(q->m, once != NULL ? once : e->def, release) <=
-               JOBS_DEFINITION_MAX_BYTES ||
+           jobs_store_app_size(q->m, release) <= JOBS_DEFINITION_MAX_BYTES ||
            refuse(q, MU_E_INVALID,
                   "The definition of %.200s is too large to be stored with a run.",
                   release->id);

@@ -53,6 +53,7 @@ void jobs_effects_release(struct jobs_effects *fx)
 
 void jobs_emit_send(struct jobs_machine *m, struct mu_msg *msg)
 {
+    msg->framework_id = m->framework_id;
     mu_msg_move(&jobs_effects_add(m->out, JOBS_FX_SEND)->msg, msg);
 }
 

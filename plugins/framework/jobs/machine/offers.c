@@ -37,21 +37,11 @@ static void set_default(struct mu_pairs *env, const char *name, const char *valu
     }
 }
 
-/* Metronome repeats the resources under its own names. */
 static void add_run_variables(const struct jobs_run *r, struct mu_pairs *env)
 {
-    static const char *const resources[][2] = {
-        {"METRONOME_JOB_RESOURCE_CPUS", "MARATHON_APP_RESOURCE_CPUS"},
-        {"METRONOME_JOB_RESOURCE_MEM", "MARATHON_APP_RESOURCE_MEM"},
-        {"METRONOME_JOB_RESOURCE_DISK", "MARATHON_APP_RESOURCE_DISK"},
-        {"METRONOME_JOB_RESOURCE_GPUS", "MARATHON_APP_RESOURCE_GPUS"},
-    };
     char text[MU_TIME_TEXT];
     set_default(env, "METRONOME_JOB_ID", r->entry->id);
     set_default(env, "METRONOME_JOB_RUN_ID", r->id);
-    for (size_t i = 0; i < MU_COUNT_OF(resources); i++) {
-        set_default(env, resources[i][0], mu_pairs_get(env, resources[i][1]));
-    }
     (void)snprintf(text, sizeof(text), "%" PRIu32, r->rec.attempts);
     set_default(env, "MUSTER_JOB_ATTEMPT", text);
     if (r->rec.due_ms != 0) {
@@ -245,7 +235,9 @@ static void finish_offer(struct jobs_machine *m, struct open_offer *o)
         mu_map_put(&m->accepts, o->offer->id.s, o->accept);
         jobs_store_hold_accept(m, o->accept);
         /* A need that always has runs must not keep the others from all offers. */
-        mu_list_append(&o->role->needs, mu_list_pop(&o->role->needs));
+        struct mu_list *first = o->role->needs.next;
+        mu_list_remove(first);
+        mu_list_append(&o->role->needs, first);
         return;
     }
     struct mu_msg msg;

@@ -90,7 +90,7 @@ static void resolve_launch(struct jobs_machine *m, struct jobs_live *l)
     lookups->resolve(lookups->arg, l->def, l->release, &l->launch);
     const struct mu_app *app = l->launch.app;
     if (app != NULL && app->secret_versions.count > 0 &&
-        jobs_store_app_size(m, l->def, app) > JOBS_DEFINITION_MAX_BYTES) {
+        jobs_store_app_size(m, app) > JOBS_DEFINITION_MAX_BYTES) {
         jobs_launch_release(&l->launch);
         l->launch.waits_for = mu_xstrdup(
             "The run waits for a smaller definition: the job and the app that it is like "

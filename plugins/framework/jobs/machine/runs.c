@@ -286,6 +286,7 @@ void jobs_run_miss(struct jobs_machine *m,
     jobs_emit_log(m, MU_WARN, "run missed: job=%s run=%s times=%" PRIu64 " reason=%s",
                   e->id, r->id, count, reason);
     jobs_store_run(m, r);
+    jobs_store_state(m, e);
     jobs_run_trim_history(m, e);
 }
 

@@ -48,8 +48,7 @@ void jobs_run_end(struct jobs_machine *m,
                   struct jobs_run *r,
                   enum job_run_state state,
                   const char *reason);
-/* Record `count` due times as missed. The caller
- * stores the job's state. */
+/* Record the job's next `count` due times as missed. */
 void jobs_run_miss(struct jobs_machine *m,
                    struct jobs_entry *e,
                    const int64_t first_and_last_wall_ms[2],

@@ -114,6 +114,7 @@ static void start_due(struct jobs_machine *m, struct jobs_entry *e, int64_t due_
     if (overlap == JOB_REPLACE && e->active_count > 0) {
         mu_auto_free char *reason = mu_xasprintf("Run %s has replaced this run.", id);
         mu_list_each_safe (struct jobs_run, r, &e->active, link) {
+            jobs_store_cut(m); /* a next leader would stop the rest */
             jobs_attempt_stop(m, r, JOBS_STOP_REPLACED, reason);
         }
     }
@@ -131,6 +132,7 @@ static void start_due(struct jobs_machine *m, struct jobs_entry *e, int64_t due_
         const struct jobs_start s = {id, JOB_BY_SCHEDULE, due_ms, NULL};
         e->state.last_due_ms = due_ms;
         (void)jobs_run_start(m, e, &s);
+        jobs_store_state(m, e);
     }
 }
 
@@ -173,7 +175,6 @@ static void account_for(struct jobs_machine *m, struct jobs_entry *e, struct pas
     if (starts) {
         start_due(m, e, p.newest_ms);
     }
-    jobs_store_state(m, e);
     await_next(m, e);
 }
 

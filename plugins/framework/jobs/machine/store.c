@@ -22,11 +22,9 @@ size_t jobs_store_job_size(const struct jobs_machine *m, const struct job *job)
     return l->stored_size != NULL ? l->stored_size(l->arg, job) : 0;
 }
 
-size_t jobs_store_app_size(const struct jobs_machine *m,
-                           const struct job *job,
-                           const struct mu_app *app)
+size_t jobs_store_app_size(const struct jobs_machine *m, const struct mu_app *app)
 {
-    const struct job holder = {.id = job->id, .task = app};
+    const struct job holder = {.id = app->id, .task = app};
     return jobs_store_job_size(m, &holder);
 }
 
@@ -37,7 +35,9 @@ static struct jobs_batch *first_batch(const struct jobs_machine *m)
 
 static struct jobs_batch *last_batch(const struct jobs_machine *m)
 {
-    return mu_list_item(&m->batches, m->batches.prev, offsetof(struct jobs_batch, link));
+    return mu_list_empty(&m->batches)
+               ? NULL
+               : mu_list_entry(m->batches.prev, struct jobs_batch, link);
 }
 
 void jobs_store_cut(struct jobs_machine *m)
@@ -144,7 +144,7 @@ void jobs_store_app(struct jobs_machine *m,
 {
     struct jobs_record rec = record_of_run(kind, r);
     rec.app = app;
-    write_record(m, &rec, jobs_store_app_size(m, r->entry->def, app));
+    write_record(m, &rec, jobs_store_app_size(m, app));
 }
 
 void jobs_store_drop_of_run(struct jobs_machine *m,
@@ -286,6 +286,7 @@ bool jobs_store_answer(struct jobs_machine *m,
         return true;
     }
     struct jobs_batch *b = first_batch(m);
+    MU_ASSERT(b != NULL);
     mu_text_set(&m->store_fault, NULL);
     m->store_at_ms = MU_NEVER_MS;
     release_held(m, b);

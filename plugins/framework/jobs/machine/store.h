@@ -17,9 +17,7 @@
 
 /* The bytes that a record with this definition needs. */
 size_t jobs_store_job_size(const struct jobs_machine *m, const struct job *job);
-size_t jobs_store_app_size(const struct jobs_machine *m,
-                           const struct job *job,
-                           const struct mu_app *app);
+size_t jobs_store_app_size(const struct jobs_machine *m, const struct mu_app *app);
 
 void jobs_store_cut(struct jobs_machine *m);
 void jobs_store_framework(struct jobs_machine *m);
