@@ -83,7 +83,8 @@ static void refresh_metrics(void *arg)
     if (r->drivers.remote != NULL) {
         remote_master_metrics(r->drivers.remote, set, r->runtime->services);
     }
-    framework_role_metrics(&r->drivers, set, r->runtime->services);
+    /* A plugin may have metrics of things that go away, such as jobs. */
+    framework_role_metrics(&r->drivers, rt_host_gauge_once, r->runtime->services);
     if (r->drivers.agent != NULL) {
         set(r->runtime->services, "slave/uptime_secs", up_secs);
         agent_driver_metrics(r->drivers.agent, set, r->runtime->services);

@@ -57,6 +57,21 @@ def a_job_for_one_run_starts_once_and_keeps_its_exit_status():
     check([len(expect(200, "GET", f"/muster/jobs/one.off/runs{query}")["runs"]) for query in ("", "?limit=0")] == [1, 0], "limit cuts the history")
 
 
+def a_job_has_metrics_until_it_is_deleted():
+    def series():
+        text = expect(200, "GET", "/metrics/prometheus", port=C.port)
+        return {name: float(value) for name, value in re.findall(r'^job_(\w+)\{job_id="shop.watched"\} (\S+)$', text, re.M)}
+    C.accepted("PUT", "/muster/jobs/shop.watched", job("shop.watched"))
+    check(series()["last_success_timestamp_seconds"] == 0, "an alert can see a job that has never run", series())
+    run = wait_run("shop.watched", expect(201, "POST", "/muster/jobs/shop.watched/runs", {})["id"], "SUCCESS")
+    ended = datetime.datetime.fromisoformat(run["finishedAt"].replace("Z", "+00:00")).timestamp()
+    got = series()
+    check(abs(got.pop("last_success_timestamp_seconds") - ended) < 1, "the metric has the time of the success", series(), ended)
+    check(got == {"last_failure_timestamp_seconds": 0, "active_runs": 0, "missed_total": 0}, "the other metrics are 0", got)
+    C.accepted("DELETE", "/muster/jobs/shop.watched", want=(200, 204))
+    check(series() == {}, "a deleted job has no metrics", series())
+
+
 def the_job_of_the_reference_has_its_next_times():
     page = (pathlib.Path(__file__).resolve().parents[2] / "docs/reference/jobs.md").read_text()
     definition = json.loads(re.search(r"```json\n(.*?)```", page, re.S)[1])
@@ -173,7 +188,8 @@ def metronomes_port_tells_about_the_server():
     check(all("message" in metronome(404, "GET", path) for path in ("/v2/apps", "/muster/jobs")), "it has no other API")
 
 
-ROWS = [a_job_for_one_run_starts_once_and_keeps_its_exit_status, the_job_of_the_reference_has_its_next_times, wrong_requests_are_refused_and_store_nothing,
+ROWS = [a_job_has_metrics_until_it_is_deleted,
+        a_job_for_one_run_starts_once_and_keeps_its_exit_status, the_job_of_the_reference_has_its_next_times, wrong_requests_are_refused_and_store_nothing,
         a_long_list_comes_in_parts_and_is_complete, metronome_stores_jobs_and_schedules, concurrent_changes_of_a_job_and_its_schedule_lose_nothing,
         metronome_starts_and_stops_runs_and_keeps_their_history, metronomes_port_tells_about_the_server]
 

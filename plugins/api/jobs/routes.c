@@ -60,6 +60,14 @@ struct jap_binding {
     const struct jap_route *route;
 };
 
+static void on_store_row(void *arg, const void *row)
+{
+    const struct mu_registry_row *store = row;
+    if (store->waiting_for != NULL) {
+        (void)mu_buf_printf(arg, " (%.4000s)", store->waiting_for);
+    }
+}
+
 static void on_probe_row(void *arg, const struct job_row *row)
 {
     (void)arg;
@@ -85,8 +93,11 @@ static void begin_here(struct jap_request *rq)
     if (rc >= 0 || rc == MU_E_NOT_FOUND) {
         rq->handle(rq);
     } else if (!jap_repeat(rq)) {
-        jap_refuse_code(rq, rc,
-                        "The leading master has not loaded the jobs yet. Try again.");
+        MU_AUTO_BUF(text, 8192);
+        (void)mu_buf_puts(&text, "The leading master has not loaded the jobs yet");
+        (void)api->core->query(api->core, MU_Q_REGISTRY, "jobs", on_store_row, &text);
+        (void)mu_buf_puts(&text, ". Try again.");
+        jap_refuse_code(rq, rc, mu_buf_str(&text));
     }
 }
 
