@@ -422,6 +422,26 @@ static void history_and_active_runs_are_bounded(void **state)
     assert_int_equal(start(w, "a"), MU_E_LIMIT);
 }
 
+static void a_release_finds_its_run_behind_many_others(void **state)
+{
+    struct world *w = *state;
+    struct job *web = job_named("web");
+    const struct job_command cmd = {.type = JOB_CMD_START,
+                                    .job_id = "a",
+                                    .run_id = "20260601120000abcde",
+                                    .release = web->task};
+    w->cfg.history_max = 1;
+    fail_over(w, 0);
+    assert_int_equal(put(w, job_named("a")), 0);
+    assert_int_equal(command(w, cmd), 0);
+    for (int i = 0; i < 3; i++) {
+        run_to_end(w, MU_TASK_FINISHED);
+        assert_int_equal(i < 2 ? start(w, "a") : command(w, cmd), 0);
+    }
+    assert_int_equal(job_row_of(w, "a").active_count, 0);
+    job_unref(web);
+}
+
 static void jobs_for_one_run_start_once_and_go_away(void **state)
 {
     struct world *w = *state;
@@ -541,6 +561,7 @@ int main(void)
         WORLD_TEST(a_waiting_run_notices_that_its_secret_is_stored_now),
         WORLD_TEST(release_secrets_and_version_of_a_run_survive_a_failover),
         WORLD_TEST(history_and_active_runs_are_bounded),
+        WORLD_TEST(a_release_finds_its_run_behind_many_others),
         WORLD_TEST(jobs_for_one_run_start_once_and_go_away),
         WORLD_TEST(a_put_checks_versions_and_sizes),
         WORLD_TEST(a_refused_or_slow_commit_holds_all_back_until_it_succeeds),

@@ -119,7 +119,7 @@ static void check_entry(struct census *c, const struct jobs_entry *e)
             "active runs are counted");
     require(c, check_runs(c, &e->history, false) == e->history_count,
             "ended runs are counted");
-    require(c, e->history_count <= c->m->cfg.history_max + 2ull,
+    require(c, e->history_count <= c->m->cfg.history_max + 3ull,
             "the history is bounded");
     require(c,
             (e->state.success_count > 0) == (e->last_success != NULL) &&

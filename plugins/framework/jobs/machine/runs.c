@@ -82,6 +82,9 @@ static void enter_history(struct jobs_run *r)
     mu_list_append(&e->history, &r->link);
     e->history_count++;
     e->missed_wall_ms = 0;
+    if (r->rec.cause == JOB_BY_RELEASE) {
+        e->last_release = r;
+    }
     if (r->rec.state == JOB_RUN_SUCCESS) {
         e->last_success = r;
     } else if (r->rec.state == JOB_RUN_FAILED) {
@@ -157,11 +160,13 @@ void jobs_run_destroy(struct jobs_machine *m, struct jobs_run *r)
     }
     e->last_success = e->last_success != r ? e->last_success : NULL;
     e->last_failure = e->last_failure != r ? e->last_failure : NULL;
+    e->last_release = e->last_release != r ? e->last_release : NULL;
     jobs_run_record_release(&r->rec);
     free(r);
 }
 
-/* The last success and the last failure stay, however old they are. */
+/* The last success and the last failure stay, however old they are. So does the last run
+ * of a release, because the release would start it again if it could not find it. */
 void jobs_run_trim_history(struct jobs_machine *m, struct jobs_entry *e)
 {
     size_t surplus =
@@ -170,7 +175,7 @@ void jobs_run_trim_history(struct jobs_machine *m, struct jobs_entry *e)
         if (surplus-- == 0) {
             break;
         }
-        if (r != e->last_success && r != e->last_failure) {
+        if (r != e->last_success && r != e->last_failure && r != e->last_release) {
             jobs_store_drop_of_run(m, r, JOBS_REC_RUN);
             jobs_run_destroy(m, r);
         }

@@ -66,7 +66,8 @@ struct jobs_entry {
     struct jobs_state_record state;
     struct mu_list active, history; /* struct jobs_run, by their order */
     size_t active_count, history_count;
-    struct jobs_run *last_success, *last_failure; /* in `history`; NULL: none */
+    /* In `history`; NULL: none. The third is the last run of a release. */
+    struct jobs_run *last_success, *last_failure, *last_release;
     struct cron_line *line;
     const struct cron_zone *zone;
     char *fault;           /* why the schedule cannot be read; NULL: it can */
