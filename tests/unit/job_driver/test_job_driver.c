@@ -89,6 +89,7 @@ static void forget_launch(struct site *s)
 {
     mu_app_unref(s->launch.app);
     free(s->launch.host);
+    free(s->launch.like);
     free(s->launch.waits_for);
     mu_pairs_release(&s->launch.volumes);
     s->launch = (struct jobs_launch){0};
