@@ -20,6 +20,7 @@
 #include "cli/commands/logs.h"
 #include "cli/connection/api.h"
 #include "cli/connection/client.h"
+#include "cli/connection/views.h"
 #include "cli/definition.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -40,7 +41,8 @@ enum {
     AGENT_BACK_MS = 30000,
     AGENT_AWAY_MS = 2000,
     /* Every run waits for a moment, and that needs no words. */
-    QUIET_MS = 1000
+    QUIET_MS = 1000,
+    SAME_SIGNAL_MS = 100
 };
 
 struct follower {
@@ -341,6 +343,11 @@ static int stop_own_run(struct follower *f)
     uint64_t until_ms = rt_clock_now_ms() + QUIET_MS;
     struct cli_reply r;
     int status;
+    /* timeout(1) signals both the process and its group. That is no second Ctrl-C. */
+    do {
+        f->s->interrupt.caught = 0;
+    } while (cli_interrupt_wait(&f->s->interrupt, SAME_SIGNAL_MS) &&
+             rt_clock_now_ms() < until_ms);
     f->s->interrupt.caught = 0;
     f->is_stopping = true;
     cli_hint(f->s, "Stopping %s. Press Ctrl-C again to leave at once.", f->job);
@@ -458,6 +465,14 @@ int cli_job_run(struct cli_session *s)
     if (cli_definition_of_job(&s->args, &job, &err) < 0) {
         cli_error(s, "%s", err.text);
         return CLI_USAGE;
+    }
+    /* A stored job may wait for its app. Here, a missing app is a typing mistake. */
+    const char *like = cli_value(&s->args, CLI_LIKE);
+    mu_auto_free char *app_id = like != NULL ? cli_app_id(like) : NULL;
+    json_auto_t *app = NULL;
+    int status = like != NULL ? cli_view_app(s, app_id, &app) : CLI_DONE;
+    if (status != CLI_DONE) {
+        return cli_has(&s->args, CLI_DETACH) ? status : CLI_NOT_RUN;
     }
     return start_run(s, cli_text(job, "id"), job);
 }

@@ -33,12 +33,22 @@ def a_failover_neither_cuts_nor_repeats_output():
             {"protocol": "COMMAND", "command": {"value": f"test -e {gate}"}, "intervalSeconds": 2, "timeoutSeconds": 1}]}))
         applying = subprocess.Popen([cluster.MUSTER, "apply", "-f", definition], env=env)
         wait(lambda: "gated" in muster("app", "list"), "the release has begun")
+        muster("job", "run", "--name=early", "--mem=32", "echo before")
+        of_job = c.dir / "job"
+        with open(of_job, "wb") as out:
+            job = subprocess.Popen([cluster.MUSTER, "job", "run", "--name=count", "--mem=32",
+                                    f"i=0; until test -e {gate}; do i=$((i+1)); echo $i; sleep 0.1; done; echo $i; exit 3"], stdout=out, env=env)
+        wait(lambda: of_job.read_text(), "the run's output is followed")
         leader = c.leader()
         leader.kill()
         muster("apply", "-f", definition, "--detach")
         check(applying.poll() is None, "apply waits through the failover")
         gate.touch()
         check(applying.wait(60) == 0, "and ends with the deployment")
+        check(job.wait(60) == 3, "job run ends with its task")
+        *counted, last = map(int, of_job.read_text().split())
+        check(counted == list(range(1, last + 1)), "and has shown each line once", counted, last)
+        check(muster("job", "logs", "early") == "before\n", "the new leader finds the output of an old run")
         before = len(numbers())
         check("counter" in muster("app", "list"), "the other master answers")
         muster("app", "scale", "counter", "2")
