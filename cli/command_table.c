@@ -623,7 +623,7 @@ static const struct cli_command table[] = {
      .run = cli_export},
     {.name = "import",
      .arguments = "FILE|-|URL",
-     .summary = "create apps and groups from an export or from a running Marathon",
+     .summary = "create apps and jobs from an export, Marathon, Metronome or Chronos",
      .text = "It first shows what it will do, and what Muster does differently from "
              "Marathon. Apps that exist stay as they are.\n"
              "\n"
@@ -631,6 +631,9 @@ static const struct cli_command table[] = {
              "instances. It continues "
              "only while the command is running. After Ctrl-C or --timeout, repeat it or "
              "move back.\n"
+             "\n"
+             "From Metronome or Chronos, schedules arrive disabled. --move disables each "
+             "one there, and then enables it here.\n"
              "\n"
              "  muster import backup.json\n"
              "  muster import --dry-run http://old-marathon:8080\n"

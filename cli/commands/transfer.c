@@ -19,6 +19,7 @@
 #include "cli/documents/document.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/jobs/import.h"
 #include "cli/move/choice.h"
 #include "cli/move/move.h"
 #include "cli/session.h"
@@ -52,21 +53,28 @@ static const char *definitions_path(const struct source *from)
     return is_marathon(from) ? "/v2/groups" : ALL_DEFINITIONS;
 }
 
+/* If the source is a scheduler of jobs, this does the whole import, and writes no *out.
+ */
 static int read_cluster(struct cli_session *s, const struct source *from, json_t **out)
 {
     int status = cli_other_open(s, from->name, from->cluster);
-    if (status == CLI_DONE) {
-        cli_other_switch(s, from->cluster);
-        struct cli_reply r;
-        status = cli_ask(s, "GET", "/v2/info", NULL, &r);
-        from->cluster->is_marathon =
-            strncmp(cli_text(r.json, "buildref"), "muster", 6) != 0;
-        cli_reply_release(&r);
-        if (status == CLI_DONE) {
-            status = cli_get(s, definitions_path(from), out);
-        }
-        cli_other_switch(s, from->cluster);
+    if (status != CLI_DONE) {
+        return status;
     }
+    struct cli_reply r;
+    cli_other_switch(s, from->cluster);
+    status = cli_ask(s, "GET", "/v2/info", NULL, &r);
+    cli_other_switch(s, from->cluster);
+    from->cluster->is_marathon = strncmp(cli_text(r.json, "buildref"), "muster", 6) != 0;
+    bool has_no_apps = r.status == 404;
+    cli_reply_release(&r);
+    if (status != CLI_DONE ||
+        (has_no_apps && cli_import_foreign_jobs(s, from->cluster, &status))) {
+        return status;
+    }
+    cli_other_switch(s, from->cluster);
+    status = cli_get(s, definitions_path(from), out);
+    cli_other_switch(s, from->cluster);
     return status;
 }
 
@@ -890,11 +898,11 @@ int cli_import(struct cli_session *s)
     json_t *json = NULL;
     int status =
         from.cluster != NULL ? read_cluster(s, &from, &json) : read_file(s, &from, &json);
-    if (status == CLI_DONE &&
+    if (json != NULL &&
         (cli_has(&s->args, CLI_MOVE) || cli_has(&s->args, CLI_MOVE_BACK))) {
         status = cli_move_check_clusters(s, &cluster);
     }
-    if (status == CLI_DONE) {
+    if (json != NULL && status == CLI_DONE) {
         status = import_source(s, &from, json);
     }
     json_decref(json);

@@ -10,6 +10,8 @@
 
 #include "base/alloc.h"
 #include "cli/fields.h"
+#include "cli/jobs/foreign.h"
+#include "cli/jobs/interval.h"
 #include "cli/move/census.h"
 #include "cli/move/choice.h"
 
@@ -268,6 +270,125 @@ static void a_group_does_not_select_ids_that_only_begin_with_its_name(void **sta
     cli_collection_release(&c);
 }
 
+/* ---- the jobs of Chronos ---- */
+
+#define JANUARY_5_2026_MS INT64_C(1767571200000)
+
+static void an_interval_becomes_a_cron_line_only_with_the_same_times(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text, *wanted;
+        bool is_local, begins_later;
+    } cases[] = {
+        {.text = "R/2026-01-05T03:00:00Z/P1D", "0 3 * * *"},
+        {.text = "R/2026-01-05T03:00:00.000+05:30/PT24H", "30 21 * * *"},
+        {.text = "R/2026-01-05T03:00:00.000+05:30/P1D", "0 3 * * *", true},
+        {.text = "R/2026-01-05T03:07Z/P1D", "7 3 * * *"},
+        {.text = "R/2026-01-04T23:00:00-02:00/P1W", "0 1 * * 1"},
+        {.text = "R/2026-01-04T23:50:00/PT15M", "5-59/15 * * * *"},
+        {.text = "R//PT600S", "*/10 * * * *"},
+        {.text = "R//PT1M", "* * * * *"},
+        {.text = "R/2026-01-04T13:20:00Z/PT60M", "20 * * * *"},
+        {.text = "R/2026-01-04T13:20:00Z/PT6H", "20 1-23/6 * * *"},
+        {.text = "R/2025-11-28T00:00:00Z/P1M", "0 0 28 * *"},
+        {.text = "R/2025-11-02T00:00:00Z/P3M", "0 0 2 2-12/3 *"},
+        {.text = "R/2025-12-31T00:00:00Z/P1Y", "0 0 31 12 *"},
+        {.text = "R/2026-01-07T03:00:00Z/P1D", "0 3 * * *", false, true},
+        {.text = "R1/2026-02-01T03:00:00Z/PT1S", "0 3 1 2 * 2026"},
+        {.text = "R0/2025-02-01T03:00:00Z/P1D", ""},
+        {.text = "R1/2025-02-01T03:00:00Z/P1D", "has a number"},
+        {.text = "R10//PT1M", "has a number"},
+        {.text = "R//PT90M", "fits no"},
+        {.text = "R//PT30S", "fits no"},
+        {.text = "R//P2D", "fits no"},
+        {.text = "R//P10M", "fits no"},
+        {.text = "R//P1M1D", "fits no"},
+        {.text = "R//P", "fits no"},
+        {.text = "R/2025-12-31T00:00:00Z/P1M", "fits no"},
+        {.text = "R/2024-02-29T00:00:00Z/P1Y", "fits no"},
+        {.text = "R//P1H", "cannot"},
+        {.text = "R//", "cannot"},
+        {.text = "R/soon/P1D", "cannot"},
+        {.text = "Rx//P1D", "cannot"},
+        {.text = "R//P99999999999999999999D", "cannot"},
+        {.text = "", "cannot"},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct cli_interval got;
+        struct mu_error err;
+        if (cli_interval_convert(cases[i].text, cases[i].is_local, JANUARY_5_2026_MS,
+                                 &got, &err) == 0) {
+            assert_string_equal(got.cron, cases[i].wanted);
+            assert_int_equal(got.begins_later, cases[i].begins_later);
+        } else if (cases[i].wanted[0] < 'a' ||
+                   strstr(err.text, cases[i].wanted) == NULL) {
+            fail_msg("%s %s", cases[i].text, err.text);
+        }
+    }
+}
+
+static void a_job_of_chronos_says_what_it_loses(void **state)
+{
+    (void)state;
+    /* Apostrophes stand for quotation marks. `wanted` is a part of the converted jobs. */
+    static const struct {
+        const char *jobs, *wanted;
+    } cases[] = {
+        {"{'name':'_A__b.-C_'}", "'id':'a-b.c'"},
+        {"{'name':'A'},{'name':'a'}", "'refusal':'Another job would get the same id"},
+        {"{'name':'__'}", "'refusal':'Its name has no"},
+        {"{'name':'c','parents':['b']},{'name':'b','parents':['a']},{'name':'a','async':"
+         "true}",
+         "'refusal':'Its parent 'b' is refused"},
+        {"{'name':'a'},{'name':'b','parents':['a'],'command':'x $CHRONOS_JOB_RUN_TIME'}",
+         "'obstacle':'Its child"},
+        {"{'name':'b','parents':['A',7]}", "'dependencies':[{'id':'a'},{'id':''}]"},
+        {"{'name':'b','parents':['a'],'disabled':true}", "gets no dependencies"},
+        {"{'name':'a','mem':'16','cpus':0}", "'cpus':0.1,'mem':32.0,'disk':256.0"},
+        {"{'name':'a','retries':'5','maxCompletionTime':9}",
+         "'retries':5,'delaySeconds':60},'maxLaunchDelay':60,'timeLimitSeconds':9"},
+        {"{'name':'a','schedule':'R//PT1H','epsilon':'PT5M','concurrent':true}",
+         "'startingDeadlineSeconds':300,'concurrencyPolicy':'ALLOW','enabled':false"},
+        {"{'name':'a','schedule':'R//PT6H','scheduleTimeZone':'Asia/Tokyo'}",
+         "keeps its local times"},
+        {"{'name':'a','schedule':'R/2026-01-05T03:00:07Z/P1D'}", "7 s earlier"},
+        {"{'name':'a','shell':false,'command':'/bin/ls','arguments':['ls','-l']}",
+         "'args':['/bin/ls','-l']"},
+        {"{'name':'a','shell':false,'command':'ls','arguments':['-l'],'container':{'"
+         "image':'i'}}",
+         "[{'key':'entrypoint','value':'ls'}]},'volumes':[],'args':['-l']"},
+        {"{'name':'a','container':{'type':'MESOS','image':'i','portMappings':[1]}}",
+         "'obstacle':''container.portMappings'"},
+        {"{'name':'a','fetch':[{'uri':'u','output_file':'f'}]}",
+         "'obstacle':''fetch.output_file'"},
+        {"{'name':'a','constraints':[['r','EQUALS','1'],['r','UNIQUE']]}",
+         "'constraints':[{'attribute':'r','operator':'IS','value':'1'}]"},
+        {"{'name':'a','highPriority':true}",
+         "'notes':[''highPriority' is not converted.']"},
+        {"7,{'name':[],'container':3,'uris':[1],'fetch':[2],'constraints':[3]}",
+         "'refusal'"},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        char text[256];
+        (void)snprintf(text, sizeof(text), "[%s]", cases[i].jobs);
+        for (char *c = text; (c = strchr(c, '\'')) != NULL;) {
+            *c = '"';
+        }
+        json_auto_t *from = json_loads(text, 0, NULL);
+        json_auto_t *jobs = cli_foreign_jobs(CLI_CHRONOS_2, from, JANUARY_5_2026_MS);
+        cli_foreign_keep_together(jobs);
+        char *got = json_dumps(jobs, JSON_COMPACT | JSON_REAL_PRECISION(15));
+        for (char *c = got; (c = strchr(c, '"')) != NULL;) {
+            *c = '\'';
+        }
+        if (strstr(got, cases[i].wanted) == NULL) {
+            fail_msg("%s\nlacks\n%s", got, cases[i].wanted);
+        }
+        free(got);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -280,6 +401,8 @@ int main(void)
         cmocka_unit_test(a_move_replaces_only_deployments_that_scale_its_apps),
         cmocka_unit_test(apps_that_cannot_move_stay_with_a_reason),
         cmocka_unit_test(a_group_does_not_select_ids_that_only_begin_with_its_name),
+        cmocka_unit_test(an_interval_becomes_a_cron_line_only_with_the_same_times),
+        cmocka_unit_test(a_job_of_chronos_says_what_it_loses),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
