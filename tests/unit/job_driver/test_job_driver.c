@@ -249,7 +249,7 @@ static void assert_same_again(const char *key, const char *value)
 static void records_of_format_1_keep_each_member(void **state)
 {
     (void)state;
-    assert_same_again("framework", "{\"format\":1,\"id\":\"f-1\"}");
+    assert_same_again("framework", "{\"format\":1,\"id\":\"f-1\",\"restored\":1}");
     assert_same_again(
         "states/shop.backup",
         "{\"format\":1,\"version\":1,\"last_due\":2,\"successes\":3,\"failures\":4,"

@@ -334,6 +334,31 @@ static void a_restored_backup_starts_nothing_that_may_have_run(void **state)
     assert_int_equal(offer(w, 8), 1);
 }
 
+static void the_next_leader_knows_of_a_restore_too(void **state)
+{
+    struct world *w = *state;
+    struct job *job = job_every_minute("a", JOB_ALLOW);
+    const struct mu_task_info newer = {.id = {"unknown"}};
+    job->schedule.is_enabled = false;
+    job->restart.is_on_failure = true;
+    assert_int_equal(put(w, job), 0);
+    assert_int_equal(start(w, "a"), 0);
+    assert_int_equal(offer(w, 1), 1);
+    w->is_restored = true;
+    fail_over(w, MINUTE);
+    w->is_restored = false;
+    fail_over(w, MINUTE);
+    master_says(w, &newer, MU_TASK_RUNNING);
+    master_says(w, last_task(w), MU_TASK_GONE);
+    assert_int_equal(job_row_of(w, "a").active_count + w->sent[MU_MSG_KILL], 0);
+    fail_over(w, MINUTE);
+    master_says(w, last_task(w), MU_TASK_RUNNING); /* its run has ended */
+    assert_int_equal(w->sent[MU_MSG_KILL], 1);
+    fail_over(w, MINUTE * 60 * 24 * 7);
+    master_says(w, &newer, MU_TASK_RUNNING);
+    assert_int_equal(w->sent[MU_MSG_KILL], 2);
+}
+
 static void many_due_jobs_share_commits_of_a_bounded_size(void **state)
 {
     enum { JOBS = 4000 };
@@ -386,6 +411,7 @@ int run_schedule_tests(void)
         WORLD_TEST(a_child_with_too_many_runs_starts_later),
         WORLD_TEST(wrong_dependencies_are_refused),
         WORLD_TEST(a_restored_backup_starts_nothing_that_may_have_run),
+        WORLD_TEST(the_next_leader_knows_of_a_restore_too),
         WORLD_TEST(many_due_jobs_share_commits_of_a_bounded_size),
     };
     return cmocka_run_group_tests_name("schedules", tests, NULL, NULL);

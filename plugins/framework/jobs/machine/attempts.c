@@ -178,7 +178,7 @@ static void abandon(struct jobs_machine *m, struct jobs_run *r, const char *reas
 {
     struct jobs_attempt *a = jobs_last_attempt(r);
     a->finished_ms = m->now.wall_ms;
-    if (m->is_restored) {
+    if (m->spares_strays) {
         mu_map_put(&m->abandoned, a->task_id, m);
     }
     let_go(m, r);
@@ -381,7 +381,7 @@ static void on_stray(struct jobs_machine *m, const struct mu_task_status *s)
     if (mu_task_state_is_terminal(s->state)) {
         (void)mu_map_remove(&m->abandoned, s->task_id.s);
     } else if (s->state != MU_TASK_UNREACHABLE && s->state != MU_TASK_UNKNOWN &&
-               (!m->is_restored || mu_map_get(&m->abandoned, s->task_id.s) != NULL)) {
+               (!m->spares_strays || mu_map_get(&m->abandoned, s->task_id.s) != NULL)) {
         jobs_emit_log(m, MU_INFO, "killing a task without a run: task=%s", s->task_id.s);
         kill_stray(m, s->task_id.s, s->agent_id.s);
     }

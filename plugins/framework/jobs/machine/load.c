@@ -11,6 +11,8 @@
 #include "machine/schedules.h"
 #include "machine/store.h"
 
+#define SPARE_STRAYS_MS (INT64_C(7) * 24 * 3600 * 1000)
+
 void jobs_load_record(struct jobs_machine *m, const struct jobs_record *rec)
 {
     struct jobs_record *copy = MU_NEW(struct jobs_record);
@@ -128,6 +130,7 @@ static bool load_one(struct loading *l, struct jobs_record *rec)
     switch ((enum jobs_record_kind)rec->kind) {
     case JOBS_REC_FRAMEWORK:
         m->framework_id = rec->framework_id;
+        m->restored_ms = rec->restored_ms;
         break;
     case JOBS_REC_JOB:
         jobs_record_key(rec, key);
@@ -180,6 +183,7 @@ static void resume_run(struct jobs_machine *m, struct jobs_run *r)
     if (m->is_restored) {
         resume_restored(m, r);
     } else if (r->rec.state == JOB_RUN_ACTIVE) {
+        r->live->is_from_backup = jobs_last_attempt(r)->launched_ms < m->restored_ms;
         jobs_attempt_launched(m, r);
     } else {
         if (r->rec.task_count > 0) {
@@ -190,8 +194,32 @@ static void resume_run(struct jobs_machine *m, struct jobs_run *r)
     }
 }
 
+/* Runs that began after the backup may outlast the leader that has restored it. */
+static void note_restore(struct jobs_machine *m)
+{
+    if (m->is_restored && !MU_ID_EMPTY(m->framework_id)) {
+        m->restored_ms = m->now.wall_ms;
+        jobs_store_framework(m);
+    }
+    m->spares_strays =
+        m->restored_ms != 0 && m->now.wall_ms - m->restored_ms < SPARE_STRAYS_MS;
+}
+
+static void note_abandoned(struct jobs_machine *m, struct jobs_entry *e)
+{
+    mu_list_each (struct jobs_run, r, &e->history, link) {
+        if (r->rec.task_count > 0 && jobs_last_attempt(r)->state != MU_TASK_FINISHED &&
+            !jobs_last_attempt(r)->has_exited) {
+            mu_map_put(&m->abandoned, jobs_last_attempt(r)->task_id, m);
+        }
+    }
+}
+
 static void resume_entry(struct jobs_machine *m, struct jobs_entry *e)
 {
+    if (m->spares_strays) {
+        note_abandoned(m, e);
+    }
     jobs_dependencies_link(m, e);
     jobs_run_mark_trigger(m, e);
     jobs_store_cut(m);
@@ -224,6 +252,7 @@ void jobs_load_finish(struct jobs_machine *m)
     drop_unused_versions(&l);
     mu_map_release(&l.versions);
     jobs_load_clear(m);
+    note_restore(m);
     mu_omap_foreach (e, &m->entries) {
         resume_entry(m, e->value);
     }

@@ -71,6 +71,7 @@ static void forget_leadership(struct jobs_machine *m)
     jobs_queue_clear(m);
     jobs_load_clear(m);
     mu_map_release(&m->abandoned);
+    m->restored_ms = 0;
     mu_text_set(&m->link_error, NULL);
     m->framework_id = (struct mu_framework_id){0};
     m->status = JOBS_STOPPED;

@@ -82,7 +82,7 @@ struct jobs_config jobs_config_defaults(void);
 /* ---- what the store keeps ---- */
 
 enum jobs_record_kind {
-    JOBS_REC_FRAMEWORK = 1, /* "framework": framework_id */
+    JOBS_REC_FRAMEWORK = 1, /* "framework": framework_id, restored_ms */
     /* "jobs/<job_id>/<version_ms>": job, with is_once and version_ms. An older version
      * stays while a run that began with it is active. */
     JOBS_REC_JOB,
@@ -141,6 +141,7 @@ struct jobs_record {
     char run_id[JOB_RUN_ID_LEN + 1];
     int64_t version_ms;
     struct mu_framework_id framework_id;
+    int64_t restored_ms; /* when a backup was last restored */
     const struct job *job;
     struct jobs_state_record state;
     struct jobs_run_record run;

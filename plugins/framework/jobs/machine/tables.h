@@ -132,7 +132,9 @@ struct jobs_machine {
 
     MU_VEC(struct jobs_record *) loaded;
     struct mu_now loaded_at;
-    bool is_restored;
+    bool is_restored;    /* in this leadership */
+    int64_t restored_ms; /* in any leadership, as in struct jobs_record */
+    bool spares_strays;  /* a restore is so recent that it may explain unknown tasks */
 
     struct mu_omap entries; /* id -> struct jobs_entry */
     size_t once_count, active_count;
@@ -157,7 +159,7 @@ struct jobs_machine {
     struct mu_msg question; /* the RECONCILE that this step collects */
     /* When the master is next asked for all tasks, and the pause after that. */
     uint64_t sweep_at_ms, sweep_pause_ms;
-    /* With is_restored, only these unknown tasks are killed. The values mean nothing. */
+    /* With spares_strays, only these unknown tasks are killed. Values mean nothing. */
     struct mu_map abandoned;
 
     struct mu_list batches;

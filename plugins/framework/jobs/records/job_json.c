@@ -247,6 +247,7 @@ void jobs_record_encode(struct mu_buf *out, const struct jobs_record *rec)
     switch ((enum jobs_record_kind)rec->kind) {
     case JOBS_REC_FRAMEWORK:
         mu_jw_kv_string(&w, "id", rec->framework_id.s);
+        mu_jw_opt_int(&w, "restored", rec->restored_ms);
         break;
     case JOBS_REC_JOB:
         definition_encode(&w, rec->job);
@@ -317,6 +318,7 @@ record_value_decode(struct mu_jr *r, const struct mu_jv *o, struct jobs_record *
     switch ((enum jobs_record_kind)rec->kind) {
     case JOBS_REC_FRAMEWORK:
         MU_JR_ID(r, o, "id", &rec->framework_id);
+        rec->restored_ms = mu_jr_int(r, o, "restored");
         break;
     case JOBS_REC_JOB:
         rec->job = definition_decode(r, o, rec);
