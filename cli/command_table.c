@@ -94,7 +94,8 @@ static const struct cli_command table[] = {
      .summary = "make the cluster run what files of YAML or JSON define",
      .text =
          "-f names a file, a folder, or - for standard input. The files define apps, "
-         "pods and groups completely: a member that they lack gets its default. One "
+         "pods, jobs and groups completely: a member that they lack gets its default. "
+         "One "
          "deployment makes all changes, and the exit status is 0 only if it succeeds.\n"
          "\n"
          "  muster apply -f shop.yaml\n"
@@ -615,7 +616,7 @@ static const struct cli_command table[] = {
      .run = cli_convert},
     {.name = "export",
      .arguments = "[FILE]",
-     .summary = "write all apps and groups to a file, or to standard output",
+     .summary = "write all apps, jobs and groups to a file, or to standard output",
      .text = "The file contains the apps' environment variables, which may include "
              "passwords. Only you can read it.",
      .most = 1,

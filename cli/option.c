@@ -91,9 +91,10 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_SUSPENDED] = {"suspended", 0, NULL, CLI_NOTHING,
                        "Create the apps without instances. 'muster app scale' starts "
                        "them."},
-    [CLI_PRUNE] = {"prune", 0, NULL, CLI_NOTHING,
-                   "Delete the apps and pods that the files lack, in the groups that the "
-                   "files or --group name. Those with persistent volumes stay."},
+    [CLI_PRUNE] =
+        {"prune", 0, NULL, CLI_NOTHING,
+         "Delete the apps, pods and jobs that the files lack, in the groups that "
+         "the files or --group name. Those with persistent volumes stay."},
     [CLI_OWN_GROUP] = {"group", 0, "ID", CLI_APP,
                        "The files have all apps of this group, although none of them "
                        "defines it. / is the whole cluster. Can be repeated."},

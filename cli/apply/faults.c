@@ -64,8 +64,7 @@ static char *place_of_path(const struct cli_sources *all, const char **path)
     return mu_xasprintf(CLI_PLACE, CLI_PLACE_OF(node->key_place));
 }
 
-/* Marathon's API has codes for programs, and the decoders are the same. */
-static const char *plain_fault(const char *member, const char *text)
+const char *cli_plain_fault(const char *member, const char *text)
 {
     static const struct {
         const char *code, *words;
@@ -122,7 +121,7 @@ void cli_faults_print(struct cli_session *s,
         }
         cli_hint(s, "%s%s%s%s%s%s%s", place, place[0] != '\0' ? ": " : "", member,
                  member[0] != '\0' ? ": " : "",
-                 plain_fault(member, text != NULL ? text : ""),
+                 cli_plain_fault(member, text != NULL ? text : ""),
                  other[0] != '\0' ? " The other is at " : "", other);
     }
 }

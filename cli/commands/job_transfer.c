@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "cli/apply/faults.h"
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -31,7 +32,7 @@ static void take_refused_jobs(struct cli_job_plan *p, json_t *jobs, const json_t
                     json_pack("{s:s, s:s, s:s++}", "id",
                               id_of_listed(json_array_get(jobs, i)), "action", "refuse",
                               "reason", path + len + (path[len] != '\0'),
-                              path[len] != '\0' ? ": " : "", text));
+                              path[len] != '\0' ? ": " : "", cli_plain_fault("", text)));
                 (void)json_array_remove(jobs, i);
                 break;
             }

@@ -236,12 +236,18 @@ def jobs_have_the_rules_of_apps():
             as_ann(403, "POST", f"/v1/jobs/{name}/schedules", NEVER)
             as_ann(403, "POST", f"/muster/jobs/{name}/runs/{hidden_run}/stop")
             as_ann(403, "PUT", "/muster/jobs/team-a.new", job("team-a.new", dependencies=[name], **big))
+            as_ann(403, "POST", "/muster/jobs?dryRun=true", {"jobs": [job(name, **big)]})
+            check(as_ann(200, "POST", "/muster/jobs", {"jobs": [], "needed": [name], "delete": [name]})["jobs"] == [], "a batch tells nothing of hidden jobs")
         as_ann(409, "DELETE", "/muster/jobs/team-a.parent")
+        as_ann(200, "POST", "/muster/jobs", {"jobs": [], "groups": ["/"]})
+        as_ann(403, "POST", "/muster/jobs", {"jobs": [], "groups": ["/public"], "prune": True})
+        as_ann(409, "POST", "/muster/jobs", {"jobs": [], "delete": ["team-a.parent"]})
 
         for status, run in [(403, {}), (403, {"user": "root"}), (403, {**big, **secret("other/key")}), (403, {**big, "files": [{"path": "key", "secret": "other/key"}]}),
                             (403, {"like": "/public/web"}), (403, {"like": "/team-a/root"}), (403, {"like": "/team-a/keyed"}), (403, {"like": "/team-a/missing"}),
                             (200, {"like": "/team-a/plain", "mem": 999999}), (200, {**big, **secret("team-a/key")})]:
             as_ann(status, "PUT", "/muster/jobs/team-a.new", job("team-a.new", **run))
+            as_ann(status, "POST", "/muster/jobs?dryRun=true", {"jobs": [job("team-a.new", **run)]})
             as_ann(201 if status == 200 else status, "POST", "/muster/jobs/team-a.once/runs", {"job": job("team-a.once", **run)})
         for name in "team-a.root", "team-a.keyed", "team-a.borrower", "public.report":
             as_ann(403, "POST", f"/muster/jobs/{name}/runs")
