@@ -59,6 +59,10 @@ SETTINGS = [("/weights", "PUT", [{"role": "batch", "weight": 2.5}]),
 
 # For each master: its own port and Marathon's port. The replicated log of three masters stores the masters' own ports in its list of members.
 MASTER_PORTS = [(5050, 8080), (5060, 8090), (5070, 8100)]
+# The first attempt of kept.dump ends with its host, and the second one prints the data of /ledger.
+JOBS = [{"id": "kept.rare", "run": {"cmd": "exit 3"}, "schedules": [{"id": "leap", "cron": "0 3 29 2 *", "timezone": "Europe/Berlin", "concurrencyPolicy": "FORBID"}]},
+        {"id": "kept.after", "dependencies": [{"id": "kept.rare"}], "run": {"cmd": "true", "timeLimitSeconds": 60, "files": [{"path": "note", "text": "kept"}]}},
+        {"id": "kept.dump", "run": {"cmd": "head -1 data/log; " + SLEEP, "like": "/ledger", "likeVolumes": True, "restart": {"policy": "ON_FAILURE", "retries": 1}}}]
 AGENT_FLAGS = ["--attributes=rack:r2", "--containerizers=mesos", "--resources=cpus:4;mem:2048;disk:1000;ports:[31000-31099]"]
 
 # These members of an app describe the current state, and not stored data.
@@ -109,6 +113,14 @@ def releases(port, name):
     if "before" in get(port, "/muster/apps" + name)["definition"].get("release", {}):
         found.append([wait(awaited_run, "the jobs are loaded"), any(q["app"]["id"] == name for q in get(port, "/v2/queue")["queue"])])
     return found
+
+
+def jobs(port):
+    """The definitions and runs of all jobs. What a run waits for is not stored, and a schedule adds runs as the years pass."""
+    def runs(job):
+        return [{k: v for k, v in run.items() if k != "waitsFor"} for run in get(port, f"/muster/jobs/{job}/runs")["runs"] if run["cause"] != "schedule"]
+    stored = ("definition", "version", "successCount", "failureCount", "lastSuccessAt", "lastFailureAt")
+    return {job["id"]: {**{k: job[k] for k in stored}, "runs": runs(job["id"])} for job in get(port, "/muster/jobs")["jobs"]}
 
 
 def agents(port):

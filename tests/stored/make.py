@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """Let one version of Muster store data, and keep it as a set for the tests:
 
-    tests/stored/make.py MUSTER DIRECTORY [--newer] [--volumes] [--files] [--linux] [--roles] [--shared] [--releases] [--nested] [--expose] [--texts] [--secrets] [--paused] [--before]
+    tests/stored/make.py MUSTER DIRECTORY [--newer] [--volumes] [--files] [--linux] [--roles] [--shared] [--releases] [--nested] [--expose] [--texts] [--secrets] [--paused] [--before] [--jobs]
 
 MUSTER is an executable that was built from the commit that DIRECTORY is named after. --newer: also use features that commit 9420823 lacks.
 --volumes: also a pod, persistent volumes and the settings of operators, which commit 5b289aa lacks.
 --paused: with --releases, also a release that has failed and is paused, which commit 4861f558 lacks.
+--jobs: with --files, also jobs with a schedule and a history, and an active run that borrows a volume, which commit ec4d940d lacks.
 --before: with --releases, also a release that waits for its second job, and a version that owes its job, which commit ec4d940d lacks.
 --secrets: with --files, also an app that has the older of two values of a stored secret, which commit 4861f558 lacks.
 --texts: with --files, also a running app with `files`, which commit 4861f558 lacks.
@@ -35,8 +36,8 @@ import cluster  # noqa: E402
 import sharing  # noqa: E402
 import task_containers  # noqa: E402
 from cluster import Process, wait  # noqa: E402
-from contents import (AGENT_FLAGS, BROKEN, CHECKED, CLOCK, CONFINED, CONFINED_POD, EMPTY_GROUP, EXPOSED, FILED, KEYED, LEDGER, MASTER_PORTS, POD, RESIDENT_POD,  # noqa: E402
-                      SECRETIVE, SECRETS_KEY, SETTINGS, SHOP, SUBSCRIBER, TEAM, TOO_BIG, VAULT, accepted, agents, containers, get, is_up, pods_and_settings, read, releases,
+from contents import (AGENT_FLAGS, BROKEN, CHECKED, CLOCK, CONFINED, CONFINED_POD, EMPTY_GROUP, EXPOSED, FILED, JOBS, KEYED, LEDGER, MASTER_PORTS, POD, RESIDENT_POD,  # noqa: E402
+                      SECRETIVE, SECRETS_KEY, SETTINGS, SHOP, SUBSCRIBER, TEAM, TOO_BIG, VAULT, accepted, agents, containers, get, is_up, jobs, pods_and_settings, read, releases,
                       shared_volumes)
 from zookeepers import ZooKeepers  # noqa: E402
 
@@ -163,8 +164,8 @@ def cancel_twice(out, api):
         names += ["/migrating", "/owing"]
         for job, cmd, cpus in ("first", "true", 0.1), ("second", "true", 900), ("fails", "exit 3", 0.1):
             accepted(api, "PUT", f"/muster/jobs/before.{job}", {"id": f"before.{job}", "run": {"cmd": cmd, "cpus": cpus, "mem": 32}})
-        for app, jobs in ("/migrating", ["before.first", "before.second"]), ("/owing", ["before.fails"]):
-            accepted(api, "POST", "/v2/apps", {"id": app, "cmd": "true", "cpus": 0.1, "mem": 32, "release": {"before": jobs}})
+        for app, wanted in ("/migrating", ["before.first", "before.second"]), ("/owing", ["before.fails"]):
+            accepted(api, "POST", "/v2/apps", {"id": app, "cmd": "true", "cpus": 0.1, "mem": 32, "release": {"before": wanted}})
         wait(lambda: "before.second" in str(releases(api, "/migrating")) and "'output'" in str(releases(api, "/owing")), "one job has succeeded, and one has failed")
     write_lines(out / "releases.json", {name: releases(api, name) for name in names})
 
@@ -175,6 +176,16 @@ def store_secrets(out, api):
     accepted(api, "POST", "/v2/apps", VAULT)
     accepted(api, "PUT", "/muster/secrets/vault/db?roll=false", b"newer")
     write_lines(out / "secrets.json", get(api, "/muster/secrets"))
+
+
+def run_jobs(out, api):
+    for job in JOBS:
+        accepted(api, "PUT", f"/muster/jobs/{job['id']}", job)
+    for job, member in ("kept.rare", "finishedAt"), ("kept.dump", "tasks"):
+        accepted(api, "POST", f"/muster/jobs/{job}/runs", None)
+        wait(lambda: jobs(api)[job]["runs"][0][member], f"the run of {job} has {member}")
+    wait(lambda: jobs(api)["kept.dump"]["runs"][0]["tasks"][0]["startedAt"], "the run beside the volume has started")
+    write_lines(out / "jobs.json", jobs(api))
 
 
 def nest(out, c):
@@ -207,6 +218,8 @@ def make_one(out, newer):
         store_secrets(out, 8080)
     if "--releases" in sys.argv:
         cancel_twice(out, 8080)
+    if "--jobs" in sys.argv:
+        run_jobs(out, 8080)
     expect(out, 8080, 5050, flags)
     a.stop()
     m.stop()

@@ -13,7 +13,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "integration"))
 import cluster  # noqa: E402
 from cluster import Process, check, request, wait  # noqa: E402
-from contents import AGENT_FLAGS, MASTER_PORTS, SECRETS_KEY, accepted, agents, containers, differences, get, is_up, pods_and_settings, read, releases, shared_volumes  # noqa: E402
+from contents import AGENT_FLAGS, MASTER_PORTS, SECRETS_KEY, accepted, agents, containers, differences, get, is_up, jobs, pods_and_settings, read, releases, shared_volumes  # noqa: E402
 from zookeepers import ZooKeepers  # noqa: E402
 
 SETS = sorted(p.parent for p in HERE.glob("*/one"))
@@ -201,6 +201,22 @@ def a_task_gets_the_stored_value_that_its_app_pins(stored):
              "the task has the older value, and its files")
 
 
+def jobs_keep_their_runs_and_a_retry_borrows_the_volume_again(stored):
+    api = MASTER_PORTS[0][1]
+    with host(stored / "one") as h:
+        h.copy("master")
+        h.copy("agent")
+        h.master()
+        wait(lambda: is_up(api) and request(api, "GET", "/muster/jobs")[0] == 200, "the jobs are loaded")
+        wrong = list(differences(json.loads((h.stored / "jobs.json").read_text()), jobs(api)))
+        check(not wrong, "the master reports all data of jobs.json unchanged", *wrong[:20])
+        h.agent()
+        task = wait(lambda: jobs(api)["kept.dump"]["runs"][0]["tasks"][1:], "the agent reports the end of the first attempt")[0]["id"]
+        wait(lambda: [p for p in cluster.paths(h.dir, f"agent/slaves/*/frameworks/*/executors/{task}/runs/*/stdout") if p.read_text() == "start\n"],
+             "the second attempt reads the volume")
+        wait(lambda: all(t["state"] == "TASK_RUNNING" for t in get(api, "/v2/tasks")["tasks"]), "no launch is under way")
+
+
 def three_masters_read_and_change_the_old_log(stored):
     with host(stored / "three") as h:
         zk = ZooKeepers().url(f"/{h.dir.name}")
@@ -254,7 +270,8 @@ def tests():
                          a_master_reads_and_changes_the_old_zk_registry) if (stored / "zk").exists() else ()
         of_containers = (an_agent_knows_its_terminals_and_nested_containers,) if (stored / "one/containers.json").exists() else ()
         of_secrets = (a_task_gets_the_stored_value_that_its_app_pins,) if (stored / "one/secrets.json").exists() else ()
-        for test in (a_single_master_reads_and_changes_the_old_log, an_agent_keeps_its_id_and_replaces_the_old_tasks, *of_containers, *of_secrets, *of_registries):
+        of_jobs = (jobs_keep_their_runs_and_a_retry_borrows_the_volume_again,) if (stored / "one/jobs.json").exists() else ()
+        for test in (a_single_master_reads_and_changes_the_old_log, an_agent_keeps_its_id_and_replaces_the_old_tasks, *of_containers, *of_secrets, *of_jobs, *of_registries):
             def run(test=test, stored=stored):
                 test(stored)
             run.__name__ = f"{test.__name__}_of_{stored.name}"
