@@ -91,6 +91,9 @@ def tasks_get_their_secret_files():
                 text = wait(lambda: (out := user.out("task", "logs", task)).count("\n") >= 10 and out, f"{task} has looked")
                 check(text == FOUND, "the image's user reads the secret, and cannot change it", task, text)
             check_hidden(c, copies)
+            for app in TASKS[:2]:
+                text = user.out("job", "run", "--name", f"like-{app}", "--like", app, "--", LOOK)
+                check(text == FOUND, "a run pulls the app's image, and has its secrets", app, text)
 
             # The first volume of "absent" is copied before the second one fails.
             for name, kind, options, why in (("wrong-docker", "DOCKER", {"pull": "wrong"}, "(credentials of pullConfig)"),
