@@ -145,7 +145,7 @@ def a_drain_lets_a_run_finish_until_its_deadline(c):
     task = running(c, quick)
     running(c, slow)
     muster(c, "node", "drain", "127.0.0.1", "--detach")
-    check("2 tasks of framework jobs to finish" in c.get("/muster/nodes")["nodes"][0]["why"], "the node says what it waits for", c.get("/muster/nodes"))
+    wait(lambda: "2 tasks of framework jobs to finish" in c.get("/muster/nodes")["nodes"][0].get("why", ""), "the node says what it waits for")
     with tempfile.TemporaryFile("w+") as said:
         following = subprocess.Popen([cluster.MUSTER, "node", "drain", "127.0.0.1", f"--url=127.0.0.1:{c.api}"], stdout=said, stderr=said)
         wait(lambda: b"waits for a run of the job slow" in os.pread(said.fileno(), 9999, 0), "the command says so too")
