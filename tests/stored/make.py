@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Let one version of Muster store data, and keep it as a set for the tests:
 
-    tests/stored/make.py MUSTER DIRECTORY [--newer] [--volumes] [--files] [--linux] [--roles] [--shared] [--releases] [--nested] [--expose] [--texts] [--secrets] [--paused] [--before] [--jobs]
+    tests/stored/make.py MUSTER DIRECTORY [--newer] [--volumes] [--files] [--linux] [--roles] [--shared] [--releases] [--nested] [--expose] [--texts] [--secrets]
+        [--paused] [--before] [--jobs]
 
 MUSTER is an executable that was built from the commit that DIRECTORY is named after. --newer: also use features that commit 9420823 lacks.
 --volumes: also a pod, persistent volumes and the settings of operators, which commit 5b289aa lacks.
