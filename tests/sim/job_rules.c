@@ -54,6 +54,19 @@ static bool has_exited_with_0(const struct execution *x)
     return x->container->ended && x->container->exit.wait_status == 0;
 }
 
+static bool is_past_limit(const struct sim *s, const struct execution *x)
+{
+    uint64_t limit_ms = x->run->version->job->time_limit_ms;
+    return limit_ms != 0 && s->now.mono_ms >= x->started_at + limit_ms;
+}
+
+/* May the scheduler go on as if the container had ended, without having seen its end? */
+static bool may_be_given_up(const struct sim *s, const struct execution *x)
+{
+    return x->run->is_forced || mu_omap_get(&s->jobs->gone, x->agent_id.s) != NULL ||
+           (is_past_limit(s, x) && !s->jobs->is_calm);
+}
+
 /* ---- each due time has one run or is counted once as missed ---- */
 
 /* No due time of the stored schedule up to until_ms may be left out. */
@@ -337,7 +350,11 @@ static void take_deletion(struct sim *s, struct job_slot *slot)
     mu_omap_foreach (e, &s->jobs->runs) {
         struct run_truth *r = e->value;
         if (&s->jobs->slots[r->version->slot] == slot && sim_run_is_active(r)) {
-            if (!slot->may_lose_runs) {
+            /* The same commit may have ended the run, and then its record is not seen. */
+            const struct execution *x =
+                r->executions.count > 0 ? r->executions.v[r->executions.count - 1] : NULL;
+            if (!slot->may_lose_runs && x != NULL && x->container->running &&
+                !may_be_given_up(s, x)) {
                 sim_fail(s, "job %s is deleted with its run, but without force",
                          slot->id);
             }
@@ -456,19 +473,6 @@ static struct execution *execution_of(const struct sim *s, const struct containe
         }
     }
     return NULL;
-}
-
-static bool is_past_limit(const struct sim *s, const struct execution *x)
-{
-    uint64_t limit_ms = x->run->version->job->time_limit_ms;
-    return limit_ms != 0 && s->now.mono_ms >= x->started_at + limit_ms;
-}
-
-/* May the scheduler go on as if the container had ended, without having seen its end? */
-static bool may_be_given_up(const struct sim *s, const struct execution *x)
-{
-    return x->run->is_forced || mu_omap_get(&s->jobs->gone, x->agent_id.s) != NULL ||
-           (is_past_limit(s, x) && !s->jobs->is_calm);
 }
 
 static void check_overlap(struct sim *s, const struct execution *x)
