@@ -126,7 +126,6 @@ static void the_end_of_a_task_gives_status_and_reason(void **state)
          "time limit"},
         {{.state = MU_TASK_KILLED, .reason = "REASON_AGENT_DRAINING"}, -1, "drained"},
         {{.state = MU_TASK_GONE, .reason = "REASON_RECONCILIATION"}, -1, "TASK_GONE"},
-        {{.state = MU_TASK_UNKNOWN}, -1, "no longer knows"},
     };
     struct world *w = *state;
     for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
@@ -138,6 +137,17 @@ static void the_end_of_a_task_gives_status_and_reason(void **state)
         assert_int_equal(r.exit_status, rows[i].exit_status);
         assert_has(r.reason, rows[i].reason);
     }
+}
+
+static void a_run_waits_for_an_agent_that_the_master_does_not_know(void **state)
+{
+    struct world *w = *state;
+    start_new(w, job_named("a"));
+    const struct mu_task_info *task = launch(w);
+    send_status(w, task, (struct mu_task_status){.state = MU_TASK_UNKNOWN});
+    assert_int_equal(run_at(w, "a", 0).state, JOB_RUN_ACTIVE);
+    send_status(w, task, (struct mu_task_status){.state = MU_TASK_FINISHED});
+    assert_int_equal(run_at(w, "a", 0).state, JOB_RUN_SUCCESS);
 }
 
 static void retries_have_a_growing_delay_and_an_end(void **state)
@@ -546,6 +556,7 @@ int main(void)
         WORLD_TEST(nothing_leaves_before_it_is_stored),
         WORLD_TEST(a_task_knows_its_run),
         WORLD_TEST(the_end_of_a_task_gives_status_and_reason),
+        WORLD_TEST(a_run_waits_for_an_agent_that_the_master_does_not_know),
         WORLD_TEST(retries_have_a_growing_delay_and_an_end),
         WORLD_TEST(the_active_deadline_ends_retries_and_kills_nothing),
         WORLD_TEST(a_launch_that_has_not_arrived_is_repeated_and_is_no_retry),

@@ -394,6 +394,12 @@ void jobs_attempt_on_update(struct jobs_machine *m, const struct mu_task_status 
         on_stray(m, s);
     } else if (r->live->phase != JOBS_LAUNCHED) {
         return; /* nobody can know this task yet */
+    } else if (s->state == MU_TASK_UNKNOWN && !r->live->is_from_backup) {
+        /* With the registry `in_memory`, a new leader knows no agent that is cut off. The
+         * task may still run there. */
+        struct mu_task_status away = *s;
+        away.state = MU_TASK_UNREACHABLE;
+        on_task_news(m, r, &away);
     } else if (s->state == MU_TASK_UNKNOWN) {
         struct jobs_attempt *a = jobs_last_attempt(r);
         mu_auto_free char *reason =
