@@ -203,6 +203,14 @@ static int check_jobs(const struct scheduler *s,
     return rc;
 }
 
+/* A deployment that was stopped may have left tasks of another configuration, or jobs
+ * that have not run. The same definition then needs another deployment. */
+static bool is_left_unfinished(const struct sched_app *a)
+{
+    return a->deployment == NULL &&
+           (wanted_has_outdated_tasks(a, a->def) || before_is_stalled(a));
+}
+
 static int put_app(struct scheduler *s,
                    struct proposal *p,
                    const struct mu_app *given,
@@ -247,10 +255,7 @@ static int put_app(struct scheduler *s,
     if (rc == 0 && put_apps_changes_nothing(old, app)) {
         const struct sched_app *a = app_get(s, old->id);
         MU_VEC_PUSH(&p->results, mu_app_ref(old));
-        /* A deployment that was stopped may have left tasks of another configuration,
-         * or jobs that have not run. Go on, although the definition stays the same. */
-        if (a->deployment == NULL &&
-            (wanted_has_outdated_tasks(a, old) || before_is_stalled(a))) {
+        if (is_left_unfinished(a)) {
             proposal_deploy_again(p, old);
         }
         proposal_note_under_way(s, p, old->id);

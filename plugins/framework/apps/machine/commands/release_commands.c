@@ -340,9 +340,13 @@ apply_jobs_done(struct scheduler *s, const struct proposal *p, struct deployment
 void release_apply(struct scheduler *s, const struct proposal *p)
 {
     struct deployment *d = changed_by(s, p);
-    if (d != NULL) {
-        note_jobs(p, d, d->changes);
+    if (d == NULL) {
+        if (p->command->is_automatic) {
+            announce_failure(s, p);
+        }
+        return;
     }
+    note_jobs(p, d, d->changes);
     if (p->command->type == CMD_RELEASE_JOBS_DONE) {
         apply_jobs_done(s, p, d);
     } else if (p->command->type == CMD_RELEASE_PAUSE) {
@@ -356,15 +360,11 @@ void release_apply(struct scheduler *s, const struct proposal *p)
         announce_failure(s, p);
         release_failure_destroy(d->release.failure);
         d->release.failure = NULL;
-    } else if (d != NULL) {
+    } else {
         apply_promotion(s, p, d);
-    } else if (p->command->is_automatic) {
-        announce_failure(s, p);
     }
-    if (d != NULL) {
-        d->release.ask_again_ms = 0;
-        deployment_mark_apps_dirty(s, d);
-    }
+    d->release.ask_again_ms = 0;
+    deployment_mark_apps_dirty(s, d);
 }
 
 /* ---- new deployments ---- */
