@@ -371,8 +371,9 @@ static bool is_some_agent(const struct sim *s, const char *id)
     return false;
 }
 
-/* A run may wait for an agent that never returns, until people say so. The registry
- * `in_memory` forgets that agent at a failover, and then only force ends the run. */
+/* A run may wait for an agent that never returns, until people say so. If the master has
+ * forgotten that agent, only force ends the run. A master does so at a failover with the
+ * registry `in_memory`, and when a new agent has taken the old one's address. */
 static void give_up_lost_hosts(struct sim *s, size_t k)
 {
     mu_omap_foreach (e, &s->jobs->runs) {
@@ -381,7 +382,9 @@ static void give_up_lost_hosts(struct sim *s, size_t k)
             agent_of(r) == NULL || is_some_agent(s, agent_of(r))) {
             continue;
         }
-        if (s->own_master_store && mu_omap_get(&s->jobs->gone, agent_of(r)) != NULL) {
+        mu_auto_free char *key = mu_xasprintf("agents/%s", agent_of(r));
+        if (mu_omap_get(&s->shared[STORE_MASTER].map, key) == NULL &&
+            mu_omap_get(&s->jobs->gone, agent_of(r)) != NULL) {
             stop_run(s, k, r, true);
         } else {
             mark_gone(s, k, agent_of(r));
