@@ -825,6 +825,9 @@ int cli_definition_of_job(const struct cli_arguments *args,
     if (status < 0) {
         return status;
     }
+    if (cli_has(args, CLI_LIKE) && !cli_has(args, CLI_MEM)) {
+        (void)json_object_del(run, "mem"); /* the run gets the app's memory */
+    }
     add_job_command(run, args);
     add_job_options(run, args);
     mu_auto_free char *id = choose_job_id(args);

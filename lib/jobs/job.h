@@ -11,6 +11,8 @@
 
 /* An id is names joined by dots. The limit leaves room for the run in a task's id. */
 #define JOB_ID_MAX 160u
+/* The least memory of a run whose job names none. */
+#define JOB_USUAL_MEM_MILLI 128000
 
 /* What happens at a due time while a run of the job is active. */
 enum job_overlap { JOB_ALLOW = 1, JOB_FORBID, JOB_REPLACE };
@@ -43,7 +45,8 @@ struct job {
     struct job_schedule schedule;
     /* What a run executes, as an app with one instance and without ports and checks. Its
      * id is job_path(), and its labels are the job's. It has no secret_versions, because
-     * each launch gets the newest values. */
+     * each launch gets the newest values. If mem_milli is 0, a run gets the memory of the
+     * app that it is like. */
     const struct mu_app *task;
     struct job_restart restart;
     uint64_t time_limit_ms; /* of each attempt; 0: none */

@@ -353,6 +353,11 @@ void mrt_run_decode(const struct mrt_at *at,
                    "must be more than 0. Leave it out to have no limit.");
     }
     read_run_like(at, run, group, job);
+    /* A job without an image is like the app of a release. */
+    if ((job->like != NULL || task->image == NULL) && mrt_get(at, run, "mem") == NULL &&
+        task->limits.mem_milli == 0) {
+        task->mem_milli = 0;
+    }
     if (!mrt_problems_shape(at->problems)) {
         settle_run(at, run, task);
     }
@@ -426,7 +431,9 @@ void mrt_run_write(struct mu_jw *w, const struct job *job)
 {
     const struct mu_app *task = job->task;
     mu_jw_kv_milli(w, "cpus", task->cpus_milli);
-    mu_jw_kv_milli(w, "mem", task->mem_milli);
+    if (task->mem_milli != 0) {
+        mu_jw_kv_milli(w, "mem", task->mem_milli);
+    }
     mu_jw_kv_milli(w, "disk", task->disk_milli);
     mu_jw_kv_int(w, "gpus", task->gpus);
     plug_kv_optional(w, "cmd", task->cmd);

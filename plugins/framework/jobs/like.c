@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/map.h"
+#include "jobs/job.h"
 
 /* The job and the app may have the same name for different secrets. So the app's names
  * get a prefix that no valid definition has. */
@@ -118,8 +119,22 @@ static void merge_program(struct mu_app *task, const struct mu_app *app)
     }
 }
 
+/* The app's program, such as a JVM, would be killed with less than the app has. */
+static void merge_memory(struct mu_app *task, const struct mu_app *app)
+{
+    int64_t limit_milli = app->limits.mem_milli;
+    task->mem_milli =
+        app->mem_milli > JOB_USUAL_MEM_MILLI ? app->mem_milli : JOB_USUAL_MEM_MILLI;
+    if (limit_milli == MU_UNLIMITED || limit_milli > task->mem_milli) {
+        task->limits.mem_milli = limit_milli;
+    }
+}
+
 void like_merge(struct mu_app *task, const struct mu_app *app, bool has_volumes)
 {
+    if (task->mem_milli == 0) {
+        merge_memory(task, app);
+    }
     if (task->image == NULL) {
         merge_program(task, app);
     }

@@ -4,9 +4,9 @@
 
 #include <muster/app.h>
 
-/* Add the image, user, variables, secrets, files and downloads of `app` to `task`, unless
- * `task` has its own. With has_volumes, also add the mounts that put the app's persistent
- * volumes at their places. */
+/* Add the image, user, memory, variables, secrets, files and downloads of `app` to
+ * `task`, unless `task` has its own. With has_volumes, also add the mounts that put the
+ * app's persistent volumes at their places. */
 void like_merge(struct mu_app *task, const struct mu_app *app, bool has_volumes);
 
 #endif

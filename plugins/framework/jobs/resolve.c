@@ -105,6 +105,9 @@ static bool find_home(struct resolution *r)
 static bool apply_like(struct resolution *r)
 {
     if (r->model == NULL) {
+        if (r->job->task->mem_milli == 0) {
+            change_task(r)->mem_milli = JOB_USUAL_MEM_MILLI;
+        }
         return true;
     }
     if (r->job->has_like_volumes && !find_home(r)) {

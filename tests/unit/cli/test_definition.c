@@ -289,9 +289,9 @@ static void options_define_a_job(void **state)
          JOB("ls", "'args':['ls','a b'],'docker':{'image':'i'}") "}"},
         {{"--image=i", "ls|wc"}, JOB("ls", "'cmd':'ls|wc','docker':{'image':'i'}") "}"},
         {{"--like=shop/db", "--volumes", "/bin/dump", "a b"},
-         JOB("shop.dump", "'cmd':'/bin/dump \\u0027a "
-                          "b\\u0027','like':'/shop/db','likeVolumes':true") "}"},
-        {{"--like=/db", "dump"}, JOB("dump", "'cmd':'dump','like':'/db'") "}"},
+         "{'id':'shop.dump','run':{'cpus':0.1,'cmd':'/bin/dump \\u0027a b\\u0027',"
+         "'like':'/shop/db','likeVolumes':true}}"},
+        {{"--like=/db", "-m128", "dump"}, JOB("dump", "'cmd':'dump','like':'/db'") "}"},
         {{"--time-limit=1500ms", "--retries=2", "-eA=1", "-lb=2", "[ -f x ]"},
          JOB("job",
              "'cmd':'[ -f x ]','timeLimitSeconds':2,'env':{'A':'1'},"

@@ -64,10 +64,13 @@ static void each_member_is_written_and_reads_back_the_same(void **state)
         const char *given, *written;
     } cases[] = {
         {RUN("'cmd':'x'"),
-         "{'id':'a','labels':{},'run':{'cpus':1,'mem':128,'disk':0,'gpus':0,'cmd':'x','"
+         "{'id':'a','labels':{},'run':{'cpus':1,'disk':0,'gpus':0,'cmd':'x','"
          "env':{},'placement':{'constraints':[]},'artifacts':[],'maxLaunchDelay':3600,'"
          "volumes':[],'restart':{'policy':'NEVER'},'secrets':{},'networks':[]},'"
          "schedules':[]}"},
+        {RUN("'docker':{'image':'i'}"), "'cpus':1,'mem':128,'disk':0"},
+        {RUN("'docker':{'image':'i'},'like':'/a'"), "'cpus':1,'disk':0"},
+        {RUN("'like':'/a','resourceLimits':{'mem':200}"), "'cpus':1,'mem':128,'disk':0"},
         {JOB("'description':'d','labels':{'k':1.10}"),
          "'description':'d','labels':{'k':'1.10'}"},
         {JOB("'dependencies':[{'id':'b'},'c.d']"),

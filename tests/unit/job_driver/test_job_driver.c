@@ -171,6 +171,30 @@ static void the_run_of_a_release_gets_the_new_version(void **state)
     mu_app_unref(release);
 }
 
+static void a_run_gets_the_memory_of_its_app_unless_the_job_names_some(void **state)
+{
+    static const struct {
+        bool is_like;
+        int64_t own, app, app_limit, mem, limit;
+    } rows[] = {
+        {true, 0, 2048000, 0, 2048000, 0},
+        {true, 0, 32000, 64000, 128000, 0},
+        {true, 0, 32000, 512000, 128000, 512000},
+        {true, 0, 64000, MU_UNLIMITED, 128000, MU_UNLIMITED},
+        {true, 32000, 2048000, MU_UNLIMITED, 32000, 0},
+        {false, 0, 2048000, 0, 128000, 0},
+    };
+    struct site *s = *state;
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        s->task->mem_milli = rows[i].own;
+        s->app->mem_milli = rows[i].app;
+        s->app->limits.mem_milli = rows[i].app_limit;
+        const struct mu_app *got = resolve(s, rows[i].is_like ? s->app : NULL);
+        assert_int_equal(got->mem_milli, rows[i].mem);
+        assert_int_equal(got->limits.mem_milli, rows[i].limit);
+    }
+}
+
 static void a_run_borrows_the_volumes_of_the_first_wanted_home(void **state)
 {
     static const struct mu_local_volume volume = {"data", "volume-1", 1};
@@ -332,6 +356,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         AT_SITE(a_run_gets_from_the_app_what_its_job_lacks),
         AT_SITE(the_run_of_a_release_gets_the_new_version),
+        AT_SITE(a_run_gets_the_memory_of_its_app_unless_the_job_names_some),
         AT_SITE(a_run_borrows_the_volumes_of_the_first_wanted_home),
         AT_SITE(a_run_has_the_role_that_its_group_enforces),
         AT_SITE(a_run_waits_for_a_missing_or_huge_app),
