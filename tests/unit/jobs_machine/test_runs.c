@@ -520,12 +520,31 @@ static void a_refused_or_slow_commit_holds_all_back_until_it_succeeds(void **sta
         assert_int_equal(w->status, MU_E_UNKNOWN_OUTCOME);
         assert_int_equal(start(w, "a"), MU_E_UNAVAILABLE);
         assert_int_equal(offer(w, 1), 0);
+        assert_int_equal(w->sent[MU_MSG_DECLINE], is_slow + 1);
         assert_has(run_at(w, "a", 0).waits_for, "registry");
+        size_t revives = w->sent[MU_MSG_REVIVE];
         w->holds_commits = false;
         pass_time(w, SECOND);
-        assert_int_equal(w->tasks.count, is_slow + 1);
+        assert_int_equal(w->sent[MU_MSG_REVIVE], revives + 1);
+        assert_int_equal(offer(w, 1), 1);
     }
     assert_false(w->has_abdicated);
+}
+
+static void a_store_that_fails_keeps_no_offer_from_the_apps(void **state)
+{
+    struct world *w = *state;
+    start_new(w, job_named("a"));
+    w->holds_commits = true;
+    assert_int_equal(offer(w, 1), 0);
+    answer_commit(w, -ENOSPC);
+    pass_time(w, 5 * SECOND);
+    assert_int_equal(w->sent[MU_MSG_DECLINE], 1);
+    w->holds_commits = false;
+    pass_time(w, SECOND);
+    assert_int_equal(w->sent[MU_MSG_ACCEPT], 0);
+    assert_int_equal(offer(w, 1), 1);
+    assert_int_equal(run_at(w, "a", 0).attempts, 1);
 }
 
 static void a_commit_with_an_unknown_outcome_ends_the_leadership(void **state)
@@ -576,6 +595,7 @@ int main(void)
         WORLD_TEST(jobs_for_one_run_start_once_and_go_away),
         WORLD_TEST(a_put_checks_versions_and_sizes),
         WORLD_TEST(a_refused_or_slow_commit_holds_all_back_until_it_succeeds),
+        WORLD_TEST(a_store_that_fails_keeps_no_offer_from_the_apps),
         WORLD_TEST(a_commit_with_an_unknown_outcome_ends_the_leadership),
         WORLD_TEST(a_deletion_that_is_cut_short_leaves_nothing),
     };

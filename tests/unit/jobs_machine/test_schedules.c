@@ -232,6 +232,55 @@ static void a_leader_without_the_zone_says_so_and_tries_again(void **state)
     assert_int_equal(offer(w, 8), 1);
 }
 
+static void an_update_of_the_zone_moves_the_next_time(void **state)
+{
+    struct world *w = *state;
+    struct job *job = job_every_minute("a", JOB_ALLOW);
+    mu_text_set(&job->schedule.cron, "0 13 * * *");
+    assert_int_equal(put(w, job), 0);
+    w->zone = "Etc/GMT+1"; /* an hour behind */
+    pass_time(w, 90 * MINUTE);
+    assert_int_equal(count_runs(w, "a"), 0);
+    pass_time(w, 30 * MINUTE);
+    assert_string_equal(run_at(w, "a", 0).id, "20260601140000sched");
+}
+
+static void due_times_do_not_pile_up_behind_a_store_that_fails(void **state)
+{
+    struct world *w = *state;
+    struct job *job = job_every_minute("a", JOB_ALLOW);
+    job->schedule.starting_deadline_ms = 15 * MINUTE;
+    assert_int_equal(put(w, job), 0);
+    w->holds_commits = true;
+    pass_time(w, 60 * MINUTE);
+    assert_int_equal(count_runs(w, "a"), 1);
+    (void)job_row_of(w, "a");
+    assert_has(w->text, "registry");
+    answer_commit(w, 0);
+    assert_string_equal(run_at(w, "a", 0).id, "20260601130000sched");
+    assert_int_equal(run_at(w, "a", 1).missed_count, 58);
+    assert_has(run_at(w, "a", 1).reason, "registry");
+    assert_int_equal(job_row_of(w, "a").missed_count, 59);
+}
+
+static void very_many_jobs_keep_shorter_histories(void **state)
+{
+    struct world *w = *state;
+    w->cfg.history_max = 8;
+    w->is_large = true;
+    fail_over(w, 0);
+    for (int i = 0; i < 2000; i++) {
+        char id[16];
+        (void)snprintf(id, sizeof(id), "j%d", i);
+        assert_int_equal(put(w, job_named(id)), 0);
+    }
+    for (int i = 0; i < 10; i++) {
+        assert_int_equal(start(w, "j0"), 0);
+        run_to_end(w, MU_TASK_FINISHED);
+    }
+    assert_int_equal(count_runs(w, "j0"), 4);
+}
+
 static void run_by_hand(struct world *w, const char *id, uint32_t end)
 {
     assert_int_equal(start(w, id), 0);
@@ -407,6 +456,9 @@ int run_schedule_tests(void)
         WORLD_TEST(replace_waits_for_the_end_of_the_old_run),
         WORLD_TEST(a_due_time_beyond_the_limit_of_active_runs_is_missed),
         WORLD_TEST(a_leader_without_the_zone_says_so_and_tries_again),
+        WORLD_TEST(an_update_of_the_zone_moves_the_next_time),
+        WORLD_TEST(due_times_do_not_pile_up_behind_a_store_that_fails),
+        WORLD_TEST(very_many_jobs_keep_shorter_histories),
         WORLD_TEST(a_child_starts_when_the_latest_run_of_each_parent_has_succeeded),
         WORLD_TEST(a_child_with_too_many_runs_starts_later),
         WORLD_TEST(wrong_dependencies_are_refused),

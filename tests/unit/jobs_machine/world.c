@@ -7,6 +7,7 @@ static int
 find_zone(void *arg, const char *name, const struct cron_zone **out, struct mu_error *err)
 {
     struct world *w = arg;
+    name = w->zone != NULL ? w->zone : name;
     return w->lacks_zones ? mu_fail(err, MU_E_NOT_FOUND, "There is no such zone.")
                           : cron_zone_get(w->zones, name, out, err);
 }

@@ -157,7 +157,7 @@ int jobs_machine_check(const struct jobs_machine *m, struct mu_error *err)
         require(&c, !mu_list_empty(&n->runs), "each need has a run");
         require(&c,
                 m->link != JOBS_SUBSCRIBED || !n->role->is_suppressed ||
-                    m->revive_at_ms != MU_NEVER_MS,
+                    m->revive_at_ms != MU_NEVER_MS || m->store_fault != NULL,
                 "offers are requested while a run waits");
     }
     return c.broken != NULL ? MU_E_INVALID : 0;

@@ -15,9 +15,10 @@
 #define DECLINES_PER_MS 10u
 #define REVIVE_PAUSE_MAX_MS 1000u
 
-static void add_role(struct jobs_role *role, struct mu_msg *msg)
+static void
+add_role(const struct jobs_machine *m, struct jobs_role *role, struct mu_msg *msg)
 {
-    role->is_suppressed = mu_list_empty(&role->needs);
+    role->is_suppressed = !jobs_role_wants_offers(m, role);
     if (role->is_suppressed) {
         mu_strings_add(&msg->roles, role->name);
     }
@@ -33,20 +34,18 @@ static void send_framework(struct jobs_machine *m, enum mu_msg_type type)
         .user = mu_xstrdup(c->user),
         .hostname = mu_xstrdup(c->hostname),
         .webui_url = mu_xstrdup(c->webui_url),
-        .principal = mu_xstrdup(c->principal),
         .failover_timeout_ms = c->failover_timeout_ms,
         .checkpoint = true,
         /* With MU_CAP_MOVES, a drain kills a run only at the drain's deadline. */
         .capabilities = MU_CAP_PARTITION_AWARE | MU_CAP_TASK_KILLING_STATE |
-                        MU_CAP_MOVES | MU_CAP_MULTI_ROLE |
-                        (c->has_remote_master ? MU_CAP_MUSTER : 0u),
+                        MU_CAP_MOVES | MU_CAP_MULTI_ROLE,
     };
     struct mu_msg msg;
     mu_msg_init(&msg, type);
     (void)jobs_queue_role(m, c->role);
     mu_omap_foreach (e, &m->roles) {
         mu_strings_add(&f.roles, e->key);
-        add_role(e->value, &msg);
+        add_role(m, e->value, &msg);
     }
     m->has_new_roles = false;
     mu_msg_set_framework(&msg, &f);
@@ -149,9 +148,9 @@ static void settle_demand(struct jobs_machine *m)
     m->revive_at_ms = MU_NEVER_MS;
     mu_omap_foreach (e, &m->roles) {
         struct jobs_role *role = e->value;
-        if (mu_list_empty(&role->needs)) {
+        if (!jobs_role_wants_offers(m, role)) {
             if (!role->is_suppressed) {
-                add_role(role, &suppress);
+                add_role(m, role, &suppress);
             }
         } else if (!role->has_news && !role->is_suppressed) {
             continue;

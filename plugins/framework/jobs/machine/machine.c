@@ -51,7 +51,6 @@ struct jobs_machine *jobs_machine_create(const struct jobs_config *cfg)
     own_setting(m, &m->cfg.role);
     own_setting(m, &m->cfg.hostname);
     own_setting(m, &m->cfg.webui_url);
-    own_setting(m, &m->cfg.principal);
     own_setting(m, &m->cfg.bridge_name);
     mu_prng_seed(&m->prng, cfg->seed);
     mu_list_init(&m->triggers);
@@ -200,6 +199,7 @@ void jobs_machine_step(struct jobs_machine *m,
         jobs_dependencies_settle(m, false);
         jobs_queue_sweep(m);
         jobs_store_flush(m);
+        jobs_offers_settle(m);
         jobs_link_settle(m);
     }
     m->out = NULL;

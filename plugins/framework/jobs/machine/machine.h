@@ -24,8 +24,8 @@ struct jobs_machine;
 /* What the next attempt of a run executes. The machine passes a zeroed struct, and owns
  * what the lookup puts there. Strings come from malloc. */
 struct jobs_launch {
-    /* A reference: the job's task with what `like` adds, and with secret_versions. NULL:
-     * the run cannot start yet, and waits_for says why. */
+    /* A reference: the job's task with what `like` adds, and with secret_versions. It
+     * fits into a record. NULL: the run cannot start yet, and waits_for says why. */
     const struct mu_app *app;
     /* With likeVolumes: the only agent that may run it, and its borrowed_volumes. */
     struct mu_agent_id agent_id;
@@ -61,16 +61,16 @@ struct jobs_lookups {
 struct jobs_config {
     /* These describe the framework to the master. The machine copies them. All but name
      * and role may be NULL. */
-    const char *name, *user, *role, *hostname, *webui_url, *principal;
+    const char *name, *user, *role, *hostname, *webui_url;
     const char *bridge_name; /* as in struct task_place */
-    bool has_remote_master;
     uint64_t seed; /* must differ between processes, because ids are drawn from it */
     uint64_t failover_timeout_ms;
     uint64_t decline_ms; /* how long declined resources are held back */
     /* The pause before a KILL, or a question about a task, is repeated. */
     uint64_t repeat_ms;
-    uint32_t history_max; /* ended runs of each job, at least 1 */
-    uint32_t active_max;  /* runs of each job that have not ended */
+    /* Ended runs of each job, at least 1. More than 1,000 jobs keep fewer. */
+    uint32_t history_max;
+    uint32_t active_max; /* runs of each job that have not ended */
     /* Jobs with is_once: their number, and how long one stays after its last run. */
     uint32_t once_max;
     uint64_t once_keep_ms;

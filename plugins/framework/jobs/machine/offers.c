@@ -131,8 +131,7 @@ static const char *agent_obstacle(const struct jobs_machine *m,
     if (l->launch.volumes.count > 0 && (o->abilities & MU_CAN_LEND) == 0) {
         return "needs an upgrade, because its agent cannot lend volumes";
     }
-    /* An agent of Mesos reports no abilities, but it enforces the limit. */
-    if (l->def->time_limit_ms > 0 && !m->cfg.has_remote_master &&
+    if (l->def->time_limit_ms > 0 &&
         (o->abilities & (MU_CAN_EXECUTE | MU_CAN_GROUP)) == 0) {
         return "needs an upgrade, because its agent cannot enforce a time limit";
     }
@@ -222,10 +221,22 @@ begin_offer(struct jobs_machine *m, const struct mu_offer *offer, struct open_of
     out->host = offer->hostname != NULL ? offer->hostname : offer->agent_id.s;
     /* An offer only names its role if the framework has several. */
     out->role = mu_omap_get(&m->roles, offer->role != NULL ? offer->role : m->cfg.role);
-    out->next_need = out->role != NULL ? mu_list_first(&out->role->needs) : NULL;
+    out->next_need = out->role != NULL && jobs_role_wants_offers(m, out->role)
+                         ? mu_list_first(&out->role->needs)
+                         : NULL;
     if (out->next_need != NULL) {
         mu_resources_copy(&out->free, &offer->resources);
     }
+}
+
+static void decline_offer(struct jobs_machine *m, const struct mu_offer_id *id)
+{
+    struct mu_msg msg;
+    mu_msg_init(&msg, MU_MSG_DECLINE);
+    mu_msg_add_offer_id(&msg, id);
+    msg.refuse_ms = m->cfg.decline_ms;
+    jobs_emit_send(m, &msg);
+    m->declines++;
 }
 
 static void finish_offer(struct jobs_machine *m, struct open_offer *o)
@@ -240,12 +251,7 @@ static void finish_offer(struct jobs_machine *m, struct open_offer *o)
         mu_list_append(&o->role->needs, first);
         return;
     }
-    struct mu_msg msg;
-    mu_msg_init(&msg, MU_MSG_DECLINE);
-    mu_msg_add_offer_id(&msg, &o->offer->id);
-    msg.refuse_ms = m->cfg.decline_ms;
-    jobs_emit_send(m, &msg);
-    m->declines++;
+    decline_offer(m, &o->offer->id);
 }
 
 void jobs_offers_take(struct jobs_machine *m, const struct mu_msg *msg)
@@ -291,6 +297,20 @@ void jobs_offers_void(struct jobs_machine *m)
 {
     mu_map_foreach (e, &m->accepts) {
         ((struct jobs_accept *)e->value)->is_void = true;
+    }
+}
+
+void jobs_offers_settle(struct jobs_machine *m)
+{
+    if (m->store_fault == NULL) {
+        return;
+    }
+    mu_map_foreach (e, &m->accepts) {
+        struct jobs_accept *a = e->value;
+        if (!a->is_void) {
+            a->is_void = true;
+            decline_offer(m, &a->offer_id);
+        }
     }
 }
 

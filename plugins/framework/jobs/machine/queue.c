@@ -30,13 +30,10 @@ struct jobs_role *jobs_queue_role(struct jobs_machine *m, const char *name)
     return role;
 }
 
-/* As for apps: a master in another process may drop a framework that asks for a forbidden
- * role, and the role "*" cannot leave the quota of the scheduler's role. */
+/* As for apps, the role "*" cannot leave the quota of the scheduler's role. */
 static const char *role_of_launch(const struct jobs_machine *m, const struct mu_app *app)
 {
-    bool has_own =
-        app->role != NULL && strcmp(app->role, "*") != 0 && !m->cfg.has_remote_master;
-    return has_own ? app->role : m->cfg.role;
+    return app->role != NULL && strcmp(app->role, "*") != 0 ? app->role : m->cfg.role;
 }
 
 static void put_counted(const char *text, struct mu_buf *out)
@@ -88,14 +85,6 @@ static void resolve_launch(struct jobs_machine *m, struct jobs_live *l)
         return;
     }
     lookups->resolve(lookups->arg, l->def, l->release, &l->launch);
-    const struct mu_app *app = l->launch.app;
-    if (app != NULL && app->secret_versions.count > 0 &&
-        jobs_store_app_size(m, app) > JOBS_DEFINITION_MAX_BYTES) {
-        jobs_launch_release(&l->launch);
-        l->launch.waits_for = mu_xstrdup(
-            "The run waits for a smaller definition: the job and the app that it is like "
-            "are together too large for the registry.");
-    }
 }
 
 void jobs_queue_look_up(struct jobs_machine *m, struct jobs_live *l)

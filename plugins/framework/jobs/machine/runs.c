@@ -15,6 +15,7 @@
 #define LOOK_AGAIN_MS 1000u
 #define REFRESH_MS 5000u
 #define RUN_ID_DIGITS 14u
+#define FULL_HISTORIES 1000u
 
 struct jobs_run *jobs_run_find(const struct jobs_entry *e, const char *id)
 {
@@ -165,12 +166,22 @@ void jobs_run_destroy(struct jobs_machine *m, struct jobs_run *r)
     free(r);
 }
 
+/* Each new leader loads all histories, and ZooKeeper keeps them in memory. So very many
+ * jobs share the room of FULL_HISTORIES. Jobs for one run have a limit of their own. */
+static size_t history_limit(const struct jobs_machine *m)
+{
+    size_t jobs = m->entries.count - m->once_count;
+    return jobs > FULL_HISTORIES
+               ? ((size_t)m->cfg.history_max * FULL_HISTORIES + jobs - 1) / jobs
+               : m->cfg.history_max;
+}
+
 /* The last success and the last failure stay, however old they are. So does the last run
  * of a release, because the release would start it again if it could not find it. */
 void jobs_run_trim_history(struct jobs_machine *m, struct jobs_entry *e)
 {
-    size_t surplus =
-        e->history_count > m->cfg.history_max ? e->history_count - m->cfg.history_max : 0;
+    size_t limit = history_limit(m);
+    size_t surplus = e->history_count > limit ? e->history_count - limit : 0;
     mu_list_each_safe (struct jobs_run, r, &e->history, link) {
         if (surplus-- == 0) {
             break;

@@ -156,6 +156,8 @@ static char *explain_miss(const struct jobs_machine *m,
         why = "The leader could not read the schedule or its time zone.";
     } else if (due_ms <= m->loaded_at.wall_ms) {
         why = "No master led at the due time.";
+    } else if (due_ms <= m->store_back_wall_ms) {
+        why = "The registry stored nothing at the due time.";
     }
     return mu_xasprintf("%s %s", why,
                         is_caught_up ? "Only the newest of the missed times is caught up."
@@ -199,10 +201,27 @@ static bool should_hear_first(const struct jobs_machine *m,
            (uint64_t)(m->now.wall_ms - p->newest_ms) < s->starting_deadline_ms / 2;
 }
 
+/* While the store does not work, runs would only pile up in memory, and then all start
+ * together. So the due times wait, and are treated like those of an outage. */
+static uint64_t first_due_wall_ms(const struct jobs_machine *m)
+{
+    return m->store_fault == NULL ? jobs_heap_first(&m->due) : MU_NEVER_MS;
+}
+
+/* An update of the tz database may have moved the next time. */
+static void read_zone_again(struct jobs_machine *m, struct jobs_entry *e)
+{
+    const struct jobs_lookups *l = &m->cfg.lookups;
+    struct mu_error err;
+    if (l->zone(l->arg, e->def->schedule.timezone, &e->zone, &err) == 0) {
+        e->next_wall_ms = cron_next(e->line, e->zone, e->state.last_due_ms);
+    }
+}
+
 void jobs_schedules_settle(struct jobs_machine *m)
 {
     for (uint64_t work = 0; work < WORK_PER_STEP && m->now.wall_ms > 0 &&
-                            jobs_heap_first(&m->due) <= (uint64_t)m->now.wall_ms;
+                            first_due_wall_ms(m) <= (uint64_t)m->now.wall_ms;
          work += WORK_PER_JOB) {
         struct jobs_entry *e =
             mu_container_of(mu_heap_top(&m->due), struct jobs_entry, due);
@@ -210,10 +229,11 @@ void jobs_schedules_settle(struct jobs_machine *m)
             jobs_schedule_open(m, e);
             continue;
         }
+        read_zone_again(m, e);
         struct passed p = count_passed(e, m->now.wall_ms);
         work += p.count;
         if (p.count == 0) {
-            await_next(m, e); /* the clock has jumped back during a hearing */
+            await_next(m, e); /* the zone has changed, or the clock has jumped back */
         } else if (should_hear_first(m, e, &p)) {
             wake_at(m, e, m->now.wall_ms + HEARING_PAUSE_MS);
         } else {
@@ -225,7 +245,7 @@ void jobs_schedules_settle(struct jobs_machine *m)
 
 uint64_t jobs_schedules_deadline_ms(const struct jobs_machine *m)
 {
-    uint64_t due_ms = jobs_heap_first(&m->due);
+    uint64_t due_ms = first_due_wall_ms(m);
     uint64_t now_ms = m->now.wall_ms > 0 ? (uint64_t)m->now.wall_ms : 0;
     if (due_ms == MU_NEVER_MS) {
         return MU_NEVER_MS;

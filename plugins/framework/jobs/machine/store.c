@@ -288,6 +288,9 @@ bool jobs_store_answer(struct jobs_machine *m,
     }
     struct jobs_batch *b = first_batch(m);
     MU_ASSERT(b != NULL);
+    if (m->store_fault != NULL) {
+        m->store_back_wall_ms = m->now.wall_ms;
+    }
     mu_text_set(&m->store_fault, NULL);
     m->store_at_ms = MU_NEVER_MS;
     release_held(m, b);
@@ -311,6 +314,7 @@ void jobs_store_clear(struct jobs_machine *m)
         destroy_batch(b);
     }
     mu_text_set(&m->store_fault, NULL);
+    m->store_back_wall_ms = 0;
     m->is_committing = false;
     m->store_at_ms = MU_NEVER_MS;
 }

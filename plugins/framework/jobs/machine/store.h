@@ -4,8 +4,9 @@
  * not at all. An effect from jobs_store_hold() leaves when all that was written before it
  * is stored.
  *
- * A commit that the store has refused is repeated, and users' commands are refused until
- * it succeeds. If the outcome of a commit is unknown, the machine stops. */
+ * A commit that the store has refused is repeated. Until it succeeds, users' commands are
+ * refused, no offer is taken, and no due time starts a run. If the outcome of a commit is
+ * unknown, the machine stops. */
 #ifndef MU_JOBS_MACHINE_STORE_H
 #define MU_JOBS_MACHINE_STORE_H
 

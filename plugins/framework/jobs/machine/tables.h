@@ -167,6 +167,8 @@ struct jobs_machine {
     bool is_committing;   /* the first batch is under way */
     uint64_t store_at_ms; /* it is overdue then, or is sent again */
     char *store_fault;    /* NULL: the store works */
+    /* When the store's last fault has ended; 0: there was none. */
+    int64_t store_back_wall_ms;
 
     struct {
         uint64_t started, succeeded, failed, missed, launches, commits;
@@ -209,6 +211,13 @@ static inline uint64_t jobs_heap_first(const struct mu_heap *h)
 {
     const struct mu_heap_node *top = mu_heap_top(h);
     return top != NULL ? top->key : MU_NEVER_MS;
+}
+
+/* No task can be launched while the store does not work. */
+static inline bool jobs_role_wants_offers(const struct jobs_machine *m,
+                                          const struct jobs_role *role)
+{
+    return !mu_list_empty(&role->needs) && m->store_fault == NULL;
 }
 
 /* The latest attempt. The run must have one. */

@@ -164,6 +164,9 @@ char *jobs_waiting_of_job(const struct jobs_machine *m, const struct jobs_entry 
         return mu_xasprintf("The job waits until the leader can read its schedule: %s",
                             e->fault);
     }
+    if (e->next_wall_ms != 0 && m->store_fault != NULL) {
+        return mu_xasprintf("The job waits for the registry: %s.", m->store_fault);
+    }
     if (e->next_wall_ms != 0 && e->state.last_due_ms > m->now.wall_ms + CLOCK_BEHIND_MS) {
         char at[MU_TIME_TEXT];
         mu_time_format(e->state.last_due_ms, at);
