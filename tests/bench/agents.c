@@ -1,7 +1,7 @@
 /* Simulates many agents, which put load on a real master over HTTP.
  *
  *   agents --count=N --master=HOST:PORT[,HOST:PORT...] [--first=N]
- *          [--forget]
+ *          [--forget | --finish]
  *
  * The simulated hosts are numbered, beginning with --first. Two copies of this program
  * that use the same master need different numbers.
@@ -11,7 +11,8 @@
  * too. When its connection breaks, it registers again with its tasks, at the next master
  * of the list or where a redirect sends it. With --forget, the agents need little memory,
  * because they do not store their tasks. So they cannot kill a task, or report it when
- * they register again.
+ * they register again. With --finish, a task succeeds as soon as its start is
+ * acknowledged, and the program prints its id.
  *
  * The program prints a line when all agents are registered, and when the first of them is
  * cut off. SIGTERM ends it.
@@ -57,7 +58,7 @@ struct world {
     struct fake_agent *agents;
     size_t count, registered, tasks, stopped;
     uint64_t since_ms;
-    bool is_ending, is_forgetful;
+    bool is_ending, is_forgetful, is_finishing;
     uv_signal_t end;
 };
 
@@ -171,19 +172,22 @@ static void run_task(struct fake_agent *a, uint64_t link, const struct mu_msg *r
     }
 }
 
-static void kill_task(struct fake_agent *a, uint64_t link, const struct mu_task_id *id)
+/* Return false if the agent has no such task. */
+static bool
+end_task(struct fake_agent *a, uint64_t link, const struct mu_task_id *id, uint32_t state)
 {
     for (size_t i = 0; i < a->tasks.count; i++) {
         struct mu_task_record *r = &a->tasks.v[i];
         if (strcmp(r->status.task_id.s, id->s) == 0) {
-            r->state = MU_TASK_KILLED;
+            r->state = state;
             report(a, link, r);
             mu_task_info_unref(r->info); /* the status owns no memory */
             *r = a->tasks.v[--a->tasks.count];
             a->w->tasks--;
-            return;
+            return true;
         }
     }
+    return false;
 }
 
 static void on_message(void *arg, uint64_t link, const struct mu_msg *msg)
@@ -199,7 +203,13 @@ static void on_message(void *arg, uint64_t link, const struct mu_msg *msg)
         run_task(a, link, msg);
         break;
     case MU_MSG_KILL_TASK:
-        kill_task(a, link, &msg->task_id);
+        (void)end_task(a, link, &msg->task_id, MU_TASK_KILLED);
+        break;
+    case MU_MSG_ACK_UPDATE:
+        if (a->w->is_finishing && end_task(a, link, &msg->task_id, MU_TASK_FINISHED)) {
+            printf("finished: %s\n", msg->task_id.s);
+            (void)fflush(stdout);
+        }
         break;
     case MU_MSG_PING:
         mu_msg_init(&pong, MU_MSG_PONG);
@@ -207,7 +217,7 @@ static void on_message(void *arg, uint64_t link, const struct mu_msg *msg)
         mu_msg_release(&pong);
         break;
     default:
-        break; /* the agents ignore the rest, such as acknowledgements */
+        break; /* the agents ignore the rest */
     }
 }
 
@@ -292,6 +302,8 @@ int main(int argc, char **argv)
             masters = argv[i] + 9;
         } else if (strcmp(argv[i], "--forget") == 0) {
             w.is_forgetful = true;
+        } else if (strcmp(argv[i], "--finish") == 0) {
+            w.is_finishing = true;
         }
     }
     for (char *rest = masters, *one; (one = strsep(&rest, ",")) != NULL;) {

@@ -9,11 +9,12 @@ HERE = pathlib.Path(__file__).resolve().parent
 INTEGRATION = HERE.parent / "integration"
 sys.path[:0] = [str(HERE), str(INTEGRATION)]
 
-SECTIONS = ("journal", "log", "native", "allocator", "checks", "engine", "failover", "services", "ui", "views", "request_growth", "scale")
+SECTIONS = ("journal", "log", "native", "allocator", "checks", "engine", "failover", "services", "jobs", "ui", "views", "request_growth", "scale")
 BESIDE = {  # sections that need a server: the wrapper that starts the server, and the message to print if the wrapper fails
     "engine": (["with-dockerd"], "no Docker engine can be started here (needs root and docker.io)"),
     "failover": (["with-zookeeper", "3"], "no ZooKeeper servers can be started here (needs root and zookeeper)"),
     "services": (["with-zookeeper", "1"], "no hosts can be made here (needs root and zookeeper)"),
+    "jobs": (["with-zookeeper", "1"], "no ZooKeeper server can be started here (needs root and zookeeper)"),
     "large_table": (["with-own-network"], "no network can be made here (needs root)"),  # a part of "services"
 }
 BESIDE["large_failover"] = BESIDE["failover"]  # a part of "scale"
@@ -31,7 +32,9 @@ def measure(table, name, quick):
 def measure_beside(table, name, arguments):
     """Run a section under its wrapper, which gives it private servers and namespaces."""
     (wrapper, *words), excuse = BESIDE[name.partition(".")[0]]
-    done = subprocess.run([INTEGRATION / wrapper, *words, sys.executable, __file__, INSIDE + name, *arguments], check=False)
+    # The tests' ZooKeeper has little memory and a slow compiler, which would distort a registry under load.
+    environment = {"MUSTER_TEST_ZK_JVMFLAGS": "-Xmx1g", **os.environ} if name == "jobs" else None
+    done = subprocess.run([INTEGRATION / wrapper, *words, sys.executable, __file__, INSIDE + name, *arguments], env=environment, check=False)
     if done.returncode != 0:
         table.skip(name, excuse)
 

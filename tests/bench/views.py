@@ -27,8 +27,8 @@ VIEWS = (  # name, port, path, the body of a POST
 class Waits:
     """A client that asks for a short answer all the time, and records its longest wait."""
 
-    def __init__(self, port, path="/health"):
-        self.socket, self.path = cluster.connect(port), path
+    def __init__(self, port, path="/health", pause=0.0005):
+        self.socket, self.path, self.pause = cluster.connect(port), path, pause
         self.longest, self.is_over = 0.0, False
         self.thread = threading.Thread(target=self.ask, daemon=True)
 
@@ -39,7 +39,7 @@ class Waits:
             answer = self.socket.recv(4096)
             cluster.check(answer.startswith(b"HTTP/1.1 200"), f"GET {self.path}", answer)
             self.longest = max(self.longest, time.monotonic() - begun)
-            time.sleep(0.0005)  # leave processor time for the large answer
+            time.sleep(self.pause)  # leave processor time for the large answer
 
     def __enter__(self):
         self.thread.start()
