@@ -408,25 +408,54 @@ static void the_next_leader_knows_of_a_restore_too(void **state)
     assert_int_equal(w->sent[MU_MSG_KILL], 2);
 }
 
-static void many_due_jobs_share_commits_of_a_bounded_size(void **state)
+static void put_many_for_each_minute(struct world *w, size_t count)
 {
-    enum { JOBS = 4000 };
-    struct world *w = *state;
-    const struct job **jobs = mu_xcalloc(JOBS, sizeof(const struct job *));
-    struct mu_error err;
-    for (int i = 0; i < JOBS; i++) {
-        mu_auto_free char *id = mu_xasprintf("j%d", i);
+    const struct job **jobs = mu_xcalloc(count, sizeof(const struct job *));
+    for (size_t i = 0; i < count; i++) {
+        mu_auto_free char *id = mu_xasprintf("j%zu", i);
         jobs[i] = job_every_minute(id, JOB_FORBID);
     }
     w->is_large = true;
     assert_int_equal(command(w, (struct job_command){.type = JOB_CMD_PUT,
                                                      .jobs = jobs,
-                                                     .job_count = JOBS}),
+                                                     .job_count = count}),
                      0);
-    for (int i = 0; i < JOBS; i++) {
+    for (size_t i = 0; i < count; i++) {
         job_unref(jobs[i]);
     }
     free(jobs);
+}
+
+static void many_due_jobs_leave_runs_for_later_offers(void **state)
+{
+    enum { JOBS = 1100, AGENTS = 64 };
+    struct world *w = *state;
+    struct mu_msg msg = {.type = MU_MSG_OFFERS};
+    put_many_for_each_minute(w, JOBS);
+    pass_time(w, 30 * SECOND);
+    for (int i = 0; i < AGENTS; i++) {
+        struct mu_offer o = {.abilities = MU_ABILITIES};
+        (void)snprintf(o.id.s, sizeof(o.id.s), "large%d", i);
+        (void)snprintf(o.agent_id.s, sizeof(o.agent_id.s), "a%d", i);
+        assert_int_equal(
+            mu_resources_parse("cpus:100;mem:100000", "*", &o.resources, NULL), 0);
+        mu_msg_add_offer(&msg, &o);
+        mu_resources_release(&o.resources);
+    }
+    step(w, (struct jobs_event){.type = JOBS_EV_MESSAGE, .msg = &msg});
+    mu_msg_release(&msg);
+    assert_int_equal(w->tasks.count, AGENTS * 16);
+    assert_int_equal(w->last[MU_MSG_ACCEPT].task_count, 16);
+    assert_int_equal(w->last[MU_MSG_ACCEPT].refuse_ms, 0);
+    assert_int_equal(offer(w, 100), JOBS - AGENTS * 16);
+}
+
+static void many_due_jobs_share_commits_of_a_bounded_size(void **state)
+{
+    enum { JOBS = 4000 };
+    struct world *w = *state;
+    struct mu_error err;
+    put_many_for_each_minute(w, JOBS);
     w->commits = w->largest_commit = 0;
     w->holds_commits = true;
     pass_time(w, 30 * SECOND);
@@ -464,6 +493,7 @@ int run_schedule_tests(void)
         WORLD_TEST(wrong_dependencies_are_refused),
         WORLD_TEST(a_restored_backup_starts_nothing_that_may_have_run),
         WORLD_TEST(the_next_leader_knows_of_a_restore_too),
+        WORLD_TEST(many_due_jobs_leave_runs_for_later_offers),
         WORLD_TEST(many_due_jobs_share_commits_of_a_bounded_size),
     };
     return cmocka_run_group_tests_name("schedules", tests, NULL, NULL);

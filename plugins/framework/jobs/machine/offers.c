@@ -17,6 +17,9 @@
 
 /* The rest of the offer comes back at once, so that other frameworks get their turn. */
 #define TASKS_PER_OFFER 200u
+/* The offers of a message share this number. That bounds the work of a step, and leaves
+ * runs for the agents that the master offers next. */
+#define TASKS_PER_MESSAGE 1024u
 #define NS_PER_MS 1000000
 
 struct open_offer {
@@ -192,7 +195,7 @@ static void give_offer(struct jobs_machine *m,
 }
 
 /* Compare the offer with its next need, and give it to that need's first run. */
-static void try_next_need(struct jobs_machine *m, struct open_offer *o)
+static void try_next_need(struct jobs_machine *m, struct open_offer *o, size_t task_max)
 {
     struct jobs_need *n = mu_list_entry(o->next_need, struct jobs_need, in_role);
     struct jobs_live *l =
@@ -209,7 +212,8 @@ static void try_next_need(struct jobs_machine *m, struct open_offer *o)
         }
     }
     match_result_release(&match);
-    if (o->accept != NULL && o->accept->tasks.count == TASKS_PER_OFFER) {
+    if (o->accept != NULL && o->accept->tasks.count == task_max) {
+        o->accept->is_full = true;
         o->next_need = NULL;
     }
 }
@@ -265,12 +269,14 @@ void jobs_offers_take(struct jobs_machine *m, const struct mu_msg *msg)
             begin_offer(m, &msg->offers[i], &all[count++]);
         }
     }
+    size_t share = count > 0 ? (TASKS_PER_MESSAGE + count - 1) / count : 0;
+    size_t task_max = share < TASKS_PER_OFFER ? share : TASKS_PER_OFFER;
     /* The offers take turns, so that runs that are due together spread over the hosts. */
     while (turn_count > 0) {
         size_t kept = 0;
         for (size_t i = 0; i < turn_count; i++) {
             if (all[turns[i]].next_need != NULL) {
-                try_next_need(m, &all[turns[i]]);
+                try_next_need(m, &all[turns[i]], task_max);
                 turns[kept++] = turns[i];
             }
         }
@@ -347,8 +353,8 @@ static void accept_one(struct jobs_machine *m, const struct jobs_accept *a)
     }
     /* REVIVE does not affect an offer that the machine holds. So the rest comes back at
      * once, unless it was compared with all runs that wait. */
-    bool was_compared = a->revives == m->revives && msg.task_count == a->tasks.count &&
-                        a->tasks.count < TASKS_PER_OFFER;
+    bool was_compared =
+        a->revives == m->revives && msg.task_count == a->tasks.count && !a->is_full;
     msg.refuse_ms = was_compared && m->needs.count > 0 ? m->cfg.decline_ms : 0;
     if (!a->is_void) {
         jobs_emit_send(m, &msg);

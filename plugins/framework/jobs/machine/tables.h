@@ -103,6 +103,7 @@ struct jobs_accept {
     struct mu_offer_id offer_id;
     MU_VEC(const struct mu_task_info *) tasks;
     uint64_t revives; /* of the machine, when the offer came */
+    bool is_full;     /* it may take no more tasks, even if they fit */
     bool is_void;     /* the master has taken the offer back */
 };
 
