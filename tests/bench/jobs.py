@@ -15,7 +15,7 @@ import meter
 import views
 
 BATCH = 1000
-HISTORY = 20  # the default of --jobs_history
+HISTORY = 10  # what each of 10,000 jobs keeps
 IDLE_SECONDS = 16  # the scheduler looks at the clock every 15 s
 
 
@@ -166,8 +166,10 @@ def all_due(table, c, storing_seconds):
     with Cost(leader) as cost:
         c.wait_finished(len(c.names))
     lost = ", THE LEADERSHIP WAS LOST" if c.elections() > elected else ""
-    last = max(datetime.datetime.fromisoformat(row["lastRun"]["tasks"][0]["startedAt"]).timestamp() for row in c.check_runs(1))
-    table.row(f"{len(c.names)} jobs are due, until all have started ({c.registry[0]})", f"{last - due:.2f} s", "< 5 s", f"until all have ended, {cost}{lost}")
+    tasks = [row["lastRun"]["tasks"][0] for row in c.check_runs(1)]
+    last = max(datetime.datetime.fromisoformat(task["startedAt"]).timestamp() for task in tasks)
+    table.row(f"{len(c.names)} jobs are due, until all have started ({c.registry[0]})", f"{last - due:.2f} s", "< 5 s",
+              f"on {len({task['host'] for task in tasks})} hosts; until all have ended, {cost}{lost}")
 
 
 def many_jobs(table, registry, count):
@@ -197,7 +199,8 @@ def failover(table, count, history):
             cluster.wait(lambda: c.try_ask("GET", "/muster/jobs/first")[0] == 200, "the jobs are loaded", 120)
         cost = costs[c.wait_leader()]
         c.check_runs(history)
-        table.row(f"failover, until {count} jobs with {history} runs each are loaded", f"{cost.seconds:.2f} s", "", str(cost))
+        kept = len(c.get(f"/muster/jobs/{c.names[0]}/runs")["runs"])
+        table.row(f"failover, until {count} jobs with {kept} runs each are loaded", f"{cost.seconds:.2f} s", "", str(cost))
 
 
 def run(table, quick):
