@@ -19,10 +19,15 @@
  * A registry has no call that only reads. So a read for the warden is another recovery
  * under the same epoch. A registry accepts no commit during a recovery, and may abort the
  * commits that are under way. So a read waits for earlier commits, and later commits wait
- * for the read. */
+ * for the read.
+ *
+ * A store with a witness (the witness's "ward") gets no commit before the witness has the
+ * key USED_PREFIX + name. Neither the witness's owner nor the warden sees these keys. So
+ * no backup has them, and no restore deletes them. */
 #include "store/registry_store.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <muster/buf.h>
@@ -36,6 +41,7 @@
 
 #define HEAL_MIN_MS 1000u
 #define HEAL_MAX_MS 10000u
+#define USED_PREFIX "used_stores/"
 
 struct registry_store {
     const struct mu_host *host;
@@ -69,9 +75,16 @@ struct registry_store {
     void *warden_arg;
     struct question *kept; /* a recovery that the warden holds back */
     bool is_restored;
-    size_t commits;      /* of this generation, that the registry has not answered */
-    bool is_reading;     /* a read is under way, or waits for these commits */
-    struct mu_list held; /* struct question: commits that wait for the read */
+    size_t commits;  /* of this generation, that the registry has not answered */
+    bool is_reading; /* a read is under way, or waits for these commits */
+    /* struct question: commits that wait for the read, or for the witness */
+    struct mu_list held;
+    struct registry_store *witness;           /* NULL: none */
+    struct registry_store *wards, *next_ward; /* the stores that have this witness */
+    bool is_witness;                          /* also without wards */
+    bool is_noted;                            /* the witness has this store's key */
+    bool is_noting;                           /* the commit of that key is under way */
+    bool has_entries; /* the recovery of this generation has found some */
 };
 
 /* A request to the registry, or an answer that this module gives itself. */
@@ -79,8 +92,9 @@ struct question {
     struct registry_store *store;
     uint64_t generation, token, epoch;
     bool is_recover;
-    bool is_wardens;     /* the warden gets the answer, or the entries */
-    struct mu_list link; /* in `held` */
+    bool is_wardens;             /* the warden gets the answer, or the entries */
+    struct mu_list link;         /* in `held` */
+    struct registry_store *ward; /* the commit notes that this store is used */
     int status;
     char *text;
     size_t entries; /* how many the registry has delivered */
@@ -143,6 +157,9 @@ static void tell_warden(const struct registry_store *s, enum registry_store_stat
     }
 }
 
+static void on_noted(struct registry_store *s, int status, const char *text);
+static void release_held(struct registry_store *s);
+
 static void answer(struct question *q, int status, const char *text)
 {
     struct registry_store *s = q->store;
@@ -153,6 +170,8 @@ static void answer(struct question *q, int status, const char *text)
             s->epoch = q->epoch;
             tell_warden(s, status == 0 ? REGISTRY_STORE_OPEN : REGISTRY_STORE_CLOSED);
             s->events->recovered(s->arg, status, text);
+        } else if (q->ward != NULL) {
+            on_noted(q->ward, status, text);
         } else if (q->is_wardens) {
             s->warden->done(s->warden_arg, status, text);
         } else {
@@ -228,6 +247,11 @@ static void next_generation(struct registry_store *s)
     s->commits = 0;
     s->is_reading = false;
     s->is_restored = false;
+    s->has_entries = false;
+    for (struct registry_store *ward = s->wards; ward != NULL; ward = ward->next_ward) {
+        ward->is_noted = false;
+        ward->is_noting = false;
+    }
     tell_warden(s, REGISTRY_STORE_CLOSED);
 }
 
@@ -341,6 +365,21 @@ static void break_down(struct registry_store *s,
 }
 
 static void read_now(struct registry_store *s);
+static void ask_witness(struct registry_store *s);
+
+static void begin_writing(const struct question *q)
+{
+    struct registry_store *s = q->store;
+    /* From now on, on_fenced() must notify the owner, even before the owner has got all
+     * entries. */
+    s->writing = s->generation;
+    s->has_entries = q->entries > 0;
+    ask_witness(s);
+    for (struct registry_store *ward = s->wards; ward != NULL; ward = ward->next_ward) {
+        ask_witness(ward);
+        release_held(ward);
+    }
+}
 
 static void on_answer(void *arg, int status, const char *text)
 {
@@ -353,18 +392,16 @@ static void on_answer(void *arg, int status, const char *text)
     if (status < 0 && status != MU_E_FENCED) {
         break_down(q->store, q, status, text);
     }
-    if (status == 0 && q->generation == q->store->generation &&
-        !mu_list_empty(&q->backlog)) {
-        /* The store is recovered, so on_fenced() must notify the owner from now on, even
-         * before the backlog is handed over. */
-        q->store->writing = q->generation;
+    bool is_current = q->generation == s->generation;
+    if (status == 0 && is_current && q->is_recover) {
+        begin_writing(q);
+    }
+    if (status == 0 && is_current && !mu_list_empty(&q->backlog)) {
         hand_over_later(q);
         return;
     }
-    bool is_current = q->generation == s->generation;
     if (status == 0 && is_current && q->is_recover && s->warden != NULL &&
         (q->is_wardens || q->entries == 0)) {
-        s->writing = s->generation;
         s->epoch = q->epoch;
         s->kept = q;
         tell_warden(s, q->is_wardens ? REGISTRY_STORE_STAGED : REGISTRY_STORE_EMPTY);
@@ -392,10 +429,24 @@ static void refuse(struct question *q, int status, const char *text)
     (void)q->store->host->timer_start(q->store->host, 0, on_refused, q);
 }
 
+/* Return true if the key is a witness's note. */
+static bool take_note(const struct registry_store *s, const char *key)
+{
+    if (!s->is_witness || strncmp(key, USED_PREFIX, strlen(USED_PREFIX)) != 0) {
+        return false;
+    }
+    for (struct registry_store *ward = s->wards; ward != NULL; ward = ward->next_ward) {
+        if (strcmp(key + strlen(USED_PREFIX), ward->name) == 0) {
+            ward->is_noted = true;
+        }
+    }
+    return true;
+}
+
 static void on_entry(void *arg, const char *key, const void *value, size_t len)
 {
     struct question *q = arg;
-    if (q->generation != q->store->generation) {
+    if (q->generation != q->store->generation || take_note(q->store, key)) {
         return;
     }
     if (q->store->warden != NULL &&
@@ -604,13 +655,16 @@ static void commit_now(struct question *q, const struct mu_registry_op *ops, siz
     }
 }
 
-void registry_store_commit(struct registry_store *s,
-                           const struct mu_registry_op *ops,
-                           size_t count,
-                           uint64_t token)
+static bool must_hold(const struct registry_store *s)
 {
-    struct question *q = question_create(s, false, token);
-    if (!s->is_reading) {
+    return s->is_reading || (s->witness != NULL && !s->is_noted);
+}
+
+static void
+commit_or_hold(struct question *q, const struct mu_registry_op *ops, size_t count)
+{
+    struct registry_store *s = q->store;
+    if (!must_hold(s) && mu_list_empty(&s->held)) {
         commit_now(q, ops, count);
         return;
     }
@@ -620,6 +674,15 @@ void registry_store_commit(struct registry_store *s,
     }
     mu_list_init(&q->link);
     mu_list_append(&s->held, &q->link);
+}
+
+void registry_store_commit(struct registry_store *s,
+                           const struct mu_registry_op *ops,
+                           size_t count,
+                           uint64_t token)
+{
+    commit_or_hold(question_create(s, false, token), ops, count);
+    ask_witness(s);
 }
 
 void registry_store_tell_refusal(const struct registry_store *s, struct mu_buf *out)
@@ -695,14 +758,19 @@ static void commit_held(struct question *q)
     }
 }
 
+static void release_held(struct registry_store *s)
+{
+    for (struct mu_list *node; !must_hold(s) && (node = mu_list_pop(&s->held)) != NULL;) {
+        commit_held(mu_list_entry(node, struct question, link));
+    }
+}
+
 static void end_read(struct question *q, int status, const char *text)
 {
     struct registry_store *s = q->store;
     if (q->generation == s->generation) {
         s->is_reading = false;
-        for (struct mu_list *node; (node = mu_list_pop(&s->held)) != NULL;) {
-            commit_held(mu_list_entry(node, struct question, link));
-        }
+        release_held(s);
     }
     answer(q, status, text);
 }
@@ -760,7 +828,8 @@ void registry_store_write(struct registry_store *s,
     MU_PRE(s->writing == s->generation && !s->is_reading);
     struct question *q = question_create(s, false, 0);
     q->is_wardens = true;
-    commit_now(q, ops, count);
+    commit_or_hold(q, ops, count);
+    ask_witness(s);
 }
 
 void registry_store_release(struct registry_store *s, int status, const char *text)
@@ -774,4 +843,54 @@ void registry_store_reload(struct registry_store *s, bool is_restored)
     MU_PRE(s->kept != NULL);
     registry_store_recover(s, s->epoch);
     s->is_restored = is_restored;
+}
+
+/* ---- the witness ---- */
+
+static bool is_writing(const struct registry_store *s)
+{
+    return s->generation != 0 && s->writing == s->generation;
+}
+
+/* A store with entries lacks its note if an older version has restored the witness. */
+static void ask_witness(struct registry_store *s)
+{
+    if (s->witness == NULL || s->is_noted || s->is_noting || !is_writing(s->witness) ||
+        (!s->has_entries && mu_list_empty(&s->held))) {
+        return;
+    }
+    char key[MU_REGISTRY_KEY_MAX];
+    (void)snprintf(key, sizeof(key), USED_PREFIX "%s", s->name);
+    const struct mu_registry_op op = {key, "{}", 2};
+    struct question *q = question_create(s->witness, false, 0);
+    q->ward = s;
+    s->is_noting = true;
+    commit_or_hold(q, &op, 1);
+}
+
+static void on_noted(struct registry_store *s, int status, const char *text)
+{
+    s->is_noting = false;
+    s->is_noted = status == 0;
+    release_held(s);
+    for (struct mu_list *node; status < 0 && (node = mu_list_pop(&s->held)) != NULL;) {
+        refuse(mu_list_entry(node, struct question, link), status,
+               text != NULL ? text : mu_strerror(status));
+    }
+}
+
+void registry_store_set_witness(struct registry_store *s, struct registry_store *witness)
+{
+    witness->is_witness = true;
+    if (s != witness) {
+        s->witness = witness;
+        s->next_ward = witness->wards;
+        witness->wards = s;
+    }
+}
+
+bool registry_store_is_unused(const struct registry_store *s)
+{
+    return s->witness != NULL && is_writing(s->witness) && !s->is_noted &&
+           !s->is_noting && !s->has_entries;
 }

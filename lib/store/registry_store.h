@@ -47,6 +47,12 @@ struct registry_store *registry_store_create(const struct mu_host *host,
 void registry_store_set_election(struct registry_store *s,
                                  const struct mu_election_ops *ops,
                                  void *instance);
+/* Before the first commit in s, note in `witness` that s is used. Both stores must be in
+ * the same registry. If s is the witness itself, it only hides such notes from its owner.
+ * Call this before the first recovery. */
+void registry_store_set_witness(struct registry_store *s, struct registry_store *witness);
+/* True if the witness is recovered, and shows that nothing was ever stored in s. */
+bool registry_store_is_unused(const struct registry_store *s);
 /* Open the store if necessary, and recover it. `recovered` is always called later, also
  * after an immediate error. */
 void registry_store_recover(struct registry_store *s, uint64_t epoch);

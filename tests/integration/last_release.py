@@ -2,6 +2,7 @@
 
 Run under with-zookeeper. MUSTER_TEST_OLD_BINARY names the old executable (tests/integration/released builds it)."""
 import json
+import os
 import pathlib
 import subprocess
 
@@ -10,6 +11,7 @@ import sharing
 import versions
 from cluster import check, wait
 from ha_cluster import NATIVE, HaCluster
+from ha_log_kit import metrics
 from job_kit import HeldJob
 
 SLEEP = "exec sleep 1000"
@@ -130,6 +132,30 @@ def either_version_leads_with_the_replicated_log():
     upgrade_host_by_host(masters=3, registry=("replicated_log", 2))
 
 
+def backups_do_not_wait_for_a_log_that_has_not_begun():
+    with OldCluster(masters=3, registry=("replicated_log", 2)) as c:
+        new, other, dead = c.masters
+        file = c.dir / "cluster.backup"
+
+        def backup(*words):
+            done = subprocess.run([cluster.MUSTER, "backup", *words, file], env={**os.environ, "MUSTER_URL": f"http://127.0.0.1:{new.api}"},
+                                  stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=180, check=False)
+            check(done.returncode == 0, f"muster backup {words[0]} works", done.stdout, done.stderr)
+        c.accepted("POST", "/v2/apps", {**NATIVE, "id": "saved", "instances": 0})
+        c.wait_quiet()
+        dead.stop()
+        for master in new, other:
+            run(master, cluster.MUSTER)
+        c.wait_ready()
+        backup("save")
+        c.accepted("DELETE", "/v2/apps/saved")
+        backup("restore", "--replace")
+        c.app("saved")
+        check(metrics(c.wait_leader())["registry/jobs/log/recovered"] == 0, "the log of the jobs has not begun")
+        run(dead, cluster.MUSTER)
+        HeldJob(c, "nightly").store()
+
+
 def the_compiled_plugins_of_the_release_work():
     versions.plugins_that_were_compiled_for_the_old_version_work("0.8")
 
@@ -213,6 +239,7 @@ def a_stored_restriction_that_no_agent_enforces_stops_nothing():
         c.wait_gone("few")
 
 
-cluster.main(either_version_leads_with_the_registry_zk, either_version_leads_with_the_replicated_log, the_compiled_plugins_of_the_release_work,
+cluster.main(either_version_leads_with_the_registry_zk, either_version_leads_with_the_replicated_log,
+             backups_do_not_wait_for_a_log_that_has_not_begun, the_compiled_plugins_of_the_release_work,
              an_old_master_does_not_destroy_what_a_new_one_has_promised_to_keep, a_stored_restriction_that_no_agent_enforces_stops_nothing,
              a_shared_volume_and_its_tasks_outlast_old_masters_and_agents)

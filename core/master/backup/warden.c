@@ -202,6 +202,7 @@ struct side {
     bool is_master, is_exempt;
     enum registry_store_state state;
     bool is_busy;          /* a read or write has not been answered */
+    bool is_left_out;      /* of the latest request, because it was absent */
     bool is_searched;      /* in this leadership */
     char *found;           /* the result of that search */
     struct mu_buf entries; /* of a read, or of a store that is STAGED */
@@ -259,6 +260,26 @@ static bool has_state(const struct warden *k, enum registry_store_state state)
     return false;
 }
 
+/* A store that is new in this version may not answer for a long time, because a new
+ * replicated log needs all masters. It holds nothing if the home says that it was never
+ * written. An empty home says nothing, because it may be in the wrong registry. */
+static bool is_absent(const struct warden *k, const struct side *s)
+{
+    enum registry_store_state home = k->sides[0].state;
+    return s->state == REGISTRY_STORE_CLOSED && registry_store_is_unused(s->store) &&
+           (home == REGISTRY_STORE_OPEN || home == REGISTRY_STORE_STAGED);
+}
+
+static bool is_loading(const struct warden *k)
+{
+    for (size_t i = 0; i < k->count; i++) {
+        if (k->sides[i].state == REGISTRY_STORE_CLOSED && !is_absent(k, &k->sides[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static struct backup_entries entries_of(const struct side *s)
 {
     return (struct backup_entries){mu_buf_str(&s->entries), s->entries.len};
@@ -307,6 +328,8 @@ static void on_state(void *arg, enum registry_store_state state)
         s->is_searched = false;
         k->waits_for_restore = false;
         forget(&s->entries);
+    } else if (s->is_left_out && state != REGISTRY_STORE_EMPTY && k->phase != CHANGING) {
+        note_error(k, MU_E_UNAVAILABLE, "the registry was not loaded yet");
     }
     step_later(k);
 }
@@ -340,13 +363,15 @@ accept_request(struct warden *k, mu_backup_cb cb, void *arg, struct mu_error *er
     if (k->phase != IDLE && k->phase != CHANGING && k->phase != FAILED) {
         return mu_fail(err, MU_E_UNAVAILABLE, "another backup or restore is running");
     }
-    if (k->phase != IDLE || has_state(k, REGISTRY_STORE_CLOSED) ||
-        has_state(k, REGISTRY_STORE_STAGED)) {
+    if (k->phase != IDLE || is_loading(k) || has_state(k, REGISTRY_STORE_STAGED)) {
         return mu_fail(err, MU_E_UNAVAILABLE,
                        "the registry is not loaded yet, and 'muster status' says why");
     }
     if (has_state(k, REGISTRY_STORE_EMPTY) && !k->waits_for_restore) {
         return mu_fail(err, MU_E_UNAVAILABLE, "the registry is not checked yet");
+    }
+    for (size_t i = 0; i < k->count; i++) {
+        k->sides[i].is_left_out = is_absent(k, &k->sides[i]);
     }
     k->cb = cb;
     k->cb_arg = arg;
@@ -359,8 +384,10 @@ accept_request(struct warden *k, mu_backup_cb cb, void *arg, struct mu_error *er
 static void read_stores(struct warden *k)
 {
     for (size_t i = 0; i < k->count; i++) {
-        k->sides[i].is_busy = true;
-        registry_store_read(k->sides[i].store);
+        if (!k->sides[i].is_left_out) {
+            k->sides[i].is_busy = true;
+            registry_store_read(k->sides[i].store);
+        }
     }
 }
 
@@ -429,6 +456,12 @@ int warden_restore(struct warden *k,
     const char *names[WARDEN_STORES_MAX];
     for (size_t i = 0; i < k->count; i++) {
         names[i] = k->sides[i].name;
+        if (is_absent(k, &k->sides[i]) && backup_file_get(&content, names[i]).len > 0) {
+            return mu_fail(err, MU_E_UNAVAILABLE,
+                           "it holds the store '%s', which is not loaded yet, and "
+                           "'muster status' says why",
+                           names[i]);
+        }
     }
     const char *other = backup_file_find_other(&content, names, k->count);
     if (other != NULL) {
@@ -455,7 +488,9 @@ int warden_restore(struct warden *k,
 static void stage_more(struct warden *k)
 {
     struct staging_write w;
-    staging_write_get(k->file.data, k->file.len, k->count, k->writes++, &w);
+    do {
+        staging_write_get(k->file.data, k->file.len, k->count, k->writes++, &w);
+    } while (k->sides[w.store].is_left_out);
     if (w.is_last) {
         move(k, DECIDING);
     }
@@ -597,7 +632,7 @@ static bool may_start_empty(struct warden *k)
     if (!is_doubtful) {
         return true;
     }
-    if (has_state(k, REGISTRY_STORE_CLOSED) || k->searched != NULL) {
+    if (is_loading(k) || k->searched != NULL) {
         return false;
     }
     if (is_patient && k->sides[0].state == REGISTRY_STORE_EMPTY) {
@@ -630,7 +665,7 @@ static void settle_stores(struct warden *k)
         while (s->state != REGISTRY_STORE_STAGED) {
             s--; /* the home comes last */
         }
-        if (!has_state(k, REGISTRY_STORE_CLOSED)) {
+        if (!is_loading(k)) {
             begin_change(k, s);
         }
     } else if (has_state(k, REGISTRY_STORE_EMPTY) && !k->waits_for_restore &&
@@ -734,7 +769,15 @@ struct warden *warden_create(const struct warden_config *cfg)
     k->host = cfg->host;
     forget(&k->staged);
     add_sides(k, true);
+    bool has_apps = k->count > 0;
     add_sides(k, false);
+    /* The master's store is as old as that of the apps, and may be in another registry.
+     */
+    for (size_t i = 0; has_apps && i < k->count; i++) {
+        if (!k->sides[i].is_master) {
+            registry_store_set_witness(k->sides[i].store, k->sides[0].store);
+        }
+    }
     return k;
 }
 

@@ -61,6 +61,7 @@ struct world {
     bool is_dead;     /* calls that are under way store nothing */
     int commit_error; /* of all commits */
     int recover_error;
+    bool are_jobs_silent; /* their store is never recovered */
     struct owner owners[STORES];
     struct warden *warden;
     struct warden_config cfg;
@@ -347,7 +348,9 @@ static void begin(struct world *w)
     }
     w->warden = warden_create(&w->cfg);
     for (size_t i = 0; i < w->store_count; i++) {
-        registry_store_recover(w->owners[i].store, 7);
+        if (i != JOBS || !w->are_jobs_silent) {
+            registry_store_recover(w->owners[i].store, 7);
+        }
     }
 }
 
@@ -773,6 +776,102 @@ static void a_failed_staging_harms_no_save_and_no_later_restore(void **state)
     mu_buf_release(&small);
 }
 
+/* ---- a store that does not answer ---- */
+
+static void restart(struct world *w, bool are_jobs_silent)
+{
+    die(w);
+    w->store_count = STORES;
+    w->are_jobs_silent = are_jobs_silent;
+    begin(w);
+    run(w);
+}
+
+static bool can_save(struct world *w)
+{
+    struct mu_error err;
+    w->is_answered = false;
+    int rc = warden_save(w->warden, on_answer, w, &err);
+    run(w);
+    return rc == 0 && w->status == 0;
+}
+
+static void a_store_that_was_never_written_holds_nothing_up(void **state)
+{
+    (void)state;
+    struct mu_buf plain = new_file(3), with_jobs = new_file_with(3, true);
+    struct world *w = world_with_old_state();
+    struct mu_error err;
+    begin(w);
+    restart(w, true);
+    assert_int_equal(warden_restore(w->warden,
+                                    (struct mu_slice){with_jobs.data, with_jobs.len},
+                                    true, on_answer, w, &err),
+                     MU_E_UNAVAILABLE);
+    restore(w, &plain, true);
+    run(w);
+    restart(w, true);
+    assert_string_equal(seen(w, BACKUP_MASTER), NEW_MASTER);
+    assert_string_equal(seen(w, BACKUP_APPS), NEW_APPS);
+    assert_true(can_save(w));
+    assert_int_equal(w->file.len, plain.len);
+    assert_memory_equal(w->file.data, plain.data, plain.len);
+    world_destroy(w);
+    mu_buf_release(&plain);
+    mu_buf_release(&with_jobs);
+}
+
+static void a_written_store_is_never_left_out_wherever_its_writer_dies(void **state)
+{
+    (void)state;
+    bool was_busy = true;
+    for (size_t steps = 0; was_busy; steps++) {
+        struct world *w = world_with_old_state();
+        begin(w);
+        restart(w, false);
+        save(w); /* the note waits for this read */
+        commit(w, (enum backup_store)JOBS, "first", 0);
+        commit(w, (enum backup_store)JOBS, "second", 1);
+        was_busy = run_some(w, steps);
+        assert_true(was_busy || w->owners[JOBS].committed == 2);
+        restart(w, true);
+        assert_string_equal(seen(w, BACKUP_APPS), OLD_APPS);
+        assert_true(w->disks[JOBS].pairs.count == 0 || !can_save(w));
+        world_destroy(w);
+    }
+}
+
+static void a_store_gets_no_commit_that_the_apps_could_not_note(void **state)
+{
+    (void)state;
+    struct world *w = world_with_old_state();
+    begin(w);
+    restart(w, false);
+    w->commit_error = -EIO;
+    commit(w, (enum backup_store)JOBS, "first", 0);
+    (void)run_some(w, 1);
+    w->commit_error = 0;
+    run(w);
+    assert_int_equal(w->owners[JOBS].status, -EIO);
+    assert_int_equal(w->disks[JOBS].pairs.count, 0);
+    world_destroy(w);
+}
+
+static void entries_without_a_note_are_not_left_out_for_long(void **state)
+{
+    (void)state;
+    struct world *w = world_with_old_state();
+    begin(w);
+    restart(w, true);
+    add_jobs(w, "old", 'o');
+    registry_store_recover(w->owners[JOBS].store, 7);
+    assert_false(can_save(w));
+    assert_true(can_save(w));
+    restart(w, true);
+    assert_false(can_save(w));
+    world_destroy(w);
+}
+
 /* ---- empty stores ---- */
 
 enum { MASTER = 1 << BACKUP_MASTER, APPS = 1 << BACKUP_APPS, BOTH = MASTER | APPS };
@@ -846,6 +945,10 @@ int main(void)
         cmocka_unit_test(a_restore_replaces_state_only_if_it_may),
         cmocka_unit_test(another_store_changes_the_file_only_if_it_has_entries),
         cmocka_unit_test(a_failed_staging_harms_no_save_and_no_later_restore),
+        cmocka_unit_test(a_store_that_was_never_written_holds_nothing_up),
+        cmocka_unit_test(a_written_store_is_never_left_out_wherever_its_writer_dies),
+        cmocka_unit_test(a_store_gets_no_commit_that_the_apps_could_not_note),
+        cmocka_unit_test(entries_without_a_note_are_not_left_out_for_long),
         cmocka_unit_test(an_empty_store_is_used_only_if_the_state_is_not_elsewhere),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
