@@ -235,6 +235,7 @@ struct master_task {
     struct alloc_seat *seat;     /* the role that its resources are charged to, or NULL */
     bool is_booked;              /* its resources are booked on the agent */
     bool was_sent;
+    bool has_kept_volume; /* a warning has said that it borrows a volume */
     /* Its agent is unreachable, so the state is the master's guess. */
     bool is_unreachable;
     bool is_completed;

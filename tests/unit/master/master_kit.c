@@ -1,6 +1,8 @@
 /* See master_kit.h. */
 #include "master_kit.h"
 
+#include <muster/log.h>
+
 #include "lib/invariants.h"
 #include "lib/stride.h"
 
@@ -123,7 +125,8 @@ static void keep(struct kit *k, struct master_effect *fx)
         break;
     case MASTER_FX_LOG:
         assert_non_null(fx->text);
-        (void)mu_buf_printf(&k->log, "%s\n", fx->text);
+        (void)mu_buf_printf(&k->log, "%s%s\n", fx->level == MU_DEBUG ? "debug: " : "",
+                            fx->text);
         break;
     }
 }

@@ -378,6 +378,17 @@ static void only_a_plugin_borrows_a_volume_which_then_stays(void **state)
     subscribe_as_plugin(&s); /* brings a new offer */
     begin_accept(&s);
     assert_string_equal(borrow(&s, "backup"), "");
+    for (int attempt = 0; attempt < 2; attempt++) {
+        subscribe_as_plugin(&s);
+        begin_accept(&s);
+        add(&s, MU_OPERATION_DESTROY, NULL, "disk", VOLUME, 100);
+        add(&s, MU_OPERATION_UNRESERVE, NULL, "disk", MINE, 300);
+        send(&s);
+        assert_true(kit_logged(&s.k, "borrows one"));
+        assert_int_equal(kit_logged(&s.k, "debug: operation dropped: type=DESTROY"),
+                         attempt);
+        assert_true(kit_logged(&s.k, "debug: operation dropped: type=UNRESERVE"));
+    }
     assert_int_equal(order(&s, MU_OPERATION_DESTROY, VOLUME), MU_E_INVALID);
     finish(&s, &s.framework, "backup");
     assert_int_equal(order(&s, MU_OPERATION_DESTROY, VOLUME), 0);

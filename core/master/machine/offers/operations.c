@@ -43,13 +43,13 @@ static const char *type_name(uint32_t type)
     return "UNKNOWN";
 }
 
-void master_operation_refuse(struct master *m,
-                             const struct master_framework *f,
-                             const struct mu_operation *op,
-                             const char *why)
+static void refuse_at_level(struct master *m,
+                            const struct master_framework *f,
+                            const struct mu_operation *op,
+                            int level,
+                            const char *why)
 {
-    master_log(m, MU_WARN,
-               "operation dropped: type=%s framework=%s operation=%s cause=%s",
+    master_log(m, level, "operation dropped: type=%s framework=%s operation=%s cause=%s",
                type_name(op->type), f->info.id.s, op->id != NULL ? op->id : "", why);
     master_count(m, COUNT_DROPPED_OPERATIONS);
     if (op->id == NULL) {
@@ -64,10 +64,36 @@ void master_operation_refuse(struct master *m,
     master_send(m, f->peer.link, &msg);
 }
 
+void master_operation_refuse(struct master *m,
+                             const struct master_framework *f,
+                             const struct mu_operation *op,
+                             const char *why)
+{
+    refuse_at_level(m, f, op, MU_WARN, why);
+}
+
+/* The app scheduler repeats DESTROY and UNRESERVE until the task that borrows one of the
+ * volumes has ended. Only the first refusal is a warning. */
+static int level_of_refusal(struct master_agent *a, const struct mu_resources *volumes)
+{
+    mu_list_each (struct master_task, t, &a->tasks, on_agent) {
+        for (size_t i = 0; t->is_booked && i < volumes->count; i++) {
+            if (resources_check_not_lent(t->model->info, t->id, &volumes->v[i], NULL) <
+                0) {
+                int level = t->has_kept_volume ? MU_DEBUG : MU_WARN;
+                t->has_kept_volume = true;
+                return level;
+            }
+        }
+    }
+    return MU_WARN;
+}
+
 /* Refuse an operation whose resources are not in the offers. As in Mesos, the text lists
  * what is left of the offers and what the operation needs. */
 static void refuse_lacking(struct master *m,
                            const struct master_framework *f,
+                           struct master_agent *a,
                            const char *role,
                            const struct mu_resources *pool,
                            const struct mu_resources *needs,
@@ -77,7 +103,8 @@ static void refuse_lacking(struct master *m,
     resource_words(pool, role, &text);
     (void)mu_buf_puts(&text, " does not contain ");
     resource_words(needs, role, &text);
-    master_operation_refuse(m, f, op, mu_buf_str(&text));
+    int level = op->type == MU_OPERATION_UNRESERVE ? level_of_refusal(a, pool) : MU_WARN;
+    refuse_at_level(m, f, op, level, mu_buf_str(&text));
 }
 
 /* Send the operation to the agent. f is NULL if an operator has requested the
@@ -149,7 +176,9 @@ bool master_operation_apply(struct master *m,
     struct mu_error err;
     struct mu_operation sent;
     if (prepare(&site, op, &sent, &from, &to, &err) < 0) {
-        master_operation_refuse(m, f, op, err.text);
+        int level = op->type == MU_OPERATION_DESTROY ? level_of_refusal(a, &op->resources)
+                                                     : MU_WARN;
+        refuse_at_level(m, f, op, level, err.text);
         mu_operation_release(&sent);
         return false;
     }
@@ -163,7 +192,7 @@ bool master_operation_apply(struct master *m,
         master_feedback_expect(m, f, a, role, &sent);
         send_apply(m, f, a, &sent);
     } else {
-        refuse_lacking(m, f, role, pool, &from, op);
+        refuse_lacking(m, f, a, role, pool, &from, op);
     }
     mu_operation_release(&sent);
     mu_resources_release(&from);
