@@ -64,7 +64,7 @@ static void an_ended_container_keeps_its_status_and_reason(void **state)
     assert_int_equal(
         DECODE(dkr_decode_inspect,
                "{\"Id\":\"f617\",\"State\":{\"Running\":false,\"OOMKilled\":true,"
-               "\"ExitCode\":137,"
+               "\"ExitCode\":137,\"FinishedAt\":\"2026-11-24T06:18:12.497273108Z\","
                "\"Error\":\"it\\nbroke\\n\",\"StartedAt\":\"2026-11-24T06:18:11.69Z\"}}",
                "/w", &c, &err),
         0);
@@ -72,6 +72,7 @@ static void an_ended_container_keeps_its_status_and_reason(void **state)
     assert_false(c.is_ours);
     assert_true(c.oom);
     assert_int_equal(c.exit_code, 137);
+    assert_int_equal(c.finished_wall_ms, INT64_C(1795501092497));
     assert_string_equal(c.error, "it broke");
     assert_string_equal(c.ip, "");
 }

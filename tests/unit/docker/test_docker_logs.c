@@ -16,6 +16,9 @@
 
 #define BASE "GET /v1.41/containers/abc/logs?stdout=1&stderr=1&timestamps=1"
 #define FOLLOW BASE "&follow=1"
+#define PROBE "GET /v1.41/containers/abc/json"
+#define MISSING "\n[muster: output may be missing here, because "
+#define T1_MS INT64_C(1795501091000)
 #define T1 "2026-11-24T06:18:11.000000001Z"
 #define T2 "2026-11-24T06:18:12.000000001Z"
 #define T3 "2026-11-24T06:18:13.000000001Z"
@@ -120,15 +123,29 @@ static struct mu_http_call *begin(struct fixture *x, const char *request)
     return call;
 }
 
-static void assert_file(const struct fixture *x, const char *name, const char *wanted)
+enum { FILE_TEXT = 1024 };
+
+static void read_file(const struct fixture *x, const char *name, char text[FILE_TEXT])
 {
-    char text[1024] = "";
     mu_auto_free char *path = mu_xasprintf("%s/%s", x->sandbox, name);
     FILE *f = fopen(path, "r");
     assert_non_null(f);
-    text[fread(text, 1, sizeof(text) - 1, f)] = '\0';
+    text[fread(text, 1, FILE_TEXT - 1, f)] = '\0';
     fclose(f);
+}
+
+static void assert_file(const struct fixture *x, const char *name, const char *wanted)
+{
+    char text[FILE_TEXT];
+    read_file(x, name, text);
     assert_string_equal(text, wanted);
+}
+
+static void assert_stderr_has(const struct fixture *x, const char *part)
+{
+    char text[FILE_TEXT];
+    read_file(x, "stderr", text);
+    assert_non_null(strstr(text, part));
 }
 
 static void output_is_written_as_it_comes(void **state)
@@ -219,6 +236,7 @@ static void a_container_that_is_gone_has_nothing_to_drain(void **state)
     fake_answer(fake_take(&x->host, BASE), 404, "{\"message\":\"No such container\"}");
     fake_turn(&x->host);
     assert_int_equal(x->drained, 1);
+    assert_stderr_has(x, MISSING "the container was removed");
 }
 
 static void draining_gives_up_on_an_engine_without_answers(void **state)
@@ -232,6 +250,103 @@ static void draining_gives_up_on_an_engine_without_answers(void **state)
     }
     assert_int_equal(x->drained, 1);
     assert_non_null(strstr(x->host.last_warning, "may be missing"));
+    assert_stderr_has(x, MISSING "the Docker engine did not send its log: ");
+}
+
+static void a_stream_that_still_delivers_is_read_until_the_time_limit(void **state)
+{
+    struct fixture *x = *state;
+    follow(x);
+    struct mu_http_call *call = begin(x, FOLLOW);
+    drain(x);
+    for (int s = 0; s < 55; s++) {
+        assert_ptr_equal(fake_find(&x->host, FOLLOW), call);
+        send_frame(call, DKR_STDOUT, T1, "a");
+        fake_advance(&x->host, 1000);
+    }
+    fake_turn(&x->host);
+    assert_int_equal(x->drained, 1);
+    assert_file(x, "stderr", MISSING "the Docker engine did not send its log in time]\n");
+}
+
+/* Send new messages of 400 bytes with the time T1. */
+static void send_many(struct fixture *x, struct mu_http_call *call, int count)
+{
+    char text[401] = "";
+    memset(text, 'a', sizeof(text) - 1);
+    for (int i = 0; i < count; i++) {
+        send_frame(call, DKR_STDOUT, T1, text);
+    }
+    fake_turn(&x->host);
+}
+
+static void the_stream_rests_while_the_engine_logs_the_end_of_a_flood(void **state)
+{
+    struct fixture *x = *state;
+    follow(x);
+    struct mu_http_call *call = begin(x, FOLLOW);
+    fake_advance(&x->host, 500);
+    send_many(x, call, 1999);
+    assert_null(fake_find(&x->host, PROBE));
+    send_many(x, call, 1);
+    fake_answer(fake_take(&x->host, PROBE), 200, "{}");
+    fake_advance(&x->host, 500);
+    send_many(x, call, 2001);
+    assert_ptr_equal(fake_find(&x->host, FOLLOW), call);
+    fake_advance(&x->host, 500); /* this probe gets no answer */
+    send_many(x, call, 1);
+    fake_advance(&x->host, 10000);
+    assert_null(fake_find(&x->host, FOLLOW "*"));
+    fake_answer(fake_take(&x->host, PROBE), 200, "{}");
+    fake_turn(&x->host);
+    assert_non_null(fake_find(&x->host, FOLLOW "&since=*"));
+}
+
+static void an_engine_that_logged_too_late_is_reported_in_stderr(void **state)
+{
+    static const struct {
+        int messages;
+        int64_t late_ms;
+        bool is_said;
+    } rows[] = {
+        {1, 8999, false}, {1, 9000, true}, {2500, 2999, false}, {2500, 3000, true}};
+    struct fixture *x = *state;
+    mu_auto_free char *path = mu_xasprintf("%s/stderr", x->sandbox);
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        dkr_logs_set_end(x->logs, T1_MS - rows[i].late_ms);
+        drain(x);
+        struct mu_http_call *call = begin(x, BASE);
+        send_many(x, call, rows[i].messages);
+        fake_end(call);
+        fake_turn(&x->host);
+        assert_int_equal(x->drained, i + 1);
+        if (rows[i].is_said) {
+            assert_stderr_has(x, MISSING "the Docker engine was too busy");
+        } else {
+            assert_file(x, "stderr", "");
+        }
+        close_logs(x, true);
+        assert_int_equal(unlink(path), 0);
+        x->logs = dkr_logs_create(&x->host.table, x->engine, x->sandbox, false, false);
+    }
+}
+
+static void a_log_that_was_rotated_away_is_reported_in_stderr(void **state)
+{
+    struct fixture *x = *state;
+    follow(x);
+    struct mu_http_call *call = begin(x, FOLLOW);
+    send_frame(call, DKR_STDOUT, T1, "one\n");
+    fake_fail(call, -ECONNRESET);
+    fake_advance(&x->host, 500);
+    call = begin(x, FOLLOW "&since=*");
+    send_frame(call, DKR_STDERR, T3, "three\n");
+    send_frame(call, DKR_STDOUT, T9, "nine\n");
+    fake_turn(&x->host);
+    assert_file(x, "stdout", "one\nnine\n");
+    assert_file(x, "stderr",
+                MISSING "the Docker engine rotated its log before the agent read it]\n"
+                        "three\n");
 }
 
 static void an_unreadable_log_driver_is_reported_in_the_tasks_stderr(void **state)
@@ -412,6 +527,10 @@ int main(void)
         TEST(a_stream_that_does_not_end_is_not_waited_for_long),
         TEST(a_container_that_is_gone_has_nothing_to_drain),
         TEST(draining_gives_up_on_an_engine_without_answers),
+        TEST(a_stream_that_still_delivers_is_read_until_the_time_limit),
+        TEST(the_stream_rests_while_the_engine_logs_the_end_of_a_flood),
+        TEST(an_engine_that_logged_too_late_is_reported_in_stderr),
+        TEST(a_log_that_was_rotated_away_is_reported_in_stderr),
         TEST(an_unreadable_log_driver_is_reported_in_the_tasks_stderr),
         TEST(output_that_could_not_be_written_is_written_later),
         TEST(a_failed_stderr_is_read_again_although_stdout_was_written),

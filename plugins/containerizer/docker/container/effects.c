@@ -5,9 +5,8 @@
 enum {
     BACKOFF_FIRST_MS = 100,
     BACKOFF_MAX_MS = 5000,
-    /* The steps of output/logs.c have shorter limits of their own. This limit ensures
-     * that the agent is notified of the container's end, even if one of these steps
-     * hangs. */
+    /* output/logs.c has a shorter limit of its own. This one ensures that the agent is
+     * notified of the container's end, even if a write to the sandbox hangs. */
     DRAIN_MS = 60000,
 };
 

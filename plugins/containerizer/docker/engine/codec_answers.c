@@ -6,6 +6,8 @@
 
 #include <jansson.h>
 
+#include <muster/time.h>
+
 #include "common/alloc.h"
 #include "common/stop_plan.h"
 #include "settings/spec.h"
@@ -211,6 +213,10 @@ int dkr_decode_inspect(const char *body,
     made.oom = json_is_true(json_object_get(state, "OOMKilled"));
     made.pid = integer(json_object_get(state, "Pid"));
     made.exit_code = integer(json_object_get(state, "ExitCode"));
+    const char *finished = json_string_value(json_object_get(state, "FinishedAt"));
+    if (finished == NULL || mu_time_parse(finished, &made.finished_wall_ms, NULL) < 0) {
+        made.finished_wall_ms = 0;
+    }
     /* The task's parameters or the image may name this signal. */
     made.stop_signal = stop_signal == NULL ? 0 : plug_stop_signal_parse(stop_signal);
     copy_text(made.error, sizeof(made.error), json_object_get(state, "Error"));

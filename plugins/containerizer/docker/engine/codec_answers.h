@@ -22,7 +22,8 @@ struct dkr_inspect {
     char container_id[sizeof(struct mu_container_id)]; /* from its label; "": none */
     bool is_running, was_started, oom;
     int64_t pid, exit_code;
-    int stop_signal; /* 0: none is named */
+    int64_t finished_wall_ms; /* not positive: it has not ended */
+    int stop_signal;          /* 0: none is named */
     char error[DKR_TEXT_SIZE];
     char ip[46];
 };

@@ -84,6 +84,13 @@ static void begin_message(struct dkr_demux *d)
     d->in_message = true;
     d->message_read = 0;
     d->is_dropped = false;
+    if (d->has_stamp && !d->has_begun) {
+        /* The answer begins before the position, unless the engine has rotated that part
+         * of its log away. */
+        const char *last = dkr_last_stamp(d->pos);
+        d->has_gap = last[0] != '\0' && strcmp(d->stamp, last) > 0;
+        d->has_begun = true;
+    }
     if (!d->seek[d->stream].is_seeking) {
         return;
     }
@@ -110,6 +117,7 @@ static void end_message(struct dkr_demux *d)
     struct dkr_position *pos = &d->pos[d->stream];
 
     if (!d->is_dropped && d->has_stamp) {
+        d->messages++;
         /* Count the messages with the same time, so that each of them has a position of
          * its own. */
         if (dkr_equal(pos->stamp, d->stamp)) {
@@ -277,17 +285,20 @@ void dkr_demux_feed(struct dkr_demux *d, const char *data, size_t len)
     }
 }
 
+const char *dkr_last_stamp(const struct dkr_position *pos)
+{
+    bool is_stderr_later = strcmp(pos[DKR_STDERR].stamp, pos[DKR_STDOUT].stamp) > 0;
+    return pos[is_stderr_later ? DKR_STDERR : DKR_STDOUT].stamp;
+}
+
 void dkr_since(const struct dkr_position *pos, char out[DKR_SINCE_SIZE])
 {
-    const char *stamp = pos[DKR_STDOUT].stamp;
+    const char *stamp = dkr_last_stamp(pos);
     int64_t wall_ms = 0;
 
     out[0] = '\0';
     /* The log is sorted by time, with errors of at most RACE_S. So everything that is
      * more than RACE_S older than the newer position has been read. */
-    if (strcmp(pos[DKR_STDERR].stamp, stamp) > 0) {
-        stamp = pos[DKR_STDERR].stamp;
-    }
     if (stamp[0] == '\0' || mu_time_parse(stamp, &wall_ms, NULL) < 0) {
         return;
     }

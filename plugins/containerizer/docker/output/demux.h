@@ -37,9 +37,14 @@ typedef void (*dkr_bytes_cb)(void *arg, int stream, const char *data, size_t len
 struct dkr_demux {
     struct dkr_position pos[DKR_STREAMS]; /* after all bytes given to on_bytes */
     bool is_broken;                       /* not a valid log stream: read it again */
+    /* The log begins after the position, so the messages in between are lost. It is set
+     * before on_bytes gets the first message. The caller clears it. */
+    bool has_gap;
+    uint64_t messages; /* new ones; the caller may reset the count */
 
     /* internal */
     bool is_raw, is_untimed;
+    bool has_begun; /* a message with a time was seen */
     dkr_bytes_cb on_bytes;
     void *arg;
     struct {
@@ -74,6 +79,9 @@ void dkr_demux_init_untimed(struct dkr_demux *d, dkr_bytes_cb on_bytes, void *ar
 /* Return true if the data so far ends inside a frame. */
 bool dkr_demux_is_inside(const struct dkr_demux *d);
 void dkr_demux_feed(struct dkr_demux *d, const char *data, size_t len);
+
+/* Return the time of the later of the two positions, or "". */
+const char *dkr_last_stamp(const struct dkr_position *pos);
 
 /* Write the value of the engine's `since` parameter that continues both streams. The
  * value is two seconds before the later of the two positions. Messages of the two streams

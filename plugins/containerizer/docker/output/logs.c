@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <muster/time.h>
+
 #include "common/alloc.h"
 #include "demux.h"
 #include "log_files.h"
@@ -17,10 +19,21 @@ enum {
     PENDING_ROOM = 8 * 1024 * 1024,
     RETRY_FIRST_MS = 500,
     RETRY_MAX_MS = 10000,
-    /* How long the stream may go on after the container's end. */
+    /* How long the stream may be silent after the container's end. */
     END_WAIT_MS = 3000,
     FINAL_TIMEOUT_MS = 30000,
     FINAL_ATTEMPTS = 3,
+    /* The limit for all reading after the end. It is below DRAIN_MS of the container's
+     * machine, so that there is time to say in stderr that output is missing. */
+    READ_REST_MS = 55000,
+    /* See yield_to_engine(). */
+    FLOOD_MESSAGES = 2000,
+    PROBE_PAUSE_MS = 500,
+    PROBE_STUCK_MS = 500,
+    /* See is_cut_by_engine(). */
+    ENGINE_BUFFER_BYTES = 1000000,
+    LATE_FOR_PIPES_MS = 3000,
+    LATE_FOR_BUFFER_MS = 9000,
     URL_PATH_MAX = 1024,
 };
 
@@ -54,6 +67,13 @@ struct dkr_logs {
 
     bool follows, drains;
     bool final_done, is_unreadable, is_gone;
+    bool has_stream_ended; /* the engine has ended the last answer in good order */
+    bool has_new_bytes;    /* since the wait for the end of the stream began */
+    uint64_t read_bytes;
+    int64_t end_wall_ms;
+    struct mu_timer *rest_timer; /* READ_REST_MS */
+    struct dkr_call *probe;      /* see yield_to_engine() */
+    uint64_t probe_ms;           /* when the last one was sent */
     struct dkr_call *call;
     bool call_is_final;
     /* Begins the next try, or limits the wait for the end of the stream. */
@@ -115,6 +135,12 @@ static void stop_timer(struct dkr_logs *logs)
 {
     logs->host->timer_cancel(logs->host, logs->timer);
     logs->timer = NULL;
+}
+
+static void stop_rest_timer(struct dkr_logs *logs)
+{
+    logs->host->timer_cancel(logs->host, logs->rest_timer);
+    logs->rest_timer = NULL;
 }
 
 static void on_retry_due(void *arg)
@@ -283,10 +309,66 @@ static void start_job(struct dkr_logs *logs, enum job_type type)
 
 /* ---- the stream ---- */
 
+/* Nobody must take a part of the output for the whole. So say it in stderr, where the
+ * user looks for output. */
+static void say_missing(struct dkr_logs *logs, const char *why)
+{
+    logs->host->log(logs->host, MU_WARN, "output of a container may be missing",
+                    "container=%s reason=%s", logs->engine_id, why);
+    (void)mu_buf_printf(&logs->pending[DKR_STDERR],
+                        "\n[muster: output may be missing here, because %s]\n", why);
+}
+
 static void on_bytes(void *arg, int stream, const char *data, size_t len)
 {
     struct dkr_logs *logs = arg;
+    if (logs->demux.has_gap) {
+        logs->demux.has_gap = false;
+        say_missing(logs, "the Docker engine rotated its log before the agent read it");
+    }
+    logs->read_bytes += len;
+    logs->has_new_bytes = true;
+    logs->has_stream_ended = false;
     (void)mu_buf_append(&logs->pending[stream], data, len); /* on_data() ensures space */
+}
+
+static void on_probed(void *arg, const struct dkr_reply *reply)
+{
+    struct dkr_logs *logs = arg;
+    (void)reply; /* only the time of the answer matters */
+    logs->probe = NULL;
+    tick(logs);
+}
+
+static void drop_probe(struct dkr_logs *logs)
+{
+    dkr_engine_cancel(logs->probe);
+    logs->probe = NULL;
+}
+
+/* After a container's end, the engine has only some seconds to log what is in its buffer
+ * (see is_cut_by_engine()), and a reader that follows the log halves its speed. So close
+ * the stream for that time. The engine reports the end only afterwards, but meanwhile it
+ * answers no question about the container. So ask one during a flood of lines. */
+static void yield_to_engine(struct dkr_logs *logs)
+{
+    uint64_t now_ms = logs->host->now_ms(logs->host);
+    char path[URL_PATH_MAX];
+
+    if (logs->probe != NULL && now_ms - logs->probe_ms >= PROBE_STUCK_MS) {
+        drop_call(logs);
+    } else if (logs->probe == NULL && logs->demux.messages >= FLOOD_MESSAGES &&
+               now_ms - logs->probe_ms >= PROBE_PAUSE_MS) {
+        logs->demux.messages = 0;
+        logs->probe_ms = now_ms;
+        (void)snprintf(path, sizeof(path), "/containers/%s/json", /* fits */
+                       logs->engine_id);
+        logs->probe = dkr_engine_ask(logs->engine,
+                                     &(struct dkr_ask){.method = "GET",
+                                                       .path = path,
+                                                       .timeout_ms = FINAL_TIMEOUT_MS},
+                                     on_probed, logs);
+    }
 }
 
 static void on_data(void *arg, const char *data, size_t len)
@@ -305,6 +387,8 @@ static void on_data(void *arg, const char *data, size_t len)
          * stays in the engine's log. tick() resumes reading when the output in memory is
          * written. */
         drop_call(logs);
+    } else if (!logs->drains) {
+        yield_to_engine(logs);
     }
     /* The stream works. If it breaks again, the retries begin with the shortest pause. */
     if (pending_bytes(logs) > 0) {
@@ -325,6 +409,27 @@ static void note_unreadable(struct dkr_logs *logs, const char *why)
                         "The output of this container cannot be read: %s\n", why);
 }
 
+/* Return true if the engine may have thrown the end of the output away.
+ *
+ * The engine takes output into a buffer of 1 to 2 MB, and logs it from there line by
+ * line. After the container's end, it waits 2 s for room for what is still in the pipes
+ * (handleContainerExit() in Moby), and then 10 s for the buffer to empty
+ * (Container.Reset()). It drops the rest, and its API does not tell. But a message has
+ * the time at which it left the buffer, so the last one shows how far behind the engine
+ * was. */
+static bool is_cut_by_engine(const struct dkr_logs *logs)
+{
+    int64_t last_ms = 0;
+    if (logs->end_wall_ms <= 0 ||
+        mu_time_parse(dkr_last_stamp(logs->demux.pos), &last_ms, NULL) < 0) {
+        return false;
+    }
+    /* An earlier agent may have read most of the output. */
+    bool may_have_filled = logs->is_resumed || logs->read_bytes >= ENGINE_BUFFER_BYTES;
+    return last_ms - logs->end_wall_ms >=
+           (may_have_filled ? LATE_FOR_PIPES_MS : LATE_FOR_BUFFER_MS);
+}
+
 /* The final read of the log, after the container's end, is over. Decide whether it must
  * be repeated. */
 static void final_ended(struct dkr_logs *logs, const struct dkr_reply *reply)
@@ -333,10 +438,18 @@ static void final_ended(struct dkr_logs *logs, const struct dkr_reply *reply)
     if (reply->outcome == DKR_OK || logs->is_gone || logs->is_unreadable) {
         /* The whole log was read, or there is none to read. */
         logs->final_done = true;
+        if (is_cut_by_engine(logs)) {
+            say_missing(logs, "the Docker engine was too busy to log it in time. Write "
+                              "large results to a file");
+        } else if (logs->is_gone && !logs->has_stream_ended) {
+            say_missing(logs, "the container was removed before the agent read its log");
+        }
     } else if (logs->final_attempts >= FINAL_ATTEMPTS) {
+        char why[DKR_TEXT_SIZE + 64];
+        (void)snprintf(why, sizeof(why), /* may cut the engine's text */
+                       "the Docker engine did not send its log: %s", reply->text);
         logs->final_done = true;
-        logs->host->log(logs->host, MU_WARN, "last output of a container may be missing",
-                        "container=%s reason=%s", logs->engine_id, reply->text);
+        say_missing(logs, why);
     } else {
         retry_later(logs);
     }
@@ -353,6 +466,8 @@ static void on_stream_end(void *arg, const struct dkr_reply *reply)
         /* The engine does not know the container any more, and its log is gone with
          * it. */
         logs->is_gone = true;
+    } else if (reply->outcome == DKR_OK) {
+        logs->has_stream_ended = true;
     } else if (reply->outcome == DKR_REFUSED && !logs->is_unreadable &&
                (reply->http_status == 501 ||
                 strstr(reply->text, "does not support reading") != NULL)) {
@@ -450,6 +565,7 @@ static void tick(struct dkr_logs *logs)
     }
     if (is_drained(logs)) {
         stop_timer(logs);
+        stop_rest_timer(logs);
         logs->drains = false;
         logs->follows = false;
         logs->done_timer = logs->host->timer_start(logs->host, 0, on_done_due, logs);
@@ -471,18 +587,46 @@ static void tick(struct dkr_logs *logs)
     }
     if (logs->drains && !logs->final_done && !logs->is_unreadable) {
         start_stream(logs, true);
-    } else if (logs->follows && !logs->drains && !logs->is_unreadable) {
+    } else if (logs->follows && !logs->drains && !logs->is_unreadable &&
+               logs->probe == NULL) {
         start_stream(logs, false);
     }
 }
 
-/* The stream did not end by itself in time. tick() reads the rest with a last call. */
+static void wait_for_end(struct dkr_logs *logs);
+
 static void on_end_wait_over(void *arg)
 {
     struct dkr_logs *logs = arg;
     logs->timer = NULL;
+    if (logs->call != NULL && logs->has_new_bytes) {
+        /* For a new call, the engine would decode its log from the start again. */
+        wait_for_end(logs);
+        return;
+    }
+    /* The stream did not end by itself. tick() reads the rest with a last call. */
     drop_call(logs);
     tick(logs);
+}
+
+static void wait_for_end(struct dkr_logs *logs)
+{
+    logs->has_new_bytes = false;
+    logs->timer =
+        logs->host->timer_start(logs->host, END_WAIT_MS, on_end_wait_over, logs);
+}
+
+static void on_rest_overdue(void *arg)
+{
+    struct dkr_logs *logs = arg;
+    logs->rest_timer = NULL;
+    if (!logs->final_done && !logs->is_unreadable) {
+        drop_call(logs);
+        stop_timer(logs);
+        logs->final_done = true;
+        say_missing(logs, "the Docker engine did not send its log in time");
+        tick(logs);
+    }
 }
 
 static void set_engine_id(struct dkr_logs *logs, const char *engine_id)
@@ -497,6 +641,11 @@ void dkr_logs_follow(struct dkr_logs *logs, const char *engine_id)
     tick(logs);
 }
 
+void dkr_logs_set_end(struct dkr_logs *logs, int64_t wall_ms)
+{
+    logs->end_wall_ms = wall_ms;
+}
+
 void dkr_logs_drain(struct dkr_logs *logs,
                     const char *engine_id,
                     mu_cb done_cb,
@@ -507,6 +656,7 @@ void dkr_logs_drain(struct dkr_logs *logs,
          * the id from dkr_logs_follow() stays. */
         set_engine_id(logs, engine_id);
     }
+    drop_probe(logs);
     logs->drains = true;
     /* Reset the count, so that earlier failures do not reduce the number of attempts to
      * write the last output. */
@@ -520,16 +670,20 @@ void dkr_logs_drain(struct dkr_logs *logs,
     /* Give the open stream some time to end by itself. Then a last call reads the
      * rest. */
     if (logs->call != NULL) {
-        logs->timer =
-            logs->host->timer_start(logs->host, END_WAIT_MS, on_end_wait_over, logs);
+        wait_for_end(logs);
     }
+    stop_rest_timer(logs);
+    logs->rest_timer =
+        logs->host->timer_start(logs->host, READ_REST_MS, on_rest_overdue, logs);
     tick(logs);
 }
 
 void dkr_logs_stop(struct dkr_logs *logs)
 {
     drop_call(logs);
+    drop_probe(logs);
     stop_timer(logs);
+    stop_rest_timer(logs);
     logs->host->timer_cancel(logs->host, logs->done_timer);
     logs->done_timer = NULL;
     logs->follows = false;

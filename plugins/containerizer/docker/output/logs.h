@@ -12,6 +12,8 @@
  * continues with exactly the next byte. The note is outside the sandbox, where the task
  * cannot change it.
  *
+ * If output is missing or may be missing, a line in stderr says so and why.
+ *
  * A worker thread opens, writes and closes the files. The loop thread does this only if
  * the host cannot start a thread. Each container has at most one such job at a time. If
  * the disk is slower than the container's output, the agent closes the stream and resumes
@@ -36,6 +38,9 @@ struct dkr_logs *dkr_logs_create(const struct mu_host *host,
 void dkr_logs_bound(struct dkr_logs *logs, uint64_t max_bytes);
 /* Copy the container's output until it ends. If the stream breaks, open it again. */
 void dkr_logs_follow(struct dkr_logs *logs, const char *engine_id);
+/* Give the time at which the container's process ended, by the engine's clock. It shows
+ * whether the engine has logged the last output in time. */
+void dkr_logs_set_end(struct dkr_logs *logs, int64_t wall_ms);
 /* The container has ended: read and write the rest of its output, then call done_cb once,
  * never inside this call. Works without dkr_logs_follow, too. After dkr_logs_stop,
  * done_cb does not run. */
