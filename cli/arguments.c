@@ -52,6 +52,21 @@ static enum cli_option find_letter(const struct cli_command *command, char lette
     return o;
 }
 
+/* True if other tools have the name `typed` for this option. */
+static bool is_other_name(const char *typed, const char *option)
+{
+    static const char *const others[][2] = {{"retry", "retries"},
+                                            {"timeout", "time-limit"},
+                                            {"cron", "schedule"},
+                                            {"tz", "timezone"}};
+    for (size_t i = 0; i < MU_COUNT_OF(others); i++) {
+        if (strcmp(others[i][0], typed) == 0 && strcmp(others[i][1], option) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int
 fail_unknown(const struct cli_command *command, const char *arg, struct mu_error *err)
 {
@@ -67,6 +82,9 @@ fail_unknown(const struct cli_command *command, const char *arg, struct mu_error
     /* Suggest nothing for a single letter, because all other letters are equally similar.
      */
     const char *nearest = arg[1] == '-' ? nearest_name(name, names, count) : NULL;
+    for (size_t i = 0; i < count && nearest == NULL; i++) {
+        nearest = is_other_name(name, names[i]) ? names[i] : NULL;
+    }
     if (nearest != NULL) {
         return mu_fail(err, MU_E_INVALID, "no option '--%.40s'; did you mean '--%s'?",
                        name, nearest);
@@ -78,6 +96,10 @@ fail_unknown(const struct cli_command *command, const char *arg, struct mu_error
     }
     if (strcmp(command->name, "apply") == 0 && strcmp(name, "dry-run") == 0) {
         return mu_fail(err, MU_E_INVALID, "no option '--dry-run'; use 'muster diff'");
+    }
+    if (strcmp(command->name, "job run") == 0 && strcmp(name, "schedule") == 0) {
+        return mu_fail(err, MU_E_INVALID,
+                       "no option '--schedule'; use 'muster job create'");
     }
     return mu_fail(err, MU_E_INVALID, "muster %s has no option '%.40s'", command->name,
                    arg);

@@ -56,12 +56,10 @@ static const char *suggest(const char *word)
 {
     /* Docker, kubectl and Nomad have these names for the same commands. */
     static const char *const others[][2] = {
-        {"ps", "task list"},      {"get", "app list"},
-        {"describe", "app show"}, {"apply", "app create"},
-        {"rm", "app delete"},     {"stop", "app scale"},
-        {"job", "app"},           {"svc", "service"},
-        {"container", "task"},    {"rollout", "deployment"},
-        {"version", "--version"},
+        {"ps", "task list"},     {"get", "app list"},       {"describe", "app show"},
+        {"apply", "app create"}, {"rm", "app delete"},      {"stop", "app scale"},
+        {"jobs", "job list"},    {"cron", "job create"},    {"svc", "service"},
+        {"container", "task"},   {"rollout", "deployment"}, {"version", "--version"},
     };
     for (size_t i = 0; i < MU_COUNT_OF(others); i++) {
         if (strcmp(others[i][0], word) == 0) {
@@ -76,8 +74,8 @@ static const char *suggest(const char *word)
         }
     }
     /* Groups have no rows of their own in the table. */
-    static const char *const groups[] = {"app",        "task",    "node",
-                                         "deployment", "service", "secret"};
+    static const char *const groups[] = {"app",     "task",   "node", "deployment",
+                                         "service", "secret", "job"};
     MU_VEC(const char *) names = {0};
     for (size_t i = 0; i < MU_COUNT_OF(commands); i++) {
         MU_VEC_PUSH(&names, commands[i]);
@@ -96,7 +94,7 @@ static const char *suggest(const char *word)
     return nearest;
 }
 
-static bool is_command(const char *word)
+bool cli_daemon_has_command(const char *word)
 {
     for (size_t i = 0; i < MU_COUNT_OF(commands); i++) {
         if (strcmp(word, commands[i]) == 0) {
@@ -136,7 +134,7 @@ static int become_daemon(char **argv)
 int cli_daemon_run(int argc, char **argv)
 {
     bool has_command = argc > 1 && argv[1][0] != '-';
-    if (has_command && !is_command(argv[1])) {
+    if (has_command && !cli_daemon_has_command(argv[1])) {
         return refuse(argv[1]);
     }
     struct programs_ask ask = {0};

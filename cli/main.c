@@ -179,7 +179,11 @@ static int run_help(struct cli_session *s, const char *const *words, size_t coun
     /* find_command() expects the first word to name a command or a group. For `muster
      * help`, no other function has checked that word yet. */
     if (!cli_command_is_group(words[0]) && cli_command_find(words[0]) == NULL) {
-        cli_error(s, "There is no command '%s'. 'muster help' lists them.", words[0]);
+        cli_error(s,
+                  cli_daemon_has_command(words[0])
+                      ? "'muster %s --help' describes this command."
+                      : "There is no command '%s'. 'muster help' lists them.",
+                  words[0]);
         return CLI_USAGE;
     }
     int status;

@@ -175,6 +175,7 @@ bool cli_screen_write(struct cli_screen *s, const char *data, size_t len)
             struct pollfd p = {.fd = s->fd, .events = POLLOUT};
             (void)poll(&p, 1, -1);
         } else if (errno != EINTR) {
+            s->has_no_reader = errno == EPIPE;
             return false;
         }
     }

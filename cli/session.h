@@ -20,8 +20,9 @@ struct cli_client;
 struct cli_screen {
     int fd;
     bool is_terminal, has_colour;
-    size_t width; /* of the terminal; 0: no limit */
-    size_t lines; /* of the status that is shown now */
+    size_t width;       /* of the terminal; 0: no limit */
+    size_t lines;       /* of the status that is shown now */
+    bool has_no_reader; /* a write has failed with EPIPE */
 };
 
 /* Find out whether `fd` is a terminal. Colours are off if NO_COLOR has a value

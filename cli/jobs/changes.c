@@ -3,6 +3,7 @@
 
 #include "base/alloc.h"
 #include "cli/connection/api.h"
+#include "cli/connection/views.h"
 #include "cli/definition.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -26,6 +27,17 @@ static int check_id_is_free(struct cli_session *s, const char *id, const char *p
     return status;
 }
 
+/* The app may be created later, but more often its name is mistyped. */
+static void warn_of_missing_app(struct cli_session *s)
+{
+    const char *like = cli_value(&s->args, CLI_LIKE);
+    mu_auto_free char *id = like != NULL ? cli_app_id(like) : NULL;
+    json_auto_t *app = NULL;
+    if (like != NULL && cli_view_app(s, id, &app) == CLI_NOT_FOUND) {
+        cli_hint(s, "The runs of this job wait until that app exists.");
+    }
+}
+
 int cli_job_create(struct cli_session *s)
 {
     json_auto_t *job = NULL;
@@ -41,6 +53,7 @@ int cli_job_create(struct cli_session *s)
         cli_has(&s->args, CLI_REPLACE) ? CLI_DONE : check_id_is_free(s, id, path);
     status = status == CLI_DONE ? cli_ask(s, "PUT", path, job, &r) : status;
     if (status == CLI_DONE && !cli_reply_is_good(&r)) {
+        cli_job_name_options(&r);
         status = cli_job_explain(s, id, &r);
     } else if (status == CLI_DONE && s->wants_json) {
         cli_print_json(s, json_incref(r.json));
@@ -48,6 +61,7 @@ int cli_job_create(struct cli_session *s)
         cli_job_warn(s, r.json);
         cli_say(s, "The job %s is stored. 'muster job start %s' runs it now.", id, id);
         cli_say_job_times(s, r.json);
+        warn_of_missing_app(s);
     }
     cli_reply_release(&r);
     return status;

@@ -1,6 +1,8 @@
 /* See requests.h. */
 #include "cli/jobs/requests.h"
 
+#include <string.h>
+
 #include "base/alloc.h"
 #include "base/nearest.h"
 #include "cli/connection/addresses.h"
@@ -44,6 +46,14 @@ int cli_job_explain(struct cli_session *s, const char *job, const struct cli_rep
                      "--frameworks.");
         return CLI_FAILED;
     }
+    /* The API names its own parameter. */
+    const char *message = cli_text(r->json, "message");
+    const char *force = strstr(message, "force=true");
+    if (r->status == 409 && force != NULL) {
+        cli_error(s, "%.*s--force%s", (int)(force - message), message,
+                  force + strlen("force=true"));
+        return CLI_CONFLICT;
+    }
     struct cli_reply all = {0};
     bool is_unknown = r->status == 404 &&
                       cli_ask(s, "GET", "/muster/jobs", NULL, &all) == CLI_DONE &&
@@ -84,6 +94,39 @@ void cli_job_warn(struct cli_session *s, const json_t *answer)
         cli_hint(s, "%s",
                  json_is_string(one) ? json_string_value(one) : cli_text(one, "message"));
     }
+}
+
+void cli_job_name_options(struct cli_reply *r)
+{
+    static const char *const options[][2] = {
+        {"/id", "--name"},
+        {"/schedules(0)/cron", "--schedule"},
+        {"/schedules(0)/timezone", "--timezone"},
+        {"/run/cmd", "COMMAND"},
+        {"/run/cpus", "--cpus"},
+        {"/run/mem", "--mem"},
+        {"/run/like", "--like"},
+        {"/run/likeVolumes", "--volumes"},
+        {"/run/timeLimitSeconds", "--time-limit"},
+        {"/run/restart/retries", "--retries"},
+    };
+    size_t i;
+    json_t *detail;
+    json_array_foreach (json_object_get(r->json, "details"), i, detail) {
+        for (size_t k = 0; k < MU_COUNT_OF(options); k++) {
+            if (cli_is(detail, "path", options[k][0])) {
+                (void)json_object_set_new(detail, "path", json_string(options[k][1]));
+            }
+        }
+    }
+}
+
+const char *cli_run_brief_reason(const json_t *run)
+{
+    static const char lead[] = "The task has failed on ";
+    const char *reason = cli_text(run, "reason");
+    const char *colon = strstr(reason, ": ");
+    return colon != NULL && strncmp(reason, lead, strlen(lead)) == 0 ? colon + 2 : reason;
 }
 
 bool cli_run_is_active(const json_t *run)

@@ -25,5 +25,11 @@ int cli_job_ask(struct cli_session *s,
 /* Print the `warnings` of a master's answer. */
 void cli_job_warn(struct cli_session *s, const json_t *answer);
 bool cli_run_is_active(const json_t *run);
+/* For a definition that was made from a command line: in a refusal, replace the paths of
+ * members with the options that the user has typed. */
+void cli_job_name_options(struct cli_reply *r);
+/* Return the run's reason without "The task has failed on HOST: ", which would fill a
+ * narrow column. Any other reason is returned as it is. */
+const char *cli_run_brief_reason(const json_t *run);
 
 #endif

@@ -63,6 +63,8 @@ struct follower {
     char *waiting;     /* what the run waits for */
     uint64_t waiting_since_ms;
     bool is_waiting_said;
+    uint64_t unread_since_ms; /* 0: standard output has a reader */
+    bool is_unread_said;
 };
 
 /* ---- requests ---- */
@@ -165,8 +167,25 @@ static void say_waiting(struct follower *f)
     }
     if (text[0] != '\0' && !f->is_waiting_said &&
         (!f->waits || now_ms - f->waiting_since_ms >= QUIET_MS)) {
-        cli_hint(f->s, "%s: %s", f->job, text);
+        cli_hint(f->s, "Job %s: %s", f->job, text);
         f->is_waiting_said = true;
+    }
+}
+
+/* After `| head`, a long run would look like a command that hangs. */
+static void say_unread(struct follower *f)
+{
+    uint64_t now_ms = rt_clock_now_ms();
+    if (!f->s->out.has_no_reader || f->is_unread_said || f->is_stopping) {
+        return;
+    }
+    if (f->unread_since_ms == 0) {
+        f->unread_since_ms = now_ms;
+    } else if (now_ms - f->unread_since_ms >= QUIET_MS) {
+        cli_hint(f->s,
+                 "Job %s: Nobody reads the output, but the run goes on. Ctrl-C stops it.",
+                 f->job);
+        f->is_unread_said = true;
     }
 }
 
@@ -193,7 +212,7 @@ static bool begin_attempt(struct follower *f)
         int64_t number =
             cli_integer(f->run, "attempts") - (int64_t)(json_array_size(tasks) - 1 - i);
         if (number > 1) {
-            cli_hint(f->s, "%s: attempt %" PRId64 ", on %s", f->job, number,
+            cli_hint(f->s, "Job %s: This is attempt %" PRId64 ", on %s.", f->job, number,
                      cli_text(task, "host"));
         }
         (void)json_object_set_new(f->shown, cli_text(task, "id"), json_true());
@@ -280,6 +299,7 @@ static int follow_run(struct follower *f)
             return status;
         }
         say_waiting(f);
+        say_unread(f);
         if (!f->waits) {
             return CLI_DONE;
         }
@@ -401,6 +421,8 @@ static int conclude_run(struct follower *f, int status)
     if (f->run == NULL || cli_run_is_active(f->run)) {
         return failure;
     }
+    /* A reader such as head(1) has all that it wants. */
+    s->is_output_lost = s->is_output_lost && !s->out.has_no_reader;
     /* A script must not take a part of the output for the whole. */
     if (cli_is(f->run, "status", "SUCCESS")) {
         if (f->is_stopping || f->output_status != CLI_DONE) {
@@ -410,8 +432,15 @@ static int conclude_run(struct follower *f, int status)
                    ? CLI_DONE
                    : failure;
     }
-    cli_error(s, "The run %s of %s has failed. %s", f->run_id, f->job,
-              cli_text(f->run, "reason"));
+    const char *reason = cli_text(f->run, "reason"),
+               *brief = cli_run_brief_reason(f->run);
+    if (brief != reason) {
+        cli_error(s, "The run %s of %s has failed on %s: %s", f->run_id, f->job, host,
+                  brief);
+    } else {
+        cli_error(s, "The run %s of %s has %s. %s", f->run_id, f->job,
+                  f->is_stopping ? "ended" : "failed", reason);
+    }
     int64_t code = cli_integer(f->run, "exitStatus");
     return failure == CLI_NOT_RUN && code > 0 && code <= UINT8_MAX ? (int)code : failure;
 }
@@ -434,6 +463,9 @@ static int start_run(struct cli_session *s, const char *job, json_t *definition)
     open_follower(&f);
     int status = insist(&f, "POST", path, body, &r);
     f.is_unsure = f.is_unsure && status != CLI_DONE;
+    if (status == CLI_DONE && definition != NULL) {
+        cli_job_name_options(&r);
+    }
     status = take_run(&f, status, &r);
     cli_job_warn(s, f.run);
     if (status == CLI_CONFLICT && definition != NULL) {

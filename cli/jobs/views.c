@@ -49,7 +49,8 @@ static struct outcome outcome_of(const json_t *run)
 
 static const char *why_of_run(const json_t *run)
 {
-    return cli_text(run, cli_text(run, "waitsFor")[0] != '\0' ? "waitsFor" : "reason");
+    const char *waits_for = cli_text(run, "waitsFor");
+    return waits_for[0] != '\0' ? waits_for : cli_run_brief_reason(run);
 }
 
 /* "2026-03-29T03:00:00.000+02:00" becomes "Sun 2026-03-29 03:00 +02:00". The time stays
@@ -293,8 +294,13 @@ void cli_say_job_times(struct cli_session *s, const json_t *job)
     json_t *one;
     say_job_line(s, "When", trigger);
     if (schedule != NULL) {
-        cli_say(s, "%-17s %s; a run may start up to %" PRId64 " s late", "Overlap",
-                cli_text(schedule, "concurrencyPolicy"),
+        const char *policy = cli_text(schedule, "concurrencyPolicy");
+        cli_say(s, "%-17s %s (%s)", "Overlap",
+                strcmp(policy, "FORBID") == 0 ? "a time is skipped while a run is active"
+                : strcmp(policy, "REPLACE") == 0 ? "a new run stops the active one"
+                                                 : "runs may overlap",
+                policy);
+        cli_say(s, "%-17s a run may start up to %" PRId64 " s late", "Deadline",
                 cli_integer(schedule, "startingDeadlineSeconds"));
     }
     json_array_foreach (json_object_get(job, "next"), i, one) {
@@ -353,6 +359,8 @@ int cli_job_show(struct cli_session *s)
     say_job_count(s, "Failures", cli_integer(job, "failureCount"),
                   cli_text(job, "lastFailureAt"));
     say_job_count(s, "Missed times", cli_integer(job, "missedCount"), "");
+    /* In a narrow terminal, the table below cuts this text. */
+    say_job_line(s, "Last run", cli_text(json_object_get(job, "lastRun"), "reason"));
     cli_write(s, "\n", 1);
     say_job_definition(s, definition);
     json_auto_t *runs = json_array();

@@ -57,6 +57,9 @@ def the_how_to_works():
     has(muster("job", "run", "--name=/shop/tidy", "true", code=125).stderr, "another --name")
     has(muster("job", "show", "shop.tidi", code=4).stderr, "Did you mean 'shop.tidy'?")
     check(muster("completion", "words", "3", "muster", "job", "logs", "sh").stdout == "shop.tidy\n", "ids are completed")
+    (c.dir / "nightly.yaml").write_text(page.block("dependencies:"))
+    has(page.run("muster apply", cwd=c.dir), "create the job nightly.mail", "collected\n")
+    wait(lambda: [r["status"] for r in runs("nightly.mail")] == ["SUCCESS"], "the second job follows the first")
     has(page.run("muster job runs"), "succeeded", "tidied\n", "no active run", "is deleted")
 
 
@@ -77,6 +80,30 @@ def a_run_gives_its_output_and_its_status():
     check(muster("job", "logs", "-f", "single", run).stdout == "once\n", "logs follow a detached run")
 
 
+def mistakes_are_explained():
+    has(muster("job", "create", "--schedule=61 * * * *", "true", code=1).stderr, "\n--schedule: ")
+    has(muster("job", "run", "--name=Big", "true", code=125).stderr, "\n--name: ")
+    has(muster("job", "run", "--timeout=1s", "true", code=2).stderr, "'--time-limit'")
+    has(muster("job", "run", "--schedule=@daily", "true", code=2).stderr, "'muster job create'")
+    has(muster("job", "create", "--name=early", "--like=nobody", "true").stderr, "no app '/nobody'", "wait until")
+    has(muster("jobs", code=2).stderr, "'job list'")
+    has(muster("help", "local", code=2).stderr, "'muster local --help'")
+    has(muster("job", "run", "--name=three", "exit 3", code=3).stderr, "of three has failed on 127.0.0.1: exited with status 3")
+    has(muster("job", "show", "three").stdout, "Last run          The task has failed")
+
+
+def a_run_outlives_the_reader_of_its_output():
+    gate = c.dir / "read"
+    with begin("run", "--name=piped", f"until test -e {gate}; do echo more; sleep 0.2; done") as p:
+        try:
+            read_until(p.stdout, "more")
+            p.stdout.close()
+            read_until(p.stderr, "Nobody reads the output")
+        finally:
+            gate.touch()
+        check(p.wait(60) == 0 and p.stderr.read() == "", "the status is that of the task")
+
+
 def ctrl_c_stops_a_run():
     with begin("run", "--name=large", "--cpus=999", "true") as p:
         read_until(p.stderr, "cpus")
@@ -95,7 +122,7 @@ def ctrl_c_stops_a_run():
             hasty.send_signal(signal.SIGINT)
             check(hasty.wait(60) == 130 and patient.poll() is None, "only the second Ctrl-C leaves")
             has(hasty.stderr.read(), "may still be running on 127.0.0.1")
-            muster("job", "delete", "stubborn", code=5)
+            has(muster("job", "delete", "stubborn", code=5).stderr, "with --force")
         finally:
             gate.touch()
         check(patient.stdout.read() == "bye\n" and patient.wait(60) == 130, "the first one waits for the end")
@@ -177,8 +204,8 @@ def chronos_hands_over_what_fits():
 if __name__ == "__main__":
     c.__enter__()
     try:
-        cluster.main(the_how_to_works, a_run_gives_its_output_and_its_status, ctrl_c_stops_a_run, metronome_hands_over_its_schedules,
-                     chronos_hands_over_what_fits, old_output_is_found_until_its_sandbox_goes)
+        cluster.main(the_how_to_works, a_run_gives_its_output_and_its_status, mistakes_are_explained, a_run_outlives_the_reader_of_its_output,
+                     ctrl_c_stops_a_run, metronome_hands_over_its_schedules, chronos_hands_over_what_fits, old_output_is_found_until_its_sandbox_goes)
     finally:
         error = sys.exc_info()[1]
         c.__exit__(None if getattr(error, "code", 1) == 0 else type(error), error, None)  # logs only after a failure
