@@ -214,6 +214,7 @@ def jobs_keep_their_runs_and_a_retry_borrows_the_volume_again(stored):
         task = wait(lambda: jobs(api)["kept.dump"]["runs"][0]["tasks"][1:], "the agent reports the end of the first attempt")[0]["id"]
         wait(lambda: [p for p in cluster.paths(h.dir, f"agent/slaves/*/frameworks/*/executors/{task}/runs/*/stdout") if p.read_text() == "start\n"],
              "the second attempt reads the volume")
+        check(b"used_stores/jobs" in (h.dir / "master/replicated_log/apps.log").read_bytes(), "the store of the apps notes that jobs are stored")
         wait(lambda: all(t["state"] == "TASK_RUNNING" for t in get(api, "/v2/tasks")["tasks"]), "no launch is under way")
 
 

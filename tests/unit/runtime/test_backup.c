@@ -821,15 +821,16 @@ static void a_store_that_was_never_written_holds_nothing_up(void **state)
     mu_buf_release(&with_jobs);
 }
 
-static void a_written_store_is_never_left_out_wherever_its_writer_dies(void **state)
+static void kill_the_first_writer_everywhere(bool is_saving)
 {
-    (void)state;
     bool was_busy = true;
     for (size_t steps = 0; was_busy; steps++) {
         struct world *w = world_with_old_state();
         begin(w);
         restart(w, false);
-        save(w); /* the note waits for this read */
+        if (is_saving) {
+            save(w); /* the note waits for this read */
+        }
         commit(w, (enum backup_store)JOBS, "first", 0);
         commit(w, (enum backup_store)JOBS, "second", 1);
         was_busy = run_some(w, steps);
@@ -839,6 +840,13 @@ static void a_written_store_is_never_left_out_wherever_its_writer_dies(void **st
         assert_true(w->disks[JOBS].pairs.count == 0 || !can_save(w));
         world_destroy(w);
     }
+}
+
+static void a_written_store_is_never_left_out_wherever_its_writer_dies(void **state)
+{
+    (void)state;
+    kill_the_first_writer_everywhere(false);
+    kill_the_first_writer_everywhere(true);
 }
 
 static void a_store_gets_no_commit_that_the_apps_could_not_note(void **state)
@@ -854,6 +862,7 @@ static void a_store_gets_no_commit_that_the_apps_could_not_note(void **state)
     run(w);
     assert_int_equal(w->owners[JOBS].status, -EIO);
     assert_int_equal(w->disks[JOBS].pairs.count, 0);
+    assert_int_equal(w->disks[BACKUP_APPS].pairs.count, 4); /* the note has failed */
     world_destroy(w);
 }
 
