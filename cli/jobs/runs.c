@@ -392,6 +392,19 @@ static int stop_own_run(struct follower *f)
     return status == CLI_DONE ? follow_run(f) : status;
 }
 
+static void say_run_failure(const struct follower *f, const char *host)
+{
+    const char *reason = cli_text(f->run, "reason"),
+               *brief = cli_run_brief_reason(f->run);
+    if (brief != reason) {
+        cli_error(f->s, "The run %s of %s has failed on %s: %s", f->run_id, f->job, host,
+                  brief);
+    } else {
+        cli_error(f->s, "The run %s of %s has %s. %s", f->run_id, f->job,
+                  f->is_stopping ? "ended" : "failed", reason);
+    }
+}
+
 /* Say how the run has ended, or that it goes on. Returns the exit status. */
 static int conclude_run(struct follower *f, int status)
 {
@@ -432,15 +445,7 @@ static int conclude_run(struct follower *f, int status)
                    ? CLI_DONE
                    : failure;
     }
-    const char *reason = cli_text(f->run, "reason"),
-               *brief = cli_run_brief_reason(f->run);
-    if (brief != reason) {
-        cli_error(s, "The run %s of %s has failed on %s: %s", f->run_id, f->job, host,
-                  brief);
-    } else {
-        cli_error(s, "The run %s of %s has %s. %s", f->run_id, f->job,
-                  f->is_stopping ? "ended" : "failed", reason);
-    }
+    say_run_failure(f, host);
     int64_t code = cli_integer(f->run, "exitStatus");
     return failure == CLI_NOT_RUN && code > 0 && code <= UINT8_MAX ? (int)code : failure;
 }
