@@ -113,6 +113,8 @@ def a_long_list_comes_in_parts_and_is_complete():
             _, headers, answer = C.ask("GET", path)
             check(headers.get("Transfer-Encoding") == "chunked", "the list is written in parts", headers)
             check([j["id"] for j in jobs_of(answer) if j["id"].startswith("many.")] == ids, "each job is there once")
+        brief = expect(200, "GET", "/muster/jobs?brief=true")["jobs"]
+        check([j for j in brief if j["id"].startswith("many.")] == [{"id": job_id} for job_id in ids], "the brief list has no definitions")
         list(pool.map(lambda job_id: expect(200, "DELETE", f"/v1/jobs/{job_id}"), ids))
 
 

@@ -10,6 +10,7 @@
 #include "definitions/json/members.h"
 #include "listing.h"
 #include "own_rows.h"
+#include "rights.h"
 
 enum { NEXT_IN_LIST = 1, NEXT_OF_ONE_JOB = 5 };
 
@@ -25,20 +26,38 @@ static void write_own_element(struct mu_jw *w,
     mu_jw_object_end(w);
 }
 
+static void write_brief_element(struct mu_jw *w,
+                                const struct jap_request *rq,
+                                const struct job_row *row,
+                                unsigned options)
+{
+    (void)options;
+    mu_jw_object_begin(w);
+    jap_write_brief_job(w, rq, row);
+    mu_jw_object_end(w);
+}
+
 void jap_own_list(struct jap_request *rq)
 {
-    jap_list(rq, "jobs", write_own_element, NEXT_IN_LIST);
+    bool is_brief = false;
+    if (jap_read_switch(rq, "brief", &is_brief)) {
+        jap_list(rq, "jobs", is_brief ? write_brief_element : write_own_element,
+                 NEXT_IN_LIST);
+    }
 }
 
 static void answer_own_job(const struct jap_request *rq,
                            const struct job_row *row,
                            const struct mu_strings *warnings)
 {
+    MU_AUTO_BUF(refusal, 1024);
     struct jap_answer a;
     struct mu_jw *w = jap_answer_begin(&a);
     mu_jw_object_begin(w);
     jap_write_job(w, rq, row, NEXT_OF_ONE_JOB);
     mrt_strings_write(w, "warnings", warnings);
+    mu_jw_kv_bool(w, "mayChange",
+                  jap_change_refusal(&rq->viewer, row->job->id, &refusal) == 0);
     mu_jw_object_end(w);
     jap_answer_send(&a, rq, 200);
 }

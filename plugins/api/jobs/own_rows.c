@@ -46,6 +46,12 @@ static void write_sentence(struct mu_jw *w,
 
 /* ---- runs ---- */
 
+static const char *const own_run_states[] = {[JOB_RUN_STARTING] = "STARTING",
+                                             [JOB_RUN_ACTIVE] = "ACTIVE",
+                                             [JOB_RUN_SUCCESS] = "SUCCESS",
+                                             [JOB_RUN_FAILED] = "FAILED",
+                                             [JOB_RUN_MISSED] = "MISSED"};
+
 static void write_exit_status(struct mu_jw *w, const struct job_task_row *t)
 {
     mu_jw_key(w, "exitStatus");
@@ -75,11 +81,6 @@ void jap_write_run(struct mu_jw *w,
                    const struct jap_request *rq,
                    const struct job_run_row *run)
 {
-    static const char *const states[] = {[JOB_RUN_STARTING] = "STARTING",
-                                         [JOB_RUN_ACTIVE] = "ACTIVE",
-                                         [JOB_RUN_SUCCESS] = "SUCCESS",
-                                         [JOB_RUN_FAILED] = "FAILED",
-                                         [JOB_RUN_MISSED] = "MISSED"};
     static const char *const causes[] = {[JOB_BY_HAND] = "hand",
                                          [JOB_BY_SCHEDULE] = "schedule",
                                          [JOB_BY_DEPENDENCIES] = "dependencies",
@@ -87,7 +88,7 @@ void jap_write_run(struct mu_jw *w,
     mu_jw_kv_string(w, "id", run->id);
     mu_jw_kv_string(w, "jobId", run->job_id);
     write_text_or_null(w, "frameworkId", run->framework_id);
-    mu_jw_kv_string(w, "status", states[run->state]);
+    mu_jw_kv_string(w, "status", own_run_states[run->state]);
     mu_jw_kv_string(w, "cause", causes[run->cause]);
     write_moment(w, "dueAt", run->due_ms);
     write_moment(w, "createdAt", run->created_ms);
@@ -243,4 +244,58 @@ void jap_write_job(struct mu_jw *w,
     plug_kv_uint(w, "missedCount", row->missed_count);
     write_moment(w, "lastSuccessAt", row->last_success_ms);
     write_moment(w, "lastFailureAt", row->last_failure_ms);
+}
+
+struct brief_runs {
+    struct mu_jw *w;
+    const struct jap_request *rq;
+    bool has_active, has_last;
+};
+
+static void on_brief_run(void *arg, const struct job_run_row *run)
+{
+    struct brief_runs *s = arg;
+    bool is_active = jap_is_active(run);
+    bool *has = is_active ? &s->has_active : &s->has_last;
+    const char *text = is_active ? run->waits_for : run->reason;
+    if (*has) {
+        return;
+    }
+    *has = true;
+    plug_kv_object(s->w, is_active ? "activeRun" : "lastRun");
+    mu_jw_kv_string(s->w, "status", own_run_states[run->state]);
+    write_moment(s->w, is_active ? "createdAt" : "finishedAt",
+                 is_active ? run->created_ms : run->finished_ms);
+    if (text != NULL) {
+        write_sentence(s->w, s->rq, is_active ? "waitsFor" : "reason", text);
+    }
+    mu_jw_object_end(s->w);
+}
+
+void jap_write_brief_job(struct mu_jw *w,
+                         const struct jap_request *rq,
+                         const struct job_row *row)
+{
+    const struct job *job = row->job;
+    struct brief_runs runs = {.w = w, .rq = rq};
+    mu_jw_kv_string(w, "id", job->id);
+    if (job->is_once) {
+        mu_jw_kv_bool(w, "once", true);
+    }
+    if (job->schedule.id != NULL) {
+        plug_kv_object(w, "schedule");
+        mu_jw_kv_string(w, "cron", job->schedule.cron);
+        mu_jw_kv_string(w, "timezone", job->schedule.timezone);
+        mu_jw_kv_bool(w, "enabled", job->schedule.is_enabled);
+        mu_jw_object_end(w);
+    }
+    if (job->dependencies.count > 0) {
+        plug_kv_uint(w, "dependencyCount", job->dependencies.count);
+    }
+    if (row->next_ms != 0) {
+        write_moment(w, "nextAt", row->next_ms);
+    }
+    plug_kv_nonempty(w, "waitsFor", row->waits_for);
+    (void)rq->api->calls->runs(rq->api->scheduler, job->id, NULL, 1, on_brief_run,
+                               &runs); /* the caller has just found the job */
 }

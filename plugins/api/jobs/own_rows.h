@@ -10,6 +10,10 @@ void jap_write_job(struct mu_jw *w,
                    const struct jap_request *rq,
                    const struct job_row *row,
                    unsigned next_count);
+/* What a list of thousands of jobs shows. Members without a value are left out. */
+void jap_write_brief_job(struct mu_jw *w,
+                         const struct jap_request *rq,
+                         const struct job_row *row);
 void jap_write_run(struct mu_jw *w,
                    const struct jap_request *rq,
                    const struct job_run_row *run);
