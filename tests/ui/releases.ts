@@ -34,7 +34,7 @@ export const releaseTests: [string, (w: { cluster: Cluster; page: Page }) => Pro
     assert.doesNotMatch(await page.locator("dialog").innerHTML(), /good/);
     await page.keyboard.press("Control+Enter");
     await press(page, "Store");
-    await page.getByRole("cell", { name: "No app uses it" }).waitFor();
+    await page.getByRole("cell", { name: "No app or job uses it" }).waitFor();
     await cluster.ask("POST", "/v2/apps", PICKY);
     await settled(cluster, "/picky");
     await page.getByRole("link", { name: "/picky" }).waitFor();

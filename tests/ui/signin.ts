@@ -174,6 +174,10 @@ export const signInTests: [string, (w: { cluster: ClosedCluster; page: Page }) =
     await page.getByRole("button", { name: "Drain" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Drain" }).click();
     await page.getByRole("alert").getByText("You may not do this").waitFor();
+    await cluster.ask("PUT", "/muster/jobs/report", { run: { cmd: "true" } });
+    await page.goto(`${cluster.url}/ui/jobs/report`);
+    await page.getByText("You may not change this job.").waitFor();
+    for (const name of ["Start", "Delete"]) assert.ok(await page.getByRole("button", { name }).isDisabled(), name);
     await page.goto(`${cluster.url}/ui/secrets`);
     await page.getByRole("button", { name: "Add secret" }).click();
     await page.getByLabel("Name", { exact: true }).fill("db");

@@ -11,6 +11,7 @@ import { dependentsOf, fateOf } from "../../plugins/api/ui/page/text/deletion";
 import { factsOf } from "../../plugins/api/ui/page/text/definition";
 import { differences, inBrief, secretsBack, versionText } from "../../plugins/api/ui/page/text/differences";
 import { duration, number, sentence, shortTask, size, sizeOf, webAddress, whole } from "../../plugins/api/ui/page/text/format";
+import { jobOfTask, splitAtRuns, verdictOf, zoneTime } from "../../plugins/api/ui/page/text/jobs";
 import { addressOn, servingMaster } from "../../plugins/api/ui/page/text/masters";
 import { sortedBy } from "../../plugins/api/ui/page/text/order";
 import { MAX_ROWS, type Source, withGap, withText } from "../../plugins/api/ui/page/text/output";
@@ -238,5 +239,40 @@ export const texts: [string, () => void][] = [
     assert.match(fateOf({ keptSeconds: 5400 } as Volume), /kept for 90 minutes/);
     assert.equal(fateOf({ keptSeconds: 0, notKept: "Its agent is old." } as Volume), "Its data is destroyed at once. Its agent is old.");
     assert.match(fateOf({} as Volume), /nobody knows/);
+  }],
+
+  ["the reasons of deployments link to jobs and runs", () => {
+    const run = "20260101023000aB3de";
+    const rows: [string, string[]][] = [
+      [`Waits for /web: the job shop.migrate, whose run ${run} is running on h1.`, [`shop.migrate ${run}`]],
+      [`The run ${run} of the job shop.migrate has failed.`, [`shop.migrate ${run}`]],
+      [`/web: the job a, which starts after another run of b: run ${run} has not started`, ["a ", `b ${run}`]],
+      ["Waits for /web: the job shop.migrate.", ["shop.migrate "]],
+      ["The job a cannot start. The job scheduler is still loading its jobs.", ["a "]],
+    ];
+    for (const [text, links] of rows) {
+      const pieces = splitAtRuns(text);
+      assert.deepEqual(pieces.filter((p) => p.job).map((p) => `${p.job} ${p.run ?? ""}`), links);
+      assert.equal(pieces.map((p) => p.text).join(""), text);
+    }
+    assert.equal(ownReason(`step 2 of 2: the job a, whose run ${run} has not started`), `waits for the job a, whose run ${run} has not started`);
+    assert.equal(jobOfTask("shop_backup.2c4b4a5e-6f1d-8b0c-9d3c-0d6f5a3b7e11"), "shop.backup");
+    assert.equal(jobOfTask("shop_backup.2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e11"), undefined);
+  }],
+
+  ["a job needs attention after a failure and while a run waits, but not while it waits for other jobs", () => {
+    const rows: [Omit<Parameters<typeof verdictOf>[0], "id">, string, boolean][] = [
+      [{ waitsFor: "The job waits for the next success of a." }, "new", false],
+      [{ waitsFor: "The job waits until the leader can read its schedule: no zone" }, "waiting", true],
+      [{ activeRun: { status: "ACTIVE" }, lastRun: { status: "MISSED" } }, "running", true],
+      [{ activeRun: { status: "ACTIVE", waitsFor: "The run waits for its task to start on h1." } }, "starting", false],
+      [{ activeRun: { status: "ACTIVE", waitsFor: "The run waits for h1, which is unreachable." } }, "waiting", true],
+      [{ lastRun: { status: "FAILED", reason: "A user has stopped the run." } }, "stopped", false],
+    ];
+    for (const [job, state, needsAttention] of rows) {
+      const verdict = verdictOf({ id: "a", ...job });
+      assert.deepEqual([verdict.state, verdict.needsAttention], [state, needsAttention]);
+    }
+    assert.equal(zoneTime("2026-03-29T00:30:00+05:45", Date.parse("2026-03-01")), "Sun 29 Mar, 00:30");
   }],
 ];

@@ -10,25 +10,29 @@ import { OtherMasters } from "./parts/masters";
 import { say, Toasts } from "./parts/toast";
 import { go, Link, usePlace } from "./router";
 import { Person, SignIn } from "./SignIn";
+import { jobOfTask } from "./text/jobs";
 
 const TABS: [string, string, RegExp][] = [
   ["/apps", "Apps", /^\/(apps|create|edit|tasks)/],
+  ["/jobs", "Jobs", /^\/jobs/],
   ["/deployments", "Deployments", /^\/deployments/],
   ["/secrets", "Secrets", /^\/secrets/],
   ["/cluster", "Cluster", /^\/(cluster|nodes|frameworks|volumes)/],
 ];
 
-/* A search is a filter of the list of apps, and can be started from every screen. */
+/* A search is a filter of the list of apps, and can be started from every screen. On the
+ * screens of jobs, it filters the list of jobs. */
 function Search() {
   const { path, query } = usePlace();
-  const isList = path === "/apps";
+  const [list, label] = path.startsWith("/jobs") ? ["/jobs", "Find a job"] : ["/apps", "Find an app or a host"];
+  const isList = path === list;
   const text = isList ? query.get("q") ?? "" : "";
   const change = (value: string) => {
     const next = new URLSearchParams(isList ? query : undefined);
     if (value === "") next.delete("q");
     else next.set("q", value);
     const search = next.toString();
-    go(`/apps${search === "" ? "" : `?${search}`}`, isList);
+    go(`${list}${search === "" ? "" : `?${search}`}`, isList);
   };
   const onKey = (event: KeyboardEvent<HTMLInputElement>) => {
     if (event.key === "Escape") {
@@ -44,8 +48,8 @@ function Search() {
   };
   return (
     <label className="search">
-      <span className="sr-only">Find an app or a host</span>
-      <input id="search" type="search" placeholder="Find an app or a host" autoComplete="off" spellCheck={false} value={text} onChange={(e) => change(e.target.value)} onKeyDown={onKey} />
+      <span className="sr-only">{label}</span>
+      <input id="search" type="search" placeholder={label} autoComplete="off" spellCheck={false} value={text} onChange={(e) => change(e.target.value)} onKeyDown={onKey} />
       <kbd aria-hidden="true">/</kbd>
     </label>
   );
@@ -100,6 +104,7 @@ function Help({ onClose, version }: { onClose: () => void; version?: string }) {
 export function Shell({ children }: { children: ReactNode }) {
   const { path } = usePlace();
   const { data: status } = useAnswer<ClusterStatus>("/muster/status");
+  const tab = jobOfTask(path.slice("/tasks/".length)) === undefined ? path : "/jobs";
   const [isHelp, setHelp] = useState(false);
   const showHelp = useCallback(() => setHelp(true), []);
   const isLost = useLostSince() > 0;
@@ -111,7 +116,7 @@ export function Shell({ children }: { children: ReactNode }) {
         <Link className="brand" to="/apps" aria-label="Muster: all apps"><Logo /><span>Muster</span></Link>
         <nav aria-label="Main">
           {TABS.map(([to, name, where]) => (
-            <Link key={to} to={to} className={where.test(path) ? "on" : ""} aria-current={where.test(path) ? "page" : undefined}>
+            <Link key={to} to={to} className={where.test(tab) ? "on" : ""} aria-current={where.test(tab) ? "page" : undefined}>
               {name}
               {to === "/deployments" && (status?.deployments ?? 0) > 0 && <b aria-label={`${status?.deployments} running`}>{status?.deployments}</b>}
             </Link>

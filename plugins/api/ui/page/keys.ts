@@ -8,16 +8,17 @@ export const SHORTCUTS: [string, string][] = [
   ["c", "Create an app"],
   ["e", "Edit the app on the screen"],
   ["g a", "Go to the apps"],
+  ["g j", "Go to the jobs"],
   ["g d", "Go to the deployments"],
   ["g s", "Go to the secrets"],
   ["g c", "Go to the cluster"],
-  ["↑ ↓", "Move in the list of apps"],
+  ["↑ ↓", "Move in the list of apps or jobs"],
   ["Ctrl Enter", "Submit a form"],
   ["Escape", "Close, or clear the search"],
   ["?", "Show this help"],
 ];
 
-const PLACES: Record<string, string> = { a: "/apps", d: "/deployments", s: "/secrets", c: "/cluster", f: "/frameworks" };
+const PLACES: Record<string, string> = { a: "/apps", j: "/jobs", d: "/deployments", s: "/secrets", c: "/cluster", f: "/frameworks" };
 const SECOND_KEY_MS = 1_500;
 
 function isTyping(event: KeyboardEvent): boolean {

@@ -14,6 +14,8 @@ import { Deployments } from "./screens/Deployments";
 import { Create, Edit } from "./screens/edit/Edit";
 import { Framework } from "./screens/Framework";
 import { Frameworks } from "./screens/Frameworks";
+import { Job } from "./screens/jobs/Job";
+import { Jobs } from "./screens/jobs/Jobs";
 import { Node } from "./screens/Node";
 import { Secrets } from "./screens/secrets/Secrets";
 import { Task } from "./screens/Task";
@@ -54,6 +56,8 @@ function screenOf(path: string): [string, ReactNode] {
       return [`Edit ${nameOf(id)}`, <Edit key={id} id={id} />];
     case "tasks":
       return [tail, <Task key={tail} id={tail} />];
+    case "jobs":
+      return tail === "" ? ["Jobs", <Jobs />] : [tail, <Job key={tail} id={tail} />];
     case "deployments":
       return ["Deployments", <Deployments />];
     case "secrets":

@@ -55,6 +55,8 @@ export function go(to: string, replacesEntry = false): void {
 
 export const toApp = (id: string) => `/apps${inUrl(id)}`;
 export const toTask = (id: string) => `/tasks/${encodeURIComponent(id)}`;
+export const toJob = (id: string, run?: string) => `/jobs/${encodeURIComponent(id)}${run === undefined ? "" : `?run=${encodeURIComponent(run)}`}`;
+export const toRunOfTask = (job: string, task: string) => `${toJob(job)}?task=${encodeURIComponent(task)}`;
 export const toNode = (id: string) => `/nodes/${encodeURIComponent(id)}`;
 export const toFramework = (id: string) => `/frameworks/${encodeURIComponent(id)}`;
 

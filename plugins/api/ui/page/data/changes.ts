@@ -3,6 +3,7 @@
 import type { AppRow, Definition, SecretChange, Volume } from "./types";
 import { readAgain } from "./feed";
 import { ask, Failed, send } from "./http";
+import { jobUrl, runUrl } from "./jobs";
 
 export interface Started {
   deploymentId?: string;
@@ -74,6 +75,12 @@ export const promoteDeployment = (id: string) => change("POST", `/muster/deploym
 export const deleteGroup = (id: string, force = false) => change("DELETE", `/v2/groups${inUrl(id)}`, undefined, force);
 export const scaleGroup = (id: string, scaleBy: number, force = false) =>
   change("PUT", `/v2/groups${inUrl(id)}`, { scaleBy }, force);
+
+/* ---- jobs ---- */
+
+export const startJob = (job: string, run: string) => change("POST", `${jobUrl(job)}/runs`, { id: run });
+export const stopRun = (job: string, run: string, force: boolean) => change("POST", `${runUrl(job, run)}/stop`, undefined, force);
+export const deleteJob = (job: string, stopsRuns: boolean) => change("DELETE", jobUrl(job), undefined, stopsRuns);
 
 /* ---- secrets ---- */
 

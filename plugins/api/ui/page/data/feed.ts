@@ -8,6 +8,7 @@
  * event. */
 
 import { afterFrame } from "../frame";
+import { JOBS } from "./jobs";
 import { Shared } from "./shared";
 import { openSocket } from "./sockets";
 
@@ -18,6 +19,10 @@ const WITH_NEWS_MS = 6_000;
 /* The polling interval while news arrives and every answer on the screen is calm (see
  * Outcome). Then only measured values change without news. */
 const CALM_MS = 30_000;
+/* There is no news about jobs, so they are polled more often. The list pauses JOBS_REST times as
+ * long as its last request took, so that thousands of jobs do not keep the leader busy. */
+const JOBS_MS = 2_000;
+const JOBS_REST = 20;
 /* The delays after consecutive failures. The first delays are short, because another
  * master can become the leader within milliseconds. */
 const RETRY_MS = [250, 500, 1_000, 2_000, 5_000];
@@ -42,6 +47,7 @@ interface Kept {
   isStale: boolean;
   isCalm: boolean;
   failures: number;
+  tookMs: number;
 }
 
 const kept = new Set<Kept>();
@@ -55,7 +61,8 @@ function schedule(k: Kept): void {
   if (document.hidden || !kept.has(k)) {
     return;
   }
-  const usual = !hasNews ? USUAL_MS : isAllCalm() ? CALM_MS : WITH_NEWS_MS;
+  const ofJobs = k.path.startsWith(`${JOBS}/`) ? JOBS_MS : Math.min(CALM_MS, Math.max(JOBS_MS, k.tookMs * JOBS_REST));
+  const usual = k.path.startsWith(JOBS) ? ofJobs : !hasNews ? USUAL_MS : isAllCalm() ? CALM_MS : WITH_NEWS_MS;
   const delay = k.failures === 0 ? usual : RETRY_MS[Math.min(k.failures, RETRY_MS.length) - 1];
   k.timer = window.setTimeout(() => void run(k), delay);
 }
@@ -68,7 +75,9 @@ async function run(k: Kept): Promise<void> {
   }
   clearTimeout(k.timer);
   k.isReading = true;
+  const began = performance.now();
   const outcome = await k.read();
+  k.tookMs = performance.now() - began;
   beginNews();
   const wasCalm = isAllCalm();
   k.isReading = false;
@@ -86,7 +95,7 @@ async function run(k: Kept): Promise<void> {
 
 /* Call read now and whenever there may be news, until the returned function is called. */
 export function keepFresh(path: string, read: Read): () => void {
-  const k: Kept = { path, read, timer: undefined, isReading: false, isStale: false, isCalm: true, failures: 0 };
+  const k: Kept = { path, read, timer: undefined, isReading: false, isStale: false, isCalm: true, failures: 0, tookMs: 0 };
   kept.add(k);
   void run(k);
   return () => {
@@ -110,6 +119,7 @@ interface News {
  * the lists, but the answer about one app depends only on that app. In /muster/status,
  * only the number of deployments must be updated at once. */
 function concerns(path: string, { apps, deployments }: NonNullable<News["changed"]>): boolean {
+  if (path.startsWith(JOBS)) return false;
   if (path.startsWith("/v2/deployments") || path === "/muster/status") return deployments === true;
   if (path.endsWith("view=problems") || /^\/muster\/(deployments|secrets)/.test(path)) return deployments === true;
   const app = /^\/(?:muster|v2)\/(?:apps|versions|history\?app=|services\?app=)(\/[^&]+)/.exec(decodeURIComponent(path))?.[1];

@@ -19,10 +19,20 @@ export interface Follower {
   onProblem: (error: Failed | null) => void;
 }
 
-const urlOf = (task: string, stream: Stream, rest: string) => `/muster/tasks${inUrl(`/${task}`)}/output?stream=${stream}&${rest}`;
+/* Where the task of a job's run has run. With this, its agent finds the output even after the
+ * leader and the agent have forgotten the task. */
+export interface Origin {
+  node: string;
+  framework: string;
+}
+
+function urlOf(task: string, stream: Stream, rest: string, origin?: Origin): string {
+  const path = `/muster/tasks${inUrl(`/${task}`)}/output?stream=${stream}&${rest}`;
+  return origin === undefined ? path : `/muster/nodes/${encodeURIComponent(origin.node)}/agent${path}&framework=${encodeURIComponent(origin.framework)}`;
+}
 
 /* Follow until the returned function is called. */
-export function follow({ task, stream }: Source, to: Follower): () => void {
+export function follow({ task, stream }: Source, to: Follower, origin?: Origin): () => void {
   let isStopped = false;
   let timer = 0;
   let next: number | null = null;
@@ -36,7 +46,7 @@ export function follow({ task, stream }: Source, to: Follower): () => void {
       return;
     }
     try {
-      const answer = await ask(urlOf(task, stream, next === null ? `tail=${Math.round(FIRST_LINES / share)}` : `offset=${next}`));
+      const answer = await ask(urlOf(task, stream, next === null ? `tail=${Math.round(FIRST_LINES / share)}` : `offset=${next}`, origin));
       const from = Number(answer.headers.get("Muster-Offset") ?? next ?? 0);
       const bytes = await answer.arrayBuffer();
       if (isStopped) return;
@@ -63,5 +73,7 @@ export function follow({ task, stream }: Source, to: Follower): () => void {
 export async function lastLines(task: string, stream: Stream, lines: number): Promise<string> {
   return (await ask(urlOf(task, stream, `tail=${lines}`))).text();
 }
+
+export const outputUrl = (task: string, stream: Stream, origin?: Origin) => (origin === undefined ? downloadUrl(task, stream) : inRoot(urlOf(task, stream, "offset=0", origin)));
 
 export const downloadUrl = (task: string, file: string) => inRoot(`/muster/tasks${inUrl(`/${task}`)}/file?path=${encodeURIComponent(file)}`);

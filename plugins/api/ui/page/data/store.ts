@@ -4,6 +4,7 @@ import { useCallback, useSyncExternalStore } from "react";
 import { APPS, areCalm, type Changes, changesUrl, withChanges } from "./apps";
 import { keepFresh, type Outcome } from "./feed";
 import { ask, Failed } from "./http";
+import { JOBS } from "./jobs";
 import { Shared } from "./shared";
 import type { AppList } from "./types";
 
@@ -91,6 +92,11 @@ async function read(path: string, e: Entry): Promise<Outcome> {
     const failed = error instanceof Failed ? error : new Failed(0, `The answer is not valid: ${String(error)}`);
     /* A new leader answers everything else before it has its table of services. */
     if (failed.status === 503 && path.startsWith(SERVICES)) return "moving";
+    /* It also answers before it has loaded the jobs, which may take long. Their screens say so. */
+    if (failed.status === 503 && path.startsWith(JOBS)) {
+      publish(e, { data: e.answer.data, error: failed });
+      return "failed";
+    }
     noteConnection(failed);
     /* While the leader changes, the page keeps showing the last answer. */
     if (!isAway(failed) || e.answer.data === undefined) {

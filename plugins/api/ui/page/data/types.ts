@@ -186,7 +186,9 @@ export interface Secret {
   name: string;
   set: string;
   apps: string[];
-  /* The apps among them that have an older value. */
+  /* Missing if the leader is too old to have jobs. */
+  jobs?: string[];
+  /* The apps that have an older value. */
   outdated: string[];
 }
 
@@ -256,6 +258,8 @@ export interface History {
 export interface TaskRow {
   id: string;
   app?: string;
+  /* Set if the task belongs to a run of this job. */
+  job?: string;
   /* Its name, if the task is a container of a pod. */
   container?: string;
   framework?: string;

@@ -25,11 +25,12 @@ export function Fold({ title, children }: { title: string; children: ReactNode }
   );
 }
 
-/* Shows the time that has passed since `at`, and updates itself with a timer. */
-export function Age({ at, suffix = "" }: { at?: string | null; suffix?: string }) {
+/* Shows the time that has passed since `at`, or with isAhead the time that is left. It updates
+ * itself with a timer. */
+export function Age({ at, suffix = "", isAhead = false }: { at?: string | null; suffix?: string; isAhead?: boolean }) {
   const [, tick] = useState(0);
-  const ms = at ? Date.now() - new Date(at).getTime() : 0;
-  const period = ms < 60_000 ? 1_000 : 30_000;
+  const ms = at ? (Date.now() - new Date(at).getTime()) * (isAhead ? -1 : 1) : 0;
+  const period = ms < (isAhead ? 90_000 : 60_000) ? 1_000 : 30_000;
   useEffect(() => {
     const timer = setInterval(() => tick((n) => n + 1), period);
     return () => clearInterval(timer);

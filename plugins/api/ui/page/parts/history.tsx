@@ -6,6 +6,7 @@ import { Link, toApp, toTask } from "../router";
 import { count, duration, sentence, shortTask } from "../text/format";
 import { verbOf } from "../text/sentences";
 import { Age, Fold, Status } from "./basics";
+import { WithRuns } from "./jobs";
 import { FailureOf } from "./releases";
 
 /* The newest entries of the history, of one app or of all. One entry more than `limit` tells
@@ -31,7 +32,7 @@ const More = ({ length, limit, more }: Shown & { length: number }) => (length > 
 function EventText({ event: { text, task, app } }: { event: Happening }) {
   const [name, to] = task !== undefined ? [shortTask(task), toTask(task)] : [app ?? "", toApp(app ?? "")];
   const at = name === "" ? -1 : text.indexOf(name);
-  return at < 0 ? <>{text}</> : <>{text.slice(0, at)}<Link to={to}>{name}</Link>{text.slice(at + name.length)}</>;
+  return at < 0 ? <WithRuns text={text} /> : <>{text.slice(0, at)}<Link to={to}>{name}</Link><WithRuns text={text.slice(at + name.length)} /></>;
 }
 
 export function Events({ events, ...shown }: Shown & { events: Happening[] }) {
@@ -69,7 +70,7 @@ export function EndedDeployments({ deployments, ...shown }: Shown & { deployment
               {d.actions.length === 0 && <div>No instance had to change</div>}
               <div className="why">
                 <Status tone={d.result === "succeeded" ? "good" : "bad"}>{d.undoes === undefined ? "It" : d.automatic ? "The automatic rollback" : "The rollback"} {RESULTS[d.result]} {after(Date.parse(d.ended) - Date.parse(d.version))}.</Status>
-                {d.why && <div>{sentence(d.why)}</div>}
+                {d.why && <div><WithRuns text={sentence(d.why)} /></div>}
               </div>
               {d.result === "failed" && <Fold title="Why it failed"><FailureOf id={d.id} /></Fold>}
             </div>

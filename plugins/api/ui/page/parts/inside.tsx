@@ -1,5 +1,6 @@
 /* Tabs that show the inside of tasks: their output, and the files and a shell of one task. */
 import { useState } from "react";
+import type { Origin } from "../data/output";
 import type { TaskRow } from "../data/types";
 import { Files } from "./files";
 import { Output } from "./output";
@@ -18,11 +19,12 @@ interface Props {
   task: TaskRow;
   /* The tasks whose output is shown together. Missing: only `task`. */
   together?: TaskRow[];
+  origin?: Origin;
   isTall?: boolean;
   onTab?: (tab: Tab) => void;
 }
 
-export function Inside({ task, together, isTall = false, onTab }: Props) {
+export function Inside({ task, together, origin, isTall = false, onTab }: Props) {
   const [chosen, setTab] = useState<Tab>("output");
   const tab = together === undefined ? chosen : "output";
   const bar = (
@@ -35,5 +37,5 @@ export function Inside({ task, together, isTall = false, onTab }: Props) {
   if (tab === "files") return <Files key={task.id} task={task.id} tabs={bar} />;
   if (tab === "shell") return <Shell key={task.id} task={task.id} isTall={isTall} tabs={bar} />;
   const tasks = together ?? [task];
-  return <Output key={together ? "" : task.id} tasks={tasks.map((t) => t.id)} isTall={isTall} hasEnded={tasks.every(hasEnded)} tabs={bar} />;
+  return <Output key={together ? "" : task.id} tasks={tasks.map((t) => t.id)} origin={origin} isTall={isTall} hasEnded={tasks.every(hasEnded)} tabs={bar} />;
 }

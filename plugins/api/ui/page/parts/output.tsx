@@ -1,7 +1,7 @@
 /* Both output streams of one or more tasks, live. The view scrolls to the newest line until the user scrolls
  * up. Only the lines near the screen are drawn. */
 import { type ReactNode, type UIEvent, useEffect, useLayoutEffect, useMemo, useRef, useState } from "react";
-import { downloadUrl, follow } from "../data/output";
+import { follow, type Origin, outputUrl } from "../data/output";
 import { shortTask } from "../text/format";
 import { type Row, type Source, type Stream, withGap, withText } from "../text/output";
 import { Line } from "./lines";
@@ -26,7 +26,7 @@ interface Lines {
 }
 
 /* Follow both streams of each task. The lines of a task stay when it leaves the list. */
-function useLines(tasks: string[]): Lines {
+function useLines(tasks: string[], origin?: Origin): Lines {
   const [rows, setRows] = useState<Row[]>([]);
   const [problems, setProblems] = useState<Lines["problems"]>({});
   const [followed] = useState(() => new Map<string, (() => void)[]>());
@@ -40,32 +40,33 @@ function useLines(tasks: string[]): Lines {
         /* Both streams have the same problems, so stdout speaks for the task. */
         if (source.stream === "stdout") setProblems((old) => (old[source.task] === text ? old : { ...old, [source.task]: text }));
       },
-    });
+    }, origin);
     followed.forEach((stops, task) => !tasks.includes(task) && stops.splice(0).forEach((stop) => stop()));
     const fresh = tasks.filter((task) => !followed.get(task)?.length).map((task) => ({ task, stops: STREAMS.map((stream) => begin({ task, stream })) }));
     /* A task that comes back into the list is read anew, so its old lines would stand twice. */
     const back = fresh.map(({ task }) => task).filter((task) => followed.has(task));
     if (back.length > 0) setRows((old) => old.filter((row) => !back.includes(row.task)));
     fresh.forEach(({ task, stops }) => followed.set(task, stops));
-  }, [tasks, followed]);
+  }, [tasks, origin, followed]);
   useEffect(() => () => [...followed.values()].flat().forEach((stop) => stop()), [followed]);
   return { rows, problems };
 }
 
-function download(task: string, stream: Stream): void {
-  Object.assign(document.createElement("a"), { href: downloadUrl(task, stream), download: `${shortTask(task)}.${stream}` }).click();
+function download(task: string, stream: Stream, origin?: Origin): void {
+  Object.assign(document.createElement("a"), { href: outputUrl(task, stream, origin), download: `${shortTask(task)}.${stream}` }).click();
 }
 
 interface OutputProps {
   tasks: string[];
+  origin?: Origin;
   isTall: boolean;
   hasEnded: boolean;
   /* The first part of the bar above the output. */
   tabs: ReactNode;
 }
 
-export function Output({ tasks, isTall, hasEnded, tabs }: OutputProps) {
-  const { rows, problems } = useLines(tasks);
+export function Output({ tasks, origin, isTall, hasEnded, tabs }: OutputProps) {
+  const { rows, problems } = useLines(tasks, origin);
   const [only, setOnly] = useState("");
   const [search, setSearch] = useState("");
   const [hit, setHit] = useState(0);
@@ -110,7 +111,7 @@ export function Output({ tasks, isTall, hasEnded, tabs }: OutputProps) {
         </select>
         <input type="search" aria-label="Search in the output" placeholder="Search" value={search} onChange={(e) => { setSearch(e.target.value); setHit(0); }} onKeyDown={(e) => e.key === "Enter" && setHit(hit + (e.shiftKey ? -1 : 1))} />
         {find !== "" && <span className="muted">{hits.length === 0 ? "none" : `${hits.indexOf(current) + 1} of ${hits.length}`}</span>}
-        <Menu label="Download" items={tasks.flatMap((task) => STREAMS.map((stream) => ({ text: `${stream} of ${shortTask(task)}`, act: () => download(task, stream) })))}>Download</Menu>
+        <Menu label="Download" items={tasks.flatMap((task) => STREAMS.map((stream) => ({ text: `${stream} of ${shortTask(task)}`, act: () => download(task, stream, origin) })))}>Download</Menu>
         {hasEnded ? (
           <span className="muted">Ended</span>
         ) : (

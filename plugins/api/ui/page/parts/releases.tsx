@@ -3,23 +3,26 @@ import { useState } from "react";
 import { promoteDeployment } from "../data/changes";
 import { useAnswer } from "../data/store";
 import type { Deployment, Outcome, ReleaseFailure } from "../data/types";
-import { Link, toApp, toTask } from "../router";
+import { Link, toApp, toRunOfTask, toTask } from "../router";
 import { sentence, shortTask } from "../text/format";
+import { jobOfTask } from "../text/jobs";
 import { canPromote } from "../text/releases";
 import { Age } from "./basics";
 import { RollBackDialog } from "./changes";
 import { ChangeDialog } from "./dialog";
+import { WithRuns } from "./jobs";
 import { LastLines } from "./lines";
 
 /* If id is null, nothing is requested. An older leader knows no outcomes. */
 export const useOutcome = (id: string | null) => useAnswer<Outcome>(id === null ? null : `/muster/deployments/${encodeURIComponent(id)}`);
 
-/* The instance that has failed the release, and its last output. */
+/* The instance or the task of a job that has failed the release, and its last output. */
 export function FailedInstance({ failure: { task, host, at, output, awaits_output: isAwaited } }: { failure: ReleaseFailure }) {
+  const job = jobOfTask(task ?? "");
   return (
     <>
       <p className="why">
-        {task !== undefined && <><Link className="mono" to={toTask(task)}>{shortTask(task)}</Link> on {host ?? "an unknown host"}, </>}
+        {task !== undefined && <>{job !== undefined && "The job's task "}<Link className="mono" to={job === undefined ? toTask(task) : toRunOfTask(job, task)}>{shortTask(task)}</Link> on {host ?? "an unknown host"}, </>}
         <Age at={at} suffix=" ago" />
         {isAwaited && ". Its output has not arrived"}
         {output?.trim() === "" && ". It left no output"}
@@ -36,7 +39,7 @@ export function FailureOf({ id }: { id: string }) {
   if (failure === undefined) return (data ?? error) ? <p className="why">The reason is not known any more, or you may not see its app.</p> : null;
   return (
     <>
-      <p className="why"><Link to={toApp(failure.app)}>{failure.app}</Link>, version {failure.number}: {sentence(failure.reason)}</p>
+      <p className="why"><Link to={toApp(failure.app)}>{failure.app}</Link>, version {failure.number}: <WithRuns text={sentence(failure.reason)} /></p>
       <FailedInstance failure={failure} />
     </>
   );

@@ -1,7 +1,7 @@
 /* Tables of tasks, with the same words for their states everywhere. */
 import { Fragment } from "react";
 import type { ServiceInstance, TaskRow, Version } from "../data/types";
-import { Link, toNode, toTask } from "../router";
+import { Link, toNode, toRunOfTask, toTask } from "../router";
 import { moment, sentence, shortTask } from "../text/format";
 import { Age, Status, type Tone } from "./basics";
 
@@ -79,6 +79,11 @@ export function versionOf(task: TaskRow, versions: Version[] = []): string {
   return String(versions.find((v) => v.version === task.version)?.number ?? (task.version ? moment(task.version) : ""));
 }
 
+function Owner({ task }: { task: TaskRow }) {
+  if (task.job !== undefined) return <Link to={toRunOfTask(task.job, task.id)}><span className="muted">job</span> {task.job}</Link>;
+  return task.app ? <Link to={`/apps${task.app}`}>{task.app}</Link> : <>{task.framework}</>;
+}
+
 export function TaskTable({ tasks, shows, versions, traffic }: TableProps) {
   return (
     <table>
@@ -86,7 +91,7 @@ export function TaskTable({ tasks, shows, versions, traffic }: TableProps) {
         <tr>
           <th scope="col">{shows === "host" ? "Instance" : "Task"}</th>
           <th scope="col">Status</th>
-          <th scope="col" className="wide">{shows === "app" ? "App" : "Host"}</th>
+          <th scope="col" className="wide">{shows === "app" ? "App or job" : "Host"}</th>
           {shows === "host" && <th scope="col" className="wide">Version</th>}
           <th scope="col" className="num">Age</th>
         </tr>
@@ -97,6 +102,7 @@ export function TaskTable({ tasks, shows, versions, traffic }: TableProps) {
             <td>
               <Link className="mono name" to={toTask(task.id)} title={task.id}>{shortTask(task.id)}</Link>
               {task.canary && <span className="label canary" title="It runs the new version beside the old instances.">canary</span>}
+              {task.job !== undefined && <div className={shows === "app" ? "narrow why" : "why"}><Owner task={task} /></div>}
               {shows !== "app" && <div className="narrow why"><HostAndPorts task={task} /></div>}
             </td>
             <td className="flexible">
@@ -104,7 +110,7 @@ export function TaskTable({ tasks, shows, versions, traffic }: TableProps) {
               <Traffic task={task} instance={traffic?.find((one) => one.task === task.id)} />
               {task.why && <div className="why">{sentence(task.why)}</div>}
             </td>
-            <td className="wide">{shows !== "app" ? <HostAndPorts task={task} /> : task.app ? <Link to={`/apps${task.app}`}>{task.app}</Link> : task.framework}</td>
+            <td className="wide">{shows !== "app" ? <HostAndPorts task={task} /> : <Owner task={task} />}</td>
             {shows === "host" && <td className="wide muted">{versionOf(task, versions)}</td>}
             <td className="num"><Age at={task.started ?? task.staged} /></td>
           </tr>

@@ -12,7 +12,7 @@ const WORDS: Record<string, [Tone, string, string]> = {
   waiting: ["busy", "Waiting", "Its instance is not running."],
   creating: ["busy", "Being created", ""],
   restoring: ["busy", "Being restored", ""],
-  releasing: ["busy", "Being given up", "It waits for its task to end, or for its host."],
+  releasing: ["busy", "Being given up", "It waits for its host, or for the end of its task and of the runs of jobs that borrow it."],
   idle: ["off", "Idle", "Its app was scaled down."],
   kept: ["off", "Kept", ""],
   other: ["off", "Not of an app", "A framework or an operator has created it."],

@@ -1,5 +1,5 @@
 /* Draws only the rows of a long list that are on the screen. */
-import { type RefObject, useCallback, useEffect, useLayoutEffect, useRef, useState } from "react";
+import { type KeyboardEvent, type RefObject, useCallback, useEffect, useLayoutEffect, useRef, useState } from "react";
 import { afterFrame } from "../frame";
 
 export interface Part {
@@ -57,6 +57,16 @@ export function usePart(ref: RefObject<HTMLElement>, heights: readonly number[])
     };
   }, [look]);
   return cut(heights, view.from, view.to, spare);
+}
+
+/* The up and down arrow keys move between the rows' links, as in a file manager. */
+export function onArrow(event: KeyboardEvent<HTMLElement>): void {
+  const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+  const links = [...event.currentTarget.querySelectorAll<HTMLElement>("a.name, button.fold")];
+  const at = links.indexOf(document.activeElement as HTMLElement);
+  if (step === undefined || at < 0) return;
+  event.preventDefault();
+  links[at + step]?.focus();
 }
 
 /* Whether a media query such as "(max-width: 760px)" matches. */

@@ -7,6 +7,7 @@ import type { AppList, AppRow, Deployment } from "../data/types";
 import { Age, Loading, Notice } from "../parts/basics";
 import { ChangeDialog } from "../parts/dialog";
 import { EndedDeployments, Events, useHistory } from "../parts/history";
+import { WithRuns } from "../parts/jobs";
 import { DeploymentButtons, FailureOf, useOutcome } from "../parts/releases";
 import { Steps } from "../parts/steps";
 import { Link, toApp } from "../router";
@@ -53,7 +54,7 @@ const SHOWN = 5;
 function Unready({ apps }: { apps: AppRow[] }) {
   return (
     <>
-      {apps.slice(0, SHOWN).map((app) => <div key={app.id} className="why"><Link to={toApp(app.id)}>{app.id}</Link>: {ownReason(app.why ?? "")}</div>)}
+      {apps.slice(0, SHOWN).map((app) => <div key={app.id} className="why"><Link to={toApp(app.id)}>{app.id}</Link>: <WithRuns text={ownReason(app.why ?? "")} /></div>)}
       {apps.length > SHOWN && <div className="why">and {count(apps.length - SHOWN, "more app")}</div>}
     </>
   );

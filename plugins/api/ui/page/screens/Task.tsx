@@ -9,8 +9,9 @@ import { ChangeDialog } from "../parts/dialog";
 import { Inside } from "../parts/inside";
 import { hasEnded, HostAndPorts, stateTone, stateWord, TaskStatus, versionOf } from "../parts/tasks";
 import { UsageCard } from "../parts/usage";
-import { go, Link, toApp } from "../router";
+import { go, Link, toApp, toJob, toRunOfTask } from "../router";
 import { count, moment, number, sentence, shortTask, size } from "../text/format";
+import { jobOfTask } from "../text/jobs";
 import { historyOf } from "../text/sentences";
 
 function resultOf(check: CheckResult): [Tone, string, string] {
@@ -57,10 +58,11 @@ export function Task({ id }: { id: string }) {
   const { data: task, error } = useAnswer<TaskPage>(`/muster/tasks${inUrl(`/${id}`)}`);
   const [isAsking, setAsking] = useState(false);
   const { versions } = useVersions(task?.app === undefined ? null : { id: task.app, containers: task.container === undefined ? undefined : [] });
+  const job = jobOfTask(id);
   if (task === undefined) {
     if (error === undefined) return <Loading />;
     return error.status === 404 ? (
-      <Empty title="This task is not known any more"><p>The master remembers only the last tasks that ended. <Link to="/apps">Show all apps</Link>.</p></Empty>
+      <Empty title="This task is not known any more"><p>The master remembers only the last tasks that ended. {job === undefined ? <Link to="/apps">Show all apps</Link> : <Link to={toRunOfTask(job, id)}>Show its run of the job {job}</Link>}.</p></Empty>
     ) : (
       <Notice tone="bad" title="The task cannot be shown."><p>{error.message}</p></Notice>
     );
@@ -76,12 +78,15 @@ export function Task({ id }: { id: string }) {
     <>
       <div className="top">
         <div>
-          <nav className="crumbs" aria-label="Above"><Link to="/apps">Apps</Link>{task.app && <> / <Link to={toApp(task.app)}>{task.app.slice(1)}</Link></>}</nav>
+          <nav className="crumbs" aria-label="Above">
+            {job !== undefined ? <><Link to="/jobs">Jobs</Link> / <Link to={toJob(job)}>{job}</Link></> : <><Link to="/apps">Apps</Link>{task.app && <> / <Link to={toApp(task.app)}>{task.app.slice(1)}</Link></>}</>}
+          </nav>
           <h1 className="mono">{shortTask(task.id)} <TaskStatus task={task} /></h1>
           <p>on <HostAndPorts task={task} />{task.started && <>, started <Age at={task.started} suffix=" ago" /></>}</p>
         </div>
         <span className="grow" />
-        {!hasEnded(task) && task.may_change === false && <span className="muted">You may not change its app.</span>}
+        {job !== undefined && <Link className="button" to={toRunOfTask(job, id)}>Show its run</Link>}
+        {!hasEnded(task) && task.app && task.may_change === false && <span className="muted">You may not change its app.</span>}
         {!hasEnded(task) && task.app && <button type="button" className="grave" disabled={task.may_change === false} onClick={() => setAsking(true)}>Stop</button>}
         {isAsking && <Stop task={task} onClose={() => setAsking(false)} />}
       </div>

@@ -2,7 +2,7 @@
  * file does not know is shown with its name and value. */
 import type { Definition } from "../data/types";
 import { base64Size, isEmpty, isObject, withoutComputed } from "./differences";
-import { size } from "./format";
+import { count, size } from "./format";
 
 type Json = unknown;
 type Members = Record<string, Json>;
@@ -74,12 +74,17 @@ function file({ path, text, base64, secret, mode, ...rest }: Members): string {
   return `${plain(path)}: ${words(content, given("mode %", mode), ...others(rest))}`;
 }
 
-function releasing({ canary = 0, promote, watchSeconds, deadlineSeconds, onFailure, ...rest }: Members): string[] {
+function releasing({ canary = 0, promote, watchSeconds, deadlineSeconds, onFailure, before, ...rest }: Members): string[] {
   return [
+    ...listOf(before).map((job) => `first runs the job ${plain(job).replace(/^\//, "")}`),
     words(canary === 0 ? "no canaries" : `${plain(canary)} ${canary === 1 ? "canary" : "canaries"}`, given("watched for % s", watchSeconds), promote === "manual" && "promoted by hand"),
     given("fails after % s without progress", deadlineSeconds), onFailure === "pause" ? "a failure pauses it" : "a failure rolls it back", ...others(rest),
   ];
 }
+
+const secretLines = (secrets: Json): string[] => Object.entries(objectOf(secrets)).map(([name, secret]) => `${name} from ${plain(objectOf(secret).source)}`);
+const withLines = (facts: Fact[]): Fact[] => facts.map(([title, lines]): Fact => [title, lines.filter((line) => line !== "")]).filter(([, lines]) => lines.length > 0);
+const each = (list: Json, line: (item: Members) => string) => listOf(list).map((item) => line(objectOf(item)));
 
 /* The labels are not among the facts, because the screen shows them as links. */
 export function factsOf(definition: Definition): Fact[] {
@@ -87,19 +92,18 @@ export function factsOf(definition: Definition): Fact[] {
     withoutComputed({ ...definition, labels: undefined });
   const { docker, portMappings, volumes: mounted, type, ...ofContainer } = objectOf(container);
   const { image, ...ofDocker } = objectOf(docker);
-  const { instances: count, ...ofScaling } = objectOf(scaling);
+  const { instances: ofScale, ...ofScaling } = objectOf(scaling);
   const { upgrade: ofPod, ...ofScheduling } = objectOf(scheduling);
-  const each = (list: Json, line: (item: Members) => string) => listOf(list).map((item) => line(objectOf(item)));
   const facts: Fact[] = [
     ["Image", [plain(image), image !== undefined && type === "MESOS" ? "in a native container" : "", ...others(ofDocker)]],
     ["Command", [plain(cmd), isEmpty(args) ? "" : plain(args)]],
     ...listOf(containers).map((one) => podContainer(objectOf(one))),
-    ["Instances", [words(everyHost === true ? "one on every matching host" : plain(instances ?? count), given("each with %", amounts({ cpus, mem, disk, gpus })))]],
+    ["Instances", [words(everyHost === true ? "one on every matching host" : plain(instances ?? ofScale), given("each with %", amounts({ cpus, mem, disk, gpus })))]],
     ["Networks", each(networks, ({ mode, ...more }) => (mode === "host" ? "" : words(plain(mode), ...others(more))))],
     ["Ports", [portDefinitions, portMappings].flatMap((list) => each(list, (one) => port(one, requirePorts === true)))],
     ["Exposed", each(expose, exposed)],
     ["Environment", variables(env ?? environment)],
-    ["Secrets", Object.entries(objectOf(secrets)).map(([name, secret]) => `${name} from ${plain(objectOf(secret).source)}`)],
+    ["Secrets", secretLines(secrets)],
     ["Health checks", each(healthChecks, check)],
     ["Volumes", each(mounted ?? volumes, volume)],
     ["Files", [...each(files, file), ...each(fetch, ({ uri, ...more }) => words(plain(uri), ...others(more)))]],
@@ -109,5 +113,29 @@ export function factsOf(definition: Definition): Fact[] {
     ["Releases", isObject(release) ? releasing(release) : []],
     ["Other settings", others({ ...rest, container: ofContainer, scaling: ofScaling, scheduling: ofScheduling })],
   ];
-  return facts.map(([title, lines]): Fact => [title, lines.filter((line) => line !== "")]).filter(([, lines]) => lines.length > 0);
+  return withLines(facts);
+}
+
+/* The member `run` of a job. The screen shows `like` itself, as a link. */
+export function runFactsOf(run: Definition): Fact[] {
+  const { cmd, args, cpus, mem, disk, gpus, env, secrets, docker, ucr, volumes, files, artifacts, placement, restart, timeLimitSeconds, maxLaunchDelay, networks, ...rest } = { ...run, like: undefined } as Members;
+  const { image, ...ofDocker } = objectOf(docker);
+  const { image: native, ...ofUcr } = objectOf(ucr);
+  const { id: nativeId, kind, forcePull, ...ofNative } = objectOf(native);
+  const { policy, retries, delaySeconds, activeDeadlineSeconds, ...ofRestart } = objectOf(restart);
+  const again = words(typeof retries === "number" ? `up to ${count(retries, "retry", "retries")}` : "retries", given("first after % s", delaySeconds), maxLaunchDelay !== 3600 && given("at most % s apart", maxLaunchDelay), given("for at most % s", activeDeadlineSeconds));
+  return withLines([
+    ["Image", [plain(image), given("% in a native container", nativeId), kind === "docker" ? "" : given("kind %", kind), ...others({ ...ofDocker, ...ofUcr, ...ofNative, forcePullImage: forcePull ?? ofDocker.forcePullImage })]],
+    ["Command", [plain(cmd), isEmpty(args) ? "" : plain(args)]],
+    ["Resources", [amounts({ cpus, mem, disk, gpus })]],
+    ["Time limit", [given("% s", timeLimitSeconds)]],
+    ["After a failure", [policy === "ON_FAILURE" ? again : "no retry", ...others(ofRestart)]],
+    ["Networks", each(networks, ({ mode, ...more }) => (mode === "host" ? "" : words(plain(mode), ...others(more))))],
+    ["Environment", variables(env)],
+    ["Secrets", secretLines(secrets)],
+    ["Volumes", each(volumes, volume)],
+    ["Files", [...each(files, file), ...each(artifacts, ({ uri, ...more }) => words(plain(uri), ...others(more)))]],
+    ["Constraints", each(objectOf(placement).constraints, ({ attribute, operator, value }) => [attribute, operator, value].map(plain).join(" "))],
+    ["Other settings", others(rest)],
+  ]);
 }

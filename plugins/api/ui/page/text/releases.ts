@@ -29,6 +29,6 @@ export function failureText({ number, rolled_back: isRolledBack, rollback, autom
   return `The release of version ${number} has failed${end}.`;
 }
 
-/* The server's reasons name commands, where the page has buttons. */
+/* The server's reasons name commands, where the page has buttons. They name an awaited job without a verb. */
 export const withoutCommands = (why: string): string =>
-  why.replace(/(is paused)?, until somebody runs 'muster deployment promote \S+'( or 'muster deployment cancel \S+')?/, (_, paused?: string) => paused ?? ", until somebody promotes them");
+  why.replace(/(^|: )(?=the job [a-z0-9.-]+(, wh|;|$))/g, "$1waits for ").replace(/(is paused)?, until somebody runs 'muster deployment promote \S+'( or 'muster deployment cancel \S+')?/, (_, paused?: string) => paused ?? ", until somebody promotes them");

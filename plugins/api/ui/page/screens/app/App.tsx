@@ -10,6 +10,7 @@ import { Empty, Loading, Notice } from "../../parts/basics";
 import { Events, useHistory } from "../../parts/history";
 import { AppStatusMark } from "../../parts/instances";
 import { Inside } from "../../parts/inside";
+import { WithRuns } from "../../parts/jobs";
 import { DeploymentButtons, FailedInstance } from "../../parts/releases";
 import { Steps } from "../../parts/steps";
 import { TaskTable } from "../../parts/tasks";
@@ -50,16 +51,16 @@ function Why({ app }: { app: AppPage }) {
   if (title === undefined) return null;
   const buttons = deployment && <div className="together"><DeploymentButtons deployment={deployment} isDisabled={app.may_change === false} /></div>;
   if (deployment?.phase === "paused" && failure !== undefined) {
-    return <Notice tone="bad" title={phase} action={buttons}><p>{sentence(failure.reason)}</p><FailedInstance failure={failure} /></Notice>;
+    return <Notice tone="bad" title={phase} action={buttons}><p><WithRuns text={sentence(failure.reason)} /></p><FailedInstance failure={failure} /></Notice>;
   }
   const why = app.why ? sentence(withoutStep(app.why)) : "";
   /* The reason for a failure is a whole sentence. Other reasons are shown below a fixed
    * title. */
   const isWhole = app.status === "failing" && why !== "" && phase === undefined;
   return (
-    <Notice tone={app.status === "failing" || app.status === "unhealthy" ? "bad" : "busy"} title={isWhole ? why : phase ?? title} action={buttons}>
-      {!isWhole && why !== "" && <p>{why}</p>}
-      {details(app).map((text) => <p key={text}>{sentence(withoutStep(text))}</p>)}
+    <Notice tone={app.status === "failing" || app.status === "unhealthy" ? "bad" : "busy"} title={isWhole ? <WithRuns text={why} /> : phase ?? title} action={buttons}>
+      {!isWhole && why !== "" && <p><WithRuns text={why} /></p>}
+      {details(app).map((text) => <p key={text}><WithRuns text={sentence(withoutStep(text))} /></p>)}
     </Notice>
   );
 }
@@ -67,7 +68,7 @@ function Why({ app }: { app: AppPage }) {
 /* It stays until the next change, because the app does not run what its owner has asked for. */
 function FailedRelease({ app: { release_failure: failure, deployment } }: { app: AppPage }) {
   return failure === undefined || deployment?.phase === "paused" ? null : (
-    <Notice tone="bad" title={failureText(failure, deployment)}><p>{sentence(failure.reason)}</p><FailedInstance failure={failure} /></Notice>
+    <Notice tone="bad" title={failureText(failure, deployment)}><p><WithRuns text={sentence(failure.reason)} /></p><FailedInstance failure={failure} /></Notice>
   );
 }
 
@@ -81,10 +82,11 @@ function Instances({ app, service }: { app: AppPage; service?: Service }) {
   const { versions } = useVersions(app);
   const tasks = isLong ? app.tasks : app.tasks.slice(0, FIRST_TASKS);
   if (app.tasks.length === 0) {
+    const awaitsJob = /\bthe jobs? /.test(app.why ?? "");
     return (
       <div className="card">
         <Empty title={isSuspended(app) ? "This app is suspended" : "No instance is running"}>
-          <p>{app.status === "suspended" && app.definition.everyHost === true ? "Resume it to start it on every matching host." : NEXT[app.status] ?? "The first one appears here as soon as a host has room for it."}</p>
+          <p>{app.status === "suspended" && app.definition.everyHost === true ? "Resume it to start it on every matching host." : NEXT[app.status] ?? `The first one appears here as soon as ${awaitsJob ? "the jobs of its release have succeeded" : "a host has room for it"}.`}</p>
         </Empty>
       </div>
     );

@@ -1,11 +1,11 @@
 /* The first screen: all apps, which of them have problems, and why. */
-import { type KeyboardEvent, useMemo, useRef, useState } from "react";
+import { useMemo, useRef, useState } from "react";
 import { inRoot } from "../../data/root";
 import { useAnswer } from "../../data/store";
 import type { AppList, AppRow, Node } from "../../data/types";
 import { Empty, Loading, Notice } from "../../parts/basics";
 import { wordOf } from "../../parts/instances";
-import { useMedia, usePart } from "../../parts/window";
+import { onArrow, useMedia, usePart } from "../../parts/window";
 import { go, Link, toNode, usePlace } from "../../router";
 import { count, nameOf, whole } from "../../text/format";
 import { sortedBy } from "../../text/order";
@@ -85,16 +85,6 @@ function FoundHosts({ words }: { words: string[] }) {
       {found.length > 8 && ` and ${found.length - 8} more`}
     </p>
   );
-}
-
-/* The up and down arrow keys move between the rows' links, as in a file manager. */
-function onArrow(event: KeyboardEvent<HTMLElement>): void {
-  const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-  const links = [...event.currentTarget.querySelectorAll<HTMLElement>("a.name, button.fold")];
-  const at = links.indexOf(document.activeElement as HTMLElement);
-  if (step === undefined || at < 0) return;
-  event.preventDefault();
-  links[at + step]?.focus();
 }
 
 function Table({ lines, sort, onFold }: { lines: Line[]; sort: string; onFold: (group: string) => void }) {

@@ -1,39 +1,44 @@
-/* The stored secrets, and the apps that use them. No answer of the master has a value. */
+/* The stored secrets, and the apps and jobs that use them. No answer of the master has a value. */
 import { Fragment, useState } from "react";
 import { deleteSecret, SECRETS } from "../../data/changes";
 import { useAnswer } from "../../data/store";
 import type { Secret, SecretList } from "../../data/types";
 import { Age, Breakable, Empty, Loading, Notice, Status } from "../../parts/basics";
 import { ChangeDialog, TypeToConfirm } from "../../parts/dialog";
-import { Link, toApp } from "../../router";
-import { count } from "../../text/format";
+import { Link, toApp, toJob } from "../../router";
+import { count, whole } from "../../text/format";
 import { SetSecret } from "./SetSecret";
 
 const NAMED = 6;
 
-function AppLinks({ ids }: { ids: string[] }) {
+/* The id of an app begins with a slash, and that of a job does not. */
+function UserLinks({ ids }: { ids: string[] }) {
   return (
     <>
-      {ids.slice(0, NAMED).map((id, n) => <Fragment key={id}>{n > 0 && ", "}<Link className="out" to={toApp(id)}>{id}</Link></Fragment>)}
-      {ids.length > NAMED && ` and ${count(ids.length - NAMED, "more app")}`}
+      {ids.slice(0, NAMED).map((id, n) => <Fragment key={id}>{n > 0 && ", "}{!id.startsWith("/") && "the job "}<Link className="out" to={id.startsWith("/") ? toApp(id) : toJob(id)}>{id}</Link></Fragment>)}
+      {ids.length > NAMED && ` and ${whole(ids.length - NAMED)} more`}
     </>
   );
 }
 
-function Users({ secret: { apps, outdated } }: { secret: Secret }) {
+const usersOf = ({ apps, jobs = [] }: Secret): string[] => [...apps, ...jobs];
+
+function Users({ secret }: { secret: Secret }) {
+  const [users, { outdated }] = [usersOf(secret), secret];
   return (
     <>
-      {apps.length === 0 ? <span className="muted">No app uses it</span> : <AppLinks ids={apps} />}
-      {outdated.length > 0 && <div className="why"><Status tone="busy">With an older value:</Status> <AppLinks ids={outdated} /></div>}
+      {users.length === 0 ? <span className="muted">No app or job uses it</span> : <UserLinks ids={users} />}
+      {outdated.length > 0 && <div className="why"><Status tone="busy">With an older value:</Status> <UserLinks ids={outdated} /></div>}
     </>
   );
 }
 
-function Delete({ secret: { name, apps }, onClose }: { secret: Secret; onClose: () => void }) {
+function Delete({ secret, onClose }: { secret: Secret; onClose: () => void }) {
+  const [users, { name }] = [usersOf(secret), secret];
   const [typed, setTyped] = useState("");
   return (
-    <ChangeDialog title={`Delete the secret ${name}?`} verb="Delete" isGrave isReady={apps.length === 0 && typed === name} run={() => deleteSecret(name)} done={`The secret ${name} is deleted.`} onClose={onClose}>
-      {apps.length > 0 ? <p>It cannot be deleted, because it is used by <AppLinks ids={apps} />. Remove it from {apps.length === 1 ? "that app" : "these apps"} first.</p> : (
+    <ChangeDialog title={`Delete the secret ${name}?`} verb="Delete" isGrave isReady={users.length === 0 && typed === name} run={() => deleteSecret(name)} done={`The secret ${name} is deleted.`} onClose={onClose}>
+      {users.length > 0 ? <p>It cannot be deleted, because it is used by <UserLinks ids={users} />. Remove it from {users.length === 1 ? "there" : "all of them"} first.</p> : (
         <>
           <p>This removes its older values too, so an app that goes back to an old version will miss them. It cannot be undone.</p>
           <TypeToConfirm name={name} typed={typed} onChange={setTyped} />

@@ -87,12 +87,14 @@ export function SetSecret({ fixedName, secrets, onClose }: Props) {
   const { name, value, changed, apps } = plan;
   const rolls = apps.length > 0;
   const what = `${size(value.length)}${plan.isTrimmed ? ", as one line without its end" : ""}`;
-  const exists = secrets.some((secret) => secret.name === name);
+  const stored = secrets.find((secret) => secret.name === name);
+  const jobs = stored?.jobs ?? [];
   return (
     <ChangeDialog title={`Store the secret ${name}?`} verb={changed || !rolls ? "Store" : "Release"} isReady={changed || rolls} locked="an app that uses this secret" run={(force) => setSecret(name, value, force)} done={`The secret ${name} is stored${rolls ? ", and is being released" : ""}.`} doneLink={rolls ? "/deployments" : undefined} onClose={onClose}>
-      <p>{!changed ? "The secret has this value already." : exists ? `The new value (${what}) replaces the stored one.` : `The value has ${what}.`}</p>
+      <p>{!changed ? "The secret has this value already." : stored ? `The new value (${what}) replaces the stored one.` : `The value has ${what}.`}</p>
       <p>{rolls ? `It is released to ${count(apps.length, "app")}, whose instances are replaced:` : "No app is restarted."}</p>
       {rolls && <ul className="affected">{apps.map((id) => <li key={id}>{id}</li>)}</ul>}
+      {changed && jobs.length > 0 && <p>The next runs of {jobs.length === 1 ? `the job ${jobs[0]}` : count(jobs.length, "job")} get the new value.</p>}
     </ChangeDialog>
   );
 }

@@ -1,0 +1,38 @@
+/* The card with the whole definition of an app or a job, as text or as JSON. */
+import { type ReactNode, useState } from "react";
+import type { Fact } from "../text/definition";
+import { Breakable } from "./basics";
+import { Dialog } from "./dialog";
+
+const IN_WORDS = ["Instances", "Ports", "Exposed", "Health checks", "Volumes", "During an update", "Releases", "Resources", "Time limit", "After a failure"];
+
+/* A line must not break between a number and its unit. */
+const withUnits = (line: string) => line.replace(/(\d) (s\b|%|MB|CPU)/g, "$1\u00a0$2");
+
+/* The children are further facts. */
+export function DefinitionCard({ name, facts, json, children }: { name: string; facts: Fact[]; json: unknown; children: ReactNode }) {
+  const [isJson, setJson] = useState(false);
+  return (
+    <section className="card pad definition">
+      <div className="over">
+        <h2 className="grow">Definition</h2>
+        <button type="button" className="quiet" onClick={() => setJson(true)}>Show JSON</button>
+      </div>
+      <dl className="facts">
+        {facts.map(([title, lines]) => (
+          <div key={title}>
+            <dt>{title}</dt>
+            {lines.map((line, n) => <dd key={n} className={IN_WORDS.includes(title) ? "" : "mono"}><Breakable text={IN_WORDS.includes(title) ? withUnits(line) : line} /></dd>)}
+          </div>
+        ))}
+        {children}
+      </dl>
+      {isJson && (
+        <Dialog title={`The definition of ${name}`} onClose={() => setJson(false)}>
+          <pre tabIndex={0}>{JSON.stringify(json, null, 2)}</pre>
+          <div className="buttons"><button type="button" className="first" onClick={() => setJson(false)}>Close</button></div>
+        </Dialog>
+      )}
+    </section>
+  );
+}

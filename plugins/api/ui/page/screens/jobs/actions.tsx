@@ -1,0 +1,60 @@
+/* The dialogs that start and delete a job, and stop a run. */
+import { useState } from "react";
+import { deleteJob, startJob, stopRun } from "../../data/changes";
+import type { JobPage } from "../../data/jobs";
+import { ChangeDialog, TypeToConfirm } from "../../parts/dialog";
+import { go, toJob } from "../../router";
+import { count } from "../../text/format";
+import { newRunId } from "../../text/jobs";
+
+interface Props {
+  job: JobPage;
+  onClose: () => void;
+}
+
+function Start({ job: { id, activeRuns }, onClose }: Props) {
+  /* If the answer gets lost in a failover, a second click starts no second run. */
+  const [run] = useState(newRunId);
+  return (
+    <ChangeDialog title={`Start ${id}?`} verb="Start" run={() => startJob(id, run)} done={`A run of ${id} is starting.`} onDone={() => go(toJob(id, run))} onClose={onClose}>
+      <p>{activeRuns.length === 0 ? "One run starts now." : `${count(activeRuns.length, "run is", "runs are")} active already. The new one starts all the same.`}</p>
+    </ChangeDialog>
+  );
+}
+
+function Delete({ job: { id, activeRuns }, onClose }: Props) {
+  const [typed, setTyped] = useState("");
+  const stopsRuns = activeRuns.length > 0;
+  return (
+    <ChangeDialog title={`Delete the job ${id}?`} verb="Delete" isGrave isReady={typed === id} run={() => deleteJob(id, stopsRuns)} done={`The job ${id} is deleted.`} onDone={() => go("/jobs")} onClose={onClose}>
+      <p>This {stopsRuns && `stops ${count(activeRuns.length, "active run")}, and `}removes the job with its schedule and its history. It cannot be undone.</p>
+      <TypeToConfirm name={id} typed={typed} onChange={setTyped} />
+    </ChangeDialog>
+  );
+}
+
+export function Stop({ job, run, onClose }: Props & { run: string }) {
+  const [isForced, setForced] = useState(false);
+  return (
+    <ChangeDialog title={`Stop this run of ${job.id}?`} verb="Stop" isGrave run={() => stopRun(job.id, run, isForced)} done="The run is being stopped." onClose={onClose}>
+      <p>The run <span className="mono">{run}</span> counts as failed, and is not tried again.{isForced && " Its task may go on until its host answers again."}</p>
+      <label className="check">
+        <input type="checkbox" checked={isForced} onChange={(e) => setForced(e.target.checked)} /> By force, even if its host does not answer
+      </label>
+    </ChangeDialog>
+  );
+}
+
+export function Actions({ job }: { job: JobPage }) {
+  const [question, setQuestion] = useState<"start" | "delete" | null>(null);
+  const Question = question === "start" ? Start : Delete;
+  const isRefused = job.mayChange === false;
+  return (
+    <div className="actions">
+      {isRefused && <span className="muted">You may not change this job.</span>}
+      <button type="button" className="first" disabled={isRefused} onClick={() => setQuestion("start")}>Start</button>
+      <button type="button" className="grave" disabled={isRefused} onClick={() => setQuestion("delete")}>Delete</button>
+      {question !== null && <Question job={job} onClose={() => setQuestion(null)} />}
+    </div>
+  );
+}

@@ -1,0 +1,113 @@
+/* The words about jobs and their runs. */
+import type { BriefJob, BriefRun, Run } from "../data/jobs";
+import { count, duration, whole } from "./format";
+
+export const STATES = {
+  failed: ["bad", "Failed"],
+  missed: ["bad", "Missed"],
+  waiting: ["busy", "Waiting"],
+  starting: ["busy", "Starting"],
+  stopping: ["off", "Stopping"],
+  running: ["good", "Running"],
+  succeeded: ["good", "Succeeded"],
+  stopped: ["off", "Stopped"],
+  new: ["off", "Not run yet"],
+} as const;
+
+export type State = keyof typeof STATES;
+
+export const isActive = ({ status }: BriefRun): boolean => status === "STARTING" || status === "ACTIVE";
+
+export function runState({ status, waitsFor, reason }: BriefRun): State {
+  if (status === "SUCCESS") return "succeeded";
+  if (status === "MISSED") return "missed";
+  if (status === "FAILED") return reason?.startsWith("A user has stopped the run") ? "stopped" : "failed";
+  if (!waitsFor) return status === "ACTIVE" ? "running" : "starting";
+  if (waitsFor.startsWith("The run waits for its task to start")) return "starting";
+  return /^The run waits for its task on \S+ to stop/.test(waitsFor) ? "stopping" : "waiting";
+}
+
+/* The server's reasons name commands, where the page has buttons. */
+export const whyOf = (run: BriefRun): string =>
+  ((isActive(run) ? run.waitsFor : run.reason) ?? "").replace("'muster job stop --force' ends the run", "Stopping it by force ends the run").replace(" ('muster node list' shows them)", "");
+
+export interface Verdict {
+  state: State;
+  why: string;
+  needsAttention: boolean;
+}
+
+/* To wait for its dependencies is the normal state of a job. Everything else that a job waits
+ * for keeps its schedule from working. A failure needs attention until a later run has ended. */
+export function verdictOf({ waitsFor, activeRun, lastRun }: BriefJob): Verdict {
+  if (waitsFor?.startsWith("The job waits until")) return { state: "waiting", why: waitsFor, needsAttention: true };
+  const run = activeRun ?? lastRun;
+  if (!run) return { state: "new", why: "", needsAttention: false };
+  const state = runState(run);
+  if (state === "waiting") return { state, why: whyOf(run), needsAttention: true };
+  if (!lastRun || STATES[runState(lastRun)][0] !== "bad") return { state, why: "", needsAttention: false };
+  return { state, why: (activeRun ? `The last one ${lastRun.status === "MISSED" ? "was missed" : "failed"}. ` : "") + whyOf(lastRun), needsAttention: true };
+}
+
+export function sumUpJobs(verdicts: Verdict[]): string {
+  const running = verdicts.filter((v) => v.state === "running").length;
+  const urgent = verdicts.filter((v) => v.needsAttention).length;
+  return `${count(verdicts.length, "job")}, ${running === 0 ? "none" : whole(running)} running.${urgent === 0 ? "" : ` ${count(urgent, "needs", "need")} attention.`}`;
+}
+
+const CAUSES: Record<string, string> = { hand: "By hand", schedule: "Schedule", dependencies: "Dependencies", release: "Release" };
+export const causeOf = ({ cause }: Run): string => CAUSES[cause] ?? cause;
+
+/* From the creation of an ended run to its end, so with its waiting and all attempts. */
+export function tookText({ status, createdAt, finishedAt }: BriefRun): string {
+  if (status === "MISSED" || !createdAt || !finishedAt) return "";
+  const ms = Date.parse(finishedAt) - Date.parse(createdAt);
+  return ms < 1_000 ? "< 1 s" : duration(ms);
+}
+
+const DAYS = "Sun Mon Tue Wed Thu Fri Sat".split(" ");
+const MONTHS = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(" ");
+
+/* "Mon 28 Dec, 02:30" for a time whose UTC fields are those of a clock on the wall. The year is
+ * added if the time is not within the months around `now`. */
+function wallText(at: Date, now: number, hasSeconds: boolean): string {
+  const year = Math.abs(at.getTime() - now) > 180 * 86_400_000 ? ` ${at.getUTCFullYear()}` : "";
+  return `${DAYS[at.getUTCDay()]} ${at.getUTCDate()} ${MONTHS[at.getUTCMonth()]}${year}, ${at.toISOString().slice(11, hasSeconds ? 19 : 16)}`;
+}
+
+/* The time as it is written, without its offset. So the browser need not know the job's zone. */
+export const zoneTime = (iso: string, now = Date.now()): string => wallText(new Date(`${iso.slice(0, 19)}Z`), now, false);
+
+export function viewerTime(iso: string, hasSeconds = false): string {
+  const at = new Date(iso);
+  return wallText(new Date(at.getTime() - at.getTimezoneOffset() * 60_000), Date.now(), hasSeconds);
+}
+
+/* A request with this id can be repeated, and starts only one run. */
+export const newRunId = (): string =>
+  new Date().toISOString().replace(/\D/g, "").slice(0, 14) + Array.from(crypto.getRandomValues(new Uint8Array(5)), (n) => (n % 36).toString(36)).join("");
+
+/* As plug_job_of_task(): the UUID of a run's task has the version 8. */
+export const jobOfTask = (id: string): string | undefined => /^([a-z0-9_-]+)\.[0-9a-f]{8}-[0-9a-f]{4}-8[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}$/.exec(id)?.[1].replace(/_/g, ".");
+
+export interface Piece {
+  text: string;
+  job?: string;
+  run?: string;
+}
+
+const JOB = "([a-z0-9-]+(?:\\.[a-z0-9-]+)*)";
+const RUN = "(\\d{14}[A-Za-z0-9]{5})";
+/* The sentences of plugins/framework/apps/machine/releases/runs.c. */
+const NAMED = new RegExp(`run ${RUN} of the job ${JOB}|job ${JOB}, whose run ${RUN}|run of ${JOB}: run ${RUN}|job ${JOB}(?=, which | cannot start|\\.?$|;)`, "g");
+
+/* Cut a reason of a deployment where it names a job or a run. */
+export function splitAtRuns(text: string): Piece[] {
+  const pieces: Piece[] = [];
+  let at = 0;
+  for (const m of text.matchAll(NAMED)) {
+    pieces.push({ text: text.slice(at, m.index) }, { text: m[0], job: m[2] ?? m[3] ?? m[5] ?? m[7], run: m[1] ?? m[4] ?? m[6] });
+    at = (m.index ?? 0) + m[0].length;
+  }
+  return [...pieces, { text: text.slice(at) }];
+}
