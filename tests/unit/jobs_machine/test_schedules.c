@@ -408,6 +408,34 @@ static void the_next_leader_knows_of_a_restore_too(void **state)
     assert_int_equal(w->sent[MU_MSG_KILL], 2);
 }
 
+static void many_children_start_in_several_steps(void **state)
+{
+    enum { CHILDREN = 600 };
+    struct world *w = *state;
+    struct mu_error err;
+    w->is_large = true;
+    assert_int_equal(put(w, job_named("parent")), 0);
+    for (int i = 0; i < CHILDREN; i++) {
+        mu_auto_free char *id = mu_xasprintf("c%03d", i);
+        assert_int_equal(put(w, job_after(id, "parent", NULL)), 0);
+    }
+    assert_int_equal(start(w, "parent"), 0);
+    const struct mu_task_info *t = launch(w);
+    struct mu_msg msg = {.type = MU_MSG_UPDATE};
+    mu_msg_add_status(&msg, &(struct mu_task_status){.task_id = t->id,
+                                                     .agent_id = t->agent_id,
+                                                     .state = MU_TASK_FINISHED,
+                                                     .source = MU_SOURCE_EXECUTOR});
+    step_once(w, (struct jobs_event){.type = JOBS_EV_MESSAGE, .msg = &msg});
+    mu_msg_release(&msg);
+    assert_int_equal(count_runs(w, "c499"), 1);
+    assert_int_equal(count_runs(w, "c500"), 0);
+    assert_int_equal(jobs_machine_check(w->m, &err), 0);
+    assert_true(jobs_machine_deadline_ms(w->m) <= w->now.mono_ms);
+    pass_time(w, 1);
+    assert_int_equal(count_runs(w, "c599"), 1);
+}
+
 static void put_many_for_each_minute(struct world *w, size_t count)
 {
     const struct job **jobs = mu_xcalloc(count, sizeof(const struct job *));
@@ -493,6 +521,7 @@ int run_schedule_tests(void)
         WORLD_TEST(wrong_dependencies_are_refused),
         WORLD_TEST(a_restored_backup_starts_nothing_that_may_have_run),
         WORLD_TEST(the_next_leader_knows_of_a_restore_too),
+        WORLD_TEST(many_children_start_in_several_steps),
         WORLD_TEST(many_due_jobs_leave_runs_for_later_offers),
         WORLD_TEST(many_due_jobs_share_commits_of_a_bounded_size),
     };

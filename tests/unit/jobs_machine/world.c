@@ -100,7 +100,7 @@ static void on_reply(struct world *w, const struct job_result *r)
     (void)snprintf(w->run_id, sizeof(w->run_id), "%s", r->run != NULL ? r->run->id : "");
 }
 
-static void step_once(struct world *w, struct jobs_event ev)
+void step_once(struct world *w, struct jobs_event ev)
 {
     struct jobs_effects all = {0};
     struct mu_error err;

@@ -60,6 +60,8 @@ int world_teardown(void **state);
 int run_schedule_tests(void);
 
 void step(struct world *w, struct jobs_event ev);
+/* The same, without the commits and the ticks that follow at once. */
+void step_once(struct world *w, struct jobs_event ev);
 /* End the leadership, and let another machine lead after this time. A commit that is
  * under way is lost. */
 void fail_over(struct world *w, uint64_t gap_ms);

@@ -5,6 +5,9 @@
 #include "machine/store.h"
 #include "machine/waiting.h"
 
+/* A job may have thousands of children. The rest starts in the next steps. */
+#define STARTS_PER_STEP 500u
+
 void jobs_dependencies_link(struct jobs_machine *m, struct jobs_entry *e)
 {
     for (size_t i = 0; i < e->def->dependencies.count; i++) {
@@ -39,7 +42,8 @@ static bool are_parents_done(const struct jobs_machine *m, const struct jobs_ent
 void jobs_dependencies_settle(struct jobs_machine *m, bool only_forget)
 {
     struct mu_list *node;
-    while ((node = mu_list_pop(&m->triggers)) != NULL) {
+    size_t starts = 0;
+    while (starts < STARTS_PER_STEP && (node = mu_list_pop(&m->triggers)) != NULL) {
         struct jobs_entry *e = mu_list_entry(node, struct jobs_entry, in_triggers);
         if (!are_parents_done(m, e) ||
             (e->active_count >= m->cfg.active_max && !only_forget)) {
@@ -53,6 +57,7 @@ void jobs_dependencies_settle(struct jobs_machine *m, bool only_forget)
             jobs_run_make_id(m, e, m->now.wall_ms, NULL, id);
             const struct jobs_start s = {.id = id, .cause = JOB_BY_DEPENDENCIES};
             (void)jobs_run_start(m, e, &s);
+            starts++;
         }
     }
 }

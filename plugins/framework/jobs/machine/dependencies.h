@@ -12,8 +12,8 @@
 /* Add the job to the children of its parents, or take it out. */
 void jobs_dependencies_link(struct jobs_machine *m, struct jobs_entry *e);
 void jobs_dependencies_unlink(struct jobs_machine *m, struct jobs_entry *e);
-/* Start the marked jobs whose parents are done. With only_forget, they only begin to wait
- * anew. */
+/* Start the marked jobs whose parents are done, or the first ones if they are many. With
+ * only_forget, all of them only begin to wait anew. */
 void jobs_dependencies_settle(struct jobs_machine *m, bool only_forget);
 /* `puts` (id -> struct job) are about to be stored. Return the id of one that would then
  * depend on itself, or NULL. All parents must exist. */

@@ -101,8 +101,9 @@ static void check_family(struct census *c, const struct jobs_entry *e)
         done += jobs_parent_is_done(e, parent);
     }
     require(c,
-            done == 0 || done < parents->count || e->active_count >= c->m->cfg.active_max,
-            "a job whose parents are done has been started");
+            done == 0 || done < parents->count || mu_list_linked(&e->in_triggers) ||
+                e->active_count >= c->m->cfg.active_max,
+            "a job whose parents are done has been started, or is about to be");
     mu_omap_foreach (child, &e->children) {
         require(c, mu_omap_get(&c->m->entries, child->key) == child->value,
                 "each child exists");

@@ -213,6 +213,7 @@ uint64_t jobs_machine_deadline_ms(const struct jobs_machine *m)
         m->store_at_ms,
         jobs_schedules_deadline_ms(m),
         jobs_link_deadline_ms(m),
+        mu_list_empty(&m->triggers) ? MU_NEVER_MS : m->now.mono_ms,
         /* Views keep what they know about quotas until the next step. */
         m->needs.count > 0 ? jobs_later(m->now.mono_ms, QUOTA_AGE_MS) : MU_NEVER_MS,
     };
