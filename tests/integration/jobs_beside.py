@@ -138,6 +138,20 @@ def a_run_counts_for_the_quota_of_its_group(c):
     ended(c, second)
 
 
+def the_time_limit_holds_while_the_agent_is_frozen(c):
+    mark = f"{c.dir.name}-overdue"
+    path = start(c, "overdue", f"sleep 1000; echo {mark}", timeLimitSeconds=2)
+    running(c, path)
+    agent = c.processes[1].popen
+    agent.send_signal(signal.SIGSTOP)
+    try:
+        wait(lambda: not cluster.processes_with(mark), "the task ends without its agent", 30)
+    finally:
+        agent.send_signal(signal.SIGCONT)
+    run = ended(c, path, "FAILED")
+    check("time limit" in run["reason"], "the history names the limit", run)
+
+
 def a_drain_lets_a_run_finish_until_its_deadline(c):
     c.accepted("PUT", "/v2/apps/shop/docker", {"instances": 0})
     c.wait_quiet()
@@ -173,7 +187,7 @@ def runs_beside_apps():
             c.dir.chmod(0o755)
             for step in (a_run_reads_the_volume_in_every_kind_of_container, a_borrowed_volume_outlives_its_instance_and_its_app,
                          a_run_fails_without_the_directory_of_its_volume, a_run_gets_the_newest_value_of_a_stored_secret, a_run_counts_for_the_quota_of_its_group,
-                         a_drain_lets_a_run_finish_until_its_deadline):
+                         the_time_limit_holds_while_the_agent_is_frozen, a_drain_lets_a_run_finish_until_its_deadline):
                 step(c)
 
 

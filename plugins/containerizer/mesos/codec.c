@@ -137,7 +137,7 @@ static void put_leave(const char *root, uint8_t flags, struct nat_out *out)
     }
     char path[300];
     /* All supervisors share this group, which has no limits. */
-    snprintf(path, sizeof(path), "%s/supervisors", root);
+    (void)snprintf(path, sizeof(path), "%s/supervisors", root);
     nat_out_pair(out, NAT_KEY_LEAVE, &flags, path, NULL);
 }
 
@@ -191,6 +191,17 @@ static void put_descriptors(uint64_t soft, uint64_t hard, struct nat_out *out)
     }
 }
 
+/* The agent enforces a time limit, and reports the reason. But its process may be down or
+ * frozen then, and the scheduler relies on the task's end. So the supervisor kills the
+ * task a little later. */
+static void put_time_limit(const struct mu_task_info *t, struct nat_out *out)
+{
+    enum { HEAD_START_MS = 2000 };
+    if (t->max_completion_ms > 0) {
+        nat_out_u64(out, NAT_KEY_TIMEOUT_MS, t->max_completion_ms + HEAD_START_MS);
+    }
+}
+
 bool nat_codec_spec(const struct nat_launch *l, struct nat_out *out)
 {
     nat_out_begin(out, NAT_SPEC);
@@ -202,6 +213,7 @@ bool nat_codec_spec(const struct nat_launch *l, struct nat_out *out)
     put_descriptors(l->descriptors_soft, l->descriptors_hard, out);
     nat_confine_encode(l->confine, out);
     nat_out_u64(out, NAT_KEY_OUTPUT_MAX, l->output_max);
+    put_time_limit(l->task, out);
     if (l->task->has_terminal) {
         uint64_t rows = l->task->terminal_rows, columns = l->task->terminal_columns;
         nat_out_u64(out, NAT_KEY_WINDOW,
@@ -299,7 +311,7 @@ static void compose_text(struct nat_message *m, const char *what, uint64_t err)
     if (err > 0) {
         put_reason(m, what);
     } else {
-        snprintf(m->text, sizeof(m->text), "%s", what);
+        (void)snprintf(m->text, sizeof(m->text), "%s", what);
     }
 }
 

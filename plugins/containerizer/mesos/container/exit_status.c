@@ -39,7 +39,8 @@ void nat_exit_text(const struct nat_status *s, char *out, size_t size)
         snprintf(out, size, "lost: its supervisor is gone and left no exit status");
     } else if (WIFSIGNALED(s->wait_status)) {
         int number = WTERMSIG(s->wait_status);
-        snprintf(out, size, "terminated by %s (%d)", signal_name(number), number);
+        snprintf(out, size, "terminated by %s (%d)%s", signal_name(number), number,
+                 s->is_overdue ? " after its time limit" : "");
     } else {
         snprintf(out, size, "exited with status %d", WEXITSTATUS(s->wait_status));
     }

@@ -27,6 +27,9 @@ void nat_status_encode(struct nat_out *out,
     }
     nat_out_u64(out, NAT_KEY_STATUS_OOM, s->oom);
     nat_out_u64(out, NAT_KEY_STATUS_ASKED, s->asked);
+    if (s->is_overdue) {
+        nat_out_u64(out, NAT_KEY_STATUS_OVERDUE, 1);
+    }
     nat_out_u64(out, NAT_KEY_STATUS_LEFTOVER, s->leftover);
     nat_out_u64(out, NAT_KEY_STATUS_STARTED, s->started);
     nat_out_u64(out, NAT_KEY_STATUS_MEM_LIMIT, s->mem_limit_bytes);
@@ -51,6 +54,9 @@ bool nat_status_decode(const struct nat_frame *frame, struct nat_status *out)
             break;
         case NAT_KEY_STATUS_ASKED:
             s.asked = v != 0;
+            break;
+        case NAT_KEY_STATUS_OVERDUE:
+            s.is_overdue = v != 0;
             break;
         case NAT_KEY_STATUS_LEFTOVER:
             s.leftover = v != 0;

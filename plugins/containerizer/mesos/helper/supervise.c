@@ -21,6 +21,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
@@ -64,6 +65,7 @@ struct supervisor {
     struct nat_resolv_conf resolv_conf;
     struct nat_stopping stopping;
     uint64_t search_ms; /* when `stopping` searches again, in the grace period */
+    uint64_t latest_ms; /* when the command is killed for its time limit; 0: never */
     int state_fd, signal_fd, oom_fd;
     int lock_fd;           /* see start() */
     bool has_foreign_proc; /* /proc shows another PID namespace */
@@ -262,6 +264,7 @@ static void on_start(struct supervisor *s)
         return;
     }
     s->is_running = true;
+    s->latest_ms = s->spec.timeout_ms > 0 ? nat_now_ms() + s->spec.timeout_ms : 0;
     put_started(s);
     nat_channel_send(&s->channel, &s->out);
     if (s->pending_signal != 0) {
@@ -371,14 +374,37 @@ enum {
     POLL_CLIENTS = POLL_OUTPUTS + NAT_OUTPUTS
 };
 
+/* Returns the milliseconds until the time limit, or -1 for never. An agent that is
+ * stopping the task measures the grace period itself, as long as it is connected. */
+static int enforce_time_limit(struct supervisor *s, uint64_t now_ms)
+{
+    if (s->latest_ms == 0 ||
+        (s->is_in_grace_period && nat_channel_count(&s->channel) > 0)) {
+        return -1;
+    }
+    if (now_ms < s->latest_ms) {
+        return s->latest_ms - now_ms < INT_MAX ? (int)(s->latest_ms - now_ms) : INT_MAX;
+    }
+    s->latest_ms = 0;
+    s->status.is_overdue = true;
+    kill_all(s);
+    return -1;
+}
+
+static int shorter_wait_ms(int a_ms, int b_ms)
+{
+    return a_ms < 0 || (b_ms >= 0 && b_ms < a_ms) ? b_ms : a_ms;
+}
+
 /* Do the work that is due. Returns the milliseconds until more is due, or -1 for never.
  */
 static int on_time(struct supervisor *s)
 {
     uint64_t now_ms = nat_now_ms();
+    int limit_ms = enforce_time_limit(s, now_ms);
     int stop_ms = go_on_stopping(s, now_ms);
     int check_ms = nat_outputs_check(&s->outputs, now_ms);
-    return stop_ms < 0 || (check_ms >= 0 && check_ms < stop_ms) ? check_ms : stop_ms;
+    return shorter_wait_ms(limit_ms, shorter_wait_ms(stop_ms, check_ms));
 }
 
 static void on_ready(struct supervisor *s, const struct pollfd *p)

@@ -69,7 +69,8 @@ enum nat_key {
     NAT_KEY_SETTING, /* repeated: absolute path, NUL, value; written before the start */
     NAT_KEY_LEAVE,   /* repeated, like CGROUP: groups that the supervisor itself joins */
     NAT_KEY_VOLUME,  /* repeated: 1 byte read-only, host path, NUL, container path */
-    NAT_KEY_TIMEOUT_MS, /* for NAT_CLEAN: how long to try */
+    /* For NAT_CLEAN: how long to try. In NAT_SPEC: the command is killed after this. */
+    NAT_KEY_TIMEOUT_MS,
     NAT_KEY_FILES_SOFT, /* RLIMIT_NOFILE of the command */
     NAT_KEY_FILES_HARD,
     NAT_KEY_OUTPUT_MAX,     /* how many bytes of stdout and of stderr to keep */
@@ -98,6 +99,7 @@ enum nat_key {
     NAT_KEY_STATUS_MEM_MAX,
     NAT_KEY_STATUS_LEFTOVER, /* 1: a cgroup could not be removed, so `clean` must run */
     NAT_KEY_STATUS_STARTED,  /* in NAT_CLEANED, 1: the command may have run */
+    NAT_KEY_STATUS_OVERDUE,  /* 1: killed after NAT_KEY_TIMEOUT_MS */
     /* With NAT_IMAGE, repeated: the controllers of a v1 hierarchy ("" for v2), NUL, the
      * group that the container sees under that name in /sys/fs/cgroup. */
     NAT_KEY_VIEW = 64,

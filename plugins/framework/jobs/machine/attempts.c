@@ -22,7 +22,9 @@
 /* After this many refusals of agents in a row, the attempt counts as failed. */
 #define REFUSALS_MAX 5u
 #define REFUSAL_PAUSE_MS 50u
-#define USUAL_GRACE_MS 5000u /* at least the agents' default */
+#define USUAL_GRACE_MS 3000u /* the agents' default */
+/* Without its agent, the supervisor of a native task kills it this much later. */
+#define SUPERVISOR_DELAY_MS 2000u
 
 void jobs_attempt_begin(struct jobs_machine *m,
                         struct jobs_run *r,
@@ -156,8 +158,8 @@ static void count_time_limit(struct jobs_machine *m, struct jobs_live *l)
     const struct mu_app *task = l->def->task;
     if (l->def->time_limit_ms > 0) {
         uint64_t grace_ms = task->has_kill_grace ? task->kill_grace_ms : USUAL_GRACE_MS;
-        l->over_ms =
-            jobs_later(jobs_later(m->now.mono_ms, l->def->time_limit_ms), grace_ms);
+        l->over_ms = jobs_later(jobs_later(m->now.mono_ms, l->def->time_limit_ms),
+                                jobs_later(grace_ms, SUPERVISOR_DELAY_MS));
     }
 }
 
