@@ -13,7 +13,7 @@ mu_master = static_library('mu_master', master_sources, kwargs: core_kwargs, lin
 mu_agent = static_library('mu_agent', agent_sources, kwargs: core_kwargs, link_with: [mu_codec, mu_checks, plug_common, plug_program_run], dependencies: dep_jansson)
 
 runtime_deps = [loaded_deps, dep_build_id, dep_uv, dep_zlib, dep_http_wire, dep_jansson, dep_ltdl, dep_dl, dep_threads, dep_m]
-mu_runtime = static_library('mu_runtime', runtime_sources, include_directories: [inc_public, inc_core],
+mu_runtime = static_library('mu_runtime', runtime_sources, empty_plugin_table, include_directories: [inc_public, inc_core],
     pic: true, gnu_symbol_visibility: 'hidden',
     c_args: ['-DMUSTER_LOCKED_FILES="@0@"'.format(locked_files),
         '-DMUSTER_HAS_V1="@0@"'.format(has_v1)],
