@@ -54,7 +54,7 @@ struct jobs_driver {
     size_t telling; /* running calls of tell_watches() */
     bool is_leading;
     /* The store has a record of a newer format, so the machine never becomes ready. */
-    bool is_store_newer;
+    bool is_store_newer, is_store_damaged;
 };
 
 /* ---- effects ---- */
@@ -250,7 +250,7 @@ void jobs_driver_lead(void *instance, uint64_t epoch)
 {
     struct jobs_driver *d = instance;
     d->is_leading = true;
-    d->is_store_newer = false;
+    d->is_store_newer = d->is_store_damaged = false;
     step_machine(d, (struct jobs_event){.type = JOBS_EV_START, .epoch = epoch});
 }
 
@@ -273,6 +273,7 @@ void jobs_driver_entry(void *instance, const char *key, const void *value, size_
         d->is_store_newer = true;
     } else if (rc < 0) {
         /* One damaged record must not keep all other jobs from running. */
+        d->is_store_damaged = true;
         d->host->log(d->host, MU_ERROR, "job scheduler: registry entry left out",
                      "error=%s", err.text);
     } else {
@@ -296,6 +297,7 @@ void jobs_driver_recovered(void *instance, int status, const char *text)
     step_machine(d, (struct jobs_event){.type = JOBS_EV_LOADED,
                                         .status = status,
                                         .text = text,
+                                        .is_damaged = d->is_store_damaged,
                                         .is_restored = d->core->is_restored(d->core)});
 }
 

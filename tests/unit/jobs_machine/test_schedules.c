@@ -408,6 +408,19 @@ static void the_next_leader_knows_of_a_restore_too(void **state)
     assert_int_equal(w->sent[MU_MSG_KILL], 2);
 }
 
+static void a_damaged_record_does_not_cost_a_job_its_other_records(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(put(w, job_named("a")), 0);
+    assert_int_equal(start(w, "a"), 0);
+    run_to_end(w, MU_TASK_FINISHED);
+    w->damaged = "states/a";
+    fail_over(w, MINUTE);
+    w->damaged = NULL;
+    fail_over(w, MINUTE);
+    assert_int_equal(count_runs(w, "a"), 1);
+}
+
 static void many_children_start_in_several_steps(void **state)
 {
     enum { CHILDREN = 600 };
@@ -521,6 +534,7 @@ int run_schedule_tests(void)
         WORLD_TEST(wrong_dependencies_are_refused),
         WORLD_TEST(a_restored_backup_starts_nothing_that_may_have_run),
         WORLD_TEST(the_next_leader_knows_of_a_restore_too),
+        WORLD_TEST(a_damaged_record_does_not_cost_a_job_its_other_records),
         WORLD_TEST(many_children_start_in_several_steps),
         WORLD_TEST(many_due_jobs_leave_runs_for_later_offers),
         WORLD_TEST(many_due_jobs_share_commits_of_a_bounded_size),

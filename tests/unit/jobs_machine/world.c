@@ -214,13 +214,18 @@ void fail_over(struct world *w, uint64_t gap_ms)
     mu_omap_foreach (e, &w->store) {
         struct jobs_record rec;
         struct mu_error err;
+        if (w->damaged != NULL && strcmp(e->key, w->damaged) == 0) {
+            continue;
+        }
         if (jobs_record_decode(e->key, e->value, strlen(e->value), &rec, &err) < 0) {
             fail_msg("%s: %s", e->key, err.text);
         }
         step(w, (struct jobs_event){.type = JOBS_EV_ENTRY, .record = &rec});
         jobs_record_release(&rec);
     }
-    step(w, (struct jobs_event){.type = JOBS_EV_LOADED, .is_restored = w->is_restored});
+    step(w, (struct jobs_event){.type = JOBS_EV_LOADED,
+                                .is_restored = w->is_restored,
+                                .is_damaged = w->damaged != NULL});
     confirm_subscription(w);
 }
 

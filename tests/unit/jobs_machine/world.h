@@ -50,7 +50,8 @@ struct world {
     struct mu_task_id asked; /* by the last RECONCILE that named a task */
     /* What the lookup `resolve` answers. NULL: nothing special. */
     const char *waits_for, *role, *secret_version, *home;
-    const char *zone; /* the lookup `zone` answers with this one. NULL: as asked */
+    const char *damaged; /* a new leader cannot read the record with this key */
+    const char *zone;    /* the lookup `zone` answers with this one. NULL: as asked */
 };
 
 int world_setup(void **state);

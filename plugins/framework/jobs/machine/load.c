@@ -235,7 +235,7 @@ static void resume_entry(struct jobs_machine *m, struct jobs_entry *e)
     jobs_run_set_expiry(m, e);
 }
 
-void jobs_load_finish(struct jobs_machine *m)
+void jobs_load_finish(struct jobs_machine *m, bool is_damaged)
 {
     struct loading l = {.m = m};
     mu_map_init(&l.versions, m->cfg.seed);
@@ -243,13 +243,17 @@ void jobs_load_finish(struct jobs_machine *m)
         qsort(m->loaded.v, m->loaded.count, sizeof(struct jobs_record *),
               compare_records);
     }
+    /* Beside a damaged record, the rest of its job only looks like the remains of a
+     * deletion. */
     for (size_t i = 0; i < m->loaded.count; i++) {
-        if (!load_one(&l, m->loaded.v[i])) {
+        if (!load_one(&l, m->loaded.v[i]) && !is_damaged) {
             jobs_store_cut(m);
             jobs_store_drop(m, m->loaded.v[i]);
         }
     }
-    drop_unused_versions(&l);
+    if (!is_damaged) {
+        drop_unused_versions(&l);
+    }
     mu_map_release(&l.versions);
     jobs_load_clear(m);
     note_restore(m);

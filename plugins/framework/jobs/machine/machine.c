@@ -115,7 +115,7 @@ static void on_loaded(struct jobs_machine *m, const struct jobs_event *ev)
     m->status = JOBS_READY;
     m->loaded_at = m->now;
     m->is_restored = ev->is_restored;
-    jobs_load_finish(m);
+    jobs_load_finish(m, ev->is_damaged);
 }
 
 static void on_committed(struct jobs_machine *m, const struct jobs_event *ev)

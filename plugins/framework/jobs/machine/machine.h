@@ -177,6 +177,7 @@ struct jobs_event { /* borrows all that it points to */
     int status;
     const char *text;
     bool is_restored; /* LOADED: the store comes from a backup, so it is out of date */
+    bool is_damaged;  /* LOADED: a record could not be read */
     const struct jobs_record *record;
     const struct mu_msg *msg;
     const struct job_command *command;
