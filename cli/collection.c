@@ -333,13 +333,13 @@ void cli_collection_release(struct cli_collection *c)
 /* The place of a job in the tree of groups. The caller frees it. */
 static char *path_of_job(const json_t *item)
 {
-    const char *group = cli_text(item, "group");
-    mu_auto_free char *name =
-        mu_xasprintf("/%s", cli_text(json_object_get(item, "job"), "id"));
-    for (char *p = name; (p = strchr(p, '.')) != NULL;) {
+    const char *id = cli_text(json_object_get(item, "job"), "id");
+    bool is_whole = strchr(id, '.') != NULL && strchr(id, '/') == NULL;
+    char *path = cli_collection_resolve(is_whole ? "/" : cli_text(item, "group"), id);
+    for (char *p = path; (p = strchr(p, '.')) != NULL;) {
         *p = '/';
     }
-    return cli_collection_resolve(group, name + !cli_is_below(name, group));
+    return path;
 }
 
 static bool is_within(const json_t *item, const char *group)

@@ -12,6 +12,7 @@
 #include "definitions/jobs/codec_run.h"
 #include "definitions/jobs/codec_schedule.h"
 #include "definitions/jobs/codec_strict.h"
+#include "definitions/own/codec_release.h"
 #include "jobs/calls.h"
 
 enum {
@@ -40,38 +41,21 @@ const char *mrt_job_id_fault(const char *id)
     }
 }
 
-/* Apply the rule of struct mrt_job_source. The caller frees the result. */
-static char *whole_job_id(const char *text, const char *group)
-{
-    if (group == NULL) {
-        return mu_xstrdup(text);
-    }
-    bool is_rooted = text[0] == '/' || strcmp(group, "/") == 0;
-    char *id = is_rooted ? mu_xstrdup(text + (text[0] == '/'))
-                         : mu_xasprintf("%s.%s", group + 1, text);
-    for (char *slash = strchr(id, '/'); slash != NULL; slash = strchr(slash, '/')) {
-        *slash = '.';
-    }
-    size_t len = strlen(group); /* of the prefix with its dot */
-    if (!is_rooted && strncmp(id, id + len, len) == 0) {
-        memmove(id, id + len, strlen(id + len) + 1);
-    }
-    return id;
-}
-
 /* Returns NULL after a problem. The caller frees the result. */
 static char *take_job_id(struct mrt_problems *problems,
                          const char *path,
                          const char *text,
                          const char *group)
 {
-    mu_auto_free char *id = whole_job_id(text, group);
+    char whole[MU_APP_ID_MAX];
+    const char *id =
+        group != NULL && mrt_job_id_resolve(text, group, whole) ? whole : text;
     const char *fault = mrt_job_id_fault(id);
     if (fault != NULL) {
         mrt_problem_add(problems, MRT_MODEL, path, "%s", fault);
         return NULL;
     }
-    return mu_steal(&id);
+    return mu_xstrdup(id);
 }
 
 static char *read_job_id(const struct mrt_at *at, const json_t *o, const char *group)
@@ -148,6 +132,10 @@ static void read_job_members(const struct mrt_at *at,
     mrt_path(at, "id", path);
     job->id = source->id != NULL ? take_job_id(at->problems, path, source->id, NULL)
                                  : read_job_id(at, body, source->group);
+    const char *in_body = json_string_value(json_object_get(body, "id"));
+    if (source->id != NULL && in_body != NULL && strcmp(in_body, source->id) != 0) {
+        mrt_drop(at, body, "id", "has no effect, because the URL names another job.");
+    }
     if (job->id != NULL) {
         job_path(job->id, path);
         mu_text_set(&task->id, path);

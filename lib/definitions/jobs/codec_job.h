@@ -19,8 +19,8 @@ struct mrt_job_source {
     /* The id that the URL names. It replaces the body's. NULL: the body names the job. */
     const char *id;
     /* The group of a file for `muster apply`. In "/shop", the id `backup` and the
-     * dependency `backup` mean `shop.backup`, and `like: db` means /shop/db. An id that
-     * begins with `shop.` stays as it is, and `/a/b` means `a.b`. NULL: "/". */
+     * dependency `backup` mean `shop.backup`, and `like: db` means /shop/db. An id with a
+     * dot is whole, and `/a/b` means `a.b`. NULL: all ids are whole. */
     const char *group;
     struct cron_zones *zones; /* NULL: accept every time zone */
 };

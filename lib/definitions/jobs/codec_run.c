@@ -282,6 +282,14 @@ static void read_run_like(const struct mrt_at *at,
         mrt_app_id_check(id, path, at->problems);
         mu_text_set(&job->like, id);
     }
+    /* Two servers on one set of files destroy a database. */
+    const struct mu_app *task = job->task;
+    if (job->has_like_volumes && job->like != NULL && task->cmd == NULL &&
+        !task->has_args && task->image == NULL) {
+        mrt_refuse(at, "likeVolumes",
+                   "needs 'cmd' or 'args'. Otherwise the run would start the app's "
+                   "program a second time, on the same data.");
+    }
 }
 
 /* Metronome refuses a secret that nothing uses. */

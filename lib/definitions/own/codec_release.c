@@ -29,28 +29,27 @@ static bool is_job_id(const char *id)
     }
 }
 
-/* A text with a dot and no slash is a whole id. Any other text is a path, which may begin
- * at the app's group. */
-static bool resolve_job(const char *text, const char *app_id, char out[MU_APP_ID_MAX])
+bool mrt_job_id_resolve(const char *text, const char *group, char out[MU_APP_ID_MAX])
 {
-    char parent[MU_APP_ID_MAX + 4], path[MU_APP_ID_MAX];
+    char path[MU_APP_ID_MAX];
     bool is_whole = strchr(text, '.') != NULL && strchr(text, '/') == NULL;
-    (void)snprintf(parent, sizeof(parent), "%s/..", is_whole ? "" : app_id);
-    if (text[0] == '\0' || mrt_app_id_normalise(text, parent, path, sizeof(path)) < 0) {
+    if (text[0] == '\0' ||
+        mrt_app_id_normalise(text, is_whole ? NULL : group, path, sizeof(path)) < 0) {
         return false;
     }
     (void)snprintf(out, MU_APP_ID_MAX, "%s", path + 1);
     for (char *slash = out; (slash = strchr(slash, '/')) != NULL;) {
         *slash = '.';
     }
-    return is_job_id(out);
+    return true;
 }
 
 static void
 add_job(const struct mrt_at *at, const char *path, const char *text, struct mu_app *app)
 {
-    char id[MU_APP_ID_MAX];
-    if (!resolve_job(text, app->id != NULL ? app->id : "", id)) {
+    char id[MU_APP_ID_MAX], group[MU_APP_ID_MAX + 4];
+    (void)snprintf(group, sizeof(group), "%s/..", app->id != NULL ? app->id : "");
+    if (!mrt_job_id_resolve(text, group, id) || !is_job_id(id)) {
         mrt_problem_add(at->problems, MRT_MODEL, path,
                         "is no id of a job. An id has at most %d characters: names of "
                         "lower-case letters, digits and inner dashes, joined by dots.",

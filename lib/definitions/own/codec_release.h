@@ -8,6 +8,11 @@
 struct json_t;
 struct mrt_at;
 
+/* Write the id of the job that `text` names in a group. A text with a dot and no slash is
+ * a whole id. Any other text is a path, which may begin at the group. The caller checks
+ * the id's characters. */
+bool mrt_job_id_resolve(const char *text, const char *group, char out[MU_APP_ID_MAX]);
+
 /* Replace the app's whole policy. */
 void mrt_release_decode(const struct mrt_at *at,
                         const struct json_t *body,

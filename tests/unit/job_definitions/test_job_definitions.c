@@ -83,7 +83,7 @@ static void each_member_is_written_and_reads_back_the_same(void **state)
          "enabled':true}]"},
         {RUN("'args':['a',1],'user':'u','cpus':0.01,'mem':32,'disk':2,'gpus':1"),
          "{'cpus':0.01,'mem':32,'disk':2,'gpus':1,'args':['a','1'],'user':'u'"},
-        {RUN("'like':'shop/db','likeVolumes':true,'args':[]"),
+        {RUN("'like':'shop/db','likeVolumes':true,'args':[],'cmd':'x'"),
          "'like':'/shop/db','likeVolumes':true}"},
         {RUN("'docker':{'image':'i','forcePullImage':true,'privileged':true,'parameters':"
              "[{'key':'a','value':'b'}]}"),
@@ -200,6 +200,7 @@ static void a_wrong_member_is_named_by_its_path_in_the_job(void **state)
         {CMD("'timeLimitSeconds':0"), "/run/timeLimitSeconds"},
         {CMD("'timeLimitSeconds':1e10"), "/run/timeLimitSeconds"},
         {CMD("'likeVolumes':true"), "/run/likeVolumes"},
+        {RUN("'like':'db','likeVolumes':true"), "/run/likeVolumes"},
         {RUN("'like':'Web'"), "/run/like"},
     };
     (void)state;
@@ -236,7 +237,9 @@ static void ids_in_a_group_are_relative_to_it(void **state)
         {"/shop", "backup", "shop.backup"},
         {"/shop", "shop.backup", "shop.backup"},
         {"/shop", "shop", "shop.shop"},
-        {"/shop", "shopping.list", "shop.shopping.list"},
+        {"/shop", "shopping.list", "shopping.list"},
+        {"/shop", "eu/list", "shop.eu.list"},
+        {"/shop/eu", "../list", "shop.list"},
         {"/shop", "/tools/clean", "tools.clean"},
         {"/a/b", "c", "a.b.c"},
         {"/", "c.d", "c.d"},
