@@ -8,6 +8,8 @@
 
 #include <errno.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "base/alloc.h"
 #include "base/base64.h"
@@ -569,6 +571,42 @@ static int check_pruned(struct cli_session *s, const json_t *answer)
     return status;
 }
 
+/* The jobs go when the deployments have succeeded. */
+static int follow_and_prune(struct applying *a,
+                            const json_t *answer,
+                            json_t *deployments,
+                            bool has_failed)
+{
+    struct cli_session *s = a->s;
+    bool prunes = has_job_action(a, "delete");
+    /* The deletion can still fail, so the JSON result of the deployment waits in a file.
+     */
+    const int out = s->out.fd;
+    int held = prunes && s->wants_json ? memfd_create("result", MFD_CLOEXEC) : -1;
+    s->out.fd = held >= 0 ? held : out;
+    int status = follow_all(s, deployments, has_failed);
+    s->out.fd = out;
+    bool is_deployed = status == CLI_DONE;
+    status = status != CLI_DONE ? status : check_pruned(s, answer);
+    if (prunes && (status != CLI_DONE || cli_has(&s->args, CLI_DETACH))) {
+        cli_hint(s, "No job is deleted yet, because a rollback may need it. Repeat "
+                    "the command when the deployment has succeeded.");
+    } else if (prunes) {
+        status = send_jobs(a, true);
+    }
+    if (held >= 0) {
+        json_t *result = lseek(held, 0, SEEK_SET) == 0
+                             ? json_loadfd(held, JSON_ALLOW_NUL, NULL)
+                             : NULL;
+        (void)close(held); /* it was only in memory */
+        if (is_deployed && status != CLI_DONE) {
+            (void)json_object_set_new(result, "result", json_string("failed"));
+        }
+        cli_print_json(s, result);
+    }
+    return status;
+}
+
 static int finish_applying(struct applying *a)
 {
     struct cli_session *s = a->s;
@@ -584,14 +622,7 @@ static int finish_applying(struct applying *a)
         if (!has_changes(a) && !s->wants_json) {
             cli_say(s, "These definitions are being deployed already.");
         }
-        status = follow_all(s, deployments, has_failed);
-        status = status != CLI_DONE ? status : check_pruned(s, answer);
-        if (prunes && (status != CLI_DONE || cli_has(&s->args, CLI_DETACH))) {
-            cli_hint(s, "No job is deleted yet, because a rollback may need it. Repeat "
-                        "the command when the deployment has succeeded.");
-        } else if (prunes) {
-            status = send_jobs(a, true);
-        }
+        status = follow_and_prune(a, answer, deployments, has_failed);
     } else if (s->wants_json) {
         cli_print_json(s, json_pack("{s:s}", "result",
                                     has_failed       ? "failed"

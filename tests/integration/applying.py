@@ -304,7 +304,7 @@ jobs:
       files: [{{path: backup.yaml, from: backup.yaml}}]
 groups:
   - id: sub
-    jobs: [{{id: report, dependencies: [/j/backup], run: {{cmd: "true"}}}}]
+    jobs: [{{id: report, dependencies: [j.backup], run: {{cmd: "true"}}}}]
 {more}""")
 
     r.write("d/backup.yaml", "echo [ one\n")
@@ -383,6 +383,14 @@ def a_job_is_pruned_after_its_app_has_changed(c):
     check(not c.app("k/web")["env"], "the app is not changed either")
     r.run("apply -f k.yaml --prune --force", 0, "delete the job k.migrate")
     wait(lambda: job_ids(c, "k") == ["k.once", "kk"], "only the stored jobs of the group are gone")
+
+    c.accepted("PUT", "/muster/jobs/k.shared", {"run": {"cmd": "true"}})
+    c.accepted("PUT", "/v2/apps/outside", {"cmd": "x", "instances": 0, "release": {"before": "k.shared"}})
+    for code, result in (5, "failed"), (0, "done"):
+        write(f"instances: 0, env: {{A: {result}}}", "")
+        shown = r.run("apply -f k.yaml --prune --json", code)
+        check(shown.count('"result"') == 1 and f'"result": "{result}"' in shown, "the result includes the deletion of the jobs", shown)
+        c.accepted("PUT", "/v2/apps/outside?force=true", {"release": None})
 
 
 def files_are_applied():
