@@ -1,15 +1,18 @@
 """Jobs through Muster's routes and Metronome's. The tests of ROWS share one cluster, so each uses ids of its own."""
 import concurrent.futures
 import datetime
+import getpass
 import json
 import pathlib
 import re
 
 from access import basic, files, signed_in
 from cluster import Cluster, check, free_ports, main, request, wait
+from placement import set_quota
 
 C = None  # the shared cluster
 METRONOME = free_ports(1)[0]
+ORIGIN = "http://ui.example"
 SMALL = {"cpus": 0.01, "mem": 32}
 NEVER = {"id": "rare", "cron": "0 0 1 1 * 2099"}
 METRONOME_TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}\+0000")
@@ -94,6 +97,7 @@ def wrong_requests_are_refused_and_store_nothing():
             ("PUT", "/muster/jobs/wrong", job("wrong", memory=64), "/run/memory"),
             ("PUT", "/muster/jobs/Wrong", job("wrong"), "/id"),
             ("POST", "/v1/jobs", {"id": "wrong"}, "/run"),
+            ("POST", "/muster/jobs/wrong/runs", {"job": {"run": {"like": "/db", "likeVolumes": True}}}, "/run/likeVolumes"),
             ("POST", "/v1/jobs", job("wrong", dependencies=[{"id": "nobody"}]), "/dependencies"),
             ("POST", "/v0/scheduled-jobs", job("wrong", schedules=[{**NEVER, "timezone": "Mars/Olympus"}]), "/schedules(0)/timezone"),
             ("POST", "/muster/jobs/wrong/runs", {"id": "1", "job": job("wrong")}, "/id"),
@@ -179,7 +183,7 @@ def metronome_starts_and_stops_runs_and_keeps_their_history():
     metronome(200, "PUT", one, job("met.runs", mem=999999))
     queued = {"jobId": "met.runs", "runs": [{"runId": metronome(201, "POST", f"{one}/runs")["id"]}]}
     check(queued in metronome(200, "GET", "/v1/queue"), "a run without a host is in the queue")
-    metronome(200, "DELETE", f"{one}?stopCurrentJobRuns=true")
+    metronome(200, "DELETE", f"{one}?stopCurrentJobRuns=1")
     check(queued not in metronome(200, "GET", "/v1/queue"), "the run goes with its job")
     check(metronome(200, "GET", "/v1/metrics")["counters"]["metronome.jobs.started.counter"]["count"] >= 2, "the runs are counted")
 
@@ -190,13 +194,80 @@ def metronomes_port_tells_about_the_server():
     check(all("message" in metronome(404, "GET", path) for path in ("/v2/apps", "/muster/jobs")), "it has no other API")
 
 
-ROWS = [a_job_has_metrics_until_it_is_deleted,
+def pages_of_an_allowed_origin_can_use_the_routes():
+    for port, path in (METRONOME, "/v1/jobs"), (C.api, "/v1/jobs/none/runs"), (C.port, "/muster/jobs"):
+        for method in "OPTIONS", "GET":
+            for origin, allowed in (ORIGIN, ORIGIN), ("http://other.example", None):
+                headers = request(port, method, path, headers={"Origin": origin})[1]
+                check(headers.get("Access-Control-Allow-Origin") == allowed, "only the named origin is allowed", method, path, headers)
+
+
+def an_id_in_the_body_that_differs_gets_a_warning():
+    stored = expect(200, "PUT", "/muster/jobs/named.here", job("named.there"))
+    check(stored["id"] == "named.here" and "'id' has no effect" in "".join(stored["warnings"]), "the URL's id wins, but not in silence", stored)
+
+
+ROWS = [pages_of_an_allowed_origin_can_use_the_routes, an_id_in_the_body_that_differs_gets_a_warning,
+        a_job_has_metrics_until_it_is_deleted,
         a_job_for_one_run_starts_once_and_keeps_its_exit_status, the_job_of_the_reference_has_its_next_times, wrong_requests_are_refused_and_store_nothing,
         a_long_list_comes_in_parts_and_is_complete, metronome_stores_jobs_and_schedules, concurrent_changes_of_a_job_and_its_schedule_lose_nothing,
         metronome_starts_and_stops_runs_and_keeps_their_history, metronomes_port_tells_about_the_server]
 
 
 # ---- with a cluster of its own ----
+
+def secret(source):
+    return {"env": {"S": {"secret": "s"}}, "secrets": {"s": {"source": source}}}
+
+
+def a_release_gives_no_further_rights(c, as_ann):
+    def app(name, before, **more):
+        return {"id": name, "cmd": "true", "instances": 0, "user": "nobody", **SMALL, "release": {"before": before, "watchSeconds": 0}, **more}
+
+    # The app would give its image and its variables to the job, or start a job that ann cannot start.
+    for name, status in ("root", 201), ("admin", 403), ("keyed", 403), ("borrower", 403), ("parent", 201):
+        as_ann(status, "POST", "/v2/apps", app(f"/team-a/before-{name}", name))
+    # The job would get the secrets of the app.
+    for number, (name, more, status) in enumerate([("/team-b/web", {}, 403), ("/team-a/web", secret("other/key"), 403), ("/team-a/open", {}, 200)]):
+        job_id = f"team-a.migrate-{number}"
+        c.accepted("PUT", f"/muster/jobs/{job_id}", job(job_id, user="nobody", ucr={"image": {"id": "own"}}))
+        c.accepted("POST", "/v2/apps", app(name, job_id, **more))
+        as_ann(200, "PUT", f"/muster/jobs/{job_id}", job(job_id, "env", user="nobody", ucr={"image": {"id": "own"}}))
+        as_ann(status, "POST", "/muster/jobs?dryRun=true", {"jobs": [job(job_id, "env", user="nobody")]})
+        as_ann(status, "PUT", f"/muster/jobs/{job_id}", job(job_id, "env", user="nobody"))
+    for more, status in ({}, 403), ({"user": "nobody"}, 200):
+        as_ann(status, "PUT", "/muster/jobs/team-a.nightly", job("team-a.nightly", schedules=[NEVER], like="/team-a/plain", **more))
+
+
+def output_has_the_rules_of_the_job_and_of_its_app(c):
+    me = getpass.getuser()
+    for number, (job_id, more, may_read) in enumerate([("team-a.loud", {}, True), ("team-a.spy", {"like": "/team-b/model"}, False), ("team-b.loud", {}, False)]):
+        c.accepted("PUT", "/v2/apps/team-b/model", {"cmd": "true", "instances": 0})
+        c.accepted("PUT", f"/muster/jobs/{job_id}", job(job_id, "echo private; exit 1", user=me, **more))
+        created = c.accepted("PUT", f"/v2/apps/team-a/loud-{number}", {"cmd": "true", "user": me, **SMALL, "release": {"before": job_id}})
+        outcome = f"/muster/deployments/{created['deploymentId']}"
+        failure = wait(lambda: (lambda f: f if "output" in f else None)(c.get(outcome).get("failure", {})), "the release has the output of its job")
+        task = c.get(f"/muster/jobs/{job_id}")["lastRun"]["tasks"][0]
+        path = f"/muster/nodes/{task['agentId']}/agent/muster/tasks/{task['id']}/output"
+        check("private" in failure["output"] and "private" in c.get(path), "an administrator reads the output")
+        for target in outcome, path:
+            shown = request(c.api, "GET", target, headers=basic("ann", "ann-secret"))[2]
+            check(("private" in str(shown)) == may_read, "ann reads only her own output", job_id, target, shown)
+
+
+def sentences_hide_parents_and_quotas(c):
+    c.accepted("PUT", "/muster/jobs/team-a.last", job("team-a.last", dependencies=["team-b.child"]))
+    check("team-b.child" in c.get("/muster/jobs/team-a.last")["waitsFor"], "an administrator sees which job has not succeeded")
+    shown = request(c.api, "GET", "/muster/jobs/team-a.last", headers=basic("ann", "ann-secret"))[2]
+    check(shown["waitsFor"] == "The job waits for its dependencies.", "ann does not", shown)
+    c.accepted("PUT", "/v2/groups/public?force=true", {"enforceRole": True})
+    set_quota(c, "public", limits=1)
+    c.accepted("PUT", "/muster/jobs/public.large", job("public.large", cpus=1.5))
+    run = "/muster/jobs/public.large/runs/" + c.accepted("POST", "/muster/jobs/public.large/runs")["id"]
+    wait(lambda: "(role public: limit 1" in c.get(run)["waitsFor"], "an administrator sees the quota")
+    shown = request(c.api, "GET", run, headers=basic("ann", "ann-secret"))[2]["waitsFor"]
+    check("quota" in shown and "limit 1" not in shown, "ann sees only that there is one", shown)
+
 
 def jobs_have_the_rules_of_apps():
     def rule(name, **what):
@@ -207,13 +278,12 @@ def jobs_have_the_rules_of_apps():
         check("team-b" not in json.dumps(value) or "team-b" in path + json.dumps(body), "no hidden job is named", path, value)
         return value
 
-    def secret(source):
-        return {"env": {"S": {"secret": "s"}}, "secrets": {"s": {"source": source}}}
-
     acls = {"permissive": False, "view_apps": [rule("ops", apps=None), rule("ann", apps=["/team-a/%", "/public/%"])],
             "change_apps": [rule("ops", apps=None), rule("ann", apps=["/team-a/%"])],
             "run_tasks": [rule("ops", users=None), rule("ann", users=["nobody"])], "use_secrets": [rule("ops", secrets=None), rule("ann", secrets=["team-a/%"])],
-            "view_cluster": [rule("ops", cluster=None)], "register_agents": [{"principals": {"type": "ANY"}, "agents": {"type": "ANY"}}]}
+            **{action: [rule("ops", users=None), rule("ann", users=None)] for action in ("view_tasks", "view_frameworks", "access_sandboxes")},
+            **{action: [rule("ops", roles=None)] for action in ("register_frameworks", "update_quotas", "get_quotas")},
+            "view_cluster": [rule("ops", cluster=None), rule("ann", cluster=None)], "register_agents": [{"principals": {"type": "ANY"}, "agents": {"type": "ANY"}}]}
     port = free_ports(1)[0]
     with files(users="ops ops-secret\nann ann-secret\n", acls=json.dumps(acls)) as f, signed_in("ops", "ops-secret"), \
             Cluster(docker="", flags=["--authenticate_http_readonly", "--authenticate_http_readwrite", f"--credentials={f['users']}", f"--acls={f['acls']}",
@@ -258,14 +328,21 @@ def jobs_have_the_rules_of_apps():
         run_id = as_ann(201, "POST", "/v1/jobs/team-a.new/runs")["id"]
         check("ann" in as_ann(200, "POST", f"/muster/jobs/team-a.new/runs/{run_id}/stop")["reason"], "the history names the person")
         as_ann(200, "DELETE", "/muster/jobs/team-a.new")
-        lines = re.findall(r"audit.* principal=ann action=(\w+) job=team-a.new run=(\S+)", c.processes[0].log.read_text())
+        lines = re.findall(r"audit.* principal=ann action=(?!refuse)(\w+) job=team-a.new run=(\S+)", c.processes[0].log.read_text())
         check(lines == [("store", "-"), ("store", "-"), ("start", run_id), ("stop", run_id), ("delete", "-")], "the audit log names each change", lines)
+        refused = set(re.findall(r"audit.* principal=ann action=refuse job=(\S+)", c.processes[0].log.read_text()))
+        check({"team-b.child", "team-b.missing"} <= refused, "it also names a refused job that the URL lacks", refused)
+
+        c.accepted("POST", "/v1/jobs", job("team-a.admin", user="root"))
+        a_release_gives_no_further_rights(c, as_ann)
+        output_has_the_rules_of_the_job_and_of_its_app(c)
+        sentences_hide_parents_and_quotas(c)
         for path, status in ("/ping", 200), ("/info", 401), ("/leader", 401), ("/v1/metrics", 401), ("/v1/jobs", 401):
             check(request(port, "GET", path, headers=basic("ann", "wrong"))[0] == status, "Metronome's port has the same sign-in", path)
 
 
 if __name__ == "__main__":
-    with Cluster(docker="", flags=[f"--metronome_port={METRONOME}"]) as C:
+    with Cluster(docker="", flags=[f"--metronome_port={METRONOME}", f"--access_control_allow_origin={ORIGIN}"]) as C:
         try:
             main(*ROWS, jobs_have_the_rules_of_apps)
         except SystemExit as end:

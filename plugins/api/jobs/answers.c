@@ -10,12 +10,24 @@
 
 enum { WARNING_HEADERS_MAX = 8, WARNING_BYTES = 400 };
 
-/* Browsers must not guess another type, because the texts come from users. */
-const struct mu_http_header jap_headers[JAP_HEADER_COUNT] = {
-    {"Content-Type", "application/json"},
-    {"Cache-Control", "no-store"},
-    {"X-Content-Type-Options", "nosniff"},
-};
+size_t jap_headers(const struct jap_request *rq, struct mu_http_header *out)
+{
+    size_t n = 0;
+    out[n++] = (struct mu_http_header){"Content-Type", "application/json"};
+    out[n++] = (struct mu_http_header){"Cache-Control", "no-store"};
+    /* Browsers must not guess another type, because the texts come from users. */
+    out[n++] = (struct mu_http_header){"X-Content-Type-Options", "nosniff"};
+    return n + plug_origin_headers(&rq->api->origins,
+                                   rq->api->host->http_request_of(rq->x), out + n);
+}
+
+void jap_answer_text(const struct jap_request *rq, const char *text)
+{
+    struct mu_http_header headers[JAP_HEADERS_MAX];
+    size_t count = jap_headers(rq, headers);
+    headers[0].value = "text/plain";
+    rq->api->host->http_reply(rq->x, 200, headers, count, text, strlen(text));
+}
 
 struct mu_jw *jap_answer_begin(struct jap_answer *a)
 {
@@ -39,10 +51,9 @@ static void format_warning(const char *text, char out[WARNING_BYTES])
 
 void jap_answer_send(struct jap_answer *a, const struct jap_request *rq, int status)
 {
-    struct mu_http_header headers[JAP_HEADER_COUNT + 1 + WARNING_HEADERS_MAX];
+    struct mu_http_header headers[JAP_HEADERS_MAX + 1 + WARNING_HEADERS_MAX];
     char texts[WARNING_HEADERS_MAX][WARNING_BYTES];
-    size_t count = JAP_HEADER_COUNT;
-    memcpy(headers, jap_headers, sizeof(jap_headers));
+    size_t count = jap_headers(rq, headers);
     if (!mu_buf_ok(&a->body)) {
         mu_buf_release(&a->body);
         mu_jw_object_begin(jap_answer_begin(a));

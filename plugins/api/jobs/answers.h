@@ -2,6 +2,7 @@
 #ifndef JAP_ANSWERS_H
 #define JAP_ANSWERS_H
 
+#include "common/origins.h"
 #include "request.h"
 
 struct mrt_problems;
@@ -9,8 +10,11 @@ struct mrt_problems;
 /* The limit of an answer, and of one part of a long list. */
 #define JAP_ANSWER_MAX ((size_t)64 * 1024 * 1024)
 
-enum { JAP_HEADER_COUNT = 3 };
-extern const struct mu_http_header jap_headers[JAP_HEADER_COUNT];
+/* Write the headers of a JSON answer, and return their number. */
+enum { JAP_HEADERS_MAX = 3 + PLUG_ORIGIN_HEADERS_MAX };
+size_t jap_headers(const struct jap_request *rq, struct mu_http_header *out);
+/* Answer 200 with a plain text, which may be empty. */
+void jap_answer_text(const struct jap_request *rq, const char *text);
 
 struct jap_answer {
     struct mu_buf body;

@@ -168,7 +168,12 @@ static bool may_have_job(const struct jap_request *rq,
                          const struct job *stored)
 {
     MU_AUTO_BUF(why, REFUSAL_MAX);
-    int status = jap_job_refusal(&rq->viewer, job, stored, &why);
+    struct jap_releases releases = {0};
+    int status = jap_job_refusal(&rq->viewer, job, stored, &releases, &why);
+    jap_releases_release(&releases);
+    if (status == 403 && rq->id == NULL) {
+        jap_audit(rq, "refuse", job->id, NULL);
+    }
     if (status != 0) {
         jap_refuse(rq, status, "%s", mu_buf_str(&why));
     }

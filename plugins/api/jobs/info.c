@@ -10,8 +10,7 @@
 
 void jap_info_ping(struct jap_request *rq)
 {
-    static const struct mu_http_header type = {"Content-Type", "text/plain"};
-    rq->api->host->http_reply(rq->x, 200, &type, 1, "pong", strlen("pong"));
+    jap_answer_text(rq, "pong");
 }
 
 void jap_info_versions(struct jap_request *rq)

@@ -71,14 +71,15 @@ void jap_list(const struct jap_request *rq,
         mu_jw_key(&l->w, key);
     }
     mu_jw_array_begin(&l->w);
+    struct mu_http_header headers[JAP_HEADERS_MAX];
+    size_t header_count = jap_headers(rq, headers);
     int rc = plug_pieces_fill(p);
     if (rc == 1) {
-        plug_pieces_send(p, &api->long_answers, jap_headers, JAP_HEADER_COUNT);
+        plug_pieces_send(p, &api->long_answers, headers, header_count);
         return;
     }
     if (rc == 0) {
-        api->host->http_reply(rq->x, 200, jap_headers, JAP_HEADER_COUNT, p->out.data,
-                              p->out.len);
+        api->host->http_reply(rq->x, 200, headers, header_count, p->out.data, p->out.len);
     } else {
         jap_refuse_code(rq, rc, NULL);
     }

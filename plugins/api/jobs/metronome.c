@@ -115,6 +115,7 @@ void jap_metronome_create(struct jap_request *rq)
     }
     /* The right comes first, because 409 would tell that a hidden job exists. */
     if (jap_change_refusal(&rq->viewer, job->id, &why) != 0) {
+        jap_audit(rq, "refuse", job->id, NULL);
         jap_refuse(rq, 403, "%s", mu_buf_str(&why));
     } else if (jap_look_up(rq->api, job->id, &stored)) {
         jap_refuse(rq, 409, "Job with this id already exists");
@@ -211,7 +212,7 @@ static void on_schedule_changed(const struct jap_change *c,
     struct jap_answer a;
     (void)result;
     if (c->job->schedule.id == NULL) {
-        api->host->http_reply(c->rq.x, 200, NULL, 0, "", 0);
+        jap_answer_text(&c->rq, "");
         return;
     }
     warn_if_over(api, &c->job->schedule, &warnings);

@@ -231,7 +231,7 @@ void jap_write_job(struct mu_jw *w,
     write_moment(w, "version", job->version_ms);
     mu_jw_kv_bool(w, "once", job->is_once);
     jap_write_times(w, rq->api, job, next_count);
-    write_text_or_null(w, "waitsFor", row->waits_for);
+    write_text_or_null(w, "waitsFor", jap_visible_wait(&rq->viewer, row));
     jap_write_runs(w, rq, "activeRuns", job->id, 0);
     mu_jw_key(w, "lastRun");
     (void)rq->api->calls->runs(rq->api->scheduler, job->id, NULL, 1, on_last_run,
@@ -295,7 +295,7 @@ void jap_write_brief_job(struct mu_jw *w,
     if (row->next_ms != 0) {
         write_moment(w, "nextAt", row->next_ms);
     }
-    plug_kv_nonempty(w, "waitsFor", row->waits_for);
+    plug_kv_nonempty(w, "waitsFor", jap_visible_wait(&rq->viewer, row));
     (void)rq->api->calls->runs(rq->api->scheduler, job->id, NULL, 1, on_brief_run,
                                &runs); /* the caller has just found the job */
 }

@@ -11,6 +11,8 @@ static const struct mu_flag jobs_api_flags[] = {
      "Also serve Metronome's API on this port, such as 9000. It has the address, the TLS "
      "and the sign-in of --marathon_port. With 0, the system chooses a port, which is "
      "logged."},
+    {"access_control_allow_origin", MU_FLAG_LIST, MU_FLAG_GLOBAL_NAME, NULL, "ORIGIN,...",
+     "Origins whose pages may use the routes of jobs from a browser; * for all."},
     {0},
 };
 
@@ -30,6 +32,11 @@ static int jobs_api_create(const struct mu_host *host,
                         .zones = cron_zones_create(NULL),
                         .unfinished = {.host = host},
                         .to_leader = {.host = host}};
+    const char *const *origins = NULL;
+    size_t count = mu_flags_list(values, "access_control_allow_origin", &origins);
+    for (size_t i = 0; i < count; i++) {
+        mu_strings_add(&api->origins, origins[i]);
+    }
     *out_instance = api;
     return 0;
 }
@@ -71,6 +78,7 @@ static void jobs_api_destroy(void *instance)
 {
     struct jap *api = instance;
     cron_zones_destroy(api->zones);
+    mu_strings_release(&api->origins);
     free(api->bindings);
     free(api);
 }

@@ -76,11 +76,14 @@ bool jap_read_switch(const struct jap_request *rq, const char *name, bool *out)
     if (len == MU_E_NOT_FOUND) {
         return true;
     }
-    if (len < 0 || (strcmp(text, "true") != 0 && strcmp(text, "false") != 0)) {
+    /* Metronome's web framework also takes 1 and 0. */
+    bool is_digit = rq->is_metronome && len == 1 && (text[0] == '0' || text[0] == '1');
+    if (!is_digit &&
+        (len < 0 || (strcmp(text, "true") != 0 && strcmp(text, "false") != 0))) {
         jap_refuse(rq, 400, "The parameter %s must be true or false.", name);
         return false;
     }
-    *out = strcmp(text, "true") == 0;
+    *out = text[0] == 't' || text[0] == '1';
     return true;
 }
 

@@ -24,6 +24,7 @@ struct jap {
     int64_t metronome_port;        /* -1: none */
     const struct job_calls *calls; /* NULL: this process has no job scheduler */
     void *scheduler;               /* the instance for `calls` */
+    struct mu_strings origins;     /* --access_control_allow_origin */
     struct cron_zones *zones;
     struct jap_binding *bindings; /* of routes.c */
     struct plug_to_leader to_leader;

@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-#include "common/app_secrets.h"
+#include "common/job_rights.h"
 
 static bool may_change_path(const struct plug_viewer *v, const char *path)
 {
@@ -34,63 +34,70 @@ int jap_change_refusal(const struct plug_viewer *v, const char *id, struct mu_bu
     return 403;
 }
 
-static void on_default_user(void *arg, const void *row)
+/* ---- the apps whose releases run a job ---- */
+
+static void on_releasing_app(void *arg, const void *row)
 {
-    mu_text_set(arg, ((const struct mu_scheduler_row *)row)->user);
+    struct jap_releases *r = arg;
+    const struct mu_app *app = ((const struct mu_app_row *)row)->app;
+    if (app->jobs_before.count > 0) {
+        MU_VEC_PUSH(&r->apps, mu_app_ref(app));
+    }
 }
 
-/* user is NULL for the default: --mesos_user, or else the agent's user, which is root. */
-static int check_job_user(const struct plug_viewer *v,
-                          const struct job *job,
-                          const char *user,
-                          struct mu_buf *out)
+void jap_releases_release(struct jap_releases *r)
 {
-    char *fallback = NULL;
-    if (user == NULL) {
-        (void)v->core->query(v->core, MU_Q_SCHEDULER, NULL, on_default_user, &fallback);
-        user = fallback != NULL && fallback[0] != '\0' ? fallback : "root";
+    for (size_t i = 0; i < r->apps.count; i++) {
+        mu_app_unref(r->apps.v[i]);
     }
-    bool may = plug_may(v, MU_ACTION_RUN_TASKS, user);
-    if (!may) {
-        (void)mu_buf_printf(out,
-                            "You may not run tasks as the user '%.200s'. The job '%s' "
-                            "would run as that user (its member 'run.user').",
-                            user, job->id);
-    }
-    free(fallback);
-    return may ? 0 : 403;
+    MU_VEC_RELEASE(&r->apps);
 }
 
-/* A task can print its secrets, so naming a secret is as good as reading it. `had` has
- * secrets that are in use already, and may be NULL. */
-static int check_job_secrets(const struct plug_viewer *v,
-                             const struct job *job,
-                             const struct mu_app *app,
-                             const struct mu_app *had,
-                             struct mu_buf *out)
+static bool has_job_id(const struct mu_strings *ids, const char *id)
 {
-    struct mu_strings named = {0}, kept = {0};
-    int rc = 0;
-    plug_app_secrets(app, PLUG_SECRETS_NAMED, &named);
-    if (had != NULL) {
-        plug_app_secrets(had, PLUG_SECRETS_NAMED, &kept);
-    }
-    for (size_t i = 0; i < named.count && rc == 0; i++) {
-        bool is_new = !plug_secrets_have(&kept, named.v[i]);
-        if (!plug_may(v, is_new ? MU_ACTION_USE_SECRETS : MU_ACTION_KEEP_SECRETS,
-                      named.v[i])) {
-            (void)mu_buf_printf(
-                out,
-                "You may not use the secret '%.200s', which the job '%s' would get. An "
-                "administrator can allow it with a rule for 'use_secrets' in --acls.",
-                named.v[i], job->id);
-            rc = 403;
+    for (size_t i = 0; i < ids->count; i++) {
+        if (strcmp(ids->v[i], id) == 0) {
+            return true;
         }
     }
-    mu_strings_release(&named);
-    mu_strings_release(&kept);
-    return rc;
+    return false;
 }
+
+/* A job with neither `like` nor an image runs like each app that names it. */
+static int check_releases(const struct plug_viewer *v,
+                          const struct plug_job_row *job,
+                          const struct mu_app *had,
+                          struct jap_releases *r,
+                          struct mu_buf *out)
+{
+    if (!r->is_read) {
+        int rc = v->core->query(v->core, MU_Q_APPS, NULL, on_releasing_app, r);
+        if (rc < 0 && rc != MU_E_UNSUPPORTED) {
+            (void)mu_buf_puts(out, "The leader has not loaded the apps yet. Try again.");
+            return 503;
+        }
+        r->is_read = true;
+    }
+    int status = 0;
+    for (size_t i = 0; i < r->apps.count && status == 0; i++) {
+        const struct mu_app *app = r->apps.v[i];
+        if (!has_job_id(&app->jobs_before, job->id)) {
+            continue;
+        }
+        if (!may_change_path(v, app->id)) {
+            (void)mu_buf_printf(out,
+                                "The job '%s' would run like an app that names it in "
+                                "'release.before', and you may not change that app. Give "
+                                "the job an image of its own.",
+                                job->id);
+            return 403;
+        }
+        status = plug_job_refusal(v, job, had, app, out);
+    }
+    return status;
+}
+
+/* ---- the whole job ---- */
 
 /* Otherwise, the scheduler's answer and the job's runs would tell about a hidden job. */
 static int check_parents(const struct plug_viewer *v,
@@ -100,11 +107,8 @@ static int check_parents(const struct plug_viewer *v,
 {
     for (size_t i = 0; i < job->dependencies.count; i++) {
         const char *parent = job->dependencies.v[i];
-        bool is_kept = false;
-        for (size_t k = 0; stored != NULL && k < stored->dependencies.count; k++) {
-            is_kept = is_kept || strcmp(stored->dependencies.v[k], parent) == 0;
-        }
-        if (!is_kept && !jap_may_see(v, parent)) {
+        if (!jap_may_see(v, parent) &&
+            (stored == NULL || !has_job_id(&stored->dependencies, parent))) {
             (void)mu_buf_printf(
                 out, "You may not see the job '%s', so '%s' cannot depend on it.", parent,
                 job->id);
@@ -114,46 +118,57 @@ static int check_parents(const struct plug_viewer *v,
     return 0;
 }
 
-static void on_like_app(void *arg, const void *row)
+/* No person is checked when such a job starts, and the app may have another user by then.
+ */
+static int
+check_own_user(const struct plug_viewer *v, const struct job *job, struct mu_buf *out)
 {
-    *(struct mu_app **)arg = mu_app_ref(((const struct mu_app_row *)row)->app);
+    bool starts_alone = job->schedule.id != NULL || job->dependencies.count > 0;
+    if (!starts_alone || job->like == NULL || job->task->user != NULL ||
+        plug_may(v, MU_ACTION_RUN_TASKS, NULL)) {
+        return 0;
+    }
+    (void)mu_buf_printf(out,
+                        "The job '%s' starts by itself, with whichever user the app '%s' "
+                        "has then, but you may not run tasks as every user. Set "
+                        "'run.user'.",
+                        job->id, job->like);
+    return 403;
 }
 
 int jap_job_refusal(const struct plug_viewer *v,
                     const struct job *job,
                     const struct job *stored,
+                    struct jap_releases *releases,
                     struct mu_buf *out)
 {
+    const struct plug_job_row row = {.id = job->id, .like = job->like, .task = job->task};
+    const struct mu_app *had = stored != NULL ? stored->task : NULL;
     int rc = jap_change_refusal(v, job->id, out);
     rc = rc != 0 ? rc : check_parents(v, job, stored, out);
-    if (rc != 0) {
+    rc = rc != 0 ? rc : plug_job_refusal(v, &row, had, NULL, out);
+    if (rc != 0 || plug_is_administrator(v) ||
+        (stored != NULL && job_same(job, stored))) {
         return rc;
     }
-    if (job->like != NULL && !may_change_path(v, job->like)) {
-        (void)mu_buf_printf(
-            out, "You may not change the app '%s', so the job '%s' cannot be like it.",
-            job->like, job->id);
-        return 403;
+    /* An app can name only a job that is stored. */
+    return stored != NULL && job->like == NULL && job->task->image == NULL
+               ? check_releases(v, &row, had, releases, out)
+               : check_own_user(v, job, out);
+}
+
+/* ---- sentences ---- */
+
+const char *jap_visible_wait(const struct plug_viewer *v, const struct job_row *row)
+{
+    const struct mu_strings *parents = &row->job->dependencies;
+    for (size_t i = 0; row->waits_for != NULL && i < parents->count; i++) {
+        /* The scheduler's sentence tells which of them have succeeded. */
+        if (!jap_may_see(v, parents->v[i])) {
+            return "The job waits for its dependencies.";
+        }
     }
-    /* A run gets the app's user and secrets. So the person needs what it would take to
-     * change the app's command. */
-    struct mu_app *like = NULL;
-    if (job->like != NULL &&
-        v->core->query(v->core, MU_Q_APPS, job->like, on_like_app, &like) ==
-            MU_E_UNAVAILABLE &&
-        !plug_is_administrator(v)) {
-        (void)mu_buf_puts(out, "The leader has not loaded the apps yet. Try again.");
-        return 503;
-    }
-    const char *user =
-        job->task->user == NULL && like != NULL ? like->user : job->task->user;
-    rc = check_job_user(v, job, user, out);
-    rc = rc != 0 ? rc
-                 : check_job_secrets(v, job, job->task,
-                                     stored != NULL ? stored->task : NULL, out);
-    rc = rc != 0 || like == NULL ? rc : check_job_secrets(v, job, like, like, out);
-    mu_app_unref(like);
-    return rc;
+    return row->waits_for;
 }
 
 /* The details in parentheses may name another app's task, or the quota of a role. */

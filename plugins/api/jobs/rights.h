@@ -8,8 +8,16 @@
 #ifndef JAP_RIGHTS_H
 #define JAP_RIGHTS_H
 
+#include "base/vec.h"
 #include "common/viewer.h"
-#include "jobs/job.h"
+#include "jobs/calls.h"
+
+/* The apps with `release.before`, which all jobs of a request share. Begins zeroed. */
+struct jap_releases {
+    MU_VEC(struct mu_app *) apps;
+    bool is_read;
+};
+void jap_releases_release(struct jap_releases *r);
 
 bool jap_may_see(const struct plug_viewer *v, const char *id);
 /* Enough to delete the job, and to stop its runs. */
@@ -19,8 +27,11 @@ int jap_change_refusal(const struct plug_viewer *v, const char *id, struct mu_bu
 int jap_job_refusal(const struct plug_viewer *v,
                     const struct job *job,
                     const struct job *stored,
+                    struct jap_releases *releases,
                     struct mu_buf *out);
 
+/* What the person may read of row->waits_for. */
+const char *jap_visible_wait(const struct plug_viewer *v, const struct job_row *row);
 /* The length of the part of a scheduler's sentence that the person may read. */
 size_t jap_visible_length(const struct plug_viewer *v, const char *sentence);
 

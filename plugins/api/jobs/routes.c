@@ -148,27 +148,52 @@ static void write_server_error(int status,
     mu_jw_object_end(&w);
 }
 
+/* Browsers ask with OPTIONS what they may send, and send no credentials with it. */
+static void
+on_preflight(void *arg, struct mu_http_exchange *x, const struct mu_http_request *http)
+{
+    (void)http;
+    jap_answer_text(&(struct jap_request){.api = arg, .x = x}, "");
+}
+
+static int
+serve_route(struct jap *api, size_t i, const char *listener, struct mu_error *err)
+{
+    const struct jap_route *r = &job_routes[i];
+    struct mu_http_route route = {
+        .struct_size = sizeof(route),
+        .action = r->action != MU_ACTION_NONE     ? r->action
+                  : strcmp(r->method, "GET") == 0 ? MU_ACTION_VIEW_APPS
+                                                  : MU_ACTION_CHANGE_APPS,
+        .listener = listener,
+        .method = r->method,
+        .pattern = r->pattern,
+        .handler = on_job_request,
+        .arg = &api->bindings[i],
+        .is_vital = r->action == MU_ACTION_OPEN,
+    };
+    int rc = api->host->http_serve(api->host, &route, err);
+    /* The rows of one pattern follow each other. */
+    if (rc < 0 || api->origins.count == 0 ||
+        (i > 0 && strcmp(r[-1].pattern, r->pattern) == 0)) {
+        return rc;
+    }
+    route.action = MU_ACTION_OPEN;
+    route.method = "OPTIONS";
+    route.handler = on_preflight;
+    route.arg = api;
+    return api->host->http_serve(api->host, &route, err);
+}
+
 static int serve_on(struct jap *api, const char *listener, struct mu_error *err)
 {
     bool is_own_port = strcmp(listener, JAP_LISTENER) == 0;
     int rc = 0;
     for (size_t i = 0; i < PLUG_COUNT_OF(job_routes) && rc == 0; i++) {
         const struct jap_route *r = &job_routes[i];
-        const struct mu_http_route route = {
-            .struct_size = sizeof(route),
-            .action = r->action != MU_ACTION_NONE     ? r->action
-                      : strcmp(r->method, "GET") == 0 ? MU_ACTION_VIEW_APPS
-                                                      : MU_ACTION_CHANGE_APPS,
-            .listener = listener,
-            .method = r->method,
-            .pattern = r->pattern,
-            .handler = on_job_request,
-            .arg = &api->bindings[i],
-            .is_vital = r->action == MU_ACTION_OPEN,
-        };
         if (is_own_port ? strncmp(r->pattern, "/muster/", strlen("/muster/")) != 0
                         : r->action == MU_ACTION_NONE) {
-            rc = api->host->http_serve(api->host, &route, err);
+            rc = serve_route(api, i, listener, err);
         }
     }
     return rc;

@@ -79,6 +79,8 @@ static const struct endpoint of_master[] = {
     {"GET", "/muster/nodes/{id}/agent/muster/usage", mst_on_node_rest, MU_ACTION_READ},
     {"GET", "/muster/nodes/{id}/agent/files/{verb}", mst_on_node_rest,
      MU_ACTION_ACCESS_SANDBOXES},
+    {"GET", "/muster/nodes/{id}/agent/muster/tasks/{task}/output", mst_on_node_rest,
+     MU_ACTION_ACCESS_SANDBOXES},
     {"GET", "/muster/nodes/{id}/agent/{rest...}", mst_on_node_rest,
      MU_ACTION_RUN_IN_CONTAINERS},
     {"POST", "/muster/nodes/{id}/agent/{rest...}", mst_on_node_rest,

@@ -19,6 +19,7 @@
 #include "base/log_fields.h"
 #include "base/map.h"
 #include "base/vec.h"
+#include "common/job_view.h"
 #include "jobs/calls.h"
 #include "machine/commands/forecast.h"
 #include "records/scheduler_json.h"
@@ -235,6 +236,28 @@ static const struct job_calls *find_jobs(void *arg, void **out_instance)
     const struct scheduler_driver *r = arg;
     const struct mu_locked_core *api = r->core->api(r->core);
     return api->framework(api, "jobs", out_instance);
+}
+
+struct job_query {
+    mu_row_cb cb;
+    void *arg;
+};
+
+static void on_queried_job(void *arg, const struct job_row *row)
+{
+    const struct job_query *q = arg;
+    const struct job *job = row->job;
+    q->cb(q->arg,
+          &(struct plug_job_row){.id = job->id, .like = job->like, .task = job->task});
+}
+
+static int query_job(struct scheduler_driver *r, const char *id, mu_row_cb cb, void *arg)
+{
+    void *instance;
+    const struct job_calls *calls = find_jobs(r, &instance);
+    return calls == NULL || id == NULL
+               ? MU_E_UNSUPPORTED
+               : calls->job(instance, id, on_queried_job, &(struct job_query){cb, arg});
 }
 
 struct job_request {
@@ -729,6 +752,9 @@ query_machine(void *instance, uint32_t type, const char *key, mu_row_cb cb, void
     /* A standby master has not loaded the apps, so its answer would be empty. */
     if (!r->leading) {
         return MU_E_NOT_LEADER;
+    }
+    if (type == PLUG_Q_JOB) {
+        return query_job(r, key, cb, arg);
     }
     struct mu_now t = now(r);
     return scheduler_query(r->machine, &t, type, key, cb, arg);

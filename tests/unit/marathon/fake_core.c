@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "common/job_view.h"
 #include "lib/part_reader.h"
 
 void fake_core_init(struct fake *f);
@@ -328,6 +329,8 @@ static int core_query(
             cb(arg, &row);
         }
         return (int)f->callbacks.count;
+    case PLUG_Q_JOB:
+        return 0;
     default:
         return query_self(f, type, cb, arg);
     }

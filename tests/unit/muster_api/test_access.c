@@ -495,6 +495,8 @@ static const struct {
     {"/muster/nodes/{id}/agent/state", {"/muster/nodes/S0/agent/state"}},
     {"/muster/nodes/{id}/agent/muster/usage", {"/muster/nodes/S0/agent/muster/usage"}},
     {"/muster/nodes/{id}/agent/files/{verb}", {"/muster/nodes/S0/agent/files/read"}},
+    /* tests/integration/jobs.py */
+    {"/muster/nodes/{id}/agent/muster/tasks/{task}/output", {NULL}},
     {"/muster/nodes/{id}/agent/{rest...}", {"/muster/nodes/S0/agent/x"}},
     /* The next four routes read files or run a program, and are tested below. */
     {"/muster/tasks/{task}/output", {NULL}},

@@ -7,6 +7,7 @@
 
 #include "answers.h"
 #include "base/alloc.h"
+#include "base/map.h"
 #include "batch/codec_job_batch.h"
 #include "changes.h"
 #include "common/app_secrets.h"
@@ -136,20 +137,26 @@ static int check_batch_rights(struct jap_batch *b)
 {
     MU_AUTO_BUF(why, BATCH_REFUSAL_MAX);
     const struct plug_viewer *v = &b->rq.viewer;
+    struct jap_releases releases = {0};
     int worst = 0;
     for (size_t i = 0; i < b->items.count; i++) {
         const struct jap_item *item = &b->items.v[i];
         mu_buf_clear(&why);
         int status = item->given != NULL
-                         ? jap_job_refusal(v, item->given, item->stored, &why)
+                         ? jap_job_refusal(v, item->given, item->stored, &releases, &why)
                      : item->fate == JAP_DELETED ? jap_change_refusal(v, item->id, &why)
                                                  : 0;
+        /* One line is enough, so that refusals cannot fill the log. */
+        if (status == 403 && worst == 0) {
+            jap_audit(&b->rq, "refuse", item->id, NULL);
+        }
         if (status != 0) {
             mrt_batch_add_fault(&b->refusal, item->path != NULL ? item->path : "/jobs",
                                 "", mu_buf_str(&why));
             worst = status > worst ? status : worst;
         }
     }
+    jap_releases_release(&releases);
     return worst;
 }
 
@@ -157,18 +164,23 @@ static int check_batch_rights(struct jap_batch *b)
  * was lost. */
 static const char *find_stale_job(const struct jap_batch *b)
 {
-    for (size_t i = 0; b->has_expected && i < b->items.count; i++) {
+    struct mu_map versions = {0};
+    const char *stale = NULL;
+    for (size_t i = 0; i < b->expected.count; i++) {
+        (void)mu_map_put(&versions, b->expected.v[i].key, b->expected.v[i].value);
+    }
+    for (size_t i = 0; b->has_expected && i < b->items.count && stale == NULL; i++) {
         const struct jap_item *item = &b->items.v[i];
         char version[JAP_VERSION_TEXT];
-        const char *expected =
-            jap_item_changes(item) ? mu_pairs_get(&b->expected, item->id) : NULL;
+        const char *expected = mu_map_get(&versions, item->id);
         jap_item_version(item, version);
         if (jap_item_changes(item) &&
             (expected == NULL || strcmp(expected, version) != 0)) {
-            return item->id;
+            stale = item->id;
         }
     }
-    return NULL;
+    mu_map_release(&versions);
+    return stale;
 }
 
 /* ---- the command ---- */

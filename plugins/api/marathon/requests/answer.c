@@ -10,24 +10,10 @@
 #include "common/alloc.h"
 #include "common/hops.h"
 #include "common/json_members.h"
+#include "common/origins.h"
 #include "requests/leader.h"
 
 enum { ERROR_BODY_MAX = 256 * 1024 };
-
-/* The configured origin that the request comes from, "*" if all are allowed, or NULL. */
-static const char *allowed_origin(const struct mrt *m, const struct mu_http_request *req)
-{
-    const char *origin = mu_http_header_get(req->headers, req->header_count, "Origin");
-    for (size_t i = 0; i < m->origins.count; i++) {
-        const char *o = m->origins.v[i];
-        /* A browser accepts only one origin or "*" in the answer, not a list. So choose
-         * the origin of this request. */
-        if (strcmp(o, "*") == 0 || (origin != NULL && strcmp(o, origin) == 0)) {
-            return o;
-        }
-    }
-    return NULL;
-}
 
 size_t mrt_headers(struct mrt *m,
                    const struct mu_http_request *req,
@@ -55,22 +41,7 @@ size_t mrt_headers(struct mrt *m,
         /* Marathon's leader names itself in this header. */
         out[n++] = (struct mu_http_header){"X-Marathon-Leader", scratch->leader};
     }
-    const char *origin = allowed_origin(m, req);
-    if (origin != NULL) {
-        /* Before a page of another origin may send a request, its browser asks which
-         * headers are allowed. All headers are allowed, so repeat the browser's list. */
-        const char *asked = mu_http_header_get(req->headers, req->header_count,
-                                               "Access-Control-Request-Headers");
-        out[n++] = (struct mu_http_header){"Access-Control-Allow-Origin", origin};
-        out[n++] =
-            (struct mu_http_header){"Access-Control-Allow-Methods",
-                                    "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS"};
-        out[n++] = (struct mu_http_header){"Access-Control-Max-Age", "86400"};
-        if (asked != NULL) {
-            out[n++] = (struct mu_http_header){"Access-Control-Allow-Headers", asked};
-        }
-    }
-    return n;
+    return n + plug_origin_headers(&m->origins, req, out + n);
 }
 
 void mrt_answer_warn(struct mrt *m, struct mu_http_exchange *x, const char *text)

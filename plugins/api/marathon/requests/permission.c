@@ -10,6 +10,7 @@
 #include "common/alloc.h"
 #include "common/app_of_task.h"
 #include "common/app_secrets.h"
+#include "common/job_rights.h"
 #include "definitions/app_id.h"
 #include "requests/claim_rights.h"
 
@@ -72,40 +73,6 @@ static int check_subgroups(const struct plug_viewer *v,
     return s.is_refused ? refuse(out, "group", cmd->gone_groups[0]) : 0;
 }
 
-struct job_search {
-    const char *id;
-    bool is_named;
-};
-
-static void on_stored_jobs(void *arg, const void *row)
-{
-    struct job_search *s = arg;
-    const struct mu_strings *jobs = &((const struct mu_app_row *)row)->app->jobs_before;
-    for (size_t i = 0; i < jobs->count; i++) {
-        s->is_named = s->is_named || strcmp(jobs->v[i], s->id) == 0;
-    }
-}
-
-/* A release starts its jobs, possibly with the app's image. So naming a job needs the
- * right to change it, unless the stored definition names it too. */
-static int
-check_jobs(const struct plug_viewer *v, const struct mu_app *app, struct mu_buf *out)
-{
-    int rc = 0;
-    for (size_t i = 0; i < app->jobs_before.count && rc == 0; i++) {
-        struct job_search s = {.id = app->jobs_before.v[i]};
-        char *path = plug_format("/%s", s.id);
-        for (char *dot = path; (dot = strchr(dot, '.')) != NULL;) {
-            *dot = '/';
-        }
-        (void)v->core->query(v->core, app->pod != NULL ? MU_Q_PODS : MU_Q_APPS, app->id,
-                             on_stored_jobs, &s);
-        rc = s.is_named || may_change(v, path) ? 0 : refuse(out, "job", s.id);
-        free(path);
-    }
-    return rc;
-}
-
 static int check_tree(const struct plug_viewer *v,
                       const struct mu_command_request *cmd,
                       struct mu_buf *out)
@@ -113,9 +80,6 @@ static int check_tree(const struct plug_viewer *v,
     for (size_t i = 0; i < cmd->app_count; i++) {
         if (!may_change(v, cmd->apps[i]->id)) {
             return refuse(out, "app", cmd->apps[i]->id);
-        }
-        if (check_jobs(v, cmd->apps[i], out) != 0) {
-            return 403;
         }
     }
     int rc = check_ids(v, cmd->ids, cmd->id_count, "app", out);
@@ -306,6 +270,72 @@ static int check_roles(const struct plug_viewer *v,
     return rc;
 }
 
+/* ---- the jobs of releases ---- */
+
+struct job_search {
+    const struct plug_viewer *v;
+    const struct mu_app *app;
+    const char *id;
+    struct mu_buf *out;
+    bool is_named;
+    int status;
+};
+
+static void on_stored_jobs(void *arg, const void *row)
+{
+    struct job_search *s = arg;
+    const struct mu_strings *jobs = &((const struct mu_app_row *)row)->app->jobs_before;
+    for (size_t i = 0; i < jobs->count; i++) {
+        s->is_named = s->is_named || strcmp(jobs->v[i], s->id) == 0;
+    }
+}
+
+static void on_named_job(void *arg, const void *row)
+{
+    struct job_search *s = arg;
+    const struct plug_job_row *job = row;
+    s->status = plug_job_refusal(s->v, job, job->task, s->app, s->out);
+}
+
+/* A release starts its jobs, possibly with the app's image. So naming a job needs all
+ * that it takes to change the job, unless the stored definition names it too. */
+static int check_job(struct job_search *s)
+{
+    const struct mu_core *core = s->v->core;
+    (void)core->query(core, s->app->pod != NULL ? MU_Q_PODS : MU_Q_APPS, s->app->id,
+                      on_stored_jobs, s);
+    if (s->is_named) {
+        return 0;
+    }
+    char *path = plug_format("/%s", s->id);
+    for (char *dot = path; (dot = strchr(dot, '.')) != NULL;) {
+        *dot = '/';
+    }
+    bool may = may_change(s->v, path);
+    free(path);
+    if (!may) {
+        return refuse(s->out, "job", s->id);
+    }
+    /* The scheduler refuses the app if the job is missing, or not loaded yet. */
+    (void)core->query(core, PLUG_Q_JOB, s->id, on_named_job, s);
+    return s->status;
+}
+
+static int check_jobs(const struct plug_viewer *v,
+                      const struct mu_command_request *cmd,
+                      struct mu_buf *out)
+{
+    int rc = 0;
+    for (size_t i = 0; i < cmd->app_count && rc == 0; i++) {
+        const struct mu_app *app = cmd->apps[i];
+        for (size_t k = 0; k < app->jobs_before.count && rc == 0; k++) {
+            rc = check_job(&(struct job_search){
+                .v = v, .app = app, .id = app->jobs_before.v[k], .out = out});
+        }
+    }
+    return rc;
+}
+
 /* ---- the rest ---- */
 
 static int check_tasks(const struct plug_viewer *v,
@@ -416,6 +446,7 @@ int mrt_refusal(const struct plug_viewer *v,
     bool defines_apps =
         cmd->type == MU_CMD_APPS_PUT || cmd->type == MU_CMD_APP_VERSIONS_ADD;
     rc = rc == 0 && defines_apps ? check_users(v, cmd, out_text) : rc;
+    rc = rc == 0 && defines_apps ? check_jobs(v, cmd, out_text) : rc;
     rc = rc == 0 && defines_apps ? check_roles(v, cmd, out_text) : rc;
     rc = rc == 0 && defines_apps
              ? mrt_claims_refusal(v, cmd->apps, cmd->app_count, out_text)

@@ -2,12 +2,16 @@
 #include "releases/outcome.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "common/app_of_task.h"
+#include "common/job_view.h"
 #include "common/json_members.h"
 #include "master/history.h"
 #include "master/leader.h"
 #include "requests/answers.h"
+#include "requests/task_names.h"
 #include "volumes/inventory.h"
 
 void mst_each_version(const struct plug_viewer *v,
@@ -43,6 +47,43 @@ struct failure_writer {
     bool may_read;
 };
 
+struct run_question {
+    struct failure_writer *f;
+    const char *framework_user;
+};
+
+static void on_like_user(void *arg, const void *row)
+{
+    mu_text_set(arg, ((const struct mu_app_row *)row)->app->user);
+}
+
+/* The run of a job has the user of the job, or else of the app that it is like. */
+static void ask_about_run(void *arg, const void *row)
+{
+    const struct run_question *q = arg;
+    const struct plug_job_row *job = row;
+    const struct plug_viewer *v = q->f->viewer;
+    const struct mu_app *app = q->f->row->app;
+    struct mu_task_info info = {0};
+    (void)snprintf(info.id.s, sizeof(info.id.s), "%s",
+                   q->f->row->release_failure->task_id);
+    if (job->like != NULL ? strcmp(job->like, app->id) == 0 : job->task->image == NULL) {
+        mu_text_set(&info.command.user, app->user);
+    } else if (job->like != NULL) {
+        mu_pairs_add(&info.labels, PLUG_LABEL_LIKE, job->like);
+        (void)v->core->query(v->core, MU_Q_APPS, job->like, on_like_user,
+                             &info.command.user);
+    }
+    if (job->task->user != NULL) {
+        mu_text_set(&info.command.user, job->task->user);
+    }
+    const struct mu_local_task_row task = {.info = &info,
+                                           .framework_user = q->framework_user};
+    q->f->may_read = plug_may_with_local_task(v, MU_ACTION_ACCESS_SANDBOXES, &task);
+    free(info.command.user);
+    mu_pairs_release(&info.labels);
+}
+
 /* The master has forgotten the task after a failover. So ask about a task that has the
  * same id and user. */
 static void ask_about_sandbox(void *arg, const void *row)
@@ -52,6 +93,15 @@ static void ask_about_sandbox(void *arg, const void *row)
     (void)snprintf(info.id.s, sizeof(info.id.s), "%s", f->row->release_failure->task_id);
     const struct mu_local_task_row task = {
         .info = &info, .framework_user = ((const struct mu_scheduler_row *)row)->user};
+    struct plug_app_id job;
+    if (plug_job_of_task(info.id.s, &job)) {
+        const struct mu_core *core = f->viewer->core;
+        f->may_read =
+            mst_may_read_old_run(f->viewer, info.id.s); /* the job may be gone */
+        (void)core->query(core, PLUG_Q_JOB, job.s, ask_about_run,
+                          &(struct run_question){f, task.framework_user});
+        return;
+    }
     const struct mu_pod *pod = f->row->app->pod;
     const char *name = strrchr(info.id.s, '.');
     for (size_t i = 0; pod != NULL && name != NULL && i < pod->container_count; i++) {

@@ -1,0 +1,19 @@
+/* The rules of --acls for what the runs of a job get: a user, secrets, and the app that
+ * they are like. The API of jobs checks them when a person stores or starts a job.
+ * Marathon's API checks them when a person names the job in `release.before`. */
+#ifndef PLUG_JOB_RIGHTS_H
+#define PLUG_JOB_RIGHTS_H
+
+#include "common/job_view.h"
+#include "common/viewer.h"
+
+/* Returns 0, or else an HTTP status, with the reason in `out`. `had` is the task of the
+ * stored job, whose secrets are in use already. `release` is the app whose release starts
+ * the run. Both may be NULL. The caller checks the right to change `release`. */
+int plug_job_refusal(const struct plug_viewer *v,
+                     const struct plug_job_row *job,
+                     const struct mu_app *had,
+                     const struct mu_app *release,
+                     struct mu_buf *out);
+
+#endif

@@ -1,0 +1,18 @@
+/* A view of the app scheduler for the plugins that are not locked, and so cannot call the
+ * job scheduler. They need it for the rules of --acls. It is no part of the stable ABI.
+ */
+#ifndef PLUG_JOB_VIEW_H
+#define PLUG_JOB_VIEW_H
+
+#include <muster/app.h>
+
+/* A number that enum mu_query_type leaves free. key: a job's id, required. */
+enum { PLUG_Q_JOB = 16 };
+
+/* The members of struct job (lib/jobs/job.h) with these names. */
+struct plug_job_row {
+    const char *id, *like;
+    const struct mu_app *task;
+};
+
+#endif
