@@ -745,7 +745,8 @@ static int query_with_many_problems(
         return core_query(c, type, key, cb, arg);
     }
     mu_auto_free char *text = mu_xasprintf("%*s", 30000, "a quorum");
-    const struct mu_registry_row row = {.plugin = "zk", .waiting_for = text};
+    const struct mu_registry_row row = {
+        .store = "apps", .plugin = "zk", .waiting_for = text};
     for (int i = 0; i < ROWS; i++) {
         cb(arg, &row);
     }
