@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-#include "common/job_rights.h"
+#include "common/rights/job_rights.h"
 
 static bool may_change_path(const struct plug_viewer *v, const char *path)
 {

@@ -1,5 +1,5 @@
 /* See job_rights.h. */
-#include "common/job_rights.h"
+#include "common/rights/job_rights.h"
 
 #include <stdlib.h>
 #include <string.h>
