@@ -181,7 +181,7 @@ enum mu_query_type {
     MU_Q_POD_INSTANCES, /* struct mu_app_task_row with `containers`; key: a pod's id */
     /* Since 0.7: struct mu_home_row for each instance of an app with persistent volumes,
      * including instances that do not run; key: the app's id, or MU_HOMES_ALL */
-    MU_Q_HOMES,
+    MU_Q_HOMES,        /* the next number, 16, is reserved */
     MU_Q_SECRETS = 17, /* since 0.9: struct mu_secret_row, by name; key: a name */
     MU_Q_ORPHANS = 18, /* since 0.9: struct mu_orphan_row, by app; key: an orphan's id */
     MU_Q_MOVES = 19,   /* since 0.9: struct mu_move_row, of this leader's last plan */
