@@ -45,6 +45,7 @@ services:
     secrets: [password]
     configs: [{source: schema, target: /schema.sql}]
     depends_on: {db: {condition: service_healthy}}
+    deploy: {placement: {constraints: [node.labels.number != n0]}}
   db:
     image: postgres
     command: postgres -c listen_addresses=* -c max_connections=${CONNECTIONS}

@@ -224,7 +224,7 @@ def muster_starts_beside_mesos_and_is_rolled_back(s):
 def a_group_moves_as_resources_become_available(s):
     """Step 3. At first, Muster has resources for only half of the web servers."""
     move, back = block('--move --group=/shop "'), block("--move-back")
-    plan = s.run(block("--dry-run"))
+    plan = s.run(block('--dry-run "$MARATHON"'))
     check("move     /shop/web (4 instances)" in plan and "move     /shop/cart" in plan and "wiki" not in plan, "the plan has the group only", plan)
     check(s.new.get("/v2/apps")["apps"] == [], "a dry run changes nothing")
 
