@@ -113,7 +113,7 @@ def every_route_enforces_the_access_rule_of_its_action():
         # Test the operator last, because one of the operator's requests makes the master resign.
         for port, method, path, action in table:
             status = status_of(port, method, path, basic("ops", "o-secret"))
-            if status in (401, 403) and path != TICKET:
+            if status == 401 or (status == 403) != (path == TICKET):
                 wrong.append(("ops", port, method, path, action, status))
         check(not wrong, f"{len(wrong)} requests of the operator are refused", *wrong[:20])
         print(f"     {len(table)} routes")
