@@ -97,9 +97,9 @@ void master_offers_pace(struct master *m, struct master_framework *f)
 void master_offers_stall(struct master *m, struct master_framework *f)
 {
     master_log(m, MU_INFO,
-               "other frameworks no longer wait for a scheduler that has not "
-               "answered its offers: framework=%s offers=%zu",
-               f->info.id.s, f->offer_count);
+               "other frameworks no longer wait for the app scheduler, which has not "
+               "answered its offers: offers=%zu framework=%s",
+               f->offer_count, f->info.id.s);
     allocator_set_stalled(&m->leadership->allocator, &f->alloc, true);
 }
 

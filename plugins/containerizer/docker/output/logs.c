@@ -313,7 +313,7 @@ static void start_job(struct dkr_logs *logs, enum job_type type)
  * user looks for output. */
 static void say_missing(struct dkr_logs *logs, const char *why)
 {
-    logs->host->log(logs->host, MU_WARN, "output of a container may be missing",
+    logs->host->log(logs->host, MU_WARN, "last output of a container may be missing",
                     "container=%s reason=%s", logs->engine_id, why);
     (void)mu_buf_printf(&logs->pending[DKR_STDERR],
                         "\n[muster: output may be missing here, because %s]\n", why);
