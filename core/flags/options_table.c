@@ -286,6 +286,12 @@ static const struct option option_table[] = {
     {ALL,
      .flag = {"logging_level", MU_FLAG_STRING, 0, "INFO", "LEVEL",
               "Least important lines to log: ERROR, WARNING, INFO, DEBUG or TRACE."}},
+    {ALL,
+     {"long_turn", MU_FLAG_DURATION, 0, "100ms", NULL,
+      "Log each turn of the event loop that needs more processor time, and what ran in "
+      "it: 1ms to 15mins."},
+     1,
+     15 * MINUTE},
 
     /* ---- master ---- */
     {OPTIONS_SCHEDULER,

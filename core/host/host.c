@@ -29,6 +29,7 @@
 #include "journal/journal.h"
 #include "system/clock.h"
 #include "system/log_sinks.h"
+#include "system/turns.h"
 
 /* ---- inboxes ---- */
 
@@ -52,6 +53,7 @@
 struct mu_inbox {
     uint32_t magic;
     bool closing; /* guarded by lock */
+    const char *owner;
     uv_async_t async;
     uv_mutex_t lock;
     struct mu_inbox_item *head, **tail; /* guarded by lock */
@@ -86,6 +88,7 @@ static void drop_list(struct mu_inbox *in, struct mu_inbox_item *items)
 static void on_async(uv_async_t *async)
 {
     struct mu_inbox *in = async->data;
+    turn_begin_work(in->owner);
     struct mu_inbox_item *item = take_all(in);
     while (item != NULL && !in->closing) { /* only this thread writes `closing` */
         struct mu_inbox_item *next = item->next;
@@ -113,12 +116,16 @@ static void on_closed(uv_handle_t *handle)
 
 /* Returns NULL if the loop cannot create a handle (no file descriptor is left). drop_cb
  * gets each item that is left at close. If drop_cb is NULL, these items are not freed. */
-static struct mu_inbox *
-rt_inbox_open(struct uv_loop_s *loop, mu_inbox_cb cb, mu_inbox_cb drop_cb, void *arg)
+static struct mu_inbox *rt_inbox_open(struct uv_loop_s *loop,
+                                      const char *owner,
+                                      mu_inbox_cb cb,
+                                      mu_inbox_cb drop_cb,
+                                      void *arg)
 {
     struct mu_inbox *in = MU_NEW(struct mu_inbox);
     in->magic = INBOX_MAGIC;
     in->tail = &in->head;
+    in->owner = owner;
     in->cb = cb;
     in->drop_cb = drop_cb;
     in->arg = arg;
@@ -181,6 +188,7 @@ struct view {
 /* A call of work() that has not ended. */
 struct work {
     struct rt_host *host;
+    const char *owner;
     mu_cb work, done;
     void *arg;
 };
@@ -286,10 +294,27 @@ static void host_failed(const struct mu_host *h, const struct mu_error *err)
     host->on_failed(host->arg, plugin, err);
 }
 
+static void host_begin_work(const struct mu_host *h, const char *what)
+{
+    (void)h;
+    turn_begin_work(what);
+}
+
+static bool host_has_time(const struct mu_host *h)
+{
+    (void)h;
+    return turn_has_time();
+}
+
+static const char *owner_of(const struct mu_host *h)
+{
+    return view_of(h)->plugin != NULL ? view_of(h)->plugin : "core";
+}
+
 static struct mu_timer *
 host_timer_start(const struct mu_host *h, uint64_t delay_ms, mu_cb cb, void *arg)
 {
-    return rt_timers_start(host_of(h)->timers, delay_ms, cb, arg);
+    return rt_timers_start(host_of(h)->timers, delay_ms, owner_of(h), cb, arg);
 }
 
 static void host_timer_cancel(const struct mu_host *h, struct mu_timer *t)
@@ -300,7 +325,7 @@ static void host_timer_cancel(const struct mu_host *h, struct mu_timer *t)
 static struct mu_inbox *
 host_inbox_open(const struct mu_host *h, mu_inbox_cb cb, mu_inbox_cb drop_cb, void *arg)
 {
-    return rt_inbox_open(host_of(h)->loop, cb, drop_cb, arg);
+    return rt_inbox_open(host_of(h)->loop, owner_of(h), cb, drop_cb, arg);
 }
 
 static void maybe_idle(struct rt_host *host)
@@ -326,6 +351,7 @@ static void on_work_done(void *arg)
     struct rt_host *host = w->host;
     mu_cb done = w->done;
     void *done_arg = w->arg;
+    turn_begin_work(w->owner);
     free(w);
     /* Decrement host->works only after done() has returned, because done() may still use
      * the host. */
@@ -350,7 +376,7 @@ static int host_work(const struct mu_host *h, mu_cb work, mu_cb done, void *arg)
         return status;
     }
     struct work *w = MU_NEW(struct work);
-    *w = (struct work){.host = host, .work = work, .done = done, .arg = arg};
+    *w = (struct work){host, owner_of(h), work, done, arg};
     status = workers_run(host->workers, on_work, on_work_done, w);
     if (status < 0) {
         free(w);
@@ -387,6 +413,7 @@ static void host_metrics_each(const struct mu_host *h, mu_metric_cb cb, void *ar
      * first. */
     if (host->metrics_source != NULL) {
         host->metrics_source(host->metrics_source_arg);
+        turn_metrics(rt_host_gauge, host);
     }
     mu_omap_foreach_safe (e, &host->metrics) {
         const struct metric *m = e->value;
@@ -684,6 +711,8 @@ static const struct mu_host host_table = {
     .may = host_may,
     .member_authorization = host_member_authorization,
     .write_task = host_write_task,
+    .begin_work = host_begin_work,
+    .has_time = host_has_time,
 };
 
 const struct mu_host *rt_host_view(struct rt_host *host, const char *plugin)
@@ -839,7 +868,7 @@ void rt_host_wait_for_work(struct rt_host *host, mu_cb cb, void *arg)
     MU_ASSERT(host->idle_cb == NULL);
     host->idle_cb = cb;
     host->idle_arg = arg;
-    (void)rt_timers_start(host->timers, 0, begin_to_wait, host);
+    (void)rt_timers_start(host->timers, 0, "core", begin_to_wait, host);
 }
 
 void rt_host_close(struct rt_host *host, mu_cb cb, void *arg)

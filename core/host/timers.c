@@ -9,12 +9,14 @@
 #include "base/check.h"
 #include "base/heap.h"
 #include "system/clock.h"
+#include "system/turns.h"
 
 #define TIMER_MAGIC 0x54494d52u
 
 struct mu_timer {
     uint32_t magic;
     struct mu_heap_node node; /* key: due time in ms; tie: order of the starts */
+    const char *owner;
     mu_cb cb;
     void *arg;
 };
@@ -74,6 +76,7 @@ static void run_due(struct rt_timers *t)
         struct mu_timer *timer = mu_container_of(first, struct mu_timer, node);
         mu_cb cb = timer->cb;
         void *arg = timer->arg;
+        turn_begin_work(timer->owner);
         timer->magic = 0;
         free(timer);
         cb(arg);
@@ -133,12 +136,13 @@ void rt_timers_close(struct rt_timers *t, mu_cb cb, void *arg)
     uv_close((uv_handle_t *)&t->soon, on_handle_closed);
 }
 
-struct mu_timer *
-rt_timers_start(struct rt_timers *t, uint64_t delay_ms, mu_cb cb, void *arg)
+struct mu_timer *rt_timers_start(
+    struct rt_timers *t, uint64_t delay_ms, const char *owner, mu_cb cb, void *arg)
 {
     MU_ASSERT(!t->closing);
     struct mu_timer *timer = MU_NEW(struct mu_timer);
     timer->magic = TIMER_MAGIC;
+    timer->owner = owner;
     timer->cb = cb;
     timer->arg = arg;
     uint64_t now_ms = rt_clock_now_ms();

@@ -18,8 +18,9 @@ struct rt_timers;
 struct rt_timers *rt_timers_open(struct uv_loop_s *loop);
 /* Cancel all timers. cb runs from the loop, and t is freed by then. */
 void rt_timers_close(struct rt_timers *t, mu_cb cb, void *arg);
-struct mu_timer *
-rt_timers_start(struct rt_timers *t, uint64_t delay_ms, mu_cb cb, void *arg);
+/* `owner` names the work of cb (system/turns.h). */
+struct mu_timer *rt_timers_start(
+    struct rt_timers *t, uint64_t delay_ms, const char *owner, mu_cb cb, void *arg);
 /* timer may be NULL */
 void rt_timers_cancel(struct rt_timers *t, struct mu_timer *timer);
 size_t rt_timers_count(const struct rt_timers *t);

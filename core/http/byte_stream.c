@@ -22,6 +22,7 @@
 #include "base/check.h"
 #include "base/sm.h"
 #include "system/tcp_peer.h"
+#include "system/turns.h"
 #include "tls/tls_session.h"
 
 /* ---- unsent bytes ---- */
@@ -566,6 +567,7 @@ static void read_tls(struct mu_stream *s, const char *data, size_t len)
 static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 {
     struct mu_stream *s = stream->data;
+    turn_begin_work("reading streams");
     if (n < 0) {
         on_read_end(s, (int)n);
     } else if (n > 0 && s->tls != NULL) {

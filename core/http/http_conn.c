@@ -19,6 +19,7 @@
 #include "base/check.h"
 #include "http/http_parse.h"
 #include "http/http_share.h"
+#include "system/turns.h"
 #include "tls/tls_context.h"
 #include "tls/tls_session.h"
 
@@ -677,6 +678,7 @@ static void on_tls_bytes(struct http_conn *c, const char *data, size_t len)
 static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 {
     struct http_conn *c = stream->data;
+    turn_begin_work("reading requests");
     /* libuv reports 0 bytes if there was nothing to read after all. */
     if (n > 0 && c->tls != NULL) {
         on_tls_bytes(c, buf->base, (size_t)n);
@@ -930,6 +932,7 @@ static void on_idle(uv_idle_t *idle)
         struct http_conn *c = mu_list_entry(node, struct http_conn, deferred_link);
         unsigned what = c->deferred;
         c->deferred = 0;
+        turn_begin_work("sending answers");
         run_deferred(c, what);
     }
     if (mu_list_empty(&s->deferred)) {

@@ -66,11 +66,12 @@ struct mu_http_exchange {
     enum http_exchange_state state;
     struct mu_http_request request;
     enum mu_action action;
-    uint64_t ticket;  /* see struct http_gate */
-    bool head_only;   /* HEAD */
-    bool chunked;     /* the stream uses chunked encoding */
-    bool bounded;     /* a finite stream */
-    bool accept_gzip; /* the client accepts gzip */
+    const char *route; /* the name of the handler's route */
+    uint64_t ticket;   /* see struct http_gate */
+    bool head_only;    /* HEAD */
+    bool chunked;      /* the stream uses chunked encoding */
+    bool bounded;      /* a finite stream */
+    bool accept_gzip;  /* the client accepts gzip */
     mu_http_closed_cb closed_cb;
     void *closed_arg;
     mu_cb drain_cb;

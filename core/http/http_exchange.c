@@ -30,6 +30,7 @@
 #include "http/http_origin.h"
 #include "http/http_parse.h"
 #include "http/http_share.h"
+#include "system/turns.h"
 
 /* ---- the head of an answer ---- */
 
@@ -566,6 +567,8 @@ static void call_handler(struct http_conn *c, const struct http_route_match *m)
         answer_error(c, 400, "the path has a bad escape", NULL);
         return;
     }
+    c->x.route = m->target.name;
+    turn_begin_work(c->x.route);
     m->target.handler(m->target.arg, &c->x, &c->x.request);
 }
 
@@ -864,6 +867,7 @@ static void maybe_drain(struct http_conn *c)
     mu_cb cb = x->drain_cb;
     /* Clear drain_cb first, because the callback may set it again. */
     x->drain_cb = NULL;
+    turn_begin_work(x->route);
     cb(x->drain_arg);
 }
 

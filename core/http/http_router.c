@@ -57,6 +57,9 @@ static int method_index(const char *method)
 static void route_destroy(struct route *r)
 {
     if (r != NULL) {
+        for (size_t i = 0; i < METHOD_COUNT; i++) {
+            free(r->targets[i].name);
+        }
         free(r->segments);
         free(r->pattern);
         free(r);
@@ -227,8 +230,12 @@ static struct route *find_shape(const struct http_router *router, const struct r
 
 static struct http_target target_of(const struct mu_http_route *route)
 {
-    struct http_target t = {route->handler, route->arg, route->action, HTTP_BODY_USUAL,
-                            .is_mesos_endpoint = route->is_mesos_endpoint};
+    struct http_target t = {route->handler,
+                            route->arg,
+                            route->action,
+                            HTTP_BODY_USUAL,
+                            .is_mesos_endpoint = route->is_mesos_endpoint,
+                            NULL};
     t.is_vital = route->is_vital || route->action == MU_ACTION_REGISTER_AGENTS ||
                  route->action == MU_ACTION_REGISTER_MASTERS;
     if (route->action == MU_ACTION_OPEN && !route->takes_large_bodies) {
@@ -279,6 +286,7 @@ int http_router_add(struct http_router *router,
         insert(router, r);
     }
     r->targets[m] = target_of(route);
+    r->targets[m].name = mu_xasprintf("%s %s", method, pattern);
     r->has_mesos_endpoint |= route->is_mesos_endpoint;
     return 0;
 }

@@ -32,6 +32,7 @@ struct http_target {
     enum mu_action action;
     enum http_body_limit body;
     bool is_vital, is_mesos_endpoint;
+    char *name; /* "GET /pattern" */
 };
 
 struct http_route_match {

@@ -35,6 +35,7 @@
 #include "system/clock.h"
 #include "system/clock_watch.h"
 #include "system/crash.h"
+#include "system/turns.h"
 
 #define STOP_DEADLINE_MS 10000u
 #define HTTP_GRACE_MS 2000u
@@ -72,6 +73,7 @@ struct process {
     int log_file_fd;  /* 0: none */
     bool had_terminal;
     struct clock_watch *clock_watch;
+    struct turn_watch *turn_watch;
     struct access_setup *access;
     struct certificates *certificates;
     struct mu_timer *port_poll; /* runs while the Marathon port is taken */
@@ -265,6 +267,7 @@ static void close_handles(struct process *p)
 
 static void destroy_plugins(struct process *p)
 {
+    turn_watch_close(p->turn_watch); /* first, because it points to texts of plugins */
     roles_destroy(&p->rt);
     clock_watch_destroy(p->clock_watch);
     http_server_destroy(p->rt.http);
@@ -408,6 +411,8 @@ static int open_process(struct process *p, const struct startup *s, struct mu_er
     http_server_set_hostname(p->rt.http, p->rt.options->hostname);
     rt_host_set_http_server(p->rt.services, p->rt.http);
     p->clock_watch = clock_watch_create(p->rt.host);
+    p->turn_watch =
+        turn_watch_open(p->rt.host, mu_flags_duration_ms(s->core, "long_turn"));
     return 0;
 }
 

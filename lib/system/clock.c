@@ -34,3 +34,10 @@ int64_t rt_clock_wall_ms(void)
 {
     return read_ms(CLOCK_REALTIME);
 }
+
+uint64_t rt_clock_processor_us(void)
+{
+    struct timespec t;
+    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t); /* this clock always exists */
+    return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
+}

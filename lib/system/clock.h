@@ -16,6 +16,8 @@ uint64_t rt_clock_now_ms(void);
 /* Microseconds, to measure how long something took. This clock stops while the machine is
  * suspended. Compare its values only with each other. */
 uint64_t rt_clock_now_us(void);
+/* Microseconds of processor time that the calling thread has used. */
+uint64_t rt_clock_processor_us(void);
 /* Milliseconds since 1970, from the host's wall clock. */
 int64_t rt_clock_wall_ms(void);
 

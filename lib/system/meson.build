@@ -8,4 +8,5 @@ system_sources = files(
     'log_sinks.c',
     'programs.c',
     'tcp_peer.c',
+    'turns.c',
 )

@@ -117,6 +117,19 @@ static bool virtual_turn(struct kit *k)
     return true;
 }
 
+static void virtual_begin_work(const struct mu_host *h, const char *what)
+{
+    (void)h;
+    (void)what;
+}
+
+/* Each slice is as short as possible, so that a plugin's pauses are tested too. */
+static bool virtual_has_time(const struct mu_host *h)
+{
+    (void)h;
+    return false;
+}
+
 static const struct mu_host virtual_table = {
     .struct_size = sizeof(struct mu_host),
     .abi_major = MU_ABI_MAJOR,
@@ -127,6 +140,8 @@ static const struct mu_host virtual_table = {
     .random = virtual_random,
     .loop = virtual_loop,
     .timer_start = virtual_timer_start,
+    .begin_work = virtual_begin_work,
+    .has_time = virtual_has_time,
     .timer_cancel = virtual_timer_cancel,
     .work_dir = virtual_work_dir,
 };

@@ -265,6 +265,17 @@ struct mu_host {
                       const struct mu_task_info *task,
                       bool is_json,
                       struct mu_buf *out);
+
+    /* Since 0.9. All clients wait while a callback runs. So do long work in slices:
+     * continue while has_time() is true, which is for a few milliseconds, and do the rest
+     * from a timer with a delay of 0. Always do at least one step.
+     *
+     * The host begins a slice when it calls a timer, an inbox, done() of work(), or a
+     * callback of an HTTP exchange or a stream. Call begin_work() first in a callback of
+     * your own libuv handle, or to give the work a better name. `what` is constant text,
+     * which the log shows if the turn of the loop takes long. */
+    void (*begin_work)(const struct mu_host *h, const char *what);
+    bool (*has_time)(const struct mu_host *h);
 };
 
 MU_EXTERN_C_END
