@@ -13,6 +13,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/host_calls.h"
+#include "base/list.h"
 #include "base/log_fields.h"
 #include "base/vec.h"
 #include "election/driver/candidate.h"
@@ -41,6 +42,7 @@ struct own_link {
 
 /* A message from a framework in this process, and the link number that it was sent on. */
 struct sent {
+    struct mu_list node;
     const struct own_link *from;
     uint64_t link;
     struct mu_msg msg;
@@ -70,10 +72,11 @@ struct master_driver {
     struct volume_views volumes;
     MU_VEC(struct pending_order) orders;
     uint64_t last_token;
-    uint64_t epoch;     /* of the latest leadership */
-    size_t news_wanted; /* by how many transports */
-    MU_VEC(struct sent) inbox;
+    uint64_t epoch;       /* of the latest leadership */
+    size_t news_wanted;   /* by how many transports */
+    struct mu_list inbox; /* struct sent */
     struct mu_timer *turn, *deadline;
+    uint64_t deadline_ms;
     char *self_lost; /* why the machine has stepped down in this step; NULL: it has not */
     bool stepping;
     /* The driver logs this step's event itself, so the machine's log lines become debug
@@ -233,6 +236,7 @@ static void on_deadline(void *arg)
 {
     struct master_driver *r = arg;
     r->deadline = NULL;
+    r->host->begin_work(r->host, "timers of the master");
     struct master_event ev = {.type = MASTER_EV_TICK};
     step(r, &ev);
 }
@@ -241,7 +245,12 @@ static void arm(struct master_driver *r)
 {
     uint64_t at_ms = candidate_is_stopping(r->candidate) ? MU_NEVER_MS
                                                          : master_deadline_ms(r->machine);
-    host_timer_at(r->host, &r->deadline, at_ms, on_deadline, r);
+    /* A new timer waits for the next turn. If each step replaced the timer, it would not
+     * fire as long as each turn has a step. A tick that comes early does no harm. */
+    if (r->deadline == NULL || at_ms < r->deadline_ms || at_ms == MU_NEVER_MS) {
+        r->deadline_ms = at_ms;
+        host_timer_at(r->host, &r->deadline, at_ms, on_deadline, r);
+    }
 }
 
 /* ---- frameworks in this process ---- */
@@ -251,22 +260,24 @@ static void on_turn(void *arg)
 {
     struct master_driver *r = arg;
     r->turn = NULL;
-    /* A step can queue new messages, so take the list out of r first. */
-    struct sent *batch = r->inbox.v;
-    size_t count = r->inbox.count;
-    r->inbox.v = NULL;
-    r->inbox.count = r->inbox.cap = 0;
-    for (size_t i = 0; i < count; i++) {
-        if (batch[i].link == batch[i].from->number) {
+    r->host->begin_work(r->host, "messages of frameworks");
+    do {
+        struct sent *s = mu_list_entry(r->inbox.next, struct sent, node);
+        mu_list_remove(&s->node);
+        if (s->link == s->from->number) {
             struct master_event ev = {.type = MASTER_EV_MESSAGE,
-                                      .link = batch[i].link,
-                                      .msg = &batch[i].msg,
+                                      .link = s->link,
+                                      .msg = &s->msg,
                                       .is_own = true};
             step(r, &ev);
         }
-        mu_msg_release(&batch[i].msg);
+        mu_msg_release(&s->msg);
+        free(s);
+    } while (!mu_list_empty(&r->inbox) && r->host->has_time(r->host));
+    host_timer_stop(r->host, &r->turn); /* a step may have queued a message */
+    if (!mu_list_empty(&r->inbox) && !candidate_is_stopping(r->candidate)) {
+        r->turn = r->host->timer_start(r->host, 0, on_turn, r);
     }
-    free(batch);
 }
 
 void own_link_send(struct own_link *l, const struct mu_msg *msg)
@@ -275,8 +286,8 @@ void own_link_send(struct own_link *l, const struct mu_msg *msg)
     if (l->number == 0) {
         return;
     }
-    MU_VEC_PUSH_ZERO(&r->inbox);
-    struct sent *s = &r->inbox.v[r->inbox.count - 1];
+    struct sent *s = MU_NEW(struct sent);
+    mu_list_append(&r->inbox, &s->node);
     s->from = l;
     s->link = l->number;
     mu_msg_copy(&s->msg, msg);
@@ -680,6 +691,7 @@ struct master_driver *master_driver_create(const struct master_driver_config *cf
     struct master_driver *r = MU_NEW(struct master_driver);
     r->cfg = *cfg;
     r->host = cfg->host;
+    mu_list_init(&r->inbox);
     struct master_config machine = *cfg->machine;
     machine.may = may;
     machine.may_arg = r;
@@ -772,10 +784,10 @@ void master_driver_destroy(struct master_driver *r)
     if (r == NULL) {
         return;
     }
-    for (size_t i = 0; i < r->inbox.count; i++) {
-        mu_msg_release(&r->inbox.v[i].msg);
+    mu_list_each_safe (struct sent, s, &r->inbox, node) {
+        mu_msg_release(&s->msg);
+        free(s);
     }
-    free(r->inbox.v);
     for (size_t i = 0; i < r->transports.count; i++) {
         const struct transport *t = &r->transports.v[i];
         t->ops->destroy(t->arg);

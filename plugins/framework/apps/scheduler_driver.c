@@ -2,6 +2,9 @@
  *
  * Each input belongs to the leadership in which it arrived. When that leadership ends,
  * the inputs that still wait are dropped. A dropped command is answered with an error.
+ *
+ * Inputs are handled in slices (system/turns.h). Commands have a queue of their own, so
+ * that a user does not wait behind the status updates of a large deployment.
  */
 #include "scheduler_driver.h"
 
@@ -33,6 +36,7 @@
 /* An input that waits for its step: a message from the master, a command, a change of
  * the link, or news from the job scheduler. */
 struct input {
+    struct mu_list node;
     uint32_t type;
     uint64_t token;
     int status;
@@ -64,11 +68,11 @@ struct scheduler_driver {
     struct remote_checks *checks;     /* NULL: this process has run no check */
     struct job_watch *job_watch;      /* from the first leadership on; NULL: none */
     struct scheduler_effects effects; /* empty between two steps */
-    MU_VEC(struct input) inputs;
+    struct mu_list inputs, commands;  /* struct input */
     MU_VEC(struct waiting) waiting;
     struct mu_list watches;
     struct mu_timer *turn, *deadline;
-    uint64_t last_token, reign; /* reign: how many leaderships have ended */
+    uint64_t last_token, deadline_ms;
     /* The number of running publish() calls. While it is above 0, a watch that ends is
      * only marked, and publish() frees it later. */
     size_t publishing;
@@ -416,6 +420,7 @@ static void on_deadline(void *arg)
 {
     struct scheduler_driver *r = arg;
     r->deadline = NULL;
+    r->host->begin_work(r->host, "timers of the app scheduler");
     struct scheduler_event ev = {.type = SCHED_EV_TICK};
     step(r, &ev);
 }
@@ -423,7 +428,11 @@ static void on_deadline(void *arg)
 static void arm(struct scheduler_driver *r)
 {
     uint64_t at_ms = r->stopping ? MU_NEVER_MS : scheduler_deadline_ms(r->machine);
-    host_timer_at(r->host, &r->deadline, at_ms, on_deadline, r);
+    /* Most steps keep the timer, because a tick that comes early does no harm. */
+    if (r->deadline == NULL || at_ms < r->deadline_ms || at_ms == MU_NEVER_MS) {
+        r->deadline_ms = at_ms;
+        host_timer_at(r->host, &r->deadline, at_ms, on_deadline, r);
+    }
 }
 
 /* Used instead of apply() when it is not certain any more that this process leads.
@@ -474,13 +483,14 @@ static void step(struct scheduler_driver *r, struct scheduler_event *ev)
 
 /* ---- inputs ---- */
 
-static void input_release(struct input *in)
+static void input_destroy(struct input *in)
 {
     mu_msg_release(&in->msg);
     free(in->text);
     if (in->type == SCHED_EV_COMMAND) {
         command_release(&in->command);
     }
+    free(in);
 }
 
 static void note_if_older(void *arg, const void *row)
@@ -498,57 +508,74 @@ static void note_if_older(void *arg, const void *row)
     }
 }
 
-/* Handle all inputs that wait. Inputs of a leadership that has ended are dropped. */
-static void take_inputs(struct scheduler_driver *r)
+/* Handle the oldest input of a queue, or drop it if this process does not lead. Returns
+ * false if the queue is empty. */
+static bool take_input(struct scheduler_driver *r, struct mu_list *from)
 {
-    /* A step can queue new inputs, so take the list out of r first. */
-    struct input *batch = r->inputs.v;
-    size_t count = r->inputs.count;
-    uint64_t reign = r->reign;
-    r->inputs.v = NULL;
-    r->inputs.count = r->inputs.cap = 0;
-    for (size_t i = 0; i < count; i++) {
-        struct input *in = &batch[i];
-        struct scheduler_event ev = {.type = in->type,
-                                     .token = in->token,
-                                     .status = in->status,
-                                     .text = in->text,
-                                     .msg = &in->msg,
-                                     .command = &in->command};
-        struct oldest_master oldest;
-        if (in->type == SCHED_EV_COMMAND) {
-            oldest = (struct oldest_master){0};
-            r->core->list_masters(r->core, note_if_older, &oldest);
-            ev.oldest = &oldest;
-        }
-        if (r->leading && r->reign == reign) { /* any step can end the leadership */
-            step(r, &ev);
-        } else if (in->type == SCHED_EV_COMMAND) {
-            reply_lost(r, in->token);
-        }
-        /* The event refers to the input, so release the input only after the step. */
-        input_release(in);
+    struct mu_list *node = mu_list_pop(from);
+    if (node == NULL) {
+        return false;
     }
-    free(batch);
+    struct input *in = mu_list_entry(node, struct input, node);
+    struct scheduler_event ev = {.type = in->type,
+                                 .token = in->token,
+                                 .status = in->status,
+                                 .text = in->text,
+                                 .msg = &in->msg,
+                                 .command = &in->command};
+    struct oldest_master oldest;
+    if (in->type == SCHED_EV_COMMAND) {
+        oldest = (struct oldest_master){0};
+        r->core->list_masters(r->core, note_if_older, &oldest);
+        ev.oldest = &oldest;
+    }
+    if (r->leading) {
+        step(r, &ev);
+    } else if (in->type == SCHED_EV_COMMAND) {
+        reply_lost(r, in->token);
+    }
+    /* The event refers to the input, so free the input only after the step. */
+    input_destroy(in);
+    return true;
+}
+
+static void take_slice(struct scheduler_driver *r, struct mu_list *from, const char *what)
+{
+    if (!mu_list_empty(from)) {
+        r->host->begin_work(r->host, what);
+        while (take_input(r, from) && r->host->has_time(r->host)) {
+        }
+    }
+}
+
+static void on_turn(void *arg);
+
+static void ask_for_turn(struct scheduler_driver *r)
+{
+    if (r->turn == NULL) {
+        r->turn = r->host->timer_start(r->host, 0, on_turn, r);
+    }
 }
 
 static void on_turn(void *arg)
 {
     struct scheduler_driver *r = arg;
     r->turn = NULL;
-    take_inputs(r);
+    take_slice(r, &r->inputs, "messages to the app scheduler");
+    take_slice(r, &r->commands, "commands to the app scheduler");
+    if (!mu_list_empty(&r->inputs) || !mu_list_empty(&r->commands)) {
+        ask_for_turn(r);
+    }
 }
 
-/* Add an input, which is handled in the next loop iteration. The caller fills in the
- * returned struct. */
+/* Add an input, which is handled after the current step. The caller fills in the returned
+ * struct. */
 static struct input *queue(struct scheduler_driver *r, uint32_t type)
 {
-    MU_VEC_PUSH_ZERO(&r->inputs);
-    struct input *in = &r->inputs.v[r->inputs.count - 1];
+    struct input *in = MU_NEW(struct input);
     in->type = type;
-    if (r->turn == NULL) {
-        r->turn = r->host->timer_start(r->host, 0, on_turn, r);
-    }
+    mu_list_append(type == SCHED_EV_COMMAND ? &r->commands : &r->inputs, &in->node);
+    ask_for_turn(r);
     return in;
 }
 
@@ -605,6 +632,8 @@ struct scheduler_driver *scheduler_driver_create(const struct mu_flags *flags)
 {
     struct scheduler_driver *r = MU_NEW(struct scheduler_driver);
     r->flags = flags;
+    mu_list_init(&r->inputs);
+    mu_list_init(&r->commands);
     mu_list_init(&r->watches);
     return r;
 }
@@ -659,12 +688,11 @@ void scheduler_driver_follow(void *instance)
         return;
     }
     r->leading = false;
-    /* take_inputs() may run at this moment. The new value of `reign` tells it that its
-     * inputs are out of date, even if this master leads again. */
-    r->reign++;
     struct scheduler_event ev = {.type = SCHED_EV_STOP};
     step(r, &ev);
-    take_inputs(r); /* answers the commands that still wait */
+    /* No input may reach the next leadership. This also answers the commands. */
+    while (take_input(r, &r->commands) || take_input(r, &r->inputs)) {
+    }
     if (r->checks != NULL) {
         remote_checks_clear(r->checks);
     }
@@ -709,10 +737,10 @@ void scheduler_driver_stop(void *instance, mu_cb cb, void *arg)
 void scheduler_driver_destroy(void *instance)
 {
     struct scheduler_driver *r = instance;
-    for (size_t i = 0; i < r->inputs.count; i++) {
-        input_release(&r->inputs.v[i]);
+    mu_list_splice(&r->inputs, &r->commands);
+    mu_list_each_safe (struct input, in, &r->inputs, node) {
+        input_destroy(in);
     }
-    free(r->inputs.v);
     /* The stop has answered all commands. */
     free(r->waiting.v);
     mu_list_foreach_safe (node, &r->watches) {
