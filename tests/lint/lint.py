@@ -148,6 +148,7 @@ TEXT_RULES = [
 DISABLED_ASSERT = re.compile(r"(//|/\*)\s*(assert\w*|MU_ASSERT|MU_PRE|MU_POST)\s*\(.*\)\s*;")
 
 MAX_FILE_LINES, MAX_FUNCTION_LINES = 1200, 80
+MAX_FILE_BYTES = 512 * 1024
 MAX_CORE_LINES = 72000  # of C in core/. Do not raise it: a new feature is a plugin
 
 
@@ -387,6 +388,8 @@ def main(argv):
         return 1 if lint.count else 0
     check_core_size(lint, c_files)
     for path in files:
+        if (root / path).stat().st_size > MAX_FILE_BYTES:
+            lint.say(path, 1, "file-bytes", f"larger than {MAX_FILE_BYTES // 1024} KiB: keep it out of the repository")
         if not path.endswith((".c", ".h", ".md", ".py", ".build", ".txt", ".sh", ".in")):
             continue
         text = (root / path).read_text(encoding="utf-8")
