@@ -1,27 +1,38 @@
-"""Run the benchmarks and print one table. scripts/bench calls this program and describes its arguments."""
+"""Run the benchmarks and print one table. scripts/bench calls this program and describes its arguments.
+
+Each section runs in a process of its own, so that no process outlives its section (children.py)."""
 import importlib
 import os
 import pathlib
 import subprocess
 import sys
+import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
 INTEGRATION = HERE.parent / "integration"
 sys.path[:0] = [str(HERE), str(INTEGRATION)]
 
-SECTIONS = ("journal", "log", "native", "allocator", "checks", "engine", "failover", "services", "jobs", "ui", "views", "request_growth", "scale")
-BESIDE = {  # sections that need a server: the wrapper that starts the server, and the message to print if the wrapper fails
+import children  # noqa: E402  these need the changed sys.path
+import meter  # noqa: E402
+import ratios  # noqa: E402
+
+SECTIONS = ("journal", "log", "native", "allocator", "checks", "engine", "failover", "services", "jobs", "ui", "views", "request_growth", "nomad")
+# These run only if they are named. "scale" includes the others, and repeats rows of SECTIONS.
+LARGE = {"scale": "scale", "many_tasks": "scale.many_tasks", "more_agents": "scale.more_agents", "large_failover": "large_failover"}
+WRAPPERS = {  # sections that need a server: the wrapper that starts the server, and the message to print if the wrapper fails
     "engine": (["with-dockerd"], "no Docker engine can be started here (needs root and docker.io)"),
     "failover": (["with-zookeeper", "3"], "no ZooKeeper servers can be started here (needs root and zookeeper)"),
     "services": (["with-zookeeper", "1"], "no hosts can be made here (needs root and zookeeper)"),
     "jobs": (["with-zookeeper", "1"], "no ZooKeeper server can be started here (needs root and zookeeper)"),
     "large_table": (["with-own-network"], "no network can be made here (needs root)"),  # a part of "services"
 }
-BESIDE["large_failover"] = BESIDE["failover"]  # a part of "scale"
-INSIDE = "--inside="
+WRAPPERS["large_failover"] = WRAPPERS["failover"]
+WRAPPERS["nomad"] = WRAPPERS["large_table"]
+INSIDE, BESIDE = "--inside=", "--beside="
 
 
-def measure(table, name, quick):
+def measure_here(name, quick):
+    table = meter.Table(is_part=True)
     module, _, function = name.partition(".")
     try:
         getattr(importlib.import_module(module), function or "run")(table, quick)
@@ -29,26 +40,39 @@ def measure(table, name, quick):
         table.skip(f"{name}: ended early", error)
 
 
-def measure_beside(table, name, arguments):
-    """Run a section under its wrapper, which gives it private servers and namespaces."""
-    (wrapper, *words), excuse = BESIDE[name.partition(".")[0]]
-    # The tests' ZooKeeper has little memory and a slow compiler, which would distort a registry under load.
-    environment = {"MUSTER_TEST_ZK_JVMFLAGS": "-Xmx1g", **os.environ} if name == "jobs" else None
-    done = subprocess.run([INTEGRATION / wrapper, *words, sys.executable, __file__, INSIDE + name, *arguments], env=environment, check=False)
-    if done.returncode != 0:
+def measure(table, name, quick, environment=os.environ):
+    """Run a section in a new process, under its wrapper if it has one. A wrapper gives it private servers and namespaces."""
+    wrapper, excuse = WRAPPERS.get(name.partition(".")[0], ([], "its program has failed"))
+    command = [INTEGRATION / wrapper[0], *wrapper[1:]] if wrapper else []
+    if name == "jobs":  # the tests' ZooKeeper has little memory and a slow compiler, which would distort a registry under load
+        environment = {"MUSTER_TEST_ZK_JVMFLAGS": "-Xmx1g", **environment}
+    if children.run([*command, sys.executable, __file__, INSIDE + name, *(["--quick"] if quick else [])], environment) != 0:
         table.skip(name, excuse)
 
 
+def measure_both(table, name, quick, other):
+    """Run a section with the build in the directory `other`, and then with this build. Return the rows of both."""
+    found = []
+    for title, build in ((f"{name}, the other commit", other), (f"{name}, this tree", os.environ["MUSTER_BENCH_BUILD"])):
+        table.line(f"== {title}")
+        with tempfile.NamedTemporaryFile("r") as rows:
+            measure(table, name, quick, {**os.environ, "MUSTER_BENCH_BUILD": build, "MUSTER_TEST_BINARY": f"{build}/muster", meter.ROWS: rows.name})
+            found.append(meter.read_rows(rows))
+    return found
+
+
+def value_of(arguments, prefix):
+    return next((word[len(prefix):] for word in arguments if word.startswith(prefix)), None)
+
+
 def main(arguments):
-    import meter  # needs the changed sys.path
-    quick = "--quick" in arguments
-    wanted = [name for name in arguments if not name.startswith("--")] or [name for name in SECTIONS if name != "scale"]  # "scale" repeats rows of other sections
-    unknown = set(wanted) - set(SECTIONS)
+    quick, other = "--quick" in arguments, value_of(arguments, BESIDE)
+    wanted = [word for word in arguments if word not in ("--quick", "--short") and not word.startswith((INSIDE, BESIDE))] or SECTIONS
+    unknown = set(wanted) - {*SECTIONS, *LARGE}
     if unknown:
-        sys.exit(f"bench: '{unknown.pop()}' is none of: {', '.join(SECTIONS)}")
-    inside = [word[len(INSIDE):] for word in arguments if word.startswith(INSIDE)]
-    if inside:
-        measure(meter.Table(is_part=True), inside[0], quick)
+        sys.exit(f"bench: '{unknown.pop()}' is none of: --quick, --beside=COMMIT, {', '.join([*SECTIONS, *LARGE])}")
+    if value_of(arguments, INSIDE):
+        measure_here(value_of(arguments, INSIDE), quick)
         return
     if "--short" in arguments:  # this form is a test, so errors are not caught
         importlib.import_module("scale").run_short(meter.Table())
@@ -56,15 +80,19 @@ def main(arguments):
     one, five, fifteen = os.getloadavg()
     print(f"{os.cpu_count()} processors, load average {one:.1f} {five:.1f} {fifteen:.1f}"
           + (" (the machine is busy: compare the ratios, not the rates)" if five > 1 else ""), flush=True)
-    table = meter.Table()
-    for name in wanted:
-        if name in BESIDE:
-            measure_beside(table, name, ["--quick"] if quick else [])
-        else:
-            measure(table, name, quick)
-        if name == "services":
-            measure_beside(table, "large_table", ["--quick"] if quick else [])
+    table, pairs = meter.Table(), []
+    for section in wanted:
+        for name in [LARGE.get(section, section), *(["large_table"] if section == "services" else [])]:
+            if other:
+                pairs.append(measure_both(table, name, quick, other))
+            else:
+                measure(table, name, quick)
+    if other:
+        ratios.show(table, pairs)
 
 
 if __name__ == "__main__":
-    main(sys.argv[1:])
+    try:
+        main(sys.argv[1:])
+    except KeyboardInterrupt:
+        sys.exit(130)

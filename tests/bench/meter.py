@@ -13,6 +13,7 @@ import time
 import cluster
 
 TICKS = os.sysconf("SC_CLK_TCK")
+ROWS = "MUSTER_BENCH_ROWS"  # this variable names a file that gets the name and the figure of each row
 
 
 class Table:
@@ -30,9 +31,16 @@ class Table:
 
     def row(self, what, figure, goal="", note=""):
         self.line(what, figure, goal, note)
+        if ROWS in os.environ:
+            with open(os.environ[ROWS], "a") as rows:
+                print(json.dumps([what, figure]), file=rows)
 
     def skip(self, what, why):
         self.line(what, "not measured", "", str(why))
+
+
+def read_rows(file):
+    return [json.loads(line) for line in file]
 
 
 def middle(values):

@@ -49,20 +49,24 @@ def many_tasks(table, quick):
               f"{story.processor_seconds:.0f} s of the master's processor time; another client waited {story.longest_wait_seconds * 1000:.0f} ms at most")
 
 
+def more_agents(table, quick):
+    growth.more_agents(table, (10, 1000) if quick else (10, 100, 1000, 4000))
+
+
 def sections(table, quick):
     """Yield (name, function) for each measurement. run() calls them separately, so that one failure does not stop the rest."""
-    yield "lost host", lambda: importlib.import_module("bench").measure_beside(table, "failover.lost_host", ["--quick"] if quick else [])
+    yield "lost host", lambda: importlib.import_module("bench").measure(table, "failover.lost_host", quick)
     yield "many tasks", lambda: many_tasks(table, quick)
     yield "large answers", lambda: importlib.import_module("views").run(table, quick)
     yield "returning agents", lambda: returning_agents(table, 4000 if quick else 40000)
-    yield "large failover", lambda: importlib.import_module("bench").measure_beside(table, "large_failover", ["--quick"] if quick else [])
+    yield "large failover", lambda: importlib.import_module("bench").measure(table, "large_failover", quick)
     yield "web page", lambda: importlib.import_module("ui").run(Rows(table, "open page while", "processor time of the master for it"), quick)
     yield "native launches", lambda: native.agent_launches(table, "/dev/shm", "work_dir in memory", quick)
     yield "bare spawns", lambda: table.row("bare spawns of a shell", f"{native.bare_spawns(100):.0f} /s", "", "for comparison with the native launches")
     yield "idle memory", lambda: native.idle_memory(table)
     yield "replicated log", lambda: log.commits(Rows(table, "replicated log, 3", "etcd", "ZooKeeper", "3 replicas compared with"), 1 if quick else 4)
     yield "growth", lambda: growth.run(table, quick)
-    yield "more agents", lambda: growth.more_agents(table, (10, 1000) if quick else (10, 100, 1000, 4000))
+    yield "more agents", lambda: more_agents(table, quick)
 
 
 def run(table, quick):
