@@ -1,0 +1,130 @@
+/* Long turns of the loop are counted and logged, and slices end. The work burns processor
+ * time, so a busy machine changes no result. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "lib/test_host.h"
+#include "system/clock.h"
+#include "system/turns.h"
+
+enum { LONG_MS = 100 };
+
+struct world {
+    struct mu_host host; /* the real one, with note() as its log */
+    struct test_host *th;
+    struct turn_watch *watch;
+    uint64_t burn_ms;
+    bool is_done;
+    char fields[256];
+};
+
+static struct world w;
+
+static MU_PRINTF(4, 5) void note(
+    const struct mu_host *h, int level, const char *message, const char *fmt, ...)
+{
+    (void)h;
+    (void)level;
+    assert_string_equal(message, "long turn of the event loop");
+    va_list ap;
+    va_start(ap, fmt);
+    (void)vsnprintf(w.fields, sizeof(w.fields), fmt, ap);
+    va_end(ap);
+}
+
+static int begin(void **state)
+{
+    (void)state;
+    w = (struct world){.th = test_host_open()};
+    w.host = *w.th->host;
+    w.host.log = note;
+    w.watch = turn_watch_open(&w.host, LONG_MS);
+    return 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    turn_watch_close(w.watch);
+    test_host_close(w.th);
+    return 0;
+}
+
+static void burn(void *what)
+{
+    w.host.begin_work(&w.host, what);
+    uint64_t end_us = rt_clock_processor_us() + w.burn_ms * 1000;
+    while (rt_clock_processor_us() < end_us) {
+    }
+    assert_false(w.host.has_time(&w.host));
+    w.is_done = true;
+}
+
+static void turn_of(uint64_t burn_ms, char *what)
+{
+    w.burn_ms = burn_ms;
+    w.is_done = false;
+    /* A watch measures from its first poll on, and a loop without a timer never polls. */
+    struct mu_timer *keeps_alive = w.host.timer_start(&w.host, TEST_LIMIT_MS, burn, what);
+    test_host_turn(w.th, 1);
+    (void)w.host.timer_start(&w.host, 0, burn, what);
+    assert_true(test_host_run_until(w.th, &w.is_done, TEST_LIMIT_MS));
+    w.host.timer_cancel(&w.host, keeps_alive);
+}
+
+struct wanted {
+    const char *name;
+    double value;
+};
+
+static void on_metric(void *arg, const char *name, double value)
+{
+    struct wanted *m = arg;
+    if (strcmp(name, m->name) == 0) {
+        m->value = value;
+    }
+}
+
+static double metric(const char *name)
+{
+    struct wanted m = {name, -1};
+    turn_metrics(on_metric, &m);
+    return m.value;
+}
+
+static void a_long_turn_is_counted_and_logged_with_its_work(void **state)
+{
+    (void)state;
+    turn_of(LONG_MS + 10, (char[]){"sorting"});
+    assert_non_null(strstr(w.fields, "work=sorting: "));
+    assert_true(metric("loop/longest_turn_secs") >= 0.11);
+    assert_true(metric("loop/turns_over_20ms_total") >= 1);
+    assert_true(metric("loop/turns_over_100ms_total") >= 1);
+}
+
+static void after_a_line_only_a_longer_turn_is_logged(void **state)
+{
+    (void)state;
+    turn_of(2 * LONG_MS, (char[]){"first"});
+    turn_of(LONG_MS + 10, (char[]){"shorter"});
+    assert_non_null(strstr(w.fields, "work=first: "));
+    turn_of(3 * LONG_MS, (char[]){"longer"});
+    assert_non_null(strstr(w.fields, "work=longer: "));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_long_turn_is_counted_and_logged_with_its_work,
+                                        begin, end),
+        cmocka_unit_test_setup_teardown(after_a_line_only_a_longer_turn_is_logged, begin,
+                                        end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
