@@ -3,7 +3,9 @@
  *
  * Right after each subscription the scheduler asks about the tasks whose state is not
  * confirmed. It repeats this with growing pauses, because a master does not answer about
- * agents that have not registered again yet.
+ * agents that have not registered again yet. In a large cluster, such questions would
+ * only slow down the return of the agents. So there the scheduler first asks for the
+ * tasks that the master has already, and names tasks only while no agents return.
  *
  * After reconcile_initial_ms, and then every reconcile_interval_ms, the scheduler asks
  * about all tasks, with at most SLICE tasks per message. Then it sends a RECONCILE that
@@ -12,6 +14,7 @@
 #include "machine/tasks/reconcile.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "base/map.h"
 #include "machine/emit.h"
@@ -58,11 +61,44 @@ static struct mu_list *next_of(struct mu_list *waiting)
     return n;
 }
 
+static void ask_about_none(struct scheduler *s)
+{
+    struct mu_msg m;
+    mu_msg_init(&m, MU_MSG_RECONCILE);
+    emit_send(s, &m);
+}
+
+/* The master of this process announces the tasks of each agent that returns. A remote
+ * master may be one of Mesos, which does not. */
+static bool awaits_many(const struct scheduler *s)
+{
+    return !s->cfg.has_remote_master && s->unheard_count > SLICE;
+}
+
+static void ask_later(struct scheduler *s)
+{
+    s->reconcile.has_news = false;
+    timer_set(s, &s->reconcile.unsure_timer,
+              later_ms(s->now.mono_ms, RECONCILE_RETRY_MS));
+}
+
+void reconcile_on_news(struct scheduler *s, const struct mu_task_status *st)
+{
+    /* The answers to a round must not hold up that round. */
+    if (s->reconcile.to_ask == 0 || strcmp(st->reason, "REASON_RECONCILIATION") != 0) {
+        s->reconcile.has_news = true;
+    }
+}
+
 void reconcile_unsure(struct scheduler *s)
 {
     if (s->link != LINK_SUBSCRIBED || s->unheard_count == 0) {
         s->reconcile.to_ask = 0;
         return; /* the next subscription or unconfirmed task sets the timer again */
+    }
+    if (awaits_many(s) && s->reconcile.has_news) {
+        ask_later(s);
+        return;
     }
     s->reconcile.to_ask =
         s->reconcile.to_ask == 0 ? s->unheard_count : s->reconcile.to_ask;
@@ -96,7 +132,12 @@ void reconcile_begin(struct scheduler *s)
     s->reconcile.unsure_delay_ms = RECONCILE_RETRY_MS;
     timer_set(s, &s->reconcile.all_timer,
               later_ms(s->now.mono_ms, s->cfg.reconcile_initial_ms));
-    reconcile_unsure(s);
+    if (awaits_many(s)) {
+        ask_about_none(s);
+        ask_later(s);
+    } else {
+        reconcile_unsure(s);
+    }
 }
 
 void reconcile_soon(struct scheduler *s)
@@ -139,13 +180,6 @@ static void ask_about_homes(struct scheduler *s)
     } else {
         mu_msg_release(&m);
     }
-}
-
-static void ask_about_none(struct scheduler *s)
-{
-    struct mu_msg m;
-    mu_msg_init(&m, MU_MSG_RECONCILE);
-    emit_send(s, &m);
 }
 
 void reconcile_all(struct scheduler *s)

@@ -4,6 +4,8 @@
 
 #include <stddef.h>
 
+#include <muster/task.h>
+
 #include "machine/timers.h"
 
 /* First pause before the master is asked again about tasks whose state is not confirmed.
@@ -15,6 +17,7 @@ struct reconcile {
     size_t to_ask_all; /* tasks of scheduler.known left to ask about in this round */
     size_t to_ask;     /* tasks of scheduler.unheard left in this round */
     uint64_t unsure_delay_ms; /* pause before the next round for scheduler.unheard */
+    bool has_news;            /* a task was confirmed by itself since the last look */
 };
 
 /* Start to reconcile. Call this when the master has accepted a subscription. */
@@ -23,6 +26,8 @@ void reconcile_begin(struct scheduler *s);
 void reconcile_all(struct scheduler *s);
 /* Ask the master about the tasks that are not confirmed. */
 void reconcile_unsure(struct scheduler *s);
+/* The update st confirms a task. */
+void reconcile_on_news(struct scheduler *s, const struct mu_task_status *st);
 /* Schedule reconcile_all() to run within a few seconds. */
 void reconcile_soon(struct scheduler *s);
 

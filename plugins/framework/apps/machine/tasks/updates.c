@@ -37,6 +37,7 @@
 #include "machine/tasks/failures.h"
 #include "machine/tasks/kills.h"
 #include "machine/tasks/launch_time.h"
+#include "machine/tasks/reconcile.h"
 #include "machine/tasks/tasks.h"
 
 void task_send_acknowledge(struct scheduler *s,
@@ -275,6 +276,9 @@ static void on_alive(struct scheduler *s,
     bool is_news = !t->confirmed, was_failing = t->verdict.is_failing;
     if (is_news || t->state == MU_TASK_UNREACHABLE) {
         launch_time_begin_anew(s, t);
+    }
+    if (is_news) {
+        reconcile_on_news(s, st);
     }
     t->confirmed = true;
     t->unknown_ms = 0;
