@@ -715,6 +715,13 @@ void http_exchange_stream_begin(struct mu_http_exchange *x,
     MU_PRE(has_body(status));
     x->state = EXCHANGE_STREAMING;
     x->bounded = bounded;
+    /* The report of an agent is large, and its stream stays open for months. */
+    if (!bounded && c->body.max == c->server->cfg.max_agent_body &&
+        x->action == MU_ACTION_REGISTER_AGENTS) {
+        byte_buffer_trim(&c->body, 0);
+        x->request.body = "";
+        x->request.body_len = 0;
+    }
     (void)http_parse_count_body(c); /* release the body's part of max_bodies */
     const char *full = NULL;
     if (c->state != CONN_CLOSED && !bounded && (full = http_crowd_enter(c)) != NULL) {

@@ -2,7 +2,7 @@
  *
  * The states are IDLE (no master is known), OFFERED (`up` was called, nothing was sent
  * yet), OPENING (the request for the stream was sent), OPEN (the stream's id is known)
- * and WAITING (the pause before the next OFFERED).
+ * and WAITING (the pause before the next OFFERED). A knock is OPENING with is_knocking.
  *
  * There are two HTTP connections, one for the stream and one that posts messages. */
 #include "link/link_client.h"
@@ -11,6 +11,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/decimal.h"
 #include "base/host_calls.h"
 #include "codec/message_json.h"
 #include "codec/recordio.h"
@@ -28,6 +29,8 @@
 /* Many agents learn of a new leader at the same time. Spread their requests over a time
  * that is too short to matter. */
 #define SPREAD_MS 10u
+/* A smaller report costs about as much as a knock. */
+#define KNOCK_FROM_TASKS 8u
 
 enum link_state { LINK_IDLE, LINK_OFFERED, LINK_OPENING, LINK_OPEN, LINK_WAITING };
 
@@ -53,7 +56,9 @@ struct link_client {
      * queued message, and `sent` is the number of the last sent message. last_once is the
      * number of the last message that the master must not get twice. */
     uint64_t queued, sent, last_once;
-    bool stopping;
+    size_t (*count_tasks)(void *arg); /* may be NULL */
+    size_t tasks;                     /* its answer for this attempt */
+    bool is_knocking, stopping;
     mu_cb stopped_cb;
     void *stopped_arg;
 };
@@ -75,13 +80,28 @@ static const struct link_dialect of_agents = {
     .path = "/api/v1/agent-link", .encode = encode_for_agent, .decode = decode_for_agent};
 
 static void post_queue(struct link_client *c);
-static void offer(struct link_client *c);
+static void start_call(struct link_client *c, bool is_stream);
+
+static void offer(struct link_client *c)
+{
+    c->state = LINK_OFFERED;
+    c->link++;
+    c->events->up(c->arg, c->link);
+}
 
 static void on_backoff(void *arg)
 {
     struct link_client *c = arg;
     c->timer = NULL;
-    offer(c);
+    c->tasks = c->count_tasks != NULL ? c->count_tasks(c->arg) : 0;
+    c->is_knocking = c->tasks >= KNOCK_FROM_TASKS;
+    if (c->is_knocking) {
+        c->state = LINK_OFFERED;
+        c->link++; /* the owner does not know this number, so the queue stays empty */
+        start_call(c, true);
+    } else {
+        offer(c);
+    }
 }
 
 static void set_timer(struct link_client *c, uint64_t delay_ms, mu_cb cb)
@@ -139,13 +159,6 @@ static void drop(struct link_client *c, const char *why)
     if (was_up) {
         c->events->down(c->arg, link, why);
     }
-}
-
-static void offer(struct link_client *c)
-{
-    c->state = LINK_OFFERED;
-    c->link++;
-    c->events->up(c->arg, c->link);
 }
 
 static void on_silence(void *arg)
@@ -231,6 +244,15 @@ static void on_stream_data(void *arg, const char *data, size_t len)
 static void on_stream_done(void *arg, int status, const char *text)
 {
     struct link_client *c = arg;
+    /* A leader answers a knock with 204, or with 400 if it does not know knocks. After
+     * any other refusal, the registration gets the same answer and reports it. */
+    if (c->is_knocking && status > 0 && status != 307 && status != 503) {
+        c->is_knocking = false;
+        host_timer_stop(c->host, &c->timer);
+        mu_text_set(&c->redirect, c->target);
+        offer(c);
+        return;
+    }
     mu_auto_free char *refusal = mu_xasprintf("the master answered %d%s%s", status,
                                               text[0] != '\0' ? ": " : "", text);
     drop(c, status < 0              ? text
@@ -281,7 +303,11 @@ static struct mu_buf next_body(struct link_client *c)
 static void forget_sent(struct link_client *c)
 {
     size_t left = c->queue.len - c->queue_at;
-    if (left <= c->queue_at) {
+    if (left == 0 && c->state != LINK_OPEN) { /* do not keep the room of a report */
+        mu_buf_release(&c->queue);
+        mu_buf_init(&c->queue, MU_MESSAGE_MAX);
+        c->queue_at = 0;
+    } else if (left <= c->queue_at) {
         memmove(c->queue.data, c->queue.data + c->queue_at, left);
         c->queue.len = left;
         c->queue_at = 0;
@@ -298,7 +324,7 @@ static void start_call(struct link_client *c, bool is_stream)
         free(c->target);
         c->target = c->redirect != NULL ? mu_steal(&c->redirect) : mu_xstrdup(c->master);
     }
-    const struct mu_buf body = next_body(c); /* a part of the queue */
+    const struct mu_buf body = c->is_knocking ? (struct mu_buf){0} : next_body(c);
     struct mu_buf request;
     mu_buf_init(&request, SIZE_MAX / 4); /* the queue limits the body */
     plug_request_begin(&request, "POST", c->dialect->path, c->target);
@@ -306,14 +332,18 @@ static void start_call(struct link_client *c, bool is_stream)
     plug_request_header(&request, "Content-Type", "application/json");
     plug_request_header(&request, "Accept", "application/json");
     plug_request_header(&request, "Mesos-Stream-Id", is_stream ? NULL : c->stream_id);
+    char tasks[MU_DECIMAL_TEXT];
+    (void)mu_u64_format(c->tasks, tasks);
+    plug_request_header(&request, "Muster-Tasks",
+                        is_stream && c->tasks >= KNOCK_FROM_TASKS ? tasks : NULL);
     plug_request_header(&request, "Authorization",
                         c->host->member_authorization(c->host));
-    plug_request_end(&request, body.data, body.len);
+    plug_request_end(&request, mu_buf_str(&body), body.len);
     struct mu_error err;
     /* The stream stays open as long as the link, so it has no time limit. */
     if (link_http_send(is_stream ? c->stream : c->post, c->target, &request,
-                       is_stream ? 0 : POST_TIMEOUT_MS, c->sent <= c->last_once,
-                       &err) < 0) {
+                       is_stream && !c->is_knocking ? 0 : POST_TIMEOUT_MS,
+                       c->sent <= c->last_once, &err) < 0) {
         drop(c, err.text);
         return;
     }
@@ -359,6 +389,11 @@ void link_client_set_dialect(struct link_client *c, const struct link_dialect *d
 {
     MU_PRE(c->master == NULL);
     c->dialect = dialect;
+}
+
+void link_client_count_tasks(struct link_client *c, size_t (*cb)(void *arg))
+{
+    c->count_tasks = cb;
 }
 
 /* The election has named the same address again. An open stream stays: if the master's

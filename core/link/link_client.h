@@ -8,6 +8,10 @@
  * to 2 s and has a random part. When another master is named, the next `up` comes within
  * 10 ms.
  *
+ * A report of many tasks is expensive to build and to send. So such an agent first
+ * knocks with an empty request, and gets `up` when the leader has room (link_server.h).
+ * If the knock fails, `down` comes without an `up`.
+ *
  * If a master answers 307, the client follows the redirect to the leader. To keep the
  * messages in order, the client sends one call (an HTTP request) at a time. A call
  * carries all waiting messages, or only the oldest message if the dialect has
@@ -61,6 +65,8 @@ struct link_client *link_client_create(const struct mu_host *host,
 /* Replace the default dialect, which is the agents' protocol. Call this before the first
  * master is set. dialect is borrowed. */
 void link_client_set_dialect(struct link_client *c, const struct link_dialect *dialect);
+/* Before each attempt, the client asks cb how many tasks the owner would report. */
+void link_client_count_tasks(struct link_client *c, size_t (*cb)(void *arg));
 /* host_port is like "10.0.0.1:5050". NULL: no master is known. */
 void link_client_set_master(struct link_client *c, const char *host_port);
 /* The master that the stream goes to, or will go to. NULL: none is known. */

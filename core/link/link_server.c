@@ -4,12 +4,14 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/alloc.h"
 #include "base/decimal.h"
 #include "base/host_calls.h"
 #include "base/json_size.h"
 #include "base/map.h"
+#include "base/parse.h"
 #include "base/vec.h"
 #include "codec/message_json.h"
 #include "codec/recordio.h"
@@ -37,6 +39,18 @@ struct link_server {
     uint64_t last_number;
     struct mu_map by_stream, by_number; /* struct link */
     struct link_queue opening;          /* requests for new links */
+    struct link_queue knocks;           /* only invite() takes requests from it */
+    size_t invited_bytes;               /* of the reports that are expected */
+    struct mu_timer *doubt;
+};
+
+/* A request in a struct link_queue. */
+struct waiting {
+    struct mu_list link;
+    struct link_queue *queue;
+    struct mu_http_exchange *x;
+    const struct mu_http_request *req; /* lives as long as x */
+    size_t bytes;
 };
 
 static void link_free(struct link *l)
@@ -82,7 +96,14 @@ enum { VALUES_MAX = 3 * 1024 * 1024, VALUES_PER_OBJECT = 24 };
 
 static int check_size(const struct mu_http_request *req, struct mu_error *err)
 {
-    if (req->body_len <= VALUES_MAX / (VALUES_PER_OBJECT + 1)) {
+    /* An exact count takes as long as the decoding, so try an upper bound first. A value
+     * takes at least two bytes with its comma. */
+    size_t most = req->body_len / 2 + 1;
+    const char *at = req->body, *end = at + req->body_len;
+    for (; most <= VALUES_MAX && (at = memchr(at, '{', (size_t)(end - at))); at++) {
+        most += VALUES_PER_OBJECT;
+    }
+    if (most <= VALUES_MAX) {
         return 0;
     }
     struct json_size size = json_size_of(req->body, req->body_len);
@@ -158,6 +179,59 @@ static const char *stream_of(const struct mu_http_request *req)
     return mu_http_header_get(req->headers, req->header_count, "Mesos-Stream-Id");
 }
 
+/* ---- knocks ---- */
+
+enum {
+    TASK_BYTES = 2048, /* a usual task in a report */
+    /* The room for invited and waiting reports. It must last for the time that an agent
+     * takes to send its report. */
+    INVITED_BYTES = LINK_QUEUE_MAX_BYTES / 2,
+    DOUBT_MS = 250,
+};
+
+static void
+hold(struct link_queue *q, struct mu_http_exchange *x, const struct mu_http_request *req);
+static struct waiting *take(struct link_queue *q);
+static void invite(struct link_server *s);
+
+/* The estimated size of the report that req announces or contains. 0: req does not say.
+ */
+static size_t announced_bytes(const struct mu_http_request *req)
+{
+    const char *text =
+        mu_http_header_get(req->headers, req->header_count, "Muster-Tasks");
+    uint64_t n = 0;
+    if (text == NULL || mu_parse_u64(text, &n, NULL) < 0) {
+        return 0;
+    }
+    return n < INVITED_BYTES / TASK_BYTES ? (size_t)n * TASK_BYTES : INVITED_BYTES;
+}
+
+/* An invited agent may never send its report, so the expectation fades. */
+static void on_doubt(void *arg)
+{
+    struct link_server *s = arg;
+    s->doubt = NULL;
+    s->invited_bytes /= 2;
+    invite(s);
+}
+
+static void invite(struct link_server *s)
+{
+    struct waiting *w;
+    while (s->opening.waiting_bytes + s->invited_bytes < INVITED_BYTES &&
+           (w = take(&s->knocks)) != NULL) {
+        s->invited_bytes += announced_bytes(w->req);
+        s->host->http_reply(w->x, 204, NULL, 0, NULL, 0);
+        free(w);
+    }
+    if (s->doubt == NULL && s->invited_bytes + s->knocks.waiting_bytes > 0) {
+        s->doubt = s->host->timer_start(s->host, DOUBT_MS, on_doubt, s);
+    }
+}
+
+/* ---- calls ---- */
+
 static void
 deliver(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
@@ -191,7 +265,8 @@ deliver(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
         return;
     }
     if (l == NULL) {
-        l = link_open(s, x);
+        l = link_open(s, x); /* the HTTP server frees the body of req */
+        invite(s);
     } else {
         /* 202 only says that the messages have arrived. Their results go through the
          * stream. */
@@ -211,7 +286,14 @@ on_call(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     if (stream_of(req) != NULL) {
         deliver(s, x, req);
     } else if (s->events->gate(s->arg, x, req)) {
-        link_queue_add(&s->opening, x, req);
+        size_t bytes = announced_bytes(req);
+        if (bytes > 0 && req->body_len == 0) {
+            hold(&s->knocks, x, req);
+            invite(s);
+        } else {
+            s->invited_bytes -= bytes < s->invited_bytes ? bytes : s->invited_bytes;
+            link_queue_add(&s->opening, x, req);
+        }
     }
 }
 
@@ -224,6 +306,7 @@ struct link_server *link_server_create(const struct mu_host *host,
     mu_map_init(&s->by_stream, host->random(host));
     mu_map_init(&s->by_number, host->random(host));
     link_queue_init(&s->opening, host, deliver, s);
+    link_queue_init(&s->knocks, host, NULL, NULL);
     return s;
 }
 
@@ -329,6 +412,9 @@ void link_server_close(struct link_server *s, uint64_t link)
 void link_server_close_all(struct link_server *s)
 {
     link_queue_clear(&s->opening);
+    link_queue_clear(&s->knocks);
+    host_timer_stop(s->host, &s->doubt);
+    s->invited_bytes = 0;
     mu_map_foreach_safe (e, &s->by_number) {
         close_link(e->value);
     }
@@ -352,14 +438,6 @@ uint64_t link_server_new_number(struct link_server *s)
 
 /* ---- the queue of new links ---- */
 
-struct waiting {
-    struct mu_list link;
-    struct link_queue *queue;
-    struct mu_http_exchange *x;
-    const struct mu_http_request *req; /* lives as long as x */
-    size_t bytes;
-};
-
 static const char queue_is_full[] = "too many agents are registering: try again";
 
 static size_t bytes_of(const struct mu_http_request *req)
@@ -373,6 +451,17 @@ static void on_waiting_gone(void *arg)
     w->queue->waiting_bytes -= w->bytes;
     mu_list_remove(&w->link);
     free(w);
+}
+
+static void
+hold(struct link_queue *q, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    struct waiting *w = MU_NEW(struct waiting);
+    *w = (struct waiting){.queue = q, .x = x, .req = req, .bytes = bytes_of(req)};
+    mu_list_init(&w->link);
+    mu_list_append(&q->waiting, &w->link);
+    q->waiting_bytes += w->bytes;
+    q->host->http_on_close(x, on_waiting_gone, w);
 }
 
 /* Take the oldest request out of the queue. The caller frees it. NULL: none waits. */
@@ -434,12 +523,7 @@ void link_queue_add(struct link_queue *q,
     } else if (q->waiting_bytes >= LINK_QUEUE_MAX_BYTES) {
         host_reply_text(q->host, x, 503, queue_is_full);
     } else {
-        struct waiting *w = MU_NEW(struct waiting);
-        *w = (struct waiting){.queue = q, .x = x, .req = req, .bytes = bytes_of(req)};
-        mu_list_init(&w->link);
-        mu_list_append(&q->waiting, &w->link);
-        q->waiting_bytes += w->bytes;
-        q->host->http_on_close(x, on_waiting_gone, w);
+        hold(q, x, req);
     }
 }
 

@@ -4,7 +4,12 @@
  * format, and the first message registers the agent. The answer is a stream of messages
  * in the same format. Later calls carry the stream's id and any number of messages. They
  * are answered with 202. Each link is named by a number that this process never uses
- * twice. Loop thread. */
+ * twice.
+ *
+ * An agent with many tasks knocks first: it sends an empty body, and the number of its
+ * tasks in the header `Muster-Tasks`. The answer 204 comes when this master has room for
+ * the report, which carries the same header. So a report is rarely refused and built
+ * again. The answer promises nothing, and a report needs no knock. Loop thread. */
 #ifndef MU_LINK_LINK_SERVER_H
 #define MU_LINK_LINK_SERVER_H
 

@@ -29,12 +29,15 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/host_calls.h"
 #include "base/vec.h"
 #include "host/host.h"
 #include "link/link_client.h"
 
 #define MASTERS_MAX 16
 #define TURN_MS 50u
+/* A real agent waits up to a tenth of --registration_backoff_factor before it reports. */
+#define SPREAD_MS 100u
 
 struct world;
 
@@ -43,8 +46,10 @@ struct fake_agent {
     struct link_client *link;
     struct mu_agent_info info;
     bool is_registered;
-    size_t master;         /* index in world.masters */
-    struct mu_timer *turn; /* when it expires, the agent tries the next master */
+    size_t master;           /* index in world.masters */
+    struct mu_timer *turn;   /* when it expires, the agent tries the next master */
+    struct mu_timer *spread; /* when it expires, the agent reports on `offered` */
+    uint64_t offered;
     MU_VEC(struct mu_task_record) tasks;
     MU_VEC(struct mu_framework_info) frameworks;
 };
@@ -71,14 +76,22 @@ static void tell(struct world *w, const char *what)
     w->since_ms = now;
 }
 
-static void on_up(void *arg, uint64_t link)
+/* An attempt begins. A leader may be busy, so wait for the answer however long it takes.
+ */
+static size_t on_attempt(void *arg)
 {
     struct fake_agent *a = arg;
-    struct mu_msg m;
-    bool again = !MU_ID_EMPTY(a->info.id);
-    /* Only the leader accepts a link. Wait for its answer, however busy it is. */
     a->w->host->timer_cancel(a->w->host, a->turn);
     a->turn = NULL;
+    return a->tasks.count;
+}
+
+static void send_registration(void *arg)
+{
+    struct fake_agent *a = arg;
+    a->spread = NULL;
+    struct mu_msg m;
+    bool again = !MU_ID_EMPTY(a->info.id);
     mu_msg_init(&m, again ? MU_MSG_REREGISTER : MU_MSG_REGISTER);
     mu_msg_set_agent(&m, &a->info);
     for (size_t i = 0; i < a->tasks.count; i++) {
@@ -87,8 +100,17 @@ static void on_up(void *arg, uint64_t link)
     for (size_t i = 0; i < a->frameworks.count; i++) {
         mu_msg_add_framework(&m, &a->frameworks.v[i]);
     }
-    link_client_send(a->link, link, &m);
+    link_client_send(a->link, a->offered, &m);
     mu_msg_release(&m);
+}
+
+static void on_up(void *arg, uint64_t link)
+{
+    struct fake_agent *a = arg;
+    const struct mu_host *h = a->w->host;
+    uint64_t wait_ms = MU_ID_EMPTY(a->info.id) ? 0 : h->random(h) % (SPREAD_MS + 1);
+    a->offered = link;
+    a->spread = h->timer_start(h, wait_ms, send_registration, a);
 }
 
 /* The agent has had no link for TURN_MS. Another master may know the leader. */
@@ -108,6 +130,7 @@ static void on_down(void *arg, uint64_t link, const char *why)
     struct fake_agent *a = arg;
     struct world *w = a->w;
     (void)link;
+    host_timer_stop(w->host, &a->spread);
     if (a->is_registered) {
         a->is_registered = false;
         if (w->registered-- == w->count) {
@@ -251,6 +274,7 @@ static void on_end(uv_signal_t *handle, int signum)
     w->is_ending = true;
     for (size_t i = 0; i < w->count; i++) {
         w->host->timer_cancel(w->host, w->agents[i].turn);
+        host_timer_stop(w->host, &w->agents[i].spread);
         link_client_stop(w->agents[i].link, on_stopped, w);
     }
 }
@@ -270,6 +294,7 @@ static void make_agent(struct world *w, size_t i, size_t number)
                                 &a->info.resources, &err);
     MU_ASSERT(rc == 0);
     a->link = link_client_create(w->host, &events, a);
+    link_client_count_tasks(a->link, on_attempt);
     link_client_set_master(a->link, w->masters[a->master]);
 }
 

@@ -787,6 +787,11 @@ static void on_up(void *arg, uint64_t link)
     step(arg, &ev);
 }
 
+static size_t count_tasks(void *arg)
+{
+    return agent_task_count(((struct agent_driver *)arg)->machine);
+}
+
 static void on_link_turn(void *arg)
 {
     on_up(arg, 0);
@@ -921,6 +926,7 @@ struct agent_driver *agent_driver_create(const struct agent_driver_config *cfg)
         .arg = r,
     });
     r->link = link_client_create(cfg->host, &link_events, r);
+    link_client_count_tasks(r->link, count_tasks);
     r->keeper = keeper_create(cfg->host, r->work_dir, cfg->volume_retention_ms,
                               r->machine, r->link);
     r->ahead = fetch_ahead_create(&(struct fetch_ahead_config){

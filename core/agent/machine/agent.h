@@ -293,6 +293,7 @@ MU_NODISCARD int agent_check_reservations(const struct agent *a, struct mu_error
 const struct mu_resources *agent_reserved(const struct agent *a);
 /* Return true if the agent can still make room by removing sandboxes of ended tasks. */
 bool agent_may_remove_sandboxes(const struct agent *a);
+size_t agent_task_count(const struct agent *a);
 
 /* List the containers that may still run after a restart. Calls cb for each container,
  * with the name of its containerizer ("" if none was chosen yet). Returns the number of

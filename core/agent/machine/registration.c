@@ -77,6 +77,11 @@ void agent_reconnect(struct agent *a)
     }
 }
 
+size_t agent_task_count(const struct agent *a)
+{
+    return a->tasks.count;
+}
+
 /* Report t in a REREGISTER message. The record contains the update that the framework has
  * not acknowledged yet, or the newest update if all are acknowledged. */
 static void add_record(struct mu_msg *m, const struct task *t)

@@ -14,6 +14,7 @@
 #include "base/alloc.h"
 #include "lib/test_host.h"
 #include "link/link_client.h"
+#include "link/link_server.h"
 
 struct fixture;
 
@@ -23,6 +24,7 @@ struct fake_master {
     const char *redirect; /* NULL: opens the stream */
     const char *refusal;  /* if set, the body of an answer 400 */
     bool is_frozen;       /* accepts requests and does not answer */
+    int knock_status;     /* the answer to an empty request */
     struct mu_http_exchange *stream;
     int asked;
 };
@@ -49,7 +51,6 @@ static void on_gone(void *arg)
 static void
 on_call(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
-    (void)req;
     struct fake_master *m = arg;
     const struct mu_host *h = m->x->th->host;
     m->asked++;
@@ -68,6 +69,10 @@ on_call(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
         snprintf(location, sizeof(location), "http://%s/api/v1/agent-link", m->redirect);
         const struct mu_http_header headers[] = {{"Location", location}};
         h->http_reply(x, 307, headers, 1, NULL, 0);
+        return;
+    }
+    if (req->body_len == 0) {
+        h->http_reply(x, m->knock_status, NULL, 0, NULL, 0);
         return;
     }
     const struct mu_http_header headers[] = {{"Mesos-Stream-Id", "s"}};
@@ -307,6 +312,148 @@ static void the_start_of_a_long_refusal_is_reported(void **state)
     close_fixture(x);
 }
 
+/* ---- knocks ---- */
+
+/* One such report fills the room that a master has for invited reports. */
+static size_t many_tasks(void *arg)
+{
+    (void)arg;
+    return 100000;
+}
+
+/* A master that does not know knocks answers 400. */
+static void
+a_large_report_is_built_once_when_the_leader_has_answered_a_knock(void **state)
+{
+    (void)state;
+    for (int status = 204; status <= 400; status += 400 - 204) {
+        struct fixture *x = open_fixture();
+        x->a.redirect = x->b.address;
+        x->b.knock_status = 503;
+        link_client_count_tasks(x->client, many_tasks);
+        link_client_set_master(x->client, x->a.address);
+        while (x->downs < 2) {
+            x->happened = false;
+            assert_true(test_host_run_until(x->th, &x->happened, TEST_LIMIT_MS));
+        }
+        assert_int_equal(x->ups, 0);
+        x->b.knock_status = status;
+        wait_for_stream(x, &x->b);
+        assert_int_equal(x->ups, 1);
+        close_fixture(x);
+    }
+}
+
+struct guest {
+    struct link_client *client;
+    uint64_t link;
+    bool is_invited;
+};
+
+/* A real link server and three agents, which report only when the test says so. */
+struct door {
+    struct test_host *th;
+    struct mu_host host; /* a copy, whose timers of the server run only by hand */
+    mu_cb doubt;
+    void *doubt_arg;
+    const struct mu_http_request *last;
+    bool was_asked;
+    struct guest guests[3];
+};
+
+static struct mu_timer *
+hold_timer(const struct mu_host *host, uint64_t delay_ms, mu_cb cb, void *arg)
+{
+    struct door *d = mu_container_of(host, struct door, host);
+    if (delay_ms > 0) {
+        d->doubt = cb;
+        d->doubt_arg = arg;
+        return NULL;
+    }
+    return d->th->host->timer_start(d->th->host, 0, cb, arg);
+}
+
+static bool
+let_in(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    (void)x;
+    struct door *d = arg;
+    d->last = req;
+    d->was_asked = true;
+    return true;
+}
+
+static void on_report(void *arg, uint64_t link, const struct mu_msg *msg)
+{
+    (void)link;
+    assert_int_equal(strlen(msg->text), 20000);
+    /* The stream stays open, but does not keep the report in memory. */
+    assert_int_equal(((struct door *)arg)->last->body_len, 0);
+}
+
+static void on_guest_gone(void *arg, uint64_t link)
+{
+    (void)arg, (void)link;
+}
+
+static void on_invited(void *arg, uint64_t link)
+{
+    struct guest *g = arg;
+    g->link = link;
+    g->is_invited = true;
+}
+
+static void on_guest_down(void *arg, uint64_t link, const char *why)
+{
+    (void)arg, (void)link;
+    fail_msg("%s", why);
+}
+
+static void the_leader_invites_an_agent_when_it_has_room_for_the_report(void **state)
+{
+    (void)state;
+    static const struct link_server_events of_door = {let_in, on_report, on_guest_gone};
+    static const struct link_client_events of_guest = {on_invited, on_guest_down,
+                                                       on_message};
+    struct door d = {.th = test_host_open()};
+    d.host = *d.th->host;
+    d.host.timer_start = hold_timer;
+    struct link_server *server = link_server_create(&d.host, &of_door, &d);
+    assert_int_equal(link_server_start(server, NULL), 0);
+    mu_auto_free char *address =
+        mu_xasprintf("127.0.0.1:%u", (unsigned)test_host_listen(d.th, "master"));
+    struct guest *g = d.guests;
+    for (size_t i = 0; i < 3; i++) {
+        g[i].client = link_client_create(d.th->host, &of_guest, &g[i]);
+        link_client_count_tasks(g[i].client, many_tasks);
+        link_client_set_master(g[i].client, address);
+        d.was_asked = false;
+        assert_true(test_host_run_until(d.th, &d.was_asked, TEST_LIMIT_MS));
+    }
+    assert_true(test_host_run_until(d.th, &g[0].is_invited, TEST_LIMIT_MS));
+    test_host_turn(d.th, 10);
+    assert_false(g[1].is_invited);
+    struct mu_msg m;
+    mu_msg_init(&m, MU_MSG_REGISTER);
+    mu_msg_set_agent(&m, &(struct mu_agent_info){0});
+    m.text = mu_xasprintf("%20000s", "");
+    link_client_send(g[0].client, g[0].link, &m);
+    mu_msg_release(&m);
+    assert_true(test_host_run_until(d.th, &g[1].is_invited, TEST_LIMIT_MS));
+    test_host_turn(d.th, 10);
+    assert_false(g[2].is_invited);
+    d.doubt(d.doubt_arg); /* the second agent never reports */
+    assert_true(test_host_run_until(d.th, &g[2].is_invited, TEST_LIMIT_MS));
+    for (size_t i = 0; i < 3; i++) {
+        bool stopped = false;
+        link_client_stop(g[i].client, set_flag, &stopped);
+        assert_true(test_host_run_until(d.th, &stopped, TEST_LIMIT_MS));
+        link_client_destroy(g[i].client);
+    }
+    link_server_destroy(server);
+    test_host_close(d.th);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -319,6 +466,9 @@ int main(void)
         cmocka_unit_test(the_agent_gives_up_on_a_redirect_target_that_does_not_answer),
         cmocka_unit_test(the_agent_backs_off_if_masters_redirect_to_each_other),
         cmocka_unit_test(the_start_of_a_long_refusal_is_reported),
+        cmocka_unit_test(
+            a_large_report_is_built_once_when_the_leader_has_answered_a_knock),
+        cmocka_unit_test(the_leader_invites_an_agent_when_it_has_room_for_the_report),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
