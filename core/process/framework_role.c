@@ -110,6 +110,11 @@ static bool core_is_restored(const struct mu_framework_core *c)
     return registry_store_is_restored(of_core(c)->store);
 }
 
+static int core_load_late(const struct mu_framework_core *c, const char *prefix, char *at)
+{
+    return registry_store_load_late(of_core(c)->store, prefix, at);
+}
+
 static void core_explain_store(const struct mu_framework_core *c, struct mu_buf *out)
 {
     registry_explain_framework(of_core(c)->roles->runtime, of_core(c)->ops->store, out);
@@ -247,6 +252,7 @@ static void attach(struct roles *r, struct framework *f, const struct runtime_pl
         .query_master = core_query_master,
         .api = core_api,
         .is_restored = core_is_restored,
+        .load_late = core_load_late,
     };
     if (f->ops->store != NULL) {
         f->store =
@@ -254,6 +260,7 @@ static void attach(struct roles *r, struct framework *f, const struct runtime_pl
                                   rt->app_registry->instance, f->ops->store, &store, f);
         registry_store_set_election(f->store, rt->election->plugin->ops,
                                     rt->election->instance);
+        registry_store_set_late(f->store, f->ops->late_prefix);
         r->drivers.stores[r->drivers.store_count++] = f->store;
     }
     if (is_remote) {

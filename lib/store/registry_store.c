@@ -11,15 +11,14 @@
  * reason is that the registry may still fail later, and it cannot repair itself while a
  * store is open.
  *
- * A registry delivers all entries in one loop iteration. With 400,000 tasks, the owner
- * would need seconds for them, and the standbys depose a leader that is silent for 3 s.
- * So this module copies the entries of a large store, and passes them to the owner over
- * many loop iterations.
+ * With 400,000 tasks, the owner needs seconds for the entries. So this module passes them
+ * on in slices. It reads them one by one from the registry. A registry without the method
+ * `next` delivers all entries in one loop iteration, so this module copies these first.
  *
- * A registry has no call that only reads. So a read for the warden is another recovery
- * under the same epoch. A registry accepts no commit during a recovery, and may abort the
- * commits that are under way. So a read waits for earlier commits, and later commits wait
- * for the read.
+ * Not every registry has a call that only reads. So a read for the warden is another
+ * recovery under the same epoch. A registry accepts no commit during a recovery, and may
+ * abort the commits that are under way. So a read waits for earlier commits, and later
+ * commits wait for the read.
  *
  * A store with a witness (the witness's "ward") gets no commit before the witness has the
  * key USED_PREFIX + name. Neither the witness's owner nor the warden sees these keys. So
@@ -36,6 +35,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/list.h"
+#include "base/omap.h"
 #include "base/vec.h"
 #include "store/epoch_repair.h"
 
@@ -85,6 +85,10 @@ struct registry_store {
     bool is_noted;                            /* the witness has this store's key */
     bool is_noting;                           /* the commit of that key is under way */
     bool has_entries; /* the recovery of this generation has found some */
+    const char *late; /* see registry_store_set_late() */
+    /* key -> value as struct entry: what a registry without `next` has delivered, and the
+     * owner has not got yet */
+    struct mu_omap copy;
 };
 
 /* A request to the registry, or an answer that this module gives itself. */
@@ -97,9 +101,8 @@ struct question {
     struct registry_store *ward; /* the commit notes that this store is used */
     int status;
     char *text;
-    size_t entries; /* how many the registry has delivered */
-    /* struct entry: not yet passed to the owner, or the operations of a held commit */
-    struct mu_list backlog;
+    char *place;            /* of a recovery: the last key that the owner has got */
+    struct mu_list backlog; /* struct entry: the operations of a held commit */
 };
 
 struct entry {
@@ -146,6 +149,7 @@ static void question_destroy(struct question *q)
     mu_list_foreach_safe (node, &q->backlog) {
         free(mu_list_entry(node, struct entry, link));
     }
+    free(q->place);
     free(q->text);
     free(q);
 }
@@ -183,7 +187,7 @@ static void answer(struct question *q, int status, const char *text)
 
 /* ---- the entries of a large store ---- */
 
-static void keep_entry(struct question *q, const char *key, const void *value, size_t len)
+static struct entry *entry_create(const char *key, const void *value, size_t len)
 {
     size_t key_size = strlen(key) + 1;
     struct entry *e = mu_xalloc(sizeof(*e) + len + key_size);
@@ -194,44 +198,159 @@ static void keep_entry(struct question *q, const char *key, const void *value, s
     }
     memcpy(e->bytes + len, key, key_size);
     mu_list_init(&e->link);
-    mu_list_append(&q->backlog, &e->link);
+    return e;
 }
 
-static void hand_over_later(struct question *q);
+static bool has_prefix(const char *key, const char *prefix)
+{
+    return prefix != NULL && strncmp(key, prefix, strlen(prefix)) == 0;
+}
+
+/* Return true if the key is a witness's note. */
+static bool take_note(const struct registry_store *s, const char *key)
+{
+    if (!s->is_witness || !has_prefix(key, USED_PREFIX)) {
+        return false;
+    }
+    for (struct registry_store *ward = s->wards; ward != NULL; ward = ward->next_ward) {
+        if (strcmp(key + strlen(USED_PREFIX), ward->name) == 0) {
+            ward->is_noted = true;
+        }
+    }
+    return true;
+}
+
+static bool has_next(const struct registry_store *s)
+{
+    return MU_HAS(struct mu_registry_ops, s->ops, next) && s->ops->next != NULL;
+}
+
+/* As `next` of a registry. */
+static int find_next(const struct registry_store *s,
+                     const char *after,
+                     struct mu_registry_op *out,
+                     struct mu_error *err)
+{
+    if (has_next(s)) {
+        return s->open != NULL && !s->closing
+                   ? s->ops->next(s->open, after, out, err)
+                   : mu_fail(err, MU_E_UNAVAILABLE, "the store is being opened again");
+    }
+    const struct mu_omap_entry *found = mu_omap_upper_bound(&s->copy, after);
+    if (found != NULL) {
+        const struct entry *e = found->value;
+        *out = (struct mu_registry_op){e->bytes + e->len, e->bytes, e->len};
+    }
+    return found != NULL;
+}
+
+/* Pass an entry of find_next() to the owner, and advance `place`. */
+static void pass_on(struct registry_store *s, const struct mu_registry_op *e, char *place)
+{
+    /* The owner may end its leadership at any entry, and that frees s->copy. */
+    struct entry *copied = mu_omap_remove(&s->copy, e->key);
+    size_t len = strnlen(e->key, REGISTRY_STORE_PLACE - 1);
+    memcpy(place, e->key, len);
+    place[len] = '\0';
+    if (!take_note(s, e->key)) {
+        s->events->entry(s->arg, e->key, e->value, e->value_len);
+    }
+    free(copied);
+}
+
+static void drop_copy(struct registry_store *s)
+{
+    mu_omap_foreach (e, &s->copy) {
+        free(e->value);
+    }
+    mu_omap_release(&s->copy);
+}
+
+static void on_hand_over(void *arg);
+
+static void hand_over(struct question *q)
+{
+    struct registry_store *s = q->store;
+    struct mu_registry_op e;
+    struct mu_error err;
+    int rc;
+    s->host->begin_work(s->host, "entries of the registry");
+    while ((rc = find_next(s, q->place, &e, &err)) > 0) {
+        if (has_prefix(e.key, s->late) && !has_prefix(q->place, s->late)) {
+            /* Keys are text, so this place is behind all late keys. */
+            (void)snprintf(q->place, REGISTRY_STORE_PLACE, "%s\xff", s->late);
+            continue;
+        }
+        pass_on(s, &e, q->place);
+        if (q->generation != s->generation) {
+            break;
+        }
+        if (!s->host->has_time(s->host)) {
+            s->handing = q;
+            s->handing_timer = s->host->timer_start(s->host, 0, on_hand_over, s);
+            return;
+        }
+    }
+    answer(q, rc < 0 ? rc : 0, rc < 0 ? err.text : NULL);
+}
 
 static void on_hand_over(void *arg)
 {
     struct registry_store *s = arg;
-    struct question *q = s->handing;
-    s->handing = NULL;
     s->handing_timer = NULL;
-    struct mu_list *node;
-    /* The owner may end its leadership at any entry. */
-    for (size_t i = 0;
-         i < REGISTRY_STORE_ENTRIES_AT_ONCE && q->generation == s->generation &&
-         (node = mu_list_pop(&q->backlog)) != NULL;
-         i++) {
-        mu_auto_free struct entry *e = mu_list_entry(node, struct entry, link);
-        s->events->entry(s->arg, e->bytes + e->len, e->bytes, e->len);
-    }
-    if (q->generation == s->generation && !mu_list_empty(&q->backlog)) {
-        hand_over_later(q);
-    } else {
-        answer(q, 0, NULL);
-    }
+    hand_over(mu_steal(&s->handing));
 }
 
-static void hand_over_later(struct question *q)
+void registry_store_set_late(struct registry_store *s, const char *prefix)
+{
+    s->late = prefix;
+}
+
+int registry_store_load_late(struct registry_store *s, const char *prefix, char *place)
+{
+    MU_PRE(s->writing == s->generation && has_prefix(prefix, s->late));
+    struct mu_registry_op e;
+    int rc = find_next(s, place[0] != '\0' ? place : prefix, &e, NULL);
+    if (rc <= 0 || !has_prefix(e.key, prefix)) {
+        return rc < 0 ? rc : 0;
+    }
+    pass_on(s, &e, place);
+    return 1;
+}
+
+/* Look at a store that was just recovered: take the notes, and find out whether it has
+ * entries for the owner. The entries of a staged backup go to the warden instead. */
+static int survey(struct question *q, struct mu_error *err)
 {
     struct registry_store *s = q->store;
-    s->handing = q;
-    s->handing_timer = s->host->timer_start(s->host, 0, on_hand_over, s);
+    struct mu_registry_op e = {.key = USED_PREFIX};
+    int rc;
+    do {
+        rc = find_next(s, e.key, &e, err);
+    } while (rc > 0 && take_note(s, e.key));
+    e.key = "";
+    while (rc >= 0 && !s->has_entries && (rc = find_next(s, e.key, &e, err)) > 0) {
+        if (take_note(s, e.key)) {
+            continue;
+        }
+        if (s->warden != NULL && (q->is_wardens || e.key[0] == BACKUP_OWN_KEY)) {
+            q->is_wardens = true;
+            s->warden->entry(s->warden_arg, e.key, e.value, e.value_len);
+        } else {
+            s->has_entries = true;
+        }
+    }
+    if (!s->has_entries) {
+        drop_copy(s);
+    }
+    return rc < 0 ? rc : 0;
 }
 
 /* From now on, the owner gets no answers to its earlier requests. */
 static void next_generation(struct registry_store *s)
 {
     s->generation++;
+    drop_copy(s);
     if (s->handing != NULL) {
         s->host->timer_cancel(s->host, s->handing_timer);
         question_destroy(s->handing);
@@ -373,7 +492,6 @@ static void begin_writing(const struct question *q)
     /* From now on, on_fenced() must notify the owner, even before the owner has got all
      * entries. */
     s->writing = s->generation;
-    s->has_entries = q->entries > 0;
     ask_witness(s);
     for (struct registry_store *ward = s->wards; ward != NULL; ward = ward->next_ward) {
         ask_witness(ward);
@@ -385,6 +503,11 @@ static void on_answer(void *arg, int status, const char *text)
 {
     struct question *q = arg;
     struct registry_store *s = q->store;
+    struct mu_error err;
+    if (status == 0 && q->is_recover && q->generation == s->generation) {
+        status = survey(q, &err);
+        text = status < 0 ? err.text : text;
+    }
     if (status == MU_E_FENCED && q->is_recover && hold_refusal(q, text)) {
         return;
     }
@@ -396,12 +519,12 @@ static void on_answer(void *arg, int status, const char *text)
     if (status == 0 && is_current && q->is_recover) {
         begin_writing(q);
     }
-    if (status == 0 && is_current && !mu_list_empty(&q->backlog)) {
-        hand_over_later(q);
+    if (status == 0 && is_current && q->is_recover && s->has_entries) {
+        q->place = mu_xcalloc(REGISTRY_STORE_PLACE, 1);
+        hand_over(q);
         return;
     }
-    if (status == 0 && is_current && q->is_recover && s->warden != NULL &&
-        (q->is_wardens || q->entries == 0)) {
+    if (status == 0 && is_current && q->is_recover && s->warden != NULL) {
         s->epoch = q->epoch;
         s->kept = q;
         tell_warden(s, q->is_wardens ? REGISTRY_STORE_STAGED : REGISTRY_STORE_EMPTY);
@@ -429,34 +552,17 @@ static void refuse(struct question *q, int status, const char *text)
     (void)q->store->host->timer_start(q->store->host, 0, on_refused, q);
 }
 
-/* Return true if the key is a witness's note. */
-static bool take_note(const struct registry_store *s, const char *key)
-{
-    if (!s->is_witness || strncmp(key, USED_PREFIX, strlen(USED_PREFIX)) != 0) {
-        return false;
-    }
-    for (struct registry_store *ward = s->wards; ward != NULL; ward = ward->next_ward) {
-        if (strcmp(key + strlen(USED_PREFIX), ward->name) == 0) {
-            ward->is_noted = true;
-        }
-    }
-    return true;
-}
-
 static void on_entry(void *arg, const char *key, const void *value, size_t len)
 {
-    struct question *q = arg;
-    if (q->generation != q->store->generation || take_note(q->store, key)) {
+    const struct question *q = arg;
+    struct registry_store *s = q->store;
+    if (q->generation != s->generation) {
         return;
     }
-    if (q->store->warden != NULL &&
-        (q->is_wardens || (q->entries == 0 && key[0] == BACKUP_OWN_KEY))) {
-        q->is_wardens = true;
-        q->store->warden->entry(q->store->warden_arg, key, value, len);
-    } else if (q->entries++ < REGISTRY_STORE_ENTRIES_AT_ONCE) {
-        q->store->events->entry(q->store->arg, key, value, len);
-    } else {
-        keep_entry(q, key, value, len);
+    if (q->is_recover) {
+        free(mu_omap_put(&s->copy, key, entry_create(key, value, len)));
+    } else if (!take_note(s, key)) {
+        s->warden->entry(s->warden_arg, key, value, len);
     }
 }
 
@@ -496,7 +602,8 @@ static void recover_now(struct registry_store *s, struct question *q, uint64_t e
                              : s->ops->open(s->instance, s->name, &registry_events, s,
                                             &s->open, &err);
     if (rc == 0) {
-        rc = s->ops->recover(s->open, epoch, on_entry, on_answer, q, &err);
+        rc = s->ops->recover(s->open, epoch, has_next(s) ? NULL : on_entry, on_answer, q,
+                             &err);
     }
     if (rc < 0) {
         refuse(q, rc, err.text);
@@ -669,8 +776,9 @@ commit_or_hold(struct question *q, const struct mu_registry_op *ops, size_t coun
         return;
     }
     for (size_t i = 0; i < count; i++) {
-        keep_entry(q, ops[i].key, ops[i].value,
-                   ops[i].value != NULL ? ops[i].value_len : 0);
+        struct entry *e = entry_create(ops[i].key, ops[i].value,
+                                       ops[i].value != NULL ? ops[i].value_len : 0);
+        mu_list_append(&q->backlog, &e->link);
     }
     mu_list_init(&q->link);
     mu_list_append(&s->held, &q->link);
@@ -732,6 +840,7 @@ bool registry_store_is_restored(const struct registry_store *s)
 void registry_store_destroy(struct registry_store *s)
 {
     if (s != NULL) {
+        drop_copy(s);
         free(s->broken_text);
         free(s->name);
         free(s);

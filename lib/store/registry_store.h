@@ -15,8 +15,8 @@
  * large. With a smaller buffer, the registry would store a truncated value. */
 #define REGISTRY_STORE_ROOM ((size_t)1024 * 1024 * 1024)
 
-/* The owner gets at most this many entries in one loop iteration. */
-#define REGISTRY_STORE_ENTRIES_AT_ONCE 5000u
+/* The size of a buffer for a key. */
+#define REGISTRY_STORE_PLACE (MU_REGISTRY_KEY_MAX + 1)
 
 struct mu_buf;
 struct mu_election_ops;
@@ -53,6 +53,14 @@ void registry_store_set_election(struct registry_store *s,
 void registry_store_set_witness(struct registry_store *s, struct registry_store *witness);
 /* True if the witness is recovered, and shows that nothing was ever stored in s. */
 bool registry_store_is_unused(const struct registry_store *s);
+/* A recovery does not pass on the keys that begin with `prefix`, which is borrowed and
+ * may be NULL. The owner must get them all with registry_store_load_late(). */
+void registry_store_set_late(struct registry_store *s, const char *prefix);
+/* After `recovered`: call `entry` for the next late key that begins with `prefix`.
+ * `place` has REGISTRY_STORE_PLACE bytes, is empty at first, and gets the key. If
+ * prefixes overlap, a key may come twice. Returns 1, or 0 if no key is left. After an
+ * error the owner may try again later. */
+int registry_store_load_late(struct registry_store *s, const char *prefix, char *place);
 /* Open the store if necessary, and recover it. `recovered` is always called later, also
  * after an immediate error. */
 void registry_store_recover(struct registry_store *s, uint64_t epoch);

@@ -535,11 +535,11 @@ static void take_recovered(void *arg, const void *row)
     *(bool *)arg = ((const struct mu_scheduler_row *)row)->recovered;
 }
 
-bool sim_takes(const struct sim *s, size_t k)
+bool sim_takes(const struct sim *s, size_t k, const char *app_id)
 {
     bool recovered = false;
     if (sim_leads(s, k)) {
-        (void)scheduler_query(s->masters[k].scheduler, &s->now, MU_Q_SCHEDULER, NULL,
+        (void)scheduler_query(s->masters[k].scheduler, &s->now, MU_Q_SCHEDULER, app_id,
                               take_recovered, &recovered);
     }
     return recovered;
@@ -548,7 +548,7 @@ bool sim_takes(const struct sim *s, size_t k)
 size_t sim_ready(const struct sim *s)
 {
     for (size_t k = 0; k < s->master_count; k++) {
-        if (!sim_is_cut(s, k) && sim_takes(s, k)) {
+        if (!sim_is_cut(s, k) && sim_takes(s, k, NULL)) {
             return k;
         }
     }

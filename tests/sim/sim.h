@@ -78,6 +78,8 @@
 #define SIM_PLACEMENT_SEEDS 70000u
 /* In the 10,000 seeds from these last five digits on, apps have the member `release`. */
 #define SIM_RELEASE_SEEDS 40000u
+/* In seeds with this digit of thousands, users change apps while tasks are loaded. */
+#define SIM_SLOW_LOAD_THOUSAND 7u
 /* The masters' --agent_reregister_timeout. */
 #define SIM_REREGISTER_MS 600000u
 /* Faults and the user's commands end at this time. */
@@ -419,8 +421,9 @@ void sim_command(struct sim *s,
                  size_t k,
                  const struct mu_command_request *cmd,
                  uint64_t token);
-/* Return true if master k leads and its scheduler accepts commands. */
-bool sim_takes(const struct sim *s, size_t k);
+/* Return true if master k leads and its scheduler accepts commands: all of them, or with
+ * app_id those that change the definition of that app. */
+bool sim_takes(const struct sim *s, size_t k, const char *app_id);
 /* Return the master that accepts commands and can be reached, or MASTERS_MAX. */
 size_t sim_ready(const struct sim *s);
 /* Return true if master k acts as the leader: it runs, leads, and its lease holds. */
@@ -577,6 +580,8 @@ void sim_launch_look(struct sim *s, size_t i, const struct agent_effect *fx);
 
 /* user.c */
 void sim_user_start(struct sim *s);
+/* Send master k a command for this app, unless one is under way. */
+void sim_user_act(struct sim *s, size_t k, struct app_truth *t);
 void sim_user_reply(struct sim *s, uint64_t token, const struct scheduler_reply *reply);
 void sim_user_master_died(struct sim *s, size_t k);
 void sim_user_release(struct sim *s);

@@ -280,6 +280,54 @@ static void on_recover(struct sim *s, struct event *e)
     }
 }
 
+/* Pass the records of tasks with this prefix to the scheduler. NULL: all other records.
+ */
+static void load_apps(struct sim *s, size_t k, const char *prefix)
+{
+    const char *text = prefix != NULL ? prefix : SCHED_TASK_KEYS;
+    mu_omap_foreach (entry, &s->shared[STORE_APPS].map) {
+        const struct mu_buf *value = entry->value;
+        struct scheduler_record rec;
+        struct mu_error err;
+        if ((strncmp(entry->key, text, strlen(text)) == 0) != (prefix != NULL)) {
+            continue;
+        }
+        if (scheduler_record_decode(entry->key, value->data, value->len, &rec, &err) <
+            0) {
+            sim_fail(s, "registry entry %s: %s", entry->key, err.text);
+            return;
+        }
+        struct scheduler_event ev = {.type = SCHED_EV_ENTRY, .record = &rec};
+        sim_scheduler_step(s, k, &ev);
+        scheduler_record_release(&rec);
+    }
+}
+
+/* In some seeds the tasks take a while, and the user changes apps meanwhile. */
+static void on_load_tasks(struct sim *s, struct event *e)
+{
+    size_t k = e->master;
+    if (!may_answer(s, e, on_load_tasks) || s->shared[STORE_APPS].epoch != e->number) {
+        return;
+    }
+    if (s->seed / 1000 % 10 != SIM_SLOW_LOAD_THOUSAND || s->user_off ||
+        s->app_count == 0 || sim_rand(s, 0, 4) == 0) {
+        load_apps(s, k, SCHED_TASK_KEYS);
+        sim_scheduler_step(s, k, &(struct scheduler_event){.type = SCHED_EV_LOADED});
+        return;
+    }
+    struct app_truth *t = &s->apps[sim_rand(s, 0, s->app_count - 1)];
+    mu_auto_free char *prefix = scheduler_task_prefix(t->id);
+    load_apps(s, k, prefix);
+    sim_scheduler_step(
+        s, k, &(struct scheduler_event){.type = SCHED_EV_APP_LOADED, .text = t->id});
+    if (sim_takes(s, k, t->id)) {
+        sim_user_act(s, k, t);
+    }
+    sim_master_later(s, k, sim_rand(s, 0, 300), "load", on_load_tasks)->number =
+        e->number;
+}
+
 static void on_load(struct sim *s, struct event *e)
 {
     if (!may_answer(s, e, on_load)) {
@@ -293,20 +341,8 @@ static void on_load(struct sim *s, struct event *e)
         sim_scheduler_step(s, k, &done);
         return;
     }
-    mu_omap_foreach (entry, &s->shared[1].map) {
-        const struct mu_buf *value = entry->value;
-        struct scheduler_record rec;
-        struct mu_error err;
-        if (scheduler_record_decode(entry->key, value->data, value->len, &rec, &err) <
-            0) {
-            sim_fail(s, "registry entry %s: %s", entry->key, err.text);
-            return;
-        }
-        struct scheduler_event ev = {.type = SCHED_EV_ENTRY, .record = &rec};
-        sim_scheduler_step(s, k, &ev);
-        scheduler_record_release(&rec);
-    }
-    sim_scheduler_step(s, k, &done);
+    load_apps(s, k, NULL);
+    on_load_tasks(s, e);
 }
 
 static void on_load_jobs(struct sim *s, struct event *e)

@@ -153,7 +153,8 @@ static void on_pass(struct sim *s, struct event *e)
     bool reached = k != MASTERS_MAX && s->masters[k].up && !sim_is_cut(s, k) &&
                    !sim_is_cut(s, e->master) && !sim_apart(s, k, e->master);
     bool frozen = reached && s->masters[k].frozen_until > s->now.mono_ms;
-    if (frozen || !reached || !sim_takes(s, k)) { /* no leader has got the command yet */
+    if (frozen || !reached ||
+        !sim_takes(s, k, NULL)) { /* no leader has got the command yet */
         if (++t->wish.tries > TRIES_MAX) {
             end_wish(t); /* the standby answers 503, and nothing has changed */
             return;
@@ -386,6 +387,8 @@ static void change(struct sim *s, struct app_truth *t, struct mu_app *app)
     for (size_t i = 0; i < s->agent_count && sim_is_resident(t->id); i++) {
         roll = roll % 3 == 0 && s->agents[i].kept.count > 0 && !s->crowded ? 13 : roll;
     }
+    /* A leader that still loads tasks takes only changes of definitions. */
+    roll = t->stopped || sim_takes(s, t->asked, NULL) ? roll : roll % 8;
     t->want_exists = true;
     t->want_instances = app->instances;
     copy(t->want_cmd, sim_app_cmd(app));
@@ -421,7 +424,14 @@ static void on_user(struct sim *s, struct event *e)
     sim_later(s, sim_rand(s, 200, s->user_pause_ms), "user", on_user);
     struct app_truth *t = &s->apps[sim_rand(s, 0, s->app_count - 1)];
     size_t k = sim_ready(s);
-    if (k == MASTERS_MAX || t->token != 0) {
+    if (k != MASTERS_MAX) {
+        sim_user_act(s, k, t);
+    }
+}
+
+void sim_user_act(struct sim *s, size_t k, struct app_truth *t)
+{
+    if (t->token != 0) {
         return;
     }
     t->asked = k;

@@ -457,6 +457,9 @@ static void dispatch(struct mrt_request *rq)
         return;
     }
     const struct method *method = find_method(r, rq->http->method);
+    rq->changes_one_app =
+        (r == &app || r == &app_restart) && method != NULL && method->change != NULL;
+    ready = mrt_readiness_for(rq, ready);
     if (method == NULL) {
         answer_allow(rq, r);
     } else if (m->stopping) {

@@ -225,6 +225,7 @@ static const struct mu_framework_ops ops = {
     .check_flags = check_flags,
     .metrics = scheduler_driver_metrics,
     .apps = &scheduler_driver_calls,
+    .late_prefix = SCHED_TASK_KEYS,
 };
 
 MU_PLUGIN_DEFINE(framework_apps) = {

@@ -28,6 +28,7 @@
 #include "records/scheduler_json.h"
 #include "remote_checks.h"
 #include "store/registry_store.h"
+#include "task_loader.h"
 
 /* Most steps have few effects. The array of effects is kept for the next step if its
  * capacity is at most this number. */
@@ -65,6 +66,7 @@ struct scheduler_driver {
     const struct mu_framework_core *core;
     const struct mu_host *host;
     struct scheduler *machine;
+    struct task_loader loader;
     struct remote_checks *checks;     /* NULL: this process has run no check */
     struct job_watch *job_watch;      /* from the first leadership on; NULL: none */
     struct scheduler_effects effects; /* empty between two steps */
@@ -603,8 +605,19 @@ void scheduler_driver_entry(void *instance,
 void scheduler_driver_recovered(void *instance, int status, const char *text)
 {
     struct scheduler_driver *r = instance;
+    if (status == 0) {
+        task_loader_begin(&r->loader);
+        return;
+    }
     struct scheduler_event ev = {.type = SCHED_EV_LOADED, .status = status, .text = text};
     step(r, &ev);
+}
+
+static void on_tasks_loaded(void *arg, const char *app_id)
+{
+    struct scheduler_event ev = {
+        .type = app_id != NULL ? SCHED_EV_APP_LOADED : SCHED_EV_LOADED, .text = app_id};
+    step(arg, &ev);
 }
 
 void scheduler_driver_committed(void *instance,
@@ -667,6 +680,7 @@ void scheduler_driver_attach(struct scheduler_driver *r,
     cfg.explain_arg = r;
     r->core = core;
     r->host = core->host;
+    r->loader = (struct task_loader){.core = core, .loaded = on_tasks_loaded, .arg = r};
     r->machine = scheduler_create(&cfg);
 }
 
@@ -675,6 +689,7 @@ void scheduler_driver_lead(void *instance, uint64_t epoch)
     struct scheduler_driver *r = instance;
     r->leading = true;
     watch_jobs(r, true);
+    task_loader_reset(&r->loader, true);
     struct scheduler_event ev = {.type = SCHED_EV_START, .epoch = epoch};
     /* The machine first loads the apps of the last leader, and then subscribes with the
      * master. */
@@ -688,6 +703,7 @@ void scheduler_driver_follow(void *instance)
         return;
     }
     r->leading = false;
+    task_loader_reset(&r->loader, false);
     struct scheduler_event ev = {.type = SCHED_EV_STOP};
     step(r, &ev);
     /* No input may reach the next leadership. This also answers the commands. */
@@ -780,6 +796,9 @@ query_machine(void *instance, uint32_t type, const char *key, mu_row_cb cb, void
     /* A standby master has not loaded the apps, so its answer would be empty. */
     if (!r->leading) {
         return MU_E_NOT_LEADER;
+    }
+    if (type == MU_Q_SCHEDULER && key != NULL) {
+        task_loader_hurry(&r->loader, key);
     }
     if (type == PLUG_Q_JOB) {
         return query_job(r, key, cb, arg);

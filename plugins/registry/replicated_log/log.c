@@ -233,7 +233,9 @@ static void answer_recover(struct rlog_log *log, struct rlog_request *r)
         paxos_view(log->driver.machine, &v);
         /* Fence the former writer before the new one begins. */
         tell_fenced(log);
-        rlog_map_each(&v.state->map, r->on_entry, r->arg);
+        if (r->on_entry != NULL) {
+            rlog_map_each(&v.state->map, r->on_entry, r->arg);
+        }
         s->is_recovered = true;
     } else if (log->writer == s && is_last) {
         log->writer = NULL;
@@ -510,6 +512,25 @@ int rlog_store_commit(struct mu_registry_store *s,
     }
     mu_buf_release(&b);
     return rc;
+}
+
+int rlog_store_next(struct mu_registry_store *s,
+                    const char *after,
+                    struct mu_registry_op *out,
+                    struct mu_error *err)
+{
+    if (s->is_closing || !s->is_recovered) {
+        return mu_fail(err, MU_E_UNAVAILABLE,
+                       "registry replicated_log: the store is not recovered");
+    }
+    struct paxos_view v;
+    paxos_view(s->log->driver.machine, &v);
+    /* The replica goes on learning when another master leads. */
+    if (s->log->writer != s || v.state->epoch != s->epoch) {
+        return mu_fail(err, MU_E_FENCED,
+                       "registry replicated_log: this master is not the writer any more");
+    }
+    return rlog_map_next(&v.state->map, after, out);
 }
 
 uint64_t rlog_store_rival_epoch(struct mu_registry_store *s, uint32_t *out_state)

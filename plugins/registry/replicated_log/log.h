@@ -101,6 +101,10 @@ int rlog_store_commit(struct mu_registry_store *s,
                       mu_registry_done_cb cb,
                       void *arg,
                       struct mu_error *err);
+int rlog_store_next(struct mu_registry_store *s,
+                    const char *after,
+                    struct mu_registry_op *out,
+                    struct mu_error *err);
 uint64_t rlog_store_rival_epoch(struct mu_registry_store *s, uint32_t *out_state);
 /* closed_cb may be NULL. */
 void rlog_store_close(struct mu_registry_store *s, mu_cb closed_cb, void *arg);

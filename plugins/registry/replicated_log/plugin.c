@@ -599,6 +599,7 @@ static const struct mu_registry_ops rlog_ops = {
     .rival_epoch = rlog_store_rival_epoch,
     .explain_space = rlog_explain_space,
     .search = rlog_search,
+    .next = rlog_store_next,
 };
 
 MU_PLUGIN_DEFINE(registry_replicated_log) = {

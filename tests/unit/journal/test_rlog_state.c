@@ -144,6 +144,12 @@ static void map_counts_the_bytes_of_its_entries(void **state)
     rlog_map_put(&m, "other", "", 0);
     assert_int_equal(m.live_bytes, RLOG_OP_BYTES(3, 1) + RLOG_OP_BYTES(5, 0));
     assert_int_equal(m.count, 2);
+    struct mu_registry_op next;
+    assert_true(rlog_map_next(&m, "ke", &next));
+    assert_string_equal(next.key, "key");
+    assert_true(rlog_map_next(&m, next.key, &next));
+    assert_string_equal(next.key, "other");
+    assert_false(rlog_map_next(&m, next.key, &next));
     rlog_map_delete(&m, "key");
     rlog_map_delete(&m, "key");
     rlog_map_delete(&m, "other");

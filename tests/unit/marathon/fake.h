@@ -110,6 +110,7 @@ struct fake {
     bool stopped;
     /* The state of the core. Tests may change it. */
     bool leads, recovered;
+    const char *open_app; /* loaded before `recovered`; NULL: none */
     /* The reason why the registry does not answer, or NULL if the registry answers. */
     const char *registry_why;
     /* leader_host and leader_ip belong to another master that leads. They are NULL if no

@@ -231,7 +231,14 @@ static int query_below(struct fake *f, const char *group, mu_row_cb cb, void *ar
     return rows;
 }
 
-static int query_self(struct fake *f, uint32_t type, mu_row_cb cb, void *arg)
+static bool is_loaded(const struct fake *f, const char *key)
+{
+    return f->recovered ||
+           (key != NULL && f->open_app != NULL && strcmp(key, f->open_app) == 0);
+}
+
+static int
+query_self(struct fake *f, uint32_t type, const char *key, mu_row_cb cb, void *arg)
 {
     const struct mu_member leader = {.struct_size = sizeof(leader),
                                      .id = "m-other",
@@ -241,7 +248,7 @@ static int query_self(struct fake *f, uint32_t type, mu_row_cb cb, void *arg)
                                      .app_port = f->leader_is_foreign ? 0 : 8081};
     const struct mu_scheduler_row scheduler = {.framework_id = "fw-1",
                                                .connected = true,
-                                               .recovered = f->recovered,
+                                               .recovered = is_loaded(f, key),
                                                .name = "marathon",
                                                .role = f->role};
     const struct mu_master_row master = {.id = "m-us",
@@ -291,7 +298,7 @@ static int core_query(
         return MU_E_NOT_LEADER;
     }
     bool is_about_apps = type < MU_Q_SCHEDULER || type == MU_Q_APPS_BELOW;
-    if (is_about_apps && !f->recovered) {
+    if (is_about_apps && !is_loaded(f, key)) {
         return MU_E_UNAVAILABLE;
     }
     switch (type) {
@@ -332,7 +339,7 @@ static int core_query(
     case PLUG_Q_JOB:
         return 0;
     default:
-        return query_self(f, type, cb, arg);
+        return query_self(f, type, key, cb, arg);
     }
 }
 

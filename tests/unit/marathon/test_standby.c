@@ -99,6 +99,22 @@ static void a_request_gets_503_if_no_leader_is_ready_in_time(void **state)
     fake_close(f);
 }
 
+static void a_change_of_one_app_waits_only_for_that_app(void **state)
+{
+    (void)state;
+    struct fake *f = fake_open(NULL);
+    f->recovered = false;
+    struct mu_http_exchange *other = fake_ask(f, "PUT", "/v2/apps/b", "{}");
+    struct mu_http_exchange *list = fake_ask(f, "GET", "/v2/apps/a", NULL);
+    struct mu_http_exchange *x = fake_ask(f, "PATCH", "/v2/apps/a", "{}");
+    f->open_app = "/a";
+    fake_advance(f, 100);
+    assert_int_equal(x->status, 404);
+    assert_int_equal(other->status + list->status, 0);
+    fake_advance(f, 6000);
+    fake_close(f);
+}
+
 static void a_change_that_was_not_sent_waits_for_a_leader(void **state)
 {
     (void)state;
@@ -470,6 +486,7 @@ int main(void)
         cmocka_unit_test(request_and_answer_are_forwarded_without_hop_by_hop_headers),
         cmocka_unit_test(without_a_leader_a_request_waits_for_one),
         cmocka_unit_test(a_request_gets_503_if_no_leader_is_ready_in_time),
+        cmocka_unit_test(a_change_of_one_app_waits_only_for_that_app),
         cmocka_unit_test(a_change_that_was_not_sent_waits_for_a_leader),
         cmocka_unit_test(a_change_that_the_leader_may_have_applied_is_not_sent_again),
         cmocka_unit_test(forwarding_loops_are_detected_and_refused),

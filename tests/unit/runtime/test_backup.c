@@ -123,6 +123,18 @@ static int64_t wall_ms(const struct mu_host *h)
     return 1234;
 }
 
+static void begin_work(const struct mu_host *h, const char *what)
+{
+    (void)h;
+    (void)what;
+}
+
+static bool has_time(const struct mu_host *h)
+{
+    (void)h;
+    return false;
+}
+
 static MU_PRINTF(4, 5) void silent(
     const struct mu_host *h, int level, const char *message, const char *fmt, ...)
 {
@@ -380,6 +392,8 @@ static struct world *world_create(void)
     w->host = (struct mu_host){.impl = w,
                                .timer_start = timer_start,
                                .timer_cancel = timer_cancel,
+                               .begin_work = begin_work,
+                               .has_time = has_time,
                                .wall_ms = wall_ms,
                                .log = silent};
     mu_list_init(&w->timers);

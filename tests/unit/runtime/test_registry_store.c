@@ -27,6 +27,7 @@ struct world {
     struct registry_store *store;
     size_t stored, got; /* entries in the registry, and entries delivered so far */
     size_t drops_at;    /* the owner ends its leadership at this entry; 0: never */
+    size_t late;        /* entries that a recovery leaves out */
     unsigned recovered;
 };
 
@@ -49,6 +50,18 @@ static void timer_cancel(const struct mu_host *h, struct mu_timer *timer)
     if (timer != NULL && x->timer_count > 0) {
         x->timer_count--;
     }
+}
+
+static void begin_work(const struct mu_host *h, const char *what)
+{
+    (void)h;
+    (void)what;
+}
+
+static bool has_time(const struct mu_host *h)
+{
+    (void)h;
+    return false;
 }
 
 static MU_PRINTF(4, 5) void silent(
@@ -105,7 +118,7 @@ static int recover(struct mu_registry_store *s,
     (void)err;
     for (size_t i = 0; i < x->stored; i++) {
         char key[32];
-        snprintf(key, sizeof(key), "tasks/%zu", i);
+        snprintf(key, sizeof(key), "tasks/%04zu", i);
         on_entry(arg, key, &i, sizeof(i));
     }
     assert_int_equal(epoch, 7);
@@ -145,7 +158,7 @@ static void on_entry(void *arg, const char *key, const void *value, size_t len)
 {
     struct world *x = arg;
     char expected[32];
-    snprintf(expected, sizeof(expected), "tasks/%zu", x->got);
+    snprintf(expected, sizeof(expected), "tasks/%04zu", x->got);
     assert_string_equal(key, expected);
     assert_int_equal(len, sizeof(x->got));
     assert_memory_equal(value, &x->got, len);
@@ -159,7 +172,7 @@ static void on_recovered(void *arg, int status, const char *text)
     struct world *x = arg;
     (void)text;
     assert_int_equal(status, 0);
-    assert_int_equal(x->got, x->stored);
+    assert_int_equal(x->got, x->stored - x->late);
     x->recovered++;
 }
 
@@ -179,6 +192,8 @@ static void begin(struct world *x, size_t stored)
                                  .impl = x,
                                  .timer_start = timer_start,
                                  .timer_cancel = timer_cancel,
+                                 .begin_work = begin_work,
+                                 .has_time = has_time,
                                  .log = silent},
                         .stored = stored};
     x->store = registry_store_create(&x->host, &ops, x, "apps", &events, x);
@@ -223,7 +238,7 @@ static void commits_work_again_after_a_full_queue(void **state)
     no_room(-ENOBUFS);
 }
 
-enum { AT_ONCE = REGISTRY_STORE_ENTRIES_AT_ONCE };
+enum { AT_ONCE = 1 }; /* because has_time() is false */
 
 static void many_entries_are_delivered_over_several_loop_iterations(void **state)
 {
@@ -262,12 +277,32 @@ static void losing_the_leadership_stops_the_delivery_of_entries(void **state)
     }
 }
 
+static void late_keys_come_when_the_owner_asks_for_them(void **state)
+{
+    (void)state;
+    struct world x;
+    char place[REGISTRY_STORE_PLACE] = "";
+    begin(&x, 0);
+    registry_store_set_late(x.store, "tasks/");
+    x.stored = x.late = 3;
+    registry_store_recover(x.store, 7);
+    run_timers(&x);
+    assert_int_equal(x.recovered, 2);
+    assert_int_equal(registry_store_load_late(x.store, "tasks/.", place), 0);
+    for (size_t i = 0; i < 4; i++) {
+        assert_int_equal(x.got, i);
+        assert_int_equal(registry_store_load_late(x.store, "tasks/", place), i < 3);
+    }
+    registry_store_destroy(x.store);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(commits_work_again_after_a_full_disk),
         cmocka_unit_test(commits_work_again_after_a_full_queue),
         cmocka_unit_test(many_entries_are_delivered_over_several_loop_iterations),
+        cmocka_unit_test(late_keys_come_when_the_owner_asks_for_them),
         cmocka_unit_test(losing_the_leadership_stops_the_delivery_of_entries),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -718,6 +718,48 @@ static void same_seed_gives_the_same_events_and_task_ids(void **state)
     free(logs[1]);
 }
 
+static void put_and_run(struct world *w, struct mu_app *app)
+{
+    uint64_t command = world_put(w, app);
+    world_run(w);
+    assert_ok(w, command);
+}
+
+static void app_can_be_changed_while_tasks_of_other_apps_are_loaded(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    put_and_run(&w, version("/a", 3, "v1"));
+    put_and_run(&w, version("/b", 2, "v1"));
+    world_settle(&w);
+    w.offer_nothing = true;
+    put_and_run(&w, version("/deployed", 1, "v1"));
+    size_t launched = w.launched;
+    w.holds_tasks = true;
+    world_crash(&w);
+    world_load_tasks(&w, "/a");
+    world_load_tasks(&w, "/deployed");
+    put_and_run(&w, version("/a", 4, "v1"));
+    assert_int_equal(view_app(&w, "/a").running, 3);
+    assert_int_equal(view_count(&w, MU_Q_APPS, NULL), MU_E_UNAVAILABLE);
+    static const char *const closed[] = {"/b", "/deployed"};
+    for (size_t i = 0; i < 2; i++) {
+        assert_int_equal(view_count(&w, MU_Q_APPS, closed[i]), MU_E_UNAVAILABLE);
+        assert_refused_with(&w, world_put_forced(&w, version(closed[i], 0, "v1")),
+                            MU_E_UNAVAILABLE, "the scheduler is still loading its apps");
+    }
+    w.offer_nothing = false;
+    world_advance(&w, 60000);
+    assert_int_equal(w.launched, launched);
+    world_load_tasks(&w, NULL);
+    world_advance(&w, 5000);
+    assert_int_equal(w.launched, launched + 2);
+    assert_int_equal(w.kills, 0);
+    assert_false(view_deployment(&w).found);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -734,6 +776,7 @@ int main(void)
         cmocka_unit_test(tasks_of_an_agent_that_never_returns_are_replaced),
         cmocka_unit_test(
             after_a_failover_an_upgrade_waits_for_task_statuses_before_it_kills),
+        cmocka_unit_test(app_can_be_changed_while_tasks_of_other_apps_are_loaded),
         cmocka_unit_test(registry_that_cannot_be_read_is_read_again),
         cmocka_unit_test(ended_deployment_does_not_come_back),
         cmocka_unit_test(records_of_missing_apps_are_removed_and_other_apps_keep_running),

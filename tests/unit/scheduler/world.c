@@ -209,7 +209,30 @@ static void load(struct world *w, uint64_t epoch)
     assert_int_equal(epoch, w->epoch);
     mu_omap_foreach (e, &w->records) {
         struct scheduler_event ev = {.type = SCHED_EV_ENTRY, .record = e->value};
-        world_step(w, &ev);
+        if (ev.record->kind != SCHED_REC_TASK) {
+            world_step(w, &ev);
+        }
+    }
+    if (!w->holds_tasks) {
+        world_load_tasks(w, NULL);
+    }
+}
+
+void world_load_tasks(struct world *w, const char *app_id)
+{
+    char *prefix =
+        app_id != NULL ? scheduler_task_prefix(app_id) : strdup(SCHED_TASK_KEYS);
+    mu_omap_foreach (e, &w->records) {
+        if (strncmp(e->key, prefix, strlen(prefix)) == 0) {
+            world_step(
+                w, &(struct scheduler_event){.type = SCHED_EV_ENTRY, .record = e->value});
+        }
+    }
+    free(prefix);
+    if (app_id != NULL) {
+        world_step(
+            w, &(struct scheduler_event){.type = SCHED_EV_APP_LOADED, .text = app_id});
+        return;
     }
     struct scheduler_event done = {.type = SCHED_EV_LOADED};
     if (w->unreadable > 0) {

@@ -95,6 +95,7 @@ struct world {
         size_t count, cap;
     } commits;            /* not durable yet */
     bool hold_commits;    /* commits wait for world_commit_one() */
+    bool holds_tasks;     /* their records wait for world_load_tasks() */
     size_t largest_value; /* bytes */
     int unreadable;       /* number of loads that will fail */
     int fail_commits;     /* number of commits that will fail */
@@ -176,6 +177,8 @@ void world_close(struct world *w);
 
 void world_step(struct world *w, const struct scheduler_event *ev);
 void world_start(struct world *w);
+/* Load the tasks of one app. NULL: of all apps, which ends the loading. */
+void world_load_tasks(struct world *w, const char *app_id);
 void world_connect(struct world *w);
 void world_disconnect(struct world *w);
 /* Destroy the scheduler and start a new one from the durable records. */

@@ -175,6 +175,15 @@ struct mu_registry_ops {
                   void **out_search,
                   struct mu_error *err);
     void (*search_cancel)(void *search);
+    /* Since 0.9, optional (NULL). Find the first entry whose key is greater than `after`.
+     * Return 1, or 0 if there is none. *out is valid until the caller returns to the
+     * loop. It fails unless the latest recover has succeeded, and if the entries may have
+     * changes of a later writer. With this method, on_entry of recover may be NULL: the
+     * core then reads a large store over many iterations of the loop. */
+    int (*next)(struct mu_registry_store *s,
+                const char *after,
+                struct mu_registry_op *out,
+                struct mu_error *err);
 };
 
 /* A helper for registry plugins: check that all keys and values are within the limits.

@@ -23,8 +23,8 @@ struct mu_locked_core; /* <muster/locked/api.h> */
 #define MU_FLAG_YIELDS (1u << 31)
 
 /* What the core gives to one framework. It is valid from attach to the end of stop. Only
- * two functions can call the framework back before they return: check_lease, and send if
- * the master is remote. */
+ * these functions can call the framework back before they return: check_lease, load_late,
+ * and send if the master is remote. */
 struct mu_framework_core {
     /* Its log lines do not name the plugin, unlike those of the host of `create`. */
     const struct mu_host *host;
@@ -70,6 +70,8 @@ struct mu_framework_core {
     /* True if the entries of this leadership come from a backup that was just restored.
      * They may then be much older than the tasks on the agents. */
     bool (*is_restored)(const struct mu_framework_core *c);
+    /* As registry_store_load_late() in store/registry_store.h: see late_prefix below. */
+    int (*load_late)(const struct mu_framework_core *c, const char *prefix, char *place);
 };
 
 /* The part of struct mu_core that an app scheduler answers. All methods are required. */
@@ -134,6 +136,9 @@ struct mu_framework_ops {
     /* A table of the framework's own type, for its locked api plugin: see framework() in
      * <muster/locked/api.h>. */
     const void *calls;
+    /* recovered does not wait for the keys that begin with this text. The framework then
+     * asks for them with load_late, and must not change one before it has got it. */
+    const char *late_prefix;
 };
 
 #endif

@@ -165,7 +165,7 @@ static void pump(struct mrt *m)
     arm(m); /* run() itself may stall */
     while (m->calls != NULL && !m->calls->submitted) {
         struct mrt_call *c = m->calls;
-        int ready = mrt_refresh_leadership(m);
+        int ready = mrt_readiness_for(&c->rq, mrt_refresh_leadership(m));
         if (ready < 0) {
             /* The request outlives the call, which is freed here. */
             struct mrt_request rq = c->rq;

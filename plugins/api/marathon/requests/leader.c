@@ -61,6 +61,16 @@ int mrt_refresh_leadership(struct mrt *m)
     return x.recovered ? 0 : MU_E_UNAVAILABLE;
 }
 
+int mrt_readiness_for(const struct mrt_request *rq, int code)
+{
+    const struct mu_core *core = rq->m->core;
+    struct readiness x = {rq->m, false};
+    if (code == MU_E_UNAVAILABLE && rq->changes_one_app) {
+        (void)core->query(core, MU_Q_SCHEDULER, rq->id, on_scheduler, &x);
+    }
+    return x.recovered ? 0 : code;
+}
+
 /* Like an agent, this master connects to the leader by IP address, because this host may
  * not be able to resolve the leader's name. Answers to clients contain the name. */
 static void on_master(void *arg, const void *row)

@@ -9,6 +9,9 @@
  * process leads, but still loads its state. MU_E_UNSUPPORTED: this process runs no app
  * scheduler. */
 int mrt_refresh_leadership(struct mrt *m);
+/* `code` is the result of mrt_refresh_leadership(). Return it, or 0 if the leader has
+ * loaded enough for this request already. The leader then loads that part first. */
+int mrt_readiness_for(const struct mrt_request *rq, int code);
 /* The leading master, as far as this process knows. */
 struct mrt_leader {
     /* "host:port" of the leader's Marathon API, with the host's name if that is known.

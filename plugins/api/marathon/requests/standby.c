@@ -307,7 +307,7 @@ static bool try_now(struct mrt_passage *p, const struct situation *s)
 {
     struct mrt *m = p->rq.m;
     /* This master leads now. The handler gets the request as if it had just arrived. */
-    if (s->code == 0) {
+    if (mrt_readiness_for(&p->rq, s->code) == 0) {
         struct mrt_request rq = p->rq;
         void (*again)(struct mrt_request *) = p->again;
         m->host->http_on_close(rq.x, NULL, NULL);
@@ -367,7 +367,7 @@ static void on_poll(void *arg)
     size_t begun = 0;
     for (size_t left = m->passage_count; left > 0 && begun < BEGIN_MAX; left--) {
         struct mrt_passage *next = p->next;
-        begun += s.code == 0 && p->call == NULL;
+        begun += p->call == NULL && mrt_readiness_for(&p->rq, s.code) == 0;
         if (p->call != NULL) {
             follow(p, &s.leader);
         } else if (!try_now(p, &s) && now >= p->keep_until_ms) {

@@ -34,6 +34,7 @@
 #include "machine/secrets/values.h"
 #include "machine/states.h"
 #include "machine/store/commits.h"
+#include "machine/store/load.h"
 #include "machine/tasks/reconcile.h"
 #include "machine/timers.h"
 
@@ -116,6 +117,7 @@ struct scheduler {
     struct mu_omap groups, callbacks; /* name -> struct sched_mark: commands/marks.h */
 
     struct store store;
+    struct loading loading;
     struct sched_timer load_timer; /* when to read the registry again */
 
     struct mu_heap timers; /* struct sched_timer */

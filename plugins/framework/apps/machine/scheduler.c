@@ -89,6 +89,7 @@ static void scheduler_clear(struct scheduler *s)
      * freed here. */
     answers_forget(s);
     offers_release(s);
+    load_clear(s);
     struct mu_list *n;
     while ((n = mu_list_pop(&s->deployments)) != NULL) {
         deployment_free(mu_list_entry(n, struct deployment, link));
@@ -171,9 +172,9 @@ struct scheduler *scheduler_create(const struct scheduler_config *cfg)
     mu_map_init(&s->orphans.hosts, cfg->seed);
     mu_map_init(&s->orphans.ended, cfg->seed);
     struct mu_list *const lists[] = {
-        &s->deployments,      &s->dirty_apps,    &s->dirty_deployments,
-        &s->queue.ready,      &s->queue.delayed, &s->store.ops,
-        &s->commands.waiting, &s->known,         &s->unheard};
+        &s->deployments,   &s->dirty_apps,         &s->dirty_deployments, &s->queue.ready,
+        &s->queue.delayed, &s->store.ops,          &s->commands.waiting,  &s->known,
+        &s->unheard,       &s->loading.deployments};
     for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
         mu_list_init(lists[i]);
     }
@@ -473,6 +474,9 @@ static void dispatch(struct scheduler *s, const struct scheduler_event *ev)
     case SCHED_EV_ENTRY:
         load_entry(s, ev->record);
         return;
+    case SCHED_EV_APP_LOADED:
+        load_open_app(s, ev->text);
+        return;
     case SCHED_EV_LOADED:
         load_finished(s, ev->status, reason_of(ev));
         return;
@@ -561,9 +565,12 @@ void scheduler_step(struct scheduler *s,
     /* The event may have set a timer that is due at once. */
     run_timers(s);
     /* While records are missing, every decision could be wrong. So a scheduler that is
-     * still loading decides nothing. */
+     * still loading only stores the changes of open apps (store/load.h). */
     if (s->state == SCHED_READY) {
         settle(s);
+    } else if (s->loading.open.count > 0) {
+        commands_run(s);
+        store_flush(s);
     }
     s->out = NULL;
 }

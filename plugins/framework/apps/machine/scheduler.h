@@ -79,6 +79,7 @@ struct scheduler_config {
  * "homes/<id>", "ended/<id of a task or home>", "orphans", "secrets/<version ms>".
  * Ids keep their '/' in keys. The driver encodes the records with
  * plugins/framework/apps/records/scheduler_json.c. */
+#define SCHED_TASK_KEYS "tasks/"
 enum scheduler_record_kind {
     SCHED_REC_FRAMEWORK = 1, /* framework_id */
     SCHED_REC_APP,           /* app: the current definition */
@@ -240,6 +241,9 @@ struct scheduler_record {
     struct scheduler_home_record *home;             /* owned */
     struct scheduler_secret_record *secret;         /* owned */
 };
+/* Return the text with which the keys of all tasks of this app begin. The keys of other
+ * tasks may begin with it too. The caller frees it. */
+char *scheduler_task_prefix(const char *app_id);
 void scheduler_record_release(struct scheduler_record *r);
 
 enum scheduler_event_type {
@@ -251,7 +255,8 @@ enum scheduler_event_type {
     /* Leadership was lost. The machine drops all state, fails the waiting commands, and
      * ends the event subscriptions (watches) with MU_EV_LEADERSHIP_LOST. */
     SCHED_EV_STOP,
-    /* record: one record of the registry, after SCHED_FX_LOAD. */
+    /* record: one record of the registry, after SCHED_FX_LOAD. The records of tasks come
+     * after all others, and may come twice. */
     SCHED_EV_ENTRY,
     /* status, text: all records were read, or reading failed. */
     SCHED_EV_LOADED,
@@ -269,6 +274,9 @@ enum scheduler_event_type {
     SCHED_EV_RUN_CHANGED,
     /* token, status, text: the job scheduler's answer to SCHED_FX_JOB. */
     SCHED_EV_JOB_ANSWERED,
+    /* text: the id of an app, which need not exist. All records were read, except those
+     * of the tasks of other apps. See scheduler_task_prefix() and store/load.h. */
+    SCHED_EV_APP_LOADED,
 };
 /* The token of the commands that the scheduler gives itself. A driver never chooses it,
  * and ignores their replies. */

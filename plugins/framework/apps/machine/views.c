@@ -635,7 +635,22 @@ self_waiting_for(const struct scheduler *s, uint64_t now_ms, struct mu_buf *out)
     }
 }
 
-static int query_self(const struct scheduler *s, uint64_t now_ms, mu_row_cb cb, void *arg)
+/* Can this query be answered although tasks are still being loaded? */
+static bool is_loaded(const struct scheduler *s, uint32_t type, const char *key)
+{
+    if (type == MU_Q_GROUPS || type == MU_Q_CALLBACKS) {
+        return s->loading.open.count > 0;
+    }
+    return (type == MU_Q_APPS || type == MU_Q_PODS || type == MU_Q_APP_VERSIONS ||
+            type == MU_Q_POD_VERSIONS) &&
+           load_is_open(s, key);
+}
+
+static int query_self(const struct scheduler *s,
+                      const char *app_id,
+                      uint64_t now_ms,
+                      mu_row_cb cb,
+                      void *arg)
 {
     MU_AUTO_BUF(text, WAITING_TEXT_MAX);
     /* An empty text means that the scheduler works normally. */
@@ -643,7 +658,7 @@ static int query_self(const struct scheduler *s, uint64_t now_ms, mu_row_cb cb, 
     struct mu_scheduler_row row = {
         .framework_id = MU_ID_EMPTY(s->framework_id) ? NULL : s->framework_id.s,
         .connected = s->link == LINK_SUBSCRIBED,
-        .recovered = s->state == SCHED_READY,
+        .recovered = s->state == SCHED_READY || load_is_open(s, app_id),
         .name = s->cfg.name,
         .role = s->cfg.role,
         .user = s->cfg.user,
@@ -663,9 +678,9 @@ int scheduler_query(const struct scheduler *s,
     /* This query works in every state, because its row explains why the scheduler cannot
      * answer other queries. */
     if (type == MU_Q_SCHEDULER) {
-        return query_self(s, now->mono_ms, cb, arg);
+        return query_self(s, key, now->mono_ms, cb, arg);
     }
-    if (s->state != SCHED_READY) {
+    if (s->state != SCHED_READY && !is_loaded(s, type, key)) {
         return not_ready(s);
     }
     bool pods =

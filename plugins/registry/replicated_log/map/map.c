@@ -76,6 +76,36 @@ void rlog_map_delete(struct rlog_map *m, const char *key)
     free(wanted);
 }
 
+struct bound {
+    const char *after;
+    const struct rlog_entry **least; /* of the greater entries that the search has met */
+};
+
+/* This never reports a match, so tfind() descends to the gap behind `after`. The last
+ * greater entry on that path is the next entry. */
+static int compare_bound(const void *key, const void *entry)
+{
+    const struct bound *b = key;
+    const struct rlog_entry *e = entry;
+    if (strcmp(b->after, e->key) >= 0) {
+        return 1;
+    }
+    *b->least = e;
+    return -1;
+}
+
+bool rlog_map_next(const struct rlog_map *m,
+                   const char *after,
+                   struct mu_registry_op *out)
+{
+    const struct rlog_entry *e = NULL;
+    (void)tfind(&(struct bound){after, &e}, &m->root, compare_bound);
+    if (e != NULL) {
+        *out = (struct mu_registry_op){e->key, e->value, e->len};
+    }
+    return e != NULL;
+}
+
 static void on_node(const void *node, VISIT visit, void *arg)
 {
     const struct walk *w = arg;

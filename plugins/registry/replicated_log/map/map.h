@@ -21,6 +21,10 @@ void rlog_map_release(struct rlog_map *m);
 /* value is not NULL. */
 void rlog_map_put(struct rlog_map *m, const char *key, const void *value, size_t len);
 void rlog_map_delete(struct rlog_map *m, const char *key);
+/* Find the first entry whose key is greater than `after`. *out borrows from the map. */
+bool rlog_map_next(const struct rlog_map *m,
+                   const char *after,
+                   struct mu_registry_op *out);
 /* Call cb for each entry, in key order. cb must not change the map. */
 void rlog_map_each(const struct rlog_map *m, mu_registry_entry_cb cb, void *arg);
 

@@ -62,6 +62,15 @@ void app_task_id_make(const struct mu_app *app,
     }
 }
 
+char *scheduler_task_prefix(const char *app_id)
+{
+    /* app_task_id_make() keeps at least this much of the app's id. */
+    const size_t kept = APP_ID_MAX - strlen("instance-.") - CONTAINER_NAME_MAX;
+    mu_auto_free char *path = app_id_safe_path(app_id);
+    return mu_xasprintf(SCHED_TASK_KEYS "%.*s%s", (int)kept, path,
+                        strlen(path) <= kept ? "." : "");
+}
+
 void app_mark_dirty(struct scheduler *s, struct sched_app *a)
 {
     if (!mu_list_linked(&a->dirty)) {

@@ -150,7 +150,7 @@ static void proposal_record(const struct scheduler *s,
 
 void commands_add(struct scheduler *s, uint64_t token, const struct mu_command_request *r)
 {
-    if (s->state != SCHED_READY) {
+    if (s->state != SCHED_READY && !load_allows(s, r)) {
         bool stopped = s->state == SCHED_STOPPED;
         reply_error(s, token, stopped ? MU_E_NOT_LEADER : MU_E_UNAVAILABLE,
                     stopped ? "this scheduler is not the leader"
@@ -408,7 +408,7 @@ static void run_change(struct scheduler *s, struct queued_command *c)
 
 void commands_run(struct scheduler *s)
 {
-    if (secrets_need_sweep(s)) {
+    if (s->state == SCHED_READY && secrets_need_sweep(s)) {
         const struct mu_command_request sweep = {.struct_size = sizeof(sweep),
                                                  .type = MU_CMD_SECRET_DELETE};
         commands_add(s, SCHED_NO_TOKEN, &sweep);

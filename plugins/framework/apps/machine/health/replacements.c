@@ -164,17 +164,17 @@ static bool has_health_checks(const struct mu_app *def)
     return yes;
 }
 
+void replacements_restore_task(struct sched_task *t)
+{
+    bool was_killed = t->kill != KILL_NONE && t->verdict.is_failing;
+    bool is_new = t->kill == KILL_NONE && !t->verdict.is_failing && !t->verdict.was_good;
+    if (has_health_checks(t->def) && (was_killed || is_new)) {
+        replacement_counts_set(t, true);
+    }
+}
+
 void replacements_restore(struct sched_app *a)
 {
-    mu_omap_foreach (e, &a->tasks) {
-        struct sched_task *t = e->value;
-        bool was_killed = t->kill != KILL_NONE && t->verdict.is_failing;
-        bool is_new =
-            t->kill == KILL_NONE && !t->verdict.is_failing && !t->verdict.was_good;
-        if (has_health_checks(t->def) && (was_killed || is_new)) {
-            replacement_counts_set(t, true);
-        }
-    }
     /* Count missing instances as owed replacements, except during a deployment, which may
      * not have launched them yet. */
     uint32_t there = tally_present(&a->tally, 0) + tally_present(&a->tally, 1);

@@ -38,6 +38,7 @@ void replacements_settle(struct scheduler *s, struct sched_app *a, const struct 
 /* Work out after a failover which replacements are under way, because the registry does
  * not store that. Instances that are missing or were never healthy are assumed to be
  * replacements. */
+void replacements_restore_task(struct sched_task *t);
 void replacements_restore(struct sched_app *a);
 
 /* Append ", 7 unhealthy to be replaced later, at most 2 at a time", or nothing. */

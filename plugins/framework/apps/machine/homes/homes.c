@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/sm.h"
+#include "machine/apps/apps.h"
 #include "machine/machine.h"
 #include "machine/states.h"
 #include "machine/tasks/tasks.h"
@@ -138,41 +139,31 @@ void homes_load(struct scheduler *s, const struct scheduler_home_record *r)
     h->asked_ms = s->now.mono_ms;
 }
 
-void homes_load_tenant(struct scheduler *s, const struct scheduler_task_record *r)
+struct sched_task *homes_load_tenant(struct scheduler *s,
+                                     struct sched_task *t,
+                                     const struct mu_uuid *home_id)
 {
-    if (!MU_ID_EMPTY(r->home_id)) {
-        mu_auto_free char *key = make_key(r->app_id, r->home_id.s);
-        mu_pairs_add(&s->homes.tenants, r->id.s, key);
+    struct sched_home *h =
+        MU_ID_EMPTY(*home_id) ? NULL : home_find(s, t->app->id, home_id);
+    /* Two task records name the same home if the registry has stored the launch of a new
+     * task, but not yet the end of the home's previous task. The home belongs to the
+     * later task. */
+    if (h == NULL || (h->task != NULL && h->task->staged_ms >= t->staged_ms)) {
+        return NULL;
     }
-}
-
-void homes_connect(struct scheduler *s)
-{
-    for (size_t i = 0; i < s->homes.tenants.count; i++) {
-        struct sched_task *t = mu_map_get(&s->tasks, s->homes.tenants.v[i].key);
-        struct sched_home *h = home_get(s, s->homes.tenants.v[i].value);
-        if (t == NULL || h == NULL) {
-            continue;
-        }
-        /* Two task records name the same home if the registry has stored the launch of a
-         * new task, but not yet the end of the home's previous task. The home belongs to
-         * the later task. */
-        if (h->task != NULL) {
-            if (h->task->staged_ms >= t->staged_ms) {
-                continue;
-            }
-            h->task->home = NULL;
-        }
-        t->home = h;
-        h->task = t;
-        h->last_staged_ms = t->staged_ms;
-        /* An earlier leader has launched the task, so an offer must have contained the
-         * home. */
-        if (h->state == HOME_ASKED) {
-            home_move(s, h, HOME_MADE);
-        }
+    struct sched_task *displaced = h->task;
+    if (displaced != NULL) {
+        displaced->home = NULL;
     }
-    mu_pairs_release(&s->homes.tenants);
+    t->home = h;
+    h->task = t;
+    h->last_staged_ms = t->staged_ms;
+    /* An earlier leader has launched the task, so an offer must have contained the home.
+     */
+    if (h->state == HOME_ASKED) {
+        home_move(s, h, HOME_MADE);
+    }
+    return displaced;
 }
 
 void homes_clear(struct scheduler *s)
@@ -180,7 +171,6 @@ void homes_clear(struct scheduler *s)
     mu_omap_foreach_safe (e, &s->homes.all) {
         home_free(s, e->value);
     }
-    mu_pairs_release(&s->homes.tenants);
     mu_omap_release(&s->homes.resizing);
     mu_omap_release(&s->homes.unreported);
     s->homes.polled_ms = 0;

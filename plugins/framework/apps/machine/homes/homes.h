@@ -106,8 +106,6 @@ struct homes {
      * while its agent is unavailable, and only an offer shows that the agent is back. 0:
      * never. */
     uint64_t polled_ms;
-    /* While the records are loaded: task id -> key of its home. */
-    struct mu_pairs tenants;
 };
 
 /* The first home of the app, and the next one after h. NULL: there is none. */
@@ -127,11 +125,12 @@ void home_move(struct scheduler *s, struct sched_home *h, enum home_state to);
 bool home_may_have_data(const struct sched_home *h);
 /* Must the agent keep the data when h is given up without a wipe? */
 bool home_is_worth_keeping(const struct sched_home *h);
-/* Records are loaded in any order. So homes_load_tenant() only remembers the home of a
- * task. When all records are loaded, homes_connect() links the tasks to their homes. */
 void homes_load(struct scheduler *s, const struct scheduler_home_record *r);
-void homes_load_tenant(struct scheduler *s, const struct scheduler_task_record *r);
-void homes_connect(struct scheduler *s);
+/* Link a loaded task to the home that its record names, if any. Returns the task that has
+ * lost this home to t, or NULL. */
+struct sched_task *homes_load_tenant(struct scheduler *s,
+                                     struct sched_task *t,
+                                     const struct mu_uuid *home_id);
 void home_free(struct scheduler *s, struct sched_home *h);
 void homes_clear(struct scheduler *s);
 

@@ -171,7 +171,7 @@ static int64_t outdated_version(const struct sched_app *a,
     return ms;
 }
 
-static void note_if_outdated(struct scheduler *s, const struct sched_task *t)
+void orphans_note_if_outdated(struct scheduler *s, const struct sched_task *t)
 {
     const struct mu_app *def = t->app->def;
     if (def != NULL && t->is_old && t->def->version_ms != t->version_ms &&
@@ -259,7 +259,7 @@ static void adopt_task(struct scheduler *s,
     s->reconcile.unsure_delay_ms = RECONCILE_RETRY_MS;
     timer_set(s, &s->reconcile.unsure_timer, s->now.mono_ms + 1);
     task_touch(s, t);
-    note_if_outdated(s, t);
+    orphans_note_if_outdated(s, t);
     queue_places_changed(s, a);
     s->orphans.adopted_tasks++;
     emit_log(s, t->is_old ? MU_WARN : MU_INFO,
@@ -392,10 +392,6 @@ void orphans_begin(struct scheduler *s)
 {
     if (s->orphans.is_marked) {
         orphans_note_return(s);
-    }
-    /* The last leader may have ended between the adoption and the deployment. */
-    mu_map_foreach (e, &s->tasks) {
-        note_if_outdated(s, e->value);
     }
 }
 

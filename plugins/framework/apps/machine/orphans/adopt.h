@@ -10,9 +10,12 @@
 #include "machine/orphans/orphans.h"
 
 struct sched_app;
+struct sched_task;
 
 /* Call this when all records are loaded. */
 void orphans_begin(struct scheduler *s);
+/* If t was adopted with an earlier configuration, deploy its app again soon. */
+void orphans_note_if_outdated(struct scheduler *s, const struct sched_task *t);
 /* Call this before the app decides what to launch. */
 void orphans_adopt(struct scheduler *s, struct sched_app *a);
 /* Queue a command that replaces the outdated tasks, if it is time for that. Call this

@@ -1,7 +1,7 @@
 /* Builds the scheduler's state from the records of the registry.
  *
- * The records arrive in any order. When all have arrived, load_finished() connects the
- * records that refer to each other. A deployment that does not fit the other records is
+ * The records of tasks come last, and all others in any order. A deployment that does not
+ * fit the other records is
  * dropped, and the log says so. One damaged record must not stop everything else. */
 #include "machine/store/load.h"
 
@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/sm.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/definition.h"
@@ -50,6 +51,9 @@ static void load_app(struct scheduler *s, const struct mu_app *app)
     }
 }
 
+static void begin_tasks(struct scheduler *s);
+static void resolve_task(struct scheduler *s, struct sched_task *t);
+
 static void load_task(struct scheduler *s, const struct scheduler_task_record *r)
 {
     /* Ignore a damaged record, because it must not stop everything else. */
@@ -58,6 +62,7 @@ static void load_task(struct scheduler *s, const struct scheduler_task_record *r
         task_get(s, r->id.s) != NULL) {
         return;
     }
+    begin_tasks(s);
     struct sched_task *t = task_add(s, app_make(s, r->app_id), r->id.s);
     t->version_ms = r->version_ms;
     t->staged_ms = r->staged_ms;
@@ -89,7 +94,11 @@ static void load_task(struct scheduler *s, const struct scheduler_task_record *r
     }
     mu_check_results_copy(&t->results, &r->results);
     containers_copy(&t->containers, &r->containers);
-    homes_load_tenant(s, r);
+    struct sched_task *displaced = homes_load_tenant(s, t, &r->home_id);
+    if (displaced != NULL) {
+        task_touch(s, displaced);
+    }
+    resolve_task(s, t);
 }
 
 static void load_deployment(struct scheduler *s,
@@ -120,7 +129,8 @@ static void load_deployment(struct scheduler *s,
         changes_copy_before(&d->changes[i].before, &c->before);
     }
     mu_strings_copy(&d->victims, &r->victims);
-    mu_list_append(&s->deployments, &d->link);
+    mu_list_append(&s->loading.deployments, &d->link);
+    s->running_deployments++; /* the limit also applies to changes of open apps */
 }
 
 static void load_failure(struct scheduler *s, const struct scheduler_failure_record *r)
@@ -238,12 +248,25 @@ static void resolve_change(struct scheduler *s, struct scheduler_change *c)
     }
 }
 
-static void resolve_deployments(struct scheduler *s)
+/* Connect the records other than those of tasks. */
+static void begin_tasks(struct scheduler *s)
 {
-    mu_list_each (struct deployment, d, &s->deployments, link) {
+    if (s->loading.has_definitions) {
+        return;
+    }
+    s->loading.has_definitions = true;
+    s->reconcile.unsure_delay_ms = RECONCILE_RETRY_MS;
+    mu_list_each (struct deployment, d, &s->loading.deployments, link) {
+        see_version(s, d->version_ms);
         changes_sort(d->changes, d->change_count);
         for (size_t i = 0; i < d->change_count; i++) {
             resolve_change(s, &d->changes[i]);
+        }
+    }
+    mu_omap_foreach (e, &s->apps) {
+        const struct app_versions *all = &((const struct sched_app *)e->value)->versions;
+        for (size_t i = 0; i < all->count; i++) {
+            see_version(s, all->v[i]->version_ms);
         }
     }
 }
@@ -254,8 +277,11 @@ static const struct mu_app *def_of_task(const struct scheduler *s,
                                         const struct sched_task *t)
 {
     const struct mu_app *def = app_version(t->app, t->version_ms);
+    if (def != NULL) {
+        return def;
+    }
     const struct mu_app *other = t->app->def;
-    mu_list_each (const struct deployment, d, &s->deployments, link) {
+    mu_list_each (const struct deployment, d, &s->loading.deployments, link) {
         size_t i = changes_find(d->changes, d->change_count, t->app->id);
         const struct mu_app *from = i < d->change_count ? d->changes[i].from : NULL;
         /* The record of a deployment may contain a definition that has no record of its
@@ -268,27 +294,27 @@ static const struct mu_app *def_of_task(const struct scheduler *s,
     return def != NULL ? def : other;
 }
 
-static void resolve_tasks(struct scheduler *s)
+static void resolve_task(struct scheduler *s, struct sched_task *t)
 {
-    mu_map_foreach (e, &s->tasks) {
-        struct sched_task *t = e->value;
-        const struct mu_app *def = def_of_task(s, t);
-        if (def != NULL) {
-            t->def = mu_app_ref(def);
-        } else {
-            /* The registry has no definition of the app. This means that the app was
-             * deleted, and the task will be killed. */
-            struct mu_app *stub = mu_app_create();
-            stub->id = mu_xstrdup(t->app->id);
-            stub->version_ms = t->version_ms;
-            t->def = stub;
-        }
-        /* task_touch() sorts the task into a class by these values, so it comes last. */
-        t->is_old = wanted_is_old(t);
-        see_version(s, t->version_ms);
-        results_restore(t);
-        task_touch(s, t);
+    const struct mu_app *def = def_of_task(s, t);
+    if (def != NULL) {
+        t->def = mu_app_ref(def);
+    } else {
+        /* The registry has no definition of the app. This means that the app was deleted,
+         * and the task will be killed. */
+        struct mu_app *stub = mu_app_create();
+        stub->id = mu_xstrdup(t->app->id);
+        stub->version_ms = t->version_ms;
+        t->def = stub;
     }
+    /* task_touch() sorts the task into a class by these values, so they come first. */
+    t->is_old = wanted_is_old(t);
+    see_version(s, t->version_ms);
+    results_restore(t);
+    task_touch(s, t);
+    replacements_restore_task(t);
+    /* The last leader may have ended between an adoption and its deployment. */
+    orphans_note_if_outdated(s, t);
 }
 
 /* Does the app have the definition that the deployment gave it? It should, because a
@@ -352,15 +378,10 @@ static void skip_passed_watches(const struct scheduler *s, struct deployment *d)
 
 static void resume_deployments(struct scheduler *s)
 {
-    /* deployment_install() appends to s->deployments, so first move the loaded
-     * deployments to another list. */
-    struct mu_list loaded;
-    mu_list_init(&loaded);
-    mu_list_splice(&loaded, &s->deployments);
     struct mu_list *n;
-    while ((n = mu_list_pop(&loaded)) != NULL) {
+    while ((n = mu_list_pop(&s->loading.deployments)) != NULL) {
         struct deployment *d = mu_list_entry(n, struct deployment, link);
-        see_version(s, d->version_ms);
+        s->running_deployments--; /* deployment_install() counts it again */
         if (!is_sound(s, d)) {
             emit_log(s, MU_ERROR,
                      "deployment dropped, because its stored records are inconsistent: "
@@ -422,9 +443,6 @@ static void finish_apps(struct scheduler *s)
 {
     mu_omap_foreach (e, &s->apps) {
         struct sched_app *a = e->value;
-        for (size_t i = 0; i < a->versions.count; i++) {
-            see_version(s, a->versions.v[i]->version_ms);
-        }
         /* Users see the last failure of an app only while the app is defined. */
         if (a->def == NULL && a->failure != NULL) {
             failure_release(a->failure);
@@ -436,12 +454,76 @@ static void finish_apps(struct scheduler *s)
     }
 }
 
+/* ---- open apps ---- */
+
+static bool is_being_deployed(const struct scheduler *s, const char *id)
+{
+    mu_list_each (const struct deployment, d, &s->loading.deployments, link) {
+        if (changes_find(d->changes, d->change_count, id) < d->change_count) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void load_open_app(struct scheduler *s, const char *id)
+{
+    if (s->state != SCHED_LOADING || load_is_open(s, id)) {
+        return;
+    }
+    begin_tasks(s);
+    struct sched_app *a = app_get(s, id);
+    /* load_finished() has work to do for the remains of a deleted app, for homes and for
+     * deployments. An app with `everyHost` needs the master's list of hosts. */
+    if (!s->framework_stored || (a != NULL && (a->def == NULL || a->def->every_host)) ||
+        homes_first(s, id) != NULL || is_being_deployed(s, id)) {
+        return;
+    }
+    if (a != NULL) {
+        queue_restore(s, a);
+        releases_settle(a);
+    }
+    mu_omap_put(&s->loading.open, id, s);
+}
+
+bool load_is_open(const struct scheduler *s, const char *id)
+{
+    return id != NULL && mu_omap_get(&s->loading.open, id) != NULL;
+}
+
+bool load_allows(const struct scheduler *s, const struct mu_command_request *r)
+{
+    bool is_allowed = (r->type == MU_CMD_APPS_PUT || r->type == MU_CMD_APP_DELETE ||
+                       r->type == MU_CMD_APP_RESTART) &&
+                      r->app_count + r->id_count > 0;
+    for (size_t i = 0; i < r->app_count && is_allowed; i++) {
+        is_allowed = load_is_open(s, r->apps[i]->id);
+    }
+    for (size_t i = 0; i < r->id_count && is_allowed; i++) {
+        is_allowed = load_is_open(s, r->ids[i]);
+    }
+    return is_allowed;
+}
+
+/* ---- the end ---- */
+
+void load_clear(struct scheduler *s)
+{
+    struct mu_list *n;
+    while ((n = mu_list_pop(&s->loading.deployments)) != NULL) {
+        deployment_free(mu_list_entry(n, struct deployment, link));
+    }
+    mu_omap_release(&s->loading.open);
+    s->loading.has_definitions = false;
+}
+
 void load_finished(struct scheduler *s, int status, const char *text)
 {
     if (s->state != SCHED_LOADING) {
         return;
     }
     if (status < 0) {
+        MU_PRE(s->loading.open.count == 0); /* another attempt would drop commands */
         emit_log(s, MU_ERROR, "apps could not be loaded: reason=%s", text);
         /* After MU_E_FENCED another attempt is useless, because a newer leader has taken
          * over. */
@@ -451,18 +533,13 @@ void load_finished(struct scheduler *s, int status, const char *text)
         return;
     }
     s->state = mu_sm_move(&sched_sm, s->state, SCHED_READY);
-    s->reconcile.unsure_delay_ms = RECONCILE_RETRY_MS;
-    /* The order matters. A task's definition may exist only in a deployment, so resolve
-     * the deployments before the tasks. A deployment can only be planned when its tasks
-     * are known, so resume the deployments afterwards. */
-    homes_connect(s);
+    begin_tasks(s);
     missing_begin(s);
     homes_set_timer(s);
-    resolve_deployments(s);
-    resolve_tasks(s);
     drop_tasks_without_framework(s);
     finish_apps(s);
-    resume_deployments(s);
+    resume_deployments(s); /* only now, because their plans depend on the tasks */
+    load_clear(s);
     drop_leftovers(s);
     orphans_begin(s);
     /* replacements_restore() needs to know which apps have a deployment. */
