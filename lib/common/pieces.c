@@ -6,16 +6,17 @@
 #include "list.h"
 
 enum {
-    /* The default size of a piece. The next piece is written when the server has fewer
-     * unsent bytes than this. */
+    /* The size of a piece. The next piece is written when the server has fewer unsent
+     * bytes than this. */
     PIECE = 128 * 1024,
-    /* The maximum number of calls of write() per piece. A filter may drop most rows, so
-     * the size alone would not limit how long a piece takes. */
-    PIECE_CALLS = 256,
+    /* An answer within both limits is written at once, even if the slice is over. So its
+     * headers do not depend on the load of the machine. */
+    SHORT_BYTES = 16 * 1024,
+    SHORT_CALLS = 16,
     /* The maximum number of bytes to pass to the server at once. One call of write() may
-     * append many megabytes, and the server disconnects a client with more than 4 MiB
-     * unsent. */
-    PART_MAX = 1024 * 1024,
+     * append many megabytes. The server may compress them at once, and it disconnects a
+     * client with more than 4 MiB unsent. */
+    PART_MAX = PIECE + PIECE / 4,
 };
 
 void plug_pieces_init(struct plug_pieces *p,
@@ -25,7 +26,7 @@ void plug_pieces_init(struct plug_pieces *p,
 {
     p->host = host;
     p->x = x;
-    p->size = PIECE;
+    p->list = NULL;
     mu_buf_init(&p->out, max_bytes);
 }
 
@@ -36,10 +37,15 @@ void plug_pieces_release(struct plug_pieces *p)
 
 int plug_pieces_fill(struct plug_pieces *p)
 {
-    int rc = 1;
-    for (int i = 0; rc == 1 && p->out.len < p->size && i < PIECE_CALLS; i++) {
+    int rc;
+    size_t calls = 0;
+    bool may_be_short;
+    do {
         rc = p->write(p);
-    }
+        may_be_short =
+            p->list == NULL && ++calls < SHORT_CALLS && p->out.len < SHORT_BYTES;
+    } while (rc == 1 && p->out.len < PIECE && mu_buf_ok(&p->out) &&
+             (may_be_short || p->host->has_time(p->host)));
     /* A text with a gap must not look complete. */
     return mu_buf_ok(&p->out) ? rc : MU_E_LIMIT;
 }

@@ -6,6 +6,9 @@
  * So the owner remembers positions and ids, and keeps no pointers to the rows of a query.
  * Text that has been sent is removed from `out`.
  *
+ * A piece ends when it is large, or when the slice of the host is over (has_time). A
+ * piece may be empty, so `write` can also count or sort before it appends anything.
+ *
  *     p->write = my_write;
  *     int rc = plug_pieces_fill(p);
  *     if (rc == 1) {
@@ -28,10 +31,9 @@ struct plug_pieces {
     const struct mu_host *host;
     struct mu_http_exchange *x;
     struct mu_buf out;
-    /* The size of a piece in bytes. Make it smaller if the text takes long to write. */
-    size_t size;
-    /* Append a little to `out`, such as one app or 50 tasks. Returns 1 if more follows, 0
-     * at the end, or a negative code if the answer cannot be completed. */
+    /* Do a little work, such as appending one app or 50 tasks to `out`. The call may
+     * append nothing. Returns 1 if more follows, 0 at the end, or a negative code if the
+     * answer cannot be completed. */
     int (*write)(struct plug_pieces *p);
     /* The answer has ended or was cut. Free p. */
     void (*destroy)(struct plug_pieces *p);

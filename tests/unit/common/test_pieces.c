@@ -17,7 +17,7 @@
 
 struct mu_http_exchange {
     struct mu_buf got;
-    size_t unsent;
+    size_t unsent, pauses;
     mu_cb drained;
     void *arg;
     bool has_ended, was_cut;
@@ -47,6 +47,7 @@ static void stream_drain(struct mu_http_exchange *x, size_t low, mu_cb cb, void 
     assert_null(x->drained);
     /* The slow client reads just enough to bring the unsent bytes below `low`. */
     x->unsent = x->unsent < low ? x->unsent : low - 1;
+    x->pauses++;
     x->drained = cb;
     x->arg = arg;
 }
@@ -66,7 +67,14 @@ static void on_close(struct mu_http_exchange *x, mu_http_closed_cb cb, void *arg
     (void)x, (void)cb, (void)arg;
 }
 
+static bool has_time(const struct mu_host *h)
+{
+    (void)h;
+    return false;
+}
+
 static const struct mu_host host = {.struct_size = sizeof(host),
+                                    .has_time = has_time,
                                     .http_stream_begin = stream_begin,
                                     .http_stream_write = stream_write,
                                     .http_stream_drain = stream_drain,
@@ -151,10 +159,24 @@ static void an_error_in_a_later_piece_aborts_the_answer(void **state)
     mu_buf_release(&x.got);
 }
 
+static void a_piece_ends_with_the_slice_even_if_it_is_empty(void **state)
+{
+    (void)state;
+    static const size_t lengths[26] = {[25] = 1};
+    struct mu_http_exchange x = {0};
+    struct answer a = {.lengths = lengths, .count = 26};
+    send_all(&x, &a);
+    assert_true(x.has_ended && !x.was_cut);
+    assert_string_equal(mu_buf_str(&x.got), "z");
+    assert_int_equal(x.pauses, 10); /* the first piece has 16 calls */
+    mu_buf_release(&x.got);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_slow_client_gets_large_pieces_whole),
+        cmocka_unit_test(a_piece_ends_with_the_slice_even_if_it_is_empty),
         cmocka_unit_test(an_error_in_a_later_piece_aborts_the_answer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -314,6 +314,13 @@ void fake_call_answer(struct fake *f,
     free(call);
 }
 
+/* Each slice ends at once, so that tests cover every pause. */
+static bool has_time(const struct mu_host *h)
+{
+    (void)h;
+    return false;
+}
+
 struct fake *fake_open(const char *const *flags)
 {
     struct mu_error err;
@@ -343,6 +350,7 @@ struct fake *fake_open(const char *const *flags)
         .http_request = host_http_request,
         .http_cancel = host_http_cancel,
         .may = team_may,
+        .has_time = has_time,
     };
     f->router = http_router_create();
     fake_core_init(f);

@@ -344,6 +344,8 @@ static void a_group_tree_with_250_levels_is_returned_as_valid_json(void **state)
     snprintf(text + n, sizeof(text) - n, "\",\"cmd\":\"x\"}");
     fake_add_app(f, text);
     struct mu_http_exchange *x = fake_ask(f, "GET", "/v2/groups", NULL);
+    while (fake_drain(x)) {
+    }
     assert_int_equal(x->status, 200);
     json_t *body = json_loads(mu_buf_str(&x->body), 0, NULL);
     assert_non_null(body);

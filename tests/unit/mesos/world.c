@@ -298,6 +298,13 @@ static bool core_measure(const struct mu_core *c, mu_cb cb, void *arg)
     return false;
 }
 
+/* Each slice ends at once, so that tests cover every pause. */
+static bool host_has_time(const struct mu_host *h)
+{
+    (void)h;
+    return false;
+}
+
 /* ---- life ---- */
 
 struct world *world_open(uint32_t roles)
@@ -319,6 +326,7 @@ struct world *world_open(uint32_t roles)
                                .http_request_of = host_request_of,
                                .http_on_close = host_on_close,
                                .work = host_work,
+                               .has_time = host_has_time,
                                .may = team_may};
     w->core = (struct mu_core){.struct_size = sizeof(struct mu_core),
                                .impl = w,

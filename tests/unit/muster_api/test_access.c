@@ -108,6 +108,13 @@ static void timer_cancel(const struct mu_host *h, struct mu_timer *t)
     (void)t;
 }
 
+/* This host cannot send an answer in pieces, so its slices never end. */
+static bool has_time(const struct mu_host *h)
+{
+    (void)h;
+    return true;
+}
+
 static uint64_t now_ms(const struct mu_host *h)
 {
     (void)h;
@@ -366,6 +373,7 @@ static struct world *open_world(uint32_t role)
                                .impl = w,
                                .http_serve = host_serve,
                                .http_reply = host_reply,
+                               .has_time = has_time,
                                .http_request_of = request_of,
                                .http_on_close = on_close,
                                .timer_start = timer_start,

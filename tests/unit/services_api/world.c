@@ -130,6 +130,13 @@ static void fake_close(struct mu_stream *s)
     svc_splitter_release(&s->splitter);
 }
 
+/* This host cannot send an answer in pieces, so its slices never end. */
+static bool fake_has_time(const struct mu_host *h)
+{
+    (void)h;
+    return true;
+}
+
 static const struct mu_host fake_host = {.struct_size = sizeof(fake_host),
                                          .log = fake_log,
                                          .now_ms = fake_now,
@@ -139,6 +146,7 @@ static const struct mu_host fake_host = {.struct_size = sizeof(fake_host),
                                          .counter_add = fake_metric,
                                          .gauge_set = fake_metric,
                                          .may = fake_may,
+                                         .has_time = fake_has_time,
                                          .http_request_of = fake_request,
                                          .http_reply = fake_reply,
                                          .http_take = fake_take,

@@ -23,9 +23,6 @@
 
 #define ANSWER_MAX ((size_t)1024 * 1024 * 1024)
 #define TASKS_AT_ONCE 32u
-/* This answer builds a protobuf message for each task, even for JSON. That takes ten
- * times as long per byte as in other answers, so the pieces are small. */
-#define PIECE_BYTES (32u * 1024)
 
 /* The kinds of tasks, in the order of their lists in the frame. */
 enum kind { LIVE, COMPLETED, UNREACHABLE, KINDS };
@@ -221,7 +218,6 @@ static void answer(const struct mu_master *master,
     const char *type = c->type;
     struct mu_http_exchange *x = operator_call_take(c);
     plug_pieces_init(&a->pieces, host, x, ANSWER_MAX);
-    a->pieces.size = PIECE_BYTES;
     a->pieces.write = write_some;
     a->pieces.destroy = destroy;
     mu_buf_init(&a->frame, ANSWER_MAX);
