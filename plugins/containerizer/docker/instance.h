@@ -27,6 +27,7 @@ struct dkr_instance {
     uint64_t output_max; /* --max_sandbox_log_size; 0: no bound */
     /* Whether the engine's logs have a size limit by default. See engine_calls.c. */
     enum { DKR_LOG_UNKNOWN, DKR_LOG_BOUNDED, DKR_LOG_ENDLESS } engine_log;
+    struct mu_timer *log_wait; /* runs while containers wait for engine_log */
     struct dkr_engine *engine;
     /* For kinds() in containerizer.c. is_engine_silent: the last ping got no answer. */
     bool is_engine_ready, is_engine_silent;

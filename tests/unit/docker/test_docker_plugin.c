@@ -376,13 +376,12 @@ a_container_without_a_log_size_limit_is_created_again_with_a_limit(void **state)
     assert_int_equal(x->launch_status, 0);
 }
 
-/* The plugin creates a second container before it has inspected the log settings of the
- * first container. */
-static void
-a_container_created_at_the_same_time_also_gets_the_log_size_limit(void **state)
+#define SECOND "mesos-c0ffee00-1111-4222-8333-5*"
+#define CREATE_SECOND "POST " C "create?name=" SECOND
+
+static void launch_two(struct fixture *x)
 {
     static const char other[] = "c0ffee00-1111-4222-8333-555555555555";
-    struct fixture *x = *state;
     struct mu_error err;
     be_ready(x);
     recover_none(x);
@@ -392,16 +391,41 @@ a_container_created_at_the_same_time_also_gets_the_log_size_limit(void **state)
     assert_int_equal(x->ops->launch(x->instance, &spec, on_launched, x, &err), 0);
     fake_turn(&x->host);
     fake_answer(fake_take(&x->host, IMAGE), 200, IMAGE_OF_ROOT);
-    struct mu_http_call *second =
-        fake_take(&x->host, "POST " C "create?name=mesos-c0ffee00-1111-4222-8333-5*");
+    assert_null(fake_find(&x->host, CREATE_SECOND));
+}
+
+static void only_the_first_container_is_created_twice(void **state)
+{
+    struct fixture *x = *state;
+    launch_two(x);
+    fake_answer(fake_take(&x->host, CREATE), 201, "{\"Id\":\"first\"}");
+    assert_null(fake_find(&x->host, CREATE_SECOND));
+    fake_answer(fake_take(&x->host, BY_NAME), 200, LOG_OF(""));
+    assert_non_null(strstr(fake_body(fake_take(&x->host, CREATE_SECOND)), "max-size"));
+}
+
+static void a_refused_first_container_does_not_delay_the_others(void **state)
+{
+    struct fixture *x = *state;
+    launch_two(x);
+    fake_answer(fake_take(&x->host, CREATE), 400, "{\"message\":\"no\"}");
+    assert_non_null(fake_find(&x->host, CREATE_SECOND));
+}
+
+/* The first create call is slow. So the plugin creates a second container before it has
+ * inspected the log settings of the first container. */
+static void
+a_container_created_at_the_same_time_also_gets_the_log_size_limit(void **state)
+{
+    struct fixture *x = *state;
+    launch_two(x);
+    fake_advance(&x->host, 2000);
+    struct mu_http_call *second = fake_take(&x->host, CREATE_SECOND);
     fake_answer(fake_take(&x->host, CREATE), 201, "{\"Id\":\"first\"}");
     fake_answer(fake_take(&x->host, BY_NAME), 200, LOG_OF(""));
     fake_answer(second, 201, "{\"Id\":\"second\"}");
-    fake_answer(fake_take(&x->host, "DELETE " C "mesos-c0ffee00-1111-4222-8333-5*"), 204,
-                "");
-    second =
-        fake_take(&x->host, "POST " C "create?name=mesos-c0ffee00-1111-4222-8333-5*");
-    assert_non_null(strstr(fake_body(second), "\"max-size\""));
+    fake_answer(fake_take(&x->host, "DELETE " C SECOND), 204, "");
+    assert_non_null(strstr(fake_body(fake_take(&x->host, CREATE_SECOND)), "max-size"));
 }
 
 /* If the plugin cannot inspect the log settings, it starts the container with the
@@ -755,6 +779,8 @@ int main(void)
         TEST(a_container_for_reading_the_image_is_not_left_behind),
         TEST(the_same_id_is_not_launched_twice),
         TEST(a_container_without_a_log_size_limit_is_created_again_with_a_limit),
+        TEST(only_the_first_container_is_created_twice),
+        TEST(a_refused_first_container_does_not_delay_the_others),
         TEST(a_container_created_at_the_same_time_also_gets_the_log_size_limit),
         TEST(a_launch_continues_if_the_log_settings_cannot_be_inspected),
         TEST(a_signal_is_passed_on),

@@ -42,6 +42,7 @@ struct dkr_container {
     struct dkr_submounts *submounts; /* the search that is under way */
     bool has_covers;                 /* the bodies have the result of that search */
     bool has_plain_log;              /* it was created from create_body */
+    bool is_waiting_for_log;         /* its create call waits for engine_log */
     /* The engine's id of the new container, kept here while engine_calls.c checks whether
      * the container's log has a size limit. */
     char created_id[DKR_ENGINE_ID_SIZE];

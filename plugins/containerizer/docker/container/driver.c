@@ -145,6 +145,7 @@ static void cancel_call(struct dkr_container *c)
      * is under way, and the cancel functions accept NULL. */
     dkr_engine_cancel(c->call);
     c->call = NULL;
+    c->is_waiting_for_log = false;
     dkr_owner_cancel(c);
     dkr_submounts_cancel(c);
     plug_credentials_cancel(c->credentials_search);
@@ -547,6 +548,8 @@ void dkr_containers_stop(struct dkr_instance *in)
     /* The containers keep running. A restarted agent takes them over. */
     in->host->timer_cancel(in->host, in->wake);
     in->wake = NULL;
+    in->host->timer_cancel(in->host, in->log_wait);
+    in->log_wait = NULL;
     for (struct dkr_container *c = in->containers; c != NULL; c = next) {
         next = c->next;
         if (c->is_gone) {

@@ -16,6 +16,8 @@ enum {
     START_TIMEOUT_MS = 120000,
     KILL_TIMEOUT_MS = 20000,
     REMOVE_TIMEOUT_MS = 60000,
+    /* A create call that hangs must not delay other containers for long. */
+    LOG_WAIT_MS = 2000,
     URL_PATH_MAX = 1024,
 };
 
@@ -48,6 +50,8 @@ bool dkr_calls_is_clash(const struct dkr_reply *reply)
 }
 
 static bool look_at_log(struct dkr_container *c, const char *engine_id);
+static bool must_wait_for_log(struct dkr_container *c);
+static void end_log_wait(struct dkr_instance *in);
 
 /* The operator may have changed --docker_name_prefix while the container ran. So a
  * recovered container is gone only if the engine knows neither name. Returns true if the
@@ -114,6 +118,9 @@ static void on_reply(void *arg, const struct dkr_reply *reply)
             }
         }
     }
+    if (c->call_type == DKR_FX_CREATE && c->bounded_body != NULL) {
+        end_log_wait(c->in); /* no inspection follows */
+    }
     c->handle(c, &ev);
 }
 
@@ -158,7 +165,7 @@ struct dkr_call *dkr_calls_ask(struct dkr_container *c,
     return call;
 }
 
-void dkr_calls_begin(struct dkr_container *c, enum dkr_effect_type type)
+static void send_call(struct dkr_container *c, enum dkr_effect_type type)
 {
     static const struct dkr_endpoint endpoints[] = {
         [DKR_FX_CREATE] = {"POST", "/containers/create?name=@", CREATE_TIMEOUT_MS, true},
@@ -183,12 +190,55 @@ void dkr_calls_begin(struct dkr_container *c, enum dkr_effect_type type)
     c->call = dkr_calls_ask(c, &endpoints[type], body, on_reply, c);
 }
 
+void dkr_calls_begin(struct dkr_container *c, enum dkr_effect_type type)
+{
+    c->is_waiting_for_log = type == DKR_FX_CREATE && must_wait_for_log(c);
+    if (!c->is_waiting_for_log) {
+        send_call(c, type);
+    }
+}
+
 /* ---- the size of the engine's own log ---- */
 
 /* The engine's log has no size limit, unless the operator has configured one. No API call
  * reports this default. So the plugin inspects the first container that it creates. If
  * the log has no limit, the plugin removes the container and creates it again with a
- * limit. Later containers get the limit at once. */
+ * limit. Other containers wait for that inspection, so that the engine need not create
+ * each of them twice. */
+
+/* Create the containers that have waited. The log's limit may still be unknown. */
+static void on_log_wait_over(void *arg)
+{
+    struct dkr_instance *in = arg;
+    in->log_wait = NULL;
+    for (struct dkr_container *c = in->containers; c != NULL; c = c->next) {
+        if (c->is_waiting_for_log) {
+            c->is_waiting_for_log = false;
+            send_call(c, DKR_FX_CREATE);
+        }
+    }
+}
+
+static void end_log_wait(struct dkr_instance *in)
+{
+    if (in->log_wait != NULL) {
+        in->host->timer_cancel(in->host, in->log_wait);
+        on_log_wait_over(in);
+    }
+}
+
+static bool must_wait_for_log(struct dkr_container *c)
+{
+    struct dkr_instance *in = c->in;
+    if (c->bounded_body == NULL || in->engine_log != DKR_LOG_UNKNOWN) {
+        return false;
+    }
+    if (in->log_wait != NULL) {
+        return true;
+    }
+    in->log_wait = in->host->timer_start(in->host, LOG_WAIT_MS, on_log_wait_over, in);
+    return false;
+}
 
 static void tell_created(struct dkr_container *c)
 {
@@ -219,17 +269,19 @@ static void remove_endless(struct dkr_container *c)
 static void on_log_seen(void *arg, const struct dkr_reply *reply)
 {
     struct dkr_container *c = arg;
+    struct dkr_instance *in = c->in;
     c->call = NULL;
     if (reply->outcome != DKR_OK) {
         /* The log's limit is still unknown, so inspect the next container, too. */
         tell_created(c);
     } else if (dkr_decode_has_endless_log(reply->body, reply->len)) {
-        c->in->engine_log = DKR_LOG_ENDLESS;
+        in->engine_log = DKR_LOG_ENDLESS;
         remove_endless(c);
     } else {
-        c->in->engine_log = DKR_LOG_BOUNDED;
+        in->engine_log = DKR_LOG_BOUNDED;
         tell_created(c);
     }
+    end_log_wait(in);
 }
 
 /* Check the log of a new container. Returns false if there is nothing to check. */
