@@ -78,7 +78,7 @@ def run(table, quick):
     others.append(bares[best])
     table.row(f"{COUNT} bare Engine API launches, {best} at a time", f"{statistics.median(others):.2f} s", "",
               f"runs {seconds(others)}; by parallelism " + " ".join(f"{n}:{took:.1f}" for n, took in bares.items()))
-    table.row("  ratio of Muster's time to the bare launches", f"{statistics.median(mine) / statistics.median(others):.2f}", "< 1.2")
+    table.row(f"{COUNT} Docker containers, time against bare launches", f"{statistics.median(mine) / statistics.median(others):.2f} times", "< 1.1 times")
 
 
 def seconds(values):

@@ -149,7 +149,8 @@ def many_launches(table, c, events, count, runs):
         c.wait_gone(app_id)
     bare = max(bare_spawns(count) for _ in range(runs))
     table.row(f"native launches, {count} instances of one app, best of {runs}", f"{max(rates):.0f} /s", "",
-              f"bare spawns {bare:.0f} /s, ratio {max(rates) / bare:.2f}; {min(used) * 1000:.2f} ms of muster's processor time each")
+              f"bare spawns {bare:.0f} /s; {min(used) * 1000:.2f} ms of muster's processor time each")
+    table.row("native launches of one app, rate against bare spawns", f"{100 * max(rates) / bare:.0f} %", "> 75 %")
 
 
 def supervisors_of(pid):
