@@ -6,6 +6,8 @@
 
 #include "base/check.h"
 
+#define CACHED_BYTES 1024u
+
 _Noreturn static void out_of_memory(size_t size)
 {
     (void)fprintf(stderr, "out of memory: %zu bytes wanted\n", size);
@@ -24,8 +26,15 @@ void *mu_xalloc(size_t size)
 
 void *mu_xcalloc(size_t count, size_t size)
 {
-    /* As with malloc(), a size of 0 might give NULL. */
-    void *p = count > 0 && size > 0 ? calloc(count, size) : calloc(1, 1);
+    size_t total;
+    /* Before version 2.41, glibc's calloc() ignores the cache of small blocks that
+     * malloc() uses. The compiler would turn malloc() and memset() into calloc(). */
+    if (!__builtin_mul_overflow(count, size, &total) && total <= CACHED_BYTES) {
+        void *small = mu_xalloc(total);
+        explicit_bzero(small, total);
+        return small;
+    }
+    void *p = calloc(count, size);
     if (p == NULL) {
         out_of_memory(count * size);
     }

@@ -6,6 +6,7 @@
  */
 #include <muster/ids.h>
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -41,10 +42,14 @@ int mu_id_parse(
 /* high and low are the uuid's 128 bits as they are printed. */
 static void print_uuid(uint64_t high, uint64_t low, struct mu_uuid *out)
 {
-    (void)snprintf(out->s, sizeof(out->s), "%08x-%04x-%04x-%04x-%012llx",
-                   (unsigned)(high >> 32), (unsigned)(high >> 16 & 0xffff),
-                   (unsigned)(high & 0xffff), (unsigned)(low >> 48),
-                   (unsigned long long)(low & UINT64_C(0xffffffffffff)));
+    char *at = out->s;
+    for (unsigned i = 0; i < 32; i++) {
+        if (i == 8 || i == 12 || i == 16 || i == 20) {
+            *at++ = '-';
+        }
+        *at++ = "0123456789abcdef"[(i < 16 ? high : low) >> (60 - i % 16 * 4) & 15];
+    }
+    *at = '\0';
 }
 
 static uint64_t with_version(uint64_t high, uint64_t version)
@@ -86,9 +91,7 @@ static bool is_uuid(const char *text, size_t len)
     static const char form[] = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
     size_t at = 0;
     while (form[at] != '\0' &&
-           (form[at] == '-' ? text[at] == '-'
-                            : text[at] != '\0' &&
-                                  strchr("0123456789abcdefABCDEF", text[at]) != NULL)) {
+           (form[at] == '-' ? text[at] == '-' : isxdigit((unsigned char)text[at]) != 0)) {
         at++;
     }
     return form[at] == '\0' && at == len;

@@ -148,26 +148,66 @@ static void append_range(struct mu_range *out, size_t *count, const struct mu_ra
     }
 }
 
+/* Replace `gone` ranges from `at` on with `count` others. */
+static void splice(struct mu_resource *dst,
+                   size_t at,
+                   size_t gone,
+                   const struct mu_range *with,
+                   size_t count)
+{
+    size_t total = dst->range_count - gone + count;
+    if (total == 0) {
+        free(mu_steal(&dst->ranges));
+    } else {
+        if (count > gone) {
+            dst->ranges = mu_xrealloc_array(dst->ranges, total, sizeof(*with));
+        }
+        memmove(dst->ranges + at + count, dst->ranges + at + gone,
+                (dst->range_count - at - gone) * sizeof(*with));
+        memcpy(dst->ranges + at, with, count * sizeof(*with));
+    }
+    dst->range_count = total;
+}
+
+/* The ranges of dst that `other` can change, because they overlap or touch its span. Most
+ * operations concern the ports of one task, so this is a small part of dst. */
+struct window {
+    size_t first, end;
+};
+
+static struct window window_of(const struct mu_resource *dst,
+                               const struct mu_resource *other)
+{
+    uint64_t low = other->ranges[0].begin;
+    uint64_t high = other->ranges[other->range_count - 1].end;
+    struct window w = {find_range(dst, low - (low > 0)), 0};
+    w.end = w.first;
+    while (w.end < dst->range_count &&
+           dst->ranges[w.end].begin <= high + (high < UINT64_MAX)) {
+        w.end++;
+    }
+    return w;
+}
+
 static void ranges_add(struct mu_resource *dst, const struct mu_resource *more)
 {
-    size_t total = dst->range_count + more->range_count;
     if (more->range_count == 0) {
         return;
     }
-    struct mu_range *out = mu_xcalloc(total, sizeof(*out));
+    const struct window w = window_of(dst, more);
+    struct mu_range *out =
+        mu_xrealloc_array(NULL, w.end - w.first + more->range_count, sizeof(*out));
     size_t count = 0;
-    size_t a = 0;
+    size_t a = w.first;
     size_t b = 0;
-    while (a < dst->range_count || b < more->range_count) {
+    while (a < w.end || b < more->range_count) {
         /* Take the range that begins first. append_range() relies on this order. */
-        bool from_dst =
-            b == more->range_count ||
-            (a < dst->range_count && dst->ranges[a].begin <= more->ranges[b].begin);
+        bool from_dst = b == more->range_count ||
+                        (a < w.end && dst->ranges[a].begin <= more->ranges[b].begin);
         append_range(out, &count, from_dst ? &dst->ranges[a++] : &more->ranges[b++]);
     }
-    free(dst->ranges);
-    dst->ranges = out;
-    dst->range_count = count;
+    splice(dst, w.first, w.end - w.first, out, count);
+    free(out);
 }
 
 static void ranges_subtract(struct mu_resource *dst, const struct mu_resource *less)
@@ -175,11 +215,13 @@ static void ranges_subtract(struct mu_resource *dst, const struct mu_resource *l
     if (less->range_count == 0) {
         return;
     }
+    const struct window w = window_of(dst, less);
     /* Each range that is subtracted splits at most one range in two. */
-    struct mu_range *out = mu_xcalloc(dst->range_count + less->range_count, sizeof(*out));
+    struct mu_range *out =
+        mu_xrealloc_array(NULL, w.end - w.first + less->range_count, sizeof(*out));
     size_t count = 0;
     size_t b = 0;
-    for (size_t a = 0; a < dst->range_count; a++) {
+    for (size_t a = w.first; a < w.end; a++) {
         struct mu_range left = dst->ranges[a];
         bool all_taken = false;
         /* dst contains `less`, so each range of `less` lies within one range of dst. */
@@ -197,12 +239,8 @@ static void ranges_subtract(struct mu_resource *dst, const struct mu_resource *l
             out[count++] = left;
         }
     }
-    free(dst->ranges);
-    dst->ranges = count > 0 ? out : NULL;
-    dst->range_count = count;
-    if (count == 0) {
-        free(out);
-    }
+    splice(dst, w.first, w.end - w.first, out, count);
+    free(out);
 }
 
 static void items_add(struct mu_resource *dst, const struct mu_resource *more)

@@ -69,32 +69,48 @@ bool mu_resources_empty(const struct mu_resources *r)
 
 static int compare(const struct mu_resource *e, const char *name, const char *role)
 {
-    int order = strcmp(e->name, name);
+    /* The first letters of most names differ. */
+    int order = (unsigned char)e->name[0] - (unsigned char)name[0];
+    order = order != 0 ? order : strcmp(e->name, name);
     return order != 0 ? order : reservation_compare(e->role, role);
 }
 
-/* Index of the first entry that is not before (name, role). */
-static size_t
-lower_bound(const struct mu_resources *r, const char *name, const char *role)
+/* Set *out_index to the first entry that is not before (name, role). Returns true if that
+ * entry has this name and role. */
+static bool search(const struct mu_resources *r,
+                   const char *name,
+                   const char *role,
+                   size_t *out_index)
 {
     size_t low = 0;
     size_t high = r->count;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        if (compare(&r->v[middle], name, role) < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
+        int order = compare(&r->v[middle], name, role);
+        if (order == 0) {
+            *out_index = middle;
+            return true;
         }
+        low = order < 0 ? middle + 1 : low;
+        high = order < 0 ? high : middle;
     }
-    return low;
+    *out_index = low;
+    return false;
+}
+
+static size_t
+lower_bound(const struct mu_resources *r, const char *name, const char *role)
+{
+    size_t i;
+    (void)search(r, name, role, &i);
+    return i;
 }
 
 /* Index of the entry, or count. */
 static size_t find(const struct mu_resources *r, const char *name, const char *role)
 {
-    size_t i = lower_bound(r, name, role);
-    return i < r->count && compare(&r->v[i], name, role) == 0 ? i : r->count;
+    size_t i;
+    return search(r, name, role, &i) ? i : r->count;
 }
 
 const struct mu_resource *
@@ -184,8 +200,8 @@ static int check_add(const struct mu_resources *dst,
 
 static void add_entry(struct mu_resources *dst, const struct mu_resource *more)
 {
-    size_t at = lower_bound(dst, more->name, more->role);
-    if (at == dst->count || compare(&dst->v[at], more->name, more->role) != 0) {
+    size_t at;
+    if (!search(dst, more->name, more->role, &at)) {
         MU_VEC_INSERT(dst, at, copy_entry(more));
     } else if (!reservation_is_shared(more->role)) {
         resource_value_add(&dst->v[at], more);
@@ -251,7 +267,8 @@ static int check_name(const char *name, struct mu_error *err)
     }
     for (const char *p = name; *p != '\0'; p++) {
         unsigned char c = (unsigned char)*p;
-        if (c <= 0x20 || c == 0x7f || strchr("()[]{}:;,", c) != NULL) {
+        bool is_letter = c >= 'a' && c <= 'z';
+        if (c <= 0x20 || c == 0x7f || (!is_letter && strchr("()[]{}:;,", c) != NULL)) {
             return mu_fail(err, MU_E_INVALID,
                            "resource name '%s' has a blank, a control character or one "
                            "of '()[]{}:;,'",

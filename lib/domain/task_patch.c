@@ -5,12 +5,13 @@
  * is treated as an array of bytes. A patch has one edit for each part that differs. An
  * edit consists of four numbers and the new bytes:
  *
- *   1. the part's number + 1
+ *   1. twice (the part's number + 1)
  *   2. how many bytes at the start of the part stay the same
  *   3. how many bytes at the end of the part stay the same
  *   4. how many new bytes follow. They replace the middle of the part
  *
- * A 0 in place of the first number ends the patch. */
+ * If the part becomes the task's id, the first number is one higher, and nothing follows
+ * it. A 0 in place of the first number ends the patch. */
 #include "domain/task_patch.h"
 
 #include <string.h>
@@ -227,13 +228,14 @@ struct edit {
 };
 
 /* Write n with seven bits in each byte, the lowest bits first. The highest bit of a byte
- * is set if more bytes follow. */
-static void put_number(struct mu_buf *out, size_t n)
+ * is set if more bytes follow. Returns the end. */
+static char *put_number(char *at, size_t n)
 {
     for (; n >= 0x80; n >>= 7) {
-        (void)mu_buf_putc(out, (char)(n | 0x80));
+        *at++ = (char)(n | 0x80);
     }
-    (void)mu_buf_putc(out, (char)n); /* task_patch_make() checks for an overflow */
+    *at++ = (char)n;
+    return at;
 }
 
 static size_t take_number(const unsigned char **at)
@@ -248,32 +250,48 @@ static size_t take_number(const unsigned char **at)
     }
 }
 
-static void put_edit(struct mu_buf *out, size_t part, struct bytes from, struct bytes to)
+static void put_edit(
+    struct mu_buf *out, size_t part, struct bytes from, struct bytes to, const char *id)
 {
     size_t most = from.len < to.len ? from.len : to.len;
     size_t head = 0, tail = 0;
+    while (head + 8 <= most && memcmp(from.data + head, to.data + head, 8) == 0) {
+        head += 8;
+    }
     while (head < most && from.data[head] == to.data[head]) {
         head++;
+    }
+    while (head + tail + 8 <= most &&
+           memcmp(from.data + from.len - 8 - tail, to.data + to.len - 8 - tail, 8) == 0) {
+        tail += 8;
     }
     while (head + tail < most &&
            from.data[from.len - 1 - tail] == to.data[to.len - 1 - tail]) {
         tail++;
     }
-    put_number(out, part + 1);
-    put_number(out, head);
-    put_number(out, tail);
-    put_number(out, to.len - head - tail);
-    (void)mu_buf_append(out, to.data + head, to.len - head - tail);
+    bool is_id = to.len > 0 && to.data[0] == id[0] && to.len == strlen(id) + 1 &&
+                 memcmp(to.data, id, to.len) == 0;
+    char numbers[4 * 10];
+    char *end = put_number(numbers, 2 * (part + 1) + is_id);
+    if (!is_id) {
+        end = put_number(put_number(put_number(end, head), tail), to.len - head - tail);
+    }
+    /* task_patch_make() checks for an overflow. */
+    (void)mu_buf_append(out, numbers, (size_t)(end - numbers));
+    (void)mu_buf_append(out, to.data + head, is_id ? 0 : to.len - head - tail);
 }
 
 /* Returns false at the end of the patch. */
-static bool take_edit(const unsigned char **at, struct edit *out)
+static bool take_edit(const unsigned char **at, struct bytes id, struct edit *out)
 {
     size_t part = take_number(at);
     if (part == 0) {
         return false;
     }
-    out->part = part - 1;
+    *out = (struct edit){.part = part / 2 - 1, .middle = id};
+    if (part % 2 == 1) {
+        return true;
+    }
     out->head = take_number(at);
     out->tail = take_number(at);
     out->middle.len = take_number(at);
@@ -289,8 +307,11 @@ static bool
 same_variable(const struct mu_task_info *a, const struct mu_task_info *b, size_t number)
 {
     size_t i;
-    return kind_of(a, number, &i) == PART_ENV &&
-           texts_equal(*env_text(&a->command.env, i), *env_text(&b->command.env, i));
+    if (kind_of(a, number, &i) != PART_ENV) {
+        return false;
+    }
+    const char *x = *env_text(&a->command.env, i), *y = *env_text(&b->command.env, i);
+    return x == y || texts_equal(x, y);
 }
 
 bool task_patch_make(const struct mu_task_info *base,
@@ -300,7 +321,7 @@ bool task_patch_make(const struct mu_task_info *base,
     if (!is_similar(base, t)) {
         return false;
     }
-    for (size_t n = 0; n < part_count(base); n++) {
+    for (size_t n = 0, count = part_count(base); n < count; n++) {
         if (same_variable(base, t, n)) {
             continue;
         }
@@ -311,10 +332,10 @@ bool task_patch_make(const struct mu_task_info *base,
                 return false;
             }
         } else if (from.len != to.len || memcmp(from.data, to.data, to.len) != 0) {
-            put_edit(out, n, from, to);
+            put_edit(out, n, from, to, t->id.s);
         }
     }
-    put_number(out, 0);
+    (void)mu_buf_putc(out, '\0');
     return mu_buf_ok(out);
 }
 
@@ -345,19 +366,19 @@ task_patch_apply(const struct mu_task_info *base, const char *id, const void *pa
     size_t checks_size = base->checks.count * sizeof(struct mu_check);
     size_t env_size = base->command.env.count * sizeof(struct mu_pair);
     size_t size = aligned(resources_size) + aligned(checks_size) + aligned(env_size);
+    const struct bytes id_bytes = {id, strlen(id) + 1};
     struct edit e;
-    for (const unsigned char *at = patch; take_edit(&at, &e);) {
+    for (const unsigned char *at = patch; take_edit(&at, id_bytes, &e);) {
         size += aligned(e.head + e.middle.len + e.tail);
     }
     char *room;
     struct mu_task_info *t = task_info_derive(base, size, &room);
-    size_t id_size = strlen(id) + 1;
-    MU_PRE(id_size <= sizeof(t->id.s));
-    memcpy(t->id.s, id, id_size);
+    MU_PRE(id_bytes.len <= sizeof(t->id.s));
+    memcpy(t->id.s, id, id_bytes.len);
     t->resources.v = copy_array(&room, base->resources.v, resources_size);
     t->checks.v = copy_array(&room, base->checks.v, checks_size);
     t->command.env.v = copy_array(&room, base->command.env.v, env_size);
-    for (const unsigned char *at = patch; take_edit(&at, &e);) {
+    for (const unsigned char *at = patch; take_edit(&at, id_bytes, &e);) {
         struct bytes old = part_get(base, e.part);
         MU_ASSERT(old.data != NULL); /* task_patch_make() never edits a NULL part */
         size_t len = e.head + e.middle.len + e.tail;
