@@ -12,6 +12,7 @@
 #include <muster/time.h>
 
 #include "base/alloc.h"
+#include "base/decimal.h"
 #include "domain/texts.h"
 
 /* Labels whose key has this many bytes or more are left out, so that the name of a
@@ -20,11 +21,13 @@
 #define VALUE_MAX 512u
 #define LABEL_NAMES_MAX (1024u * 1024)
 #define GENERATED_PORT_FIRST 1025u
+/* env_move() compares the name of each port with all variables. */
+#define MOVED_PORTS_MAX 16u
 
 static void set_number(struct mu_pairs *env, const char *key, uint64_t n)
 {
-    char text[24];
-    (void)snprintf(text, sizeof(text), "%" PRIu64, n);
+    char text[MU_DECIMAL_TEXT];
+    (void)mu_u64_format(n, text);
     mu_pairs_add(env, key, text);
 }
 
@@ -57,15 +60,16 @@ void env_add_ports(struct mu_pairs *env,
     /* Each port has at most five digits and a comma. */
     mu_buf_init(&list, count * 6 + 1);
     for (size_t i = 0; i < count; i++) {
-        char key[32];
-        (void)snprintf(key, sizeof(key), "PORT%zu", i);
+        char key[8 + MU_DECIMAL_TEXT] = "PORT";
+        (void)mu_u64_format(i, key + 4);
         set_number(env, key, effective[i]);
         /* If the app requests no port number, the variable is named after the chosen
          * port. */
-        (void)snprintf(key, sizeof(key), "PORT_%u",
-                       requested[i] != 0 ? requested[i] : effective[i]);
+        key[4] = '_';
+        (void)mu_u64_format(requested[i] != 0 ? requested[i] : effective[i], key + 5);
         set_number(env, key, effective[i]);
-        (void)mu_buf_printf(&list, i == 0 ? "%u" : ",%u", effective[i]);
+        (void)mu_buf_puts(&list, i == 0 ? "" : ",");
+        (void)mu_buf_puts(&list, env->v[env->count - 1].value);
         if (names[i] != NULL) {
             set_named(env, names[i], effective[i]);
         }
@@ -161,6 +165,17 @@ static void add_all(struct mu_pairs *out, const struct mu_pairs *more)
     }
 }
 
+static void add_place_variables(const struct task_place *place, struct mu_pairs *out)
+{
+    /* Many programs listen on $HOST and $PORT if they are set. In a bridge network, that
+     * is not where the container's port leads. */
+    if (!texts_equal(mu_pairs_get(&place->app->labels, "MUSTER_PORT_VARIABLES"),
+                     "false")) {
+        mu_pairs_add(out, "HOST", place->host);
+        add_port_variables(place, out);
+    }
+}
+
 void env_build(const struct task_place *place, struct mu_pairs *out)
 {
     const struct mu_app *app = place->app;
@@ -179,15 +194,47 @@ void env_build(const struct task_place *place, struct mu_pairs *out)
     mu_pairs_add(out, "MARATHON_APP_ENFORCE_GROUP_ROLE",
                  place->enforces_role ? "TRUE" : "FALSE");
     add_labels(&app->labels, out);
-    /* Many programs listen on $HOST and $PORT if they are set. In a bridge network, that
-     * is not where the container's port leads. */
-    if (!texts_equal(mu_pairs_get(&app->labels, "MUSTER_PORT_VARIABLES"), "false")) {
-        mu_pairs_add(out, "HOST", place->host);
-        add_port_variables(place, out);
-    }
+    add_place_variables(place, out);
     /* The last variable of a name wins, so the app's own variables come last. */
     add_all(out, &app->env);
     texts_pairs_merge(out);
+}
+
+static size_t count_name(const struct mu_pairs *env, const char *name)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < env->count; i++) {
+        count += env->v[i].key[0] == name[0] && strcmp(env->v[i].key, name) == 0;
+    }
+    return count;
+}
+
+bool env_move(const struct task_place *place, struct mu_pairs *env, struct mu_pairs *own)
+{
+    if (place->port_count > MOVED_PORTS_MAX) {
+        return false;
+    }
+    add_place_variables(place, own);
+    size_t behind = own->count + place->app->env.count;
+    /* If env_build() has merged one of the last variables with another, HOST is nearer to
+     * the end. Then a value of the app may have replaced a value of the place. */
+    if (own->count == 0 || behind >= env->count ||
+        strcmp(env->v[env->count - behind].key, own->v[0].key) != 0) {
+        return false;
+    }
+    struct mu_pair *v = env->v + env->count - behind;
+    for (size_t i = 0; i < own->count; i++) {
+        v[i].value = own->v[i].value;
+        if (strcmp(v[i].key, own->v[i].key) != 0) {
+            v[i].key = own->v[i].key;
+            if (count_name(env, v[i].key) > 1) {
+                return false;
+            }
+        }
+    }
+    mu_pairs_add(own, "", place->task_id.s);
+    env->v[0].value = own->v[own->count - 1].value; /* MESOS_TASK_ID */
+    return true;
 }
 
 /* ---- containers of pods ---- */

@@ -32,6 +32,12 @@ void env_add_ports(struct mu_pairs *env,
  * replace others of the same name. */
 void env_build(const struct task_place *place, struct mu_pairs *out);
 
+/* Turn `env`, the variables of another instance of the same definition, into what
+ * env_build() makes for this place. `env` borrows its strings. The new ones belong to
+ * `own`, which must be empty and which the caller releases. Returns false if that is not
+ * possible. Then `env` is of no use. */
+bool env_move(const struct task_place *place, struct mu_pairs *env, struct mu_pairs *own);
+
 /* Append all environment variables of the container c of a pod, including the variables
  * that Marathon gives pods. `place` describes the whole instance. `id` is the id of the
  * container's task. `labels` holds the labels of both the pod and the container. */

@@ -16,6 +16,7 @@
 #include "base/vec.h"
 #include "common/app_secrets.h"
 #include "common/linux_info.h"
+#include "domain/task_patch.h"
 #include "domain/texts.h"
 #include "launch/env.h"
 
@@ -402,4 +403,35 @@ struct mu_task_info *task_info_build(const struct task_place *place,
     struct mu_task_info *t = task_info_begin(place, resources);
     build_command(place, &t->command);
     return t;
+}
+
+const struct mu_task_info *task_info_build_like(const struct mu_task_info *model,
+                                                const struct task_place *place,
+                                                const struct mu_resources *resources)
+{
+    /* t borrows from the model all members that do not depend on the place. */
+    struct mu_task_info t = *model;
+    t.id = place->task_id;
+    t.agent_id = place->agent_id;
+    t.resources = *resources;
+    t.discovery_json = build_discovery(place, t.name);
+    t.checks = (struct mu_checks){0};
+    task_checks_build(place, &t.checks);
+    t.container.ports = (struct mu_port_mappings){0};
+    if (place->app->network_mode != MU_APP_NET_HOST) {
+        add_mappings(place, &t.container);
+    }
+    struct mu_pairs *env = &t.command.env, own = {0};
+    env->v = mu_xmemdup(env->v, env->count * sizeof(*env->v));
+    MU_AUTO_BUF(patch, TASK_PATCH_MAX);
+    const struct mu_task_info *out = NULL;
+    if (env_move(place, env, &own) && task_patch_make(model, &t, &patch)) {
+        out = task_patch_apply(model, t.id.s, patch.data);
+    }
+    free(env->v);
+    mu_pairs_release(&own);
+    mu_port_mappings_release(&t.container.ports);
+    mu_checks_release(&t.checks);
+    free(t.discovery_json);
+    return out;
 }

@@ -23,5 +23,12 @@ struct mu_task_info *task_info_begin(const struct task_place *place,
 /* Create the whole description: task_info_begin() plus the command. */
 struct mu_task_info *task_info_build(const struct task_place *place,
                                      struct mu_resources *resources);
+/* Return a description with the same content as that of task_info_build(), which shares
+ * most of its memory with `model`. The model must come from task_info_build(), for a
+ * place that differs only in the task id, the agent, the host and the ports. Returns NULL
+ * if the two descriptions would differ too much. */
+const struct mu_task_info *task_info_build_like(const struct mu_task_info *model,
+                                                const struct task_place *place,
+                                                const struct mu_resources *resources);
 
 #endif

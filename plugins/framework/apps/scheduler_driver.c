@@ -16,6 +16,7 @@
 #include <muster/time.h>
 
 #include "base/alloc.h"
+#include "base/arena.h"
 #include "base/check.h"
 #include "base/host_calls.h"
 #include "base/list.h"
@@ -345,25 +346,23 @@ static void publish(struct scheduler_driver *r, const struct mu_event *ev)
 static void commit(struct scheduler_driver *r, const struct scheduler_effect *fx)
 {
     struct mu_registry_op *ops = mu_xcalloc(fx->record_count + 1, sizeof(*ops));
-    struct mu_buf *bufs = mu_xcalloc(2 * fx->record_count + 1, sizeof(*bufs));
+    struct mu_arena copies = {0};
+    MU_AUTO_BUF(key, 4096);
+    MU_AUTO_BUF(value, REGISTRY_STORE_ROOM);
     for (size_t i = 0; i < fx->record_count; i++) {
-        struct mu_buf *key = &bufs[2 * i], *value = &bufs[2 * i + 1];
-        mu_buf_init(key, 4096);
-        mu_buf_init(value, REGISTRY_STORE_ROOM);
-        scheduler_record_key(&fx->records[i], key);
-        ops[i].key = mu_buf_str(key);
+        mu_buf_clear(&key);
+        scheduler_record_key(&fx->records[i], &key);
+        ops[i].key = mu_arena_memdup(&copies, key.data, key.len);
         if (!fx->records[i].remove) {
-            scheduler_record_encode(value, &fx->records[i]);
-            ops[i].value = mu_buf_str(value);
-            ops[i].value_len = value->len;
+            mu_buf_clear(&value);
+            scheduler_record_encode(&value, &fx->records[i]);
+            ops[i].value = mu_arena_memdup(&copies, value.data, value.len);
+            ops[i].value_len = value.len;
         }
     }
     /* One call for all records: the registry stores all of them or none. */
     r->core->commit(r->core, ops, fx->record_count, fx->token);
-    for (size_t i = 0; i < 2 * fx->record_count; i++) {
-        mu_buf_release(&bufs[i]);
-    }
-    free(bufs);
+    mu_arena_release(&copies);
     free(ops);
 }
 

@@ -2,6 +2,8 @@
  * delay between launches. */
 #include "kit.h"
 
+#include "base/alloc.h"
+#include "domain/task_patch.h"
 #include "launch/task_info.h"
 #include "machine/launch/backoff.h"
 
@@ -425,11 +427,63 @@ static void backoff_advance_postpones_the_expiry_of_the_launch_delay(void **stat
     mu_app_unref(a);
 }
 
+static void a_derived_description_equals_one_that_is_built_anew(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *variable; /* of the app */
+        bool is_bridge, is_derived;
+    } rows[] = {{"OWN", false, true},
+                {"OWN", true, true},
+                {"HOST", false, false},
+                {"PORT", false, false},
+                {"MESOS_TASK_ID", false, false},
+                {"PORT_31000", false, false},
+                {"PORT_31777", false, false}};
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct mu_app *a = make_app("/b/a", 1);
+        mu_pairs_add(&a->env, rows[i].variable, "x");
+        if (rows[i].is_bridge) {
+            a->has_container = true;
+            a->network_mode = MU_APP_NET_BRIDGE;
+            a->mappings = mu_xcalloc(1, sizeof(*a->mappings));
+            a->mapping_count = 1;
+        } else if (a->port_count == 0) {
+            a->ports = mu_xcalloc(1, sizeof(*a->ports));
+            a->port_count = 1;
+        }
+        struct built model = build(a, (uint16_t[]){31000}, 1);
+        const struct task_place place = {.app = a,
+                                         .task_id = {"b_a.22"},
+                                         .framework_id = {"f"},
+                                         .agent_id = {"s22"},
+                                         .host = "n22",
+                                         .default_user = "nobody",
+                                         .host_ports = (uint16_t[]){31777},
+                                         .port_count = 1};
+        struct mu_resources r = {0};
+        mu_resources_copy(&r, &model.info->resources);
+        const struct mu_task_info *like = task_info_build_like(model.info, &place, &r);
+        struct mu_task_info *anew = task_info_build(&place, &r);
+        assert_int_equal(like != NULL, rows[i].is_derived);
+        if (like != NULL) {
+            MU_AUTO_BUF(patch, TASK_PATCH_MAX);
+            assert_string_equal(like->id.s, anew->id.s);
+            assert_true(task_patch_make(anew, like, &patch));
+            assert_int_equal(patch.len, 1); /* only its end */
+        }
+        mu_task_info_unref(like);
+        mu_task_info_unref(anew);
+        release(&model);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(port_variables_are_set_by_index_number_and_name),
         cmocka_unit_test(environment_describes_the_task),
+        cmocka_unit_test(a_derived_description_equals_one_that_is_built_anew),
         cmocka_unit_test(a_label_leaves_out_the_host_and_the_ports),
         cmocka_unit_test(oversized_labels_do_not_become_environment_variables),
         cmocka_unit_test(safe_path_and_hostname_are_derived_from_the_app_id),

@@ -149,7 +149,10 @@ void emit_task_event(struct scheduler *s, const struct sched_task *t, const char
     struct mu_event *ev = emit_task_news(s, MU_EV_STATUS_UPDATE, t);
     ev->text = mu_arena_strdup(&s->arena, message != NULL ? message : "");
     ev->condition = row_condition(t);
-    emit_instance_event(s, t);
+    struct mu_event second = *ev;
+    second.type = MU_EV_INSTANCE_CHANGED;
+    second.text = NULL;
+    *emit_event(s, second.type) = second;
 }
 
 static const char *const *

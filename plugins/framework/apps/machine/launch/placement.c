@@ -211,23 +211,33 @@ static bool is_grouped(const struct mu_app *app)
     return yes;
 }
 
-/* A task description (mu_task_info) consists of dozens of small allocations. Thousands of
- * launches may wait for the registry at once, and their descriptions would fragment the
- * heap. So return a description that equals `info` but shares its memory with an earlier
- * description of the app (e->model). The caller owns one reference to the result. */
-static const struct mu_task_info *share(struct launch_entry *e,
-                                        const struct mu_task_info *info)
+/* A task description (mu_task_info) consists of dozens of small allocations, and the
+ * instances of an app differ in few of them. So derive it from an earlier description of
+ * the app if possible. The caller owns one reference to the result. */
+static const struct mu_task_info *describe_task(struct launch_model *model,
+                                                const struct task_place *place,
+                                                struct mu_resources *resources)
 {
-    MU_AUTO_BUF(patch, TASK_PATCH_MAX);
-    const struct mu_task_info *out;
-    if (e->model != NULL && task_patch_make(e->model, info, &patch)) {
-        out = task_patch_apply(e->model, info->id.s, patch.data);
-    } else {
-        mu_task_info_unref(e->model);
-        e->model = mu_task_info_ref(info);
-        out = mu_task_info_ref(info);
+    bool is_like = model->def == place->app && model->info->executor == NULL &&
+                   model->enforces_role == place->enforces_role &&
+                   strcmp(model->info->framework_id.s, place->framework_id.s) == 0;
+    const struct mu_task_info *info =
+        is_like ? task_info_build_like(model->info, place, resources) : NULL;
+    if (info != NULL) {
+        return info;
     }
-    return out;
+    info = app_task_build(place, resources);
+    MU_AUTO_BUF(patch, TASK_PATCH_MAX);
+    /* Thousands of launches may wait for the registry, so they share memory even now. */
+    if (is_like && task_patch_make(model->info, info, &patch)) {
+        mu_task_info_unref(info);
+        return task_patch_apply(model->info, place->task_id.s, patch.data);
+    }
+    const struct launch_model next = {mu_task_info_ref(info), mu_app_ref(place->app),
+                                      place->enforces_role};
+    queue_model_release(model);
+    *model = next;
+    return info;
 }
 
 static struct mu_operation describe(struct launch_entry *e,
@@ -239,10 +249,8 @@ static struct mu_operation describe(struct launch_entry *e,
         out.type = MU_OPERATION_LAUNCH_GROUP;
         pod_info_build(place, resources, &out);
     } else {
-        struct mu_task_info *info = app_task_build(place, resources);
-        const struct mu_task_info *shared = share(e, info);
-        mu_operation_add_task(&out, shared);
-        mu_task_info_unref(shared);
+        const struct mu_task_info *info = describe_task(&e->model, place, resources);
+        mu_operation_add_task(&out, info);
         mu_task_info_unref(info);
     }
     return out;

@@ -59,8 +59,7 @@ static void set_def(struct launch_entry *e, const struct mu_app *def)
         const struct mu_app *before = e->def;
         e->def = def != NULL ? mu_app_ref(def) : NULL;
         mu_app_unref(before);
-        mu_task_info_unref(e->model);
-        e->model = NULL;
+        queue_model_release(&e->model);
     }
 }
 

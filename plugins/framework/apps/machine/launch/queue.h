@@ -13,15 +13,22 @@ struct planned_move;
 struct sched_app;
 struct sched_task;
 
+/* The description of an instance, and what it was built from. It owns both references. */
+struct launch_model {
+    const struct mu_task_info *info;
+    const struct mu_app *def;
+    bool enforces_role;
+};
+
 /* An app's place in the launch queue: how many instances it still wants, and why they are
  * not launched yet. */
 struct launch_entry {
     uint32_t want; /* instances still to launch */
     /* An owned reference to the version to launch. NULL if want is 0. */
     const struct mu_app *def;
-    /* An owned reference to the description of an earlier task of def. Later descriptions
-     * share its memory: see share() in placement.c. NULL: none yet. */
-    const struct mu_task_info *model;
+    /* The description of an earlier task of def. Later descriptions
+     * share its memory: see describe_task() in placement.c. Zeroed: none yet. */
+    struct launch_model model;
     int64_t since_ms; /* wall time when the app began to want instances */
     struct backoff backoff;
     uint64_t failed_ms;     /* mono time of the last failure that counted; 0: none */
@@ -78,5 +85,12 @@ bool queue_is_delayed(const struct scheduler *s, const struct sched_app *a);
 /* Return the monotonic time at which the earliest launch delay ends. MU_NEVER_MS: no app
  * is delayed. */
 uint64_t queue_next_deadline(const struct scheduler *s);
+
+static inline void queue_model_release(struct launch_model *m)
+{
+    mu_task_info_unref(m->info);
+    mu_app_unref(m->def);
+    *m = (struct launch_model){0};
+}
 
 #endif
