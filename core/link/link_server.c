@@ -368,6 +368,7 @@ void link_server_send(struct link_server *s, uint64_t link, const struct mu_msg 
     mu_buf_init(&body, MU_MESSAGE_MAX);
     /* RecordIO puts the length in front of the message. */
     mu_buf_init(&frame, MU_MESSAGE_MAX + 32);
+    (void)mu_buf_reserve(&body, msg->task_count > 0 ? 2000 : 500); /* usually enough */
     message_encode(&body, msg);
     recordio_encode(&frame, mu_buf_str(&body), body.len);
     const char *type = mu_msg_type_name((enum mu_msg_type)msg->type);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/decimal.h"
 
 /* Numbers with fewer digits always fit into 64 bits. */
 enum { LENGTH_DIGITS_MAX = 19 };
@@ -137,15 +138,14 @@ int recordio_decoder_feed(struct recordio_decoder *d,
 
 int recordio_encode(struct mu_buf *out, const void *data, size_t len)
 {
-    /* The longest length has 20 digits. A newline and a NUL byte follow. */
-    char length[24];
-    int n = snprintf(length, sizeof(length), "%zu\n", len);
-    MU_ASSERT(n > 0 && (size_t)n < sizeof(length));
+    char length[MU_DECIMAL_TEXT];
+    size_t n = mu_u64_format(len, length);
+    length[n++] = '\n';
     /* Reserve space for both parts first. A length without its record would make the
      * stream unreadable. */
-    if (mu_buf_reserve(out, (size_t)n + len) == NULL) {
+    if (mu_buf_reserve(out, n + len) == NULL) {
         return -E2BIG;
     }
-    (void)mu_buf_append(out, length, (size_t)n); /* both fit: the space is reserved */
+    (void)mu_buf_append(out, length, n); /* both fit: the space is reserved */
     return mu_buf_append(out, data, len);
 }

@@ -45,8 +45,9 @@ def returning_agents(table, agents):
 def many_tasks(table, quick):
     agents, tasks = (1000, 100_000) if quick else (10_000, 1_000_000)
     story = importlib.import_module("million").story(agents, tasks)
-    table.row(f"{tasks} tasks start on {agents} agents", f"{story.seconds:.0f} s, {story.memory_mb:.0f} MB", "" if quick else "< 100 s, < 2000 MB",
+    table.row(f"{tasks} tasks start on {agents} agents", f"{story.seconds:.1f} s", "",
               f"{story.processor_seconds:.0f} s of the master's processor time; another client waited {story.longest_wait_seconds * 1000:.0f} ms at most")
+    table.row(f"most memory of the master with {tasks} tasks", f"{story.memory_mb:.0f} MB", "" if quick else "< 1400 MB", "with the registry in_memory")
 
 
 def more_agents(table, quick):

@@ -192,10 +192,10 @@ struct master_framework {
 
 /* One status of a task's history. It takes less memory than struct mu_task_status. */
 struct master_note {
-    uint8_t state, source;
-    bool has_healthy, healthy;
     int64_t wall_ms;
     struct mu_uuid uuid;
+    uint8_t state, source;
+    bool has_healthy : 1, healthy : 1;
     char *texts; /* reason, message, container id and ip, each with its '\0' */
 };
 
@@ -231,22 +231,24 @@ struct master_task {
     struct mu_list of_framework; /* in the framework's list `live` until completed */
     uint64_t number;             /* tasks that were created later have higher numbers */
     uint32_t state;              /* the latest state that the master knows */
-    uint32_t sent_state;         /* of the agent's last update; valid if was_sent */
-    struct alloc_seat *seat;     /* the role that its resources are charged to, or NULL */
-    bool is_booked;              /* its resources are booked on the agent */
-    bool was_sent;
-    bool has_kept_volume; /* a warning has said that it borrows a volume */
+    uint32_t pid; /* with `parent`, the members of struct mu_container_context */
+    struct alloc_seat *seat; /* the role that its resources are charged to, or NULL */
+    bool is_booked : 1;      /* its resources are booked on the agent */
+    bool was_sent : 1;
+    bool has_kept_volume : 1; /* a warning has said that it borrows a volume */
     /* Its agent is unreachable, so the state is the master's guess. */
-    bool is_unreachable;
-    bool is_completed;
+    bool is_unreachable : 1;
+    bool is_completed : 1;
     /* Its framework was removed. The views show the task as killed and completed at once,
      * as in Mesos. But it holds its resources until its agent reports the end. */
-    bool is_written_off;
-    bool has_end; /* its history ends with a terminal state */
-    bool kill_asked, has_grace;
+    bool is_written_off : 1;
+    bool has_end : 1; /* its history ends with a terminal state */
+    bool kill_asked : 1, has_grace : 1;
     /* See tasks/watchers.h. `told` is a checksum of the last event. */
-    bool is_doomed, is_held, is_told_end;
-    bool has_patch; /* false: model->info describes exactly this task */
+    bool is_doomed : 1, is_held : 1, is_told_end : 1;
+    bool has_patch : 1; /* false: model->info describes exactly this task */
+    uint8_t sent_state; /* of the agent's last update; valid if was_sent */
+    uint8_t note_count;
     uint32_t told;
     uint64_t grace_ms;
     union {
@@ -261,10 +263,7 @@ struct master_task {
      * when the framework comes back. NULL: none. */
     struct master_update *unacknowledged;
     struct master_note *notes;
-    size_t note_count;
-    /* The members of struct mu_container_context. Most tasks have no parent. */
-    uint32_t pid;
-    char *parent;
+    char *parent;                    /* most tasks have none */
     struct mu_check_results results; /* the latest that its agent reported */
     /* The checks from the latest SET_CHECKS. If this is NULL, the checks in the task's
      * description apply. */

@@ -97,6 +97,7 @@ scheduler_sources = files(
     'machine/tasks/containers.c',
     'machine/tasks/executor_info.c',
     'machine/tasks/failures.c',
+    'machine/tasks/index.c',
     'machine/tasks/kills.c',
     'machine/tasks/launch_time.c',
     'machine/tasks/pod_info.c',

@@ -1,11 +1,13 @@
 /* The description of a task: environment, command and container. This file also tests the
- * delay between launches. */
+ * delay between launches, and the index of tasks. */
 #include "kit.h"
 
 #include "base/alloc.h"
 #include "domain/task_patch.h"
 #include "launch/task_info.h"
 #include "machine/launch/backoff.h"
+#include "machine/tasks/index.h"
+#include "machine/tasks/tasks.h"
 
 static void assert_port_env(size_t count,
                             const uint16_t *requested,
@@ -478,6 +480,32 @@ static void a_derived_description_equals_one_that_is_built_anew(void **state)
     }
 }
 
+static void the_index_finds_each_task_after_others_have_left(void **state)
+{
+    (void)state;
+    enum { COUNT = 5000 };
+    static char ids[COUNT][16];
+    struct sched_task *tasks = mu_xcalloc(COUNT, sizeof(*tasks));
+    struct task_index x = {.seed = 7};
+    for (size_t i = 0; i < COUNT; i++) {
+        (void)snprintf(ids[i], sizeof(ids[i]), "a.%zu", i);
+        tasks[i].id = ids[i];
+        task_index_add(&x, &tasks[i]);
+    }
+    for (size_t round = 0; round < 3; round++) {
+        for (size_t i = round; i < COUNT; i += 3) {
+            task_index_remove(&x, &tasks[i]);
+        }
+        for (size_t i = 0; i < COUNT; i++) {
+            assert_ptr_equal(task_index_get(&x, ids[i]),
+                             i % 3 > round ? &tasks[i] : NULL);
+        }
+    }
+    assert_int_equal(x.count, 0);
+    task_index_release(&x);
+    free(tasks);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -498,6 +526,7 @@ int main(void)
         cmocka_unit_test(secrets_and_limits_reach_the_task),
         cmocka_unit_test(a_task_shares_its_texts_and_gets_only_its_own_secrets),
         cmocka_unit_test(delay_grows_and_is_forgotten),
+        cmocka_unit_test(the_index_finds_each_task_after_others_have_left),
         cmocka_unit_test(delay_has_a_limit),
         cmocka_unit_test(backoff_advance_postpones_the_expiry_of_the_launch_delay),
     };

@@ -114,7 +114,7 @@ static void
 take_status(struct master *m, struct master_task *t, const struct mu_task_record *r)
 {
     if (!MU_ID_EMPTY(r->status.uuid) && r->status.state < MU_TASK_STATE_COUNT) {
-        t->sent_state = r->status.state;
+        t->sent_state = (uint8_t)r->status.state;
         t->was_sent = true;
         master_note_add(m, t, &r->status);
     }

@@ -83,7 +83,7 @@ static void take_update(struct master *m,
     master_tell_status(m, t, s);
     master_task_take_results(t, &msg->results);
     master_watch_task(m, t);
-    t->sent_state = s->state;
+    t->sent_state = (uint8_t)s->state;
     t->was_sent = true;
     master_task_set_unacknowledged(t, u);
 }

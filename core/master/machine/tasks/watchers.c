@@ -101,7 +101,8 @@ static enum mu_fitness fitness_of(const struct master_task *t)
     static const struct mu_checks none;
     const struct mu_checks *checks = t->checks != NULL ? t->checks : &info->checks;
     return verdict_fitness(t->agent->info.abilities & MU_CAN_CHECK ? checks : &none,
-                           &t->results, n != NULL && n->has_healthy ? &n->healthy : NULL);
+                           &t->results,
+                           n != NULL && n->has_healthy ? &(bool){n->healthy} : NULL);
 }
 
 static const char *ip_of(const struct master_task *t)

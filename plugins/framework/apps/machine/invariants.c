@@ -212,14 +212,17 @@ static int check_tasks(const struct scheduler *s, struct mu_error *err)
     struct mu_map stored = {0};
     int rc = 0;
     note_stored(s, &stored);
-    for (const struct mu_map_entry *e = s->tasks.first; e != NULL && rc == 0;
-         e = e->next) {
-        const struct sched_task *t = e->value;
+    size_t count = 0;
+    mu_list_each (const struct sched_task, t, &s->known, known) {
+        count += task_get(s, t->id) == t;
         unsure += t->is_counted && t->counted_class == CLASS_UNSURE;
         leaving += t->is_counted && t->is_leaving;
-        rc = check_task(s, t, &stored, err);
+        rc = rc < 0 ? rc : check_task(s, t, &stored, err);
     }
     mu_map_release(&stored);
+    if (rc == 0 && count != s->tasks.count) {
+        rc = mu_fail(err, MU_E_INVALID, "the index of tasks differs from their list");
+    }
     if (rc == 0 && (unsure != s->unsure_count || leaving != s->leaving.tasks)) {
         rc = mu_fail(err, MU_E_INVALID, "unsure or leaving tasks are counted wrongly");
     }

@@ -138,8 +138,7 @@ void link_on_subscribed(struct scheduler *s, const struct mu_msg *m)
                   later_ms(s->now.mono_ms, s->cfg.scale_apps_initial_ms));
     }
     /* A KILL that was sent over an earlier link may be lost. */
-    mu_map_foreach (e, &s->tasks) {
-        struct sched_task *t = e->value;
+    mu_list_each (struct sched_task, t, &s->known, known) {
         if (t->kill == KILL_STORED && t->phase == TASK_LAUNCHED) {
             task_send_kill(s, t);
             task_touch(s, t);
@@ -160,8 +159,7 @@ void link_on_subscribed(struct scheduler *s, const struct mu_msg *m)
  * framework id. The next subscription creates a new framework. */
 static void on_removed(struct scheduler *s)
 {
-    mu_map_foreach (e, &s->tasks) {
-        struct sched_task *t = e->value;
+    mu_list_each (struct sched_task, t, &s->known, known) {
         if (t->phase == TASK_LAUNCHED) {
             ended_add(s, t->id); /* its agent may be away */
             task_end(s, t, MU_TASK_KILLED);

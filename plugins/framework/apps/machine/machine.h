@@ -35,6 +35,7 @@
 #include "machine/states.h"
 #include "machine/store/commits.h"
 #include "machine/store/load.h"
+#include "machine/tasks/index.h"
 #include "machine/tasks/reconcile.h"
 #include "machine/timers.h"
 
@@ -77,7 +78,7 @@ struct scheduler {
     struct mu_list dirty_apps; /* struct sched_app */
 
     /* Tasks: tasks/tasks.c. */
-    struct mu_map tasks;       /* id -> struct sched_task */
+    struct task_index tasks;   /* `known` lists the same tasks */
     struct mu_map agents;      /* id -> struct sched_agent: tasks/agents.c */
     struct mu_omap with_tasks; /* id -> struct sched_app: the apps that have tasks */
     /* `known` lists all tasks. `unheard` lists the tasks that the master has not

@@ -50,9 +50,9 @@ static const char *health_waiting_for(const struct sched_task *t)
 
 static bool is_storing(const struct sched_task *t)
 {
-    bool yes = !MU_ID_EMPTY(t->storing_uuid);
+    bool yes = t->storing != 0;
     for (size_t i = 0; i < t->containers.count; i++) {
-        yes = yes || !MU_ID_EMPTY(t->containers.v[i].storing_uuid);
+        yes = yes || t->containers.v[i].storing != 0;
     }
     return yes;
 }
@@ -60,8 +60,8 @@ static bool is_storing(const struct sched_task *t)
 static const char *task_waiting_for(const struct sched_task *t)
 {
     /* Name only the first obstacle. Later obstacles do not matter yet. */
-    if (t->held_for != NULL) {
-        return t->held_for;
+    if (task_rare(t)->held_for != NULL) {
+        return task_rare(t)->held_for;
     }
     if (t->kill == KILL_DECIDED) {
         return "the registry to store the decision to kill it";
@@ -79,7 +79,8 @@ static const char *task_waiting_for(const struct sched_task *t)
         return "its agent to come back";
     }
     if (t->state == MU_TASK_STAGING || t->state == MU_TASK_STARTING) {
-        return t->doing != NULL ? t->doing : "its agent to start it";
+        return task_rare(t)->doing != NULL ? task_rare(t)->doing
+                                           : "its agent to start it";
     }
     return t->state == MU_TASK_RUNNING ? health_waiting_for(t) : NULL;
 }

@@ -58,8 +58,8 @@
 
 static void clear_tasks(struct scheduler *s)
 {
-    mu_map_foreach_safe (e, &s->tasks) {
-        task_free(s, e->value);
+    mu_list_each_safe (struct sched_task, t, &s->known, known) {
+        task_free(s, t);
     }
 }
 
@@ -166,7 +166,7 @@ struct scheduler *scheduler_create(const struct scheduler_config *cfg)
     struct scheduler *s = MU_NEW(struct scheduler);
     copy_config(&s->cfg, cfg);
     mu_prng_seed(&s->prng, cfg->seed);
-    mu_map_init(&s->tasks, cfg->seed);
+    s->tasks.seed = cfg->seed;
     mu_map_init(&s->agents, cfg->seed);
     mu_map_init(&s->orphans.by_id, cfg->seed);
     mu_map_init(&s->orphans.hosts, cfg->seed);
@@ -216,7 +216,7 @@ void scheduler_destroy(struct scheduler *s)
     scheduler_effects_release(&dropped);
     MU_VEC_RELEASE(&s->arena_apps);
     mu_arena_release(&s->arena);
-    mu_map_release(&s->tasks);
+    task_index_release(&s->tasks);
     mu_map_release(&s->agents);
     mu_map_release(&s->orphans.by_id);
     mu_map_release(&s->orphans.hosts);

@@ -98,9 +98,7 @@ struct scheduler_container {
     uint32_t state;   /* of its task */
     int64_t since_ms; /* wall time at which it entered this state */
     char *message;    /* of the update that set the state; NULL: none */
-    /* The uuid of the status update that the registry is storing right now. This member
-     * is not part of the stored record. */
-    struct mu_uuid storing_uuid;
+    uint64_t storing; /* see task_storing(); not part of the stored record */
 };
 struct scheduler_containers {
     struct scheduler_container *v;

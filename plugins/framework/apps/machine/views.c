@@ -418,7 +418,7 @@ static void show_task(const struct sched_task *t, const struct task_query *q)
     }
     /* row_of_task() sets waiting_for only to strings that already exist. Explanations
      * that depend on the current time are built here, in `text`. */
-    if (t->held_for == NULL &&
+    if (task_rare(t)->held_for == NULL &&
         (moves_explain(q->s, t, q->now_ms, &text) ||
          (row.waiting_for != NULL && explain_put_first_check(t, q->now_ms, &text)))) {
         row.waiting_for = mu_buf_str(&text);

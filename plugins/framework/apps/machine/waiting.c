@@ -53,7 +53,7 @@ static struct late find_late(const struct sched_app *a, enum task_class class)
             continue;
         }
         uint64_t since_ms =
-            class == CLASS_UNREACHABLE ? t->unreachable_ms : t->launched_ms;
+            class == CLASS_UNREACHABLE ? task_rare(t)->unreachable_ms : t->launched_ms;
         late.count++;
         if (late.first == NULL || since_ms < late.since_ms) {
             late.first = t;
@@ -79,8 +79,8 @@ static void put_starting(const struct sched_app *a, uint64_t now_ms, struct mu_b
         out, ", %" PRIu32 " starting, the longest for %" PRIu64 " s: the agent on %s ",
         late.count, seconds_since(late.since_ms, now_ms), late.first->host->name);
     /* If the agent has not reported its progress, list the usual steps of a launch. */
-    if (late.first->doing != NULL) {
-        (void)mu_buf_printf(out, "is %s", late.first->doing);
+    if (task_rare(late.first)->doing != NULL) {
+        (void)mu_buf_printf(out, "is %s", task_rare(late.first)->doing);
     } else {
         (void)mu_buf_puts(out, "is fetching its files, pulling its image or starting it");
     }
@@ -315,8 +315,8 @@ static const char *held_for(const struct sched_app *a)
 {
     mu_omap_foreach (e, &a->tasks) {
         const struct sched_task *t = e->value;
-        if (t->held_for != NULL && t->phase == TASK_LAUNCHED) {
-            return t->held_for;
+        if (task_rare(t)->held_for != NULL && t->phase == TASK_LAUNCHED) {
+            return task_rare(t)->held_for;
         }
     }
     return NULL;

@@ -217,10 +217,10 @@ void results_ask(struct scheduler *s,
         task_stop_checks(s, t);
     }
     if (!runs_without || is_pod || t->kill != KILL_NONE || !is_same_version ||
-        t->asked_in == s->subscriptions) {
+        task_rare(t)->asked_in == s->subscriptions) {
         return;
     }
-    t->asked_in = s->subscriptions;
+    task_edit_rare(t)->asked_in = s->subscriptions;
     struct mu_msg m;
     mu_msg_init(&m, MU_MSG_SET_CHECKS);
     m.agent_id = t->agent->id;

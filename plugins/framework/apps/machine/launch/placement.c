@@ -187,18 +187,6 @@ static struct sched_task *make_task(struct scheduler *s,
     return t;
 }
 
-static void keep_ports(struct sched_task *t, const struct ports_pick *p)
-{
-    t->ports = mu_xcalloc(p->count, sizeof(*t->ports));
-    for (size_t i = 0; i < p->count; i++) {
-        /* Keep only real host ports. expand_ports() in health/results.c restores the
-         * zeros for port definitions without a host port. */
-        if (p->host[i] != 0) {
-            t->ports[t->port_count++] = p->host[i];
-        }
-    }
-}
-
 /* Does the app have a GROUP_BY constraint? Such a constraint keeps the groups balanced.
  * So when one group gets an instance, agents of other groups may become acceptable
  * again. */
@@ -295,7 +283,7 @@ static void place_instance(struct round *r,
     int rc = mu_resources_subtract(&o->free, &m->resources, NULL);
     /* match_offer() chose these resources from o->free, so they are there. */
     MU_ASSERT(rc == 0);
-    keep_ports(t, &m->ports);
+    task_set_ports(t, m->ports.host, m->ports.count);
     struct task_place place = {
         .app = t->def,
         .task_id = task_id_of(t),

@@ -246,7 +246,9 @@ static void adopt_task(struct scheduler *s,
     t->launched_ms = s->now.mono_ms;
     t->running_ms = runs ? s->now.mono_ms : 0;
     t->ip = o->ip[0] != '\0' ? mu_xstrdup(o->ip) : NULL;
-    t->ports = likeness_ports_of(o, &t->port_count);
+    size_t port_count = 0;
+    mu_auto_free uint16_t *ports = likeness_ports_of(o, &port_count);
+    task_set_ports(t, ports, port_count);
     t->is_old = wanted_is_old(t);
     t->is_leaving = leaving_is_due(s, &agent->id);
     take_parts(t, o);

@@ -73,9 +73,9 @@ static void item_done(struct scheduler *s, const struct store_item *i)
     }
     /* Another commit may be storing a later update of the task already. In that case,
      * keep the uuid of the later update. */
-    struct mu_uuid *storing = task_storing(t, &i->update_id);
-    if (i->acknowledge && strcmp(storing->s, i->uuid.s) == 0) {
-        *storing = (struct mu_uuid){0};
+    uint64_t *storing = task_storing(t, &i->update_id);
+    if (i->acknowledge && *storing == task_update_digest(&i->uuid)) {
+        *storing = 0;
     }
     if (t->phase == TASK_ENDED) {
         /* The task may have ended after this commit was sent. Then another commit removes

@@ -26,7 +26,7 @@ static struct store_item *task_item(struct scheduler *s, struct sched_task *t, b
     }
     struct store_item *i = add(&s->store.batch, STORE_TASK);
     i->task_id = task_id_of(t);
-    t->in_batch = s->store.batch.count;
+    t->in_batch = (uint32_t)s->store.batch.count;
     return i;
 }
 
@@ -49,7 +49,7 @@ void store_task_update(struct scheduler *s,
         i->agent_id = st->agent_id;
         i->uuid = st->uuid;
         i->update_id = st->task_id;
-        *task_storing(t, &st->task_id) = st->uuid;
+        *task_storing(t, &st->task_id) = task_update_digest(&st->uuid);
     }
 }
 

@@ -55,8 +55,9 @@ static void record_left_home(const struct scheduler *s,
                              const struct sched_task *t,
                              struct record_list *out)
 {
-    const struct sched_home *h =
-        t != NULL && t->left_home != NULL ? home_get(s, t->left_home) : NULL;
+    const struct sched_home *h = t != NULL && task_rare(t)->left_home != NULL
+                                     ? home_get(s, task_rare(t)->left_home)
+                                     : NULL;
     if (h != NULL && !h->is_data_stored) {
         record_home(out, h);
     }

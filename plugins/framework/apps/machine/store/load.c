@@ -86,12 +86,11 @@ static void load_task(struct scheduler *s, const struct scheduler_task_record *r
      * all time limits of the task begin now. */
     t->launched_ms = s->now.mono_ms;
     t->running_ms = t->state == MU_TASK_RUNNING ? s->now.mono_ms : 0;
-    t->kill_sent_ms = s->now.mono_ms;
-    t->unreachable_ms = s->now.mono_ms;
-    t->port_count = r->port_count;
-    if (r->port_count > 0) {
-        t->ports = mu_xmemdup(r->ports, r->port_count * sizeof(*r->ports));
+    if (r->killing || t->state == MU_TASK_UNREACHABLE) {
+        task_edit_rare(t)->kill_sent_ms = s->now.mono_ms;
+        task_edit_rare(t)->unreachable_ms = s->now.mono_ms;
     }
+    task_set_ports(t, r->ports, r->port_count);
     mu_check_results_copy(&t->results, &r->results);
     containers_copy(&t->containers, &r->containers);
     struct sched_task *displaced = homes_load_tenant(s, t, &r->home_id);
@@ -432,8 +431,7 @@ static void drop_tasks_without_framework(struct scheduler *s)
     }
     emit_log(s, MU_ERROR, "the framework id is lost, forgetting its tasks: tasks=%zu",
              s->tasks.count);
-    mu_map_foreach (e, &s->tasks) {
-        struct sched_task *t = e->value;
+    mu_list_each (struct sched_task, t, &s->known, known) {
         task_end(s, t, MU_TASK_UNKNOWN);
         store_task(s, t, false);
     }

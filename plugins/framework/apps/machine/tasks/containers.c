@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/hash.h"
 #include "base/parse.h"
 #include "base/vec.h"
 #include "machine/tasks/tasks.h"
@@ -77,13 +78,18 @@ const char *container_split_id(const struct mu_task_id *id, struct mu_task_id *i
     return dot + 1;
 }
 
-struct mu_uuid *task_storing(struct sched_task *t, const struct mu_task_id *id)
+uint64_t task_update_digest(const struct mu_uuid *uuid)
+{
+    return mu_hash64(0, uuid->s, strlen(uuid->s)) | 1;
+}
+
+uint64_t *task_storing(struct sched_task *t, const struct mu_task_id *id)
 {
     struct mu_task_id instance;
     const char *name = container_split_id(id, &instance);
     struct scheduler_container *c =
         name != NULL ? containers_find(&t->containers, name) : NULL;
-    return c != NULL ? &c->storing_uuid : &t->storing_uuid;
+    return c != NULL ? &c->storing : &t->storing;
 }
 
 /* ---- states ---- */

@@ -33,10 +33,14 @@ void container_task_id(const char *instance, const char *name, struct mu_task_id
  * into id. Returns NULL if id contains no '.'. */
 const char *container_split_id(const struct mu_task_id *id, struct mu_task_id *instance);
 
-/* Return the member storing_uuid of the task `id`, which is t or one of its containers.
+/* A number that stands for the uuid of an update. It is never 0. If two updates of a task
+ * had the same digest, the scheduler would only acknowledge the second one later, when
+ * the agent repeats it. */
+uint64_t task_update_digest(const struct mu_uuid *uuid);
+/* Return the member `storing` of the task `id`, which is t or one of its containers.
  * While the registry stores an update of that task, this member holds the update's
- * uuid. */
-struct mu_uuid *task_storing(struct sched_task *t, const struct mu_task_id *id);
+ * digest. Otherwise it is 0. */
+uint64_t *task_storing(struct sched_task *t, const struct mu_task_id *id);
 
 /* The state of the instance:
  * - It is staging while any container is staging, and then starting until all

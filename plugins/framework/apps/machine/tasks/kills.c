@@ -76,10 +76,10 @@ void task_end_executor(struct scheduler *s, const struct sched_task *t)
 static void insist_on_kill(struct scheduler *s, struct sched_task *t)
 {
     uint64_t grace_ms = t->def->has_kill_grace ? t->def->kill_grace_ms : 0;
-    if (t->kill_overdue_ms == 0) {
-        t->kill_overdue_ms =
+    if (task_rare(t)->kill_overdue_ms == 0) {
+        task_edit_rare(t)->kill_overdue_ms =
             later_ms(later_ms(task_kill_leaves_ms(t), grace_ms), s->cfg.kill_retry_ms);
-    } else if (s->now.mono_ms >= t->kill_overdue_ms) {
+    } else if (s->now.mono_ms >= task_rare(t)->kill_overdue_ms) {
         task_end_executor(s, t);
     }
 }
@@ -88,7 +88,7 @@ void task_send_kill(struct scheduler *s, struct sched_task *t)
 {
     /* Set the time even if no KILL can be sent now. Otherwise the timer for the next
      * attempt would be due at once. */
-    t->kill_sent_ms = s->now.mono_ms;
+    task_edit_rare(t)->kill_sent_ms = s->now.mono_ms;
     if (s->link != LINK_SUBSCRIBED) {
         return; /* link_on_subscribed() sends it */
     }
@@ -111,11 +111,11 @@ void task_on_kill_held(struct scheduler *s,
         return;
     }
     bool is_held = waiting_for[0] != '\0';
-    mu_text_set(&t->held_for, is_held ? waiting_for : NULL);
-    t->held_until_ms = later_ms(s->now.mono_ms, is_held ? left_ms : 0);
+    mu_text_set(&task_edit_rare(t)->held_for, is_held ? waiting_for : NULL);
+    task_edit_rare(t)->held_until_ms = later_ms(s->now.mono_ms, is_held ? left_ms : 0);
     /* The executor's time to obey begins when it gets the KILL. */
-    if (t->kill_overdue_ms != 0) {
-        t->kill_overdue_ms = 0;
+    if (task_rare(t)->kill_overdue_ms != 0) {
+        task_edit_rare(t)->kill_overdue_ms = 0;
         insist_on_kill(s, t);
     }
     task_touch(s, t);

@@ -1,9 +1,6 @@
 /* See launch_time.h. */
 #include "machine/tasks/launch_time.h"
 
-#include <stdlib.h>
-
-#include "base/alloc.h"
 #include "machine/launch/launches.h"
 #include "machine/machine.h"
 #include "machine/releases/faults.h"
@@ -22,8 +19,8 @@ uint64_t launch_time_end(const struct scheduler *s, const struct sched_task *t)
         return MU_NEVER_MS;
     }
     uint64_t from_ms = launch_time_start(t);
-    uint64_t launch =
-        later_ms(later_ms(from_ms, t->next_report_ms), s->cfg.launch_timeout_ms);
+    uint64_t launch = later_ms(later_ms(from_ms, task_rare(t)->next_report_ms),
+                               s->cfg.launch_timeout_ms);
     uint64_t confirm = later_ms(from_ms, s->cfg.launch_confirm_timeout_ms);
     /* The agent confirms the launch when it reports a state after TASK_STAGING. Until
      * then, launch_confirm_timeout_ms limits the wait too. */
@@ -46,10 +43,9 @@ void launch_time_on_progress(const struct scheduler *s,
     /* Leave the task's timer as it is. When the timer fires, timeouts.c sets it to the
      * new deadline. */
     launch_time_begin_anew(s, t);
-    t->next_report_ms = next_ms;
+    task_edit_rare(t)->next_report_ms = next_ms;
     if (!t->is_old) {
         release_progress(s, t->app, next_ms);
     }
-    free(t->doing);
-    t->doing = doing[0] != '\0' ? mu_xstrdup(doing) : NULL;
+    mu_text_set(&task_edit_rare(t)->doing, doing[0] != '\0' ? doing : NULL);
 }

@@ -25,7 +25,7 @@
 
 struct sched_task *task_get(const struct scheduler *s, const char *id)
 {
-    return mu_map_get(&s->tasks, id);
+    return task_index_get(&s->tasks, id);
 }
 
 struct sched_task *task_of_update(const struct scheduler *s,
@@ -55,15 +55,42 @@ struct sched_task *task_add(struct scheduler *s, struct sched_app *a, const char
     mu_list_init(&t->known);
     mu_list_init(&t->news);
     mu_list_append(&s->known, &t->known);
-    t->id = mu_map_add(&s->tasks, id, t);
     /* with_tasks lists only the apps that have tasks, so that queries about tasks need
      * not visit the other apps. */
     if (a->tasks.count == 0) {
         mu_omap_put(&s->with_tasks, a->id, a);
     }
-    mu_omap_put(&a->tasks, t->id, t);
+    mu_omap_put(&a->tasks, id, t);
+    t->id = mu_omap_find(&a->tasks, id)->key;
+    task_index_add(&s->tasks, t);
     replacement_counts_add(t);
     return t;
+}
+
+const struct task_rare *task_rare(const struct sched_task *t)
+{
+    static const struct task_rare none;
+    return t->rare != NULL ? t->rare : &none;
+}
+
+struct task_rare *task_edit_rare(struct sched_task *t)
+{
+    if (t->rare == NULL) {
+        t->rare = MU_NEW(struct task_rare);
+    }
+    return t->rare;
+}
+
+void task_set_ports(struct sched_task *t, const uint16_t *ports, size_t count)
+{
+    MU_PRE(t->ports == NULL);
+    t->ports = count <= MU_COUNT_OF(t->few_ports) ? t->few_ports
+                                                  : mu_xcalloc(count, sizeof(*ports));
+    for (size_t i = 0; i < count; i++) {
+        if (ports[i] != 0) {
+            t->ports[t->port_count++] = ports[i];
+        }
+    }
 }
 
 static void uncount(struct scheduler *s, struct sched_task *t)
@@ -127,8 +154,8 @@ void task_free(struct scheduler *s, struct sched_task *t)
     leave_home(t);
     mu_list_remove(&t->known);
     timer_set(s, &t->timer, MU_NEVER_MS);
-    (void)mu_omap_remove(&t->app->tasks, t->id);
-    (void)mu_map_remove(&s->tasks, t->id); /* this frees the id */
+    task_index_remove(&s->tasks, t);
+    (void)mu_omap_remove(&t->app->tasks, t->id); /* this frees the id */
     if (t->app->tasks.count == 0) {
         (void)mu_omap_remove(&s->with_tasks, t->app->id);
     }
@@ -137,11 +164,16 @@ void task_free(struct scheduler *s, struct sched_task *t)
     app_mark_dirty(s, t->app);
     mu_app_unref(t->def);
     agents_remove_task(s, t);
-    free(t->left_home);
+    if (t->rare != NULL) {
+        free(t->rare->left_home);
+        free(t->rare->doing);
+        free(t->rare->held_for);
+        free(t->rare);
+    }
     free(t->ip);
-    free(t->doing);
-    free(t->held_for);
-    free(t->ports);
+    if (t->ports != t->few_ports) {
+        free(t->ports);
+    }
     mu_check_results_release(&t->results);
     containers_release(&t->containers);
     free(t);
@@ -199,7 +231,7 @@ static uint64_t unreachable_deadline(const struct sched_task *t)
     if (slots_are_wanted(t->app->def) && after_ms < SLOTS_KEEP_LOST_MS) {
         after_ms = SLOTS_KEEP_LOST_MS;
     }
-    return later_ms(t->unreachable_ms, after_ms);
+    return later_ms(task_rare(t)->unreachable_ms, after_ms);
 }
 
 static uint64_t settle_deadline(const struct sched_task *t)
@@ -216,8 +248,8 @@ static uint64_t deadline(const struct scheduler *s, const struct sched_task *t)
         return MU_NEVER_MS;
     }
     uint64_t at = MU_NEVER_MS;
-    if (t->unknown_ms != 0) {
-        at = later_ms(t->unknown_ms, TASK_UNKNOWN_TIMEOUT_MS);
+    if (task_rare(t)->unknown_ms != 0) {
+        at = later_ms(task_rare(t)->unknown_ms, TASK_UNKNOWN_TIMEOUT_MS);
     }
     uint64_t other = MU_NEVER_MS;
     if (t->kill != KILL_NONE) {
@@ -244,8 +276,8 @@ void task_touch(struct scheduler *s, struct sched_task *t)
 
 void task_stop_checks(struct scheduler *s, struct sched_task *t)
 {
-    if (s->cfg.has_remote_master && t->asked_in != 0) {
-        t->asked_in = 0;
+    if (s->cfg.has_remote_master && task_rare(t)->asked_in != 0) {
+        task_edit_rare(t)->asked_in = 0;
         struct mu_msg m;
         mu_msg_init(&m, MU_MSG_SET_CHECKS);
         m.task_id = task_id_of(t);
@@ -262,7 +294,7 @@ void task_end(struct scheduler *s, struct sched_task *t, uint32_t state)
     /* The commit that removes the task's record also stores this home (store/commits.c).
      */
     if (t->home != NULL && t->home->has_data && !t->home->is_data_stored) {
-        t->left_home = mu_xstrdup(t->home->key);
+        task_edit_rare(t)->left_home = mu_xstrdup(t->home->key);
     }
     t->state = state;
     t->phase = mu_sm_move(&task_phase_sm, t->phase, TASK_ENDED);

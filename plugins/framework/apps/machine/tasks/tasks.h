@@ -20,10 +20,31 @@ struct sched_home;
 /* A task that stays in TASK_UNKNOWN for this long is given up. */
 #define TASK_UNKNOWN_TIMEOUT_MS 75000u
 
+/* The members of a task that most tasks never need. */
+struct task_rare {
+    /* The key of the home that the task has left at its end. It is set only if the
+     * registry may not know yet that the home has data. */
+    char *left_home;
+    /* The subscription (scheduler.subscriptions) in which SET_CHECKS was sent last. */
+    uint64_t asked_in;
+    /* Monotonic times. 0 means that the event has not happened. */
+    uint64_t kill_sent_ms, unreachable_ms, unknown_ms;
+    uint64_t kill_overdue_ms; /* from then on, a repeated KILL ends a custom executor */
+    /* What the master's hold of the kill waits for, and when the hold ends at the latest.
+     * NULL: the kill is not held. */
+    char *held_for;
+    uint64_t held_until_ms;
+    /* The agent sends its next report about the launch within this time. */
+    uint64_t next_report_ms;
+    /* A text for users that says what the agent is doing to start the task. NULL: not
+     * reported. */
+    char *doing;
+};
+
 /* One task. A large cluster has a million tasks, so the small members are grouped to
  * avoid padding. */
 struct sched_task {
-    const char *id; /* the key in scheduler.tasks */
+    const char *id; /* the key in app->tasks */
     /* An instance of a pod has several containers, and each of them is a task of its own
      * for the master: see containers.h. Other instances have none. */
     struct scheduler_containers containers;
@@ -37,59 +58,44 @@ struct sched_task {
     const struct sched_host *host;
     char *ip;                /* NULL: the host's address. Use task_ip() */
     struct sched_home *home; /* see homes/homes.h; NULL: no persistent volumes */
-    /* The key of the home that the task has left at its end. It is set only if the
-     * registry may not know yet that the home has data. */
-    char *left_home;
-    uint32_t state; /* enum mu_task_state */
-    uint32_t phase; /* enum task_phase */
-    uint32_t kill;  /* enum kill_state: has the scheduler decided to kill the task? */
+    struct task_rare *rare;  /* NULL: all its members are zero. Use task_rare() */
+    uint32_t state;          /* enum mu_task_state */
+    uint32_t phase;          /* enum task_phase */
+    uint32_t kill; /* enum kill_state: has the scheduler decided to kill the task? */
     /* A user killed the task with scale=true, and the app was scaled down by one for
      * it. */
-    bool is_scaled;
+    bool is_scaled : 1;
     /* The task ended before any agent started it, so it wrote no data into its home. */
-    bool never_ran;
-    bool is_of_this_leader; /* it was neither loaded nor adopted (orphans/adopt.h) */
-    bool is_old;            /* it does not run the wanted configuration: apps/wanted.h */
-    bool is_leaving;        /* it must leave its agent: moves/leaving.h */
+    bool never_ran : 1;
+    bool is_of_this_leader : 1; /* it was neither loaded nor adopted (orphans/adopt.h) */
+    bool is_old : 1;     /* it does not run the wanted configuration: apps/wanted.h */
+    bool is_leaving : 1; /* it must leave its agent: moves/leaving.h */
     /* The master or the agent has reported the task's state since the records were
      * loaded. */
-    bool confirmed;
-    bool settled;  /* it has run for SCHED_SETTLE_MS */
-    bool inactive; /* unreachable for longer than inactiveAfterSeconds */
+    bool confirmed : 1;
+    bool settled : 1;  /* it has run for SCHED_SETTLE_MS */
+    bool inactive : 1; /* unreachable for longer than inactiveAfterSeconds */
     /* See health/replacement_counts.h. */
-    bool is_replacement, is_failing;
-    bool is_announced; /* it counts in app->checked */
-    bool is_unchecked; /* it runs, and its agent does not run its checks */
+    bool is_replacement : 1, is_failing : 1;
+    bool is_announced : 1; /* it counts in app->checked */
+    bool is_unchecked : 1; /* it runs, and its agent does not run its checks */
     /* Where app->tally counts the task. */
-    bool is_counted, counted_old, counted_leaving;
+    bool is_counted : 1, counted_old : 1, counted_leaving : 1;
     uint8_t counted_class, counted_shown;
-    /* The uuid of the status update that the registry is storing. The update is
-     * acknowledged when the record is durable. Each container of a pod has its own
-     * storing_uuid: see task_storing() in containers.h. */
-    struct mu_uuid storing_uuid;
+    uint32_t in_batch; /* index + 1 in scheduler.store.batch; 0: not there */
+    uint32_t port_count;
+    uint16_t few_ports[4];
+    uint16_t *ports; /* few_ports, if they fit there */
+    /* The status update that the registry is storing. The update is acknowledged when the
+     * record is durable. See task_storing() in containers.h. */
+    uint64_t storing;
     /* Results of the checks in def. Empty if nobody runs them. */
     struct mu_check_results results;
     struct verdict verdict; /* computed from results */
-    /* The subscription (scheduler.subscriptions) in which SET_CHECKS was sent last. */
-    uint64_t asked_in;
-    struct mu_list news; /* in app->replacements.news */
-    uint16_t *ports;
-    size_t port_count;
-    /* Monotonic times. 0 means that the event has not happened. */
-    uint64_t launched_ms, running_ms, kill_sent_ms, unreachable_ms, unknown_ms;
-    uint64_t kill_overdue_ms; /* from then on, a repeated KILL ends a custom executor */
-    /* What the master's hold of the kill waits for, and when the hold ends at the latest.
-     * NULL: the kill is not held. */
-    char *held_for;
-    uint64_t held_until_ms;
-    /* See launch_time.h. progress_ms is when the launch last made progress (mono; 0:
-     * never reported). The agent sends its next report within next_report_ms. */
-    uint64_t progress_ms;
-    uint64_t next_report_ms;
-    /* A text for users that says what the agent is doing to start the task. NULL: not
-     * reported. */
-    char *doing;
-    size_t in_batch; /* index + 1 in scheduler.store.batch; 0: not there */
+    struct mu_list news;    /* in app->replacements.news */
+    /* Monotonic times. 0 means that the event has not happened. progress_ms is when the
+     * launch last made progress: see launch_time.h. */
+    uint64_t launched_ms, running_ms, progress_ms;
     struct sched_timer timer;
     /* Links in the lists scheduler.known and scheduler.unheard. A confirmed task is not
      * in unheard. */
@@ -97,10 +103,15 @@ struct sched_task {
     struct mu_list on_agent; /* in agent->tasks */
 };
 
+/* These never return NULL. task_edit_rare() allocates the members if necessary. */
+const struct task_rare *task_rare(const struct sched_task *t);
+struct task_rare *task_edit_rare(struct sched_task *t);
+
 /* When the last KILL has left the master, or will have left it. */
 static inline uint64_t task_kill_leaves_ms(const struct sched_task *t)
 {
-    return t->held_until_ms > t->kill_sent_ms ? t->held_until_ms : t->kill_sent_ms;
+    const struct task_rare *r = task_rare(t);
+    return r->held_until_ms > r->kill_sent_ms ? r->held_until_ms : r->kill_sent_ms;
 }
 
 static inline struct mu_task_id task_id_of(const struct sched_task *t)
@@ -125,6 +136,9 @@ struct sched_task *task_of_update(const struct scheduler *s,
                                   struct scheduler_container **out_container);
 /* Create a task of the app. The caller must call agents_add_task() next. */
 struct sched_task *task_add(struct scheduler *s, struct sched_app *a, const char *id);
+/* Give a new task its host ports. Zeros are left out. expand_ports() in health/results.c
+ * restores them for the port definitions without a host port. */
+void task_set_ports(struct sched_task *t, const uint16_t *ports, size_t count);
 void task_free(struct scheduler *s, struct sched_task *t);
 /* If the scheduler's process runs checks of t, end them. */
 void task_stop_checks(struct scheduler *s, struct sched_task *t);

@@ -22,10 +22,10 @@ static void give_up_launch(struct scheduler *s, struct sched_task *t)
 {
     uint64_t waited_s = (s->now.mono_ms - launch_time_start(t)) / 1000;
     mu_auto_free char *why =
-        t->doing != NULL
+        task_rare(t)->doing != NULL
             ? mu_xasprintf("The task was killed, because its launch has made no progress "
                            "for %" PRIu64 " s. Its agent was %s",
-                           waited_s, t->doing)
+                           waited_s, task_rare(t)->doing)
             : mu_xasprintf("The task was killed, because it did not start within %" PRIu64
                            " s",
                            waited_s);
@@ -70,10 +70,10 @@ static void on_unreachable_timer(struct scheduler *s, struct sched_task *t)
 
 void task_on_timer(struct scheduler *s, struct sched_task *t)
 {
-    uint64_t unknown_at = later_ms(t->unknown_ms, TASK_UNKNOWN_TIMEOUT_MS);
+    uint64_t unknown_at = later_ms(task_rare(t)->unknown_ms, TASK_UNKNOWN_TIMEOUT_MS);
     /* The branches have the same order as in deadline() in tasks.c, which set the
      * timer. */
-    if (t->unknown_ms != 0 && unknown_at <= s->now.mono_ms) {
+    if (task_rare(t)->unknown_ms != 0 && unknown_at <= s->now.mono_ms) {
         give_up_unknown(s, t);
     } else if (t->kill != KILL_NONE) {
         task_send_kill(s, t);

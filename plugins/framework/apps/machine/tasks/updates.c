@@ -201,8 +201,8 @@ static void on_terminal(struct scheduler *s,
 
 static void on_unknown(struct scheduler *s, struct sched_task *t)
 {
-    if (t->unknown_ms == 0) {
-        t->unknown_ms = s->now.mono_ms != 0 ? s->now.mono_ms : 1;
+    if (task_rare(t)->unknown_ms == 0) {
+        task_edit_rare(t)->unknown_ms = s->now.mono_ms != 0 ? s->now.mono_ms : 1;
         t->confirmed = false;
     }
     task_touch(s, t);
@@ -224,7 +224,11 @@ static void on_move(struct scheduler *s,
 {
     t->state = state;
     t->inactive = false;
-    t->unreachable_ms = state == MU_TASK_UNREACHABLE ? s->now.mono_ms : 0;
+    if (state == MU_TASK_UNREACHABLE) {
+        task_edit_rare(t)->unreachable_ms = s->now.mono_ms;
+    } else if (t->rare != NULL) {
+        t->rare->unreachable_ms = 0;
+    }
     /* A task that was unreachable keeps the time of its first start. */
     if (state == MU_TASK_RUNNING && t->started_ms == 0) {
         t->started_ms = time_of(s, st);
@@ -235,8 +239,9 @@ static void on_move(struct scheduler *s,
     if (state == MU_TASK_RUNNING) {
         task_uses_home(s, t);
         restore_end(s, t->home);
-        free(t->doing);
-        t->doing = NULL;
+    }
+    if (state == MU_TASK_RUNNING && t->rare != NULL) {
+        mu_text_set(&t->rare->doing, NULL);
     }
     if (state == MU_TASK_STAGING || state == MU_TASK_STARTING ||
         state == MU_TASK_RUNNING) {
@@ -259,8 +264,7 @@ static bool take_address(struct sched_task *t, const struct mu_task_status *st)
  * has repeated the update. */
 static bool is_being_stored(struct sched_task *t, const struct mu_task_status *st)
 {
-    const struct mu_uuid *storing = task_storing(t, &st->task_id);
-    return !MU_ID_EMPTY(*storing) && strcmp(storing->s, st->uuid.s) == 0;
+    return *task_storing(t, &st->task_id) == task_update_digest(&st->uuid);
 }
 
 /* Handle an update that does not end t. `stores` is true if the caller has already
@@ -281,7 +285,9 @@ static void on_alive(struct scheduler *s,
         reconcile_on_news(s, st);
     }
     t->confirmed = true;
-    t->unknown_ms = 0;
+    if (t->rare != NULL) {
+        t->rare->unknown_ms = 0;
+    }
     stores = take_address(t, st) || stores;
     if (moved) {
         on_move(s, t, state, st);
