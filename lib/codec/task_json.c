@@ -1,6 +1,7 @@
 /* See task_json.h. Members with the value 0, false or NULL are left out. */
 #include "codec/task_json.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
@@ -97,7 +98,8 @@ void task_info_encode(struct mu_jw *w, const struct mu_task_info *t)
     mu_jw_object_end(w);
 }
 
-static struct mu_task_info *decode(struct mu_jr *r, const struct mu_jv *o, bool with_env)
+static struct mu_task_info *
+decode(struct mu_jr *r, const struct mu_jv *o, bool with_pairs)
 {
     /* o is NULL if the enclosing object lacks the member with the task. */
     if (!mu_jv_is(o, MU_JV_OBJECT)) {
@@ -111,7 +113,7 @@ static struct mu_task_info *decode(struct mu_jr *r, const struct mu_jv *o, bool 
     t->name = mu_jr_strdup(r, o, "name");
     held_decode(r, o, &t->resources);
     const struct mu_jv *cmd = mu_jr_object(r, o, "cmd");
-    if (cmd != NULL && with_env) {
+    if (cmd != NULL && with_pairs) {
         command_decode(r, cmd, &t->command);
     } else if (cmd != NULL) {
         command_decode_without_env(r, cmd, &t->command);
@@ -120,7 +122,9 @@ static struct mu_task_info *decode(struct mu_jr *r, const struct mu_jv *o, bool 
     if (cont != NULL) {
         container_decode(r, cont, &t->container);
     }
-    mu_pairs_decode(r, o, "labels", &t->labels);
+    if (with_pairs) {
+        mu_pairs_decode(r, o, "labels", &t->labels);
+    }
     t->has_kill_grace = mu_jv_get(o, "grace") != NULL;
     t->kill_grace_ms = mu_jr_uint(r, o, "grace", INT64_MAX);
     t->discovery_json = mu_jr_strdup(r, o, "discovery");
@@ -159,6 +163,66 @@ struct mu_task_info *task_info_decode(struct mu_jr *r, const struct mu_jv *o)
     return decode(r, o, true);
 }
 
+/* Counts the bytes that are needed while `at` is NULL, and moves data there otherwise. */
+struct packer {
+    char *at;
+    size_t size;
+};
+
+/* The next piece may hold pointers or numbers, so each has a multiple of 8 bytes. */
+static void *take_room(struct packer *p, size_t size)
+{
+    char *room = p->at;
+    size = (size + 7) / 8 * 8;
+    p->size += size;
+    p->at = room != NULL ? room + size : NULL;
+    return room;
+}
+
+/* Return the place of the data afterwards. data may be NULL. */
+static void *pack(struct packer *p, void *data, size_t size)
+{
+    void *room = data != NULL ? take_room(p, size) : NULL;
+    if (room == NULL) {
+        return data;
+    }
+    memcpy(room, data, size);
+    free(data);
+    return room;
+}
+
+static void pack_text(struct packer *p, char **text)
+{
+    *text = pack(p, *text, *text != NULL ? strlen(*text) + 1 : 0);
+}
+
+/* Pack the members that nearly every task has. forget_packed() names the same ones. */
+static void pack_members(struct packer *p, struct mu_task_info *t)
+{
+    pack_text(p, &t->name);
+    pack_text(p, &t->role);
+    pack_text(p, &t->discovery_json);
+    pack_text(p, &t->command.value);
+    struct mu_resources *res = &t->resources;
+    for (size_t i = 0; i < res->count; i++) {
+        struct mu_resource *x = &res->v[i];
+        pack_text(p, &x->name);
+        pack_text(p, &x->role);
+        x->ranges = pack(p, x->ranges, x->range_count * sizeof(*x->ranges));
+        for (size_t k = 0; k < x->item_count; k++) {
+            pack_text(p, &x->items[k]);
+        }
+        x->items = pack(p, x->items, x->item_count * sizeof(*x->items));
+    }
+    res->v = pack(p, res->v, res->count * sizeof(*res->v));
+}
+
+static void forget_packed(struct mu_task_info *t)
+{
+    t->name = t->role = t->discovery_json = t->command.value = NULL;
+    t->resources = (struct mu_resources){0};
+}
+
 const struct mu_task_info *task_info_decode_packed(struct mu_jr *r, const struct mu_jv *o)
 {
     struct mu_task_info *base = decode(r, o, false);
@@ -166,12 +230,19 @@ const struct mu_task_info *task_info_decode_packed(struct mu_jr *r, const struct
         return NULL;
     }
     const struct mu_jv *cmd = mu_jr_object(r, o, "cmd");
-    size_t size = mu_pairs_packed_size(r, cmd, "env");
+    size_t env_size = mu_pairs_packed_size(r, cmd, "env");
+    size_t labels_size = mu_pairs_packed_size(r, o, "labels");
     struct mu_task_info *t = NULL;
     if (r->status == 0) {
-        char *room;
-        t = task_info_derive(base, size, &room);
-        mu_pairs_decode_packed(cmd, "env", room, &t->command.env);
+        struct packer p = {0};
+        (void)take_room(&p, env_size);
+        (void)take_room(&p, labels_size);
+        pack_members(&p, base);
+        t = task_info_derive(base, p.size, &p.at);
+        mu_pairs_decode_packed(cmd, "env", take_room(&p, env_size), &t->command.env);
+        mu_pairs_decode_packed(o, "labels", take_room(&p, labels_size), &t->labels);
+        pack_members(&p, t);
+        forget_packed(base);
     }
     mu_task_info_unref(base);
     return t;

@@ -9,9 +9,9 @@
 void task_info_encode(struct mu_jw *w, const struct mu_task_info *t);
 /* Returns a new definition with one reference, or NULL if r has an error. */
 struct mu_task_info *task_info_decode(struct mu_jr *r, const struct mu_jv *o);
-/* Like task_info_decode(), but the result must not be changed. All its environment
- * variables share one allocation. This saves time after an election: the variables make
- * up most of a definition, and a new leader decodes the definitions of all tasks. */
+/* Like task_info_decode(), but the result must not be changed. Its usual members share
+ * one allocation. A new leader decodes the definitions of all tasks, and thousands of
+ * small blocks that live as long as a report would make malloc() slow. */
 const struct mu_task_info *task_info_decode_packed(struct mu_jr *r,
                                                    const struct mu_jv *o);
 void task_status_encode(struct mu_jw *w, const struct mu_task_status *s);
