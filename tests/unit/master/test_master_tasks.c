@@ -589,20 +589,20 @@ static void implicit_reconciliation_is_answered_in_batches(void **state)
     mu_framework_info_release(&info);
     kit_forget(&k);
     kit_simple(&k, link, MU_MSG_RECONCILE);
-    assert_int_equal(kit_count(&k, link, MU_MSG_UPDATE), 1000);
-    kit_wait(&k, 10);
-    assert_int_equal(kit_count(&k, link, MU_MSG_UPDATE), 2000);
+    assert_int_equal(kit_count(&k, link, MU_MSG_UPDATE), 250);
+    kit_wait(&k, 3);
+    assert_int_equal(kit_count(&k, link, MU_MSG_UPDATE), 500);
     /* A new RECONCILE starts the answers from the beginning. */
     kit_simple(&k, link, MU_MSG_RECONCILE);
-    assert_int_equal(kit_count(&k, link, MU_MSG_UPDATE), 3000);
+    assert_int_equal(kit_count(&k, link, MU_MSG_UPDATE), 750);
     kit_wait(&k, 1000);
-    assert_int_equal(kit_count(&k, link, MU_MSG_UPDATE), 4500);
+    assert_int_equal(kit_count(&k, link, MU_MSG_UPDATE), 3000);
     kit_forget(&k);
     kit_simple(&k, link, MU_MSG_RECONCILE);
     /* The framework leaves before it has all the answers. */
     kit_close(&k, link);
     kit_wait(&k, 1000);
-    assert_int_equal(kit_count(&k, link, MU_MSG_UPDATE), 1000);
+    assert_int_equal(kit_count(&k, link, MU_MSG_UPDATE), 250);
     kit_destroy(&k);
 }
 

@@ -266,7 +266,7 @@ static void many_tasks_are_reconciled_in_batches(void **state)
     assert_int_equal(w.reconciles, before);
     w.agents[0].is_known = w.agents[1].is_known = true;
     world_advance(&w, 500);
-    assert_int_equal(w.reconciles, before + 2);
+    assert_int_equal(w.reconciles, before + 5);
     /* Every task has been reported, so nothing delays the kills. */
     world_put(&w, version("/a", 1, "v1"));
     world_run(&w);

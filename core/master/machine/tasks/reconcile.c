@@ -10,8 +10,8 @@
 #include "master/machine/tasks/tasks.h"
 #include "master/machine/timers.h"
 
-#define ANSWERS_AT_ONCE 1000u /* in one step, if a framework asks for all its tasks */
-#define ANSWERS_PAUSE_MS 10u
+#define ANSWERS_AT_ONCE 250u /* in one step, if a framework asks for all its tasks */
+#define ANSWERS_PAUSE_MS 3u
 
 /* True if the agent has not reported its tasks since the failover, but still may. */
 static bool may_come_back(const struct master_agent *a)

@@ -26,8 +26,9 @@
 #include "machine/timers.h"
 
 /* Number of tasks in one RECONCILE message, and the pause before the next message. */
-#define SLICE 1000u
-#define SLICE_PAUSE_MS 10u
+#define SLICE 250u
+#define SLICE_PAUSE_MS 3u
+#define MANY_TASKS 1000u
 /* reconcile_soon() waits this long, so that many callers share one round. */
 #define SOON_MS 5000u
 
@@ -72,7 +73,7 @@ static void ask_about_none(struct scheduler *s)
  * master may be one of Mesos, which does not. */
 static bool awaits_many(const struct scheduler *s)
 {
-    return !s->cfg.has_remote_master && s->unheard_count > SLICE;
+    return !s->cfg.has_remote_master && s->unheard_count > MANY_TASKS;
 }
 
 static void ask_later(struct scheduler *s)
