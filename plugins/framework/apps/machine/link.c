@@ -17,6 +17,7 @@
 #include "machine/store/batch.h"
 #include "machine/tasks/kills.h"
 #include "machine/tasks/reconcile.h"
+#include "machine/tasks/tally.h"
 #include "machine/tasks/tasks.h"
 #include "machine/timers.h"
 
@@ -103,6 +104,30 @@ void link_on_disconnected(struct scheduler *s)
     move(s, LINK_DOWN);
 }
 
+/* Repeat what may have been lost or left undone without a link. The tally tells which
+ * apps are concerned, so that a subscription does not visit a million tasks. */
+static void resume_app(struct scheduler *s, struct sched_app *a)
+{
+    /* No task was moved off its agent while the link was down. */
+    bool has_moves = a->slots.def != NULL;
+    for (uint32_t c = 0; c < CLASS_COUNT; c++) {
+        has_moves = has_moves || a->tally.leaving[c] > 0;
+    }
+    if (has_moves) {
+        app_mark_dirty(s, a);
+    }
+    if (tally_both(&a->tally, CLASS_KILLING) == 0) {
+        return;
+    }
+    mu_omap_foreach (e, &a->tasks) {
+        struct sched_task *t = e->value;
+        if (t->kill == KILL_STORED && t->phase == TASK_LAUNCHED) {
+            task_send_kill(s, t);
+            task_touch(s, t);
+        }
+    }
+}
+
 void link_on_subscribed(struct scheduler *s, const struct mu_msg *m)
 {
     /* Ignore a SUBSCRIBED message that is repeated or late. */
@@ -137,16 +162,8 @@ void link_on_subscribed(struct scheduler *s, const struct mu_msg *m)
         timer_set(s, &s->scale_timer,
                   later_ms(s->now.mono_ms, s->cfg.scale_apps_initial_ms));
     }
-    /* A KILL that was sent over an earlier link may be lost. */
-    mu_list_each (struct sched_task, t, &s->known, known) {
-        if (t->kill == KILL_STORED && t->phase == TASK_LAUNCHED) {
-            task_send_kill(s, t);
-            task_touch(s, t);
-        }
-        /* No task was moved off its agent while the link was down. Resume the moves. */
-        if (t->is_leaving || t->app->slots.def != NULL) {
-            app_mark_dirty(s, t->app);
-        }
+    mu_omap_foreach (e, &s->with_tasks) {
+        resume_app(s, e->value);
     }
     orphans_forget_all(s); /* the master reports them again */
     /* The master's answers about tasks may have been lost when the previous link
