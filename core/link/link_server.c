@@ -41,6 +41,7 @@ struct link_server {
     struct link_queue opening;          /* requests for new links */
     struct link_queue knocks;           /* only invite() takes requests from it */
     size_t invited_bytes;               /* of the reports that are expected */
+    uint64_t paused_until_ms;
     struct mu_timer *doubt;
 };
 
@@ -220,6 +221,7 @@ static void invite(struct link_server *s)
 {
     struct waiting *w;
     while (s->opening.waiting_bytes + s->invited_bytes < INVITED_BYTES &&
+           s->host->now_ms(s->host) >= s->paused_until_ms &&
            (w = take(&s->knocks)) != NULL) {
         s->invited_bytes += announced_bytes(w->req);
         s->host->http_reply(w->x, 204, NULL, 0, NULL, 0);
@@ -228,6 +230,12 @@ static void invite(struct link_server *s)
     if (s->doubt == NULL && s->invited_bytes + s->knocks.waiting_bytes > 0) {
         s->doubt = s->host->timer_start(s->host, DOUBT_MS, on_doubt, s);
     }
+}
+
+void link_server_pause(struct link_server *s, bool is_paused)
+{
+    s->paused_until_ms = is_paused ? s->host->now_ms(s->host) + DOUBT_MS : 0;
+    invite(s);
 }
 
 /* ---- calls ---- */

@@ -42,6 +42,8 @@ void link_server_destroy(struct link_server *s);
 /* Does nothing if the link is unknown. A message over MU_MESSAGE_MAX is logged and
  * dropped, and the link stays open. */
 void link_server_send(struct link_server *s, uint64_t link, const struct mu_msg *msg);
+/* Answer no knocks for a moment, or answer them again. */
+void link_server_pause(struct link_server *s, bool is_paused);
 void link_server_close(struct link_server *s, uint64_t link);
 void link_server_close_all(struct link_server *s);
 /* Return an unused number for a link that is not an HTTP stream. */

@@ -112,7 +112,11 @@ static bool core_is_restored(const struct mu_framework_core *c)
 
 static int core_load_late(const struct mu_framework_core *c, const char *prefix, char *at)
 {
-    return registry_store_load_late(of_core(c)->store, prefix, at);
+    int rc = registry_store_load_late(of_core(c)->store, prefix, at);
+    if (of_core(c)->own != NULL) {
+        own_link_note_loading(of_core(c)->own, rc > 0);
+    }
+    return rc;
 }
 
 static void core_explain_store(const struct mu_framework_core *c, struct mu_buf *out)

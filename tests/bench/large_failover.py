@@ -66,7 +66,7 @@ def fail_over(c, tasks, limit):
     others = [m for m in c.masters if m is not old]
     elected, used = elections(others), sum(meter.processor_seconds(m.popen.pid) for m in others)
     with contextlib.ExitStack() as stack:
-        waits = [stack.enter_context(views.Waits(m.port, "/version")) for m in others]  # /health is 503 without a leader
+        waits = [stack.enter_context(views.Waits(m.port, "/version", pause=0.01)) for m in others]  # /health is 503 without a leader
         begin = time.monotonic()
         old.kill()
         cluster.wait(lambda: c.try_ask("PUT", "/v2/apps/probe", WRITE, master=others[0], timeout=60)[0] in (200, 201), "a write is accepted", limit)

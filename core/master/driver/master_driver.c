@@ -296,6 +296,11 @@ void own_link_send(struct own_link *l, const struct mu_msg *msg)
     }
 }
 
+void own_link_note_loading(struct own_link *l, bool has_more)
+{
+    link_server_pause(l->driver->links, has_more);
+}
+
 static bool own_deliver(void *arg, uint64_t link, struct mu_msg *msg)
 {
     const struct own_link *l = arg;

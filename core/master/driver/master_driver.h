@@ -55,6 +55,9 @@ struct own_link *master_driver_add_own(struct master_driver *r,
                                        void *arg);
 /* msg is copied, and waits for the next iteration of the loop. */
 void own_link_send(struct own_link *l, const struct mu_msg *msg);
+/* Call this after each slice in which the framework loads tasks. Large reports of agents
+ * wait meanwhile, because a framework that subscribes later must ask for all of them. */
+void own_link_note_loading(struct own_link *l, bool has_more);
 
 int master_driver_start(struct master_driver *r, struct mu_error *err);
 /* This master in the election. The driver owns it. */

@@ -442,7 +442,12 @@ static void the_leader_invites_an_agent_when_it_has_room_for_the_report(void **s
     assert_true(test_host_run_until(d.th, &g[1].is_invited, TEST_LIMIT_MS));
     test_host_turn(d.th, 10);
     assert_false(g[2].is_invited);
-    d.doubt(d.doubt_arg); /* the second agent never reports */
+    /* The second agent never reports. The third still waits for the end of a pause. */
+    link_server_pause(server, true);
+    d.doubt(d.doubt_arg);
+    test_host_turn(d.th, 10);
+    assert_false(g[2].is_invited);
+    link_server_pause(server, false);
     assert_true(test_host_run_until(d.th, &g[2].is_invited, TEST_LIMIT_MS));
     for (size_t i = 0; i < 3; i++) {
         bool stopped = false;
