@@ -7,8 +7,6 @@
 #include "base/alloc.h"
 #include "mesos/fields.h"
 
-#define UUID_BYTES 16
-
 void *mesos_id_create(const ProtobufCMessageDescriptor *d, const char *value)
 {
     ProtobufCMessage *m = mesos_message_create(d);
@@ -28,11 +26,11 @@ int mesos_uuid_decode(const ProtobufCBinaryData *bytes,
                       struct mu_uuid *out,
                       struct mu_error *err)
 {
-    if (bytes->len != UUID_BYTES) {
+    if (bytes->len != MESOS_UUID_BYTES) {
         return mu_fail(err, MU_E_INVALID, "Not a valid UUID");
     }
     char *at = out->s;
-    for (size_t i = 0; i < UUID_BYTES; i++) {
+    for (size_t i = 0; i < MESOS_UUID_BYTES; i++) {
         at += snprintf(at, 4, "%s%02x", has_hyphen(i) ? "-" : "", bytes->data[i]);
     }
     return 0;
@@ -41,14 +39,16 @@ int mesos_uuid_decode(const ProtobufCBinaryData *bytes,
 /* The value of a hexadecimal digit, or -1. */
 static int hex_value(char c)
 {
-    static const char digits[] = "0123456789abcdef";
-    const char *at = c != '\0' ? strchr(digits, c | 0x20) : NULL;
-    return at != NULL ? (int)(at - digits) : -1;
+    /* A table, because a processor cannot predict branches on random digits. */
+    static const uint8_t one_more[256] = {
+        ['0'] = 1, 2,  3,  4,  5,  6,          7,  8,  9,  10, ['A'] = 11,
+        12,        13, 14, 15, 16, ['a'] = 11, 12, 13, 14, 15, 16};
+    return one_more[(uint8_t)c] - 1;
 }
 
-static bool parse_uuid(const char *text, uint8_t *out)
+bool mesos_uuid_parse(const char *text, uint8_t *out)
 {
-    for (size_t i = 0; i < UUID_BYTES; i++) {
+    for (size_t i = 0; i < MESOS_UUID_BYTES; i++) {
         if (has_hyphen(i) && *text++ != '-') {
             return false;
         }
@@ -65,9 +65,9 @@ static bool parse_uuid(const char *text, uint8_t *out)
 
 void mesos_uuid_encode(const struct mu_uuid *uuid, ProtobufCBinaryData *out)
 {
-    uint8_t bytes[UUID_BYTES];
+    uint8_t bytes[MESOS_UUID_BYTES];
     *out = (ProtobufCBinaryData){0};
-    if (parse_uuid(uuid->s, bytes)) {
+    if (mesos_uuid_parse(uuid->s, bytes)) {
         out->data = mu_xmemdup(bytes, sizeof(bytes));
         out->len = sizeof(bytes);
     }

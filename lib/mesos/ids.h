@@ -40,4 +40,8 @@ void mesos_uuid_encode(const struct mu_uuid *uuid, ProtobufCBinaryData *out);
 /* Create the message UUID, which operations use in place of plain bytes. */
 Mesos__V1__UUID *mesos_uuid_create(const struct mu_uuid *uuid);
 
+#define MESOS_UUID_BYTES 16
+/* Write the bytes of a UUID to out. Returns false if the text is not a UUID. */
+bool mesos_uuid_parse(const char *text, uint8_t *out);
+
 #endif

@@ -29,6 +29,7 @@ mesos_sources = files(
     'operator/operation_write.c',
     'operator/order_read.c',
     'operator/settings_write.c',
+    'operator/task_encoder.c',
     'resources/resource_check.c',
     'resources/resource_role.c',
     'resources.c',

@@ -9,8 +9,6 @@
 #include "base/utf8.h"
 #include "mesos/fields.h"
 
-enum wire_type { WIRE_VARINT = 0, WIRE_64BIT = 1, WIRE_BYTES = 2, WIRE_32BIT = 5 };
-
 /* The greatest number that protobuf allows for a field. The smallest is 1. */
 #define NUMBER_MAX ((1 << 29) - 1)
 #define MERGES_MAX 16
@@ -50,14 +48,14 @@ static bool take_value(struct cursor *c, unsigned type, struct cursor *out)
 {
     uint64_t len;
     switch (type) {
-    case WIRE_VARINT:
+    case MESOS_WIRE_VARINT:
         *out = (struct cursor){c->at, c->at};
         return take_varint(c, &len);
-    case WIRE_64BIT:
+    case MESOS_WIRE_64BIT:
         return take_bytes(c, 8, out);
-    case WIRE_32BIT:
+    case MESOS_WIRE_32BIT:
         return take_bytes(c, 4, out);
-    case WIRE_BYTES:
+    case MESOS_WIRE_BYTES:
         return take_varint(c, &len) && take_bytes(c, len, out);
     default: /* groups, which Mesos does not use */
         return false;
@@ -104,8 +102,8 @@ static bool is_harmless(struct cursor c,
         }
         const ProtobufCFieldDescriptor *f =
             protobuf_c_message_descriptor_get_field(d, (unsigned)(tag >> 3));
-        bool is_message =
-            f != NULL && f->type == PROTOBUF_C_TYPE_MESSAGE && (tag & 7) == WIRE_BYTES;
+        bool is_message = f != NULL && f->type == PROTOBUF_C_TYPE_MESSAGE &&
+                          (tag & 7) == MESOS_WIRE_BYTES;
         if (!is_message && ++counts->other_fields > MU_JSON_VALUES_MAX) {
             return false;
         }
@@ -115,7 +113,7 @@ static bool is_harmless(struct cursor c,
             ++singles > d->n_fields + MERGES_MAX) {
             return false;
         }
-        if (f == NULL || (tag & 7) != WIRE_BYTES) {
+        if (f == NULL || (tag & 7) != MESOS_WIRE_BYTES) {
             continue;
         }
         if (f->type == PROTOBUF_C_TYPE_STRING && !is_text(value, f)) {
@@ -231,4 +229,32 @@ int mesos_wire_write(struct mu_buf *out, const ProtobufCMessage *m)
     }
     out->len += protobuf_c_message_pack(m, (uint8_t *)at);
     return 0;
+}
+
+static size_t put_varint(char *out, uint64_t v)
+{
+    size_t len = 0;
+    for (; v >= 0x80; v >>= 7) {
+        out[len++] = (char)(v | 0x80);
+    }
+    out[len++] = (char)v;
+    return len;
+}
+
+size_t mesos_wire_head(char *out, unsigned number, unsigned type, uint64_t value)
+{
+    size_t len = put_varint(out, (uint64_t)number << 3 | type);
+    return len + put_varint(out + len, value);
+}
+
+void mesos_wire_write_double(struct mu_buf *out, unsigned number, double value)
+{
+    char field[MESOS_WIRE_HEAD_MAX];
+    uint64_t bits;
+    memcpy(&bits, &value, sizeof(bits));
+    size_t len = put_varint(field, (uint64_t)number << 3 | MESOS_WIRE_64BIT);
+    for (unsigned shift = 0; shift < 64; shift += 8) {
+        field[len++] = (char)(bits >> shift);
+    }
+    (void)mu_buf_append(out, field, len); /* the caller checks the overflow flag */
 }

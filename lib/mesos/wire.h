@@ -22,4 +22,19 @@ MU_NODISCARD int mesos_wire_read(const void *data,
  * flag set. */
 int mesos_wire_write(struct mu_buf *out, const ProtobufCMessage *m);
 
+/* ---- single fields, for messages that are too large to build in memory ---- */
+
+enum {
+    MESOS_WIRE_VARINT = 0,
+    MESOS_WIRE_64BIT = 1,
+    MESOS_WIRE_BYTES = 2,
+    MESOS_WIRE_32BIT = 5
+};
+#define MESOS_WIRE_HEAD_MAX 16
+
+/* Write a field's tag and a varint, which is the field's value or the length of its
+ * bytes. Returns the number of bytes. */
+size_t mesos_wire_head(char *out, unsigned number, unsigned type, uint64_t value);
+void mesos_wire_write_double(struct mu_buf *out, unsigned number, double value);
+
 #endif

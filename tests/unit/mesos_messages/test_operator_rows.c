@@ -15,6 +15,7 @@
 #include "mesos/operator/operation_write.h"
 #include "mesos/operator/rows_write.h"
 #include "mesos/operator/settings_write.h"
+#include "mesos/operator/task_encoder.h"
 #include "mesos/wire.h"
 
 /* Compare the message's JSON with `json`, and free the message. */
@@ -204,6 +205,94 @@ static void a_task_shows_no_environment(void **state)
     mu_task_info_unref(t);
 }
 
+enum { DIFFERENCES = 24 };
+
+/* A task with the n-th difference from the usual one. */
+static struct mu_task_info *task_with(int n)
+{
+    struct mu_task_info *t = mu_task_info_create();
+    t->id = (struct mu_task_id){"t"};
+    memset(t->id.s, 't', n == 1 ? 200 : 1); /* a length of two bytes */
+    t->framework_id = (struct mu_framework_id){"f"};
+    t->agent_id = (struct mu_agent_id){"a"};
+    mu_text_set(&t->name, n == 2 ? NULL : "w\"eb");
+    mu_text_set(&t->command.user, n == 3 ? "ann" : NULL);
+    mu_text_set(&t->discovery_json, n == 4 ? "{\"visibility\":\"FRAMEWORK\"}" : NULL);
+    if (n == 5) {
+        t->resources = resources("cpus:0.1;ports:[1-2]");
+    } else if (n == 6) {
+        mu_pairs_add(&t->labels, "team", "red");
+    }
+    t->limits.mem_milli = n == 7 ? 64000 : 0;
+    t->has_kill_grace = n == 8;
+    t->container.type = n == 9 ? MU_CONTAINER_DOCKER : MU_CONTAINER_NONE;
+    mu_text_set(&t->container.image, n == 9 ? "nginx" : NULL);
+    return t;
+}
+
+static struct mu_task_status status_with(int n, const struct mu_task_info *t)
+{
+    struct mu_task_status s = {.task_id = t->id,
+                               .state = n == 10 ? MU_TASK_FAILED : MU_TASK_RUNNING,
+                               .source = n == 11 ? MU_SOURCE_MASTER : MU_SOURCE_AGENT,
+                               .wall_ms = n == 12 ? 0 : 1700000000120,
+                               .has_healthy = n == 13 || n == 14,
+                               .healthy = n == 14};
+    strcpy(s.agent_id.s, n == 11 ? "" : "a");
+    strcpy(s.container_id.s, n == 11 ? "" : "c");
+    strcpy(s.uuid.s, n == 11   ? ""
+                     : n == 15 ? "x"
+                               : "0123abcd-ef45-6789-ABCD-EF0123456789");
+    strcpy(s.message, n == 10 || n == 16 ? "exited with status 1" : "");
+    strcpy(s.reason, n == 17 ? "REASON_SLAVE_REMOVED" : n == 18 ? "NEW" : "");
+    strcpy(s.ip, n == 19 ? "10.0.0.1" : n == 20 ? "::1" : "");
+    return s;
+}
+
+static void expect_encoded(struct mesos_task_encoder *e, bool is_protobuf, int n)
+{
+    struct mu_task_info *t = task_with(n);
+    const struct mu_task_status s[] = {status_with(0, t), status_with(n, t)};
+    struct mu_task_row row = {.info = t,
+                              .state = s[1].state,
+                              .statuses = s,
+                              .status_count = n == 21 ? 0 : 2,
+                              .role = "eng"};
+    if (n >= 22) {
+        row.context = (struct mu_container_context){300, {{n == 22 ? 'c' : 'p'}}};
+    }
+    Mesos__V1__Task *m =
+        mesos_task_row_create(t, row.role, row.state, s, row.status_count, &row.context);
+    MU_AUTO_BUF(wanted, 65536);
+    MU_AUTO_BUF(got, 65536);
+    struct mu_jw w;
+    mu_jw_init(&w, &wanted);
+    mesos_task_encode(e, &row, &got);
+    if (is_protobuf) {
+        assert_int_equal(mesos_wire_write(&wanted, &m->base), 0);
+        assert_int_equal(got.len, wanted.len);
+        assert_memory_equal(got.data, wanted.data, got.len);
+    } else {
+        mesos_json_write(&w, &m->base);
+        assert_string_equal(mu_buf_str(&got), mu_buf_str(&wanted));
+    }
+    mesos_message_destroy(&m->base);
+    mu_task_info_unref(t);
+}
+
+static void the_encoder_of_tasks_writes_the_bytes_of_the_message(void **state)
+{
+    (void)state;
+    for (int is_protobuf = 0; is_protobuf < 2; is_protobuf++) {
+        struct mesos_task_encoder *e = mesos_task_encoder_create(is_protobuf);
+        for (int n = 0; n < DIFFERENCES; n++) {
+            expect_encoded(e, is_protobuf, 0); /* its fields must not be reused */
+            expect_encoded(e, is_protobuf, n);
+        }
+        mesos_task_encoder_destroy(e);
+    }
+}
+
 static void quotas_and_maintenance_schedules_are_shown_as_they_were_set(void **state)
 {
     (void)state;
@@ -253,6 +342,7 @@ int main(void)
         cmocka_unit_test(a_framework_has_its_roles_and_capabilities),
         cmocka_unit_test(an_operation_shows_what_the_framework_has_asked_for),
         cmocka_unit_test(a_task_shows_no_environment),
+        cmocka_unit_test(the_encoder_of_tasks_writes_the_bytes_of_the_message),
         cmocka_unit_test(quotas_and_maintenance_schedules_are_shown_as_they_were_set),
         cmocka_unit_test(empty_lists_are_written_where_scripts_expect_them),
     };

@@ -16,8 +16,9 @@
 #define LOW_BYTES (128u * 1024)
 /* The offers of 10,000 agents need about 10 MB. */
 #define QUEUE_MAX (64u * 1024 * 1024)
-/* The first event to an operator has the state of the whole cluster. */
 #define FIRST_MAX ((size_t)1024 * 1024 * 1024)
+/* These steps are enough for the state of a small cluster, even on a busy machine. */
+#define FIRST_STEPS 10
 
 struct event_stream {
     const struct mu_host *host;
@@ -25,8 +26,9 @@ struct event_stream {
     bool is_protobuf;
     void (*closed)(void *arg); /* NULL: the owner has ended the stream */
     void *arg;
-    struct mu_buf queue; /* whole records; the bytes before `sent` have been sent */
-    size_t max;          /* of the queue */
+    struct event_source first; /* write is NULL if no such event is being sent */
+    struct mu_buf queue;       /* whole records; the bytes before `sent` have been sent */
+    size_t max;                /* of the queue */
     size_t sent;
     size_t handed;        /* bytes passed to the server since the last on_drain() */
     bool is_paused;       /* on_drain will run */
@@ -34,8 +36,17 @@ struct event_stream {
     struct mu_timer *cut; /* will end a stream whose queue was full */
 };
 
+static void drop_first(struct event_stream *s)
+{
+    if (s->first.write != NULL) {
+        s->first.destroy(s->first.arg);
+        s->first.write = NULL;
+    }
+}
+
 static void free_stream(struct event_stream *s)
 {
+    drop_first(s);
     s->host->timer_cancel(s->host, s->cut);
     mu_buf_release(&s->queue);
     free(s);
@@ -71,7 +82,7 @@ static void on_drain(void *arg)
 static void pump(struct event_stream *s)
 {
     size_t waiting = s->queue.len - s->sent;
-    if (s->is_paused || s->is_over) {
+    if (s->is_paused || s->is_over || s->first.write != NULL) {
         return;
     }
     while (waiting > 0 && s->handed < PART_BYTES) {
@@ -165,13 +176,52 @@ static void append(struct event_stream *s, struct event_record *r)
     }
 }
 
-static void on_too_slow(void *arg)
+static void cut_stream(void *arg)
 {
     struct event_stream *s = arg;
     s->cut = NULL;
     s->host->http_on_close(s->exchange, NULL, NULL);
     s->host->http_stream_abort(s->exchange);
     on_gone(s);
+}
+
+static void send_first(void *arg);
+
+/* The first `steps` steps do not depend on the time. */
+static void send_first_slice(struct event_stream *s, int steps)
+{
+    MU_AUTO_BUF(piece, FIRST_MAX);
+    int rc;
+    do {
+        rc = s->first.write(s->first.arg, &piece);
+    } while (rc == 1 && piece.len < LOW_BYTES &&
+             (--steps > 0 || s->host->has_time(s->host)));
+    if (rc < 0) {
+        s->is_over = true;
+        s->cut = s->host->timer_start(s->host, 0, cut_stream, s);
+    } else if (s->host->http_stream_write(s->exchange, mu_buf_str(&piece), piece.len) <
+               0) {
+        s->is_over = true; /* on_gone follows */
+    } else if (rc == 1) {
+        s->host->http_stream_drain(s->exchange, LOW_BYTES, send_first, s);
+    } else {
+        drop_first(s);
+        pump(s);
+    }
+}
+
+static void send_first(void *arg)
+{
+    struct event_stream *s = arg;
+    if (!s->is_over) {
+        send_first_slice(s, 1);
+    }
+}
+
+void event_stream_begin_with(struct event_stream *s, const struct event_source *first)
+{
+    s->first = *first;
+    send_first_slice(s, FIRST_STEPS);
 }
 
 void event_stream_share(struct event_stream *s, struct event_record *r)
@@ -185,7 +235,7 @@ void event_stream_share(struct event_stream *s, struct event_record *r)
                      "a client reads its events too slowly, ending its stream",
                      "waiting_bytes=%zu", s->queue.len - s->sent);
         /* The owner may be in the middle of a step, so notify the owner later. */
-        s->cut = s->host->timer_start(s->host, 0, on_too_slow, s);
+        s->cut = s->host->timer_start(s->host, 0, cut_stream, s);
         return;
     }
     pump(s);
@@ -201,5 +251,10 @@ void event_stream_send(struct event_stream *s, const ProtobufCMessage *event)
 void event_stream_end(struct event_stream *s)
 {
     s->closed = NULL;
-    pump(s);
+    if (s->first.write != NULL) {
+        s->host->timer_cancel(s->host, s->cut);
+        cut_stream(s);
+    } else {
+        pump(s);
+    }
 }

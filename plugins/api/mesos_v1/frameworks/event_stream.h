@@ -24,6 +24,16 @@ struct event_stream *event_stream_open(const struct mu_host *host,
                                        bool is_protobuf,
                                        void (*closed)(void *arg),
                                        void *arg);
+/* An event that is too large to write at once. write() appends the next bytes of the
+ * record, and returns the same as write() in common/pieces.h. */
+struct event_source {
+    int (*write)(void *arg, struct mu_buf *out);
+    void (*destroy)(void *arg);
+    void *arg;
+};
+/* Send this as the first event, in slices. Later events wait in the queue. If the owner
+ * ends the stream before this event is complete, the connection is cut. */
+void event_stream_begin_with(struct event_stream *s, const struct event_source *first);
 /* Append an event. closed() never runs during the call. */
 void event_stream_send(struct event_stream *s, const ProtobufCMessage *event);
 /* One event for several streams. The event is encoded at most once as JSON and once as

@@ -121,18 +121,10 @@ static void fill(ProtobufCMessage *response, const char *type, ProtobufCMessage 
     memcpy(mesos_field_at(response, f), &part, sizeof(part));
 }
 
-ProtobufCMessage *operator_response_create(const ProtobufCMessageDescriptor *response,
-                                           const char *type,
-                                           void *part)
-{
-    ProtobufCMessage *m = mesos_message_create(response);
-    fill(m, type, part);
-    return m;
-}
-
 void operator_call_answer(struct operator_call *c, void *part)
 {
-    ProtobufCMessage *response = operator_response_create(c->response, c->type, part);
+    ProtobufCMessage *response = mesos_message_create(c->response);
+    fill(response, c->type, part);
     MU_AUTO_BUF(body, ANSWER_MAX);
     if (c->wants_protobuf) {
         (void)mesos_wire_write(&body, response);
@@ -142,9 +134,14 @@ void operator_call_answer(struct operator_call *c, void *part)
         mesos_json_write(&w, response);
     }
     mesos_message_destroy(response);
-    if (mu_buf_ok(&body)) {
+    operator_call_reply(c, &body);
+}
+
+void operator_call_reply(struct operator_call *c, const struct mu_buf *body)
+{
+    if (mu_buf_ok(body)) {
         finish(c, 200, c->wants_protobuf ? MESOS_PROTOBUF_TYPE : MESOS_JSON_TYPE,
-               mu_buf_str(&body), body.len);
+               mu_buf_str(body), body->len);
     } else {
         operator_call_refuse(c, 500, "The answer is too large");
     }

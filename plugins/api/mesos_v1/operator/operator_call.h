@@ -41,12 +41,8 @@ struct operator_call {
  * answered with `get_health`. part is a message of this member's type, or NULL to leave
  * the member out. This function frees part. */
 void operator_call_answer(struct operator_call *c, void *part);
-/* Create the response to a call of this type, with the member that belongs to the type.
- * part is a message of this member's type, or NULL. The response takes ownership of
- * part. */
-ProtobufCMessage *operator_response_create(const ProtobufCMessageDescriptor *response,
-                                           const char *type,
-                                           void *part);
+/* Answer with an encoded response, or with 500 if body has overflowed. */
+void operator_call_reply(struct operator_call *c, const struct mu_buf *body);
 /* Answer without a body. status is 200 or 202. */
 void operator_call_done(struct operator_call *c, int status);
 void operator_call_refuse(struct operator_call *c, int status, const char *text);

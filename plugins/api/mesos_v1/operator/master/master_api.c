@@ -5,14 +5,18 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "common/pieces.h"
 #include "frameworks/framework_server.h"
+#include "mesos/http/request.h"
 #include "mesos/master.pb-c.h"
 #include "mesos/operator/order_read.h"
 #include "operator/common_calls.h"
 #include "operator/master/dashboard_metrics.h"
 #include "operator/master/reads.h"
+#include "operator/master/state_text.h"
 #include "operator/master/subscribers.h"
-#include "operator/master/task_answers.h"
+
+#define ANSWER_MAX ((size_t)1024 * 1024 * 1024)
 
 struct master_api {
     const struct mu_master *master;
@@ -95,9 +99,6 @@ static void master_write(const struct mu_master *master, struct operator_call *c
 /* These functions need only the master. DEFINE_RUN creates a wrapper run_<name>() for
  * each of them, for the table of calls. */
 #define WITH_MASTER(X)                                                                   \
-    X(master_read_agents)                                                                \
-    X(master_read_frameworks)                                                            \
-    X(master_read_executors)                                                             \
     X(master_read_operations)                                                            \
     X(master_read_roles)                                                                 \
     X(master_read_master)                                                                \
@@ -121,16 +122,47 @@ static void on_subscribe(void *arg, struct operator_call *c)
     subscribers_add(m->subscribers, c);
 }
 
-static void on_get_tasks(void *arg, struct operator_call *c)
+struct long_answer {
+    struct plug_pieces pieces;
+    struct state_text *text;
+};
+
+static int write_some(struct plug_pieces *p)
 {
-    struct master_api *m = arg;
-    master_answer_tasks(m->master, &m->long_answers, c);
+    return state_text_next(((struct long_answer *)p)->text, &p->out);
 }
 
+static void destroy_answer(struct plug_pieces *p)
+{
+    state_text_destroy(((struct long_answer *)p)->text);
+    plug_pieces_release(p);
+    free(p);
+}
+
+/* GET_STATE, and the calls for its sections. */
 static void on_get_state(void *arg, struct operator_call *c)
 {
     struct master_api *m = arg;
-    master_answer_state(m->master, &m->long_answers, c);
+    struct long_answer *a = MU_NEW(struct long_answer);
+    struct plug_pieces *p = &a->pieces;
+    a->text = state_text_create(m->master, c->principal, c->type, c->wants_protobuf);
+    plug_pieces_init(p, c->host, c->exchange, ANSWER_MAX);
+    p->write = write_some;
+    p->destroy = destroy_answer;
+    int rc = plug_pieces_fill(p);
+    if (rc == 1 && c->exchange != NULL) {
+        const struct mu_http_header type = {
+            "Content-Type", c->wants_protobuf ? MESOS_PROTOBUF_TYPE : MESOS_JSON_TYPE};
+        (void)operator_call_take(c); /* p has the exchange */
+        plug_pieces_send(p, &m->long_answers, &type, 1);
+        return;
+    }
+    while (rc == 1) { /* a plugin gets its answer in one piece */
+        rc = write_some(p);
+    }
+    p->out.overflow |= rc < 0;
+    operator_call_reply(c, &p->out);
+    destroy_answer(p);
 }
 
 /* Most calls have MU_ACTION_OPEN, so no permission is checked before they run. Their
@@ -139,10 +171,10 @@ static void on_get_state(void *arg, struct operator_call *c)
 static const struct operator_entry entries[] = {
     {"SUBSCRIBE", MU_ACTION_OPEN, on_subscribe},
     {"GET_STATE", MU_ACTION_OPEN, on_get_state},
-    {"GET_AGENTS", MU_ACTION_OPEN, run_master_read_agents},
-    {"GET_FRAMEWORKS", MU_ACTION_OPEN, run_master_read_frameworks},
-    {"GET_EXECUTORS", MU_ACTION_OPEN, run_master_read_executors},
-    {"GET_TASKS", MU_ACTION_OPEN, on_get_tasks},
+    {"GET_AGENTS", MU_ACTION_OPEN, on_get_state},
+    {"GET_FRAMEWORKS", MU_ACTION_OPEN, on_get_state},
+    {"GET_EXECUTORS", MU_ACTION_OPEN, on_get_state},
+    {"GET_TASKS", MU_ACTION_OPEN, on_get_state},
     {"GET_OPERATIONS", MU_ACTION_OPEN, run_master_read_operations},
     {"GET_ROLES", MU_ACTION_OPEN, run_master_read_roles},
     {"GET_MASTER", MU_ACTION_OPEN, run_master_read_master},

@@ -6,7 +6,6 @@
 
 #include "base/alloc.h"
 #include "base/vec.h"
-#include "common/allocations.h"
 #include "mesos/fields.h"
 #include "mesos/ids.h"
 #include "mesos/operator/operation_write.h"
@@ -19,10 +18,6 @@
 #define CREATE(name)                                                                     \
     mesos_message_create(&mesos__v1__master__response__##name##__descriptor)
 
-typedef Mesos__V1__Master__Response__GetAgents get_agents;
-typedef Mesos__V1__Master__Response__GetFrameworks get_frameworks;
-typedef Mesos__V1__Master__Response__GetExecutors get_executors;
-typedef Mesos__V1__Master__Response__GetTasks get_tasks;
 typedef Mesos__V1__Master__Response__GetRoles get_roles;
 
 void master_viewer_init(struct master_viewer *v,
@@ -59,78 +54,46 @@ master_agent_message(const struct plug_viewer *v, const struct mu_agent_row *row
     return m;
 }
 
-struct agent_lists {
-    const struct plug_viewer *v;
-    struct messages here, recovered;
-};
-
-static void add_agent(void *arg, const void *data)
-{
-    struct agent_lists *lists = arg;
-    const struct mu_agent_row *row = data;
-    /* Mesos has a separate list for agents that have not registered again since the
-     * master's failover. */
-    if (row->registered_ms == 0) {
-        MU_VEC_PUSH(&lists->recovered, (void *)mesos_agent_info_row_create(row));
-    } else {
-        MU_VEC_PUSH(&lists->here, (void *)master_agent_message(lists->v, row));
-    }
-}
-
-static get_agents *create_agents(const struct plug_viewer *v)
-{
-    struct agent_lists lists = {.v = v};
-    get_agents *m = CREATE(get_agents);
-    (void)plug_view(v, MU_Q_AGENTS, NULL, add_agent, &lists);
-    m->agents = (void *)lists.here.v;
-    m->n_agents = lists.here.count;
-    m->recovered_agents = (void *)lists.recovered.v;
-    m->n_recovered_agents = lists.recovered.count;
-    return m;
-}
-
 /* ---- frameworks ---- */
 
-struct framework_lists {
+struct offer_list {
     const struct mu_master *master;
     const struct plug_viewer *v;
-    struct messages live, completed;
     struct messages offers;           /* of the framework whose row is read */
     const struct mu_offer_row *offer; /* whose agent is read */
-    struct plug_sums sums;
 };
 
 static void add_offer_of_agent(void *arg, const void *agent)
 {
-    struct framework_lists *lists = arg;
-    MU_VEC_PUSH(&lists->offers, (void *)mesos_offer_row_create(lists->offer, agent));
+    struct offer_list *list = arg;
+    MU_VEC_PUSH(&list->offers, (void *)mesos_offer_row_create(list->offer, agent));
 }
 
 static void add_offer(void *arg, const void *data)
 {
-    struct framework_lists *lists = arg;
+    struct offer_list *list = arg;
     const struct mu_offer_row *row = data;
     struct mu_offer_row detailed = *row;
     struct mu_resources visible;
-    plug_view_resources(lists->v,
-                        lists->master->offer_resources(lists->master->state, row->id),
-                        &visible);
+    plug_view_resources(
+        list->v, list->master->offer_resources(list->master->state, row->id), &visible);
     detailed.resources = &visible;
-    lists->offer = &detailed;
-    (void)plug_view(lists->v, MU_Q_AGENTS, row->agent_id, add_offer_of_agent, lists);
-    lists->offer = NULL;
+    list->offer = &detailed;
+    (void)plug_view(list->v, MU_Q_AGENTS, row->agent_id, add_offer_of_agent, list);
+    list->offer = NULL;
     free(visible.v);
 }
 
-static void add_framework(void *arg, const void *data)
+Mesos__V1__Master__Response__GetFrameworks__Framework *
+master_framework_message(const struct master_viewer *v,
+                         const struct mu_framework_row *row,
+                         const struct plug_sums *sums)
 {
-    struct framework_lists *lists = arg;
-    const struct mu_framework_row *row = data;
     Mesos__V1__Master__Response__GetFrameworks__Framework *m =
         mesos_framework_row_create(row);
     m->offer_constraints = mesos_constraints_row_create(row);
-    for (size_t i = 0; i < lists->sums.count; i++) {
-        const struct plug_sum *s = &lists->sums.v[i];
+    for (size_t i = 0; i < sums->count; i++) {
+        const struct plug_sum *s = &sums->v[i];
         if (s->framework_id != NULL && strcmp(s->framework_id, row->id) == 0) {
             mesos_resources_show(
                 &s->resources, s->role,
@@ -138,104 +101,24 @@ static void add_framework(void *arg, const void *data)
                 s->is_offered ? &m->offered_resources : &m->allocated_resources);
         }
     }
-    if (row->completed) {
-        MU_VEC_PUSH(&lists->completed, (void *)m);
-        return;
+    if (!row->completed) {
+        struct offer_list list = {.master = v->master, .v = &v->see};
+        (void)plug_view(&v->see, MU_Q_OFFERS, row->id, add_offer, &list);
+        m->offers = (void *)list.offers.v;
+        m->n_offers = list.offers.count;
     }
-    lists->offers = (struct messages){0};
-    (void)plug_view(lists->v, MU_Q_OFFERS, row->id, add_offer, lists);
-    m->offers = (void *)lists->offers.v;
-    m->n_offers = lists->offers.count;
-    MU_VEC_PUSH(&lists->live, (void *)m);
-}
-
-static get_frameworks *create_frameworks(const struct master_viewer *v)
-{
-    struct framework_lists lists = {.master = v->master, .v = &v->see};
-    get_frameworks *m = CREATE(get_frameworks);
-    plug_sums_read(&lists.sums, &v->see, PLUG_SUM_FRAMEWORKS, NULL);
-    (void)plug_view(&v->see, MU_Q_FRAMEWORKS, NULL, add_framework, &lists);
-    plug_sums_release(&lists.sums);
-    m->frameworks = (void *)lists.live.v;
-    m->n_frameworks = lists.live.count;
-    m->completed_frameworks = (void *)lists.completed.v;
-    m->n_completed_frameworks = lists.completed.count;
     return m;
 }
 
 /* ---- executors ---- */
 
-static void add_executor(void *arg, const void *data)
+Mesos__V1__Master__Response__GetExecutors__Executor *
+master_executor_message(const struct mu_executor_row *row)
 {
-    const struct mu_executor_row *row = data;
     Mesos__V1__Master__Response__GetExecutors__Executor *m =
         CREATE(get_executors__executor);
     m->executor_info = mesos_executor_row_create(row->info, row->role);
     m->agent_id = mesos_agent_id_create(row->agent_id);
-    struct messages *list = arg;
-    MU_VEC_PUSH(list, (void *)m);
-}
-
-static get_executors *create_executors(const struct plug_viewer *v)
-{
-    struct messages list = {0};
-    get_executors *m = CREATE(get_executors);
-    (void)plug_view(v, MU_Q_EXECUTORS, NULL, add_executor, &list);
-    m->executors = (void *)list.v;
-    m->n_executors = list.count;
-    return m;
-}
-
-/* ---- tasks ---- */
-
-Mesos__V1__Task *master_task_message(const struct mu_task_row *row)
-{
-    return mesos_task_row_create(row->info, row->role, row->state, row->statuses,
-                                 row->status_count, &row->context);
-}
-
-static void push(size_t *count, Mesos__V1__Task ***v, Mesos__V1__Task *task)
-{
-    /* The memory doubles whenever the count reaches a power of two. */
-    if ((*count & (*count - 1)) == 0) {
-        *v = mu_xrealloc(*v, (*count > 0 ? *count * 2 : 1) * sizeof(Mesos__V1__Task *));
-    }
-    (*v)[(*count)++] = task;
-}
-
-void master_task_add(get_tasks *lists,
-                     const struct mu_task_row *row,
-                     Mesos__V1__Task *task)
-{
-    if (row->completed) {
-        push(&lists->n_completed_tasks, &lists->completed_tasks, task);
-    } else if (row->state == MU_TASK_UNREACHABLE) {
-        push(&lists->n_unreachable_tasks, &lists->unreachable_tasks, task);
-    } else {
-        push(&lists->n_tasks, &lists->tasks, task);
-    }
-}
-
-static void add_task(void *arg, const void *row)
-{
-    master_task_add(arg, row, master_task_message(row));
-}
-
-static get_tasks *create_tasks(const struct plug_viewer *v)
-{
-    get_tasks *m = CREATE(get_tasks);
-    (void)plug_view(v, MU_Q_TASKS, NULL, add_task, m);
-    return m;
-}
-
-Mesos__V1__Master__Response__GetState *master_state_create(const struct master_viewer *v,
-                                                           bool with_tasks)
-{
-    Mesos__V1__Master__Response__GetState *m = CREATE(get_state);
-    m->get_tasks = with_tasks ? create_tasks(&v->see) : CREATE(get_tasks);
-    m->get_executors = create_executors(&v->see);
-    m->get_frameworks = create_frameworks(v);
-    m->get_agents = create_agents(&v->see);
     return m;
 }
 
@@ -321,41 +204,6 @@ static void fill_master(void *arg, const void *data)
 }
 
 /* ---- the calls ---- */
-
-void master_read_state(const struct mu_master *master, struct operator_call *c)
-{
-    struct master_viewer v;
-    master_viewer_init(&v, master, c->principal);
-    operator_call_answer(c, master_state_create(&v, true));
-}
-
-void master_read_agents(const struct mu_master *master, struct operator_call *c)
-{
-    struct master_viewer v;
-    master_viewer_init(&v, master, c->principal);
-    operator_call_answer(c, create_agents(&v.see));
-}
-
-void master_read_frameworks(const struct mu_master *master, struct operator_call *c)
-{
-    struct master_viewer v;
-    master_viewer_init(&v, master, c->principal);
-    operator_call_answer(c, create_frameworks(&v));
-}
-
-void master_read_executors(const struct mu_master *master, struct operator_call *c)
-{
-    struct master_viewer v;
-    master_viewer_init(&v, master, c->principal);
-    operator_call_answer(c, create_executors(&v.see));
-}
-
-void master_read_tasks(const struct mu_master *master, struct operator_call *c)
-{
-    struct master_viewer v;
-    master_viewer_init(&v, master, c->principal);
-    operator_call_answer(c, create_tasks(&v.see));
-}
 
 void master_read_operations(const struct mu_master *master, struct operator_call *c)
 {

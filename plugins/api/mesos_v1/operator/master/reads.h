@@ -6,6 +6,7 @@
 #include <muster/locked/api.h>
 #include <muster/locked/master.h>
 
+#include "common/allocations.h"
 #include "common/viewer.h"
 #include "mesos/master.pb-c.h"
 #include "operator/operator_call.h"
@@ -20,24 +21,17 @@ void master_viewer_init(struct master_viewer *v,
                         const struct mu_master *master,
                         const char *principal);
 
-void master_read_state(const struct mu_master *master, struct operator_call *c);
-void master_read_agents(const struct mu_master *master, struct operator_call *c);
-void master_read_frameworks(const struct mu_master *master, struct operator_call *c);
-void master_read_executors(const struct mu_master *master, struct operator_call *c);
-void master_read_tasks(const struct mu_master *master, struct operator_call *c);
 void master_read_operations(const struct mu_master *master, struct operator_call *c);
 void master_read_roles(const struct mu_master *master, struct operator_call *c);
 void master_read_master(const struct mu_master *master, struct operator_call *c);
 
-/* The answer to GET_STATE, which subscribers get too. */
-Mesos__V1__Master__Response__GetState *master_state_create(const struct master_viewer *v,
-                                                           bool with_tasks);
-/* Create the message for a task. */
-Mesos__V1__Task *master_task_message(const struct mu_task_row *row);
-/* Add the task to the list that matches its state. The list takes ownership of `task`. */
-void master_task_add(Mesos__V1__Master__Response__GetTasks *lists,
-                     const struct mu_task_row *row,
-                     Mesos__V1__Task *task);
+/* A framework with its offers. `sums` are those of PLUG_SUM_FRAMEWORKS. */
+Mesos__V1__Master__Response__GetFrameworks__Framework *
+master_framework_message(const struct master_viewer *v,
+                         const struct mu_framework_row *row,
+                         const struct plug_sums *sums);
+Mesos__V1__Master__Response__GetExecutors__Executor *
+master_executor_message(const struct mu_executor_row *row);
 
 /* ---- what operators have set: weights, quotas and maintenance ---- */
 

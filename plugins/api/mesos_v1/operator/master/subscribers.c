@@ -13,8 +13,8 @@
 #include "mesos/operator/rows_write.h"
 #include "mesos/status.h"
 #include "operator/master/reads.h"
+#include "operator/master/state_text.h"
 
-#define HEARTBEAT_MS 15000u /* as in Mesos */
 #define TYPE(name) MESOS__V1__MASTER__EVENT__TYPE__##name
 
 /* ---- changes ---- */
@@ -226,7 +226,7 @@ static void on_heartbeat(void *arg)
 {
     struct subscribers *s = arg;
     Mesos__V1__Master__Event *e = event_create(TYPE(HEARTBEAT));
-    s->heartbeat = s->host->timer_start(s->host, HEARTBEAT_MS, on_heartbeat, s);
+    s->heartbeat = s->host->timer_start(s->host, STATE_HEARTBEAT_MS, on_heartbeat, s);
     struct event_record r = {.event = &e->base};
     mu_list_foreach (node, &s->list) {
         event_stream_share(of_node(node)->stream, &r);
@@ -264,24 +264,27 @@ void subscribers_tell(struct subscribers *s, const struct master_news *news)
 
 /* ---- SUBSCRIBE ---- */
 
-static void send(const struct subscriber *one, Mesos__V1__Master__Event *e)
+static int write_state(void *arg, struct mu_buf *out)
 {
-    event_stream_send(one->stream, &e->base);
-    mesos_message_destroy(&e->base);
+    return state_text_next(arg, out);
 }
 
-static void greet(const struct subscriber *one)
+static void destroy_state(void *arg)
 {
-    struct master_viewer v;
-    master_viewer_init(&v, one->owner->master, one->principal);
-    Mesos__V1__Master__Event *e = event_create(TYPE(SUBSCRIBED));
-    e->subscribed =
-        mesos_message_create(&mesos__v1__master__event__subscribed__descriptor);
-    e->subscribed->get_state = master_state_create(&v, true);
-    e->subscribed->has_heartbeat_interval_seconds = 1;
-    e->subscribed->heartbeat_interval_seconds = HEARTBEAT_MS / 1000.0;
-    send(one, e);
-    send(one, event_create(TYPE(HEARTBEAT)));
+    state_text_destroy(arg);
+}
+
+/* The changes from now on wait behind SUBSCRIBED, so the client misses none. If the state
+ * takes several turns of the loop, it may already show some of them. */
+static void greet(const struct subscriber *one, bool is_protobuf)
+{
+    const struct event_source state = {
+        write_state, destroy_state,
+        state_text_create(one->owner->master, one->principal, "SUBSCRIBED", is_protobuf)};
+    event_stream_begin_with(one->stream, &state);
+    Mesos__V1__Master__Event *e = event_create(TYPE(HEARTBEAT));
+    event_stream_send(one->stream, &e->base);
+    mesos_message_destroy(&e->base);
 }
 
 void subscribers_add(struct subscribers *s, struct operator_call *c)
@@ -297,7 +300,7 @@ void subscribers_add(struct subscribers *s, struct operator_call *c)
     }
     if (s->count == 0) {
         s->master->want_news(s->master, true);
-        s->heartbeat = s->host->timer_start(s->host, HEARTBEAT_MS, on_heartbeat, s);
+        s->heartbeat = s->host->timer_start(s->host, STATE_HEARTBEAT_MS, on_heartbeat, s);
     }
     struct subscriber *one = MU_NEW(struct subscriber);
     *one = (struct subscriber){.owner = s, .principal = mu_steal(&principal)};
@@ -305,7 +308,7 @@ void subscribers_add(struct subscribers *s, struct operator_call *c)
     mu_list_append(&s->list, &one->node);
     s->count++;
     one->stream = event_stream_open(s->host, x, NULL, wants_protobuf, on_gone, one);
-    greet(one);
+    greet(one, wants_protobuf);
 }
 
 /* ---- life ---- */
