@@ -6,7 +6,7 @@
  * it is enough to check the last framework that was recorded for the agent.
  *
  * The tasks are read in parts, so that other requests do not wait (common/pieces.h). The
- * whole answer is written at the end. */
+ * answer is written after that, also in parts. */
 #include "summary.h"
 
 #include <stdlib.h>
@@ -22,7 +22,7 @@
 #include "objects.h"
 #include "slaves.h"
 
-enum { TASKS_AT_ONCE = 16 };
+enum { TASKS_AT_ONCE = 64, AGENTS_AT_ONCE = 16 };
 
 struct counts {
     uint32_t of[MU_TASK_STATE_COUNT];
@@ -51,6 +51,8 @@ struct summary {
     struct mu_jw w;
     struct agent *agents; /* sorted by id */
     size_t agent_count, agent_cap;
+    struct mu_strings order;      /* their ids, in the order of the core */
+    size_t written;               /* first the agents, then the frameworks */
     struct framework *frameworks; /* in the order of the core */
     size_t framework_count, framework_cap;
     size_t at; /* the index of the framework whose tasks are being counted */
@@ -68,6 +70,7 @@ static void take_agent(void *arg, const void *row)
         s->agents =
             plug_grow(s->agents, s->agent_count, &s->agent_cap, sizeof(*s->agents));
         s->agents[s->agent_count++] = (struct agent){.id = plug_strdup(a->id)};
+        mu_strings_add(&s->order, a->id);
     }
 }
 
@@ -204,6 +207,7 @@ static void destroy(struct plug_pieces *p)
         free(s->frameworks[i].id);
         free(s->frameworks[i].agents);
     }
+    mu_strings_release(&s->order);
     free(s->agents);
     free(s->frameworks);
     plug_read_end(s->tasks);
@@ -212,24 +216,38 @@ static void destroy(struct plug_pieces *p)
     free(s);
 }
 
-static void write_list(struct summary *s, const char *key, uint32_t type, mu_row_cb write)
-{
-    plug_kv_array(&s->w, key);
-    (void)plug_view(&s->viewer, type, NULL, write, s);
-    mu_jw_array_end(&s->w);
-}
-
-static void write_all(struct summary *s)
+static void write_head(struct summary *s)
 {
     (void)mu_buf_puts(&s->pieces.out, s->script.begin);
     mu_jw_init(&s->w, &s->pieces.out);
     mu_jw_object_begin(&s->w);
     (void)plug_view(&s->viewer, MU_Q_MASTER, NULL, take_hostname, &s->w);
     mso_write_flag(&s->viewer, &s->w, "cluster");
-    write_list(s, "slaves", MU_Q_AGENTS, write_agent);
-    write_list(s, "frameworks", MU_Q_FRAMEWORKS, write_framework);
+    plug_kv_array(&s->w, "slaves");
+}
+
+/* Write the next agent or framework. Returns false at the end of the answer. */
+static bool write_next(struct summary *s)
+{
+    size_t at = s->written++;
+    if (at < s->agent_count) {
+        (void)plug_view(&s->viewer, MU_Q_AGENTS, s->order.v[at], write_agent, s);
+        return true;
+    }
+    at -= s->agent_count;
+    if (at == 0) {
+        mu_jw_array_end(&s->w);
+        plug_kv_array(&s->w, "frameworks");
+    }
+    if (at < s->framework_count) {
+        (void)plug_view(&s->viewer, MU_Q_FRAMEWORKS, s->frameworks[at].id,
+                        write_framework, s);
+        return true;
+    }
+    mu_jw_array_end(&s->w);
     mu_jw_object_end(&s->w);
     (void)mu_buf_puts(&s->pieces.out, s->script.end);
+    return false;
 }
 
 static int write_some(struct plug_pieces *p)
@@ -243,8 +261,11 @@ static int write_some(struct plug_pieces *p)
         if (plug_sums_next(&s->ports)) {
             return 1;
         }
-        write_all(s);
-        return 0;
+        bool has_more = true;
+        for (int i = 0; has_more && i < AGENTS_AT_ONCE; i++) {
+            has_more = write_next(s);
+        }
+        return has_more;
     }
     if (s->tasks == NULL) {
         s->tasks = plug_read_begin(&s->viewer, MU_Q_TASKS, s->frameworks[s->at].id);
@@ -279,5 +300,6 @@ void mso_on_state_summary(void *arg,
     }
     (void)plug_view(&s->viewer, MU_Q_FRAMEWORKS, NULL, take_framework, s);
     plug_sums_begin(&s->ports, &s->viewer, PLUG_SUM_PORTS);
+    write_head(s);
     mso_send_pieces(r->mso, &s->pieces, s->script.type);
 }

@@ -1,9 +1,9 @@
 /* See tasks.h.
  *
- * A cluster can have 100,000 tasks, and a page has 100. So the first pass over the tasks
- * records only when each task began. After sorting, the second pass writes only the tasks
- * of the page. The core shows the rows in the same order both times, because nothing
- * changes in between. */
+ * One pass reads the tasks in parts (common/pieces.h). A heap keeps the text of the first
+ * offset + limit tasks, and its root is the last of them. The page is then sorted and
+ * sent, also in short steps. A second pass could not write the tasks, because they change
+ * in between. */
 #include "tasks.h"
 
 #include <stdlib.h>
@@ -12,89 +12,15 @@
 
 #include "answers.h"
 #include "common/alloc.h"
-#include "common/json_members.h"
+#include "common/leadership.h"
+#include "common/pieces.h"
 #include "leader.h"
 #include "query.h"
 #include "task.h"
 
 #define LIMIT 100 /* as in Mesos */
 
-struct entry {
-    int64_t began_ms;  /* the time of the first status */
-    size_t number;     /* the row's index among the matching tasks */
-    size_t place;      /* the row's position on the page */
-    size_t begin, end; /* its JSON in page.text */
-};
-
-struct page {
-    const char *task_id; /* selects one task, or NULL for all */
-    struct entry *v;
-    size_t count, cap;
-    /* For the second pass, which visits the rows in the order of entry.number: the number
-     * of the current row, and the index in v of the next entry to write. */
-    size_t row, next;
-    struct mu_buf text;
-};
-
-static bool is_wanted(const struct page *p, const struct mu_task_row *t)
-{
-    return p->task_id == NULL || strcmp(t->info->id.s, p->task_id) == 0;
-}
-
-static void note_task(void *arg, const void *row)
-{
-    struct page *p = arg;
-    const struct mu_task_row *t = row;
-    if (!is_wanted(p, t)) {
-        return;
-    }
-    p->v = plug_grow(p->v, p->count, &p->cap, sizeof(*p->v));
-    /* As in Mesos, tasks without a status count as the oldest ones. */
-    p->v[p->count] = (struct entry){
-        .began_ms = t->status_count > 0 ? t->statuses[0].wall_ms : INT64_MIN,
-        .number = p->count};
-    p->count++;
-}
-
-/* ---- orders ---- */
-
-static int compare(int64_t a, int64_t b)
-{
-    return a < b ? -1 : a > b;
-}
-
-static int by_number(const void *a, const void *b)
-{
-    return compare((int64_t)((const struct entry *)a)->number,
-                   (int64_t)((const struct entry *)b)->number);
-}
-
-static int by_place(const void *a, const void *b)
-{
-    return compare((int64_t)((const struct entry *)a)->place,
-                   (int64_t)((const struct entry *)b)->place);
-}
-
-static int oldest_first(const void *a, const void *b)
-{
-    int order =
-        compare(((const struct entry *)a)->began_ms, ((const struct entry *)b)->began_ms);
-    return order != 0 ? order : by_number(a, b);
-}
-
-static int newest_first(const void *a, const void *b)
-{
-    int order =
-        compare(((const struct entry *)b)->began_ms, ((const struct entry *)a)->began_ms);
-    return order != 0 ? order : by_number(a, b);
-}
-
-static void sort(struct page *p, int (*order)(const void *a, const void *b))
-{
-    if (p->count > 1) {
-        qsort(p->v, p->count, sizeof(*p->v), order);
-    }
-}
+enum { TASKS_AT_ONCE = 64 };
 
 /* The page that a query asks for. As in Mesos, a negative limit means no limit. */
 struct wish {
@@ -127,55 +53,168 @@ read_wish(const struct mu_http_request *req, struct wish *out, struct mu_error *
                            : 0;
 }
 
-/* Keep only the entries of the page. */
-static void cut(struct page *p, const struct wish *wish)
+struct entry {
+    int64_t began_ms; /* the time of the first status */
+    size_t number;    /* the row's index among the matching tasks */
+    char *json;
+};
+
+struct page {
+    struct plug_pieces pieces;
+    struct mso_script script;
+    struct plug_viewer viewer;
+    struct plug_leadership leadership;
+    struct wish wish;
+    char *task_id; /* selects one task, or NULL for all */
+    struct mu_strings frameworks;
+    size_t framework; /* the index of the one whose tasks are being read */
+    struct plug_reader *tasks;
+    size_t rows;     /* that have matched */
+    struct entry *v; /* the heap, and behind it the sorted entries */
+    size_t count, cap, heap_count;
+    size_t sent; /* entries that were written or skipped */
+    struct mu_buf text;
+};
+
+/* ---- the heap ---- */
+
+static bool is_before(const struct page *p, const struct entry *a, const struct entry *b)
 {
-    sort(p, wish->is_ascending ? oldest_first : newest_first);
-    size_t offset = (size_t)wish->offset;
-    size_t limit = wish->limit < 0 ? SIZE_MAX : (size_t)wish->limit;
-    size_t left = offset < p->count ? p->count - offset : 0;
-    if (left > 0) {
-        memmove(p->v, p->v + offset, left * sizeof(*p->v));
+    if (a->began_ms == b->began_ms) {
+        return a->number < b->number;
     }
-    p->count = left < limit ? left : limit;
-    for (size_t i = 0; i < p->count; i++) {
-        p->v[i].place = i;
-    }
+    return (a->began_ms < b->began_ms) == p->wish.is_ascending;
 }
 
-/* ---- writing ---- */
+static void push(struct page *p, struct entry e)
+{
+    p->v = plug_grow(p->v, p->count, &p->cap, sizeof(*p->v));
+    size_t at = p->count;
+    for (; at > 0 && is_before(p, &p->v[(at - 1) / 2], &e); at = (at - 1) / 2) {
+        p->v[at] = p->v[(at - 1) / 2];
+    }
+    p->v[at] = e;
+    p->heap_count = ++p->count;
+}
 
-static void write_task(void *arg, const void *row)
+/* Put e into the heap in the place of the root, and return the old root. */
+static struct entry replace_root(struct page *p, struct entry e)
+{
+    const struct entry root = p->v[0];
+    size_t at = 0;
+    for (size_t child = 1; child < p->heap_count; at = child, child = 2 * at + 1) {
+        child +=
+            child + 1 < p->heap_count && is_before(p, &p->v[child], &p->v[child + 1]);
+        if (!is_before(p, &e, &p->v[child])) {
+            break;
+        }
+        p->v[at] = p->v[child];
+    }
+    p->v[at] = e;
+    return root;
+}
+
+/* ---- the steps ---- */
+
+static void on_task(void *arg, const void *row)
 {
     struct page *p = arg;
     const struct mu_task_row *t = row;
-    if (!is_wanted(p, t)) {
+    if (p->wish.limit == 0 ||
+        (p->task_id != NULL && strcmp(t->info->id.s, p->task_id) != 0)) {
         return;
     }
-    struct entry *e = p->next < p->count ? &p->v[p->next] : NULL;
-    if (e != NULL && e->number == p->row) {
-        struct mu_jw w;
-        const struct mso_task task = {t->info,         t->state, t->statuses,
-                                      t->status_count, t->role,  &t->context};
-        mu_jw_init(&w, &p->text);
-        e->begin = p->text.len;
-        mso_write_task(&w, &task);
-        e->end = p->text.len;
-        p->next++;
+    /* As in Mesos, tasks without a status count as the oldest ones. */
+    struct entry e = {.began_ms =
+                          t->status_count > 0 ? t->statuses[0].wall_ms : INT64_MIN,
+                      .number = p->rows++};
+    bool is_full = p->wish.limit > 0 &&
+                   p->count == (uint64_t)p->wish.offset + (uint64_t)p->wish.limit;
+    if (is_full && !is_before(p, &e, &p->v[0])) {
+        return;
     }
-    p->row++;
+    struct mu_jw w;
+    const struct mso_task task = {t->info,         t->state, t->statuses,
+                                  t->status_count, t->role,  &t->context};
+    mu_buf_clear(&p->text);
+    mu_jw_init(&w, &p->text);
+    mso_write_task(&w, &task);
+    /* Pass an overflow on, so that the answer does not silently omit tasks. */
+    p->pieces.out.overflow |= p->text.overflow;
+    e.json = plug_copy(mu_buf_str(&p->text), p->text.len);
+    if (is_full) {
+        free(replace_root(p, e).json);
+    } else {
+        push(p, e);
+    }
 }
 
-static void write_page(struct page *p, struct mso_object *o)
+static int read_some(struct page *p)
 {
-    sort(p, by_place);
-    plug_kv_array(&o->w, "tasks");
-    for (size_t i = 0; i < p->count && !p->text.overflow; i++) {
-        mu_jw_raw(&o->w, p->text.data + p->v[i].begin, p->v[i].end - p->v[i].begin);
+    int rc = plug_leadership_check(&p->leadership, p->viewer.core);
+    if (rc < 0) {
+        return rc;
     }
-    mu_jw_array_end(&o->w);
-    /* Pass an overflow on, so that the answer does not silently omit tasks. */
-    o->body.overflow |= p->text.overflow;
+    if (p->tasks == NULL) {
+        p->tasks = plug_read_begin(&p->viewer, MU_Q_TASKS, p->frameworks.v[p->framework]);
+    }
+    rc = plug_read_next(p->tasks, TASKS_AT_ONCE, on_task, p);
+    if (rc == 0) {
+        plug_read_end(p->tasks);
+        p->tasks = NULL;
+        p->framework++;
+    }
+    return rc < 0 ? rc : 1;
+}
+
+static int write_some(struct plug_pieces *pieces)
+{
+    struct page *p = (struct page *)pieces;
+    const uint64_t offset = (uint64_t)p->wish.offset;
+    if (p->framework < p->frameworks.count) {
+        return read_some(p);
+    }
+    /* Heapsort. The entries before the offset need no order. */
+    for (int i = 0; i < TASKS_AT_ONCE && p->heap_count > offset; i++) {
+        size_t last = --p->heap_count;
+        const struct entry root = replace_root(p, p->v[last]);
+        p->v[last] = root;
+    }
+    if (p->heap_count > offset) {
+        return 1;
+    }
+    for (int i = 0; i < TASKS_AT_ONCE && p->sent < p->count; i++, p->sent++) {
+        if (p->sent >= offset) {
+            (void)mu_buf_puts(&pieces->out, p->sent > offset ? "," : "");
+            (void)mu_buf_puts(&pieces->out, p->v[p->sent].json);
+        }
+        free(p->v[p->sent].json);
+    }
+    if (p->sent < p->count) {
+        return 1;
+    }
+    (void)mu_buf_printf(&pieces->out, "]}%s", p->script.end);
+    return 0;
+}
+
+static void destroy(struct plug_pieces *pieces)
+{
+    struct page *p = (struct page *)pieces;
+    for (size_t i = p->sent; i < p->count; i++) {
+        free(p->v[i].json);
+    }
+    plug_read_end(p->tasks);
+    mu_strings_release(&p->frameworks);
+    mu_buf_release(&p->text);
+    plug_pieces_release(pieces);
+    free(p->task_id);
+    free(p->v);
+    free(p);
+}
+
+static void note_framework(void *arg, const void *row)
+{
+    mu_strings_add(arg, ((const struct mu_framework_row *)row)->id);
 }
 
 void mso_on_tasks(void *arg,
@@ -183,10 +222,7 @@ void mso_on_tasks(void *arg,
                   const struct mu_http_request *req)
 {
     const struct mso_route *r = arg;
-    struct plug_viewer v;
-    struct mso_object o;
-    char framework[MU_ID_MAX];
-    char task[MU_ID_MAX];
+    char id[MU_ID_MAX];
     struct wish wish;
     struct mu_error err;
     if (!mso_lead_or_redirect(r, x, req)) {
@@ -196,19 +232,18 @@ void mso_on_tasks(void *arg,
         mso_refuse(r->mso, x, &err);
         return;
     }
-    mso_viewer_init(r, req, &v);
-    struct page p = {.task_id = mso_query_id(req, "task_id", task)};
-    const char *only = mso_query_id(req, "framework_id", framework);
-    mu_buf_init(&p.text, MSO_JSON_MAX);
-    (void)plug_view(&v, MU_Q_TASKS, only, note_task, &p);
-    cut(&p, &wish);
-    sort(&p, by_number);
-    if (p.count > 0) {
-        (void)plug_view(&v, MU_Q_TASKS, only, write_task, &p);
-    }
-    mso_object_begin(&o);
-    write_page(&p, &o);
-    mso_object_reply(&o, r->mso, x);
-    mu_buf_release(&p.text);
-    free(p.v);
+    struct page *p = PLUG_NEW(struct page);
+    plug_pieces_init(&p->pieces, r->mso->host, x, MSO_JSON_MAX);
+    p->pieces.write = write_some;
+    p->pieces.destroy = destroy;
+    p->wish = wish;
+    p->task_id = plug_strdup(mso_query_id(req, "task_id", id));
+    mu_buf_init(&p->text, MSO_JSON_MAX);
+    mso_script_of(req, &p->script);
+    mso_viewer_init(r, req, &p->viewer);
+    plug_leadership_note(&p->leadership, p->viewer.core);
+    (void)plug_view(&p->viewer, MU_Q_FRAMEWORKS, mso_query_id(req, "framework_id", id),
+                    note_framework, &p->frameworks);
+    (void)mu_buf_printf(&p->pieces.out, "%s{\"tasks\":[", p->script.begin);
+    mso_send_pieces(r->mso, &p->pieces, p->script.type);
 }
