@@ -1,9 +1,13 @@
 /* See map.h. Entries with the same bucket form a chain, and all entries form a list in
  * the order of insertion.
  *
- * Each entry is one allocation that also contains the key. The number of buckets doubles
- * when there are as many entries as buckets, and shrinks only in mu_map_release(). The
- * hash depends on the map's seed, so a peer cannot choose keys that collide.
+ * Each entry is one allocation that also contains the key. The hash depends on the
+ * map's seed, so a peer cannot choose keys that collide.
+ *
+ * The number of buckets doubles when there are as many entries as buckets, and shrinks
+ * only in mu_map_release(). To move a million entries at once would stop the event loop.
+ * So each of the following insertions splits only a few of the old buckets (linear
+ * hashing, Litwin 1980). The array of buckets has room for the next power of two.
  */
 #include "base/map.h"
 
@@ -13,6 +17,8 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/hash.h"
+
+enum { FIRST_BUCKETS = 16, SPLITS_AT_ONCE = 16 };
 
 void mu_map_init(struct mu_map *m, uint64_t seed)
 {
@@ -31,12 +37,25 @@ void mu_map_release(struct mu_map *m)
     *m = (struct mu_map){.seed = m->seed};
 }
 
+/* The smallest power of two that is at least n, for n > 1. */
+static size_t round_up(size_t n)
+{
+    return (size_t)1 << (64 - __builtin_clzll(n - 1));
+}
+
+static struct mu_map_entry **bucket_of(const struct mu_map *m, uint64_t hash)
+{
+    size_t room = round_up(m->bucket_count);
+    size_t i = hash & (room - 1);
+    return &m->buckets[i < m->bucket_count ? i : i - room / 2];
+}
+
 /* Return the address of the pointer to the entry. If the entry does not exist, return the
  * address of the NULL pointer that ends the bucket's chain. */
 static struct mu_map_entry **
 find_link(const struct mu_map *m, uint64_t hash, const char *key, size_t len)
 {
-    struct mu_map_entry **link = &m->buckets[hash & (m->bucket_count - 1)];
+    struct mu_map_entry **link = bucket_of(m, hash);
     while (*link != NULL) {
         const struct mu_map_entry *e = *link;
         /* The key may be a part of a longer string, so it need not end with a '\0'. */
@@ -70,18 +89,37 @@ void *mu_map_get(const struct mu_map *m, const char *key)
     return mu_map_get_len(m, key, strlen(key));
 }
 
-static void grow(struct mu_map *m)
+/* Add a bucket, and move its entries there from the bucket that has held them. */
+static void split(struct mu_map *m)
 {
-    size_t count = m->bucket_count > 0 ? m->bucket_count * 2 : 16;
-    struct mu_map_entry **buckets = mu_xcalloc(count, sizeof(struct mu_map_entry *));
-    for (struct mu_map_entry *e = m->first; e != NULL; e = e->next) {
-        struct mu_map_entry **bucket = &buckets[e->hash & (count - 1)];
+    struct mu_map_entry **old = bucket_of(m, m->bucket_count);
+    struct mu_map_entry *e = *old;
+    *old = m->buckets[m->bucket_count++] = NULL;
+    while (e != NULL) {
+        struct mu_map_entry *chain = e->chain, **bucket = bucket_of(m, e->hash);
         e->chain = *bucket;
         *bucket = e;
+        e = chain;
     }
-    free(m->buckets);
-    m->buckets = buckets;
-    m->bucket_count = count;
+}
+
+/* With at most one entry per bucket on average, the chains stay short. */
+static void make_room(struct mu_map *m)
+{
+    if (m->bucket_count == 0) {
+        m->buckets = mu_xcalloc(FIRST_BUCKETS, sizeof(struct mu_map_entry *));
+        m->bucket_count = FIRST_BUCKETS;
+    }
+    if (m->bucket_count == round_up(m->bucket_count)) {
+        if (m->count < m->bucket_count) {
+            return;
+        }
+        m->buckets = mu_xrealloc_array(m->buckets, 2 * m->bucket_count,
+                                       sizeof(struct mu_map_entry *));
+    }
+    for (int i = 0; i < SPLITS_AT_ONCE; i++) {
+        split(m);
+    }
 }
 
 void *mu_map_put(struct mu_map *m, const char *key, void *value)
@@ -97,12 +135,9 @@ void *mu_map_put(struct mu_map *m, const char *key, void *value)
             return before;
         }
     }
-    /* With at most one entry per bucket on average, the chains stay short. */
-    if (m->count >= m->bucket_count) {
-        grow(m);
-    }
+    make_room(m);
     struct mu_map_entry *e = mu_xalloc(sizeof(*e) + len + 1);
-    struct mu_map_entry **bucket = &m->buckets[hash & (m->bucket_count - 1)];
+    struct mu_map_entry **bucket = bucket_of(m, hash);
     *e = (struct mu_map_entry){
         .value = value, .prev = m->last, .chain = *bucket, .hash = hash};
     memcpy(e->key, key, len + 1);
