@@ -219,6 +219,8 @@ static void http_writes_copy(const struct http_conn *c, struct mu_buf *to)
 
 /* An idle stream keeps a buffer of at most this size for its next pieces. */
 #define IDLE_OUT_MAX 1024u
+/* So many connections end, or do their deferred work, without a look at the time. */
+#define AT_ONCE 32u
 
 static void check_flushed(struct http_conn *c);
 static void resume(struct http_conn *c);
@@ -367,6 +369,7 @@ void http_conn_destroy_orphan(struct http_conn *c)
 static void conn_gone(struct http_conn *c)
 {
     struct http_server *s = c->server;
+    turn_begin_work("closing connections");
     mu_list_remove(&c->link);
     if (c->keeper != 0 && c->keeper_lost != NULL) {
         c->keeper_lost(c->keeper_arg, c->keeper);
@@ -675,6 +678,16 @@ static void on_tls_bytes(struct http_conn *c, const char *data, size_t len)
     }
 }
 
+static void end_input(struct http_conn *c)
+{
+    /* A kept connection (http_crowd_keep()) still serves its pending requests. */
+    if (c->is_broken && c->keeper == 0) {
+        http_conn_close(c);
+    } else {
+        http_conn_feed_eof(c);
+    }
+}
+
 static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 {
     struct http_conn *c = stream->data;
@@ -684,15 +697,16 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
         on_tls_bytes(c, buf->base, (size_t)n);
     } else if (n > 0) {
         http_conn_feed(c, buf->base, (size_t)n);
-    } else if (n == UV_EOF) {
-        http_conn_feed_eof(c);
     } else if (n < 0) {
-        c->is_broken = true;
-        /* A kept connection (http_crowd_keep()) still serves its pending requests. */
-        if (c->keeper != 0) {
-            http_conn_feed_eof(c);
+        struct http_server *s = c->server;
+        c->is_broken = c->is_broken || n != UV_EOF;
+        s->ends = s->ends_ms == now_ms(c) ? s->ends + 1 : 1;
+        s->ends_ms = now_ms(c);
+        /* Thousands of agents can vanish at once. */
+        if (s->ends > AT_ONCE) {
+            http_conn_defer(c, DEFER_END);
         } else {
-            http_conn_close(c);
+            end_input(c);
         }
     }
 }
@@ -915,6 +929,9 @@ static void run_deferred(struct http_conn *c, unsigned what)
     if ((what & DEFER_RESUME) != 0) {
         resume(c);
     }
+    if ((what & DEFER_END) != 0 && c->state != CONN_CLOSED) {
+        end_input(c);
+    }
     c->events->sent(c); /* last, because it may free an orphan */
 }
 
@@ -928,13 +945,20 @@ static void on_idle(uv_idle_t *idle)
     mu_list_init(&todo);
     mu_list_splice(&todo, &s->deferred);
     struct mu_list *node;
-    while ((node = mu_list_pop(&todo)) != NULL) {
+    unsigned done = 0, ended = 0;
+    turn_begin_work("sending answers");
+    /* The handlers learn about an end later, from libuv. So limit the ends by number. */
+    while (ended < 2 * AT_ONCE && (done++ < AT_ONCE || turn_has_time()) &&
+           (node = mu_list_pop(&todo)) != NULL) {
         struct http_conn *c = mu_list_entry(node, struct http_conn, deferred_link);
         unsigned what = c->deferred;
         c->deferred = 0;
-        turn_begin_work("sending answers");
+        ended += (what & DEFER_END) != 0;
         run_deferred(c, what);
     }
+    /* The work that is left comes first in the next turn. */
+    mu_list_splice(&todo, &s->deferred);
+    mu_list_splice(&s->deferred, &todo);
     if (mu_list_empty(&s->deferred)) {
         (void)uv_idle_stop(&s->idle); /* always 0 */
     }

@@ -93,6 +93,7 @@ enum http_deferred {
     /* Close the connection. This bit is used if a handler sets on_close or begins a
      * stream too late: the client has already disconnected, or the server is stopping. */
     DEFER_CLOSE = 8,
+    DEFER_END = 16, /* handle the end of the input */
 };
 
 /* The protocols that a client may use. Its first byte shows which protocol it speaks. */
@@ -240,6 +241,8 @@ struct http_server {
     uint64_t share_told_until[HTTP_RESOURCE_COUNT];
     size_t refused_open; /* open connections beyond max_connections */
     uv_idle_t idle;      /* active while deferred is not empty */
+    uint64_t ends_ms;    /* the loop's time when the input of a connection last ended */
+    unsigned ends;       /* how many have ended at that time */
     uv_timer_t stop_timer;
     unsigned open_handles; /* idle, stop_timer, sockets */
     bool stopping, own_handles_closed, stopped;

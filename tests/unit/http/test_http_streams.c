@@ -81,6 +81,24 @@ static void a_disconnect_of_the_client_is_noticed_without_a_write(void **state)
     fx_close(f);
 }
 
+static void many_disconnects_are_spread_over_turns(void **state)
+{
+    (void)state;
+    struct fx *f = fx_open(NULL);
+    int fds[60];
+    for (size_t i = 0; i < 60; i++) {
+        fds[i] = open_stream(f, "/stream");
+    }
+    fx_turn(f, -1, 0);
+    for (size_t i = 0; i < 60; i++) {
+        fx_disconnect(f, fds[i]);
+    }
+    (void)uv_run(f->loop, UV_RUN_NOWAIT);
+    assert_true(f->closed < 60);
+    fx_until(f, &f->closed, 60);
+    fx_close(f);
+}
+
 static void writing_to_a_gone_client_is_epipe_and_close_follows(void **state)
 {
     (void)state;
@@ -607,6 +625,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(stream_pieces_arrive_as_chunks),
         cmocka_unit_test(a_disconnect_of_the_client_is_noticed_without_a_write),
+        cmocka_unit_test(many_disconnects_are_spread_over_turns),
         cmocka_unit_test(writing_to_a_gone_client_is_epipe_and_close_follows),
         cmocka_unit_test(a_slow_reader_is_disconnected),
         cmocka_unit_test(a_single_piece_larger_than_the_stream_bound_is_sent),
