@@ -22,6 +22,9 @@
  * offer can be larger, for example with `files`. So after this many bytes, messages wait
  * until the stream has sent all that it has. */
 enum { BURST_BYTES = 1024 * 1024 };
+/* A call of this size, such as a pong, never waits. An agent makes one call at a time, so
+ * its messages keep their order. */
+enum { SMALL_CALL_BYTES = 200 };
 
 struct link {
     struct link_server *server;
@@ -39,6 +42,7 @@ struct link_server {
     uint64_t last_number;
     struct mu_map by_stream, by_number; /* struct link */
     struct link_queue opening;          /* requests for new links */
+    struct link_queue calls;            /* on open links */
     struct link_queue knocks;           /* only invite() takes requests from it */
     size_t invited_bytes;               /* of the reports that are expected */
     uint64_t paused_until_ms;
@@ -52,6 +56,7 @@ struct waiting {
     struct mu_http_exchange *x;
     const struct mu_http_request *req; /* lives as long as x */
     size_t bytes;
+    uint64_t since_ms;
 };
 
 static void link_free(struct link *l)
@@ -291,8 +296,10 @@ static void
 on_call(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     struct link_server *s = arg;
-    if (stream_of(req) != NULL) {
+    if (stream_of(req) != NULL && req->body_len <= SMALL_CALL_BYTES) {
         deliver(s, x, req);
+    } else if (stream_of(req) != NULL) {
+        link_queue_push(&s->calls, x, req);
     } else if (s->events->gate(s->arg, x, req)) {
         size_t bytes = announced_bytes(req);
         if (bytes > 0 && req->body_len == 0) {
@@ -314,6 +321,7 @@ struct link_server *link_server_create(const struct mu_host *host,
     mu_map_init(&s->by_stream, host->random(host));
     mu_map_init(&s->by_number, host->random(host));
     link_queue_init(&s->opening, host, deliver, s);
+    link_queue_init(&s->calls, host, deliver, s);
     link_queue_init(&s->knocks, host, NULL, NULL);
     return s;
 }
@@ -421,6 +429,7 @@ void link_server_close(struct link_server *s, uint64_t link)
 void link_server_close_all(struct link_server *s)
 {
     link_queue_clear(&s->opening);
+    link_queue_clear(&s->calls);
     link_queue_clear(&s->knocks);
     host_timer_stop(s->host, &s->doubt);
     s->invited_bytes = 0;
@@ -445,7 +454,15 @@ uint64_t link_server_new_number(struct link_server *s)
     return ++s->last_number;
 }
 
-/* ---- the queue of new links ---- */
+uint64_t link_server_lag_ms(const struct link_server *s)
+{
+    struct mu_list *node = mu_list_first(&s->calls.waiting);
+    return node == NULL ? 0
+                        : s->host->now_ms(s->host) -
+                              mu_list_entry(node, struct waiting, link)->since_ms;
+}
+
+/* ---- the queues of requests ---- */
 
 static const char queue_is_full[] = "too many agents are registering: try again";
 
@@ -467,7 +484,7 @@ hold(struct link_queue *q, struct mu_http_exchange *x, const struct mu_http_requ
 {
     struct waiting *w = MU_NEW(struct waiting);
     *w = (struct waiting){.queue = q, .x = x, .req = req, .bytes = bytes_of(req)};
-    mu_list_init(&w->link);
+    w->since_ms = q->host->now_ms(q->host);
     mu_list_append(&q->waiting, &w->link);
     q->waiting_bytes += w->bytes;
     q->host->http_on_close(x, on_waiting_gone, w);
@@ -500,15 +517,22 @@ static void handle(struct link_queue *q,
     q->handle(q->arg, x, req);
 }
 
+static bool handle_oldest(struct link_queue *q)
+{
+    mu_auto_free struct waiting *w = take(q);
+    if (w != NULL) {
+        handle(q, w->x, w->req);
+    }
+    return w != NULL;
+}
+
 static void on_turn(void *arg)
 {
     struct link_queue *q = arg;
     q->next_turn = NULL;
     q->turn_bytes = 0;
-    struct waiting *w;
-    while (q->turn_bytes < LINK_QUEUE_TURN_BYTES && (w = take(q)) != NULL) {
-        handle(q, w->x, w->req);
-        free(w);
+    q->host->begin_work(q->host, "POST " PATH);
+    while (handle_oldest(q) && q->host->has_time(q->host)) {
     }
 }
 
@@ -525,14 +549,21 @@ void link_queue_add(struct link_queue *q,
                     struct mu_http_exchange *x,
                     const struct mu_http_request *req)
 {
-    /* Requests wait only while turn_bytes is at its limit, so a request that is handled
-     * at once never overtakes a waiting request. */
-    if (q->turn_bytes < LINK_QUEUE_TURN_BYTES) {
+    if (q->turn_bytes < LINK_QUEUE_TURN_BYTES && mu_list_empty(&q->waiting)) {
         handle(q, x, req);
     } else if (q->waiting_bytes >= LINK_QUEUE_MAX_BYTES) {
         host_reply_text(q->host, x, 503, queue_is_full);
     } else {
         hold(q, x, req);
+    }
+}
+
+void link_queue_push(struct link_queue *q,
+                     struct mu_http_exchange *x,
+                     const struct mu_http_request *req)
+{
+    link_queue_add(q, x, req);
+    while (q->waiting_bytes >= LINK_QUEUE_MAX_BYTES / 2 && handle_oldest(q)) {
     }
 }
 

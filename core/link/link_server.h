@@ -48,20 +48,23 @@ void link_server_close(struct link_server *s, uint64_t link);
 void link_server_close_all(struct link_server *s);
 /* Return an unused number for a link that is not an HTTP stream. */
 uint64_t link_server_new_number(struct link_server *s);
+/* How long the oldest call on an open link has been waiting. 0: no call waits. */
+uint64_t link_server_lag_ms(const struct link_server *s);
 
-/* ---- the queue of new links ---- */
+/* ---- the queues of requests ---- */
 
-/* Spreads the requests that open links over several turns (iterations) of the event loop.
+/* Spreads the requests of agents over several turns (iterations) of the event loop.
  *
  * After a failover all agents connect at once, and each request contains all tasks of its
  * agent. If one turn handled all these requests, the leader would be busy for seconds.
  * The leader would then answer neither clients nor standbys, and would lose its
- * leadership. So a turn handles only LINK_QUEUE_TURN_BYTES of requests, and the other
- * requests wait in the order of their arrival. Loop thread only. */
+ * leadership. So a turn handles only LINK_QUEUE_TURN_BYTES of requests as they arrive.
+ * The other requests wait in the order of their arrival, and are handled in slices
+ * (system/turns.h). Loop thread only. */
 
 enum link_queue_limits {
     /* The master needs about 15 ms for one MiB. */
-    LINK_QUEUE_TURN_BYTES = 2 * 1024 * 1024,
+    LINK_QUEUE_TURN_BYTES = 128 * 1024,
     /* Added to the size of each request's body, for the work of creating an agent. */
     LINK_QUEUE_REQUEST_BYTES = 4 * 1024,
     /* If this many bytes are waiting, further agents get 503. They try again by
@@ -86,6 +89,11 @@ void link_queue_init(struct link_queue *q,
 void link_queue_add(struct link_queue *q,
                     struct mu_http_exchange *x,
                     const struct mu_http_request *req);
+/* The same for a request whose refusal would break a link. If half of
+ * LINK_QUEUE_MAX_BYTES is waiting, the oldest requests are handled at once. */
+void link_queue_push(struct link_queue *q,
+                     struct mu_http_exchange *x,
+                     const struct mu_http_request *req);
 /* Refuse all requests that wait, and stop the timer. q can be used again. */
 void link_queue_clear(struct link_queue *q);
 

@@ -27,6 +27,9 @@
 /* Most steps have few effects. The array of effects is kept for the next step if its
  * capacity is at most this number. */
 #define EFFECTS_KEPT 16u
+/* If the calls of agents wait longer, frameworks get only one step in each turn. Their
+ * launches and acknowledgements would cause further calls. */
+#define LAG_MAX_MS 200u
 
 struct transport {
     const struct mu_framework_transport *ops;
@@ -75,7 +78,10 @@ struct master_driver {
     uint64_t epoch;       /* of the latest leadership */
     size_t news_wanted;   /* by how many transports */
     struct mu_list inbox; /* struct sent */
-    struct mu_timer *turn, *deadline;
+    /* The tokens of successful commits. The machine knows the first `stored_told`. */
+    MU_VEC(uint64_t) stored;
+    size_t stored_told;
+    struct mu_timer *turn, *deadline, *stored_turn;
     uint64_t deadline_ms;
     char *self_lost; /* why the machine has stepped down in this step; NULL: it has not */
     bool stepping;
@@ -237,8 +243,12 @@ static void on_deadline(void *arg)
     struct master_driver *r = arg;
     r->deadline = NULL;
     r->host->begin_work(r->host, "timers of the master");
-    struct master_event ev = {.type = MASTER_EV_TICK};
-    step(r, &ev);
+    struct master_event ev = {.type = MASTER_EV_TICK,
+                              .lag_ms = link_server_lag_ms(r->links)};
+    do {
+        step(r, &ev);
+    } while (r->deadline != NULL && master_deadline_ms(r->machine) <= ev.now.mono_ms &&
+             r->host->has_time(r->host));
 }
 
 static void arm(struct master_driver *r)
@@ -273,7 +283,8 @@ static void on_turn(void *arg)
         }
         mu_msg_release(&s->msg);
         free(s);
-    } while (!mu_list_empty(&r->inbox) && r->host->has_time(r->host));
+    } while (!mu_list_empty(&r->inbox) && r->host->has_time(r->host) &&
+             link_server_lag_ms(r->links) <= LAG_MAX_MS);
     host_timer_stop(r->host, &r->turn); /* a step may have queued a message */
     if (!mu_list_empty(&r->inbox) && !candidate_is_stopping(r->candidate)) {
         r->turn = r->host->timer_start(r->host, 0, on_turn, r);
@@ -585,9 +596,49 @@ static void on_recovered(void *arg, int status, const char *text)
     }
 }
 
+static void forget_stored(struct master_driver *r)
+{
+    host_timer_stop(r->host, &r->stored_turn);
+    MU_VEC_RELEASE(&r->stored);
+    r->stored_told = 0;
+}
+
+/* Tell the machine about the oldest commit in `stored`. Returns false if there is none.
+ */
+static bool tell_stored(struct master_driver *r)
+{
+    if (r->stored_told == r->stored.count) {
+        forget_stored(r);
+        return false;
+    }
+    uint64_t token = r->stored.v[r->stored_told++];
+    step(r, &(struct master_event){.type = MASTER_EV_COMMITTED, .token = token});
+    return true;
+}
+
+static void on_stored_turn(void *arg)
+{
+    struct master_driver *r = arg;
+    r->stored_turn = r->host->timer_start(r->host, 0, on_stored_turn, r);
+    r->host->begin_work(r->host, "changes of the master's registry");
+    while (tell_stored(r) && r->host->has_time(r->host)) {
+    }
+}
+
+/* A registry can confirm thousands of commits at once, and the step for an agent that has
+ * become unreachable sends an update for each of its tasks. So successes can wait. */
 static void on_committed(void *arg, uint64_t token, int status, const char *text)
 {
     struct master_driver *r = arg;
+    if (status == 0 && (r->stored_turn != NULL || !r->host->has_time(r->host))) {
+        MU_VEC_PUSH(&r->stored, token);
+        if (r->stored_turn == NULL) {
+            r->stored_turn = r->host->timer_start(r->host, 0, on_stored_turn, r);
+        }
+        return;
+    }
+    while (tell_stored(r)) { /* a failure must not overtake them */
+    }
     struct master_event ev = {
         .type = MASTER_EV_COMMITTED, .token = token, .status = status, .text = text};
     step(r, &ev);
@@ -652,6 +703,7 @@ static void on_standing_by(void *arg, const char *why)
     announce_other_leader(r);
     link_server_close_all(r->links);
     registry_store_drop(r->store);
+    forget_stored(r);
     while (r->orders.count > 0) {
         answer(r, r->orders.v[0].token, MU_E_UNKNOWN_OUTCOME,
                "this master does not lead any more");
@@ -767,6 +819,7 @@ void master_driver_resign(struct master_driver *r)
     candidate_resign(r->candidate);
     host_timer_stop(r->host, &r->deadline);
     host_timer_stop(r->host, &r->turn);
+    forget_stored(r);
 }
 
 void master_driver_stop(struct master_driver *r, mu_cb cb, void *arg)

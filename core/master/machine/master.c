@@ -36,6 +36,7 @@
 #include "master/machine/tasks/kill.h"
 #include "master/machine/tasks/reconcile.h"
 
+#define TIMERS_AT_ONCE 32 /* in one tick */
 #define HOUR_MS (UINT64_C(3600) * 1000)
 
 struct master *master_create(const struct master_config *cfg)
@@ -83,11 +84,11 @@ void master_destroy(struct master *m)
 
 /* ---- timers ---- */
 
-static void fire(struct master *m, const struct master_timer *t, uint64_t due_ms)
+static void fire(struct master *m, const struct master_timer *t, uint64_t late_ms)
 {
     switch ((enum master_timer_kind)t->kind) {
     case TIMER_PING:
-        master_agent_on_ping_timer(m, t->owner, due_ms);
+        master_agent_on_ping_timer(m, t->owner, late_ms);
         break;
     case TIMER_AGENT_GRACE:
         master_agent_expire(m, t->owner);
@@ -131,19 +132,21 @@ static void fire(struct master *m, const struct master_timer *t, uint64_t due_ms
     }
 }
 
-static void on_tick(struct master *m)
+/* Timers that are left keep the deadline in the past, so another tick follows. */
+static void on_tick(struct master *m, uint64_t lag_ms)
 {
     /* Handling a timer can free other timers, so fetch the earliest timer again in each
      * iteration. */
-    while (m->leadership != NULL) {
+    for (int i = 0; i < TIMERS_AT_ONCE && m->leadership != NULL; i++) {
         const struct mu_heap_node *top = mu_heap_top(&m->leadership->timers);
         if (top == NULL || top->key > m->now.mono_ms) {
             break;
         }
-        uint64_t due_ms = top->key;
+        /* The lag counts twice, because it may have grown since the ping was sent. */
+        uint64_t late_ms = m->now.mono_ms - top->key + 2 * lag_ms;
         const struct master_timer *t = mu_container_of(
             mu_heap_pop(&m->leadership->timers), struct master_timer, node);
-        fire(m, t, due_ms);
+        fire(m, t, late_ms);
     }
 }
 
@@ -185,7 +188,7 @@ static void dispatch(struct master *m, const struct master_event *ev)
 {
     switch ((enum master_event_type)ev->type) {
     case MASTER_EV_TICK:
-        on_tick(m);
+        on_tick(m, ev->lag_ms);
         break;
     case MASTER_EV_ELECTED:
         master_on_elected(m, ev->epoch);

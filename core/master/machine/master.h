@@ -164,6 +164,8 @@ struct master_event {
     /* Set with MESSAGE if the sender is the app scheduler of this process. That scheduler
      * checks permissions itself, so the master does not call may() for its messages. */
     bool is_own;
+    /* With TICK: how long the oldest unread message of an agent has been waiting. */
+    uint64_t lag_ms;
 };
 
 /* Each comment names the members of struct master_effect that are set. */

@@ -245,7 +245,10 @@ void kit_wait(struct kit *k, uint64_t ms)
         uint64_t step = next > k->now.mono_ms ? next - k->now.mono_ms : 0;
         k->now.mono_ms += step;
         k->now.wall_ms += (int64_t)step;
-        kit_step(k, &(struct master_event){.type = MASTER_EV_TICK});
+        /* One tick handles a limited number of timers. */
+        for (int i = 0; i < 100 && master_deadline_ms(k->m) <= k->now.mono_ms; i++) {
+            kit_step(k, &(struct master_event){.type = MASTER_EV_TICK});
+        }
         /* Otherwise, the master's timer would fire without a pause. */
         assert_true(master_deadline_ms(k->m) > k->now.mono_ms);
     }

@@ -522,6 +522,11 @@ static void stall_of_the_master_does_not_count_as_missed_pings(void **state)
         k.now.mono_ms += 60000;
         kit_step(&k, &(struct master_event){.type = MASTER_EV_TICK});
     }
+    for (int i = 0; i < 10; i++) {
+        /* The ticks come in time, but the calls of agents wait in a long queue. */
+        k.now.mono_ms += 15000;
+        kit_step(&k, &(struct master_event){.type = MASTER_EV_TICK, .lag_ms = 8000});
+    }
     assert_true(kit_agent(&k, S0).active);
     kit_destroy(&k);
 }

@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -50,6 +51,24 @@ static void timer_cancel(const struct mu_host *h, struct mu_timer *timer)
     ((struct world *)h->impl)->turn = NULL;
 }
 
+static uint64_t now_ms(const struct mu_host *h)
+{
+    (void)h;
+    return 1;
+}
+
+static void begin_work(const struct mu_host *h, const char *what)
+{
+    (void)h;
+    (void)what;
+}
+
+static bool has_time(const struct mu_host *h)
+{
+    (void)h;
+    return false;
+}
+
 static void next_turn(struct world *w)
 {
     mu_cb cb = w->turn;
@@ -88,11 +107,15 @@ handle(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 
 static void agents_come(struct world *w, size_t count)
 {
-    *w = (struct world){.host = {.impl = w,
-                                 .timer_start = timer_start,
-                                 .timer_cancel = timer_cancel,
-                                 .http_on_close = http_on_close,
-                                 .http_reply = http_reply}};
+    memset(w, 0, sizeof(*w));
+    w->host = (struct mu_host){.impl = w,
+                               .now_ms = now_ms,
+                               .begin_work = begin_work,
+                               .has_time = has_time,
+                               .timer_start = timer_start,
+                               .timer_cancel = timer_cancel,
+                               .http_on_close = http_on_close,
+                               .http_reply = http_reply};
     link_queue_init(&w->queue, &w->host, handle, w);
     for (size_t i = 0; i < count; i++) {
         w->x[i].req.body_len = BYTES - LINK_QUEUE_REQUEST_BYTES;
@@ -103,11 +126,14 @@ static void agents_come(struct world *w, size_t count)
 static void each_loop_iteration_handles_some_agents_in_order_of_arrival(void **state)
 {
     (void)state;
-    struct world w;
-    agents_come(&w, 5);
+    static struct world w;
+    agents_come(&w, 4);
     assert_int_equal(w.handled, 2);
     next_turn(&w);
-    assert_int_equal(w.handled, 4);
+    assert_int_equal(w.handled, 3);
+    link_queue_add(&w.queue, &w.x[4], &w.x[4].req);
+    assert_int_equal(w.handled, 3);
+    next_turn(&w);
     next_turn(&w);
     for (int i = 0; i < 5; i++) {
         assert_int_equal(w.x[i].handled_as, i + 1);
@@ -119,7 +145,7 @@ static void each_loop_iteration_handles_some_agents_in_order_of_arrival(void **s
 static void an_agent_that_has_left_is_skipped(void **state)
 {
     (void)state;
-    struct world w;
+    static struct world w;
     agents_come(&w, 4);
     w.x[2].on_close(w.x[2].arg);
     next_turn(&w);
@@ -131,7 +157,7 @@ static void an_agent_that_has_left_is_skipped(void **state)
 static void a_full_or_cleared_queue_answers_agents_with_503(void **state)
 {
     (void)state;
-    struct world w;
+    static struct world w;
     agents_come(&w, AGENTS);
     assert_int_equal(w.x[AGENTS - 2].status, 0);
     assert_int_equal(w.x[AGENTS - 1].status, 503);
@@ -143,10 +169,29 @@ static void a_full_or_cleared_queue_answers_agents_with_503(void **state)
     }
 }
 
+static void calls_on_open_links_are_never_refused(void **state)
+{
+    (void)state;
+    static struct world w;
+    agents_come(&w, 0);
+    for (int i = 0; i < AGENTS; i++) {
+        w.x[i].req.body_len = BYTES;
+        link_queue_push(&w.queue, &w.x[i], &w.x[i].req);
+        assert_true(w.queue.waiting_bytes < LINK_QUEUE_MAX_BYTES / 2);
+    }
+    while (w.turn != NULL) {
+        next_turn(&w);
+    }
+    for (int i = 0; i < AGENTS; i++) {
+        assert_int_equal(w.x[i].handled_as, i + 1);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_loop_iteration_handles_some_agents_in_order_of_arrival),
+        cmocka_unit_test(calls_on_open_links_are_never_refused),
         cmocka_unit_test(an_agent_that_has_left_is_skipped),
         cmocka_unit_test(a_full_or_cleared_queue_answers_agents_with_503),
     };

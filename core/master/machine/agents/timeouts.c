@@ -32,14 +32,17 @@ void master_agent_note_life(struct master *m, struct master_agent *a)
     master_address_confirm(m, a);
 }
 
-void master_agent_on_ping_timer(struct master *m, struct master_agent *a, uint64_t due_ms)
+void master_agent_on_ping_timer(struct master *m,
+                                struct master_agent *a,
+                                uint64_t late_ms)
 {
     if (a->state != AGENT_ACTIVE) {
         return;
     }
-    /* If the timer fires a whole interval late, this process was blocked. The pong may
-     * have arrived without being read yet, so it does not count as missed. */
-    bool we_stalled = m->now.mono_ms - due_ms >= m->cfg.agent_ping_timeout_ms;
+    /* If the timer fires a whole interval late, this process was blocked or overloaded.
+     * The pong may have arrived without being read yet, so it does not count as missed.
+     */
+    bool we_stalled = late_ms >= m->cfg.agent_ping_timeout_ms;
     if (a->pong_missing && !we_stalled) {
         a->missed_pongs++;
     }

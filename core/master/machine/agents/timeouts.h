@@ -14,10 +14,10 @@
 void master_agent_start_pings(struct master *m, struct master_agent *a);
 /* A message has arrived from agent a. */
 void master_agent_note_life(struct master *m, struct master_agent *a);
-/* TIMER_PING, which was due at due_ms. */
+/* TIMER_PING. A pong may have been waiting for this master for up to late_ms. */
 void master_agent_on_ping_timer(struct master *m,
                                 struct master_agent *a,
-                                uint64_t due_ms);
+                                uint64_t late_ms);
 /* TIMER_AGENT_GRACE: the agent did not come back in time. Also called for each agent that
  * is still missing at agent_reregister_timeout after a failover. */
 void master_agent_expire(struct master *m, struct master_agent *a);
