@@ -9,7 +9,15 @@
 
 bool allocator_wants_run(const struct allocator *al)
 {
-    return !mu_list_empty(&al->touched);
+    bool has_taker = al->quotas.count > 0;
+    mu_list_each (const struct alloc_role, role, &al->roles, all) {
+        for (size_t i = 0; i < role->seats.count; i++) {
+            const struct alloc_seat *s =
+                mu_container_of(role->seats.v[i], struct alloc_seat, rank);
+            has_taker = has_taker || !s->framework->is_busy;
+        }
+    }
+    return has_taker && !mu_list_empty(&al->touched);
 }
 
 /* A role must hold the sum of its own frameworks and its child roles. */

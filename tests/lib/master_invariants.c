@@ -317,8 +317,10 @@ static int check_leadership(const struct master *m, struct mu_error *err)
         return mu_fail(err, MU_E_CORRUPT, "too many completed frameworks");
     }
     TRY(allocator_check(&l->allocator, err));
-    /* Each step ends with a run of the allocator, so nothing may be left to do. */
-    if (l->batches.count > 0 || allocator_wants_run(&l->allocator)) {
+    /* Each step ends with a run of the allocator, so nothing may be left to do,
+     * unless the next run is due at once. */
+    if (l->batches.count > 0 || (allocator_wants_run(&l->allocator) &&
+                                 allocator_deadline_ms(&l->allocator) > 0)) {
         return m->mode == MASTER_LEADING && !master_quotas_wait(m)
                    ? mu_fail(err, MU_E_CORRUPT, "free resources were not looked at")
                    : 0;

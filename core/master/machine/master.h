@@ -45,7 +45,8 @@ struct master_config {
     uint64_t offer_share_ms;
     /* The app scheduler of this process gets at most this many offers at a time. The
      * value 0 selects the default, OFFERS_PER_MESSAGE in offers/offers.c. The simulator
-     * sets a lower number, because it has few agents. */
+     * sets a lower number, because it has few agents. A step then also checks only that
+     * many agents. */
     uint32_t own_offers_at_once;
     /* Weights of roles, in the form of domain/role_weights.h. NULL: all are 1. Copied. */
     const char *weights;

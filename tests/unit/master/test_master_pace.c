@@ -2,6 +2,8 @@
  * another. */
 #include "master_kit.h"
 
+#include "master/machine/structs.h"
+
 #define AGENTS 200
 #define MESSAGE 64 /* offers */
 #define STALL_MS 1000
@@ -147,6 +149,41 @@ static void agents_that_were_not_offered_come_first_the_next_time(void **state)
     kit_destroy(&k);
 }
 
+static size_t count_unchecked(const struct kit *k)
+{
+    size_t count = 0;
+    mu_list_foreach (node, &k->m->leadership->allocator.touched) {
+        count++;
+    }
+    return count;
+}
+
+static void agents_are_not_checked_while_no_framework_can_take_them(void **state)
+{
+    (void)state;
+    struct kit k;
+    uint64_t own = open_cluster(&k);
+    /* One more agent was checked, and waits for the scheduler. */
+    assert_int_equal(count_unchecked(&k), AGENTS - MESSAGE - 1);
+    kit_simple(&k, own, MU_MSG_SUPPRESS);
+    assert_int_equal(count_unchecked(&k), AGENTS - MESSAGE - 1);
+    kit_destroy(&k);
+}
+
+static void many_agents_are_offered_in_several_steps(void **state)
+{
+    (void)state;
+    struct kit k;
+    uint64_t own = open_cluster(&k);
+    kit_close(&k, own);
+    k.m->cfg.own_offers_at_once = AGENTS / 4;
+    uint64_t other = kit_subscribe(&k, "other");
+    assert_true(offers_to(&k, other) < AGENTS);
+    kit_wait(&k, 1);
+    assert_int_equal(offers_to(&k, other), AGENTS);
+    kit_destroy(&k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -160,6 +197,8 @@ int main(void)
             other_framework_gets_the_free_agents_if_the_scheduler_does_not_answer),
         cmocka_unit_test(silent_scheduler_gets_the_other_agents_when_it_answers),
         cmocka_unit_test(agents_that_were_not_offered_come_first_the_next_time),
+        cmocka_unit_test(agents_are_not_checked_while_no_framework_can_take_them),
+        cmocka_unit_test(many_agents_are_offered_in_several_steps),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,6 +12,9 @@
 #include "master/machine/offers/offers.h"
 #include "master/machine/structs.h"
 
+/* The offers of this many agents take a few milliseconds. Further steps do the rest. */
+#define CHECKS_PER_STEP 256u
+
 static const struct mu_resources *free_of(void *arg, struct alloc_agent *alloc)
 {
     (void)arg;
@@ -105,6 +108,8 @@ static bool master_others_want(struct master *m, const struct master_offer *o)
 void master_make_offers(struct master *m)
 {
     struct leadership *l = m->leadership;
+    uint32_t few = m->cfg.own_offers_at_once;
+    l->allocator.checks_per_run = few > 0 ? few : CHECKS_PER_STEP;
     allocator_run(&l->allocator, m->now.mono_ms, &calls, m);
     /* Each framework gets its offers in few messages, because after a failover thousands
      * of agents become free at once. */

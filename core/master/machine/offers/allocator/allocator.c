@@ -27,6 +27,7 @@ void allocator_init(struct allocator *al,
                     uint64_t interval_ms)
 {
     *al = (struct allocator){.names = names, .interval_ms = interval_ms};
+    al->checks_per_run = al->checks_left = SIZE_MAX;
     mu_list_init(&al->agents);
     mu_list_init(&al->touched);
     mu_list_init(&al->waiting);
@@ -424,16 +425,19 @@ static void retry(struct allocator *al, uint64_t now_ms)
 }
 
 /* Offer the agents that are queued because their framework was busy. Stop at the first
- * agent whose framework is still busy, or has become busy again. */
-static void
+ * agent whose framework is still busy, or has become busy again. Returns false if no
+ * framework can take another offer. */
+static bool
 run_waiting(struct allocator *al, const struct allocator_calls *calls, void *arg)
 {
     struct mu_list unwanted;
     mu_list_init(&unwanted);
-    mu_list_foreach_safe (node, &al->waiting) {
+    enum choose_rest rest = REST_NONE;
+    for (; al->checks_left > 0 && !mu_list_empty(&al->waiting); al->checks_left--) {
+        struct mu_list *node = mu_list_first(&al->waiting);
         struct alloc_agent *a = mu_list_entry(node, struct alloc_agent, turn);
-        enum choose_rest rest = choose_for(al, a, calls, arg, false);
-        if (rest == REST_WAITS) {
+        rest = choose_for(al, a, calls, arg, false);
+        if (rest == REST_WAITS || rest == REST_ALL_WAIT) {
             break;
         }
         mu_list_remove(node);
@@ -447,18 +451,22 @@ run_waiting(struct allocator *al, const struct allocator_calls *calls, void *arg
      * few agents, and fill them up. */
     mu_list_splice(&unwanted, &al->open);
     mu_list_splice(&al->open, &unwanted);
+    return rest != REST_ALL_WAIT;
 }
 
 static void
 run_touched(struct allocator *al, const struct allocator_calls *calls, void *arg)
 {
-    for (struct mu_list *node = mu_list_pop(&al->touched); node != NULL;
-         node = mu_list_pop(&al->touched)) {
+    for (; al->checks_left > 0 && !mu_list_empty(&al->touched); al->checks_left--) {
+        struct mu_list *node = mu_list_pop(&al->touched);
         struct alloc_agent *a = mu_list_entry(node, struct alloc_agent, turn);
         a->is_touched = false;
         enum choose_rest rest = choose_for(al, a, calls, arg, false);
         if (rest != REST_NONE) {
-            mu_list_append(rest == REST_WAITS ? &al->waiting : &al->open, node);
+            mu_list_append(rest == REST_UNWANTED ? &al->open : &al->waiting, node);
+        }
+        if (rest == REST_ALL_WAIT && al->quotas.count == 0) {
+            return;
         }
     }
 }
@@ -471,20 +479,25 @@ void allocator_run(struct allocator *al,
     seats_settle(al);
     filters_expire(al, now_ms);
     retry(al, now_ms);
+    bool has_quotas = al->quotas.count > 0;
+    al->checks_left = has_quotas ? SIZE_MAX : al->checks_per_run;
     if (mu_list_empty(&al->touched) && mu_list_empty(&al->waiting)) {
         return;
     }
-    /* The metric does not count a run that only continues with waiting agents, because
-     * these agents belong to an earlier run. */
-    al->runs += mu_list_empty(&al->touched) ? 0 : 1;
+    /* The metric does not count a run that only continues the work of an earlier one. */
+    al->runs += al->has_news;
+    al->has_news = false;
     if (roles_renew(al)) {
         seats_renew(al);
     }
-    if (al->quotas.count > 0) {
+    if (has_quotas) {
         run_quotas(al, calls, arg);
+    } else if (al->ranked == 0) {
+        return;
     }
-    run_waiting(al, calls, arg);
-    run_touched(al, calls, arg);
+    if (run_waiting(al, calls, arg) || has_quotas) {
+        run_touched(al, calls, arg);
+    }
     if (al->quotas.was_cut && al->quotas.has_more && al->quotas.retry_ms == 0) {
         al->quotas.retry_ms = (now_ms / al->interval_ms + 1) * al->interval_ms;
     }
@@ -514,7 +527,7 @@ bool allocator_others_want(struct allocator *al,
 
 uint64_t allocator_deadline_ms(const struct allocator *al)
 {
-    uint64_t filters = filters_deadline_ms(al);
+    uint64_t filters = al->checks_left == 0 ? 0 : filters_deadline_ms(al);
     uint64_t retry_ms = al->quotas.retry_ms != 0 ? al->quotas.retry_ms : MU_NEVER_MS;
     return filters < retry_ms ? filters : retry_ms;
 }

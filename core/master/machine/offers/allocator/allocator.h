@@ -14,7 +14,12 @@
  * A framework is busy if it has so many unanswered offers that it gets no more for now. A
  * busy framework keeps its place in the order. If an agent would go to a busy framework,
  * the agent waits in a queue. It waits until the framework is not busy any more, stops
- * accepting offers, or has been busy for too long (stalled). */
+ * accepting offers, or has been busy for too long (stalled).
+ *
+ * While no framework can take an offer, agents stay unchecked in the queue. So a
+ * framework that needs only a few offers causes only a few checks. With quotas, a run
+ * checks all changed agents, because the free resources of one decide about the others.
+ */
 #ifndef MU_MASTER_MACHINE_OFFERS_ALLOCATOR_ALLOCATOR_H
 #define MU_MASTER_MACHINE_OFFERS_ALLOCATOR_ALLOCATOR_H
 
@@ -79,6 +84,10 @@ struct allocator {
     struct mu_list vacated; /* struct alloc_seat.vacated: maybe no longer needed */
     size_t ranked;          /* seats that take offers */
     uint64_t interval_ms, mark, runs, offers;
+    /* Without quotas, a run checks at most this many agents. The owner may set it. */
+    size_t checks_per_run;
+    size_t checks_left; /* of the last run; 0: the next run is due at once */
+    bool has_news;      /* an agent was queued since the last run */
     struct quantities delta, unreserved; /* used during one charge */
     /* Used as scratch space while a run checks one agent. */
     struct mu_resources common, plain, usable, cut, exclusive;
@@ -199,7 +208,7 @@ struct allocator_calls {
                  struct alloc_agent *a,
                  const struct mu_resources *r);
 };
-/* Drop the expired filters, then make offers for all agents that have changed. */
+/* Drop the expired filters, then make offers for the agents that have changed. */
 void allocator_run(struct allocator *al,
                    uint64_t now_ms,
                    const struct allocator_calls *calls,

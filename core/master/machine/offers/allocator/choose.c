@@ -218,6 +218,15 @@ bool choose_would(struct allocator *al,
     return find(&s) != NULL;
 }
 
+static bool is_alone(const struct allocator *al, const struct alloc_framework *f)
+{
+    size_t ranked = 0;
+    for (size_t i = 0; i < f->seats.count; i++) {
+        ranked += f->seats.v[i]->rank.is_in;
+    }
+    return ranked == al->ranked;
+}
+
 enum choose_rest choose_for(struct allocator *al,
                             struct alloc_agent *a,
                             const struct allocator_calls *calls,
@@ -241,7 +250,7 @@ enum choose_rest choose_for(struct allocator *al,
             return REST_UNWANTED;
         }
         if (seat->framework->is_busy) {
-            return REST_WAITS;
+            return is_alone(al, seat->framework) ? REST_ALL_WAIT : REST_WAITS;
         }
         al->offers++;
         ranking_change(&seat->role->seats, &seat->rank, seat->rank.share, al->offers);

@@ -10,7 +10,8 @@
 enum choose_rest {
     REST_NONE,     /* too little is left for an offer */
     REST_UNWANTED, /* no framework may get the rest */
-    REST_WAITS     /* it is the turn of a busy framework */
+    REST_WAITS,    /* it is the turn of a busy framework */
+    REST_ALL_WAIT  /* the same, and no other framework takes offers */
 };
 
 /* Offer the free resources of agent a to as many frameworks as needed. If is_owed is set,

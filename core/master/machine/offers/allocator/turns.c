@@ -6,6 +6,7 @@
 
 void turns_add(struct allocator *al, struct alloc_agent *a)
 {
+    al->has_news = al->has_news || a->is_active;
     if (a->is_active && !a->is_touched) {
         mu_list_remove(&a->turn);
         mu_list_append(&al->touched, &a->turn);
