@@ -146,23 +146,26 @@ static bool counted_allows(const struct mu_constraint *c,
                            const struct constraint_place *placed,
                            size_t placed_count)
 {
-    struct tallies t = {0};
-    count_values(c->field, placed, placed_count, &t);
-    uint64_t limit = 0;
-    bool yes = false;
-    if (c->op == MU_OP_UNIQUE) {
-        yes = count_of(&t, value) == 0;
-    } else if (c->op == MU_OP_CLUSTER) {
-        yes = t.count == 0 || count_of(&t, value) > 0;
-    } else if (c->op == MU_OP_GROUP_BY) {
-        yes = group_by(c, &t, instances, value);
-    } else {
-        /* MAX_PER: the constraint's value is the maximum for each value of the field. */
-        yes = c->value != NULL && mu_parse_u64(c->value, &limit, NULL) == 0 &&
-              count_of(&t, value) < limit;
+    if (c->op == MU_OP_GROUP_BY) {
+        struct tallies t = {0};
+        count_values(c->field, placed, placed_count, &t);
+        bool yes = group_by(c, &t, instances, value);
+        MU_VEC_RELEASE(&t);
+        return yes;
     }
-    MU_VEC_RELEASE(&t);
-    return yes;
+    uint64_t here = 0, anywhere = 0, limit = 0;
+    for (size_t i = 0; i < placed_count; i++) {
+        const char *other =
+            constraint_field_value(c->field, placed[i].host, placed[i].attributes);
+        anywhere += other != NULL;
+        here += other != NULL && strcmp(other, value) == 0;
+    }
+    if (c->op == MU_OP_MAX_PER) {
+        /* The constraint's value is the maximum for each value of the field. */
+        return c->value != NULL && mu_parse_u64(c->value, &limit, NULL) == 0 &&
+               here < limit;
+    }
+    return c->op == MU_OP_UNIQUE ? here == 0 : anywhere == 0 || here > 0;
 }
 
 bool constraint_allows(const struct mu_constraint *c,

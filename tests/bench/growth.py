@@ -6,6 +6,7 @@ import contextlib
 import os
 import pathlib
 import select
+import statistics
 import subprocess
 import tempfile
 import threading
@@ -18,6 +19,7 @@ INSTANCES = 10
 SINGLES = 10  # changes of one app, one after another
 FLAGS = ("--ip=127.0.0.1", "--registry=replicated_log", "--quorum=1", "--agent_ping_timeout=1secs", "--max_agent_ping_timeouts=3",
          "--max_instances_per_offer=100", "--max_running_deployments=100000")
+RARE_PINGS = tuple(flag.replace("ping_timeout=1secs", "ping_timeout=10mins") for flag in FLAGS)
 
 
 def app(name, instances=INSTANCES, **more):
@@ -27,10 +29,10 @@ def app(name, instances=INSTANCES, **more):
 class World:
     """A master with 10 * size simulated agents and 10 * size apps. Each app has 10 tasks. One more host runs 5 * size tasks."""
 
-    def __init__(self, size, directory):
+    def __init__(self, size, directory, flags=FLAGS):
         self.size, self.apps, self.agents = size, 10 * size, 10 * size
         self.port, self.api = cluster.free_ports(2)
-        self.master = cluster.Process(["master", f"--port={self.port}", f"--marathon_port={self.api}", f"--work_dir={directory}/master", *FLAGS],
+        self.master = cluster.Process(["master", f"--port={self.port}", f"--marathon_port={self.api}", f"--work_dir={directory}/master", *flags],
                                       pathlib.Path(directory, "master.log"))
         self.started = []
 
@@ -206,20 +208,30 @@ def story(size):
     return costs
 
 
+def one_more_instance(w):
+    """The median of the master's processor time, in ms, from the request for one more instance until the master is idle again."""
+    tasks, costs = w.running(), []
+    for n in range(3 * SINGLES):
+        before = w.spent()
+        w.ask("PUT", "/v2/apps//single", app("/single", n + 1))
+        time.sleep(0.05)  # each question would cost a good part of what is measured
+        cluster.wait(lambda: w.ask("GET", "/v2/deployments") == [], "the deployment is done", 60)
+        costs.append((w.spent() - before) / 1e6)
+    cluster.check(w.running() == tasks + len(costs), "each change has started a task")
+    return statistics.median(costs)
+
+
 def more_agents(table, counts):
-    """Measure what a change and a ping cost with 100 tasks and a growing number of agents."""
-    changes, pings = [], []
+    """Measure what a change costs with 100 tasks and a growing number of agents. No ping falls into that time."""
     for count in counts:
-        with tempfile.TemporaryDirectory(prefix="muster-it-") as directory, World(1, directory) as w:
+        with tempfile.TemporaryDirectory(prefix="muster-it-") as directory, World(1, directory, RARE_PINGS) as w:
             w.start_agents(0, count)
             start_apps(w)
-            idle = w.idle_share()  # each agent gets a ping per second
-            before, began = w.spent(), time.monotonic()
-            change_one_app(w)
-            changes.append((w.spent() - before) / 1e6 / SINGLES - idle * (time.monotonic() - began) * 1e3 / SINGLES)
-            pings.append(idle * 1e3 / count)
-    table.row(f"one more instance with {' / '.join(map(str, counts))} agents", " / ".join(f"{ms:.0f}" for ms in changes) + " ms", "",
-              f"the master's processor time; a ping takes {pings[-1]:.3f} ms")
+            table.row(f"one more instance with {count:,} agents", f"{one_more_instance(w):.2f} ms", "1.5 times the first" if count > counts[0] else "",
+                      "the master's processor time")
+    with tempfile.TemporaryDirectory(prefix="muster-it-") as directory, World(1, directory) as w:
+        w.start_agents(0, min(counts[-1], 1000))  # each agent gets a ping per second
+        table.row("a ping and its answer", f"{w.idle_share() * 1e3 / min(counts[-1], 1000):.3f} ms", "", "the master's processor time")
 
 
 def run(table, quick, sizes=None):

@@ -452,6 +452,7 @@ void sim_master_start(struct sim *s, size_t k)
         .launch_confirm_timeout_ms = 300000,
         .launch_timeout_ms = 20000, /* a slow launch can exceed this */
         .kill_retry_ms = 30000,
+        .has_small_steps = s->seed % 3 == 0 && s->seed >= SIM_PACED_SEEDS,
         .max_tasks_per_offer = s->tasks_per_offer,
         .local_port_min = 10000,
         .local_port_max = 10100,

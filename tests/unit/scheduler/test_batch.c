@@ -38,6 +38,8 @@ static void an_app_with_more_tasks_than_fit_into_a_commit_is_deleted(void **stat
     size_t warnings = w.warnings;
     delete_app(&w, "/a");
     world_run(&w);
+    assert_in_range(w.kills, 1, MANY / 4); /* one step kills only a part */
+    world_advance(&w, 100);
     assert_int_equal(w.kills, MANY);
     assert_int_equal(w.warnings, warnings);
     world_settle(&w);

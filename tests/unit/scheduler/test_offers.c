@@ -195,6 +195,71 @@ static void app_that_fits_nowhere_causes_no_repeated_revives(void **state)
     world_close(&w);
 }
 
+/* Stop in a round of offers, when the first of three instances is placed. */
+static void open_round(struct world *w)
+{
+    world_create(w);
+    w->cfg.has_small_steps = true;
+    world_crash(w);
+    world_run(w);
+    w->offer_nothing = true;
+    world_put(w, make_app("/a", 3));
+    world_run(w);
+    struct mu_msg m;
+    mu_msg_init(&m, MU_MSG_OFFERS);
+    struct mu_offer o = {.id = {"far0"}, .agent_id = {"far"}};
+    assert_int_equal(mu_resources_parse("cpus:8;mem:8000;ports:[31000-32000]", "*",
+                                        &o.resources, NULL),
+                     0);
+    mu_msg_add_offer(&m, &o);
+    mu_offer_release(&o);
+    world_step(w, &(struct scheduler_event){.type = SCHED_EV_MESSAGE, .msg = &m});
+    mu_msg_release(&m);
+    assert_int_equal(view_queue(w, "/a").count, 2);
+    assert_int_equal(scheduler_deadline_ms(w->s), w->now.mono_ms);
+}
+
+static void offer_that_is_rescinded_during_its_round_launches_nothing(void **state)
+{
+    (void)state;
+    struct world w;
+    open_round(&w);
+    struct mu_msg m;
+    mu_msg_init(&m, MU_MSG_RESCIND);
+    mu_msg_add_offer_id(&m, &(struct mu_offer_id){"far0"});
+    world_step(&w, &(struct scheduler_event){.type = SCHED_EV_MESSAGE, .msg = &m});
+    mu_msg_release(&m);
+    world_run(&w);
+    assert_int_equal(w.accepts, 0);
+    assert_int_equal(view_queue(&w, "/a").count, 3);
+    world_close(&w);
+}
+
+static void suppress_comes_before_the_answers_to_many_offers(void **state)
+{
+    ONE_AGENT(w);
+    w.offer_nothing = true;
+    world_put(&w, make_app("/a", 1));
+    world_run(&w);
+    struct mu_msg m;
+    mu_msg_init(&m, MU_MSG_OFFERS);
+    struct mu_offer o = {.id = {"far0"}, .agent_id = {"far"}};
+    assert_int_equal(mu_resources_parse("cpus:8;mem:8000;ports:[31000-32000]", "*",
+                                        &o.resources, NULL),
+                     0);
+    for (size_t i = 0; i < 64; i++) {
+        mu_msg_add_offer(&m, &o);
+    }
+    mu_offer_release(&o);
+    struct scheduler_effects fx = {0};
+    const struct scheduler_event ev = {.type = SCHED_EV_MESSAGE, .now = w.now, .msg = &m};
+    scheduler_step(w.s, &ev, &fx);
+    assert_int_equal(fx.v[0].msg.type, MU_MSG_SUPPRESS);
+    scheduler_effects_release(&fx);
+    mu_msg_release(&m);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -207,6 +272,8 @@ int main(void)
         cmocka_unit_test(next_revive_is_delayed_after_many_declined_offers),
         cmocka_unit_test(offers_stop_during_a_deployment_when_many_are_declined),
         cmocka_unit_test(app_that_fits_nowhere_causes_no_repeated_revives),
+        cmocka_unit_test(offer_that_is_rescinded_during_its_round_launches_nothing),
+        cmocka_unit_test(suppress_comes_before_the_answers_to_many_offers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

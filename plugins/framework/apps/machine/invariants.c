@@ -173,6 +173,12 @@ static void note_stored(const struct scheduler *s, struct mu_map *out)
             mu_map_put(out, op->launch->items.v[i].id.s, op->launch);
         }
     }
+    for (size_t k = s->offers.answered; k < s->offers.in_round; k++) {
+        struct launch *l = s->offers.v[k].launch;
+        for (size_t i = 0; l != NULL && i < l->items.count; i++) {
+            mu_map_put(out, l->items.v[i].id.s, l);
+        }
+    }
     note_items(&s->store.again, out);
     if (store_batch_waits(s)) {
         note_items(&s->store.batch, out);
@@ -284,7 +290,9 @@ static int check_tree(const struct scheduler *s, struct mu_error *err)
  * set to send REVIVE. */
 static int check_asking(const struct scheduler *s, struct mu_error *err)
 {
-    bool is_heard = s->link == LINK_SUBSCRIBED && s->framework_stored;
+    /* demand_settle() waits for the end of a round of offers. */
+    bool is_heard =
+        s->link == LINK_SUBSCRIBED && s->framework_stored && s->offers.in_round == 0;
     bool is_asking = s->demand.new_work && mu_heap_has(&s->demand.timer.node);
     mu_omap_foreach (e, &s->roles.needs) {
         const struct sched_role *r = mu_omap_get(&s->roles.used, e->key);
@@ -321,9 +329,8 @@ static int check_index(const struct scheduler *s, struct mu_error *err)
     mu_omap_foreach (e, &s->needs) {
         const struct need *n = e->value;
         in_needs += n->count;
-        /* Only placement_run() holds references to a need (launch/needs.h), and it
-         * releases them before the step ends. */
-        if (n->count == 0 || n->holders != 0) {
+        /* Only a round of placement holds references to a need (launch/needs.h). */
+        if (n->holders > 0 ? s->offers.round == NULL : n->count == 0) {
             return mu_fail(err, MU_E_INVALID, "a need without apps: '%.64s'", n->key);
         }
     }

@@ -96,6 +96,7 @@ struct scheduler {
     /* Surplus tasks may be killed. This is false until scale_apps_initial_ms after the
      * first subscription, so that agents can report their tasks first. */
     bool may_kill_surplus;
+    uint32_t kills_left; /* in this step: see kills_have_room() */
     struct sched_timer scale_timer;
     struct leaving leaving; /* agents to move tasks off: moves/leaving.c */
     struct rebalance rebalance;
@@ -106,7 +107,7 @@ struct scheduler {
     struct launch_queue queue;
     struct mu_omap needs; /* ready apps, grouped by what they need: launch/needs.h */
     struct demand demand;
-    struct sched_offers offers; /* the offers that arrived in this step */
+    struct sched_offers offers; /* those that are not answered yet */
     struct launches launches;
     struct ahead ahead; /* what agents fetch before old tasks stop */
 

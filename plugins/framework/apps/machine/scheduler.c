@@ -535,7 +535,7 @@ static void converge(struct scheduler *s)
 /* Commands and launches change apps, so converge() runs again after commands_run() and
  * after offers_settle(). store_flush() and demand_settle() send the result of the whole
  * step to the registry and the master, so these two calls must come last. */
-static void settle(struct scheduler *s)
+static void settle(struct scheduler *s, const struct scheduler_event *ev)
 {
     converge(s);
     orphans_redeploy(s);
@@ -543,7 +543,10 @@ static void settle(struct scheduler *s)
     converge(s);
     rebalance_settle(s);
     converge(s);
-    offers_settle(s);
+    /* The registry answers many commits in a row, so these steps must be short. */
+    if (ev->type != SCHED_EV_COMMITTED) {
+        offers_settle(s);
+    }
     converge(s);
     runs_sweep(s);
     orphans_wait_settle(s);
@@ -557,6 +560,7 @@ void scheduler_step(struct scheduler *s,
                     struct scheduler_effects *out)
 {
     s->now = ev->now;
+    s->kills_left = kills_per_step(s);
     emit_begin(s, out);
     /* Run overdue timers first. The event then finds the same state as if the timers had
      * fired on time. */
@@ -567,7 +571,7 @@ void scheduler_step(struct scheduler *s,
     /* While records are missing, every decision could be wrong. So a scheduler that is
      * still loading only stores the changes of open apps (store/load.h). */
     if (s->state == SCHED_READY) {
-        settle(s);
+        settle(s, ev);
     } else if (s->loading.open.count > 0) {
         commands_run(s);
         store_flush(s);
@@ -577,6 +581,9 @@ void scheduler_step(struct scheduler *s,
 
 uint64_t scheduler_deadline_ms(const struct scheduler *s)
 {
+    if (s->offers.count > 0) {
+        return s->now.mono_ms; /* the next step continues with these offers */
+    }
     const struct mu_heap_node *n = mu_heap_top(&s->timers);
     return n != NULL ? n->key : MU_NEVER_MS;
 }

@@ -54,6 +54,9 @@ struct scheduler_config {
      * begins. */
     uint64_t draining_ms;
     uint32_t max_tasks_per_offer;
+    /* For tests: a step places, launches and kills as few instances as possible, so that
+     * a small cluster passes through the states of a large one. */
+    bool has_small_steps;
     /* Service ports are chosen from this range. local_port_max is excluded. */
     uint16_t local_port_min, local_port_max;
     uint32_t max_versions; /* versions kept per app */

@@ -46,6 +46,7 @@ struct sched_app {
     /* The monotonic time at which a restart last scanned all tasks to choose the tasks to
      * kill. 0: never. */
     uint64_t walked_ms;
+    uint64_t kills_resume_ms; /* see kills_have_room() */
     struct sched_timer walk_timer;
     struct sched_timer release_timer;
     bool is_held_back; /* a release keeps the old version running: releases/hold.h */

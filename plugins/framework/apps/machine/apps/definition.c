@@ -35,15 +35,21 @@ void app_define(struct scheduler *s, struct sched_app *a, const struct mu_app *d
     }
     /* Failures of the old configuration do not predict failures of the new one. So end
      * the launch delay when the configuration changes. */
-    if (def == NULL || before == NULL || before->last_config_ms != def->last_config_ms ||
-        !app_same_scheduling(before, def)) {
+    bool is_other = def == NULL || before == NULL ||
+                    before->last_config_ms != def->last_config_ms ||
+                    !app_same_scheduling(before, def);
+    if (is_other) {
         queue_reset(s, a);
     }
     if (before != NULL) {
         mu_app_unref(before); /* the reference that s->tree held */
     }
     mu_app_unref(before);
-    /* The definition has changed, so decide again which tasks are outdated. */
-    task_judge_all(s, a);
+    /* Decide again which tasks are outdated. Scaling does not change that. */
+    if (is_other) {
+        task_judge_all(s, a);
+    } else {
+        queue_places_changed(s, a);
+    }
     app_mark_dirty(s, a);
 }

@@ -102,6 +102,10 @@ static void kill_surplus(struct scheduler *s,
                          uint32_t keep,
                          const struct mu_strings *named)
 {
+    bool has_room = kills_have_room(s, a);
+    if (!has_room && (named == NULL || named->count == 0)) {
+        return;
+    }
     struct selection sel = {0};
     mu_omap_foreach (e, &a->tasks) {
         struct sched_task *t = e->value;
@@ -112,24 +116,29 @@ static void kill_surplus(struct scheduler *s,
             select_task(&sel, t, listed);
         }
     }
-    size_t victims = selection_pick(def, sel.v, sel.count, keep);
+    /* A kill marks the app as dirty, so the rest of the surplus follows later. */
+    uint32_t spared = missing((uint32_t)sel.count, has_room ? s->kills_left : 0);
+    size_t victims = selection_pick(def, sel.v, sel.count, keep > spared ? keep : spared);
     MU_ASSERT(victims <= sel.count);
     for (size_t i = 0; i < victims; i++) {
-        task_kill(s, sel.v[i].task, false);
+        kills_add(s, sel.v[i].task);
     }
     MU_VEC_RELEASE(&sel);
 }
 
 static void kill_class(struct scheduler *s, struct sched_app *a, int old, uint32_t class)
 {
-    if (a->tally.n[old][class] == 0) {
+    if (a->tally.n[old][class] == 0 || !kills_have_room(s, a)) {
         return;
     }
     mu_omap_foreach (e, &a->tasks) {
         struct sched_task *t = e->value;
         if (t->is_counted && t->counted_old == (old == 1) && t->counted_class == class &&
             resize_may_stop(t)) {
-            task_kill(s, t, false);
+            if (!kills_have_room(s, a)) {
+                return;
+            }
+            kills_add(s, t);
         }
     }
 }
@@ -155,11 +164,12 @@ static bool begin_walk(struct scheduler *s, struct sched_app *a)
  * time. So once no task counts as alive, begin_walk() limits how often the scan runs. */
 static void kill_all(struct scheduler *s, struct sched_app *a)
 {
-    if (tally_alive(&a->tally) == 0 && !begin_walk(s, a)) {
+    if (a->tasks.count == 0 || (tally_alive(&a->tally) == 0 && !begin_walk(s, a))) {
         return;
     }
-    mu_omap_foreach (e, &a->tasks) {
-        task_kill(s, e->value, false);
+    for (struct mu_omap_entry *e = a->tasks.first; e != NULL && kills_have_room(s, a);
+         e = e->next) {
+        kills_add(s, e->value);
     }
 }
 
@@ -191,9 +201,11 @@ static uint32_t kill_running(struct scheduler *s,
 {
     uint32_t there = running(a, old, up);
     count = count < there ? count : there;
-    if (count == 0) {
+    if (count == 0 || !kills_have_room(s, a)) {
         return 0;
     }
+    bool is_cut = count > s->kills_left;
+    count = is_cut ? s->kills_left : count;
     struct selection sel = {0};
     mu_omap_foreach (e, &a->tasks) {
         struct sched_task *t = e->value;
@@ -207,12 +219,17 @@ static uint32_t kill_running(struct scheduler *s,
     uint32_t held = 0;
     for (size_t i = 0; i < victims; i++) {
         if (old == 0 || ahead_may_stop(s, sel.v[i].task, held)) {
-            task_kill(s, sel.v[i].task, false);
+            kills_add(s, sel.v[i].task);
         } else {
             held++;
         }
     }
     MU_VEC_RELEASE(&sel);
+    /* Other kills of this step may have left room only for victims that are held. */
+    if (is_cut && s->kills_left < kills_per_step(s)) {
+        s->kills_left = 0;
+        (void)kills_have_room(s, a); /* this sets the timer */
+    }
     return (uint32_t)victims - held;
 }
 

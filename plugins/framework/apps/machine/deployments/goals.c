@@ -130,8 +130,11 @@ static bool scale_is_done(const struct sched_app *a, const struct goal *g)
                        tally_both(&a->tally, CLASS_SICK) +
                        tally_both(&a->tally, CLASS_FRESH);
     bool asks_for_more = c->from == NULL || c->to->instances > c->from->instances;
+    /* count_earlier() scans all tasks, so ask it only if its answer can be enough. */
+    uint32_t most = counted + tally_both(&a->tally, CLASS_SETTLING) +
+                    tally_both(&a->tally, CLASS_UNREACHABLE);
     return counted >= g->count ||
-           (!asks_for_more && counted + count_earlier(a) >= g->count);
+           (!asks_for_more && most >= g->count && counted + count_earlier(a) >= g->count);
 }
 
 static bool restart_is_done(const struct sched_app *a, const struct goal *g)

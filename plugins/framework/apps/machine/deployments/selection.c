@@ -200,6 +200,37 @@ static bool has_group_by(const struct mu_app *app)
     return false;
 }
 
+static void swap_items(struct selection_item *x, struct selection_item *y)
+{
+    struct selection_item z = *x;
+    *x = *y;
+    *y = z;
+}
+
+/* Move the `first` items that would be killed first to the front, in any order. This is
+ * Hoare's quickselect, which takes linear time. */
+static void
+find_first(struct selection_item *items, size_t count, size_t first, bool oldest_first)
+{
+    while (first > 0 && first < count) {
+        swap_items(&items[count / 2], &items[count - 1]);
+        size_t below = 0;
+        for (size_t i = 0; i < count - 1; i++) {
+            if (compare(&items[i], &items[count - 1], oldest_first) < 0) {
+                swap_items(&items[i], &items[below++]);
+            }
+        }
+        swap_items(&items[below], &items[count - 1]);
+        if (first <= below) {
+            count = below;
+        } else {
+            items += below + 1;
+            count -= below + 1;
+            first -= below + 1;
+        }
+    }
+}
+
 size_t selection_pick(const struct mu_app *app,
                       struct selection_item *items,
                       size_t count,
@@ -208,16 +239,19 @@ size_t selection_pick(const struct mu_app *app,
     if (count == 0) {
         return 0;
     }
-    qsort(items, count, sizeof(*items),
-          app->kill_oldest_first ? compare_oldest : compare_youngest);
     size_t listed = 0;
-    while (listed < count && items[listed].listed) {
-        listed++;
+    for (size_t i = 0; i < count; i++) {
+        listed += items[i].listed;
     }
     size_t victims = count > keep ? count - keep : 0;
     /* Users asked for the listed instances to be killed, even if fewer victims would be
      * enough. */
     victims = victims > listed ? victims : listed;
+    /* Without groups, only the order of the victims matters. */
+    size_t sorted = has_group_by(app) ? count : victims;
+    find_first(items, count, sorted, app->kill_oldest_first);
+    qsort(items, sorted, sizeof(*items),
+          app->kill_oldest_first ? compare_oldest : compare_youngest);
     if (victims < count && has_group_by(app)) {
         struct groups *dist = mu_xcalloc(app->constraint_count, sizeof(*dist));
         for (size_t at = listed; at < victims; at++) {

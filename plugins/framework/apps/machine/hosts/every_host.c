@@ -168,10 +168,13 @@ static void kill_down_to(struct scheduler *s,
             bool is_known = does_run(t) || t->counted_class == CLASS_STARTING;
             if (is_known && (t->counted_class == CLASS_UP) == (up == 1) &&
                 (!does_serve(t) || v->serving > least)) {
+                if (!kills_have_room(s, t->app)) {
+                    return;
+                }
                 v->serving -= does_serve(t);
                 /* A task that waits for the fetching keeps its turn. */
                 if (list != &v->outdated || !does_run(t) || ahead_may_stop(s, t, 0)) {
-                    task_kill(s, t, false);
+                    kills_add(s, t);
                 }
             }
         }

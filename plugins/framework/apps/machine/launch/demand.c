@@ -119,13 +119,28 @@ static bool wants_no_offers(const struct scheduler *s)
            (next == MU_NEVER_MS || next > later_ms(s->now.mono_ms, SOON_MS));
 }
 
+static bool does_nothing_wait(const struct scheduler *s)
+{
+    return mu_list_empty(&s->queue.ready) && !homes_need_offers(s) &&
+           s->homes.resizing.count == 0;
+}
+
+void demand_before_answers(struct scheduler *s, size_t offers)
+{
+    if (s->link == LINK_SUBSCRIBED && !s->demand.suppressed && offers >= MANY_DECLINES &&
+        s->leaving.tasks == 0 && !s->offers.has_homes && does_nothing_wait(s)) {
+        suppress(s);
+    }
+}
+
 void demand_settle(struct scheduler *s)
 {
-    if (s->link != LINK_SUBSCRIBED || !s->framework_stored) {
+    /* REVIVE must follow the answers of an open round, because the round does not compare
+     * its offers with apps that have become ready meanwhile. */
+    if (s->link != LINK_SUBSCRIBED || !s->framework_stored || s->offers.in_round > 0) {
         return;
     }
-    if (mu_list_empty(&s->queue.ready) && !homes_need_offers(s) &&
-        s->homes.resizing.count == 0) {
+    if (does_nothing_wait(s)) {
         s->demand.new_work = false;
         if (!s->demand.suppressed && wants_no_offers(s)) {
             suppress(s);

@@ -28,6 +28,12 @@
 
 void launch_on_rescind(struct scheduler *s, const struct mu_msg *m)
 {
+    for (size_t k = s->offers.answered; k < s->offers.count; k++) {
+        struct sched_offer *o = &s->offers.v[k];
+        for (size_t i = 0; i < m->offer_id_count; i++) {
+            o->is_void = o->is_void || strcmp(o->offer.id.s, m->offer_ids[i].s) == 0;
+        }
+    }
     mu_list_foreach (n, &s->store.ops) {
         struct launch *l = mu_list_entry(n, struct store_op, link)->launch;
         for (size_t i = 0; l != NULL && i < m->offer_id_count; i++) {
@@ -40,6 +46,9 @@ void launch_on_rescind(struct scheduler *s, const struct mu_msg *m)
 
 void launch_on_disconnect(struct scheduler *s)
 {
+    for (size_t k = s->offers.answered; k < s->offers.count; k++) {
+        s->offers.v[k].is_void = true;
+    }
     mu_list_foreach (n, &s->store.ops) {
         struct launch *l = mu_list_entry(n, struct store_op, link)->launch;
         if (l != NULL) {

@@ -54,7 +54,14 @@ static struct need *need_of(struct scheduler *s, const struct launch_entry *e)
         memcpy(n->key, mu_buf_str(&key), key.len + 1);
         mu_list_init(&n->apps);
         mu_omap_put(&s->needs, n->key, n);
-        n->role = mu_xstrdup(app->disk_count > 0 ? "" : roles_of_app(s, app));
+    }
+    /* A need without apps is new, or a round of offers holds it. In the second case, the
+     * app may return with another role. */
+    if (n->count == 0) {
+        if (n->role != NULL) {
+            roles_count_need(s, n->role, -1);
+        }
+        mu_text_set(&n->role, app->disk_count > 0 ? "" : roles_of_app(s, app));
         roles_count_need(s, n->role, 1);
     }
     return n;

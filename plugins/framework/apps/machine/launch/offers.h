@@ -1,5 +1,7 @@
-/* The offers that arrived in the current scheduler_step(). At the end of the step, each
- * offer has been used or declined. */
+/* The offers that the scheduler has not answered yet. The offers of one message form a
+ * round: the scheduler places instances on them, and then uses or declines each. A small
+ * round ends in the step in which it arrives. A large round takes several steps, and
+ * later offers wait for its end. */
 #ifndef MU_APPS_MACHINE_LAUNCH_OFFERS_H
 #define MU_APPS_MACHINE_LAUNCH_OFFERS_H
 
@@ -7,6 +9,7 @@
 #include "machine/homes/fit.h"
 
 struct launch;
+struct round;
 struct scheduler;
 
 struct sched_offer {
@@ -15,13 +18,28 @@ struct sched_offer {
     struct launch *launch;          /* NULL: the offer has no tasks yet */
     struct home_operations changes; /* for `launch`, see homes/resize.h */
     bool is_used;                   /* an ACCEPT was sent already */
+    bool is_void;                   /* it was rescinded, or the link broke */
+    bool ends_message;
 };
 struct sched_offers {
     struct sched_offer *v;
     size_t count, cap;
+    size_t in_round;     /* the first offers form the open round; 0: none is open */
+    size_t answered;     /* the first offers of the round are used or declined */
+    struct round *round; /* while instances are being placed */
+    int64_t work_left;   /* in this step, in units of about 10 ns */
+    /* The round has planned or changed homes (homes/homes.h). It must end in this step,
+     * because a home must not change between that decision and its commit. */
+    bool has_homes;
 };
 
+static inline bool offers_may_go_on(const struct sched_offers *all)
+{
+    return all->work_left > 0 || all->has_homes;
+}
+
 void offers_on_message(struct scheduler *s, const struct mu_msg *m);
+/* Continue the open round, or begin the next one. */
 void offers_settle(struct scheduler *s);
 void offers_release(struct scheduler *s);
 

@@ -1,4 +1,4 @@
-/* All offers of a step are matched together, in several passes. In each pass an offer
+/* All offers of a round are matched together, in several passes. In each pass an offer
  * takes at most one instance of each waiting app, so that the instances spread over the
  * agents. Apps that need the same resources wait in one list, called a need
  * (launch/needs.h). If the first app of a need does not fit into an offer, no other app
@@ -38,6 +38,11 @@
 #include "machine/tasks/pod_info.h"
 #include "machine/tasks/tasks.h"
 
+/* See sched_offers.work_left. */
+#define WORK_PER_MATCH 150
+#define WORK_PER_TASK 800
+#define WORK_PER_SORTED 15 /* GROUP_BY sorts the app's instances for each match */
+
 /* The result of comparing one offer with one need. */
 struct cell {
     bool blocked;   /* do not try this offer again */
@@ -49,7 +54,8 @@ struct candidate { /* apps with the same needs */
     struct {
         struct constraint_place *v;
         size_t count, cap;
-    } placed; /* where the app's instances are; only for an app with constraints */
+    } placed;        /* where the app's instances are; only for an app with constraints */
+    bool has_placed; /* `placed` borrows from tasks, so it is valid only in one step */
 };
 
 /* An instance that was placed. */
@@ -58,7 +64,6 @@ struct use {
     size_t offer, candidate;
 };
 
-/* One run of placement_run(). */
 struct round {
     struct scheduler *s;
     struct {
@@ -70,6 +75,8 @@ struct round {
         struct use *v;
         size_t count, cap;
     } uses;
+    size_t next_cell;  /* of the current pass */
+    bool has_progress; /* in the current pass */
 };
 
 static struct launch_entry *next_in_line(const struct need *n)
@@ -91,6 +98,17 @@ static void find_homes(const struct scheduler *s, struct candidate *c, const cha
     }
 }
 
+/* Does a constraint of the app depend on where its other instances are? */
+static bool counts_places(const struct mu_app *app)
+{
+    bool yes = false;
+    for (size_t i = 0; i < app->constraint_count; i++) {
+        uint32_t op = app->constraints[i].op;
+        yes = yes || (op != MU_OP_LIKE && op != MU_OP_UNLIKE && op != MU_OP_IS);
+    }
+    return yes && !app->every_host;
+}
+
 /* Collect the instances that the app's constraints are evaluated against. These instances
  * run the current configuration, have not ended, are not inactive, and need not leave
  * their agents. */
@@ -98,7 +116,9 @@ static void find_placed(const struct scheduler *s, struct candidate *c)
 {
     const struct launch_entry *entry = next_in_line(c->need);
     const struct sched_app *a = mu_container_of(entry, const struct sched_app, launch);
-    if (entry->def->constraint_count == 0 || entry->def->every_host) {
+    MU_VEC_CLEAR(&c->placed);
+    c->has_placed = true;
+    if (!counts_places(entry->def)) {
         return;
     }
     if (entry->def->disk_count > 0) {
@@ -118,15 +138,15 @@ static void find_placed(const struct scheduler *s, struct candidate *c)
     }
 }
 
-static void round_begin(struct round *r, struct scheduler *s)
+struct round *placement_begin(struct scheduler *s)
 {
-    *r = (struct round){.s = s};
+    struct round *r = MU_NEW(struct round);
+    r->s = s;
     mu_omap_foreach (e, &s->needs) {
         struct candidate c = {.need = e->value};
         /* A need is normally freed when its last app leaves. Hold the need, because the
          * round still uses it after placing the last instance. */
         needs_hold(c.need);
-        find_placed(s, &c);
         MU_VEC_PUSH(&r->candidates, c);
     }
     /* Shuffle the needs, so that none of them always gets the offers first. */
@@ -136,7 +156,8 @@ static void round_begin(struct round *r, struct scheduler *s)
         r->candidates.v[i - 1] = r->candidates.v[k];
         r->candidates.v[k] = c;
     }
-    r->cells = mu_xcalloc(s->offers.count * r->candidates.count, sizeof(*r->cells));
+    r->cells = mu_xcalloc(s->offers.in_round * r->candidates.count, sizeof(*r->cells));
+    return r;
 }
 
 /* Choose the time in the id of the next task. This time never decreases, even if the
@@ -273,6 +294,7 @@ static void place_instance(struct round *r,
 {
     struct scheduler *s = r->s;
     struct sched_app *a = mu_container_of(e, struct sched_app, launch);
+    s->offers.work_left -= WORK_PER_TASK;
     advance_task_time(s, home);
     struct sched_task *t = make_task(s, a, resize_launch_def(a, home), o);
     if (home != NULL) {
@@ -306,7 +328,7 @@ static void place_instance(struct round *r,
                                .operation = describe(e, &place, &m->resources)};
     MU_VEC_PUSH(&o->launch->items, item);
     /* For a resident app, try_place() counts the homes instead of the tasks. */
-    if (t->def->constraint_count > 0 && home == NULL && !t->def->every_host) {
+    if (counts_places(t->def) && home == NULL) {
         struct constraint_place where = {t->host->name, &t->host->attributes};
         MU_VEC_PUSH(&c->placed, where);
     }
@@ -321,6 +343,16 @@ static void place_instance(struct round *r,
     task_touch(s, t);
 }
 
+static void prepare_match(struct scheduler *s, struct candidate *c)
+{
+    if (!c->has_placed) {
+        find_placed(s, c);
+    }
+    int64_t each = is_grouped(next_in_line(c->need)->def) ? WORK_PER_SORTED : 1;
+    s->offers.work_left -= WORK_PER_MATCH + each * (int64_t)c->placed.count;
+    s->stats.matches++;
+}
+
 /* Try to place an instance of the first app in the need's list. Returns true on
  * success. */
 static bool try_place(struct round *r, size_t offer, size_t candidate)
@@ -330,6 +362,7 @@ static bool try_place(struct round *r, size_t offer, size_t candidate)
     struct cell *cell = &r->cells[offer * r->candidates.count + candidate];
     struct launch_entry *e = next_in_line(c->need);
     struct sched_app *a = mu_container_of(e, struct sched_app, launch);
+    prepare_match(r->s, c);
     struct match_request in = {
         .app = e->def,
         .role = r->s->cfg.role,
@@ -364,7 +397,7 @@ static bool try_place(struct round *r, size_t offer, size_t candidate)
     } else {
         match_offer(&in, &r->s->prng, &m);
     }
-    r->s->stats.matches++;
+    r->s->offers.has_homes = r->s->offers.has_homes || answer != RESIDENT_REFUSED;
     slots_note_offer(a, o->offer.agent_id.s, &m);
     bool matched = m.matched;
     if (answer == RESIDENT_MAKING) {
@@ -409,7 +442,7 @@ static bool try_all(struct round *r, size_t offer, size_t candidate)
     struct need *n = r->candidates.v[candidate].need;
     const struct cell *cell = &r->cells[offer * r->candidates.count + candidate];
     bool progress = false;
-    for (size_t left = n->count; left > 0 && !cell->blocked; left--) {
+    for (size_t left = n->count; left > 0 && !cell->blocked && !o->is_void; left--) {
         struct launch_entry *e = next_in_line(n);
         /* The offer may still suit the other apps of the need. */
         if (ahead_refuses(r->s, mu_container_of(e, struct sched_app, launch),
@@ -456,12 +489,15 @@ static void count_uses(struct round *r)
     MU_VEC_RELEASE(&r->uses);
 }
 
-static void round_end(struct round *r)
+void placement_end(struct round *r)
 {
+    if (r == NULL) {
+        return;
+    }
     count_uses(r);
     for (size_t i = 0; i < r->candidates.count; i++) {
         struct candidate *c = &r->candidates.v[i];
-        for (size_t o = 0; o < r->s->offers.count; o++) {
+        for (size_t o = 0; o < r->s->offers.in_round; o++) {
             uint8_t reason = r->cells[o * r->candidates.count + i].reason;
             if (reason > 0) {
                 needs_refuse(c->need, reason - 1u, r->s->now.wall_ms);
@@ -472,21 +508,28 @@ static void round_end(struct round *r)
     }
     MU_VEC_RELEASE(&r->candidates);
     free(r->cells);
+    free(r);
 }
 
-void placement_run(struct scheduler *s)
+bool placement_continue(struct round *r)
 {
-    struct round r;
-    round_begin(&r, s);
-    bool progress = r.candidates.count > 0;
-    /* Repeat this until no further instance fits into any offer. */
-    while (progress) {
-        progress = false;
-        for (size_t o = 0; o < s->offers.count; o++) {
-            for (size_t c = 0; c < r.candidates.count; c++) {
-                progress = try_all(&r, o, c) || progress;
-            }
+    struct sched_offers *all = &r->s->offers;
+    size_t needs = r->candidates.count, cells = all->in_round * needs;
+    for (size_t i = 0; i < needs; i++) {
+        r->candidates.v[i].has_placed = false;
+    }
+    /* Repeat the passes until no further instance fits into any offer. */
+    while (r->next_cell < cells) {
+        if (!offers_may_go_on(all)) {
+            return false;
+        }
+        all->work_left--;
+        size_t at = r->next_cell++;
+        r->has_progress = try_all(r, at / needs, at % needs) || r->has_progress;
+        if (r->next_cell == cells && r->has_progress) {
+            r->next_cell = 0;
+            r->has_progress = false;
         }
     }
-    round_end(&r);
+    return true;
 }

@@ -5,6 +5,7 @@
 
 #include "base/sm.h"
 #include "common/app_executor.h"
+#include "machine/apps/apps.h"
 #include "machine/emit.h"
 #include "machine/machine.h"
 #include "machine/orphans/ended.h"
@@ -14,6 +15,10 @@
 #include "machine/tasks/executor_info.h"
 #include "machine/tasks/tasks.h"
 #include "machine/timers.h"
+
+#define KILLS_PER_STEP 500u
+/* Each step that kills scans the app's tasks, so not every event may cause one. */
+#define KILLS_PAUSE_MS 10u
 
 void task_forget(struct scheduler *s, struct sched_task *t)
 {
@@ -140,4 +145,27 @@ void task_kill(struct scheduler *s, struct sched_task *t, bool is_stored)
         store_task(s, t, true);
     }
     task_touch(s, t);
+}
+
+uint32_t kills_per_step(const struct scheduler *s)
+{
+    return s->cfg.has_small_steps ? 1 : KILLS_PER_STEP;
+}
+
+bool kills_have_room(struct scheduler *s, struct sched_app *a)
+{
+    if (a->kills_resume_ms <= s->now.mono_ms) {
+        if (s->kills_left > 0) {
+            return true;
+        }
+        a->kills_resume_ms = later_ms(s->now.mono_ms, KILLS_PAUSE_MS);
+    }
+    timer_set(s, &a->walk_timer, a->kills_resume_ms);
+    return false;
+}
+
+void kills_add(struct scheduler *s, struct sched_task *t)
+{
+    s->kills_left -= s->kills_left > 0 && t->kill == KILL_NONE && t->phase != TASK_ENDED;
+    task_kill(s, t, false);
 }

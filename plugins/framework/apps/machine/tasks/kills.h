@@ -22,4 +22,12 @@ void task_on_kill_held(struct scheduler *s,
                        const char *waiting_for,
                        uint64_t left_ms);
 
+/* A step decides only a limited number of kills for the goals of apps. */
+uint32_t kills_per_step(const struct scheduler *s);
+/* May this step kill another task of the app? If not, the app is marked as dirty again
+ * after a short pause. */
+bool kills_have_room(struct scheduler *s, struct sched_app *a);
+/* Like task_kill(), for a kill that counts towards the step's limit. */
+void kills_add(struct scheduler *s, struct sched_task *t);
+
 #endif
