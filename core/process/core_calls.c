@@ -203,9 +203,10 @@ static int core_read_next(struct mu_reader *r, size_t max, mu_row_cb cb, void *a
         return master_task_reader_next(master_driver_machine(calls->drivers->master),
                                        r->tasks, max, cb, arg);
     }
-    if (r->type == MU_Q_APP_TASKS && calls->apps != NULL) {
-        return calls->apps->read_tasks(calls->apps_instance, r->key, &r->place, max, cb,
-                                       arg);
+    if ((r->type == MU_Q_APP_TASKS || r->type == MU_Q_POD_INSTANCES) &&
+        calls->apps != NULL) {
+        return calls->apps->read_tasks(calls->apps_instance, r->type, r->key, &r->place,
+                                       max, cb, arg);
     }
     int rc = core_query(r->core, r->type, r->key, cb, arg);
     return rc < 0 ? rc : 0;

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/task_key.h"
+
 struct search {
     const struct plug_viewer *viewer;
     const char *task_id;
@@ -41,12 +43,13 @@ enum plug_permission plug_task_place(const struct plug_viewer *v,
                                      struct plug_task_place *out)
 {
     struct search s = {.viewer = v, .task_id = task_id, .action = action};
-    (void)plug_view(v, MU_Q_TASKS, NULL, on_visible_task, &s);
+    struct plug_task_key key;
+    (void)plug_view(v, MU_Q_TASKS, plug_task_key(task_id, &key), on_visible_task, &s);
     /* Tasks of different frameworks may have the same id, and the agent would choose one
      * of them. So refuse an id that a hidden task also has. Otherwise a person could
      * reach the hidden task. */
     if (!v->sees_all) {
-        (void)v->core->query(v->core, MU_Q_TASKS, NULL, count_task, &s);
+        (void)v->core->query(v->core, MU_Q_TASKS, key.s, count_task, &s);
     }
     *out = s.place;
     return s.visible == 0 || s.visible < s.all ? PLUG_UNKNOWN

@@ -12,24 +12,23 @@
 
 enum {
     WANTED_MS = 60000,
-    /* The shortest time between two WANT_USAGE requests to all agents. An agent that
-     * registers in between gets the next request. */
+    /* The shortest time between two WANT_USAGE requests to an agent. */
     REPEAT_MS = 15000,
     /* A report of this age is dropped. Its agent has missed two reports, so the agent is
      * busy or hangs. */
     OLD_MS = 45000,
 };
 
+/* An agent that has been asked. */
 struct report {
     uint64_t link, at_ms;
-    struct mu_msg msg;
+    uint64_t repeat_ms; /* when to ask again */
+    struct mu_msg msg;  /* empty until the agent reports */
 };
 
 struct usage_reports {
     struct usage_reports_config cfg;
     struct mu_map reports;  /* agent id -> struct report */
-    uint64_t wanted_ms;     /* until when reports are wanted */
-    uint64_t repeat_ms;     /* when to ask the agents again */
     struct mu_timer *timer; /* NULL: no reports are wanted */
 };
 
@@ -50,8 +49,6 @@ static void forget(struct usage_reports *u, const char *agent_id)
 void usage_reports_clear(struct usage_reports *u)
 {
     host_timer_stop(u->cfg.host, &u->timer);
-    /* The next query must send WANT_USAGE to the agents at once. */
-    u->repeat_ms = 0;
     mu_map_foreach_safe (e, &u->reports) {
         forget(u, e->key);
     }
@@ -62,37 +59,17 @@ void usage_reports_take(struct usage_reports *u, uint64_t link, const struct mu_
 {
     uint32_t can = 0;
     const char *id = msg->agent_id.s;
+    struct report *report = mu_map_get(&u->reports, id);
     /* An agent may report only about itself. */
-    if (u->timer == NULL || link_of(u, id, &can) != link) {
+    if (report == NULL || report->link != link || link_of(u, id, &can) != link) {
         return;
     }
-    forget(u, id);
-    struct report *report = MU_NEW(struct report);
-    report->link = link;
     report->at_ms = u->cfg.host->now_ms(u->cfg.host);
+    mu_msg_release(&report->msg);
     mu_msg_copy(&report->msg, msg);
-    (void)mu_map_put(&u->reports, id, report);
 }
 
 /* ---- queries ---- */
-
-static void ask_agent(void *arg, const void *data)
-{
-    struct usage_reports *u = arg;
-    const struct mu_agent_row *agent = data;
-    uint32_t can = 0;
-    uint64_t link = link_of(u, agent->id, &can);
-    /* An older agent would close its link when it reads WANT_USAGE. */
-    if (link == 0 || (can & MU_CAN_USAGE) == 0) {
-        return;
-    }
-    struct mu_msg msg;
-    mu_msg_init(&msg, MU_MSG_WANT_USAGE);
-    /* The agent stops by itself after this time, also if this master dies. */
-    msg.heartbeat_ms = WANTED_MS;
-    link_server_send(u->cfg.links, link, &msg);
-    mu_msg_release(&msg);
-}
 
 static void on_timer(void *arg)
 {
@@ -100,32 +77,67 @@ static void on_timer(void *arg)
     const struct mu_host *host = u->cfg.host;
     uint64_t now_ms = host->now_ms(host);
     u->timer = NULL;
-    if (now_ms >= u->wanted_ms) {
-        usage_reports_clear(u);
-    } else {
-        /* Another query has arrived since this timer was started. */
-        u->timer = host->timer_start(host, u->wanted_ms - now_ms, on_timer, u);
+    /* Forget the agents that no query has asked for, such as agents that are gone. */
+    mu_map_foreach_safe (e, &u->reports) {
+        const struct report *report = e->value;
+        if (now_ms >= report->repeat_ms + WANTED_MS) {
+            forget(u, e->key);
+        }
+    }
+    if (u->reports.count > 0) {
+        u->timer = host->timer_start(host, REPEAT_MS, on_timer, u);
     }
 }
 
-static void want(struct usage_reports *u, uint64_t now_ms)
+/* Make the agent report, or go on reporting. Returns NULL if it cannot. */
+static const struct report *want(struct usage_reports *u, const char *id, uint64_t now_ms)
 {
-    const struct mu_host *host = u->cfg.host;
-    u->wanted_ms = now_ms + WANTED_MS;
+    uint32_t can = 0;
+    uint64_t link = link_of(u, id, &can);
+    struct report *report = mu_map_get(&u->reports, id);
+    if (report != NULL && report->link != link) {
+        forget(u, id); /* the agent is lost, or its tasks may have changed */
+        report = NULL;
+    }
+    /* An older agent would close its link when it reads WANT_USAGE. */
+    if (link == 0 || (can & MU_CAN_USAGE) == 0) {
+        return NULL;
+    }
+    if (report == NULL) {
+        report = MU_NEW(struct report);
+        report->link = link;
+        mu_msg_init(&report->msg, MU_MSG_USAGE);
+        (void)mu_map_put(&u->reports, id, report);
+    }
     if (u->timer == NULL) {
-        u->timer = host->timer_start(host, WANTED_MS, on_timer, u);
+        u->timer = u->cfg.host->timer_start(u->cfg.host, WANTED_MS, on_timer, u);
     }
-    /* Send WANT_USAGE at most once per REPEAT_MS, regardless of the number of queries. */
-    if (now_ms >= u->repeat_ms) {
-        u->repeat_ms = now_ms + REPEAT_MS;
-        (void)master_query(u->cfg.machine, MU_Q_AGENTS, NULL, ask_agent, u);
+    if (now_ms >= report->repeat_ms) {
+        struct mu_msg msg;
+        report->repeat_ms = now_ms + REPEAT_MS;
+        mu_msg_init(&msg, MU_MSG_WANT_USAGE);
+        /* The agent stops by itself after this time, also if this master dies. */
+        msg.heartbeat_ms = WANTED_MS;
+        link_server_send(u->cfg.links, link, &msg);
+        mu_msg_release(&msg);
     }
+    return report;
 }
 
-static int
-show(const char *agent_id, const struct report *report, mu_row_cb cb, void *arg)
+struct query {
+    struct usage_reports *u;
+    uint64_t now_ms;
+    mu_row_cb cb;
+    void *arg;
+    int count;
+};
+
+static void show(struct query *q, const char *agent_id)
 {
-    for (size_t i = 0; i < report->msg.usage_count; i++) {
+    /* The first query finds no report, but it makes the agent begin to report. */
+    const struct report *report = want(q->u, agent_id, q->now_ms);
+    bool is_fresh = report != NULL && q->now_ms - report->at_ms <= OLD_MS;
+    for (size_t i = 0; is_fresh && i < report->msg.usage_count; i++) {
         const struct mu_task_usage *usage = &report->msg.usages[i];
         const struct mu_usage_row row = {
             .task_id = usage->task_id,
@@ -134,9 +146,14 @@ show(const char *agent_id, const struct report *report, mu_row_cb cb, void *arg)
             .samples = &usage->sample,
             .sample_count = 1,
         };
-        cb(arg, &row);
+        q->cb(q->arg, &row);
+        q->count++;
     }
-    return (int)report->msg.usage_count;
+}
+
+static void on_agent(void *arg, const void *row)
+{
+    show(arg, ((const struct mu_agent_row *)row)->id);
 }
 
 int usage_reports_query(struct usage_reports *u,
@@ -144,23 +161,13 @@ int usage_reports_query(struct usage_reports *u,
                         mu_row_cb cb,
                         void *arg)
 {
-    uint64_t now_ms = u->cfg.host->now_ms(u->cfg.host);
-    int count = 0;
-    /* The first query finds no reports, but it makes the agents begin to report. */
-    want(u, now_ms);
-    if (agent_id != NULL && mu_map_get(&u->reports, agent_id) == NULL) {
-        return 0;
+    struct query q = {u, u->cfg.host->now_ms(u->cfg.host), cb, arg, 0};
+    if (agent_id != NULL) {
+        show(&q, agent_id);
+    } else {
+        (void)master_query(u->cfg.machine, MU_Q_AGENTS, NULL, on_agent, &q);
     }
-    mu_map_foreach_safe (e, &u->reports) {
-        const struct report *report = e->value;
-        uint32_t can = 0;
-        if (link_of(u, e->key, &can) != report->link || now_ms - report->at_ms > OLD_MS) {
-            forget(u, e->key); /* the agent is lost, or its tasks may have changed */
-        } else if (agent_id == NULL || strcmp(agent_id, e->key) == 0) {
-            count += show(e->key, report, cb, arg);
-        }
-    }
-    return count;
+    return q.count;
 }
 
 /* ---- life ---- */

@@ -107,15 +107,25 @@ static void fetch_ahead(const struct mu_map_entry *e)
     }
 }
 
-int master_task_rows(const struct master_framework *f, mu_row_cb cb, void *arg)
+int master_task_rows(const struct master_framework *f,
+                     const char *id,
+                     mu_row_cb cb,
+                     void *arg)
 {
     struct rows r = {.cb = cb, .arg = arg};
-    mu_map_foreach (e, &f->tasks) {
+    const struct mu_map_entry *e =
+        id != NULL ? mu_map_find(&f->tasks, id) : f->tasks.first;
+    for (; e != NULL; e = id != NULL ? NULL : e->next) {
         fetch_ahead(e);
         show(&r, e->value);
     }
-    mu_list_foreach (node, &f->completed) {
-        show(&r, mu_list_entry(node, struct master_task, by_age));
+    /* Several completed tasks may have had the same id. */
+    if (id == NULL || mu_map_get(&f->completed_by_id, id) != NULL) {
+        mu_list_each (const struct master_task, t, &f->completed, by_age) {
+            if (id == NULL || strcmp(t->id, id) == 0) {
+                show(&r, t);
+            }
+        }
     }
     MU_VEC_RELEASE(&r.statuses);
     return r.count;

@@ -14,8 +14,12 @@
 
 #include "master/machine/structs.h"
 
-/* Call cb for each task of f. Returns their number. */
-int master_task_rows(const struct master_framework *f, mu_row_cb cb, void *arg);
+/* Call cb for each task of f that has this id, or for all if id is NULL. Returns their
+ * number. */
+int master_task_rows(const struct master_framework *f,
+                     const char *id,
+                     mu_row_cb cb,
+                     void *arg);
 /* The role of the task, or else that of its framework. */
 const char *master_task_role(const struct master_task *t);
 

@@ -6,6 +6,7 @@
  * their row says what the master waits for. Unreachable agents have no row and are only
  * counted. */
 #include "base/alloc.h"
+#include "common/task_key.h"
 #include "domain/operator/rows.h"
 #include "domain/resource_forms.h"
 #include "master/machine/agents/failover_progress.h"
@@ -205,6 +206,7 @@ struct sink {
     uint32_t type;
     mu_row_cb cb;
     void *arg;
+    const char *task_id; /* of MU_KEY_OF_TASK; NULL: another key */
 };
 
 static int agent_row(const struct sink *s, struct master_agent *a)
@@ -362,7 +364,7 @@ static int framework_row(const struct sink *s, const struct master_framework *f)
 
 static int task_rows(const struct sink *s, const struct master_framework *f)
 {
-    return master_task_rows(f, s->cb, s->arg);
+    return master_task_rows(f, s->task_id, s->cb, s->arg);
 }
 
 const struct mu_resources *master_offer_resources(const struct master *m, const char *id)
@@ -445,7 +447,7 @@ static int allocation_rows(const struct sink *s, struct master_agent *a)
 int master_query(
     const struct master *m, uint32_t type, const char *key, mu_row_cb cb, void *arg)
 {
-    const struct sink s = {m, type, cb, arg};
+    const struct sink s = {m, type, cb, arg, plug_task_of_key(key)};
     /* Only the leading master knows agents, frameworks and tasks. */
     bool leading = m->mode == MASTER_LEADING;
     switch (type) {
@@ -457,7 +459,8 @@ int master_query(
     case MU_Q_FRAMEWORKS:
         return leading ? each_framework(&s, key, framework_row) : 0;
     case MU_Q_TASKS:
-        return leading ? each_framework(&s, key, task_rows) : 0;
+        return leading ? each_framework(&s, s.task_id != NULL ? NULL : key, task_rows)
+                       : 0;
     case MU_Q_AGENT_TASKS:
         return leading && key != NULL ? each_agent(&s, key, agent_task_rows) : 0;
     case MU_Q_ALLOCATIONS:

@@ -24,6 +24,7 @@ muster_api_sources = muster_api_pure + files(
     'master/rebalance.c',
     'master/scheduler_id.c',
     'master/status.c',
+    'master/survey.c',
     'master/task.c',
     'master/task_row.c',
     'master/tasks.c',

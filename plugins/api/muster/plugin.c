@@ -13,6 +13,7 @@
 #include "master/changes.h"
 #include "master/history.h"
 #include "master/leader.h"
+#include "master/survey.h"
 #include "releases/last_output.h"
 #include "routes.h"
 
@@ -57,6 +58,7 @@ static void muster_stop(void *instance, mu_cb stopped_cb, void *arg)
     m->is_stopping = true;
     plug_to_leader_stop(&m->to_leader);
     plug_relays_stop(&m->relays);
+    mst_surveys_stop(m);
     mst_changes_stop(m);
     mst_history_stop(m);
     mst_last_output_stop(m);

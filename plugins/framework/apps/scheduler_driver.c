@@ -24,6 +24,7 @@
 #include "base/map.h"
 #include "base/vec.h"
 #include "common/job_view.h"
+#include "common/task_key.h"
 #include "jobs/calls.h"
 #include "machine/commands/forecast.h"
 #include "records/scheduler_json.h"
@@ -806,15 +807,22 @@ query_machine(void *instance, uint32_t type, const char *key, mu_row_cb cb, void
     return scheduler_query(r->machine, &t, type, key, cb, arg);
 }
 
-static int read_tasks(
-    void *instance, const char *app_id, void **place, size_t max, mu_row_cb cb, void *arg)
+static int read_tasks(void *instance,
+                      uint32_t type,
+                      const char *app_id,
+                      void **place,
+                      size_t max,
+                      mu_row_cb cb,
+                      void *arg)
 {
     struct scheduler_driver *r = instance;
     if (!r->leading) {
         return MU_E_NOT_LEADER;
     }
     if (*place == NULL) {
-        *place = MU_NEW(struct scheduler_task_place);
+        struct scheduler_task_place *first = MU_NEW(struct scheduler_task_place);
+        first->is_of_pods = type == MU_Q_POD_INSTANCES;
+        *place = first;
     }
     struct mu_now t = now(r);
     return scheduler_read_tasks(r->machine, &t, app_id, *place, max, cb, arg);
@@ -950,11 +958,13 @@ static int query_for_master(
         return MU_E_UNSUPPORTED;
     }
     int rc = query_machine(s, MU_Q_SCHEDULER, NULL, on_scheduler, &v);
-    bool is_mine = key == NULL || strcmp(key, v.framework_id.s) == 0;
+    const char *task_key =
+        type == MU_Q_TASKS && plug_task_of_key(key) != NULL ? key : NULL;
+    bool is_mine = key == NULL || task_key != NULL || strcmp(key, v.framework_id.s) == 0;
     if (rc < 0 || v.framework_id.s[0] == '\0' || !is_mine) {
         return rc < 0 ? rc : 0;
     }
-    rc = type == MU_Q_TASKS ? query_machine(s, MU_Q_APP_TASKS, NULL, on_task, &v)
+    rc = type == MU_Q_TASKS ? query_machine(s, MU_Q_APP_TASKS, task_key, on_task, &v)
                             : query_machine(s, MU_Q_SCHEDULER, NULL, on_framework, &v);
     return rc < 0 ? rc : v.rows;
 }

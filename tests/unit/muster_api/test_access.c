@@ -9,11 +9,14 @@
 #include <muster/kind/api.h>
 
 #include "base/alloc.h"
+#include "common/task_key.h"
 #include "http/http_router.h"
 #include "lib/part_reader.h"
 #include "master/agents.h"
+#include "master/apps.h"
 #include "master/changes.h"
 #include "master/leader.h"
+#include "master/survey.h"
 #include "routes.h"
 #include "unit/common/team_rules.h"
 
@@ -34,6 +37,8 @@ struct mu_http_exchange {
     struct mu_http_request req;
     int status;
     struct mu_buf body;
+    mu_http_closed_cb closed;
+    void *closed_arg;
 };
 
 struct world {
@@ -49,6 +54,10 @@ struct world {
     bool is_passed_on; /* by a master */
     size_t connects;   /* requests that reached an agent */
     size_t execs;
+    mu_cb due; /* the timer without a delay; NULL: none */
+    void *due_arg;
+    int64_t elected_ms;
+    size_t walks; /* over the tasks of all apps */
 };
 
 /* ---- host ---- */
@@ -88,18 +97,44 @@ static const struct mu_http_request *request_of(const struct mu_http_exchange *x
 
 static void on_close(struct mu_http_exchange *x, mu_http_closed_cb cb, void *arg)
 {
-    (void)x;
-    (void)cb;
-    (void)arg;
+    x->closed = cb;
+    x->closed_arg = arg;
 }
 
 static struct mu_timer *
 timer_start(const struct mu_host *h, uint64_t delay_ms, mu_cb cb, void *arg)
 {
-    (void)delay_ms;
-    (void)cb;
-    (void)arg;
+    struct world *w = h->impl;
+    if (delay_ms == 0) {
+        assert_true(w->due == NULL);
+        w->due = cb;
+        w->due_arg = arg;
+    }
     return (struct mu_timer *)h->impl;
+}
+
+/* Returns false if nothing was due. */
+static bool turn(struct world *w)
+{
+    mu_cb due = w->due;
+    w->due = NULL;
+    if (due != NULL) {
+        due(w->due_arg);
+    }
+    return due != NULL;
+}
+
+static void begin_work(const struct mu_host *h, const char *what)
+{
+    (void)h;
+    (void)what;
+}
+
+/* So a survey pauses after each step. */
+static bool has_time(const struct mu_host *h)
+{
+    (void)h;
+    return false;
 }
 
 static void timer_cancel(const struct mu_host *h, struct mu_timer *t)
@@ -169,12 +204,14 @@ show_app(const struct world *w, size_t i, uint32_t type, mu_row_cb cb, void *arg
     return 1;
 }
 
-static int
-show_tasks(const struct world *w, const char *framework, mu_row_cb cb, void *arg)
+static int show_tasks(const struct world *w, const char *key, mu_row_cb cb, void *arg)
 {
+    assert_non_null(key); /* the core would walk over all tasks in one step */
     for (size_t i = 0; i < TASKS; i++) {
         const struct mu_task_row row = {.info = w->infos[i], .state = MU_TASK_RUNNING};
-        if (framework == NULL || strcmp(framework, tasks[i].framework) == 0) {
+        const char *id = plug_task_of_key(key);
+        if (id != NULL ? strcmp(id, tasks[i].id) == 0
+                       : strcmp(key, tasks[i].framework) == 0) {
             cb(arg, &row);
         }
     }
@@ -229,7 +266,7 @@ static int show_frameworks(const char *id, mu_row_cb cb, void *arg)
     return 2;
 }
 
-static int show_one(uint32_t type, mu_row_cb cb, void *arg)
+static int show_one(const struct world *w, uint32_t type, mu_row_cb cb, void *arg)
 {
     static const struct mu_resources none;
     static const struct mu_pairs no_pairs;
@@ -238,8 +275,11 @@ static int show_one(uint32_t type, mu_row_cb cb, void *arg)
         {MU_ACTION_SCALE, "/team-a/web"}, {MU_ACTION_SCALE, "/team-b/web"}};
     static const struct mu_deployment_step step = {actions, 2};
     const struct mu_member leader = {.struct_size = sizeof(leader), .id = "m"};
-    const struct mu_master_row master = {
-        .id = "m", .leading = true, .recovered = true, .leader = &leader};
+    const struct mu_master_row master = {.id = "m",
+                                         .leading = true,
+                                         .recovered = true,
+                                         .leader = &leader,
+                                         .elected_ms = w->elected_ms};
     const struct mu_scheduler_row scheduler = {.framework_id = "apps", .recovered = true};
     const struct mu_deployment_row deployment = {.id = "d-1",
                                                  .affected = affected,
@@ -278,14 +318,17 @@ static int show_one(uint32_t type, mu_row_cb cb, void *arg)
 static int core_query(
     const struct mu_core *c, uint32_t type, const char *key, mu_row_cb cb, void *arg)
 {
-    const struct world *w = c->impl;
+    struct world *w = c->impl;
+    const char *task = plug_task_of_key(key);
     int rows = 0;
+    w->walks += type == MU_Q_APP_TASKS && key == NULL;
     switch (type) {
     case MU_Q_APPS:
     case MU_Q_APP_TASKS:
     case MU_Q_QUEUE:
         for (size_t i = 0; i < 2; i++) {
-            if (key == NULL || strcmp(key, w->apps[i]->id) == 0) {
+            if (key == NULL || strcmp(key, w->apps[i]->id) == 0 ||
+                (task != NULL && strcmp(task, tasks[i].id) == 0)) {
                 rows += show_app(w, i, type, cb, arg);
             }
         }
@@ -313,7 +356,7 @@ static int core_query(
         }
         return rows;
     default:
-        return show_one(type, cb, arg);
+        return show_one(w, type, cb, arg);
     }
 }
 
@@ -378,6 +421,8 @@ static struct world *open_world(uint32_t role)
                                .http_on_close = on_close,
                                .timer_start = timer_start,
                                .timer_cancel = timer_cancel,
+                               .begin_work = begin_work,
+                               .has_time = has_time,
                                .now_ms = now_ms,
                                .wall_ms = wall_ms,
                                .random = random_number,
@@ -465,6 +510,8 @@ static int ask(struct world *w, const char *target, const char *text, bool *out_
     }
     x.req.param_count = match.hole_count;
     match.target.handler(match.target.arg, &x, &x.req);
+    while (turn(w)) {
+    }
     assert_int_not_equal(x.status, 0);
     if (text != NULL) {
         *out_has = strstr(mu_buf_str(&x.body), text) != NULL;
@@ -804,11 +851,62 @@ static void status_shows_the_host_and_the_problem_of_a_deactivated_agent(void **
     close_world(w);
 }
 
+/* ---- surveys ---- */
+
+/* Begin a request for the changed apps, which takes several turns. */
+static void begin_look(struct world *w, struct mu_http_exchange *x)
+{
+    *x = (struct mu_http_exchange){
+        .req = {.struct_size = sizeof(x->req), .query = "since=", .listener = "master"}};
+    mu_buf_init(&x->body, 1 << 20);
+    mst_on_apps(&w->m, x, &x->req);
+    assert_int_equal(x->status, 0);
+}
+
+static void a_survey_copes_with_what_happens_between_its_turns(void **state)
+{
+    (void)state;
+    enum event { NOTHING, FIRST_LEAVES, ELECTION, STOP };
+    static const struct {
+        int first, second; /* statuses */
+        size_t walks;
+    } cases[] = {[NOTHING] = {200, 200, 1},
+                 [FIRST_LEAVES] = {0, 200, 2},
+                 [ELECTION] = {200, 200, 2},
+                 [STOP] = {503, 503, 1}};
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        struct world *w = open_world(MU_ROLE_MASTER);
+        struct mu_http_exchange first, second;
+        begin_look(w, &first);
+        begin_look(w, &second);
+        while (w->walks == 0) {
+            assert_true(turn(w));
+        }
+        if (i == FIRST_LEAVES) {
+            first.closed(first.closed_arg);
+        } else if (i == ELECTION) {
+            w->elected_ms++;
+        } else if (i == STOP) {
+            mst_surveys_stop(&w->m);
+        }
+        while (turn(w)) {
+        }
+        assert_int_equal(first.status, cases[i].first);
+        assert_int_equal(second.status, cases[i].second);
+        assert_int_equal(w->walks, cases[i].walks);
+        assert_true(i == STOP || strstr(mu_buf_str(&second.body), "/team-b/web") != NULL);
+        mu_buf_release(&first.body);
+        mu_buf_release(&second.body);
+        close_world(w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(no_endpoint_shows_data_of_another_team),
         cmocka_unit_test(a_short_name_names_one_of_the_visible_tasks),
+        cmocka_unit_test(a_survey_copes_with_what_happens_between_its_turns),
         cmocka_unit_test(a_hidden_app_or_task_gets_404),
         cmocka_unit_test(apps_and_tasks_show_the_may_change_member_to_a_signed_in_user),
         cmocka_unit_test(a_master_checks_permissions_before_it_forwards_to_an_agent),

@@ -4,6 +4,8 @@
 
 #include <muster/kind/api.h>
 
+#include "common/task_key.h"
+#include "lib/part_reader.h"
 #include "master/cluster.h"
 
 static const struct mu_usage_sample samples[] = {
@@ -43,8 +45,9 @@ static int agents(const struct world *w, mu_row_cb cb, void *arg)
     return 2;
 }
 
-static int app_tasks(const struct world *w, mu_row_cb cb, void *arg)
+static int app_tasks(const struct world *w, const char *id, mu_row_cb cb, void *arg)
 {
+    int rows = 0;
     const char *const ids[] = {"a.1", "a.2", "b.1"};
     const uint32_t states[] = {MU_TASK_RUNNING, MU_TASK_STAGING, MU_TASK_UNREACHABLE};
     for (size_t i = 0; i < 3; i++) {
@@ -55,9 +58,12 @@ static int app_tasks(const struct world *w, mu_row_cb cb, void *arg)
                                             .state = states[i],
                                             .waiting_for = "pulling image 'x'",
                                             .app = w->app};
-        cb(arg, &row);
+        if (id == NULL || strcmp(id, ids[i]) == 0) {
+            cb(arg, &row);
+            rows++;
+        }
     }
-    return 3;
+    return rows;
 }
 
 static int usage(const struct world *w, mu_row_cb cb, void *arg)
@@ -77,21 +83,35 @@ static int usage(const struct world *w, mu_row_cb cb, void *arg)
 static int
 query(const struct mu_core *c, uint32_t type, const char *key, mu_row_cb cb, void *arg)
 {
-    (void)key;
     const struct world *w = c->impl;
     return type == MU_Q_AGENTS      ? agents(w, cb, arg)
-           : type == MU_Q_APP_TASKS ? app_tasks(w, cb, arg)
-           : type == MU_Q_USAGE     ? usage(w, cb, arg)
-                                    : 0;
+           : type == MU_Q_APP_TASKS ? app_tasks(w, plug_task_of_key(key), cb, arg)
+           : type == MU_Q_USAGE && strcmp(key, "node-1") == 0 ? usage(w, cb, arg)
+                                                              : 0;
 }
 
 static void begin(struct world *w, struct plug_viewer *v)
 {
     *w = (struct world){.host = {.wall_ms = wall_ms},
-                        .core = {.impl = w, .query = query},
+                        .core = {.impl = w,
+                                 .query = query,
+                                 .read_begin = part_reader_begin,
+                                 .read_next = part_reader_next,
+                                 .read_end = part_reader_end},
                         .app = mu_app_create()};
     w->app->cpus_milli = 500;
     plug_viewer_init_all(v, &w->host, &w->core);
+}
+
+static void read_cluster(struct mst_cluster *c, const struct plug_viewer *v)
+{
+    mst_cluster_init(c, v);
+    mst_cluster_read_nodes(c);
+    mst_cluster_plan_crowds(c, NULL);
+    mst_cluster_plan_usage(c);
+    while (mst_cluster_step(c)) {
+    }
+    assert_int_equal(mst_cluster_complete(c), 0);
 }
 
 static void the_tasks_of_an_app_are_summed_up(void **state)
@@ -101,7 +121,7 @@ static void the_tasks_of_an_app_are_summed_up(void **state)
     struct mst_cluster c;
     (void)state;
     begin(&w, &v);
-    assert_int_equal(mst_cluster_read(&c, &v, NULL), 0);
+    read_cluster(&c, &v);
     const struct mst_crowd *a = mst_index_find(&c.crowds, "/a");
     assert_non_null(a);
     assert_int_equal(a->cpus_milli, 1000);
@@ -131,8 +151,7 @@ static void the_usage_of_a_node_is_the_sum_of_its_tasks(void **state)
         struct mst_cluster c;
         begin(&w, &v);
         w.has_host_usage = has_host != 0;
-        mst_cluster_read_nodes(&c, &v);
-        mst_cluster_count_tasks(&c);
+        read_cluster(&c, &v);
         const struct mst_node *n = mst_index_find(&c.nodes, "node-1");
         assert_non_null(n);
         assert_int_equal(n->used_cpus_milli, 200);

@@ -1,6 +1,8 @@
 /* The tasks of apps, read in parts while the apps change. */
 #include "world.h"
 
+#include "common/task_key.h"
+
 struct reading {
     struct world w;
     struct scheduler_task_place place;
@@ -60,11 +62,43 @@ static void reading_the_tasks_of_one_app_stops_before_the_next_app(void **state)
     world_close(&r.w);
 }
 
+static void a_task_is_found_by_its_id(void **state)
+{
+    (void)state;
+    struct reading r;
+    struct plug_task_key key;
+    open_apps(&r);
+    assert_int_equal(read_some(&r, "/b", 1), 1);
+    plug_task_key(r.place.task_id, &key);
+    assert_int_equal(scheduler_query(r.w.s, &r.w.now, MU_Q_APP_TASKS, key.s, on_task, &r),
+                     1);
+    assert_int_equal(
+        scheduler_query(r.w.s, &r.w.now, MU_Q_POD_INSTANCES, key.s, on_task, &r), 0);
+    plug_task_key("none", &key);
+    assert_int_equal(scheduler_query(r.w.s, &r.w.now, MU_Q_APP_TASKS, key.s, on_task, &r),
+                     0);
+    assert_string_equal(r.seen, "/b/b");
+    world_close(&r.w);
+}
+
+static void reading_pods_does_not_visit_the_tasks_of_apps(void **state)
+{
+    (void)state;
+    struct reading r;
+    open_apps(&r);
+    r.place.is_of_pods = true;
+    assert_int_equal(read_some(&r, NULL, 1), 0);
+    assert_string_equal(r.seen, "");
+    world_close(&r.w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(reading_continues_after_tasks_that_have_been_removed),
         cmocka_unit_test(reading_the_tasks_of_one_app_stops_before_the_next_app),
+        cmocka_unit_test(a_task_is_found_by_its_id),
+        cmocka_unit_test(reading_pods_does_not_visit_the_tasks_of_apps),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

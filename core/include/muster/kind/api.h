@@ -841,9 +841,9 @@ struct mu_core {
     /* Since 0.8. Read a view in parts, so that a long answer does not delay other
      * requests. The cluster may change between two parts. Each row shows its object as it
      * is when the row is read, and no object is reported twice. MU_Q_APP_TASKS has
-     * several parts. MU_Q_TASKS has several parts only if key is a framework's id, and
-     * one part if key is NULL. Other views have one part. type and key are those of
-     * query(). */
+     * several parts, and so has MU_Q_POD_INSTANCES since 0.9. MU_Q_TASKS has several
+     * parts only if key is a framework's id, and one part if key is NULL. Other views
+     * have one part. type and key are those of query(). */
     struct mu_reader *(*read_begin)(const struct mu_core *c,
                                     uint32_t type,
                                     const char *key);
@@ -905,4 +905,10 @@ struct mu_api_ops {
 };
 
 MU_EXTERN_C_END
+
+/* Since 0.9. In query(), this text followed by a task's id is a key of MU_Q_TASKS,
+ * MU_Q_APP_TASKS and MU_Q_POD_INSTANCES. It selects the tasks with that id, or the
+ * instance with such a container, without a walk over the other tasks. */
+#define MU_KEY_OF_TASK "task/"
+
 #endif

@@ -84,9 +84,10 @@ struct mu_app_calls {
     /* Gets the types below MU_Q_MASTER. With a remote master it also gets the master's
      * types, and answers MU_E_UNSUPPORTED where it has no such view. */
     int (*query)(void *instance, uint32_t type, const char *key, mu_row_cb cb, void *arg);
-    /* read_next() for MU_Q_APP_TASKS. *place is NULL in the first call, and the core
-     * passes it to free() after the last. */
+    /* read_next() for MU_Q_APP_TASKS and MU_Q_POD_INSTANCES. *place is NULL in the first
+     * call, and the core passes it to free() after the last. */
     int (*read_tasks)(void *instance,
+                      uint32_t type,
                       const char *key,
                       void **place,
                       size_t max,

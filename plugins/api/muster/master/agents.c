@@ -239,21 +239,11 @@ static void pass_with_id(struct mst *m,
     mu_buf_release(&path);
 }
 
-void mst_on_task_rest(void *arg,
-                      struct mu_http_exchange *x,
-                      const struct mu_http_request *req)
+static void on_task_found(struct mst *m, struct mu_http_exchange *x, const char *task_id)
 {
-    struct mst *m = arg;
-    struct mu_task_id whole;
+    const struct mu_http_request *req = m->host->http_request_of(x);
     struct plug_viewer viewer;
     struct plug_task_place place;
-    if (!mst_lead(m, x, mst_on_task_rest)) {
-        return;
-    }
-    const char *task_id = mst_get_task(m, x, MU_Q_TASKS, &whole);
-    if (task_id == NULL) {
-        return;
-    }
     mst_viewer_init(m, req, &viewer);
     struct rest what = rest_of(req, 3);
     switch (may_ask_task(&viewer, task_id, what.s, &place)) {
@@ -269,6 +259,16 @@ void mst_on_task_rest(void *arg,
     case PLUG_ALLOWED:
         pass_with_id(m, x, place.agent_id, task_id);
         break;
+    }
+}
+
+void mst_on_task_rest(void *arg,
+                      struct mu_http_exchange *x,
+                      const struct mu_http_request *req)
+{
+    (void)req;
+    if (mst_lead(arg, x, mst_on_task_rest)) {
+        mst_find_task(arg, x, mst_on_task_rest, on_task_found);
     }
 }
 

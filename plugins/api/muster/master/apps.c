@@ -12,13 +12,13 @@
 #include "common/list.h"
 #include "master/app_row.h"
 #include "master/changes.h"
-#include "master/cluster.h"
 #include "master/leader.h"
+#include "master/survey.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
 
 struct list {
-    struct mst_cluster cluster;
+    struct mst_survey survey;
     struct mst_object o;
     struct mu_strings groups;
     /* The pods in the group, sorted by id, and how many of them are written. */
@@ -93,7 +93,7 @@ static void write_row(void *arg, const void *row)
      * follow from the ids of their apps. */
     groups_add_parents(&l->groups, r->app->id);
     if (is_found(r->app, l->search)) {
-        mst_cluster_facts(&l->cluster, r, &facts);
+        mst_cluster_facts(&l->survey.cluster, r, &facts);
         mu_jw_object_begin(&l->o.w);
         (void)mst_write_app_members(&l->o.w, &facts);
         mu_jw_object_end(&l->o.w);
@@ -123,8 +123,8 @@ static void write_pods(struct list *l, const char *id)
 {
     while (l->written < l->pods.count &&
            (id == NULL || strcmp(l->pods.v[l->written], id) < 0)) {
-        (void)plug_view(&l->cluster.viewer, MU_Q_PODS, l->pods.v[l->written], write_row,
-                        l);
+        (void)plug_view(&l->survey.cluster.viewer, MU_Q_PODS, l->pods.v[l->written],
+                        write_row, l);
         l->written++;
     }
 }
@@ -146,12 +146,11 @@ static void on_group(void *arg, const void *row)
     }
 }
 
-static int write_list(struct list *l, const struct plug_viewer *v)
+static int write_list(struct list *l)
 {
+    const struct plug_viewer *v = &l->survey.cluster.viewer;
     struct mu_jw *w = &l->o.w;
-    /* Read the cluster once for all apps. The status of each app (verdict/app_verdict.h)
-     * depends on the agents, the queue and the deployments. */
-    int rc = mst_cluster_read(&l->cluster, v, NULL);
+    int rc = mst_cluster_complete(&l->survey.cluster);
     if (rc < 0) {
         return rc;
     }
@@ -166,6 +165,24 @@ static int write_list(struct list *l, const struct plug_viewer *v)
     return rc;
 }
 
+static enum mst_progress answer(struct mst_survey *s)
+{
+    struct list *l = (struct list *)s;
+    mst_object_begin(&l->o);
+    /* Write the whole list before the answer begins. So a query that fails still gives a
+     * proper error. */
+    int rc = write_list(l);
+    if (rc < 0) {
+        mst_object_drop(&l->o);
+        mst_refuse_code(s->m, s->x, rc);
+    } else {
+        mst_object_reply(&l->o, s->m, s->x);
+    }
+    mu_strings_release(&l->groups);
+    mu_strings_release(&l->pods);
+    return MST_ANSWERED;
+}
+
 void mst_on_apps(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     struct mst *m = arg;
@@ -178,29 +195,22 @@ void mst_on_apps(void *arg, struct mu_http_exchange *x, const struct mu_http_req
      * see all apps always gets the complete list of the visible apps instead. */
     if (viewer.sees_apps &&
         mu_http_query_get(req->query, "since", 0, NULL, 0) != MU_E_NOT_FOUND) {
-        mst_on_changed_apps(m, x);
+        mst_on_changed_apps(m, x, mst_on_apps);
         return;
     }
-    struct list *l = PLUG_NEW(struct list);
-    if (mst_get_text(m, x, "group", l->group) &&
-        mst_get_text(m, x, "search", l->search)) {
-        if (l->group[0] == '\0') {
-            /* The root group contains all apps. */
-            memcpy(l->group, "/", 2);
-        }
-        mst_object_begin(&l->o);
-        /* Write the whole list before the answer begins. So a query that fails still
-         * gives a proper error. */
-        int rc = write_list(l, &viewer);
-        if (rc < 0) {
-            mst_object_drop(&l->o);
-            mst_refuse_code(m, x, rc);
-        } else {
-            mst_object_reply(&l->o, m, x);
-        }
+    struct list *l = mst_survey_create(m, x, mst_on_apps, sizeof(*l));
+    if (!mst_get_text(m, x, "group", l->group) ||
+        !mst_get_text(m, x, "search", l->search)) {
+        mst_survey_destroy(&l->survey);
+        return;
     }
-    mst_cluster_release(&l->cluster);
-    mu_strings_release(&l->groups);
-    mu_strings_release(&l->pods);
-    free(l);
+    if (l->group[0] == '\0') {
+        /* The root group contains all apps. */
+        memcpy(l->group, "/", 2);
+    }
+    l->survey.answer = answer;
+    mst_cluster_read_nodes(&l->survey.cluster);
+    mst_cluster_plan_crowds(&l->survey.cluster, NULL);
+    mst_cluster_plan_usage(&l->survey.cluster);
+    mst_survey_run(&l->survey);
 }

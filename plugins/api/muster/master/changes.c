@@ -9,8 +9,8 @@
 #include "base/parse.h"
 #include "common/alloc.h"
 #include "master/app_row.h"
-#include "master/cluster.h"
 #include "master/ledger.h"
+#include "master/survey.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
 
@@ -40,9 +40,10 @@ struct mst_changes {
     uint64_t epoch;
     struct mu_watch *watch;
     struct mu_timer *forget;
-    uint64_t looked_ms; /* the time of the last snapshot; 0: never */
-    bool has_event;     /* since the last snapshot */
-    bool is_moving;     /* an app is neither running nor suspended */
+    uint64_t looked_ms;             /* when the last snapshot began; 0: never */
+    uint64_t events, looked_events; /* so far, and when the last snapshot began */
+    const struct look *looking;     /* the request that takes a snapshot; NULL: none */
+    bool is_moving;                 /* an app is neither running nor suspended */
 };
 
 static void drop(struct mst *m)
@@ -66,7 +67,7 @@ static void on_event(void *arg, const struct mu_event *ev)
     if (ev->type == MU_EV_LEADERSHIP_LOST) {
         drop(m);
     } else {
-        m->changes->has_event = true;
+        m->changes->events++;
     }
 }
 
@@ -92,9 +93,12 @@ static struct mst_changes *open_changes(struct mst *m)
 
 /* ---- taking a snapshot of the cluster ---- */
 
+/* A request. Only one request at a time takes a snapshot, and the others wait for it. */
 struct look {
-    struct mst_changes *c;
-    struct mst_cluster cluster;
+    struct mst_survey survey;
+    struct mst_changes *c; /* valid during go_on() */
+    char since[MST_TEXT_MAX];
+    uint64_t asked_ms, began_ms, events;
     /* The JSON of an app is longer than APP_TEXT_MAX, so the ledger has only its start.
      */
     bool has_overflow;
@@ -126,7 +130,7 @@ static void on_app(void *arg, const void *row)
     struct mst_measured used = {0};
     struct mu_buf text;
     struct mu_jw w;
-    mst_cluster_facts(&l->cluster, r, &facts);
+    mst_cluster_facts(&l->survey.cluster, r, &facts);
     if (facts.crowd != NULL) {
         crowd = *facts.crowd;
         facts.crowd = &crowd;
@@ -144,42 +148,51 @@ static void on_app(void *arg, const void *row)
         l->c->is_moving || (status != MST_RUNNING && status != MST_SUSPENDED);
 }
 
-static bool is_old(const struct mst_changes *c, uint64_t now_ms)
+static bool is_old(const struct mst_changes *c, uint64_t asked_ms)
 {
-    uint64_t age_ms = now_ms - c->looked_ms;
+    uint64_t age_ms = asked_ms > c->looked_ms ? asked_ms - c->looked_ms : 0;
     /* Without a watch we get no events, so assume that an event has occurred. */
-    bool has_event = c->has_event || c->watch == NULL;
+    bool has_event = c->events != c->looked_events || c->watch == NULL;
     return c->looked_ms == 0 || age_ms >= CALM_MS ||
            (c->is_moving && age_ms >= MOVING_MS) || (has_event && age_ms >= SHARED_MS);
 }
 
-/* Take a new snapshot if the last snapshot is too old. Return 0, the code of the query
- * that failed, or -E2BIG if the JSON of an app is too long. */
-static int look(struct mst_changes *c)
+static void begin_look(struct look *l)
 {
-    struct look l = {.c = c};
-    struct mst *m = c->m;
-    uint64_t now_ms = m->host->now_ms(m->host);
-    if (!is_old(c, now_ms)) {
-        return 0;
-    }
+    struct mst *m = l->survey.m;
+    struct mst_cluster *cluster = &l->survey.cluster;
     struct plug_viewer all;
+    l->c->looking = l;
+    l->began_ms = m->host->now_ms(m->host);
+    l->events = l->c->events;
     plug_viewer_init_all(&all, m->host, m->core);
-    int rc = mst_cluster_read(&l.cluster, &all, NULL);
+    mst_cluster_release(cluster);
+    mst_cluster_init(cluster, &all);
+    mst_cluster_read_nodes(cluster);
+    mst_cluster_plan_crowds(cluster, NULL);
+    mst_cluster_plan_usage(cluster);
+}
+
+/* Put the snapshot into the ledger. Return 0, the code of the query that failed, or
+ * -E2BIG if the JSON of an app is too long. */
+static int end_look(struct look *l)
+{
+    struct mst_changes *c = l->c;
+    const struct plug_viewer *all = &l->survey.cluster.viewer;
+    int rc = mst_cluster_complete(&l->survey.cluster);
     if (rc == 0) {
         c->is_moving = false;
-        rc = plug_view(&all, MU_Q_APPS, NULL, on_app, &l);
-        rc = rc < 0 ? rc : plug_view(&all, MU_Q_PODS, NULL, on_app, &l);
+        rc = plug_view(all, MU_Q_APPS, NULL, on_app, l);
+        rc = rc < 0 ? rc : plug_view(all, MU_Q_PODS, NULL, on_app, l);
     }
-    if (rc >= 0 && l.has_overflow) {
+    if (rc >= 0 && l->has_overflow) {
         rc = -E2BIG;
     }
     if (rc >= 0) {
         mst_ledger_end(&c->ledger);
-        c->has_event = false;
-        c->looked_ms = now_ms;
+        c->looked_events = l->events;
+        c->looked_ms = l->began_ms;
     }
-    mst_cluster_release(&l.cluster);
     return rc < 0 ? rc : 0;
 }
 
@@ -199,22 +212,13 @@ static bool read_version(const struct mst_changes *c, const char *text, uint64_t
            mst_ledger_covers(&c->ledger, *out);
 }
 
-void mst_on_changed_apps(struct mst *m, struct mu_http_exchange *x)
+static void answer(struct look *l)
 {
-    char text[MST_TEXT_MAX];
+    const struct mst_changes *c = l->c;
+    char text[64];
     struct mst_object o;
-    uint64_t since;
-    if (!mst_get_text(m, x, "since", text)) {
-        return;
-    }
-    struct mst_changes *c = open_changes(m);
-    int rc = look(c);
-    if (rc < 0) {
-        drop(m); /* the snapshot may be incomplete */
-        mst_refuse_code(m, x, rc);
-        return;
-    }
-    bool is_known = read_version(c, text, &since);
+    uint64_t since = 0;
+    bool is_known = read_version(c, l->since, &since);
     mst_object_begin(&o);
     (void)snprintf(text, sizeof(text), "%016" PRIx64 "-%" PRIu64, c->epoch,
                    c->ledger.number);
@@ -226,7 +230,55 @@ void mst_on_changed_apps(struct mst *m, struct mu_http_exchange *x)
         mu_jw_key(&o.w, "gone");
         mst_ledger_write_gone(&c->ledger, since, &o.w);
     }
-    mst_object_reply(&o, m, x);
+    mst_object_reply(&o, l->survey.m, l->survey.x);
+}
+
+static enum mst_progress go_on(struct mst_survey *s)
+{
+    struct look *l = (struct look *)s;
+    struct mst_changes *c = l->c = open_changes(s->m);
+    int rc = 0;
+    if (c->looking == l) {
+        c->looking = NULL;
+        rc = end_look(l);
+    } else if (is_old(c, l->asked_ms)) {
+        if (c->looking != NULL) {
+            return MST_YIELDS;
+        }
+        begin_look(l);
+        return MST_GOES_ON;
+    }
+    if (rc < 0) {
+        drop(s->m); /* the snapshot may be incomplete */
+        mst_refuse_code(s->m, s->x, rc);
+    } else {
+        answer(l);
+    }
+    return MST_ANSWERED;
+}
+
+/* If the client has gone, another request takes the snapshot. */
+static void release(struct mst_survey *s)
+{
+    struct mst_changes *c = s->m->changes;
+    if (c != NULL && c->looking == (struct look *)s) {
+        c->looking = NULL;
+    }
+}
+
+void mst_on_changed_apps(struct mst *m,
+                         struct mu_http_exchange *x,
+                         mu_http_handler_cb handler)
+{
+    struct look *l = mst_survey_create(m, x, handler, sizeof(*l));
+    if (!mst_get_text(m, x, "since", l->since)) {
+        mst_survey_destroy(&l->survey);
+        return;
+    }
+    l->asked_ms = m->host->now_ms(m->host);
+    l->survey.answer = go_on;
+    l->survey.release = release;
+    mst_survey_run(&l->survey);
 }
 
 void mst_changes_stop(struct mst *m)

@@ -10,8 +10,10 @@
 #include "instance.h"
 
 /* Answer a request that has the parameter `since`. Call this only on the leading
- * master. */
-void mst_on_changed_apps(struct mst *m, struct mu_http_exchange *x);
+ * master. `handler` gets the request again if the leadership changes. */
+void mst_on_changed_apps(struct mst *m,
+                         struct mu_http_exchange *x,
+                         mu_http_handler_cb handler);
 /* Free the snapshot. Call this when the plugin stops. */
 void mst_changes_stop(struct mst *m);
 

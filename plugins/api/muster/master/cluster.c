@@ -1,8 +1,4 @@
-/* See cluster.h.
- *
- * The order of the queries matters. on_usage() looks for the agent of each task, so the
- * agents come first. mst_cluster_add_app_task() looks for the usage of each
- * task, so the usage comes before the tasks. */
+/* See cluster.h. */
 #include "master/cluster.h"
 
 #include <stdlib.h>
@@ -10,7 +6,11 @@
 
 #include "common/alloc.h"
 #include "common/list.h"
+#include "common/task_key.h"
 #include "master/task_row.h"
+
+/* The number of tasks in one step. */
+#define ROWS_AT_ONCE 32u
 
 /* ---- indexes ---- */
 
@@ -62,6 +62,7 @@ static void on_agent(void *arg, const void *row)
     struct mst_node *n = index_add(&c->nodes, sizeof(*n));
     n->id = keep(c, a->id);
     n->host = keep(c, a->hostname);
+    *(const char **)index_add(&c->node_ids, sizeof(n->id)) = n->id;
     n->is_draining = a->connected && a->drain == MU_DRAINING;
     /* The core's count includes tasks that are hidden from the user, so use it only if
      * the viewer sees all tasks. */
@@ -70,6 +71,32 @@ static void on_agent(void *arg, const void *row)
     if (a->active && a->waiting_for == NULL) {
         mst_room_add(&c->room, a->hostname, a->total, a->used);
     }
+}
+
+struct crowd_search {
+    const struct mst_cluster *c;
+    struct mst_crowd *found;
+};
+
+static void find_crowd(void *arg, const void *row)
+{
+    struct crowd_search *s = arg;
+    s->found = index_find(&s->c->crowds, ((const struct mu_app_task_row *)row)->app_id);
+}
+
+/* Return NULL if the task belongs to no app of this snapshot. A report may still name a
+ * task that has ended, so the app's id in the task's id is not enough. */
+static struct mst_crowd *crowd_of(const struct mst_cluster *c, const char *task_id)
+{
+    const struct mu_core *core = c->viewer.core;
+    struct crowd_search s = {.c = c};
+    struct plug_task_key key;
+    if (c->crowds.count > 0 &&
+        core->query(core, MU_Q_APP_TASKS, plug_task_key(task_id, &key), find_crowd, &s) ==
+            0) {
+        (void)core->query(core, MU_Q_POD_INSTANCES, key.s, find_crowd, &s);
+    }
+    return s.found;
 }
 
 static void on_usage(void *arg, const void *row)
@@ -88,10 +115,12 @@ static void on_usage(void *arg, const void *row)
         n->used_cpus_milli += last->cpu_milli;
         n->used_mem_bytes += last->mem_bytes;
     }
-    struct mst_usage *out = index_add(&c->usages, sizeof(*out));
-    out->id = keep(c, u->task_id);
-    out->cpu_milli = last->cpu_milli;
-    out->mem_bytes = last->mem_bytes;
+    struct mst_crowd *crowd = crowd_of(c, u->task_id);
+    if (crowd != NULL) {
+        crowd->is_measured = true;
+        crowd->used_cpus_milli += last->cpu_milli;
+        crowd->used_mem_bytes += last->mem_bytes;
+    }
 }
 
 static void on_queued(void *arg, const void *row)
@@ -165,18 +194,7 @@ static void count_task(struct mst_cluster *c,
     }
 }
 
-static void
-add_usage(const struct mst_cluster *c, struct mst_crowd *crowd, const char *task_id)
-{
-    const struct mst_usage *u = mst_index_find(&c->usages, task_id);
-    if (u != NULL) {
-        crowd->is_measured = true;
-        crowd->used_cpus_milli += u->cpu_milli;
-        crowd->used_mem_bytes += u->mem_bytes;
-    }
-}
-
-void mst_cluster_add_app_task(void *arg, const void *row)
+static void on_app_task(void *arg, const void *row)
 {
     struct mst_cluster *c = arg;
     const struct mu_app_task_row *t = row;
@@ -196,94 +214,36 @@ void mst_cluster_add_app_task(void *arg, const void *row)
         crowd->cpus_milli += t->app->cpus_milli;
         crowd->mem_milli += t->app->mem_milli;
     }
-    add_usage(c, crowd, t->id);
-    for (size_t i = 0; i < t->container_count; i++) {
-        add_usage(c, crowd, t->containers[i].task_id);
-    }
 }
 
-static void add_app_task(struct mst_cluster *c, const struct mst_task_view *v)
-{
-    struct mst_app_task *out = index_add(&c->app_tasks, sizeof(*out));
-    char *named_ports = mst_named_ports(v);
-    *out = (struct mst_app_task){
-        .id = keep(c, v->id),
-        .staged_ms = v->staged_ms,
-        .started_ms = v->started_ms,
-        .version_ms = v->version_ms,
-        .why = keep(c, v->why),
-        .why_intro = v->why_intro,
-        .named_ports = keep(c, named_ports),
-    };
-    free(named_ports);
-}
+struct framework_count {
+    const char *id;
+    size_t tasks;
+};
 
-static void on_app_task(void *arg, const void *row)
-{
-    struct mst_task_view v;
-    mst_view_app_task(row, &v);
-    add_app_task(arg, &v);
-}
-
-/* The master knows the containers of a pod instance as tasks, and does not know the
- * instance itself. */
-static void on_instance(void *arg, const void *row)
-{
-    struct mst_cluster *c = arg;
-    const struct mu_app_task_row *t = row;
-    for (size_t i = 0; i < t->container_count; i++) {
-        struct mst_task_view v;
-        mst_view_container(t, i, &v);
-        add_app_task(c, &v);
-    }
-}
-
-void mst_cluster_count_task(void *arg, const void *row)
+static void on_counted_task(void *arg, const void *row)
 {
     struct mst_cluster *c = arg;
     const struct mu_task_row *t = row;
     /* The master also remembers tasks that have ended. These tasks use no resources of
      * their agent. */
-    if (!t->completed) {
-        struct mst_node *n = index_find(&c->nodes, t->info->agent_id.s);
-        if (n != NULL) {
-            n->tasks++;
-        }
+    if (t->completed) {
+        return;
     }
-}
-
-/* Usage is missing until the agents have reported it. */
-void mst_cluster_add_usage(struct mst_cluster *c)
-{
-    const struct mu_core *core = c->viewer.core;
-    /* Query without the viewer, because the sum for an agent must include hidden tasks.
-     * This reveals nothing about a single hidden task, because the usage of a single task
-     * is looked up only for visible tasks. */
-    (void)core->query(core, MU_Q_USAGE, NULL, on_usage, c);
-    index_sort(&c->usages);
-}
-
-static int
-read_view(struct mst_cluster *c, uint32_t type, const char *key, mu_row_cb on_row)
-{
-    int rc = plug_view(&c->viewer, type, key, on_row, c);
-    return rc < 0 ? rc : 0;
-}
-
-void mst_cluster_read_nodes(struct mst_cluster *c, const struct plug_viewer *v)
-{
-    *c = (struct mst_cluster){.viewer = *v, .now_ms = v->host->wall_ms(v->host)};
-    c->room.is_unknown = read_view(c, MU_Q_AGENTS, NULL, on_agent) < 0;
-    /* Sort before mst_cluster_add_usage(), which searches the nodes. */
-    index_sort(&c->nodes);
-}
-
-void mst_cluster_count_tasks(struct mst_cluster *c)
-{
-    if (!c->viewer.sees_all) {
-        (void)read_view(c, MU_Q_TASKS, NULL, mst_cluster_count_task);
+    struct mst_node *n = index_find(&c->nodes, t->info->agent_id.s);
+    if (n != NULL) {
+        n->tasks++;
     }
-    mst_cluster_add_usage(c);
+    /* The tasks arrive framework by framework. */
+    struct framework_count *f =
+        c->frameworks.count > 0
+            ? (struct framework_count *)c->frameworks.v + c->frameworks.count - 1
+            : NULL;
+    if (f == NULL || strcmp(f->id, t->info->framework_id.s) != 0) {
+        f = index_add(&c->frameworks, sizeof(*f));
+        f->id = keep(c, t->info->framework_id.s);
+    }
+    f->tasks++;
 }
 
 static void on_staying(void *arg, const void *row)
@@ -303,7 +263,67 @@ static void on_staying(void *arg, const void *row)
     }
 }
 
-void mst_cluster_explain_drains(struct mst_cluster *c)
+/* ---- plans ---- */
+
+struct pass {
+    const char *key; /* in c->texts */
+    uint32_t type;
+    mu_row_cb cb;
+    void *arg;
+};
+
+static void add_pass(struct mst_cluster *c, struct pass p)
+{
+    *(struct pass *)index_add(&c->passes, sizeof(p)) = p;
+}
+
+struct task_plan {
+    struct mst_cluster *c;
+    struct pass pass;
+};
+
+static void plan_framework(void *arg, const void *row)
+{
+    struct task_plan *p = arg;
+    p->pass.key = keep(p->c, ((const struct mu_framework_row *)row)->id);
+    add_pass(p->c, p->pass);
+}
+
+void mst_cluster_plan(
+    struct mst_cluster *c, uint32_t type, const char *key, mu_row_cb cb, void *arg)
+{
+    struct task_plan p = {c, {keep(c, key), type, cb, arg}};
+    /* The core reads tasks in parts only for one framework. */
+    if (type == MU_Q_TASKS && key == NULL) {
+        (void)plug_view(&c->viewer, MU_Q_FRAMEWORKS, NULL, plan_framework, &p);
+    } else {
+        add_pass(c, p.pass);
+    }
+}
+
+void mst_cluster_plan_crowds(struct mst_cluster *c, const char *app_id)
+{
+    mst_cluster_plan(c, MU_Q_APP_TASKS, app_id, on_app_task, c);
+    mst_cluster_plan(c, MU_Q_POD_INSTANCES, app_id, on_app_task, c);
+}
+
+void mst_cluster_plan_usage(struct mst_cluster *c)
+{
+    const struct mst_node *nodes = c->nodes.v;
+    for (size_t i = 0; i < c->nodes.count; i++) {
+        add_pass(c, (struct pass){nodes[i].id, MU_Q_USAGE, on_usage, c});
+    }
+}
+
+void mst_cluster_plan_counts(struct mst_cluster *c, const char *framework_id)
+{
+    /* The core's counts are right for a viewer who sees all tasks. */
+    if (!c->viewer.sees_all) {
+        mst_cluster_plan(c, MU_Q_TASKS, framework_id, on_counted_task, c);
+    }
+}
+
+void mst_cluster_plan_drains(struct mst_cluster *c)
 {
     const struct mst_node *nodes = c->nodes.v;
     bool is_needed = false;
@@ -311,61 +331,96 @@ void mst_cluster_explain_drains(struct mst_cluster *c)
         is_needed = is_needed || nodes[i].is_draining;
     }
     if (is_needed) {
-        (void)read_view(c, MU_Q_APP_TASKS, NULL, on_staying);
-        (void)read_view(c, MU_Q_POD_INSTANCES, NULL, on_staying);
+        mst_cluster_plan(c, MU_Q_APP_TASKS, NULL, on_staying, c);
+        mst_cluster_plan(c, MU_Q_POD_INSTANCES, NULL, on_staying, c);
     }
 }
 
-void mst_cluster_read_tasks(struct mst_cluster *c, const struct plug_viewer *v)
+/* Returns the same as plug_read_next(). */
+static int read_part(struct mst_cluster *c, const struct pass *p)
 {
-    mst_cluster_read_nodes(c, v);
-    /* These queries fail while the app scheduler loads its state. The answer then lacks
-     * the members that only the app scheduler knows. */
-    (void)read_view(c, MU_Q_APP_TASKS, NULL, on_app_task);
-    (void)read_view(c, MU_Q_POD_INSTANCES, NULL, on_instance);
-    index_sort(&c->app_tasks);
+    const struct mu_core *core = c->viewer.core;
+    /* Query the usage without the viewer, because the sum for an agent must include
+     * hidden tasks. This reveals nothing about a hidden task, because only visible apps
+     * have a crowd. Usage is missing until the agents have reported it. */
+    if (p->type == MU_Q_USAGE) {
+        (void)core->query(core, p->type, p->key, p->cb, p->arg);
+        return 0;
+    }
+    if (c->reader == NULL) {
+        c->reader = plug_read_begin(&c->viewer, p->type, p->key);
+    }
+    return plug_read_next(c->reader, ROWS_AT_ONCE, p->cb, p->arg);
 }
 
-int mst_cluster_begin(struct mst_cluster *c, const struct plug_viewer *v)
+bool mst_cluster_step(struct mst_cluster *c)
 {
-    mst_cluster_read_nodes(c, v);
-    /* Read the usage before the tasks, because mst_cluster_add_app_task() adds the usage
-     * of each task to its app. */
-    mst_cluster_add_usage(c);
-    int rc = read_view(c, MU_Q_QUEUE, NULL, on_queued);
-    return rc < 0 ? rc : read_view(c, MU_Q_DEPLOYMENTS, NULL, on_deployment);
-}
-
-int mst_cluster_complete(struct mst_cluster *c, const char *app_id)
-{
-    int rc = read_view(c, MU_Q_POD_INSTANCES, app_id, mst_cluster_add_app_task);
+    if (c->next_pass == c->passes.count) {
+        return false;
+    }
+    const struct pass p = ((const struct pass *)c->passes.v)[c->next_pass];
+    int rc = read_part(c, &p);
+    if (rc == 1) {
+        return true;
+    }
+    plug_read_end(c->reader);
+    c->reader = NULL;
+    c->next_pass++;
+    if (rc < 0 && c->status == 0 && p.type < MU_Q_MASTER) {
+        c->status = rc;
+    }
     /* The rows come in the order of the core. index_find() needs them sorted by id. */
+    if (p.cb == on_app_task) {
+        index_sort(&c->crowds);
+    }
+    if (c->next_pass == c->passes.count) {
+        index_sort(&c->frameworks);
+    }
+    return true;
+}
+
+/* ---- the whole ---- */
+
+void mst_cluster_init(struct mst_cluster *c, const struct plug_viewer *v)
+{
+    *c = (struct mst_cluster){.viewer = *v};
+}
+
+void mst_cluster_read_nodes(struct mst_cluster *c)
+{
+    c->room.is_unknown = plug_view(&c->viewer, MU_Q_AGENTS, NULL, on_agent, c) < 0;
+    index_sort(&c->nodes);
+}
+
+int mst_cluster_complete(struct mst_cluster *c)
+{
+    c->now_ms = c->viewer.host->wall_ms(c->viewer.host);
+    int rc = c->status;
+    rc = rc < 0 ? rc : plug_view(&c->viewer, MU_Q_QUEUE, NULL, on_queued, c);
+    rc = rc < 0 ? rc : plug_view(&c->viewer, MU_Q_DEPLOYMENTS, NULL, on_deployment, c);
     index_sort(&c->queued);
     index_sort(&c->deployments);
-    index_sort(&c->crowds);
-    return rc;
-}
-
-int mst_cluster_read(struct mst_cluster *c,
-                     const struct plug_viewer *v,
-                     const char *app_id)
-{
-    int rc = mst_cluster_begin(c, v);
-    rc = rc < 0 ? rc : read_view(c, MU_Q_APP_TASKS, app_id, mst_cluster_add_app_task);
-    int last = mst_cluster_complete(c, app_id);
-    return rc < 0 ? rc : last;
+    return rc < 0 ? rc : 0;
 }
 
 void mst_cluster_release(struct mst_cluster *c)
 {
+    plug_read_end(c->reader);
     mu_strings_release(&c->texts);
     mst_room_release(&c->room);
     free(c->nodes.v);
-    free(c->app_tasks.v);
-    free(c->usages.v);
+    free(c->node_ids.v);
+    free(c->frameworks.v);
     free(c->queued.v);
     free(c->crowds.v);
     free(c->deployments.v);
+    free(c->passes.v);
+}
+
+size_t mst_cluster_tasks_of(const struct mst_cluster *c, const struct mu_framework_row *f)
+{
+    const struct framework_count *count = index_find(&c->frameworks, f->id);
+    return c->viewer.sees_all ? f->task_count : count != NULL ? count->tasks : 0;
 }
 
 const char *mst_cluster_host(const struct mst_cluster *c, const char *agent_id)

@@ -2,11 +2,15 @@
  * core.
  *
  * Each view is read once and sorted by id. So an answer about all apps costs one walk
- * over the apps, tasks and agents, and not one walk for each app. */
+ * over the apps, tasks and agents, and not one walk for each app.
+ *
+ * A cluster can have a million tasks, so their views are read in steps. The caller plans
+ * what it needs, and then calls mst_cluster_step() until nothing is left. survey.h does
+ * that for a request. */
 #ifndef MST_CLUSTER_H
 #define MST_CLUSTER_H
 
-#include "instance.h"
+#include "common/viewer.h"
 #include "verdict/app_verdict.h"
 
 /* An array whose elements begin with a pointer to their id, sorted by that id. */
@@ -26,24 +30,9 @@ struct mst_node {
     int64_t used_cpus_milli;
     uint64_t used_mem_bytes;
     /* An app that keeps the agent's drain waiting, and what its task waits for. Set by
-     * mst_cluster_explain_drains(). NULL: none. */
+     * mst_cluster_plan_drains(). NULL: none. */
     bool is_draining;
     const char *staying_app, *staying_why;
-};
-
-/* The details of a task that only the app scheduler knows. One of them is the start time.
- * The master keeps only the last status of each state, so it loses the first
- * TASK_RUNNING, and with it the start time, when the result of a health check arrives. */
-struct mst_app_task {
-    const char *id;
-    int64_t staged_ms, started_ms, version_ms;
-    const char *why, *why_intro, *named_ports; /* as in struct mst_task_view */
-};
-
-struct mst_usage {
-    const char *id; /* of the task */
-    uint32_t cpu_milli;
-    uint64_t mem_bytes;
 };
 
 struct mst_cluster {
@@ -53,38 +42,41 @@ struct mst_cluster {
     struct mu_strings texts;
     struct mst_room room;
     struct mst_index nodes;       /* struct mst_node */
-    struct mst_index app_tasks;   /* struct mst_app_task */
-    struct mst_index usages;      /* struct mst_usage */
+    struct mst_index node_ids;    /* const char *, in the order of the core */
+    struct mst_index frameworks;  /* their visible tasks; see mst_cluster_plan_counts() */
     struct mst_index queued;      /* struct mst_queued */
     struct mst_index crowds;      /* struct mst_crowd */
     struct mst_index deployments; /* struct mst_deployment */
+    struct mst_index passes;      /* the planned views, in their order */
+    size_t next_pass;
+    struct plug_reader *reader; /* of that pass; NULL: not begun */
+    int status;                 /* the first error of the app scheduler's views */
 };
 
-/* Read everything that is needed to decide the status of apps (verdict/app_verdict.h).
- * app_id selects one app, and NULL selects all apps. Returns 0 or the code of the query
- * that failed. The caller releases c in both cases. */
-int mst_cluster_read(struct mst_cluster *c,
-                     const struct plug_viewer *v,
-                     const char *app_id);
-/* These three functions do the work of mst_cluster_read() in steps, for a caller that
- * reads the tasks in parts. Call mst_cluster_begin(), then add each row of
- * MU_Q_APP_TASKS, and then call mst_cluster_complete(). */
-int mst_cluster_begin(struct mst_cluster *c, const struct plug_viewer *v);
-void mst_cluster_add_app_task(void *arg, const void *row);
-int mst_cluster_complete(struct mst_cluster *c, const char *app_id);
-/* Read only the agents. */
-void mst_cluster_read_nodes(struct mst_cluster *c, const struct plug_viewer *v);
-/* Read only the agents and the tasks. */
-void mst_cluster_read_tasks(struct mst_cluster *c, const struct plug_viewer *v);
-/* Set the number of tasks and the measured usage of each node. */
-void mst_cluster_count_tasks(struct mst_cluster *c);
-/* Set staying_app and staying_why of each draining node. */
-void mst_cluster_explain_drains(struct mst_cluster *c);
-/* These two functions do the work of mst_cluster_count_tasks() in steps. Count each row
- * of MU_Q_TASKS, and then add the usage. If the viewer sees all tasks, count no rows,
- * because the nodes already have the core's task counts. */
-void mst_cluster_count_task(void *arg, const void *row);
-void mst_cluster_add_usage(struct mst_cluster *c);
+/* c must not move afterwards. The caller releases it. */
+void mst_cluster_init(struct mst_cluster *c, const struct plug_viewer *v);
+/* Read the agents at once. The plans below that concern nodes need them. */
+void mst_cluster_read_nodes(struct mst_cluster *c);
+/* Plan to pass the rows of a view to cb. The arguments are those of plug_view(). */
+void mst_cluster_plan(
+    struct mst_cluster *c, uint32_t type, const char *key, mu_row_cb cb, void *arg);
+/* Plan to sum up the tasks of one app, or of each app if app_id is NULL. */
+void mst_cluster_plan_crowds(struct mst_cluster *c, const char *app_id);
+/* Plan to add the measured usage to the nodes, and to the crowds that are planned. */
+void mst_cluster_plan_usage(struct mst_cluster *c);
+/* Plan to count the visible tasks of the nodes and frameworks. framework_id selects the
+ * tasks of one framework, and NULL selects all. */
+void mst_cluster_plan_counts(struct mst_cluster *c, const char *framework_id);
+/* Plan to set staying_app and staying_why of each draining node. */
+void mst_cluster_plan_drains(struct mst_cluster *c);
+/* Read a few rows. Returns false if all that was planned had been read. */
+bool mst_cluster_step(struct mst_cluster *c);
+/* After the crowds, read the rest of what decides the status of apps
+ * (verdict/app_verdict.h). Returns 0 or the code of the query that failed. */
+int mst_cluster_complete(struct mst_cluster *c);
+/* After mst_cluster_plan_counts(): the visible tasks of f that are not completed. */
+size_t mst_cluster_tasks_of(const struct mst_cluster *c,
+                            const struct mu_framework_row *f);
 void mst_cluster_release(struct mst_cluster *c);
 /* Return the name of the agent's host, or NULL if the agent is not known. */
 const char *mst_cluster_host(const struct mst_cluster *c, const char *agent_id);

@@ -9,29 +9,10 @@
 #include "requests/answers.h"
 
 struct list {
-    struct plug_viewer viewer;
+    struct mst_survey survey;
     struct mu_jw *w;
-    const struct mst_page *page;
+    struct mst_task_list tasks; /* for one framework */
 };
-
-static void count_task(void *arg, const void *row)
-{
-    size_t *count = arg;
-    const struct mu_task_row *t = row;
-    *count += !t->completed;
-}
-
-size_t mst_framework_tasks(const struct plug_viewer *v, const struct mu_framework_row *f)
-{
-    /* The core's number includes hidden tasks, so use it only if the viewer sees all
-     * tasks. */
-    if (v->sees_all) {
-        return f->task_count;
-    }
-    size_t count = 0;
-    (void)plug_view(v, MU_Q_TASKS, f->id, count_task, &count);
-    return count;
-}
 
 static void write_members(struct list *l, const struct mu_framework_row *f)
 {
@@ -56,7 +37,7 @@ static void write_members(struct list *l, const struct mu_framework_row *f)
      * measured. */
     mst_write_resources(w, "reserved", f->used);
     mst_write_resources(w, "offered", f->offered);
-    mu_jw_kv_int(w, "tasks", (int64_t)mst_framework_tasks(&l->viewer, f));
+    mu_jw_kv_int(w, "tasks", (int64_t)mst_cluster_tasks_of(&l->survey.cluster, f));
     mst_write_time(w, "registered", f->registered_ms);
     mst_write_time(w, "reregistered", f->reregistered_ms);
     mst_write_time(w, "ended", f->unregistered_ms);
@@ -74,52 +55,78 @@ static void on_framework(void *arg, const void *row)
 static void on_the_framework(void *arg, const void *row)
 {
     struct list *l = arg;
-    const struct mu_framework_row *f = row;
-    const struct mst_task_filter filter = {.framework = f->id, .with_ended = true};
-    write_members(l, f);
-    mu_jw_key(l->w, "task_list");
-    uint64_t count = mst_write_tasks(l->w, &l->viewer, &filter, l->page);
-    plug_kv_uint(l->w, "task_count", count);
+    write_members(l, row);
+    mst_array_write(&l->tasks.json, l->w, "task_list");
+    plug_kv_uint(l->w, "task_count", l->tasks.count);
+}
+
+static enum mst_progress answer_all(struct mst_survey *s)
+{
+    struct list *l = (struct list *)s;
+    struct mst_object o;
+    mst_object_begin(&o);
+    l->w = &o.w;
+    plug_kv_array(&o.w, "frameworks");
+    (void)plug_view(&s->cluster.viewer, MU_Q_FRAMEWORKS, NULL, on_framework, l);
+    mu_jw_array_end(&o.w);
+    mst_object_reply(&o, s->m, s->x);
+    return MST_ANSWERED;
 }
 
 void mst_on_frameworks(void *arg,
                        struct mu_http_exchange *x,
                        const struct mu_http_request *req)
 {
-    struct mst *m = arg;
-    struct mst_object o;
-    if (!mst_lead(m, x, mst_on_frameworks)) {
+    (void)req;
+    if (!mst_lead(arg, x, mst_on_frameworks)) {
         return;
     }
+    struct list *l = mst_survey_create(arg, x, mst_on_frameworks, sizeof(*l));
+    l->survey.answer = answer_all;
+    mst_cluster_plan_counts(&l->survey.cluster, NULL);
+    mst_survey_run(&l->survey);
+}
+
+static enum mst_progress answer_one(struct mst_survey *s)
+{
+    struct list *l = (struct list *)s;
+    const char *id = l->tasks.filter.framework;
+    struct mst_object o;
     mst_object_begin(&o);
-    struct list l = {.w = &o.w};
-    mst_viewer_init(m, req, &l.viewer);
-    plug_kv_array(&o.w, "frameworks");
-    (void)plug_view(&l.viewer, MU_Q_FRAMEWORKS, NULL, on_framework, &l);
-    mu_jw_array_end(&o.w);
-    mst_object_reply(&o, m, x);
+    l->w = &o.w;
+    if (plug_view(&s->cluster.viewer, MU_Q_FRAMEWORKS, id, on_the_framework, l) > 0) {
+        mst_object_reply(&o, s->m, s->x);
+    } else {
+        mst_object_drop(&o);
+        mst_refuse(s->m, s->x, 404, "There is no framework with the id '%.64s'.", id);
+    }
+    return MST_ANSWERED;
+}
+
+static void release(struct mst_survey *s)
+{
+    mst_array_drop(&((struct list *)s)->tasks.json);
 }
 
 void mst_on_framework(void *arg,
                       struct mu_http_exchange *x,
                       const struct mu_http_request *req)
 {
-    struct mst *m = arg;
-    struct mst_object o;
     struct mst_page page;
-    if (!mst_lead(m, x, mst_on_framework) || !mst_get_page(m, x, MST_TASKS_MAX, &page)) {
+    if (!mst_lead(arg, x, mst_on_framework) ||
+        !mst_get_page(arg, x, MST_TASKS_MAX, &page)) {
         return;
     }
-    mst_object_begin(&o);
-    struct list l = {.w = &o.w, .page = &page};
-    mst_viewer_init(m, req, &l.viewer);
-    if (plug_view(&l.viewer, MU_Q_FRAMEWORKS, req->params[0], on_the_framework, &l) > 0) {
-        mst_object_reply(&o, m, x);
-    } else {
-        mst_object_drop(&o);
-        mst_refuse(m, x, 404, "There is no framework with the id '%.64s'.",
-                   req->params[0]);
-    }
+    struct list *l = mst_survey_create(arg, x, mst_on_framework, sizeof(*l));
+    l->tasks.filter =
+        (struct mst_task_filter){.framework = req->params[0], .with_ended = true};
+    l->tasks.page = page;
+    l->survey.answer = answer_one;
+    l->survey.release = release;
+    mst_cluster_read_nodes(&l->survey.cluster);
+    mst_cluster_plan_counts(&l->survey.cluster, req->params[0]);
+    mst_task_list_plan(&l->tasks, &l->survey.cluster);
+    mst_survey_run(&l->survey);
 }
 
 /* Leave out a resource that has no limit, because 0 would mean that the role gets

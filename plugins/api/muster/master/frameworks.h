@@ -5,8 +5,6 @@
 #include "common/viewer.h"
 #include "instance.h"
 
-/* Count the tasks of f that are not completed, and that the viewer may see. */
-size_t mst_framework_tasks(const struct plug_viewer *v, const struct mu_framework_row *f);
 void mst_on_frameworks(void *arg,
                        struct mu_http_exchange *x,
                        const struct mu_http_request *req);

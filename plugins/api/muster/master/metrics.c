@@ -14,7 +14,6 @@
 #include "master/cluster.h"
 
 #define BODY_MAX ((size_t)256 * 1024 * 1024)
-#define TASKS_AT_ONCE 16u
 
 struct gauge {
     const char *name, *help;
@@ -151,8 +150,8 @@ static void release_rows(struct rows *rows)
         free(rows->v[i].host);
     }
     free(rows->v);
-    mst_cluster_release(&rows->cluster);
-    *rows = (struct rows){0};
+    rows->v = NULL;
+    rows->count = rows->cap = 0;
 }
 
 static void write_gauge(struct mu_buf *out,
@@ -179,39 +178,24 @@ static void write_gauge(struct mu_buf *out,
 
 /* ---- the steps of an answer ---- */
 
-enum step { STEP_HOST, STEP_APP_TASKS, STEP_APPS, STEP_TASKS, STEP_AGENTS, STEP_END };
+enum step { STEP_HOST, STEP_TASKS, STEP_APPS, STEP_AGENTS, STEP_END };
 
 struct answer {
     struct plug_pieces pieces;
     struct plug_viewer viewer;
     struct plug_leadership leadership;
     enum step step;
-    struct rows rows;          /* first the apps, then the agents */
-    size_t gauge;              /* the next gauge to write */
-    struct plug_reader *tasks; /* NULL: none are being read */
-    struct mu_strings frameworks;
-    size_t framework; /* the next framework whose tasks are counted */
+    struct rows rows; /* first the apps, then the agents */
+    size_t gauge;     /* the next gauge to write */
 };
 
 static void destroy(struct plug_pieces *p)
 {
     struct answer *a = (struct answer *)p;
-    plug_read_end(a->tasks);
-    mu_strings_release(&a->frameworks);
     release_rows(&a->rows);
+    mst_cluster_release(&a->rows.cluster);
     plug_pieces_release(p);
     free(a);
-}
-
-/* Give some tasks to cb. Returns 1 if more follow, 0 at the end, or a negative code. */
-static int read_some(struct answer *a, mu_row_cb cb)
-{
-    int rc = plug_read_next(a->tasks, TASKS_AT_ONCE, cb, &a->rows.cluster);
-    if (rc != 1) {
-        plug_read_end(a->tasks);
-        a->tasks = NULL;
-    }
-    return rc;
 }
 
 static void on_master(void *arg, const void *row)
@@ -229,30 +213,25 @@ static enum step write_host(struct answer *a)
     if (!leads) {
         return STEP_END;
     }
-    if (mst_cluster_begin(&a->rows.cluster, &a->viewer) < 0) {
-        return STEP_APPS;
-    }
-    a->tasks = plug_read_begin(&a->viewer, MU_Q_APP_TASKS, NULL);
-    return STEP_APP_TASKS;
+    mst_cluster_init(&a->rows.cluster, &a->viewer);
+    mst_cluster_read_nodes(&a->rows.cluster);
+    mst_cluster_plan_crowds(&a->rows.cluster, NULL);
+    mst_cluster_plan_usage(&a->rows.cluster);
+    mst_cluster_plan_counts(&a->rows.cluster, NULL);
+    return STEP_TASKS;
 }
 
-static enum step read_apps(struct answer *a)
+static enum step read_tasks(struct answer *a)
 {
-    int rc = read_some(a, mst_cluster_add_app_task);
-    if (rc == 1) {
-        return STEP_APP_TASKS;
+    if (mst_cluster_step(&a->rows.cluster)) {
+        return STEP_TASKS;
     }
     /* While the app scheduler loads its state, the queries fail, and the answer has no
      * apps. */
-    if (rc == 0 && mst_cluster_complete(&a->rows.cluster, NULL) == 0) {
+    if (mst_cluster_complete(&a->rows.cluster) == 0) {
         (void)plug_view(&a->viewer, MU_Q_APPS, NULL, on_app, &a->rows);
     }
     return STEP_APPS;
-}
-
-static void note_framework(void *arg, const void *row)
-{
-    mu_strings_add(arg, ((const struct mu_framework_row *)row)->id);
 }
 
 static enum step write_apps(struct answer *a)
@@ -263,26 +242,6 @@ static enum step write_apps(struct answer *a)
     }
     a->gauge = 0;
     release_rows(&a->rows);
-    mst_cluster_read_nodes(&a->rows.cluster, &a->viewer);
-    if (!a->viewer.sees_all) {
-        (void)plug_view(&a->viewer, MU_Q_FRAMEWORKS, NULL, note_framework,
-                        &a->frameworks);
-    }
-    return STEP_TASKS;
-}
-
-static enum step count_tasks(struct answer *a)
-{
-    if (a->tasks != NULL) {
-        (void)read_some(a, mst_cluster_count_task);
-        return STEP_TASKS;
-    }
-    if (a->framework < a->frameworks.count) {
-        const char *id = a->frameworks.v[a->framework++];
-        a->tasks = plug_read_begin(&a->viewer, MU_Q_TASKS, id);
-        return STEP_TASKS;
-    }
-    mst_cluster_add_usage(&a->rows.cluster);
     (void)plug_view(&a->viewer, MU_Q_AGENTS, NULL, on_agent, &a->rows);
     return STEP_AGENTS;
 }
@@ -296,9 +255,9 @@ static enum step write_agents(struct answer *a)
 static int write_some(struct plug_pieces *p)
 {
     static enum step (*const steps[])(struct answer * a) = {[STEP_HOST] = write_host,
-                                                            [STEP_APP_TASKS] = read_apps,
+                                                            [STEP_TASKS] = read_tasks,
                                                             [STEP_APPS] = write_apps,
-                                                            [STEP_TASKS] = count_tasks,
+
                                                             [STEP_AGENTS] = write_agents};
     struct answer *a = (struct answer *)p;
     int rc = plug_leadership_check(&a->leadership, a->viewer.core);

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "common/json_members.h"
-#include "master/cluster.h"
 #include "master/leader.h"
 #include "master/tasks.h"
 #include "requests/answers.h"
@@ -13,11 +12,11 @@
 #define UNREACHABLE_MAX 1000u
 
 struct list {
-    struct mu_jw *w;
-    struct mst_cluster cluster;
-    /* For one node: write its tasks, too. */
-    const struct mst_page *page;
-    size_t unreachable; /* how many the list has */
+    struct mst_survey survey;
+    struct mst_array nodes;     /* for all nodes */
+    struct mst_task_list tasks; /* for one node */
+    struct mu_jw *w;            /* where the next node goes */
+    size_t unreachable;         /* how many the list has */
 };
 
 static const char *status_of(const struct mu_agent_row *a)
@@ -89,24 +88,12 @@ static void write_ports(struct mu_jw *w, const struct mu_resources *total)
     mu_jw_array_end(w);
 }
 
-static void write_task_list(struct list *l, const char *node)
-{
-    const struct mst_task_filter filter = {.node = node};
-    mu_jw_key(l->w, "task_list");
-    (void)mst_write_tasks(l->w, &l->cluster.viewer, &filter, l->page);
-}
-
-static void on_agent(void *arg, const void *row)
+static void write_members(void *arg, const void *row)
 {
     struct list *l = arg;
     struct mu_jw *w = l->w;
     const struct mu_agent_row *a = row;
-    const struct mst_node *n = mst_index_find(&l->cluster.nodes, a->id);
-    /* A list has one object for each agent. For a single agent, the members are written
-     * directly into the answer's object. */
-    if (l->page == NULL) {
-        mu_jw_object_begin(w);
-    }
+    const struct mst_node *n = mst_index_find(&l->survey.cluster.nodes, a->id);
     mu_jw_kv_string(w, "id", a->id);
     mu_jw_kv_string(w, "hostname", a->hostname);
     plug_kv_optional(w, "ip", a->ip);
@@ -123,13 +110,14 @@ static void on_agent(void *arg, const void *row)
     mu_jw_kv_int(w, "tasks", n != NULL ? n->tasks : 0);
     plug_kv_optional(w, "version", a->version);
     mst_write_time(w, "registered", a->registered_ms);
-    if (l->page == NULL) {
-        mu_jw_object_end(w);
-    } else {
-        /* Only the answer about a single agent lists tasks. The list of all agents would
-         * become too long. */
-        write_task_list(l, a->id);
-    }
+}
+
+static void on_agent(void *arg, const void *row)
+{
+    struct list *l = arg;
+    mu_jw_object_begin(l->w);
+    write_members(l, row);
+    mu_jw_object_end(l->w);
 }
 
 static void on_unreachable(void *arg, const void *row)
@@ -140,55 +128,91 @@ static void on_unreachable(void *arg, const void *row)
     }
 }
 
+static void release(struct mst_survey *s)
+{
+    struct list *l = (struct list *)s;
+    mst_array_drop(&l->nodes);
+    mst_array_drop(&l->tasks.json);
+}
+
+static struct list *
+begin(struct mst *m, struct mu_http_exchange *x, mu_http_handler_cb handler)
+{
+    struct list *l = mst_survey_create(m, x, handler, sizeof(*l));
+    struct mst_cluster *c = &l->survey.cluster;
+    l->survey.release = release;
+    mst_cluster_read_nodes(c);
+    mst_cluster_plan_counts(c, NULL);
+    mst_cluster_plan_usage(c);
+    mst_cluster_plan_drains(c);
+    return l;
+}
+
+static enum mst_progress answer_all(struct mst_survey *s)
+{
+    struct list *l = (struct list *)s;
+    struct mst_object o;
+    mst_object_begin(&o);
+    l->w = &o.w;
+    mst_array_write(&l->nodes, &o.w, "nodes");
+    /* A list of its own, because clients add up the resources of `nodes`. */
+    plug_kv_array(&o.w, "unreachable");
+    (void)plug_view(&s->cluster.viewer, MU_Q_UNREACHABLE_AGENTS, NULL, on_unreachable, l);
+    mu_jw_array_end(&o.w);
+    mu_jw_kv_int(&o.w, "unreachable_count", (int64_t)l->unreachable);
+    mst_object_reply(&o, s->m, s->x);
+    return MST_ANSWERED;
+}
+
 void mst_on_nodes(void *arg,
                   struct mu_http_exchange *x,
                   const struct mu_http_request *req)
 {
-    struct mst *m = arg;
-    struct mst_object o;
-    struct plug_viewer viewer;
-    if (!mst_lead(m, x, mst_on_nodes)) {
+    (void)req;
+    if (!mst_lead(arg, x, mst_on_nodes)) {
         return;
     }
+    struct list *l = begin(arg, x, mst_on_nodes);
+    struct mst_cluster *c = &l->survey.cluster;
+    const char *const *ids = c->node_ids.v;
+    mst_array_begin(&l->nodes);
+    l->w = &l->nodes.w;
+    l->survey.answer = answer_all;
+    for (size_t i = 0; i < c->node_ids.count; i++) {
+        mst_cluster_plan(c, MU_Q_AGENTS, ids[i], on_agent, l);
+    }
+    mst_survey_run(&l->survey);
+}
+
+static enum mst_progress answer_one(struct mst_survey *s)
+{
+    struct list *l = (struct list *)s;
+    const char *id = l->tasks.filter.node;
+    struct mst_object o;
     mst_object_begin(&o);
-    struct list l = {.w = &o.w};
-    mst_viewer_init(m, req, &viewer);
-    mst_cluster_read_nodes(&l.cluster, &viewer);
-    mst_cluster_count_tasks(&l.cluster);
-    mst_cluster_explain_drains(&l.cluster);
-    plug_kv_array(&o.w, "nodes");
-    (void)plug_view(&viewer, MU_Q_AGENTS, NULL, on_agent, &l);
-    mu_jw_array_end(&o.w);
-    /* A list of its own, because clients add up the resources of `nodes`. */
-    plug_kv_array(&o.w, "unreachable");
-    (void)plug_view(&viewer, MU_Q_UNREACHABLE_AGENTS, NULL, on_unreachable, &l);
-    mu_jw_array_end(&o.w);
-    mu_jw_kv_int(&o.w, "unreachable_count", (int64_t)l.unreachable);
-    mst_cluster_release(&l.cluster);
-    mst_object_reply(&o, m, x);
+    l->w = &o.w;
+    if (plug_view(&s->cluster.viewer, MU_Q_AGENTS, id, write_members, l) > 0) {
+        /* Only the answer about a single agent lists tasks. The list of all agents would
+         * become too long. */
+        mst_array_write(&l->tasks.json, &o.w, "task_list");
+        mst_object_reply(&o, s->m, s->x);
+    } else {
+        mst_object_drop(&o);
+        mst_refuse(s->m, s->x, 404, "No agent with the id '%.64s' is registered.", id);
+    }
+    return MST_ANSWERED;
 }
 
 void mst_on_node(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
-    struct mst *m = arg;
-    struct mst_object o;
-    struct plug_viewer viewer;
     struct mst_page page;
-    if (!mst_lead(m, x, mst_on_node) || !mst_get_page(m, x, MST_TASKS_MAX, &page)) {
+    if (!mst_lead(arg, x, mst_on_node) || !mst_get_page(arg, x, MST_TASKS_MAX, &page)) {
         return;
     }
-    mst_object_begin(&o);
-    struct list l = {.w = &o.w, .page = &page};
-    mst_viewer_init(m, req, &viewer);
-    mst_cluster_read_nodes(&l.cluster, &viewer);
-    mst_cluster_count_tasks(&l.cluster);
-    mst_cluster_explain_drains(&l.cluster);
-    if (plug_view(&viewer, MU_Q_AGENTS, req->params[0], on_agent, &l) > 0) {
-        mst_object_reply(&o, m, x);
-    } else {
-        mst_object_drop(&o);
-        mst_refuse(m, x, 404, "No agent with the id '%.64s' is registered.",
-                   req->params[0]);
-    }
-    mst_cluster_release(&l.cluster);
+    struct list *l = begin(arg, x, mst_on_node);
+    l->tasks.filter.node = req->params[0];
+    l->tasks.page = page;
+    l->survey.answer = answer_one;
+    mst_task_list_plan(&l->tasks, &l->survey.cluster);
+    mst_survey_run(&l->survey);
 }

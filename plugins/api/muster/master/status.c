@@ -9,10 +9,9 @@
 #include <string.h>
 
 #include "common/json_members.h"
-#include "master/cluster.h"
-#include "master/frameworks.h"
 #include "master/leader.h"
 #include "master/orphans.h"
+#include "master/survey.h"
 #include "requests/answers.h"
 #include "verdict/words.h"
 
@@ -28,7 +27,7 @@ struct trouble {
 struct summary {
     struct plug_viewer viewer;
     struct mu_jw w; /* writes the problems */
-    struct mst_cluster cluster;
+    struct mst_cluster *cluster;
     uint32_t apps, wanted, running, deployments, tasks;
     struct trouble by_status[MST_SUSPENDED + 1];
 };
@@ -61,7 +60,7 @@ static void on_app(void *arg, const void *row)
     struct mst_app_facts facts;
     struct mu_buf why;
     mu_buf_init(&why, 16384);
-    mst_cluster_facts(&s->cluster, r, &facts);
+    mst_cluster_facts(s->cluster, r, &facts);
     add_name(&s->by_status[mst_app_verdict(&facts, &why)], r->app->id);
     mu_buf_release(&why);
     s->apps++;
@@ -275,7 +274,7 @@ static void count_row(void *arg, const void *row)
 static void count_tasks(void *arg, const void *row)
 {
     struct summary *s = arg;
-    s->tasks += (uint32_t)mst_framework_tasks(&s->viewer, row);
+    s->tasks += (uint32_t)mst_cluster_tasks_of(s->cluster, row);
 }
 
 static void read_summary(struct summary *s)
@@ -290,7 +289,7 @@ static void read_summary(struct summary *s)
     (void)plug_view(v, MU_Q_AGENTS, NULL, on_agent, s);
     /* While the app scheduler loads, there are no apps to report. on_scheduler() has
      * already reported the loading as a problem. */
-    if (mst_cluster_read(&s->cluster, v, NULL) == 0) {
+    if (mst_cluster_complete(s->cluster) == 0) {
         (void)plug_view(v, MU_Q_APPS, NULL, on_app, s);
         (void)plug_view(v, MU_Q_PODS, NULL, on_app, s);
         (void)plug_view(v, MU_Q_DEPLOYMENTS, NULL, count_row, &s->deployments);
@@ -301,18 +300,13 @@ static void read_summary(struct summary *s)
     mu_jw_array_end(&s->w);
 }
 
-void mst_on_status(void *arg,
-                   struct mu_http_exchange *x,
-                   const struct mu_http_request *req)
+static enum mst_progress answer(struct mst_survey *survey)
 {
-    struct mst *m = arg;
-    struct summary s = {0};
+    struct mst *m = survey->m;
+    struct mu_http_exchange *x = survey->x;
+    struct summary s = {.viewer = survey->cluster.viewer, .cluster = &survey->cluster};
     struct mu_buf problems;
     struct mst_object o;
-    if (!mst_lead(m, x, mst_on_status)) {
-        return;
-    }
-    mst_viewer_init(m, req, &s.viewer);
     mu_buf_init(&problems, (size_t)16 * 1024 * 1024);
     mu_jw_init(&s.w, &problems);
     for (size_t i = 0; i < sizeof(s.by_status) / sizeof(s.by_status[0]); i++) {
@@ -349,6 +343,22 @@ void mst_on_status(void *arg,
     for (size_t i = 0; i < sizeof(s.by_status) / sizeof(s.by_status[0]); i++) {
         mu_buf_release(&s.by_status[i].names);
     }
-    mst_cluster_release(&s.cluster);
     mu_buf_release(&problems);
+    return MST_ANSWERED;
+}
+
+void mst_on_status(void *arg,
+                   struct mu_http_exchange *x,
+                   const struct mu_http_request *req)
+{
+    (void)req;
+    if (!mst_lead(arg, x, mst_on_status)) {
+        return;
+    }
+    struct mst_survey *s = mst_survey_create(arg, x, mst_on_status, sizeof(*s));
+    s->answer = answer;
+    mst_cluster_read_nodes(&s->cluster);
+    mst_cluster_plan_crowds(&s->cluster, NULL);
+    mst_cluster_plan_counts(&s->cluster, NULL);
+    mst_survey_run(s);
 }

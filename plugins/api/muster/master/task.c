@@ -11,8 +11,8 @@
 #include "common/app_of_task.h"
 #include "common/check_left_out.h"
 #include "common/json_members.h"
+#include "common/task_key.h"
 #include "master/app_row.h"
-#include "master/cluster.h"
 #include "master/leader.h"
 #include "master/scheduler_id.h"
 #include "master/task_row.h"
@@ -21,7 +21,9 @@
 
 struct writer {
     struct mu_jw *w;
-    struct mst_cluster cluster;
+    struct plug_viewer viewer;
+    struct plug_task_key key;
+    char *host; /* of the task; NULL: not known */
     struct mst_scheduler_id scheduler;
     const char *id;
     bool found;
@@ -75,21 +77,9 @@ static void write_checks(struct mu_jw *w,
     mu_jw_array_end(w);
 }
 
-/* Copy the members that only the app scheduler knows from `known`, and write the task.
- * All other members come from the master's view. */
 static void add_known(struct writer *wr, const struct mst_task_view *known)
 {
-    wr->view->staged_ms = known->staged_ms;
-    if (known->started_ms != 0) {
-        wr->view->started_ms = known->started_ms;
-    }
-    wr->view->version_ms = known->version_ms;
-    wr->view->why = known->why;
-    wr->view->why_intro = known->why_intro;
-    char *named_ports = mst_named_ports(known);
-    wr->view->named_ports = named_ports;
-    mst_write_task_members(wr->w, wr->view);
-    free(named_ports);
+    mst_write_known_task(wr->w, wr->view, known);
     wr->view = NULL; /* written */
 }
 
@@ -157,6 +147,11 @@ static void write_warnings(struct mu_jw *w, const char *lines)
     mu_jw_array_end(w);
 }
 
+static void take_host(void *arg, const void *row)
+{
+    mu_text_set(arg, ((const struct mu_agent_row *)row)->hostname);
+}
+
 static void on_task(void *arg, const void *row)
 {
     struct writer *wr = arg;
@@ -171,14 +166,15 @@ static void on_task(void *arg, const void *row)
     wr->found = true;
     mst_view_task(t, &v);
     /* A task has only the id of its agent. People look for the name of the host. */
-    v.host = mst_cluster_host(&wr->cluster, v.node);
+    (void)plug_view(&wr->viewer, MU_Q_AGENTS, v.node, take_host, &wr->host);
+    v.host = wr->host;
     wr->view = &v;
-    if (mst_scheduler_has(&wr->cluster.viewer, &wr->scheduler, v.framework) &&
+    if (mst_scheduler_has(&wr->viewer, &wr->scheduler, v.framework) &&
         plug_app_of_task(v.id, &app)) {
         v.app_id = app.s;
-        (void)plug_view(&wr->cluster.viewer, MU_Q_APP_TASKS, app.s, on_app_task, wr);
-        (void)plug_view(&wr->cluster.viewer, MU_Q_POD_INSTANCES, app.s, on_instance, wr);
-        mst_write_may_change(wr->w, &wr->cluster.viewer, app.s);
+        (void)plug_view(&wr->viewer, MU_Q_APP_TASKS, wr->key.s, on_app_task, wr);
+        (void)plug_view(&wr->viewer, MU_Q_POD_INSTANCES, wr->key.s, on_instance, wr);
+        mst_write_may_change(wr->w, &wr->viewer, app.s);
     }
     /* The app scheduler does not know this task. It belongs to another framework, or it
      * has ended. */
@@ -192,24 +188,16 @@ static void on_task(void *arg, const void *row)
     mst_write_limits(wr->w, t->info);
 }
 
-void mst_on_task(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+static void answer(struct mst *m, struct mu_http_exchange *x, const char *task_id)
 {
-    struct mst *m = arg;
+    const struct mu_http_request *req = m->host->http_request_of(x);
     struct mst_object o;
-    if (!mst_lead(m, x, mst_on_task)) {
-        return;
-    }
-    struct plug_viewer viewer;
-    struct mu_task_id whole;
-    struct writer wr = {.w = &o.w, .id = mst_get_task(m, x, MU_Q_TASKS, &whole)};
-    if (wr.id == NULL) {
-        return;
-    }
+    struct writer wr = {.w = &o.w, .id = task_id};
     mst_object_begin(&o);
-    mst_viewer_init(m, req, &viewer);
-    mst_cluster_read_nodes(&wr.cluster, &viewer);
-    mst_scheduler_id_read(&viewer, &wr.scheduler);
-    (void)plug_view(&viewer, MU_Q_TASKS, NULL, on_task, &wr);
+    mst_viewer_init(m, req, &wr.viewer);
+    mst_scheduler_id_read(&wr.viewer, &wr.scheduler);
+    (void)plug_view(&wr.viewer, MU_Q_TASKS, plug_task_key(task_id, &wr.key), on_task,
+                    &wr);
     if (wr.found) {
         mst_object_reply(&o, m, x);
     } else {
@@ -219,5 +207,13 @@ void mst_on_task(void *arg, struct mu_http_exchange *x, const struct mu_http_req
                    "last tasks that have ended.",
                    req->params[0]);
     }
-    mst_cluster_release(&wr.cluster);
+    free(wr.host);
+}
+
+void mst_on_task(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    (void)req;
+    if (mst_lead(arg, x, mst_on_task)) {
+        mst_find_task(arg, x, mst_on_task, answer);
+    }
 }

@@ -305,3 +305,21 @@ void mst_write_task_members(struct mu_jw *w, const struct mst_task_view *v)
     write_named_ports(w, v);
     write_why(w, v);
 }
+
+void mst_write_known_task(struct mu_jw *w,
+                          const struct mst_task_view *v,
+                          const struct mst_task_view *known)
+{
+    struct mst_task_view both = *v;
+    char *named_ports = mst_named_ports(known);
+    both.staged_ms = known->staged_ms;
+    if (known->started_ms != 0) {
+        both.started_ms = known->started_ms;
+    }
+    both.version_ms = known->version_ms;
+    both.why = known->why;
+    both.why_intro = known->why_intro;
+    both.named_ports = named_ports;
+    mst_write_task_members(w, &both);
+    free(named_ports);
+}

@@ -45,6 +45,12 @@ void mst_view_task(const struct mu_task_row *t, struct mst_task_view *out);
 char *mst_named_ports(const struct mst_task_view *v);
 /* Write the members into the JSON object that is open in w. */
 void mst_write_task_members(struct mu_jw *w, const struct mst_task_view *v);
+/* The same for the master's view of a task, with the members of `known` that only the app
+ * scheduler has. One of them is the start time. The master keeps only the last status of
+ * each state, so it loses the first TASK_RUNNING when a health check's result arrives. */
+void mst_write_known_task(struct mu_jw *w,
+                          const struct mst_task_view *v,
+                          const struct mst_task_view *known);
 /* Write the short name of a state, such as "running" for MU_TASK_RUNNING. */
 void mst_state_name(uint32_t state, char out[32]);
 #endif

@@ -8,81 +8,120 @@
 #include "common/alloc.h"
 #include "common/app_of_task.h"
 #include "common/json_members.h"
-#include "master/cluster.h"
+#include "common/task_key.h"
 #include "master/leader.h"
-#include "master/scheduler_id.h"
 #include "master/task_row.h"
-#include "requests/answers.h"
-
-struct list {
-    struct mu_jw *w;
-    struct mst_cluster cluster;
-    struct mst_scheduler_id scheduler;
-    const struct mst_task_filter *filter;
-    const struct mst_page *page;
-    uint64_t at;
-};
 
 /* Return true if the task is wanted. `app` receives the id of the task's app, or "" if
  * the task belongs to no app. */
-static bool
-is_wanted(const struct list *l, const struct mu_task_row *t, struct plug_app_id *app)
+static bool is_wanted(const struct mst_task_list *l,
+                      const struct mu_task_row *t,
+                      struct plug_app_id *app)
 {
-    const struct mst_task_filter *f = l->filter;
+    const struct mst_task_filter *f = &l->filter;
+    if ((t->completed && !f->with_ended) ||
+        (f->node != NULL && strcmp(f->node, t->info->agent_id.s) != 0)) {
+        return false;
+    }
     /* Tasks of other frameworks may have ids that look like those of an app. */
     bool is_of_app =
-        mst_scheduler_has(&l->cluster.viewer, &l->scheduler, t->info->framework_id.s) &&
+        mst_scheduler_has(&l->cluster->viewer, &l->scheduler, t->info->framework_id.s) &&
         plug_app_of_task(t->info->id.s, app);
     if (!is_of_app) {
         app->s[0] = '\0';
     }
-    return (f->with_ended || !t->completed) &&
-           (f->node == NULL || strcmp(f->node, t->info->agent_id.s) == 0) &&
-           (f->app_id == NULL || strcmp(f->app_id, app->s) == 0);
+    return f->app_id == NULL || strcmp(f->app_id, app->s) == 0;
+}
+
+/* A task that the master knows, and that the app scheduler may know too. */
+struct element {
+    struct mu_jw *w;
+    struct mst_task_view view;
+    bool is_written;
+};
+
+static void on_app_task(void *arg, const void *row)
+{
+    struct element *e = arg;
+    struct mst_task_view known;
+    mst_view_app_task(row, &known);
+    mst_write_known_task(e->w, &e->view, &known);
+    e->is_written = true;
+}
+
+/* The master knows the containers of a pod instance as tasks, and does not know the
+ * instance itself. */
+static void on_instance(void *arg, const void *row)
+{
+    struct element *e = arg;
+    const struct mu_app_task_row *t = row;
+    for (size_t i = 0; i < t->container_count; i++) {
+        if (strcmp(t->containers[i].task_id, e->view.id) == 0) {
+            struct mst_task_view known;
+            mst_view_container(t, i, &known);
+            mst_write_known_task(e->w, &e->view, &known);
+            e->is_written = true;
+        }
+    }
 }
 
 static void on_task(void *arg, const void *row)
 {
-    struct list *l = arg;
+    struct mst_task_list *l = arg;
     const struct mu_task_row *t = row;
-    struct mst_task_view v;
     struct plug_app_id app;
-    if (!is_wanted(l, t, &app) || !mst_page_has(l->page, &l->at)) {
+    struct plug_task_key key;
+    if (!is_wanted(l, t, &app) || !mst_page_has(&l->page, &l->count)) {
         return;
     }
-    mst_view_task(t, &v);
-    v.app_id = app.s;
-    v.host = mst_cluster_host(&l->cluster, t->info->agent_id.s);
-    const struct mst_app_task *known = mst_index_find(&l->cluster.app_tasks, v.id);
-    /* Only the app scheduler knows these members. */
-    if (known != NULL) {
-        v.staged_ms = known->staged_ms;
-        if (known->started_ms != 0) {
-            v.started_ms = known->started_ms;
-        }
-        v.version_ms = known->version_ms;
-        v.named_ports = known->named_ports;
-        v.why = known->why;
-        v.why_intro = known->why_intro;
+    struct element e = {.w = &l->json.w};
+    mst_view_task(t, &e.view);
+    e.view.app_id = app.s;
+    e.view.host = mst_cluster_host(l->cluster, t->info->agent_id.s);
+    mu_jw_object_begin(e.w);
+    /* These queries fail while the app scheduler loads its state. The answer then lacks
+     * the members that only the app scheduler knows. */
+    (void)plug_view(&l->cluster->viewer, MU_Q_APP_TASKS, plug_task_key(e.view.id, &key),
+                    on_app_task, &e);
+    if (!e.is_written) {
+        (void)plug_view(&l->cluster->viewer, MU_Q_POD_INSTANCES, key.s, on_instance, &e);
     }
-    mu_jw_object_begin(l->w);
-    mst_write_task_members(l->w, &v);
-    mu_jw_object_end(l->w);
+    if (!e.is_written) {
+        mst_write_task_members(e.w, &e.view);
+    }
+    mu_jw_object_end(e.w);
 }
 
-uint64_t mst_write_tasks(struct mu_jw *w,
-                         const struct plug_viewer *v,
-                         const struct mst_task_filter *filter,
-                         const struct mst_page *page)
+void mst_task_list_plan(struct mst_task_list *l, struct mst_cluster *c)
 {
-    struct list l = {.w = w, .filter = filter, .page = page};
-    mst_cluster_read_tasks(&l.cluster, v);
-    mst_scheduler_id_read(v, &l.scheduler);
-    mu_jw_array_begin(w);
-    (void)plug_view(v, MU_Q_TASKS, filter->framework, on_task, &l);
-    mu_jw_array_end(w);
-    mst_cluster_release(&l.cluster);
-    return l.at;
+    l->cluster = c;
+    mst_array_begin(&l->json);
+    mst_scheduler_id_read(&c->viewer, &l->scheduler);
+    mst_cluster_plan(c, MU_Q_TASKS, l->filter.framework, on_task, l);
+}
+
+/* ---- the request ---- */
+
+struct request {
+    struct mst_survey survey;
+    struct mst_task_list list;
+    char node[MST_TEXT_MAX], app[MST_TEXT_MAX], framework[MST_TEXT_MAX];
+};
+
+static enum mst_progress answer(struct mst_survey *s)
+{
+    struct mst_task_list *l = &((struct request *)s)->list;
+    struct mst_object o;
+    mst_object_begin(&o);
+    mst_array_write(&l->json, &o.w, "tasks");
+    plug_kv_uint(&o.w, "count", l->count);
+    mst_object_reply(&o, s->m, s->x);
+    return MST_ANSWERED;
+}
+
+static void release(struct mst_survey *s)
+{
+    mst_array_drop(&((struct request *)s)->list.json);
 }
 
 static const char *given(const char *text)
@@ -95,24 +134,25 @@ void mst_on_tasks(void *arg,
                   const struct mu_http_request *req)
 {
     struct mst *m = arg;
-    char node[MST_TEXT_MAX], app[MST_TEXT_MAX], framework[MST_TEXT_MAX];
-    struct mst_task_filter filter = {0};
-    struct mst_page page;
-    struct plug_viewer viewer;
-    if (!mst_lead(m, x, mst_on_tasks) || !mst_get_text(m, x, "node", node) ||
-        !mst_get_text(m, x, "app", app) || !mst_get_text(m, x, "framework", framework) ||
-        !mst_get_flag(m, x, "ended", &filter.with_ended) ||
-        !mst_get_page(m, x, MST_TASKS_MAX, &page)) {
+    (void)req;
+    if (!mst_lead(m, x, mst_on_tasks)) {
         return;
     }
-    struct mst_object o;
-    mst_viewer_init(m, req, &viewer);
-    filter.node = given(node);
-    filter.app_id = given(app);
-    filter.framework = given(framework);
-    mst_object_begin(&o);
-    mu_jw_key(&o.w, "tasks");
-    uint64_t count = mst_write_tasks(&o.w, &viewer, &filter, &page);
-    plug_kv_uint(&o.w, "count", count);
-    mst_object_reply(&o, m, x);
+    struct request *r = mst_survey_create(m, x, mst_on_tasks, sizeof(*r));
+    struct mst_task_filter *filter = &r->list.filter;
+    if (!mst_get_text(m, x, "node", r->node) || !mst_get_text(m, x, "app", r->app) ||
+        !mst_get_text(m, x, "framework", r->framework) ||
+        !mst_get_flag(m, x, "ended", &filter->with_ended) ||
+        !mst_get_page(m, x, MST_TASKS_MAX, &r->list.page)) {
+        mst_survey_destroy(&r->survey);
+        return;
+    }
+    filter->node = given(r->node);
+    filter->app_id = given(r->app);
+    filter->framework = given(r->framework);
+    r->survey.answer = answer;
+    r->survey.release = release;
+    mst_cluster_read_nodes(&r->survey.cluster);
+    mst_task_list_plan(&r->list, &r->survey.cluster);
+    mst_survey_run(&r->survey);
 }

@@ -4,7 +4,9 @@
 
 #include <muster/json_writer.h>
 
-#include "instance.h"
+#include "master/scheduler_id.h"
+#include "master/survey.h"
+#include "requests/answers.h"
 #include "requests/arguments.h"
 
 /* The longest page of a list of tasks. */
@@ -16,11 +18,19 @@ struct mst_task_filter {
     bool with_ended;
 };
 
-/* Write one page as an array. Returns the number of all tasks that match. */
-uint64_t mst_write_tasks(struct mu_jw *w,
-                         const struct plug_viewer *v,
-                         const struct mst_task_filter *filter,
-                         const struct mst_page *page);
+/* One page of tasks. The caller sets `filter` and `page`, and zeroes the rest. */
+struct mst_task_list {
+    struct mst_task_filter filter;
+    struct mst_page page;
+    uint64_t count; /* of all tasks that match */
+    const struct mst_cluster *cluster;
+    struct mst_scheduler_id scheduler;
+    struct mst_array json;
+};
+
+/* Plan to collect the page. c must have its nodes. The caller then writes l->json, and
+ * drops it in any case. */
+void mst_task_list_plan(struct mst_task_list *l, struct mst_cluster *c);
 
 void mst_on_tasks(void *arg,
                   struct mu_http_exchange *x,

@@ -60,6 +60,27 @@ void mst_object_drop(struct mst_object *o)
     mu_buf_release(&o->body);
 }
 
+void mst_array_begin(struct mst_array *a)
+{
+    mu_buf_init(&a->text, BODY_MAX);
+    mu_jw_init(&a->w, &a->text);
+    mu_jw_array_begin(&a->w);
+}
+
+void mst_array_write(struct mst_array *a, struct mu_jw *w, const char *key)
+{
+    mu_jw_array_end(&a->w);
+    mu_jw_key(w, key);
+    mu_jw_raw(w, a->text.data, a->text.len);
+    /* An array with a gap must not look complete. */
+    w->out->overflow |= a->text.overflow;
+}
+
+void mst_array_drop(struct mst_array *a)
+{
+    mu_buf_release(&a->text);
+}
+
 void mst_refuse(
     struct mst *m, struct mu_http_exchange *x, int status, const char *fmt, ...)
 {

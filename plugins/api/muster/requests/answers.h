@@ -25,6 +25,17 @@ void mst_object_reply_with(struct mst_object *o,
 /* Release the object without an answer. */
 void mst_object_drop(struct mst_object *o);
 
+/* An array that is collected before the answer is written. */
+struct mst_array {
+    struct mu_buf text;
+    struct mu_jw w;
+};
+void mst_array_begin(struct mst_array *a);
+/* End the array, and write it as a member of the object that is open in w. */
+void mst_array_write(struct mst_array *a, struct mu_jw *w, const char *key);
+/* Accepts a zeroed array. */
+void mst_array_drop(struct mst_array *a);
+
 /* Answer with an error. The text is a sentence for people. */
 void mst_refuse(struct mst *m,
                 struct mu_http_exchange *x,

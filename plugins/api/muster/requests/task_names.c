@@ -7,6 +7,8 @@
 #include "common/app_of_task.h"
 #include "common/hops.h"
 #include "common/json_members.h"
+#include "common/task_key.h"
+#include "master/survey.h"
 #include "requests/answers.h"
 
 enum { CANDIDATES_MAX = 5 };
@@ -63,6 +65,23 @@ refuse_ambiguous(struct mst *m, struct mu_http_exchange *x, const struct name_se
     mst_object_reply_with(&o, m, x, 409);
 }
 
+/* Return the id that the search has found, or NULL if the request has been refused. */
+static const char *conclude(struct mst *m,
+                            struct mu_http_exchange *x,
+                            const struct name_search *s,
+                            struct mu_task_id *room)
+{
+    if (s->is_id || s->count == 0) {
+        return s->name;
+    }
+    if (s->count > 1) {
+        refuse_ambiguous(m, x, s);
+        return NULL;
+    }
+    *room = s->found[0];
+    return room->s;
+}
+
 const char *mst_get_task(struct mst *m,
                          struct mu_http_exchange *x,
                          enum mu_query_type view,
@@ -85,15 +104,48 @@ const char *mst_get_task(struct mst *m,
     mst_viewer_init(m, req, &viewer);
     /* If this query fails, so does the caller's. */
     (void)plug_view(&viewer, view, NULL, compare_name, &s);
-    if (s.is_id || s.count == 0) {
-        return s.name;
+    return conclude(m, x, &s, room);
+}
+
+struct task_search {
+    struct mst_survey survey;
+    struct name_search names;
+    mst_task_cb found;
+};
+
+static enum mst_progress on_searched(struct mst_survey *survey)
+{
+    struct task_search *s = (struct task_search *)survey;
+    struct mu_task_id room;
+    const char *id = conclude(survey->m, survey->x, &s->names, &room);
+    if (id != NULL) {
+        s->found(survey->m, survey->x, id);
     }
-    if (s.count > 1) {
-        refuse_ambiguous(m, x, &s);
-        return NULL;
+    return MST_ANSWERED;
+}
+
+void mst_find_task(struct mst *m,
+                   struct mu_http_exchange *x,
+                   mu_http_handler_cb handler,
+                   mst_task_cb found)
+{
+    struct task_search *s = mst_survey_create(m, x, handler, sizeof(*s));
+    const char *name = m->host->http_request_of(x)->params[0];
+    struct plug_app_id app;
+    struct plug_task_key key;
+    s->names = (struct name_search){.view = MU_Q_TASKS, .name = name};
+    s->found = found;
+    s->survey.answer = on_searched;
+    /* Most requests have a whole id, and need no search. */
+    if (!plug_app_of_task(name, &app)) {
+        (void)plug_view(&s->survey.cluster.viewer, MU_Q_TASKS, plug_task_key(name, &key),
+                        compare_name, &s->names);
+        if (!s->names.is_id) {
+            mst_cluster_plan(&s->survey.cluster, MU_Q_TASKS, NULL, compare_name,
+                             &s->names);
+        }
     }
-    *room = s.found[0];
-    return room->s;
+    mst_survey_run(&s->survey);
 }
 
 bool mst_may_read_old_run(const struct plug_viewer *v, const char *task_id)

@@ -385,6 +385,7 @@ int scheduler_query(const struct scheduler *s,
 struct scheduler_task_place {
     char app_id[MU_APP_ID_MAX];
     char task_id[MU_ID_MAX];
+    bool is_of_pods; /* set by the caller: read MU_Q_POD_INSTANCES instead */
 };
 /* Read the rows of MU_Q_APP_TASKS in parts: call cb for up to max rows that follow
  * `place`. Between two parts, the tasks may change. Returns 1 if more rows may follow, 0

@@ -9,6 +9,7 @@
 #include <muster/kind/api.h>
 
 #include "base/alloc.h"
+#include "common/task_key.h"
 #include "domain/app/verdict.h"
 #include "launch/matcher.h"
 #include "machine/apps/apps.h"
@@ -428,22 +429,53 @@ static void show_task(const struct sched_task *t, const struct task_query *q)
     container_rows_release(&containers);
 }
 
+static bool is_asked_for(const struct sched_task *t, const struct task_query *q)
+{
+    return t->phase == TASK_LAUNCHED && (t->containers.count > 0) == q->pods;
+}
+
+/* A query about pods need not visit the tasks of apps. */
+static const struct mu_omap_entry *first_task(const struct sched_app *a,
+                                              const struct task_query *q)
+{
+    return q->pods && !a->has_had_pods ? NULL : a->tasks.first;
+}
+
 static int show_tasks(const struct sched_app *a, const struct task_query *q)
 {
     int rows = 0;
-    mu_omap_foreach (e, &a->tasks) {
-        const struct sched_task *t = e->value;
-        if (t->phase == TASK_LAUNCHED && (t->containers.count > 0) == q->pods) {
-            show_task(t, q);
+    for (const struct mu_omap_entry *e = first_task(a, q); e != NULL; e = e->next) {
+        if (is_asked_for(e->value, q)) {
+            show_task(e->value, q);
             rows++;
         }
     }
     return rows;
 }
 
+static int query_one_task(const char *task_id, const struct task_query *q)
+{
+    struct mu_task_id id;
+    struct scheduler_container *container;
+    size_t len = strlen(task_id);
+    if (len >= sizeof(id.s)) {
+        return 0;
+    }
+    memcpy(id.s, task_id, len + 1);
+    const struct sched_task *t = task_of_update(q->s, &id, &container);
+    if (t == NULL || !is_asked_for(t, q)) {
+        return 0;
+    }
+    show_task(t, q);
+    return 1;
+}
+
 static int
 query_tasks(const struct scheduler *s, const char *key, const struct task_query *q)
 {
+    if (plug_task_of_key(key) != NULL) {
+        return query_one_task(plug_task_of_key(key), q);
+    }
     if (key != NULL) {
         const struct sched_app *a = app_get(s, key);
         return a != NULL ? show_tasks(a, q) : 0;
@@ -457,20 +489,22 @@ query_tasks(const struct scheduler *s, const char *key, const struct task_query 
     return rows;
 }
 
-/* Pass up to *max tasks of one app to the callback, starting at `at`. Returns the next
- * entry to visit, or NULL at the end of the app's tasks. */
+/* Visit up to *max tasks of one app, starting at `at`. Returns the next entry to visit,
+ * or NULL at the end of the app's tasks. */
 static const struct mu_omap_entry *show_some(const struct mu_omap_entry *at,
                                              const struct task_query *q,
                                              struct scheduler_task_place *place,
                                              size_t *max)
 {
-    for (; at != NULL && *max > 0; at = at->next) {
-        const struct sched_task *t = at->value;
-        if (t->phase == TASK_LAUNCHED && t->containers.count == 0) {
-            show_task(t, q);
-            (void)snprintf(place->task_id, sizeof(place->task_id), "%s", at->key);
-            (*max)--;
+    const char *last = NULL;
+    for (; at != NULL && *max > 0; at = at->next, (*max)--) {
+        if (is_asked_for(at->value, q)) {
+            show_task(at->value, q);
         }
+        last = at->key;
+    }
+    if (last != NULL) {
+        (void)snprintf(place->task_id, sizeof(place->task_id), "%s", last);
     }
     return at;
 }
@@ -483,7 +517,8 @@ int scheduler_read_tasks(const struct scheduler *s,
                          mu_row_cb cb,
                          void *arg)
 {
-    const struct task_query q = {.s = s, .now_ms = now->mono_ms, .cb = cb, .arg = arg};
+    const struct task_query q = {
+        .s = s, .pods = place->is_of_pods, .now_ms = now->mono_ms, .cb = cb, .arg = arg};
     if (s->state != SCHED_READY) {
         return not_ready(s);
     }
@@ -495,9 +530,10 @@ int scheduler_read_tasks(const struct scheduler *s,
     while (e != NULL) {
         const struct sched_app *a = e->value;
         bool is_begun = strcmp(place->app_id, e->key) == 0;
-        const struct mu_omap_entry *t =
-            is_begun ? mu_omap_upper_bound(&a->tasks, place->task_id) : a->tasks.first;
-        if (!is_begun) {
+        const struct mu_omap_entry *t = first_task(a, &q);
+        if (t != NULL && is_begun) {
+            t = mu_omap_upper_bound(&a->tasks, place->task_id);
+        } else if (t != NULL) {
             (void)snprintf(place->app_id, sizeof(place->app_id), "%s", e->key);
             place->task_id[0] = '\0';
         }

@@ -29,6 +29,7 @@ struct sched_app {
     struct scheduler_failure_record *failure;
     struct mu_omap tasks; /* id -> struct sched_task */
     struct tally tally;
+    bool has_had_pods; /* false: none of `tasks` is an instance of a pod */
     struct replacements replacements;
     struct moving moving;
     struct slots slots;

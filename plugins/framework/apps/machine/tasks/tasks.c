@@ -269,6 +269,7 @@ static uint64_t deadline(const struct scheduler *s, const struct sched_task *t)
 
 void task_touch(struct scheduler *s, struct sched_task *t)
 {
+    t->app->has_had_pods = t->app->has_had_pods || t->containers.count > 0;
     recount(s, t);
     timer_set(s, &t->timer, deadline(s, t));
     app_mark_dirty(s, t->app);
