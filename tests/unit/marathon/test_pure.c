@@ -260,6 +260,33 @@ static void statistics_split_tasks_by_configuration(void **state)
     mrt_task_stats_release(&s);
 }
 
+static void the_median_age_does_not_depend_on_the_order_of_the_tasks(void **state)
+{
+    (void)state;
+    enum { PRIME = 31 };
+    struct mu_app app = {0};
+    for (int64_t stride = 1; stride < PRIME; stride++) {
+        struct mrt_task_stats s = {.app = &app, .now_ms = 100000};
+        struct mu_buf out;
+        struct mu_jw w;
+        /* The ages are 1, 1, 2, 2, ... 15, 15 seconds, or those without one 1. */
+        for (int64_t i = 1; i < PRIME; i++) {
+            int64_t n = i * stride % PRIME;
+            const struct mu_app_task_row row = {.started_ms =
+                                                    s.now_ms - (n + 1) / 2 * 1000};
+            if (n > 1 || stride % 2 == 0) {
+                mrt_task_stats_add(&s, &row);
+            }
+        }
+        mu_buf_init(&out, 4096);
+        mu_jw_init(&w, &out);
+        mrt_task_stats_write(&w, &s);
+        assert_non_null(strstr(mu_buf_str(&out), "\"medianSeconds\":8}"));
+        mu_buf_release(&out);
+        mrt_task_stats_release(&s);
+    }
+}
+
 static void passwords_are_hidden_in_texts(void **state)
 {
     (void)state;
@@ -342,6 +369,7 @@ int main(void)
         cmocka_unit_test(the_port_is_removed_from_a_peer_address),
         cmocka_unit_test(only_running_tasks_are_endpoints),
         cmocka_unit_test(statistics_split_tasks_by_configuration),
+        cmocka_unit_test(the_median_age_does_not_depend_on_the_order_of_the_tasks),
         cmocka_unit_test(passwords_are_hidden_in_texts),
         cmocka_unit_test(texts_are_compared_line_by_line),
     };

@@ -25,34 +25,22 @@ static void write_tasks(void *arg, struct mu_jw *w, const char *app_id)
     p->tail_at = w->out->len;
 }
 
-static void on_checked_task(void *arg, const void *row)
-{
-    const struct mu_app_task_row *t = row;
-    /* Readiness checks begin only when the task runs. */
-    if (t->state == MU_TASK_RUNNING) {
-        mrt_readiness_write(arg, t);
-    }
-}
-
 static void write_readiness(void *arg, struct mu_jw *w, const char *app_id)
 {
     const struct mrt_pages *p = arg;
-    (void)plug_view(&p->viewer, MU_Q_APP_TASKS, app_id, on_checked_task, w);
-}
-
-static void on_counted_task(void *arg, const void *row)
-{
-    mrt_task_stats_add(arg, row);
+    (void)app_id;
+    /* The array is open in w too, so leave out the bracket. */
+    if (p->readiness.len > 1) {
+        mu_jw_raw(w, p->readiness.data + 1, p->readiness.len - 1);
+    }
+    w->out->overflow |= p->readiness.overflow;
 }
 
 static void write_stats(void *arg, struct mu_jw *w, const struct mu_app *app)
 {
-    const struct mrt_pages *p = arg;
-    const struct mu_host *host = p->viewer.host;
-    struct mrt_task_stats stats = {.app = app, .now_ms = host->wall_ms(host)};
-    (void)plug_view(&p->viewer, MU_Q_APP_TASKS, app->id, on_counted_task, &stats);
-    mrt_task_stats_write(w, &stats);
-    mrt_task_stats_release(&stats);
+    struct mrt_pages *p = arg;
+    (void)app;
+    mrt_task_stats_write(w, &p->stats);
 }
 
 /* The caller needs only the number of rows. */
@@ -87,13 +75,13 @@ static void on_page_task(void *arg, const void *row)
     }
 }
 
-/* Pass the next batch of the app's tasks to cb. Returns 1 if more tasks follow, 0 at the
- * end, or a negative code. */
-static int read_tasks(struct mrt_pages *p, const char *app_id, mu_row_cb cb, void *arg)
+/* Pass the next batch of the app's rows of this view to cb. Returns 1 if more tasks
+ * follow, 0 at the end, or a negative code. */
+static int
+read_rows(struct mrt_pages *p, uint32_t type, const char *app_id, mu_row_cb cb, void *arg)
 {
     if (p->tasks == NULL) {
-        p->tasks = plug_read_begin(&p->viewer, MU_Q_APP_TASKS,
-                                   app_id[0] != '\0' ? app_id : NULL);
+        p->tasks = plug_read_begin(&p->viewer, type, app_id[0] != '\0' ? app_id : NULL);
     }
     int rc = plug_read_next(p->tasks, TASKS_AT_ONCE, cb, arg);
     if (rc != 1) {
@@ -106,7 +94,7 @@ static int read_tasks(struct mrt_pages *p, const char *app_id, mu_row_cb cb, voi
 
 int mrt_page_tasks(struct mrt_pages *p, const char *app_id)
 {
-    return read_tasks(p, app_id, on_page_task, p);
+    return read_rows(p, MU_Q_APP_TASKS, app_id, on_page_task, p);
 }
 
 static void on_page_app(void *arg, const void *row)
@@ -120,8 +108,6 @@ static void on_page_app(void *arg, const void *row)
         .last_failure = (p->embed & MRT_EMBED_LAST_FAILURE) != 0,
         .own_members = (p->embed & MRT_EMBED_OWN) != 0,
         .write_tasks = (p->embed & MRT_EMBED_TASKS) != 0 ? write_tasks : NULL,
-        /* The next two callbacks query the core for all tasks of the app, so each of them
-         * is set only if the client asks for its output with `embed`. */
         .write_readiness = (p->embed & MRT_EMBED_READINESS) != 0 ? write_readiness : NULL,
         .write_stats = (p->embed & MRT_EMBED_TASK_STATS) != 0 ? write_stats : NULL,
         .arg = p,
@@ -145,7 +131,40 @@ static void take_tail(struct mrt_pages *p)
     p->comma = false;
 }
 
-int mrt_page_app(struct mrt_pages *p, const char *app_id)
+static void on_collected_task(void *arg, const void *row)
+{
+    struct mrt_pages *p = arg;
+    const struct mu_app_task_row *t = row;
+    /* Readiness checks begin only when the task runs. */
+    if ((p->embed & MRT_EMBED_READINESS) != 0 && t->state == MU_TASK_RUNNING) {
+        mrt_readiness_write(&p->w, t);
+    }
+    if ((p->embed & MRT_EMBED_TASK_STATS) != 0) {
+        mrt_task_stats_add(&p->stats, t);
+    }
+}
+
+/* Collect the readiness results and the statistics from some more tasks. Returns the same
+ * as read_rows(). */
+static int collect(struct mrt_pages *p, const char *app_id)
+{
+    if (p->tasks == NULL) {
+        const struct mu_host *host = p->viewer.host;
+        mu_app_unref(p->app);
+        int rc = mrt_find_app(&p->viewer, app_id, &p->app);
+        mrt_task_stats_release(&p->stats);
+        p->stats = (struct mrt_task_stats){.app = p->app, .now_ms = host->wall_ms(host)};
+        mu_buf_clear(&p->readiness);
+        mu_jw_init(&p->w, &p->readiness);
+        mu_jw_array_begin(&p->w);
+        if (p->app == NULL) {
+            return rc;
+        }
+    }
+    return read_rows(p, MU_Q_APP_TASKS, app_id, on_collected_task, p);
+}
+
+static int write_app(struct mrt_pages *p, const char *app_id)
 {
     if (p->tasks == NULL) {
         int found = plug_view(&p->viewer, MU_Q_APPS, app_id, on_page_app, p);
@@ -158,6 +177,82 @@ int mrt_page_app(struct mrt_pages *p, const char *app_id)
     if (rc == 0) {
         (void)mu_buf_append(&p->pieces.out, p->tail.data, p->tail.len);
         p->comma = true;
+    }
+    return rc;
+}
+
+int mrt_page_app(struct mrt_pages *p, const char *app_id)
+{
+    if ((p->embed & (MRT_EMBED_READINESS | MRT_EMBED_TASK_STATS)) != 0 &&
+        !p->is_collected) {
+        int rc = collect(p, app_id);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    int rc = write_app(p, app_id);
+    p->is_collected = rc == 1;
+    return rc;
+}
+
+static void on_pod_begun(void *arg, const void *row)
+{
+    struct mrt_pages *p = arg;
+    mu_app_unref(p->app);
+    p->app = mu_app_ref(((const struct mu_app_row *)row)->app);
+    mrt_pages_separate(p);
+    mu_jw_init(&p->w, &p->pieces.out);
+    mrt_pod_status_begin(&p->w, p->app, (p->embed & MRT_EMBED_OWN) != 0, &p->tally);
+}
+
+static void on_instance(void *arg, const void *row)
+{
+    struct mrt_pages *p = arg;
+    mrt_pod_instance_write(&p->w, row, &p->tally);
+}
+
+static void on_pod_ended(void *arg, const void *row)
+{
+    struct mrt_pages *p = arg;
+    mrt_pod_status_end(&p->w, p->app, ((const struct mu_app_row *)row)->last_failure,
+                       &p->tally);
+}
+
+int mrt_page_pod_status(struct mrt_pages *p, const char *pod_id)
+{
+    if (p->tasks == NULL) {
+        int found = plug_view(&p->viewer, MU_Q_PODS, pod_id, on_pod_begun, p);
+        if (found <= 0) {
+            return mrt_pages_written(found);
+        }
+    }
+    int rc = read_rows(p, MU_Q_POD_INSTANCES, pod_id, on_instance, p);
+    if (rc == 0 && plug_view(&p->viewer, MU_Q_PODS, pod_id, on_pod_ended, p) <= 0) {
+        mrt_pod_status_end(&p->w, p->app, NULL, &p->tally); /* deleted meanwhile */
+    }
+    return rc;
+}
+
+static void on_v1_task(void *arg, const void *row)
+{
+    mrt_task_write(&((struct mrt_pages *)arg)->w, row, false);
+}
+
+int mrt_page_tasks_by_app(struct mrt_pages *p, const char *app_id)
+{
+    if (p->tasks == NULL) {
+        mrt_pages_separate(p);
+        /* The key and the array each get a fresh writer, because one writer would put a
+         * comma between the two values. */
+        mu_jw_init(&p->w, &p->pieces.out);
+        mu_jw_string(&p->w, app_id + 1);
+        (void)mu_buf_putc(&p->pieces.out, ':');
+        mu_jw_init(&p->w, &p->pieces.out);
+        mu_jw_array_begin(&p->w);
+    }
+    int rc = read_rows(p, MU_Q_APP_TASKS, app_id, on_v1_task, p);
+    if (rc == 0) {
+        mu_jw_array_end(&p->w);
     }
     return rc;
 }
@@ -184,7 +279,7 @@ int mrt_page_lines(struct mrt_pages *p, const char *app_id)
     }
     /* Each line names all tasks of the app, so collect the tasks before the first line is
      * written. */
-    int rc = read_tasks(p, app_id, on_line_task, &p->lines);
+    int rc = read_rows(p, MU_Q_APP_TASKS, app_id, on_line_task, &p->lines);
     if (rc == 0) {
         mrt_tasks_text_write(&p->lines, &p->pieces.out);
         mrt_pages_drop_lines(p);

@@ -14,6 +14,10 @@ int mrt_page_app(struct mrt_pages *p, const char *app_id);
 int mrt_page_tasks(struct mrt_pages *p, const char *app_id);
 /* For mrt_pages_create(): write the app's lines of the text list of endpoints. */
 int mrt_page_lines(struct mrt_pages *p, const char *app_id);
+/* "id": [tasks], as in /v1/tasks. */
+int mrt_page_tasks_by_app(struct mrt_pages *p, const char *app_id);
+/* The status of a pod, with its instances. */
+int mrt_page_pod_status(struct mrt_pages *p, const char *pod_id);
 /* Add to the answer each app below the group `path` for which filter returns true. The
  * path "/" covers all apps, and a NULL filter accepts all apps. Returns 0 or a negative
  * code. */

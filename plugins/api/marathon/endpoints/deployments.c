@@ -33,13 +33,28 @@ static void on_task(void *arg, const void *row)
     }
 }
 
+static void note_no_readiness(void *arg, const void *row)
+{
+    const struct mu_checks *checks = &((const struct mu_app_row *)row)->app->checks;
+    bool has = false;
+    for (size_t i = 0; i < checks->count; i++) {
+        has = has || checks->v[i].purpose == MU_CHECK_READINESS;
+    }
+    *(bool *)arg = !has;
+}
+
 static void write_readiness(void *arg,
                             struct mu_jw *w,
                             const struct mu_deployment_row *d,
                             const char *app_id)
 {
     struct readiness r = {w, d->version_ms};
-    (void)plug_view(arg, MU_Q_APP_TASKS, app_id, on_task, &r);
+    bool has_none = false;
+    /* Most apps have no readiness checks, and need no walk over their tasks. */
+    (void)plug_view(arg, MU_Q_APPS, app_id, note_no_readiness, &has_none);
+    if (!has_none) {
+        (void)plug_view(arg, MU_Q_APP_TASKS, app_id, on_task, &r);
+    }
 }
 
 static void on_deployment(void *arg, const void *row)

@@ -11,6 +11,7 @@
 #include "definitions/app_id.h"
 #include "definitions/codec_request.h"
 #include "definitions/json/problems.h"
+#include "endpoints/app_view.h"
 #include "endpoints/lookup.h"
 #include "marathon.h"
 #include "requests/answer.h"
@@ -406,41 +407,31 @@ void mrt_pod_get(struct mrt_request *rq)
 
 /* ---- status ---- */
 
-struct instances {
-    struct mu_jw *w;
-    struct mrt_pod_tally *tally;
-};
-
-static void on_instance(void *arg, const void *row)
+static void add_pod(void *arg, const void *row)
 {
-    const struct instances *i = arg;
-    mrt_pod_instance_write(i->w, row, i->tally);
+    mrt_pages_add_app(arg, ((const struct mu_app_row *)row)->app->id);
 }
 
-static void write_instances(void *arg,
-                            struct mu_jw *w,
-                            const char *pod_id,
-                            struct mrt_pod_tally *tally)
+/* id is NULL for the list of all pods. */
+static void send_status(struct mrt_request *rq, const char *id)
 {
-    const struct reader *r = arg;
-    struct instances i = {w, tally};
-    (void)plug_view(r->viewer, MU_Q_POD_INSTANCES, pod_id, on_instance, &i);
-}
-
-static void on_status(void *arg, const void *row)
-{
-    struct reader *r = arg;
-    mrt_pod_status_write(&r->w, row, r->own_members, write_instances, r);
+    struct mrt_pages *p = mrt_pages_create(rq, MRT_JSON, mrt_page_pod_status);
+    p->embed = mrt_wants_own_members(rq->http) ? MRT_EMBED_OWN : 0;
+    mrt_pages_add_text(p, id == NULL ? "[" : "");
+    int rows = plug_view(&rq->viewer, MU_Q_PODS, id, add_pod, p);
+    mrt_pages_add_text(p, id == NULL ? "]" : "");
+    mrt_pages_conclude(rq, p, mrt_pages_written(rows),
+                       id != NULL && rows <= 0 ? "Pod" : NULL);
 }
 
 void mrt_pods_status(struct mrt_request *rq)
 {
-    answer_list(rq, MU_Q_PODS, NULL, on_status);
+    send_status(rq, NULL);
 }
 
 void mrt_pod_status(struct mrt_request *rq)
 {
-    answer_one(rq, on_status);
+    send_status(rq, rq->id);
 }
 
 /* ---- versions ---- */

@@ -16,7 +16,6 @@
 #include "requests/calls.h"
 #include "requests/pages.h"
 #include "rows/app_row.h"
-#include "rows/task_row.h"
 
 /* ---- lists ---- */
 
@@ -37,28 +36,6 @@ static void on_app(void *arg, const void *row)
 static int page_flat_app(struct mrt_pages *p, const char *app_id)
 {
     int rc = plug_view(&p->viewer, MU_Q_APPS, app_id, on_app, p);
-    return mrt_pages_written(rc);
-}
-
-static void on_task(void *arg, const void *row)
-{
-    mrt_task_write(arg, row, false);
-}
-
-/* Write "id": [tasks]. */
-static int page_tasks_by_app(struct mrt_pages *p, const char *app_id)
-{
-    struct mu_jw w;
-    mrt_pages_separate(p);
-    /* The key and the array each get a fresh writer, because one writer would put a comma
-     * between the two values. */
-    mu_jw_init(&w, &p->pieces.out);
-    mu_jw_string(&w, app_id + 1);
-    (void)mu_buf_putc(&p->pieces.out, ':');
-    mu_jw_init(&w, &p->pieces.out);
-    mu_jw_array_begin(&w);
-    int rc = plug_view(&p->viewer, MU_Q_APP_TASKS, app_id, on_task, &w);
-    mu_jw_array_end(&w);
     return mrt_pages_written(rc);
 }
 
@@ -114,7 +91,7 @@ void mrt_v1_search(struct mrt_request *rq)
 
 void mrt_v1_tasks(struct mrt_request *rq)
 {
-    struct mrt_pages *p = mrt_pages_create(rq, MRT_JSON, page_tasks_by_app);
+    struct mrt_pages *p = mrt_pages_create(rq, MRT_JSON, mrt_page_tasks_by_app);
     send_all(rq, p, "{", "}", NULL, NULL);
 }
 
@@ -136,7 +113,7 @@ static void send_one(struct mrt_request *rq,
 
 void mrt_v1_app_tasks(struct mrt_request *rq)
 {
-    send_one(rq, mrt_pages_create(rq, MRT_JSON, page_tasks_by_app), "{", "}");
+    send_one(rq, mrt_pages_create(rq, MRT_JSON, mrt_page_tasks_by_app), "{", "}");
 }
 
 void mrt_v1_endpoints(struct mrt_request *rq)

@@ -54,6 +54,9 @@ void mrt_pages_free(struct mrt_pages *p)
     plug_pieces_release(&p->pieces);
     mu_buf_release(&p->entries);
     mu_buf_release(&p->tail);
+    mu_app_unref(p->app);
+    mrt_task_stats_release(&p->stats);
+    mu_buf_release(&p->readiness);
     plug_read_end(p->tasks);
     free(p->tasks_of);
     free(p);
@@ -106,6 +109,7 @@ mrt_pages_create(const struct mrt_request *rq, const char *type, mrt_pages_cb wr
     p->pieces.destroy = destroy;
     mu_buf_init(&p->entries, ENTRIES_MAX_BYTES);
     mu_buf_init(&p->tail, OUT_MAX);
+    mu_buf_init(&p->readiness, OUT_MAX);
     return p;
 }
 

@@ -14,6 +14,8 @@
 #include "common/pieces.h"
 #include "requests/answer.h"
 #include "rows/endpoint_lines.h"
+#include "rows/pod_row.h"
+#include "rows/task_stats.h"
 
 struct mrt_pages;
 
@@ -40,6 +42,14 @@ struct mrt_pages {
     /* The plain-text lines that are being collected for the current app. They hold a
      * reference to its definition. */
     struct mrt_tasks_text lines;
+    /* The app or pod that write_app has begun, as a reference. NULL: none. */
+    struct mu_app *app;
+    /* What is collected from the tasks of an app before the app is written. */
+    bool is_collected;
+    struct mrt_task_stats stats;
+    struct mu_buf readiness; /* an open JSON array */
+    struct mu_jw w;          /* writes `readiness`, or a list that is begun */
+    struct mrt_pod_tally tally;
     /* The text that follows the embedded tasks of an app. */
     struct mu_buf tail;
     size_t tail_at; /* where the tail begins in pieces.out, before it is moved */

@@ -257,28 +257,29 @@ static void history_write(struct mu_jw *w, const struct mu_task_failure *f)
     mu_jw_array_end(w);
 }
 
-void mrt_pod_status_write(struct mu_jw *w,
-                          const struct mu_app_row *pod,
+void mrt_pod_status_begin(struct mu_jw *w,
+                          const struct mu_app *pod,
                           bool own_members,
-                          void (*write_instances)(void *arg,
-                                                  struct mu_jw *w,
-                                                  const char *pod_id,
-                                                  struct mrt_pod_tally *tally),
-                          void *arg)
+                          struct mrt_pod_tally *out_tally)
 {
-    struct mrt_pod_tally tally = {.changed_ms = pod->app->version_ms};
+    *out_tally = (struct mrt_pod_tally){.changed_ms = pod->version_ms};
     mu_jw_object_begin(w);
-    mu_jw_kv_string(w, "id", pod->app->id);
+    mu_jw_kv_string(w, "id", pod->id);
     mu_jw_key(w, "spec");
-    mrt_pod_write(w, pod->app, own_members);
+    mrt_pod_write(w, pod, own_members);
     plug_kv_array(w, "instances");
-    write_instances(arg, w, pod->app->id, &tally);
+}
+
+void mrt_pod_status_end(struct mu_jw *w,
+                        const struct mu_app *pod,
+                        const struct mu_task_failure *failure,
+                        const struct mrt_pod_tally *tally)
+{
     mu_jw_array_end(w);
     /* The pod's status is computed from its instances, so it is written after them. */
-    mu_jw_kv_string(w, "status",
-                    tally.stable >= pod->app->instances ? "STABLE" : "DEGRADED");
-    mrt_time_write(w, "statusSince", tally.changed_ms);
-    history_write(w, pod->last_failure);
-    times_write(w, tally.changed_ms);
+    mu_jw_kv_string(w, "status", tally->stable >= pod->instances ? "STABLE" : "DEGRADED");
+    mrt_time_write(w, "statusSince", tally->changed_ms);
+    history_write(w, failure);
+    times_write(w, tally->changed_ms);
     mu_jw_object_end(w);
 }

@@ -18,15 +18,15 @@ struct mrt_pod_tally {
 void mrt_pod_instance_write(struct mu_jw *w,
                             const struct mu_app_task_row *t,
                             struct mrt_pod_tally *tally);
-/* Write an element of GET /v2/pods/::status. write_instances writes the elements of
- * `instances` with mrt_pod_instance_write(). */
-void mrt_pod_status_write(struct mu_jw *w,
-                          const struct mu_app_row *pod,
+/* Write an element of GET /v2/pods/::status. Between these two calls, write the instances
+ * with mrt_pod_instance_write(). `failure` may be NULL. */
+void mrt_pod_status_begin(struct mu_jw *w,
+                          const struct mu_app *pod,
                           bool own_members,
-                          void (*write_instances)(void *arg,
-                                                  struct mu_jw *w,
-                                                  const char *pod_id,
-                                                  struct mrt_pod_tally *tally),
-                          void *arg);
+                          struct mrt_pod_tally *out_tally);
+void mrt_pod_status_end(struct mu_jw *w,
+                        const struct mu_app *pod,
+                        const struct mu_task_failure *failure,
+                        const struct mrt_pod_tally *tally);
 
 #endif

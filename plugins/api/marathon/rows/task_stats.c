@@ -36,10 +36,31 @@ void mrt_task_stats_add(struct mrt_task_stats *s, const struct mu_app_task_row *
     }
 }
 
-static int compare_ages(const void *a, const void *b)
+/* Return the value that would have the index k if v were sorted. This is Hoare's
+ * selection, which reorders v. Sorting the ages of a large app would hold up the loop. */
+static int64_t select_age(int64_t *v, size_t count, ptrdiff_t k)
 {
-    int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
-    return (x > y) - (x < y);
+    ptrdiff_t low = 0, high = (ptrdiff_t)count - 1;
+    while (low < high) {
+        int64_t pivot = v[k];
+        ptrdiff_t i = low, j = high;
+        while (i <= j) {
+            while (v[i] < pivot) {
+                i++;
+            }
+            while (pivot < v[j]) {
+                j--;
+            }
+            if (i <= j) {
+                int64_t age = v[i];
+                v[i++] = v[j];
+                v[j--] = age;
+            }
+        }
+        low = j < k ? i : low;
+        high = k < i ? j : high;
+    }
+    return v[k];
 }
 
 static void write_life_time(struct mu_jw *w, struct mrt_stats *s)
@@ -48,13 +69,12 @@ static void write_life_time(struct mu_jw *w, struct mrt_stats *s)
     if (s->age_count == 0) {
         return;
     }
-    qsort(s->ages_ms, s->age_count, sizeof(int64_t), compare_ages);
     for (size_t i = 0; i < s->age_count; i++) {
         sum += (double)s->ages_ms[i];
     }
     /* With an even number of tasks, the median is the mean of the two middle values. */
-    int64_t low = s->ages_ms[(s->age_count - 1) / 2];
-    int64_t high = s->ages_ms[s->age_count / 2];
+    int64_t low = select_age(s->ages_ms, s->age_count, (ptrdiff_t)(s->age_count - 1) / 2);
+    int64_t high = select_age(s->ages_ms, s->age_count, (ptrdiff_t)s->age_count / 2);
     plug_kv_object(w, "lifeTime");
     mu_jw_key(w, "averageSeconds");
     mu_jw_double(w, sum / (double)s->age_count / 1000.0);
