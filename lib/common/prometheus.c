@@ -12,6 +12,8 @@
 #include "common/metric_name.h"
 
 #define SAMPLE_MAX 2048 /* bytes for a sample's name, and again for its labels */
+#define METRICS_AT_ONCE 16
+#define VALUES_MAX ((size_t)1024 * 1024 * 1024) /* bytes */
 
 static void write_name(struct mu_buf *out, const char *name)
 {
@@ -85,11 +87,47 @@ struct sample {
     double value;
     const char *pattern;
 };
-struct samples {
-    struct mu_buf *out;
+struct plug_prom {
+    /* For each metric: the bytes of its value, its name and a NUL. */
+    struct mu_buf values;
+    size_t at; /* the next metric in `values` */
+    /* A binary heap, which sorts the samples a little at a time. */
     struct sample *v;
     size_t count, cap;
+    char *last_name; /* of the sample that was written last; NULL: none */
 };
+
+static bool is_before(const struct sample *x, const struct sample *y)
+{
+    int order = strcmp(x->name, y->name);
+    return (order != 0 ? order : strcmp(x->labels, y->labels)) < 0;
+}
+
+static void push_sample(struct plug_prom *p, struct sample one)
+{
+    p->v = plug_grow(p->v, p->count, &p->cap, sizeof(*p->v));
+    size_t i = p->count++;
+    for (; i > 0 && is_before(&one, &p->v[(i - 1) / 2]); i = (i - 1) / 2) {
+        p->v[i] = p->v[(i - 1) / 2];
+    }
+    p->v[i] = one;
+}
+
+static struct sample take_first_sample(struct plug_prom *p)
+{
+    const struct sample first = p->v[0], last = p->v[--p->count];
+    size_t i = 0;
+    for (size_t child = 1; child < p->count; child = 2 * i + 1) {
+        child += child + 1 < p->count && is_before(&p->v[child + 1], &p->v[child]);
+        if (!is_before(&p->v[child], &last)) {
+            break;
+        }
+        p->v[i] = p->v[child];
+        i = child;
+    }
+    p->v[i] = last;
+    return first;
+}
 
 /* Write the fixed parts of the pattern. If its last part is a label, append "by_LABEL",
  * because the name without this suffix belongs to the metric that holds the total. */
@@ -112,7 +150,8 @@ static void write_pattern(struct mu_buf *out, const char *pattern)
     }
 }
 
-static void add_sample(struct samples *s, const struct plug_metric_name *n, double value)
+static void
+add_sample(struct plug_prom *p, const struct plug_metric_name *n, double value)
 {
     struct mu_buf name, labels;
     mu_buf_init(&name, SAMPLE_MAX);
@@ -127,21 +166,29 @@ static void add_sample(struct samples *s, const struct plug_metric_name *n, doub
         write_label(&labels, &(struct plug_prom_label){key, text});
     }
     (void)mu_buf_putc(&labels, '}');
-    s->v = plug_grow(s->v, s->count, &s->cap, sizeof(*s->v));
-    s->v[s->count++] =
-        (struct sample){plug_strdup(mu_buf_str(&name)), plug_strdup(mu_buf_str(&labels)),
-                        value, n->pattern};
+    push_sample(p, (struct sample){plug_strdup(mu_buf_str(&name)),
+                                   plug_strdup(mu_buf_str(&labels)), value, n->pattern});
     mu_buf_release(&name);
     mu_buf_release(&labels);
 }
 
-static void on_metric(void *arg, const char *name, double value)
+static void keep_metric(void *arg, const char *name, double value)
 {
-    struct samples *s = arg;
-    struct mu_buf *out = s->out;
+    struct plug_prom *p = arg;
+    (void)mu_buf_append(&p->values, &value, sizeof(value));
+    (void)mu_buf_append(&p->values, name, strlen(name) + 1);
+}
+
+/* A metric without labels is written at once. The others follow when all are sorted. */
+static void read_metric(struct plug_prom *p, struct mu_buf *out)
+{
     struct plug_metric_name parsed;
+    double value;
+    const char *name = p->values.data + p->at + sizeof(value);
+    memcpy(&value, p->values.data + p->at, sizeof(value));
+    p->at += sizeof(value) + strlen(name) + 1;
     if (plug_metric_parse(name, &parsed)) {
-        add_sample(s, &parsed, value);
+        add_sample(p, &parsed, value);
         return;
     }
     describe(out, name, name);
@@ -149,35 +196,67 @@ static void on_metric(void *arg, const char *name, double value)
     write_value(out, value);
 }
 
-static int by_name_and_labels(const void *a, const void *b)
+static void write_first_sample(struct plug_prom *p, struct mu_buf *out)
 {
-    const struct sample *x = a;
-    const struct sample *y = b;
-    int order = strcmp(x->name, y->name);
-    return order != 0 ? order : strcmp(x->labels, y->labels);
+    const struct sample one = take_first_sample(p);
+    if (p->last_name == NULL || strcmp(p->last_name, one.name) != 0) {
+        describe(out, one.name, one.pattern);
+    }
+    (void)mu_buf_puts(out, one.name);
+    (void)mu_buf_puts(out, one.labels);
+    write_value(out, one.value);
+    free(p->last_name);
+    p->last_name = one.name;
+    free(one.labels);
+}
+
+struct plug_prom *plug_prom_open(const struct plug_viewer *v)
+{
+    struct plug_prom *p = PLUG_NEW(struct plug_prom);
+    mu_buf_init(&p->values, VALUES_MAX);
+    plug_view_metrics(v, keep_metric, p);
+    return p;
+}
+
+bool plug_prom_write(struct plug_prom *p, struct mu_buf *out)
+{
+    if (!mu_buf_ok(&p->values)) {
+        out->overflow = true;
+        return false;
+    }
+    for (size_t i = 0; i < METRICS_AT_ONCE; i++) {
+        if (p->at < p->values.len) {
+            read_metric(p, out);
+        } else if (p->count > 0) {
+            write_first_sample(p, out);
+        } else {
+            return false;
+        }
+    }
+    return true;
+}
+
+void plug_prom_close(struct plug_prom *p)
+{
+    if (p == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < p->count; i++) {
+        free(p->v[i].name);
+        free(p->v[i].labels);
+    }
+    free(p->v);
+    free(p->last_name);
+    mu_buf_release(&p->values);
+    free(p);
 }
 
 void plug_prom_host(struct mu_buf *out, const struct plug_viewer *v)
 {
-    struct samples s = {.out = out};
-    plug_view_metrics(v, on_metric, &s);
-    if (s.count > 1) {
-        qsort(s.v, s.count, sizeof(*s.v), by_name_and_labels);
+    struct plug_prom *p = plug_prom_open(v);
+    while (plug_prom_write(p, out)) {
     }
-    for (size_t i = 0; i < s.count; i++) {
-        const struct sample *one = &s.v[i];
-        if (i == 0 || strcmp(s.v[i - 1].name, one->name) != 0) {
-            describe(out, one->name, one->pattern);
-        }
-        (void)mu_buf_puts(out, one->name);
-        (void)mu_buf_puts(out, one->labels);
-        write_value(out, one->value);
-    }
-    for (size_t i = 0; i < s.count; i++) {
-        free(s.v[i].name);
-        free(s.v[i].labels);
-    }
-    free(s.v);
+    plug_prom_close(p);
 }
 
 /* ---- other metrics ---- */

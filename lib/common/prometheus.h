@@ -21,6 +21,13 @@ struct plug_prom_label {
  * labels, so "master/frameworks/NAME/ID/calls/accept" becomes
  * master_frameworks_calls_by_type. */
 void plug_prom_host(struct mu_buf *out, const struct plug_viewer *v);
+/* The same in steps, because 10,000 jobs have 40,000 metrics. plug_prom_open() takes the
+ * values. plug_prom_write() writes a few of them or none, and returns true if more
+ * follow. plug_prom_close() accepts NULL. */
+struct plug_prom;
+struct plug_prom *plug_prom_open(const struct plug_viewer *v);
+bool plug_prom_write(struct plug_prom *p, struct mu_buf *out);
+void plug_prom_close(struct plug_prom *p);
 /* Begin a gauge. The help text must be a single line. */
 void plug_prom_gauge(struct mu_buf *out, const char *name, const char *help);
 void plug_prom_sample(struct mu_buf *out,

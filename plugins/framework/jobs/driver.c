@@ -602,9 +602,14 @@ static void on_job_metrics(void *arg, const struct job_row *row)
         {"missed_total", (double)row->missed_count},
     };
     /* One-off jobs come and go, and each would leave its series behind. */
-    for (size_t i = 0; i < MU_COUNT_OF(values) && !row->job->is_once; i++) {
-        char name[JOB_ID_MAX + 64];
-        (void)snprintf(name, sizeof(name), "job/%s/%s", row->job->id, values[i].name);
+    if (row->job->is_once) {
+        return;
+    }
+    /* There may be 10,000 jobs, and snprintf() would take most of the time. */
+    char name[JOB_ID_MAX + 64] = "job/";
+    char *end = stpcpy(stpcpy(name + strlen(name), row->job->id), "/");
+    for (size_t i = 0; i < MU_COUNT_OF(values); i++) {
+        memcpy(end, values[i].name, strlen(values[i].name) + 1);
         sink->cb(sink->arg, name, values[i].value);
     }
 }

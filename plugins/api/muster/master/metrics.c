@@ -185,6 +185,7 @@ struct answer {
     struct plug_viewer viewer;
     struct plug_leadership leadership;
     enum step step;
+    struct plug_prom *of_host;
     struct rows rows; /* first the apps, then the agents */
     size_t gauge;     /* the next gauge to write */
 };
@@ -194,6 +195,7 @@ static void destroy(struct plug_pieces *p)
     struct answer *a = (struct answer *)p;
     release_rows(&a->rows);
     mst_cluster_release(&a->rows.cluster);
+    plug_prom_close(a->of_host);
     plug_pieces_release(p);
     free(a);
 }
@@ -206,7 +208,9 @@ static void on_master(void *arg, const void *row)
 static enum step write_host(struct answer *a)
 {
     bool leads = false;
-    plug_prom_host(&a->pieces.out, &a->viewer);
+    if (plug_prom_write(a->of_host, &a->pieces.out)) {
+        return STEP_HOST;
+    }
     (void)plug_view(&a->viewer, MU_Q_MASTER, NULL, on_master, &leads);
     /* Prometheus reads every master. If every master reported the apps and agents, sums
      * would count them several times. */
@@ -280,6 +284,7 @@ void mst_on_master_metrics(void *arg,
     a->pieces.destroy = destroy;
     mst_viewer_init(m, req, &a->viewer);
     plug_leadership_note(&a->leadership, a->viewer.core);
+    a->of_host = plug_prom_open(&a->viewer);
     if (plug_pieces_fill(&a->pieces) == 1) {
         plug_pieces_send(&a->pieces, &m->long_answers, &type, 1);
         return;
