@@ -1,0 +1,118 @@
+"""The longest turn of the master's loop during each reading route of Marathon's port, with 100,000 tasks and then 10,000 jobs.
+
+    routes.py [TASKS [WORD...]]    asks only the routes that contain one of the words"""
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import time
+import unittest.mock
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.append(str(ROOT / "tests/integration"))
+
+import cluster  # noqa: E402
+import meter  # noqa: E402
+import views  # noqa: E402
+
+ALL = "embed=apps.tasks&embed=apps.counts&embed=apps.readiness&embed=apps.taskStats&embed=apps.lastTaskFailure"
+OF_TASKS = f"""
+    /muster/status /muster/apps /muster/apps?since= /muster/apps?search=app /muster/apps/large /muster/apps/group-0/app-0 /muster/apps/pod
+    /muster/versions/large /muster/deployments/DEPLOYMENT /muster/history /muster/nodes /muster/nodes/NODE
+    /muster/tasks /muster/tasks?app=/large&offset=10000 /muster/tasks?node=NODE&ended=true /muster/tasks/TASK /muster/tasks/NAME
+    /muster/tasks/TASK/usage /muster/tasks/NAME/usage /muster/frameworks /muster/frameworks/FRAMEWORK /muster/roles /muster/volumes /muster/orphans
+    /muster/rebalance /muster/secrets /muster/backup /muster/backup/ready /muster/services /muster/services?view=problems /muster/traefik
+    /metrics /metrics/prometheus /ping /config / /ui /ui/apps
+    /v2/apps /v2/apps?{ALL} /v2/apps/large /v2/apps/large?{ALL} /v2/apps/large/tasks /v2/apps/large/versions /v2/apps/* /v2/apps/*/tasks
+    /v2/groups /v2/groups?embed=group.groups&embed=group.pods&embed=group.apps&embed=group.apps.tasks&embed=group.apps.taskStats
+    /v2/groups/apps /v2/groups/versions /v2/pods /v2/pods/::status /v2/pods/pod::status /v2/deployments /v2/tasks /v2/tasks?
+    /v2/queue?embed=lastUnusedOffers /v2/eventSubscriptions /v2/info /v2/leader /v2/plugins
+    /v1/apps /v1/apps/search?id=app /v1/apps/large/tasks /v1/tasks /v1/endpoints /v1/endpoints/large""".split()
+OF_JOBS = """
+    /muster/status /metrics /metrics/prometheus /muster/jobs /muster/jobs/job-0 /muster/jobs/job-0/runs /muster/jobs/job-0/runs/none
+    /v1/jobs?embed=activeRuns&embed=schedules&embed=history /v1/jobs/job-0 /v1/jobs/job-0/schedules /v1/jobs/job-0/schedules/none
+    /v1/jobs/job-0/runs /v1/jobs/job-0/runs/none /v1/queue""".split()
+# Streams, routes that only change something, routes that an agent answers, and routes of the jobs' own port.
+NOT_ASKED = re.compile(r"/v2/events|/ui/(socket|exec|files)|/v2/(tasks/delete|queue/|deployments/)|/muster/apply|/\{rest|"
+                       r"/muster/(usage|nodes/\{id\}/agent|tasks/\{task\}/)|/info|/leader|/v1/metrics")
+
+
+def forgotten():
+    """The patterns in the plugins' tables of routes that no request above matches."""
+    asked = [path.partition("?")[0] for path in OF_TASKS + OF_JOBS]
+    missing = set()
+    for source in ROOT.glob("plugins/api/*/*.c"):
+        if source.parent.name in ("marathon", "muster", "jobs", "services", "secrets", "ui") and source.name in ("routes.c", "plugin.c"):
+            for pattern in re.findall(r'(?:"GET", |\{"marathon", |^    \{)"(/[^"]*)",', source.read_text(), re.M):
+                form = re.sub(r"\{\w+\}", "[^/]+", re.sub(r"\{\w+\.\.\.\}", ".+", pattern))
+                if not NOT_ASKED.match(pattern) and not any(re.fullmatch(form, path) for path in asked):
+                    missing.add(pattern)
+    return missing
+
+
+def change(port, method, path, body):
+    status, _, answer = cluster.request(port, method, path, body)
+    cluster.check(status < 300, f"{method} {path}", answer)
+    return answer
+
+
+def furnish(port, tasks):
+    """Add a pod, a service, and a deployment that does not end. Return the values for the capital words in the paths."""
+    small = {"cmd": "exec sleep 1000", "cpus": 0.01, "mem": 8}
+    container = {"name": "main", "exec": {"command": {"shell": small["cmd"]}}, "resources": {"cpus": 0.01, "mem": 8}}
+    change(port, "POST", "/v2/pods", {"id": "/pod", "scaling": {"kind": "fixed", "instances": tasks // 50}, "containers": [container]})
+    change(port, "POST", "/v2/apps", {**small, "id": "/service", "instances": tasks // 50, "portDefinitions": [{"name": "http"}], "expose": [{"as": 80}]})
+    # Simulated agents do not start the containers of pods, so those instances stay staged.
+    cluster.wait(lambda: len(cluster.request(port, "GET", "/v2/deployments")[2]) <= 1, "the service runs", 60, 0.5)
+    deployment = change(port, "PUT", "/v2/apps/large", {"cpus": 1000, "upgradeStrategy": {"minimumHealthCapacity": 1, "maximumOverCapacity": 0.0001}})
+    task = change(port, "GET", "/muster/tasks?app=/large&limit=1", None)["tasks"][0]
+    return {"TASK": task["id"], "NAME": task["name"], "NODE": task["node"], "FRAMEWORK": task["framework"], "DEPLOYMENT": deployment["deploymentId"]}
+
+
+def ask(ports, log, path):
+    """Return the longest turn and the longest wait of another client in milliseconds, and the status and time of the answer."""
+    time.sleep(0.11)  # for this long after a line, the master logs only turns that are still longer
+    log.read()
+    command = ["curl", "-sS", "-g", "-o", "/dev/null", "-m", "60", "-w", "%{http_code} in %{time_total} s", f"http://127.0.0.1:{ports['marathon']}{path}"]
+    with views.Waits(ports["master"], pause=0.002) as waits:
+        answer = subprocess.run(command + (["-H", "Accept: text/plain"] if path.endswith("?") else []), stdout=subprocess.PIPE, text=True, check=True).stdout
+    turns = re.findall(r'long turn of the event loop.*processor_ms=(\d+).*work="?([^:]*)', log.read())
+    turn, work = max(((int(ms), work) for ms, work in turns), default=(0, ""))
+    return turn, waits.longest * 1000, answer + (f"; the turn ran {work}" if turn >= 10 else "")
+
+
+def measure(table, tasks, words=()):
+    cluster.check(not forgotten(), "every route is asked", forgotten())
+    found = {}
+
+    def ask_all(paths, suffix):
+        for path in paths:
+            if not words or any(word in path + suffix for word in words):
+                name = path.replace(ALL, "embed=...")[:44] + suffix
+                turn, wait, answer = found[name] = ask(ports, log, re.sub("|".join(values), lambda word: values[word[0]], path))
+                if has_turns:
+                    table.row(f"  {name}", f"{turn} ms", "", f"{answer}; another client waited {wait:.0f} ms")
+
+    with unittest.mock.patch.dict(os.environ, MUSTER_LONG_TURN="1ms"), views.tasks_running(tasks) as (ports, pid):
+        has_turns = "loop/longest_turn_secs" in cluster.request(ports["master"], "GET", "/metrics/snapshot")[2]
+        values = furnish(ports["marathon"], tasks)
+        with open(f"/proc/{pid}/fd/2", encoding="utf-8", errors="replace") as log:
+            ask_all(OF_TASKS, "")
+            for first in range(0, tasks // 10, 1000):
+                jobs = [{"id": f"job-{n}", "run": {"cmd": "true", "cpus": 0.1, "mem": 32}} for n in range(first, first + 1000)]
+                change(ports["marathon"], "POST", "/muster/jobs", {"jobs": jobs})
+            ask_all(OF_JOBS, ", with jobs")
+    if has_turns:
+        worst = max(found, key=lambda name: found[name][0])
+        table.row(f"longest turn during any reading route, {tasks} tasks", f"{found[worst][0]} ms", "< 20 ms", worst)
+    worst = max(found, key=lambda name: found[name][1])
+    table.row(f"longest wait during any reading route, {tasks} tasks", f"{found[worst][1]:.0f} ms", "", worst)
+
+
+def run(table, quick):
+    measure(table, 10_000 if quick else 100_000)
+
+
+if __name__ == "__main__":
+    measure(meter.Table(), int(sys.argv[1]) if len(sys.argv) > 1 else 100_000, sys.argv[2:])
