@@ -89,6 +89,23 @@ static void reading_continues_if_the_task_that_was_read_last_ends(void **state)
     finish(&r);
 }
 
+static void a_task_is_found_by_its_id(void **state)
+{
+    (void)state;
+    static const char *const keys[] = {MU_KEY_OF_TASK "t4", MU_KEY_OF_TASK "t3",
+                                       MU_KEY_OF_TASK "t", MU_KEY_OF_TASK};
+    struct reading r;
+    struct seen seen = {0};
+    begin(&r);
+    end_task(&r, "t3");
+    end_task(&r, "t5");
+    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
+        assert_int_equal(master_query(r.k.m, MU_Q_TASKS, keys[i], on_task, &seen), i < 2);
+    }
+    assert_string_equal(seen.text, "t4 t3! ");
+    finish(&r);
+}
+
 static void completed_tasks_are_listed_last(void **state)
 {
     (void)state;
@@ -167,6 +184,7 @@ int main(void)
         cmocka_unit_test(long_history_loses_its_oldest_statuses),
         cmocka_unit_test(a_task_that_ends_during_the_reading_is_listed_once),
         cmocka_unit_test(reading_continues_if_the_task_that_was_read_last_ends),
+        cmocka_unit_test(a_task_is_found_by_its_id),
         cmocka_unit_test(completed_tasks_are_listed_last),
         cmocka_unit_test(reading_tasks_fails_after_the_leadership_is_lost),
         cmocka_unit_test(task_reader_created_after_the_leadership_is_lost_fails),

@@ -56,6 +56,7 @@ struct world {
     size_t execs;
     mu_cb due; /* the timer without a delay; NULL: none */
     void *due_arg;
+    bool is_for_metrics;
     int64_t elected_ms;
     size_t walks; /* over the tasks of all apps */
 };
@@ -130,24 +131,17 @@ static void begin_work(const struct mu_host *h, const char *what)
     (void)what;
 }
 
-/* So a survey pauses after each step. */
-static bool has_time(const struct mu_host *h)
-{
-    (void)h;
-    return false;
-}
-
 static void timer_cancel(const struct mu_host *h, struct mu_timer *t)
 {
     (void)h;
     (void)t;
 }
 
-/* This host cannot send an answer in pieces, so its slices never end. */
+/* A survey pauses after each step. This host cannot send an answer in pieces, so the
+ * slices of the metrics never end. */
 static bool has_time(const struct mu_host *h)
 {
-    (void)h;
-    return true;
+    return ((const struct world *)h->impl)->is_for_metrics;
 }
 
 static uint64_t now_ms(const struct mu_host *h)
@@ -416,7 +410,7 @@ static struct world *open_world(uint32_t role)
                                .impl = w,
                                .http_serve = host_serve,
                                .http_reply = host_reply,
-                               .has_time = has_time,
+
                                .http_request_of = request_of,
                                .http_on_close = on_close,
                                .timer_start = timer_start,
@@ -509,6 +503,7 @@ static int ask(struct world *w, const char *target, const char *text, bool *out_
         pointers[i] = params[i];
     }
     x.req.param_count = match.hole_count;
+    w->is_for_metrics = strcmp(path, "/metrics/prometheus") == 0;
     match.target.handler(match.target.arg, &x, &x.req);
     while (turn(w)) {
     }
