@@ -605,9 +605,9 @@ static void on_job_metrics(void *arg, const struct job_row *row)
     if (row->job->is_once) {
         return;
     }
-    /* There may be 10,000 jobs, and snprintf() would take most of the time. */
-    char name[JOB_ID_MAX + 64] = "job/";
-    char *end = stpcpy(stpcpy(name + strlen(name), row->job->id), "/");
+    /* There may be 10,000 jobs, so the id is formatted only once. It fits. */
+    char name[JOB_ID_MAX + 64];
+    char *end = name + snprintf(name, sizeof(name), "job/%s/", row->job->id);
     for (size_t i = 0; i < MU_COUNT_OF(values); i++) {
         memcpy(end, values[i].name, strlen(values[i].name) + 1);
         sink->cb(sink->arg, name, values[i].value);
