@@ -303,52 +303,72 @@ uint64_t trf_packets_count(const char *table, const char *chain)
 
 /* ---- connections ---- */
 
-struct unanswered_search {
-    struct inet_diag_req_v2 request;
-    uint32_t uid;
-    bool (*is_ours)(void *arg, const char *peer);
-    void *arg;
-    int result;
+struct trf_connection {
+    uint8_t family;
+    struct inet_diag_sockid id; /* its cookie tells the socket from a later one */
 };
+
+static struct kernel_request
+request_for_sockets(uint16_t type, uint16_t flags, struct trf_connection which)
+{
+    const struct inet_diag_req_v2 m = {.sdiag_family = which.family,
+                                       .sdiag_protocol = IPPROTO_TCP,
+                                       .idiag_states =
+                                           1u << TCP_ESTABLISHED | 1u << TCP_FIN_WAIT1,
+                                       .id = which.id};
+    return new_request(type, flags, &m, sizeof(m));
+}
 
 static void on_tcp_socket(void *arg, struct kernel_bytes payload)
 {
-    struct unanswered_search *s = arg;
+    struct trf_unanswered *u = arg;
     struct inet_diag_msg m;
-    char ip[INET6_ADDRSTRLEN];
     (void)take_fixed(payload, &m, sizeof(m)); /* the attributes are of no use */
     /* A peer that only reads nothing answers the probes, which resets this count. */
-    if (m.idiag_retrans < UNANSWERED_TRIES || m.idiag_uid != s->uid ||
-        inet_ntop(m.idiag_family, m.id.idiag_dst, ip, sizeof(ip)) == NULL) {
-        return;
-    }
-    mu_auto_free char *peer = plug_format("%s:%u", ip, ntohs(m.id.idiag_dport));
-    if (s->is_ours(s->arg, peer)) {
-        struct inet_diag_req_v2 one = s->request;
-        one.id = m.id; /* its cookie tells the socket from a later one */
-        struct kernel_request r = new_request(SOCK_DESTROY, NLM_F_ACK, &one, sizeof(one));
-        int rc = ask_kernel(NETLINK_SOCK_DIAG, &r, NULL, NULL);
-        if (rc != -ENOENT && rc != -ESTALE && s->result >= 0) {
-            s->result = rc < 0 ? rc : s->result + 1;
-        }
+    if (m.idiag_retrans >= UNANSWERED_TRIES && m.idiag_uid == u->uid) {
+        u->v = plug_grow(u->v, u->count, &u->cap, sizeof(*u->v));
+        u->v[u->count++] = (struct trf_connection){m.idiag_family, m.id};
     }
 }
 
-int trf_abort_unanswered(uint32_t uid,
+void trf_unanswered_find(struct trf_unanswered *u)
+{
+    static const uint8_t families[] = {AF_INET, AF_INET6};
+    for (size_t i = 0; i < PLUG_COUNT_OF(families); i++) {
+        const struct kernel_request r =
+            request_for_sockets(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP,
+                                (struct trf_connection){.family = families[i]});
+        /* A kernel may lack IPv6. */
+        (void)ask_kernel(NETLINK_SOCK_DIAG, &r, on_tcp_socket, u);
+    }
+}
+
+int trf_unanswered_abort(const struct trf_unanswered *u,
                          bool (*is_ours)(void *arg, const char *peer),
                          void *arg)
 {
-    static const uint8_t families[] = {AF_INET, AF_INET6};
-    struct unanswered_search s = {.uid = uid, .is_ours = is_ours, .arg = arg};
-    for (size_t i = 0; i < PLUG_COUNT_OF(families); i++) {
-        s.request = (struct inet_diag_req_v2){.sdiag_family = families[i],
-                                              .sdiag_protocol = IPPROTO_TCP,
-                                              .idiag_states = 1u << TCP_ESTABLISHED |
-                                                              1u << TCP_FIN_WAIT1};
-        struct kernel_request r =
-            new_request(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &s.request, sizeof(s.request));
-        /* A kernel may lack IPv6. */
-        (void)ask_kernel(NETLINK_SOCK_DIAG, &r, on_tcp_socket, &s);
+    int result = 0;
+    for (size_t i = 0; i < u->count; i++) {
+        const struct trf_connection *c = &u->v[i];
+        char ip[INET6_ADDRSTRLEN];
+        if (inet_ntop(c->family, c->id.idiag_dst, ip, sizeof(ip)) == NULL) {
+            continue;
+        }
+        mu_auto_free char *peer = plug_format("%s:%u", ip, ntohs(c->id.idiag_dport));
+        if (!is_ours(arg, peer)) {
+            continue;
+        }
+        const struct kernel_request r = request_for_sockets(SOCK_DESTROY, NLM_F_ACK, *c);
+        int rc = ask_kernel(NETLINK_SOCK_DIAG, &r, NULL, NULL);
+        if (rc != -ENOENT && rc != -ESTALE && result >= 0) {
+            result = rc < 0 ? rc : result + 1;
+        }
     }
-    return s.result;
+    return result;
+}
+
+void trf_unanswered_release(struct trf_unanswered *u)
+{
+    free(u->v);
+    *u = (struct trf_unanswered){0};
 }

@@ -33,11 +33,23 @@ int trf_rules_count(const char *table);
 /* The packets that the counter has seen with which this chain begins. 0 after an error.
  */
 uint64_t trf_packets_count(const char *table, const char *chain);
-/* Abort each TCP connection of this user whose data the peer has not acknowledged for
- * about 13 seconds, if is_ours() agrees. `peer` is "IP:PORT", also for IPv6. Only root
- * may do this. Returns the number of aborted connections, or the first error. */
-int trf_abort_unanswered(uint32_t uid,
+
+/* The TCP connections of a user whose data the peer has not acknowledged for about 13
+ * seconds. */
+struct trf_unanswered {
+    uint32_t uid; /* the caller sets it */
+    struct trf_connection *v;
+    size_t count, cap;
+};
+
+/* This reads all sockets of the host, which takes about 1 ms for each 1,000. */
+void trf_unanswered_find(struct trf_unanswered *u);
+/* Abort each of these connections if is_ours() agrees. `peer` is "IP:PORT", also for
+ * IPv6. Only root may do this. Returns the number of aborted connections, or the first
+ * error. */
+int trf_unanswered_abort(const struct trf_unanswered *u,
                          bool (*is_ours)(void *arg, const char *peer),
                          void *arg);
+void trf_unanswered_release(struct trf_unanswered *u);
 
 #endif

@@ -90,8 +90,9 @@ struct hap {
     struct mu_timer *timer, *ticker;
     uint64_t timer_ms, ticks;
     unsigned silent_ticks;
-    size_t progress; /* of the call at the last tick */
-    bool cannot_abort;
+    size_t progress;                  /* of the call at the last tick */
+    struct trf_unanswered unanswered; /* a worker owns it while is_searching is set */
+    bool is_searching, cannot_abort;
 
     bool is_closing;
     mu_cb closed_cb;
@@ -649,8 +650,7 @@ static bool is_server(void *arg, const char *peer)
  * instance that reads nothing for that long. */
 static void abort_unanswered(struct hap *h)
 {
-    uint32_t uid = h->setup.frame.uid != 0 ? h->setup.frame.uid : geteuid();
-    int count = trf_abort_unanswered(uid, is_server, &h->model);
+    int count = trf_unanswered_abort(&h->unanswered, is_server, &h->model);
     h->cannot_abort = count < 0;
     if (count < 0) {
         h->host->log(h->host, MU_WARN,
@@ -661,6 +661,24 @@ static void abort_unanswered(struct hap *h)
         h->host->log(h->host, MU_INFO,
                      "connections to hosts that do not answer are ended", "count=%d",
                      count);
+    }
+}
+
+static void find_unanswered(void *arg)
+{
+    trf_unanswered_find(&((struct hap *)arg)->unanswered);
+}
+
+static void on_unanswered_found(void *arg)
+{
+    struct hap *h = arg;
+    h->is_searching = false;
+    if (!h->is_closing) {
+        abort_unanswered(h);
+    }
+    trf_unanswered_release(&h->unanswered);
+    if (h->is_closing) {
+        maybe_hap_closed(h);
     }
 }
 
@@ -679,8 +697,11 @@ static void on_hap_tick(void *arg)
         watch_silence(h);
     }
     if (h->ticks % HAP_UNANSWERED_TICKS == 0 && h->model.pools.count > 0 &&
-        !h->cannot_abort) {
-        abort_unanswered(h);
+        !h->cannot_abort && !h->is_searching) {
+        h->unanswered.uid = h->setup.frame.uid != 0 ? h->setup.frame.uid : geteuid();
+        /* If the host has no thread, a later tick tries again. */
+        h->is_searching =
+            h->host->work(h->host, find_unanswered, on_unanswered_found, h) == 0;
     }
     advance(h);
 }
@@ -869,7 +890,7 @@ void hap_report_again(struct hap *h)
 
 static void maybe_hap_closed(struct hap *h)
 {
-    if (h->call != NULL || h->program != NULL) {
+    if (h->call != NULL || h->program != NULL || h->is_searching) {
         return;
     }
     mu_cb cb = h->closed_cb;
