@@ -24,8 +24,9 @@ import cluster  # noqa: E402  the lines above add its folder to sys.path
 import meter  # noqa: E402
 
 APPS = 1000
-# The time until all tasks run, the master's processor time in that period, the master's peak memory, and the longest wait of the client.
-Story = collections.namedtuple("Story", "seconds processor_seconds memory_mb longest_wait_seconds")
+# The time until all tasks run, the master's processor time in that period, the master's peak memory, the longest wait of the client,
+# and the processor time of the longest turn of the master's loop since its start. That is None for a master without this metric.
+Story = collections.namedtuple("Story", "seconds processor_seconds memory_mb longest_wait_seconds longest_turn_seconds")
 
 
 class Client:
@@ -84,12 +85,15 @@ def running(port):
     return answer["instances"]["running"] if status == 200 else -1
 
 
-def running_for_master(port):
-    """The number of running tasks, from the master's metrics. Unlike running(), the cost does not grow with the number of tasks. So asking again and again hardly changes the figures."""
+def running_for_master(port, turns=None):
+    """The number of running tasks, from the master's metrics. Unlike running(), the cost does not grow with the number of tasks. So asking again and again hardly changes the figures.
+    The longest turn of the last minutes is appended to the list `turns`."""
     status, _, answer = cluster.request(port, "GET", "/metrics/snapshot", timeout=60)
     if status == 503 and "connections" in answer:  # see Client.is_answered()
         return -1
     cluster.check(status == 200, "GET /metrics/snapshot", answer)
+    if turns is not None and "loop/longest_turn_secs" in answer:
+        turns.append(answer["loop/longest_turn_secs"])
     return answer["master/tasks_running"]
 
 
@@ -100,7 +104,7 @@ def peak_mb(pid):
 
 def run(pid, master_port, port, tasks, are_registered, limit):
     """Define the apps, scale them up, and measure. `pid` is the process of the master, which serves Marathon's API at port."""
-    apps = min(APPS, tasks)
+    apps, turns = min(APPS, tasks), []
     definitions = [dict(app(n, apps, tasks), instances=0) for n in range(apps)]
     status, _, answer = cluster.request(port, "PUT", "/v2/apps", definitions, timeout=60)
     cluster.check(status < 300, "the apps are accepted", answer)
@@ -109,10 +113,11 @@ def run(pid, master_port, port, tasks, are_registered, limit):
         used, begin = meter.processor_seconds(pid), time.monotonic()
         status, _, answer = cluster.request(port, "PUT", "/v2/apps", [app(n, apps, tasks) for n in range(apps)], timeout=60)
         cluster.check(status < 300, "the apps are scaled", answer)
-        cluster.wait(lambda: running_for_master(master_port) == tasks, f"{tasks} tasks run", limit, every=0.2)
+        cluster.wait(lambda: running_for_master(master_port, turns) == tasks, f"{tasks} tasks run", limit, every=0.2)
         cluster.wait(lambda: running(port) == tasks, "the app scheduler knows that all tasks run", limit, every=0.2)
         seconds, used = time.monotonic() - begin, meter.processor_seconds(pid) - used
-    return Story(seconds, used, peak_mb(pid), client.longest)
+        running_for_master(master_port, turns)
+    return Story(seconds, used, peak_mb(pid), client.longest, max(turns, default=None))
 
 
 def story(agents=10000, tasks=1000000, limit=1800):
@@ -141,6 +146,8 @@ def main():
     told = story(*numbers)
     print(f"{told.seconds:.1f} s, {told.processor_seconds:.1f} s of the master's processor time, {told.memory_mb:.0f} MB at most, "
           f"longest wait of another client {told.longest_wait_seconds * 1000:.0f} ms")
+    if told.longest_turn_seconds is not None:
+        print(f"longest turn of the master's loop: {told.longest_turn_seconds * 1000:.0f} ms of processor time")
 
 
 if __name__ == "__main__":
