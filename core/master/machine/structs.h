@@ -175,6 +175,7 @@ struct master_framework {
     struct mu_map models;              /* the newest master_model for each task name */
     struct mu_list offers;             /* struct master_offer.of_framework */
     size_t offer_count;
+    bool wants_few;             /* see master_offers_per_message() */
     struct mu_list executors;   /* struct master_executor.of_framework */
     struct mu_list inverse;     /* struct master_inverse.of_framework */
     struct mu_list unreachable; /* struct master_task.by_age, oldest first */

@@ -184,6 +184,23 @@ static void many_agents_are_offered_in_several_steps(void **state)
     kit_destroy(&k);
 }
 
+static void one_instance_gets_few_offers_at_first(void **state)
+{
+    (void)state;
+    struct kit k;
+    uint64_t own = open_cluster(&k);
+    kit_simple(&k, own, MU_MSG_SUPPRESS);
+    decline(&k, own, 0);
+    struct mu_msg msg;
+    mu_msg_init(&msg, MU_MSG_REVIVE);
+    msg.latest_state = 1;
+    kit_message(&k, own, &msg);
+    assert_int_equal(offers_to(&k, own), MESSAGE + 8);
+    decline(&k, own, 1);
+    assert_int_equal(offers_to(&k, own), MESSAGE + 8 + MESSAGE);
+    kit_destroy(&k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -199,6 +216,7 @@ int main(void)
         cmocka_unit_test(agents_that_were_not_offered_come_first_the_next_time),
         cmocka_unit_test(agents_are_not_checked_while_no_framework_can_take_them),
         cmocka_unit_test(many_agents_are_offered_in_several_steps),
+        cmocka_unit_test(one_instance_gets_few_offers_at_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

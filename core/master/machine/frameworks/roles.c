@@ -161,6 +161,7 @@ void master_on_revive(struct master *m,
                       struct master_framework *f,
                       const struct mu_msg *msg)
 {
+    f->wants_few = f->is_own && msg->latest_state == 1;
     for_each_role(m, f, msg, allocator_revive);
 }
 

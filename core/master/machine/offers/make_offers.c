@@ -79,6 +79,7 @@ static void add_to_batch(struct master *m, const struct master_offer *o)
     f->batch.offers[f->batch.offer_count - 1].role = role_to_tell(o);
     mu_strings_release(&offer.executors);
     if (f->batch.offer_count >= master_offers_per_message(m, f)) {
+        f->batch.latest_state = f->wants_few;
         send_batch(m, f);
     }
 }

@@ -16,6 +16,7 @@
 #include "master/machine/timers.h"
 
 #define OFFERS_PER_MESSAGE 64u
+#define FEW_OFFERS 8u
 /* While a framework is busy with earlier offers, the allocator keeps agents for it, but
  * at most for this time. See master_offers_pace(). */
 #define STALL_AFTER_MS 1000u
@@ -67,7 +68,8 @@ struct master_offer *master_offer_create(struct master *m,
 size_t master_offers_per_message(const struct master *m, const struct master_framework *f)
 {
     uint32_t own = m->cfg.own_offers_at_once;
-    return f->is_own && own > 0 ? own : OFFERS_PER_MESSAGE;
+    size_t usual = f->wants_few ? FEW_OFFERS : OFFERS_PER_MESSAGE;
+    return f->is_own && own > 0 ? own : usual;
 }
 
 /* The app scheduler of this process answers each offer at once, or when the registry has
@@ -121,6 +123,7 @@ void master_offer_end(struct master *m, struct master_offer *o)
     mu_list_remove(&o->on_agent);
     mu_list_remove(&o->of_framework);
     o->framework->offer_count--;
+    o->framework->wants_few = false;
     master_offers_pace(m, o->framework);
     master_timer_stop(m, &o->timer);
     (void)mu_map_remove(&m->leadership->offers, o->id.s);

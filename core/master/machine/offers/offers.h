@@ -11,7 +11,9 @@ struct master_offer *master_offer_create(struct master *m,
                                          struct alloc_seat *seat,
                                          struct master_agent *a,
                                          const struct mu_resources *r);
-/* The most offers in one OFFERS message to f. */
+/* The most offers in one OFFERS message to f. The app scheduler of this process sets
+ * latest_state of REVIVE to 1 if it wants only one instance. Until its first answer, a
+ * message then has few offers. If it is full, its latest_state is 1 too. */
 size_t master_offers_per_message(const struct master *m,
                                  const struct master_framework *f);
 /* Decide whether f must answer some of its offers before it gets more. Call this when f

@@ -79,11 +79,22 @@ static void suppress(struct scheduler *s)
     }
 }
 
+bool demand_is_single(const struct scheduler *s)
+{
+    const struct mu_list *first = mu_list_first(&s->queue.ready);
+    const struct launch_entry *e =
+        first != NULL ? mu_list_entry(first, struct launch_entry, link) : NULL;
+    return e != NULL && first->next == &s->queue.ready && e->want == 1;
+}
+
 static void revive(struct scheduler *s)
 {
     bool for_homes = s->roles.are_many && do_homes_wait(s);
     struct mu_msg m;
     mu_msg_init(&m, MU_MSG_REVIVE);
+    /* One instance takes the first offer that fits, so a few offers are as good as many.
+     * See master_offers_per_message() in the master. */
+    m.latest_state = !s->cfg.has_remote_master && demand_is_single(s);
     mu_omap_foreach (e, &s->roles.used) {
         if (s->roles.are_many && is_role_wanted(s, e, for_homes)) {
             ((struct sched_role *)e->value)->is_suppressed = false;
@@ -125,9 +136,10 @@ static bool does_nothing_wait(const struct scheduler *s)
            s->homes.resizing.count == 0;
 }
 
-void demand_before_answers(struct scheduler *s, size_t offers)
+void demand_before_answers(struct scheduler *s)
 {
-    if (s->link == LINK_SUBSCRIBED && !s->demand.suppressed && offers >= MANY_DECLINES &&
+    bool may_be_more = s->offers.in_round >= MANY_DECLINES || s->offers.v[0].is_of_few;
+    if (s->link == LINK_SUBSCRIBED && !s->demand.suppressed && may_be_more &&
         s->leaving.tasks == 0 && !s->offers.has_homes && does_nothing_wait(s)) {
         suppress(s);
     }

@@ -3,7 +3,6 @@
 #define MU_APPS_MACHINE_LAUNCH_DEMAND_H
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
 #include "machine/timers.h"
@@ -20,9 +19,11 @@ struct demand {
     struct sched_timer timer;
 };
 
-/* The scheduler is about to answer this many offers. If it needs no further offers, send
+/* The scheduler is about to answer a round of offers. If it needs no further offers, send
  * SUPPRESS first. Otherwise the first answer would bring the next message of offers. */
-void demand_before_answers(struct scheduler *s, size_t offers);
+void demand_before_answers(struct scheduler *s);
+/* Is exactly one instance ready to launch? */
+bool demand_is_single(const struct scheduler *s);
 /* Send REVIVE or SUPPRESS if the launch queue calls for it. */
 void demand_settle(struct scheduler *s);
 

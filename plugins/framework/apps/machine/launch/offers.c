@@ -44,6 +44,7 @@ void offers_on_message(struct scheduler *s, const struct mu_msg *m)
         MU_VEC_PUSH_ZERO(&s->offers);
         struct sched_offer *o = &s->offers.v[s->offers.count - 1];
         mu_offer_copy(&o->offer, &m->offers[i]);
+        o->is_of_few = m->latest_state == 1;
         /* Constraints and messages for users need a name for the agent. */
         if (o->offer.hostname == NULL) {
             o->offer.hostname = mu_xstrdup(o->offer.agent_id.s);
@@ -98,6 +99,12 @@ static void begin_round(struct scheduler *s)
     do {
         all->in_round++;
     } while (!all->v[all->in_round - 1].ends_message);
+    /* More instances are wanted by now. They would crowd on these few agents, so decline
+     * the offers and ask again. */
+    if (all->v[0].is_of_few && !mu_list_empty(&s->queue.ready) && !demand_is_single(s)) {
+        s->demand.new_work = true;
+        return;
+    }
     /* Offers that no app can use must go back to the master at once, because other
      * frameworks may need them. */
     if (can_launch(s)) {
@@ -145,7 +152,7 @@ void offers_settle(struct scheduler *s)
         }
         placement_end(all->round);
         all->round = NULL;
-        demand_before_answers(s, all->in_round);
+        demand_before_answers(s);
     }
     while (all->answered < all->in_round && offers_may_go_on(all)) {
         answer(s, &all->v[all->answered++]);

@@ -20,6 +20,7 @@ struct sched_offer {
     bool is_used;                   /* an ACCEPT was sent already */
     bool is_void;                   /* it was rescinded, or the link broke */
     bool ends_message;
+    bool is_of_few; /* its message was cut short, because one instance was wanted */
 };
 struct sched_offers {
     struct sched_offer *v;
