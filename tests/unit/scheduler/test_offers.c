@@ -260,6 +260,29 @@ static void suppress_comes_before_the_answers_to_many_offers(void **state)
     world_close(&w);
 }
 
+static void several_instances_do_not_crowd_on_the_few_offers_for_one(void **state)
+{
+    ONE_AGENT(w);
+    w.offer_nothing = true;
+    world_put(&w, make_app("/a", 2));
+    world_run(&w);
+    size_t revives = w.revives;
+    struct mu_msg m;
+    mu_msg_init(&m, MU_MSG_OFFERS);
+    m.latest_state = 1;
+    struct mu_offer o = {.id = {"far0"}, .agent_id = {"far"}};
+    assert_int_equal(mu_resources_parse("cpus:8;mem:8000;ports:[31000-32000]", "*",
+                                        &o.resources, NULL),
+                     0);
+    mu_msg_add_offer(&m, &o);
+    mu_offer_release(&o);
+    world_step(&w, &(struct scheduler_event){.type = SCHED_EV_MESSAGE, .msg = &m});
+    mu_msg_release(&m);
+    assert_int_equal(view_queue(&w, "/a").count, 2);
+    assert_int_equal(w.revives, revives + 1);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -274,6 +297,7 @@ int main(void)
         cmocka_unit_test(app_that_fits_nowhere_causes_no_repeated_revives),
         cmocka_unit_test(offer_that_is_rescinded_during_its_round_launches_nothing),
         cmocka_unit_test(suppress_comes_before_the_answers_to_many_offers),
+        cmocka_unit_test(several_instances_do_not_crowd_on_the_few_offers_for_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

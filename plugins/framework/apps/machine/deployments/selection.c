@@ -1,13 +1,12 @@
 /* See selection.h. A group is the set of instances that have the same value in a GROUP_BY
- * field. To keep the groups balanced, this file counts them again after each choice of a
- * victim. This is simple, and fast enough because there are few victims. */
+ * field. */
 #include "machine/deployments/selection.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
-#include "base/vec.h"
+#include "base/map.h"
 #include "launch/constraints.h"
 
 uint32_t selection_rank(uint32_t task_state)
@@ -67,127 +66,126 @@ static int compare_oldest(const void *a, const void *b)
     return compare(a, b, true);
 }
 
-struct group {
-    const char *value;
-    size_t count;
-};
-/* How the instances are distributed over the values of one constraint's field. */
+/* How the remaining instances are distributed over the values of one GROUP_BY field. */
 struct groups {
-    struct group *v;
-    size_t count, cap;
+    size_t *of_item; /* the index of each item's group, by selection_item.number */
+    size_t *sizes;
+    size_t count;
+    /* The extreme sizes of the groups that are not empty, and how many are that high. */
+    size_t low, high, at_high;
 };
 
-static const char *group_value(const struct mu_constraint *c,
-                               const struct selection_item *item)
+static void groups_init(struct groups *g,
+                        const struct mu_constraint *c,
+                        const struct selection_item *items,
+                        size_t count)
 {
-    const char *value = constraint_field_value(c->field, item->host, item->attributes);
-    return value != NULL ? value : "";
-}
-
-static void groups_count(const struct mu_constraint *c,
-                         const struct selection_item *items,
-                         size_t count,
-                         struct groups *out)
-{
-    out->count = 0;
+    struct mu_map known = {0}; /* value -> its element of g->sizes */
+    g->of_item = mu_xcalloc(count, sizeof(*g->of_item));
+    g->sizes = mu_xcalloc(count, sizeof(*g->sizes));
     for (size_t i = 0; i < count; i++) {
-        const char *value = group_value(c, &items[i]);
-        size_t g = 0;
-        while (g < out->count && strcmp(out->v[g].value, value) != 0) {
-            g++;
+        const char *value =
+            constraint_field_value(c->field, items[i].host, items[i].attributes);
+        value = value != NULL ? value : "";
+        size_t *size = mu_map_get(&known, value);
+        if (size == NULL) {
+            size = &g->sizes[g->count++];
+            (void)mu_map_put(&known, value, size);
         }
-        if (g == out->count) {
-            MU_VEC_PUSH(out, ((struct group){.value = value}));
-        }
-        out->v[g].count++;
+        ++*size;
+        g->of_item[i] = (size_t)(size - g->sizes);
     }
+    mu_map_release(&known);
 }
 
-/* Return how many more instances the largest group has than the smallest. If `without` is
- * not NULL, the group with that value counts as if it had lost one instance. */
-static size_t spread(const struct groups *g, const char *without)
+static void groups_measure(struct groups *g)
 {
-    size_t low = SIZE_MAX, high = 0;
+    g->low = SIZE_MAX;
+    g->high = g->at_high = 0;
     for (size_t i = 0; i < g->count; i++) {
-        size_t n = g->v[i].count;
-        if (without != NULL && strcmp(g->v[i].value, without) == 0) {
-            n--;
-        }
-        low = n < low ? n : low;
-        high = n > high ? n : high;
+        size_t n = g->sizes[i];
+        g->low = n > 0 && n < g->low ? n : g->low;
+        g->at_high = n > g->high ? 1 : g->at_high + (n == g->high);
+        g->high = n > g->high ? n : g->high;
     }
-    return g->count == 0 ? 0 : high - low;
 }
 
-static size_t size_of(const struct groups *g, const char *value)
+/* Return the size of the largest group that contains the item. 0: a GROUP_BY constraint
+ * would not stay balanced without the item. */
+static size_t
+weigh(const struct groups *all, size_t fields, const struct selection_item *item)
 {
-    for (size_t i = 0; i < g->count; i++) {
-        if (strcmp(g->v[i].value, value) == 0) {
-            return g->v[i].count;
-        }
-    }
-    return 0;
-}
-
-static void move_to(struct selection_item *items, size_t from, size_t to)
-{
-    struct selection_item picked = items[from];
-    memmove(&items[to + 1], &items[to], (from - to) * sizeof(*items));
-    items[to] = picked;
-}
-
-/* Does every GROUP_BY constraint stay balanced if item is killed? *out_size is the size
- * of the largest group that contains item. */
-static bool is_legal(const struct mu_app *app,
-                     const struct groups *dist,
-                     const struct selection_item *item,
-                     size_t *out_size)
-{
-    *out_size = 0;
-    for (size_t c = 0; c < app->constraint_count; c++) {
-        if (app->constraints[c].op != MU_OP_GROUP_BY) {
-            continue;
-        }
-        const char *value = group_value(&app->constraints[c], item);
-        size_t before = spread(&dist[c], NULL), after = spread(&dist[c], value);
+    size_t largest = 0;
+    for (const struct groups *g = all; g < all + fields; g++) {
+        size_t here = g->sizes[g->of_item[item->number]];
+        size_t high = here == g->high && g->at_high == 1 ? here - 1 : g->high;
+        size_t after = high - (here - 1 < g->low ? here - 1 : g->low);
         /* Groups are balanced if their sizes differ by at most 1. If they differ by more,
          * only a kill that brings them closer is allowed. */
-        if (after > 1 && after >= before) {
-            return false;
+        if (after > 1 && after >= g->high - g->low) {
+            return 0;
         }
-        size_t here = size_of(&dist[c], value);
-        *out_size = here > *out_size ? here : *out_size;
+        largest = here > largest ? here : largest;
     }
-    return true;
+    return largest;
 }
 
-/* Choose the next victim from the largest group and move it to position `at`. Returns
- * false if no instance may be killed without unbalancing a constraint. dist is scratch
- * memory with one element per constraint. */
-static bool pick_even(const struct mu_app *app,
-                      struct selection_item *items,
-                      size_t count,
-                      size_t at,
-                      struct groups *dist)
+/* Choose the next victim from the largest group and move it to the front of items.
+ * Returns false if no instance may be killed without unbalancing a constraint. */
+static bool
+pick_one(struct groups *all, size_t fields, struct selection_item *items, size_t count)
 {
-    for (size_t c = 0; c < app->constraint_count; c++) {
-        groups_count(&app->constraints[c], items + at, count - at, &dist[c]);
+    size_t best = 0, best_size = 0, most = 0;
+    for (size_t f = 0; f < fields; f++) {
+        groups_measure(&all[f]);
+        most = all[f].high > most ? all[f].high : most;
     }
-    size_t best = SIZE_MAX, best_size = 0;
-    for (size_t i = at; i < count; i++) {
-        size_t size;
+    for (size_t i = 0; i < count && best_size < most; i++) {
         /* The items are sorted in kill order. So if groups are equally large, the first
          * item found is the best victim. */
-        if (is_legal(app, dist, &items[i], &size) && size > best_size) {
+        size_t size = weigh(all, fields, &items[i]);
+        if (size > best_size) {
             best = i;
             best_size = size;
         }
     }
-    if (best == SIZE_MAX) {
+    if (best_size == 0) {
         return false;
     }
-    move_to(items, best, at);
+    struct selection_item picked = items[best];
+    memmove(&items[1], items, best * sizeof(*items));
+    items[0] = picked;
+    for (size_t f = 0; f < fields; f++) {
+        all[f].sizes[all[f].of_item[picked.number]]--;
+    }
     return true;
+}
+
+static void pick_even(const struct mu_app *app,
+                      struct selection_item *items,
+                      size_t count,
+                      size_t victims)
+{
+    struct groups *all = mu_xcalloc(app->constraint_count, sizeof(*all));
+    size_t fields = 0, at = 0;
+    for (size_t i = 0; i < count; i++) {
+        items[i].number = i;
+    }
+    for (size_t c = 0; c < app->constraint_count; c++) {
+        if (app->constraints[c].op == MU_OP_GROUP_BY) {
+            groups_init(&all[fields++], &app->constraints[c], items, count);
+        }
+    }
+    /* If no choice keeps the balance, the remaining victims are the next items in sorted
+     * order. */
+    while (at < victims && pick_one(all, fields, items + at, count - at)) {
+        at++;
+    }
+    for (size_t f = 0; f < fields; f++) {
+        free(all[f].of_item);
+        free(all[f].sizes);
+    }
+    free(all);
 }
 
 static bool has_group_by(const struct mu_app *app)
@@ -253,18 +251,7 @@ size_t selection_pick(const struct mu_app *app,
     qsort(items, sorted, sizeof(*items),
           app->kill_oldest_first ? compare_oldest : compare_youngest);
     if (victims < count && has_group_by(app)) {
-        struct groups *dist = mu_xcalloc(app->constraint_count, sizeof(*dist));
-        for (size_t at = listed; at < victims; at++) {
-            /* If no choice keeps the balance, the remaining victims are the next items in
-             * sorted order. */
-            if (!pick_even(app, items, count, at, dist)) {
-                break;
-            }
-        }
-        for (size_t c = 0; c < app->constraint_count; c++) {
-            MU_VEC_RELEASE(&dist[c]);
-        }
-        free(dist);
+        pick_even(app, items + listed, count - listed, victims - listed);
     }
     return victims;
 }

@@ -19,6 +19,7 @@ struct selection_item {
     int64_t started_ms, staged_ms;
     const char *host;
     const struct mu_pairs *attributes;
+    size_t number; /* set by selection_pick() */
 };
 
 /* The rank of a task by its state, from low to high: unreachable, staging, starting,
