@@ -226,6 +226,9 @@ void fail_over(struct world *w, uint64_t gap_ms)
     step(w, (struct jobs_event){.type = JOBS_EV_LOADED,
                                 .is_restored = w->is_restored,
                                 .is_damaged = w->damaged != NULL});
+    while (jobs_view_status(w->m) == MU_E_UNAVAILABLE) {
+        step(w, (struct jobs_event){.type = JOBS_EV_TICK});
+    }
     confirm_subscription(w);
 }
 
@@ -235,6 +238,7 @@ int world_setup(void **state)
     w->zones = cron_zones_create(NULL);
     w->now.wall_ms = NOON_MS + 30 * SECOND;
     w->cfg = jobs_config_defaults();
+    w->cfg.load_at_once = 5;
     w->cfg.lookups = (struct jobs_lookups){
         .arg = w, .zone = find_zone, .resolve = resolve, .stored_size = stored_size};
     fail_over(w, 0);

@@ -1,4 +1,5 @@
 /* jobs_machine_check(): the rules that hold between two steps. */
+#include "machine/load.h"
 #include "machine/machine.h"
 #include "machine/tables.h"
 #include "machine/waiting.h"
@@ -137,6 +138,9 @@ static void check_entry(struct census *c, const struct jobs_entry *e)
 
 int jobs_machine_check(const struct jobs_machine *m, struct mu_error *err)
 {
+    if (jobs_load_has_begun(m)) {
+        return 0; /* the tables do not fit each other yet */
+    }
     struct census c = {.m = m, .run = "", .err = err};
     mu_omap_foreach (e, &m->entries) {
         check_entry(&c, e->value);

@@ -12,54 +12,84 @@
 #include "machine/store.h"
 
 #define SPARE_STRAYS_MS (INT64_C(7) * 24 * 3600 * 1000)
+#define ORDER_BITS 56
+/* To resume a job takes about as long as to connect this many records. */
+#define RECORDS_PER_JOB 4u
+
+struct loaded {
+    struct mu_heap_node node;
+    struct jobs_record rec;
+};
+
+struct jobs_loading {
+    struct jobs_machine *m;
+    bool has_begun, is_damaged;
+    struct mu_heap records;           /* struct loaded: not connected yet */
+    struct mu_map versions;           /* key -> struct loaded */
+    const struct mu_omap_entry *last; /* the last job that was resumed */
+};
+
+static struct jobs_loading *make_loading(struct jobs_machine *m)
+{
+    if (m->loading == NULL) {
+        m->loading = MU_NEW(struct jobs_loading);
+        m->loading->m = m;
+        mu_map_init(&m->loading->versions, m->cfg.seed);
+    }
+    return m->loading;
+}
 
 void jobs_load_record(struct jobs_machine *m, const struct jobs_record *rec)
 {
-    struct jobs_record *copy = MU_NEW(struct jobs_record);
-    jobs_record_copy(copy, rec);
-    MU_VEC_PUSH(&m->loaded, copy);
+    struct loaded *copy = MU_NEW(struct loaded);
+    jobs_record_copy(&copy->rec, rec);
+    /* The kinds are numbered so that each record comes behind those that it needs. Ties
+     * keep the order of the registry's keys. */
+    uint64_t order = rec->run.order & ((UINT64_C(1) << ORDER_BITS) - 1);
+    mu_heap_push(&make_loading(m)->records, &copy->node,
+                 (uint64_t)rec->kind << ORDER_BITS | order);
+}
+
+static void loaded_destroy(struct loaded *x)
+{
+    if (x != NULL) {
+        jobs_record_release(&x->rec);
+        free(x);
+    }
+}
+
+static struct loaded *take_record(struct jobs_loading *l)
+{
+    return mu_container_of(mu_heap_pop(&l->records), struct loaded, node);
 }
 
 void jobs_load_clear(struct jobs_machine *m)
 {
-    for (size_t i = 0; i < m->loaded.count; i++) {
-        jobs_record_release(m->loaded.v[i]);
-        free(m->loaded.v[i]);
+    struct jobs_loading *l = mu_steal(&m->loading);
+    if (l == NULL) {
+        return;
     }
-    MU_VEC_RELEASE(&m->loaded);
+    while (l->records.count > 0) {
+        loaded_destroy(take_record(l));
+    }
+    mu_heap_release(&l->records);
+    mu_map_foreach (v, &l->versions) {
+        loaded_destroy(v->value);
+    }
+    mu_map_release(&l->versions);
+    free(l);
 }
 
-/* The kinds are numbered so that each record comes behind those that it needs. */
-static int compare_records(const void *left, const void *right)
-{
-    const struct jobs_record *a = *(struct jobs_record *const *)left;
-    const struct jobs_record *b = *(struct jobs_record *const *)right;
-    if (a->kind != b->kind) {
-        return a->kind < b->kind ? -1 : 1;
-    }
-    if (a->run.order != b->run.order) {
-        return a->run.order < b->run.order ? -1 : 1;
-    }
-    char a_key[JOBS_KEY_MAX], b_key[JOBS_KEY_MAX];
-    jobs_record_key(a, a_key);
-    jobs_record_key(b, b_key);
-    return strcmp(a_key, b_key);
-}
-
-struct loading {
-    struct jobs_machine *m;
-    struct mu_map versions; /* key -> struct jobs_record */
-};
-
-static const struct job *
-find_version(const struct loading *l, const struct jobs_record *of, int64_t version_ms)
+static const struct job *find_version(const struct jobs_loading *l,
+                                      const struct jobs_record *of,
+                                      int64_t version_ms)
 {
     const struct jobs_record wanted = {
         .kind = JOBS_REC_JOB, .job_id = of->job_id, .version_ms = version_ms};
     char key[JOBS_KEY_MAX];
     jobs_record_key(&wanted, key);
-    const struct jobs_record *found = mu_map_get(&l->versions, key);
-    return found != NULL ? found->job : NULL;
+    const struct loaded *found = mu_map_get(&l->versions, key);
+    return found != NULL ? found->rec.job : NULL;
 }
 
 static void note_order(struct jobs_machine *m, uint64_t order)
@@ -67,7 +97,7 @@ static void note_order(struct jobs_machine *m, uint64_t order)
     m->order = order > m->order ? order : m->order;
 }
 
-static bool load_state(struct loading *l, const struct jobs_record *rec)
+static bool load_state(struct jobs_loading *l, const struct jobs_record *rec)
 {
     const struct job *def = find_version(l, rec, rec->state.version_ms);
     if (def == NULL) {
@@ -90,7 +120,8 @@ static bool is_usable(const struct jobs_record *rec)
            (run->task_count > 0 || (run->attempts == 0 && run->state != JOB_RUN_ACTIVE));
 }
 
-static bool load_run(struct loading *l, struct jobs_entry *e, struct jobs_record *rec)
+static bool
+load_run(struct jobs_loading *l, struct jobs_entry *e, struct jobs_record *rec)
 {
     bool is_active =
         rec->run.state == JOB_RUN_STARTING || rec->run.state == JOB_RUN_ACTIVE;
@@ -121,20 +152,17 @@ static bool load_app(struct jobs_entry *e, const struct jobs_record *rec)
 }
 
 /* Returns false if nothing needs the record. */
-static bool load_one(struct loading *l, struct jobs_record *rec)
+static bool load_one(struct jobs_loading *l, struct jobs_record *rec)
 {
     struct jobs_machine *m = l->m;
     struct jobs_entry *e =
         rec->job_id != NULL ? mu_omap_get(&m->entries, rec->job_id) : NULL;
-    char key[JOBS_KEY_MAX];
     switch ((enum jobs_record_kind)rec->kind) {
     case JOBS_REC_FRAMEWORK:
         m->framework_id = rec->framework_id;
         m->restored_ms = rec->restored_ms;
         break;
     case JOBS_REC_JOB:
-        jobs_record_key(rec, key);
-        mu_map_put(&l->versions, key, rec);
         m->version_ms = rec->version_ms > m->version_ms ? rec->version_ms : m->version_ms;
         break;
     case JOBS_REC_STATE:
@@ -148,18 +176,33 @@ static bool load_one(struct loading *l, struct jobs_record *rec)
     return true;
 }
 
-static void drop_unused_versions(struct loading *l)
+static void connect_record(struct jobs_loading *l, struct loaded *x)
 {
-    mu_map_foreach (v, &l->versions) {
-        const struct jobs_record *rec = v->value;
-        const struct jobs_entry *e = mu_omap_get(&l->m->entries, rec->job_id);
+    /* Beside a damaged record, the rest of its job only looks like the remains of a
+     * deletion. */
+    if (!load_one(l, &x->rec) && !l->is_damaged) {
         jobs_store_cut(l->m);
-        if (e != NULL) {
-            jobs_run_forget_version(l->m, e, rec->version_ms);
-        } else {
-            jobs_store_drop(l->m, rec);
-        }
+        jobs_store_drop(l->m, &x->rec);
     }
+    if (x->rec.kind == JOBS_REC_JOB) {
+        char key[JOBS_KEY_MAX];
+        jobs_record_key(&x->rec, key);
+        x = mu_map_put(&l->versions, key, x);
+    }
+    loaded_destroy(x);
+}
+
+static void drop_version_if_unused(struct jobs_loading *l, const char *key)
+{
+    struct loaded *x = mu_map_remove(&l->versions, key);
+    const struct jobs_entry *e = mu_omap_get(&l->m->entries, x->rec.job_id);
+    jobs_store_cut(l->m);
+    if (!l->is_damaged && e != NULL) {
+        jobs_run_forget_version(l->m, e, x->rec.version_ms);
+    } else if (!l->is_damaged) {
+        jobs_store_drop(l->m, &x->rec);
+    }
+    loaded_destroy(x);
 }
 
 /* After the backup was made, a run may have gone on in ways that no record shows. So
@@ -235,30 +278,41 @@ static void resume_entry(struct jobs_machine *m, struct jobs_entry *e)
     jobs_run_set_expiry(m, e);
 }
 
-void jobs_load_finish(struct jobs_machine *m, bool is_damaged)
+void jobs_load_begin(struct jobs_machine *m, bool is_damaged)
 {
-    struct loading l = {.m = m};
-    mu_map_init(&l.versions, m->cfg.seed);
-    if (m->loaded.count > 0) {
-        qsort(m->loaded.v, m->loaded.count, sizeof(struct jobs_record *),
-              compare_records);
-    }
-    /* Beside a damaged record, the rest of its job only looks like the remains of a
-     * deletion. */
-    for (size_t i = 0; i < m->loaded.count; i++) {
-        if (!load_one(&l, m->loaded.v[i]) && !is_damaged) {
-            jobs_store_cut(m);
-            jobs_store_drop(m, m->loaded.v[i]);
+    make_loading(m)->has_begun = true;
+    m->loading->is_damaged = is_damaged;
+}
+
+bool jobs_load_has_begun(const struct jobs_machine *m)
+{
+    return m->loading != NULL && m->loading->has_begun;
+}
+
+bool jobs_load_continue(struct jobs_machine *m)
+{
+    struct jobs_loading *l = m->loading;
+    for (uint32_t work = 0; work < m->cfg.load_at_once; work++) {
+        if (l->records.count > 0) {
+            connect_record(l, take_record(l));
+            continue;
         }
+        if (l->versions.count > 0) {
+            drop_version_if_unused(l, l->versions.first->key);
+            continue;
+        }
+        if (l->last == NULL) {
+            note_restore(m);
+        }
+        /* No job is added or deleted while the machine loads. */
+        l->last = l->last != NULL ? l->last->next : m->entries.first;
+        if (l->last == NULL) {
+            jobs_load_clear(m);
+            jobs_dependencies_settle(m, m->is_restored);
+            return true;
+        }
+        resume_entry(m, l->last->value);
+        work += RECORDS_PER_JOB - 1;
     }
-    if (!is_damaged) {
-        drop_unused_versions(&l);
-    }
-    mu_map_release(&l.versions);
-    jobs_load_clear(m);
-    note_restore(m);
-    mu_omap_foreach (e, &m->entries) {
-        resume_entry(m, e->value);
-    }
-    jobs_dependencies_settle(m, m->is_restored);
+    return false;
 }

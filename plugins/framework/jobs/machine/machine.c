@@ -30,6 +30,7 @@ struct jobs_config jobs_config_defaults(void)
         .active_max = 100,
         .once_max = 1000,
         .once_keep_ms = WEEK_MS,
+        .load_at_once = 1000,
     };
 }
 
@@ -43,7 +44,7 @@ static void own_setting(struct jobs_machine *m, const char **text)
 
 struct jobs_machine *jobs_machine_create(const struct jobs_config *cfg)
 {
-    MU_PRE(cfg->history_max > 0 && cfg->repeat_ms > 0);
+    MU_PRE(cfg->history_max > 0 && cfg->repeat_ms > 0 && cfg->load_at_once > 0);
     struct jobs_machine *m = MU_NEW(struct jobs_machine);
     m->cfg = *cfg;
     own_setting(m, &m->cfg.name);
@@ -112,10 +113,9 @@ static void on_loaded(struct jobs_machine *m, const struct jobs_event *ev)
         forget_leadership(m); /* the core logs the error and ends the leadership */
         return;
     }
-    m->status = JOBS_READY;
     m->loaded_at = m->now;
     m->is_restored = ev->is_restored;
-    jobs_load_finish(m, ev->is_damaged);
+    jobs_load_begin(m, ev->is_damaged);
 }
 
 static void on_committed(struct jobs_machine *m, const struct jobs_event *ev)
@@ -192,6 +192,9 @@ void jobs_machine_step(struct jobs_machine *m,
     m->out = out;
     jobs_store_cut(m);
     handle_event(m, ev);
+    if (jobs_load_has_begun(m) && jobs_load_continue(m)) {
+        m->status = JOBS_READY;
+    }
     /* The consequences follow, always in this order. */
     if (m->status == JOBS_READY) {
         run_timers(m);
@@ -207,6 +210,9 @@ void jobs_machine_step(struct jobs_machine *m,
 
 uint64_t jobs_machine_deadline_ms(const struct jobs_machine *m)
 {
+    if (jobs_load_has_begun(m)) {
+        return m->now.mono_ms;
+    }
     const uint64_t times[] = {
         jobs_heap_first(&m->timers),
         jobs_heap_first(&m->expiries),

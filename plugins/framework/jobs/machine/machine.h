@@ -74,6 +74,7 @@ struct jobs_config {
     /* Jobs with is_once: their number, and how long one stays after its last run. */
     uint32_t once_max;
     uint64_t once_keep_ms;
+    uint32_t load_at_once; /* records that one step connects after JOBS_EV_LOADED */
     struct jobs_lookups lookups;
 };
 /* Return the defaults: the name "jobs", the role "*", and no lookups. */

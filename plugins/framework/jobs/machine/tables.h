@@ -131,7 +131,7 @@ struct jobs_machine {
     uint64_t order;           /* see struct jobs_state_record */
     int64_t version_ms;       /* the highest of all jobs */
 
-    MU_VEC(struct jobs_record *) loaded;
+    struct jobs_loading *loading; /* load.c; NULL: no record waits */
     struct mu_now loaded_at;
     bool is_restored;    /* in this leadership */
     int64_t restored_ms; /* in any leadership, as in struct jobs_record */
