@@ -18,6 +18,7 @@ void sim_jobs_start(struct sim *s, size_t k)
     struct jobs_config cfg = jobs_config_defaults();
     cfg.seed = sim_rand(s, 1, UINT64_MAX - 1);
     cfg.history_max = 12;
+    cfg.load_at_once = sim_loads_slowly(s) ? 3 : cfg.load_at_once;
     cfg.lookups = (struct jobs_lookups){.arg = s->jobs, .zone = find_zone};
     s->jobs->processes[k] = (struct job_process){.machine = jobs_machine_create(&cfg)};
 }

@@ -458,6 +458,7 @@ void sim_master_start(struct sim *s, size_t k)
         .local_port_max = 10100,
         .max_versions = 5,
         .max_running_deployments = 100,
+        .drop_at_once = sim_loads_slowly(s),
         .query_master = sim_has_placement(s) ? ask_own_master : NULL,
         .find_jobs = sim_find_jobs,
         .explain_arg = n,

@@ -24,9 +24,10 @@ test('sim_releases', sim_exe, args: ['--seeds', '40001..40016', '--once'], suite
 test('sim_releases_volumes', sim_exe, args: ['--seeds', '2540001..2540004', '--once'], suite: 'sim', timeout: 900)
 # In these seeds the releases wait for jobs.
 test('sim_releases_jobs', sim_exe, args: ['--seeds', '45001..45008', '--once'], suite: 'sim', timeout: 900)
-# In these seeds users change apps while a new leader still loads tasks. The second range has releases.
+# In these seeds users change apps while a new leader still loads tasks. The other ranges have releases and jobs.
 test('sim_slow_load', sim_exe, args: ['--seeds', '7001..7008', '--once'], suite: 'sim', timeout: 900)
 test('sim_slow_load_releases', sim_exe, args: ['--seeds', '47001..47004', '--once'], suite: 'sim', timeout: 900)
+test('sim_slow_load_jobs', sim_exe, args: ['--seeds', '4007001..4007020', '--once'], suite: 'sim', timeout: 900)
 # Seeds from 4000000 on have jobs.
 test('sim_jobs', sim_exe, args: ['--seeds', '4000005..4000250', '--once'], suite: 'sim', timeout: 900)
 test('sim_jobs_twice', sim_exe, args: ['--seeds', '4000001..4000004'], suite: 'sim', timeout: 900)

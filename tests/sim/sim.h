@@ -78,7 +78,8 @@
 #define SIM_PLACEMENT_SEEDS 70000u
 /* In the 10,000 seeds from these last five digits on, apps have the member `release`. */
 #define SIM_RELEASE_SEEDS 40000u
-/* In seeds with this digit of thousands, users change apps while tasks are loaded. */
+/* In seeds with this digit of thousands, masters load and drop their state in many steps,
+ * and users change apps while tasks are loaded. */
 #define SIM_SLOW_LOAD_THOUSAND 7u
 /* The masters' --agent_reregister_timeout. */
 #define SIM_REREGISTER_MS 600000u
@@ -483,6 +484,7 @@ void sim_commits_lost(struct sim *s, size_t k);
 void sim_recover(struct sim *s, size_t k, uint64_t epoch);
 /* Return true if the registry of master k lists the agent as unreachable. */
 bool sim_is_unreachable(struct sim *s, size_t k, const struct mu_agent_id *id);
+bool sim_loads_slowly(const struct sim *s);
 void sim_load(struct sim *s, size_t k, uint64_t epoch);
 void sim_load_jobs(struct sim *s, size_t k, uint64_t epoch);
 void sim_store_release(struct store *store);

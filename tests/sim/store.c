@@ -303,6 +303,11 @@ static void load_apps(struct sim *s, size_t k, const char *prefix)
     }
 }
 
+bool sim_loads_slowly(const struct sim *s)
+{
+    return s->seed / 1000 % 10 == SIM_SLOW_LOAD_THOUSAND;
+}
+
 /* In some seeds the tasks take a while, and the user changes apps meanwhile. */
 static void on_load_tasks(struct sim *s, struct event *e)
 {
@@ -310,8 +315,8 @@ static void on_load_tasks(struct sim *s, struct event *e)
     if (!may_answer(s, e, on_load_tasks) || s->shared[STORE_APPS].epoch != e->number) {
         return;
     }
-    if (s->seed / 1000 % 10 != SIM_SLOW_LOAD_THOUSAND || s->user_off ||
-        s->app_count == 0 || sim_rand(s, 0, 4) == 0) {
+    if (!sim_loads_slowly(s) || s->user_off || s->app_count == 0 ||
+        sim_rand(s, 0, 4) == 0) {
         load_apps(s, k, SCHED_TASK_KEYS);
         sim_scheduler_step(s, k, &(struct scheduler_event){.type = SCHED_EV_LOADED});
         return;

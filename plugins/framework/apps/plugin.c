@@ -179,6 +179,7 @@ static void apps_attach(void *instance, const struct mu_framework_core *core)
         .local_port_max = (uint16_t)mu_flags_int(f, "local_port_max"),
         .max_versions = (uint32_t)mu_flags_int(f, "zk_max_versions"),
         .max_running_deployments = (uint32_t)mu_flags_int(f, "max_running_deployments"),
+        .drop_at_once = 1000,
         .new_groups_enforce_role = enforces && !core->has_remote_master,
     };
     if (enforces && core->has_remote_master) {

@@ -760,6 +760,24 @@ static void app_can_be_changed_while_tasks_of_other_apps_are_loaded(void **state
     world_close(&w);
 }
 
+static void old_tasks_are_freed_in_steps_before_the_registry_is_read(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    put_and_run(&w, version("/a", 5, "v1"));
+    w.cfg.drop_at_once = 2;
+    world_crash(&w);
+    world_run(&w);
+    world_step(&w, &(struct scheduler_event){.type = SCHED_EV_STOP});
+    assert_int_equal(scheduler_deadline_ms(w.s), w.now.mono_ms);
+    world_step(&w, &(struct scheduler_event){.type = SCHED_EV_START, .epoch = w.epoch});
+    assert_int_equal(view_count(&w, MU_Q_APPS, NULL), MU_E_UNAVAILABLE);
+    world_run(&w);
+    assert_int_equal(view_app(&w, "/a").running, 5);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -777,6 +795,7 @@ int main(void)
         cmocka_unit_test(
             after_a_failover_an_upgrade_waits_for_task_statuses_before_it_kills),
         cmocka_unit_test(app_can_be_changed_while_tasks_of_other_apps_are_loaded),
+        cmocka_unit_test(old_tasks_are_freed_in_steps_before_the_registry_is_read),
         cmocka_unit_test(registry_that_cannot_be_read_is_read_again),
         cmocka_unit_test(ended_deployment_does_not_come_back),
         cmocka_unit_test(records_of_missing_apps_are_removed_and_other_apps_keep_running),

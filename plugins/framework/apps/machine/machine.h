@@ -56,6 +56,8 @@ struct scheduler {
     struct mu_now now;
     uint32_t state; /* enum sched_state */
     uint64_t epoch; /* of this leadership */
+    /* Tasks of the last leadership are still being freed. No timer runs meanwhile. */
+    bool is_dropping;
 
     /* The link to the master: link.c. */
     uint32_t link; /* enum link_state */

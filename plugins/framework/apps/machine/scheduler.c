@@ -56,13 +56,6 @@
 
 /* Drops all state that the scheduler has built since this process became the leader. */
 
-static void clear_tasks(struct scheduler *s)
-{
-    mu_list_each_safe (struct sched_task, t, &s->known, known) {
-        task_free(s, t);
-    }
-}
-
 static void clear_apps(struct scheduler *s)
 {
     mu_omap_foreach_safe (e, &s->apps) {
@@ -79,12 +72,8 @@ static void clear_apps(struct scheduler *s)
 }
 
 /* The caller must first answer all waiting commands, with commands_fail_all(). */
-static void scheduler_clear(struct scheduler *s)
+static void begin_drop(struct scheduler *s)
 {
-    struct sched_timer *const timers[] = {
-        &s->reconcile.all_timer, &s->reconcile.unsure_timer, &s->scale_timer,
-        &s->demand.timer,        &s->store.retry_timer,      &s->store.slow_timer,
-        &s->load_timer};
     /* Forget the commits in progress. The registry's answers would refer to state that is
      * freed here. */
     answers_forget(s);
@@ -101,8 +90,24 @@ static void scheduler_clear(struct scheduler *s)
          * that the calls below do not remove that record from the registry. */
         a->launch.is_recorded = false;
     }
+    s->is_dropping = true;
+}
+
+/* Free up to `most` tasks, or all if it is 0. After the last task, free all the rest. */
+static void drop_some(struct scheduler *s, uint32_t most)
+{
+    struct sched_timer *const timers[] = {
+        &s->reconcile.all_timer, &s->reconcile.unsure_timer, &s->scale_timer,
+        &s->demand.timer,        &s->store.retry_timer,      &s->store.slow_timer,
+        &s->load_timer};
     /* app_free() requires an app without tasks, so free the tasks first. */
-    clear_tasks(s);
+    for (uint32_t freed = 0; !mu_list_empty(&s->known); freed++) {
+        if (freed == most && most > 0) {
+            return;
+        }
+        task_free(s, mu_list_entry(s->known.next, struct sched_task, known));
+    }
+    s->is_dropping = false;
     clear_apps(s);
     ahead_clear(s);
     homes_clear(s);
@@ -212,7 +217,8 @@ void scheduler_destroy(struct scheduler *s)
     struct scheduler_effects dropped = {0};
     emit_begin(s, &dropped);
     commands_fail_all(s, MU_E_NOT_LEADER, "the scheduler ends");
-    scheduler_clear(s);
+    begin_drop(s);
+    drop_some(s, 0);
     scheduler_effects_release(&dropped);
     MU_VEC_RELEASE(&s->arena_apps);
     mu_arena_release(&s->arena);
@@ -251,11 +257,11 @@ static void stop(struct scheduler *s)
     if (s->state == SCHED_STOPPED) {
         return;
     }
-    /* Answer the commands first. scheduler_clear() frees the commands whose change is
+    /* Answer the commands first. begin_drop() frees the commands whose change is
      * being stored. */
     commands_fail_all(s, MU_E_NOT_LEADER,
                       "leadership was lost; whether the change was stored is not known");
-    scheduler_clear(s);
+    begin_drop(s);
     s->state = mu_sm_move(&sched_sm, s->state, SCHED_STOPPED);
     (void)emit_event(s, MU_EV_LEADERSHIP_LOST);
     emit_log(s, MU_INFO, "app scheduler stopped");
@@ -283,8 +289,16 @@ static const char *reason_of(const struct scheduler_event *ev)
 static void load(struct scheduler *s)
 {
     /* A failed attempt may have loaded some of the records. */
-    scheduler_clear(s);
-    emit(s, SCHED_FX_LOAD)->epoch = s->epoch;
+    begin_drop(s);
+}
+
+/* A new leadership reads the registry only when the old state is gone. */
+static void continue_drop(struct scheduler *s)
+{
+    drop_some(s, s->cfg.drop_at_once);
+    if (!s->is_dropping && s->state == SCHED_LOADING) {
+        emit(s, SCHED_FX_LOAD)->epoch = s->epoch;
+    }
 }
 
 static void start(struct scheduler *s, uint64_t epoch)
@@ -369,7 +383,7 @@ static void run_timer(struct scheduler *s, struct sched_timer *t)
 static void run_timers(struct scheduler *s)
 {
     struct sched_timer *t;
-    while ((t = timer_take_due(s)) != NULL) {
+    while (!s->is_dropping && (t = timer_take_due(s)) != NULL) {
         run_timer(s, t);
     }
 }
@@ -572,6 +586,8 @@ void scheduler_step(struct scheduler *s,
      * still loading only stores the changes of open apps (store/load.h). */
     if (s->state == SCHED_READY) {
         settle(s, ev);
+    } else if (s->is_dropping) {
+        continue_drop(s);
     } else if (s->loading.open.count > 0) {
         commands_run(s);
         store_flush(s);
@@ -581,8 +597,8 @@ void scheduler_step(struct scheduler *s,
 
 uint64_t scheduler_deadline_ms(const struct scheduler *s)
 {
-    if (s->offers.count > 0) {
-        return s->now.mono_ms; /* the next step continues with these offers */
+    if (s->offers.count > 0 || s->is_dropping) {
+        return s->now.mono_ms; /* the next step continues this work */
     }
     const struct mu_heap_node *n = mu_heap_top(&s->timers);
     return n != NULL ? n->key : MU_NEVER_MS;

@@ -61,6 +61,7 @@ struct scheduler_config {
     uint16_t local_port_min, local_port_max;
     uint32_t max_versions; /* versions kept per app */
     uint32_t max_running_deployments;
+    uint32_t drop_at_once; /* tasks that one step frees after a leadership; 0: all */
     bool new_groups_enforce_role;
     /* Append to out a message for users that explains why the registry does not answer.
      * Append nothing if no reason is known. The machine calls this during a step or a

@@ -153,7 +153,7 @@ static void load_delay(struct scheduler *s, const struct scheduler_delay_record 
 void load_entry(struct scheduler *s, const struct scheduler_record *r)
 {
     /* Leadership was lost while the driver was reading the registry. */
-    if (s->state != SCHED_LOADING) {
+    if (s->state != SCHED_LOADING || s->is_dropping) {
         return;
     }
     switch ((enum scheduler_record_kind)r->kind) {
@@ -517,7 +517,7 @@ void load_clear(struct scheduler *s)
 
 void load_finished(struct scheduler *s, int status, const char *text)
 {
-    if (s->state != SCHED_LOADING) {
+    if (s->state != SCHED_LOADING || s->is_dropping) {
         return;
     }
     if (status < 0) {
