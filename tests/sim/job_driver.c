@@ -184,7 +184,7 @@ static void on_wake(struct sim *s, struct event *e)
     if (sim_master_runs(s, e) && e->number == p->wake_at) {
         p->wake_at = 0;
         sim_jobs_step(s, e->master, &(struct jobs_event){.type = JOBS_EV_TICK});
-        if (p->wake_at <= s->now.mono_ms) {
+        if (p->wake_at <= s->now.mono_ms && jobs_view_status(p->machine) == 0) {
             sim_fail(s, "the job scheduler's timer fires without a pause");
         }
     }
