@@ -56,6 +56,7 @@ static void read_flags(const struct mu_flags *f, struct master_config *m)
     m->hides_framework_metrics = !mu_flags_bool(f, "publish_per_framework_metrics");
     m->framework_heartbeat_ms = 15000; /* as in Mesos */
     m->max_completed_frameworks = (uint32_t)mu_flags_int(f, "max_completed_frameworks");
+    m->drop_at_once = 1000;
     m->max_completed_tasks =
         (uint32_t)mu_flags_int(f, "max_completed_tasks_per_framework");
     m->max_unacknowledged_tasks = 50000;

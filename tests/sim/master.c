@@ -425,6 +425,7 @@ void sim_master_start(struct sim *s, size_t k)
         /* The frameworks of rivals.c keep offers for up to a minute. */
         .offer_share_ms = s->seed >= SIM_RIVAL_SEEDS ? 30000 : 0,
         .own_offers_at_once = is_paced ? (uint32_t)(1 + s->seed % 2) : 0,
+        .drop_at_once = sim_loads_slowly(s),
         .registry_gc_interval_ms = 900000,
         .registry_max_agent_age_ms = UINT64_C(14) * 24 * 3600 * 1000,
         .registry_max_agent_count = 102400,

@@ -28,6 +28,7 @@
 #include "master/machine/orders/settings.h"
 #include "master/machine/registry_writes.h"
 #include "master/machine/structs.h"
+#include "master/machine/tasks/tasks.h"
 #include "master/machine/timers.h"
 
 #define TO(state) MU_SM_TO(MASTER_##state)
@@ -76,13 +77,24 @@ static void begin(struct master *m, uint64_t epoch)
     master_effect(m, MASTER_FX_RECOVER)->epoch = epoch;
 }
 
-static void free_objects(struct master *m)
+/* Returns false if more than `most` tasks were left. */
+static bool free_leadership(struct master *m, uint32_t most)
 {
     struct leadership *l = m->leadership;
     /* Offers point to frameworks and agents, and tasks to agents. So the agents are freed
-     * last. Each framework frees its own tasks. */
+     * last. */
     mu_map_foreach_safe (e, &l->offers) {
         master_offer_end(m, e->value);
+    }
+    uint32_t freed = 0;
+    mu_map_foreach (e, &l->frameworks) {
+        const struct master_framework *f = e->value;
+        for (; f->tasks.first != NULL; freed++) {
+            if (freed == most && most > 0) {
+                return false;
+            }
+            master_task_destroy(m, f->tasks.first->value);
+        }
     }
     mu_map_foreach_safe (e, &l->frameworks) {
         master_framework_destroy(m, e->value);
@@ -97,17 +109,6 @@ static void free_objects(struct master *m)
     mu_map_foreach (e, &l->commits) {
         master_commit_destroy(e->value);
     }
-}
-
-void master_leadership_end(struct master *m, const char *why)
-{
-    struct leadership *l = m->leadership;
-    /* A peer looks for the new leader when its link closes. */
-    mu_map_foreach (e, &l->links) {
-        const struct master_peer *peer = e->value;
-        master_close(m, peer->link);
-    }
-    free_objects(m);
     allocator_release(&l->allocator);
     quantity_names_release(&l->names);
     mu_heap_release(&l->timers);
@@ -124,11 +125,42 @@ void master_leadership_end(struct master *m, const char *why)
     master_orders_release(l);
     master_machines_release(l);
     master_settings_release(&l->settings);
+    free(l);
+    return true;
+}
+
+void master_free_ended(struct master *m, uint32_t most)
+{
+    /* The functions that free objects work on m->leadership, which may be a new one. */
+    struct leadership *current = m->leadership;
+    struct master_effects *out = m->out, unheard = {0};
+    uint32_t mode = m->mode;
+    m->mode = MASTER_STANDBY; /* watchers hear nothing */
+    m->leadership = m->ended;
+    m->out = &unheard;
+    if (m->ended != NULL && free_leadership(m, most)) {
+        m->ended = NULL;
+    }
+    master_effects_release(&unheard);
+    m->mode = mode;
+    m->leadership = current;
+    m->out = out;
+}
+
+void master_leadership_end(struct master *m, const char *why)
+{
+    struct leadership *l = m->leadership;
+    /* A peer looks for the new leader when its link closes. */
+    mu_map_foreach (e, &l->links) {
+        const struct master_peer *peer = e->value;
+        master_close(m, peer->link);
+    }
     master_log(m, MU_WARN, "no longer the leading master: epoch=%" PRIu64 " cause=%s",
                l->epoch, why);
-    free(l);
-    m->leadership = NULL;
+    master_free_ended(m, 0);
+    m->ended = mu_steal(&m->leadership);
     m->mode = mu_sm_move(&master_mode_sm, m->mode, MASTER_STANDBY);
+    master_free_ended(m, m->cfg.drop_at_once);
 }
 
 void master_abdicate(struct master *m, const char *why)

@@ -14,8 +14,11 @@ extern const struct mu_sm master_mode_sm;
 
 /* This master has won the election. epoch is the number of this leadership. */
 void master_on_elected(struct master *m, uint64_t epoch);
-/* Close all links, free the leadership and go back to STANDBY. */
+/* Close all links, begin to free the leadership, and go back to STANDBY. */
 void master_leadership_end(struct master *m, const char *why);
+/* Free up to `most` tasks of m->ended, or all if it is 0. After the last, free the rest.
+ */
+void master_free_ended(struct master *m, uint32_t most);
 /* Step down, although the election still says that this master leads. */
 void master_abdicate(struct master *m, const char *why);
 /* Load one record that the registry has delivered during the recovery. */

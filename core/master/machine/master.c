@@ -68,6 +68,7 @@ void master_destroy(struct master *m)
     if (m->leadership != NULL) {
         master_leadership_end(m, "destroyed");
     }
+    master_free_ended(m, 0);
     master_effects_release(&dropped);
     master_forget_leader(m);
     mu_map_foreach (e, &m->ends) {
@@ -152,6 +153,9 @@ static void on_tick(struct master *m, uint64_t lag_ms)
 
 uint64_t master_deadline_ms(const struct master *m)
 {
+    if (m->ended != NULL) {
+        return m->now.mono_ms;
+    }
     /* Timers are set only after the registry has been read. */
     if (m->mode != MASTER_LEADING) {
         return MU_NEVER_MS;
@@ -188,6 +192,7 @@ static void dispatch(struct master *m, const struct master_event *ev)
 {
     switch ((enum master_event_type)ev->type) {
     case MASTER_EV_TICK:
+        master_free_ended(m, m->cfg.drop_at_once);
         on_tick(m, ev->lag_ms);
         break;
     case MASTER_EV_ELECTED:

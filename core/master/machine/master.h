@@ -48,6 +48,7 @@ struct master_config {
      * sets a lower number, because it has few agents. A step then also checks only that
      * many agents. */
     uint32_t own_offers_at_once;
+    uint32_t drop_at_once; /* tasks that one step frees after a leadership; 0: all */
     /* Weights of roles, in the form of domain/role_weights.h. NULL: all are 1. Copied. */
     const char *weights;
     uint64_t framework_heartbeat_ms;

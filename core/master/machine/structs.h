@@ -410,6 +410,7 @@ struct master {
     struct master_config cfg;      /* owns its strings */
     uint32_t mode;                 /* enum master_mode */
     struct leadership *leadership; /* NULL in STANDBY */
+    struct leadership *ended;      /* the last one, while ticks free it */
     /* The memory that the strings of `leader` point into. */
     char *leader_texts;
     struct mu_member leader;
