@@ -3,7 +3,9 @@
 
 #include <string.h>
 
+#include "domain/app/app.h"
 #include "machine/apps/apps.h"
+#include "machine/deployments/changes.h"
 #include "machine/deployments/deployments.h"
 
 struct scheduler_change *release_of(const struct sched_app *a)
@@ -26,6 +28,12 @@ uint32_t release_canaries(const struct scheduler_change *c)
         return 0;
     }
     uint32_t wanted = c->to->release.canaries;
+    /* A release that only runs its jobs again keeps instances of the same configuration.
+     * Each of them would count as a canary, and another one would take its place. */
+    if (wanted > 0 && c->back->instances > 0 && changes_restart_ms(c) == 0 &&
+        app_same_task(c->back, c->to)) {
+        return 0;
+    }
     return wanted < c->to->instances ? wanted : c->to->instances;
 }
 
