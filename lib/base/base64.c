@@ -22,13 +22,11 @@ void base64_append(struct mu_buf *out,
         size_t n = len - i < 3 ? len - i : 3;
         uint32_t bits = (uint32_t)in[i] << 16 | (n > 1 ? (uint32_t)in[i + 1] << 8 : 0) |
                         (n > 2 ? in[i + 2] : 0);
-        for (size_t k = 0; k < 4; k++) {
-            if (k <= n) {
-                (void)mu_buf_putc(out, letters[bits >> (18 - 6 * k) & 63]);
-            } else if (form == BASE64_PADDED) {
-                (void)mu_buf_putc(out, '=');
-            }
+        char four[4] = {'=', '=', '=', '='};
+        for (size_t k = 0; k <= n; k++) {
+            four[k] = letters[bits >> (18 - 6 * k) & 63];
         }
+        (void)mu_buf_append(out, four, form == BASE64_PADDED ? 4 : n + 1);
     }
 }
 

@@ -6,6 +6,8 @@
 
 #include "base/alloc.h"
 #include "base/base64.h"
+#include "base/check.h"
+#include "base/map.h"
 #include "mesos/fields.h"
 #include "mesos/ids.h"
 #include "mesos/json_write.h"
@@ -14,9 +16,10 @@
 #include "mesos/wire.h"
 
 #define FIELDS_MAX ((size_t)64 * 1024 * 1024)
-enum { SLOTS = 2048, RESOURCES_FIELD = 7, LABELS_FIELD = 11 };
+enum { SLOTS_MAX = 4096, RESOURCES_FIELD = 7, LABELS_FIELD = 11 };
 
-/* The encoded fields of the latest task whose name leads to this slot. */
+/* The encoded fields of the latest task with one name. The tasks of an app have the same
+ * name. */
 struct slot {
     const struct mu_task_info *info; /* NULL: the slot is empty */
     char *role;
@@ -28,15 +31,14 @@ struct mesos_task_encoder {
     bool is_protobuf;
     struct mu_buf *out;
     struct mu_jw w;
-    struct mu_buf scratch;
-    struct slot *slots[SLOTS];
+    struct mu_map slots; /* by name */
 };
 
 struct mesos_task_encoder *mesos_task_encoder_create(bool is_protobuf)
 {
     struct mesos_task_encoder *e = MU_NEW(struct mesos_task_encoder);
     e->is_protobuf = is_protobuf;
-    mu_buf_init(&e->scratch, FIELDS_MAX);
+    mu_map_init(&e->slots, 0);
     return e;
 }
 
@@ -45,17 +47,15 @@ void mesos_task_encoder_destroy(struct mesos_task_encoder *e)
     if (e == NULL) {
         return;
     }
-    for (size_t i = 0; i < SLOTS; i++) {
-        struct slot *s = e->slots[i];
-        if (s != NULL) {
-            mu_task_info_unref(s->info);
-            free(s->role);
-            mu_buf_release(&s->resources);
-            mu_buf_release(&s->settings);
-            free(s);
-        }
+    mu_map_foreach (entry, &e->slots) {
+        struct slot *s = entry->value;
+        mu_task_info_unref(s->info);
+        free(s->role);
+        mu_buf_release(&s->resources);
+        mu_buf_release(&s->settings);
+        free(s);
     }
-    mu_buf_release(&e->scratch);
+    mu_map_release(&e->slots);
     free(e);
 }
 
@@ -321,48 +321,48 @@ static bool has_same_resources(const struct mu_task_info *a, const struct mu_tas
     return IS_SAME_LIST(resources);
 }
 
-/* Encode the fields of m with the numbers from `first` to `last`. In JSON, each of them
- * begins with a comma. */
-static void encode_fields(struct mesos_task_encoder *e,
-                          Mesos__V1__Task *m,
-                          unsigned first,
-                          unsigned last,
-                          struct mu_buf *out)
+void mesos_fields_encode(ProtobufCMessage *m,
+                         unsigned first,
+                         unsigned last,
+                         bool is_protobuf,
+                         struct mu_buf *out)
 {
-    ProtobufCMessageDescriptor some = mesos__v1__task__descriptor;
-    some.fields += first - 1; /* the numbers have no gaps */
+    const ProtobufCMessageDescriptor *all = m->descriptor;
+    ProtobufCMessageDescriptor some = *all;
+    MU_PRE(first >= 1 && first <= last && last <= all->n_fields &&
+           all->fields[first - 1].id == first);
+    some.fields += first - 1;
     some.n_fields = last - first + 1;
-    m->base.descriptor = &some;
-    mu_buf_clear(&e->scratch);
-    mu_buf_clear(out);
-    if (e->is_protobuf) {
-        (void)mesos_wire_write(out, &m->base);
+    m->descriptor = &some;
+    if (is_protobuf) {
+        (void)mesos_wire_write(out, m);
     } else {
         struct mu_jw w;
-        mu_jw_init(&w, &e->scratch);
-        mesos_json_write(&w, &m->base);
-        out->overflow = e->scratch.overflow;
-        if (e->scratch.len > 2) { /* without the braces */
-            (void)mu_buf_putc(out, ',');
-            (void)mu_buf_append(out, e->scratch.data + 1, e->scratch.len - 2);
+        size_t begin = out->len;
+        mu_jw_init(&w, out);
+        mesos_json_write(&w, m);
+        if (mu_buf_ok(out)) { /* remove the braces */
+            out->data[begin] = ',';
+            out->len -= out->len - begin == 2 ? 2 : 1;
+            out->data[out->len] = '\0';
         }
     }
-    m->base.descriptor = &mesos__v1__task__descriptor;
+    m->descriptor = all;
 }
 
 static struct slot *slot_of(struct mesos_task_encoder *e, const char *name)
 {
-    uint32_t hash = 2166136261u; /* FNV-1a */
-    for (; *name != '\0'; name++) {
-        hash = (uint32_t)((uint64_t)(hash ^ (uint8_t)*name) * 16777619u);
+    struct slot *s = mu_map_get(&e->slots, name);
+    if (s == NULL && e->slots.count == SLOTS_MAX) {
+        return e->slots.first->value; /* further names share a slot */
     }
-    struct slot **s = &e->slots[hash % SLOTS];
-    if (*s == NULL) {
-        *s = MU_NEW(struct slot);
-        mu_buf_init(&(*s)->resources, FIELDS_MAX);
-        mu_buf_init(&(*s)->settings, FIELDS_MAX);
+    if (s == NULL) {
+        s = MU_NEW(struct slot);
+        mu_buf_init(&s->resources, FIELDS_MAX);
+        mu_buf_init(&s->settings, FIELDS_MAX);
+        (void)mu_map_put(&e->slots, name, s);
     }
-    return *s;
+    return s;
 }
 
 static void
@@ -374,8 +374,12 @@ update_slot(struct mesos_task_encoder *e, struct slot *s, const struct mu_task_r
     }
     Mesos__V1__Task *m =
         mesos_task_row_create(row->info, row->role, row->state, NULL, 0, NULL);
-    encode_fields(e, m, RESOURCES_FIELD, RESOURCES_FIELD, &s->resources);
-    encode_fields(e, m, LABELS_FIELD, mesos__v1__task__descriptor.n_fields, &s->settings);
+    mu_buf_clear(&s->resources);
+    mu_buf_clear(&s->settings);
+    mesos_fields_encode(&m->base, RESOURCES_FIELD, RESOURCES_FIELD, e->is_protobuf,
+                        &s->resources);
+    mesos_fields_encode(&m->base, LABELS_FIELD, m->base.descriptor->n_fields,
+                        e->is_protobuf, &s->settings);
     mesos_message_destroy(&m->base);
     mu_text_set(&s->role, row->role);
     const struct mu_task_info *old = s->info;

@@ -7,6 +7,8 @@
 #ifndef MU_MESOS_OPERATOR_TASK_ENCODER_H
 #define MU_MESOS_OPERATOR_TASK_ENCODER_H
 
+#include <protobuf-c/protobuf-c.h>
+
 #include <muster/buf.h>
 #include <muster/kind/api.h>
 
@@ -18,5 +20,13 @@ void mesos_task_encoder_destroy(struct mesos_task_encoder *e);
 void mesos_task_encode(struct mesos_task_encoder *e,
                        const struct mu_task_row *row,
                        struct mu_buf *out);
+
+/* Append the fields of m with the numbers from `first` to `last`. In JSON, each of them
+ * begins with a comma. The numbers up to `last` must have no gaps. */
+void mesos_fields_encode(ProtobufCMessage *m,
+                         unsigned first,
+                         unsigned last,
+                         bool is_protobuf,
+                         struct mu_buf *out);
 
 #endif

@@ -260,6 +260,16 @@ static void a_long_answer_is_streamed_in_chunks(void **state)
                      MANY / TASKS);
     expect(a, "unregistered_frameworks", "[]");
     json_decref(a);
+    /* A page of /tasks is sorted in several steps. A quarter of the rows are t1. */
+    a = world_get(c.w, "/tasks?order=asc&offset=749&limit=752");
+    assert_int_equal(json_array_size(part(a, "tasks")), 752);
+    for (size_t i = 0; i < 752; i++) {
+        expect(json_array_get(part(a, "tasks"), i), "id",
+               i == 0     ? "\"t0\""
+               : i <= 750 ? "\"t1\""
+                          : "\"t2\"");
+    }
+    json_decref(a);
     /* A JSONP answer is also sent in pieces. */
     const struct mu_buf *body = &world_ask(c.w, "GET", "/state?jsonp=f")->body;
     assert_memory_equal(body->data, "f({", 3);
@@ -274,7 +284,8 @@ static void a_long_answer_is_cut_when_the_leadership_ends(void **state)
 {
     (void)state;
     enum { MANY = 20000 };
-    static const char *const targets[] = {"/state", "/frameworks", "/state-summary"};
+    static const char *const targets[] = {"/state", "/frameworks", "/state-summary",
+                                          "/tasks"};
     struct cluster c;
     open_cluster(&c);
     struct mu_task_row *rows = mu_xcalloc(MANY, sizeof(*rows));

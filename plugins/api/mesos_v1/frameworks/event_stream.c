@@ -17,8 +17,6 @@
 /* The offers of 10,000 agents need about 10 MB. */
 #define QUEUE_MAX (64u * 1024 * 1024)
 #define FIRST_MAX ((size_t)1024 * 1024 * 1024)
-/* These steps are enough for the state of a small cluster, even on a busy machine. */
-#define FIRST_STEPS 10
 
 struct event_stream {
     const struct mu_host *host;
@@ -185,17 +183,17 @@ static void cut_stream(void *arg)
     on_gone(s);
 }
 
-static void send_first(void *arg);
-
-/* The first `steps` steps do not depend on the time. */
-static void send_first_slice(struct event_stream *s, int steps)
+static void send_first(void *arg)
 {
+    struct event_stream *s = arg;
+    if (s->is_over) {
+        return;
+    }
     MU_AUTO_BUF(piece, FIRST_MAX);
     int rc;
     do {
         rc = s->first.write(s->first.arg, &piece);
-    } while (rc == 1 && piece.len < LOW_BYTES &&
-             (--steps > 0 || s->host->has_time(s->host)));
+    } while (rc == 1 && piece.len < LOW_BYTES && s->host->has_time(s->host));
     if (rc < 0) {
         s->is_over = true;
         s->cut = s->host->timer_start(s->host, 0, cut_stream, s);
@@ -210,18 +208,10 @@ static void send_first_slice(struct event_stream *s, int steps)
     }
 }
 
-static void send_first(void *arg)
-{
-    struct event_stream *s = arg;
-    if (!s->is_over) {
-        send_first_slice(s, 1);
-    }
-}
-
 void event_stream_begin_with(struct event_stream *s, const struct event_source *first)
 {
     s->first = *first;
-    send_first_slice(s, FIRST_STEPS);
+    send_first(s);
 }
 
 void event_stream_share(struct event_stream *s, struct event_record *r)

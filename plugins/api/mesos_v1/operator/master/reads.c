@@ -56,38 +56,36 @@ master_agent_message(const struct plug_viewer *v, const struct mu_agent_row *row
 
 /* ---- frameworks ---- */
 
-struct offer_list {
-    const struct mu_master *master;
-    const struct plug_viewer *v;
-    struct messages offers;           /* of the framework whose row is read */
-    const struct mu_offer_row *offer; /* whose agent is read */
+struct offer {
+    struct mu_offer_row row;
+    Mesos__V1__Offer *message;
 };
 
-static void add_offer_of_agent(void *arg, const void *agent)
+static void on_agent_of_offer(void *arg, const void *agent)
 {
-    struct offer_list *list = arg;
-    MU_VEC_PUSH(&list->offers, (void *)mesos_offer_row_create(list->offer, agent));
+    struct offer *o = arg;
+    o->message = mesos_offer_row_create(&o->row, agent);
 }
 
-static void add_offer(void *arg, const void *data)
+Mesos__V1__Offer *master_offer_message(const struct master_viewer *v,
+                                       const struct mu_offer_row *row)
 {
-    struct offer_list *list = arg;
-    const struct mu_offer_row *row = data;
-    struct mu_offer_row detailed = *row;
+    const struct mu_resources *all =
+        v->master->offer_resources(v->master->state, row->id);
+    if (all == NULL) {
+        return NULL;
+    }
+    struct offer o = {.row = *row};
     struct mu_resources visible;
-    plug_view_resources(
-        list->v, list->master->offer_resources(list->master->state, row->id), &visible);
-    detailed.resources = &visible;
-    list->offer = &detailed;
-    (void)plug_view(list->v, MU_Q_AGENTS, row->agent_id, add_offer_of_agent, list);
-    list->offer = NULL;
+    plug_view_resources(&v->see, all, &visible);
+    o.row.resources = &visible;
+    (void)plug_view(&v->see, MU_Q_AGENTS, row->agent_id, on_agent_of_offer, &o);
     free(visible.v);
+    return o.message;
 }
 
 Mesos__V1__Master__Response__GetFrameworks__Framework *
-master_framework_message(const struct master_viewer *v,
-                         const struct mu_framework_row *row,
-                         const struct plug_sums *sums)
+master_framework_message(const struct mu_framework_row *row, const struct plug_sums *sums)
 {
     Mesos__V1__Master__Response__GetFrameworks__Framework *m =
         mesos_framework_row_create(row);
@@ -100,12 +98,6 @@ master_framework_message(const struct master_viewer *v,
                 s->is_offered ? &m->n_offered_resources : &m->n_allocated_resources,
                 s->is_offered ? &m->offered_resources : &m->allocated_resources);
         }
-    }
-    if (!row->completed) {
-        struct offer_list list = {.master = v->master, .v = &v->see};
-        (void)plug_view(&v->see, MU_Q_OFFERS, row->id, add_offer, &list);
-        m->offers = (void *)list.offers.v;
-        m->n_offers = list.offers.count;
     }
     return m;
 }

@@ -25,10 +25,12 @@ void master_read_operations(const struct mu_master *master, struct operator_call
 void master_read_roles(const struct mu_master *master, struct operator_call *c);
 void master_read_master(const struct mu_master *master, struct operator_call *c);
 
-/* A framework with its offers. `sums` are those of PLUG_SUM_FRAMEWORKS. */
+/* NULL if the offer has ended. The resources of `row` are not read. */
+Mesos__V1__Offer *master_offer_message(const struct master_viewer *v,
+                                       const struct mu_offer_row *row);
+/* A framework without its offers. `sums` are those of PLUG_SUM_FRAMEWORKS. */
 Mesos__V1__Master__Response__GetFrameworks__Framework *
-master_framework_message(const struct master_viewer *v,
-                         const struct mu_framework_row *row,
+master_framework_message(const struct mu_framework_row *row,
                          const struct plug_sums *sums);
 Mesos__V1__Master__Response__GetExecutors__Executor *
 master_executor_message(const struct mu_executor_row *row);

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/vec.h"
 #include "common/leadership.h"
 #include "mesos/fields.h"
 #include "mesos/json_write.h"
@@ -23,7 +24,10 @@
 #include "operator/master/reads.h"
 
 #define TEXT_MAX ((size_t)1024 * 1024 * 1024)
-enum { CHUNK_BYTES = 60 * 1024, TASKS_AT_ONCE = 32, AGENTS_AT_ONCE = 4, LISTS = 3 };
+enum { CHUNK_BYTES = 60 * 1024, TASKS_AT_ONCE = 32, OTHERS_AT_ONCE = 8, LISTS = 3 };
+
+/* A state within both limits is read in one turn of the loop, even on a busy machine. */
+enum { SMALL_BYTES = 16 * 1024, SMALL_STEPS = 16 };
 
 /* ---- ropes: long texts that are joined without copying ---- */
 
@@ -125,9 +129,16 @@ static const struct {
      {{"frameworks", 1}, {"completed_frameworks", 2}}},
     {"GET_AGENTS", "get_agents", 10, {{"agents", 1}, {"recovered_agents", 2}}},
 };
-enum { RESPONSE_STATE = 9, EVENT_SUBSCRIBED = 2 };
+enum { RESPONSE_STATE = 9, EVENT_SUBSCRIBED = 2, FRAMEWORK_OFFERS = 7 };
 
 enum stage { STAGE_OPEN, STAGE_ROWS, STAGE_PARTS, STAGE_DONE };
+
+/* An offer or an executor of the current framework, which a later step encodes. */
+struct item {
+    char *offer_id;
+    const struct mu_executor_info *executor;
+    char *agent_id, *role;
+};
 
 struct state_text {
     char *principal, *type;
@@ -141,9 +152,13 @@ struct state_text {
     struct plug_reader *tasks;
     struct mesos_task_encoder *encoder;
     struct plug_sums sums;
+    MU_VEC(struct item) items;
+    size_t items_done;
+    struct mu_buf offers; /* of the current framework, as its field */
     struct mu_buf element;
     struct rope text, lists[LISTS];
     bool has_any[LISTS];
+    size_t steps, bytes; /* so far; the bytes are those of the elements */
     bool is_too_long;
 };
 
@@ -162,21 +177,27 @@ static void add_element(struct state_text *t, size_t list)
     }
     t->has_any[list] = true;
     rope_append(to, mu_buf_str(&t->element), t->element.len);
+    t->bytes += t->element.len;
     t->is_too_long |= t->element.overflow || to->len > TEXT_MAX;
     mu_buf_clear(&t->element);
+}
+
+static void encode(const struct state_text *t, void *message, struct mu_buf *out)
+{
+    if (t->is_protobuf) {
+        (void)mesos_wire_write(out, message);
+    } else {
+        struct mu_jw w;
+        mu_jw_init(&w, out);
+        mesos_json_write(&w, message);
+    }
+    mesos_message_destroy(message);
 }
 
 /* Add the message to a list, and destroy it. */
 static void add_message(struct state_text *t, size_t list, void *message)
 {
-    if (t->is_protobuf) {
-        (void)mesos_wire_write(&t->element, message);
-    } else {
-        struct mu_jw w;
-        mu_jw_init(&w, &t->element);
-        mesos_json_write(&w, message);
-    }
-    mesos_message_destroy(message);
+    encode(t, message, &t->element);
     add_element(t, list);
 }
 
@@ -188,16 +209,108 @@ static void on_task(void *arg, const void *data)
     add_element(t, row->completed ? 1 : row->state == MU_TASK_UNREACHABLE ? 2 : 0);
 }
 
-static void on_executor(void *arg, const void *row)
+static void note_executor(void *arg, const void *data)
 {
-    add_message(arg, 0, master_executor_message(row));
+    struct state_text *t = arg;
+    const struct mu_executor_row *row = data;
+    const struct item p = {NULL, mu_executor_info_ref(row->info),
+                           mu_xstrdup(row->agent_id), mu_xstrdup(row->role)};
+    MU_VEC_PUSH(&t->items, p);
+}
+
+static void note_offer(void *arg, const void *data)
+{
+    struct state_text *t = arg;
+    const struct mu_offer_row *row = data;
+    const struct item p = {mu_xstrdup(row->id), NULL, mu_xstrdup(row->agent_id),
+                           mu_xstrdup(row->role)};
+    MU_VEC_PUSH(&t->items, p);
+}
+
+static void release_item(struct item *p)
+{
+    if (p->executor != NULL) {
+        mu_executor_info_unref(p->executor);
+    }
+    free(p->offer_id);
+    free(p->agent_id);
+    free(p->role);
+}
+
+static void add_offer(struct state_text *t, const struct item *p)
+{
+    const struct mu_offer_row row = {.id = p->offer_id,
+                                     .agent_id = p->agent_id,
+                                     .framework_id = t->ids.v[t->at],
+                                     .role = p->role};
+    Mesos__V1__Offer *m = master_offer_message(&t->viewer, &row);
+    if (m == NULL) {
+        return;
+    }
+    if (t->is_protobuf) {
+        char head[MESOS_WIRE_HEAD_MAX];
+        size_t len = protobuf_c_message_get_packed_size(&m->base);
+        (void)mu_buf_append(
+            &t->offers, head,
+            mesos_wire_head(head, FRAMEWORK_OFFERS, MESOS_WIRE_BYTES, len));
+    } else {
+        (void)mu_buf_puts(&t->offers, t->offers.len == 0 ? ",\"offers\":[" : ",");
+    }
+    encode(t, m, &t->offers);
 }
 
 static void on_framework(void *arg, const void *data)
 {
     struct state_text *t = arg;
     const struct mu_framework_row *row = data;
-    add_message(t, row->completed, master_framework_message(&t->viewer, row, &t->sums));
+    struct mu_buf *out = &t->element;
+    ProtobufCMessage *m = &master_framework_message(row, &t->sums)->base;
+    mesos_fields_encode(m, 1, FRAMEWORK_OFFERS - 1, t->is_protobuf, out);
+    if (!row->completed && t->offers.len > 0) {
+        (void)mu_buf_append(out, t->offers.data, t->offers.len);
+        (void)mu_buf_puts(out, t->is_protobuf ? "" : "]");
+        out->overflow |= t->offers.overflow;
+    }
+    mesos_fields_encode(m, FRAMEWORK_OFFERS + 1, m->descriptor->n_fields, t->is_protobuf,
+                        out);
+    mesos_message_destroy(m);
+    if (!t->is_protobuf && mu_buf_putc(out, '}') == 0) {
+        out->data[0] = '{'; /* instead of the first comma */
+    }
+    add_element(t, row->completed);
+}
+
+/* Encode some executors or offers of the current framework. After the last one, go on to
+ * the next framework. */
+static void read_framework(struct state_text *t)
+{
+    const struct plug_viewer *v = &t->viewer.see;
+    const char *id = t->ids.v[t->at];
+    bool has_offers = t->section == FRAMEWORKS;
+    if (t->items.count == 0) {
+        (void)plug_view(v, has_offers ? MU_Q_OFFERS : MU_Q_EXECUTORS, id,
+                        has_offers ? note_offer : note_executor, t);
+    }
+    for (int i = 0; i < OTHERS_AT_ONCE && t->items_done < t->items.count; i++) {
+        struct item *p = &t->items.v[t->items_done++];
+        if (has_offers) {
+            add_offer(t, p);
+        } else {
+            const struct mu_executor_row row = {
+                .info = p->executor, .agent_id = p->agent_id, .role = p->role};
+            add_message(t, 0, master_executor_message(&row));
+        }
+        release_item(p);
+    }
+    if (t->items_done < t->items.count) {
+        return;
+    }
+    if (has_offers) {
+        (void)plug_view(v, MU_Q_FRAMEWORKS, id, on_framework, t);
+        mu_buf_clear(&t->offers);
+    }
+    t->items.count = t->items_done = 0;
+    t->at++;
 }
 
 static void on_agent(void *arg, const void *data)
@@ -267,14 +380,12 @@ static int read_rows(struct state_text *t)
     if (t->section == TASKS) {
         return read_tasks(t);
     }
-    if (t->section == EXECUTORS) {
-        (void)plug_view(v, MU_Q_EXECUTORS, t->ids.v[t->at++], on_executor, t);
-    } else if (t->section == AGENTS) {
-        for (int i = 0; i < AGENTS_AT_ONCE && t->at < t->ids.count; i++) {
+    if (t->section == AGENTS) {
+        for (int i = 0; i < OTHERS_AT_ONCE && t->at < t->ids.count; i++) {
             (void)plug_view(v, MU_Q_AGENTS, t->ids.v[t->at++], on_agent, t);
         }
-    } else if (!plug_sums_next(&t->sums)) {
-        (void)plug_view(v, MU_Q_FRAMEWORKS, t->ids.v[t->at++], on_framework, t);
+    } else if (t->section == EXECUTORS || !plug_sums_next(&t->sums)) {
+        read_framework(t);
     }
     return 0;
 }
@@ -408,6 +519,10 @@ int state_text_next(struct state_text *t, struct mu_buf *out)
     if (!can_send(t) && t->stage != STAGE_DONE) {
         int rc = plug_leadership_check(&t->leadership, t->viewer.see.core);
         rc = rc < 0 ? rc : step(t);
+        while (rc == 0 && t->is_event && t->stage != STAGE_DONE &&
+               t->bytes < SMALL_BYTES && ++t->steps < SMALL_STEPS) {
+            rc = step(t);
+        }
         if (rc < 0 || t->is_too_long) {
             return rc < 0 ? rc : MU_E_LIMIT;
         }
@@ -438,6 +553,7 @@ struct state_text *state_text_create(const struct mu_master *master,
     t->has_parts = is_protobuf && !t->is_event && t->section == TASKS;
     t->encoder = t->section == TASKS ? mesos_task_encoder_create(is_protobuf) : NULL;
     mu_buf_init(&t->element, TEXT_MAX);
+    mu_buf_init(&t->offers, TEXT_MAX);
     master_viewer_init(&t->viewer, master, t->principal);
     plug_leadership_note(&t->leadership, t->viewer.see.core);
     if (!is_protobuf) {
@@ -455,6 +571,11 @@ void state_text_destroy(struct state_text *t)
     mesos_task_encoder_destroy(t->encoder);
     plug_sums_release(&t->sums);
     mu_strings_release(&t->ids);
+    for (size_t i = t->items_done; i < t->items.count; i++) {
+        release_item(&t->items.v[i]);
+    }
+    MU_VEC_RELEASE(&t->items);
+    mu_buf_release(&t->offers);
     mu_buf_release(&t->element);
     rope_release(&t->text);
     for (size_t i = 0; i < LISTS; i++) {
