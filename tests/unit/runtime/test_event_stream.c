@@ -96,6 +96,12 @@ fake_log(const struct mu_host *h, int level, const char *message, const char *fm
     (void)fmt;
 }
 
+static bool fake_has_time(const struct mu_host *h)
+{
+    (void)h;
+    return false;
+}
+
 static void on_closed(void *arg)
 {
     ((struct fake *)arg)->is_closed = true;
@@ -105,6 +111,7 @@ static struct event_stream *open_stream(struct fake *f)
 {
     *f = (struct fake){.host = {.struct_size = sizeof(struct mu_host),
                                 .log = fake_log,
+                                .has_time = fake_has_time,
                                 .timer_start = fake_timer,
                                 .timer_cancel = fake_cancel,
                                 .http_on_close = fake_on_close,
@@ -181,11 +188,55 @@ static void a_large_first_event_does_not_count_against_the_buffer_limit(void **s
     f.timer(f.timer_arg);
 }
 
+/* An event of one byte for each step. The count becomes -1 when it is destroyed. */
+static int write_step(void *arg, struct mu_buf *out)
+{
+    int *steps = arg;
+    (void)mu_buf_putc(out, 'x');
+    return --*steps > 0;
+}
+
+static void destroy_steps(void *arg)
+{
+    *(int *)arg = -1;
+}
+
+static void events_wait_behind_a_first_event_in_slices(void **state)
+{
+    (void)state;
+    struct fake f;
+    int steps = 3;
+    struct event_stream *s = open_stream(&f);
+    event_stream_begin_with(s, &(struct event_source){write_step, destroy_steps, &steps});
+    send_bytes(s, 10);
+    drain(&f);
+    assert_int_equal(f.written, 2);
+    drain(&f);
+    assert_int_equal(steps, -1);
+    assert_true(f.written > 13);
+    event_stream_end(s);
+    assert_true(f.has_ended);
+}
+
+static void a_stream_that_ends_inside_its_first_event_is_cut(void **state)
+{
+    (void)state;
+    struct fake f;
+    int steps = 3;
+    struct event_stream *s = open_stream(&f);
+    event_stream_begin_with(s, &(struct event_source){write_step, destroy_steps, &steps});
+    event_stream_end(s);
+    assert_true(f.was_cut && !f.has_ended && !f.is_closed);
+    assert_int_equal(steps, -1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_slow_reader_gets_everything_in_parts),
         cmocka_unit_test(a_large_first_event_does_not_count_against_the_buffer_limit),
+        cmocka_unit_test(events_wait_behind_a_first_event_in_slices),
+        cmocka_unit_test(a_stream_that_ends_inside_its_first_event_is_cut),
         cmocka_unit_test(a_client_that_never_reads_is_cut_off),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
