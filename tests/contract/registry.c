@@ -275,6 +275,33 @@ static void newer_epoch_fences_the_writer_before_it(void **state)
     close_store(&new);
 }
 
+static void next_reads_in_order_until_another_writer_comes(void **state)
+{
+    (void)state;
+    if (!MU_HAS(struct mu_registry_ops, ops, next) || ops->next == NULL) {
+        return;
+    }
+    struct subject old;
+    struct subject new;
+    struct mu_registry_op e;
+    open_store(&old, "master");
+    assert_true(ops->next(old.store, "", &e, NULL) < 0);
+    recover_expect(&old, 1, "");
+    assert_int_equal(put_one(&old, "c", "2"), 0);
+    assert_int_equal(put_one(&old, "a", "1"), 0);
+    assert_int_equal(ops->next(old.store, "", &e, NULL), 1);
+    assert_string_equal(e.key, "a");
+    assert_int_equal(ops->next(old.store, "a", &e, NULL), 1);
+    assert_string_equal(e.key, "c");
+    assert_memory_equal(e.value, "2", e.value_len);
+    assert_int_equal(ops->next(old.store, "c", &e, NULL), 0);
+    open_store(&new, "master");
+    recover_expect(&new, 2, "a=1;c=2;");
+    assert_true(ops->next(old.store, "", &e, NULL) < 0);
+    close_store(&old);
+    close_store(&new);
+}
+
 static void commit_under_way_at_the_fence_is_either_done_or_refused(void **state)
 {
     (void)state;
@@ -634,6 +661,7 @@ int registry_suite(void)
         TEST(stores_with_different_names_are_separate),
         TEST(lower_epoch_is_fenced_and_the_same_one_is_not),
         TEST(newer_epoch_fences_the_writer_before_it),
+        TEST(next_reads_in_order_until_another_writer_comes),
         TEST(commit_under_way_at_the_fence_is_either_done_or_refused),
         TEST(recover_overtaken_by_a_newer_one_is_fenced),
         TEST(fenced_store_writes_again_after_a_recover_of_a_higher_epoch),
