@@ -131,6 +131,7 @@ struct fake {
     size_t queue_count;
     struct fake_command *commands; /* oldest first */
     int submit_code;               /* if negative, submit() fails with this code */
+    int job_code;                  /* the result of PLUG_Q_JOB */
     mu_event_cb watch_cb;
     void *watch_arg;
     int watches;        /* number of open watches */

@@ -337,7 +337,7 @@ static int core_query(
         }
         return (int)f->callbacks.count;
     case PLUG_Q_JOB:
-        return 0;
+        return f->job_code;
     default:
         return query_self(f, type, key, cb, arg);
     }

@@ -330,6 +330,10 @@ static void a_release_cannot_name_the_job_of_another_team(void **state)
                  "{\"release\":{\"before\":[\"own\",\"team-b.migrate\"]}}");
     assert_int_equal(x->status, 403);
     assert_non_null(strstr(mu_buf_str(&x->body), "the job 'team-b.migrate'"));
+    c.f->job_code = MU_E_UNAVAILABLE; /* the jobs are being loaded */
+    x = fake_ask(c.f, "PUT", "/v2/apps/team-a/web",
+                 "{\"release\":{\"before\":[\"team-a.migrate\"]}}");
+    assert_int_equal(x->status, 503);
     assert_null(c.f->commands);
     fake_close(c.f);
 }

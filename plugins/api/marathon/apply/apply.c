@@ -188,7 +188,9 @@ static void check_rights(struct mrt_call *c, struct mrt_batch *b)
         const struct mu_command_request cmd = {
             .type = MU_CMD_APPS_PUT, .apps = &app, .app_count = 1};
         mu_buf_clear(&why);
-        if (mrt_refusal(&c->rq.viewer, &cmd, &why) != 0) {
+        int status = mrt_refusal(&c->rq.viewer, &cmd, &why);
+        /* 503 is no fault of the file. mrt_call_submit() answers with it. */
+        if (status != 0 && status != 503) {
             mrt_batch_add_fault(b, b->apps[i].path, "", mu_buf_str(&why));
         }
     }

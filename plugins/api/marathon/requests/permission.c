@@ -316,8 +316,13 @@ static int check_job(struct job_search *s)
     if (!may) {
         return refuse(s->out, "job", s->id);
     }
-    /* The scheduler refuses the app if the job is missing, or not loaded yet. */
-    (void)core->query(core, PLUG_Q_JOB, s->id, on_named_job, s);
+    /* The scheduler refuses the app if the job is missing. But a job that is not loaded
+     * yet may be there when the command runs, and nobody would have checked it. */
+    if (core->query(core, PLUG_Q_JOB, s->id, on_named_job, s) == MU_E_UNAVAILABLE) {
+        (void)mu_buf_puts(s->out,
+                          "The job scheduler is still loading its jobs. Try again.");
+        return 503;
+    }
     return s->status;
 }
 
