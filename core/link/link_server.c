@@ -25,6 +25,8 @@ enum { BURST_BYTES = 1024 * 1024 };
 /* A call of this size, such as a pong, never waits. An agent makes one call at a time, so
  * its messages keep their order. */
 enum { SMALL_CALL_BYTES = 200 };
+/* The buffers for a message are used again if they are not larger than this. */
+enum { KEPT_BYTES = 16 * 1024 };
 
 struct link {
     struct link_server *server;
@@ -40,6 +42,7 @@ struct link_server {
     const struct link_server_events *events;
     void *arg;
     uint64_t last_number;
+    struct mu_buf body, frame;          /* of the message that is being sent */
     struct mu_map by_stream, by_number; /* struct link */
     struct link_queue opening;          /* requests for new links */
     struct link_queue calls;            /* on open links */
@@ -58,6 +61,15 @@ struct waiting {
     size_t bytes;
     uint64_t since_ms;
 };
+
+static void renew_buffers(struct link_server *s)
+{
+    mu_buf_release(&s->body);
+    mu_buf_release(&s->frame);
+    mu_buf_init(&s->body, MU_MESSAGE_MAX);
+    /* RecordIO puts the length in front of the message. */
+    mu_buf_init(&s->frame, MU_MESSAGE_MAX + 32);
+}
 
 static void link_free(struct link *l)
 {
@@ -318,6 +330,7 @@ struct link_server *link_server_create(const struct mu_host *host,
 {
     struct link_server *s = MU_NEW(struct link_server);
     *s = (struct link_server){.host = host, .events = events, .arg = arg};
+    renew_buffers(s);
     mu_map_init(&s->by_stream, host->random(host));
     mu_map_init(&s->by_number, host->random(host));
     link_queue_init(&s->opening, host, deliver, s);
@@ -380,21 +393,17 @@ void link_server_send(struct link_server *s, uint64_t link, const struct mu_msg 
     if (l == NULL) {
         return;
     }
-    struct mu_buf body, frame;
-    mu_buf_init(&body, MU_MESSAGE_MAX);
-    /* RecordIO puts the length in front of the message. */
-    mu_buf_init(&frame, MU_MESSAGE_MAX + 32);
-    (void)mu_buf_reserve(&body, msg->task_count > 0 ? 2000 : 500); /* usually enough */
-    message_encode(&body, msg);
-    recordio_encode(&frame, mu_buf_str(&body), body.len);
+    struct mu_buf *body = &s->body, *frame = &s->frame;
+    message_encode(body, msg);
+    recordio_encode(frame, mu_buf_str(body), body->len);
     const char *type = mu_msg_type_name((enum mu_msg_type)msg->type);
-    if (!mu_buf_ok(&body) || !mu_buf_ok(&frame)) {
+    if (!mu_buf_ok(body) || !mu_buf_ok(frame)) {
         s->host->log(
             s->host, MU_WARN,
             "agent link: message is too large and is dropped, the link stays open",
             "link=%" PRIu64 " type=%s max_bytes=%zu", link, type, (size_t)MU_MESSAGE_MAX);
     } else {
-        int rc = send_frame(l, &frame);
+        int rc = send_frame(l, frame);
         if (rc < 0) { /* after a failed write, the server calls on_agent_gone() */
             s->host->log(s->host, MU_WARN,
                          "agent link: message not sent, the agent will come back",
@@ -402,8 +411,11 @@ void link_server_send(struct link_server *s, uint64_t link, const struct mu_msg 
                          mu_strerror(rc));
         }
     }
-    mu_buf_release(&body);
-    mu_buf_release(&frame);
+    mu_buf_clear(body);
+    mu_buf_clear(frame);
+    if (body->cap > KEPT_BYTES) {
+        renew_buffers(s);
+    }
 }
 
 /* Remove the callback before the stream ends, so that on_agent_gone does not run for a
@@ -446,6 +458,8 @@ void link_server_destroy(struct link_server *s)
     link_server_close_all(s);
     mu_map_release(&s->by_number);
     mu_map_release(&s->by_stream);
+    mu_buf_release(&s->body);
+    mu_buf_release(&s->frame);
     free(s);
 }
 

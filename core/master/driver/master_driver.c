@@ -24,12 +24,12 @@
 #include "master/driver/volume_views.h"
 #include "store/registry_store.h"
 
-/* Most steps have few effects. The array of effects is kept for the next step if its
- * capacity is at most this number. */
-#define EFFECTS_KEPT 16u
 /* If the calls of agents wait longer, frameworks get only one step in each turn. Their
  * launches and acknowledgements would cause further calls. */
 #define LAG_MAX_MS 200u
+/* The array of effects is kept for the next step if its capacity is at most this number.
+ * That is enough for the launches of one offer. */
+#define EFFECTS_KEPT 400u
 
 struct transport {
     const struct mu_framework_transport *ops;

@@ -32,9 +32,9 @@
 #include "store/registry_store.h"
 #include "task_loader.h"
 
-/* Most steps have few effects. The array of effects is kept for the next step if its
- * capacity is at most this number. */
-#define EFFECTS_KEPT 16u
+/* The array of effects is kept for the next step if its capacity is at most this number.
+ * That is enough for the launches of one offer. */
+#define EFFECTS_KEPT 400u
 
 /* An input that waits for its step: a message from the master, a command, a change of
  * the link, or news from the job scheduler. */
@@ -72,6 +72,7 @@ struct scheduler_driver {
     struct remote_checks *checks;     /* NULL: this process has run no check */
     struct job_watch *job_watch;      /* from the first leadership on; NULL: none */
     struct scheduler_effects effects; /* empty between two steps */
+    struct mu_arena records;          /* the keys and values of one commit */
     struct mu_list inputs, commands;  /* struct input */
     MU_VEC(struct waiting) waiting;
     struct mu_list watches;
@@ -347,23 +348,23 @@ static void publish(struct scheduler_driver *r, const struct mu_event *ev)
 static void commit(struct scheduler_driver *r, const struct scheduler_effect *fx)
 {
     struct mu_registry_op *ops = mu_xcalloc(fx->record_count + 1, sizeof(*ops));
-    struct mu_arena copies = {0};
     MU_AUTO_BUF(key, 4096);
     MU_AUTO_BUF(value, REGISTRY_STORE_ROOM);
+    (void)mu_buf_reserve(&value, 500); /* enough for most tasks */
     for (size_t i = 0; i < fx->record_count; i++) {
         mu_buf_clear(&key);
         scheduler_record_key(&fx->records[i], &key);
-        ops[i].key = mu_arena_memdup(&copies, key.data, key.len);
+        ops[i].key = mu_arena_memdup(&r->records, key.data, key.len);
         if (!fx->records[i].remove) {
             mu_buf_clear(&value);
             scheduler_record_encode(&value, &fx->records[i]);
-            ops[i].value = mu_arena_memdup(&copies, value.data, value.len);
+            ops[i].value = mu_arena_memdup(&r->records, value.data, value.len);
             ops[i].value_len = value.len;
         }
     }
     /* One call for all records: the registry stores all of them or none. */
     r->core->commit(r->core, ops, fx->record_count, fx->token);
-    mu_arena_release(&copies);
+    mu_arena_reset(&r->records);
     free(ops);
 }
 
@@ -763,6 +764,7 @@ void scheduler_driver_destroy(void *instance)
         free(mu_list_entry(node, struct mu_watch, node));
     }
     scheduler_effects_release(&r->effects);
+    mu_arena_release(&r->records);
     scheduler_destroy(r->machine);
     remote_checks_destroy(r->checks);
     free(r);

@@ -201,6 +201,35 @@ static void one_instance_gets_few_offers_at_first(void **state)
     kit_destroy(&k);
 }
 
+static void reconciliation_slows_down_while_the_scheduler_has_offers(void **state)
+{
+    (void)state;
+    struct kit k;
+    uint64_t own = open_cluster(&k);
+    const struct mu_offer *o = &kit_find(&k, own, MU_MSG_OFFERS, 0)->offers[0];
+    struct mu_msg msg;
+    mu_msg_init(&msg, MU_MSG_ACCEPT);
+    mu_msg_add_offer_id(&msg, &o->id);
+    for (int i = 0; i < 50; i++) {
+        struct mu_task_info *t = mu_task_info_create();
+        (void)snprintf(t->id.s, sizeof(t->id.s), "t%d", i);
+        t->framework_id = o->framework_id;
+        t->agent_id = o->agent_id;
+        t->command = (struct mu_command){.has_value = true, .shell = true};
+        mu_text_set(&t->command.value, "true");
+        assert_int_equal(mu_resources_parse("cpus:0.01;mem:1", "*", &t->resources, NULL),
+                         0);
+        mu_msg_add_task(&msg, t);
+        mu_task_info_unref(t);
+    }
+    kit_message(&k, own, &msg);
+    kit_simple(&k, own, MU_MSG_RECONCILE);
+    assert_int_equal(kit_count(&k, own, MU_MSG_UPDATE), 32);
+    kit_wait(&k, 10);
+    assert_int_equal(kit_count(&k, own, MU_MSG_UPDATE), 50);
+    kit_destroy(&k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -212,6 +241,7 @@ int main(void)
         cmocka_unit_test(other_framework_gets_all_agents_if_the_scheduler_disconnects),
         cmocka_unit_test(
             other_framework_gets_the_free_agents_if_the_scheduler_does_not_answer),
+        cmocka_unit_test(reconciliation_slows_down_while_the_scheduler_has_offers),
         cmocka_unit_test(silent_scheduler_gets_the_other_agents_when_it_answers),
         cmocka_unit_test(agents_that_were_not_offered_come_first_the_next_time),
         cmocka_unit_test(agents_are_not_checked_while_no_framework_can_take_them),

@@ -228,6 +228,24 @@ static void failover_neither_kills_nor_launches_a_task(void **state)
     world_close(&w);
 }
 
+static void reconciliation_slows_down_while_tasks_are_launched(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    mu_resources_release(&w.agents[0].total);
+    assert_int_equal(
+        mu_resources_parse("cpus:9999;mem:9999999", "*", &w.agents[0].total, NULL), 0);
+    world_advance(&w, 14500);
+    size_t before = w.reconciles;
+    world_put(&w, version("/a", 100, "v1"));
+    world_settle(&w);
+    world_advance(&w, 2000);
+    /* Seven small messages name the tasks, and the last one names none. */
+    assert_int_equal(w.reconciles, before + 8);
+    world_close(&w);
+}
+
 static void many_tasks_are_reconciled_in_batches(void **state)
 {
     (void)state;
@@ -269,7 +287,7 @@ static void many_tasks_are_reconciled_in_batches(void **state)
     assert_int_equal(w.reconciles, before + 5);
     /* Every task has been reported, so nothing delays the kills. */
     world_put(&w, version("/a", 1, "v1"));
-    world_run(&w);
+    world_advance(&w, 10); /* the kills take several steps */
     assert_int_equal(fake_count(&w, "/a", false, NULL), 1);
     before = w.reconciles;
     world_advance(&w, 16000);
@@ -789,6 +807,7 @@ int main(void)
         cmocka_unit_test(
             after_a_failover_scaling_down_waits_for_task_statuses_before_it_kills),
         cmocka_unit_test(failover_neither_kills_nor_launches_a_task),
+        cmocka_unit_test(reconciliation_slows_down_while_tasks_are_launched),
         cmocka_unit_test(many_tasks_are_reconciled_in_batches),
         cmocka_unit_test(kill_that_was_answered_survives_a_crash),
         cmocka_unit_test(tasks_of_an_agent_that_never_returns_are_replaced),

@@ -11,6 +11,7 @@
 #include "master/machine/timers.h"
 
 #define ANSWERS_AT_ONCE 250u /* in one step, if a framework asks for all its tasks */
+#define ANSWERS_WHILE_BUSY 32u
 #define ANSWERS_PAUSE_MS 3u
 
 /* True if the agent has not reported its tasks since the failover, but still may. */
@@ -147,7 +148,10 @@ void master_answer_about(struct master *m,
  * move to the end of the list, and the next step continues at the front of the list. */
 void master_answer_some(struct master *m, struct master_framework *f)
 {
-    for (size_t i = 0; f->to_answer > 0 && i < ANSWERS_AT_ONCE; i++) {
+    /* The app scheduler answers offers at once. If it has not, messages are waiting for
+     * it, and more answers would only fill the memory. */
+    size_t most = f->is_own && f->offer_count > 0 ? ANSWERS_WHILE_BUSY : ANSWERS_AT_ONCE;
+    for (size_t i = 0; f->to_answer > 0 && i < most; i++) {
         struct mu_list *first = mu_list_first(&f->live);
         /* Some tasks may have ended since the framework asked. */
         if (first == NULL) {

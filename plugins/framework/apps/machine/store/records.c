@@ -325,7 +325,9 @@ void scheduler_effects_clear(struct scheduler_effects *fx)
     for (size_t i = 0; i < fx->count; i++) {
         struct scheduler_effect *e = &fx->v[i];
         free(e->text);
-        mu_msg_release(&e->msg);
+        if (e->msg.type != MU_MSG_NONE) {
+            mu_msg_release(&e->msg);
+        }
         for (size_t k = 0; k < e->record_count; k++) {
             scheduler_record_release(&e->records[k]);
         }

@@ -28,6 +28,10 @@
 /* Number of tasks in one RECONCILE message, and the pause before the next message. */
 #define SLICE 250u
 #define SLICE_PAUSE_MS 3u
+/* While tasks are launched, their updates keep the scheduler busy. The answers to whole
+ * slices would pile up behind them, with 3 kB each. */
+#define BUSY_SLICE 16u
+#define BUSY_AFTER_LAUNCH_MS 1000
 #define MANY_TASKS 1000u
 /* reconcile_soon() waits this long, so that many callers share one round. */
 #define SOON_MS 5000u
@@ -192,7 +196,9 @@ void reconcile_all(struct scheduler *s)
         s->reconcile.to_ask_all == 0 ? s->tasks.count : s->reconcile.to_ask_all;
     struct mu_msg m;
     mu_msg_init(&m, MU_MSG_RECONCILE);
-    for (size_t i = 0; s->reconcile.to_ask_all > 0 && i < SLICE; i++) {
+    int64_t quiet_ms = s->now.wall_ms - s->launches.last_task_ms;
+    size_t most = quiet_ms >= 0 && quiet_ms < BUSY_AFTER_LAUNCH_MS ? BUSY_SLICE : SLICE;
+    for (size_t i = 0; s->reconcile.to_ask_all > 0 && i < most; i++) {
         const struct mu_list *n = next_of(&s->known);
         const struct sched_task *t =
             n != NULL ? mu_list_entry(n, struct sched_task, known) : NULL;

@@ -61,7 +61,9 @@ struct sched_task *task_add(struct scheduler *s, struct sched_app *a, const char
         mu_omap_put(&s->with_tasks, a->id, a);
     }
     mu_omap_put(&a->tasks, id, t);
-    t->id = mu_omap_find(&a->tasks, id)->key;
+    /* Ids begin with their time, so a new task is usually the last. */
+    const struct mu_omap_entry *last = a->tasks.last;
+    t->id = (last->value == t ? last : mu_omap_find(&a->tasks, id))->key;
     task_index_add(&s->tasks, t);
     replacement_counts_add(t);
     return t;
