@@ -93,6 +93,10 @@ static void empty_batch_and_empty_value_are_fine(void **state)
     assert_int_equal(commit(&s, NULL, 0), 0);
     assert_int_equal(put_one(&s, "empty", ""), 0);
     recover_expect(&s, 1, "empty=;");
+    /* A registry may store only once what a value repeats of its key. */
+    assert_int_equal(put_one(&s, "t/id", "<id>id"), 0);
+    assert_int_equal(put_one(&s, "t/x", "x"), 0);
+    recover_expect(&s, 1, "empty=;t/id=<id>id;t/x=x;");
     close_store(&s);
 }
 

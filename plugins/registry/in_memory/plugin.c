@@ -18,11 +18,17 @@
 #include "common/alloc.h"
 #include "common/list.h"
 
+/* Small values often repeat the last part of their key, such as the id of a task. They
+ * are stored without these bytes. */
+#define SMALL_BYTES 1024u
+
 struct rim_entry {
-    /* The value follows the key in the same memory. NULL: delete the key. */
-    const void *value;
-    size_t value_len;
-    char key[];
+    uint32_t value_len; /* without the cut */
+    /* The last cut_len bytes of the key belong into the value, at cut_at. */
+    uint16_t cut_at;
+    uint8_t cut_len;
+    bool is_removal;
+    char key[]; /* the value follows */
 };
 
 struct rim_map {
@@ -99,10 +105,24 @@ static void apply(struct rim_map *m, struct rim_entry *e)
         free(*slot);
         *slot = e;
     }
-    if (e->value == NULL) {
+    if (e->is_removal) {
         (void)tdelete(e, &m->root, by_key);
         free(e);
     }
+}
+
+static void pass_entry(const struct rim_request *r, const struct rim_entry *e)
+{
+    const char *key_end = e->key + strlen(e->key), *value = key_end + 1;
+    char whole[SMALL_BYTES];
+    if (e->cut_len > 0) {
+        memcpy(whole, value, e->cut_at);
+        memcpy(whole + e->cut_at, key_end - e->cut_len, e->cut_len);
+        memcpy(whole + e->cut_at + e->cut_len, value + e->cut_at,
+               e->value_len - e->cut_at);
+        value = whole;
+    }
+    r->on_entry(r->arg, e->key, value, (size_t)e->value_len + e->cut_len);
 }
 
 static void on_node(const void *node, VISIT visit, void *arg)
@@ -111,8 +131,7 @@ static void on_node(const void *node, VISIT visit, void *arg)
     /* twalk_r() visits an inner node three times. The visit `postorder` comes between its
      * two subtrees, so the entries come in the order of their keys. */
     if (visit == postorder || visit == leaf) {
-        const struct rim_entry *e = *(struct rim_entry *const *)node;
-        r->on_entry(r->arg, e->key, e->value, e->value_len);
+        pass_entry(r, *(struct rim_entry *const *)node);
     }
 }
 
@@ -283,13 +302,23 @@ static struct rim_entry *copy_op(const struct mu_registry_op *op)
 {
     size_t key_size = strlen(op->key) + 1;
     size_t value_len = op->value != NULL ? op->value_len : 0;
-    struct rim_entry *e = plug_alloc(sizeof(*e) + key_size + value_len);
+    const char *value = op->value != NULL ? op->value : "";
+    const char *slash = strrchr(op->key, '/');
+    size_t cut_len = slash != NULL ? strlen(slash + 1) : 0;
+    const char *cut = cut_len > 0 && cut_len <= UINT8_MAX && value_len <= SMALL_BYTES
+                          ? memmem(value, value_len, slash + 1, cut_len)
+                          : NULL;
+    size_t head = cut != NULL ? (size_t)(cut - value) : 0;
+    cut_len = cut != NULL ? cut_len : 0;
+    struct rim_entry *e = plug_alloc(sizeof(*e) + key_size + value_len - cut_len);
+    e->value_len =
+        (uint32_t)(value_len - cut_len); /* mu_registry_check_ops() limits it */
+    e->cut_at = (uint16_t)head;
+    e->cut_len = (uint8_t)cut_len;
+    e->is_removal = op->value == NULL;
     memcpy(e->key, op->key, key_size);
-    if (op->value != NULL) {
-        memcpy(e->key + key_size, op->value, value_len);
-        e->value = e->key + key_size;
-        e->value_len = value_len;
-    }
+    memcpy(e->key + key_size, value, head);
+    memcpy(e->key + key_size + head, value + head + cut_len, e->value_len - head);
     return e;
 }
 
