@@ -287,7 +287,7 @@ static void many_tasks_are_reconciled_in_batches(void **state)
     assert_int_equal(w.reconciles, before + 5);
     /* Every task has been reported, so nothing delays the kills. */
     world_put(&w, version("/a", 1, "v1"));
-    world_advance(&w, 10); /* the kills take several steps */
+    world_advance(&w, 50); /* the kills take several steps */
     assert_int_equal(fake_count(&w, "/a", false, NULL), 1);
     before = w.reconciles;
     world_advance(&w, 16000);
