@@ -71,7 +71,7 @@ def fail_over(c, tasks, limit):
         old.kill()
         cluster.wait(lambda: c.try_ask("PUT", "/v2/apps/probe", WRITE, master=others[0], timeout=60)[0] in (200, 201), "a write is accepted", limit)
         write = time.monotonic() - begin
-        cluster.wait(lambda: any(knows_all(m, tasks) for m in others), "all tasks are back", limit, every=0.1)
+        cluster.wait(lambda: any(knows_all(m, tasks) for m in others), "all tasks are back", limit, every=0.2)
         back = time.monotonic() - begin
     return write, back, max(w.longest for w in waits), sum(meter.processor_seconds(m.popen.pid) for m in others) - used, elections(others) - elected
 

@@ -265,32 +265,33 @@ static void many_tasks_are_reconciled_in_batches(void **state)
     assert_int_equal(w.reconciles, before + 1); /* it names no task */
     assert_int_equal(view_app(&w, "/a").running, 1100);
     /* While agents return, the scheduler asks about no task. Then it asks in batches. */
-    world_put(&w, version("/b", 1, "v1"));
-    world_settle(&w);
     w.agents[0].is_known = w.agents[1].is_known = false;
     world_crash(&w);
     world_advance(&w, 100);
     before = w.reconciles;
-    struct mu_msg m;
-    mu_msg_init(&m, MU_MSG_UPDATE);
-    struct mu_task_status back = {.task_id =
-                                      fake_task(&w, fake_nth(&w, "/b", 0))->info->id,
-                                  .state = MU_TASK_RUNNING,
-                                  .reason = "REASON_AGENT_REREGISTERED"};
-    mu_msg_add_status(&m, &back);
-    world_step(&w, &(struct scheduler_event){.type = SCHED_EV_MESSAGE, .msg = &m});
-    mu_msg_release(&m);
-    world_advance(&w, 1500);
+    for (size_t i = 0; i < 20; i++) { /* beyond the time for asking about all tasks */
+        struct mu_msg m;
+        mu_msg_init(&m, MU_MSG_UPDATE);
+        const struct mu_task_status back = {
+            .task_id = fake_task(&w, fake_nth(&w, "/a", i))->info->id,
+            .state = MU_TASK_RUNNING,
+            .reason = "REASON_AGENT_REREGISTERED"};
+        mu_msg_add_status(&m, &back);
+        world_step(&w, &(struct scheduler_event){.type = SCHED_EV_MESSAGE, .msg = &m});
+        mu_msg_release(&m);
+        world_advance(&w, 1000);
+    }
     assert_int_equal(w.reconciles, before);
     w.agents[0].is_known = w.agents[1].is_known = true;
-    world_advance(&w, 500);
-    assert_int_equal(w.reconciles, before + 5);
+    world_advance(&w, 3000);
+    /* Five batches for the unconfirmed tasks, five for all, and one without names. */
+    assert_int_equal(w.reconciles, before + 11);
     /* Every task has been reported, so nothing delays the kills. */
     world_put(&w, version("/a", 1, "v1"));
     world_advance(&w, 50); /* the kills take several steps */
     assert_int_equal(fake_count(&w, "/a", false, NULL), 1);
     before = w.reconciles;
-    world_advance(&w, 16000);
+    world_advance(&w, w.cfg.reconcile_interval_ms);
     /* One RECONCILE lists the known tasks, and a second one asks about all tasks. */
     assert_int_equal(w.reconciles, before + 2);
     world_close(&w);

@@ -101,6 +101,7 @@ void reconcile_unsure(struct scheduler *s)
         s->reconcile.to_ask = 0;
         return; /* the next subscription or unconfirmed task sets the timer again */
     }
+    s->reconcile.is_patient = s->reconcile.has_news;
     if (awaits_many(s) && s->reconcile.has_news) {
         ask_later(s);
         return;
@@ -190,6 +191,11 @@ static void ask_about_homes(struct scheduler *s)
 void reconcile_all(struct scheduler *s)
 {
     if (s->link != LINK_SUBSCRIBED) {
+        return;
+    }
+    if (awaits_many(s) && s->reconcile.is_patient) {
+        timer_set(s, &s->reconcile.all_timer,
+                  later_ms(s->now.mono_ms, RECONCILE_RETRY_MS));
         return;
     }
     s->reconcile.to_ask_all =

@@ -18,6 +18,7 @@ struct reconcile {
     size_t to_ask;     /* tasks of scheduler.unheard left in this round */
     uint64_t unsure_delay_ms; /* pause before the next round for scheduler.unheard */
     bool has_news;            /* a task was confirmed by itself since the last look */
+    bool is_patient;          /* there was such news at the last look */
 };
 
 /* Start to reconcile. Call this when the master has accepted a subscription. */
