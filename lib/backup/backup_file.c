@@ -171,7 +171,7 @@ const char *backup_file_find_other(const struct backup_file *file,
 
 /* ---- the file ---- */
 
-void backup_file_encode(const struct backup_file *file, struct mu_buf *out)
+static void put_head(const struct backup_file *file, struct mu_buf *out)
 {
     const struct backup_entries *stores = file->stores;
     (void)mu_buf_reserve(out, HEAD_BYTES + stores[BACKUP_MASTER].len +
@@ -182,15 +182,34 @@ void backup_file_encode(const struct backup_file *file, struct mu_buf *out)
     put_number(out, file->has_master ? stores[BACKUP_MASTER].len : NO_STORE,
                sizeof(uint64_t));
     put_number(out, stores[BACKUP_APPS].len, sizeof(uint64_t));
-    for (size_t i = 0; i < BACKUP_STORES; i++) {
-        if (stores[i].len > 0) {
-            (void)mu_buf_append(out, stores[i].data, stores[i].len);
+}
+
+bool backup_file_encode_part(const struct backup_file *file,
+                             size_t max,
+                             uint32_t *crc,
+                             struct mu_buf *out)
+{
+    size_t before = out->len, begin = HEAD_BYTES;
+    if (before == 0) {
+        put_head(file, out);
+    }
+    for (size_t i = 0; i <= BACKUP_STORES && mu_buf_ok(out); i++) {
+        const struct backup_entries *list =
+            i < BACKUP_STORES ? &file->stores[i] : &file->others;
+        size_t end = begin + list->len;
+        if (out->len < end && max > 0) {
+            size_t len = end - out->len < max ? end - out->len : max;
+            (void)mu_buf_append(out, list->data + (out->len - begin), len);
+            max -= len;
         }
+        begin = end;
     }
-    if (file->others.len > 0) {
-        (void)mu_buf_append(out, file->others.data, file->others.len);
+    *crc = mu_crc32c(*crc, mu_buf_str(out) + before, out->len - before);
+    if (mu_buf_ok(out) && out->len < begin) {
+        return true;
     }
-    put_number(out, mu_crc32c(0, mu_buf_str(out), out->len), CHECKSUM_BYTES);
+    put_number(out, *crc, CHECKSUM_BYTES);
+    return false;
 }
 
 static int check_first_line(const char *data, size_t len, struct mu_error *err)

@@ -70,8 +70,13 @@ const char *backup_file_find_other(const struct backup_file *file,
                                    const char *const *names,
                                    size_t count);
 
-/* Append the file to out, which must be empty. The caller checks out for an overflow. */
-void backup_file_encode(const struct backup_file *file, struct mu_buf *out);
+/* Append the next part of the file to out, with up to max bytes of entries. At first, out
+ * is empty and *crc is 0. Returns true if more follows. The caller checks out for an
+ * overflow. */
+bool backup_file_encode_part(const struct backup_file *file,
+                             size_t max,
+                             uint32_t *crc,
+                             struct mu_buf *out);
 /* Check all of the file. *out then points into data. Errors: MU_E_INVALID (not a backup),
  * MU_E_UNSUPPORTED (a newer format), MU_E_CORRUPT (cut or damaged). The error text is a
  * phrase such as "it is cut off: ...". */

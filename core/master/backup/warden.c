@@ -50,6 +50,7 @@ struct staging_change {
 /* Such a batch fits into one request of ZooKeeper, and takes a few milliseconds. */
 #define BATCH_BYTES STAGING_PIECE_BYTES
 #define BATCH_OPS 1000u
+#define SAVE_BYTES_AT_ONCE ((size_t)128 * 1024)
 
 /* Get the write with this number, beginning with 0. */
 static void staging_write_get(const char *file,
@@ -228,6 +229,10 @@ struct warden {
     int64_t began_ms;
     struct mu_slice file;
     size_t writes;
+    /* SAVING, after the stores are read. `content` points into them and into `others`. */
+    struct backup_file content;
+    struct mu_buf others, saved;
+    uint32_t crc;
     /* CHANGING */
     struct side *changed;
     struct mu_buf staged;
@@ -353,6 +358,8 @@ static void answer(struct warden *k, int status, const char *text, struct mu_buf
             forget(&k->sides[i].entries);
         }
     }
+    mu_buf_release(&k->others);
+    mu_buf_release(&k->saved);
     move(k, IDLE);
     k->cb(k->cb_arg, status, text, file);
 }
@@ -397,7 +404,11 @@ static struct backup_file what_was_read(const struct warden *k, struct mu_buf *o
     struct backup_file file = {.saved_ms = k->began_ms};
     mu_buf_init(others, MU_BACKUP_MAX);
     for (size_t i = 0; i < k->count; i++) {
-        backup_file_add(&file, k->sides[i].name, entries_of(&k->sides[i]), others);
+        /* A store that is left out may be loading, which moves its entries. */
+        const struct side *s = &k->sides[i];
+        backup_file_add(&file, s->name,
+                        s->is_left_out ? (struct backup_entries){"", 0} : entries_of(s),
+                        others);
     }
     return file;
 }
@@ -419,18 +430,26 @@ int warden_save(struct warden *k, mu_backup_cb cb, void *arg, struct mu_error *e
 
 static void finish_save(struct warden *k)
 {
-    struct mu_buf file, others;
-    const struct backup_file content = what_was_read(k, &others);
-    mu_buf_init(&file, MU_BACKUP_MAX);
-    backup_file_encode(&content, &file);
-    if (mu_buf_ok(&file) && mu_buf_ok(&others)) {
+    if (k->saved.len == 0) {
+        k->content = what_was_read(k, &k->others);
+        k->crc = 0;
+        mu_buf_init(&k->saved, MU_BACKUP_MAX);
+    }
+    while (backup_file_encode_part(&k->content, SAVE_BYTES_AT_ONCE, &k->crc, &k->saved)) {
+        if (!k->host->has_time(k->host)) {
+            step_later(k);
+            return;
+        }
+    }
+    struct mu_buf file = k->saved;
+    k->saved = (struct mu_buf){0};
+    if (mu_buf_ok(&file) && mu_buf_ok(&k->others)) {
         k->host->log(k->host, MU_INFO, "backup saved", "bytes=%zu", file.len);
         answer(k, 0, NULL, &file);
     } else {
         answer(k, -E2BIG, "the state is larger than the limit of 512 MiB", NULL);
     }
     mu_buf_release(&file);
-    mu_buf_release(&others);
 }
 
 int warden_restore(struct warden *k,
@@ -793,5 +812,7 @@ void warden_destroy(struct warden *k)
     }
     staging_change_release(&k->change);
     mu_buf_release(&k->staged);
+    mu_buf_release(&k->others);
+    mu_buf_release(&k->saved);
     free(k);
 }

@@ -556,7 +556,8 @@ static void entries_that_a_restore_could_not_finish_are_refused(void **state)
         backup_entries_append(&list, cases[i].second, value, cases[i].len);
         struct backup_file content = {.stores[BACKUP_APPS] = {list.data, list.len}};
         struct mu_error err;
-        backup_file_encode(&content, &file);
+        for (uint32_t crc = 0; backup_file_encode_part(&content, 7, &crc, &file);) {
+        }
         assert_int_equal(backup_file_decode(file.data, file.len, &content, &err),
                          MU_E_CORRUPT);
         mu_buf_release(&list);
