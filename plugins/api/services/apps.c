@@ -124,6 +124,7 @@ void svl_apps_join(struct svl_catalog *c, struct svl_task *t)
     bool is_new = mu_map_get(&c->apps, id.s) == NULL;
     t->app = make_app(c, id.s);
     t->prev = NULL;
+    t->joined = ++c->joins;
     PLUG_DLIST_ADD(&t->app->tasks, t);
     if (is_new) {
         (void)svl_apps_read(c, id.s); /* if it fails, all apps are read later */

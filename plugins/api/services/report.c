@@ -6,10 +6,11 @@
 #include "common/json_members.h"
 #include "common/leadership.h"
 #include "common/list.h"
+#include "common/task_key.h"
 #include "common/viewer.h"
 #include "doors.h"
 
-enum { ANSWERS_MAX = 64, ANSWER_PIECE_MAX = 256 * 1024 * 1024 };
+enum { INSTANCES_AT_ONCE = 64, ANSWERS_MAX = 64, ANSWER_PIECE_MAX = 256 * 1024 * 1024 };
 /* The longest lists of a brief answer. */
 enum { BRIEF_GATEWAYS = 3, BRIEF_PROBLEMS = 20, BRIEF_INSTANCES = 200 };
 
@@ -22,6 +23,18 @@ struct gateway {
     uint16_t http_port, https_port;
 };
 
+/* The instances of the service that is being written. */
+struct listing {
+    struct report *r;
+    const char *service;
+    bool has_ports;
+    size_t up, others;
+    char *wait; /* what the scheduler says that the last unfit task waits for */
+    /* The app's task that comes next. NULL: no list is begun. */
+    char *next_id;
+    uint64_t next_joined;
+};
+
 struct report {
     struct plug_pieces pieces; /* first */
     struct svl_leader *leader;
@@ -30,6 +43,7 @@ struct report {
     struct mu_jw w;
     struct mu_strings ids;
     size_t done;
+    struct listing listing;
     struct gateway *gateways;
     size_t gateway_count, gateway_cap;
     bool is_brief, wants_problems; /* ?view= */
@@ -302,29 +316,12 @@ write_addresses(struct report *r, const struct svc_service *s, const char *name)
 
 /* ---- instances ---- */
 
-struct listing {
-    struct report *r;
-    const char *service;
-    bool has_ports;
-    size_t up, others;
-    bool has_waits;
-    struct mu_map waits; /* a task's id -> what the scheduler says that it waits for */
-};
-
-static void note_wait(struct listing *l, const char *task_id, const char *waiting_for)
-{
-    if (waiting_for != NULL && mu_map_get(&l->waits, task_id) == NULL) {
-        (void)mu_map_add(&l->waits, task_id,
-                         plug_format("It waits for %s.", waiting_for));
-    }
-}
-
 static void on_waiting_task(void *arg, const void *data)
 {
+    struct listing *l = arg;
     const struct mu_app_task_row *row = data;
-    note_wait(arg, row->id, row->waiting_for);
-    for (size_t i = 0; i < row->container_count; i++) {
-        note_wait(arg, row->containers[i].task_id, row->waiting_for);
+    if (row->waiting_for != NULL && l->wait == NULL) {
+        l->wait = plug_format("It waits for %s.", row->waiting_for);
     }
 }
 
@@ -333,16 +330,16 @@ static const char *why_unfit(struct listing *l, const struct svl_task *t)
     if (!t->agent->is_listed) {
         return "Its agent is unreachable.";
     }
-    if (!l->has_waits && t->app != NULL && t->app->def != NULL) {
-        l->has_waits = true;
+    mu_text_set(&l->wait, NULL);
+    if (t->app != NULL && t->app->def != NULL) {
+        struct plug_task_key key;
         (void)plug_view(&l->r->viewer,
                         t->app->def->pod != NULL ? MU_Q_POD_INSTANCES : MU_Q_APP_TASKS,
-                        t->app->id, on_waiting_task, l);
+                        plug_task_key(t->task_id, &key), on_waiting_task, l);
     }
-    const char *wait = mu_map_get(&l->waits, t->task_id);
-    return wait != NULL ? wait
-           : t->was_fit ? "It fails a health check."
-                        : "It is not running, healthy and ready yet.";
+    return l->wait != NULL ? l->wait
+           : t->was_fit    ? "It fails a health check."
+                           : "It is not running, healthy and ready yet.";
 }
 
 /* Returns NULL if the instance gets traffic. */
@@ -483,6 +480,48 @@ static void write_problems(struct report *r,
     mu_jw_array_end(&r->w);
 }
 
+static void end_service(struct listing *l)
+{
+    struct mu_jw *w = &l->r->w;
+    mu_jw_array_end(w);
+    plug_kv_uint(w, "up", l->up);
+    plug_kv_uint(w, "instance_count", l->up + l->others);
+    mu_jw_object_end(w);
+}
+
+/* Write some tasks of an app, beginning with t. End the service after the last. */
+static void write_tasks(struct listing *l, const struct svl_task *t)
+{
+    for (size_t i = 0; t != NULL && i < INSTANCES_AT_ONCE; i++, t = t->next) {
+        /* A pod's container without ports is no instance that could get traffic. */
+        if (t->app->def->pod == NULL || !l->has_ports || t->discovery.port_count > 0) {
+            write_instance(l, t);
+        }
+    }
+    mu_text_set(&l->next_id, t != NULL ? t->id : NULL);
+    if (t != NULL) {
+        l->next_joined = t->joined;
+    } else {
+        end_service(l);
+    }
+}
+
+/* The task that was to come next may have ended since the last piece. */
+static const struct svl_task *next_task(const struct listing *l)
+{
+    const struct svl_catalog *c = &l->r->leader->catalog;
+    const struct svl_app *a = mu_map_get(&c->apps, l->service);
+    if (a == NULL || a->def == NULL) {
+        return NULL;
+    }
+    const struct svl_task *t = mu_map_get(&c->tasks, l->next_id);
+    t = t != NULL && t->app == a && t->joined == l->next_joined ? t : a->tasks;
+    while (t != NULL && t->joined > l->next_joined) {
+        t = t->next;
+    }
+    return t;
+}
+
 /* Either `a` or `v` is NULL. */
 static void write_service(struct report *r,
                           const char *id,
@@ -490,8 +529,11 @@ static void write_service(struct report *r,
                           const struct svl_vip *v)
 {
     const struct svc_service *s = mu_map_get(&r->leader->catalog.table.services, id);
-    struct listing l = {
-        .r = r, .service = id, .has_ports = s != NULL && s->port_count > 0};
+    struct listing *l = &r->listing;
+    l->r = r;
+    l->service = id;
+    l->has_ports = s != NULL && s->port_count > 0;
+    l->up = l->others = 0;
     struct mu_jw *w = &r->w;
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "id", id);
@@ -505,26 +547,13 @@ static void write_service(struct report *r,
     plug_kv_optional(w, "name", name);
     write_addresses(r, s, name);
     plug_kv_array(w, "instances");
-    for (const struct svl_task *t = a != NULL ? a->tasks : NULL; t != NULL; t = t->next) {
-        /* A pod's container without ports is no instance that could get traffic. */
-        if (a->def->pod == NULL || !l.has_ports || t->discovery.port_count > 0) {
-            write_instance(&l, t);
-        }
-    }
     for (struct mu_map_entry *e = v != NULL ? v->tasks.first : NULL; e != NULL;
          e = e->next) {
         if (sees_instance(r, e->value)) {
-            write_instance(&l, e->value);
+            write_instance(l, e->value);
         }
     }
-    mu_jw_array_end(w);
-    plug_kv_uint(w, "up", l.up);
-    plug_kv_uint(w, "instance_count", l.up + l.others);
-    mu_jw_object_end(w);
-    mu_map_foreach (e, &l.waits) {
-        free(e->value);
-    }
-    mu_map_release(&l.waits);
+    write_tasks(l, a != NULL ? a->tasks : NULL);
 }
 
 static int write_next_service(struct plug_pieces *p)
@@ -533,6 +562,10 @@ static int write_next_service(struct plug_pieces *p)
     const struct svl_catalog *c = &r->leader->catalog;
     if (!c->has_apps || plug_leadership_check(&r->leadership, r->leader->core) < 0) {
         return MU_E_NOT_LEADER;
+    }
+    if (r->listing.next_id != NULL) {
+        write_tasks(&r->listing, next_task(&r->listing));
+        return 1;
     }
     if (r->done == r->ids.count) {
         mu_jw_array_end(&r->w);
@@ -601,6 +634,8 @@ static void destroy_report(struct plug_pieces *p)
         free(r->gateways[i].groups);
     }
     free(r->gateways);
+    free(r->listing.wait);
+    free(r->listing.next_id);
     mu_map_foreach (e, &r->problems) {
         mu_pairs_release(e->value);
         free(e->value);

@@ -74,6 +74,7 @@ struct svl_task {
     struct svl_framework *framework;
     struct svl_app *app;          /* NULL: the task of another framework */
     struct svl_task *next, *prev; /* of the app */
+    uint64_t joined;              /* a number that decreases along `next` */
     char *name, *ip;
     struct svl_discovery discovery;
     uint16_t *host_ports;
@@ -108,6 +109,7 @@ struct svl_catalog {
     struct mu_map ports_up;  /* a service's id and a port's id -> size_t: instances */
     struct mu_map unread;    /* the ids of apps whose definitions may have changed */
     struct mu_map unsettled; /* id -> struct svl_app whose service may have changed */
+    uint64_t joins;          /* the last svl_task.joined */
     bool must_read_all, must_read_scheduler;
 };
 

@@ -484,6 +484,22 @@ static void many_tasks(int from, int to, uint32_t fitness)
     }
 }
 
+static void end_tasks_in_the_middle(void)
+{
+    many_tasks(100, 250, MU_ENDED);
+}
+
+static void a_report_goes_on_if_its_next_instance_ends(void **state)
+{
+    (void)state;
+    world_put(WEB_APP);
+    many_tasks(0, 300, MU_FIT);
+    assert_has(world_report("app=/web"), "'instance_count':300}");
+    w.between_steps = end_tasks_in_the_middle;
+    /* The newest 128 are written before the pause, and the oldest 100 after it. */
+    assert_has(world_report("app=/web"), "'instance_count':228}");
+}
+
 static void assert_is_current(int n)
 {
     const struct svc_table *own = &w.leader.catalog.table;
@@ -595,6 +611,7 @@ int main(void)
         WORLD_TEST(without_hosts_only_expose_is_a_problem),
         WORLD_TEST(a_kill_waits_for_hosts_and_connections),
         WORLD_TEST(a_deleted_app_drains_for_a_short_time),
+        WORLD_TEST(a_report_goes_on_if_its_next_instance_ends),
         WORLD_TEST(a_deleted_app_leaves_traefik_with_its_last_instance),
         WORLD_TEST(a_host_without_a_feed_delays_one_kill),
         WORLD_TEST(hosts_lose_nothing_that_a_new_leader_does_not_know),

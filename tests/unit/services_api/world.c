@@ -134,6 +134,11 @@ static void fake_close(struct mu_stream *s)
 static bool fake_has_time(const struct mu_host *h)
 {
     (void)h;
+    void (*between)(void) = w.between_steps;
+    w.between_steps = NULL;
+    if (between != NULL) {
+        between();
+    }
     return true;
 }
 

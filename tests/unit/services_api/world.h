@@ -25,6 +25,7 @@ struct mu_stream {
 
 struct world {
     struct svl_leader leader;
+    void (*between_steps)(void); /* runs once, where a long answer could pause */
     struct mu_stream hosts[WORLD_HOSTS];
     enum world_agent agents[WORLD_AGENTS];
     bool is_loading;                         /* the app scheduler */
