@@ -15,6 +15,7 @@
 #include "requests/answer.h"
 #include "requests/calls.h"
 #include "requests/leader.h"
+#include "requests/pages.h"
 
 /* The version of Marathon whose API this plugin implements. /v2/info reports it as
  * `version`, because clients choose their behaviour by that member. Muster's own version
@@ -346,7 +347,7 @@ void mrt_plugins(struct mrt_request *rq)
 /* /metrics and /metrics/prometheus: the host's metrics as JSON and as text. */
 
 /* A cluster can have many frameworks, and each has about 60 metrics. */
-enum { METRICS_MAX = 256 * 1024 * 1024 };
+enum { METRICS_MAX = 256 * 1024 * 1024, METRICS_AT_ONCE = 64 };
 
 /* A metric with ".counter" in its name, such as "marathon.tasks.killed.counter", is a
  * counter. All other metrics are gauges, whose values may also decrease. */
@@ -355,58 +356,56 @@ static bool is_counter(const char *name)
     return strstr(name, ".counter") != NULL;
 }
 
-struct list {
-    struct mu_jw *w;
-    bool counters;
-};
-
-static void on_value(void *arg, const char *name, double value)
+/* 10,000 jobs have 40,000 metrics. So the values are taken at once, and written in
+ * pieces. p->tail holds, for each metric, the bytes of its value, its name and a NUL. */
+static void keep_metric(void *arg, const char *name, double value)
 {
-    struct list *l = arg;
-    /* The host has one list of all metrics. The list is read twice, once for `gauges` and
-     * once for `counters`. */
-    if (is_counter(name) != l->counters) {
-        return;
+    struct mrt_pages *p = arg;
+    (void)mu_buf_append(&p->tail, &value, sizeof(value));
+    (void)mu_buf_append(&p->tail, name, strlen(name) + 1);
+}
+
+/* Write some members of `gauges` or `counters`. `key` is the name of their values. */
+static int page_metrics(struct mrt_pages *p, const char *key)
+{
+    bool wants_counters = strcmp(key, "count") == 0;
+    if (p->tail_at == 0) {
+        mu_jw_init(&p->w, &p->pieces.out);
+        mu_jw_object_begin(&p->w);
     }
-    plug_kv_object(l->w, name);
-    mu_jw_key(l->w, l->counters ? "count" : "value");
-    mu_jw_double(l->w, value);
-    mu_jw_object_end(l->w);
-}
-
-static void
-write_values(const struct plug_viewer *v, struct mu_jw *w, const char *key, bool counters)
-{
-    struct list l = {w, counters};
-    plug_kv_object(w, key);
-    plug_view_metrics(v, on_value, &l);
-    mu_jw_object_end(w);
-}
-
-static void write_none(struct mu_jw *w, const char *key)
-{
-    plug_kv_object(w, key);
-    mu_jw_object_end(w);
+    for (size_t i = 0; i < METRICS_AT_ONCE && p->tail_at < p->tail.len; i++) {
+        double value;
+        const char *name = p->tail.data + p->tail_at + sizeof(value);
+        memcpy(&value, p->tail.data + p->tail_at, sizeof(value));
+        p->tail_at += sizeof(value) + strlen(name) + 1;
+        if (is_counter(name) == wants_counters) {
+            plug_kv_object(&p->w, name);
+            mu_jw_key(&p->w, key);
+            mu_jw_double(&p->w, value);
+            mu_jw_object_end(&p->w);
+        }
+    }
+    if (p->tail_at < p->tail.len) {
+        return 1;
+    }
+    mu_jw_object_end(&p->w);
+    p->tail_at = 0;
+    return 0;
 }
 
 void mrt_metrics_json(struct mrt_request *rq)
 {
-    struct mu_buf body;
-    struct mu_jw w;
-    mu_buf_init(&body, METRICS_MAX);
-    mu_jw_init(&w, &body);
-    mu_jw_object_begin(&w);
+    struct mrt_pages *p = mrt_pages_create(rq, MRT_JSON, page_metrics);
+    plug_view_metrics(&rq->viewer, keep_metric, p);
+    p->entries.overflow = p->tail.overflow; /* then mrt_pages_send() refuses */
     /* Marathon writes its metrics with the library Dropwizard. The library's format has
      * this version number, and always contains these five objects. */
-    mu_jw_kv_string(&w, "version", "4.0.0");
-    write_values(&rq->viewer, &w, "gauges", false);
-    write_values(&rq->viewer, &w, "counters", true);
-    write_none(&w, "histograms");
-    write_none(&w, "meters");
-    write_none(&w, "timers");
-    mu_jw_object_end(&w);
-    mrt_answer(rq->m, rq->x, 200, &body);
-    mu_buf_release(&body);
+    mrt_pages_add_text(p, "{\"version\":\"4.0.0\",\"gauges\":");
+    mrt_pages_add_app(p, "value");
+    mrt_pages_add_text(p, ",\"counters\":");
+    mrt_pages_add_app(p, "count");
+    mrt_pages_add_text(p, ",\"histograms\":{},\"meters\":{},\"timers\":{}}");
+    mrt_pages_send(p);
 }
 
 void mrt_metrics_prometheus(struct mrt_request *rq)
