@@ -17,12 +17,14 @@ import meter  # noqa: E402
 import views  # noqa: E402
 
 ALL = "embed=apps.tasks&embed=apps.counts&embed=apps.readiness&embed=apps.taskStats&embed=apps.lastTaskFailure"
+# A large cluster has its table of services only when it is used. The request for Traefik makes the leader build it.
 OF_TASKS = f"""
     /muster/status /muster/apps /muster/apps?since= /muster/apps?search=app /muster/apps/large /muster/apps/group-0/app-0 /muster/apps/pod
     /muster/versions/large /muster/deployments/DEPLOYMENT /muster/history /muster/nodes /muster/nodes/NODE
     /muster/tasks /muster/tasks?app=/large&offset=10000 /muster/tasks?node=NODE&ended=true /muster/tasks/TASK /muster/tasks/NAME
     /muster/tasks/TASK/usage /muster/tasks/NAME/usage /muster/frameworks /muster/frameworks/FRAMEWORK /muster/roles /muster/volumes /muster/orphans
-    /muster/rebalance /muster/secrets /muster/backup /muster/backup/ready /muster/services /muster/services?view=problems /muster/traefik
+    /muster/rebalance /muster/secrets /muster/backup /muster/backup/ready
+    /muster/traefik /muster/services?view=problems /muster/services?view=brief /muster/services
     /metrics /metrics/prometheus /ping /config / /ui /ui/apps
     /v2/apps /v2/apps?{ALL} /v2/apps/large /v2/apps/large?{ALL} /v2/apps/large/tasks /v2/apps/large/versions /v2/apps/* /v2/apps/*/tasks
     /v2/groups /v2/groups?embed=group.groups&embed=group.pods&embed=group.apps&embed=group.apps.tasks&embed=group.apps.taskStats
