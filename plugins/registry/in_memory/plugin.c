@@ -5,7 +5,7 @@
  * stores may be open under one name. The store that called recover last is the writer.
  * The other stores are fenced, which means that their commits fail.
  *
- * The plugin accepts or refuses a request at once. The request takes effect in the next
+ * The plugin accepts or refuses a request at once. The request takes effect in a later
  * iteration of the event loop, and its callback runs in that iteration. The requests keep
  * their order. The plugin uses only the timers of the host, so it also runs with virtual
  * time. */
@@ -209,7 +209,8 @@ static void on_turn(void *arg)
 {
     struct rim *rim = arg;
     rim->turn = NULL;
-    struct rim_request *r = rim->requests;
+    rim->host->begin_work(rim->host, "answers of the registry");
+    struct rim_request *r = rim->requests, **end = rim->requests_end;
     rim->requests = NULL;
     rim->requests_end = &rim->requests;
     while (r != NULL) {
@@ -227,6 +228,14 @@ static void on_turn(void *arg)
         }
         free(r);
         r = next;
+        if (r != NULL && !rim->host->has_time(rim->host)) {
+            /* The rest stays ahead of the requests that the callbacks have made. */
+            *end = rim->requests;
+            rim->requests_end = rim->requests != NULL ? rim->requests_end : end;
+            rim->requests = r;
+            arm(rim);
+            break;
+        }
     }
     /* If a callback has made another request, rim->turn is set, and the stop waits until
      * that request is answered. */
