@@ -95,6 +95,8 @@ def measure(table, tasks, words=()):
                 turn, wait, answer = found[name] = ask(ports, log, re.sub("|".join(values), lambda word: values[word[0]], path))
                 if has_turns:
                     table.row(f"  {name}", f"{turn} ms", "", f"{answer}; another client waited {wait:.0f} ms")
+                if path == "/muster/traefik":
+                    cluster.wait(lambda: cluster.request(ports["marathon"], "GET", path)[0] == 200, "the table of services is built", 120, 0.5)
 
     with unittest.mock.patch.dict(os.environ, MUSTER_LONG_TURN="1ms"), views.tasks_running(tasks) as (ports, pid):
         has_turns = "loop/longest_turn_secs" in cluster.request(ports["master"], "GET", "/metrics/snapshot")[2]
