@@ -148,9 +148,25 @@ static void proposal_record(const struct scheduler *s,
 
 /* ---- creation and release ---- */
 
+/* While tasks are loaded: does the command concern only open apps (store/load.h)? */
+static bool is_for_open_apps(const struct scheduler *s,
+                             const struct mu_command_request *r)
+{
+    bool is_allowed = (r->type == MU_CMD_APPS_PUT || r->type == MU_CMD_APP_DELETE ||
+                       r->type == MU_CMD_APP_RESTART) &&
+                      r->app_count + r->id_count > 0;
+    for (size_t i = 0; i < r->app_count && is_allowed; i++) {
+        is_allowed = mu_omap_get(&s->loading.open, r->apps[i]->id) != NULL;
+    }
+    for (size_t i = 0; i < r->id_count && is_allowed; i++) {
+        is_allowed = mu_omap_get(&s->loading.open, r->ids[i]) != NULL;
+    }
+    return is_allowed;
+}
+
 void commands_add(struct scheduler *s, uint64_t token, const struct mu_command_request *r)
 {
-    if (s->state != SCHED_READY && !load_allows(s, r)) {
+    if (s->state != SCHED_READY && !is_for_open_apps(s, r)) {
         bool stopped = s->state == SCHED_STOPPED;
         reply_error(s, token, stopped ? MU_E_NOT_LEADER : MU_E_UNAVAILABLE,
                     stopped ? "this scheduler is not the leader"

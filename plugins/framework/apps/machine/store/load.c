@@ -489,20 +489,6 @@ bool load_is_open(const struct scheduler *s, const char *id)
     return id != NULL && mu_omap_get(&s->loading.open, id) != NULL;
 }
 
-bool load_allows(const struct scheduler *s, const struct mu_command_request *r)
-{
-    bool is_allowed = (r->type == MU_CMD_APPS_PUT || r->type == MU_CMD_APP_DELETE ||
-                       r->type == MU_CMD_APP_RESTART) &&
-                      r->app_count + r->id_count > 0;
-    for (size_t i = 0; i < r->app_count && is_allowed; i++) {
-        is_allowed = load_is_open(s, r->apps[i]->id);
-    }
-    for (size_t i = 0; i < r->id_count && is_allowed; i++) {
-        is_allowed = load_is_open(s, r->ids[i]);
-    }
-    return is_allowed;
-}
-
 /* ---- the end ---- */
 
 void load_clear(struct scheduler *s)

@@ -23,8 +23,6 @@ void load_entry(struct scheduler *s, const struct scheduler_record *r);
 void load_open_app(struct scheduler *s, const char *id);
 /* id may be NULL. */
 bool load_is_open(const struct scheduler *s, const char *id);
-/* True if the command concerns only open apps. */
-bool load_allows(const struct scheduler *s, const struct mu_command_request *r);
 /* All records were read, or reading has failed. */
 void load_finished(struct scheduler *s, int status, const char *text);
 void load_clear(struct scheduler *s);

@@ -69,12 +69,6 @@ struct sched_task *task_add(struct scheduler *s, struct sched_app *a, const char
     return t;
 }
 
-const struct task_rare *task_rare(const struct sched_task *t)
-{
-    static const struct task_rare none;
-    return t->rare != NULL ? t->rare : &none;
-}
-
 struct task_rare *task_edit_rare(struct sched_task *t)
 {
     if (t->rare == NULL) {

@@ -104,7 +104,11 @@ struct sched_task {
 };
 
 /* These never return NULL. task_edit_rare() allocates the members if necessary. */
-const struct task_rare *task_rare(const struct sched_task *t);
+static inline const struct task_rare *task_rare(const struct sched_task *t)
+{
+    static const struct task_rare none;
+    return t->rare != NULL ? t->rare : &none;
+}
 struct task_rare *task_edit_rare(struct sched_task *t);
 
 /* When the last KILL has left the master, or will have left it. */
