@@ -69,14 +69,6 @@ struct sched_task *task_add(struct scheduler *s, struct sched_app *a, const char
     return t;
 }
 
-struct task_rare *task_edit_rare(struct sched_task *t)
-{
-    if (t->rare == NULL) {
-        t->rare = MU_NEW(struct task_rare);
-    }
-    return t->rare;
-}
-
 void task_set_ports(struct sched_task *t, const uint16_t *ports, size_t count)
 {
     MU_PRE(t->ports == NULL);

@@ -7,6 +7,7 @@
 #include <muster/app.h>
 #include <muster/task.h>
 
+#include "base/alloc.h"
 #include "base/list.h"
 #include "domain/app/verdict.h"
 #include "machine/scheduler.h"
@@ -109,7 +110,14 @@ static inline const struct task_rare *task_rare(const struct sched_task *t)
     static const struct task_rare none;
     return t->rare != NULL ? t->rare : &none;
 }
-struct task_rare *task_edit_rare(struct sched_task *t);
+
+static inline struct task_rare *task_edit_rare(struct sched_task *t)
+{
+    if (t->rare == NULL) {
+        t->rare = MU_NEW(struct task_rare);
+    }
+    return t->rare;
+}
 
 /* When the last KILL has left the master, or will have left it. */
 static inline uint64_t task_kill_leaves_ms(const struct sched_task *t)
