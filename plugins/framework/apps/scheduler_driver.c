@@ -423,6 +423,11 @@ static void on_deadline(void *arg)
 {
     struct scheduler_driver *r = arg;
     r->deadline = NULL;
+    /* Each step runs the timers that are due, and can place hundreds of tasks. So do not
+     * add a step to a turn that has one anyway. That step sets the timer again. */
+    if (r->leading && !(mu_list_empty(&r->inputs) && mu_list_empty(&r->commands))) {
+        return;
+    }
     r->host->begin_work(r->host, "timers of the app scheduler");
     struct scheduler_event ev = {.type = SCHED_EV_TICK};
     step(r, &ev);
