@@ -17,8 +17,9 @@ import meter  # noqa: E402
 import ratios  # noqa: E402
 
 SECTIONS = ("journal", "log", "native", "allocator", "checks", "engine", "failover", "services", "jobs", "ui", "views", "routes", "request_growth", "nomad")
-# These run only if they are named. "scale" includes the others, and repeats rows of SECTIONS.
-LARGE = {"scale": "scale", "many_tasks": "scale.many_tasks", "more_agents": "scale.more_agents", "large_failover": "large_failover"}
+# These run only if they are named. "scale" includes the next three, and repeats rows of SECTIONS.
+LARGE = {"scale": "scale", "many_tasks": "scale.many_tasks", "more_agents": "scale.more_agents", "large_failover": "large_failover",
+         "million_failover": "large_failover.with_a_million"}
 WRAPPERS = {  # sections that need a server: the wrapper that starts the server, and the message to print if the wrapper fails
     "engine": (["with-dockerd"], "no Docker engine can be started here (needs root and docker.io)"),
     "failover": (["with-zookeeper", "3"], "no ZooKeeper servers can be started here (needs root and zookeeper)"),

@@ -91,6 +91,7 @@ def run(table, quick, agents=5000, tasks=400_000):
                 write, back, wait, used, elected = fail_over(c, tasks, limit)
                 theirs = meter.processor_seconds(simulated.pid) - before
                 check_unharmed(leader(c), tasks)
+                turn = metrics(leader(c)).get("loop/longest_turn_secs")
             finally:
                 simulated.kill()
                 for m in c.masters:
@@ -100,6 +101,12 @@ def run(table, quick, agents=5000, tasks=400_000):
     table.row(f"{name}: first write", f"{write:.2f} s", "", f"another client waited {wait:.2f} s at most")
     table.row(f"{name}: all back", f"{back:.1f} s", "", f"{elected} election(s); no task was replaced or killed; "
               f"{used:.1f} s of the masters' processor time, and {theirs:.1f} s of the program that simulates all agents")
+    if turn is not None:
+        table.row(f"{name}: longest turn", f"{turn * 1000:.0f} ms", "", "of the new leader, also in its last minute as a standby")
+
+
+def with_a_million(table, quick):
+    run(table, quick, tasks=1_000_000)
 
 
 if __name__ == "__main__":

@@ -48,6 +48,8 @@ def many_tasks(table, quick):
     table.row(f"{tasks} tasks start on {agents} agents", f"{story.seconds:.1f} s", "",
               f"{story.processor_seconds:.0f} s of the master's processor time; another client waited {story.longest_wait_seconds * 1000:.0f} ms at most")
     table.row(f"most memory of the master with {tasks} tasks", f"{story.memory_mb:.0f} MB", "" if quick else "< 1400 MB", "with the registry in_memory")
+    if story.longest_turn_seconds is not None:
+        table.row(f"longest turn while {tasks} tasks start", f"{story.longest_turn_seconds * 1000:.0f} ms", "< 20 ms" if quick else "< 50 ms")
 
 
 def more_agents(table, quick):
