@@ -646,6 +646,29 @@ static void on_alloc(uv_handle_t *h, size_t suggested, uv_buf_t *out)
     *out = uv_buf_init(c->server->read_buf, HTTP_READ_MAX);
 }
 
+static void end_input(struct http_conn *c)
+{
+    /* A kept connection (http_crowd_keep()) still serves its pending requests. */
+    if (c->is_broken && c->keeper == 0) {
+        http_conn_close(c);
+    } else {
+        http_conn_feed_eof(c);
+    }
+}
+
+static void end_input_soon(struct http_conn *c)
+{
+    struct http_server *s = c->server;
+    s->ends = s->ends_ms == now_ms(c) ? s->ends + 1 : 1;
+    s->ends_ms = now_ms(c);
+    /* Thousands of agents can vanish at once. */
+    if (s->ends > AT_ONCE) {
+        http_conn_defer(c, DEFER_END);
+    } else {
+        end_input(c);
+    }
+}
+
 static void on_tls_bytes(struct http_conn *c, const char *data, size_t len)
 {
     const struct http_server *s = c->server;
@@ -671,20 +694,10 @@ static void on_tls_bytes(struct http_conn *c, const char *data, size_t len)
         http_conn_finish(c);
     } else if (c->tls != NULL && !c->eof && tls_session_state(c->tls) == TLS_ENDED) {
         (void)uv_read_stop(&c->io.stream); /* always 0 */
-        http_conn_feed_eof(c);
+        end_input_soon(c);
     } else {
         /* The TLS session may have held back the last answer until now. */
         check_flushed(c);
-    }
-}
-
-static void end_input(struct http_conn *c)
-{
-    /* A kept connection (http_crowd_keep()) still serves its pending requests. */
-    if (c->is_broken && c->keeper == 0) {
-        http_conn_close(c);
-    } else {
-        http_conn_feed_eof(c);
     }
 }
 
@@ -698,16 +711,8 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
     } else if (n > 0) {
         http_conn_feed(c, buf->base, (size_t)n);
     } else if (n < 0) {
-        struct http_server *s = c->server;
         c->is_broken = c->is_broken || n != UV_EOF;
-        s->ends = s->ends_ms == now_ms(c) ? s->ends + 1 : 1;
-        s->ends_ms = now_ms(c);
-        /* Thousands of agents can vanish at once. */
-        if (s->ends > AT_ONCE) {
-            http_conn_defer(c, DEFER_END);
-        } else {
-            end_input(c);
-        }
+        end_input_soon(c);
     }
 }
 
