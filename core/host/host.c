@@ -413,7 +413,6 @@ static void host_metrics_each(const struct mu_host *h, mu_metric_cb cb, void *ar
      * first. */
     if (host->metrics_source != NULL) {
         host->metrics_source(host->metrics_source_arg);
-        turn_metrics(rt_host_gauge, host);
     }
     mu_omap_foreach_safe (e, &host->metrics) {
         const struct metric *m = e->value;

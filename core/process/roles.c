@@ -29,6 +29,7 @@
 #include "process/master_role.h"
 #include "process/plugin_life.h"
 #include "remote/remote_master.h"
+#include "system/turns.h"
 
 /* Report how many requests got 503 because clients use too many connections or streams,
  * or too much memory for bodies or answers. */
@@ -72,6 +73,7 @@ static void refresh_metrics(void *arg)
     host_load_refresh(r->runtime->services);
     /* The state machines do not know the host's type, so they pass it as void *. */
     mu_metric_cb set = rt_host_gauge;
+    turn_metrics(set, r->runtime->services);
     double up_secs = (double)(r->host->now_ms(r->host) - r->began_ms) / 1000;
     if (r->drivers.master != NULL) {
         set(r->runtime->services, "master/uptime_secs", up_secs);
