@@ -117,6 +117,8 @@ other_framework_gets_the_free_agents_if_the_scheduler_does_not_answer(void **sta
     kit_wait(&k, 1);
     assert_int_equal(offers_to(&k, other), AGENTS - MESSAGE);
     assert_int_equal(offers_to(&k, own), MESSAGE);
+    assert_true(kit_logged(&k, "other frameworks no longer wait"));
+    assert_false(kit_logged(&k, "debug: other frameworks no longer wait"));
     kit_destroy(&k);
 }
 
@@ -131,6 +133,8 @@ static void silent_scheduler_gets_the_other_agents_when_it_answers(void **state)
         decline(&k, own, n);
     }
     assert_int_equal(offers_to(&k, own), AGENTS);
+    /* No other framework exists. */
+    assert_true(kit_logged(&k, "debug: other frameworks no longer wait"));
     kit_destroy(&k);
 }
 

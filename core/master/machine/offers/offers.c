@@ -95,10 +95,10 @@ void master_offers_pace(struct master *m, struct master_framework *f)
 }
 
 /* The app scheduler cannot answer while its registry hangs. Other frameworks need no
- * registry to launch tasks, so they must not wait for the app scheduler. */
+ * registry, so they must not wait. If there are none, operators need not be told. */
 void master_offers_stall(struct master *m, struct master_framework *f)
 {
-    master_log(m, MU_INFO,
+    master_log(m, m->leadership->frameworks.count > 1 ? MU_INFO : MU_DEBUG,
                "other frameworks no longer wait for the app scheduler, which has not "
                "answered its offers: offers=%zu framework=%s",
                f->offer_count, f->info.id.s);
