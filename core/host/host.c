@@ -17,7 +17,6 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/log_fields.h"
-#include "base/omap.h"
 #include "host/timers.h"
 #include "host/workers.h"
 #include "http/byte_dial.h"
@@ -29,6 +28,7 @@
 #include "journal/journal.h"
 #include "system/clock.h"
 #include "system/log_sinks.h"
+#include "system/metric_table.h"
 #include "system/turns.h"
 
 /* ---- inboxes ---- */
@@ -193,11 +193,6 @@ struct work {
     void *arg;
 };
 
-struct metric {
-    double value;
-    bool is_once; /* only the next listing has it */
-};
-
 struct rt_host {
     uint32_t magic;
     struct uv_loop_s *loop;
@@ -211,7 +206,7 @@ struct rt_host {
     void (*on_failed)(void *arg, const char *plugin, const struct mu_error *err);
     void *arg;
     struct rt_timers *timers;
-    struct mu_omap metrics;            /* struct metric by name */
+    struct metric_table metrics;
     void (*metrics_source)(void *arg); /* NULL: none */
     void *metrics_source_arg;
     struct http_server *server;  /* NULL: no HTTP */
@@ -386,24 +381,14 @@ static int host_work(const struct mu_host *h, mu_cb work, mu_cb done, void *arg)
     return 0;
 }
 
-static struct metric *metric_of(struct rt_host *host, const char *name)
-{
-    struct metric *m = mu_omap_get(&host->metrics, name);
-    if (m == NULL) {
-        m = MU_NEW(struct metric);
-        (void)mu_omap_put(&host->metrics, name, m); /* the key is new */
-    }
-    return m;
-}
-
 static void host_counter_add(const struct mu_host *h, const char *name, double delta)
 {
-    metric_of(host_of(h), name)->value += delta;
+    *metric_table_value(&host_of(h)->metrics, name) += delta;
 }
 
 static void host_gauge_set(const struct mu_host *h, const char *name, double value)
 {
-    metric_of(host_of(h), name)->value = value;
+    *metric_table_value(&host_of(h)->metrics, name) = value;
 }
 
 static void host_metrics_each(const struct mu_host *h, mu_metric_cb cb, void *arg)
@@ -414,13 +399,7 @@ static void host_metrics_each(const struct mu_host *h, mu_metric_cb cb, void *ar
     if (host->metrics_source != NULL) {
         host->metrics_source(host->metrics_source_arg);
     }
-    mu_omap_foreach_safe (e, &host->metrics) {
-        const struct metric *m = e->value;
-        cb(arg, e->key, m->value);
-        if (m->is_once) {
-            free(mu_omap_remove(&host->metrics, e->key));
-        }
-    }
+    metric_table_list(&host->metrics, cb, arg);
 }
 
 /* A plugin that was built before ABI 0.9 cannot set is_vital, and neither can a caller of
@@ -820,10 +799,7 @@ static void maybe_closed(struct rt_host *host)
         free(v);
     }
     byte_streams_release(&host->streams);
-    mu_omap_foreach (e, &host->metrics) {
-        free(e->value);
-    }
-    mu_omap_release(&host->metrics);
+    metric_table_release(&host->metrics);
     free(host->work_dir);
     free(host->master_address);
     mu_cb cb = host->closed_cb;
@@ -895,13 +871,13 @@ void rt_host_set_metrics_source(struct rt_host *host,
 void rt_host_gauge(void *host, const char *name, double value)
 {
     struct rt_host *h = host;
-    metric_of(h, name)->value = value;
+    *metric_table_value(&h->metrics, name) = value;
 }
 
 void rt_host_gauge_once(void *host, const char *name, double value)
 {
     struct rt_host *h = host;
-    *metric_of(h, name) = (struct metric){.value = value, .is_once = true};
+    metric_table_pass(&h->metrics, name, value);
 }
 
 int rt_host_log_level(const struct rt_host *host)

@@ -6,6 +6,7 @@ system_sources = files(
     'curl_loop.c',
     'file.c',
     'log_sinks.c',
+    'metric_table.c',
     'programs.c',
     'tcp_peer.c',
     'turns.c',

@@ -44,6 +44,7 @@ static void metrics_come_out_sorted_and_summed(void **state)
 
 static void report_once(void *arg)
 {
+    rt_host_gauge_once(arg, "z", 9); /* the last value of a name counts */
     rt_host_gauge_once(arg, "b/2", 2);
     rt_host_gauge_once(arg, "a", 1);
     rt_host_gauge_once(arg, "z", 3);
