@@ -284,6 +284,20 @@ struct sums {
 
 static const char *const resource_names[4] = {"cpus", "gpus", "mem", "disk"};
 
+/* This runs for each agent, and one pass is cheaper than a search for each name. */
+static void add_amounts(double sums[4], const struct mu_resources *all)
+{
+    for (size_t k = 0; k < all->count; k++) {
+        const struct mu_resource *r = &all->v[k];
+        for (size_t i = 0; r->scalar_milli != 0 && i < 4; i++) {
+            const char *name = resource_names[i];
+            if (r->name[0] == name[0] && strcmp(r->name, name) == 0) {
+                sums[i] += (double)r->scalar_milli;
+            }
+        }
+    }
+}
+
 static struct sums sum_up(const struct master *m)
 {
     struct sums s = {0};
@@ -300,11 +314,10 @@ static struct sums sum_up(const struct master *m)
         const struct master_agent *a = e->value;
         s.deactivated_agents += a->state == AGENT_ACTIVE && a->drain.deactivated ? 1 : 0;
         /* Only the resources of registered agents are part of the cluster. */
-        for (size_t i = 0; master_agent_is_registered(a) && i < 4; i++) {
-            s.total[i] +=
-                (double)mu_resources_scalar(&a->info.resources, resource_names[i]);
-            s.used[i] += (double)mu_resources_scalar(&a->used, resource_names[i]);
-            s.offered[i] += (double)mu_resources_scalar(&a->offered, resource_names[i]);
+        if (master_agent_is_registered(a)) {
+            add_amounts(s.total, &a->info.resources);
+            add_amounts(s.used, &a->used);
+            add_amounts(s.offered, &a->offered);
         }
     }
     return s;
