@@ -39,28 +39,47 @@ struct late {
     uint64_t since_ms;
 };
 
-static struct late find_late(const struct sched_app *a, enum task_class class)
+struct lates {
+    struct late starting, unreachable, ending;
+    /* What the first held kill waits for. NULL: the master holds none. */
+    const char *held_for;
+};
+
+static void note_late(struct late *late, const struct sched_task *t, uint64_t since_ms)
 {
-    struct late late = {0};
-    /* Most apps have no such tasks, so avoid the loop for them. */
-    if (tally_both(&a->tally, class) == 0) {
-        return late;
+    late->count++;
+    if (late->first == NULL || since_ms < late->since_ms) {
+        late->first = t;
+        late->since_ms = since_ms;
     }
-    mu_omap_foreach (e, &a->tasks) {
+}
+
+/* An app may have very many tasks, so one loop finds all that the texts need. `ending`
+ * and `held_for` are complete only with wants_ending. */
+static struct lates find_lates(const struct sched_app *a, bool wants_ending)
+{
+    struct lates l = {0};
+    uint32_t left =
+        tally_both(&a->tally, CLASS_STARTING) + tally_both(&a->tally, CLASS_UNREACHABLE);
+    for (const struct mu_omap_entry *e = a->tasks.first;
+         e != NULL && (left > 0 || wants_ending); e = e->next) {
         const struct sched_task *t = e->value;
+        enum task_class class = t->is_counted ? t->counted_class : CLASS_COUNT;
+        left -= class == CLASS_STARTING || class == CLASS_UNREACHABLE;
         /* A task in TASK_PREPARING waits for the registry and not for its agent. */
-        if (!t->is_counted || t->counted_class != class || t->phase != TASK_LAUNCHED) {
+        if (t->phase != TASK_LAUNCHED) {
             continue;
         }
-        uint64_t since_ms =
-            class == CLASS_UNREACHABLE ? task_rare(t)->unreachable_ms : t->launched_ms;
-        late.count++;
-        if (late.first == NULL || since_ms < late.since_ms) {
-            late.first = t;
-            late.since_ms = since_ms;
+        l.held_for = l.held_for != NULL ? l.held_for : task_rare(t)->held_for;
+        if (class == CLASS_STARTING) {
+            note_late(&l.starting, t, t->launched_ms);
+        } else if (class == CLASS_UNREACHABLE) {
+            note_late(&l.unreachable, t, task_rare(t)->unreachable_ms);
+        } else if (class == CLASS_KILLING) {
+            note_late(&l.ending, t, t->launched_ms);
         }
     }
-    return late;
+    return l;
 }
 
 /* The result is 0 if since_ms is in the future. */
@@ -69,9 +88,8 @@ static uint64_t seconds_since(uint64_t since_ms, uint64_t now_ms)
     return now_ms > since_ms ? (now_ms - since_ms) / 1000 : 0;
 }
 
-static void put_starting(const struct sched_app *a, uint64_t now_ms, struct mu_buf *out)
+static void put_starting(struct late late, uint64_t now_ms, struct mu_buf *out)
 {
-    struct late late = find_late(a, CLASS_STARTING);
     if (late.count == 0) {
         return;
     }
@@ -86,10 +104,11 @@ static void put_starting(const struct sched_app *a, uint64_t now_ms, struct mu_b
     }
 }
 
-static void
-put_unreachable(const struct sched_app *a, uint64_t now_ms, struct mu_buf *out)
+static void put_unreachable(const struct sched_app *a,
+                            struct late late,
+                            uint64_t now_ms,
+                            struct mu_buf *out)
 {
-    struct late late = find_late(a, CLASS_UNREACHABLE);
     if (late.count == 0) {
         return;
     }
@@ -125,8 +144,9 @@ void waiting_put_on_its_way(const struct sched_app *a,
                             uint64_t now_ms,
                             struct mu_buf *out)
 {
-    put_starting(a, now_ms, out);
-    put_unreachable(a, now_ms, out);
+    struct lates lates = find_lates(a, false);
+    put_starting(lates.starting, now_ms, out);
+    put_unreachable(a, lates.unreachable, now_ms, out);
 }
 
 /* ---- deployments ---- */
@@ -310,18 +330,6 @@ void waiting_put_launch(const struct scheduler *s,
     }
 }
 
-/* What the first held kill of the app waits for. NULL: the master holds none. */
-static const char *held_for(const struct sched_app *a)
-{
-    mu_omap_foreach (e, &a->tasks) {
-        const struct sched_task *t = e->value;
-        if (task_rare(t)->held_for != NULL && t->phase == TASK_LAUNCHED) {
-            return task_rare(t)->held_for;
-        }
-    }
-    return NULL;
-}
-
 void waiting_put_app(const struct scheduler *s,
                      const struct sched_app *a,
                      uint64_t now_ms,
@@ -337,6 +345,7 @@ void waiting_put_app(const struct scheduler *s,
     uint32_t unsure = tally_both(&a->tally, CLASS_UNSURE);
     /* The tasks that are being killed are listed as `ending`. */
     uint32_t old = tally_present(&a->tally, 1) - a->tally.n[1][CLASS_KILLING];
+    struct lates lates = find_lates(a, ending > 0);
     put_progress(a, &g, out);
     put_watch(a, now_ms, out);
     if (g.mode == GOAL_RESTART && old > 0) {
@@ -346,11 +355,11 @@ void waiting_put_app(const struct scheduler *s,
     }
     if (ending > 0) {
         (void)mu_buf_printf(out, ", %" PRIu32 " ending", ending);
-        struct late late = find_late(a, CLASS_KILLING);
+        struct late late = lates.ending;
         /* Name the host, because its agent may be down even if the master has not noticed
          * that yet. */
-        if (held_for(a) != NULL) {
-            (void)mu_buf_printf(out, " (waiting for %s)", held_for(a));
+        if (lates.held_for != NULL) {
+            (void)mu_buf_printf(out, " (waiting for %s)", lates.held_for);
         } else if (late.first != NULL) {
             bool is_away = late.first->state == MU_TASK_UNREACHABLE;
             (void)mu_buf_printf(out, " (the oldest on %s%s)", late.first->host->name,
@@ -366,7 +375,8 @@ void waiting_put_app(const struct scheduler *s,
     } else if (slots_are_wanted(g.def) && g.count == 0) {
         (void)mu_buf_puts(out, ", and no host meets the constraints and can run it");
     }
-    waiting_put_on_its_way(a, now_ms, out);
+    put_starting(lates.starting, now_ms, out);
+    put_unreachable(a, lates.unreachable, now_ms, out);
     replacements_waiting_for(a, out);
     /* A restart replaces the old instances, so their checks do not matter. */
     explain_put_checks(a, g.mode != GOAL_RESTART && g.canaries == 0, now_ms, out);

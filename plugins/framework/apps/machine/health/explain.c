@@ -53,6 +53,10 @@ void explain_put_checks(const struct sched_app *a,
                         struct mu_buf *out)
 {
     uint64_t left_ms = 0;
+    /* No version with instances has checks, so avoid the loop (announce.h). */
+    if (a->checked.count == 0) {
+        return;
+    }
     mu_omap_foreach (e, &a->tasks) {
         const struct sched_task *t = e->value;
         if (t->state != MU_TASK_RUNNING || (t->is_old && !with_old)) {
