@@ -24,6 +24,11 @@ struct trouble {
     struct mu_buf names;
 };
 
+struct status_survey {
+    struct mst_survey survey;
+    double unusable_files, masters_without_key; /* two metrics */
+};
+
 struct summary {
     struct plug_viewer viewer;
     struct mu_jw w; /* writes the problems */
@@ -173,19 +178,31 @@ static void on_member(void *arg, const void *row)
  * plugin `secrets` counts the masters that lack its key. */
 static void on_metric(void *arg, const char *name, double value)
 {
+    struct status_survey *s = arg;
+    if (strcmp(name, "access/unusable_files") == 0) {
+        s->unusable_files = value;
+    } else if (strcmp(name, "secrets/masters_without_key") == 0) {
+        s->masters_without_key = value;
+    }
+}
+
+static void metric_problems(struct summary *s, const struct status_survey *metrics)
+{
     char text[200];
-    if (value > 0 && strcmp(name, "access/unusable_files") == 0) {
+    double files = metrics->unusable_files, masters = metrics->masters_without_key;
+    if (files > 0) {
         (void)snprintf(text, sizeof(text),
                        "the leader cannot use %.0f changed %s of passwords or rules, and "
                        "keeps the old settings: its log says why",
-                       value, value > 1 ? "files" : "file");
-        problem(arg, "", text);
-    } else if (value > 0 && strcmp(name, "secrets/masters_without_key") == 0) {
+                       files, files > 1 ? "files" : "file");
+        problem(s, "", text);
+    }
+    if (masters > 0) {
         (void)snprintf(text, sizeof(text),
                        "%.0f %s the key of the stored secrets: 'muster secret list' says "
                        "which",
-                       value, value > 1 ? "masters lack" : "master lacks");
-        problem(arg, "", text);
+                       masters, masters > 1 ? "masters lack" : "master lacks");
+        problem(s, "", text);
     }
 }
 
@@ -264,27 +281,20 @@ static void on_process(void *arg, const void *row)
     mu_jw_kv_string(arg, "version", r->version);
 }
 
-static void count_row(void *arg, const void *row)
-{
-    uint32_t *count = arg;
-    (void)row;
-    (*count)++;
-}
-
 static void count_tasks(void *arg, const void *row)
 {
     struct summary *s = arg;
     s->tasks += (uint32_t)mst_cluster_tasks_of(s->cluster, row);
 }
 
-static void read_summary(struct summary *s)
+static void read_summary(struct summary *s, const struct status_survey *metrics)
 {
     const struct plug_viewer *v = &s->viewer;
     mu_jw_array_begin(&s->w);
     (void)plug_view(v, MU_Q_MASTER, NULL, on_master, s);
     (void)plug_view(v, MU_Q_MASTERS, NULL, on_member, s);
     (void)plug_view(v, MU_Q_REGISTRY, NULL, on_registry, s);
-    v->host->metrics_each(v->host, on_metric, s);
+    metric_problems(s, metrics);
     (void)plug_view(v, MU_Q_SCHEDULER, NULL, on_scheduler, s);
     (void)plug_view(v, MU_Q_AGENTS, NULL, on_agent, s);
     /* While the app scheduler loads, there are no apps to report. on_scheduler() has
@@ -292,7 +302,7 @@ static void read_summary(struct summary *s)
     if (mst_cluster_complete(s->cluster) == 0) {
         (void)plug_view(v, MU_Q_APPS, NULL, on_app, s);
         (void)plug_view(v, MU_Q_PODS, NULL, on_app, s);
-        (void)plug_view(v, MU_Q_DEPLOYMENTS, NULL, count_row, &s->deployments);
+        s->deployments = (uint32_t)s->cluster->deployments.count;
     }
     (void)plug_view(v, MU_Q_FRAMEWORKS, NULL, count_tasks, s);
     app_problems(s);
@@ -314,7 +324,7 @@ static enum mst_progress answer(struct mst_survey *survey)
     }
     /* This pass counts and collects the problems at the same time. The problems go to a
      * buffer of their own, because the counts come first in the answer. */
-    read_summary(&s);
+    read_summary(&s, (const struct status_survey *)survey);
     mst_object_begin(&o);
     (void)plug_view(&s.viewer, MU_Q_PROCESS, NULL, on_process, &o.w);
     (void)plug_view(&s.viewer, MU_Q_MASTER, NULL, write_leadership, &o.w);
@@ -347,6 +357,14 @@ static enum mst_progress answer(struct mst_survey *survey)
     return MST_ANSWERED;
 }
 
+/* Each job has metrics, so reading them is a step of its own. */
+static enum mst_progress read_metrics(struct mst_survey *survey)
+{
+    survey->m->host->metrics_each(survey->m->host, on_metric, survey);
+    survey->answer = answer;
+    return MST_GOES_ON;
+}
+
 void mst_on_status(void *arg,
                    struct mu_http_exchange *x,
                    const struct mu_http_request *req)
@@ -355,8 +373,9 @@ void mst_on_status(void *arg,
     if (!mst_lead(arg, x, mst_on_status)) {
         return;
     }
-    struct mst_survey *s = mst_survey_create(arg, x, mst_on_status, sizeof(*s));
-    s->answer = answer;
+    struct mst_survey *s =
+        mst_survey_create(arg, x, mst_on_status, sizeof(struct status_survey));
+    s->answer = read_metrics;
     mst_cluster_read_nodes(&s->cluster);
     mst_cluster_plan_crowds(&s->cluster, NULL);
     mst_cluster_plan_counts(&s->cluster, NULL);
