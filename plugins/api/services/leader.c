@@ -118,13 +118,26 @@ static bool is_newly_elected(const struct svl_leader *l)
 }
 
 /* With --registry=in_memory, a new leader knows no agents. But the app scheduler knows
- * where its tasks run. No timer of the master ends the wait for these agents. */
-static void await_strangers(struct svl_leader *l)
+ * where its tasks run. No timer of the master ends the wait for these agents.
+ * Returns false if more tasks are left to read. */
+static bool await_strangers(struct svl_leader *l, size_t tasks_max)
 {
-    if (is_newly_elected(l)) {
-        (void)l->core->query(l->core, MU_Q_APP_TASKS, NULL, await_stranger, l);
-        (void)l->core->query(l->core, MU_Q_POD_INSTANCES, NULL, await_stranger, l);
+    static const uint32_t views[] = {MU_Q_APP_TASKS, MU_Q_POD_INSTANCES};
+    while (l->views_read < PLUG_COUNT_OF(views) &&
+           (l->reader != NULL || is_newly_elected(l))) {
+        if (l->reader == NULL) {
+            l->reader = l->core->read_begin(l->core, views[l->views_read], NULL);
+        }
+        if (l->core->read_next(l->reader, tasks_max, await_stranger, l) != 1) {
+            l->core->read_end(l->reader);
+            l->reader = NULL;
+            l->views_read++;
+        } else if (!l->host->has_time(l->host)) {
+            step_soon(l);
+            return false;
+        }
     }
+    return true;
 }
 
 static void give_up_strangers(struct svl_leader *l)
@@ -300,48 +313,75 @@ static bool take_task_event(struct svl_leader *l,
     return t->hold == HOLD_ACTIVE;
 }
 
-/* A value of the catalog's backlog. */
-struct old_task {
-    struct mu_task_event event;
-    char ip[64];
+/* A task that existed when the leader woke up, and has no entry yet. */
+struct svl_old_task {
+    struct svl_old_task *next;
+    const struct mu_task_info *info;
+    uint32_t fitness;
+    char ip[];
 };
 
-static void drop_old_task(struct svl_leader *l, const char *id)
+static void add_old_task(struct svl_backlog *b, const struct mu_task_event *ev)
 {
-    struct old_task *old = mu_map_remove(&l->catalog.backlog, id);
-    if (old != NULL) {
-        mu_task_info_unref(old->event.info);
-        free(old);
+    size_t ip_size = strlen(ev->ip) + 1;
+    struct svl_old_task *old = plug_alloc_array(1, sizeof(*old) + ip_size);
+    old->info = mu_task_info_ref(ev->info);
+    old->fitness = ev->fitness;
+    memcpy(old->ip, ev->ip, ip_size);
+    *(b->first != NULL ? &b->last->next : &b->first) = old;
+    b->last = old;
+    b->count++;
+}
+
+static void drop_old_task(struct svl_backlog *b)
+{
+    struct svl_old_task *old = b->first;
+    b->first = old->next;
+    b->count--;
+    mu_task_info_unref(old->info);
+    free(old);
+    if (b->first == NULL) {
+        mu_map_release(&b->outdated);
     }
+}
+
+enum { INSTANCE_ID_MAX = 2 * MU_ID_MAX };
+
+static void name_instance(const struct mu_task_info *info, char out[INSTANCE_ID_MAX])
+{
+    (void)snprintf(out, INSTANCE_ID_MAX, "%s/%s", info->framework_id.s, info->id.s);
 }
 
 static bool on_task_event(void *arg, const struct mu_task_event *ev)
 {
     struct svl_leader *l = arg;
-    char id[2 * MU_ID_MAX];
-    (void)snprintf(id, sizeof(id), "%s/%s", ev->info->framework_id.s, ev->info->id.s);
-    drop_old_task(l, id);
-    if (!l->is_replaying) {
-        return take_task_event(l, id, ev, true);
+    if (l->is_replaying) {
+        add_old_task(&l->backlog, ev);
+        return false;
     }
-    struct old_task *old = PLUG_NEW(struct old_task);
-    (void)snprintf(old->ip, sizeof(old->ip), "%s", ev->ip);
-    old->event = (struct mu_task_event){sizeof(old->event), ev->fitness,
-                                        mu_task_info_ref(ev->info), old->ip};
-    (void)mu_map_add(&l->catalog.backlog, id, old);
-    return false;
+    char id[INSTANCE_ID_MAX];
+    name_instance(ev->info, id);
+    if (l->backlog.first != NULL) {
+        (void)mu_map_put(&l->backlog.outdated, id, l);
+    }
+    return take_task_event(l, id, ev, true);
 }
 
 /* The core reports the existing tasks all at once. Making their entries takes much longer
  * than that, so it is spread over turns of the loop. */
 static void take_old_tasks(struct svl_leader *l, size_t max)
 {
-    for (struct mu_map_entry *e; max > 0 && (e = l->catalog.backlog.first) != NULL;
-         max--) {
-        (void)take_task_event(l, e->key, &((struct old_task *)e->value)->event, false);
-        drop_old_task(l, e->key);
+    for (; max > 0 && l->backlog.first != NULL; max--) {
+        const struct svl_old_task *old = l->backlog.first;
+        const struct mu_task_event ev = {sizeof(ev), old->fitness, old->info, old->ip};
+        char id[INSTANCE_ID_MAX];
+        name_instance(old->info, id);
+        if (mu_map_get(&l->backlog.outdated, id) == NULL) {
+            (void)take_task_event(l, id, &ev, false);
+        }
+        drop_old_task(&l->backlog);
     }
-    if (l->catalog.backlog.count > 0) {
+    if (l->backlog.first != NULL) {
         step_soon(l);
     }
 }
@@ -387,16 +427,21 @@ static void cancel_timer(struct svl_leader *l, struct mu_timer **timer)
     *timer = NULL;
 }
 
-/* Calls nothing of the core, so a callback of the watcher may use it. */
+/* Changes nothing in the core, so a callback of the watcher may use it. */
 static void fall_asleep(struct svl_leader *l)
 {
     if (l->feed == NULL) {
         return;
     }
     l->watcher.task = NULL;
-    while (l->catalog.backlog.first != NULL) {
-        drop_old_task(l, l->catalog.backlog.first->key);
+    while (l->backlog.first != NULL) {
+        drop_old_task(&l->backlog);
     }
+    if (l->reader != NULL) {
+        l->core->read_end(l->reader);
+    }
+    l->reader = NULL;
+    l->views_read = 0;
     svl_catalog_release(&l->catalog);
     svl_feed_destroy(l->feed);
     svcw_destroy(l->withdrawal);
@@ -484,7 +529,7 @@ static void wake_up(struct svl_leader *l)
     step_soon(l);
 }
 
-static void catch_up(struct svl_leader *l, size_t tasks_max)
+static void catch_up(struct svl_leader *l, bool is_asked)
 {
     if (!l->has_tasks) {
         /* The watch may be one of an earlier leadership, which has had its last event. */
@@ -497,11 +542,13 @@ static void catch_up(struct svl_leader *l, size_t tasks_max)
         (void)l->core->watch_tasks(l->core, &l->watcher); /* it has worked before */
         l->is_replaying = false;
     }
+    bool is_small = l->catalog.tasks.count + l->backlog.count <= SVL_ASKED_TASKS_MAX;
+    size_t tasks_max = is_asked && is_small ? SVL_ASKED_TASKS_MAX : TURN_TASKS;
     take_old_tasks(l, tasks_max);
-    if (l->catalog.has_apps && l->catalog.backlog.count == 0 && !l->is_open) {
-        l->is_open = true;
+    if (l->catalog.has_apps && l->backlog.first == NULL && !l->is_open &&
+        await_strangers(l, tasks_max)) {
+        l->is_open = l->traefik.is_open = true;
         set_gauges(l);
-        await_strangers(l);
         svl_feed_open(l->feed);
     }
 }
@@ -521,7 +568,7 @@ static void on_step(void *arg)
         let_all_go(l); /* the hosts dial again, and that wakes the leader */
         return;
     }
-    catch_up(l, TURN_TASKS);
+    catch_up(l, false);
     begin_withdrawals(l);
     svl_feed_send(l->feed);
     uint64_t now = leader_now(l);
@@ -608,7 +655,7 @@ void svl_leader_stop(struct svl_leader *l)
 bool svl_leader_wake(struct svl_leader *l)
 {
     wake_up(l);
-    catch_up(l, SVL_ASKED_TASKS_MAX);
+    catch_up(l, true);
     return l->is_open;
 }
 

@@ -10,8 +10,15 @@
 #include "feed.h"
 #include "traefik/provider.h"
 
-/* A request makes the entries of at most this many tasks before it is answered. */
+/* With at most this many tasks, a request makes the whole table before it is answered. */
 enum { SVL_ASKED_TASKS_MAX = 10000 };
+
+/* The tasks that existed when the leader woke up, and that the catalog lacks so far. */
+struct svl_backlog {
+    struct svl_old_task *first, *last;
+    size_t count;
+    struct mu_map outdated; /* the ids of tasks that have had an event since then */
+};
 
 struct svl_leader {
     /* The owner sets these three members of a zeroed struct. */
@@ -28,6 +35,9 @@ struct svl_leader {
     /* The rest is zero while it sleeps. */
     struct svl_feed *feed;
     struct svl_catalog catalog;
+    struct svl_backlog backlog;
+    struct mu_reader *reader; /* of the search for strangers */
+    size_t views_read;        /* by that search */
     struct svcw *withdrawal;
     struct traefik_provider traefik;
     struct mu_map expected; /* the ids of agents that should have a feed, and have none */

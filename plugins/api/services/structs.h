@@ -100,9 +100,6 @@ struct svl_catalog {
     char *scheduler_id, *scheduler_name;
     uint32_t master_port, marathon_port; /* of this process; 0: none */
     struct mu_map agents, frameworks, tasks, apps, vips;
-    /* The ids of tasks that exist, and that the owner has not passed on yet. The values
-     * are the owner's. */
-    struct mu_map backlog;
     struct mu_map claims;    /* text -> struct svl_claim of claims.c */
     struct mu_map own_ips;   /* of masters and agents -> size_t: how many have it */
     struct mu_map masters;   /* the ids of their nodes */

@@ -563,6 +563,30 @@ static void the_first_snapshot_waits_for_all_tasks_that_existed(void **state)
                     "down http=10.0.0.1:31000");
 }
 
+static void a_request_makes_a_large_table_in_slices(void **state)
+{
+    (void)state;
+    world_put(WEB_APP);
+    many_tasks(0, SVL_ASKED_TASKS_MAX + 1, MU_FIT);
+    assert_false(svl_leader_wake(&w.leader));
+    assert_false(svl_leader_wake(&w.leader));
+    assert_in_range(w.leader.catalog.tasks.count, 1, 1000);
+}
+
+static void the_table_opens_after_the_search_for_strangers(void **state)
+{
+    (void)state;
+    const struct mu_http_request req = {.peer = "10.0.2.1:1", .query = ""};
+    w.elected_ms = w.leader.host->wall_ms(w.leader.host);
+    w.stranger = "a9";
+    w.empty_parts = 3;
+    assert_false(svl_leader_wake(&w.leader));
+    assert_non_null(traefik_answer(&w.leader.traefik, &req, &w.text));
+    world_run(0);
+    assert_true(w.leader.is_open);
+    assert_non_null(mu_map_get(&w.leader.awaited, "a9"));
+}
+
 static void a_slow_or_rude_host_is_cut_alone(void **state)
 {
     (void)state;
@@ -618,6 +642,8 @@ int main(void)
         WORLD_TEST(a_leader_without_a_list_of_agents_asks_the_scheduler),
         WORLD_TEST(a_snapshot_in_pieces_takes_in_the_changes_between_them),
         WORLD_TEST(the_first_snapshot_waits_for_all_tasks_that_existed),
+        WORLD_TEST(a_request_makes_a_large_table_in_slices),
+        WORLD_TEST(the_table_opens_after_the_search_for_strangers),
         WORLD_TEST(a_slow_or_rude_host_is_cut_alone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

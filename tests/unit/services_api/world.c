@@ -130,7 +130,7 @@ static void fake_close(struct mu_stream *s)
     svc_splitter_release(&s->splitter);
 }
 
-/* This host cannot send an answer in pieces, so its slices never end. */
+/* This host cannot send an answer in pieces, so only the slices of a reader end. */
 static bool fake_has_time(const struct mu_host *h)
 {
     (void)h;
@@ -139,7 +139,7 @@ static bool fake_has_time(const struct mu_host *h)
     if (between != NULL) {
         between();
     }
-    return true;
+    return w.empty_parts == 0;
 }
 
 static const struct mu_host fake_host = {.struct_size = sizeof(fake_host),
@@ -256,6 +256,35 @@ static int fake_query(
     }
 }
 
+/* The tasks of apps come after w.empty_parts parts without rows. */
+struct mu_reader {
+    uint32_t type;
+};
+
+static struct mu_reader *
+fake_begin(const struct mu_core *c, uint32_t type, const char *key)
+{
+    (void)c, (void)key;
+    struct mu_reader *r = PLUG_NEW(struct mu_reader);
+    r->type = type;
+    return r;
+}
+
+static int fake_next(struct mu_reader *r, size_t max, mu_row_cb cb, void *arg)
+{
+    (void)max;
+    if (w.empty_parts > 0) {
+        w.empty_parts--;
+        return 1;
+    }
+    return fake_query(NULL, r->type, NULL, cb, arg);
+}
+
+static void fake_end(struct mu_reader *r)
+{
+    free(r);
+}
+
 static struct mu_watch *fake_watch(const struct mu_core *c, mu_event_cb cb, void *arg)
 {
     (void)c, (void)arg;
@@ -298,6 +327,9 @@ static void fake_hold(const struct mu_core *c,
 
 static const struct mu_core fake_core = {.struct_size = sizeof(fake_core),
                                          .query = fake_query,
+                                         .read_begin = fake_begin,
+                                         .read_next = fake_next,
+                                         .read_end = fake_end,
                                          .watch = fake_watch,
                                          .unwatch = fake_unwatch,
                                          .watch_tasks = fake_watch_tasks,

@@ -194,7 +194,7 @@ const char *traefik_answer(struct traefik_provider *p,
     const char *refusal = NULL;
     if (!traefik_config_finish(&config, out)) {
         refusal = "The configuration for Traefik is too large.";
-    } else if (!c->has_apps || c->backlog.count > 0) {
+    } else if (!p->is_open) {
         refusal = "The leader has not loaded the apps and tasks. Try again.";
     } else if (s.is_unsure && has_led_less_than(p, UNSURE_MS)) {
         refusal =

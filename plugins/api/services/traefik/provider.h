@@ -13,6 +13,7 @@ struct traefik_provider {
     /* The owner sets these two members of a zeroed struct. */
     struct svl_catalog *catalog;
     const struct mu_map *awaited; /* the ids of agents that have not returned yet */
+    bool is_open; /* the owner sets it when the catalog and `awaited` are complete */
 
     struct traefik_pollers pollers;
     uint64_t answer; /* the number of the last one */
