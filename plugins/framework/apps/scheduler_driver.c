@@ -666,6 +666,7 @@ static void explain_registry(void *arg, struct mu_buf *out)
 {
     const struct scheduler_driver *r = arg;
     r->core->explain_store(r->core, out);
+    task_loader_explain(&r->loader, out);
 }
 
 static int

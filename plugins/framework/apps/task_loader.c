@@ -8,6 +8,8 @@
 
 #define HURRIED_MAX 256u /* further apps wait for all tasks */
 #define RETRY_MS 20u
+/* A backup makes a few reads fail, which is not worth a warning. */
+#define QUIET_FAILURES (1000u / RETRY_MS)
 
 void task_loader_reset(struct task_loader *l, bool leads)
 {
@@ -55,6 +57,28 @@ static int read_any(struct task_loader *l)
     return rc;
 }
 
+void task_loader_explain(const struct task_loader *l, struct mu_buf *out)
+{
+    if (out->len == 0 && l->status < 0) {
+        (void)mu_buf_printf(out, "the records of tasks cannot be read (%s)",
+                            mu_strerror(l->status));
+    }
+}
+
+static void note_result(struct task_loader *l, int rc)
+{
+    const struct mu_host *host = l->core->host;
+    l->status = rc < 0 ? rc : 0;
+    l->failures = rc < 0 ? l->failures + 1 : 0;
+    if (l->failures == QUIET_FAILURES) {
+        MU_AUTO_BUF(why, 8192);
+        l->core->explain_store(l->core, &why);
+        task_loader_explain(l, &why);
+        host->log(host, MU_WARN, "app scheduler: waiting for the registry to load tasks",
+                  "error=%s reason=%s", mu_strerror(rc), mu_buf_str(&why));
+    }
+}
+
 static void on_slice(void *arg)
 {
     struct task_loader *l = arg;
@@ -64,6 +88,7 @@ static void on_slice(void *arg)
     host->begin_work(host, "records of tasks");
     do {
         rc = l->done < l->hurried.count ? read_hurried(l) : read_any(l);
+        note_result(l, rc);
     } while (rc >= 0 && l->is_loading && host->has_time(host));
     /* After an error, a backup reads the store, or the store is being repaired, or the
      * leadership is about to end. */

@@ -5,6 +5,7 @@
 #ifndef MU_APPS_TASK_LOADER_H
 #define MU_APPS_TASK_LOADER_H
 
+#include <muster/buf.h>
 #include <muster/locked/framework.h>
 
 #include "store/registry_store.h"
@@ -17,6 +18,8 @@ struct task_loader {
     void *arg;
     bool is_loading;
     struct mu_timer *timer;
+    int status;                /* the error of the last read; 0: it has succeeded */
+    uint64_t failures;         /* reads that have failed in a row */
     struct mu_strings hurried; /* ids of apps, in the order of the requests */
     size_t done;               /* how many of them are loaded */
     char *prefix;              /* of the next of them; NULL: not begun */
@@ -29,5 +32,7 @@ void task_loader_reset(struct task_loader *l, bool leads);
 void task_loader_begin(struct task_loader *l);
 /* Read the tasks of this app first. Does nothing if all tasks are loaded. */
 void task_loader_hurry(struct task_loader *l, const char *app_id);
+/* If the last read has failed, append the reason. Does nothing if `out` is not empty. */
+void task_loader_explain(const struct task_loader *l, struct mu_buf *out);
 
 #endif

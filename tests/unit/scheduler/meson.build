@@ -13,3 +13,8 @@ foreach name : ['acknowledged', 'ahead', 'batch', 'deploy', 'failover', 'gating'
         link_with: [scheduler_world, mu_codec, mu_scheduler, mu_base])
     test('scheduler_' + name, exe, suite: 'unit', timeout: 60)
 endforeach
+
+test('scheduler_task_loader', executable('test_scheduler_task_loader', 'test_task_loader.c', '../../../plugins/framework/apps/task_loader.c',
+        include_directories: [test_inc, inc_apps], c_args: test_args, dependencies: [dep_cmocka, dep_jansson],
+        link_with: [mu_codec, mu_scheduler, mu_base]),
+    suite: 'unit', timeout: 60)
