@@ -200,6 +200,27 @@ static void repeated_definition_returns_the_id_of_the_running_deployment(void **
     world_close(&w);
 }
 
+static void step_that_sends_its_limit_of_kills_decides_no_further_kill(void **state)
+{
+    WORLD(w);
+    w.cfg.has_small_steps = true;
+    world_crash(&w);
+    run_app(&w, make_app("/a", 3));
+    w.hold_commits = true;
+    world_put(&w, make_app("/a", 1));
+    world_commit_one(&w, 0);
+    assert_int_equal(w.commits.count, 1); /* the first kill */
+    w.now.mono_ms += 100;
+    world_commit_one(&w, 0);
+    assert_int_equal(w.kills, 1);
+    assert_int_equal(w.commits.count, 0);
+    w.hold_commits = false;
+    world_settle(&w);
+    assert_int_equal(view_app(&w, "/a").running, 1);
+    assert_false(view_deployment(&w).found);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -211,6 +232,7 @@ int main(void)
         cmocka_unit_test(kill_and_scale_that_was_undone_counts_again),
         cmocka_unit_test(named_task_is_killed_even_if_another_deployment_takes_over),
         cmocka_unit_test(repeated_definition_returns_the_id_of_the_running_deployment),
+        cmocka_unit_test(step_that_sends_its_limit_of_kills_decides_no_further_kill),
     };
     return cmocka_run_group_tests_name("scale", tests, NULL, NULL);
 }

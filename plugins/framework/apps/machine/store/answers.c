@@ -85,7 +85,7 @@ static void item_done(struct scheduler *s, const struct store_item *i)
         }
     } else if (i->kill && t->kill == KILL_DECIDED) {
         t->kill = mu_sm_move(&kill_sm, t->kill, KILL_STORED);
-        task_send_kill(s, t);
+        kills_send_stored(s, t);
         task_touch(s, t);
     }
 }

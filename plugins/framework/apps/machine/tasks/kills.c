@@ -169,3 +169,9 @@ void kills_add(struct scheduler *s, struct sched_task *t)
     s->kills_left -= s->kills_left > 0 && t->kill == KILL_NONE && t->phase != TASK_ENDED;
     task_kill(s, t, false);
 }
+
+void kills_send_stored(struct scheduler *s, struct sched_task *t)
+{
+    s->kills_left -= s->kills_left > 0;
+    task_send_kill(s, t);
+}

@@ -29,5 +29,8 @@ uint32_t kills_per_step(const struct scheduler *s);
 bool kills_have_room(struct scheduler *s, struct sched_app *a);
 /* Like task_kill(), for a kill that counts towards the step's limit. */
 void kills_add(struct scheduler *s, struct sched_task *t);
+/* Like task_send_kill(), when the registry has stored the decision. This counts towards
+ * the step's limit too, so the answer to a large commit does not begin the next one. */
+void kills_send_stored(struct scheduler *s, struct sched_task *t);
 
 #endif
