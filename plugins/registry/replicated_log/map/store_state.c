@@ -62,9 +62,9 @@ int rlog_state_replay(struct rlog_state *s,
 }
 
 struct builder {
-    struct rlog_snapshot *out;
+    struct mu_buf *bytes;
     uint64_t epoch;
-    size_t *starts; /* where each record begins in out->bytes */
+    size_t gap, *ends, count;
     size_t head_at; /* where the current batch begins */
     /* The operations of the current batch. 0: there is none. */
     uint32_t ops;
@@ -72,13 +72,16 @@ struct builder {
 
 static void begin_record(struct builder *b)
 {
-    b->starts[b->out->count++] = b->out->bytes.len;
+    for (size_t i = 0; i < b->gap; i++) {
+        (void)mu_buf_putc(b->bytes, '\0'); /* overflow is sticky */
+    }
 }
 
 static void end_batch(struct builder *b)
 {
     if (b->ops > 0) {
-        rlog_set_batch_count(b->out->bytes.data + b->head_at, b->ops);
+        rlog_set_batch_count(b->bytes->data + b->head_at, b->ops);
+        b->ends[b->count++] = b->bytes->len;
         b->ops = 0;
     }
 }
@@ -86,42 +89,62 @@ static void end_batch(struct builder *b)
 static void on_entry(void *arg, const char *key, const void *value, size_t len)
 {
     struct builder *b = arg;
-    struct mu_buf *bytes = &b->out->bytes;
-    if (b->ops > 0 && bytes->len - b->head_at > SNAPSHOT_RECORD_BYTES) {
+    if (b->ops > 0 && b->bytes->len - b->head_at > SNAPSHOT_RECORD_BYTES) {
         end_batch(b);
     }
     if (b->ops == 0) {
         begin_record(b);
-        b->head_at = bytes->len;
+        b->head_at = b->bytes->len;
         /* The number of operations is not known yet. end_batch() fills it in. */
-        rlog_encode_batch_head(bytes, b->epoch, 0);
+        rlog_encode_batch_head(b->bytes, b->epoch, 0);
     }
     const struct mu_registry_op op = {key, value, len};
-    rlog_encode_op(bytes, &op);
+    rlog_encode_op(b->bytes, &op);
     b->ops++;
+}
+
+size_t rlog_state_records_max(const struct rlog_state *s)
+{
+    /* One record for the epoch, one for the last batch, and one for each full batch. A
+     * full batch is longer than SNAPSHOT_RECORD_BYTES / 2. */
+    return 2 + (size_t)(s->map.live_bytes / (SNAPSHOT_RECORD_BYTES / 2));
+}
+
+size_t rlog_state_encode(const struct rlog_state *s,
+                         size_t gap,
+                         struct mu_buf *out,
+                         size_t *out_ends)
+{
+    struct builder b = {.bytes = out, .epoch = s->epoch, .gap = gap, .ends = out_ends};
+    /* A buffer that grows step by step may copy the map several times. */
+    (void)mu_buf_reserve(out,
+                         (size_t)s->map.live_bytes +
+                             rlog_state_records_max(s) * (gap + RLOG_BATCH_HEAD_BYTES));
+    begin_record(&b);
+    rlog_encode_epoch(out, s->epoch);
+    out_ends[b.count++] = out->len;
+    rlog_map_each(&s->map, on_entry, &b);
+    end_batch(&b);
+    return b.count;
+}
+
+void rlog_snapshot_divide(struct rlog_snapshot *s, const size_t *ends)
+{
+    s->records = plug_alloc(s->count * sizeof(*s->records));
+    for (size_t i = 0; i < s->count; i++) {
+        size_t from = i == 0 ? 0 : ends[i - 1];
+        s->records[i] = (struct mu_slice){s->bytes.data + from, ends[i] - from};
+    }
 }
 
 void rlog_snapshot_init(struct rlog_snapshot *out, const struct rlog_state *s)
 {
-    /* One record for the epoch, one for the last batch, and one for each full batch. A
-     * full batch is longer than SNAPSHOT_RECORD_BYTES / 2. */
-    size_t records_max = 2 + (size_t)(s->map.live_bytes / (SNAPSHOT_RECORD_BYTES / 2));
+    size_t *ends = plug_alloc(rlog_state_records_max(s) * sizeof(*ends));
     *out = (struct rlog_snapshot){0};
-    mu_buf_init(&out->bytes,
-                (size_t)s->map.live_bytes + records_max * RLOG_BATCH_HEAD_BYTES);
-    struct builder b = {.out = out, .epoch = s->epoch};
-    b.starts = plug_alloc((records_max + 1) * sizeof(*b.starts));
-    begin_record(&b);
-    rlog_encode_epoch(&out->bytes, s->epoch);
-    rlog_map_each(&s->map, on_entry, &b);
-    end_batch(&b);
-    b.starts[out->count] = out->bytes.len;
-    out->records = plug_alloc(out->count * sizeof(*out->records));
-    for (size_t i = 0; i < out->count; i++) {
-        out->records[i] = (struct mu_slice){out->bytes.data + b.starts[i],
-                                            b.starts[i + 1] - b.starts[i]};
-    }
-    free(b.starts);
+    mu_buf_init(&out->bytes, SIZE_MAX / 2);
+    out->count = rlog_state_encode(s, 0, &out->bytes, ends);
+    rlog_snapshot_divide(out, ends);
+    free(ends);
 }
 
 void rlog_snapshot_release(struct rlog_snapshot *s)

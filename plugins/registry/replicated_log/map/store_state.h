@@ -26,6 +26,15 @@ void rlog_state_apply(struct rlog_state *s,
                       const struct mu_registry_op *ops,
                       size_t count);
 
+size_t rlog_state_records_max(const struct rlog_state *s);
+/* Append the records that restore s, each behind `gap` bytes for the caller. `out` must
+ * have no limit. out_ends has rlog_state_records_max() elements, and gets the offset in
+ * `out` at which each record ends. Returns the number of records. */
+size_t rlog_state_encode(const struct rlog_state *s,
+                         size_t gap,
+                         struct mu_buf *out,
+                         size_t *out_ends);
+
 /* A list of records that restores a state when it is replayed. */
 struct rlog_snapshot {
     /* All records, without gaps. `records` points into this buffer. */
@@ -34,6 +43,8 @@ struct rlog_snapshot {
     size_t count;
 };
 void rlog_snapshot_init(struct rlog_snapshot *out, const struct rlog_state *s);
+/* Set s->records from s->bytes and s->count. Record i ends at the offset ends[i]. */
+void rlog_snapshot_divide(struct rlog_snapshot *s, const size_t *ends);
 void rlog_snapshot_release(struct rlog_snapshot *s);
 
 #endif

@@ -120,14 +120,16 @@ static void put(struct builder *b, const struct paxos_entry *e)
     b->ends[b->count++] = b->bytes.len;
 }
 
-static void put_map(struct builder *b, const struct rlog_snapshot *map)
+/* The map may be very large, so it is encoded directly into its entries. */
+static void put_map(struct builder *b, const struct rlog_state *state)
 {
-    for (size_t i = 0; i < map->count; i++) {
-        struct paxos_entry e = {.kind = PAXOS_ENTRY_MAP};
-        e.value =
-            paxos_value_create(PAXOS_BATCH, map->records[i].data, map->records[i].len);
-        put(b, &e);
-        paxos_value_unref(e.value);
+    size_t from = b->bytes.len;
+    size_t count =
+        rlog_state_encode(state, PAXOS_MAP_HEAD_BYTES, &b->bytes, &b->ends[b->count]);
+    for (size_t i = 0; i < count; i++) {
+        size_t end = b->ends[b->count++];
+        paxos_map_entry_finish(b->bytes.data + from, end - from);
+        from = end;
     }
 }
 
@@ -148,13 +150,12 @@ static void put_accepted(struct builder *b, const struct paxos *p)
 
 void paxos_snapshot(const struct paxos *p, struct rlog_snapshot *out)
 {
-    struct rlog_snapshot map;
-    rlog_snapshot_init(&map, &p->state);
     struct builder b = {0};
     mu_buf_init(&b.bytes, SIZE_MAX / 2);
     /* IDENTITY, STATUS, PROMISE and SNAPSHOT are the four entries besides the map and the
      * accepted values. */
-    b.ends = plug_alloc((4 + map.count + p->accepted.count) * sizeof(*b.ends));
+    b.ends = plug_alloc((4 + rlog_state_records_max(&p->state) + p->accepted.count) *
+                        sizeof(*b.ends));
     struct paxos_entry e = {.id = p->id,
                             .status = p->status,
                             .position = p->committed,
@@ -172,15 +173,10 @@ void paxos_snapshot(const struct paxos *p, struct rlog_snapshot *out)
     if (p->status == PAXOS_VOTING || p->status == PAXOS_RECOVERING) {
         e.kind = PAXOS_ENTRY_SNAPSHOT;
         put(&b, &e);
-        put_map(&b, &map);
+        put_map(&b, &p->state);
         put_accepted(&b, p);
     }
-    rlog_snapshot_release(&map);
     *out = (struct rlog_snapshot){.bytes = b.bytes, .count = b.count};
-    out->records = plug_alloc(b.count * sizeof(*out->records));
-    for (size_t i = 0; i < b.count; i++) {
-        size_t from = i == 0 ? 0 : b.ends[i - 1];
-        out->records[i] = (struct mu_slice){b.bytes.data + from, b.ends[i] - from};
-    }
+    rlog_snapshot_divide(out, b.ends);
     free(b.ends);
 }
