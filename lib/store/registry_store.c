@@ -18,7 +18,8 @@
  * Not every registry has a call that only reads. So a read for the warden is another
  * recovery under the same epoch. A registry accepts no commit during a recovery, and may
  * abort the commits that are under way. So a read waits for earlier commits, and later
- * commits wait for the read.
+ * commits wait for the read. So the entries do not change while the warden gets them in
+ * slices.
  *
  * A store with a witness (the witness's "ward") gets no commit before the witness has the
  * key USED_PREFIX + name. Neither the witness's owner nor the warden sees these keys. So
@@ -60,8 +61,8 @@ struct registry_store {
     uint64_t waiting_epoch;
     struct epoch_repair repair;
     uint64_t refused_ms; /* when the registry last refused a recovery */
-    /* A recovery whose entries are being passed to the owner in parts, or whose refusal
-     * is held back for `repair`. The timer begins the next step. */
+    /* A recovery or read whose entries are being passed on in parts, or a recovery whose
+     * refusal is held back for `repair`. The timer begins the next step. */
     struct question *handing;
     struct mu_timer *handing_timer;
     struct mu_timer *heal;
@@ -101,7 +102,7 @@ struct question {
     struct registry_store *ward; /* the commit notes that this store is used */
     int status;
     char *text;
-    char *place;            /* of a recovery: the last key that the owner has got */
+    char *place;            /* the last key that was passed on */
     struct mu_list backlog; /* struct entry: the operations of a held commit */
 };
 
@@ -244,14 +245,19 @@ static int find_next(const struct registry_store *s,
     return found != NULL;
 }
 
+static void set_place(char *place, const char *key)
+{
+    size_t len = strnlen(key, REGISTRY_STORE_PLACE - 1);
+    memcpy(place, key, len);
+    place[len] = '\0';
+}
+
 /* Pass an entry of find_next() to the owner, and advance `place`. */
 static void pass_on(struct registry_store *s, const struct mu_registry_op *e, char *place)
 {
     /* The owner may end its leadership at any entry, and that frees s->copy. */
     struct entry *copied = mu_omap_remove(&s->copy, e->key);
-    size_t len = strnlen(e->key, REGISTRY_STORE_PLACE - 1);
-    memcpy(place, e->key, len);
-    place[len] = '\0';
+    set_place(place, e->key);
     if (!take_note(s, e->key)) {
         s->events->entry(s->arg, e->key, e->value, e->value_len);
     }
@@ -656,7 +662,8 @@ static void heal_now(struct registry_store *s)
      * by now, the registry refuses the recovery. */
     int rc = s->ops->open(s->instance, s->name, &registry_events, s, &s->open, &err);
     if (rc == 0) {
-        rc = s->ops->recover(s->open, s->epoch, on_known_entry, on_healed, q, &err);
+        rc = s->ops->recover(s->open, s->epoch, has_next(s) ? NULL : on_known_entry,
+                             on_healed, q, &err);
     }
     if (rc < 0) {
         q->status = rc;
@@ -884,9 +891,8 @@ static void end_read(struct question *q, int status, const char *text)
     answer(q, status, text);
 }
 
-static void on_read(void *arg, int status, const char *text)
+static void finish_read(struct question *q, int status, const char *text)
 {
-    struct question *q = arg;
     struct registry_store *s = q->store;
     bool is_failed = status < 0 && q->generation == s->generation;
     if (is_failed) {
@@ -900,6 +906,41 @@ static void on_read(void *arg, int status, const char *text)
     }
 }
 
+static void on_read_more(void *arg)
+{
+    struct registry_store *s = arg;
+    struct question *q = mu_steal(&s->handing);
+    struct mu_registry_op e;
+    struct mu_error err;
+    int rc;
+    s->handing_timer = NULL;
+    s->host->begin_work(s->host, "entries for a backup");
+    while ((rc = find_next(s, q->place, &e, &err)) > 0) {
+        set_place(q->place, e.key);
+        on_entry(q, e.key, e.value, e.value_len);
+        if (!s->host->has_time(s->host)) {
+            s->handing = q;
+            s->handing_timer = s->host->timer_start(s->host, 0, on_read_more, s);
+            return;
+        }
+    }
+    finish_read(q, rc, rc < 0 ? err.text : NULL);
+}
+
+static void on_read(void *arg, int status, const char *text)
+{
+    struct question *q = arg;
+    struct registry_store *s = q->store;
+    if (status < 0 || q->generation != s->generation || !has_next(s)) {
+        finish_read(q, status, text);
+        return;
+    }
+    MU_ASSERT(s->handing == NULL);
+    q->place = mu_xcalloc(REGISTRY_STORE_PLACE, 1);
+    s->handing = q;
+    on_read_more(s);
+}
+
 static void read_now(struct registry_store *s)
 {
     struct question *q = question_create(s, false, 0);
@@ -907,7 +948,8 @@ static void read_now(struct registry_store *s)
     struct mu_error err;
     int rc = s->broken_text != NULL
                  ? mu_fail(&err, s->broken_status, "%s", s->broken_text)
-                 : s->ops->recover(s->open, s->epoch, on_entry, on_read, q, &err);
+                 : s->ops->recover(s->open, s->epoch, has_next(s) ? NULL : on_entry,
+                                   on_read, q, &err);
     if (rc < 0) {
         end_read(q, rc, err.text);
     }

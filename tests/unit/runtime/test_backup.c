@@ -174,9 +174,12 @@ static void apply(struct mu_registry_store *d, struct pair p)
     d->pairs.v[at] = p;
 }
 
+static bool has_next;
+
 struct call {
     struct mu_registry_store *disk;
-    mu_registry_entry_cb on_entry; /* NULL: a commit */
+    bool is_recover;
+    mu_registry_entry_cb on_entry;
     mu_registry_done_cb cb;
     void *arg;
     MU_VEC(struct pair) ops;
@@ -187,9 +190,9 @@ static void on_call(void *arg)
     mu_auto_free struct call *c = arg;
     struct mu_registry_store *d = c->disk;
     const struct world *w = d->world;
-    int status = w->is_dead            ? -ECANCELED
-                 : c->on_entry != NULL ? w->recover_error
-                                       : w->commit_error;
+    int status = w->is_dead      ? -ECANCELED
+                 : c->is_recover ? w->recover_error
+                                 : w->commit_error;
     for (size_t i = 0; i < c->ops.count; i++) {
         if (status == 0) {
             apply(d, c->ops.v[i]);
@@ -202,7 +205,7 @@ static void on_call(void *arg)
     for (size_t i = 0; status == 0 && c->on_entry != NULL && i < d->pairs.count; i++) {
         c->on_entry(c->arg, d->pairs.v[i].key, d->pairs.v[i].value, d->pairs.v[i].len);
     }
-    d->is_recovered = c->on_entry != NULL ? status == 0 : d->is_recovered;
+    d->is_recovered = c->is_recover ? status == 0 : d->is_recovered;
     d->calls--;
     c->cb(c->arg, status, status == 0 ? NULL : "the fake fails");
 }
@@ -241,8 +244,11 @@ static int fake_recover(struct mu_registry_store *d,
     (void)err;
     assert_int_equal(epoch, 7);
     assert_int_equal(d->calls, 0); /* a real registry may abort them */
+    assert_true(on_entry == NULL || !has_next);
     d->is_recovered = false;
-    call(d, cb, arg)->on_entry = on_entry;
+    struct call *c = call(d, cb, arg);
+    c->is_recover = true;
+    c->on_entry = on_entry;
     return 0;
 }
 
@@ -271,11 +277,29 @@ static void fake_close(struct mu_registry_store *d, mu_cb cb, void *arg)
     (void)timer_start(&d->world->host, 0, cb, arg);
 }
 
-static const struct mu_registry_ops fake_ops = {.struct_size = sizeof(fake_ops),
-                                                .open = fake_open,
-                                                .recover = fake_recover,
-                                                .commit = fake_commit,
-                                                .close = fake_close};
+static int fake_next(struct mu_registry_store *d,
+                     const char *after,
+                     struct mu_registry_op *out,
+                     struct mu_error *err)
+{
+    (void)err;
+    assert_true(d->is_recovered);
+    for (size_t i = 0; i < d->pairs.count; i++) {
+        const struct pair *p = &d->pairs.v[i];
+        if (strcmp(p->key, after) > 0) {
+            *out = (struct mu_registry_op){p->key, p->value, p->len};
+            return 1;
+        }
+    }
+    return 0;
+}
+
+/* main() runs some tests again with the method `next`. */
+static struct mu_registry_ops fake_ops = {.struct_size = sizeof(fake_ops),
+                                          .open = fake_open,
+                                          .recover = fake_recover,
+                                          .commit = fake_commit,
+                                          .close = fake_close};
 
 /* ---- a process with two owners ---- */
 
@@ -596,6 +620,28 @@ static void a_save_has_all_earlier_commits_and_no_later_one(void **state)
     run(w);
     assert_string_equal(seen(w, BACKUP_MASTER), "agents/1=o agents/after=x quotas=o ");
     assert_non_null(strstr(seen(w, BACKUP_APPS), "apps/later=x"));
+    world_destroy(w);
+}
+
+static void a_leadership_may_end_at_any_point_of_a_save(void **state)
+{
+    (void)state;
+    struct world *w = world_with_old_state();
+    bool is_cut = true;
+    for (size_t steps = 0; is_cut; steps++) {
+        begin(w);
+        run(w);
+        save(w);
+        (void)run_some(w, steps);
+        is_cut = !w->is_answered;
+        on_abdicate(w);
+        run(w);
+        assert_true(w->is_answered);
+        assert_int_equal(w->status, is_cut ? MU_E_UNAVAILABLE : 0);
+        die(w);
+    }
+    begin(w);
+    run(w);
     world_destroy(w);
 }
 
@@ -975,5 +1021,14 @@ int main(void)
         cmocka_unit_test(entries_without_a_note_are_not_left_out_for_long),
         cmocka_unit_test(an_empty_store_is_used_only_if_the_state_is_not_elsewhere),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const struct CMUnitTest reads[] = {
+        cmocka_unit_test(a_save_has_all_earlier_commits_and_no_later_one),
+        cmocka_unit_test(a_failed_save_leaves_no_leader_that_cannot_write),
+        cmocka_unit_test(a_restore_replaces_state_only_if_it_may),
+        cmocka_unit_test(a_leadership_may_end_at_any_point_of_a_save),
+    };
+    int failed = cmocka_run_group_tests_name("without next", tests, NULL, NULL);
+    has_next = true;
+    fake_ops.next = fake_next;
+    return failed + cmocka_run_group_tests_name("with next", reads, NULL, NULL);
 }
