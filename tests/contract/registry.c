@@ -299,8 +299,17 @@ static void next_reads_in_order_until_another_writer_comes(void **state)
     assert_string_equal(e.key, "c");
     assert_memory_equal(e.value, "2", e.value_len);
     assert_int_equal(ops->next(old.store, "c", &e, NULL), 0);
+    /* A value stays valid during later calls, also if it repeats a part of its key. */
+    struct mu_registry_op later;
+    assert_int_equal(put_one(&old, "t/x", "1x2"), 0);
+    assert_int_equal(put_one(&old, "t/y", "3y4"), 0);
+    assert_int_equal(ops->next(old.store, "c", &e, NULL), 1);
+    assert_int_equal(ops->next(old.store, e.key, &later, NULL), 1);
+    assert_int_equal(e.value_len, 3);
+    assert_memory_equal(e.value, "1x2", 3);
+    assert_memory_equal(later.value, "3y4", 3);
     open_store(&new, "master");
-    recover_expect(&new, 2, "a=1;c=2;");
+    recover_expect(&new, 2, "a=1;c=2;t/x=1x2;t/y=3y4;");
     assert_true(ops->next(old.store, "", &e, NULL) < 0);
     close_store(&old);
     close_store(&new);

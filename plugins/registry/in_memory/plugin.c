@@ -66,12 +66,19 @@ struct rim_request {
     struct rim_entry *entries[]; /* of a commit */
 };
 
+/* A value that rim_next() has put together. */
+struct rim_loan {
+    struct rim_loan *next;
+    char value[];
+};
+
 struct rim {
     const struct mu_host *host;
     struct rim_map *maps;
     struct mu_registry_store *stores;
     struct rim_request *requests, **requests_end;
-    struct mu_timer *turn; /* calls on_turn(); NULL: no call is pending */
+    struct mu_timer *turn;  /* calls on_turn(); NULL: no call is pending */
+    struct rim_loan *loans; /* on_turn() frees them */
     bool is_stopping;
     mu_cb stopped_cb;
     void *stopped_arg;
@@ -111,18 +118,37 @@ static void apply(struct rim_map *m, struct rim_entry *e)
     }
 }
 
-static void pass_entry(const struct rim_request *r, const struct rim_entry *e)
+static size_t whole_len(const struct rim_entry *e)
+{
+    return (size_t)e->value_len + e->cut_len;
+}
+
+/* Return the value. If it has a cut, it is put together in `whole`. */
+static const char *value_of(const struct rim_entry *e, char *whole)
 {
     const char *key_end = e->key + strlen(e->key), *value = key_end + 1;
-    char whole[SMALL_BYTES];
-    if (e->cut_len > 0) {
-        memcpy(whole, value, e->cut_at);
-        memcpy(whole + e->cut_at, key_end - e->cut_len, e->cut_len);
-        memcpy(whole + e->cut_at + e->cut_len, value + e->cut_at,
-               e->value_len - e->cut_at);
-        value = whole;
+    if (e->cut_len == 0) {
+        return value;
     }
-    r->on_entry(r->arg, e->key, value, (size_t)e->value_len + e->cut_len);
+    memcpy(whole, value, e->cut_at);
+    memcpy(whole + e->cut_at, key_end - e->cut_len, e->cut_len);
+    memcpy(whole + e->cut_at + e->cut_len, value + e->cut_at, e->value_len - e->cut_at);
+    return whole;
+}
+
+static void pass_entry(const struct rim_request *r, const struct rim_entry *e)
+{
+    char whole[SMALL_BYTES];
+    r->on_entry(r->arg, e->key, value_of(e, whole), whole_len(e));
+}
+
+static void free_loans(struct rim *rim)
+{
+    while (rim->loans != NULL) {
+        struct rim_loan *loan = rim->loans;
+        rim->loans = loan->next;
+        free(loan);
+    }
 }
 
 static void on_node(const void *node, VISIT visit, void *arg)
@@ -172,7 +198,9 @@ static void finish_recover(struct rim_request *r)
                 o->events->fenced(o->arg);
             }
         }
-        twalk_r(s->map->root, on_node, r);
+        if (r->on_entry != NULL) {
+            twalk_r(s->map->root, on_node, r);
+        }
         s->is_recovered = true;
     }
     r->done(r->arg, r->status, r->status == 0 ? NULL : mu_strerror(r->status));
@@ -210,6 +238,7 @@ static void on_turn(void *arg)
     struct rim *rim = arg;
     rim->turn = NULL;
     rim->host->begin_work(rim->host, "answers of the registry");
+    free_loans(rim);
     struct rim_request *r = rim->requests, **end = rim->requests_end;
     rim->requests = NULL;
     rim->requests_end = &rim->requests;
@@ -359,6 +388,51 @@ static int rim_commit(struct mu_registry_store *s,
     return 0;
 }
 
+struct rim_bound {
+    const char *after;
+    const struct rim_entry **least; /* of the greater entries that the search has met */
+};
+
+/* This never reports a match, so tfind() descends to the gap behind `after`. The last
+ * greater entry on that path is the next entry. */
+static int by_bound(const void *key, const void *entry)
+{
+    const struct rim_bound *b = key;
+    const struct rim_entry *e = entry;
+    if (strcmp(b->after, e->key) >= 0) {
+        return 1;
+    }
+    *b->least = e;
+    return -1;
+}
+
+static int rim_next(struct mu_registry_store *s,
+                    const char *after,
+                    struct mu_registry_op *out,
+                    struct mu_error *err)
+{
+    if (s->is_closing || !s->is_recovered) {
+        return mu_fail(err, MU_E_UNAVAILABLE,
+                       "registry in_memory: the store is not recovered");
+    }
+    if (s->map->writer != s) {
+        return mu_fail(err, MU_E_FENCED,
+                       "registry in_memory: this store is not the writer any more");
+    }
+    const struct rim_entry *e = NULL;
+    (void)tfind(&(struct rim_bound){after, &e}, &s->map->root, by_bound);
+    if (e == NULL) {
+        return 0;
+    }
+    struct rim_loan *loan =
+        plug_alloc(sizeof(*loan) + (e->cut_len > 0 ? whole_len(e) : 0));
+    loan->next = s->rim->loans;
+    s->rim->loans = loan;
+    arm(s->rim);
+    *out = (struct mu_registry_op){e->key, value_of(e, loan->value), whole_len(e)};
+    return 1;
+}
+
 static void rim_close(struct mu_registry_store *s, mu_cb closed_cb, void *arg)
 {
     s->is_closing = true;
@@ -411,6 +485,7 @@ static void rim_destroy(void *instance)
     if (rim == NULL) {
         return;
     }
+    free_loans(rim);
     while (rim->maps != NULL) {
         struct rim_map *m = rim->maps;
         rim->maps = m->next;
@@ -427,6 +502,7 @@ static const struct mu_registry_ops rim_ops = {
     .commit = rim_commit,
     .close = rim_close,
     .bits = MU_REGISTRY_PRIVATE,
+    .next = rim_next,
 };
 
 MU_PLUGIN_DEFINE(registry_in_memory) = {
