@@ -28,7 +28,7 @@ WRAPPERS = {  # sections that need a server: the wrapper that starts the server,
     "large_table": (["with-own-network"], "no network can be made here (needs root)"),  # a part of "services"
 }
 WRAPPERS["large_failover"] = WRAPPERS["failover"]
-WRAPPERS["nomad"] = WRAPPERS["large_table"]
+WRAPPERS["nomad"] = WRAPPERS["scale.many_tasks"] = WRAPPERS["large_table"]
 INSIDE, BESIDE = "--inside=", "--beside="
 
 
@@ -43,7 +43,7 @@ def measure_here(name, quick):
 
 def measure(table, name, quick, environment=os.environ):
     """Run a section in a new process, under its wrapper if it has one. A wrapper gives it private servers and namespaces."""
-    wrapper, excuse = WRAPPERS.get(name.partition(".")[0], ([], "its program has failed"))
+    wrapper, excuse = WRAPPERS.get(name) or WRAPPERS.get(name.partition(".")[0], ([], "its program has failed"))
     command = [INTEGRATION / wrapper[0], *wrapper[1:]] if wrapper else []
     if name == "jobs":  # the tests' ZooKeeper has little memory and a slow compiler, which would distort a registry under load
         environment = {"MUSTER_TEST_ZK_JVMFLAGS": "-Xmx1g", **environment}

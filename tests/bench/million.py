@@ -8,6 +8,7 @@ import collections
 import http.client
 import os
 import pathlib
+import socket
 import subprocess
 import sys
 import tempfile
@@ -120,8 +121,16 @@ def run(pid, master_port, port, tasks, are_registered, limit):
     return Story(seconds, used, peak_mb(pid), client.longest, max(turns, default=None))
 
 
+def widen_ports():
+    """All simulated agents connect from one address. Linux searches long for each port when half of its range is in use, which 10,000 agents reach.
+    So run this program under tests/integration/with-own-network. It changes no network that has other interfaces than loopback."""
+    if [name for _, name in socket.if_nameindex()] == ["lo"] and os.geteuid() == 0:
+        pathlib.Path("/proc/sys/net/ipv4/ip_local_port_range").write_text("10000 65535")
+
+
 def story(agents=10000, tasks=1000000, limit=1800):
     """Start a master and its agents, and 1,000 apps with `tasks` tasks in total. Fails after `limit` seconds."""
+    widen_ports()
     port, marathon_port = cluster.free_ports(2)
     program = os.path.join(os.environ["MUSTER_BENCH_BUILD"], "tests/bench/agents")
     with tempfile.TemporaryDirectory(prefix="muster-it-") as work:

@@ -59,7 +59,7 @@ def more_agents(table, quick):
 def sections(table, quick):
     """Yield (name, function) for each measurement. run() calls them separately, so that one failure does not stop the rest."""
     yield "lost host", lambda: importlib.import_module("bench").measure(table, "failover.lost_host", quick)
-    yield "many tasks", lambda: many_tasks(table, quick)
+    yield "many tasks", lambda: importlib.import_module("bench").measure(table, "scale.many_tasks", quick)
     yield "large answers", lambda: importlib.import_module("views").run(table, quick)
     yield "returning agents", lambda: returning_agents(table, 4000 if quick else 40000)
     yield "large failover", lambda: importlib.import_module("bench").measure(table, "large_failover", quick)
