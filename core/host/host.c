@@ -691,6 +691,7 @@ static const struct mu_host host_table = {
     .write_task = host_write_task,
     .begin_work = host_begin_work,
     .has_time = host_has_time,
+    .journal_rewrite_bufs = journal_rewrite_bufs,
 };
 
 const struct mu_host *rt_host_view(struct rt_host *host, const char *plugin)

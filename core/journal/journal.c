@@ -7,8 +7,8 @@
  * at a time, in the order of the calls.
  *
  * The loop thread lays out a record's frame in the batch's memory when the record is
- * queued. The worker then adds numbers and checksums. Until on_batch_done(), only the
- * worker touches `file` and the running batch.
+ * appended. The worker lays out the frames of a rewrite, and adds all numbers and
+ * checksums. Until on_batch_done(), only the worker touches `file` and the running batch.
  *
  * After the first error the journal has failed: all waiting batches and all later appends
  * get the same error. The exception is a rewrite that failed before its file took the
@@ -52,6 +52,8 @@ struct batch {
     enum batch_kind kind;
     uint8_t *data; /* frames without numbers and checksums */
     size_t len, cap;
+    struct mu_buf *records; /* of a rewrite, until the worker has put them into `data` */
+    size_t count;
     MU_VEC(struct ack) acks;
     int status;
     uint64_t took_us;
@@ -100,6 +102,10 @@ static void check(const struct mu_journal *j)
 
 static void batch_destroy(struct batch *b)
 {
+    for (size_t i = 0; i < b->count; i++) {
+        mu_buf_release(&b->records[i]);
+    }
+    free(b->records);
     free(b->data);
     MU_VEC_RELEASE(&b->acks);
     free(b);
@@ -142,7 +148,12 @@ static void run_batch(struct mu_journal *j, struct batch *b)
         b->took_us = rt_clock_now_us() - began_us;
         break;
     case BATCH_REWRITE:
+        for (size_t i = 0; i < b->count; i++) {
+            batch_put(b, b->records[i].data, b->records[i].len);
+            mu_buf_release(&b->records[i]);
+        }
         b->status = journal_file_rewrite(&j->file, b->data, b->len, &b->is_intact);
+        free(mu_steal(&b->data)); /* freeing a large block would delay the loop */
         break;
     case BATCH_LOOK:
         (void)journal_file_keep(&j->file); /* the next append reports the error */
@@ -447,41 +458,47 @@ int journal_append(
     return 0;
 }
 
-int journal_rewrite(struct mu_journal *j,
-                    const struct mu_slice *records,
-                    size_t count,
-                    mu_journal_done_cb cb,
-                    void *arg)
+int journal_rewrite_bufs(struct mu_journal *j,
+                         struct mu_buf *records,
+                         size_t count,
+                         mu_journal_done_cb cb,
+                         void *arg)
 {
     check(j);
-    if (j->is_closing) {
-        return -ECANCELED;
-    }
-    size_t need = 0;
-    for (size_t i = 0; i < count; i++) {
-        if (records[i].len > MU_JOURNAL_RECORD_MAX) {
-            return -E2BIG;
-        }
-        if (need > SIZE_MAX / 2 - records[i].len - JOURNAL_FRAME_BYTES) {
-            return -ENOMEM;
-        }
-        need += JOURNAL_FRAME_BYTES + records[i].len;
-    }
-    uint8_t *data = malloc(need > 0 ? need : 1);
-    if (data == NULL) {
-        return -ENOMEM;
-    }
     struct batch *b = batch_add(j, BATCH_REWRITE);
-    b->data = data;
-    b->cap = need;
-    for (size_t i = 0; i < count; i++) {
-        batch_put(b, records[i].data, records[i].len);
+    b->records = records;
+    b->count = count;
+    int rc = j->is_closing ? -ECANCELED : 0;
+    for (size_t i = 0; i < count && rc == 0; i++) {
+        rc = mu_buf_ok(&records[i]) && records[i].len <= MU_JOURNAL_RECORD_MAX ? 0
+                                                                               : -E2BIG;
+        b->cap += JOURNAL_FRAME_BYTES + records[i].len;
+    }
+    b->data = rc == 0 ? malloc(b->cap + 1) : NULL;
+    if (b->data == NULL) {
+        mu_list_remove(&b->link);
+        batch_destroy(b);
+        return rc < 0 ? rc : -ENOMEM;
     }
     struct ack ack = {cb, arg};
     MU_VEC_PUSH(&b->acks, ack);
     j->is_healing = j->status < 0;
     start_soon(j);
     return 0;
+}
+
+int journal_rewrite(struct mu_journal *j,
+                    const struct mu_slice *records,
+                    size_t count,
+                    mu_journal_done_cb cb,
+                    void *arg)
+{
+    struct mu_buf *copies = mu_xcalloc(count + 1, sizeof(*copies));
+    for (size_t i = 0; i < count; i++) {
+        mu_buf_init(&copies[i], MU_JOURNAL_RECORD_MAX);
+        (void)mu_buf_append(&copies[i], records[i].data, records[i].len); /* sticky */
+    }
+    return journal_rewrite_bufs(j, copies, count, cb, arg);
 }
 
 uint64_t journal_size(const struct mu_journal *j)

@@ -9,6 +9,7 @@
 #ifndef MU_JOURNAL_JOURNAL_H
 #define MU_JOURNAL_JOURNAL_H
 
+#include <muster/buf.h>
 #include <muster/host.h>
 
 /* Bytes of appends that may wait for the disk. */
@@ -61,6 +62,13 @@ MU_NODISCARD int journal_rewrite(struct mu_journal *j,
                                  size_t count,
                                  mu_journal_done_cb cb,
                                  void *arg);
+/* Like journal_rewrite(), but the journal's thread copies the records.
+ * Ownership: takes the buffers and their array, after an error too. */
+MU_NODISCARD int journal_rewrite_bufs(struct mu_journal *j,
+                                      struct mu_buf *records,
+                                      size_t count,
+                                      mu_journal_done_cb cb,
+                                      void *arg);
 /* The number of durable bytes in the file. It changes just before the callbacks of the
  * append or rewrite that caused the change. */
 uint64_t journal_size(const struct mu_journal *j);

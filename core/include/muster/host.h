@@ -276,6 +276,14 @@ struct mu_host {
      * which the log shows if the turn of the loop takes long. */
     void (*begin_work)(const struct mu_host *h, const char *what);
     bool (*has_time)(const struct mu_host *h);
+    /* Like journal_rewrite(), but the loop copies nothing, so the call is quick for any
+     * amount of data. The host takes the buffers and their array, which comes from
+     * malloc(). It frees them after an error too. */
+    int (*journal_rewrite_bufs)(struct mu_journal *j,
+                                struct mu_buf *records,
+                                size_t count,
+                                mu_journal_done_cb cb,
+                                void *arg);
 };
 
 MU_EXTERN_C_END
