@@ -263,13 +263,16 @@ static int core_agent_connect(const struct mu_core *c,
 static int core_watch_tasks(const struct mu_core *c, const struct mu_task_watcher *w)
 {
     struct core_calls *calls = of_core(c);
-    if ((calls->roles & MU_ROLE_MASTER) == 0 || !watchers_add(&calls->watchers, w)) {
-        return MU_E_UNSUPPORTED;
-    }
-    if (calls->drivers->master != NULL) {
-        master_driver_replay(calls->drivers->master, w);
-    }
-    return 0;
+    bool is_master = (calls->roles & MU_ROLE_MASTER) != 0;
+    return is_master && watchers_add(&calls->watchers, w) ? 0 : MU_E_UNSUPPORTED;
+}
+
+static bool core_report_tasks(const struct mu_core *c,
+                              const struct mu_task_watcher *w,
+                              struct mu_agent_id *place)
+{
+    struct master_driver *master = of_core(c)->drivers->master;
+    return master != NULL && master_driver_replay(master, w, place);
 }
 
 static void core_hold_kill(const struct mu_core *c,
@@ -525,6 +528,7 @@ void core_calls_init(struct core_calls *calls,
         .kept_delete = core_kept_delete,
         .measure = core_measure,
         .watch_tasks = core_watch_tasks,
+        .report_tasks = core_report_tasks,
         .hold_kill = core_hold_kill,
         .backup_save = core_backup_save,
         .backup_restore = core_backup_restore,

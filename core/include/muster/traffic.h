@@ -9,8 +9,8 @@
  * MU_E_UNSUPPORTED if the process lacks the role, or has eight watchers.
  *
  * A watcher's `task` may be NULL for a while, and tasks then cost nothing. When it is set
- * again, repeat watch_tasks() outside the callbacks. That call reports all tasks before
- * it returns, and holds no kill. */
+ * again, call report_tasks() outside the callbacks until it returns false, at first with
+ * an empty `place`. Each call reports a few tasks, some perhaps twice, and holds none. */
 #ifndef MU_TRAFFIC_H
 #define MU_TRAFFIC_H
 

@@ -537,9 +537,11 @@ void master_driver_add(struct master_driver *r,
     MU_VEC_PUSH(&r->transports, t);
 }
 
-void master_driver_replay(struct master_driver *r, const struct mu_task_watcher *w)
+bool master_driver_replay(struct master_driver *r,
+                          const struct mu_task_watcher *w,
+                          struct mu_agent_id *place)
 {
-    master_watch_replay(r->machine, w);
+    return master_watch_replay(r->machine, w, place);
 }
 
 void master_driver_hold_kill(struct master_driver *r,

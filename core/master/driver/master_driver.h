@@ -81,7 +81,9 @@ int master_driver_agent_connect(struct master_driver *r,
 int master_driver_query(
     struct master_driver *r, uint32_t type, const char *key, mu_row_cb cb, void *arg);
 /* See <muster/traffic.h>. */
-void master_driver_replay(struct master_driver *r, const struct mu_task_watcher *w);
+bool master_driver_replay(struct master_driver *r,
+                          const struct mu_task_watcher *w,
+                          struct mu_agent_id *place);
 void master_driver_hold_kill(struct master_driver *r,
                              const struct mu_task_watcher *w,
                              const char *framework_id,

@@ -225,7 +225,10 @@ void master_listen(struct master *m, bool is_wanted);
  * master_watch_leading() after each step, before its effects. */
 void master_watch_leading(struct master *m);
 void master_watch_tell(struct master *m, const struct master_effect *fx);
-void master_watch_replay(struct master *m, const struct mu_task_watcher *w);
+/* Report the tasks of the agent `place`, and advance it. False: that was the last. */
+bool master_watch_replay(struct master *m,
+                         const struct mu_task_watcher *w,
+                         struct mu_agent_id *place);
 void master_hold_kill(struct master *m,
                       const struct mu_task_watcher *w,
                       const char *framework_id,

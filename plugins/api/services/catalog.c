@@ -244,12 +244,15 @@ void svl_catalog_open(struct svl_catalog *c)
     mu_strings_release(&ids);
 }
 
-void svl_catalog_release(struct svl_catalog *c)
+bool svl_catalog_release_some(struct svl_catalog *c)
 {
     static const struct svc_table_events silence;
     c->table.events = &silence;
-    while (c->tasks.first != NULL) {
-        destroy_task(c, c->tasks.first->value);
+    if (c->tasks.first != NULL) {
+        for (size_t i = 0; i < 64 && c->tasks.first != NULL; i++) {
+            destroy_task(c, c->tasks.first->value);
+        }
+        return false;
     }
     svl_apps_release(c);
     mu_map_foreach_safe (e, &c->agents) {
@@ -271,4 +274,5 @@ void svl_catalog_release(struct svl_catalog *c)
     free(c->scheduler_id);
     free(c->scheduler_name);
     *c = (struct svl_catalog){0};
+    return true;
 }

@@ -15,8 +15,9 @@
 /* Set the members from `host` to `arg` of a zeroed catalog first. Reads the agents, the
  * frameworks and the masters. The first svl_catalog_settle() reads the apps. */
 void svl_catalog_open(struct svl_catalog *c);
-/* Without events. */
-void svl_catalog_release(struct svl_catalog *c);
+/* Release a part, without events and without queries. Returns true when nothing is left.
+ * The struct may have been moved. */
+bool svl_catalog_release_some(struct svl_catalog *c);
 
 /* For all events but MU_ENDED. `id` is that of the task's instance in the table. */
 struct svl_task *

@@ -220,9 +220,19 @@ static size_t links_max(const struct svl_leader *l)
 
 /* ---- withdrawals ---- */
 
+static void set_hold(struct svl_leader *l, struct svl_task *t, uint32_t hold)
+{
+    t->hold = hold;
+    if (hold == HOLD_ACTIVE) {
+        (void)mu_map_put(&l->held, t->id, t);
+    } else {
+        (void)mu_map_remove(&l->held, t->id);
+    }
+}
+
 static void tell_core(struct svl_leader *l, struct svl_task *t, const char *waiting_for)
 {
-    t->hold = waiting_for != NULL ? HOLD_ACTIVE : HOLD_OVER;
+    set_hold(l, t, waiting_for != NULL ? HOLD_ACTIVE : HOLD_OVER);
     l->core->hold_kill(l->core, &l->watcher, t->framework->id, t->task_id, waiting_for);
 }
 
@@ -288,7 +298,7 @@ static bool take_task_event(struct svl_leader *l,
         return false;
     }
     if (t != NULL && t->hold != HOLD_NONE && (!is_own || ev->fitness != MU_DOOMED)) {
-        t->hold = HOLD_NONE;
+        set_hold(l, t, HOLD_NONE);
         (void)mu_map_remove(&l->doomed, id);
         svcw_ended(l->withdrawal, id);
         traefik_ended(&l->traefik, id);
@@ -306,82 +316,30 @@ static bool take_task_event(struct svl_leader *l,
     bool has_hosts = l->expected.count + svl_feed_peers(l->feed)->count > 0;
     if (t->is_leaving && t->hold == HOLD_NONE &&
         (has_hosts || traefik_may_use(&l->traefik, t)) && l->drain_ms > 0 && may_hold) {
-        t->hold = HOLD_ACTIVE;
+        set_hold(l, t, HOLD_ACTIVE);
         (void)mu_map_put(&l->doomed, id, t);
         step_soon(l);
     }
     return t->hold == HOLD_ACTIVE;
 }
 
-/* A task that existed when the leader woke up, and has no entry yet. */
-struct svl_old_task {
-    struct svl_old_task *next;
-    const struct mu_task_info *info;
-    uint32_t fitness;
-    char ip[];
-};
-
-static void add_old_task(struct svl_backlog *b, const struct mu_task_event *ev)
-{
-    size_t ip_size = strlen(ev->ip) + 1;
-    struct svl_old_task *old = plug_alloc_array(1, sizeof(*old) + ip_size);
-    old->info = mu_task_info_ref(ev->info);
-    old->fitness = ev->fitness;
-    memcpy(old->ip, ev->ip, ip_size);
-    *(b->first != NULL ? &b->last->next : &b->first) = old;
-    b->last = old;
-    b->count++;
-}
-
-static void drop_old_task(struct svl_backlog *b)
-{
-    struct svl_old_task *old = b->first;
-    b->first = old->next;
-    b->count--;
-    mu_task_info_unref(old->info);
-    free(old);
-    if (b->first == NULL) {
-        mu_map_release(&b->outdated);
-    }
-}
-
-enum { INSTANCE_ID_MAX = 2 * MU_ID_MAX };
-
-static void name_instance(const struct mu_task_info *info, char out[INSTANCE_ID_MAX])
-{
-    (void)snprintf(out, INSTANCE_ID_MAX, "%s/%s", info->framework_id.s, info->id.s);
-}
-
 static bool on_task_event(void *arg, const struct mu_task_event *ev)
 {
     struct svl_leader *l = arg;
-    if (l->is_replaying) {
-        add_old_task(&l->backlog, ev);
-        return false;
-    }
-    char id[INSTANCE_ID_MAX];
-    name_instance(ev->info, id);
-    if (l->backlog.first != NULL) {
-        (void)mu_map_put(&l->backlog.outdated, id, l);
-    }
-    return take_task_event(l, id, ev, true);
+    char id[2 * MU_ID_MAX];
+    (void)snprintf(id, sizeof(id), "%s/%s", ev->info->framework_id.s, ev->info->id.s);
+    return take_task_event(l, id, ev, !l->is_replaying);
 }
 
-/* The core reports the existing tasks all at once. Making their entries takes much longer
- * than that, so it is spread over turns of the loop. */
-static void take_old_tasks(struct svl_leader *l, size_t max)
+/* Fetch some of the tasks that existed when the leader woke up. */
+static void take_old_tasks(struct svl_leader *l, bool wants_all)
 {
-    for (; max > 0 && l->backlog.first != NULL; max--) {
-        const struct svl_old_task *old = l->backlog.first;
-        const struct mu_task_event ev = {sizeof(ev), old->fitness, old->info, old->ip};
-        char id[INSTANCE_ID_MAX];
-        name_instance(old->info, id);
-        if (mu_map_get(&l->backlog.outdated, id) == NULL) {
-            (void)take_task_event(l, id, &ev, false);
-        }
-        drop_old_task(&l->backlog);
-    }
-    if (l->backlog.first != NULL) {
+    l->is_replaying = true;
+    do {
+        l->has_tasks = !l->core->report_tasks(l->core, &l->watcher, &l->place);
+    } while (!l->has_tasks && (wants_all || l->host->has_time(l->host)));
+    l->is_replaying = false;
+    if (!l->has_tasks) {
         step_soon(l);
     }
 }
@@ -427,6 +385,41 @@ static void cancel_timer(struct svl_leader *l, struct mu_timer **timer)
     *timer = NULL;
 }
 
+struct svl_retired {
+    struct svl_retired *next;
+    struct svl_catalog catalog;
+};
+
+static void sweep_step(struct svl_leader *l)
+{
+    struct svl_retired *r = l->retired;
+    if (svl_catalog_release_some(&r->catalog)) {
+        l->retired = r->next;
+        free(r);
+    }
+}
+
+static void on_sweep(void *arg)
+{
+    struct svl_leader *l = arg;
+    do {
+        sweep_step(l);
+    } while (l->retired != NULL && l->host->has_time(l->host));
+    l->sweep = l->retired != NULL ? l->host->timer_start(l->host, 0, on_sweep, l) : NULL;
+}
+
+/* A large catalog takes long to free, and the next one may be needed at once. */
+static void retire_catalog(struct svl_leader *l)
+{
+    struct svl_retired *r = PLUG_NEW(struct svl_retired);
+    *r = (struct svl_retired){l->retired, l->catalog};
+    l->retired = r;
+    l->catalog = (struct svl_catalog){0};
+    if (l->sweep == NULL) {
+        l->sweep = l->host->timer_start(l->host, 0, on_sweep, l);
+    }
+}
+
 /* Changes nothing in the core, so a callback of the watcher may use it. */
 static void fall_asleep(struct svl_leader *l)
 {
@@ -434,15 +427,13 @@ static void fall_asleep(struct svl_leader *l)
         return;
     }
     l->watcher.task = NULL;
-    while (l->backlog.first != NULL) {
-        drop_old_task(&l->backlog);
-    }
+    l->place = (struct mu_agent_id){0};
     if (l->reader != NULL) {
         l->core->read_end(l->reader);
     }
     l->reader = NULL;
     l->views_read = 0;
-    svl_catalog_release(&l->catalog);
+    retire_catalog(l);
     svl_feed_destroy(l->feed);
     svcw_destroy(l->withdrawal);
     traefik_release(&l->traefik);
@@ -450,24 +441,23 @@ static void fall_asleep(struct svl_leader *l)
     mu_map_release(&l->awaited);
     mu_map_release(&l->strangers);
     mu_map_release(&l->doomed);
+    mu_map_release(&l->held);
     cancel_timer(l, &l->step);
     cancel_timer(l, &l->due);
     cancel_timer(l, &l->tick);
     l->feed = NULL;
     l->withdrawal = NULL;
-    l->has_tasks = l->is_open = l->knows_hosts = l->must_restart = false;
+    l->is_watching = l->has_tasks = l->is_open = l->knows_hosts = l->must_restart = false;
     set_gauges(l);
 }
 
 static void let_all_go(struct svl_leader *l)
 {
     struct mu_strings held = {0};
-    mu_map_foreach (e, &l->catalog.tasks) {
+    mu_map_foreach (e, &l->held) {
         const struct svl_task *t = e->value;
-        if (t->hold == HOLD_ACTIVE) {
-            mu_strings_add(&held, t->framework->id);
-            mu_strings_add(&held, t->task_id);
-        }
+        mu_strings_add(&held, t->framework->id);
+        mu_strings_add(&held, t->task_id);
     }
     fall_asleep(l);
     for (size_t i = 0; i < held.count; i += 2) {
@@ -529,24 +519,33 @@ static void wake_up(struct svl_leader *l)
     step_soon(l);
 }
 
+static void count_tasks(void *arg, const void *row)
+{
+    *(size_t *)arg += ((const struct mu_framework_row *)row)->task_count;
+}
+
+static bool has_at_most_tasks(const struct svl_leader *l, size_t most)
+{
+    size_t tasks = 0;
+    (void)l->core->query(l->core, MU_Q_FRAMEWORKS, NULL, count_tasks, &tasks);
+    return tasks <= most;
+}
+
 static void catch_up(struct svl_leader *l, bool is_asked)
 {
-    if (!l->has_tasks) {
+    if (!l->is_watching) {
         /* The watch may be one of an earlier leadership, which has had its last event. */
         l->core->unwatch(l->watch);
         l->watch = l->core->watch(l->core, on_scheduler_event, l);
+        l->is_watching = true;
     }
     svl_catalog_settle(&l->catalog);
+    bool wants_all = is_asked && !l->is_open && has_at_most_tasks(l, SVL_ASKED_TASKS_MAX);
     if (!l->has_tasks) {
-        l->has_tasks = l->is_replaying = true;
-        (void)l->core->watch_tasks(l->core, &l->watcher); /* it has worked before */
-        l->is_replaying = false;
+        take_old_tasks(l, wants_all);
     }
-    bool is_small = l->catalog.tasks.count + l->backlog.count <= SVL_ASKED_TASKS_MAX;
-    size_t tasks_max = is_asked && is_small ? SVL_ASKED_TASKS_MAX : TURN_TASKS;
-    take_old_tasks(l, tasks_max);
-    if (l->catalog.has_apps && l->backlog.first == NULL && !l->is_open &&
-        await_strangers(l, tasks_max)) {
+    if (l->catalog.has_apps && l->has_tasks && !l->is_open &&
+        await_strangers(l, wants_all ? SVL_ASKED_TASKS_MAX : TURN_TASKS)) {
         l->is_open = l->traefik.is_open = true;
         set_gauges(l);
         svl_feed_open(l->feed);
@@ -646,6 +645,10 @@ int svl_leader_attach(struct svl_leader *l)
 void svl_leader_stop(struct svl_leader *l)
 {
     fall_asleep(l);
+    cancel_timer(l, &l->sweep);
+    while (l->retired != NULL) {
+        sweep_step(l);
+    }
     if (l->watch != NULL) {
         l->core->unwatch(l->watch);
         l->watch = NULL;
@@ -659,18 +662,10 @@ bool svl_leader_wake(struct svl_leader *l)
     return l->is_open;
 }
 
-static void count_tasks(void *arg, const void *row)
-{
-    *(size_t *)arg += ((const struct mu_framework_row *)row)->task_count;
-}
-
 bool svl_leader_is_worth_waking(const struct svl_leader *l)
 {
-    size_t tasks = 0;
-    if (l->feed == NULL || svl_feed_link_count(l->feed) + l->expected.count == 0) {
-        (void)l->core->query(l->core, MU_Q_FRAMEWORKS, NULL, count_tasks, &tasks);
-    }
-    return tasks <= SVL_ASKED_TASKS_MAX;
+    return (l->feed != NULL && svl_feed_link_count(l->feed) + l->expected.count > 0) ||
+           has_at_most_tasks(l, SVL_ASKED_TASKS_MAX);
 }
 
 const char *svl_leader_feed(struct svl_leader *l, struct mu_http_exchange *x)

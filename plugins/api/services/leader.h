@@ -13,13 +13,6 @@
 /* With at most this many tasks, a request makes the whole table before it is answered. */
 enum { SVL_ASKED_TASKS_MAX = 10000 };
 
-/* The tasks that existed when the leader woke up, and that the catalog lacks so far. */
-struct svl_backlog {
-    struct svl_old_task *first, *last;
-    size_t count;
-    struct mu_map outdated; /* the ids of tasks that have had an event since then */
-};
-
 struct svl_leader {
     /* The owner sets these three members of a zeroed struct. */
     const struct mu_host *host;
@@ -28,14 +21,15 @@ struct svl_leader {
 
     struct mu_task_watcher watcher;
     struct mu_watch *watch; /* of the app scheduler */
-    struct mu_timer *step, *due, *tick;
+    struct mu_timer *step, *due, *tick, *sweep;
+    struct svl_retired *retired; /* catalogs that `sweep` frees in slices */
     uint64_t due_ms;
     bool knows_labels; /* this leadership has looked for Traefik's labels */
 
     /* The rest is zero while it sleeps. */
     struct svl_feed *feed;
     struct svl_catalog catalog;
-    struct svl_backlog backlog;
+    struct mu_agent_id place; /* of report_tasks() */
     struct mu_reader *reader; /* of the search for strangers */
     size_t views_read;        /* by that search */
     struct svcw *withdrawal;
@@ -44,6 +38,8 @@ struct svl_leader {
     struct mu_map awaited; /* the ids of agents that have not returned after a failover */
     struct mu_map strangers; /* those of them that only the app scheduler knows */
     struct mu_map doomed;    /* id -> struct svl_task, held since the last step */
+    struct mu_map held;      /* id -> struct svl_task whose kill waits */
+    bool is_watching;        /* the app scheduler */
     bool has_tasks;          /* the core has reported all of them */
     bool is_replaying;       /* it does so at the moment, and holds no kill for that */
     bool is_open;            /* the table is complete, except for the awaited agents */

@@ -305,7 +305,8 @@ static void a_watcher_without_interest_costs_nothing_until_its_replay(void **sta
     assert_int_equal(kit_count(&x.k, x.agent, MU_MSG_KILL_TASK),
                      1); /* in the same step */
     x.a.w.task = on_task;
-    master_watch_replay(x.k.m, &x.a.w);
+    struct mu_agent_id place = {"an agent that has gone"};
+    assert_false(master_watch_replay(x.k.m, &x.a.w, &place));
     ask_kill("t1");
     HEARD("t1 doomed;t2 fit;");
     assert_int_equal(kills_after(0), 2);

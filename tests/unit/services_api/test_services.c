@@ -548,7 +548,9 @@ static void the_first_snapshot_waits_for_all_tasks_that_existed(void **state)
     assert_false(svl_leader_is_worth_waking(&w.leader));
     world_connect(1);
     assert_true(svl_leader_is_worth_waking(&w.leader));
+    w.is_busy = true;
     world_turn();
+    w.is_busy = false;
     assert_in_range(w.leader.catalog.tasks.count, 1, 600);
     assert_false(w.hosts[1].copy.is_receiving || w.hosts[1].copy.is_complete);
     many_tasks(600, 650, MU_ENDED);
@@ -567,10 +569,22 @@ static void a_request_makes_a_large_table_in_slices(void **state)
 {
     (void)state;
     world_put(WEB_APP);
-    many_tasks(0, SVL_ASKED_TASKS_MAX + 1, MU_FIT);
+    many_tasks(0, 1100, MU_FIT);
+    w.other_tasks = SVL_ASKED_TASKS_MAX + 1;
+    w.is_busy = true;
     assert_false(svl_leader_wake(&w.leader));
     assert_false(svl_leader_wake(&w.leader));
     assert_in_range(w.leader.catalog.tasks.count, 1, 1000);
+
+    /* The old table is still being freed when the next one is complete. */
+    w.leader.watcher.leading(&w.leader, false);
+    world_turn();
+    w.other_tasks = 0;
+    assert_true(svl_leader_wake(&w.leader));
+    assert_int_equal(w.leader.catalog.tasks.count, 1100);
+    assert_non_null(w.leader.retired);
+    world_run(0);
+    assert_null(w.leader.retired);
 }
 
 static void the_table_opens_after_the_search_for_strangers(void **state)

@@ -139,7 +139,7 @@ static bool fake_has_time(const struct mu_host *h)
     if (between != NULL) {
         between();
     }
-    return w.empty_parts == 0;
+    return w.empty_parts == 0 && !w.is_busy;
 }
 
 static const struct mu_host fake_host = {.struct_size = sizeof(fake_host),
@@ -308,10 +308,24 @@ static int fake_watch_tasks(const struct mu_core *c,
                             const struct mu_task_watcher *watcher)
 {
     (void)c, (void)watcher;
-    mu_map_foreach (e, &w.tasks) {
-        (void)tell_task(e->value);
-    }
     return 0;
+}
+
+/* The place is a number of tasks. */
+static bool fake_report_tasks(const struct mu_core *c,
+                              const struct mu_task_watcher *watcher,
+                              struct mu_agent_id *place)
+{
+    (void)c, (void)watcher;
+    size_t first = strtoul(place->s, NULL, 10), at = 0;
+    mu_map_foreach (e, &w.tasks) {
+        if (at >= first && at < first + 500) {
+            (void)tell_task(e->value);
+        }
+        at++;
+    }
+    (void)snprintf(place->s, sizeof(place->s), "%zu", first + 500);
+    return first + 500 < at;
 }
 
 static void fake_hold(const struct mu_core *c,
@@ -333,6 +347,7 @@ static const struct mu_core fake_core = {.struct_size = sizeof(fake_core),
                                          .watch = fake_watch,
                                          .unwatch = fake_unwatch,
                                          .watch_tasks = fake_watch_tasks,
+                                         .report_tasks = fake_report_tasks,
                                          .hold_kill = fake_hold};
 
 void world_agent(int n, enum world_agent state)

@@ -894,6 +894,10 @@ struct mu_core {
     int (*route_traffic)(const struct mu_core *c, const struct mu_traffic_host *t);
     /* Since 0.9. See <muster/secrets.h>. */
     int (*provide_secrets)(const struct mu_core *c, const struct mu_secret_source *s);
+    /* Since 0.9. See <muster/traffic.h>. */
+    bool (*report_tasks)(const struct mu_core *c,
+                         const struct mu_task_watcher *w,
+                         struct mu_agent_id *place);
 };
 
 struct mu_api_ops {

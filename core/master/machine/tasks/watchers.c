@@ -197,21 +197,29 @@ void master_watch_leading(struct master *m)
     }
 }
 
-void master_watch_replay(struct master *m, const struct mu_task_watcher *w)
+bool master_watch_replay(struct master *m,
+                         const struct mu_task_watcher *w,
+                         struct mu_agent_id *place)
 {
-    if (m->mode != MASTER_LEADING || w->task == NULL) {
-        return;
+    if (m->mode != MASTER_LEADING || w->task == NULL ||
+        m->leadership->agents.count == 0) {
+        return false;
     }
-    mu_map_foreach (e, &m->leadership->agents) {
-        struct master_agent *a = e->value;
-        mu_list_each (struct master_task, t, &a->tasks, on_agent) {
-            (void)remember(t);
-            if (!t->is_told_end) {
-                const struct mu_task_event ev = {sizeof(ev), fitness_of(t),
-                                                 master_task_describe(t), ip_of(t)};
-                (void)w->task(w->arg, &ev);
-                mu_task_info_unref(ev.info);
-            }
+    /* If the agent whose turn it is has gone, the walk begins again. */
+    const struct mu_map_entry *e = mu_map_find(&m->leadership->agents, place->s);
+    e = e != NULL ? e : m->leadership->agents.first;
+    struct master_agent *a = e->value;
+    mu_list_each (struct master_task, t, &a->tasks, on_agent) {
+        (void)remember(t);
+        if (!t->is_told_end) {
+            const struct mu_task_event ev = {sizeof(ev), fitness_of(t),
+                                             master_task_describe(t), ip_of(t)};
+            (void)w->task(w->arg, &ev);
+            mu_task_info_unref(ev.info);
         }
     }
+    if (e->next != NULL) {
+        *place = ((const struct master_agent *)e->next->value)->info.id;
+    }
+    return e->next != NULL;
 }
