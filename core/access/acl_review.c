@@ -233,7 +233,7 @@ void acl_review_run(const struct acl_review *review, const char *text)
     const char *key;
     json_t *rules;
     json_object_foreach (root, key, rules) {
-        int action = acl_action_find(key);
+        int action = acls_action(key);
         if (action >= 0) {
             r.action = &acl_actions[action];
             review_rules(&r, rules);

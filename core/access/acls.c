@@ -16,6 +16,8 @@
 
 #include <jansson.h>
 
+#include <muster/task.h>
+
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/nearest.h"
@@ -96,7 +98,7 @@ const struct acl_action acl_actions[] = {
 
 const size_t acl_action_count = MU_COUNT_OF(acl_actions);
 
-int acl_action_find(const char *key)
+int acls_action(const char *key)
 {
     if (strcmp(key, "shutdown_frameworks") == 0) { /* up to Mesos 0.22 */
         key = "teardown_frameworks";
@@ -125,7 +127,7 @@ enum set_type { SET_NAMES, SET_ANY, SET_NONE };
 
 struct set {
     enum set_type type;
-    MU_VEC(char *) names;
+    struct mu_strings names;
 };
 
 struct rule {
@@ -164,14 +166,6 @@ static int refuse_name(const struct reader *r, const char *what, const char *nam
     return refuse(r, text);
 }
 
-static void set_release(struct set *s)
-{
-    for (size_t i = 0; i < s->names.count; i++) {
-        free(s->names.v[i]);
-    }
-    MU_VEC_RELEASE(&s->names);
-}
-
 /* Parse "8000" or "8000-8999". */
 static bool parse_ports(const char *text, uint64_t *out_first, uint64_t *out_last)
 {
@@ -202,7 +196,7 @@ read_names(struct reader *r, const json_t *values, enum acl_objects kind, struct
             strpbrk(name + (strncmp(name, "*.", 2) == 0), "*%/:") != NULL) {
             return refuse_name(r, "write a host such as a.org or *.a.org, not", name);
         }
-        MU_VEC_PUSH(&out->names, mu_xstrdup(name));
+        mu_strings_add(&out->names, name);
     }
     return 0;
 }
@@ -312,7 +306,7 @@ static int read_all(struct reader *r, json_t *root, struct acls *a)
     size_t member = 0;
     int status = 0;
     json_object_foreach (root, key, value) {
-        int action = acl_action_find(key);
+        int action = acls_action(key);
         r->place = (struct json_place){.index = {member}, .depth = 1};
         if (strcmp(key, "permissive") == 0) {
             a->is_permissive = json_is_true(value);
@@ -363,8 +357,8 @@ void acls_destroy(struct acls *a)
     for (size_t i = 0; i < acl_action_count; i++) {
         struct rules *rules = &a->actions[i];
         for (size_t k = 0; k < rules->list.count; k++) {
-            set_release(&rules->list.v[k].principals);
-            set_release(&rules->list.v[k].objects);
+            mu_strings_release(&rules->list.v[k].principals.names);
+            mu_strings_release(&rules->list.v[k].objects.names);
         }
         MU_VEC_RELEASE(&rules->list);
     }
@@ -373,11 +367,6 @@ void acls_destroy(struct acls *a)
 }
 
 /* ---- evaluate ---- */
-
-int acls_action(const char *key)
-{
-    return acl_action_find(key);
-}
 
 bool acls_has_rules(const struct acls *a, int action)
 {

@@ -20,8 +20,9 @@
 
 struct acls;
 
-/* Return the number of the action with this key, such as "view_tasks", or -1 if the key
- * is unknown. The functions below take the number, because it is faster to look up. */
+/* Return the index in acl_actions of a key such as "view_tasks", or -1 if the key is
+ * unknown. Names from older versions of Mesos are accepted. The functions below take the
+ * index, because it is faster to look up. */
 int acls_action(const char *key);
 
 /* The caller destroys *out. MU_E_INVALID: the text is malformed, or has an unknown key.
@@ -70,9 +71,5 @@ struct acl_action {
 
 extern const struct acl_action acl_actions[];
 extern const size_t acl_action_count;
-
-/* Return the index of this key in acl_actions, or -1. Names from older versions of Mesos
- * are accepted. */
-int acl_action_find(const char *key);
 
 #endif

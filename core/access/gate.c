@@ -227,7 +227,7 @@ static void begin_attempt(const struct access_gate *g,
                           const char *secret,
                           struct attempt *out)
 {
-    sender_address(peer, out->address);
+    http_share_address(peer, out->address);
     /* The throttle reserves the empty name for the entry that counts a whole address. */
     out->name = name[0] != '\0' ? name : "-";
     out->now_ms = g->cfg.host->now_ms(g->cfg.host);
@@ -836,9 +836,4 @@ void sender_read(const struct mu_http_request *request, struct sender *out)
     } else {
         out->form = SENDER_MALFORMED;
     }
-}
-
-void sender_address(const char *peer, char out[SENDER_ADDRESS_MAX])
-{
-    http_share_address(peer, out);
 }

@@ -128,8 +128,5 @@ struct sender {
 
 /* Fill *out. The caller releases out->text. */
 void sender_read(const struct mu_http_request *request, struct sender *out);
-/* Copy the address without its port. For an IPv6 address, copy only the /64 prefix,
- * because an Internet provider gives a whole /64 network to each customer. */
-void sender_address(const char *peer, char out[SENDER_ADDRESS_MAX]);
 
 #endif

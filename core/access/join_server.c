@@ -85,10 +85,10 @@ on_post(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     struct mu_error err;
     const char *token = NULL;
     const char *key = NULL;
-    json_t *body = json_loadb(req->body, req->body_len, JSON_REJECT_DUPLICATES, NULL);
+    json_auto_t *body =
+        json_loadb(req->body, req->body_len, JSON_REJECT_DUPLICATES, NULL);
     if (body == NULL || json_unpack(body, "{s:s, s:s}", "token", &token, "key", &key)) {
         refuse(s, x, 400, "the body must be JSON with the strings 'token' and 'key'");
-        json_decref(body);
         return;
     }
     struct join_invitation who = {0};
@@ -108,7 +108,6 @@ on_post(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
         answer(s, x, 200, reply);
     }
     free(who.host);
-    json_decref(body);
 }
 
 static int add_route(struct join_server *s,

@@ -59,12 +59,10 @@ static void sign_in(const struct sessions *s,
                     const char *name,
                     const char *password)
 {
-    struct mu_buf session;
-    struct mu_buf cookie;
+    MU_AUTO_BUF(session, TOKEN_TEXT_MAX);
+    MU_AUTO_BUF(cookie, 2 * TOKEN_TEXT_MAX);
     struct mu_error err;
     int64_t seconds = 0;
-    mu_buf_init(&session, TOKEN_TEXT_MAX);
-    mu_buf_init(&cookie, 2 * TOKEN_TEXT_MAX);
     int status =
         access_gate_sign_in(s->gate, r->peer, name, password, &session, &seconds, &err);
     if (status < 0) {
@@ -73,8 +71,6 @@ static void sign_in(const struct sessions *s,
         write_cookie(&cookie, r, mu_buf_str(&session), seconds);
         answer(s, x, 200, "principal", name, mu_buf_str(&cookie));
     }
-    mu_buf_release(&session);
-    mu_buf_release(&cookie);
 }
 
 static void

@@ -46,11 +46,10 @@ void token_append(struct mu_buf *out,
 {
     static const char header[] = "{\"alg\":\"HS256\",\"typ\":\"JWT\"}";
     struct token_claims given = *claims;
-    struct mu_buf json;
+    MU_AUTO_BUF(json, TOKEN_TEXT_MAX);
     struct mu_jw w;
     struct digest signature;
     size_t begin = out->len;
-    mu_buf_init(&json, TOKEN_TEXT_MAX);
     mu_jw_init(&w, &json);
     mu_jw_object_begin(&w);
     for (size_t i = 0; i < MU_COUNT_OF(claims_table); i++) {
@@ -70,7 +69,6 @@ void token_append(struct mu_buf *out,
     digest_sign(key, key_len, mu_buf_str(out) + begin, out->len - begin, &signature);
     (void)mu_buf_putc(out, '.');
     base64_append(out, signature.bytes, DIGEST_SIZE, BASE64_URL);
-    mu_buf_release(&json);
 }
 
 /* ---- read ---- */
@@ -79,13 +77,11 @@ void token_append(struct mu_buf *out,
  * object. */
 static json_t *read_part(const char *text, size_t len)
 {
-    struct mu_buf json;
+    MU_AUTO_BUF(json, TOKEN_TEXT_MAX);
     json_t *object = NULL;
-    mu_buf_init(&json, TOKEN_TEXT_MAX);
     if (base64_decode(text, len, BASE64_URL, &json) == 0) {
         object = json_loadb(mu_buf_str(&json), json.len, JSON_REJECT_DUPLICATES, NULL);
     }
-    mu_buf_release(&json);
     if (!json_is_object(object)) {
         json_decref(object);
         return NULL;

@@ -140,22 +140,6 @@ static void show(void *arg, const void *row)
     }
 }
 
-/* Call cb for each name of a sandbox or log that the user `v` may read. */
-static void file_places_each(const struct plug_viewer *v,
-                             uint32_t role,
-                             const char *log_file,
-                             mu_file_root_cb cb,
-                             void *arg)
-{
-    struct roots r = {v, cb, arg};
-    if (log_file != NULL && plug_may(v, MU_ACTION_ACCESS_LOGS, NULL)) {
-        cb(arg, log_name(role), log_file);
-    }
-    if (role == MU_ROLE_AGENT) {
-        (void)plug_view(v, MU_Q_LOCAL_TASKS, NULL, show, &r);
-    }
-}
-
 /* ---- requests ---- */
 
 struct mu_file {
@@ -273,5 +257,11 @@ void files_roots(const struct files *files,
 {
     struct plug_viewer viewer;
     plug_viewer_init_person(&viewer, files->host, files->core, principal);
-    file_places_each(&viewer, role, files->log_file, cb, arg);
+    struct roots r = {&viewer, cb, arg};
+    if (files->log_file != NULL && plug_may(&viewer, MU_ACTION_ACCESS_LOGS, NULL)) {
+        cb(arg, log_name(role), files->log_file);
+    }
+    if (role == MU_ROLE_AGENT) {
+        (void)plug_view(&viewer, MU_Q_LOCAL_TASKS, NULL, show, &r);
+    }
 }

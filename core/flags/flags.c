@@ -672,13 +672,8 @@ void flags_each(const struct flags *f,
 
 const char *flags_text(const struct flags *f, const char *full_name)
 {
-    for (size_t i = 0; i < f->entries.count; i++) {
-        const struct entry *e = &f->entries.v[i];
-        if (strcmp(e->full_name, full_name) == 0) {
-            return mu_flags_text(f->groups.v[e->group].values, e->flag->name);
-        }
-    }
-    return NULL;
+    const struct entry *e = find(f, full_name);
+    return e != NULL ? mu_flags_text(f->groups.v[e->group].values, e->flag->name) : NULL;
 }
 
 size_t flags_table_count(const struct flags *f)

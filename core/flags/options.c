@@ -256,10 +256,7 @@ static void select_apis(struct check *c, struct options_selection *out)
 {
     static const char name[] = "mesos_v1";
     out->api_count = select_list(c, "api", out->apis);
-    bool is_named = false;
-    for (size_t i = 0; i < out->api_count; i++) {
-        is_named = is_named || strcmp(out->apis[i], name) == 0;
-    }
+    bool is_named = is_listed(c->flags, "api", name);
     bool is_on = mu_flags_bool(c->flags, name);
     if (is_on && !is_named) {
         out->apis[out->api_count++] = name;
@@ -468,8 +465,7 @@ static char *read_masters(const char *text)
         }
         text += len;
     }
-    char *masters = is_good && out.len > 0 ? mu_xstrdup(mu_buf_str(&out)) : NULL;
-    return masters;
+    return is_good && out.len > 0 ? mu_xstrdup(mu_buf_str(&out)) : NULL;
 }
 
 /* The fixed masters, or NULL if the election names the master. */

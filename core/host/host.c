@@ -114,34 +114,6 @@ static void on_closed(uv_handle_t *handle)
     }
 }
 
-/* Returns NULL if the loop cannot create a handle (no file descriptor is left). drop_cb
- * gets each item that is left at close. If drop_cb is NULL, these items are not freed. */
-static struct mu_inbox *rt_inbox_open(struct uv_loop_s *loop,
-                                      const char *owner,
-                                      mu_inbox_cb cb,
-                                      mu_inbox_cb drop_cb,
-                                      void *arg)
-{
-    struct mu_inbox *in = MU_NEW(struct mu_inbox);
-    in->magic = INBOX_MAGIC;
-    in->tail = &in->head;
-    in->owner = owner;
-    in->cb = cb;
-    in->drop_cb = drop_cb;
-    in->arg = arg;
-    if (uv_mutex_init(&in->lock) != 0) {
-        free(in);
-        return NULL;
-    }
-    if (uv_async_init(loop, &in->async, on_async) != 0) {
-        uv_mutex_destroy(&in->lock);
-        free(in);
-        return NULL;
-    }
-    in->async.data = in;
-    return in;
-}
-
 static void rt_inbox_post(struct mu_inbox *in, struct mu_inbox_item *item)
 {
     MU_ASSERT(in->magic == INBOX_MAGIC);
@@ -317,14 +289,34 @@ static void host_timer_cancel(const struct mu_host *h, struct mu_timer *t)
     rt_timers_cancel(host_of(h)->timers, t);
 }
 
+/* Returns NULL if the loop cannot create a handle (no file descriptor is left). drop_cb
+ * gets each item that is left at close. If drop_cb is NULL, these items are not freed. */
 static struct mu_inbox *
 host_inbox_open(const struct mu_host *h, mu_inbox_cb cb, mu_inbox_cb drop_cb, void *arg)
 {
-    return rt_inbox_open(host_of(h)->loop, owner_of(h), cb, drop_cb, arg);
+    struct mu_inbox *in = MU_NEW(struct mu_inbox);
+    in->magic = INBOX_MAGIC;
+    in->tail = &in->head;
+    in->owner = owner_of(h);
+    in->cb = cb;
+    in->drop_cb = drop_cb;
+    in->arg = arg;
+    if (uv_mutex_init(&in->lock) != 0) {
+        free(in);
+        return NULL;
+    }
+    if (uv_async_init(host_of(h)->loop, &in->async, on_async) != 0) {
+        uv_mutex_destroy(&in->lock);
+        free(in);
+        return NULL;
+    }
+    in->async.data = in;
+    return in;
 }
 
-static void maybe_idle(struct rt_host *host)
+static void maybe_idle(void *arg)
 {
+    struct rt_host *host = arg;
     mu_cb cb = host->idle_cb;
     if (host->works == 0 && cb != NULL) {
         host->idle_cb = NULL;
@@ -338,7 +330,7 @@ static void on_work(void *arg)
     w->work(w->arg);
 }
 
-static void maybe_closed(struct rt_host *host);
+static void maybe_closed(void *rt_host);
 
 static void on_work_done(void *arg)
 {
@@ -538,8 +530,8 @@ static int host_http_request(const struct mu_host *h,
         return mu_fail(err, -ENOENT, "%s", mu_strerror(-ENOENT));
     }
     if (host->client == NULL) {
-        const struct http_client_config config = {.tls = host->streams.tls};
-        int status = http_client_create(host->loop, &config, &host->client, err);
+        int status =
+            http_client_create(host->loop, host->streams.tls, &host->client, err);
         if (status < 0) {
             return status;
         }
@@ -708,11 +700,6 @@ const struct mu_host *rt_host_view(struct rt_host *host, const char *plugin)
     return &v->table;
 }
 
-static void on_stream_gone(void *arg)
-{
-    maybe_closed(arg);
-}
-
 int rt_host_open(const struct rt_host_config *config,
                  struct rt_host **out,
                  struct mu_error *err)
@@ -740,7 +727,7 @@ int rt_host_open(const struct rt_host_config *config,
     host->on_failed = config->on_failed;
     host->arg = config->arg;
     host->timers = rt_timers_open(host->loop);
-    byte_streams_init(&host->streams, host->loop, SEND_TIMEOUT_MS, on_stream_gone, host);
+    byte_streams_init(&host->streams, host->loop, SEND_TIMEOUT_MS, maybe_closed, host);
     /* Create the core's view before any other view. rt_host_get() relies on this
      * order. */
     (void)rt_host_view(host, NULL);
@@ -773,16 +760,12 @@ size_t rt_host_timer_count(const struct rt_host *host)
     return rt_timers_count(host->timers);
 }
 
-static void on_workers_closed(void *arg)
-{
-    maybe_closed(arg);
-}
-
 /* Called whenever a part of the host has closed, to take the next step of
  * rt_host_close(). First the running work and the timers end, then the worker threads,
  * then the memory is freed. */
-static void maybe_closed(struct rt_host *host)
+static void maybe_closed(void *rt_host)
 {
+    struct rt_host *host = rt_host;
     if (!host->closing || host->works > 0 || !host->timers_closed ||
         !byte_streams_are_gone(&host->streams)) {
         return;
@@ -790,7 +773,7 @@ static void maybe_closed(struct rt_host *host)
     if (host->workers != NULL) {
         struct workers *w = host->workers;
         host->workers = NULL;
-        workers_close(w, on_workers_closed, host);
+        workers_close(w, maybe_closed, host);
         return;
     }
     while (host->views != NULL) {
@@ -834,17 +817,12 @@ static void close_timers(void *arg)
     rt_timers_close(host->timers, on_timers_closed, host);
 }
 
-static void begin_to_wait(void *arg)
-{
-    maybe_idle(arg);
-}
-
 void rt_host_wait_for_work(struct rt_host *host, mu_cb cb, void *arg)
 {
     MU_ASSERT(host->idle_cb == NULL);
     host->idle_cb = cb;
     host->idle_arg = arg;
-    (void)rt_timers_start(host->timers, 0, "core", begin_to_wait, host);
+    (void)rt_timers_start(host->timers, 0, "core", maybe_idle, host);
 }
 
 void rt_host_close(struct rt_host *host, mu_cb cb, void *arg)

@@ -172,11 +172,9 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
         return;
     }
     d->is_heard = true;
-    struct mu_buf wire;
-    mu_buf_init(&wire, SIZE_MAX / 4);
+    MU_AUTO_BUF(wire, SIZE_MAX / 4);
     int status = tls_session_receive(d->session, buf->base, (size_t)n, &d->early, &wire);
     int sent = send_wire(d, &wire);
-    mu_buf_release(&wire);
     if (status < 0) {
         (void)snprintf(d->why, sizeof(d->why), "%s", tls_session_error(d->session));
         end_attempt(d, status);
@@ -194,14 +192,12 @@ static void shake_hands(struct dial *d)
      * server may need a long time for the handshake, and new attempts would make it
      * busier. */
     (void)uv_timer_stop(&d->timer); /* always 0 */
-    struct mu_buf wire;
-    mu_buf_init(&wire, SIZE_MAX / 4);
+    MU_AUTO_BUF(wire, SIZE_MAX / 4);
     mu_buf_release(&d->early);
     mu_buf_init(&d->early, SIZE_MAX / 4); /* reading stops after the handshake */
     d->is_heard = false;
     d->session = tls_context_connect(d->tls, d->host, &wire);
     int status = send_wire(d, &wire);
-    mu_buf_release(&wire);
     if (status == 0) {
         status = uv_read_start((uv_stream_t *)&d->tcp, on_alloc, on_read);
     }

@@ -495,7 +495,6 @@ int byte_stream_write(struct mu_stream *s, const void *data, size_t len)
         on_send_failed(s, status);
         return -EPIPE;
     }
-    s->set->bytes_out += len;
     note_progress(s);
     s->owes_room = s->owes_room || byte_stream_unsent(s) > MU_STREAM_LOW_BYTES;
     return 0;

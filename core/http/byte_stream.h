@@ -32,7 +32,7 @@ struct byte_streams {
      * is open, the peer only has to be alive. After the user has closed the stream, the
      * peer must keep reading. If the check fails, the connection is dropped. */
     uint64_t send_timeout_ms;
-    uint64_t bytes_in, bytes_out, stalled;
+    uint64_t bytes_in, stalled;
     /* All streams share these two buffers for the input before and after decryption. */
     char *read_buf;
     struct mu_buf plain;

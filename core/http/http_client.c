@@ -18,12 +18,12 @@
 #include "http/client/http_call.h"
 #include "system/curl_loop.h"
 
+enum { IDLE_MAX = 64 }; /* idle connections to keep */
+
 struct http_client {
-    struct curl_loop *curl; /* NULL: already closing */
-    char *user_agent;
+    struct curl_loop *curl;        /* NULL: already closing */
     const struct tls_context *tls; /* for requests to members; NULL: no TLS */
-    size_t max_header_bytes;
-    struct mu_list calls; /* queued and running, oldest first */
+    struct mu_list calls;          /* queued and running, oldest first */
     size_t queued_count, cancelled_count;
     uv_idle_t idle;      /* active while pump() has work */
     unsigned parts_open; /* idle and curl, until both are closed */
@@ -120,7 +120,6 @@ static void on_part_closed(void *arg)
     }
     mu_cb cb = c->close_cb;
     void *cb_arg = c->close_arg;
-    free(c->user_agent);
     free(c);
     cb(cb_arg);
 }
@@ -141,8 +140,9 @@ static void close_all(struct http_client *c)
     uv_close((uv_handle_t *)&c->idle, on_idle_closed);
 }
 
-static void pump(struct http_client *c)
+static void pump(void *arg)
 {
+    struct http_client *c = arg;
     if (c->curl == NULL) {
         return;
     }
@@ -162,11 +162,6 @@ static void pump(struct http_client *c)
     }
 }
 
-static void on_turn(void *arg)
-{
-    pump(arg);
-}
-
 static void on_idle(uv_idle_t *idle)
 {
     pump(idle->data);
@@ -183,22 +178,17 @@ static void wake(struct http_client *c)
 /* ---- the public functions ---- */
 
 int http_client_create(uv_loop_t *loop,
-                       const struct http_client_config *cfg,
+                       const struct tls_context *tls,
                        struct http_client **out,
                        struct mu_error *err)
 {
-    static const struct http_client_config defaults;
-    const struct http_client_config *use = cfg != NULL ? cfg : &defaults;
     struct http_client *c = MU_NEW(struct http_client);
-    int status = curl_loop_create(loop, use->max_idle != 0 ? (long)use->max_idle : 64,
-                                  on_turn, c, &c->curl, err);
+    int status = curl_loop_create(loop, IDLE_MAX, pump, c, &c->curl, err);
     if (status < 0) {
         free(c);
         return status;
     }
-    c->user_agent = mu_xstrdup(use->user_agent != NULL ? use->user_agent : "muster");
-    c->tls = use->tls;
-    c->max_header_bytes = use->max_header_bytes != 0 ? use->max_header_bytes : 256 * 1024;
+    c->tls = tls;
     mu_list_init(&c->calls);
     (void)uv_idle_init(loop, &c->idle); /* always 0 */
     c->idle.data = c;
@@ -220,8 +210,7 @@ int http_client_request(struct http_client *c,
         return mu_fail(err, -ECANCELED, "the http client is closing");
     }
     struct mu_http_call *call;
-    int status = http_call_create(c, c->tls, c->user_agent, c->max_header_bytes, &whole,
-                                  &call, err);
+    int status = http_call_create(c, c->tls, &whole, &call, err);
     if (status < 0) {
         return mu_wrap(err, status, "http request");
     }

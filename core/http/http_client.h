@@ -20,18 +20,10 @@ struct uv_loop_s;
  * -ECONNRESET then always means a TCP reset, which may also come from a firewall. */
 #define HTTP_ASK_TELLS_CLOSED (UINT64_C(1) << 63)
 
-struct http_client_config {
-    const char *user_agent;  /* copied; NULL: "muster" */
-    size_t max_idle;         /* idle connections to keep; 0: 64 */
-    size_t max_header_bytes; /* of an answer; 0: 256 KiB */
-    /* For requests with MU_HTTP_TO_MEMBER. The context must stay valid as long as the
-     * client exists. NULL: these requests use no TLS. */
-    const struct tls_context *tls;
-};
-
-/* cfg may be NULL. Errors: those of curl_loop_create(). */
+/* tls is for requests with MU_HTTP_TO_MEMBER, and must stay valid as long as the client
+ * exists. NULL: these requests use no TLS. Errors: those of curl_loop_create(). */
 MU_NODISCARD int http_client_create(struct uv_loop_s *loop,
-                                    const struct http_client_config *cfg,
+                                    const struct tls_context *tls,
                                     struct http_client **out,
                                     struct mu_error *err);
 /* Like http_request of struct mu_host. out_call may be NULL. Do not use the call any more

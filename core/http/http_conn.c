@@ -572,7 +572,6 @@ int http_conn_write(struct http_conn *c, const uv_buf_t *bufs, size_t count)
     for (size_t i = 0; i < n; i++) {
         total += all[i].len;
     }
-    c->server->stats.bytes_out += total;
     int status = 0;
     if (c->tls != NULL) {
         status = write_tls(c, all, n);

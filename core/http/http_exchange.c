@@ -447,8 +447,6 @@ void http_exchange_reject(struct http_conn *c, int status, const char *text)
                                              {"Retry-After", "1"}};
     struct http_head h = {
         .status = status, .headers = headers, .header_count = status == 503 ? 2 : 1};
-    /* A 503 is not the client's fault. */
-    c->server->stats.bad_requests += status == 503 ? 0 : 1;
     count_answer(c, status);
     c->keep_alive = false;
     /* The client may still be sending the request that is refused here. */

@@ -13,6 +13,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/vec.h"
 
 /* The index of a method is its index in route.targets, and its bit in `allow`. */
 static const char *const methods[] = {"GET",   "HEAD",   "POST",   "PUT",
@@ -40,8 +41,7 @@ struct route {
 };
 
 struct http_router {
-    struct route **routes;
-    size_t count, cap;
+    MU_VEC(struct route *) routes;
 };
 
 static int method_index(const char *method)
@@ -76,10 +76,10 @@ void http_router_destroy(struct http_router *r)
     if (r == NULL) {
         return;
     }
-    for (size_t i = 0; i < r->count; i++) {
-        route_destroy(r->routes[i]);
+    for (size_t i = 0; i < r->routes.count; i++) {
+        route_destroy(r->routes.v[i]);
     }
-    free(r->routes);
+    MU_VEC_RELEASE(&r->routes);
     free(r);
 }
 
@@ -203,26 +203,19 @@ static bool wins(const struct route *a, const struct route *b)
 /* Insert r after all routes with a higher or the same priority. */
 static void insert(struct http_router *router, struct route *r)
 {
-    if (router->count == router->cap) {
-        router->cap = router->cap == 0 ? 16 : router->cap * 2;
-        router->routes =
-            mu_xrealloc_array(router->routes, router->cap, sizeof(router->routes[0]));
-    }
-    size_t at = router->count;
+    size_t at = router->routes.count;
     /* Among equals, the route that was added first wins. */
-    while (at > 0 && wins(r, router->routes[at - 1])) {
-        router->routes[at] = router->routes[at - 1];
+    while (at > 0 && wins(r, router->routes.v[at - 1])) {
         at--;
     }
-    router->routes[at] = r;
-    router->count++;
+    MU_VEC_INSERT(&router->routes, at, r);
 }
 
 static struct route *find_shape(const struct http_router *router, const struct route *r)
 {
-    for (size_t i = 0; i < router->count; i++) {
-        if (same_shape(router->routes[i], r)) {
-            return router->routes[i];
+    for (size_t i = 0; i < router->routes.count; i++) {
+        if (same_shape(router->routes.v[i], r)) {
+            return router->routes.v[i];
         }
     }
     return NULL;
@@ -360,8 +353,8 @@ static enum http_route_result match_exactly(const struct http_router *router,
 {
     bool escaped = memchr(path, '%', len) != NULL;
     out->allow = 0;
-    for (size_t i = 0; i < router->count; i++) {
-        const struct route *r = router->routes[i];
+    for (size_t i = 0; i < router->routes.count; i++) {
+        const struct route *r = router->routes.v[i];
         if (!escaped &&
             (len < r->prefix_len || memcmp(path, r->pattern, r->prefix_len) != 0)) {
             continue;
@@ -409,8 +402,8 @@ find_endpoint(const struct http_router *router, const char *path, size_t len)
         memmem(path, len, "%2E", 3) != NULL) {
         return NULL;
     }
-    for (size_t i = 0; i < router->count; i++) { /* longer patterns come first */
-        const struct route *r = router->routes[i];
+    for (size_t i = 0; i < router->routes.count; i++) { /* longer patterns come first */
+        const struct route *r = router->routes.v[i];
         if (r->has_mesos_endpoint && begins_with(r, path, path + len)) {
             return r->pattern;
         }

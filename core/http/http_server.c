@@ -117,7 +117,6 @@ void http_server_stats(const struct http_server *s, struct http_server_stats *ou
      * any other. */
     out->connections_open += s->streams.count;
     out->bytes_in += s->streams.bytes_in;
-    out->bytes_out += s->streams.bytes_out;
     out->timeouts += s->streams.stalled;
 }
 
@@ -164,8 +163,7 @@ void http_server_allow_origins(struct http_server *s,
 
 void http_server_set_hostname(struct http_server *s, const char *hostname)
 {
-    free(s->hostname);
-    s->hostname = mu_xstrdup(hostname);
+    mu_text_set(&s->hostname, hostname);
 }
 
 void http_server_end_admitted(struct http_server *s,

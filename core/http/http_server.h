@@ -43,10 +43,9 @@ struct http_server_stats {
     uint64_t adopted_open; /* open connections from http_server_adopt() */
     uint64_t requests;
     uint64_t responses[6]; /* by status / 100; [0] unused */
-    uint64_t bytes_in, bytes_out;
+    uint64_t bytes_in;
     uint64_t timeouts;     /* connections ended by a time-out (idle ones not counted) */
     uint64_t slow_readers; /* streams cut because the client did not read */
-    uint64_t bad_requests; /* malformed, too slow or over a limit */
 };
 
 /* cfg is copied. If it is NULL, everything has its default. The result is never NULL. */

@@ -34,24 +34,20 @@ struct record {
 };
 
 struct loader {
-    MU_VEC(char *) dirs;
+    struct mu_strings dirs;
     MU_VEC(struct record) records;
 };
 
 struct loader *loader_create(const struct loader_config *config, struct mu_error *err)
 {
-    if (lt_dlinit() != 0) {
-        (void)mu_fail(err, MU_E_PLUGIN, "libltdl: %s", lt_dlerror());
-        return NULL;
-    }
-    /* lt_dlinit empties the list of linked-in plugins, so this must come after it. */
-    if (lt_dlpreload(static_plugins) != 0) {
+    /* lt_dlinit empties the list of linked-in plugins, so it must come first. */
+    if (lt_dlinit() != 0 || lt_dlpreload(static_plugins) != 0) {
         (void)mu_fail(err, MU_E_PLUGIN, "libltdl: %s", lt_dlerror());
         return NULL;
     }
     struct loader *l = MU_NEW(struct loader);
     for (size_t i = 0; i < config->dir_count; i++) {
-        MU_VEC_PUSH(&l->dirs, mu_xstrdup(config->dirs[i]));
+        mu_strings_add(&l->dirs, config->dirs[i]);
     }
     return l;
 }
@@ -61,13 +57,10 @@ void loader_destroy(struct loader *l)
     if (l == NULL) {
         return;
     }
-    for (size_t i = 0; i < l->dirs.count; i++) {
-        free(l->dirs.v[i]);
-    }
     for (size_t i = 0; i < l->records.count; i++) {
         free(l->records.v[i].file);
     }
-    MU_VEC_RELEASE(&l->dirs);
+    mu_strings_release(&l->dirs);
     MU_VEC_RELEASE(&l->records);
     free(l); /* the plugins stay loaded, see loader.h */
 }
@@ -168,22 +161,15 @@ static bool is_linked_in(const char *file_name)
     return false;
 }
 
-static void put_dirs(const struct loader *l, struct mu_buf *out)
-{
-    for (size_t i = 0; i < l->dirs.count; i++) {
-        (void)mu_buf_printf(out, "%s'%s'", i > 0 ? ", " : "", l->dirs.v[i]);
-    }
-}
-
 static int not_found(const struct loader *l, const char *file_name, struct mu_error *err)
 {
     MU_AUTO_BUF(dirs, 4096);
-    put_dirs(l, &dirs);
-    int status =
-        mu_fail(err, MU_E_NOT_FOUND,
-                "no plugin '%s' (--list_plugins lists the installed plugins) in %s",
-                file_name, mu_buf_str(&dirs));
-    return status;
+    for (size_t i = 0; i < l->dirs.count; i++) {
+        (void)mu_buf_printf(&dirs, "%s'%s'", i > 0 ? ", " : "", l->dirs.v[i]);
+    }
+    return mu_fail(err, MU_E_NOT_FOUND,
+                   "no plugin '%s' (--list_plugins lists the installed plugins) in %s",
+                   file_name, mu_buf_str(&dirs));
 }
 
 /* Load the first file of this name in the directories, and fill r.
@@ -262,22 +248,18 @@ int loader_open(struct loader *l,
 
 /* ---- scan ---- */
 
-/* The names of plugin files, each of them once. */
-struct names {
-    MU_VEC(char *) list;
-};
-
-static void add_name(struct names *names, const char *file_name)
+/* List each plugin file only once. */
+static void add_name(struct mu_strings *names, const char *file_name)
 {
-    for (size_t i = 0; i < names->list.count; i++) {
-        if (strcmp(names->list.v[i], file_name) == 0) {
+    for (size_t i = 0; i < names->count; i++) {
+        if (strcmp(names->v[i], file_name) == 0) {
             return;
         }
     }
-    MU_VEC_PUSH(&names->list, mu_xstrdup(file_name));
+    mu_strings_add(names, file_name);
 }
 
-static void list_dir(struct names *names, const char *path)
+static void list_dir(struct mu_strings *names, const char *path)
 {
     DIR *dir = opendir(path);
     /* Some of the directories may be missing, which is no error. */
@@ -332,7 +314,7 @@ void loader_scan(struct loader *l,
                  void (*cb)(void *arg, const struct loader_found *found),
                  void *arg)
 {
-    struct names names = {0};
+    struct mu_strings names = {0};
     /* The first entry is "@PROGRAM@", not a plugin. */
     for (const lt_dlsymlist *s = static_plugins + 1; s->name != NULL; s++) {
         if (s->address == NULL) {
@@ -343,14 +325,14 @@ void loader_scan(struct loader *l,
         list_dir(&names, l->dirs.v[i]);
     }
     /* The system lists the files in any order. */
-    if (names.list.count > 0) {
-        qsort(names.list.v, names.list.count, sizeof(char *), by_text);
+    if (names.count > 0) {
+        qsort(names.v, names.count, sizeof(char *), by_text);
     }
-    for (size_t i = 0; i < names.list.count; i++) {
+    for (size_t i = 0; i < names.count; i++) {
         char name[64] = "";
-        uint32_t kind = split_file_name(names.list.v[i], name, sizeof(name));
+        uint32_t kind = split_file_name(names.v[i], name, sizeof(name));
         struct mu_error err = {0};
-        struct loader_found found = {.file = names.list.v[i]};
+        struct loader_found found = {.file = names.v[i]};
         if (kind == 0) {
             found.refusal = "its file name is not <kind>_<name>.so";
         } else if (loader_open(l, kind, name, &found.plugin, &err) < 0) {
@@ -359,9 +341,8 @@ void loader_scan(struct loader *l,
             found.file = record_file(l, found.plugin);
         }
         cb(arg, &found);
-        free(names.list.v[i]);
     }
-    MU_VEC_RELEASE(&names.list);
+    mu_strings_release(&names);
 }
 
 void loader_describe(const struct loader *l, struct mu_buf *out)

@@ -16,7 +16,6 @@
 #include "master/driver/master_driver.h"
 #include "process/core_calls.h"
 #include "process/roles.h"
-#include "remote/remote_master.h"
 
 /* The registries whose place follows from the core's flags, and that flag. */
 static const struct {

@@ -41,13 +41,12 @@ static void set_removals(const struct mu_flags *f, struct master_config *m)
 
 static void read_flags(const struct mu_flags *f, struct master_config *m)
 {
-    const char *weights = mu_flags_string(f, "weights");
     m->agent_ping_timeout_ms = mu_flags_duration_ms(f, "agent_ping_timeout");
     m->max_agent_ping_timeouts = (uint32_t)mu_flags_int(f, "max_agent_ping_timeouts");
     m->agent_reregister_timeout_ms = mu_flags_duration_ms(f, "agent_reregister_timeout");
     m->drain_deadline_ms = mu_flags_duration_ms(f, "drain_deadline");
     m->allocation_interval_ms = mu_flags_duration_ms(f, "allocation_interval");
-    m->weights = weights != NULL && weights[0] != '\0' ? weights : NULL;
+    m->weights = roles_text_flag(f, "weights");
     m->offer_timeout_ms = mu_flags_is_set(f, "offer_timeout")
                               ? mu_flags_duration_ms(f, "offer_timeout")
                               : 0;

@@ -123,8 +123,9 @@ struct stopping_one {
     struct runtime_plugin *plugin;
 };
 
-static void count_down(struct stopping *s)
+static void count_down(void *stopping)
 {
+    struct stopping *s = stopping;
     if (--s->left > 0) {
         return;
     }
@@ -133,11 +134,6 @@ static void count_down(struct stopping *s)
     void *arg = s->arg;
     free(s);
     cb(arg);
-}
-
-static void on_turn(void *arg)
-{
-    count_down(arg);
 }
 
 static void on_stopped(void *arg)
@@ -155,7 +151,7 @@ void plugins_stop(struct runtime *rt, uint32_t kind, mu_cb cb, void *arg)
 {
     struct stopping *s = MU_NEW(struct stopping);
     *s = (struct stopping){.left = 1, .cb = cb, .arg = arg};
-    (void)rt->host->timer_start(rt->host, 0, on_turn, s);
+    (void)rt->host->timer_start(rt->host, 0, count_down, s);
     /* Stop in the reverse order of the start. */
     for (size_t i = rt->plugin_count; i > 0; i--) {
         struct runtime_plugin *p = &rt->plugins[i - 1];

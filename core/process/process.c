@@ -123,17 +123,12 @@ static void service_manager_say_ready(const struct mu_host *host)
     }
 }
 
-static const struct mu_host *host_of(const struct process *p)
-{
-    return p->rt.host;
-}
-
 /* ---- stopping ---- */
 
 static void on_deadline(uv_timer_t *timer)
 {
     struct process *p = timer->data;
-    host_of(p)->log(host_of(p), MU_ERROR, "could not stop in time, giving up", "step=%d",
+    p->rt.host->log(p->rt.host, MU_ERROR, "could not stop in time, giving up", "step=%d",
                     (int)p->step);
     p->gave_up = true;
     uv_stop(&p->loop);
@@ -143,7 +138,7 @@ static void begin_stop(void *arg)
 {
     struct process *p = arg;
     (void)uv_timer_start(&p->deadline, on_deadline, STOP_DEADLINE_MS, 0);
-    host_of(p)->timer_cancel(host_of(p), p->port_poll);
+    p->rt.host->timer_cancel(p->rt.host, p->port_poll);
     step_on(p);
 }
 
@@ -154,14 +149,14 @@ static void request_stop(struct runtime *rt, int exit_code, const char *reason)
     p->exit_code = exit_code > p->exit_code ? exit_code : p->exit_code;
     int level = exit_code == 0 ? MU_INFO : MU_ERROR;
     if (p->stop_requested) {
-        host_of(p)->log(host_of(p), level, "stop requested again", "reason=%s", reason);
+        p->rt.host->log(p->rt.host, level, "stop requested again", "reason=%s", reason);
         return;
     }
     p->stop_requested = true;
-    host_of(p)->log(host_of(p), level, "stopping", "reason=%s", reason);
+    p->rt.host->log(p->rt.host, level, "stopping", "reason=%s", reason);
     /* The caller may be a plugin or a role that the stop would end. So begin the stop in
      * the next loop iteration, after the caller has returned. */
-    (void)host_of(p)->timer_start(host_of(p), 0, begin_stop, p);
+    (void)p->rt.host->timer_start(p->rt.host, 0, begin_stop, p);
 }
 
 /* Open the log file at the start, or again after SIGHUP, when logrotate has renamed the
@@ -201,11 +196,11 @@ static void on_hangup(struct process *p)
     }
     struct mu_error err;
     if (o->log_file != NULL && open_log_file(o, &p->log_file_fd, &err) < 0) {
-        host_of(p)->log(host_of(p), MU_ERROR, "cannot reopen the log file", "reason=%s",
+        p->rt.host->log(p->rt.host, MU_ERROR, "cannot reopen the log file", "reason=%s",
                         err.text);
         return;
     }
-    host_of(p)->log(host_of(p), MU_INFO, "SIGHUP: going on", "log_file=%s",
+    p->rt.host->log(p->rt.host, MU_INFO, "SIGHUP: going on", "log_file=%s",
                     o->log_file != NULL ? o->log_file : "");
 }
 
@@ -218,20 +213,20 @@ static void on_signal(uv_signal_t *handle, int number)
     }
     if (number == SIGUSR1) {
         if (!roles_retire(&p->rt)) {
-            host_of(p)->log(host_of(p), MU_WARN,
+            p->rt.host->log(p->rt.host, MU_WARN,
                             "ignoring SIGUSR1, which only retires agents", NULL);
         }
         return;
     }
     /* `timeout` and shells send a signal to the process and to its group, so the signal
      * can arrive twice. */
-    bool is_echo = host_of(p)->now_ms(host_of(p)) - p->signalled_ms < SIGNAL_ECHO_MS;
+    bool is_echo = p->rt.host->now_ms(p->rt.host) - p->signalled_ms < SIGNAL_ECHO_MS;
     if (p->stop_requested && is_echo) {
         return;
     }
-    p->signalled_ms = host_of(p)->now_ms(host_of(p));
+    p->signalled_ms = p->rt.host->now_ms(p->rt.host);
     if (p->stop_requested) {
-        host_of(p)->log(host_of(p), MU_WARN, "second signal: not waiting any longer",
+        p->rt.host->log(p->rt.host, MU_WARN, "second signal: not waiting any longer",
                         "signal=%d step=%d", number, (int)p->step);
         p->gave_up = true;
         uv_stop(&p->loop);
@@ -319,7 +314,7 @@ static void step_on(void *arg)
         p->step = STEP_HOST;
         __attribute__((fallthrough));
     case STEP_HOST:
-        host_of(p)->log(host_of(p), MU_INFO, "stopped", NULL);
+        p->rt.host->log(p->rt.host, MU_INFO, "stopped", NULL);
         rt_host_close(p->rt.services, step_on, p);
         return;
     case STEP_GONE:
@@ -419,7 +414,7 @@ static int open_process(struct process *p, const struct startup *s, struct mu_er
 static void
 log_line_each(const struct process *p, int level, const char *message, const char *lines)
 {
-    const struct mu_host *h = host_of(p);
+    const struct mu_host *h = p->rt.host;
     for (const char *at = lines; *at != '\0';) {
         int len = (int)strcspn(at, "\n");
         h->log(h, level, message, "detail=%.*s", len, at);
@@ -429,34 +424,26 @@ log_line_each(const struct process *p, int level, const char *message, const cha
 
 static void log_flag(void *arg, const char *name, const char *value)
 {
-    const struct mu_host *h = arg;
+    const struct mu_host *h = ((struct process *)arg)->rt.host;
     if (value != NULL) {
         h->log(h, MU_DEBUG, "flag", "name=%s value=%s", name, value);
     }
 }
 
 /* Log what runs here and with which flags, for people who later look for a problem. */
-static void announce(const struct process *p, const struct startup *s)
+static void announce(struct process *p, const struct startup *s)
 {
-    const struct mu_host *h = host_of(p);
-    struct mu_buf plugins;
-    mu_buf_init(&plugins, 16384);
+    const struct mu_host *h = p->rt.host;
+    MU_AUTO_BUF(plugins, 16384);
     loader_describe(s->loader, &plugins);
     crash_set_plugins(mu_buf_str(&plugins));
     h->log(h, MU_INFO, "starting",
            "command=%s version=%s hostname=%s work_dir=%s plugins=%s",
            options_command_name(s->command), MUSTER_VERSION, s->options.hostname,
            s->options.work_dir, mu_buf_str(&plugins));
-    mu_buf_release(&plugins);
     log_line_each(p, MU_WARN, "a flag is not applied as given, continuing",
                   mu_buf_str(&s->warnings));
-    /* The union removes `const`, because flags_each() passes a plain void pointer.
-     * log_flag() only reads the host. */
-    union {
-        const struct mu_host *in;
-        void *out;
-    } arg = {.in = h};
-    flags_each(s->flags, log_flag, arg.out);
+    flags_each(s->flags, log_flag, p);
 }
 
 struct place {
@@ -470,7 +457,7 @@ static int listen_one(struct process *p,
                       uint16_t *out_port,
                       struct mu_error *err)
 {
-    const struct mu_host *h = host_of(p);
+    const struct mu_host *h = p->rt.host;
     int status = http_server_listen(p->rt.http, place->listener, place->ip, place->port,
                                     place->tls, out_port, err);
     if (status == 0) {
@@ -495,7 +482,7 @@ static int listen_on_marathon_port(struct process *p, struct mu_error *err)
 static void on_port_poll(void *arg)
 {
     struct process *p = arg;
-    const struct mu_host *h = host_of(p);
+    const struct mu_host *h = p->rt.host;
     struct mu_error err;
     p->port_poll = listen_on_marathon_port(p, &err) < 0
                        ? h->timer_start(h, PORT_POLL_MS, on_port_poll, p)
@@ -506,7 +493,7 @@ static void on_port_poll(void *arg)
  * default. The Mesos port serves the same API, so a master can work without that port. */
 static int listen_or_wait_for_marathon_port(struct process *p, struct mu_error *err)
 {
-    const struct mu_host *h = host_of(p);
+    const struct mu_host *h = p->rt.host;
     const struct options *o = p->rt.options;
     int status = listen_on_marathon_port(p, err);
     if (status != -EADDRINUSE || o->command != OPTIONS_MASTER ||
@@ -605,14 +592,12 @@ static int start(struct process *p, const struct startup *s, struct mu_error *er
         return status;
     }
     rt_host_set_tls(p->rt.services, certificates_for_members(p->certificates));
-    struct mu_buf errors;
-    mu_buf_init(&errors, 65536);
+    MU_AUTO_BUF(errors, 65536);
     status = plugins_create(&p->rt, s->choices, s->choice_count, &errors);
     if (status < 0) {
         log_line_each(p, MU_ERROR, "a plugin cannot be set up", mu_buf_str(&errors));
         (void)mu_fail(err, status, "plugins cannot be set up");
     }
-    mu_buf_release(&errors);
     /* The roles advertise the ports, and the system may choose the port numbers. So
      * listen first. No request is handled before uv_run() begins. */
     if (status == 0) {
@@ -622,7 +607,7 @@ static int start(struct process *p, const struct startup *s, struct mu_error *er
         status = roles_start(&p->rt, s->options.roles, err);
     }
     if (status == 0) {
-        service_manager_say_ready(host_of(p));
+        service_manager_say_ready(p->rt.host);
     }
     return status;
 }

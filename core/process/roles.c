@@ -125,17 +125,11 @@ static int start_roles(struct roles *r, struct mu_error *err)
         rc = rc < 0 ? mu_wrap(err, rc, "election %s", r->runtime->election->plugin->name)
                     : 0;
     }
-    if (rc == 0 && r->drivers.remote != NULL) {
-        rc = remote_master_start(r->drivers.remote, err);
+    if (rc == 0 && (r->drivers.remote != NULL || r->drivers.master != NULL)) {
+        rc = r->drivers.remote != NULL ? remote_master_start(r->drivers.remote, err)
+                                       : master_driver_start(r->drivers.master, err);
         r->master_started = true;
         rc = rc < 0 ? rc : roster_start(r->drivers.roster, err);
-    }
-    if (rc == 0 && r->drivers.master != NULL) {
-        rc = master_driver_start(r->drivers.master, err);
-        r->master_started = true;
-        if (rc == 0) {
-            rc = roster_start(r->drivers.roster, err);
-        }
     }
     return rc;
 }

@@ -57,7 +57,7 @@ read_arguments(struct startup *s, const struct startup_input *in, struct argumen
     return 0;
 }
 
-static int add_core(struct startup *s)
+static void add_core(struct startup *s)
 {
     static const char *const titles[] = {[OPTIONS_MASTER] = "Flags of muster master",
                                          [OPTIONS_AGENT] = "Flags of muster agent",
@@ -74,7 +74,6 @@ static int add_core(struct startup *s)
     const struct flags_table t = {.title = titles[s->command], .table = s->core_table};
     int status = flags_add(s->flags, &t, &s->core, &err);
     MU_ASSERT(status == 0); /* this is our own table */
-    return status;
 }
 
 static int parse(struct startup *s,
@@ -188,19 +187,17 @@ static int select_and_load(struct startup *s,
                            const struct startup_input *in,
                            const struct arguments *a)
 {
-    struct mu_buf ignored; /* phase 2 reports the same mistakes */
-    mu_buf_init(&ignored, TEXT_MAX);
-    (void)add_core(s);
+    MU_AUTO_BUF(ignored, TEXT_MAX); /* phase 2 reports the same mistakes */
+    add_core(s);
     (void)parse(s, in, a, true, &ignored);
     /* Phase 2 gives the same warnings again. */
     mu_buf_clear(&s->warnings);
     struct flags *first = s->flags;
     struct options_selection selection;
     (void)options_select(s->command, s->core, &selection, &ignored);
-    mu_buf_release(&ignored);
     int status = open_loader(s, in, selection.plugin_dir);
     if (status == 0) {
-        (void)add_core(s); /* a new parser, to which the plugins' tables are added */
+        add_core(s); /* a new parser, to which the plugins' tables are added */
         status = choose_all(s, &selection);
     }
     /* `selection` borrows its names from the first parser, so free that parser last. */
@@ -225,23 +222,6 @@ static void hand_on_zk_url(struct startup *s)
     }
 }
 
-/* Find or load an election plugin. The plugin is already loaded if the app schedulers
- * also use it to elect their own leader. */
-static int find_election(const struct startup *s,
-                         const char *name,
-                         const struct mu_plugin **out,
-                         struct mu_error *err)
-{
-    for (size_t i = 0; i < s->choice_count; i++) {
-        const struct mu_plugin *p = s->choices[i].plugin;
-        if (p->kind == MU_KIND_ELECTION && strcmp(p->name, name) == 0) {
-            *out = p;
-            return 0;
-        }
-    }
-    return loader_open(s->loader, MU_KIND_ELECTION, name, out, err);
-}
-
 /* `muster scheduler` follows the election of the masters at --master, and is a candidate
  * in a second election at --zk. The plugin always reads its address from --zk. So the
  * instance that follows the masters gets a separate set of flags, in which --zk has the
@@ -258,7 +238,7 @@ static int choose_master_election(struct startup *s,
         return 0;
     }
     struct plugin_choice *choice = &s->choices[s->choice_count];
-    int status = find_election(s, name, &choice->plugin, &err);
+    int status = loader_open(s->loader, MU_KIND_ELECTION, name, &choice->plugin, &err);
     if (status == 0) {
         const struct flags_table t = {.prefix = name, .table = choice->plugin->flags};
         s->master_flags = flags_create();
@@ -269,10 +249,8 @@ static int choose_master_election(struct startup *s,
                                           .argv = a->rest.v,
                                           .envp = in->envp,
                                           .known_only = true};
-        struct mu_buf told; /* discarded: s->flags reports the same mistakes */
-        mu_buf_init(&told, TEXT_MAX);
+        MU_AUTO_BUF(told, TEXT_MAX); /* discarded: s->flags reports the same mistakes */
         status = flags_parse(s->master_flags, &input, &told, &told);
-        mu_buf_release(&told);
         if (status < 0) {
             return status;
         }
@@ -289,20 +267,13 @@ static int choose_master_election(struct startup *s,
     return 0;
 }
 
-static void note_several_peers(void *arg, const char *name, const char *value)
-{
-    if (strcmp(name, "log_peers") == 0 && value != NULL && strchr(value, ',') != NULL) {
-        *(bool *)arg = true;
-    }
-}
-
 /* options_resolve() refuses a --quorum above 1 without an election. It cannot see
  * --log_peers, which is a flag of the plugin. */
 static int check_peers_have_election(struct startup *s)
 {
     const char *election = s->options.plugins.election;
-    bool has_peers = false;
-    flags_each(s->flags, note_several_peers, &has_peers);
+    const char *peers = flags_text(s->flags, "log_peers");
+    bool has_peers = peers != NULL && strchr(peers, ',') != NULL;
     if (!has_peers || election == NULL || strcmp(election, "in_memory") != 0) {
         return 0;
     }
@@ -401,7 +372,7 @@ prepare_run(struct startup *s, const struct startup_input *in, const struct argu
 static enum startup_outcome
 prepare_log(struct startup *s, const struct startup_input *in, const struct arguments *a)
 {
-    (void)add_core(s);
+    add_core(s);
     if (a->ask.help != NULL) {
         startup_help(s->flags, s->command, &s->out);
         return STARTUP_PRINTED;
@@ -434,11 +405,9 @@ static enum startup_outcome prepare_print(struct startup *s,
     uint32_t command = s->command;
     /* Any subcommand will do, because all of them have the flag --plugin_dir. */
     s->command = command == 0 ? OPTIONS_LOCAL : command;
-    (void)add_core(s);
-    struct mu_buf ignored;
-    mu_buf_init(&ignored, TEXT_MAX);
+    add_core(s);
+    MU_AUTO_BUF(ignored, TEXT_MAX);
     (void)parse(s, in, a, true, &ignored);
-    mu_buf_release(&ignored);
     if (open_loader(s, in, mu_flags_string(s->core, "plugin_dir")) < 0) {
         return STARTUP_REFUSED;
     }

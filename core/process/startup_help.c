@@ -7,7 +7,6 @@
 #include <uv.h>
 
 #include "base/alloc.h"
-#include "base/check.h"
 #include "flags/flags.h"
 #include "flags/flags_help.h"
 #include "flags/foreign_flags.h"
@@ -40,27 +39,19 @@ struct every {
     bool as_man, all_good;
 };
 
-static void put_plugin_flags(void *arg, const struct loader_found *found)
+static void refuse(struct every *e, const char *file, const char *why)
 {
-    struct every *e = arg;
-    if (found->plugin == NULL) {
-        (void)mu_buf_printf(e->errors, "%s: %s\n", found->file, found->refusal);
-        e->all_good = false;
-        return;
-    }
-    const struct mu_plugin *p = found->plugin;
-    if (e->as_man && strcmp(p->name, "skeleton") == 0) {
-        return; /* the page is made in the build tree, and the skeletons stay there */
-    }
-    /* one parser for each plugin, because names of different plugins may collide */
+    (void)mu_buf_printf(e->errors, "%s: %s\n", file, why);
+    e->all_good = false;
+}
+
+/* Each table gets its own parser, because names of different plugins may collide. */
+static void put_table(struct every *e, const struct flags_table *t, const char *file)
+{
     struct flags *f = flags_create();
-    mu_auto_free char *title =
-        mu_xasprintf("Plugin %s_%s: %s", loader_kind_name(p->kind), p->name, p->summary);
-    const struct flags_table t = {.title = title, .prefix = p->name, .table = p->flags};
     struct mu_error err;
-    if (flags_add(f, &t, NULL, &err) < 0) {
-        (void)mu_buf_printf(e->errors, "%s: %s\n", found->file, err.text);
-        e->all_good = false;
+    if (flags_add(f, t, NULL, &err) < 0) {
+        refuse(e, file, err.text);
     } else if (e->as_man) {
         flags_help_man(f, e->out);
     } else {
@@ -69,21 +60,27 @@ static void put_plugin_flags(void *arg, const struct loader_found *found)
     flags_destroy(f);
 }
 
-/* Print a table of core flags, and free it. */
-static void
-put_core_flags(const char *title, struct mu_flag *table, bool as_man, struct mu_buf *out)
+static void put_plugin_flags(void *arg, const struct loader_found *found)
 {
-    struct flags *f = flags_create();
-    const struct flags_table t = {.title = title, .table = table};
-    struct mu_error err;
-    int status = flags_add(f, &t, NULL, &err);
-    MU_ASSERT(status == 0); /* our own table */
-    if (as_man) {
-        flags_help_man(f, out);
-    } else {
-        flags_help_text(f, out);
+    struct every *e = arg;
+    if (found->plugin == NULL) {
+        refuse(e, found->file, found->refusal);
+        return;
     }
-    flags_destroy(f);
+    const struct mu_plugin *p = found->plugin;
+    if (e->as_man && strcmp(p->name, "skeleton") == 0) {
+        return; /* the page is made in the build tree, and the skeletons stay there */
+    }
+    mu_auto_free char *title =
+        mu_xasprintf("Plugin %s_%s: %s", loader_kind_name(p->kind), p->name, p->summary);
+    const struct flags_table t = {.title = title, .prefix = p->name, .table = p->flags};
+    put_table(e, &t, found->file);
+}
+
+/* Print a table of core flags, and free it. */
+static void put_core_flags(struct every *e, const char *title, struct mu_flag *table)
+{
+    put_table(e, &(struct flags_table){.title = title, .table = table}, "muster");
     free(table);
 }
 
@@ -92,7 +89,7 @@ static bool put_help_all(uint32_t command, struct loader *loader, struct every *
     /* Without a subcommand, the command line has printed the overview already. */
     if (command != 0) {
         put_usage(command, e->out);
-        put_core_flags("Core flags", options_table(command), false, e->out);
+        put_core_flags(e, "Core flags", options_table(command));
     }
     loader_scan(loader, put_plugin_flags, e);
     return true; /* the help is valid although some files were refused */
@@ -139,11 +136,10 @@ static bool put_man(struct loader *loader, struct every *e)
 {
     (void)mu_buf_printf(e->out, ".TH MUSTER 8 \"\" \"muster %s\" \"\"\n%s",
                         MUSTER_VERSION, MAN_HEAD);
-    for (size_t i = 0; i < MU_COUNT_OF(groups); i++) {
-        put_core_flags(groups[i].title, options_table_of_exactly(groups[i].commands),
-                       true, e->out);
-    }
     e->as_man = true;
+    for (size_t i = 0; i < MU_COUNT_OF(groups); i++) {
+        put_core_flags(e, groups[i].title, options_table_of_exactly(groups[i].commands));
+    }
     loader_scan(loader, put_plugin_flags, e);
     (void)mu_buf_puts(e->out, MAN_ENVIRONMENT);
     put_foreign_flags(false, e->out);
@@ -158,8 +154,7 @@ static void put_found(void *arg, const struct loader_found *found)
     struct every *e = arg;
     const struct mu_plugin *p = found->plugin;
     if (p == NULL) {
-        (void)mu_buf_printf(e->errors, "%s: %s\n", found->file, found->refusal);
-        e->all_good = false;
+        refuse(e, found->file, found->refusal);
         return;
     }
     (void)mu_buf_printf(e->out, "%s_%s %s (ABI %u.%u%s): %s\n    %s\n",

@@ -11,6 +11,7 @@
 #include "access/token.h"
 #include "credentials/credentials.h"
 #include "credentials/digest.h"
+#include "http/http_share.h"
 
 static void try_credentials(const char *text)
 {
@@ -89,7 +90,7 @@ static void try_sender(const char *text)
         assert(s.form != SENDER_PASSWORD ||
                strlen(s.text.data) + 1 + strlen(s.password) == s.text.len);
         mu_buf_release(&s.text);
-        sender_address(text, address);
+        http_share_address(text, address);
         assert(strlen(address) < sizeof(address));
     }
 }

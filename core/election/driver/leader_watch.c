@@ -180,11 +180,6 @@ static void rest(struct leader_watch *w, const char *why)
     w->pause_ms = w->pause_ms * 2 > PAUSE_MAX_MS ? PAUSE_MAX_MS : w->pause_ms * 2;
 }
 
-static uint64_t or_default(uint64_t value, uint64_t fallback)
-{
-    return value != 0 ? value : fallback;
-}
-
 static void prove(struct leader_watch *w, const char *proof)
 {
     move(w, WATCH_DEPOSED);
@@ -197,8 +192,7 @@ static void prove(struct leader_watch *w, const char *proof)
     }
     /* Normally the election names another leader soon. If it does not, check the deposed
      * master again. */
-    w->timer = w->host->timer_start(w->host, or_default(w->cfg.again_ms, 1000),
-                                    on_pause_over, w);
+    w->timer = w->host->timer_start(w->host, w->cfg.again_ms, on_pause_over, w);
 }
 
 /* Cancel the call and ignore its callbacks from now on. This may be called from inside
@@ -233,8 +227,7 @@ static void on_silence(void *arg)
 static void await_sign(struct leader_watch *w)
 {
     w->host->timer_cancel(w->host, w->timer);
-    w->timer =
-        w->host->timer_start(w->host, or_default(w->cfg.silence_ms, 5000), on_silence, w);
+    w->timer = w->host->timer_start(w->host, w->cfg.silence_ms, on_silence, w);
 }
 
 static void on_headers(void *arg,
@@ -347,7 +340,7 @@ static void ask(struct leader_watch *w)
         .method = "GET",
         .url = url,
         .bits = HTTP_ASK_TELLS_CLOSED | MU_HTTP_TO_MEMBER | MU_HTTP_AS_MEMBER,
-        .connect_timeout_ms = or_default(w->cfg.answer_ms, 2000),
+        .connect_timeout_ms = w->cfg.answer_ms,
         .on_headers = on_headers,
         .on_data = on_data,
         .on_done = on_done,
@@ -364,8 +357,7 @@ static void ask(struct leader_watch *w)
     w->calls++;
     /* The HTTP client limits only the time to connect. This timer also covers the
      * headers. */
-    w->timer = w->host->timer_start(w->host, or_default(w->cfg.answer_ms, 2000),
-                                    on_no_answer, w);
+    w->timer = w->host->timer_start(w->host, w->cfg.answer_ms, on_no_answer, w);
 }
 
 /* ---- life ---- */
@@ -374,6 +366,9 @@ struct leader_watch *leader_watch_create(const struct leader_watch_config *cfg)
 {
     struct leader_watch *w = MU_NEW(struct leader_watch);
     w->cfg = *cfg;
+    w->cfg.answer_ms = cfg->answer_ms != 0 ? cfg->answer_ms : 2000;
+    w->cfg.silence_ms = cfg->silence_ms != 0 ? cfg->silence_ms : 5000;
+    w->cfg.again_ms = cfg->again_ms != 0 ? cfg->again_ms : 1000;
     w->host = cfg->host;
     w->self_id = mu_xstrdup(cfg->self_id);
     mu_list_init(&w->watchers);

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "domain/texts.h"
+
 void member_address(const struct mu_member *m, char out[MEMBER_ADDRESS_MAX])
 {
     /* The IP address works even if the hostname cannot be resolved. */
@@ -14,15 +16,10 @@ void member_address(const struct mu_member *m, char out[MEMBER_ADDRESS_MAX])
                    (unsigned)m->port);
 }
 
-static bool same_text(const char *a, const char *b)
-{
-    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
-}
-
 bool member_is_same(const struct mu_member *a, const struct mu_member *b)
 {
     /* The znode is not compared, because a master gets a new one each time that it stands
      * for election. */
-    return same_text(a->id, b->id) && same_text(a->hostname, b->hostname) &&
-           same_text(a->ip, b->ip) && a->port == b->port && a->app_port == b->app_port;
+    return texts_equal(a->id, b->id) && texts_equal(a->hostname, b->hostname) &&
+           texts_equal(a->ip, b->ip) && a->port == b->port && a->app_port == b->app_port;
 }

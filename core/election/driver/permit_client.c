@@ -35,7 +35,7 @@ struct permit_client {
     struct mu_member leader; /* zeroed: none */
     struct silence silence;
     uint64_t pause_ms, heard_ms, ask_at_ms, depose_at_ms, again_ms;
-    struct mu_timer *tick, *stop;
+    struct mu_timer *tick;
     struct mu_http_call *call; /* NULL: no request is pending */
     bool is_outdated;          /* `call` was for a former leader, and is cancelled */
     bool is_stopping;          /* the election still runs, and may name leaders */
@@ -73,14 +73,20 @@ static bool read_answer(const struct permit_client *c,
     return true;
 }
 
+static void finish_stop(void *arg)
+{
+    struct permit_client *c = arg;
+    mu_cb cb = c->stopped_cb;
+    c->stopped_cb = NULL;
+    cb(c->stopped_arg);
+}
+
 static void on_done(void *arg, const struct mu_http_answer *answer)
 {
     struct permit_client *c = arg;
     c->call = NULL;
     if (c->stopped_cb != NULL) {
-        mu_cb cb = c->stopped_cb;
-        c->stopped_cb = NULL;
-        cb(c->stopped_arg);
+        finish_stop(c);
         return;
     }
     struct permit p;
@@ -193,15 +199,6 @@ void permit_client_set(struct permit_client *c, const struct mu_member *leader)
     }
 }
 
-static void on_stop_turn(void *arg)
-{
-    struct permit_client *c = arg;
-    c->stop = NULL;
-    mu_cb cb = c->stopped_cb;
-    c->stopped_cb = NULL;
-    cb(c->stopped_arg);
-}
-
 void permit_client_stop(struct permit_client *c, mu_cb cb, void *arg)
 {
     c->is_stopping = true;
@@ -209,7 +206,7 @@ void permit_client_stop(struct permit_client *c, mu_cb cb, void *arg)
     c->stopped_cb = cb;
     c->stopped_arg = arg;
     if (c->call == NULL) { /* otherwise on_done() calls cb */
-        c->stop = c->host->timer_start(c->host, 0, on_stop_turn, c);
+        (void)c->host->timer_start(c->host, 0, finish_stop, c);
     }
 }
 

@@ -459,7 +459,7 @@ static void set_reach(struct mu_http_call *call)
     }
 }
 
-static void set_policy(struct mu_http_call *call, const char *user_agent)
+static void set_policy(struct mu_http_call *call)
 {
     /* A caller that names a CA must not get an answer from a server without TLS. */
     bool needs_tls = has_tls_files(&call->ask);
@@ -485,7 +485,7 @@ static void set_policy(struct mu_http_call *call, const char *user_agent)
     /* A stream can be silent for long. Keep-alive probes detect whether the server's host
      * has vanished. */
     SET(call, CURLOPT_TCP_KEEPALIVE, 1L);
-    SET(call, CURLOPT_USERAGENT, user_agent);
+    SET(call, CURLOPT_USERAGENT, "muster");
     SET(call, CURLOPT_ERRORBUFFER, call->curl_error);
     SET(call, CURLOPT_PRIVATE, call);
     SET(call, CURLOPT_HEADERFUNCTION, on_header);
@@ -528,8 +528,6 @@ static void call_destroy(struct mu_http_call *call)
 
 int http_call_create(struct http_client *client,
                      const struct tls_context *tls,
-                     const char *user_agent,
-                     size_t max_header_bytes,
                      const struct mu_http_ask *ask,
                      struct mu_http_call **out,
                      struct mu_error *err)
@@ -545,14 +543,14 @@ int http_call_create(struct http_client *client,
     call->method = mu_xstrdup(ask->method);
     mu_auto_free char *url = member_url(ask, tls);
     call->url = shown_url(url);
-    mu_buf_init(&call->head, max_header_bytes);
+    mu_buf_init(&call->head, 256 * 1024);
     mu_buf_init(&call->body, ask->max_body != 0 ? ask->max_body : MU_HTTP_BODY_MAX);
     call->easy = curl_easy_init();
     if (call->easy == NULL) {
         call_destroy(call);
         return mu_fail(err, -ENOMEM, "libcurl cannot create a handle");
     }
-    set_policy(call, user_agent);
+    set_policy(call);
     set_reach(call);
     set_member_tls(call, tls);
     status = set_tls_files(call, ask, err);

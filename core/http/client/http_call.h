@@ -57,8 +57,6 @@ struct mu_http_call {
 /* tls is NULL if the cluster does not use TLS. */
 MU_NODISCARD int http_call_create(struct http_client *client,
                                   const struct tls_context *tls,
-                                  const char *user_agent,
-                                  size_t max_header_bytes,
                                   const struct mu_http_ask *ask,
                                   struct mu_http_call **out,
                                   struct mu_error *err);

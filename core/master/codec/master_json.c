@@ -17,18 +17,12 @@
 /* Masters of later versions read these records, so a member never
  * changes its name or meaning. */
 
+/* Each agent has its own key, so MASTER_RECORD_AGENT has no entry. */
 static const char *const keys[] = {
     [MASTER_RECORD_WEIGHTS] = "weights",
     [MASTER_RECORD_QUOTAS] = "quotas",
     [MASTER_RECORD_MAINTENANCE] = "maintenance",
 };
-
-/* Return the registry key for this enum master_record_kind. Returns NULL for
- * MASTER_RECORD_AGENT, because each agent has its own key. */
-static const char *settings_key(uint32_t kind)
-{
-    return kind < MU_COUNT_OF(keys) ? keys[kind] : NULL;
-}
 
 /* Return the enum master_record_kind of a key. Returns MASTER_RECORD_AGENT for every key
  * that does not name a setting. */
@@ -115,25 +109,6 @@ static void encode_maintenance(struct mu_jw *w, const struct maintenance *m)
     encode_machines(w, "down", &m->down);
 }
 
-/* Write the members of the record's object. */
-static void
-settings_encode(struct mu_jw *w, uint32_t kind, const struct master_settings *s)
-{
-    switch ((enum master_record_kind)kind) {
-    case MASTER_RECORD_WEIGHTS:
-        encode_weights(w, &s->weights);
-        break;
-    case MASTER_RECORD_QUOTAS:
-        encode_quotas(w, &s->quotas);
-        break;
-    case MASTER_RECORD_MAINTENANCE:
-        encode_maintenance(w, &s->maintenance);
-        break;
-    case MASTER_RECORD_AGENT:
-        break;
-    }
-}
-
 /* ---- decode ---- */
 
 static void
@@ -205,37 +180,14 @@ decode_maintenance(struct mu_jr *r, const struct mu_jv *o, struct maintenance *o
     decode_machines(r, o, "down", &out->down);
 }
 
-/* Writes to `out` even if it reports an error in r, so the caller must always release
- * `out`. */
-static void settings_decode(struct mu_jr *r,
-                            const struct mu_jv *o,
-                            uint32_t kind,
-                            struct master_settings *out)
-{
-    switch ((enum master_record_kind)kind) {
-    case MASTER_RECORD_WEIGHTS:
-        decode_weights(r, o, &out->weights);
-        break;
-    case MASTER_RECORD_QUOTAS:
-        decode_quotas(r, o, &out->quotas);
-        break;
-    case MASTER_RECORD_MAINTENANCE:
-        decode_maintenance(r, o, &out->maintenance);
-        break;
-    case MASTER_RECORD_AGENT:
-        break;
-    }
-}
-
 /* ---- records ---- */
 
 #define AGENTS "agents/"
 
 void master_record_key(const struct master_record *rec, struct mu_buf *out)
 {
-    const char *key = settings_key(rec->kind);
-    if (key != NULL) {
-        mu_buf_puts(out, key);
+    if (rec->kind != MASTER_RECORD_AGENT) {
+        mu_buf_puts(out, keys[rec->kind]);
     } else {
         mu_buf_printf(out, AGENTS "%s", rec->agent.id.s);
     }
@@ -268,10 +220,19 @@ void master_record_encode(struct mu_buf *out, const struct master_record *rec)
     struct mu_jw jw, *w = &jw;
     mu_jw_init(w, out);
     mu_jw_object_begin(w);
-    if (rec->kind == MASTER_RECORD_AGENT) {
+    switch ((enum master_record_kind)rec->kind) {
+    case MASTER_RECORD_AGENT:
         encode_agent(w, rec);
-    } else {
-        settings_encode(w, rec->kind, &rec->settings);
+        break;
+    case MASTER_RECORD_WEIGHTS:
+        encode_weights(w, &rec->settings.weights);
+        break;
+    case MASTER_RECORD_QUOTAS:
+        encode_quotas(w, &rec->settings.quotas);
+        break;
+    case MASTER_RECORD_MAINTENANCE:
+        encode_maintenance(w, &rec->settings.maintenance);
+        break;
     }
     mu_jw_object_end(w);
 }
@@ -315,12 +276,21 @@ int master_record_decode(const char *key,
     if (o == NULL) {
         return r->status;
     }
-    if (x.kind == MASTER_RECORD_AGENT) {
+    switch ((enum master_record_kind)x.kind) {
+    case MASTER_RECORD_AGENT:
         decode_agent(r, o, &x);
-    } else {
-        settings_decode(r, o, x.kind, &x.settings);
+        break;
+    case MASTER_RECORD_WEIGHTS:
+        decode_weights(r, o, &x.settings.weights);
+        break;
+    case MASTER_RECORD_QUOTAS:
+        decode_quotas(r, o, &x.settings.quotas);
+        break;
+    case MASTER_RECORD_MAINTENANCE:
+        decode_maintenance(r, o, &x.settings.maintenance);
+        break;
     }
-    if (r->status < 0) {
+    if (r->status < 0) { /* the decoders also write to x if they fail */
         master_record_release(&x);
         return r->status;
     }

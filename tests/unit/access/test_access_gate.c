@@ -10,6 +10,7 @@
 #include "access/rate_limits.h"
 #include "access/token.h"
 #include "credentials/credentials.h"
+#include "http/http_share.h"
 
 static struct {
     uint64_t now_ms;
@@ -496,7 +497,7 @@ static void sender_address_drops_the_port_and_cuts_ipv6_to_its_prefix(void **sta
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         char out[SENDER_ADDRESS_MAX];
-        sender_address(cases[i][0], out);
+        http_share_address(cases[i][0], out);
         assert_string_equal(out, cases[i][1]);
     }
 }

@@ -34,8 +34,7 @@ static struct cx *cx_open(void)
 {
     struct cx *cx = MU_NEW(struct cx);
     cx->f = fx_open(NULL);
-    const struct http_client_config cfg = {.tls = test_tls()};
-    assert_int_equal(http_client_create(cx->f->loop, &cfg, &cx->client, NULL), 0);
+    assert_int_equal(http_client_create(cx->f->loop, test_tls(), &cx->client, NULL), 0);
     return cx;
 }
 

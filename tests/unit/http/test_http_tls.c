@@ -132,8 +132,7 @@ static void ask_plain_member(struct secure *s, struct asked *out)
     struct http_client *client;
     struct mu_error err;
     char url[64];
-    const struct http_client_config config = {.tls = s->context};
-    assert_int_equal(http_client_create(s->f->loop, &config, &client, &err), 0);
+    assert_int_equal(http_client_create(s->f->loop, s->context, &client, &err), 0);
     (void)snprintf(url, sizeof(url), "http://127.0.0.1:%u/echo", s->plain_port);
     *out = (struct asked){0};
     const struct mu_http_ask ask = {.struct_size = sizeof(ask),
