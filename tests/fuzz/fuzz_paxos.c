@@ -12,6 +12,8 @@
 #include <string.h>
 
 #include "../../plugins/registry/replicated_log/paxos/machine.h"
+#include "../../plugins/registry/replicated_log/paxos/replica/journal.h"
+#include "../../plugins/registry/replicated_log/paxos/replica/snapshot.h"
 #include "base/check.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -84,14 +86,19 @@ static void step(struct paxos *p, struct paxos_event *ev)
     }
 }
 
-static void check_snapshot(const struct paxos *p)
+static void check_snapshot(struct paxos *p)
 {
-    struct rlog_snapshot s;
+    struct paxos_effects fx = {0};
     struct paxos *again = create();
     struct mu_error err;
-    paxos_snapshot(p, &s);
-    for (size_t i = 0; i < s.count; i++) {
-        int rc = paxos_replay(again, s.records[i].data, s.records[i].len, &err);
+    p->fx = &fx;
+    snapshot_begin(p, &p->rewrite);
+    while (fx.count == 0) {
+        paxos_journal_go_on(p);
+    }
+    const struct paxos_entries *list = &fx.v[0].entries;
+    for (size_t i = 0; i < list->count; i++) {
+        int rc = paxos_replay(again, list->v[i].data, list->v[i].len, &err);
         MU_ASSERT(rc == 0);
     }
     bool is_member = paxos_members_find(&p->members, p->id) >= 0;
@@ -105,7 +112,8 @@ static void check_snapshot(const struct paxos *p)
         MU_ASSERT(again->state.map.count == p->state.map.count);
         MU_ASSERT(paxos_members_same_ids(&again->members, &p->members));
     }
-    rlog_snapshot_release(&s);
+    p->fx = NULL;
+    paxos_effects_release(&fx);
     paxos_destroy(again);
 }
 

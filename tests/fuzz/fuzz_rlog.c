@@ -11,20 +11,22 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
+static void on_record(void *arg, const void *data, size_t len)
+{
+    struct mu_error err;
+    int rc = rlog_state_replay(arg, data, len, &err);
+    MU_ASSERT(rc == 0);
+}
+
 static void check_snapshot(const struct rlog_state *s)
 {
-    struct rlog_snapshot snapshot;
     struct rlog_state again = {.epoch = 0};
-    struct mu_error err;
-    rlog_snapshot_init(&snapshot, s);
-    for (size_t i = 0; i < snapshot.count; i++) {
-        int rc = rlog_state_replay(&again, snapshot.records[i].data,
-                                   snapshot.records[i].len, &err);
-        MU_ASSERT(rc == 0);
+    struct rlog_copy *copy = rlog_copy_create(s, on_record, &again);
+    while (!rlog_copy_step(copy, s)) {
     }
     MU_ASSERT(again.epoch == s->epoch && again.map.count == s->map.count);
     MU_ASSERT(again.map.live_bytes == s->map.live_bytes);
-    rlog_snapshot_release(&snapshot);
+    rlog_copy_destroy(copy);
     rlog_state_release(&again);
 }
 

@@ -115,6 +115,37 @@ static void check_value(struct world *w, size_t k, uint64_t position)
     }
 }
 
+static void check_map(struct world *w, size_t k, const struct paxos *p, const char *what)
+{
+    uint64_t hash = p->state.epoch + 1;
+    rlog_map_each(&p->state.map, hash_entry, &hash);
+    struct chosen *c = at(w, p->committed);
+    if (c->state == 0) {
+        c->state = hash;
+    } else if (c->state != hash) {
+        world_fail(w,
+                   "the %s of node %zu at position %" PRIu64
+                   " differs from the map of another node",
+                   what, k, p->committed);
+    }
+}
+
+void check_rewrite(struct world *w, size_t k, const struct paxos_entries *list)
+{
+    static const struct paxos_config cfg = {.id = 1, .address = "", .quorum = 1};
+    struct paxos *p = paxos_create(&cfg);
+    struct mu_error err;
+    for (size_t i = 0; i < list->count; i++) {
+        if (paxos_replay(p, list->v[i].data, list->v[i].len, &err) < 0) {
+            world_fail(w, "the new journal of node %zu: %s", k, err.text);
+        }
+    }
+    if (p->committed > 0) {
+        check_map(w, k, p, "new journal");
+    }
+    paxos_destroy(p);
+}
+
 void check_node(struct world *w, size_t k)
 {
     struct node *n = &w->nodes[k];
@@ -135,17 +166,7 @@ void check_node(struct world *w, size_t k)
     if (p->committed == 0) {
         return;
     }
-    uint64_t hash = 1;
-    rlog_map_each(&p->state.map, hash_entry, &hash);
-    struct chosen *c = at(w, p->committed);
-    if (c->state == 0) {
-        c->state = hash;
-    } else if (c->state != hash) {
-        world_fail(w,
-                   "the map of node %zu at position %" PRIu64
-                   " differs from the map of another node",
-                   k, p->committed);
-    }
+    check_map(w, k, p, "map");
     check_fenced(w, p->committed);
 }
 

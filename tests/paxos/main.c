@@ -91,8 +91,13 @@ static void append(struct world *w, size_t k)
     const struct mu_registry_op put = {key, value, world_rand(w, 8, sizeof(value))};
     struct mu_buf b;
     mu_buf_init(&b, 4096);
-    rlog_encode_batch_head(&b, n->epoch, 1);
+    bool deletes = world_rand(w, 0, 3) == 0;
+    rlog_encode_batch_head(&b, n->epoch, deletes ? 2 : 1);
     rlog_encode_op(&b, &put);
+    if (deletes) {
+        (void)snprintf(key, sizeof(key), "k%u", (unsigned)world_rand(w, 0, KEYS - 1));
+        rlog_encode_op(&b, &(struct mu_registry_op){.key = key});
+    }
     struct paxos_event ev = {
         .type = PAXOS_EV_APPEND, .data = mu_buf_str(&b), .len = b.len, .token = token};
     world_step(w, k, &ev);

@@ -105,16 +105,14 @@ static void enqueue(struct world *w, size_t k, const struct disk_op *op)
     e->gen = n->gen;
 }
 
-static void rewrite(struct world *w, size_t k)
+static void rewrite(struct world *w, size_t k, const struct paxos_entries *list)
 {
     struct disk_op op = {.is_rewrite = true};
-    struct rlog_snapshot s;
-    paxos_snapshot(w->nodes[k].p, &s);
-    for (size_t i = 0; i < s.count; i++) {
-        entries_push(&op.v, s.records[i].data, s.records[i].len);
-        w->output = mu_siphash(w->output, 2, s.records[i].data, s.records[i].len);
+    for (size_t i = 0; i < list->count; i++) {
+        entries_push(&op.v, list->v[i].data, list->v[i].len);
+        w->output = mu_siphash(w->output, 2, list->v[i].data, list->v[i].len);
     }
-    rlog_snapshot_release(&s);
+    check_rewrite(w, k, list);
     enqueue(w, k, &op);
 }
 
@@ -215,6 +213,29 @@ static void on_wake(struct world *w, struct event *e)
     }
 }
 
+static void on_work(struct world *w, struct event *e)
+{
+    struct node *n = &w->nodes[e->to];
+    if (n->up && n->gen == e->gen) {
+        struct paxos_event ev = {.type = PAXOS_EV_WORK};
+        n->is_working = false;
+        world_step(w, e->to, &ev);
+    }
+}
+
+/* The steps of a snapshot are slow, so that much happens between them. */
+static void work_later(struct world *w, size_t k)
+{
+    struct node *n = &w->nodes[k];
+    if (!n->is_working && paxos_has_work(n->p)) {
+        uint64_t most_ms = world_chance(w, 50000) ? 1000 : 20;
+        struct event *e = world_later(w, world_rand(w, 0, most_ms), on_work);
+        e->to = k;
+        e->gen = n->gen;
+        n->is_working = true;
+    }
+}
+
 /* Hash the messages and the journal entries. The trace covers the other effects. The
  * order of those other effects relative to messages and entries does not matter, because
  * the driver answers its clients after the step. */
@@ -241,7 +262,7 @@ static void apply(struct world *w, size_t k, struct paxos_effect *fx)
         break;
     case PAXOS_FX_REWRITE:
         w->snapshots += fx->is_needed;
-        rewrite(w, k);
+        rewrite(w, k, &fx->entries);
         break;
     case PAXOS_FX_LED:
         client_led(w, k, fx->status);
@@ -292,6 +313,7 @@ void world_step(struct world *w, size_t k, struct paxos_event *ev)
     if (!n->up || n->gen != gen) {
         return;
     }
+    work_later(w, k);
     n->wake++;
     uint64_t at = paxos_deadline_ms(n->p);
     if (at != UINT64_MAX) {
@@ -397,7 +419,7 @@ void world_start(struct world *w, size_t k)
         return;
     }
     n->up = true;
-    n->led = false;
+    n->led = n->is_working = false;
     n->gen++;
     n->id = n->p->id;
     struct paxos_event ev = {.type = PAXOS_EV_START};

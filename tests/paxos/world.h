@@ -70,6 +70,7 @@ enum mistake {
 
 struct node {
     bool up, led;
+    bool is_working; /* a WORK event is on its way */
     uint64_t gen, wake, id, epoch;
     uint32_t quorum;   /* the value of --quorum */
     uint64_t asked_at; /* the highest acknowledged position at its election */
@@ -217,6 +218,8 @@ void client_lost(struct world *w, size_t k); /* node k has stopped leading */
 
 /* checks.c */
 void check_node(struct world *w, size_t k);
+/* The entries of a new journal must restore the map of their position. */
+void check_rewrite(struct world *w, size_t k, const struct paxos_entries *list);
 void check_led(struct world *w, size_t k);
 void check_acked(struct world *w, uint64_t token);
 void check_end(struct world *w);

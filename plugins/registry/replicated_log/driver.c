@@ -30,9 +30,9 @@ struct rewrite {
 struct rlog_write {
     struct rlog_write *next;
     bool is_rewrite, is_needed;
-    struct rlog_snapshot snapshot; /* of a rewrite */
-    char *bytes;                   /* of a store */
-    size_t len;                    /* of the snapshot or the bytes */
+    struct paxos_entries entries; /* of a rewrite */
+    char *bytes;                  /* of a store */
+    size_t len;                   /* of the entries or the bytes */
 };
 
 static void step(struct rlog_driver *d, struct paxos_event *ev);
@@ -110,14 +110,15 @@ static void append(struct rlog_driver *d, const char *bytes, size_t len)
     }
 }
 
-static void begin_rewrite(struct rlog_driver *d, const struct rlog_write *w)
+static void begin_rewrite(struct rlog_driver *d, struct rlog_write *w)
 {
     struct rewrite *r = plug_alloc(sizeof(*r));
     *r = (struct rewrite){d, w->is_needed};
     /* Entries that are stored from now on follow the snapshot in the new journal
      * (host.h). So no entry is lost. */
-    int rc = d->host->journal_rewrite(d->journal, w->snapshot.records, w->snapshot.count,
-                                      on_rewritten, r);
+    int rc = d->host->journal_rewrite_bufs(d->journal, w->entries.v, w->entries.count,
+                                           on_rewritten, r);
+    w->entries = (struct paxos_entries){0};
     if (rc < 0) {
         free(r);
         fail_journal(d, rc);
@@ -145,9 +146,7 @@ static void drop_oldest_held(struct rlog_driver *d)
     struct rlog_write *w = d->held;
     d->held = w->next;
     d->held_bytes -= w->len;
-    if (w->is_rewrite) {
-        rlog_snapshot_release(&w->snapshot);
-    }
+    paxos_entries_release(&w->entries);
     free(w->bytes);
     free(w);
 }
@@ -180,7 +179,7 @@ static void store(struct rlog_driver *d, const struct paxos_effect *fx)
     hold(d, w);
 }
 
-static void rewrite(struct rlog_driver *d, const struct paxos_effect *fx)
+static void rewrite(struct rlog_driver *d, struct paxos_effect *fx)
 {
     if (d->status < 0) {
         return;
@@ -188,8 +187,10 @@ static void rewrite(struct rlog_driver *d, const struct paxos_effect *fx)
     struct rlog_write *w = PLUG_NEW(struct rlog_write);
     w->is_rewrite = true;
     w->is_needed = fx->is_needed;
-    paxos_snapshot(d->machine, &w->snapshot);
-    w->len = w->snapshot.bytes.len;
+    paxos_entries_move(&w->entries, &fx->entries);
+    for (size_t i = 0; i < w->entries.count; i++) {
+        w->len += w->entries.v[i].len;
+    }
     hold(d, w);
     write_held(d);
 }
@@ -208,7 +209,7 @@ static void log_line(const struct rlog_driver *d, const struct paxos_effect *fx)
     free(message);
 }
 
-static void apply(struct rlog_driver *d, const struct paxos_effect *fx)
+static void apply(struct rlog_driver *d, struct paxos_effect *fx)
 {
     switch ((enum paxos_effect_type)fx->type) {
     case PAXOS_FX_SEND:
@@ -251,8 +252,22 @@ static void on_deadline(void *arg)
     d->events->stepped(d->arg, true);
 }
 
+static void on_work(void *arg)
+{
+    struct rlog_driver *d = arg;
+    d->work = NULL;
+    d->host->begin_work(d->host, "a copy of the replicated log's map");
+    do {
+        struct paxos_event ev = {.type = PAXOS_EV_WORK};
+        step(d, &ev);
+    } while (paxos_has_work(d->machine) && d->host->has_time(d->host));
+}
+
 static void arm(struct rlog_driver *d, uint64_t now_ms)
 {
+    if (d->work == NULL && paxos_has_work(d->machine) && !d->is_closing) {
+        d->work = d->host->timer_start(d->host, 0, on_work, d);
+    }
     uint64_t at = paxos_deadline_ms(d->machine);
     /* Most steps do not change the deadline, so the timer can stay. */
     if (d->deadline != NULL && at == d->deadline_ms) {
@@ -469,7 +484,8 @@ void rlog_driver_close(struct rlog_driver *d, mu_cb closed_cb)
     d->closed_cb = closed_cb;
     rlog_health_retract(d);
     d->host->timer_cancel(d->host, d->deadline);
-    d->deadline = NULL;
+    d->host->timer_cancel(d->host, d->work);
+    d->deadline = d->work = NULL;
     if (d->links != NULL) {
         rlog_links_close(d->links, on_links_closed, d);
     } else {

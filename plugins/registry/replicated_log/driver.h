@@ -37,6 +37,7 @@ struct rlog_driver {
     struct rlog_links *links; /* NULL: the log is not replicated */
     struct mu_timer *deadline;
     uint64_t deadline_ms;
+    struct mu_timer *work; /* for the next WORK events */
     bool is_opening, is_closing;
     /* While a rewrite with is_needed runs, later writes wait in `held`, oldest first. */
     bool is_holding;

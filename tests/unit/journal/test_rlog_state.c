@@ -174,7 +174,40 @@ static void random_state(struct rlog_state *s, struct mu_prng *p, size_t ops, si
     free(value);
 }
 
-static void snapshot_replays_to_the_same_state(void **state)
+struct target {
+    struct rlog_state state;
+    size_t records;
+};
+
+static void on_record(void *arg, const void *data, size_t len)
+{
+    struct target *t = arg;
+    struct mu_error err;
+    assert_true(len < 3 * 1024 * 1024);
+    assert_int_equal(rlog_state_replay(&t->state, data, len, &err), 0);
+    t->records++;
+}
+
+/* Put or delete a key, begin an epoch, or replay a batch of a fenced writer. */
+static void change(struct rlog_state *s, struct mu_prng *p, struct rlog_copy *c)
+{
+    struct mu_buf b;
+    char key[32];
+    uint64_t kind = mu_prng_below(p, 8);
+    snprintf(key, sizeof(key), "k%d", (int)mu_prng_below(p, 500));
+    mu_buf_init(&b, 4096);
+    if (kind == 0) {
+        rlog_encode_epoch(&b, s->epoch + 1);
+    } else {
+        rlog_encode_batch_head(&b, kind == 1 ? s->epoch / 2 : s->epoch, 1);
+        rlog_encode_op(&b, &(struct mu_registry_op){key, kind < 4 ? NULL : "new", 3});
+    }
+    assert_int_equal(replay(s, &b), 0);
+    rlog_copy_follow(c, b.data, b.len);
+    mu_buf_release(&b);
+}
+
+static void copy_replays_to_the_state_at_its_last_step(void **state)
 {
     (void)state;
     struct mu_prng p;
@@ -182,24 +215,28 @@ static void snapshot_replays_to_the_same_state(void **state)
     static const size_t sizes[] = {0, 1, 50, 5000, 100000};
     for (size_t i = 0; i < MU_COUNT_OF(sizes); i++) {
         struct rlog_state from = {.epoch = 0};
-        struct rlog_state to = {.epoch = 0};
-        struct rlog_snapshot snapshot;
-        struct mu_error err;
+        struct target to = {.records = 0};
+        size_t steps = 1;
         random_state(&from, &p, i == 0 ? 0 : 300, sizes[i]);
-        rlog_snapshot_init(&snapshot, &from);
-        for (size_t k = 0; k < snapshot.count; k++) {
-            const struct mu_slice *r = &snapshot.records[k];
-            assert_true(r->len < 3 * 1024 * 1024);
-            assert_int_equal(rlog_state_replay(&to, r->data, r->len, &err), 0);
+        struct rlog_copy *c = rlog_copy_create(&from, on_record, &to);
+        for (; !rlog_copy_step(c, &from); steps++) {
+            for (int k = 0; k < 10; k++) {
+                change(&from, &p, c);
+            }
         }
         mu_auto_free char *a = dump(&from);
-        mu_auto_free char *b = dump(&to);
+        mu_auto_free char *b = dump(&to.state);
         assert_string_equal(a, b);
-        assert_int_equal(from.map.live_bytes, to.map.live_bytes);
-        assert_true(sizes[i] < 100000 || snapshot.count > 5);
-        rlog_snapshot_release(&snapshot);
-        rlog_state_release(&from);
-        rlog_state_release(&to);
+        assert_int_equal(from.map.live_bytes, to.state.map.live_bytes);
+        assert_true(sizes[i] < 100000 || (to.records > 5 && steps > 20));
+        rlog_copy_destroy(c);
+        while (from.map.count > 0) {
+            size_t before = from.map.count;
+            rlog_map_shrink(&from.map, 7);
+            assert_int_equal(from.map.count, before < 7 ? 0 : before - 7);
+        }
+        assert_true(from.map.root == NULL && from.map.live_bytes == 0);
+        rlog_state_release(&to.state);
     }
 }
 
@@ -211,7 +248,7 @@ int main(void)
         cmocka_unit_test(flipped_bytes_are_refused_or_read_within_bounds),
         cmocka_unit_test(records_of_an_earlier_epoch_change_nothing),
         cmocka_unit_test(map_counts_the_bytes_of_its_entries),
-        cmocka_unit_test(snapshot_replays_to_the_same_state),
+        cmocka_unit_test(copy_replays_to_the_state_at_its_last_step),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -118,15 +118,12 @@ static void on_send(struct kit *k, int i, const struct paxos_effect *fx)
     }
 }
 
-static void on_rewrite(struct kit *k, int i)
+static void on_rewrite(struct kit *k, int i, const struct paxos_entries *list)
 {
     struct kit_write w = {.is_rewrite = true};
-    struct rlog_snapshot s;
-    paxos_snapshot(k->nodes[i].p, &s);
-    for (size_t at = 0; at < s.count; at++) {
-        entries_push(&w.v, s.records[at].data, s.records[at].len);
+    for (size_t at = 0; at < list->count; at++) {
+        entries_push(&w.v, list->v[at].data, list->v[at].len);
     }
-    rlog_snapshot_release(&s);
     MU_VEC_PUSH(&k->nodes[i].writes, w);
     k->nodes[i].rewrites++;
 }
@@ -144,7 +141,7 @@ static void on_effect(struct kit *k, int i, struct paxos_effect *fx)
         MU_VEC_PUSH(&n->writes, w);
         break;
     case PAXOS_FX_REWRITE:
-        on_rewrite(k, i);
+        on_rewrite(k, i, &fx->entries);
         break;
     case PAXOS_FX_LED:
         n->led = fx->status;
@@ -492,10 +489,23 @@ static bool write_some(struct kit *k)
     return any;
 }
 
+static bool work_some(struct kit *k)
+{
+    for (int i = 0; i < KIT_NODES; i++) {
+        struct kit_node *n = &k->nodes[i];
+        if (n->p != NULL && !n->holds_work && paxos_has_work(n->p)) {
+            struct paxos_event ev = {.type = PAXOS_EV_WORK};
+            step(k, i, &ev);
+            return true;
+        }
+    }
+    return false;
+}
+
 void kit_run(struct kit *k)
 {
     size_t moves = 0;
-    while (write_some(k) || deliver_some(k)) {
+    while (write_some(k) || deliver_some(k) || work_some(k)) {
         moves++;
         assert_true(moves < 2000000); /* the replicas must not send for ever */
     }

@@ -53,6 +53,7 @@ struct kit_node {
     size_t durable;   /* how many of `writes` are complete */
     uint64_t checked; /* the kit has checked the values before this position */
     bool holds_disk;  /* kit_run() completes none of its writes */
+    bool holds_work;  /* kit_run() sends it no WORK event */
     int disk_status;  /* the result of its next writes */
     int led;          /* KIT_PENDING, or the status of the last LEAD */
     size_t fenced, rewrites;

@@ -311,6 +311,29 @@ static void leader_that_is_far_behind_gets_the_map_first(void **state)
     kit_release(&k);
 }
 
+/* The sender makes its snapshot in steps, and commits values between them. */
+static void snapshot_contains_the_changes_between_its_steps(void **state)
+{
+    (void)state;
+    struct kit k;
+    far_behind(&k);
+    k.nodes[0].holds_work = true;
+    kit_drop(&k, 0, 2, PAXOS_MSG_WRITE);
+    kit_drop(&k, 0, 2, PAXOS_MSG_VALUES);
+    kit_connect(&k, 0, 2);
+    kit_pass(&k, 2500);
+    assert_true(paxos_has_work(k.nodes[0].p));
+    kit_append(&k, 0, "k0", "passed");
+    kit_append(&k, 0, "k7", "ahead");
+    kit_run(&k);
+    assert_false(kit_said(&k, 2, "the map was taken over"));
+    k.nodes[0].holds_work = false;
+    kit_run(&k); /* no time passes, so replica 2 does not ask again */
+    kit_assert_same(&k, 0, 2);
+    assert_string_equal(kit_get(&k, 2, "k0"), "passed");
+    kit_release(&k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -326,6 +349,7 @@ int main(void)
         cmocka_unit_test(
             replica_catches_up_from_another_peer_if_a_snapshot_never_arrives),
         cmocka_unit_test(replica_stops_if_its_disk_cannot_store_a_received_map),
+        cmocka_unit_test(snapshot_contains_the_changes_between_its_steps),
         cmocka_unit_test(leader_that_is_far_behind_gets_the_map_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

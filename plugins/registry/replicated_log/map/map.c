@@ -123,6 +123,25 @@ void rlog_map_each(const struct rlog_map *m, mu_registry_entry_cb cb, void *arg)
     twalk_r(m->root, on_node, &w);
 }
 
+/* This matches the first entry that a search meets, which is the root. */
+static int compare_any(const void *key, const void *entry)
+{
+    (void)key;
+    (void)entry;
+    return 0;
+}
+
+void rlog_map_shrink(struct rlog_map *m, size_t count)
+{
+    for (; count > 0 && m->root != NULL; count--) {
+        struct rlog_entry *e = *(struct rlog_entry **)m->root;
+        (void)tdelete(e, &m->root, compare_any); /* returns the parent */
+        m->live_bytes -= encoded_bytes(e);
+        m->count--;
+        free(e);
+    }
+}
+
 void rlog_map_release(struct rlog_map *m)
 {
     tdestroy(m->root, free);

@@ -18,6 +18,8 @@ struct rlog_map {
 
 /* A zeroed struct is an empty map. */
 void rlog_map_release(struct rlog_map *m);
+/* Delete any `count` entries, or all if there are fewer. */
+void rlog_map_shrink(struct rlog_map *m, size_t count);
 /* value is not NULL. */
 void rlog_map_put(struct rlog_map *m, const char *key, const void *value, size_t len);
 void rlog_map_delete(struct rlog_map *m, const char *key);

@@ -3,15 +3,17 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "codec.h"
 #include "common/alloc.h"
 
-/* The snapshot starts a new record when the current one is longer than this. The
+/* A copy starts a new record when the current one is longer than this. The
  * simulator sets a smaller value. */
 #ifndef SNAPSHOT_RECORD_BYTES
 #define SNAPSHOT_RECORD_BYTES (1024u * 1024)
 #endif
+#define STEP_BYTES (SNAPSHOT_RECORD_BYTES / 8)
 
 void rlog_state_release(struct rlog_state *s)
 {
@@ -61,95 +63,98 @@ int rlog_state_replay(struct rlog_state *s,
     return 0;
 }
 
-struct builder {
-    struct mu_buf *bytes;
+struct rlog_copy {
+    rlog_record_cb on_record;
+    void *arg;
     uint64_t epoch;
-    size_t gap, *ends, count;
-    size_t head_at; /* where the current batch begins */
-    /* The operations of the current batch. 0: there is none. */
-    uint32_t ops;
+    struct mu_buf record;
+    uint32_t ops;                         /* in `record`, which is empty without any */
+    char passed[MU_REGISTRY_KEY_MAX + 1]; /* the last key of the walk */
 };
 
-static void begin_record(struct builder *b)
+static void end_record(struct rlog_copy *c)
 {
-    for (size_t i = 0; i < b->gap; i++) {
-        (void)mu_buf_putc(b->bytes, '\0'); /* overflow is sticky */
+    if (c->ops > 0) {
+        rlog_set_batch_count(c->record.data, c->ops);
+    }
+    if (c->record.len > 0) {
+        c->on_record(c->arg, c->record.data, c->record.len);
+    }
+    mu_buf_clear(&c->record);
+    c->ops = 0;
+}
+
+static void put_epoch(struct rlog_copy *c, uint64_t epoch)
+{
+    end_record(c);
+    c->epoch = epoch;
+    rlog_encode_epoch(&c->record, epoch);
+    end_record(c);
+}
+
+static void put_op(struct rlog_copy *c, const struct mu_registry_op *op)
+{
+    if (c->ops++ == 0) {
+        /* The number of operations is not known yet. end_record() fills it in. */
+        rlog_encode_batch_head(&c->record, c->epoch, 0);
+    }
+    rlog_encode_op(&c->record, op);
+    if (c->record.len > SNAPSHOT_RECORD_BYTES) {
+        end_record(c);
     }
 }
 
-static void end_batch(struct builder *b)
+struct rlog_copy *
+rlog_copy_create(const struct rlog_state *s, rlog_record_cb on_record, void *arg)
 {
-    if (b->ops > 0) {
-        rlog_set_batch_count(b->bytes->data + b->head_at, b->ops);
-        b->ends[b->count++] = b->bytes->len;
-        b->ops = 0;
+    struct rlog_copy *c = PLUG_NEW(struct rlog_copy);
+    c->on_record = on_record;
+    c->arg = arg;
+    mu_buf_init(&c->record, RLOG_BATCH_MAX);
+    put_epoch(c, s->epoch);
+    return c;
+}
+
+void rlog_copy_destroy(struct rlog_copy *c)
+{
+    if (c != NULL) {
+        mu_buf_release(&c->record);
+        free(c);
     }
 }
 
-static void on_entry(void *arg, const char *key, const void *value, size_t len)
+bool rlog_copy_step(struct rlog_copy *c, const struct rlog_state *s)
 {
-    struct builder *b = arg;
-    if (b->ops > 0 && b->bytes->len - b->head_at > SNAPSHOT_RECORD_BYTES) {
-        end_batch(b);
+    size_t bytes = 0;
+    struct mu_registry_op op;
+    while (rlog_map_next(&s->map, c->passed, &op)) {
+        if (bytes >= STEP_BYTES) {
+            return false;
+        }
+        size_t key_len = strlen(op.key); /* rlog_decode() has limited it */
+        memcpy(c->passed, op.key, key_len + 1);
+        put_op(c, &op);
+        bytes += RLOG_OP_BYTES(key_len, op.value_len);
     }
-    if (b->ops == 0) {
-        begin_record(b);
-        b->head_at = b->bytes->len;
-        /* The number of operations is not known yet. end_batch() fills it in. */
-        rlog_encode_batch_head(b->bytes, b->epoch, 0);
+    end_record(c);
+    return true;
+}
+
+void rlog_copy_follow(struct rlog_copy *c, const void *data, size_t len)
+{
+    struct rlog_record r;
+    struct mu_error err;
+    /* The state has ignored a record of an earlier epoch. */
+    if (rlog_decode(data, len, &r, &err) < 0 || r.epoch < c->epoch) {
+        return;
     }
-    const struct mu_registry_op op = {key, value, len};
-    rlog_encode_op(b->bytes, &op);
-    b->ops++;
-}
-
-size_t rlog_state_records_max(const struct rlog_state *s)
-{
-    /* One record for the epoch, one for the last batch, and one for each full batch. A
-     * full batch is longer than SNAPSHOT_RECORD_BYTES / 2. */
-    return 2 + (size_t)(s->map.live_bytes / (SNAPSHOT_RECORD_BYTES / 2));
-}
-
-size_t rlog_state_encode(const struct rlog_state *s,
-                         size_t gap,
-                         struct mu_buf *out,
-                         size_t *out_ends)
-{
-    struct builder b = {.bytes = out, .epoch = s->epoch, .gap = gap, .ends = out_ends};
-    /* A buffer that grows step by step may copy the map several times. */
-    (void)mu_buf_reserve(out,
-                         (size_t)s->map.live_bytes +
-                             rlog_state_records_max(s) * (gap + RLOG_BATCH_HEAD_BYTES));
-    begin_record(&b);
-    rlog_encode_epoch(out, s->epoch);
-    out_ends[b.count++] = out->len;
-    rlog_map_each(&s->map, on_entry, &b);
-    end_batch(&b);
-    return b.count;
-}
-
-void rlog_snapshot_divide(struct rlog_snapshot *s, const size_t *ends)
-{
-    s->records = plug_alloc(s->count * sizeof(*s->records));
-    for (size_t i = 0; i < s->count; i++) {
-        size_t from = i == 0 ? 0 : ends[i - 1];
-        s->records[i] = (struct mu_slice){s->bytes.data + from, ends[i] - from};
+    if (r.epoch > c->epoch) {
+        put_epoch(c, r.epoch);
     }
-}
-
-void rlog_snapshot_init(struct rlog_snapshot *out, const struct rlog_state *s)
-{
-    size_t *ends = plug_alloc(rlog_state_records_max(s) * sizeof(*ends));
-    *out = (struct rlog_snapshot){0};
-    mu_buf_init(&out->bytes, SIZE_MAX / 2);
-    out->count = rlog_state_encode(s, 0, &out->bytes, ends);
-    rlog_snapshot_divide(out, ends);
-    free(ends);
-}
-
-void rlog_snapshot_release(struct rlog_snapshot *s)
-{
-    mu_buf_release(&s->bytes);
-    free(s->records);
-    *s = (struct rlog_snapshot){0};
+    struct mu_registry_op op;
+    while (rlog_next_op(&r, &op)) {
+        if (strcmp(op.key, c->passed) <= 0) {
+            put_op(c, &op);
+        }
+    }
 }

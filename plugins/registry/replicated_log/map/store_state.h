@@ -26,25 +26,22 @@ void rlog_state_apply(struct rlog_state *s,
                       const struct mu_registry_op *ops,
                       size_t count);
 
-size_t rlog_state_records_max(const struct rlog_state *s);
-/* Append the records that restore s, each behind `gap` bytes for the caller. `out` must
- * have no limit. out_ends has rlog_state_records_max() elements, and gets the offset in
- * `out` at which each record ends. Returns the number of records. */
-size_t rlog_state_encode(const struct rlog_state *s,
-                         size_t gap,
-                         struct mu_buf *out,
-                         size_t *out_ends);
+/* Makes the records that restore a state, in steps between which the state may change.
+ *
+ * The steps walk the map in the order of its keys. A change of a key that the walk has
+ * passed is added to the records, and the walk itself finds every other change. So the
+ * records restore the state exactly as it is at the last step. */
+struct rlog_copy;
 
-/* A list of records that restores a state when it is replayed. */
-struct rlog_snapshot {
-    /* All records, without gaps. `records` points into this buffer. */
-    struct mu_buf bytes;
-    struct mu_slice *records;
-    size_t count;
-};
-void rlog_snapshot_init(struct rlog_snapshot *out, const struct rlog_state *s);
-/* Set s->records from s->bytes and s->count. Record i ends at the offset ends[i]. */
-void rlog_snapshot_divide(struct rlog_snapshot *s, const size_t *ends);
-void rlog_snapshot_release(struct rlog_snapshot *s);
+/* Gets each complete record. The bytes are borrowed. */
+typedef void (*rlog_record_cb)(void *arg, const void *data, size_t len);
+
+struct rlog_copy *
+rlog_copy_create(const struct rlog_state *s, rlog_record_cb on_record, void *arg);
+void rlog_copy_destroy(struct rlog_copy *c); /* accepts NULL */
+/* Copy the next entries of s. Return true if on_record has got the last record. */
+bool rlog_copy_step(struct rlog_copy *c, const struct rlog_state *s);
+/* Call this for each record that rlog_state_replay() has accepted between two steps. */
+void rlog_copy_follow(struct rlog_copy *c, const void *data, size_t len);
 
 #endif

@@ -9,10 +9,35 @@
 #include "common/alloc.h"
 #include "machine.h"
 
+struct mu_buf *paxos_entries_add(struct paxos_entries *list)
+{
+    list->v = plug_grow(list->v, list->count, &list->cap, sizeof(*list->v));
+    return &list->v[list->count++];
+}
+
+void paxos_entries_move(struct paxos_entries *to, struct paxos_entries *from)
+{
+    for (size_t i = 0; i < from->count; i++) {
+        *paxos_entries_add(to) = from->v[i];
+    }
+    free(from->v);
+    *from = (struct paxos_entries){0};
+}
+
+void paxos_entries_release(struct paxos_entries *list)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        mu_buf_release(&list->v[i]);
+    }
+    free(list->v);
+    *list = (struct paxos_entries){0};
+}
+
 void paxos_effects_release(struct paxos_effects *fx)
 {
     for (size_t i = 0; i < fx->count; i++) {
         mu_buf_release(&fx->v[i].bytes);
+        paxos_entries_release(&fx->v[i].entries);
         free(fx->v[i].text);
     }
     free(fx->v);

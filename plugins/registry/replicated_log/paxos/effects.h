@@ -7,16 +7,27 @@
 
 struct paxos;
 
+/* Encoded entries of the journal. A zeroed struct is empty. */
+struct paxos_entries {
+    struct mu_buf *v;
+    size_t count, cap;
+};
+/* Add an entry, which the caller initialises. */
+struct mu_buf *paxos_entries_add(struct paxos_entries *list);
+/* Move all entries of `from` to the end of `to`. */
+void paxos_entries_move(struct paxos_entries *to, struct paxos_entries *from);
+void paxos_entries_release(struct paxos_entries *list);
+
 /* The comments name the members of struct paxos_effect that the effect uses. */
 enum paxos_effect_type {
     /* peer, bytes: send the bytes to the peer. */
     PAXOS_FX_SEND = 1,
     /* bytes: append them to the journal. */
     PAXOS_FX_STORE,
-    /* Replace the whole journal by the entries of paxos_snapshot(). The driver calls that
-     * function when it applies this effect. If is_needed is false, the old journal
-     * remains valid, so the driver reports a failed rewrite as a success. Otherwise no
-     * later STORE may reach the old journal. */
+    /* entries, is_needed: replace the whole journal by the entries, which the driver may
+     * take. If is_needed is false, the old journal remains valid, so the driver reports
+     * a failed rewrite as a success. Otherwise no later STORE may reach the old
+     * journal. */
     PAXOS_FX_REWRITE,
     /* token, status, text: with status 0 this replica leads, and its map is complete.
      * Otherwise the text says why it does not lead. */
@@ -39,6 +50,7 @@ struct paxos_effect {
     int status, level;
     bool is_needed;
     struct mu_buf bytes;
+    struct paxos_entries entries;
     char *text;
 };
 

@@ -10,6 +10,7 @@
 #include "replica/chosen.h"
 #include "replica/fetch.h"
 #include "replica/journal.h"
+#include "replica/snapshot.h"
 
 void learner_commit(struct paxos *p, struct paxos_value *value, bool stores)
 {
@@ -117,7 +118,7 @@ static void install(struct paxos *p)
     }
     /* Rewrite the journal. The next entries continue from the new map, so they would not
      * fit after the old entries. */
-    paxos_journal_rewrite(p, true);
+    paxos_journal_rewrite(p, &p->in.snapshot.entries, true);
     paxos_log(p, MU_INFO,
               "the map was taken over from another replica: position=%" PRIu64
               " entries=%zu",
@@ -145,7 +146,7 @@ void catchup_on_snapshot(struct paxos *p, uint64_t from, const struct paxos_mess
         return; /* a duplicate or out of order: fetch_tick() asks again */
     }
     struct mu_error err;
-    const struct paxos_value *v = m->records[0].value;
+    struct paxos_value *v = m->records[0].value;
     if (rlog_state_replay(&p->in.state, v->bytes, v->len, &err) < 0) {
         paxos_log(p, MU_ERROR, "the map of another replica cannot be read: error=%s",
                   err.text);
@@ -153,6 +154,8 @@ void catchup_on_snapshot(struct paxos *p, uint64_t from, const struct paxos_mess
         fetch_forget_map(p);
         return;
     }
+    const struct paxos_entry e = {.kind = PAXOS_ENTRY_MAP, .value = v};
+    snapshot_add_entry(&p->in.snapshot.entries, &e);
     p->in.next++;
     if (p->in.next == p->in.parts) {
         install(p);

@@ -40,7 +40,8 @@ struct paxos_peer {
     char address[PAXOS_ADDRESS_MAX];
     /* is_foreign: the peer has another log, so its messages are ignored. */
     bool up, is_foreign;
-    uint64_t since_ms; /* when `up` last changed */
+    uint64_t since_ms;    /* when `up` last changed */
+    bool awaits_snapshot; /* it has asked for the snapshot that is being made (fetch.c) */
     /* The rest is from the peer's last STATUS message. */
     uint64_t heard_ms; /* when it arrived; 0: there was none */
     uint8_t status;
@@ -70,6 +71,12 @@ struct paxos_pending {
     uint64_t peer, position;
     struct paxos_ballot ballot;
     uint8_t status;
+};
+
+/* The map as MAP entries (snapshot.c). */
+struct paxos_snapshot {
+    struct paxos_entries entries;
+    struct rlog_copy *copy; /* not NULL while this replica makes the entries */
 };
 
 struct paxos_local { /* a message from this replica to itself */
@@ -193,6 +200,14 @@ struct paxos {
     /* journal.c */
     uint64_t journal_bytes; /* stored since the last rewrite; an estimate */
     struct paxos_pending *pending, **pending_end;
+    struct paxos_snapshot rewrite; /* for the next journal */
+
+    /* snapshot.c: data that later steps free */
+    struct {
+        struct paxos_entries entries;
+        struct rlog_map *maps;
+        size_t count, cap; /* of maps */
+    } dropped;
 
     /* send.c: messages from this replica to itself */
     struct paxos_local *local, **local_end;
@@ -220,12 +235,13 @@ struct paxos {
         uint32_t next, parts;
         struct paxos_members members;
         struct rlog_state state;
+        struct paxos_snapshot snapshot; /* the same parts, for the next journal */
     } in;
     /* fetch.c: the snapshot that this replica sends */
     struct {
-        uint64_t position, used_ms;
+        uint64_t position, used_ms; /* position 0: there is no complete snapshot */
         struct paxos_members members;
-        struct rlog_snapshot snapshot;
+        struct paxos_snapshot snapshot;
     } out;
 
     /* coordinator.c */

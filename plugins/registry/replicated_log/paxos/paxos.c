@@ -22,6 +22,7 @@
 #include "replica/join.h"
 #include "replica/journal.h"
 #include "replica/replay.h"
+#include "replica/snapshot.h"
 #include "replica/votes.h"
 
 #define WAITS_LONG_MS 3000u /* after this wait, a replica logs the reason */
@@ -284,6 +285,11 @@ static void dispatch(struct paxos *p, const struct paxos_event *ev)
     case PAXOS_EV_APPEND:
         coordinator_append(p, ev->data, ev->len, ev->token);
         break;
+    case PAXOS_EV_WORK:
+        paxos_journal_go_on(p);
+        serve_go_on(p);
+        snapshot_sweep(p);
+        break;
     }
 }
 
@@ -327,6 +333,11 @@ uint64_t paxos_deadline_ms(const struct paxos *p)
     return p->failed != 0 ? UINT64_MAX : p->tick_ms;
 }
 
+bool paxos_has_work(const struct paxos *p)
+{
+    return p->failed == 0 && snapshot_has_work(p);
+}
+
 /* ---- life ---- */
 
 struct paxos *paxos_create(const struct paxos_config *cfg)
@@ -362,7 +373,7 @@ void paxos_destroy(struct paxos *p)
     paxos_effects_release(&fx);
     chosen_release(p);
     rlog_state_release(&p->in.state);
-    rlog_snapshot_release(&p->out.snapshot);
+    snapshot_release_all(p);
     while (p->pending != NULL) {
         free(paxos_journal_take_pending(p));
     }

@@ -6,7 +6,8 @@
  * - It keeps a journal. Each STORE and REWRITE effect takes effect in order, and the
  *   driver answers each with a DURABLE event, in the same order.
  * - It keeps the connections. A message of a SEND effect may be lost.
- * - It sends a TICK event when paxos_deadline_ms() has passed. */
+ * - It sends a TICK event when paxos_deadline_ms() has passed.
+ * - It sends WORK events while paxos_has_work() is true, and other events in between. */
 #ifndef PAXOS_H
 #define PAXOS_H
 
@@ -53,6 +54,8 @@ enum paxos_event_type {
     /* data, token: write `data`, a batch in the format of map/codec.h. The effect DONE
      * answers it. The driver sends this event only after LED. */
     PAXOS_EV_APPEND,
+    /* Do a small part of the work that grows with the map. */
+    PAXOS_EV_WORK,
 };
 
 struct paxos_event {
@@ -76,6 +79,7 @@ paxos_replay(struct paxos *p, const void *data, size_t len, struct mu_error *err
 void paxos_step(struct paxos *p, const struct paxos_event *ev, struct paxos_effects *out);
 /* The time of the next TICK. UINT64_MAX: none is needed. */
 uint64_t paxos_deadline_ms(const struct paxos *p);
+bool paxos_has_work(const struct paxos *p);
 
 /* The visible state of a replica. The pointers are valid until the next step. */
 struct paxos_view {

@@ -334,15 +334,6 @@ void paxos_entry_encode(struct mu_buf *b, const struct paxos_entry *e)
     }
 }
 
-void paxos_map_entry_finish(char *entry, size_t len)
-{
-    entry[0] = (char)PAXOS_ENTRY_MAP;
-    entry[1] = (char)PAXOS_BATCH;
-    for (unsigned i = 0; i < 4; i++) {
-        entry[2 + i] = (char)(uint8_t)((len - PAXOS_MAP_HEAD_BYTES) >> (8 * i));
-    }
-}
-
 int paxos_entry_decode(const void *data,
                        size_t len,
                        struct paxos_entry *out,

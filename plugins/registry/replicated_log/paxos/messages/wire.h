@@ -126,10 +126,6 @@ struct paxos_entry {
 };
 
 void paxos_entry_encode(struct mu_buf *b, const struct paxos_entry *e);
-/* A MAP entry is this head and the bytes of its value. */
-#define PAXOS_MAP_HEAD_BYTES 6u
-/* Write the head of a MAP entry of len bytes, whose value is in place already. */
-void paxos_map_entry_finish(char *entry, size_t len);
 MU_NODISCARD int paxos_entry_decode(const void *data,
                                     size_t len,
                                     struct paxos_entry *out,

@@ -6,6 +6,7 @@
 #include <muster/log.h>
 
 #include "journal.h"
+#include "snapshot.h"
 #include "votes.h"
 
 /* Keep the value for replicas that are behind. */
@@ -59,6 +60,9 @@ int chosen_apply(struct paxos *p, struct paxos_value *value, struct mu_error *er
     if (rc < 0) {
         return rc;
     }
+    if (value->kind == PAXOS_BATCH) {
+        snapshot_follow(p, value);
+    }
     (void)paxos_value_ref(value); /* votes_shift() may release the last reference */
     p->committed++;
     keep(p, value);
@@ -95,7 +99,13 @@ void chosen_replace(struct paxos *p,
                     struct rlog_state *state)
 {
     forget_before(p, position);
-    rlog_state_release(&p->state);
+    /* A copy of the old map cannot go on in the new map. Replicas that wait for it ask
+     * again. */
+    snapshot_drop(p, &p->rewrite);
+    if (p->out.snapshot.copy != NULL) {
+        snapshot_drop(p, &p->out.snapshot);
+    }
+    snapshot_drop_state(p, &p->state);
     p->state = *state;
     *state = (struct rlog_state){0};
     p->members = *members;

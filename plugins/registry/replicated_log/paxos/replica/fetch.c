@@ -1,9 +1,12 @@
 /* See fetch.h. */
 #include "fetch.h"
 
+#include <assert.h>
+
 #include "../messages/peers.h"
 #include "../messages/send.h"
 #include "../types.h"
+#include "snapshot.h"
 
 #define PART_WAIT_MS 5000u /* how long to wait for the next part of a snapshot */
 
@@ -47,7 +50,8 @@ void fetch_more(struct paxos *p, uint64_t committed, uint64_t from)
 
 void fetch_forget_map(struct paxos *p)
 {
-    rlog_state_release(&p->in.state);
+    snapshot_drop_state(p, &p->in.state);
+    snapshot_drop(p, &p->in.snapshot);
     p->in.parts = p->in.next = 0;
 }
 
@@ -116,40 +120,69 @@ static void send_values(struct paxos *p, uint64_t to, uint64_t from_position)
     paxos_message_release(&m);
 }
 
-/* Send one part of a snapshot. `needed` is the first position that the receiver does not
- * have. `position` and `part` identify the snapshot and the part that the receiver asks
- * for. Position 0 asks for a new snapshot.
+static void send_part(struct paxos *p, uint64_t to, uint32_t part)
+{
+    static const struct paxos_ballot none;
+    const struct paxos_entries *parts = &p->out.snapshot.entries;
+    struct paxos_entry e;
+    struct mu_error err;
+    int rc = paxos_entry_decode(parts->v[part].data, parts->v[part].len, &e, &err);
+    assert(rc == 0); /* this replica has encoded the entry */
+    struct paxos_message m = {.type = PAXOS_MSG_SNAPSHOT,
+                              .position = p->out.position,
+                              .part = part,
+                              .parts = (uint32_t)parts->count,
+                              .members = paxos_members_copy(&p->out.members)};
+    paxos_message_add(&m, p->out.position, &none, e.value);
+    paxos_value_unref(e.value);
+    paxos_send(p, to, &m);
+    paxos_message_release(&m);
+    p->out.used_ms = p->now_ms;
+}
+
+void serve_go_on(struct paxos *p)
+{
+    if (!snapshot_step(p, &p->out.snapshot)) {
+        return;
+    }
+    p->out.position = p->committed;
+    p->out.members = p->members;
+    p->out.used_ms = p->now_ms;
+    for (size_t i = 0; i < p->peer_count; i++) {
+        if (p->peers[i].awaits_snapshot) {
+            p->peers[i].awaits_snapshot = false;
+            send_part(p, p->peers[i].id, 0);
+        }
+    }
+}
+
+/* Answer with one part of a snapshot. m->position is the first position that the receiver
+ * does not have. m->committed and m->part identify the snapshot and the part that the
+ * receiver asks for. m->committed 0 asks for a new snapshot.
  *
  * Several receivers share one snapshot, as long as this replica keeps the values that
  * follow the snapshot. If each receiver got a new snapshot, two receivers could keep
  * replacing each other's snapshot, and neither would finish. */
-static void
-send_part(struct paxos *p, uint64_t to, uint64_t needed, uint64_t position, uint32_t part)
+static void serve_part(struct paxos *p, uint64_t to, const struct paxos_message *m)
 {
-    if (position == 0 || position != p->out.position ||
-        part >= p->out.snapshot.count) { /* start again at the first part */
-        part = 0;
-        if (p->out.position == 0 || p->out.position < needed ||
-            p->out.position + 1 < p->kept.first) {
-            rlog_snapshot_release(&p->out.snapshot);
-            rlog_snapshot_init(&p->out.snapshot, &p->state);
-            p->out.position = p->committed;
-            p->out.members = p->members;
-        }
+    if (m->committed != 0 && m->committed == p->out.position &&
+        m->part < p->out.snapshot.entries.count) {
+        send_part(p, to, m->part);
+        return;
     }
-    p->out.used_ms = p->now_ms;
-    static const struct paxos_ballot none;
-    const struct mu_slice *record = &p->out.snapshot.records[part];
-    struct paxos_value *v = paxos_value_create(PAXOS_BATCH, record->data, record->len);
-    struct paxos_message m = {.type = PAXOS_MSG_SNAPSHOT,
-                              .position = p->out.position,
-                              .part = part,
-                              .parts = (uint32_t)p->out.snapshot.count,
-                              .members = paxos_members_copy(&p->out.members)};
-    paxos_message_add(&m, p->out.position, &none, v);
-    paxos_value_unref(v);
-    paxos_send(p, to, &m);
-    paxos_message_release(&m);
+    if (p->out.position >= m->position && p->out.position + 1 >= p->kept.first) {
+        send_part(p, to, 0);
+        return;
+    }
+    struct paxos_peer *peer = peers_find(p, to);
+    if (peer != NULL) {
+        peer->awaits_snapshot = true;
+    }
+    if (p->out.snapshot.copy == NULL) {
+        p->out.position = 0;
+        snapshot_begin(p, &p->out.snapshot);
+        serve_go_on(p);
+    }
 }
 
 void serve_on_fetch(struct paxos *p, uint64_t from, const struct paxos_message *m)
@@ -162,7 +195,7 @@ void serve_on_fetch(struct paxos *p, uint64_t from, const struct paxos_message *
     /* The first members are not in any value of the log. So a replica that starts at
      * position 1 gets a snapshot, which contains the members. */
     if (m->committed != 0 || m->position == 1 || m->position < p->kept.first) {
-        send_part(p, from, m->position, m->committed, m->part);
+        serve_part(p, from, m);
     } else {
         send_values(p, from, m->position);
     }
@@ -171,7 +204,7 @@ void serve_on_fetch(struct paxos *p, uint64_t from, const struct paxos_message *
 void serve_tick(struct paxos *p)
 {
     if (p->out.position != 0 && p->now_ms - p->out.used_ms > OUT_IDLE_MS) {
-        rlog_snapshot_release(&p->out.snapshot);
+        snapshot_drop(p, &p->out.snapshot);
         p->out.position = 0;
     }
 }

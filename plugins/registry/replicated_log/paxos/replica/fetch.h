@@ -24,6 +24,8 @@ void fetch_forget_map(struct paxos *p);
  * the map if this replica no longer keeps all of these values. The code does no I/O. */
 
 void serve_on_fetch(struct paxos *p, uint64_t from, const struct paxos_message *m);
+/* Make the next step of a snapshot. After the last step, send its first part. */
+void serve_go_on(struct paxos *p);
 /* Free a snapshot that no replica asks for any more. */
 void serve_tick(struct paxos *p);
 

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "common/alloc.h"
+#include "snapshot.h"
 
 static struct paxos_pending *expect(struct paxos *p, enum paxos_pending_kind kind)
 {
@@ -28,20 +29,65 @@ struct paxos_pending *paxos_journal_store(struct paxos *p,
     return expect(p, kind);
 }
 
-void paxos_journal_rewrite(struct paxos *p, bool is_needed)
+static void put_accepted(struct paxos_entries *out, const struct paxos *p)
 {
+    for (uint64_t at = p->accepted.first; at < paxos_ring_end(&p->accepted); at++) {
+        const struct paxos_record *r = paxos_ring_get(&p->accepted, at);
+        if (r != NULL) {
+            const struct paxos_entry e = {.kind = PAXOS_ENTRY_ACCEPT,
+                                          .position = at,
+                                          .ballot = r->ballot,
+                                          .committed = p->committed,
+                                          .value = r->value};
+            snapshot_add_entry(out, &e);
+        }
+    }
+}
+
+void paxos_journal_rewrite(struct paxos *p, struct paxos_entries *map, bool is_needed)
+{
+    struct paxos_effect *fx = paxos_emit(p, PAXOS_FX_REWRITE);
+    fx->is_needed = is_needed;
+    struct paxos_entry e = {.id = p->id,
+                            .status = p->status,
+                            .position = p->committed,
+                            .ballot = p->promised,
+                            .members = p->members};
+    static const enum paxos_entry_kind head[] = {PAXOS_ENTRY_IDENTITY, PAXOS_ENTRY_STATUS,
+                                                 PAXOS_ENTRY_PROMISE};
+    for (size_t i = 0; i < PLUG_COUNT_OF(head); i++) {
+        e.kind = (uint8_t)head[i];
+        snapshot_add_entry(&fx->entries, &e);
+    }
+    /* Only a VOTING or RECOVERING replica has a map. The accepted values come last: a
+     * replay can apply them only when the SNAPSHOT entry has restored the committed
+     * position. */
+    if (p->status == PAXOS_VOTING || p->status == PAXOS_RECOVERING) {
+        e.kind = PAXOS_ENTRY_SNAPSHOT;
+        snapshot_add_entry(&fx->entries, &e);
+        paxos_entries_move(&fx->entries, map);
+        put_accepted(&fx->entries, p);
+    }
+    paxos_entries_release(map);
     p->journal_bytes = 0;
-    paxos_emit(p, PAXOS_FX_REWRITE)->is_needed = is_needed;
     (void)expect(p, PAXOS_PENDING_NONE);
+}
+
+void paxos_journal_go_on(struct paxos *p)
+{
+    if (snapshot_step(p, &p->rewrite)) {
+        paxos_journal_rewrite(p, &p->rewrite.entries, false);
+    }
 }
 
 void paxos_journal_tidy(struct paxos *p)
 {
     /* A rewrite copies the whole map. So it is worth the cost only if the journal is
      * several times as long as the map. */
-    if (p->journal_bytes > PAXOS_REWRITE_BYTES &&
+    if (p->rewrite.copy == NULL && p->journal_bytes > PAXOS_REWRITE_BYTES &&
         p->journal_bytes > 4 * p->state.map.live_bytes) {
-        paxos_journal_rewrite(p, false);
+        snapshot_begin(p, &p->rewrite);
+        paxos_journal_go_on(p);
     }
 }
 

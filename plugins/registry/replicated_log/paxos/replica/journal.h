@@ -11,11 +11,16 @@
 struct paxos_pending *paxos_journal_store(struct paxos *p,
                                           const struct paxos_entry *e,
                                           enum paxos_pending_kind kind);
-/* Replace the journal by the entries of paxos_snapshot(). If that fails, the old journal
- * remains. Set is_needed if this replica cannot continue with the old journal. */
-void paxos_journal_rewrite(struct paxos *p, bool is_needed);
-/* Rewrite the journal if most of it is obsolete. */
+/* Replace the journal by the shortest list of entries that restores this replica. `map`
+ * has the entries of the current map, and is empty afterwards. If the rewrite fails, the
+ * old journal remains. Set is_needed if this replica cannot continue with the old
+ * journal. */
+void paxos_journal_rewrite(struct paxos *p, struct paxos_entries *map, bool is_needed);
+/* Begin a rewrite if most of the journal is obsolete. */
 void paxos_journal_tidy(struct paxos *p);
+/* Make the next step of that rewrite. The disk gets nothing of it before its last step.
+ */
+void paxos_journal_go_on(struct paxos *p);
 /* Remove and return the oldest write that the driver has not answered. The caller frees
  * it. NULL: all are answered. */
 struct paxos_pending *paxos_journal_take_pending(struct paxos *p);

@@ -2,12 +2,9 @@
 #include "replay.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "../machine.h"
 #include "chosen.h"
-#include "common/alloc.h"
 #include "votes.h"
 
 /* Apply the accepted values up to committed. */
@@ -104,79 +101,4 @@ int replay_entry(struct paxos *p, const struct paxos_entry *e, struct mu_error *
     }
     p->noted = p->committed;
     return rc;
-}
-
-struct builder {
-    struct mu_buf bytes;
-    /* ends[i]: where entry i ends in bytes. These are offsets, not pointers, because the
-     * buffer moves when it grows. */
-    size_t *ends;
-    size_t count;
-};
-
-static void put(struct builder *b, const struct paxos_entry *e)
-{
-    paxos_entry_encode(&b->bytes, e);
-    b->ends[b->count++] = b->bytes.len;
-}
-
-/* The map may be very large, so it is encoded directly into its entries. */
-static void put_map(struct builder *b, const struct rlog_state *state)
-{
-    size_t from = b->bytes.len;
-    size_t count =
-        rlog_state_encode(state, PAXOS_MAP_HEAD_BYTES, &b->bytes, &b->ends[b->count]);
-    for (size_t i = 0; i < count; i++) {
-        size_t end = b->ends[b->count++];
-        paxos_map_entry_finish(b->bytes.data + from, end - from);
-        from = end;
-    }
-}
-
-static void put_accepted(struct builder *b, const struct paxos *p)
-{
-    for (uint64_t at = p->accepted.first; at < paxos_ring_end(&p->accepted); at++) {
-        const struct paxos_record *r = paxos_ring_get(&p->accepted, at);
-        if (r != NULL) {
-            const struct paxos_entry e = {.kind = PAXOS_ENTRY_ACCEPT,
-                                          .position = at,
-                                          .ballot = r->ballot,
-                                          .committed = p->committed,
-                                          .value = r->value};
-            put(b, &e);
-        }
-    }
-}
-
-void paxos_snapshot(const struct paxos *p, struct rlog_snapshot *out)
-{
-    struct builder b = {0};
-    mu_buf_init(&b.bytes, SIZE_MAX / 2);
-    /* IDENTITY, STATUS, PROMISE and SNAPSHOT are the four entries besides the map and the
-     * accepted values. */
-    b.ends = plug_alloc((4 + rlog_state_records_max(&p->state) + p->accepted.count) *
-                        sizeof(*b.ends));
-    struct paxos_entry e = {.id = p->id,
-                            .status = p->status,
-                            .position = p->committed,
-                            .ballot = p->promised,
-                            .members = p->members};
-    static const enum paxos_entry_kind head[] = {PAXOS_ENTRY_IDENTITY, PAXOS_ENTRY_STATUS,
-                                                 PAXOS_ENTRY_PROMISE};
-    for (size_t i = 0; i < sizeof(head) / sizeof(head[0]); i++) {
-        e.kind = (uint8_t)head[i];
-        put(&b, &e);
-    }
-    /* Only a VOTING or RECOVERING replica has a map. The accepted values come last: a
-     * replay can apply them only when the SNAPSHOT entry has restored the committed
-     * position. */
-    if (p->status == PAXOS_VOTING || p->status == PAXOS_RECOVERING) {
-        e.kind = PAXOS_ENTRY_SNAPSHOT;
-        put(&b, &e);
-        put_map(&b, &p->state);
-        put_accepted(&b, p);
-    }
-    *out = (struct rlog_snapshot){.bytes = b.bytes, .count = b.count};
-    rlog_snapshot_divide(out, b.ends);
-    free(b.ends);
 }

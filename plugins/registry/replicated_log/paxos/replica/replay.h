@@ -1,9 +1,7 @@
-/* Restores a replica from the entries of its journal, and makes these entries. The code
- * does no I/O. */
+/* Restores a replica from the entries of its journal. The code does no I/O. */
 #ifndef PAXOS_REPLAY_H
 #define PAXOS_REPLAY_H
 
-#include "../../map/store_state.h"
 #include "../messages/wire.h"
 
 struct paxos;
@@ -12,9 +10,5 @@ struct paxos;
  * it. */
 MU_NODISCARD int
 replay_entry(struct paxos *p, const struct paxos_entry *e, struct mu_error *err);
-
-/* Return the contents of a rewritten journal: the shortest list of entries that restores
- * this replica. */
-void paxos_snapshot(const struct paxos *p, struct rlog_snapshot *out);
 
 #endif
