@@ -145,9 +145,11 @@ static void drop(struct link_client *c, const char *why)
     c->queue_at = 0;
     c->sent = c->queued;
     c->stream_id[0] = '\0';
+    /* In LINK_OFFERED, `redirect` only names the master that has answered a knock. */
+    bool follows = c->redirect != NULL && c->backoff_ms == BACKOFF_MIN_MS &&
+                   c->state != LINK_OFFERED;
     c->state = LINK_IDLE;
     if (c->master != NULL) {
-        bool follows = c->redirect != NULL && c->backoff_ms == BACKOFF_MIN_MS;
         c->state = LINK_WAITING;
         try_after_backoff(c);
         /* Follow the first redirect without a pause. Pause before following further

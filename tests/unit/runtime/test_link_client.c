@@ -35,7 +35,8 @@ struct fixture {
     bool has_no_patience; /* timers of 5 s or more fire after 100 ms */
     struct link_client *client;
     struct fake_master a, b;
-    uint64_t link; /* from the last call of `up` */
+    uint64_t link;  /* from the last call of `up` */
+    bool is_silent; /* `up` sends nothing */
     int ups, downs;
     char why[128]; /* from the last call of `down` */
     bool happened; /* a callback has run */
@@ -86,6 +87,10 @@ static void on_up(void *arg, uint64_t link)
     struct fixture *x = arg;
     x->ups++;
     x->link = link;
+    if (x->is_silent) {
+        x->happened = true;
+        return;
+    }
     struct mu_msg m;
     mu_msg_init(&m, MU_MSG_REGISTER);
     link_client_send(x->client, link, &m);
@@ -344,6 +349,40 @@ a_large_report_is_built_once_when_the_leader_has_answered_a_knock(void **state)
     }
 }
 
+static size_t many_tasks_at_first(void *arg)
+{
+    return ((const struct fixture *)arg)->ups == 0 ? 100 : 0;
+}
+
+static void on_next_turn(void *arg)
+{
+    struct fixture *x = arg;
+    assert_int_equal(x->ups, 1);
+    x->happened = true;
+}
+
+/* The agent's machine hears in the next turn that it has ended a link. If the next `up`
+ * came before that, the machine would take the new link for lost, and never register. */
+static void a_pause_follows_a_link_that_ends_between_knock_and_report(void **state)
+{
+    (void)state;
+    struct fixture *x = open_fixture();
+    x->a.knock_status = 204;
+    x->is_silent = true;
+    link_client_count_tasks(x->client, many_tasks_at_first);
+    link_client_set_master(x->client, x->a.address);
+    link_client_set_master(x->client, x->a.address); /* this resets the pause */
+    while (x->ups == 0) {
+        x->happened = false;
+        assert_true(test_host_run_until(x->th, &x->happened, TEST_LIMIT_MS));
+    }
+    link_client_reconnect(x->client, x->link);
+    x->is_silent = x->happened = false;
+    (void)x->host.timer_start(&x->host, 0, on_next_turn, x);
+    wait_for_stream(x, &x->a);
+    close_fixture(x);
+}
+
 struct guest {
     struct link_client *client;
     uint64_t link;
@@ -473,6 +512,7 @@ int main(void)
         cmocka_unit_test(the_start_of_a_long_refusal_is_reported),
         cmocka_unit_test(
             a_large_report_is_built_once_when_the_leader_has_answered_a_knock),
+        cmocka_unit_test(a_pause_follows_a_link_that_ends_between_knock_and_report),
         cmocka_unit_test(the_leader_invites_an_agent_when_it_has_room_for_the_report),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
