@@ -62,6 +62,10 @@ static void on_master_told(struct sim *s, struct event *e)
 void sim_agent_cut(struct sim *s, size_t i)
 {
     struct agent_node *n = &s->agents[i];
+    if (s->links != NULL) {
+        s->cuts++;
+        sim_link_cut(s, i);
+    }
     if (!n->conn.open) {
         return;
     }
@@ -91,6 +95,10 @@ static void on_closed(struct sim *s, struct event *e)
 void sim_agent_close(struct sim *s, size_t i)
 {
     struct conn *c = &s->agents[i].conn;
+    if (s->links != NULL) {
+        sim_link_close(s, i);
+        return;
+    }
     c->master_link = 0;
     /* Only the seeds for jobs need a last message: it shuts the agent down. */
     if (s->jobs == NULL || c->to_agent_at < s->now.mono_ms) {
@@ -176,12 +184,29 @@ static void on_to_master(struct sim *s, struct event *e)
 static void send(struct sim *s, size_t i, struct agent_effect *fx);
 
 /* The agent's driver answers PREPARE, and its machine never sees that message. */
-static void on_prepare(struct sim *s, size_t i, const struct mu_msg *m)
+void sim_agent_hear(struct sim *s, size_t i, uint64_t link, const struct mu_msg *m)
 {
-    struct agent_effect fx = {.link = s->agents[i].conn.agent_link};
-    if (sim_ahead_hear(s, i, m, &fx.msg)) {
+    struct agent_effect fx = {.type = AGENT_FX_SEND, .link = link};
+    if (m->type != MU_MSG_PREPARE) {
+        sim_agent_step(
+            s, i,
+            &(struct agent_event){.type = AGENT_EV_MESSAGE, .link = link, .msg = m});
+    } else if (sim_ahead_hear(s, i, m, &fx.msg)) {
         send(s, i, &fx);
         mu_msg_release(&fx.msg);
+    }
+}
+
+void sim_agent_note_leader(
+    struct sim *s, size_t i, const struct mu_msg *m, uint64_t epoch, bool keeps_link)
+{
+    struct agent_node *n = &s->agents[i];
+    if (keeps_link && (m->type == MU_MSG_REGISTERED || m->type == MU_MSG_REREGISTERED)) {
+        sim_check_leaves(s, i, m->epoch);
+        n->newest_epoch = m->epoch;
+    }
+    if (epoch == n->newest_epoch) {
+        n->newest_at = s->now.mono_ms;
     }
 }
 
@@ -199,22 +224,10 @@ static void on_to_agent(struct sim *s, struct event *e)
     }
     for (int times = sim_chance(s, s->faults.duplicate) ? 2 : 1;
          times > 0 && sim_agent_runs(s, e); times--) {
-        struct agent_event ev = {
-            .type = AGENT_EV_MESSAGE, .link = n->conn.agent_link, .msg = &m};
-        if (m.type == MU_MSG_PREPARE) {
-            on_prepare(s, e->agent, &m);
-        } else {
-            sim_agent_step(s, e->agent, &ev);
-        }
+        sim_agent_hear(s, e->agent, n->conn.agent_link, &m);
     }
-    bool registers = m.type == MU_MSG_REGISTERED || m.type == MU_MSG_REREGISTERED;
-    if (registers && n->conn.open && n->conn.gen == e->number) {
-        sim_check_leaves(s, e->agent, m.epoch);
-        n->newest_epoch = m.epoch;
-    }
-    if (e->token == n->newest_epoch) {
-        n->newest_at = s->now.mono_ms;
-    }
+    sim_agent_note_leader(s, e->agent, &m, e->token,
+                          n->conn.open && n->conn.gen == e->number);
     mu_msg_release(&m);
 }
 
@@ -275,8 +288,10 @@ static void on_leader_told(struct sim *s, struct event *e)
         n->leader = sim_rand(s, 0, s->master_count - 1);
         sim_agent_later(s, e->agent, sim_rand(s, 200, 20000), "leader", on_leader_told);
     }
-    if (n->conn.open && (n->conn.master != n->leader ||
-                         n->conn.master_gen != s->masters[n->leader].gen)) {
+    if (s->links != NULL) {
+        sim_link_name_leader(s, e->agent, n->leader);
+    } else if (n->conn.open && (n->conn.master != n->leader ||
+                                n->conn.master_gen != s->masters[n->leader].gen)) {
         sim_agent_cut(s, e->agent);
     }
 }
@@ -290,7 +305,11 @@ void sim_agent_new_leader(struct sim *s, size_t i)
 
 void sim_agent_deliver(struct sim *s, size_t i, const struct mu_msg *m)
 {
-    transmit(s, i, m, &s->agents[i].conn.to_agent_at, "to_agent", on_to_agent);
+    if (s->links != NULL) {
+        sim_link_deliver(s, i, m);
+    } else {
+        transmit(s, i, m, &s->agents[i].conn.to_agent_at, "to_agent", on_to_agent);
+    }
 }
 
 /* ---- containers ---- */
@@ -598,8 +617,19 @@ static void compact(struct sim *s, size_t i)
 static void send(struct sim *s, size_t i, struct agent_effect *fx)
 {
     struct agent_node *n = &s->agents[i];
-    if (n->conn.open && fx->link == n->conn.agent_link) {
+    if (s->links != NULL) {
+        sim_link_apply(s, i, fx);
+    } else if (n->conn.open && fx->link == n->conn.agent_link) {
         transmit(s, i, &fx->msg, &n->conn.to_master_at, "from_agent", on_to_master);
+    }
+}
+
+static void reconnect(struct sim *s, size_t i, const struct agent_effect *fx)
+{
+    if (s->links != NULL) {
+        sim_link_apply(s, i, fx);
+    } else {
+        sim_agent_cut(s, i);
     }
 }
 
@@ -624,9 +654,7 @@ static void apply(struct sim *s, size_t i, struct agent_effect *fx)
         send(s, i, fx);
         break;
     case AGENT_FX_RECONNECT:
-        if (s->agents[i].conn.open) {
-            sim_agent_cut(s, i);
-        }
+        reconnect(s, i, fx);
         break;
     case AGENT_FX_RECOVER:
         sim_agent_later(s, i, sim_rand(s, 1, 100), "recovered", on_recovered);
@@ -778,7 +806,7 @@ void sim_agent_start(struct sim *s, size_t i)
     }
     n->newest_at = s->now.mono_ms;
     sim_agent_step(s, i, &(struct agent_event){.type = AGENT_EV_REPLAYED});
-    connect_later(s, i);
+    (s->links != NULL ? sim_link_start_agent : connect_later)(s, i);
 }
 
 void sim_agent_crash(struct sim *s, size_t i)
@@ -790,6 +818,9 @@ void sim_agent_crash(struct sim *s, size_t i)
     s->crashes++;
     sim_note(s, "agent %zu dies", i);
     sim_agent_cut(s, i);
+    if (s->links != NULL) {
+        sim_link_end_agent(s, i);
+    }
     n->up = false;
     n->gen++;
     agent_destroy(n->a);

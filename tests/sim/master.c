@@ -131,6 +131,10 @@ void sim_master_elected(struct sim *s, size_t k, uint64_t epoch)
 
 static void cut_agents(struct sim *s, size_t k)
 {
+    if (s->links != NULL) {
+        sim_link_stop_leading(s, k);
+        return;
+    }
     for (size_t i = 0; i < s->agent_count; i++) {
         if (s->agents[i].conn.master == k) {
             sim_agent_cut(s, i);
@@ -176,6 +180,12 @@ void sim_master_abdicate(struct sim *s, size_t k)
     }
 }
 
+static bool has_link(const struct sim *s, size_t i, size_t k, uint64_t link)
+{
+    const struct conn *c = &s->agents[i].conn;
+    return c->open && c->master == k && c->master_link == link;
+}
+
 static void send(struct sim *s, size_t k, uint64_t link, const struct mu_msg *m)
 {
     if (link == s->masters[k].scheduler_link) {
@@ -196,7 +206,7 @@ static void send(struct sim *s, size_t k, uint64_t link, const struct mu_msg *m)
         sim_check_launch_over(s, k, m->tasks[0]->executor->id.s);
     }
     for (size_t i = 0; i < s->agent_count; i++) {
-        if (s->agents[i].conn.open && s->agents[i].conn.master_link == link) {
+        if (has_link(s, i, k, link)) {
             sim_operator_look(s, k, i, m);
             sim_agent_deliver(s, i, m);
         }
@@ -216,7 +226,7 @@ static void close_link(struct sim *s, size_t k, uint64_t link)
         return;
     }
     for (size_t i = 0; i < s->agent_count; i++) {
-        if (s->agents[i].conn.open && s->agents[i].conn.master_link == link) {
+        if (has_link(s, i, k, link)) {
             sim_agent_close(s, i);
         }
     }
@@ -474,6 +484,9 @@ void sim_master_start(struct sim *s, size_t k)
     n->scheduler = scheduler_create(&sc);
     if (s->jobs != NULL) {
         sim_jobs_start(s, k);
+    }
+    if (s->links != NULL) {
+        sim_link_start_master(s, k);
     }
     sim_note(s, "master %zu starts", k);
     sim_election_start(s, k);

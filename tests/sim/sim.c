@@ -398,6 +398,9 @@ void sim_run_until(struct sim *s, uint64_t mono_ms)
         e->run(s, e);
         event_free(e);
         sim_check_always(s);
+        if (s->links != NULL) {
+            sim_check_links(s);
+        }
         if (s->jobs == NULL) {
             sim_check_waiting(s);
             sim_check_health(s);
@@ -411,6 +414,7 @@ void sim_run_until(struct sim *s, uint64_t mono_ms)
 
 void sim_release(struct sim *s)
 {
+    sim_links_release(s); /* first, because it adds events */
     for (struct mu_heap_node *n = mu_heap_pop(&s->heap); n != NULL;
          n = mu_heap_pop(&s->heap)) {
         event_free(mu_container_of(n, struct event, node));
@@ -477,6 +481,7 @@ static void run_seed(struct sim *s, uint64_t seed, bool trace)
     if (sim_rand(s, 0, 1) == 0) {
         choose_sizes(s);
     }
+    sim_links_start(s);
     if (seed >= SIM_JOB_SEEDS) {
         run_jobs(s);
         return;

@@ -19,6 +19,7 @@
  *   permits.c   standbys depose a leader that is silent
  *   store.c     the registries, which refuse the batches of an old leader
  *   agent.c     the agents with their journals, containers and links
+ *   links.c     the real code of core/link, with knocks, on the connections of wire.c
  *   probes.c    the checks of tasks
  *   launches.c  the progress of slow launches
  *   ahead.c     what agents fetch before an old instance stops
@@ -81,6 +82,8 @@
 /* In seeds with this digit of thousands, masters load and drop their state in many steps,
  * and users change apps while tasks are loaded. */
 #define SIM_SLOW_LOAD_THOUSAND 7u
+/* Seeds with this digit load slowly too, and run the real link (links.c). */
+#define SIM_LINK_THOUSAND 8u
 /* The masters' --agent_reregister_timeout. */
 #define SIM_REREGISTER_MS 600000u
 /* Faults and the user's commands end at this time. */
@@ -356,6 +359,9 @@ struct sim {
 
     struct sim_traffic *traffic; /* NULL: no host sends traffic to tasks */
 
+    struct sim_links *links; /* NULL: agent.c imitates the links */
+    struct wire *wire;       /* of `links` */
+
     struct sim_jobs *jobs; /* NULL: the masters have no job scheduler */
 
     size_t rival_count;
@@ -496,6 +502,11 @@ void sim_agent_crash(struct sim *s, size_t i);
 void sim_agent_lose(struct sim *s, size_t i, bool loses_journal);
 /* Send a message from the agent's master to the agent, with the delay of the link. */
 void sim_agent_deliver(struct sim *s, size_t i, const struct mu_msg *m);
+/* Pass a message of a master to agent i. */
+void sim_agent_hear(struct sim *s, size_t i, uint64_t link, const struct mu_msg *m);
+/* Agent i has handled m, which the leader of this epoch has sent. */
+void sim_agent_note_leader(
+    struct sim *s, size_t i, const struct mu_msg *m, uint64_t epoch, bool keeps_link);
 /* Break the connection. Both ends notice the break later. */
 void sim_agent_cut(struct sim *s, size_t i);
 /* The master closes the connection. What it has sent still arrives. */
@@ -522,6 +533,28 @@ struct container *sim_container(struct sim *s, size_t i, const char *id);
 /* The container ends, if it runs. */
 void sim_container_end(
     struct sim *s, size_t i, struct container *c, int wait_status, const char *message);
+
+/* links.c. The functions of the first group work in all seeds. */
+void sim_links_start(struct sim *s);
+void sim_links_release(struct sim *s);
+/* Master k has begun to accept agents. */
+void sim_link_opened(struct sim *s, size_t k);
+/* The app scheduler of master k has loaded a slice of its tasks. */
+void sim_link_note_loading(struct sim *s, size_t k, bool has_more);
+
+void sim_link_start_agent(struct sim *s, size_t i);
+void sim_link_end_agent(struct sim *s, size_t i);
+void sim_link_name_leader(struct sim *s, size_t i, size_t k);
+/* Apply AGENT_FX_SEND or AGENT_FX_RECONNECT. */
+void sim_link_apply(struct sim *s, size_t i, const struct agent_effect *fx);
+void sim_link_start_master(struct sim *s, size_t k);
+/* Master k has stepped down or died. */
+void sim_link_stop_leading(struct sim *s, size_t k);
+/* These do the work of the functions sim_agent_...() with the same names. */
+void sim_link_deliver(struct sim *s, size_t i, const struct mu_msg *m);
+void sim_link_cut(struct sim *s, size_t i);
+void sim_link_close(struct sim *s, size_t i);
+void sim_check_links(struct sim *s);
 
 /* probes.c: the answer to AGENT_FX_PROBE */
 void sim_probe(struct sim *s, size_t i, const struct agent_effect *fx);

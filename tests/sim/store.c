@@ -273,6 +273,7 @@ static void on_recover(struct sim *s, struct event *e)
     sim_master_step(s, k, &done);
     struct scheduler_event connected = {.type = SCHED_EV_CONNECTED};
     sim_scheduler_step(s, k, &connected);
+    sim_link_opened(s, k);
     sim_decliner_join(s, k);
     sim_rivals_join(s, k);
     if (s->jobs != NULL) {
@@ -305,7 +306,7 @@ static void load_apps(struct sim *s, size_t k, const char *prefix)
 
 bool sim_loads_slowly(const struct sim *s)
 {
-    return s->seed / 1000 % 10 == SIM_SLOW_LOAD_THOUSAND;
+    return s->seed / 1000 % 10 == SIM_SLOW_LOAD_THOUSAND || s->links != NULL;
 }
 
 /* In some seeds the tasks take a while, and the user changes apps meanwhile. */
@@ -318,12 +319,14 @@ static void on_load_tasks(struct sim *s, struct event *e)
     if (!sim_loads_slowly(s) || s->user_off || s->app_count == 0 ||
         sim_rand(s, 0, 4) == 0) {
         load_apps(s, k, SCHED_TASK_KEYS);
+        sim_link_note_loading(s, k, false);
         sim_scheduler_step(s, k, &(struct scheduler_event){.type = SCHED_EV_LOADED});
         return;
     }
     struct app_truth *t = &s->apps[sim_rand(s, 0, s->app_count - 1)];
     mu_auto_free char *prefix = scheduler_task_prefix(t->id);
     load_apps(s, k, prefix);
+    sim_link_note_loading(s, k, true);
     sim_scheduler_step(
         s, k, &(struct scheduler_event){.type = SCHED_EV_APP_LOADED, .text = t->id});
     if (sim_takes(s, k, t->id)) {
