@@ -23,6 +23,7 @@
 #include "user.h"
 
 #define NAT_BUCKETS 1024u
+#define NAT_HELD_MAX 32u
 #define NAT_SCRATCH 4096u
 #define NAT_METRIC_ROOTS "containerizer/mesos/filesystem/containers_new_rootfs"
 #define NAT_METRIC_ROOT_ERRORS "containerizer/mesos/provisioner/remove_container_errors"
@@ -33,6 +34,7 @@ struct nat_images;
 struct nat_link;
 struct nat_networks;
 struct nat_recovery;
+struct nat_start;
 struct nat_tool;
 
 struct nat_instance {
@@ -82,6 +84,16 @@ struct nat_instance {
 
     /* connections and processes */
     struct nat_nursery nursery; /* starts supervisors */
+    struct {                    /* the queue of container/start.c */
+        struct nat_start *first, *last;
+        size_t working;
+    } starts;
+    size_t starting; /* the number of containers in the state NAT_IS_STARTING */
+    struct {         /* see hold_start() in container/supervisor.c */
+        struct mu_container_id ids[NAT_HELD_MAX];
+        size_t count;
+        struct mu_timer *timer;
+    } held;
     struct nat_link *links;
     /* The read buffer of all links. It is in use only between libuv's alloc callback and
      * the read callback. */

@@ -18,6 +18,7 @@
 #include <cmocka.h>
 
 #include "base/alloc.h"
+#include "container/container.h"
 #include "cut_output.h"
 #include "instance.h"
 
@@ -402,6 +403,37 @@ static void supervisor_killed_ends_the_container_without_status(void **state)
     kit_assert_nothing_left(k, "c1");
 }
 
+static void on_never(void *arg)
+{
+    (void)arg;
+    fail();
+}
+
+static void a_held_start_is_reported_before_the_end_or_by_the_timer(void **state)
+{
+    struct kit *k = *state;
+    struct nat_instance *n = k->instance;
+    struct kit_answer a = {0};
+    n->starting += 100; /* as if the starts of other containers hung */
+    n->held.timer = n->host->timer_start(n->host, 600000, on_never, NULL);
+    kit_launch_task(k, "c1", kit_task("exec sleep 1000"), &a);
+    for (int i = 0; i < 10000 && n->held.count == 0 && !a.done; i++) {
+        kit_pause(k, 1);
+    }
+    assert_false(a.done);
+    /* Without the held report, the launch would fail although the command has run. */
+    assert_int_equal(kill(nat_container_find(n, "c1")->supervisor, SIGKILL), 0);
+    kit_wait(k, &a.done);
+    assert_int_equal(a.status, 0);
+    assert_false(kit_wait_exit(k, "c1")->how.has_status);
+    n->host->timer_cancel(n->host, n->held.timer);
+    n->held.timer = NULL;
+    kit_launch(k, "c2", "exec sleep 1000");
+    assert_int_equal(kit_destroy(k, "c1"), 0);
+    assert_int_equal(kit_destroy(k, "c2"), 0);
+    assert_int_equal(n->starting, 100);
+}
+
 static void killed_nursery_process_is_replaced_and_containers_keep_running(void **state)
 {
     struct kit *k = *state;
@@ -704,6 +736,7 @@ static void user_is_switched(void **state)
         KIT_TEST(destroy_kills_processes_that_ignore_signals_or_are_stopped),            \
         KIT_TEST(destroy_right_after_launch_answers_both_calls),                         \
         KIT_TEST(supervisor_killed_ends_the_container_without_status),                   \
+        KIT_TEST(a_held_start_is_reported_before_the_end_or_by_the_timer),               \
         KIT_TEST(killed_nursery_process_is_replaced_and_containers_keep_running),        \
         KIT_TEST(supervisor_ignores_signals_that_are_sent_to_its_pid),                   \
         KIT_TEST(usage_reports_cpu_time_memory_processes_and_limits),                    \

@@ -359,20 +359,26 @@ static void agent_may_stop_during_a_launch_or_a_destroy(void **state)
     for (int turns = 0; turns < 8; turns++) {
         struct kit *k = kit_open(launcher, *state, NULL);
         kit_recover(k, NULL, 0, true); /* destroys the previous round's container */
-        struct kit_answer a = {0}, b = {0};
+        /* Some of these launches wait in the queue of container/start.c. */
+        static const char *const others[] = {"c2", "c3", "c4", "c5", "c6"};
+        struct kit_answer a = {0}, b = {0}, more[5] = {0};
         kit_launch_task(k, "c1", kit_task("sleep 1000"), &a);
+        for (size_t i = 0; i < 5; i++) {
+            kit_launch_task(k, others[i], kit_task("sleep 1000"), &more[i]);
+        }
         test_host_turn(k->th, turns);
         if (turns % 2 == 1) {
             kit_destroy_async(k, "c1", &b);
         }
         /* This fails the test if a descriptor, a handle or an answer is left. */
         kit_close(k);
-        assert_true(a.done);
+        assert_true(a.done && more[4].done);
         assert_true(b.done || turns % 2 == 0);
     }
     struct kit *k = kit_open(launcher, *state, NULL);
     kit_recover(k, NULL, 0, true);
     kit_assert_nothing_left(k, "c1");
+    kit_assert_nothing_left(k, "c6");
     kit_close(k);
 }
 

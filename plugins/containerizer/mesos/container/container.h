@@ -43,6 +43,7 @@ struct nat_container {
     /* The supervisor is gone, but other programs of the container, such as health checks,
      * still run. */
     bool is_ending;
+    bool is_start_held; /* NAT_STARTED has arrived, but the machine does not know yet */
 
     struct nat_image_wait *image_wait; /* set while waiting for the image */
     struct nat_network *network;       /* NULL: it uses the host's network */

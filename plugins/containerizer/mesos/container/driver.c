@@ -361,6 +361,8 @@ void nat_driver_step(struct nat_container *c, const struct nat_event *ev)
     const struct mu_host *h = c->n->host;
     nat_machine_step(&c->machine, ev, &fx);
     if (c->machine.state != before) {
+        c->n->starting += c->machine.state == NAT_IS_STARTING;
+        c->n->starting -= before == NAT_IS_STARTING;
         h->log(h, MU_TRACE, "native container moves", "container=%s from=%s to=%s",
                c->id.s, nat_state_name(before), nat_state_name(c->machine.state));
     }
@@ -391,5 +393,7 @@ static void stop_one(struct nat_container *c)
 
 void nat_driver_stop(struct nat_instance *n)
 {
+    n->host->timer_cancel(n->host, n->held.timer);
+    n->held.timer = NULL;
     nat_containers_visit(n, stop_one);
 }

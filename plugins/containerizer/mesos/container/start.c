@@ -11,6 +11,9 @@
 #include "rootfs/rootfs.h"
 #include "spawn.h"
 
+/* The nursery forks one supervisor at a time, so more workers would only wait for it. */
+#define WORKERS_MAX 3u
+
 static void start_free(struct nat_start *st)
 {
     free(st->state_dir);
@@ -58,9 +61,8 @@ static void let_go(struct nat_start *st)
     }
 }
 
-static void on_started(void *arg)
+static void finish(struct nat_start *st)
 {
-    struct nat_start *st = arg;
     struct nat_container *c = st->c;
     if (c != NULL) {
         c->start = NULL;
@@ -71,6 +73,32 @@ static void on_started(void *arg)
         st->started_cb(c, st);
     }
     start_free(st);
+}
+
+static void on_started(void *arg);
+
+static void work_on_queue(struct nat_instance *n)
+{
+    while (n->starts.first != NULL && n->starts.working < WORKERS_MAX) {
+        struct nat_start *st = n->starts.first;
+        n->starts.first = st->next;
+        if (st->c == NULL || n->is_stopping) {
+            st->code = -ECANCELED;
+            finish(st);
+        } else {
+            n->starts.working++;
+            plug_jobs_work(&n->jobs, start, on_started, st);
+        }
+    }
+}
+
+static void on_started(void *arg)
+{
+    struct nat_start *st = arg;
+    struct nat_instance *n = st->n;
+    n->starts.working--;
+    finish(st);
+    work_on_queue(n);
 }
 
 void nat_start_begin(struct nat_container *c, nat_started_cb started_cb)
@@ -100,7 +128,9 @@ void nat_start_begin(struct nat_container *c, nat_started_cb started_cb)
                             (nat_rights_namespaces(c->task).flags & NAT_OWN_MOUNTS) == 0,
     };
     c->start = st;
-    plug_jobs_work(&n->jobs, start, on_started, st);
+    *(n->starts.first != NULL ? &n->starts.last->next : &n->starts.first) = st;
+    n->starts.last = st;
+    work_on_queue(n);
 }
 
 void nat_start_abandon(struct nat_container *c)

@@ -1,10 +1,10 @@
 /* Starts the supervisor process of a container.
  *
  * A worker thread creates the state directory and starts the process, because both may
- * wait for the disk. The supervisor does nothing until it receives the launch request,
- * and it exits if its connection ends before that. So a launch that is cancelled
- * meanwhile only has to close the connection. Call these functions on the loop thread
- * only. */
+ * wait for the disk. If many containers start, they wait in a queue for a few workers.
+ * The supervisor does nothing until it receives the launch request, and it exits if its
+ * connection ends before that. So a launch that is cancelled meanwhile only has to close
+ * the connection. Call these functions on the loop thread only. */
 #ifndef NAT_CONTAINER_START_H
 #define NAT_CONTAINER_START_H
 
@@ -22,6 +22,7 @@ struct nat_start {
     struct mu_error err;
 
     /* internal */
+    struct nat_start *next; /* in the queue */
     struct nat_instance *n;
     struct nat_container *c; /* NULL: the container was freed meanwhile */
     struct mu_container_id id;

@@ -21,6 +21,52 @@
 #include "start.h"
 #include "user.h"
 
+/* While more than FEW_STARTING containers start, reports wait for at most HOLD_MS. */
+#define FEW_STARTING 4u
+#define HOLD_MS 20u
+
+/* ---- reports of starts ---- */
+
+static void report_start(struct nat_container *c)
+{
+    if (c != NULL && c->is_start_held) {
+        c->is_start_held = false;
+        c->handle(c, &(struct nat_event){.type = NAT_EV_STARTED});
+    }
+}
+
+static void report_starts(struct nat_instance *n)
+{
+    n->host->timer_cancel(n->host, n->held.timer);
+    n->held.timer = NULL;
+    for (size_t i = 0; i < n->held.count; i++) {
+        report_start(nat_container_find(n, n->held.ids[i].s));
+    }
+    n->held.count = 0;
+}
+
+static void on_hold_over(void *arg)
+{
+    struct nat_instance *n = arg;
+    n->held.timer = NULL;
+    report_starts(n);
+}
+
+/* Each report costs three synced writes and several messages on its way to the scheduler
+ * and back. Reports of one turn share these, which leaves more processor time to the
+ * containers that still start. For the machine, a held report is only a late message. */
+static void hold_start(struct nat_container *c)
+{
+    struct nat_instance *n = c->n;
+    c->is_start_held = true;
+    n->held.ids[n->held.count++] = c->id;
+    if (n->starting <= n->held.count + FEW_STARTING || n->held.count == NAT_HELD_MAX) {
+        report_starts(n);
+    } else if (n->held.timer == NULL) {
+        n->held.timer = n->host->timer_start(n->host, HOLD_MS, on_hold_over, n);
+    }
+}
+
 /* ---- the supervisor's messages ---- */
 
 /* Log that the container runs without its name server, or without some kind of
@@ -72,7 +118,7 @@ static void on_message(void *arg, const struct nat_message *m)
     case NAT_STARTED:
         c->supervisor = (pid_t)m->pid;
         nat_containers_protect(c->n);
-        c->handle(c, &(struct nat_event){.type = NAT_EV_STARTED});
+        hold_start(c);
         break;
     case NAT_FAILED:
     case NAT_EXITED:
@@ -126,6 +172,7 @@ static void on_execs_ended(struct nat_instance *n, const struct mu_container_id 
 static void on_ended(void *arg)
 {
     struct nat_container *c = arg;
+    report_start(c); /* the start comes before the end */
     nat_link_close(c->link);
     c->link = NULL;
     nat_reap(c->n, c->supervisor);
