@@ -181,8 +181,8 @@ int workers_run(struct workers *w, mu_cb work, mu_cb done, void *arg)
         mu_list_remove(&j->link);
         w->waiting_count--;
     }
-    uv_cond_signal(&w->wake);
     uv_mutex_unlock(&w->lock);
+    uv_cond_signal(&w->wake); /* after the unlock, or the thread would wait again */
     if (rc < 0) {
         free(j);
         return rc;
