@@ -82,6 +82,7 @@ struct mrt_request {
     const struct resource *resource; /* see routes.c; NULL: unknown URL */
     bool is_stream;                  /* the answer has no end (/v2/events) */
     bool changes_one_app;            /* only the definition of the app `id` */
+    bool needs_jobs;                 /* it has named a job that was not loaded */
     /* The handler, if the request changes something. requests/calls.c sets it. */
     void (*run)(struct mrt_call *c);
     char id[MU_APP_ID_MAX]; /* the URL's app or group, absolute */

@@ -330,11 +330,31 @@ static void a_release_cannot_name_the_job_of_another_team(void **state)
                  "{\"release\":{\"before\":[\"own\",\"team-b.migrate\"]}}");
     assert_int_equal(x->status, 403);
     assert_non_null(strstr(mu_buf_str(&x->body), "the job 'team-b.migrate'"));
-    c.f->job_code = MU_E_UNAVAILABLE; /* the jobs are being loaded */
-    x = fake_ask(c.f, "PUT", "/v2/apps/team-a/web",
-                 "{\"release\":{\"before\":[\"team-a.migrate\"]}}");
-    assert_int_equal(x->status, 503);
     assert_null(c.f->commands);
+    fake_close(c.f);
+}
+
+/* The rights for a job cannot be checked before the job is loaded. */
+static void a_release_that_names_a_new_job_waits_until_the_jobs_are_loaded(void **state)
+{
+    (void)state;
+    static const char body[] = "{\"release\":{\"before\":[\"team-a.migrate\"]}}";
+    struct cluster c;
+    open_cluster(&c);
+    c.f->principal = "ann";
+    c.f->job_code = MU_E_UNAVAILABLE;
+    const struct mu_http_exchange *x = fake_ask(c.f, "PUT", "/v2/apps/team-a/web", body);
+    fake_advance(c.f, 6000);
+    assert_int_equal(x->status, 503);
+    assert_non_null(strstr(mu_buf_str(&x->body), "still loading"));
+    x = fake_ask(c.f, "PUT", "/v2/apps/team-a/web", body);
+    fake_advance(c.f, 1000);
+    assert_int_equal(x->status, 0);
+    assert_null(c.f->commands);
+    c.f->job_code = 0;
+    fake_advance(c.f, 100);
+    assert_non_null(c.f->commands);
+    fake_conflict(c.f, "d");
     fake_close(c.f);
 }
 
@@ -526,6 +546,7 @@ int main(void)
         cmocka_unit_test(an_app_cannot_run_as_a_forbidden_user),
         cmocka_unit_test(a_container_cannot_run_as_a_forbidden_user),
         cmocka_unit_test(a_release_cannot_name_the_job_of_another_team),
+        cmocka_unit_test(a_release_that_names_a_new_job_waits_until_the_jobs_are_loaded),
         cmocka_unit_test(a_read_only_user_cannot_change_anything),
         cmocka_unit_test(a_change_of_a_group_leaves_hidden_apps_alone),
         cmocka_unit_test(a_group_with_a_hidden_subgroup_cannot_be_deleted),

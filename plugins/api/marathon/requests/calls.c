@@ -152,6 +152,15 @@ static void begin_again(struct mrt_request *rq)
     mrt_call_begin(rq, rq->run);
 }
 
+static void hand_to_standby(struct mrt_call *c, int code)
+{
+    /* The request outlives the call, which is freed here. */
+    struct mrt_request rq = c->rq;
+    rq.m->host->http_on_close(rq.x, NULL, NULL);
+    mrt_call_end(c);
+    mrt_standby_take(&rq, code, begin_again);
+}
+
 /* Run the calls in order, until a call submits a command. If this process does not lead
  * any more, standby.c keeps the waiting requests or forwards them to the new leader. */
 static void pump(struct mrt *m)
@@ -167,11 +176,7 @@ static void pump(struct mrt *m)
         struct mrt_call *c = m->calls;
         int ready = mrt_readiness_for(&c->rq, mrt_refresh_leadership(m));
         if (ready < 0) {
-            /* The request outlives the call, which is freed here. */
-            struct mrt_request rq = c->rq;
-            m->host->http_on_close(rq.x, NULL, NULL);
-            mrt_call_end(c);
-            mrt_standby_take(&rq, ready, begin_again);
+            hand_to_standby(c, ready);
         } else {
             c->rq.run(c); /* ends the call or submits a command */
         }
@@ -293,7 +298,12 @@ static bool check_permission(struct mrt_call *c, const struct mu_command_request
     struct mu_buf why;
     mu_buf_init(&why, 4096);
     int status = mrt_refusal(&c->rq.viewer, cmd, &why);
-    if (status != 0) {
+    if (status == 503 && !c->rq.needs_jobs) {
+        /* Clients do not repeat a change, so it waits for the jobs as for the apps. */
+        c->rq.needs_jobs = true;
+        mrt_answer_forget(c->rq.m, c->rq.x);
+        hand_to_standby(c, MU_E_UNAVAILABLE);
+    } else if (status != 0) {
         mrt_call_refuse(c, status, "%s", mu_buf_str(&why));
     }
     mu_buf_release(&why);

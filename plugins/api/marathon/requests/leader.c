@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/job_view.h"
+
 struct readiness {
     struct mrt *m;
     bool recovered;
@@ -61,10 +63,21 @@ int mrt_refresh_leadership(struct mrt *m)
     return x.recovered ? 0 : MU_E_UNAVAILABLE;
 }
 
+static void ignore_row(void *arg, const void *row)
+{
+    (void)arg;
+    (void)row;
+}
+
 int mrt_readiness_for(const struct mrt_request *rq, int code)
 {
     const struct mu_core *core = rq->m->core;
     struct readiness x = {rq->m, false};
+    /* While the jobs are loaded, every id gives this answer. */
+    if (rq->needs_jobs &&
+        core->query(core, PLUG_Q_JOB, "", ignore_row, NULL) == MU_E_UNAVAILABLE) {
+        return MU_E_UNAVAILABLE;
+    }
     if (code == MU_E_UNAVAILABLE && rq->changes_one_app) {
         (void)core->query(core, MU_Q_SCHEDULER, rq->id, on_scheduler, &x);
     }

@@ -10,7 +10,8 @@
  * scheduler. */
 int mrt_refresh_leadership(struct mrt *m);
 /* `code` is the result of mrt_refresh_leadership(). Return it, or 0 if the leader has
- * loaded enough for this request already. The leader then loads that part first. */
+ * loaded enough for this request already. The leader then loads that part first. A
+ * request that needs the jobs gets MU_E_UNAVAILABLE until they are loaded. */
 int mrt_readiness_for(const struct mrt_request *rq, int code);
 /* The leading master, as far as this process knows. */
 struct mrt_leader {

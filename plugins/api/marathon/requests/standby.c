@@ -337,10 +337,10 @@ static bool try_now(struct mrt_passage *p, const struct situation *s)
 
 static void give_up(struct mrt_passage *p, const struct situation *s)
 {
-    if (s->code == MU_E_UNAVAILABLE) {
+    if (mrt_readiness_for(&p->rq, s->code) == MU_E_UNAVAILABLE) {
         struct mu_buf text;
         mu_buf_init(&text, 8192);
-        mrt_not_ready_text(p->rq.m, s->code, &text);
+        mrt_not_ready_text(p->rq.m, MU_E_UNAVAILABLE, &text);
         refuse(p, 503, mu_buf_str(&text));
         mu_buf_release(&text);
     } else if (p->why != NULL) {
