@@ -56,6 +56,13 @@ if dep_cmocka.found()
         test('reign', executable('test_reign', 'test_reign.c', 'reign_kit.c', dependencies: [test_dep, dep_ltdl],
                 c_args: '-DPLUGIN_DIR="@0@"'.format(meson.project_build_root() / 'plugins')),
             suite: 'unit', timeout: 120, depends: reign_plugins)
+        test('master_slices', executable('test_master_slices', 'test_master_slices.c', 'reign_kit.c', dependencies: [test_dep, dep_ltdl],
+                c_args: '-DPLUGIN_DIR="@0@"'.format(meson.project_build_root() / 'plugins'),
+                link_args: '-Wl,--wrap=master_step,--wrap=master_deadline_ms,--wrap=link_server_lag_ms,--wrap=registry_store_create'),
+            suite: 'unit', timeout: 120, depends: reign_plugins)
+        test('scheduler_slices', executable('test_scheduler_slices', 'test_scheduler_slices.c', dependencies: [test_dep, dep_jansson],
+                link_with: plugin_parts['framework_apps'], link_args: '-Wl,--wrap=scheduler_step,--wrap=scheduler_deadline_ms'),
+            suite: 'unit', timeout: 60)
         channels = executable('test_channels', 'test_channels.c', 'reign_kit.c', dependencies: [test_dep, dep_ltdl],
             c_args: '-DPLUGIN_DIR="@0@"'.format(meson.project_build_root() / 'plugins'))
         test('channels', channels, suite: 'unit', timeout: 120, depends: reign_plugins)

@@ -30,7 +30,9 @@ struct world {
     struct link_queue queue;
     struct mu_http_exchange x[AGENTS];
     int handled;
-    mu_cb turn; /* NULL: no timer runs */
+    uint64_t now_ms;
+    struct mu_http_route route; /* of a link server */
+    mu_cb turn;                 /* NULL: no timer runs */
     void *turn_arg;
 };
 
@@ -53,8 +55,7 @@ static void timer_cancel(const struct mu_host *h, struct mu_timer *timer)
 
 static uint64_t now_ms(const struct mu_host *h)
 {
-    (void)h;
-    return 1;
+    return ((const struct world *)h->impl)->now_ms;
 }
 
 static void begin_work(const struct mu_host *h, const char *what)
@@ -187,11 +188,60 @@ static void calls_on_open_links_are_never_refused(void **state)
     }
 }
 
+static uint64_t any_number(const struct mu_host *h)
+{
+    (void)h;
+    return 1;
+}
+
+static int http_serve(const struct mu_host *h,
+                      const struct mu_http_route *route,
+                      struct mu_error *err)
+{
+    (void)err;
+    ((struct world *)h->impl)->route = *route;
+    return 0;
+}
+
+static bool
+refuse(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    (void)arg, (void)x, (void)req;
+    return false;
+}
+
+static void the_lag_is_the_age_of_the_oldest_call_that_waits(void **state)
+{
+    (void)state;
+    static const struct link_server_events events = {.gate = refuse};
+    static const struct mu_http_header stream = {"Mesos-Stream-Id", "s"};
+    static struct world w;
+    agents_come(&w, 0);
+    w.host.random = any_number;
+    w.host.http_serve = http_serve;
+    struct link_server *s = link_server_create(&w.host, &events, NULL);
+    assert_int_equal(link_server_start(s, NULL), 0);
+    for (size_t i = 0; i < 3; i++) { /* the first call uses up the turn */
+        w.now_ms = 100 * i;
+        w.x[i].req = (struct mu_http_request){
+            .headers = &stream, .header_count = 1, .body_len = LINK_QUEUE_TURN_BYTES};
+        w.route.handler(w.route.arg, &w.x[i], &w.x[i].req);
+    }
+    w.now_ms = 350;
+    assert_int_equal(link_server_lag_ms(s), 250);
+    next_turn(&w);
+    assert_int_equal(link_server_lag_ms(s), 150);
+    next_turn(&w);
+    assert_int_equal(link_server_lag_ms(s), 0);
+    link_server_destroy(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_loop_iteration_handles_some_agents_in_order_of_arrival),
         cmocka_unit_test(calls_on_open_links_are_never_refused),
+        cmocka_unit_test(the_lag_is_the_age_of_the_oldest_call_that_waits),
         cmocka_unit_test(an_agent_that_has_left_is_skipped),
         cmocka_unit_test(a_full_or_cleared_queue_answers_agents_with_503),
     };
