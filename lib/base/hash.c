@@ -58,11 +58,32 @@ static const uint32_t crc_table[256] = {
 };
 /* clang-format on */
 
+#ifdef __x86_64__
+/* The processor's instruction is about twenty times as fast as the table. */
+__attribute__((target("sse4.2"))) static uint32_t
+crc_of_words(uint64_t crc, const unsigned char *p, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        uint64_t word;
+        memcpy(&word, p + 8 * i, 8);
+        crc = __builtin_ia32_crc32di(crc, word);
+    }
+    return (uint32_t)crc;
+}
+#endif
+
 uint32_t mu_crc32c(uint32_t crc, const void *data, size_t len)
 {
     const unsigned char *p = data;
+    size_t i = 0;
     crc = ~crc;
-    for (size_t i = 0; i < len; i++) {
+#ifdef __x86_64__
+    if (__builtin_cpu_supports("sse4.2")) {
+        crc = crc_of_words(crc, p, len / 8);
+        i = len - len % 8;
+    }
+#endif
+    for (; i < len; i++) {
         crc = crc_table[(crc ^ p[i]) & 0xff] ^ (crc >> 8);
     }
     return ~crc;

@@ -27,6 +27,13 @@ static void crc32c_can_be_computed_in_parts(void **state)
     (void)state;
     uint32_t part = mu_crc32c(0, "12345", 5);
     assert_int_equal(mu_crc32c(part, "6789", 4), 0xe3069283u);
+    /* Single bytes use the table, and whole words may use the processor. */
+    static const char text[] = "The quick brown fox jumps over the lazy dog";
+    part = 0;
+    for (size_t i = 1; i < sizeof(text); i++) {
+        part = mu_crc32c(part, &text[i], 1);
+        assert_int_equal(mu_crc32c(0, &text[1], i), part);
+    }
 }
 
 static void siphash_matches_the_paper(void **state)
