@@ -36,8 +36,8 @@
 /* The inbox: other threads use it to hand messages to the loop thread.
  *
  * It consists of a list with a mutex and one uv_async handle. libuv may merge several
- * wake-ups into one, so the callback always takes the whole list. Items arrive in the
- * order in which they were posted.
+ * wake-ups into one, so the callback takes items until its slice is over, and then wakes
+ * itself. Items arrive in the order in which they were posted.
  *
  * Any thread may post. Only the loop thread opens and closes. The poster allocates an
  * item, the receiver (or drop_cb) frees it. An item that is posted after close, but
@@ -64,46 +64,41 @@ struct mu_inbox {
     void *closed_arg;
 };
 
-static struct mu_inbox_item *take_all(struct mu_inbox *in)
+static struct mu_inbox_item *take_first(struct mu_inbox *in)
 {
     uv_mutex_lock(&in->lock);
-    struct mu_inbox_item *items = in->head;
-    in->head = NULL;
-    in->tail = &in->head;
-    uv_mutex_unlock(&in->lock);
-    return items;
-}
-
-static void drop_list(struct mu_inbox *in, struct mu_inbox_item *items)
-{
-    while (items != NULL) {
-        struct mu_inbox_item *next = items->next;
-        if (in->drop_cb != NULL) {
-            in->drop_cb(in->arg, items);
-        }
-        items = next;
+    struct mu_inbox_item *item = in->head;
+    if (item != NULL) {
+        in->head = mu_steal(&item->next);
+        in->tail = in->head == NULL ? &in->head : in->tail;
     }
+    uv_mutex_unlock(&in->lock);
+    return item;
 }
 
 static void on_async(uv_async_t *async)
 {
     struct mu_inbox *in = async->data;
+    struct mu_inbox_item *item;
     turn_begin_work(in->owner);
-    struct mu_inbox_item *item = take_all(in);
-    while (item != NULL && !in->closing) { /* only this thread writes `closing` */
-        struct mu_inbox_item *next = item->next;
-        item->next = NULL;
+    /* Only this thread writes `closing`. */
+    while (!in->closing && (item = take_first(in)) != NULL) {
         in->cb(in->arg, item);
-        item = next;
+        if (!in->closing && !turn_has_time()) {
+            (void)uv_async_send(async); /* cannot fail for a uv_async handle */
+            return;
+        }
     }
-    drop_list(in, item);
 }
 
 static void on_closed(uv_handle_t *handle)
 {
     struct mu_inbox *in = handle->data;
-    /* These items were posted during the close. */
-    drop_list(in, take_all(in));
+    for (struct mu_inbox_item *item; (item = take_first(in)) != NULL;) {
+        if (in->drop_cb != NULL) {
+            in->drop_cb(in->arg, item);
+        }
+    }
     uv_mutex_destroy(&in->lock);
     mu_cb cb = in->closed_cb;
     void *arg = in->closed_arg;

@@ -135,6 +135,30 @@ static void inbox_can_be_closed_from_its_own_callback(void **state)
     test_host_close(b.th);
 }
 
+static void on_slow_note(void *arg, struct mu_inbox_item *item)
+{
+    const struct box *b = arg;
+    on_note(arg, item);
+    while (b->th->host->has_time(b->th->host)) {
+    }
+}
+
+static void items_wait_for_the_next_turn_when_the_slice_is_over(void **state)
+{
+    (void)state;
+    struct box b = box_open();
+    b.inbox = b.th->host->inbox_open(b.th->host, on_slow_note, on_drop, &b);
+    post(&b, 0, 0);
+    post(&b, 0, 1);
+    for (int turn = 1; turn <= 2; turn++) {
+        (void)uv_run(b.th->host->loop(b.th->host), UV_RUN_NOWAIT);
+        assert_int_equal(b.count, turn);
+    }
+    b.th->host->inbox_close(b.inbox, on_closed, &b);
+    assert_true(test_host_run_until(b.th, &b.closed, TEST_LIMIT_MS));
+    test_host_close(b.th);
+}
+
 struct job {
     struct test_host *th;
     uv_thread_t worker;
@@ -175,6 +199,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(items_of_each_thread_arrive_once_and_in_order),
         cmocka_unit_test(closing_the_inbox_drops_undelivered_items),
+        cmocka_unit_test(items_wait_for_the_next_turn_when_the_slice_is_over),
         cmocka_unit_test(inbox_can_be_closed_from_its_own_callback),
         cmocka_unit_test(work_runs_on_another_thread_and_is_awaited_by_close),
     };
