@@ -33,6 +33,7 @@
 #include "journal/journal_file.h"
 #include "journal/journal_format.h"
 #include "system/clock.h"
+#include "system/turns.h"
 
 #define JOURNAL_MAGIC 0x4a524e4cu
 /* The largest group of appends. A larger record gets a group of its own. */
@@ -334,6 +335,7 @@ static void on_batch_done(uv_async_t *done_handle)
      * callbacks may append to the journal or close it. j stays valid, because it is freed
      * in a later loop iteration. */
     start_next(j);
+    turn_begin_work("finished writes of a journal");
     struct mu_list *node;
     while ((node = mu_list_pop(&done)) != NULL) {
         b = mu_list_entry(node, struct batch, link);

@@ -231,6 +231,38 @@ static void log_is_rewritten_when_most_of_its_records_are_obsolete(void **state)
     close_store(s);
 }
 
+struct answers {
+    int left;
+    bool has_paused, is_done;
+};
+
+static void on_slow_answer(void *arg, int status, const char *text)
+{
+    struct answers *a = arg;
+    (void)text;
+    assert_true(status == 0 && a->has_paused);
+    while (kit.host->has_time(kit.host)) {
+    }
+    a->has_paused = false;
+    (void)kit.host->timer_start(kit.host, 0, kit_set_flag, &a->has_paused);
+    a->is_done = --a->left == 0;
+}
+
+static void answers_of_one_write_pause_when_the_slice_is_over(void **state)
+{
+    (void)state;
+    struct mu_registry_store *s = open_store("master");
+    struct result r;
+    struct answers a = {.left = 3, .has_paused = true};
+    recover(s, 1, &r);
+    for (int i = 0; i < a.left; i++) {
+        assert_int_equal(ops->commit(s, NULL, 0, on_slow_answer, &a, NULL), 0);
+    }
+    assert_true(kit_run_until(&kit, &a.is_done));
+    assert_true(kit_run_until(&kit, &a.has_paused));
+    close_store(s);
+}
+
 /* Two recoveries overlap when a leader loses the leadership and is elected again before
  * its first recovery has an answer. */
 static void second_of_two_overlapping_recoveries_succeeds(void **state)
@@ -557,6 +589,7 @@ int main(int argc, char **argv)
         TEST(error_names_the_directory_that_cannot_be_created),
         TEST(second_instance_on_one_work_dir_is_refused),
         TEST(store_names_that_are_unsafe_as_file_names_are_refused),
+        TEST(answers_of_one_write_pause_when_the_slice_is_over),
         TEST(log_is_rewritten_when_most_of_its_records_are_obsolete),
         TEST(second_of_two_overlapping_recoveries_succeeds),
         TEST(batch_over_the_limit_of_a_record_is_refused),

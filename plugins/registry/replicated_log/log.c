@@ -31,7 +31,7 @@ struct mu_registry_store {
     bool is_closing;
 };
 
-static void drain(struct rlog_log *log);
+static void drain(struct rlog_log *log, bool is_due);
 static void on_turn(void *arg);
 
 static void answer_later(struct rlog_log *log)
@@ -65,11 +65,14 @@ static struct rlog_request *requests_add(struct rlog_requests *q,
 static void
 requests_finish(struct rlog_requests *q, uint64_t token, int status, const char *text)
 {
-    struct rlog_request *r = q->first;
+    /* Results usually come in order, and many requests may wait for their answer. */
+    struct rlog_request *r =
+        q->finished != NULL && q->finished->token < token ? q->finished : q->first;
     while (r != NULL && r->token != token) {
         r = r->next;
     }
     if (r != NULL) {
+        q->finished = r;
         r->is_ready = true;
         r->status = status;
         r->text = plug_strdup(text);
@@ -94,6 +97,7 @@ static struct rlog_request *requests_take(struct rlog_requests *q)
 {
     struct rlog_request *r = q->first;
     q->first = r->next;
+    q->finished = q->finished == r ? NULL : q->finished;
     if (q->first == NULL) {
         q->end = &q->first;
     }
@@ -136,7 +140,7 @@ static void on_stepped(void *arg, bool may_close)
     bool has_work =
         log->requests.first != NULL || log->stores != NULL || log->driver.status < 0;
     if (may_close) {
-        drain(log);
+        drain(log, false);
     } else if (!log->driver.is_closing && has_work) {
         answer_later(log); /* drain() may close the log */
     }
@@ -309,9 +313,19 @@ static void give_up_writing(struct rlog_log *log)
     }
 }
 
+/* One vote may complete thousands of commits. Their answers may wait for the next turn,
+ * unless the news that the leadership has ended would overtake them. */
+static bool is_put_off(const struct rlog_log *log, const struct rlog_request *r)
+{
+    const struct mu_host *host = log->driver.host;
+    return r->kind == RLOG_REQUEST_COMMIT && r->store == log->writer &&
+           log->driver.status == 0 && !host->has_time(host);
+}
+
 /* Answer the requests that are ready. If a callback makes a new request, that request is
- * not answered in this call, but in a later iteration of the event loop. */
-static void drain(struct rlog_log *log)
+ * not answered in this call, but in a later iteration of the event loop. With is_due,
+ * the first answer is not put off. */
+static void drain(struct rlog_log *log, bool is_due)
 {
     if (log->is_answering) {
         return;
@@ -321,7 +335,7 @@ static void drain(struct rlog_log *log)
     log->is_answering = true;
     struct rlog_request **end = log->requests.end;
     struct rlog_request *r = log->requests.first;
-    while (r != NULL && r->is_ready) {
+    while (r != NULL && r->is_ready && (is_due || !is_put_off(log, r))) {
         bool is_last = &r->next == end;
         bool is_end = r->kind == RLOG_REQUEST_CLOSE;
         (void)requests_take(&log->requests); /* this is r */
@@ -333,6 +347,7 @@ static void drain(struct rlog_log *log)
             return;
         }
         r = is_last ? NULL : log->requests.first;
+        is_due = false;
     }
     /* Earlier commits may still succeed, and a new PAXOS_EV_LEAD would abort these
      * commits. So a waiting recovery starts only when it has become the first request in
@@ -365,7 +380,7 @@ static void on_turn(void *arg)
         /* Requests that the machine has not answered would wait for ever. */
         requests_fail(&log->requests, log->driver.status);
     }
-    drain(log);
+    drain(log, true);
 }
 
 void rlog_log_check_quorum(struct rlog_log *log, size_t listed)

@@ -41,6 +41,7 @@ struct rlog_request {
 
 struct rlog_requests {
     struct rlog_request *first, **end;
+    struct rlog_request *finished; /* the last that has got its result; may be NULL */
     uint64_t last_token;
 };
 

@@ -15,6 +15,9 @@
 #define PAUSE_MAX_MS 1000u
 #define PAUSE_SELF_MS 30000u
 #define ALIAS_MS 2000u /* see has_connected() */
+/* The stream cannot be paused. So if more bytes wait, the limit of a slice does not
+ * apply. */
+#define BACKLOG_BYTES (8u * 1024 * 1024)
 
 static void call(struct rlog_incoming *d);
 
@@ -22,6 +25,7 @@ static void incoming_free(struct rlog_incoming *d)
 {
     struct rlog_links *l = d->links;
     l->host->timer_cancel(l->host, d->timer);
+    l->host->timer_cancel(l->host, d->rest);
     mu_buf_release(&d->in);
     free(d);
 }
@@ -136,6 +140,41 @@ static uint32_t frame_length(const struct mu_buf *in)
            (uint32_t)p[3] << 24;
 }
 
+static void on_rest(void *arg);
+
+static void pass_frames(struct rlog_incoming *d)
+{
+    struct rlog_links *l = d->links;
+    const struct mu_host *host = l->host;
+    size_t at = 0;
+    host->begin_work(host, "messages of the replicated log");
+    while (d->in.len - at >= RLOG_FRAME_HEAD) {
+        struct mu_buf rest = {.data = d->in.data + at, .len = d->in.len - at};
+        size_t frame = frame_length(&rest);
+        if (rest.len - RLOG_FRAME_HEAD < frame) {
+            break;
+        }
+        if (at > 0 && rest.len <= BACKLOG_BYTES / 2 && !host->has_time(host)) {
+            d->rest = d->rest != NULL ? d->rest : host->timer_start(host, 0, on_rest, d);
+            break;
+        }
+        /* An empty frame is only a sign of life. message() may close the links or remove
+         * this address, and in that case the remaining frames are dropped. */
+        if (frame > 0 && !l->is_closing && !d->is_gone) {
+            l->cfg.message(l->cfg.arg, d->id, rest.data + RLOG_FRAME_HEAD, frame);
+        }
+        at += RLOG_FRAME_HEAD + frame;
+    }
+    mu_buf_consume(&d->in, at);
+}
+
+static void on_rest(void *arg)
+{
+    struct rlog_incoming *d = arg;
+    d->rest = NULL;
+    pass_frames(d);
+}
+
 static void on_data(void *arg, const char *data, size_t len)
 {
     struct rlog_incoming *d = arg;
@@ -150,21 +189,9 @@ static void on_data(void *arg, const char *data, size_t len)
         l->host->http_cancel(d->call);
         return;
     }
-    size_t at = 0;
-    while (d->in.len - at >= RLOG_FRAME_HEAD) {
-        struct mu_buf rest = {.data = d->in.data + at, .len = d->in.len - at};
-        size_t frame = frame_length(&rest);
-        if (rest.len - RLOG_FRAME_HEAD < frame) {
-            break;
-        }
-        /* An empty frame is only a sign of life. message() may close the links or remove
-         * this address, and in that case the remaining frames are dropped. */
-        if (frame > 0 && !l->is_closing && !d->is_gone) {
-            l->cfg.message(l->cfg.arg, d->id, rest.data + RLOG_FRAME_HEAD, frame);
-        }
-        at += RLOG_FRAME_HEAD + frame;
+    if (d->rest == NULL || d->in.len > BACKLOG_BYTES) {
+        pass_frames(d);
     }
-    mu_buf_consume(&d->in, at);
 }
 
 void rlog_incoming_maybe_closed(struct rlog_links *l)
@@ -197,7 +224,7 @@ static void on_done(void *arg, const struct mu_http_answer *answer)
         d->last_id = id;
         d->lost_ms = l->host->now_ms(l->host);
     }
-    /* The next stream begins with a new frame. */
+    /* The next stream begins with a new frame. Frames that wait count as lost. */
     mu_buf_clear(&d->in);
     l->host->timer_cancel(l->host, d->timer);
     d->timer = NULL;

@@ -30,6 +30,7 @@ struct rlog_incoming {
     /* Starts the next attempt, or detects a silent stream. */
     struct mu_timer *timer;
     struct mu_buf in;
+    struct mu_timer *rest; /* passes on the frames for which a slice had no time */
     uint64_t pause_ms;
     /* The address is not in the list any more. The struct is freed when the call ends. */
     bool is_gone;
