@@ -13,13 +13,12 @@
  *
  * With 400,000 tasks, the owner needs seconds for the entries. So this module passes them
  * on in slices. It reads them one by one from the registry. A registry without the method
- * `next` delivers all entries in one loop iteration, so this module copies these first.
+ * `next` delivers all entries at its own pace, so this module copies these first.
  *
- * Not every registry has a call that only reads. So a read for the warden is another
- * recovery under the same epoch. A registry accepts no commit during a recovery, and may
- * abort the commits that are under way. So a read waits for earlier commits, and later
- * commits wait for the read. So the entries do not change while the warden gets them in
- * slices.
+ * A read for the warden waits for earlier commits, and later commits wait for the read.
+ * So the entries do not change while the warden gets them. The read begins with an empty
+ * commit, which shows that this master is still the writer, and then uses `next`. In a
+ * registry without that method, the read is another recovery under the same epoch.
  *
  * A store with a witness (the witness's "ward") gets no commit before the witness has the
  * key USED_PREFIX + name. Neither the witness's owner nor the warden sees these keys. So
@@ -899,7 +898,7 @@ static void finish_read(struct question *q, int status, const char *text)
         break_down(s, q, status, text != NULL ? text : mu_strerror(status));
     }
     end_read(q, status, text);
-    /* The store accepts no commit after a failed recovery. This module repairs only a
+    /* The store accepts no commit after such a failure. This module repairs only a
      * full disk by itself, so in all other cases the leadership must end. */
     if (is_failed && !is_full(status)) {
         on_fenced(s);
@@ -946,10 +945,14 @@ static void read_now(struct registry_store *s)
     struct question *q = question_create(s, false, 0);
     q->is_wardens = true;
     struct mu_error err;
-    int rc = s->broken_text != NULL
-                 ? mu_fail(&err, s->broken_status, "%s", s->broken_text)
-                 : s->ops->recover(s->open, s->epoch, has_next(s) ? NULL : on_entry,
-                                   on_read, q, &err);
+    int rc;
+    if (s->broken_text != NULL) {
+        rc = mu_fail(&err, s->broken_status, "%s", s->broken_text);
+    } else if (has_next(s)) {
+        rc = s->ops->commit(s->open, NULL, 0, on_read, q, &err);
+    } else {
+        rc = s->ops->recover(s->open, s->epoch, on_entry, on_read, q, &err);
+    }
     if (rc < 0) {
         end_read(q, rc, err.text);
     }

@@ -651,20 +651,21 @@ static void a_failed_save_leaves_no_leader_that_cannot_write(void **state)
     struct world *w = world_with_old_state();
     begin(w);
     run(w);
+    int *error = has_next ? &w->commit_error : &w->recover_error;
     /* A full disk is repaired under the same leadership. */
-    w->recover_error = -ENOSPC;
+    *error = -ENOSPC;
     save(w);
     while (!w->is_answered) {
         (void)run_some(w, 1);
     }
     assert_int_equal(w->status, MU_E_UNAVAILABLE);
-    w->recover_error = 0;
+    *error = 0;
     run(w);
     commit(w, BACKUP_APPS, "apps/x", 0);
     run(w);
     assert_true(w->owners[BACKUP_APPS].is_loaded && w->owners[BACKUP_APPS].status == 0);
 
-    w->recover_error = -EIO;
+    *error = -EIO;
     save(w);
     run(w);
     assert_int_equal(w->status, MU_E_UNAVAILABLE);
