@@ -310,6 +310,9 @@ static void next_reads_in_order_until_another_writer_comes(void **state)
     assert_memory_equal(later.value, "3y4", 3);
     open_store(&new, "master");
     recover_expect(&new, 2, "a=1;c=2;t/x=1x2;t/y=3y4;");
+    assert_int_equal(put_one(&new, "b", "5"), 0);
+    assert_true(ops->next(old.store, "a", &e, NULL) < 0 || strcmp(e.key, "c") == 0);
+    assert_true(kit_run_until(&kit, &old.was_fenced));
     assert_true(ops->next(old.store, "", &e, NULL) < 0);
     close_store(&old);
     close_store(&new);

@@ -29,6 +29,31 @@ struct zkr_entry *zkr_entries_get(const struct zkr_entries *e, const char *key)
     return found == NULL ? NULL : *found;
 }
 
+struct bound {
+    const char *after;
+    struct zkr_entry **least; /* of the greater entries that the search has met */
+};
+
+/* This never reports a match, so tfind() descends to the gap behind `after`. The last
+ * greater entry on that path is the next entry. */
+static int compare_bound(const void *key, const void *entry)
+{
+    const struct bound *b = key;
+    struct zkr_entry *e = (struct zkr_entry *)(uintptr_t)entry;
+    if (strcmp(b->after, e->key) >= 0) {
+        return 1;
+    }
+    *b->least = e;
+    return -1;
+}
+
+struct zkr_entry *zkr_entries_next(const struct zkr_entries *e, const char *after)
+{
+    struct zkr_entry *next = NULL;
+    (void)tfind(&(struct bound){after, &next}, &e->root, compare_bound);
+    return next;
+}
+
 struct zkr_entry *zkr_entries_put(struct zkr_entries *e, const char *key)
 {
     struct zkr_entry *entry = zkr_entries_get(e, key);
@@ -46,6 +71,7 @@ static void destroy(void *p)
 {
     struct zkr_entry *entry = p;
     free(entry->key);
+    free(entry->value);
     free(entry);
 }
 
@@ -56,6 +82,15 @@ void zkr_entries_remove(struct zkr_entries *e, const char *key)
         (void)tdelete(entry, &e->root, compare);
         destroy(entry);
     }
+}
+
+bool zkr_entries_remove_any(struct zkr_entries *e)
+{
+    if (e->root == NULL) {
+        return false;
+    }
+    zkr_entries_remove(e, (*(struct zkr_entry **)e->root)->key);
+    return true;
 }
 
 void zkr_entries_release(struct zkr_entries *e)
@@ -246,6 +281,8 @@ static void put(struct zkr_plan *p,
     struct zkr_entry *entry = zkr_entries_put(entries, op->key);
     zkr_plan_drop_chunks(p, root, &entry->ref);
     entry->ref = *ref;
+    free(entry->value);
+    entry->value = plug_copy(op->value, op->value_len);
     if (ref->count > 0) {
         zkr_plan_write_chunks(p, root, ref, op->value);
     }

@@ -10,11 +10,12 @@
 #include "layout.h"
 #include "zk/session.h"
 
-/* The keys of a store, and which of their values are stored in chunks. The writer
- * remembers this, so that it need not ask ZooKeeper before each batch. The writer does
- * not keep the values. The entries form a tsearch() tree. */
+/* The entries of a store, as they are when all batches have succeeded. With them, the
+ * writer need not ask ZooKeeper before each batch, and the core can read the store in
+ * slices. The entries form a tsearch() tree. */
 struct zkr_entry {
     char *key;
+    char *value; /* has ref.len bytes */
     struct zkr_ref ref;
 };
 struct zkr_entries {
@@ -22,9 +23,13 @@ struct zkr_entries {
 };
 
 struct zkr_entry *zkr_entries_get(const struct zkr_entries *e, const char *key);
-/* Add an entry, or return the existing one. */
+/* Return the first entry whose key is greater than `after`, or NULL. */
+struct zkr_entry *zkr_entries_next(const struct zkr_entries *e, const char *after);
+/* Add an entry without a value, or return the existing one. */
 struct zkr_entry *zkr_entries_put(struct zkr_entries *e, const char *key);
 void zkr_entries_remove(struct zkr_entries *e, const char *key);
+/* Remove any one entry. Return false if there is none. */
+bool zkr_entries_remove_any(struct zkr_entries *e);
 void zkr_entries_release(struct zkr_entries *e);
 
 /* The indexes of the first operations of a plan. writer.c fills in the versions of the

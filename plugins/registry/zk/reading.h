@@ -1,33 +1,26 @@
-/* Reads all entries of a store, and the names of all chunks. This master must have taken
- * the store over, so that no earlier writer changes it meanwhile. recovery.h describes
- * the other steps. */
+/* Reads all entries of a store into s->entries, and the names of all chunks. This master
+ * must have taken the store over, so that no earlier writer changes it meanwhile.
+ * recovery.h describes the other steps. */
 #ifndef ZKR_READING_H
 #define ZKR_READING_H
 
 #include "store.h"
 
-struct zkr_item { /* a node to read: an entry, or a chunk of an entry */
-    struct zkr_reading *of;
-    /* The entry that the chunk belongs to. NULL: this is an entry. */
-    struct zkr_item *entry;
-    char *key, *path; /* only for an entry */
+struct zkr_item { /* a chunk to read */
+    struct zkr_entry *entry;
     uint32_t chunk;
-    struct zkr_ref ref;
-    char *value;
-    size_t len;
 };
 
 struct zkr_reading { /* a zeroed struct is empty */
     void (*done)(struct mu_registry_store *s, int rc);
-    size_t waiting;  /* the number of outstanding answers */
-    unsigned listed; /* buckets that are listed */
-    /* The first entry_count items are the entries, and the others are their chunks. */
+    size_t waiting;           /* the number of outstanding answers */
+    unsigned asked, listed;   /* buckets */
+    struct zkr_entry *unread; /* the next entry to ask for; NULL: none is left */
     struct zkr_item **items;
-    size_t count, capacity, next, entry_count;
-    /* The chunks of an unfinished series. If count is 0, there is none. */
-    struct zkr_ref series;
-    struct zkr_item *big; /* their data; NULL: there is no series */
-    char **chunks;        /* the names of all nodes below `chunks` */
+    size_t count, capacity, next;
+    /* The data of an unfinished series. If series.ref.count is 0, there is none. */
+    struct zkr_entry series;
+    char **chunks; /* the names of all nodes below `chunks` */
     size_t chunk_count;
     /* Why the store is damaged. NULL: no damage was found. The damage is real only if
      * this master is still the writer at the end, because another writer may have changed

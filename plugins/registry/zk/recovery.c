@@ -1,6 +1,7 @@
 /* See recovery.h. */
 #include "recovery.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -86,16 +87,11 @@ static void delete_chunks(struct mu_registry_store *s, char **names, size_t coun
  * store's writer. If a request fails, the next recovery deletes the chunks. */
 static void zkr_garbage_delete(struct mu_registry_store *s, const struct zkr_reading *r)
 {
-    const char **sets = plug_alloc_array(r->entry_count + 2, sizeof(*sets));
+    const char **sets = plug_alloc_array(r->count + 1, sizeof(*sets));
     char *garbage[DELETES_MAX];
-    size_t count = 0, found = 0, all = 0;
-    for (size_t i = 0; i < r->entry_count; i++) {
-        if (r->items[i]->ref.count > 0) {
-            sets[count++] = r->items[i]->ref.set;
-        }
-    }
-    if (r->series.count > 0) {
-        sets[count++] = r->series.set;
+    size_t count = r->count, found = 0, all = 0;
+    for (size_t i = 0; i < count; i++) {
+        sets[i] = r->items[i]->entry->ref.set;
     }
     qsort(sets, count, sizeof(*sets), by_text);
     for (size_t i = 0; i < r->chunk_count; i++) {
@@ -115,6 +111,18 @@ static void zkr_garbage_delete(struct mu_registry_store *s, const struct zkr_rea
     }
 }
 
+/* A callback may call recover or close. Such a call sets s->turn, and the loop then skips
+ * the remaining entries. */
+static void tell_entries(struct mu_registry_store *s, const struct zkr_recovery *r)
+{
+    char key[MU_REGISTRY_KEY_MAX + 1] = "";
+    const struct zkr_entry *e;
+    while (s->turn == NULL && (e = zkr_entries_next(&s->entries, key)) != NULL) {
+        (void)snprintf(key, sizeof(key), "%s", e->key);
+        r->on_entry(r->arg, key, e->value, e->ref.len);
+    }
+}
+
 /* End the recovery. The caller's callback runs last, because it may call recover again or
  * close the store. */
 static void end(struct mu_registry_store *s, int status, const char *text)
@@ -123,6 +131,7 @@ static void end(struct mu_registry_store *s, int status, const char *text)
     mu_registry_done_cb cb = r->cb;
     void *arg = r->arg;
     s->recovery = NULL;
+    s->reading = NULL;
     zkr_store_new_round(s);
     if (status == 0) {
         zkr_writer_open(s);
@@ -132,6 +141,14 @@ static void end(struct mu_registry_store *s, int status, const char *text)
     }
     if (status == 0 && r->series.count > 0) {
         zkr_writer_finish_series(s, r->ops, r->op_count, &r->series);
+    }
+    /* The writer has put the changes of the series into the entries. */
+    if (status == 0 && r->on_entry != NULL) {
+        tell_entries(s, r);
+    }
+    if (status == 0 && s->turn != NULL) {
+        status = -ECANCELED;
+        text = "it is being recovered again or closed";
     }
     zkr_reading_release(&r->reading);
     free(r->ops);
@@ -193,89 +210,19 @@ static bool check_answer(struct mu_registry_store *s, int rc)
     return true;
 }
 
-/* ---- passing the entries to the core ---- */
+/* ---- the end of the reading ---- */
 
-static int by_key(const void *a, const void *b)
-{
-    const struct zkr_item *const *x = a, *const *y = b;
-    return strcmp((*x)->key, (*y)->key);
-}
-
-/* Sort by key, and operations on the same key by their place in the batch. */
-static int by_key_and_place(const void *a, const void *b)
-{
-    const struct mu_registry_op *const *x = a, *const *y = b;
-    int order = strcmp((*x)->key, (*y)->key);
-    return order != 0 ? order : (*x > *y) - (*x < *y);
-}
-
-/* Return the operations of the unfinished series in key order, with only the last
- * operation of each key. The caller frees the array. */
-static const struct mu_registry_op **last_ops(const struct zkr_recovery *r,
-                                              size_t *out_count)
-{
-    const struct mu_registry_op **list = plug_alloc_array(r->op_count + 1, sizeof(*list));
-    for (size_t i = 0; i < r->op_count; i++) {
-        list[i] = &r->ops[i];
-    }
-    if (r->op_count > 0) {
-        qsort(list, r->op_count, sizeof(*list), by_key_and_place);
-    }
-    size_t kept = 0;
-    for (size_t i = 0; i < r->op_count; i++) {
-        if (i + 1 == r->op_count || strcmp(list[i]->key, list[i + 1]->key) != 0) {
-            list[kept++] = list[i];
-        }
-    }
-    *out_count = kept;
-    return list;
-}
-
-/* Pass the entries to the core, including the changes of the unfinished series. A
- * callback may call recover or close. Such a call sets s->turn, and the loop then skips
- * the remaining entries. */
-static void tell_entries(const struct mu_registry_store *s)
+static void finish(struct mu_registry_store *s)
 {
     struct zkr_recovery *r = s->recovery;
-    size_t count, at = 0;
-    const struct mu_registry_op **ops = last_ops(r, &count);
-    for (size_t i = 0; (i < r->reading.entry_count || at < count) && s->turn == NULL;) {
-        const struct zkr_item *it =
-            i < r->reading.entry_count ? r->reading.items[i] : NULL;
-        const struct mu_registry_op *op = at < count ? ops[at] : NULL;
-        int order = it == NULL ? 1 : op == NULL ? -1 : strcmp(it->key, op->key);
-        i += order <= 0;
-        at += order >= 0;
-        if (order < 0) {
-            r->on_entry(r->arg, it->key, it->value, it->len);
-        } else if (op != NULL && op->value != NULL) {
-            r->on_entry(r->arg, op->key, op->value, op->value_len);
-        }
-    }
-    free(ops);
-}
-
-static void tell(struct mu_registry_store *s)
-{
-    struct zkr_recovery *r = s->recovery;
+    const struct zkr_entry *series = &r->reading.series;
     struct mu_error err;
-    if (r->reading.big != NULL &&
-        zkr_series_decode(r->reading.big->value, r->reading.big->len, &r->ops,
-                          &r->op_count, &err) < 0) {
+    if (series->ref.count > 0 && zkr_series_decode(series->value, series->ref.len,
+                                                   &r->ops, &r->op_count, &err) < 0) {
         fail(s, MU_E_CORRUPT, err.text);
         return;
     }
     zkr_garbage_delete(s, &r->reading);
-    if (r->reading.entry_count > 0) {
-        qsort(r->reading.items, r->reading.entry_count, sizeof(*r->reading.items),
-              by_key);
-    }
-    for (size_t i = 0; i < r->reading.entry_count; i++) {
-        struct zkr_item *it = r->reading.items[i];
-        zkr_entries_put(&s->entries, it->key)->ref =
-            it->ref.count > 0 ? it->ref : (struct zkr_ref){0};
-    }
-    tell_entries(s);
     if (s->turn == NULL) { /* otherwise on_turn() in stores.c ends this recovery */
         end(s, 0, NULL);
     }
@@ -297,7 +244,7 @@ on_looked(struct mu_registry_store *s, void *subject, const struct zks_answer *a
         fail(s, MU_E_CORRUPT, damage);
         free(damage);
     } else {
-        tell(s);
+        finish(s);
     }
 }
 
@@ -502,7 +449,13 @@ static void get_fence(struct mu_registry_store *s)
 
 void zkr_recovery_resume(struct mu_registry_store *s)
 {
-    if (s->recovery != NULL && !s->recovery->is_running && zks_is_ready(s->session)) {
+    if (s->recovery == NULL || s->recovery->is_running) {
+        return;
+    }
+    /* The entries are those of an earlier leadership, or of a reading that has failed. */
+    if (!zkr_store_forget(s)) {
+        zkr_retry_later(s, 0, zkr_recovery_resume);
+    } else if (zks_is_ready(s->session)) {
         s->recovery->is_running = true;
         get_fence(s);
     }
@@ -520,6 +473,5 @@ void zkr_recovery_begin(struct mu_registry_store *s,
     /* The answer to our write of the fence may be lost. This random number then shows
      * whether the fence is ours (look_at_fence()). */
     s->takeover_id = s->host->random(s->host);
-    zkr_entries_release(&s->entries);
     zkr_recovery_resume(s);
 }

@@ -8,7 +8,7 @@
  * 4. List the buckets and the chunks (reading.h).
  * 5. Read all entries and their chunks, a limited number at a time.
  * 6. Read the fence again. If it is not ours any more, go to step 1.
- * 7. Pass the entries to the core, in the order of their keys.
+ * 7. Open the store. The core then reads the entries from memory, with `next`.
  *
  * If an answer is lost, the recovery starts again at step 1.
  *

@@ -71,6 +71,16 @@ void zkr_store_destroy(struct mu_registry_store *s)
     free(s);
 }
 
+bool zkr_store_forget(struct mu_registry_store *s)
+{
+    for (size_t count = 1; zkr_entries_remove_any(&s->entries); count++) {
+        if (count % 16 == 0 && !s->host->has_time(s->host)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void zkr_store_path(const struct mu_registry_store *s,
                     const char *below,
                     char out[ZKR_PATH_MAX])

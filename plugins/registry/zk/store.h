@@ -53,6 +53,7 @@ struct zkr; /* the instance: stores.c */
 
 struct zkr_batch;
 struct zkr_privacy;
+struct zkr_reading;
 struct zkr_recovery;
 
 /* A request to ZooKeeper. It is freed when the answer arrives, even if the store is
@@ -94,6 +95,7 @@ struct mu_registry_store {
     int32_t version;
     struct zkr_entries entries;
     struct zkr_batch *batches, **batches_end;
+    struct zkr_batch *unsent; /* the first of them that waits to be sent */
     size_t batch_count, sent, bytes;
     /* Why the store is or will be BROKEN. NULL: no such error has occurred. */
     char *broken;
@@ -112,6 +114,7 @@ struct mu_registry_store {
     uint64_t round;
     struct zkr_question *questions;
     struct zkr_recovery *recovery;
+    struct zkr_reading *reading; /* a part of the recovery */
     struct mu_timer *retry, *turn, *refusal;
     void (*resume)(struct mu_registry_store *s); /* when `retry` fires */
     /* The arguments of a recover or close that waits for the next iteration of the event
@@ -132,6 +135,8 @@ struct mu_registry_store *zkr_store_create(struct zkr *instance,
                                            const char *name);
 /* Free the store. Its batches and its recovery must have ended. */
 void zkr_store_destroy(struct mu_registry_store *s);
+/* Free entries for the rest of the slice. Return true if none is left. */
+bool zkr_store_forget(struct mu_registry_store *s);
 /* Aborts if the table in store.c does not allow this transition. */
 void zkr_store_enter(struct mu_registry_store *s, enum zkr_phase next);
 /* Write the path of a node of the store to out, such as that of "/fence". */

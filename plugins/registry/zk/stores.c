@@ -112,8 +112,21 @@ static void close_session(struct zkr *r)
     zks_close(session, on_session_closed, r);
 }
 
+static void arm_turn(struct mu_registry_store *s);
+
 static void end_store(struct mu_registry_store *s)
 {
+    /* First make sure that no answer of ZooKeeper reaches the store. Then fail the
+     * pending requests of the core. The store is freed before the last two callbacks,
+     * because these callbacks may open the store again. */
+    zkr_store_new_round(s);
+    zkr_recovery_end(s, -ECANCELED, "the store is being closed");
+    zkr_store_enter(s, ZKR_IDLE);
+    zkr_writer_fail_all(s, -ECANCELED, "the store is being closed");
+    if (!zkr_store_forget(s)) {
+        arm_turn(s);
+        return;
+    }
     struct zkr *r = s->instance;
     struct mu_registry_store **at = &r->stores;
     while (*at != s) {
@@ -124,13 +137,6 @@ static void end_store(struct mu_registry_store *s)
     void *arg = s->closed_arg;
     mu_registry_done_cb recovered = s->wanted_cb;
     void *recovered_arg = s->wanted_arg;
-    /* First make sure that no answer of ZooKeeper reaches the store. Then fail the
-     * pending requests of the core. The store is freed before the last two callbacks,
-     * because these callbacks may open the store again. */
-    zkr_store_new_round(s);
-    zkr_recovery_end(s, -ECANCELED, "the store is being closed");
-    zkr_store_enter(s, ZKR_IDLE);
-    zkr_writer_fail_all(s, -ECANCELED, "the store is being closed");
     zkr_store_destroy(s);
     if (recovered != NULL) {
         recovered(recovered_arg, -ECANCELED, "the store is being closed");
@@ -215,6 +221,23 @@ static uint64_t rival_epoch(struct mu_registry_store *s, uint32_t *out_state)
     return s->rival_epoch;
 }
 
+static int next_entry(struct mu_registry_store *s,
+                      const char *after,
+                      struct mu_registry_op *out,
+                      struct mu_error *err)
+{
+    /* In the other phases, the entries are incomplete or have changes that failed. */
+    if (s->is_closing || (s->phase != ZKR_OPEN && s->phase != ZKR_UNSURE)) {
+        return mu_fail(err, s->phase == ZKR_FENCED ? MU_E_FENCED : MU_E_UNAVAILABLE,
+                       "registry zk: this master is not the writer of '%s'", s->name);
+    }
+    const struct zkr_entry *e = zkr_entries_next(&s->entries, after);
+    if (e != NULL) {
+        *out = (struct mu_registry_op){e->key, e->value, e->ref.len};
+    }
+    return e != NULL;
+}
+
 const struct mu_registry_ops zkr_ops = {
     .struct_size = sizeof(struct mu_registry_ops),
     .open = open_store,
@@ -224,6 +247,7 @@ const struct mu_registry_ops zkr_ops = {
     .rival_epoch = rival_epoch,
     .search = zkr_search,
     .search_cancel = zkr_search_cancel,
+    .next = next_entry,
 };
 
 /* ---- life ---- */

@@ -28,7 +28,6 @@ struct zkr_batch {
     struct zkr_batch *next;
     struct zkr_plan plan;
     uint64_t number;
-    bool is_sent;
     /* The answer to an earlier copy was lost: that copy may still be applied. */
     bool was_lost;
     mu_registry_done_cb cb;
@@ -47,6 +46,7 @@ static void batch_end(struct mu_registry_store *s, int status, const char *text)
     if (s->batches == NULL) {
         s->batches_end = &s->batches;
     }
+    s->unsent = s->unsent == b ? b->next : s->unsent;
     s->batch_count--;
     s->bytes -= b->plan.bytes;
     mu_registry_done_cb cb = b->cb;
@@ -245,7 +245,7 @@ static void send_batch(struct mu_registry_store *s, struct zkr_batch *b)
     ops[count++] = last;
     size_t own = b->plan.count - ZKR_PLAN_OWN;
     memcpy(ops + count, b->plan.ops + ZKR_PLAN_OWN, own * sizeof(*ops));
-    b->is_sent = true;
+    s->unsent = b->next;
     s->sent++;
     zks_multi(s->session, ops, count + own, zkr_on_answer, zkr_ask(s, on_committed, b));
     free(ops);
@@ -254,13 +254,8 @@ static void send_batch(struct mu_registry_store *s, struct zkr_batch *b)
 /* Send the batches that wait, as far as the limits allow. */
 static void pump(struct mu_registry_store *s)
 {
-    struct zkr_batch *b = s->batches;
-    while (b != NULL && b->is_sent) {
-        b = b->next;
-    }
-    while (b != NULL && may_send(s)) {
-        send_batch(s, b);
-        b = b->next;
+    while (s->unsent != NULL && may_send(s)) {
+        send_batch(s, s->unsent);
     }
 }
 
@@ -304,9 +299,7 @@ static void resolved(struct mu_registry_store *s)
         s->host, MU_INFO, "registry: sending the changes that ZooKeeper has not stored",
         "store=%s last=%" PRIu64 " to_send=%zu", s->name, s->done, s->batch_count);
     look_at_first(s);
-    for (struct zkr_batch *b = s->batches; b != NULL; b = b->next) {
-        b->is_sent = false;
-    }
+    s->unsent = s->batches;
     s->version = s->read_version;
     s->fence = s->read_fence;
     s->is_fence_moving = false;
@@ -492,6 +485,7 @@ static void enqueue(struct mu_registry_store *s,
     b->arg = arg;
     *s->batches_end = b;
     s->batches_end = &b->next;
+    s->unsent = s->unsent != NULL ? s->unsent : b;
     s->batch_count++;
     s->bytes += b->plan.bytes;
     if (may_send(s)) {

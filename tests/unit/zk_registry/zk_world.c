@@ -76,6 +76,12 @@ static uint64_t on_now_ms(const struct mu_host *h)
     return world_of(h)->now_ms;
 }
 
+static bool on_has_time(const struct mu_host *h)
+{
+    (void)h;
+    return false; /* so that all work in slices pauses */
+}
+
 static uint64_t on_random(const struct mu_host *h)
 {
     return mu_prng_next(&world_of(h)->random);
@@ -537,6 +543,7 @@ void world_open(struct zk_world *w, uint64_t seed)
         .loop = on_loop,
         .timer_start = on_timer_start,
         .timer_cancel = on_timer_cancel,
+        .has_time = on_has_time,
     };
     tree_put(&w->tree, "/mesos", ""); /* the session layer creates the base path */
 }
