@@ -896,12 +896,41 @@ static void a_survey_copes_with_what_happens_between_its_turns(void **state)
     }
 }
 
+/* Return the number of turns until the first of `count` such requests is answered. */
+static size_t turns_of_a_look(size_t count)
+{
+    struct world *w = open_world(MU_ROLE_MASTER);
+    struct mu_http_exchange x[20];
+    size_t turns = 0;
+    for (size_t i = 0; i < count; i++) {
+        begin_look(w, &x[i]);
+    }
+    for (; x[0].status == 0; turns++) {
+        assert_true(turn(w));
+    }
+    while (turn(w)) {
+    }
+    for (size_t i = 0; i < count; i++) {
+        assert_int_equal(x[i].status, 200);
+        mu_buf_release(&x[i].body);
+    }
+    close_world(w);
+    return turns;
+}
+
+static void requests_that_wait_for_a_snapshot_do_not_delay_it(void **state)
+{
+    (void)state;
+    assert_int_equal(turns_of_a_look(20), turns_of_a_look(1));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(no_endpoint_shows_data_of_another_team),
         cmocka_unit_test(a_short_name_names_one_of_the_visible_tasks),
         cmocka_unit_test(a_survey_copes_with_what_happens_between_its_turns),
+        cmocka_unit_test(requests_that_wait_for_a_snapshot_do_not_delay_it),
         cmocka_unit_test(a_hidden_app_or_task_gets_404),
         cmocka_unit_test(apps_and_tasks_show_the_may_change_member_to_a_signed_in_user),
         cmocka_unit_test(a_master_checks_permissions_before_it_forwards_to_an_agent),

@@ -46,6 +46,12 @@ struct mst_changes {
     bool is_moving;                 /* an app is neither running nor suspended */
 };
 
+static void stop_looking(struct mst_changes *c)
+{
+    c->looking = NULL;
+    mst_surveys_resume(c->m);
+}
+
 static void drop(struct mst *m)
 {
     struct mst_changes *c = m->changes;
@@ -53,6 +59,7 @@ static void drop(struct mst *m)
     if (c == NULL) {
         return;
     }
+    stop_looking(c);
     if (c->watch != NULL) {
         m->core->unwatch(c->watch);
     }
@@ -239,7 +246,7 @@ static enum mst_progress go_on(struct mst_survey *s)
     struct mst_changes *c = l->c = open_changes(s->m);
     int rc = 0;
     if (c->looking == l) {
-        c->looking = NULL;
+        stop_looking(c);
         rc = end_look(l);
     } else if (is_old(c, l->asked_ms)) {
         if (c->looking != NULL) {
@@ -262,7 +269,7 @@ static void release(struct mst_survey *s)
 {
     struct mst_changes *c = s->m->changes;
     if (c != NULL && c->looking == (struct look *)s) {
-        c->looking = NULL;
+        stop_looking(c);
     }
 }
 

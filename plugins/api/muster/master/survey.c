@@ -42,10 +42,14 @@ static void on_client_gone(void *arg)
     mst_survey_destroy(s);
 }
 
-static struct mst_survey *take_first(struct mst *m)
+/* Take the first survey that does not wait, or else the last one. */
+static struct mst_survey *take_next(struct mst *m)
 {
     struct mst_survey *s = m->surveys;
-    m->surveys = s->next;
+    while (s->is_waiting && s->next != NULL) {
+        s = s->next;
+    }
+    PLUG_UNLINK(&m->surveys, s);
     m->host->http_on_close(s->x, NULL, NULL);
     return s;
 }
@@ -67,7 +71,7 @@ static void on_turn(void *arg)
         return; /* their clients have gone */
     }
     m->host->begin_work(m->host, "surveys for /muster/");
-    struct mst_survey *s = take_first(m);
+    struct mst_survey *s = take_next(m);
     if (plug_leadership_check(&s->leadership, m->core) == 0) {
         mst_survey_run(s);
     } else {
@@ -102,14 +106,22 @@ void mst_survey_run(struct mst_survey *s)
     }
     *end = s;
     s->next = NULL;
+    s->is_waiting = progress == MST_YIELDS;
     m->host->http_on_close(s->x, on_client_gone, s);
     arm(m);
+}
+
+void mst_surveys_resume(struct mst *m)
+{
+    for (struct mst_survey *s = m->surveys; s != NULL; s = s->next) {
+        s->is_waiting = false;
+    }
 }
 
 void mst_surveys_stop(struct mst *m)
 {
     while (m->surveys != NULL) {
-        struct mst_survey *s = take_first(m);
+        struct mst_survey *s = take_next(m);
         mst_refuse(m, s->x, 503, STOPPING);
         mst_survey_destroy(s);
     }

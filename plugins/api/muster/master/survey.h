@@ -14,7 +14,7 @@
 enum mst_progress {
     MST_ANSWERED,
     MST_GOES_ON, /* more is planned */
-    MST_YIELDS   /* it needs the result of another survey */
+    MST_YIELDS   /* it waits for another survey, until mst_surveys_resume() */
 };
 
 struct mst_survey {
@@ -28,6 +28,7 @@ struct mst_survey {
     /* Private: */
     mu_http_handler_cb handler;
     struct plug_leadership leadership;
+    bool is_waiting;
     struct mst_survey *next;
 };
 
@@ -40,6 +41,8 @@ void *mst_survey_create(struct mst *m,
 void mst_survey_run(struct mst_survey *s);
 /* Free a survey that has not run. */
 void mst_survey_destroy(struct mst_survey *s);
+/* Give turns again to the surveys that have yielded. */
+void mst_surveys_resume(struct mst *m);
 /* Refuse the requests of all surveys. Call this when the plugin stops. */
 void mst_surveys_stop(struct mst *m);
 
