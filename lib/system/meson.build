@@ -5,6 +5,7 @@ system_sources = files(
     'curl_library.c',
     'curl_loop.c',
     'file.c',
+    'huge_pages.c',
     'log_sinks.c',
     'metric_table.c',
     'programs.c',

@@ -11,6 +11,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "system/clock.h"
+#include "system/huge_pages.h"
 
 enum {
     SLICE_US = 3000,
@@ -165,6 +166,7 @@ static void on_before_poll(uv_prepare_t *handle)
     }
     w->processor_us = total_us;
     w->names = 0;
+    huge_pages_follow_heap();
 }
 
 struct turn_watch *turn_watch_open(const struct mu_host *host, uint64_t long_ms)
