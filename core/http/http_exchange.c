@@ -763,8 +763,8 @@ static int send_piece(struct http_conn *c, const char *data, size_t len)
 {
     /* RFC 9112, section 7.1: a chunk begins with its length in hexadecimal digits. */
     char frame[24] = "";
-    int n = c->x.chunked ? snprintf(frame, sizeof(frame), "%zx\r\n", len) : 0;
-    size_t frame_len = (size_t)n;
+    size_t frame_len = c->x.chunked ? mu_hex_format(len, frame) + 2 : 0;
+    memcpy(frame + (c->x.chunked ? frame_len - 2 : 0), "\r\n", 3);
     size_t end_len = c->x.chunked ? 2 : 0;
     if (c->out.len + frame_len + len + end_len <= HTTP_COALESCE_MAX) {
         (void)mu_buf_append(&c->out, frame, frame_len);

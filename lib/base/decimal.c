@@ -24,16 +24,31 @@
 
 size_t mu_u64_format(uint64_t v, char *out)
 {
-    char reversed[MU_DECIMAL_TEXT];
-    size_t len = 0;
-    do {
-        reversed[len++] = (char)('0' + v % 10);
-        v /= 10;
-    } while (v != 0);
-    for (size_t i = 0; i < len; i++) {
-        out[i] = reversed[len - 1 - i];
+    size_t len = 1;
+    for (uint64_t rest = v; rest >= 10; rest /= 100) {
+        len += rest >= 100 ? 2 : 1;
     }
+    /* Divisions of 64 bits depend on each other, so take two digits with each. */
+    char *at = out + len;
+    *at = '\0';
+    for (; v >= 10; v /= 100) {
+        unsigned two = (unsigned)(v % 100);
+        *--at = (char)('0' + two % 10);
+        *--at = (char)('0' + two / 10);
+    }
+    if (at > out) {
+        *--at = (char)('0' + v);
+    }
+    return len;
+}
+
+size_t mu_hex_format(uint64_t v, char *out)
+{
+    size_t len = (size_t)(67 - __builtin_clzll(v | 1)) / 4;
     out[len] = '\0';
+    for (size_t i = len; i > 0; i--, v >>= 4) {
+        out[i - 1] = "0123456789abcdef"[v & 15];
+    }
     return len;
 }
 

@@ -2,7 +2,7 @@
  *
  * The CRC uses the reflected polynomial 0x82f63b78. Its start value and its result are
  * inverted, as in iSCSI and ext4. SipHash follows the paper of Aumasson and Bernstein,
- * with two rounds for each block and four at the end. It reads the bytes as little-endian
+ * with its two numbers of rounds as arguments. It reads the bytes as little-endian
  * on every machine.
  */
 #include "base/hash.h"
@@ -112,6 +112,14 @@ static inline void sip_round(struct sip *s)
     s->v2 = rotl(s->v2, 32);
 }
 
+static inline void sip_rounds(struct sip *s, int count)
+{
+#pragma GCC unroll 4
+    for (int i = 0; i < count; i++) {
+        sip_round(s);
+    }
+}
+
 static uint64_t load_le(const unsigned char *p, size_t len)
 {
     uint64_t x = 0;
@@ -121,7 +129,9 @@ static uint64_t load_le(const unsigned char *p, size_t len)
     return x;
 }
 
-uint64_t mu_siphash(uint64_t k0, uint64_t k1, const void *data, size_t len)
+/* The rounds are constants in each caller, so inlining unrolls their loops. */
+__attribute__((always_inline)) static inline uint64_t
+siphash(uint64_t k0, uint64_t k1, const void *data, size_t len, int each, int at_end)
 {
     /* The constants come from the paper. As text, they read
      * "somepseudorandomlygeneratedbytes". */
@@ -138,24 +148,30 @@ uint64_t mu_siphash(uint64_t k0, uint64_t k1, const void *data, size_t len)
         memcpy(&m, p, sizeof(m));
         m = le64toh(m);
         s.v3 ^= m;
-        sip_round(&s);
-        sip_round(&s);
+        sip_rounds(&s, each);
         s.v0 ^= m;
     }
     /* The last block has the remaining bytes, and the length in its highest byte. */
     uint64_t last = ((uint64_t)len << 56) | load_le(p, left);
     s.v3 ^= last;
-    sip_round(&s);
-    sip_round(&s);
+    sip_rounds(&s, each);
     s.v0 ^= last;
     s.v2 ^= 0xff;
-    for (int i = 0; i < 4; i++) {
-        sip_round(&s);
-    }
+    sip_rounds(&s, at_end);
     return s.v0 ^ s.v1 ^ s.v2 ^ s.v3;
+}
+
+uint64_t mu_siphash(uint64_t k0, uint64_t k1, const void *data, size_t len)
+{
+    return siphash(k0, k1, data, len, 2, 4);
 }
 
 uint64_t mu_hash64(uint64_t seed, const void *data, size_t len)
 {
     return mu_siphash(seed, seed ^ UINT64_C(0x9e3779b97f4a7c15), data, len);
+}
+
+uint64_t mu_hash_key(uint64_t seed, const void *data, size_t len)
+{
+    return siphash(seed, seed ^ UINT64_C(0x9e3779b97f4a7c15), data, len, 1, 3);
 }

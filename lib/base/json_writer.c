@@ -17,6 +17,9 @@
 
 /* has_member has one bit for each level. */
 #define MAX_DEPTH 64
+/* A longer text probably has long runs without escapes, which put_content() copies
+ * faster. */
+#define SHORT_TEXT_BYTES 1024u
 
 void mu_jw_init(struct mu_jw *w, struct mu_buf *out)
 {
@@ -142,20 +145,35 @@ static size_t plain_length(const char *s, size_t len)
     return i;
 }
 
+/* The compiler uses vector instructions for this type. Bytes above 0x7f are negative. */
+typedef signed char sixteen __attribute__((vector_size(16)));
+
 /* Copy s, and return true if it needs no escapes. Most strings are short, so a byte loop
  * for the last bytes would be a large part of the work. Instead, the last bytes are
  * copied as a whole word, which overlaps the previous word. */
-static inline bool copy_plain(char *to, const char *s, size_t len)
+__attribute__((always_inline)) static inline bool
+copy_plain(char *to, const char *s, size_t len)
 {
     bool is_all_plain = true;
-    if (len >= 8) {
-        uint64_t eight;
-        for (size_t i = 0; i < len; i += 8) {
-            size_t at = len - i < 8 ? len - 8 : i;
-            memcpy(&eight, s + at, 8);
-            memcpy(to + at, &eight, 8);
-            is_all_plain &= are_plain(eight);
+    if (len >= 16) {
+        sixteen odd = {0};
+        for (size_t i = 0; i < len; i += 16) {
+            size_t at = len - i < 16 ? len - 16 : i;
+            sixteen bytes;
+            memcpy(&bytes, s + at, 16);
+            memcpy(to + at, &bytes, 16);
+            odd |= (bytes < 0x20) | (bytes == '"') | (bytes == '\\');
         }
+        uint64_t halves[2];
+        memcpy(halves, &odd, 16);
+        is_all_plain = (halves[0] | halves[1]) == 0;
+    } else if (len >= 8) {
+        uint64_t first, last;
+        memcpy(&first, s, 8);
+        memcpy(&last, s + len - 8, 8);
+        memcpy(to, &first, 8);
+        memcpy(to + len - 8, &last, 8);
+        is_all_plain = are_plain(first) && are_plain(last);
     } else if (len >= 4) {
         uint32_t first, last;
         memcpy(&first, s, 4);
@@ -222,7 +240,7 @@ static void put_content(struct mu_jw *w, const char *s, size_t len)
 /* Write a string in one step, with the comma, the quotes and the colon after a key.
  * Returns false, and leaves the buffer as it was, if the string needs escapes or the
  * buffer must grow. */
-static inline bool
+__attribute__((always_inline)) static inline bool
 put_plain(struct mu_buf *b, bool has_comma, const char *s, size_t len, bool is_key)
 {
     if (!has_room(b, len + 4)) {
@@ -245,32 +263,56 @@ put_plain(struct mu_buf *b, bool has_comma, const char *s, size_t len, bool is_k
     return true;
 }
 
-static void
+/* Write text that has only ASCII, and no escapes other than those of quotation marks and
+ * backslashes. JSON inside a string is such a text. Returns how many bytes it took. */
+static size_t put_quoted(struct mu_buf *b, const char *s, size_t len)
+{
+    if (len > SIZE_MAX / 4 || !has_room(b, 2 * len)) {
+        return 0;
+    }
+    char *p = b->data + b->len;
+    size_t i = 0;
+    for (; i < len && (unsigned char)(s[i] - 0x20) < 0x60; i++) {
+        if (s[i] == '"' || s[i] == '\\') {
+            *p++ = '\\';
+        }
+        *p++ = s[i];
+    }
+    *p = '\0';
+    b->len = (size_t)(p - b->data);
+    return i;
+}
+
+__attribute__((noinline)) static void
 put_string(struct mu_jw *w, bool has_comma, const char *s, size_t len, bool is_key)
 {
-    if (put_plain(w->out, has_comma, s, len, is_key)) {
-        return;
-    }
     if (has_comma) {
         put(w, ",", 1);
     }
     put(w, "\"", 1);
-    put_content(w, s, len);
+    size_t done = len <= SHORT_TEXT_BYTES ? put_quoted(w->out, s, len) : 0;
+    put_content(w, s + done, len - done);
     put(w, "\":", is_key ? 2 : 1);
 }
 
 void mu_jw_key(struct mu_jw *w, const char *key)
 {
     MU_PRE(w->depth > 0 && !w->after_key);
-    put_string(w, take_comma(w), key, strlen(key), true);
+    size_t len = strlen(key);
+    bool has_comma = take_comma(w);
     w->after_key = true;
+    if (!put_plain(w->out, has_comma, key, len, true)) {
+        put_string(w, has_comma, key, len, true);
+    }
 }
 
 void mu_jw_string_len(struct mu_jw *w, const char *s, size_t len)
 {
-    bool is_member = w->after_key;
+    bool has_comma = !w->after_key && take_comma(w);
     w->after_key = false;
-    put_string(w, !is_member && take_comma(w), s, len, false);
+    if (!put_plain(w->out, has_comma, s, len, false)) {
+        put_string(w, has_comma, s, len, false);
+    }
 }
 
 void mu_jw_string(struct mu_jw *w, const char *s)

@@ -70,7 +70,7 @@ find_link(const struct mu_map *m, uint64_t hash, const char *key, size_t len)
 static struct mu_map_entry *find_len(const struct mu_map *m, const char *key, size_t len)
 {
     /* An empty map may have no buckets. */
-    return m->count == 0 ? NULL : *find_link(m, mu_hash64(m->seed, key, len), key, len);
+    return m->count == 0 ? NULL : *find_link(m, mu_hash_key(m->seed, key, len), key, len);
 }
 
 struct mu_map_entry *mu_map_find(const struct mu_map *m, const char *key)
@@ -126,7 +126,7 @@ void *mu_map_put(struct mu_map *m, const char *key, void *value)
 {
     MU_PRE(value != NULL);
     size_t len = strlen(key);
-    uint64_t hash = mu_hash64(m->seed, key, len);
+    uint64_t hash = mu_hash_key(m->seed, key, len);
     if (m->bucket_count > 0) {
         struct mu_map_entry *old = *find_link(m, hash, key, len);
         if (old != NULL) {
@@ -165,7 +165,7 @@ void *mu_map_remove(struct mu_map *m, const char *key)
         return NULL;
     }
     size_t len = strlen(key);
-    struct mu_map_entry **link = find_link(m, mu_hash64(m->seed, key, len), key, len);
+    struct mu_map_entry **link = find_link(m, mu_hash_key(m->seed, key, len), key, len);
     struct mu_map_entry *e = *link;
     if (e == NULL) {
         return NULL;

@@ -21,7 +21,7 @@ struct mu_map_entry {
 
 struct mu_map {
     struct mu_map_entry **buckets;
-    size_t bucket_count; /* 0 or a power of two */
+    size_t bucket_count; /* in use */
     size_t count;
     struct mu_map_entry *first, *last;
     uint64_t seed;

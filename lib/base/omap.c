@@ -158,8 +158,9 @@ void *mu_omap_put(struct mu_omap *m, const char *key, void *value)
     }
     size_t len = strlen(key);
     struct mu_omap_entry *e = mu_xalloc(sizeof(*e) + len + 1);
-    *e = (struct mu_omap_entry){
-        .value = value, .parent = parent, .priority = mu_hash64(PRIORITY_SEED, key, len)};
+    *e = (struct mu_omap_entry){.value = value,
+                                .parent = parent,
+                                .priority = mu_hash_key(PRIORITY_SEED, key, len)};
     memcpy(e->key, key, len + 1);
     *link = e;
     link_order(m, e, side);

@@ -16,7 +16,7 @@ static size_t first_room(size_t item_size)
     return fitting > 8 ? 8 : fitting;
 }
 
-void *mu_vec_room(void *v, size_t count, size_t extra, size_t *cap, size_t item_size)
+void *mu_vec_grow(void *v, size_t count, size_t extra, size_t *cap, size_t item_size)
 {
     MU_PRE(extra <= SIZE_MAX / 4 && count <= SIZE_MAX / 4);
     size_t need = count + extra;

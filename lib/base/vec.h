@@ -23,7 +23,12 @@
     }
 
 /* Enlarge v, if needed, to at least count + extra items. Updates *cap. */
-void *mu_vec_room(void *v, size_t count, size_t extra, size_t *cap, size_t item_size);
+void *mu_vec_grow(void *v, size_t count, size_t extra, size_t *cap, size_t item_size);
+static inline void *
+mu_vec_room(void *v, size_t count, size_t extra, size_t *cap, size_t item_size)
+{
+    return extra == 1 && count < *cap ? v : mu_vec_grow(v, count, extra, cap, item_size);
+}
 
 #define MU_VEC_RESERVE(vec, extra)                                                       \
     ((vec)->v =                                                                          \

@@ -2,17 +2,16 @@
 #ifndef MU_MASTER_MACHINE_NUMBER_KEY_H
 #define MU_MASTER_MACHINE_NUMBER_KEY_H
 
-#include <inttypes.h>
-#include <stdio.h>
+#include "base/decimal.h"
 
 struct number_key {
-    char s[24];
+    char s[MU_DECIMAL_TEXT];
 };
 
 static inline struct number_key number_key(uint64_t number)
 {
     struct number_key key;
-    (void)snprintf(key.s, sizeof(key.s), "%" PRIx64, number);
+    (void)mu_hex_format(number, key.s);
     return key;
 }
 

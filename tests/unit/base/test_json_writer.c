@@ -3,11 +3,13 @@
 
 #include <muster/json_writer.h>
 
+#include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/decimal.h"
 #include "base/prng.h"
 #include "base/utf8.h"
 
@@ -62,6 +64,23 @@ static void assert_string_json(const char *s, size_t len, const char *want)
     mu_buf_release(&b);
 }
 
+static void integers_are_written_as_printf_does(void **state)
+{
+    (void)state;
+    for (uint64_t power = 1, i = 0; i < 20 + 64; i++, power *= 10) {
+        uint64_t edge = i < 20 ? power : UINT64_C(1) << (i - 20);
+        for (uint64_t v = edge - 2; v != edge + 2; v++) {
+            char got[MU_DECIMAL_TEXT], want[MU_DECIMAL_TEXT];
+            assert_int_equal(mu_u64_format(v, got),
+                             snprintf(want, sizeof(want), "%" PRIu64, v));
+            assert_string_equal(got, want);
+            assert_int_equal(mu_hex_format(v, got),
+                             snprintf(want, sizeof(want), "%" PRIx64, v));
+            assert_string_equal(got, want);
+        }
+    }
+}
+
 static void strings_are_escaped(void **state)
 {
     (void)state;
@@ -109,14 +128,14 @@ static void escapes_are_found_at_every_place(void **state)
                {']', "]"},
                {0x7f, "\x7f"}};
     for (size_t i = 0; i < sizeof(odd) / sizeof(odd[0]); i++) {
-        for (size_t len = 1; len <= 20; len++) {
+        for (size_t len = 1; len <= 40; len++) {
             for (size_t at = 0; at < len; at++) {
-                char text[21], want[64];
+                char text[41], want[128];
                 memset(text, 'a', len);
                 text[at] = (char)odd[i].byte;
                 snprintf(want, sizeof(want), "\"%.*s%s%.*s\"", (int)at,
-                         "aaaaaaaaaaaaaaaaaaaa", odd[i].want, (int)(len - at - 1),
-                         "aaaaaaaaaaaaaaaaaaaa");
+                         "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa", odd[i].want,
+                         (int)(len - at - 1), "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa");
                 assert_string_json(text, len, want);
             }
         }
@@ -340,6 +359,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_writer_adds_commas_and_colons),
+        cmocka_unit_test(integers_are_written_as_printf_does),
         cmocka_unit_test(strings_are_escaped),
         cmocka_unit_test(escapes_are_found_at_every_place),
         cmocka_unit_test(random_bytes_become_valid_utf8),

@@ -17,7 +17,7 @@ struct place {
 
 static struct place place_of(const struct task_index *x, const char *id)
 {
-    uint64_t hash = mu_hash64(x->seed, id, strlen(id));
+    uint64_t hash = mu_hash_key(x->seed, id, strlen(id));
     return (struct place){(hash >> 32) % MU_COUNT_OF(x->parts),
                           (uint32_t)hash | UINT32_C(1) << 31};
 }
