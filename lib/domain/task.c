@@ -92,6 +92,7 @@ struct task_box {
     /* A reference to the description whose memory `info` shares (see task_info_derive()).
      * If base is NULL, `info` owns all the memory that it points to. */
     const struct mu_task_info *base;
+    size_t patch_len; /* see task_info_keep_patch() */
     _Alignas(uint64_t) char room[];
 };
 
@@ -109,8 +110,23 @@ task_info_derive(const struct mu_task_info *base, size_t room_size, char **out_r
     box->info = *base;
     box->info.refs = 1;
     box->base = mu_task_info_ref(base);
+    box->patch_len = 0;
     *out_room = box->room;
     return &box->info;
+}
+
+void task_info_keep_patch(struct mu_task_info *t, size_t len)
+{
+    mu_container_of(t, struct task_box, info)->patch_len = len;
+}
+
+const char *task_info_get_patch(const struct mu_task_info *t,
+                                const struct mu_task_info *base,
+                                size_t *out_len)
+{
+    const struct task_box *box = mu_container_of(t, const struct task_box, info);
+    *out_len = box->patch_len;
+    return box->base == base && box->patch_len > 0 ? box->room : NULL;
 }
 
 /* Cast away const in order to update the reference counter. Callers hold const pointers,

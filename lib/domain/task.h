@@ -47,6 +47,13 @@ struct mu_task_info *task_info_copy(const struct mu_task_info *src);
  * data to this buffer and points the member there. */
 struct mu_task_info *
 task_info_derive(const struct mu_task_info *base, size_t room_size, char **out_room);
+/* The first len bytes of the room of t are the patch that has made t (task_patch.h). */
+void task_info_keep_patch(struct mu_task_info *t, size_t len);
+/* Return that patch, if t was made from this base, or else NULL. t must be counted, and
+ * no copy on the stack. */
+const char *task_info_get_patch(const struct mu_task_info *t,
+                                const struct mu_task_info *base,
+                                size_t *out_len);
 /* Copy the text to s->message. A text that is too long ends with "...". Bytes that are
  * not UTF-8 become '?'. The JSON writer would replace each such byte with three bytes,
  * and the message could then exceed its limit when it is decoded. */

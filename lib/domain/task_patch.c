@@ -16,6 +16,7 @@
 
 #include <string.h>
 
+#include "base/alloc.h"
 #include "base/check.h"
 #include "domain/task.h"
 #include "domain/texts.h"
@@ -26,6 +27,8 @@ _Static_assert(offsetof(struct mu_task_info, borrowed_volumes) +
                        sizeof(struct mu_pairs) ==
                    sizeof(struct mu_task_info),
                "task_patch.c does not know the last member of struct mu_task_info");
+
+#define USUAL_BYTES 200u /* of a patch */
 
 /* ---- the members that must be equal ---- */
 
@@ -300,20 +303,6 @@ static bool take_edit(const unsigned char **at, struct bytes id, struct edit *ou
     return true;
 }
 
-/* Return true if the part is the name or value of an environment variable and is equal in
- * a and b. This is true for most parts, so this shortcut saves the calls of strlen() in
- * part_get(). If a and b share the string, only the pointers are compared. */
-static bool
-same_variable(const struct mu_task_info *a, const struct mu_task_info *b, size_t number)
-{
-    size_t i;
-    if (kind_of(a, number, &i) != PART_ENV) {
-        return false;
-    }
-    const char *x = *env_text(&a->command.env, i), *y = *env_text(&b->command.env, i);
-    return x == y || texts_equal(x, y);
-}
-
 bool task_patch_make(const struct mu_task_info *base,
                      const struct mu_task_info *t,
                      struct mu_buf *out)
@@ -321,9 +310,16 @@ bool task_patch_make(const struct mu_task_info *base,
     if (!is_similar(base, t)) {
         return false;
     }
-    for (size_t n = 0, count = part_count(base); n < count; n++) {
-        if (same_variable(base, t, n)) {
-            continue;
+    size_t count = part_count(base), first_variable = count - 2 * base->command.env.count;
+    (void)mu_buf_reserve(out, out->max < USUAL_BYTES ? 0 : USUAL_BYTES);
+    for (size_t n = 0; n < count; n++) {
+        /* Most parts are equal variables, so spare them the calls of strlen(). */
+        if (n >= first_variable) {
+            const char *x = *env_text(&base->command.env, n - first_variable);
+            const char *y = *env_text(&t->command.env, n - first_variable);
+            if (x == y || (x != NULL && y != NULL && strcmp(x, y) == 0)) {
+                continue;
+            }
         }
         struct bytes from = part_get(base, n), to = part_get(t, n);
         if (from.data == NULL || to.data == NULL) {
@@ -337,6 +333,16 @@ bool task_patch_make(const struct mu_task_info *base,
     }
     (void)mu_buf_putc(out, '\0');
     return mu_buf_ok(out);
+}
+
+bool task_patch_find(const struct mu_task_info *base,
+                     const struct mu_task_info *t,
+                     struct mu_buf *out)
+{
+    size_t len;
+    const char *known = task_info_get_patch(t, base, &len);
+    return known != NULL ? mu_buf_append(out, known, len) == 0
+                         : task_patch_make(base, t, out);
 }
 
 /* ---- the whole description ---- */
@@ -359,6 +365,17 @@ static void *copy_array(char **room, const void *v, size_t size)
     return size > 0 ? memcpy(take_room(room, size), v, size) : NULL;
 }
 
+/* Write the edited part into the room, and return it. */
+static void *edit_part(char **room, struct bytes old, const struct edit *e)
+{
+    MU_ASSERT(old.data != NULL); /* task_patch_make() never edits a NULL part */
+    char *data = take_room(room, e->head + e->middle.len + e->tail);
+    memcpy(data, old.data, e->head);
+    memcpy(data + e->head, e->middle.data, e->middle.len);
+    memcpy(data + e->head + e->middle.len, old.data + old.len - e->tail, e->tail);
+    return data;
+}
+
 const struct mu_task_info *
 task_patch_apply(const struct mu_task_info *base, const char *id, const void *patch)
 {
@@ -368,25 +385,51 @@ task_patch_apply(const struct mu_task_info *base, const char *id, const void *pa
     size_t size = aligned(resources_size) + aligned(checks_size) + aligned(env_size);
     const struct bytes id_bytes = {id, strlen(id) + 1};
     struct edit e;
-    for (const unsigned char *at = patch; take_edit(&at, id_bytes, &e);) {
+    const unsigned char *end = patch;
+    while (take_edit(&end, id_bytes, &e)) {
         size += aligned(e.head + e.middle.len + e.tail);
     }
+    size_t patch_len = (size_t)(end - (const unsigned char *)patch);
     char *room;
-    struct mu_task_info *t = task_info_derive(base, size, &room);
+    struct mu_task_info *t = task_info_derive(base, aligned(patch_len) + size, &room);
+    (void)copy_array(&room, patch, patch_len);
+    task_info_keep_patch(t, patch_len);
     MU_PRE(id_bytes.len <= sizeof(t->id.s));
     memcpy(t->id.s, id, id_bytes.len);
     t->resources.v = copy_array(&room, base->resources.v, resources_size);
     t->checks.v = copy_array(&room, base->checks.v, checks_size);
     t->command.env.v = copy_array(&room, base->command.env.v, env_size);
     for (const unsigned char *at = patch; take_edit(&at, id_bytes, &e);) {
-        struct bytes old = part_get(base, e.part);
-        MU_ASSERT(old.data != NULL); /* task_patch_make() never edits a NULL part */
-        size_t len = e.head + e.middle.len + e.tail;
-        char *data = take_room(&room, len);
-        memcpy(data, old.data, e.head);
-        memcpy(data + e.head, e.middle.data, e.middle.len);
-        memcpy(data + len - e.tail, old.data + old.len - e.tail, e.tail);
-        part_set(t, e.part, data, len);
+        part_set(t, e.part, edit_part(&room, part_get(base, e.part), &e),
+                 e.head + e.middle.len + e.tail);
     }
     return t;
+}
+
+struct mu_resources
+task_patch_resources(const struct mu_task_info *base, const char *id, const void *patch)
+{
+    size_t count = base->resources.count, size = count * sizeof(struct mu_resource);
+    size_t all = aligned(size);
+    const struct bytes id_bytes = {id, strlen(id) + 1};
+    struct edit e;
+    /* The edits are in the order of their parts. */
+    const unsigned char *at = patch;
+    while (at != NULL && take_edit(&at, id_bytes, &e) && e.part < PART_RANGES + count) {
+        all += e.part >= PART_RANGES ? aligned(e.head + e.middle.len + e.tail) : 0;
+    }
+    if (count == 0) {
+        return (struct mu_resources){0};
+    }
+    char *room = mu_xalloc(all);
+    struct mu_resource *v = copy_array(&room, base->resources.v, size);
+    at = patch;
+    while (at != NULL && take_edit(&at, id_bytes, &e) && e.part < PART_RANGES + count) {
+        if (e.part >= PART_RANGES) {
+            struct mu_resource *r = &v[e.part - PART_RANGES];
+            r->ranges = edit_part(&room, part_get(base, e.part), &e);
+            r->range_count = (e.head + e.middle.len + e.tail) / sizeof(struct mu_range);
+        }
+    }
+    return (struct mu_resources){.v = v, .count = count, .cap = count};
 }

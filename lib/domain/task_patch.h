@@ -24,6 +24,15 @@
 bool task_patch_make(const struct mu_task_info *base,
                      const struct mu_task_info *t,
                      struct mu_buf *out);
+/* The same, but quick if task_patch_apply() has made t from base. t must be counted, and
+ * no copy on the stack. */
+bool task_patch_find(const struct mu_task_info *base,
+                     const struct mu_task_info *t,
+                     struct mu_buf *out);
+/* Rebuild only the resources. patch may be NULL. The result borrows from base. The caller
+ * must not change it, and frees only its member `v`. */
+struct mu_resources
+task_patch_resources(const struct mu_task_info *base, const char *id, const void *patch);
 /* Rebuild a task's description from base and the patch, and give it the task id `id`. The
  * caller owns one reference to the result. */
 const struct mu_task_info *

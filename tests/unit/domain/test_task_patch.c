@@ -40,6 +40,17 @@ static const struct mu_task_info *through_patch(struct mu_task_info *base,
     mu_buf_init(&patch, 4096);
     assert_true(task_patch_make(base, t, &patch));
     const struct mu_task_info *out = task_patch_apply(base, t->id.s, patch.data);
+    const struct mu_resources resources = task_patch_resources(base, t->id.s, patch.data);
+    assert_true(mu_resources_equal(&resources, &t->resources));
+    free(resources.v);
+    /* The result remembers its patch, but only for this base. */
+    MU_AUTO_BUF(found, 4096);
+    assert_true(task_patch_find(base, out, &found));
+    assert_int_equal(found.len, patch.len);
+    assert_memory_equal(found.data, patch.data, patch.len);
+    mu_buf_clear(&found);
+    assert_true(task_patch_find(t, out, &found));
+    assert_int_equal(found.len, 1);
     mu_buf_release(&patch);
     mu_task_info_unref(base);
     mu_task_info_unref(t);

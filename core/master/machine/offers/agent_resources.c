@@ -40,9 +40,9 @@ count_all(const struct master_agent *a, arithmetic_cb count, struct mu_resources
     bool ok = true;
     mu_list_each (const struct master_task, t, &a->tasks, on_agent) {
         if (t->is_booked) {
-            const struct mu_task_info *info = master_task_describe(t);
-            ok = count(dst, &info->resources, NULL) == 0 && ok;
-            mu_task_info_unref(info);
+            const struct mu_resources r = master_task_resources(t);
+            ok = count(dst, &r, NULL) == 0 && ok;
+            free(r.v);
         }
     }
     mu_list_each (const struct master_executor, e, &a->executors, on_agent) {
@@ -209,19 +209,14 @@ seat_of(struct master *m, struct master_framework *f, const char *role)
 
 void master_agent_book(struct master *m, struct master_task *t, int sign)
 {
-    /* While the master adds the tasks that an agent has reported, only the scalars are
-     * needed. The shared description (t->model) has the same scalars, so the full
-     * description need not be built. */
-    const struct mu_task_info *info = t->agent->is_taking_tasks
-                                          ? mu_task_info_ref(t->model->info)
-                                          : master_task_describe(t);
+    const struct mu_resources r = master_task_resources(t);
     t->is_booked = sign > 0;
     if (sign > 0) {
-        t->seat = seat_of(m, t->framework, info->role);
+        t->seat = seat_of(m, t->framework, t->model->info->role);
     }
-    const struct booking b = {t->agent, t, &info->resources, t->seat};
+    const struct booking b = {t->agent, t, &r, t->seat};
     book(m, &b, sign);
-    mu_task_info_unref(info);
+    free(r.v);
     t->seat = sign > 0 ? t->seat : NULL;
 }
 
@@ -258,11 +253,10 @@ static bool sum_holdings(struct master_agent *a, const struct alloc_seat *skippe
     master_agent_release_holdings(a);
     mu_list_each (const struct master_task, t, &a->tasks, on_agent) {
         if (t->is_booked && t->seat != skipped) {
-            const struct mu_task_info *info = master_task_describe(t);
-            ok = mu_resources_add(holding_of(a, t->framework, t->seat), &info->resources,
-                                  NULL) == 0 &&
+            const struct mu_resources r = master_task_resources(t);
+            ok = mu_resources_add(holding_of(a, t->framework, t->seat), &r, NULL) == 0 &&
                  ok;
-            mu_task_info_unref(info);
+            free(r.v);
         }
     }
     mu_list_each (const struct master_executor, e, &a->executors, on_agent) {

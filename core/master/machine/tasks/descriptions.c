@@ -32,7 +32,7 @@ static struct master_model *find_model(struct master_model *newest,
 {
     struct master_model *model = newest;
     for (int i = 0; model != NULL && i < MODELS_TRIED; i++) {
-        if (task_patch_make(model->info, info, patch)) {
+        if (task_patch_find(model->info, info, patch)) {
             return model;
         }
         mu_buf_clear(patch);
@@ -95,6 +95,11 @@ const struct mu_task_info *master_task_describe(const struct master_task *t)
 {
     return t->has_patch ? task_patch_apply(t->model->info, t->id, t->patch)
                         : mu_task_info_ref(t->model->info);
+}
+
+struct mu_resources master_task_resources(const struct master_task *t)
+{
+    return task_patch_resources(t->model->info, t->id, t->has_patch ? t->patch : NULL);
 }
 
 struct mu_task_id master_task_id(const struct master_task *t)

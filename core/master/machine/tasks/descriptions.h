@@ -16,6 +16,8 @@ struct master_task *master_task_allocate(struct master_framework *f,
 void master_task_free(struct master_task *t);
 /* Build the whole description of t. The caller owns one reference to it. */
 const struct mu_task_info *master_task_describe(const struct master_task *t);
+/* Build only its resources. The caller frees the member `v`, and nothing else. */
+struct mu_resources master_task_resources(const struct master_task *t);
 struct mu_task_id master_task_id(const struct master_task *t);
 
 #endif
