@@ -21,7 +21,9 @@
  *   ACCEPT         offer_ids, refuse_ms, and either operations or tasks. The list of tasks
  *                  may be empty, and stands for one LAUNCH operation
  *   DECLINE        offer_ids, refuse_ms
- *   REVIVE, SUPPRESS  roles. An empty list means all roles of the framework
+ *   REVIVE, SUPPRESS  roles. An empty list means all roles of the framework. latest_state 1
+ *                  in a REVIVE of the app scheduler: one instance is wanted, so a few offers
+ *                  are enough. The OFFERS then have latest_state 1, too
  *   RECONCILE      statuses (task_id, agent_id, state). An empty list asks about all tasks
  *   KILL           task_id, agent_id (may be empty), grace
  *   ACKNOWLEDGE    agent_id, task_id, uuid
@@ -41,7 +43,9 @@
  *   RESCIND        offer_ids
  *   UPDATE         statuses[0], results, heartbeat_ms, executor_id, data = the TaskStatus as
  *                  the executor sent it, in Mesos' protobuf format. data is empty if the
- *                  status does not come from an executor. Also context
+ *                  status does not come from an executor. Also context. For the app scheduler
+ *                  in the master's process, `records` may have the status and the results
+ *                  of further tasks. Their `info` may be that of a similar task
  *   FAILURE        agent_id, text. If executor_id is set, only this executor has ended, and
  *                  exit_status is its exit status
  *   EXECUTOR_DATA  agent_id, executor_id, data from the executor. The message may get lost

@@ -228,9 +228,15 @@ static void reconciliation_slows_down_while_the_scheduler_has_offers(void **stat
     }
     kit_message(&k, own, &msg);
     kit_simple(&k, own, MU_MSG_RECONCILE);
-    assert_int_equal(kit_count(&k, own, MU_MSG_UPDATE), 32);
+    /* The answers of one step share a message. */
+    assert_int_equal(kit_count(&k, own, MU_MSG_UPDATE), 1);
+    assert_int_equal(1 + kit_find(&k, own, MU_MSG_UPDATE, 0)->record_count, 32);
     kit_wait(&k, 10);
-    assert_int_equal(kit_count(&k, own, MU_MSG_UPDATE), 50);
+    assert_int_equal(kit_count(&k, own, MU_MSG_UPDATE), 2);
+    const struct mu_msg *rest = kit_find(&k, own, MU_MSG_UPDATE, 1);
+    assert_int_equal(1 + rest->record_count, 50 - 32);
+    assert_string_equal(rest->statuses[0].task_id.s, "t32");
+    assert_string_equal(rest->records[16].status.task_id.s, "t49");
     kit_destroy(&k);
 }
 

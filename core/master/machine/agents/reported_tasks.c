@@ -191,7 +191,7 @@ static void announce(struct master *m, const struct master_task *t, uint32_t cam
                        : came_from == AGENT_RECOVERED ? "Recovered agent reregistered"
                                                       : "Unknown agent reregistered");
     master_status_add_health(t, &s);
-    master_send_task_update(m, t, &s);
+    master_send_among_many(m, t, &s);
 }
 
 /* Add to reply the tasks that the master has on this agent and the agent did not report.

@@ -125,7 +125,7 @@ answer_known(struct master *m, const struct master_framework *f, struct master_t
     struct mu_task_status s;
     master_status_make(m, f, &about, &s, "%s", v.message);
     master_status_add_health(t, &s);
-    master_send_task_update(m, t, &s);
+    master_send_among_many(m, t, &s);
 }
 
 void master_answer_about(struct master *m,

@@ -6,10 +6,13 @@
 #include <string.h>
 
 #include "domain/task.h"
+#include "master/machine/counts.h"
 #include "master/machine/effects.h"
 #include "master/machine/structs.h"
 #include "master/machine/tasks/descriptions.h"
 #include "master/machine/tasks/history.h"
+
+#define RECORDS_MAX 32u /* in one UPDATE */
 
 /* Mesos added these states later. Frameworks without the capability PARTITION_AWARE do
  * not know them and get TASK_LOST instead. */
@@ -40,7 +43,7 @@ void master_status_make(struct master *m,
                                    .state = about->state,
                                    .source = MU_SOURCE_MASTER,
                                    .wall_ms = m->now.wall_ms};
-    (void)snprintf(out->reason, sizeof(out->reason), "%s", about->reason);
+    memcpy(out->reason, about->reason, strnlen(about->reason, sizeof(out->reason) - 1));
     /* Longer than out->message, so that task_status_set_message() sees when it must
      * truncate, and ends the message with "...". */
     char text[2 * sizeof(out->message)];
@@ -144,6 +147,25 @@ void master_send_task_update(struct master *m,
                              const struct mu_task_status *s)
 {
     send_update(m, t->framework, s, &(struct extras){.task = t});
+}
+
+void master_send_among_many(struct master *m,
+                            const struct master_task *t,
+                            const struct mu_task_status *s)
+{
+    const struct master_framework *f = t->framework;
+    struct master_effect *last = m->out->count > 0 ? &m->out->v[m->out->count - 1] : NULL;
+    if (f != m->leadership->own || f->heir != NULL || last == NULL ||
+        last->type != MASTER_FX_SEND || last->link != f->peer.link ||
+        last->msg.type != MU_MSG_UPDATE || last->msg.heartbeat_ms > 0 ||
+        last->msg.record_count == RECORDS_MAX) {
+        master_send_task_update(m, t, s);
+        return;
+    }
+    const struct mu_task_record more = {
+        .info = t->model->info, .state = s->state, .status = *s, .results = t->results};
+    master_count_event(m, last->link, MU_MSG_UPDATE);
+    mu_msg_add_record(&last->msg, &more);
 }
 
 void master_pass_update(struct master *m,

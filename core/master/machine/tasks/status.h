@@ -31,6 +31,11 @@ void master_send_update(struct master *m,
 void master_send_task_update(struct master *m,
                              const struct master_task *t,
                              const struct mu_task_status *s);
+/* The same for a status of the master that probably follows one about another task. The
+ * app scheduler of this process gets them in one message, and so needs fewer steps. */
+void master_send_among_many(struct master *m,
+                            const struct master_task *t,
+                            const struct mu_task_status *s);
 /* Pass on an update of an agent, with what its executor has added. t is the task, or NULL
  * if the master does not know it. */
 void master_pass_update(struct master *m,

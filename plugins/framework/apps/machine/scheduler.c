@@ -404,6 +404,9 @@ static void on_task_updates(struct scheduler *s, const struct mu_msg *m)
     for (size_t i = 0; i < m->status_count; i++) {
         task_on_update(s, &m->statuses[i], i == 0 && !is_part ? &m->results : NULL);
     }
+    for (size_t i = 0; i < m->record_count; i++) {
+        task_on_update(s, &m->records[i].status, &m->records[i].results);
+    }
     if (is_part) {
         results_take_part(s, &m->statuses[0].task_id, RUNNER_MESOS_CHECK, &m->results);
     }
