@@ -20,7 +20,7 @@
 #include "machine/states.h"
 
 /* See sched_offers.work_left. */
-#define WORK_PER_STEP 250000
+#define WORK_PER_STEP 130000
 #define WORK_PER_ANSWER 300
 #define WORK_PER_RECORD 600
 
