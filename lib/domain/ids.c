@@ -131,7 +131,9 @@ bool mu_app_of_task(const char *task_id, char out[MU_APP_ID_MAX])
         !is_instance(dot + 1, (size_t)(end - dot) - 1)) {
         return false;
     }
-    (void)snprintf(out, MU_APP_ID_MAX, "/%.*s", (int)len, task_id);
+    out[0] = '/';
+    memcpy(out + 1, task_id, len);
+    out[len + 1] = '\0';
     /* In a task id, each '/' of the app id is written as '_'. No app id contains a '_',
      * so this can be undone. */
     for (char *c = out; *c != '\0'; c++) {

@@ -382,5 +382,7 @@ int reservation_compare(const char *checked, const char *other)
 
 bool reservation_is_whole(const char *text)
 {
-    return reservation_is_volume(text) || strstr(text, " mount=") != NULL;
+    /* Most roles have no details, and strchr() tells that sooner than strstr(). */
+    return strchr(text, ' ') != NULL &&
+           (reservation_is_volume(text) || strstr(text, " mount=") != NULL);
 }

@@ -67,9 +67,10 @@ static void pool_fill(struct pool *p,
             !roles_accept(roles, r->role)) {
             continue;
         }
+        MU_VEC_RESERVE(p, r->range_count);
         for (size_t k = 0; k < r->range_count; k++) {
-            MU_VEC_PUSH(p,
-                        ((struct slot){r->ranges[k].begin, r->ranges[k].end, r->role}));
+            p->v[p->count++] =
+                (struct slot){r->ranges[k].begin, r->ranges[k].end, r->role};
         }
     }
 }
@@ -112,16 +113,6 @@ static uint64_t pool_size(const struct pool *p)
     return n;
 }
 
-static void shuffle(struct pool *p, struct mu_prng *prng)
-{
-    for (size_t i = p->count; i > 1; i--) {
-        size_t k = (size_t)mu_prng_below(prng, i);
-        struct slot s = p->v[i - 1];
-        p->v[i - 1] = p->v[k];
-        p->v[k] = s;
-    }
-}
-
 /* Return the port at position `offset` in the pool. */
 static uint64_t pool_at(const struct pool *p, uint64_t offset, const char **out_role)
 {
@@ -142,7 +133,6 @@ static void take_random(const struct mu_app *app,
                         struct ports_pick *out)
 {
     uint64_t size = pool_size(p);
-    shuffle(p, prng);
     /* ports_pick() has checked that there are enough ports, so none is taken twice. */
     uint64_t at = mu_prng_below(prng, size);
     for (size_t i = 0; i < out->count; i++) {

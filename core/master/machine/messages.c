@@ -145,7 +145,7 @@ static bool names_another(const struct master_framework *f, const struct mu_msg 
 static void from_peer(struct master *m, uint64_t link, const struct mu_msg *msg)
 {
     struct master_agent *a = master_link_agent(m, link);
-    struct master_framework *f = master_link_framework(m, link);
+    struct master_framework *f = a == NULL ? master_link_framework(m, link) : NULL;
     if (a != NULL) {
         from_agent(m, a, msg);
     } else if (f != NULL && !names_another(f, msg)) {

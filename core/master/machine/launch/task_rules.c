@@ -23,7 +23,7 @@ int master_id_check(const char *id, struct mu_error *err)
     }
     for (const char *p = id; *p != '\0'; p++) {
         unsigned char c = (unsigned char)*p;
-        if (c < 0x20 || c == 0x7f || strchr("/\\;", c) != NULL) {
+        if (c < 0x20 || c == 0x7f || c == '/' || c == '\\' || c == ';') {
             return mu_fail(err, MU_E_INVALID, "'%.120s' contains invalid characters", id);
         }
     }
