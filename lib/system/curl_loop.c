@@ -9,6 +9,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "system/curl_library.h"
+#include "system/turns.h"
 
 /* A socket that libcurl wants us to watch. */
 struct watch {
@@ -65,6 +66,7 @@ static void on_poll(uv_poll_t *poll, int status, int events)
         flags |= (events & UV_WRITABLE) != 0 ? CURL_CSELECT_OUT : 0;
     }
     int running;
+    turn_begin_work("answers of other servers");
     CURLMcode result = curl_multi_socket_action(l->multi, w->fd, flags, &running);
     MU_ASSERT(result == CURLM_OK); /* w may be freed now */
     l->turn(l->arg);

@@ -142,19 +142,21 @@ static uint32_t frame_length(const struct mu_buf *in)
 
 static void on_rest(void *arg);
 
-static void pass_frames(struct rlog_incoming *d)
+/* One read of the socket may cause thousands of calls, which share one slice. With
+ * is_due, the first frame is not put off. */
+static void pass_frames(struct rlog_incoming *d, bool is_due)
 {
     struct rlog_links *l = d->links;
     const struct mu_host *host = l->host;
     size_t at = 0;
-    host->begin_work(host, "messages of the replicated log");
     while (d->in.len - at >= RLOG_FRAME_HEAD) {
         struct mu_buf rest = {.data = d->in.data + at, .len = d->in.len - at};
         size_t frame = frame_length(&rest);
         if (rest.len - RLOG_FRAME_HEAD < frame) {
             break;
         }
-        if (at > 0 && rest.len <= BACKLOG_BYTES / 2 && !host->has_time(host)) {
+        if ((at > 0 || !is_due) && rest.len <= BACKLOG_BYTES / 2 &&
+            !host->has_time(host)) {
             d->rest = d->rest != NULL ? d->rest : host->timer_start(host, 0, on_rest, d);
             break;
         }
@@ -172,7 +174,8 @@ static void on_rest(void *arg)
 {
     struct rlog_incoming *d = arg;
     d->rest = NULL;
-    pass_frames(d);
+    d->links->host->begin_work(d->links->host, "messages of the replicated log");
+    pass_frames(d, true);
 }
 
 static void on_data(void *arg, const char *data, size_t len)
@@ -190,7 +193,7 @@ static void on_data(void *arg, const char *data, size_t len)
         return;
     }
     if (d->rest == NULL || d->in.len > BACKLOG_BYTES) {
-        pass_frames(d);
+        pass_frames(d, false);
     }
 }
 
