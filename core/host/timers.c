@@ -16,6 +16,7 @@
 struct mu_timer {
     uint32_t magic;
     struct mu_heap_node node; /* key: due time in ms; tie: order of the starts */
+    uint64_t started_us;
     const char *owner;
     mu_cb cb;
     void *arg;
@@ -72,8 +73,11 @@ static void run_due(struct rt_timers *t)
         if (first == NULL || first->key > now_ms || first->tie >= end_order) {
             break;
         }
-        (void)mu_heap_pop(&t->heap);
         struct mu_timer *timer = mu_container_of(first, struct mu_timer, node);
+        if (turn_is_too_late_for(timer->started_us)) {
+            break;
+        }
+        (void)mu_heap_pop(&t->heap);
         mu_cb cb = timer->cb;
         void *arg = timer->arg;
         turn_begin_work(timer->owner);
@@ -142,6 +146,7 @@ struct mu_timer *rt_timers_start(
     MU_ASSERT(!t->closing);
     struct mu_timer *timer = MU_NEW(struct mu_timer);
     timer->magic = TIMER_MAGIC;
+    timer->started_us = rt_clock_now_us();
     timer->owner = owner;
     timer->cb = cb;
     timer->arg = arg;

@@ -10,7 +10,9 @@
  *     // If more is left, start a timer with a delay of 0.
  *
  * The first slices of a turn last 3 ms. When the turn has lasted 9 ms, further slices are
- * much shorter. So all work advances in each turn, and the turn still ends soon.
+ * much shorter. So all work advances in each turn, and the turn still ends soon. A timer
+ * that such a turn has started waits for the next turn. So the steps of a large change,
+ * each of which starts the next, do not add up to one pause.
  *
  * Plugins reach these functions through begin_work() and has_time() of struct mu_host.
  * The state belongs to the calling thread, which must run the loop. */
@@ -24,6 +26,9 @@
 void turn_begin_work(const char *what);
 /* False if the slice is over. */
 bool turn_has_time(void);
+/* True if work that was asked for at this time (rt_clock_now_us()) should wait for the
+ * next turn: the turn has lasted 9 ms, and has itself asked for the work. */
+bool turn_is_too_late_for(uint64_t asked_us);
 
 struct turn_watch;
 

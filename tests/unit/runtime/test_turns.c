@@ -118,12 +118,54 @@ static void after_a_line_only_a_longer_turn_is_logged(void **state)
     assert_non_null(strstr(w.fields, "work=longer: "));
 }
 
+static void note_count(void *count)
+{
+    *(double *)count = metric("loop/turns_over_20ms_total");
+    w.is_done = true;
+}
+
+/* The inbox runs while the loop polls, like the handler of a request. */
+static void burn_and_go_on(void *count, struct mu_inbox_item *item)
+{
+    (void)item;
+    static char what[] = "request";
+    burn(what);
+    w.is_done = false;
+    (void)w.host.timer_start(&w.host, 0, note_count, count);
+}
+
+static void note_closed(void *is_closed)
+{
+    *(bool *)is_closed = true;
+}
+
+static void a_timer_of_a_long_turn_waits_for_the_next(void **state)
+{
+    (void)state;
+    double count = -1;
+    bool is_closed = false;
+    struct mu_inbox_item item = {0};
+    turn_of(4, (char[]){"begin"});
+    double before = metric("loop/turns_over_20ms_total");
+    struct mu_inbox *in =
+        w.host.inbox_open(&w.host, burn_and_go_on, burn_and_go_on, &count);
+    w.burn_ms = 25;
+    w.is_done = false;
+    w.host.inbox_post(in, &item);
+    assert_true(test_host_run_until(w.th, &w.is_done, TEST_LIMIT_MS));
+    assert_true(count > before); /* a turn is counted when it has ended */
+    w.host.inbox_close(in, note_closed, &is_closed);
+    assert_true(test_host_run_until(w.th, &is_closed, TEST_LIMIT_MS));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_long_turn_is_counted_and_logged_with_its_work,
                                         begin, end),
         cmocka_unit_test_setup_teardown(after_a_line_only_a_longer_turn_is_logged, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(a_timer_of_a_long_turn_waits_for_the_next, begin,
                                         end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
