@@ -55,6 +55,12 @@ struct waiting {
     void *arg;
 };
 
+/* A dry run whose answer waits for its forecast. */
+struct dry_run {
+    uint64_t token;
+    struct forecast *forecast;
+};
+
 struct mu_watch {
     struct scheduler_driver *run;
     struct mu_list node;
@@ -75,6 +81,7 @@ struct scheduler_driver {
     struct mu_arena records;          /* the keys and values of one commit */
     struct mu_list inputs, commands;  /* struct input */
     MU_VEC(struct waiting) waiting;
+    MU_VEC(struct dry_run) dry_runs;
     struct mu_list watches;
     struct mu_timer *turn, *deadline;
     uint64_t last_token, deadline_ms;
@@ -86,6 +93,7 @@ struct scheduler_driver {
 
 static void step(struct scheduler_driver *r, struct scheduler_event *ev);
 static struct input *queue(struct scheduler_driver *r, uint32_t type);
+static void ask_for_turn(struct scheduler_driver *r);
 
 static struct mu_now now(const struct scheduler_driver *r)
 {
@@ -208,10 +216,12 @@ static void reply_lost(struct scheduler_driver *r, uint64_t token)
     reply(r, token, &lost);
 }
 
-static void reply_effect(struct scheduler_driver *r, const struct scheduler_effect *fx)
+static void reply_with(struct scheduler_driver *r,
+                       uint64_t token,
+                       const struct scheduler_reply *rep,
+                       const char *const *misfits)
 {
-    const struct scheduler_reply *rep = &fx->reply;
-    struct mu_command_result result = {
+    const struct mu_command_result result = {
         .struct_size = sizeof(result),
         .status = rep->status,
         .text = rep->text == NULL ? "" : rep->text,
@@ -227,15 +237,45 @@ static void reply_effect(struct scheduler_driver *r, const struct scheduler_effe
         .moves = rep->moves,
         .move_count = rep->move_count,
         .replaced = rep->replaced,
+        .misfits = misfits,
     };
-    struct forecast *f = rep->replaced != NULL ? forecast_create(r->machine) : NULL;
-    /* Nothing is known about the agents of a remote master. */
-    if (f != NULL &&
-        r->core->query_master(r->core, MU_Q_AGENTS, NULL, forecast_add_agent, f) >= 0) {
-        result.misfits = forecast_run(f, rep);
+    reply(r, token, &result);
+}
+
+static void reply_effect(struct scheduler_driver *r, struct scheduler_effect *fx)
+{
+    if (fx->reply.replaced == NULL) {
+        reply_with(r, fx->token, &fx->reply, NULL);
+        return;
     }
-    reply(r, fx->token, &result);
-    forecast_destroy(f);
+    struct forecast *f = forecast_create(r->machine, &fx->reply);
+    /* Nothing is known about the agents of a remote master. */
+    if (r->core->query_master(r->core, MU_Q_AGENTS, NULL, forecast_add_agent, f) < 0) {
+        reply_with(r, fx->token, forecast_reply(f), NULL);
+        forecast_destroy(f);
+        return;
+    }
+    MU_VEC_PUSH(&r->dry_runs, ((struct dry_run){fx->token, f}));
+    ask_for_turn(r);
+}
+
+static void continue_dry_run(struct scheduler_driver *r)
+{
+    const struct dry_run first = r->dry_runs.v[0];
+    r->host->begin_work(r->host, "forecast of a dry run");
+    while (r->leading && forecast_step(first.forecast)) {
+        if (!r->host->has_time(r->host)) {
+            return;
+        }
+    }
+    MU_VEC_REMOVE(&r->dry_runs, 0);
+    if (r->leading) {
+        reply_with(r, first.token, forecast_reply(first.forecast),
+                   forecast_misfits(first.forecast));
+    } else {
+        reply_lost(r, first.token);
+    }
+    forecast_destroy(first.forecast);
 }
 
 /* ---- the job scheduler ---- */
@@ -571,7 +611,11 @@ static void on_turn(void *arg)
     r->turn = NULL;
     take_slice(r, &r->inputs, "messages to the app scheduler");
     take_slice(r, &r->commands, "commands to the app scheduler");
-    if (!mu_list_empty(&r->inputs) || !mu_list_empty(&r->commands)) {
+    if (r->dry_runs.count > 0) {
+        continue_dry_run(r);
+    }
+    if (!mu_list_empty(&r->inputs) || !mu_list_empty(&r->commands) ||
+        r->dry_runs.count > 0) {
         ask_for_turn(r);
     }
 }
@@ -766,6 +810,10 @@ void scheduler_driver_destroy(void *instance)
     }
     /* The stop has answered all commands. */
     free(r->waiting.v);
+    for (size_t i = 0; i < r->dry_runs.count; i++) {
+        forecast_destroy(r->dry_runs.v[i].forecast);
+    }
+    MU_VEC_RELEASE(&r->dry_runs);
     mu_list_foreach_safe (node, &r->watches) {
         free(mu_list_entry(node, struct mu_watch, node));
     }

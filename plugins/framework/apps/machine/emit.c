@@ -69,24 +69,29 @@ struct mu_event *emit_event(struct scheduler *s, uint32_t type)
     return ev;
 }
 
+const struct mu_deployment_step *emit_copy_steps(struct mu_arena *arena,
+                                                 const struct mu_deployment_step *from,
+                                                 size_t count)
+{
+    struct mu_deployment_step *steps = mu_arena_calloc(arena, count, sizeof(*steps));
+    for (size_t i = 0; i < count; i++) {
+        struct mu_deployment_action *actions =
+            mu_arena_calloc(arena, from[i].count, sizeof(*actions));
+        for (size_t a = 0; a < from[i].count; a++) {
+            actions[a].kind = from[i].actions[a].kind;
+            actions[a].app_id = mu_arena_strdup(arena, from[i].actions[a].app_id);
+        }
+        steps[i] =
+            (struct mu_deployment_step){.actions = actions, .count = from[i].count};
+    }
+    return steps;
+}
+
 const struct mu_deployment_step *emit_keep_steps(struct scheduler *s,
                                                  const struct planner_plan *plan)
 {
     /* The plan may be freed with its deployment before the driver reads the steps. */
-    struct mu_deployment_step *steps =
-        mu_arena_calloc(&s->arena, plan->step_count, sizeof(*steps));
-    for (size_t i = 0; i < plan->step_count; i++) {
-        size_t count = plan->steps[i].count;
-        struct mu_deployment_action *actions =
-            mu_arena_calloc(&s->arena, count, sizeof(*actions));
-        for (size_t a = 0; a < count; a++) {
-            actions[a].kind = plan->steps[i].actions[a].kind;
-            actions[a].app_id =
-                mu_arena_strdup(&s->arena, plan->steps[i].actions[a].app_id);
-        }
-        steps[i] = (struct mu_deployment_step){.actions = actions, .count = count};
-    }
-    return steps;
+    return emit_copy_steps(&s->arena, plan->steps, plan->step_count);
 }
 
 /* ---- events about tasks and deployments ---- */

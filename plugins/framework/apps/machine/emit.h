@@ -8,6 +8,7 @@
 
 #include <muster/log.h>
 
+#include "base/arena.h"
 #include "machine/deployments/planner.h"
 #include "machine/scheduler.h"
 
@@ -24,6 +25,9 @@ const struct mu_app *emit_keep_app(struct scheduler *s, const struct mu_app *app
 /* Copy the steps of plan. The copy is valid until the next step begins. */
 const struct mu_deployment_step *emit_keep_steps(struct scheduler *s,
                                                  const struct planner_plan *plan);
+const struct mu_deployment_step *emit_copy_steps(struct mu_arena *arena,
+                                                 const struct mu_deployment_step *from,
+                                                 size_t count);
 
 /* ---- events about tasks and deployments ---- */
 

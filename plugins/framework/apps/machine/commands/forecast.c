@@ -4,44 +4,64 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/arena.h"
 #include "base/map.h"
 #include "base/vec.h"
 #include "domain/app/app.h"
 #include "launch/matcher.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/rolling.h"
+#include "machine/emit.h"
 #include "machine/holdups.h"
 #include "machine/homes/homes.h"
 #include "machine/hosts/hosts.h"
 #include "machine/machine.h"
 #include "machine/states.h"
+#include "machine/store/records.h"
 #include "machine/tasks/agents.h"
 #include "machine/tasks/tasks.h"
 
-/* The comparisons of an instance with a host. They block the leader, so a larger change
- * is judged only by its first instances. */
+/* The comparisons of an instance with a host. The client and all later changes wait for
+ * them, so a larger change is judged only by its first instances. */
 enum { FORECAST_TRIES = 100000 };
 
 struct forecast_host {
-    const struct mu_offer *agent;
+    struct mu_offer agent;
     struct mu_resources free;
     size_t taken_by; /* the number of the last app that keeps an instance here */
 };
 
-struct forecast {
-    const struct scheduler *s;
-    MU_VEC(struct forecast_host *) hosts;
-    struct mu_map of_agent; /* id -> struct forecast_host */
-    size_t next_host, tries, app_number;
-    struct mu_prng prng;
-    MU_VEC(char *) misfits;
+/* A task that will be replaced. */
+struct forecast_task {
+    struct mu_app *def;
+    struct forecast_host *host; /* NULL: it takes no tasks */
+    uint16_t *ports;
+    size_t port_count;
+};
+
+enum forecast_phase {
+    PHASE_NEXT_APP,
+    PHASE_SORT,
+    PHASE_EVERY_HOST,
+    PHASE_RESIDENT,
+    PHASE_ROLL,
+    PHASE_END_OLD,
 };
 
 /* One app, while its part of the deployment is played. */
 struct forecast_app {
-    struct mu_app *def; /* `disk` includes the volumes */
-    MU_VEC(const struct sched_task *) old, kept;
+    enum forecast_phase phase;
+    const char *id;
+    struct mu_app *def; /* `disk` includes the volumes; NULL: it has no instances */
+    char **misfit;      /* where the result goes */
+    const struct mu_strings *replaced; /* sorted */
+    size_t replaced_at;
+    struct mu_task_id sorted; /* the last task that PHASE_SORT has seen */
+    MU_VEC(struct forecast_task) old;
+    size_t kept;
     MU_VEC(struct constraint_place) placed;
+    /* PHASE_ROLL counts new instances. PHASE_EVERY_HOST counts hosts. */
+    size_t done, missing, up, canaries, min_up, full;
     /* The refusal of the host that came closest. */
     int reason;
     char refusal[sizeof(((struct match_result *)NULL)->text)];
@@ -49,11 +69,32 @@ struct forecast_app {
     uint16_t missed_port;
 };
 
-struct forecast *forecast_create(const struct scheduler *s)
+struct forecast {
+    const struct scheduler *s;
+    struct scheduler_reply reply;
+    struct mu_arena arena;
+    MU_VEC(struct forecast_host *) hosts;
+    MU_VEC(struct mu_pairs *) attributes; /* of the places */
+    struct mu_map of_agent;               /* id -> struct forecast_host */
+    struct mu_map of_app;                 /* id -> element of reply.apps */
+    size_t next_step, next_action, next_host, tries, app_number;
+    struct mu_prng prng;
+    struct forecast_app app;
+    char **misfits;
+};
+
+struct forecast *forecast_create(const struct scheduler *s, struct scheduler_reply *r)
 {
     struct forecast *f = MU_NEW(struct forecast);
     f->s = s;
     mu_prng_seed(&f->prng, 1);
+    f->reply = *r;
+    f->reply.steps = emit_copy_steps(&f->arena, r->steps, r->step_count);
+    *r = (struct scheduler_reply){0};
+    f->misfits = mu_xcalloc(f->reply.app_count + 1, sizeof(*f->misfits));
+    for (size_t i = 0; i < f->reply.app_count; i++) {
+        mu_map_put(&f->of_app, f->reply.apps[i]->id, &f->reply.apps[i]);
+    }
     return f;
 }
 
@@ -66,7 +107,7 @@ void forecast_add_agent(void *forecast, const void *row)
         return;
     }
     struct forecast_host *h = MU_NEW(struct forecast_host);
-    h->agent = &known->all;
+    mu_offer_copy(&h->agent, &known->all);
     mu_resources_copy(&h->free, a->total_detailed);
     /* An agent may have returned with less than its tasks use. */
     if (mu_resources_subtract(&h->free, a->used_detailed, NULL) < 0) {
@@ -88,16 +129,10 @@ static int64_t disk_with_volumes(const struct mu_app *def)
     return milli;
 }
 
-static struct forecast_host *host_of_task(const struct forecast *f,
-                                          const struct sched_task *t)
-{
-    return mu_map_get(&f->of_agent, t->agent->id.s);
-}
-
-static void give_back(struct forecast *f, const struct sched_task *t)
+static void give_back(const struct forecast_task *t)
 {
     const struct mu_app *def = t->def;
-    struct forecast_host *h = host_of_task(f, t);
+    struct forecast_host *h = t->host;
     /* The scheduler does not remember the roles of a task's resources. */
     const char *role = def->disk_count == 0 && def->accepted_roles.count == 1
                            ? def->accepted_roles.v[0]
@@ -130,9 +165,9 @@ static int try_host(struct forecast *f, struct forecast_app *a, struct forecast_
         .placed = a->placed.v,
         .placed_count = a->placed.count,
         .free = &h->free,
-        .place = {h->agent->hostname, &h->agent->attributes},
-        .abilities = h->agent->abilities,
-        .version = h->agent->version,
+        .place = {h->agent.hostname, &h->agent.attributes},
+        .abilities = h->agent.abilities,
+        .version = h->agent.version,
     };
     f->tries += 1 + a->def->constraint_count * (1 + a->placed.count / 16);
     /* Each instance cuts a range of free ports in two, which slows the next comparison.
@@ -147,7 +182,7 @@ static int try_host(struct forecast *f, struct forecast_app *a, struct forecast_
     if (reason > a->reason) {
         a->reason = reason;
         memcpy(a->refusal, m.text, sizeof(a->refusal));
-        a->refused_by = h->agent->agent_id.s;
+        a->refused_by = h->agent.agent_id.s;
         a->missed_port = m.missed_port;
     }
     match_result_release(&m);
@@ -160,193 +195,301 @@ static bool try_all_hosts(struct forecast *f, struct forecast_app *a)
     for (size_t i = 0; i < f->hosts.count; i++) {
         struct forecast_host *h = f->hosts.v[f->next_host++ % f->hosts.count];
         if (f->tries > FORECAST_TRIES || try_host(f, a, h) < 0) {
-            MU_VEC_PUSH(&a->placed, ((struct constraint_place){h->agent->hostname,
-                                                               &h->agent->attributes}));
+            MU_VEC_PUSH(&a->placed, ((struct constraint_place){h->agent.hostname,
+                                                               &h->agent.attributes}));
             return true;
         }
     }
     return false;
 }
 
-/* Start `missing` instances on any hosts, and end the old ones as early as allowed. */
-static char *play_roll(struct forecast *f, struct forecast_app *a, size_t missing)
+/* Returns the task's host. */
+static struct forecast_host *end_one_old(struct forecast_app *a)
 {
-    struct rolling_limits limits;
-    size_t up = a->kept.count + a->old.count;
-    size_t canaries = a->old.count > 0 ? a->def->release.canaries : 0;
-    rolling_limits(a->def->instances, &a->def->upgrade, app_is_tied(a->def), (uint32_t)up,
-                   &limits);
-    for (size_t i = 0; i < missing && f->tries <= FORECAST_TRIES; i++, up++) {
-        for (; i >= canaries && a->old.count > 0 && up > limits.min_healthy; up--) {
-            give_back(f, a->old.v[--a->old.count]);
-        }
-        if (!try_all_hosts(f, a)) {
-            const char *beside =
-                a->old.count == 0 ? ""
-                : i < canaries
-                    ? " beside the old ones, which canaries need"
-                    : " beside the old ones that 'minimumHealthCapacity' keeps";
-            return mu_xasprintf("%zu of %zu new instance%s would find room%s", i, missing,
-                                missing == 1 ? "" : "s", beside);
-        }
-    }
-    return NULL;
+    struct forecast_task *t = &a->old.v[--a->old.count];
+    give_back(t);
+    mu_app_unref(t->def);
+    free(t->ports);
+    return t->host;
 }
 
-static char *play_every_host(struct forecast *f, struct forecast_app *a)
+static void release_app(struct forecast_app *a)
 {
-    size_t full = 0;
-    while (a->old.count > 0) {
-        give_back(f, a->old.v[--a->old.count]);
+    for (size_t i = 0; i < a->old.count; i++) {
+        mu_app_unref(a->old.v[i].def);
+        free(a->old.v[i].ports);
     }
-    for (size_t i = 0; i < f->hosts.count && f->tries <= FORECAST_TRIES; i++) {
-        int reason =
-            f->hosts.v[i]->taken_by == f->app_number ? -1 : try_host(f, a, f->hosts.v[i]);
-        full += reason >= MATCH_CPUS;
-    }
-    if (full > 0) {
-        return mu_xasprintf("%zu host%s would have no room", full, full == 1 ? "" : "s");
-    }
-    return NULL;
+    mu_app_unref(a->def);
+    MU_VEC_RELEASE(&a->old);
+    MU_VEC_RELEASE(&a->placed);
+    *a = (struct forecast_app){0};
 }
 
-/* An instance with persistent volumes stays on its host. Only further ones are placed. */
-static char *play_resident(struct forecast *f, struct forecast_app *a)
-{
-    size_t homes = 0;
-    while (a->old.count > 0) {
-        const struct sched_task *t = a->old.v[--a->old.count];
-        struct forecast_host *h = host_of_task(f, t);
-        give_back(f, t);
-        a->reason = -1;
-        if (h != NULL && f->tries <= FORECAST_TRIES && try_host(f, a, h) >= MATCH_CPUS) {
-            return mu_xstrdup("An instance must stay with its volumes");
-        }
-    }
-    for (const struct sched_home *h = homes_first(f->s, a->def->id); h != NULL;
-         h = homes_next(f->s, h)) {
-        if (h->state != HOME_GIVEN_UP) {
-            MU_VEC_PUSH(&a->placed, ((struct constraint_place){h->host, &h->attributes}));
-            homes++;
-        }
-    }
-    return play_roll(f, a, a->def->instances > homes ? a->def->instances - homes : 0);
-}
-
-/* `replaced` is in the order of the app's tasks. For a deletion, `wanted` is 0. */
-static void sort_tasks(struct forecast *f,
-                       const char *id,
-                       const struct mu_strings *replaced,
-                       size_t wanted,
-                       struct forecast_app *out)
-{
-    const struct sched_app *app = app_get(f->s, id);
-    size_t next = 0;
-    for (const struct mu_omap_entry *e = app != NULL ? app->tasks.first : NULL; e != NULL;
-         e = e->next) {
-        const struct sched_task *t = e->value;
-        struct forecast_host *h = host_of_task(f, t);
-        if (next < replaced->count && strcmp(replaced->v[next], t->id) == 0) {
-            MU_VEC_PUSH(&out->old, t);
-            next++;
-        } else if (t->phase != TASK_ENDED && t->kill == KILL_NONE &&
-                   out->kept.count < wanted) {
-            MU_VEC_PUSH(&out->kept, t);
-            if (h != NULL) {
-                h->taken_by = f->app_number;
-            }
-        } else if (t->phase == TASK_LAUNCHED && t->home == NULL) {
-            give_back(f, t);
-        }
-    }
-}
-
-/* Complete the sentence that begins with `misfit`, and free that. */
-static char *
-add_refusal(const struct forecast *f, const struct forecast_app *a, char *misfit)
+/* End the app with the sentence that begins with `misfit`, and free that. */
+static void refuse_app(const struct forecast *f, struct forecast_app *a, char *misfit)
 {
     MU_AUTO_BUF(advice, 512);
     if (a->missed_port != 0) {
         (void)holdups_put_unoffered(f->s, a->refused_by, a->missed_port, "; ", &advice);
     }
-    char *text = mu_xasprintf("%s (%s%s).", misfit,
+    *a->misfit = mu_xasprintf("%s (%s%s).", misfit,
                               f->hosts.count > 0 ? a->refusal : "no agent accepts tasks",
                               mu_buf_str(&advice));
     free(misfit);
-    return text;
+    release_app(a);
 }
 
-/* def is NULL for an app that is deleted. */
-static char *play_app(struct forecast *f,
-                      const char *id,
-                      const struct mu_app *def,
-                      const struct mu_strings *replaced)
+/* Only constraints look at the places. */
+static void
+add_place(struct forecast *f, const char *host, const struct mu_pairs *attributes)
 {
-    struct forecast_app a = {.reason = -1};
-    char *misfit = NULL;
+    if (f->app.def->constraint_count > 0) {
+        struct mu_pairs *copy = MU_ARENA_NEW(&f->arena, struct mu_pairs);
+        mu_pairs_copy(copy, attributes);
+        MU_VEC_PUSH(&f->attributes, copy);
+        MU_VEC_PUSH(&f->app.placed,
+                    ((struct constraint_place){mu_arena_strdup(&f->arena, host), copy}));
+    }
+}
+
+/* ---- the phases of an app. Each function does one small step. ---- */
+
+static void begin_roll(struct forecast_app *a, size_t missing)
+{
+    struct rolling_limits limits;
+    a->phase = PHASE_ROLL;
+    a->missing = missing;
+    a->up = a->kept + a->old.count;
+    a->canaries = a->old.count > 0 ? a->def->release.canaries : 0;
+    rolling_limits(a->def->instances, &a->def->upgrade, app_is_tied(a->def),
+                   (uint32_t)a->up, &limits);
+    a->min_up = limits.min_healthy;
+}
+
+/* Start the missing instances on any hosts, and end the old ones as early as allowed. */
+static void play_roll(struct forecast *f, struct forecast_app *a)
+{
+    if (a->done == a->missing) {
+        a->phase = PHASE_END_OLD;
+    } else if (a->done >= a->canaries && a->old.count > 0 && a->up > a->min_up) {
+        (void)end_one_old(a);
+        a->up--;
+    } else if (try_all_hosts(f, a)) {
+        a->done++;
+        a->up++;
+    } else {
+        const char *beside =
+            a->old.count == 0 ? ""
+            : a->done < a->canaries
+                ? " beside the old ones, which canaries need"
+                : " beside the old ones that 'minimumHealthCapacity' keeps";
+        refuse_app(f, a,
+                   mu_xasprintf("%zu of %zu new instance%s would find room%s", a->done,
+                                a->missing, a->missing == 1 ? "" : "s", beside));
+    }
+}
+
+static void play_every_host(struct forecast *f, struct forecast_app *a)
+{
+    if (a->old.count > 0) {
+        (void)end_one_old(a);
+    } else if (a->done < f->hosts.count && f->tries <= FORECAST_TRIES) {
+        struct forecast_host *h = f->hosts.v[a->done++];
+        a->full += h->taken_by != f->app_number && try_host(f, a, h) >= MATCH_CPUS;
+    } else if (a->full > 0) {
+        refuse_app(f, a,
+                   mu_xasprintf("%zu host%s would have no room", a->full,
+                                a->full == 1 ? "" : "s"));
+    } else {
+        a->phase = PHASE_END_OLD;
+    }
+}
+
+/* An instance with persistent volumes stays on its host. Only further ones are placed. */
+static void play_resident(struct forecast *f, struct forecast_app *a)
+{
+    if (a->old.count > 0) {
+        struct forecast_host *h = end_one_old(a);
+        a->reason = -1;
+        if (h != NULL && try_host(f, a, h) >= MATCH_CPUS) {
+            refuse_app(f, a, mu_xstrdup("An instance must stay with its volumes"));
+        }
+        return;
+    }
+    size_t homes = 0;
+    for (const struct sched_home *h = homes_first(f->s, a->id); h != NULL;
+         h = homes_next(f->s, h)) {
+        if (h->state != HOME_GIVEN_UP) {
+            add_place(f, h->host, &h->attributes);
+            homes++;
+        }
+    }
+    begin_roll(a, a->def->instances > homes ? a->def->instances - homes : 0);
+}
+
+/* Tasks may have ended since the list was made. */
+static bool is_replaced(struct forecast_app *a, const char *id)
+{
+    const struct mu_strings *all = a->replaced;
+    while (a->replaced_at < all->count && strcmp(all->v[a->replaced_at], id) < 0) {
+        a->replaced_at++;
+    }
+    return a->replaced_at < all->count && strcmp(all->v[a->replaced_at], id) == 0;
+}
+
+static void
+sort_task(struct forecast *f, struct forecast_app *a, const struct sched_task *t)
+{
+    struct forecast_task one = {mu_app_ref(t->def),
+                                mu_map_get(&f->of_agent, t->agent->id.s), t->ports,
+                                t->port_count};
+    if (is_replaced(a, t->id)) {
+        one.ports = t->port_count > 0
+                        ? mu_xmemdup(t->ports, t->port_count * sizeof(*t->ports))
+                        : NULL;
+        MU_VEC_PUSH(&a->old, one);
+        return;
+    }
+    if (t->phase != TASK_ENDED && t->kill == KILL_NONE && a->def != NULL &&
+        a->kept < a->def->instances) {
+        a->kept++;
+        if (one.host != NULL) {
+            one.host->taken_by = f->app_number;
+        }
+        if (a->def->disk_count == 0 && !a->def->every_host) {
+            add_place(f, t->host->name, &t->host->attributes);
+        }
+    } else if (t->phase == TASK_LAUNCHED && t->home == NULL) {
+        give_back(&one);
+    }
+    mu_app_unref(one.def);
+}
+
+static void sort_tasks(struct forecast *f, struct forecast_app *a)
+{
+    const struct sched_app *app = app_get(f->s, a->id);
+    const struct mu_omap_entry *e =
+        app != NULL ? mu_omap_upper_bound(&app->tasks, a->sorted.s) : NULL;
+    for (size_t left = f->s->cfg.has_small_steps ? 1 : 64; e != NULL; e = e->next) {
+        sort_task(f, a, e->value);
+        if (--left == 0) {
+            a->sorted = task_id_of(e->value);
+            return;
+        }
+    }
+    if (a->def == NULL) {
+        a->phase = PHASE_END_OLD;
+    } else if (a->def->every_host) {
+        a->phase = PHASE_EVERY_HOST;
+    } else if (a->def->disk_count > 0) {
+        a->phase = PHASE_RESIDENT;
+    } else {
+        begin_roll(a, a->def->instances - a->kept);
+    }
+}
+
+static void begin_app(struct forecast *f, const struct mu_deployment_action *action)
+{
+    static const struct mu_strings none;
+    const struct mu_app **given = mu_map_get(&f->of_app, action->app_id);
+    if (given != NULL && action->kind == MU_ACTION_START) {
+        return; /* it launches nothing */
+    }
+    struct forecast_app *a = &f->app;
+    *a = (struct forecast_app){
+        .phase = PHASE_SORT, .id = action->app_id, .replaced = &none, .reason = -1};
     f->app_number++;
-    sort_tasks(f, id, replaced, def != NULL ? def->instances : 0, &a);
-    if (def != NULL && def->instances > 0) {
-        a.def = mu_app_clone(def);
-        a.def->disk_milli = disk_with_volumes(def);
-        for (size_t i = 0; i < a.kept.count && def->disk_count == 0 && !def->every_host;
-             i++) {
-            const struct sched_host *h = a.kept.v[i]->host;
-            MU_VEC_PUSH(&a.placed, ((struct constraint_place){h->name, &h->attributes}));
-        }
-        misfit = def->every_host       ? play_every_host(f, &a)
-                 : def->disk_count > 0 ? play_resident(f, &a)
-                                       : play_roll(f, &a, def->instances - a.kept.count);
-        misfit = misfit != NULL ? add_refusal(f, &a, misfit) : NULL;
+    if (given == NULL) {
+        return; /* it is deleted */
     }
-    for (size_t i = 0; i < a.old.count && misfit == NULL; i++) {
-        give_back(f, a.old.v[i]);
+    a->replaced = &f->reply.replaced[given - f->reply.apps];
+    a->misfit = &f->misfits[given - f->reply.apps];
+    mu_text_set(a->misfit, NULL);
+    if ((*given)->instances > 0) {
+        a->def = mu_app_clone(*given);
+        a->def->disk_milli = disk_with_volumes(*given);
     }
-    mu_app_unref(a.def);
-    MU_VEC_RELEASE(&a.old);
-    MU_VEC_RELEASE(&a.kept);
-    MU_VEC_RELEASE(&a.placed);
-    return misfit;
 }
 
-const char *const *forecast_run(struct forecast *f, const struct scheduler_reply *r)
+/* Returns false if all actions have been played. */
+static bool next_app(struct forecast *f)
 {
-    struct mu_map places = {0}; /* id -> element of r->apps */
-    for (size_t i = 0; i < r->app_count; i++) {
-        MU_VEC_PUSH(&f->misfits, NULL);
-        mu_map_put(&places, r->apps[i]->id, &r->apps[i]);
+    if (f->next_step == f->reply.step_count) {
+        return false;
     }
-    for (size_t i = 0; i < r->step_count; i++) {
-        for (size_t k = 0; k < r->steps[i].count; k++) {
-            const struct mu_deployment_action *action = &r->steps[i].actions[k];
-            const struct mu_app **app = mu_map_get(&places, action->app_id);
-            if (app == NULL) {
-                free(play_app(f, action->app_id, NULL, &(struct mu_strings){0}));
-            } else if (action->kind != MU_ACTION_START) { /* it launches nothing */
-                char **misfit = &f->misfits.v[app - r->apps];
-                free(*misfit);
-                *misfit = play_app(f, action->app_id, *app, &r->replaced[app - r->apps]);
-            }
+    const struct mu_deployment_step *step = &f->reply.steps[f->next_step];
+    if (f->next_action < step->count) {
+        begin_app(f, &step->actions[f->next_action++]);
+    } else {
+        f->next_step++;
+        f->next_action = 0;
+    }
+    return true;
+}
+
+bool forecast_step(struct forecast *f)
+{
+    struct forecast_app *a = &f->app;
+    /* An app on every host still reports the full hosts that it has found. */
+    if (f->tries > FORECAST_TRIES && a->phase != PHASE_EVERY_HOST) {
+        return false;
+    }
+    switch (a->phase) {
+    case PHASE_NEXT_APP:
+        return next_app(f);
+    case PHASE_SORT:
+        sort_tasks(f, a);
+        break;
+    case PHASE_EVERY_HOST:
+        play_every_host(f, a);
+        break;
+    case PHASE_RESIDENT:
+        play_resident(f, a);
+        break;
+    case PHASE_ROLL:
+        play_roll(f, a);
+        break;
+    case PHASE_END_OLD:
+        if (a->old.count > 0) {
+            (void)end_one_old(a);
+        } else {
+            release_app(a);
         }
+        break;
     }
-    mu_map_release(&places);
-    return (const char *const *)f->misfits.v;
+    return true;
+}
+
+const struct scheduler_reply *forecast_reply(const struct forecast *f)
+{
+    return &f->reply;
+}
+
+const char *const *forecast_misfits(const struct forecast *f)
+{
+    return (const char *const *)f->misfits;
 }
 
 void forecast_destroy(struct forecast *f)
 {
-    if (f == NULL) {
-        return;
-    }
+    release_app(&f->app);
     for (size_t i = 0; i < f->hosts.count; i++) {
+        mu_offer_release(&f->hosts.v[i]->agent);
         mu_resources_release(&f->hosts.v[i]->free);
         free(f->hosts.v[i]);
     }
-    for (size_t i = 0; i < f->misfits.count; i++) {
-        free(f->misfits.v[i]);
+    for (size_t i = 0; i < f->attributes.count; i++) {
+        mu_pairs_release(f->attributes.v[i]);
     }
+    for (size_t i = 0; i < f->reply.app_count; i++) {
+        free(f->misfits[i]);
+    }
+    free(f->misfits);
     MU_VEC_RELEASE(&f->hosts);
-    MU_VEC_RELEASE(&f->misfits);
+    MU_VEC_RELEASE(&f->attributes);
     mu_map_release(&f->of_agent);
+    mu_map_release(&f->of_app);
+    scheduler_reply_release(&f->reply);
+    mu_arena_release(&f->arena);
     free(f);
 }

@@ -3,7 +3,9 @@
  * The forecast plays the deployment on a copy of the agents' free resources: step by
  * step, with canaries, and with the old instances that `minimumHealthCapacity` keeps. It
  * ignores quotas and other apps that wait, and the real placement may choose other hosts.
- */
+ *
+ * It runs in small steps, between which the scheduler may change. So it keeps no pointers
+ * into the scheduler's tables. */
 #ifndef MU_APPS_MACHINE_COMMANDS_FORECAST_H
 #define MU_APPS_MACHINE_COMMANDS_FORECAST_H
 
@@ -11,12 +13,15 @@
 
 struct forecast;
 
-struct forecast *forecast_create(const struct scheduler *s);
+/* Takes the reply to a dry run, and zeroes *r. */
+struct forecast *forecast_create(const struct scheduler *s, struct scheduler_reply *r);
 /* A callback for the master's view MU_Q_AGENTS. */
 void forecast_add_agent(void *forecast, const void *row);
-/* Return a sentence or NULL for each of r->apps. The forecast owns them. Call this once.
- */
-const char *const *forecast_run(struct forecast *f, const struct scheduler_reply *r);
-void forecast_destroy(struct forecast *f); /* accepts NULL */
+/* Returns true if more steps follow. */
+bool forecast_step(struct forecast *f);
+const struct scheduler_reply *forecast_reply(const struct forecast *f);
+/* After the last step: a sentence or NULL for each of the reply's apps. */
+const char *const *forecast_misfits(const struct forecast *f);
+void forecast_destroy(struct forecast *f);
 
 #endif

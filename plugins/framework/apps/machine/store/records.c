@@ -305,7 +305,7 @@ void record_list_release(struct record_list *l)
     MU_VEC_RELEASE(l);
 }
 
-static void reply_release(struct scheduler_reply *r)
+void scheduler_reply_release(struct scheduler_reply *r)
 {
     free(r->text);
     free(r->path);
@@ -332,7 +332,7 @@ void scheduler_effects_clear(struct scheduler_effects *fx)
             scheduler_record_release(&e->records[k]);
         }
         free(e->records);
-        reply_release(&e->reply);
+        scheduler_reply_release(&e->reply);
     }
     MU_VEC_CLEAR(fx);
 }

@@ -40,5 +40,6 @@ struct scheduler_failure_record *failure_copy(const struct scheduler_failure_rec
 /* These two functions also free the struct itself, and accept NULL. */
 void delay_release(struct scheduler_delay_record *d);
 void failure_release(struct scheduler_failure_record *f);
+void scheduler_reply_release(struct scheduler_reply *r);
 
 #endif
