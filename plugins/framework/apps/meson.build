@@ -106,6 +106,7 @@ scheduler_sources = files(
     'machine/tasks/tasks.c',
     'machine/tasks/timeouts.c',
     'machine/tasks/updates.c',
+    'machine/tasks/walk.c',
     'machine/timers.c',
     'machine/views.c',
     'machine/waiting.c',

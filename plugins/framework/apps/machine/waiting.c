@@ -2,6 +2,7 @@
 #include "machine/waiting.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "domain/app/verdict.h"
 #include "machine/apps/apps.h"
@@ -26,6 +27,7 @@
 #include "machine/store/commits.h"
 #include "machine/tasks/tally.h"
 #include "machine/tasks/tasks.h"
+#include "machine/tasks/walk.h"
 #include "machine/timers.h"
 
 #define NO_OFFERS_MS 5000u
@@ -41,36 +43,38 @@ struct late {
 
 struct lates {
     struct late starting, unreachable, ending;
-    /* What the first held kill waits for. NULL: the master holds none. */
-    const char *held_for;
+    struct late held; /* tasks whose kills the master holds */
 };
 
 static void note_late(struct late *late, const struct sched_task *t, uint64_t since_ms)
 {
     late->count++;
-    if (late->first == NULL || since_ms < late->since_ms) {
+    if (late->first == NULL || since_ms < late->since_ms ||
+        (since_ms == late->since_ms && strcmp(t->id, late->first->id) < 0)) {
         late->first = t;
         late->since_ms = since_ms;
     }
 }
 
 /* An app may have very many tasks, so one loop finds all that the texts need. `ending`
- * and `held_for` are complete only with wants_ending. */
+ * and `held` are complete only with wants_ending. */
 static struct lates find_lates(const struct sched_app *a, bool wants_ending)
 {
     struct lates l = {0};
     uint32_t left =
         tally_both(&a->tally, CLASS_STARTING) + tally_both(&a->tally, CLASS_UNREACHABLE);
-    for (const struct mu_omap_entry *e = a->tasks.first;
-         e != NULL && (left > 0 || wants_ending); e = e->next) {
-        const struct sched_task *t = e->value;
+    TASK_WALK(walk, a);
+    for (const struct sched_task *t;
+         (left > 0 || wants_ending) && (t = task_walk_next(&walk)) != NULL;) {
         enum task_class class = t->is_counted ? t->counted_class : CLASS_COUNT;
         left -= class == CLASS_STARTING || class == CLASS_UNREACHABLE;
         /* A task in TASK_PREPARING waits for the registry and not for its agent. */
         if (t->phase != TASK_LAUNCHED) {
             continue;
         }
-        l.held_for = l.held_for != NULL ? l.held_for : task_rare(t)->held_for;
+        if (task_rare(t)->held_for != NULL) {
+            note_late(&l.held, t, 0);
+        }
         if (class == CLASS_STARTING) {
             note_late(&l.starting, t, t->launched_ms);
         } else if (class == CLASS_UNREACHABLE) {
@@ -358,8 +362,9 @@ void waiting_put_app(const struct scheduler *s,
         struct late late = lates.ending;
         /* Name the host, because its agent may be down even if the master has not noticed
          * that yet. */
-        if (lates.held_for != NULL) {
-            (void)mu_buf_printf(out, " (waiting for %s)", lates.held_for);
+        if (lates.held.first != NULL) {
+            (void)mu_buf_printf(out, " (waiting for %s)",
+                                task_rare(lates.held.first)->held_for);
         } else if (late.first != NULL) {
             bool is_away = late.first->state == MU_TASK_UNREACHABLE;
             (void)mu_buf_printf(out, " (the oldest on %s%s)", late.first->host->name,

@@ -16,6 +16,7 @@
 #include "machine/store/records.h"
 #include "machine/tasks/containers.h"
 #include "machine/tasks/tasks.h"
+#include "machine/tasks/walk.h"
 #include "machine/timers.h"
 
 struct sched_app *app_get(const struct scheduler *s, const char *id)
@@ -178,8 +179,8 @@ static bool is_in_use(const struct sched_app *a, const struct mu_app *version)
         return true;
     }
     /* After a failover, the new leader needs the version to know what the task runs. */
-    mu_omap_foreach (e, &a->tasks) {
-        const struct sched_task *t = e->value;
+    TASK_WALK(walk, a);
+    for (const struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
         if (t->version_ms == version->version_ms) {
             return true;
         }

@@ -1,11 +1,14 @@
 /* See wanted.h. */
 #include "machine/apps/wanted.h"
 
+#include <string.h>
+
 #include "base/omap.h"
 #include "domain/app/app.h"
 #include "machine/apps/apps.h"
 #include "machine/states.h"
 #include "machine/tasks/tasks.h"
+#include "machine/tasks/walk.h"
 
 static bool runs(const struct sched_task *t, const struct mu_app *def)
 {
@@ -23,29 +26,33 @@ static bool runs(const struct sched_task *t, const struct mu_app *def)
     return app_same_task(t->def, def);
 }
 
-/* Remembers the last comparison. Thousands of tasks share a few definitions, and
- * comparing two definitions is slow. */
-struct last {
-    const struct mu_app *def;
-    int64_t version_ms;
-    bool runs;
-};
-
 static bool
-runs_like(struct last *last, const struct sched_task *t, const struct mu_app *def)
+runs_like(struct wanted_memo *memo, const struct sched_task *t, const struct mu_app *def)
 {
-    if (last->def != t->def || last->version_ms != t->version_ms) {
-        *last = (struct last){t->def, t->version_ms, runs(t, def)};
+    if (memo->def != t->def || memo->version_ms != t->version_ms) {
+        *memo = (struct wanted_memo){t->def, t->version_ms, runs(t, def)};
     }
-    return last->runs;
+    return memo->runs;
+}
+
+/* Do the counts alone show that all tasks run def? That is the usual case of scaling. */
+static bool all_run(const struct sched_app *a, const struct mu_app *def)
+{
+    static const uint32_t none[CLASS_COUNT];
+    return a->def != NULL && memcmp(a->tally.n[1], none, sizeof(none)) == 0 &&
+           a->def->last_config_ms == def->last_config_ms &&
+           (a->def == def || app_same_task(a->def, def));
 }
 
 bool wanted_has_outdated_tasks(const struct sched_app *a, const struct mu_app *def)
 {
-    struct last last = {0};
-    mu_omap_foreach (e, &a->tasks) {
-        const struct sched_task *t = e->value;
-        if (t->phase != TASK_ENDED && t->kill == KILL_NONE && !runs_like(&last, t, def)) {
+    if (all_run(a, def)) {
+        return false;
+    }
+    struct wanted_memo memo = {0};
+    TASK_WALK(walk, a);
+    for (const struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
+        if (t->phase != TASK_ENDED && t->kill == KILL_NONE && !runs_like(&memo, t, def)) {
             return true;
         }
     }
@@ -56,35 +63,29 @@ void wanted_list_outdated(const struct sched_app *a,
                           const struct mu_app *def,
                           struct mu_strings *out)
 {
-    struct last last = {0};
+    if (all_run(a, def)) {
+        return;
+    }
+    struct wanted_memo memo = {0};
     mu_omap_foreach (e, &a->tasks) {
         const struct sched_task *t = e->value;
         if (t->phase == TASK_LAUNCHED && t->kill == KILL_NONE &&
-            !runs_like(&last, t, def)) {
+            !runs_like(&memo, t, def)) {
             mu_strings_add(out, t->id);
         }
     }
 }
 
-static bool is_old(struct last *last, const struct sched_task *t)
+bool wanted_judge(struct wanted_memo *memo, const struct sched_task *t)
 {
     const struct sched_app *a = t->app;
-    return a->def == NULL || t->version_ms < a->restart_ms || !runs_like(last, t, a->def);
+    return a->def == NULL || t->version_ms < a->restart_ms || !runs_like(memo, t, a->def);
 }
 
 bool wanted_is_old(const struct sched_task *t)
 {
-    struct last last = {0};
-    return is_old(&last, t);
-}
-
-void wanted_judge_all(struct sched_app *a)
-{
-    struct last last = {0};
-    mu_omap_foreach (e, &a->tasks) {
-        struct sched_task *t = e->value;
-        t->is_old = is_old(&last, t);
-    }
+    struct wanted_memo memo = {0};
+    return wanted_judge(&memo, t);
 }
 
 int64_t wanted_version(const struct sched_task *t)

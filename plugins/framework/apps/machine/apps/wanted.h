@@ -22,12 +22,18 @@ void wanted_list_outdated(const struct sched_app *a,
                           const struct mu_app *def,
                           struct mu_strings *out);
 
-/* Update is_old of all tasks of the app. task_judge_all() calls this, and then counts the
- * tasks again. */
-void wanted_judge_all(struct sched_app *a);
 /* Return true if t is outdated: t does not run the wanted configuration, or a restart
  * replaces t. The caller stores the answer in t->is_old. */
 bool wanted_is_old(const struct sched_task *t);
+/* Remembers the last comparison. Thousands of tasks share a few definitions, and
+ * comparing two definitions is slow. Zeroed: none. */
+struct wanted_memo {
+    const struct mu_app *def;
+    int64_t version_ms;
+    bool runs;
+};
+/* The same as wanted_is_old(), for many tasks of one app. */
+bool wanted_judge(struct wanted_memo *memo, const struct sched_task *t);
 
 /* The version of t that users and constraints see. Clients consider a task outdated if
  * its version is older than the last change of the configuration. So for a task that is

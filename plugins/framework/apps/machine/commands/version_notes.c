@@ -12,14 +12,15 @@
 #include "machine/releases/failure.h"
 #include "machine/store/records.h"
 #include "machine/tasks/tasks.h"
+#include "machine/tasks/walk.h"
 
 static bool has_failed_instance(const struct sched_app *a)
 {
     if (a->failure != NULL && a->failure->version_ms == a->def->version_ms) {
         return true;
     }
-    mu_omap_foreach (e, &a->tasks) {
-        const struct sched_task *t = e->value;
+    TASK_WALK(walk, a);
+    for (const struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
         for (size_t i = 0; t->version_ms == a->def->version_ms && i < t->results.count;
              i++) {
             if (!t->results.v[i].is_good && t->results.v[i].cause != NULL) {

@@ -35,6 +35,7 @@
 #include "machine/tasks/kills.h"
 #include "machine/tasks/tally.h"
 #include "machine/tasks/tasks.h"
+#include "machine/tasks/walk.h"
 #include "machine/timers.h"
 
 static uint32_t missing(uint32_t wanted, uint32_t there)
@@ -107,8 +108,9 @@ static void kill_surplus(struct scheduler *s,
         return;
     }
     struct selection sel = {0};
-    mu_omap_foreach (e, &a->tasks) {
-        struct sched_task *t = e->value;
+    MU_VEC_RESERVE(&sel, a->tasks.count);
+    TASK_WALK(walk, a);
+    for (struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
         bool listed = named != NULL && deployment_is_victim(named, t->id);
         bool is_alive =
             t->counted_class != CLASS_KILLING && t->counted_class != CLASS_INACTIVE;
@@ -131,8 +133,8 @@ static void kill_class(struct scheduler *s, struct sched_app *a, int old, uint32
     if (a->tally.n[old][class] == 0 || !kills_have_room(s, a)) {
         return;
     }
-    mu_omap_foreach (e, &a->tasks) {
-        struct sched_task *t = e->value;
+    TASK_WALK(walk, a);
+    for (struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
         if (t->is_counted && t->counted_old == (old == 1) && t->counted_class == class &&
             resize_may_stop(t)) {
             if (!kills_have_room(s, a)) {
@@ -207,8 +209,9 @@ static uint32_t kill_running(struct scheduler *s,
     bool is_cut = count > s->kills_left;
     count = is_cut ? s->kills_left : count;
     struct selection sel = {0};
-    mu_omap_foreach (e, &a->tasks) {
-        struct sched_task *t = e->value;
+    MU_VEC_RESERVE(&sel, a->tasks.count);
+    TASK_WALK(walk, a);
+    for (struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
         if (runs(t, old, up) && resize_may_stop(t)) {
             select_task(&sel, t, false);
         }

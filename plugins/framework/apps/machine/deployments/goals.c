@@ -11,6 +11,7 @@
 #include "machine/scheduler.h"
 #include "machine/tasks/tally.h"
 #include "machine/tasks/tasks.h"
+#include "machine/tasks/walk.h"
 
 /* How many instances may exist in addition to those of `old`? Both versions must allow
  * them. */
@@ -97,8 +98,8 @@ void goal_of(const struct sched_app *a, struct goal *out)
 static uint32_t count_earlier(const struct sched_app *a)
 {
     uint32_t n = 0;
-    mu_omap_foreach (e, &a->tasks) {
-        const struct sched_task *t = e->value;
+    TASK_WALK(walk, a);
+    for (const struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
         bool is_one = t->is_counted && (t->counted_class == CLASS_SETTLING ||
                                         t->counted_class == CLASS_UNREACHABLE);
         n += is_one && t->staged_ms < a->deployment->version_ms;

@@ -2,10 +2,12 @@
 #include "machine/health/explain.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "common/check_left_out.h"
 #include "machine/apps/apps.h"
 #include "machine/tasks/tasks.h"
+#include "machine/tasks/walk.h"
 #include "machine/timers.h"
 
 /* Return the cause of a failed health check of t, or NULL if no failure is known. This
@@ -53,25 +55,27 @@ void explain_put_checks(const struct sched_app *a,
                         struct mu_buf *out)
 {
     uint64_t left_ms = 0;
+    const struct sched_task *failed = NULL;
     /* No version with instances has checks, so avoid the loop (announce.h). */
     if (a->checked.count == 0) {
         return;
     }
-    mu_omap_foreach (e, &a->tasks) {
-        const struct sched_task *t = e->value;
+    TASK_WALK(walk, a);
+    for (const struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
         if (t->state != MU_TASK_RUNNING || (t->is_old && !with_old)) {
             continue;
         }
-        const char *cause = failure_of(t);
-        if (cause != NULL) {
-            (void)mu_buf_printf(out, ", a health check fails: %s (%s)", cause,
-                                t->host->name);
-            return;
+        /* The same task is named each time. */
+        if (failure_of(t) != NULL && (failed == NULL || strcmp(t->id, failed->id) < 0)) {
+            failed = t;
         }
         uint64_t left = first_check_left(t, now_ms);
         left_ms = left_ms == 0 || (left > 0 && left < left_ms) ? left : left_ms;
     }
-    if (left_ms > 0) {
+    if (failed != NULL) {
+        (void)mu_buf_printf(out, ", a health check fails: %s (%s)", failure_of(failed),
+                            failed->host->name);
+    } else if (left_ms > 0) {
         (void)mu_buf_printf(out, ", the first health check runs in %" PRIu64 " s",
                             (left_ms + 999) / 1000);
     }

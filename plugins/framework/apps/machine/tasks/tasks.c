@@ -21,6 +21,7 @@
 #include "machine/tasks/containers.h"
 #include "machine/tasks/launch_time.h"
 #include "machine/tasks/tally.h"
+#include "machine/tasks/walk.h"
 #include "machine/timers.h"
 
 struct sched_task *task_get(const struct scheduler *s, const char *id)
@@ -300,9 +301,15 @@ void task_end(struct scheduler *s, struct sched_task *t, uint32_t state)
 
 void task_judge_all(struct scheduler *s, struct sched_app *a)
 {
-    wanted_judge_all(a);
-    mu_omap_foreach (e, &a->tasks) {
-        task_touch(s, e->value);
+    struct wanted_memo memo = {0};
+    TASK_WALK(walk, a);
+    for (struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
+        bool was_old = t->is_old;
+        t->is_old = wanted_judge(&memo, t);
+        /* The timer of a task that runs does not depend on the app. */
+        if (t->is_old != was_old || t->state != MU_TASK_RUNNING || !t->is_counted) {
+            task_touch(s, t);
+        }
     }
     /* Constraints count only tasks of the wanted configuration. */
     queue_places_changed(s, a);
