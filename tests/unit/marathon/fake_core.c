@@ -8,6 +8,7 @@
 
 #include "base/alloc.h"
 #include "common/job_view.h"
+#include "common/task_key.h"
 #include "lib/part_reader.h"
 
 void fake_core_init(struct fake *f);
@@ -197,9 +198,29 @@ query_app(struct fake *f, uint32_t type, struct fake_app *a, mu_row_cb cb, void 
     }
 }
 
+struct one_task {
+    const char *id;
+    mu_row_cb cb;
+    void *arg;
+};
+
+static void pass_one_task(void *arg, const void *row)
+{
+    const struct one_task *one = arg;
+    if (strcmp(((const struct mu_app_task_row *)row)->id, one->id) == 0) {
+        one->cb(one->arg, row);
+    }
+}
+
 static int
 query_apps(struct fake *f, uint32_t type, const char *key, mu_row_cb cb, void *arg)
 {
+    struct one_task task = {plug_task_of_key(key), cb, arg};
+    if (task.id != NULL) {
+        key = NULL;
+        cb = pass_one_task;
+        arg = &task;
+    }
     struct fake_app *one = key == NULL ? NULL : fake_find_app(f, key);
     if (key != NULL) {
         return one != NULL                 ? query_app(f, type, one, cb, arg)

@@ -9,6 +9,7 @@
 #include <muster/json_writer.h>
 
 #include "common/json_members.h"
+#include "common/task_key.h"
 #include "definitions/app_id.h"
 #include "definitions/codec_request.h"
 #include "definitions/json/problems.h"
@@ -26,9 +27,9 @@ enum { IDS_MAX = 100000 };
 struct kill {
     struct mrt_call *c;
     const char *host;                /* only tasks on this host; NULL: all */
-    const char *task_id;             /* only this task; NULL: all */
-    const char *muster_id;           /* task_id, converted to Muster's form */
-    const struct mu_strings *wanted; /* only these ids, sorted; NULL: all */
+    const char *app_id;              /* only tasks of this app; NULL: all */
+    const struct mu_strings *wanted; /* only these ids, equal ones adjacent; NULL: all */
+    const char *id;                  /* the one of them that is being looked up */
     struct mu_strings ids;           /* the tasks that were found */
     struct mu_jw w;                  /* into c->body */
 };
@@ -44,13 +45,9 @@ static bool is_meant(const struct kill *k, const struct mu_app_task_row *t)
     if (k->host != NULL && (t->host == NULL || strcmp(t->host, k->host) != 0)) {
         return false;
     }
-    if (k->task_id != NULL && strcmp(t->id, k->task_id) != 0 &&
-        strcmp(t->id, k->muster_id) != 0) {
-        return false;
-    }
-    return k->wanted == NULL ||
-           (k->wanted->count > 0 && bsearch(&t->id, k->wanted->v, k->wanted->count,
-                                            sizeof(char *), compare_texts) != NULL);
+    /* The id of a pod's container would find its instance a second time. */
+    return k->id == NULL || (strcmp(t->id, k->id) == 0 &&
+                             (k->app_id == NULL || strcmp(t->app_id, k->app_id) == 0));
 }
 
 static void on_task(void *arg, const void *row)
@@ -115,11 +112,28 @@ static void on_home(void *arg, const void *row)
 {
     struct kill *k = arg;
     const struct mu_home_row *h = row;
-    bool is_meant = h->task_id == NULL && k->task_id == NULL &&
+    bool is_meant = h->task_id == NULL && k->wanted == NULL &&
                     (k->host == NULL || strcmp(h->host, k->host) == 0);
     if (is_meant) {
         mu_strings_add(&k->ids, h->id);
     }
+}
+
+static int view_tasks(struct kill *k, enum mu_query_type type)
+{
+    const struct plug_viewer *v = &k->c->rq.viewer;
+    if (k->wanted == NULL) {
+        return plug_view(v, type, k->app_id, on_task, k);
+    }
+    int rc = 0;
+    for (size_t i = 0; i < k->wanted->count && rc >= 0; i++) {
+        struct plug_task_key key;
+        k->id = k->wanted->v[i];
+        if (i == 0 || strcmp(k->id, k->wanted->v[i - 1]) != 0) {
+            rc = plug_view(v, type, plug_task_key(k->id, &key), on_task, k);
+        }
+    }
+    return rc;
 }
 
 /* Find the tasks that the request selects, and write them as a list to c->body. If app_id
@@ -130,11 +144,12 @@ static int find_tasks(struct kill *k, const char *app_id)
     mu_jw_init(&k->w, &c->body);
     mu_jw_object_begin(&k->w);
     plug_kv_array(&k->w, "tasks");
-    int rc = plug_view(&c->rq.viewer, MU_Q_APP_TASKS, app_id, on_task, k);
+    k->app_id = app_id;
+    int rc = view_tasks(k, MU_Q_APP_TASKS);
     /* Search the instances of pods too. The task id of a pod's container selects the
      * whole instance. */
     if (rc >= 0 && app_id == NULL) {
-        rc = plug_view(&c->rq.viewer, MU_Q_POD_INSTANCES, NULL, on_task, k);
+        rc = view_tasks(k, MU_Q_POD_INSTANCES);
     }
     if (rc >= 0 && app_id != NULL && mrt_query_flag(c->rq.http, "wipe", false)) {
         rc = plug_view(&c->rq.viewer, MU_Q_HOMES, app_id, on_home, k);
@@ -186,13 +201,15 @@ static void make_single(struct mu_buf *body)
 void mrt_app_task_kill(struct mrt_call *c)
 {
     struct mrt_task_ref ref;
-    struct kill k = {.c = c, .task_id = c->rq.sub, .muster_id = c->rq.sub};
+    struct mu_strings wanted = {0};
+    struct kill k = {.c = c, .wanted = &wanted};
     if (!check_options(c) || !mrt_call_require_app(c)) {
         return;
     }
+    mu_strings_add(&wanted, c->rq.sub);
     if (mrt_task_id_parse(c->rq.sub, &ref) == 0) {
         /* Clients may name a task by its instance id, which they find in events. */
-        k.muster_id = ref.task_id;
+        mu_strings_add(&wanted, ref.task_id);
     }
     int rc = find_tasks(&k, c->rq.id);
     if (rc < 0) {
@@ -203,6 +220,7 @@ void mrt_app_task_kill(struct mrt_call *c)
         make_single(&c->body);
         submit_kill(&k);
     }
+    mu_strings_release(&wanted);
     mu_strings_release(&k.ids);
 }
 
@@ -250,7 +268,7 @@ static bool read_ids(struct mrt_call *c, struct mu_strings *out)
     mrt_problems_release(&problems);
     mu_strings_release(&given);
     if (ok && out->count > 0) {
-        /* is_meant() searches this list once for every task of the cluster. */
+        /* An id that is given twice must be found once. */
         qsort(out->v, out->count, sizeof(char *), compare_texts);
     }
     return ok;
