@@ -20,9 +20,26 @@
 /* What a group counts towards the request's limit of bytes, in addition to its id. */
 enum { GROUP_BYTES = 400 };
 
-struct reader {
+enum { APPS, PODS, GROUPS, LISTS };
+static const char *const list_names[LISTS] = {"apps", "pods", "groups"};
+
+/* A group whose lists are being read. */
+struct open_group {
+    struct open_group *outer;
+    char id[MU_APP_ID_MAX];
+    char path[MRT_PATH_MAX]; /* in the body */
+    const json_t *lists[LISTS];
+    size_t list, next;  /* the element that comes next */
+    size_t outer_count; /* of the dependencies */
+};
+
+struct mrt_group_reader {
     struct mrt_group *out;
-    const struct mrt_group_source *source;
+    struct mrt_group_source source;
+    struct mrt_problems *problems;
+    struct open_group *innermost; /* NULL: all is read */
+    /* The apps of a group wait for the dependencies of all groups around them. */
+    struct mu_strings dependencies;
 };
 
 static struct mrt_group_node *add_node(struct mrt_group *g, const char *path)
@@ -40,102 +57,55 @@ static void add_app(struct mrt_group *g, struct mu_app *app)
     g->apps[g->app_count++] = app;
 }
 
-/* key: "apps" or "pods" */
-static void read_apps(const struct reader *r,
-                      const struct mrt_at *at,
-                      const json_t *list,
-                      const char *key,
-                      const char *path,
-                      const struct mu_strings *dependencies)
+/* Returns false if the request has exceeded its limit of bytes. */
+static bool read_app(const struct mrt_group_reader *r,
+                     const struct mrt_at *at,
+                     const json_t *body,
+                     bool is_pod)
 {
-    bool are_pods = strcmp(key, "pods") == 0;
     /* Marathon's rule: an app inside a group must have a full definition. So the stored
      * definition is not used as a base. */
-    const struct mrt_app_source source = {.group = path,
-                                          .scheduler_role = r->source->scheduler_role,
-                                          .stored = r->source->stored};
-    size_t i;
-    json_t *e;
-    json_array_foreach (list, i, e) {
-        char here[MRT_PATH_MAX];
-        mrt_path_index(at, key, i, here);
-        const struct mrt_at in = {at->problems, here};
-        struct mu_app *app =
-            r->source->decode != NULL
-                ? r->source->decode(r->source->arg, &in, e, &source, are_pods)
-                : mrt_definition_decode(&in, e, &source, are_pods);
-        if (app == NULL) {
-            continue;
-        }
-        /* After a problem, the other apps are read only to report their problems too. */
-        for (size_t k = 0; k < dependencies->count && !mrt_problems_any(at->problems);
-             k++) {
-            (void)mrt_dependencies_add(at->problems, dependencies->v[k],
-                                       &app->dependencies);
-        }
-        if (mrt_problems_any(at->problems)) {
-            mu_app_unref(app);
-        } else {
-            add_app(r->out, app);
-        }
-        if (!mrt_problems_spend(at->problems, 0)) {
-            break;
-        }
+    const struct mrt_app_source source = {.group = r->innermost->id,
+                                          .scheduler_role = r->source.scheduler_role,
+                                          .stored = r->source.stored};
+    struct mu_app *app = r->source.decode != NULL
+                             ? r->source.decode(r->source.arg, at, body, &source, is_pod)
+                             : mrt_definition_decode(at, body, &source, is_pod);
+    if (app == NULL) {
+        return true;
     }
+    /* After a problem, the other apps are read only to report their problems too. */
+    for (size_t k = 0; k < r->dependencies.count && !mrt_problems_any(at->problems);
+         k++) {
+        (void)mrt_dependencies_add(at->problems, r->dependencies.v[k],
+                                   &app->dependencies);
+    }
+    if (mrt_problems_any(at->problems)) {
+        mu_app_unref(app);
+    } else {
+        add_app(r->out, app);
+    }
+    return mrt_problems_spend(at->problems, 0);
 }
 
-static void read_node(const struct reader *r,
-                      const struct mrt_at *at,
-                      const json_t *body,
-                      const char *path,
-                      struct mu_strings *dependencies);
-
-static void read_groups(const struct reader *r,
-                        const struct mrt_at *at,
-                        const json_t *list,
-                        const char *path,
-                        struct mu_strings *dependencies)
-{
-    size_t i;
-    json_t *e;
-    json_array_foreach (list, i, e) {
-        char here[MRT_PATH_MAX], path_of_id[MRT_PATH_MAX], id[MU_APP_ID_MAX];
-        mrt_path_index(at, "groups", i, here);
-        const struct mrt_at in = {at->problems, here};
-        const char *text = json_string_value(json_object_get(e, "id"));
-        mrt_path(&in, "id", path_of_id);
-        if (text == NULL) {
-            mrt_problem_add(at->problems, MRT_SHAPE, path_of_id, "error.path.missing");
-        } else if (mrt_app_id_normalise(text, path, id, sizeof(id)) < 0) {
-            mrt_refuse(&in, "id", "must not be longer than 511 characters");
-        } else if (!mrt_is_below(id, path)) {
-            /* An absolute id or ".." can name a group outside this group. The apps of
-             * that group would be outside the tree that the request replaces. */
-            mrt_problem_add(at->problems, MRT_MODEL, path_of_id,
-                            "Identifier is not child of '%s'.", path);
-        } else if (mrt_problems_spend(at->problems, GROUP_BYTES + 2 * strlen(id))) {
-            read_node(r, &in, e, id, dependencies);
-        } else {
-            break;
-        }
-    }
-}
-
-/* Read the group at path, and the groups in it. The recursion ends because path grows
- * with each level, and the length of an id is limited. */
-static void read_node(const struct reader *r,
-                      const struct mrt_at *at,
-                      const json_t *body,
-                      const char *path,
-                      struct mu_strings *dependencies)
+/* Read the members of the group at path. Its lists come next. */
+static void open_group(struct mrt_group_reader *r,
+                       const struct mrt_at *at,
+                       const json_t *body,
+                       const char *path)
 {
     const struct mrt_subject subject = {.kind = "groups",
                                         .id = path,
                                         .first_look_up = at->problems->look_up_count,
                                         .is_flat = true};
-    const json_t *apps = mrt_read_array(at, body, "apps");
-    const json_t *pods = mrt_read_array(at, body, "pods");
-    const json_t *groups = mrt_read_array(at, body, "groups");
+    struct open_group *g = PLUG_NEW(struct open_group);
+    g->outer = r->innermost;
+    r->innermost = g;
+    (void)snprintf(g->id, sizeof(g->id), "%s", path);
+    (void)snprintf(g->path, sizeof(g->path), "%s", at->path);
+    for (size_t i = 0; i < LISTS; i++) {
+        g->lists[i] = mrt_read_array(at, body, list_names[i]);
+    }
     if (strcmp(path, "/") != 0) {
         char here[MRT_PATH_MAX];
         mrt_path(at, "id", here);
@@ -145,8 +115,8 @@ static void read_node(const struct reader *r,
     /* An empty list deletes all apps of the group, and an absent list keeps them. The
      * list `groups` works in the same way. So remember which of the two lists the body
      * has. */
-    n->has_apps = apps != NULL;
-    n->has_groups = groups != NULL;
+    n->has_apps = g->lists[APPS] != NULL;
+    n->has_groups = g->lists[GROUPS] != NULL;
     bool is_top = path[1] != '\0' && strchr(path + 1, '/') == NULL;
     n->has_enforce_role =
         mrt_read_bool(at, body, "enforceRole", &n->enforces_role) && is_top;
@@ -158,16 +128,65 @@ static void read_node(const struct reader *r,
                         "top-level",
                         path);
     }
-    /* The apps of this group wait for the dependencies of all groups around them. */
-    size_t outer_count = dependencies->count;
-    mrt_dependencies_read(at, body, path, dependencies);
+    g->outer_count = r->dependencies.count;
+    mrt_dependencies_read(at, body, path, &r->dependencies);
     MRT_ALLOW(at, body, "id", "version", "$schema");
     mrt_unknown_find(at->problems, body, &subject);
-    read_apps(r, at, apps, "apps", path, dependencies);
-    read_apps(r, at, pods, "pods", path, dependencies);
-    read_groups(r, at, groups, path, dependencies);
-    while (dependencies->count > outer_count) {
-        free(dependencies->v[--dependencies->count]);
+}
+
+static void close_group(struct mrt_group_reader *r)
+{
+    struct open_group *g = r->innermost;
+    while (r->dependencies.count > g->outer_count) {
+        free(r->dependencies.v[--r->dependencies.count]);
+    }
+    r->innermost = g->outer;
+    free(g);
+}
+
+/* Returns false if the request has exceeded its limit of bytes. */
+static bool
+read_subgroup(struct mrt_group_reader *r, const struct mrt_at *at, const json_t *body)
+{
+    char path_of_id[MRT_PATH_MAX], id[MU_APP_ID_MAX];
+    const char *outer = r->innermost->id;
+    const char *text = json_string_value(json_object_get(body, "id"));
+    mrt_path(at, "id", path_of_id);
+    if (text == NULL) {
+        mrt_problem_add(at->problems, MRT_SHAPE, path_of_id, "error.path.missing");
+    } else if (mrt_app_id_normalise(text, outer, id, sizeof(id)) < 0) {
+        mrt_refuse(at, "id", "must not be longer than 511 characters");
+    } else if (!mrt_is_below(id, outer)) {
+        /* An absolute id or ".." can name a group outside this group. The apps of that
+         * group would be outside the tree that the request replaces. */
+        mrt_problem_add(at->problems, MRT_MODEL, path_of_id,
+                        "Identifier is not child of '%s'.", outer);
+    } else if (mrt_problems_spend(at->problems, GROUP_BYTES + 2 * strlen(id))) {
+        open_group(r, at, body, id);
+    } else {
+        return false;
+    }
+    return true;
+}
+
+static void read_next_element(struct mrt_group_reader *r)
+{
+    struct open_group *g = r->innermost;
+    for (; g->list < LISTS && g->next >= json_array_size(g->lists[g->list]); g->list++) {
+        g->next = 0;
+    }
+    if (g->list == LISTS) {
+        close_group(r);
+        return;
+    }
+    char here[MRT_PATH_MAX];
+    mrt_path_index(&(struct mrt_at){r->problems, g->path}, list_names[g->list], g->next,
+                   here);
+    const struct mrt_at at = {r->problems, here};
+    const json_t *body = json_array_get(g->lists[g->list], g->next++);
+    if (!(g->list == GROUPS ? read_subgroup(r, &at, body)
+                            : read_app(r, &at, body, g->list == PODS))) {
+        g->next = SIZE_MAX;
     }
 }
 
@@ -285,30 +304,62 @@ static void sort_all(struct mrt_group *g, struct mrt_problems *problems)
     }
 }
 
-bool mrt_group_decode(const struct mrt_body *b,
-                      const struct mrt_group_source *source,
-                      struct mrt_group *out,
-                      struct mrt_problems *problems)
+struct mrt_group_reader *mrt_group_begin(const struct mrt_body *b,
+                                         const struct mrt_group_source *source,
+                                         struct mrt_group *out,
+                                         struct mrt_problems *problems)
 {
     const struct mrt_at at = {problems, ""};
-    const struct reader r = {out, source};
-    struct mu_strings dependencies = {0};
+    struct mrt_group_reader *r = PLUG_NEW(struct mrt_group_reader);
     char own[MU_APP_ID_MAX];
+    *r = (struct mrt_group_reader){.out = out, .source = *source, .problems = problems};
     *out = (struct mrt_group){0};
     if (!json_is_object(b->root)) {
         mrt_problem_add(problems, MRT_SHAPE, "/", "error.expected.jsobject");
     } else if (decode_path(&at, b->root, source, own)) {
         mu_text_set(&out->path, own);
         if (!read_special(&at, b->root, out)) {
-            read_node(&r, &at, b->root, own, &dependencies);
+            open_group(r, &at, b->root, own);
         }
     }
-    mu_strings_release(&dependencies);
+    return r;
+}
+
+bool mrt_group_step(struct mrt_group_reader *r)
+{
+    if (r->innermost != NULL) {
+        read_next_element(r);
+        return true;
+    }
     /* Sort only if there are no problems. If the id of an app could not be read, it is
      * NULL, and compare_ids() would crash. */
-    if (!mrt_problems_any(problems) && source->decode == NULL) {
-        sort_all(out, problems);
+    if (!mrt_problems_any(r->problems) && r->source.decode == NULL) {
+        sort_all(r->out, r->problems);
     }
+    return false;
+}
+
+void mrt_group_end(struct mrt_group_reader *r)
+{
+    if (r == NULL) {
+        return;
+    }
+    while (r->innermost != NULL) {
+        close_group(r);
+    }
+    mu_strings_release(&r->dependencies);
+    free(r);
+}
+
+bool mrt_group_decode(const struct mrt_body *b,
+                      const struct mrt_group_source *source,
+                      struct mrt_group *out,
+                      struct mrt_problems *problems)
+{
+    struct mrt_group_reader *r = mrt_group_begin(b, source, out, problems);
+    while (mrt_group_step(r)) {
+    }
+    mrt_group_end(r);
     return !mrt_problems_any(problems);
 }
 

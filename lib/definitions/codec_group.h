@@ -54,6 +54,16 @@ bool mrt_group_decode(const struct mrt_body *b,
                       const struct mrt_group_source *source,
                       struct mrt_group *out,
                       struct mrt_problems *problems);
+/* The same in steps. mrt_group_step() reads one app or group, and returns true if more
+ * follows. The body's JSON, `out`, `problems` and what `source` points to must stay valid
+ * meanwhile. mrt_group_end() accepts NULL, and a reader that has not finished. */
+struct mrt_group_reader;
+struct mrt_group_reader *mrt_group_begin(const struct mrt_body *b,
+                                         const struct mrt_group_source *source,
+                                         struct mrt_group *out,
+                                         struct mrt_problems *problems);
+bool mrt_group_step(struct mrt_group_reader *r);
+void mrt_group_end(struct mrt_group_reader *r);
 /* Return true if g has an app or a pod below the group `path`, which is not the root. */
 bool mrt_group_has_apps(const struct mrt_group *g, const char *path);
 /* Return true if this existing app is deleted when g replaces the group. Return false for

@@ -2,6 +2,7 @@
  * member of the wrong type empties such a list of all other problems. */
 #include "definitions/changes/codec_batch.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,12 +16,19 @@
 
 enum { BATCH_APPS_MAX = 5000, BATCH_FAULTS_MAX = 200, BATCH_SECRETS_MAX = 256 };
 
-struct batch_reader {
+struct mrt_batch_reader {
     struct mrt_batch *out;
     const char *scheduler_role;
-    const char *path; /* of the element of `definitions` that is being read */
+    const json_t *all; /* `definitions` */
+    size_t next;
+    char path[64]; /* of the element of `all` that is being read */
     size_t spent_bytes, app_count;
     struct mu_pairs wishes; /* for the pins of each app */
+    /* If that element is a group: */
+    struct mrt_group_reader *in_group;
+    struct mrt_group group;
+    struct mrt_problems problems;
+    size_t bytes_before, faults_before;
 };
 
 void mrt_batch_add_fault(struct mrt_batch *b,
@@ -96,7 +104,7 @@ static struct mu_app *read_definition(void *arg,
                                       const struct mrt_app_source *source,
                                       bool is_pod)
 {
-    struct batch_reader *r = arg;
+    struct mrt_batch_reader *r = arg;
     struct mrt_batch *b = r->out;
     if (++r->app_count > BATCH_APPS_MAX || r->spent_bytes > MRT_SPENT_MAX) {
         return NULL;
@@ -154,29 +162,46 @@ static void find_unknown(struct mrt_batch *b,
     }
 }
 
-static void read_group(struct batch_reader *r, json_t *body)
+static void begin_group(struct mrt_batch_reader *r, json_t *body)
 {
-    struct mrt_batch *b = r->out;
-    struct mrt_problems p = {.spent_bytes = r->spent_bytes};
-    struct mrt_group g;
     const struct mrt_group_source source = {.path = "/",
                                             .scheduler_role = r->scheduler_role,
                                             .decode = read_definition,
                                             .arg = r};
-    size_t before_bytes = r->spent_bytes, fault_count = b->fault_count;
-    (void)mrt_group_decode(&(struct mrt_body){body}, &source, &g, &p); /* p tells */
-    r->spent_bytes += p.spent_bytes - before_bytes;
-    take_problems(b, r->path, &p);
-    for (size_t i = 0; i < p.unknown_count; i++) {
-        find_unknown(b, r->path, body, &p.unknown[i]);
+    r->problems = (struct mrt_problems){.spent_bytes = r->spent_bytes};
+    r->bytes_before = r->spent_bytes;
+    r->faults_before = r->out->fault_count;
+    r->in_group =
+        mrt_group_begin(&(struct mrt_body){body}, &source, &r->group, &r->problems);
+}
+
+static void drop_group(struct mrt_batch_reader *r)
+{
+    if (r->in_group != NULL) {
+        mrt_group_end(r->in_group);
+        mrt_group_release(&r->group);
+        mrt_problems_release(&r->problems);
+        r->in_group = NULL;
     }
-    if ((g.scale_by || g.roll_back) && b->fault_count == fault_count) {
+}
+
+static void finish_group(struct mrt_batch_reader *r, const json_t *body)
+{
+    struct mrt_batch *b = r->out;
+    const struct mrt_problems *p = &r->problems;
+    const struct mrt_group *g = &r->group;
+    r->spent_bytes += p->spent_bytes - r->bytes_before;
+    take_problems(b, r->path, p);
+    for (size_t i = 0; i < p->unknown_count; i++) {
+        find_unknown(b, r->path, body, &p->unknown[i]);
+    }
+    if ((g->scale_by || g->roll_back) && b->fault_count == r->faults_before) {
         mrt_batch_add_fault(
             b, r->path, "",
             "'scaleBy' and 'version' do not define a group. List its apps.");
     }
-    for (size_t i = 0; i < g.node_count; i++) {
-        const struct mrt_group_node *n = &g.nodes[i];
+    for (size_t i = 0; i < g->node_count; i++) {
+        const struct mrt_group_node *n = &g->nodes[i];
         if (strcmp(n->path, "/") != 0) {
             b->groups =
                 plug_grow(b->groups, b->group_count, &b->group_cap, sizeof(*b->groups));
@@ -185,8 +210,7 @@ static void read_group(struct batch_reader *r, json_t *body)
                                          n->has_enforce_role, n->enforces_role};
         }
     }
-    mrt_group_release(&g);
-    mrt_problems_release(&p);
+    drop_group(r);
 }
 
 static bool is_group(const json_t *body)
@@ -200,10 +224,10 @@ static bool is_group(const json_t *body)
     return is;
 }
 
-static void read_element(struct batch_reader *r, json_t *body)
+static void read_element(struct mrt_batch_reader *r, json_t *body)
 {
     if (is_group(body)) {
-        read_group(r, body);
+        begin_group(r, body);
     } else {
         const struct mrt_app_source source = {.scheduler_role = r->scheduler_role};
         mu_app_unref(read_definition(r, &(struct mrt_at){.path = ""}, body, &source,
@@ -279,7 +303,7 @@ static void merge_groups(struct mrt_batch *b)
 }
 
 /* Read an optional list of secrets, and return whether it has any. */
-static bool read_wishes(struct batch_reader *r,
+static bool read_wishes(struct mrt_batch_reader *r,
                         const struct mrt_at *at,
                         const json_t *root,
                         const char *key,
@@ -304,7 +328,7 @@ static bool read_wishes(struct batch_reader *r,
 }
 
 /* Return the list of definitions, or NULL. */
-static const json_t *read_envelope(struct batch_reader *r, const json_t *root)
+static const json_t *read_envelope(struct mrt_batch_reader *r, const json_t *root)
 {
     struct mrt_problems p = {0};
     const struct mrt_at at = {&p, ""};
@@ -325,31 +349,49 @@ static const json_t *read_envelope(struct batch_reader *r, const json_t *root)
     return r->out->fault_count == 0 ? all : NULL;
 }
 
-void mrt_batch_decode(const struct mrt_body *b,
-                      const char *scheduler_role,
-                      struct mrt_batch *out)
+struct mrt_batch_reader *mrt_batch_begin(const struct mrt_body *b,
+                                         const char *scheduler_role,
+                                         struct mrt_batch *out)
 {
-    struct batch_reader r = {.out = out, .scheduler_role = scheduler_role};
+    struct mrt_batch_reader *r = PLUG_NEW(struct mrt_batch_reader);
+    r->out = out;
+    r->scheduler_role = scheduler_role;
     *out = (struct mrt_batch){0};
-    const json_t *all = read_envelope(&r, b->root);
-    for (size_t i = 0;
-         i < json_array_size(all) && r.spent_bytes <= MRT_SPENT_MAX &&
-         r.app_count <= BATCH_APPS_MAX && out->fault_count < BATCH_FAULTS_MAX;
-         i++) {
-        char *path = plug_format("/definitions(%zu)", i);
-        r.path = path;
-        read_element(&r, json_array_get(all, i));
-        free(path);
+    r->all = read_envelope(r, b->root);
+    return r;
+}
+
+bool mrt_batch_step(struct mrt_batch_reader *r)
+{
+    if (r->in_group != NULL) {
+        if (!mrt_group_step(r->in_group)) {
+            finish_group(r, json_array_get(r->all, r->next - 1));
+        }
+        return true;
     }
-    if (r.app_count > BATCH_APPS_MAX || r.spent_bytes > MRT_SPENT_MAX) {
+    if (r->app_count > BATCH_APPS_MAX || r->spent_bytes > MRT_SPENT_MAX) {
         mrt_batch_add_fault(
-            out, "/definitions", "",
+            r->out, "/definitions", "",
             "One change can have at most 5,000 apps and pods, and 32 MiB of "
             "definitions. Apply them in parts.");
+    } else if (r->next < json_array_size(r->all) &&
+               r->out->fault_count < BATCH_FAULTS_MAX) {
+        (void)snprintf(r->path, sizeof(r->path), "/definitions(%zu)", r->next);
+        read_element(r, json_array_get(r->all, r->next++));
+        return true;
     }
-    sort_apps(out);
-    merge_groups(out);
-    mu_pairs_release(&r.wishes);
+    sort_apps(r->out);
+    merge_groups(r->out);
+    return false;
+}
+
+void mrt_batch_end(struct mrt_batch_reader *r)
+{
+    if (r != NULL) {
+        drop_group(r);
+        mu_pairs_release(&r->wishes);
+        free(r);
+    }
 }
 
 static int compare_id_to_batch_app(const void *id, const void *app)

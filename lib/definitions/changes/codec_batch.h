@@ -35,10 +35,15 @@ struct mrt_batch { /* zeroed: empty */
     struct mrt_notes notes;
 };
 
-/* scheduler_role: as in struct mrt_app_source. */
-void mrt_batch_decode(const struct mrt_body *b,
-                      const char *scheduler_role,
-                      struct mrt_batch *out);
+/* Decode the body in steps. scheduler_role is as in struct mrt_app_source. The arguments
+ * must stay valid until mrt_batch_end(), which accepts NULL. mrt_batch_step() reads one
+ * definition, and returns true if more follows. */
+struct mrt_batch_reader;
+struct mrt_batch_reader *mrt_batch_begin(const struct mrt_body *b,
+                                         const char *scheduler_role,
+                                         struct mrt_batch *out);
+bool mrt_batch_step(struct mrt_batch_reader *r);
+void mrt_batch_end(struct mrt_batch_reader *r);
 /* The fault is about the member at the path `below` of the definition at `path`. */
 void mrt_batch_add_fault(struct mrt_batch *b,
                          const char *path,

@@ -46,6 +46,7 @@ struct mrt {
     /* Fires while clients wait for their changes, to answer those that wait too long. */
     struct mu_timer *call_timer;
     uint64_t call_timer_due_ms;
+    struct mu_timer *resume; /* the first call has paused; NULL: it has not */
     bool pumping;
     /* The warnings for the answer of the call that runs (mrt_answer_warn()). */
     struct mu_http_exchange *warned;

@@ -108,6 +108,7 @@ struct fake {
     struct mu_buf log;          /* "message fields\n" each */
     uint64_t now_ms;
     bool stopped;
+    bool holds_timers; /* fake_ask() does not run the timers that are due at once */
     /* The state of the core. Tests may change it. */
     bool leads, recovered;
     const char *open_app; /* loaded before `recovered`; NULL: none */

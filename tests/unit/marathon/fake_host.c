@@ -473,6 +473,9 @@ struct mu_http_exchange *fake_ask_with(struct fake *f,
         HTTP_ROUTE_FOUND);
     decode_params(x, &match);
     match.target.handler(match.target.arg, x, &x->req);
+    if (!f->holds_timers) {
+        fake_advance(f, 0);
+    }
     return x;
 }
 

@@ -763,6 +763,40 @@ static void a_long_app_list_is_streamed_in_chunks(void **state)
     fake_close(f);
 }
 
+/* The fake host ends each slice at once. */
+static void a_long_list_is_read_in_slices_and_stays_one_change(void **state)
+{
+    (void)state;
+    static const char *const forms[][3] = {
+        {"/v2/apps", "[", "]"},
+        {"/v2/groups", "{\"apps\":[", "]}"},
+        {"/muster/apply", "{\"definitions\":[{\"apps\":[", "]}]}"}};
+    for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
+        const char *method = i < 2 ? "PUT" : "POST";
+        struct fake *f = fake_open(NULL);
+        struct mu_buf body;
+        mu_buf_init(&body, 8192);
+        (void)mu_buf_puts(&body, forms[i][1]);
+        for (int n = 0; n < 30; n++) {
+            (void)mu_buf_printf(&body, "{\"id\":\"/a%d\",\"cmd\":\"true\"},", n);
+        }
+        (void)mu_buf_printf(&body, "{\"id\":\"/last\",\"cpus\":-1}%s", forms[i][2]);
+        f->holds_timers = true;
+        struct mu_http_exchange *gone = fake_ask(f, method, forms[i][0], body.data);
+        struct mu_http_exchange *bad = fake_ask(f, method, forms[i][0], body.data);
+        (void)fake_ask(f, "POST", "/v2/apps", "{\"id\":\"/b\",\"cmd\":\"true\"}");
+        assert_null(f->commands); /* the small change waits for its turn */
+        fake_hang_up(gone);
+        fake_advance(f, 0);
+        assert_int_equal(bad->status, 422);
+        assert_string_equal(fake_command(f)->apps[0]->id, "/b");
+        fake_succeed(f);
+        (void)fake_ask(f, method, forms[i][0], body.data);
+        fake_close(f); /* during a pause */
+        mu_buf_release(&body);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -793,6 +827,7 @@ int main(void)
         cmocka_unit_test(versions_are_listed_and_shown),
         cmocka_unit_test(the_app_list_is_filtered_by_cmd_id_label_and_group),
         cmocka_unit_test(the_embed_parameter_adds_the_requested_details_to_apps),
+        cmocka_unit_test(a_long_list_is_read_in_slices_and_stays_one_change),
         cmocka_unit_test(a_long_app_list_is_streamed_in_chunks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -124,7 +124,6 @@ static void on_trial(struct mrt_call *c, const struct mu_command_result *r)
     mu_text_set(&p->trial_text, r->text);
     if (r->status == 0) {
         mrt_plan_settle(p, r);
-        drop_old_notes(p, &c->notes);
     } else if (r->status == MU_E_INVALID || r->status == MU_E_EXISTS) {
         const struct mrt_batch_app *a = find_refused(&p->batch, r);
         mu_auto_free char *text = mrt_refusal_text(c->rq.m, c->rq.x, r->text);
@@ -148,7 +147,15 @@ static void refuse_stale(struct mrt_call *c, const char *token)
 
 static void after_trial(struct mrt_call *c)
 {
-    const struct mrt_plan *p = c->state;
+    struct mrt_plan *p = c->state;
+    while (p->trial_status == 0 && mrt_report_prepare(p, &c->rq.viewer)) {
+        if (mrt_call_pauses(c)) {
+            return;
+        }
+    }
+    if (p->trial_status == 0) {
+        drop_old_notes(p, &c->notes);
+    }
     char token[MRT_TOKEN_TEXT] = "";
     bool has_token = mu_http_query_get(c->rq.http->query, "expect", 0, token,
                                        sizeof(token)) != MU_E_NOT_FOUND;
@@ -264,19 +271,29 @@ static void begin_trial(struct mrt_call *c, struct mrt_plan *p)
 
 void mrt_apply(struct mrt_call *c)
 {
-    if (c->state != NULL) {
+    struct mrt_plan *p = c->state;
+    if (p == NULL) {
+        c->state = p = PLUG_NEW(struct mrt_plan);
+        c->destroy_state = destroy_plan;
+        struct mrt_body *b = read_query(c, p) ? mrt_call_body(c) : NULL;
+        if (b == NULL) {
+            return;
+        }
+        p->body = b;
+        p->reader = mrt_batch_begin(b, c->rq.m->role, &p->batch);
+    } else if (p->reader == NULL) {
         after_trial(c);
         return;
     }
-    struct mrt_plan *p = PLUG_NEW(struct mrt_plan);
-    c->state = p;
-    c->destroy_state = destroy_plan;
-    struct mrt_body *b = read_query(c, p) ? mrt_call_body(c) : NULL;
-    if (b == NULL) {
-        return;
+    while (mrt_batch_step(p->reader)) {
+        if (mrt_call_pauses(c)) {
+            return;
+        }
     }
-    mrt_batch_decode(b, c->rq.m->role, &p->batch);
-    mrt_body_free(b);
+    mrt_batch_end(p->reader);
+    mrt_body_free(p->body);
+    p->reader = NULL;
+    p->body = NULL;
     if (p->batch.imagines_secrets && !p->is_dry) {
         mrt_batch_add_fault(&p->batch, "/changedSecrets", "", "This needs dryRun=true.");
     }

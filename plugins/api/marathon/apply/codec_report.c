@@ -8,10 +8,12 @@
 #include "common/alloc.h"
 #include "common/app_secrets.h"
 #include "common/json_members.h"
-#include "common/list.h"
+#include "common/task_key.h"
 #include "definitions/changes/codec_differences.h"
 #include "definitions/changes/codec_shown.h"
 #include "definitions/json/members.h"
+
+enum { TASKS_AT_ONCE = 64 };
 
 struct report {
     struct mu_jw w;
@@ -20,63 +22,94 @@ struct report {
     char *failed_in; /* the running deployment in which the item has failed; NULL: none */
     uint32_t running; /* instances of the item */
     bool has_served;
-    struct mrt_shown shown;
 };
 
-/* ---- members ---- */
+/* ---- the details of an item ---- */
 
 /* A new app is compared with the defaults. */
-static void write_changes(struct report *r)
+static void write_changes(struct mrt_plan *p, const struct mrt_item *item)
 {
-    const struct mrt_item *item = r->item;
     struct mu_app *blank = mu_app_create();
     mu_text_set(&blank->id, item->id);
     json_t *before = item->stored != NULL         ? mrt_comparable_create(item->stored)
                      : item->settled->pod == NULL ? mrt_comparable_create(blank)
                                                   : json_pack("{s:s}", "id", item->id);
     json_t *after = mrt_comparable_create(item->settled);
-    mrt_shown_write(&r->w, &r->shown, before, after, item->stored == NULL);
+    mrt_shown_write(&p->w, &p->shown, before, after, item->stored == NULL);
     json_decref(before);
     json_decref(after);
     mu_app_unref(blank);
 }
 
-/* ---- apps ---- */
-
-static void write_replaced(void *arg, const void *row)
+static void write_replaced(void *w, const void *row)
 {
-    struct report *r = arg;
     const struct mu_app_task_row *t = row;
-    const struct mu_strings *ids = &r->item->replaced;
-    if (bsearch(&t->id, ids->v, ids->count, sizeof(*ids->v), plug_compare_texts) !=
-        NULL) {
-        mu_jw_object_begin(&r->w);
-        mu_jw_kv_string(&r->w, "id", t->id);
-        mu_jw_kv_string(&r->w, "host", t->host);
-        mu_jw_object_end(&r->w);
-    }
+    mu_jw_object_begin(w);
+    mu_jw_kv_string(w, "id", t->id);
+    mu_jw_kv_string(w, "host", t->host);
+    mu_jw_object_end(w);
 }
 
 /* Secrets that the app begins to use, and that the cluster does not store. They may be
  * files on the agents, so this is no error. */
-static void write_unstored(struct report *r)
+static void write_unstored(struct mu_jw *w, const struct mrt_item *item)
 {
     struct mu_strings wanted = {0}, had = {0};
-    plug_app_secrets(r->item->settled, PLUG_SECRETS_USED, &wanted);
-    if (r->item->stored != NULL) {
-        plug_app_secrets(r->item->stored, PLUG_SECRETS_USED, &had);
+    plug_app_secrets(item->settled, PLUG_SECRETS_USED, &wanted);
+    if (item->stored != NULL) {
+        plug_app_secrets(item->stored, PLUG_SECRETS_USED, &had);
     }
-    plug_kv_array(&r->w, "unstoredSecrets");
+    plug_kv_array(w, "unstoredSecrets");
     for (size_t i = 0; i < wanted.count; i++) {
-        if (mu_pairs_get(&r->item->settled->secret_versions, wanted.v[i]) == NULL &&
+        if (mu_pairs_get(&item->settled->secret_versions, wanted.v[i]) == NULL &&
             !plug_secrets_have(&had, wanted.v[i])) {
-            mu_jw_string(&r->w, wanted.v[i]);
+            mu_jw_string(w, wanted.v[i]);
         }
     }
-    mu_jw_array_end(&r->w);
+    mu_jw_array_end(w);
     mu_strings_release(&wanted);
     mu_strings_release(&had);
 }
+
+bool mrt_report_prepare(struct mrt_plan *p, const struct plug_viewer *v)
+{
+    if (p->prepared == p->batch.app_count) {
+        return false;
+    }
+    struct mrt_item *item = &p->items[p->prepared];
+    if (item->details.max == 0) { /* the item's first step */
+        mrt_item_confirm(item);
+        if (item->fate == MRT_STAYS) {
+            p->prepared++;
+            return true;
+        }
+        mu_buf_init(&item->details, MRT_DETAILS_MAX);
+        mu_jw_init(&p->w, &item->details);
+        mu_jw_object_begin(&p->w);
+        write_changes(p, item);
+        plug_kv_array(&p->w, "replaces");
+        p->replaced_at = 0;
+    }
+    for (size_t n = 0; n < TASKS_AT_ONCE && p->replaced_at < item->replaced.len; n++) {
+        struct plug_task_key key;
+        const char *id = item->replaced.data + p->replaced_at;
+        p->replaced_at += strlen(id) + 1;
+        /* A task that has ended meanwhile has no row. */
+        (void)plug_view(v,
+                        item->settled->pod != NULL ? MU_Q_POD_INSTANCES : MU_Q_APP_TASKS,
+                        plug_task_key(id, &key), write_replaced, &p->w);
+    }
+    if (p->replaced_at == item->replaced.len) {
+        mu_jw_array_end(&p->w);
+        plug_kv_optional(&p->w, "misfit", item->misfit);
+        write_unstored(&p->w, item);
+        mu_jw_object_end(&p->w);
+        p->prepared++;
+    }
+    return true;
+}
+
+/* ---- the answer ---- */
 
 static void write_paused(void *arg, const void *row)
 {
@@ -120,7 +153,7 @@ static bool runs_jobs(struct report *r)
 {
     const struct mrt_item *item = r->item;
     if (!mrt_item_changes(item) || item->settled->instances == 0 ||
-        (item->replaced.count == 0 && r->running > 0)) {
+        (item->replaced.len == 0 && r->running > 0)) {
         return false;
     }
     r->has_served = false;
@@ -158,16 +191,12 @@ static void write_item(struct report *r)
         (void)plug_view(r->v, MU_Q_DEPLOYMENTS, r->failed_in, write_paused, r);
         mu_text_set(&r->failed_in, NULL);
     }
-    if (item->settled != NULL && item->fate != MRT_STAYS) {
-        write_changes(r);
-        plug_kv_array(&r->w, "replaces");
-        if (item->replaced.count > 0) {
-            (void)plug_view(r->v, is_pod ? MU_Q_POD_INSTANCES : MU_Q_APP_TASKS, item->id,
-                            write_replaced, r);
-        }
-        mu_jw_array_end(&r->w);
-        plug_kv_optional(&r->w, "misfit", item->misfit);
-        write_unstored(r);
+    if (!mu_buf_ok(&item->details) || !mu_buf_ok(&item->replaced)) {
+        r->w.out->overflow = true;
+    } else if (item->details.len > 0) {
+        /* The members go here without their braces. */
+        (void)mu_buf_putc(r->w.out, ',');
+        (void)mu_buf_append(r->w.out, item->details.data + 1, item->details.len - 2);
     }
     mu_jw_object_end(&r->w);
 }

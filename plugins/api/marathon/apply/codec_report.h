@@ -5,6 +5,9 @@
 
 #include "apply/plan.h"
 
+/* Do a little of the slow work for the answer, after mrt_plan_settle(). Returns true if
+ * more follows. At the end, the items have their final fates. */
+bool mrt_report_prepare(struct mrt_plan *p, const struct plug_viewer *v);
 /* r is the result of the change, or NULL if nothing was stored. */
 void mrt_report_write(const struct mrt_plan *p,
                       const struct plug_viewer *v,

@@ -217,23 +217,30 @@ void mrt_plan_settle(struct mrt_plan *p, const struct mu_command_result *r)
     for (size_t i = 0; i < p->batch.app_count && i < r->app_count; i++) {
         struct mrt_item *item = &p->items[i];
         item->settled = mu_app_ref(r->apps[i]);
+        bool replaces = r->replaced != NULL && r->replaced[i].count > 0;
         if (item->stored == NULL) {
             item->fate = MRT_CREATED;
-        } else if (item->stored->version_ms == item->settled->version_ms) {
-            bool replaces = r->replaced != NULL && r->replaced[i].count > 0;
-            item->fate =
-                replaces || repeats_jobs(item->stored, r) ? MRT_REDEPLOYED : MRT_STAYS;
-        } else {
-            item->fate =
-                looks_the_same(item->stored, item->settled) ? MRT_STAYS : MRT_UPDATED;
+        } else if (item->stored->version_ms != item->settled->version_ms) {
+            item->fate = MRT_UPDATED;
+        } else if (replaces || repeats_jobs(item->stored, r)) {
+            item->fate = MRT_REDEPLOYED;
         }
-        if (item->fate != MRT_STAYS && r->replaced != NULL) {
-            mu_strings_copy(&item->replaced, &r->replaced[i]);
-            sort_texts(&item->replaced);
+        /* One block for all ids, because an app may have 50,000. */
+        mu_buf_init(&item->replaced, MRT_DETAILS_MAX);
+        for (size_t k = 0; replaces && k < r->replaced[i].count; k++) {
+            const char *id = r->replaced[i].v[k];
+            (void)mu_buf_append(&item->replaced, id, strlen(id) + 1);
         }
-        if (item->fate != MRT_STAYS && r->misfits != NULL) {
+        if (r->misfits != NULL) {
             mu_text_set(&item->misfit, r->misfits[i]);
         }
+    }
+}
+
+void mrt_item_confirm(struct mrt_item *item)
+{
+    if (item->fate == MRT_UPDATED && looks_the_same(item->stored, item->settled)) {
+        item->fate = MRT_STAYS;
     }
 }
 
@@ -256,10 +263,13 @@ void mrt_plan_destroy(struct mrt_plan *p)
     for (size_t i = 0; i < p->item_count; i++) {
         mu_app_unref(p->items[i].stored);
         mu_app_unref(p->items[i].settled);
-        mu_strings_release(&p->items[i].replaced);
+        mu_buf_release(&p->items[i].replaced);
+        mu_buf_release(&p->items[i].details);
         free(p->items[i].misfit);
     }
     free(p->items);
+    mrt_batch_end(p->reader);
+    mrt_body_free(p->body);
     mrt_batch_release(&p->batch);
     mu_strings_release(&p->named_groups);
     mu_strings_release(&p->new_groups);

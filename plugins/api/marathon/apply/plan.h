@@ -3,10 +3,12 @@
 #ifndef MRT_PLAN_H
 #define MRT_PLAN_H
 
+#include <muster/json_writer.h>
 #include <muster/kind/api.h>
 
 #include "common/viewer.h"
 #include "definitions/changes/codec_batch.h"
+#include "definitions/changes/codec_shown.h"
 
 enum mrt_fate {
     MRT_STAYS,
@@ -24,13 +26,17 @@ struct mrt_item {
     enum mrt_fate fate;
     struct mu_app *stored;  /* NULL: none */
     struct mu_app *settled; /* the given one, as the scheduler completes it; NULL: none */
-    struct mu_strings replaced; /* ids of tasks */
-    char *misfit;               /* NULL: none */
+    struct mu_buf replaced; /* ids of tasks, each with its NUL */
+    struct mu_buf details;  /* a JSON object with some members of the answer, or empty */
+    char *misfit;           /* NULL: none */
 };
 
-enum { MRT_TOKEN_TEXT = 40 };
+enum { MRT_TOKEN_TEXT = 40, MRT_DETAILS_MAX = 64 * 1024 * 1024 };
 
 struct mrt_plan {
+    /* Both are NULL when `batch` is complete. */
+    struct mrt_body *body;
+    struct mrt_batch_reader *reader;
     struct mrt_batch batch;
     bool is_dry, prunes, forces, warns_of_all;
     struct mu_strings named_groups; /* sorted */
@@ -44,6 +50,10 @@ struct mrt_plan {
     /* The outcome of the dry run. */
     int trial_status;
     char *trial_text;
+    /* The progress of mrt_report_prepare(). */
+    size_t prepared, replaced_at;
+    struct mu_jw w;
+    struct mrt_shown shown;
 };
 
 /* Look up the stored state. Set the members up to named_groups first. Returns 0, or the
@@ -51,6 +61,9 @@ struct mrt_plan {
 int mrt_plan_begin(struct mrt_plan *p, const struct plug_viewer *v);
 /* Take the result of the dry run, which had all of batch.apps. */
 void mrt_plan_settle(struct mrt_plan *p, const struct mu_command_result *r);
+/* An update may turn out to change nothing. Finding that out is slow, so call this for
+ * one item at a time after mrt_plan_settle(). */
+void mrt_item_confirm(struct mrt_item *item);
 bool mrt_item_changes(const struct mrt_item *item);
 bool mrt_plan_changes(const struct mrt_plan *p);
 /* Return the id of an app that has changed since this token was made, or NULL if the

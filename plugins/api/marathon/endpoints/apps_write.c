@@ -360,39 +360,72 @@ static void submit_many(struct mrt_call *c, const struct mrt_apps *apps)
     free(list);
 }
 
+/* The state of a call between its slices. */
+struct many {
+    struct mrt_body *body;
+    size_t done, count; /* elements */
+    struct results results;
+    struct mrt_problems problems;
+};
+
+static void destroy_many(void *state)
+{
+    struct many *all = state;
+    mrt_apps_release(&all->results.apps);
+    free(all->results.by_id);
+    free(all->results.repeats);
+    mrt_problems_release(&all->problems);
+    mrt_body_free(all->body);
+    free(all);
+}
+
+static struct many *create_many(struct mrt_body *b)
+{
+    struct many *all = PLUG_NEW(struct many);
+    all->body = b;
+    if (!mrt_body_is_list(b)) {
+        mrt_problem_add(&all->problems, MRT_SHAPE, "/", "error.expected.jsarray");
+    } else if (mrt_body_count(b) > APPS_MAX) {
+        mrt_problem_add(&all->problems, MRT_MODEL, "/",
+                        "got %zu apps, expected %d or less", mrt_body_count(b),
+                        (int)APPS_MAX);
+    } else {
+        all->count = mrt_body_count(b);
+        all->results.by_id = plug_alloc_array(APPS_MAX, sizeof(*all->results.by_id));
+        all->results.repeats = plug_alloc_array(APPS_MAX, sizeof(*all->results.repeats));
+    }
+    return all;
+}
+
 static void update_many(struct mrt_call *c, bool may_create)
 {
-    struct mrt_problems problems = {0};
-    struct results results = {0};
-    struct mrt_body *b = mrt_call_body(c);
-    if (b == NULL) {
-        return;
+    /* The call may end in any step, so it owns the state only during a pause. */
+    struct many *all = c->state;
+    c->state = NULL;
+    if (all == NULL) {
+        struct mrt_body *b = mrt_call_body(c);
+        if (b == NULL) {
+            return;
+        }
+        all = create_many(b);
     }
     bool open = true; /* not answered yet */
-    if (!mrt_body_is_list(b)) {
-        mrt_problem_add(&problems, MRT_SHAPE, "/", "error.expected.jsarray");
-    } else if (mrt_body_count(b) > APPS_MAX) {
-        mrt_problem_add(&problems, MRT_MODEL, "/", "got %zu apps, expected %d or less",
-                        mrt_body_count(b), (int)APPS_MAX);
-    } else {
-        results.by_id = plug_alloc_array(APPS_MAX, sizeof(*results.by_id));
-        results.repeats = plug_alloc_array(APPS_MAX, sizeof(*results.repeats));
-        for (size_t i = 0;
-             open && i < mrt_body_count(b) && mrt_problems_spend(&problems, 0); i++) {
-            open = add_update(c, b, i, may_create, &results, &problems);
+    while (open && all->done < all->count && mrt_problems_spend(&all->problems, 0)) {
+        open = add_update(c, all->body, all->done++, may_create, &all->results,
+                          &all->problems);
+        if (open && mrt_call_pauses(c)) {
+            c->state = all;
+            c->destroy_state = destroy_many;
+            return;
         }
     }
-    if (open && mrt_problems_any(&problems)) {
-        mrt_call_problems(c, &problems);
+    if (open && mrt_problems_any(&all->problems)) {
+        mrt_call_problems(c, &all->problems);
     } else if (open) {
-        mrt_call_remarks(c, &problems);
-        submit_many(c, &results.apps);
+        mrt_call_remarks(c, &all->problems);
+        submit_many(c, &all->results.apps);
     }
-    mrt_apps_release(&results.apps);
-    free(results.by_id);
-    free(results.repeats);
-    mrt_problems_release(&problems);
-    mrt_body_free(b);
+    destroy_many(all);
 }
 
 void mrt_apps_put(struct mrt_call *c)

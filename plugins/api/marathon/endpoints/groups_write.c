@@ -121,31 +121,61 @@ static void submit_change(struct mrt_call *c, const struct change *ch, bool crea
     free(apps);
 }
 
-/* Decode the body. If this returns false, the call has been answered. Release *out even
- * after a failure. */
+/* The state of a call while its body is decoded. */
+struct reading {
+    struct mrt_body *body;
+    struct mrt_group_reader *reader;
+    struct mrt_group group;
+    struct mrt_problems problems;
+};
+
+static void destroy_reading(void *state)
+{
+    struct reading *r = state;
+    mrt_group_end(r->reader);
+    mrt_group_release(&r->group);
+    mrt_problems_release(&r->problems);
+    mrt_body_free(r->body);
+    free(r);
+}
+
+/* Decode the body. If this returns false, the call has been answered or has paused.
+ * Release *out in any case. */
 static bool read_group(struct mrt_call *c, bool create, struct mrt_group *out)
 {
-    struct mrt_problems problems = {0};
-    const struct mrt_group_source source = {
-        .path = c->rq.id[0] == '\0' ? "/" : c->rq.id,
-        .create = create,
-        .stored = mrt_stored_of(&c->rq),
-        .scheduler_role = c->rq.m->role,
-    };
     *out = (struct mrt_group){0};
-    struct mrt_body *b = mrt_call_body(c);
-    if (b == NULL) {
+    struct reading *r = c->state;
+    if (r == NULL) {
+        const struct mrt_group_source source = {
+            .path = c->rq.id[0] == '\0' ? "/" : c->rq.id,
+            .create = create,
+            .stored = mrt_stored_of(&c->rq),
+            .scheduler_role = c->rq.m->role,
+        };
+        struct mrt_body *b = mrt_call_body(c);
+        if (b == NULL) {
+            return false;
+        }
+        c->state = r = PLUG_NEW(struct reading);
+        c->destroy_state = destroy_reading;
+        r->body = b;
+        r->reader = mrt_group_begin(b, &source, &r->group, &r->problems);
+    }
+    while (mrt_group_step(r->reader)) {
+        if (mrt_call_pauses(c)) {
+            return false;
+        }
+    }
+    if (mrt_problems_any(&r->problems)) {
+        mrt_call_problems(c, &r->problems);
         return false;
     }
-    bool ok = mrt_group_decode(b, &source, out, &problems);
-    if (ok) {
-        mrt_call_remarks(c, &problems);
-    } else {
-        mrt_call_problems(c, &problems);
-    }
-    mrt_problems_release(&problems);
-    mrt_body_free(b);
-    return ok;
+    mrt_call_remarks(c, &r->problems);
+    *out = r->group;
+    r->group = (struct mrt_group){0};
+    destroy_reading(r);
+    c->state = NULL;
+    return true;
 }
 
 static void put_all(const struct mrt_group *g, struct change *ch)

@@ -1,6 +1,6 @@
 /* See calls.h. A call is waiting (behind others), running (its run function is on the
- * stack) or submitted (the core has its command). Only the first call of the list can be
- * running or submitted. */
+ * stack, or has paused) or submitted (the core has its command). Only the first call of
+ * the list can be running or submitted. */
 #include "requests/calls.h"
 
 #include <stdarg.h>
@@ -172,17 +172,36 @@ static void pump(struct mrt *m)
     }
     m->pumping = true;
     arm(m); /* run() itself may stall */
-    while (m->calls != NULL && !m->calls->submitted) {
+    while (m->calls != NULL && !m->calls->submitted && m->resume == NULL) {
         struct mrt_call *c = m->calls;
         int ready = mrt_readiness_for(&c->rq, mrt_refresh_leadership(m));
         if (ready < 0) {
             hand_to_standby(c, ready);
         } else {
-            c->rq.run(c); /* ends the call or submits a command */
+            c->rq.run(c); /* ends the call, pauses, or submits a command */
         }
     }
     m->pumping = false;
     arm(m);
+}
+
+static void on_resume(void *arg)
+{
+    struct mrt *m = arg;
+    m->resume = NULL;
+    pump(m);
+}
+
+bool mrt_call_pauses(struct mrt_call *c)
+{
+    /* A small change never pauses, so that it costs no further turn of the loop. */
+    enum { FREE_STEPS = 16 };
+    struct mrt *m = c->rq.m;
+    if (++c->steps <= FREE_STEPS || m->host->has_time(m->host) || m->stopping) {
+        return false;
+    }
+    m->resume = m->host->timer_start(m->host, 0, on_resume, m);
+    return true;
 }
 
 static void on_client_gone(void *arg)
@@ -576,6 +595,8 @@ void mrt_call_answer_result(struct mrt_call *c, const struct mu_command_result *
 void mrt_calls_stop(struct mrt *m)
 {
     struct mrt_call **at = &m->calls;
+    m->host->timer_cancel(m->host, m->resume);
+    m->resume = NULL;
     while (*at != NULL) {
         struct mrt_call *c = *at;
         if (c->submitted) {

@@ -26,6 +26,7 @@ struct mrt_call {
     struct mrt_request rq;
     bool submitted;
     uint64_t began_ms;
+    size_t steps; /* see mrt_call_pauses() */
     void (*done)(struct mrt_call *c, const struct mu_command_result *r);
     /* While this is set, it gets the result of a command in place of `done`, also a
      * failure. It must not answer. Then `run` is called again, before all other calls. */
@@ -52,6 +53,10 @@ bool mrt_refuse_excess(const struct mrt_request *rq);
 /* Queue a request as a call. The call answers the exchange from now on. `run` may be
  * called before this function returns. */
 void mrt_call_begin(const struct mrt_request *rq, void (*run)(struct mrt_call *c));
+/* Call this from `run` between the steps of long work, such as the apps of a list. If it
+ * returns true, `run` must keep its progress in c->state and return. It is called again
+ * in a later turn of the loop, before all other calls. */
+bool mrt_call_pauses(struct mrt_call *c);
 /* Submit the command to the core. Call this from `run`. If the user may not make the
  * change (permission.h), the request is refused instead. If the command succeeds and the
  * client is still connected, `done` is called and must answer. If the command fails,
