@@ -75,10 +75,8 @@ static void on_page_task(void *arg, const void *row)
     }
 }
 
-/* Pass the next batch of the app's rows of this view to cb. Returns 1 if more tasks
- * follow, 0 at the end, or a negative code. */
-static int
-read_rows(struct mrt_pages *p, uint32_t type, const char *app_id, mu_row_cb cb, void *arg)
+int mrt_page_rows(
+    struct mrt_pages *p, uint32_t type, const char *app_id, mu_row_cb cb, void *arg)
 {
     if (p->tasks == NULL) {
         p->tasks = plug_read_begin(&p->viewer, type, app_id[0] != '\0' ? app_id : NULL);
@@ -94,7 +92,7 @@ read_rows(struct mrt_pages *p, uint32_t type, const char *app_id, mu_row_cb cb, 
 
 int mrt_page_tasks(struct mrt_pages *p, const char *app_id)
 {
-    return read_rows(p, MU_Q_APP_TASKS, app_id, on_page_task, p);
+    return mrt_page_rows(p, MU_Q_APP_TASKS, app_id, on_page_task, p);
 }
 
 static void on_page_app(void *arg, const void *row)
@@ -145,7 +143,7 @@ static void on_collected_task(void *arg, const void *row)
 }
 
 /* Collect the readiness results and the statistics from some more tasks. Returns the same
- * as read_rows(). */
+ * as mrt_page_rows(). */
 static int collect(struct mrt_pages *p, const char *app_id)
 {
     if (p->tasks == NULL) {
@@ -161,7 +159,7 @@ static int collect(struct mrt_pages *p, const char *app_id)
             return rc;
         }
     }
-    return read_rows(p, MU_Q_APP_TASKS, app_id, on_collected_task, p);
+    return mrt_page_rows(p, MU_Q_APP_TASKS, app_id, on_collected_task, p);
 }
 
 static int write_app(struct mrt_pages *p, const char *app_id)
@@ -226,7 +224,7 @@ int mrt_page_pod_status(struct mrt_pages *p, const char *pod_id)
             return mrt_pages_written(found);
         }
     }
-    int rc = read_rows(p, MU_Q_POD_INSTANCES, pod_id, on_instance, p);
+    int rc = mrt_page_rows(p, MU_Q_POD_INSTANCES, pod_id, on_instance, p);
     if (rc == 0 && plug_view(&p->viewer, MU_Q_PODS, pod_id, on_pod_ended, p) <= 0) {
         mrt_pod_status_end(&p->w, p->app, NULL, &p->tally); /* deleted meanwhile */
     }
@@ -250,7 +248,7 @@ int mrt_page_tasks_by_app(struct mrt_pages *p, const char *app_id)
         mu_jw_init(&p->w, &p->pieces.out);
         mu_jw_array_begin(&p->w);
     }
-    int rc = read_rows(p, MU_Q_APP_TASKS, app_id, on_v1_task, p);
+    int rc = mrt_page_rows(p, MU_Q_APP_TASKS, app_id, on_v1_task, p);
     if (rc == 0) {
         mu_jw_array_end(&p->w);
     }
@@ -279,7 +277,7 @@ int mrt_page_lines(struct mrt_pages *p, const char *app_id)
     }
     /* Each line names all tasks of the app, so collect the tasks before the first line is
      * written. */
-    int rc = read_rows(p, MU_Q_APP_TASKS, app_id, on_line_task, &p->lines);
+    int rc = mrt_page_rows(p, MU_Q_APP_TASKS, app_id, on_line_task, &p->lines);
     if (rc == 0) {
         mrt_tasks_text_write(&p->lines, &p->pieces.out);
         mrt_pages_drop_lines(p);

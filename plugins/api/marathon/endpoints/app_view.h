@@ -33,5 +33,9 @@ void mrt_pages_conclude(const struct mrt_request *rq,
                         struct mrt_pages *p,
                         int rc,
                         const char *missing);
+/* Pass the next batch of the app's rows of this view to cb. Returns 1 if more tasks
+ * follow, 0 at the end, or a negative code. */
+int mrt_page_rows(
+    struct mrt_pages *p, uint32_t type, const char *app_id, mu_row_cb cb, void *arg);
 
 #endif

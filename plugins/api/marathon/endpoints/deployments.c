@@ -1,8 +1,13 @@
 /* Lists the running deployments, and stops them. */
 #include "endpoints/deployments.h"
 
-#include <muster/json_writer.h>
+#include <stdio.h>
+#include <string.h>
 
+#include <muster/json_writer.h>
+#include <muster/time.h>
+
+#include "endpoints/app_view.h"
 #include "marathon.h"
 #include "requests/answer.h"
 #include "requests/arguments.h"
@@ -12,9 +17,13 @@
 
 enum { BODY_MAX = 64 * 1024 * 1024 };
 
+/* The answer is written at once, except for the readiness results. These become entries
+ * of `pages`, with the deployment's version before the app's id. */
 struct list {
+    struct mu_buf text; /* since the last entry */
     struct mu_jw w;
     struct mrt_deployment_parts parts;
+    struct mrt_pages *pages;
 };
 
 struct readiness {
@@ -33,6 +42,28 @@ static void on_task(void *arg, const void *row)
     }
 }
 
+/* Begins the array. The text that follows ends it. */
+static int page_readiness(struct mrt_pages *p, const char *entry)
+{
+    const char *app_id = strchr(entry, '/');
+    char version[MU_TIME_TEXT];
+    struct readiness r = {.w = &p->w};
+    (void)snprintf(version, sizeof(version), "%.*s", (int)(app_id - entry), entry);
+    (void)mu_time_parse(version, &r.since_ms, NULL); /* write_readiness() has made it */
+    if (p->tasks == NULL) {
+        mu_jw_init(&p->w, &p->pieces.out);
+        mu_jw_array_begin(&p->w);
+    }
+    return mrt_page_rows(p, MU_Q_APP_TASKS, app_id, on_task, &r);
+}
+
+static void end_text(struct list *l)
+{
+    l->pages->entries.overflow |= l->text.overflow; /* then mrt_pages_send() refuses */
+    mrt_pages_add_text(l->pages, mu_buf_str(&l->text));
+    mu_buf_clear(&l->text);
+}
+
 static void note_no_readiness(void *arg, const void *row)
 {
     const struct mu_checks *checks = &((const struct mu_app_row *)row)->app->checks;
@@ -48,12 +79,18 @@ static void write_readiness(void *arg,
                             const struct mu_deployment_row *d,
                             const char *app_id)
 {
-    struct readiness r = {w, d->version_ms};
+    (void)w;
+    struct list *l = arg;
     bool has_none = false;
     /* Most apps have no readiness checks, and need no walk over their tasks. */
-    (void)plug_view(arg, MU_Q_APPS, app_id, note_no_readiness, &has_none);
-    if (!has_none) {
-        (void)plug_view(arg, MU_Q_APP_TASKS, app_id, on_task, &r);
+    (void)plug_view(&l->pages->viewer, MU_Q_APPS, app_id, note_no_readiness, &has_none);
+    if (!has_none && mu_buf_ok(&l->text)) {
+        char version[MU_TIME_TEXT], entry[MU_TIME_TEXT + MU_APP_ID_MAX];
+        l->text.data[--l->text.len] = '\0'; /* the array's opening bracket */
+        end_text(l);
+        mu_time_format(d->version_ms, version);
+        (void)snprintf(entry, sizeof(entry), "%s%s", version, app_id);
+        mrt_pages_add_app(l->pages, entry);
     }
 }
 
@@ -65,21 +102,27 @@ static void on_deployment(void *arg, const void *row)
 
 void mrt_deployments_list(struct mrt_request *rq)
 {
-    struct mu_buf body;
     struct list l = {.parts = {.waiting = mrt_query_has(rq->http, "embed", "waitingFor"),
                                .write_readiness = write_readiness,
-                               .arg = &rq->viewer}};
-    mu_buf_init(&body, BODY_MAX);
-    mu_jw_init(&l.w, &body);
+                               .arg = &l},
+                     .pages = mrt_pages_create(rq, MRT_JSON, page_readiness)};
+    mu_buf_init(&l.text, BODY_MAX);
+    mu_jw_init(&l.w, &l.text);
     mu_jw_array_begin(&l.w);
     int rc = plug_view(&rq->viewer, MU_Q_DEPLOYMENTS, NULL, on_deployment, &l);
     mu_jw_array_end(&l.w);
-    if (rc < 0) {
-        mrt_answer_not_ready(rq->m, rq->x, rc);
+    if (rc >= 0 && l.pages->entries.len > 0) {
+        end_text(&l);
+        mrt_pages_send(l.pages);
     } else {
-        mrt_answer(rq->m, rq->x, 200, &body);
+        mrt_pages_free(l.pages);
+        if (rc < 0) {
+            mrt_answer_not_ready(rq->m, rq->x, rc);
+        } else {
+            mrt_answer(rq->m, rq->x, 200, &l.text);
+        }
     }
-    mu_buf_release(&body);
+    mu_buf_release(&l.text);
 }
 
 static void answer_stopped(struct mrt_call *c, const struct mu_command_result *r)
