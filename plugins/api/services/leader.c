@@ -503,6 +503,7 @@ static void wake_up(struct svl_leader *l)
     for (size_t i = 0; i < PLUG_COUNT_OF(counters); i++) {
         l->host->counter_add(l->host, counters[i], 0);
     }
+    l->tables++;
     l->feed = svl_feed_create(l->host, &feed_events, l);
     l->withdrawal = svcw_create(&outputs, l);
     l->catalog =

@@ -24,6 +24,7 @@ struct svl_leader {
     struct mu_timer *step, *due, *tick, *sweep;
     struct svl_retired *retired; /* catalogs that `sweep` frees in slices */
     uint64_t due_ms;
+    uint64_t tables;   /* how many it has begun */
     bool knows_labels; /* this leadership has looked for Traefik's labels */
 
     /* The rest is zero while it sleeps. */

@@ -5,6 +5,7 @@
 #include <muster/plugin.h>
 
 #include "common/alloc.h"
+#include "common/list.h"
 #include "common/to_leader.h"
 #include "leader.h"
 #include "report.h"
@@ -12,13 +13,27 @@
 
 enum { SERVICES_LEADER_WAIT_MS = 10 * 1000 };
 
+/* A request of Traefik whose answer is being made. Its status is known only at the end.
+ */
+struct traefik_request {
+    struct traefik_request *next;
+    struct services *s;
+    struct mu_http_exchange *x;
+    struct traefik_answer *answer;
+    struct mu_timer *timer;
+    uint64_t table; /* svl_leader.tables at its beginning */
+};
+
 struct services {
     struct svl_leader leader;
     uint32_t roles;
     bool is_watching, is_stopping;
     struct plug_to_leader to_leader;
     struct plug_pieces *answers;
+    struct traefik_request *polls;
 };
+
+static const char stopping_text[] = "This master is stopping. Try again.";
 
 static const struct mu_flag services_flags[] = {
     {"drain_connections_timeout", MU_FLAG_DURATION, MU_FLAG_GLOBAL_NAME, "30secs", NULL,
@@ -58,26 +73,78 @@ on_services(void *arg, struct mu_http_exchange *x, const struct mu_http_request 
     }
 }
 
+/* With out NULL, the answer is dropped. Returns the same as traefik_answer_end(). */
+static const char *end_poll(struct traefik_request *r, struct mu_buf *out)
+{
+    const struct mu_host *host = r->s->leader.host;
+    const char *refusal = traefik_answer_end(r->answer, out);
+    host->timer_cancel(host, r->timer);
+    PLUG_UNLINK(&r->s->polls, r);
+    free(r);
+    return refusal;
+}
+
+static void on_poller_gone(void *arg)
+{
+    (void)end_poll(arg, NULL); /* there is nobody to refuse */
+}
+
+/* `refusal` is NULL if the answer is complete. */
+static void answer_poll(struct traefik_request *r, const char *refusal)
+{
+    static const struct mu_http_header headers[] = {{"Content-Type", "application/json"}};
+    const struct mu_host *host = r->s->leader.host;
+    struct mu_http_exchange *x = r->x;
+    struct mu_buf body = {.max = TRAEFIK_CONFIG_MAX};
+    host->http_on_close(x, NULL, NULL);
+    const char *own = end_poll(r, refusal == NULL ? &body : NULL);
+    if (refusal == NULL && own == NULL) {
+        host->http_reply(x, 200, headers, 1, body.data, body.len);
+    } else {
+        svl_refuse(host, x, 503, refusal != NULL ? refusal : own);
+    }
+    mu_buf_release(&body);
+}
+
+static void continue_poll(void *arg)
+{
+    struct traefik_request *r = arg;
+    const struct svl_leader *l = &r->s->leader;
+    r->timer = NULL;
+    if (l->feed == NULL || l->tables != r->table) {
+        answer_poll(r, "This master has ceased to lead. Try again.");
+        return;
+    }
+    while (traefik_answer_step(r->answer)) {
+        if (!l->host->has_time(l->host)) {
+            r->timer = l->host->timer_start(l->host, 0, continue_poll, r);
+            return;
+        }
+    }
+    answer_poll(r, NULL);
+}
+
 static void
 on_traefik(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
-    static const struct mu_http_header headers[] = {{"Content-Type", "application/json"}};
     struct services *s = arg;
     if (!plug_to_leader(&s->to_leader, x, on_traefik, s)) {
         return;
     }
-    struct mu_buf body = {.max = TRAEFIK_CONFIG_MAX};
-    const char *refusal = "This master is stopping. Try again.";
-    if (!s->is_stopping) {
-        (void)svl_leader_wake(&s->leader); /* the poller counts without the apps too */
-        refusal = traefik_answer(&s->leader.traefik, req, &body);
+    if (s->is_stopping) {
+        svl_refuse(s->leader.host, x, 503, stopping_text);
+        return;
     }
-    if (refusal == NULL) {
-        s->leader.host->http_reply(x, 200, headers, 1, body.data, body.len);
-    } else {
-        svl_refuse(s->leader.host, x, 503, refusal);
-    }
-    mu_buf_release(&body);
+    (void)svl_leader_wake(&s->leader); /* the poller counts without the apps too */
+    struct traefik_request *r = PLUG_NEW(struct traefik_request);
+    *r = (struct traefik_request){.next = s->polls,
+                                  .s = s,
+                                  .x = x,
+                                  .answer = traefik_answer_begin(&s->leader.traefik, req),
+                                  .table = s->leader.tables};
+    s->polls = r;
+    s->leader.host->http_on_close(x, on_poller_gone, r);
+    continue_poll(r);
 }
 
 static void find_recovered(void *arg, const void *row)
@@ -183,6 +250,9 @@ static void services_stop(void *instance, mu_cb stopped_cb, void *arg)
     s->is_stopping = true;
     plug_to_leader_stop(&s->to_leader);
     plug_pieces_stop(&s->answers);
+    while (s->polls != NULL) {
+        answer_poll(s->polls, stopping_text);
+    }
     svl_leader_stop(&s->leader);
     (void)s->leader.host->timer_start(s->leader.host, 0, stopped_cb, arg);
 }

@@ -33,6 +33,9 @@ struct listing {
     /* The app's task that comes next. NULL: no list is begun. */
     char *next_id;
     uint64_t next_joined;
+    /* The ids of a VIP's tasks, each with its NUL. Their order in the VIP changes. */
+    struct mu_buf of_vip;
+    size_t of_vip_at;
 };
 
 struct report {
@@ -506,6 +509,23 @@ static void write_tasks(struct listing *l, const struct svl_task *t)
     }
 }
 
+/* Write some tasks of a VIP. End the service after the last. */
+static void write_vip_tasks(struct listing *l)
+{
+    const struct svl_vip *v = mu_map_get(&l->r->leader->catalog.vips, l->service);
+    for (size_t i = 0; l->of_vip_at < l->of_vip.len && i < INSTANCES_AT_ONCE; i++) {
+        const char *id = l->of_vip.data + l->of_vip_at;
+        const struct svl_task *t = v != NULL ? mu_map_get(&v->tasks, id) : NULL;
+        l->of_vip_at += strlen(id) + 1;
+        if (t != NULL && sees_instance(l->r, t)) {
+            write_instance(l, t);
+        }
+    }
+    if (l->of_vip_at == l->of_vip.len) {
+        end_service(l);
+    }
+}
+
 /* The task that was to come next may have ended since the last piece. */
 static const struct svl_task *next_task(const struct listing *l)
 {
@@ -547,13 +567,17 @@ static void write_service(struct report *r,
     plug_kv_optional(w, "name", name);
     write_addresses(r, s, name);
     plug_kv_array(w, "instances");
-    for (struct mu_map_entry *e = v != NULL ? v->tasks.first : NULL; e != NULL;
-         e = e->next) {
-        if (sees_instance(r, e->value)) {
-            write_instance(l, e->value);
-        }
+    if (v == NULL) {
+        write_tasks(l, a->tasks);
+        return;
     }
-    write_tasks(l, a != NULL ? a->tasks : NULL);
+    mu_buf_clear(&l->of_vip);
+    l->of_vip_at = 0;
+    mu_map_foreach (e, &v->tasks) {
+        (void)mu_buf_append(&l->of_vip, e->key, strlen(e->key) + 1);
+    }
+    r->pieces.out.overflow |= l->of_vip.overflow;
+    write_vip_tasks(l);
 }
 
 static int write_next_service(struct plug_pieces *p)
@@ -565,6 +589,10 @@ static int write_next_service(struct plug_pieces *p)
     }
     if (r->listing.next_id != NULL) {
         write_tasks(&r->listing, next_task(&r->listing));
+        return 1;
+    }
+    if (r->listing.of_vip_at < r->listing.of_vip.len) {
+        write_vip_tasks(&r->listing);
         return 1;
     }
     if (r->done == r->ids.count) {
@@ -636,6 +664,7 @@ static void destroy_report(struct plug_pieces *p)
     free(r->gateways);
     free(r->listing.wait);
     free(r->listing.next_id);
+    mu_buf_release(&r->listing.of_vip);
     mu_map_foreach (e, &r->problems) {
         mu_pairs_release(e->value);
         free(e->value);
@@ -675,6 +704,7 @@ void svl_report(struct svl_leader *l,
     p->write = write_next_service;
     p->destroy = destroy_report;
     r->leader = l;
+    mu_buf_init(&r->listing.of_vip, ANSWER_PIECE_MAX);
     plug_leadership_note(&r->leadership, l->core);
     plug_viewer_init(&r->viewer, l->host, l->core, req);
     mu_jw_init(&r->w, &p->out);

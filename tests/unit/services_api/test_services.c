@@ -375,7 +375,10 @@ static bool traefik_has_routers(void)
     const struct mu_http_request req = {.peer = "10.0.0.9:1", .query = ""};
     mu_buf_clear(&w.text);
     assert_true(svl_leader_wake(&w.leader));
-    assert_null(traefik_answer(&w.leader.traefik, &req, &w.text));
+    struct traefik_answer *a = traefik_answer_begin(&w.leader.traefik, &req);
+    while (traefik_answer_step(a)) {
+    }
+    assert_null(traefik_answer_end(a, &w.text));
     return strstr(mu_buf_str(&w.text), "routers") != NULL;
 }
 
@@ -595,8 +598,9 @@ static void the_table_opens_after_the_search_for_strangers(void **state)
     w.stranger = "a9";
     w.empty_parts = 3;
     assert_false(svl_leader_wake(&w.leader));
-    assert_non_null(traefik_answer(&w.leader.traefik, &req, &w.text));
+    struct traefik_answer *early = traefik_answer_begin(&w.leader.traefik, &req);
     world_run(0);
+    assert_non_null(traefik_answer_end(early, &w.text)); /* it may lack instances */
     assert_true(w.leader.is_open);
     assert_non_null(mu_map_get(&w.leader.awaited, "a9"));
 }

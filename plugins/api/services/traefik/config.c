@@ -14,6 +14,15 @@ void traefik_config_init(struct traefik_config *c)
     }
 }
 
+void traefik_config_release(struct traefik_config *c)
+{
+    for (size_t p = 0; p < TRAEFIK_PROTOCOLS; p++) {
+        for (size_t s = 0; s < TRAEFIK_SECTIONS; s++) {
+            mu_buf_release(&c->sections[p][s]);
+        }
+    }
+}
+
 static const char *comma_after(const struct mu_buf *b)
 {
     return b->len > 0 && b->data[b->len - 1] != '{' ? "," : "";
@@ -87,10 +96,10 @@ bool traefik_config_finish(struct traefik_config *c, struct mu_buf *out)
                               section->data);
             }
             is_whole = is_whole && mu_buf_ok(section);
-            mu_buf_release(section);
         }
         mu_buf_puts(out, is_open ? "}" : "");
     }
     mu_buf_puts(out, "}\n");
+    traefik_config_release(c);
     return is_whole && mu_buf_ok(out);
 }

@@ -22,5 +22,6 @@ void traefik_config_add(struct traefik_config *c,
                         void *arg);
 /* Append the JSON, and release the config. Returns false if it is too large. */
 bool traefik_config_finish(struct traefik_config *c, struct mu_buf *out);
+void traefik_config_release(struct traefik_config *c);
 
 #endif

@@ -62,6 +62,7 @@ bool traefik_is_asked_for(const struct mu_core *core, bool *out_is_known)
 
 struct server_search {
     struct traefik_provider *provider;
+    uint64_t answer; /* its number */
     const struct svl_app *app;
     size_t port_index;
     struct mu_strings *out;
@@ -130,7 +131,8 @@ static void find_servers(void *arg, size_t port_index, struct mu_strings *out)
             if (strcmp(e->port_id, id.s) == 0 && strcmp(e->service, s->app->id) == 0) {
                 add_server(s, e->ip, e->port);
                 s->is_unsure |= is_unsure;
-                t->traefik_answer = s->provider->answer;
+                t->traefik_answer =
+                    s->answer > t->traefik_answer ? s->answer : t->traefik_answer;
             }
         }
     }
@@ -173,37 +175,68 @@ static void name_poller(const struct mu_http_request *req, char *out, size_t siz
     }
 }
 
-const char *traefik_answer(struct traefik_provider *p,
-                           const struct mu_http_request *req,
-                           struct mu_buf *out)
-{
-    const struct svl_catalog *c = p->catalog;
+struct traefik_answer {
     struct plug_viewer viewer;
     struct traefik_config config;
-    struct server_search s = {.provider = p};
-    plug_viewer_init(&viewer, c->host, c->core, req);
-    traefik_config_init(&config);
-    p->answer++;
-    mu_map_foreach (e, &c->apps) {
-        s.app = e->value;
-        if (has_routers(s.app) && plug_may(&viewer, MU_ACTION_VIEW_APPS, s.app->id)) {
-            traefik_config_add(&config, s.app->traefik, find_servers, &s);
+    struct server_search search;
+    struct mu_strings apps; /* ids */
+    size_t done;
+    bool was_open; /* when the answer began */
+    char poller[sizeof(((struct traefik_poller *)NULL)->name)];
+};
+
+struct traefik_answer *traefik_answer_begin(struct traefik_provider *p,
+                                            const struct mu_http_request *req)
+{
+    const struct svl_catalog *c = p->catalog;
+    struct traefik_answer *a = PLUG_NEW(struct traefik_answer);
+    a->search = (struct server_search){.provider = p, .answer = ++p->answer};
+    a->was_open = p->is_open;
+    plug_viewer_init(&a->viewer, c->host, c->core, req);
+    traefik_config_init(&a->config);
+    for (struct mu_map_entry *e = c->apps.first; e != NULL && p->is_open; e = e->next) {
+        if (((const struct svl_app *)e->value)->traefik != NULL) {
+            mu_strings_add(&a->apps, e->key);
         }
     }
+    /* From now on, the kills of the instances in this answer wait for the poller. */
+    name_poller(req, a->poller, sizeof(a->poller));
+    traefik_pollers_note(&p->pollers, a->poller, 0, provider_now(p));
+    return a;
+}
+
+bool traefik_answer_step(struct traefik_answer *a)
+{
+    struct server_search *s = &a->search;
+    if (a->done < a->apps.count) {
+        s->app = mu_map_get(&s->provider->catalog->apps, a->apps.v[a->done++]);
+        if (s->app != NULL && has_routers(s->app) &&
+            plug_may(&a->viewer, MU_ACTION_VIEW_APPS, s->app->id)) {
+            traefik_config_add(&a->config, s->app->traefik, find_servers, s);
+        }
+    }
+    return a->done < a->apps.count;
+}
+
+const char *traefik_answer_end(struct traefik_answer *a, struct mu_buf *out)
+{
+    struct traefik_provider *p = a->search.provider;
     /* After an error, Traefik keeps the configuration that it has. */
     const char *refusal = NULL;
-    if (!traefik_config_finish(&config, out)) {
+    if (out == NULL) {
+        traefik_config_release(&a->config);
+    } else if (!traefik_config_finish(&a->config, out)) {
         refusal = "The configuration for Traefik is too large.";
-    } else if (!p->is_open) {
+    } else if (!a->was_open) {
         refusal = "The leader has not loaded the apps and tasks. Try again.";
-    } else if (s.is_unsure && has_led_less_than(p, UNSURE_MS)) {
+    } else if (a->search.is_unsure && has_led_less_than(p, UNSURE_MS)) {
         refusal =
             "The leader is new, and does not know yet which instances work. Try again.";
+    } else {
+        traefik_pollers_note(&p->pollers, a->poller, a->search.answer, provider_now(p));
     }
-    char name[sizeof(p->pollers.v[0].name)];
-    name_poller(req, name, sizeof(name));
-    traefik_pollers_note(&p->pollers, name, refusal == NULL ? p->answer : 0,
-                         provider_now(p));
+    mu_strings_release(&a->apps);
+    free(a);
     return refusal;
 }
 

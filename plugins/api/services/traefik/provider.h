@@ -24,11 +24,17 @@ struct traefik_provider {
 /* Return true if the app scheduler has an app or a pod with labels for Traefik. Sets
  * *out_is_known to false while the apps are not loaded. */
 bool traefik_is_asked_for(const struct mu_core *core, bool *out_is_known);
-/* Append the configuration for the sender of the request. Returns NULL, or a sentence
- * with which the caller refuses the request.  */
-const char *traefik_answer(struct traefik_provider *p,
-                           const struct mu_http_request *req,
-                           struct mu_buf *out);
+/* The configuration for the sender of a request is made in steps, one for each app. The
+ * request must stay valid meanwhile. traefik_answer_step() returns true if more follow.
+ */
+struct traefik_answer;
+struct traefik_answer *traefik_answer_begin(struct traefik_provider *p,
+                                            const struct mu_http_request *req);
+bool traefik_answer_step(struct traefik_answer *a);
+/* Append the configuration, and free `a`. Returns NULL, or a sentence with which the
+ * caller refuses the request. With out NULL, this only frees `a`. Nothing else is allowed
+ * after traefik_release(). */
+const char *traefik_answer_end(struct traefik_answer *a, struct mu_buf *out);
 
 /* The catalog has just learnt of this task. */
 void traefik_meet(const struct traefik_provider *p, struct svl_task *t);
