@@ -334,6 +334,31 @@ static void snapshot_contains_the_changes_between_its_steps(void **state)
     kit_release(&k);
 }
 
+/* The keys that the copy has passed may differ in the new map. */
+static void snapshot_for_another_replica_ends_when_the_map_is_replaced(void **state)
+{
+    (void)state;
+    struct kit k;
+    kit_init_voting(&k, 3, 2);
+    kit_must_lead(&k, 0, 1);
+    kit_append_bytes(&k, 0, "a", BIG);
+    kit_append(&k, 0, "b", "1");
+    kit_pass(&k, 2000);
+    k.nodes[2].holds_work = true;
+    kit_say(&k, 1, 2, &(struct paxos_message){.type = PAXOS_MSG_FETCH, .position = 1});
+    assert_non_null(k.nodes[2].p->out.snapshot.copy);
+    kit_isolate(&k, 2);
+    for (int i = 0; i < 15; i++) {
+        kit_append_bytes(&k, 0, "a", BIG);
+        kit_run(&k);
+    }
+    kit_connect_all(&k);
+    kit_pass(&k, 4000);
+    assert_true(kit_said(&k, 2, "the map was taken over"));
+    assert_null(k.nodes[2].p->out.snapshot.copy);
+    kit_release(&k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -350,6 +375,7 @@ int main(void)
             replica_catches_up_from_another_peer_if_a_snapshot_never_arrives),
         cmocka_unit_test(replica_stops_if_its_disk_cannot_store_a_received_map),
         cmocka_unit_test(snapshot_contains_the_changes_between_its_steps),
+        cmocka_unit_test(snapshot_for_another_replica_ends_when_the_map_is_replaced),
         cmocka_unit_test(leader_that_is_far_behind_gets_the_map_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
