@@ -49,7 +49,9 @@ static int page_readiness(struct mrt_pages *p, const char *entry)
     char version[MU_TIME_TEXT];
     struct readiness r = {.w = &p->w};
     (void)snprintf(version, sizeof(version), "%.*s", (int)(app_id - entry), entry);
-    (void)mu_time_parse(version, &r.since_ms, NULL); /* write_readiness() has made it */
+    if (mu_time_parse(version, &r.since_ms, NULL) < 0) {
+        return MU_E_INVALID;
+    }
     if (p->tasks == NULL) {
         mu_jw_init(&p->w, &p->pieces.out);
         mu_jw_array_begin(&p->w);
