@@ -126,8 +126,8 @@ struct mu_registry_ops {
                 struct mu_error *err);
     /* Become the only writer. Calls on_entry for all entries in the order of their keys
      * (strcmp), then cb. MU_E_FENCED: the store has seen a newer epoch. To read the
-     * entries for a backup, the writer calls recover again with the same epoch, when all
-     * its commits are answered. */
+     * entries for a backup, a writer without `next` calls recover again with the same
+     * epoch, when all its commits are answered. */
     int (*recover)(struct mu_registry_store *s,
                    uint64_t epoch,
                    mu_registry_entry_cb on_entry,
@@ -176,10 +176,10 @@ struct mu_registry_ops {
                   struct mu_error *err);
     void (*search_cancel)(void *search);
     /* Since 0.9, optional (NULL). Find the first entry whose key is greater than `after`.
-     * Return 1, or 0 if there is none. *out is valid until the caller returns to the
-     * loop. It fails unless the latest recover has succeeded, and if the entries may have
-     * changes of a later writer. With this method, on_entry of recover may be NULL: the
-     * core then reads a large store over many iterations of the loop. */
+     * Return 1, or 0 if there is none. *out is valid until the caller commits or returns
+     * to the loop. It fails unless the latest recover has succeeded, and if the entries
+     * may have changes of a later writer. With this method, on_entry of recover may be
+     * NULL: the core then reads a large store over many iterations of the loop. */
     int (*next)(struct mu_registry_store *s,
                 const char *after,
                 struct mu_registry_op *out,
