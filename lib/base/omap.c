@@ -2,9 +2,10 @@
  * time a heap that is sorted by priority. The priorities keep the tree balanced on
  * average. All entries also form a list in the order of their keys.
  *
- * The priority of an entry is the hash of its key. So the tree needs no random numbers,
- * and its shape depends only on its keys. The parent of a new leaf is always its
- * neighbour in the list, so a new entry finds its place in the list in O(1).
+ * The priority of an entry is a hash of its address, which takes no memory. So the shape
+ * of the tree differs from run to run, but nothing except the speed depends on it. The
+ * parent of a new leaf is always its neighbour in the list, so a new entry finds its
+ * place in the list in O(1).
  */
 #include "base/omap.h"
 
@@ -13,11 +14,15 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "base/hash.h"
 
-/* Any constant is fine. It only makes the priorities different from other hashes of the
- * same key. */
-#define PRIORITY_SEED UINT64_C(0x6d7573746572)
+/* The mixing function of SplitMix64. */
+static uint64_t priority(const struct mu_omap_entry *e)
+{
+    uint64_t x = (uintptr_t)e;
+    x = (x ^ x >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
+    x = (x ^ x >> 27) * UINT64_C(0x94d049bb133111eb);
+    return x ^ x >> 31;
+}
 
 void mu_omap_init(struct mu_omap *m)
 {
@@ -158,15 +163,13 @@ void *mu_omap_put(struct mu_omap *m, const char *key, void *value)
     }
     size_t len = strlen(key);
     struct mu_omap_entry *e = mu_xalloc(sizeof(*e) + len + 1);
-    *e = (struct mu_omap_entry){.value = value,
-                                .parent = parent,
-                                .priority = mu_hash_key(PRIORITY_SEED, key, len)};
+    *e = (struct mu_omap_entry){.value = value, .parent = parent};
     memcpy(e->key, key, len + 1);
     *link = e;
     link_order(m, e, side);
     /* The new leaf may have a higher priority than its parent. Move it up until the
      * priorities form a heap again. */
-    while (e->parent != NULL && e->parent->priority < e->priority) {
+    while (e->parent != NULL && priority(e->parent) < priority(e)) {
         rotate_up(m, e);
     }
     m->count++;
@@ -181,7 +184,7 @@ void *mu_omap_remove(struct mu_omap *m, const char *key)
     }
     /* Move e down until it has at most one child, which then takes its place. */
     while (e->child[0] != NULL && e->child[1] != NULL) {
-        rotate_up(m, e->child[e->child[1]->priority > e->child[0]->priority]);
+        rotate_up(m, e->child[priority(e->child[1]) > priority(e->child[0])]);
     }
     struct mu_omap_entry *only = e->child[e->child[0] == NULL];
     *link_to(m, e) = only;

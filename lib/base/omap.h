@@ -15,7 +15,6 @@ struct mu_omap_entry {
     void *value;
     struct mu_omap_entry *next, *prev; /* neighbours in key order */
     struct mu_omap_entry *child[2], *parent;
-    uint64_t priority;
     char key[];
 };
 
