@@ -9,6 +9,7 @@
 #ifndef MU_MASTER_MACHINE_STRUCTS_H
 #define MU_MASTER_MACHINE_STRUCTS_H
 
+#include "base/alloc.h"
 #include "base/heap.h"
 #include "base/list.h"
 #include "base/map.h"
@@ -221,6 +222,15 @@ struct master_model {
     struct mu_list ring; /* the models with the same name; the next one is older */
 };
 
+/* The members of a task that most tasks leave at zero. */
+struct master_task_rare {
+    uint64_t grace_ms;
+    char *parent;
+    /* The checks from the latest SET_CHECKS. If this is NULL, the checks in the task's
+     * description apply. */
+    struct mu_checks *checks;
+};
+
 struct master_task {
     /* The key in the framework's map `tasks`. A completed task has a copy of its own. */
     const char *id;
@@ -232,7 +242,7 @@ struct master_task {
     struct mu_list of_framework; /* in the framework's list `live` until completed */
     uint64_t number;             /* tasks that were created later have higher numbers */
     uint32_t state;              /* the latest state that the master knows */
-    uint32_t pid; /* with `parent`, the members of struct mu_container_context */
+    uint32_t pid; /* with rare->parent, the members of struct mu_container_context */
     struct alloc_seat *seat; /* the role that its resources are charged to, or NULL */
     bool is_booked : 1;      /* its resources are booked on the agent */
     bool was_sent : 1;
@@ -251,7 +261,6 @@ struct master_task {
     uint8_t sent_state; /* of the agent's last update; valid if was_sent */
     uint8_t note_count;
     uint32_t told;
-    uint64_t grace_ms;
     union {
         /* For a live task: the value of leadership.reregistrations when the agent last
          * reported the task. */
@@ -263,14 +272,23 @@ struct master_task {
     /* The update that the framework has not acknowledged yet. The master sends it again
      * when the framework comes back. NULL: none. */
     struct master_update *unacknowledged;
-    struct master_note *notes;
-    char *parent;                    /* most tasks have none */
+    struct master_note *notes;       /* their texts follow them */
     struct mu_check_results results; /* the latest that its agent reported */
-    /* The checks from the latest SET_CHECKS. If this is NULL, the checks in the task's
-     * description apply. */
-    struct mu_checks *checks;
+    struct master_task_rare *rare;   /* see master_task_rare() */
     char patch[];
 };
+
+static inline const struct master_task_rare *master_task_rare(const struct master_task *t)
+{
+    static const struct master_task_rare zeros;
+    return t->rare != NULL ? t->rare : &zeros;
+}
+
+static inline struct master_task_rare *master_task_edit_rare(struct master_task *t)
+{
+    t->rare = t->rare != NULL ? t->rare : MU_NEW(struct master_task_rare);
+    return t->rare;
+}
 
 /* See executors/executors.h. */
 struct master_executor {

@@ -100,11 +100,8 @@ static void fetch_ahead(const struct mu_map_entry *e)
     /* The two extra cache lines cover the member `patch` at the end of the struct. */
     prefetch(next[2], sizeof(struct master_task) + 2 * CACHE_LINE);
     prefetch(next[1]->model, sizeof(struct master_model));
-    prefetch(next[1]->notes, next[1]->note_count * sizeof(struct master_note));
+    prefetch(next[1]->notes, next[1]->note_count * 2 * CACHE_LINE);
     prefetch(next[0]->model->info, sizeof(struct mu_task_info));
-    for (size_t i = 0; i < next[0]->note_count; i++) {
-        __builtin_prefetch(next[0]->notes[i].texts);
-    }
 }
 
 int master_task_rows(const struct master_framework *f,

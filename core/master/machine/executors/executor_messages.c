@@ -66,7 +66,7 @@ void master_on_shutdown_executor(struct master *m,
         master_executor_shut_down(m, e);
     } else if (t != NULL && t->agent == a && t->model->info->executor == NULL) {
         kill.has_grace = t->has_grace; /* of an earlier KILL */
-        kill.grace_ms = t->grace_ms;
+        kill.grace_ms = master_task_rare(t)->grace_ms;
         master_on_kill(m, f, &kill);
     } else {
         master_count(m, COUNT_DROPPED_MESSAGES); /* it has ended */

@@ -7,13 +7,6 @@
 #include "master/machine/tasks/descriptions.h"
 #include "master/machine/tasks/tasks.h"
 
-/* The checks of t: those from the latest SET_CHECKS, or else those from its launch. */
-static const struct mu_checks *checks_of(const struct master_task *t,
-                                         const struct mu_task_info *info)
-{
-    return t->checks != NULL ? t->checks : &info->checks;
-}
-
 static void send_checks(struct master *m, const struct master_task *t)
 {
     const struct master_agent *a = t->agent;
@@ -26,7 +19,7 @@ static void send_checks(struct master *m, const struct master_task *t)
     msg.framework_id = t->framework->info.id;
     const struct mu_task_info *info = master_task_describe(t);
     msg.task_id = info->id;
-    mu_checks_copy(&msg.checks, checks_of(t, info));
+    mu_checks_copy(&msg.checks, master_task_checks(t, info));
     mu_task_info_unref(info);
     master_send(m, a->peer.link, &msg);
 }
@@ -40,10 +33,10 @@ void master_on_set_checks(struct master *m,
         master_count(m, COUNT_DROPPED_MESSAGES); /* the task has ended */
         return;
     }
-    if (t->checks == NULL) {
-        t->checks = MU_NEW(struct mu_checks);
+    if (master_task_edit_rare(t)->checks == NULL) {
+        t->rare->checks = MU_NEW(struct mu_checks);
     }
-    mu_checks_copy(t->checks, &msg->checks);
+    mu_checks_copy(t->rare->checks, &msg->checks);
     send_checks(m, t);
 }
 
@@ -51,7 +44,7 @@ void master_agent_resend_checks(struct master *m, struct master_agent *a)
 {
     mu_list_each (const struct master_task, t, &a->tasks, on_agent) {
         if (t->state == MU_TASK_RUNNING && t->results.count == 0 &&
-            checks_of(t, t->model->info)->count > 0) {
+            master_task_checks(t, t->model->info)->count > 0) {
             send_checks(m, t);
         }
     }

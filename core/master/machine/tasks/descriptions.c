@@ -88,6 +88,7 @@ void master_task_free(struct master_task *t)
     if (t->model->users == 0) {
         remove_model(t->framework, t->model);
     }
+    free(t->rare);
     free(t);
 }
 
@@ -100,6 +101,12 @@ const struct mu_task_info *master_task_describe(const struct master_task *t)
 struct mu_resources master_task_resources(const struct master_task *t)
 {
     return task_patch_resources(t->model->info, t->id, t->has_patch ? t->patch : NULL);
+}
+
+const struct mu_checks *master_task_checks(const struct master_task *t,
+                                           const struct mu_task_info *info)
+{
+    return master_task_rare(t)->checks != NULL ? t->rare->checks : &info->checks;
 }
 
 struct mu_task_id master_task_id(const struct master_task *t)

@@ -18,6 +18,9 @@ void master_task_free(struct master_task *t);
 const struct mu_task_info *master_task_describe(const struct master_task *t);
 /* Build only its resources. The caller frees the member `v`, and nothing else. */
 struct mu_resources master_task_resources(const struct master_task *t);
+/* The checks of t: those from the latest SET_CHECKS, or else those in its description. */
+const struct mu_checks *master_task_checks(const struct master_task *t,
+                                           const struct mu_task_info *info);
 struct mu_task_id master_task_id(const struct master_task *t);
 
 #endif

@@ -21,21 +21,36 @@ static void put_text(char *dst, size_t size, const char *src)
     dst[len] = '\0';
 }
 
-static char *pack_texts(const struct mu_task_status *s, const char *ip)
+/* Replace the notes of t with `kept` of them, from `first` on, and one new note. All
+ * notes and their texts share one allocation, in the same order. */
+static void append_note(struct master_task *t,
+                        size_t first,
+                        size_t kept,
+                        struct master_note note,
+                        const char *const texts[4])
 {
-    const char *texts[] = {s->reason, s->message, s->container_id.s, ip};
-    size_t size = 0;
-    for (size_t i = 0; i < MU_COUNT_OF(texts); i++) {
+    size_t old_size = 0, size = 0;
+    if (kept > 0) {
+        const char *ip = master_note_ip(&t->notes[first + kept - 1]);
+        old_size = (size_t)(ip - t->notes[first].texts) + strlen(ip) + 1;
+    }
+    for (size_t i = 0; i < 4; i++) {
         size += strlen(texts[i]) + 1;
     }
-    char *packed = mu_xalloc(size);
-    char *end = packed;
-    for (size_t i = 0; i < MU_COUNT_OF(texts); i++) {
-        size_t len = strlen(texts[i]) + 1;
-        memcpy(end, texts[i], len);
-        end += len;
+    struct master_note *notes = mu_xalloc((kept + 1) * sizeof(note) + old_size + size);
+    char *at = (char *)&notes[kept + 1];
+    for (size_t i = 0; i < kept; i++) {
+        notes[i] = t->notes[first + i];
+        notes[i].texts = at + (notes[i].texts - t->notes[first].texts);
     }
-    return packed;
+    note.texts = at = kept > 0 ? mempcpy(at, t->notes[first].texts, old_size) : at;
+    for (size_t i = 0; i < 4; i++) {
+        at = mempcpy(at, texts[i], strlen(texts[i]) + 1);
+    }
+    notes[kept] = note;
+    free(t->notes);
+    t->notes = notes;
+    t->note_count = (uint8_t)(kept + 1);
 }
 
 static const char *address_of(const struct master_task *t, const struct mu_task_status *s)
@@ -67,27 +82,20 @@ void master_note_add(struct master *m,
     }
     t->has_end = is_end;
     /* The history outlives the agent, so it has to contain the address of the host. */
-    const char *ip = address_of(t, s);
+    const char *const texts[] = {s->reason, s->message, s->container_id.s,
+                                 address_of(t, s)};
     struct master_note note = {.state = (uint8_t)s->state,
                                .source = (uint8_t)s->source,
                                .has_healthy = s->has_healthy,
                                .healthy = s->healthy,
                                .wall_ms = s->wall_ms,
-                               .uuid = s->uuid,
-                               .texts = pack_texts(s, ip)};
+                               .uuid = s->uuid};
     /* Keep only the latest status of a state. A task with health checks reports RUNNING
      * again and again. */
-    if (t->note_count > 0 && t->notes[t->note_count - 1].state == note.state) {
-        free(t->notes[t->note_count - 1].texts);
-    } else if (t->note_count == NOTES_MAX) {
-        free(t->notes[0].texts);
-        memmove(t->notes, t->notes + 1, (NOTES_MAX - 1) * sizeof(note));
-    } else {
-        /* Most tasks have one or two notes, so allocate no spare capacity. */
-        t->notes = mu_xrealloc_array(t->notes, t->note_count + 1, sizeof(note));
-        t->note_count++;
-    }
-    t->notes[t->note_count - 1] = note;
+    size_t count = t->note_count;
+    count -= count > 0 && t->notes[count - 1].state == note.state;
+    size_t first = count == NOTES_MAX;
+    append_note(t, first, count - first, note, texts);
 }
 
 void master_note_expand(const struct mu_task_info *info,
@@ -105,7 +113,7 @@ void master_note_expand(const struct mu_task_info *info,
     out->wall_ms = n->wall_ms;
     out->has_healthy = n->has_healthy;
     out->healthy = n->healthy;
-    /* The order is that of pack_texts(). */
+    /* The order is that of master_note_add(). */
     const char *text = n->texts;
     put_text(out->reason, sizeof(out->reason), text);
     text += strlen(text) + 1;
@@ -128,22 +136,22 @@ void master_task_take_context(struct master_task *t, const struct mu_container_c
 {
     t->pid = c->pid != 0 ? c->pid : t->pid;
     if (!MU_ID_EMPTY(c->parent)) {
-        mu_text_set(&t->parent, c->parent.s);
+        mu_text_set(&master_task_edit_rare(t)->parent, c->parent.s);
     }
 }
 
 struct mu_container_context master_task_context(const struct master_task *t)
 {
     struct mu_container_context c = {.pid = t->pid};
-    put_text(c.parent.s, sizeof(c.parent.s), t->parent != NULL ? t->parent : "");
+    const char *parent = master_task_rare(t)->parent;
+    put_text(c.parent.s, sizeof(c.parent.s), parent != NULL ? parent : "");
     return c;
 }
 
 void master_notes_release(struct master_task *t)
 {
-    mu_text_set(&t->parent, NULL);
-    for (size_t i = 0; i < t->note_count; i++) {
-        free(t->notes[i].texts);
+    if (t->rare != NULL) {
+        mu_text_set(&t->rare->parent, NULL);
     }
     free(t->notes);
     t->notes = NULL;

@@ -23,7 +23,7 @@ static void send_kill(struct master *m, struct master_task *t)
     msg.framework_id = t->framework->info.id;
     msg.task_id = master_task_id(t);
     msg.has_grace = t->has_grace;
-    msg.grace_ms = t->grace_ms;
+    msg.grace_ms = master_task_rare(t)->grace_ms;
     master_send(m, t->agent->peer.link, &msg);
 }
 
@@ -89,14 +89,14 @@ bool master_kill_limit_grace(struct master_task *t)
 {
     const struct master_drain *d = &t->agent->drain;
     const struct mu_task_info *info = t->model->info;
-    const uint64_t *own = t->has_grace           ? &t->grace_ms
+    const uint64_t *own = t->has_grace           ? &master_task_rare(t)->grace_ms
                           : info->has_kill_grace ? &info->kill_grace_ms
                                                  : NULL;
     bool is_shorter =
         d->state == MU_DRAINING && d->has_grace && (own == NULL || d->grace_ms < *own);
     if (is_shorter) {
         t->has_grace = true;
-        t->grace_ms = d->grace_ms;
+        master_task_edit_rare(t)->grace_ms = d->grace_ms;
     }
     return is_shorter;
 }
@@ -119,7 +119,9 @@ void master_on_kill(struct master *m,
     /* Remember the kill, so that master_agent_resend_kills() can repeat it. */
     t->kill_asked = true;
     t->has_grace = msg->has_grace;
-    t->grace_ms = msg->grace_ms;
+    if (msg->has_grace || t->rare != NULL) {
+        master_task_edit_rare(t)->grace_ms = msg->grace_ms;
+    }
     (void)master_kill_limit_grace(t);
     if (t->is_unreachable) {
         master_answer_about(m, f, &msg->task_id, &msg->agent_id);

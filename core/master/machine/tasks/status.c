@@ -82,7 +82,7 @@ static void describe_task(const struct master_task *t, struct mu_msg *msg)
     /* Mesos sends the results of a check together with the kind of the check, so add the
      * task's checks. */
     const struct mu_task_info *info = master_task_describe(t);
-    mu_checks_copy(&msg->checks, t->checks != NULL ? t->checks : &info->checks);
+    mu_checks_copy(&msg->checks, master_task_checks(t, info));
     /* The master's own updates name the container too. Take the container id from the
      * latest status in the task's history that has a container id. */
     for (size_t i = t->note_count; i > 0 && MU_ID_EMPTY(s->container_id); i--) {

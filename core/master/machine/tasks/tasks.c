@@ -134,10 +134,9 @@ void master_task_set_unacknowledged(struct master_task *t, const struct master_u
 static void drop_checks(struct master_task *t)
 {
     mu_check_results_release(&t->results);
-    if (t->checks != NULL) {
-        mu_checks_release(t->checks);
-        free(t->checks);
-        t->checks = NULL;
+    if (master_task_rare(t)->checks != NULL) {
+        mu_checks_release(t->rare->checks);
+        free(mu_steal(&t->rare->checks));
     }
 }
 
