@@ -21,7 +21,7 @@ static void add_health_check(const struct mu_check *c,
      * maximum of 0 means that it is never replaced. */
     if (!v->is_failing && c->max_failures != 0 && r->failures > c->max_failures) {
         v->is_failing = true;
-        v->failed = index;
+        v->failed = (uint16_t)index; /* an app has far fewer checks */
     }
 }
 

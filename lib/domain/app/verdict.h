@@ -8,13 +8,13 @@ enum health { HEALTH_UNKNOWN, HEALTH_GOOD, HEALTH_BAD };
 
 struct verdict {
     bool is_checked; /* the task has health checks, and its agent runs them */
-    enum health health;
-    bool was_good; /* every health check has succeeded at some time */
-    bool is_ready; /* every readiness check has succeeded */
+    uint8_t health;  /* enum health */
+    bool was_good;   /* every health check has succeeded at some time */
+    bool is_ready;   /* every readiness check has succeeded */
     /* A health check has failed more than max_failures times in a row, so the task must
      * be replaced. `failed` is the index of that check. */
     bool is_failing;
-    size_t failed;
+    uint16_t failed;
 };
 
 /* Empty results mean that the agent runs no checks. In that case the task is judged like

@@ -96,6 +96,41 @@ static void record_of_a_deployment_names_versions_only(void **state)
 }
 
 /* The next leader undoes the change and restores the old configuration. */
+static void expect_ports(void *arg, const void *row)
+{
+    const struct scheduler_task_record *stored = arg;
+    const struct mu_app_task_row *shown = row;
+    assert_int_equal(shown->port_count, stored->port_count);
+    for (size_t i = 0; i < shown->port_count; i++) {
+        assert_int_equal(shown->ports[i], stored->ports[i]);
+        assert_in_range(shown->ports[i], 31000, 32000);
+    }
+}
+
+/* A task keeps up to four ports inside its struct. */
+static void any_number_of_ports_survives_a_failover(void **state)
+{
+    (void)state;
+    for (size_t count = 3; count <= 6; count++) {
+        struct world w;
+        world_open(&w);
+        struct mu_app *a = version("/a", 1, "v1");
+        while (a->port_count < count) {
+            mu_app_add_port(a)->protocol = mu_xstrdup("tcp");
+        }
+        world_put(&w, a);
+        world_settle(&w);
+        world_crash(&w);
+        world_settle(&w);
+        const struct scheduler_task_record *r = first_record(&w, "tasks/")->task;
+        assert_int_equal(r->port_count, count);
+        assert_int_equal(scheduler_query(w.s, &w.now, MU_Q_APP_TASKS, "/a", expect_ports,
+                                         (void *)(uintptr_t)r),
+                         1);
+        world_close(&w);
+    }
+}
+
 static void change_is_undone_after_a_failover(void **state)
 {
     (void)state;
@@ -741,6 +776,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(record_of_a_deployment_names_versions_only),
+        cmocka_unit_test(any_number_of_ports_survives_a_failover),
         cmocka_unit_test(change_is_undone_after_a_failover),
         cmocka_unit_test(deletion_is_undone_after_a_failover),
         cmocka_unit_test(deleted_app_leaves_nothing_behind),

@@ -122,7 +122,7 @@ static const struct mu_app_task_row *keep_task(struct scheduler *s,
     row->ip = mu_arena_strdup(&s->arena, row->ip);
     uint16_t *ports = mu_arena_calloc(&s->arena, t->port_count, sizeof(*ports));
     if (t->port_count > 0) {
-        memcpy(ports, t->ports, t->port_count * sizeof(*ports));
+        memcpy(ports, task_ports(t), t->port_count * sizeof(*ports));
     }
     row->ports = ports;
     row->checks = keep_results(s, row->checks, row->check_count);

@@ -107,7 +107,7 @@ static const struct sched_task *find_own_holder(const struct sched_agent *agent,
 {
     mu_list_each (const struct sched_task, t, &agent->tasks, on_agent) {
         for (size_t i = 0; i < t->port_count && t->phase != TASK_ENDED; i++) {
-            if (t->ports[i] == port) {
+            if (task_ports(t)[i] == port) {
                 return t;
             }
         }

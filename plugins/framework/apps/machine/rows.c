@@ -102,7 +102,7 @@ void row_of_task(const struct sched_task *t, struct mu_app_task_row *out)
         .staged_ms = t->staged_ms,
         .started_ms = t->started_ms,
         .version_ms = wanted_version(t),
-        .ports = t->ports,
+        .ports = task_ports(t),
         .port_count = t->port_count,
         .app = t->def,
         .has_healthy = runs && t->verdict.health != HEALTH_UNKNOWN,

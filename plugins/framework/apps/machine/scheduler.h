@@ -17,6 +17,7 @@
 
 #include <muster/kind/api.h>
 
+#include "base/alloc.h"
 #include "domain/message.h"
 #include "domain/now.h"
 
@@ -106,8 +107,16 @@ struct scheduler_container {
 };
 struct scheduler_containers {
     struct scheduler_container *v;
-    size_t count, cap;
+    size_t count; /* each task has such a list, so it keeps no capacity */
 };
+
+static inline struct scheduler_container *
+containers_add(struct scheduler_containers *list, struct scheduler_container c)
+{
+    list->v = mu_xrealloc_array(list->v, list->count + 1, sizeof(c));
+    list->v[list->count] = c;
+    return &list->v[list->count++];
+}
 struct scheduler_task_record {
     struct mu_task_id id;
     char *app_id;

@@ -97,8 +97,8 @@ static void containers_decode(struct mu_jr *r,
 {
     mu_jv_foreach(e, mu_jr_array(r, o, "containers"))
     {
-        MU_VEC_PUSH_ZERO(out);
-        struct scheduler_container *c = &out->v[out->count - 1];
+        struct scheduler_container *c =
+            containers_add(out, (struct scheduler_container){0});
         c->name = mu_jr_strdup(r, e, "name");
         c->state = (uint32_t)mu_jr_uint(r, e, "state", MU_TASK_STATE_COUNT - 1);
         c->since_ms = mu_jr_int(r, e, "since");
@@ -161,8 +161,10 @@ static void task_encode(struct mu_jw *w, const struct scheduler_task_record *t)
     host_ports_encode(w, t->ports, t->port_count);
     /* Constraints compare the host of an offer with the hosts of the app's other tasks.
      * So each task keeps the attributes of its agent. */
-    mu_jw_key(w, "attrs");
-    mu_pairs_encode(w, &t->attributes);
+    if (t->attributes.count > 0) {
+        mu_jw_key(w, "attrs");
+        mu_pairs_encode(w, &t->attributes);
+    }
     /* A new leader shows these results until the task's agent has registered again. */
     check_results_encode(w, "results", &t->results);
     containers_encode(w, &t->containers);

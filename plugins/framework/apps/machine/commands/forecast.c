@@ -341,11 +341,12 @@ static void
 sort_task(struct forecast *f, struct forecast_app *a, const struct sched_task *t)
 {
     struct forecast_task one = {mu_app_ref(t->def),
-                                mu_map_get(&f->of_agent, t->agent->id.s), t->ports,
+                                mu_map_get(&f->of_agent, t->agent->id.s),
+                                (uint16_t *)(uintptr_t)task_ports(t), /* only read */
                                 t->port_count};
     if (is_replaced(a, t->id)) {
         one.ports = t->port_count > 0
-                        ? mu_xmemdup(t->ports, t->port_count * sizeof(*t->ports))
+                        ? mu_xmemdup(task_ports(t), t->port_count * sizeof(uint16_t))
                         : NULL;
         MU_VEC_PUSH(&a->old, one);
         return;

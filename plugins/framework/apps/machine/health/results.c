@@ -199,7 +199,7 @@ static uint16_t *expand_ports(const struct sched_task *t, size_t count)
     for (size_t i = 0; i < count && used < t->port_count; i++) {
         bool has_one =
             t->def->network_mode == MU_APP_NET_HOST || t->def->mappings[i].has_host_port;
-        out[i] = has_one ? t->ports[used++] : 0;
+        out[i] = has_one ? task_ports(t)[used++] : 0;
     }
     return out;
 }

@@ -116,7 +116,7 @@ static bool wants_rest(const struct scheduler *s, const struct launch *l)
 /* ACCEPT was sent for t. */
 static void on_launched(struct scheduler *s, struct sched_task *t)
 {
-    t->phase = mu_sm_move(&task_phase_sm, t->phase, TASK_LAUNCHED);
+    t->phase = (uint8_t)mu_sm_move(&task_phase_sm, t->phase, TASK_LAUNCHED);
     t->launched_ms = s->now.mono_ms;
     t->confirmed = true;
     s->stats.launches++;

@@ -218,7 +218,7 @@ static void take_parts(struct sched_task *t, const struct orphan *o)
             .name = mu_xstrdup(strrchr(o->parts.v[i].info->id.s, '.') + 1),
             .state = o->parts.v[i].state,
             .since_ms = t->started_ms != 0 ? t->started_ms : t->staged_ms};
-        MU_VEC_PUSH(&t->containers, c);
+        (void)containers_add(&t->containers, c);
         struct mu_check_results all = {0};
         containers_merge_results(t->def, &c, &o->parts.v[i].results, &t->results, &all);
         mu_check_results_release(&t->results);
@@ -241,7 +241,7 @@ static void adopt_task(struct scheduler *s,
     t->version_ms = is_current(s, o, def) ? def->version_ms : outdated_version(a, o, def);
     t->staged_ms = o->staged_ms;
     t->started_ms = !runs ? 0 : o->started_ms != 0 ? o->started_ms : o->staged_ms;
-    t->state = o->state;
+    t->state = (uint8_t)o->state;
     t->phase = TASK_LAUNCHED;
     t->launched_ms = s->now.mono_ms;
     t->running_ms = runs ? s->now.mono_ms : 0;

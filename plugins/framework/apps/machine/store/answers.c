@@ -84,7 +84,7 @@ static void item_done(struct scheduler *s, const struct store_item *i)
             task_free(s, t);
         }
     } else if (i->kill && t->kill == KILL_DECIDED) {
-        t->kill = mu_sm_move(&kill_sm, t->kill, KILL_STORED);
+        t->kill = (uint8_t)mu_sm_move(&kill_sm, t->kill, KILL_STORED);
         kills_send_stored(s, t);
         task_touch(s, t);
     }

@@ -77,7 +77,7 @@ static void load_task(struct scheduler *s, const struct scheduler_task_record *r
      * container. Store it in t->ip, which is correct in both cases: task_ip() returns
      * t->ip if it is set. */
     t->ip = r->ip[0] != '\0' ? mu_xstrdup(r->ip) : NULL;
-    t->state = r->state < MU_TASK_STATE_COUNT ? r->state : MU_TASK_STAGING;
+    t->state = (uint8_t)(r->state < MU_TASK_STATE_COUNT ? r->state : MU_TASK_STAGING);
     /* The record does not say whether ACCEPT was sent. Assume that it was sent. If the
      * master does not know the task, the scheduler finds out during reconciliation. */
     t->phase = TASK_LAUNCHED;

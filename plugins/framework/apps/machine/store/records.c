@@ -57,7 +57,7 @@ void record_task(struct record_list *l, const struct sched_task *t)
     r->killing = t->kill != KILL_NONE;
     r->port_count = t->port_count;
     if (t->port_count > 0) {
-        r->ports = mu_xmemdup(t->ports, t->port_count * sizeof(*t->ports));
+        r->ports = mu_xmemdup(task_ports(t), t->port_count * sizeof(*r->ports));
     }
     mu_pairs_copy(&r->attributes, &t->host->attributes);
     mu_check_results_copy(&r->results, &t->results);

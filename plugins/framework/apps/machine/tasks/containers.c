@@ -19,7 +19,7 @@ void containers_create(struct scheduler_containers *out,
         struct scheduler_container c = {.name = mu_xstrdup(pod->containers[i].name),
                                         .state = MU_TASK_STAGING,
                                         .since_ms = wall_ms};
-        MU_VEC_PUSH(out, c);
+        (void)containers_add(out, c);
     }
 }
 
@@ -31,7 +31,7 @@ void containers_copy(struct scheduler_containers *dst,
         struct scheduler_container c = src->v[i];
         c.name = mu_xstrdup(c.name);
         c.message = mu_xstrdup(c.message);
-        MU_VEC_PUSH(&copy, c);
+        (void)containers_add(&copy, c);
     }
     containers_release(dst);
     *dst = copy;
@@ -43,7 +43,8 @@ void containers_release(struct scheduler_containers *c)
         free(c->v[i].name);
         free(c->v[i].message);
     }
-    MU_VEC_RELEASE(c);
+    free(c->v);
+    *c = (struct scheduler_containers){0};
 }
 
 struct scheduler_container *containers_find(const struct scheduler_containers *c,

@@ -131,7 +131,8 @@ void task_kill(struct scheduler *s, struct sched_task *t, bool is_stored)
     if (t->kill != KILL_NONE || t->phase == TASK_ENDED) {
         return;
     }
-    t->kill = mu_sm_move(&kill_sm, t->kill, is_stored ? KILL_STORED : KILL_DECIDED);
+    t->kill =
+        (uint8_t)mu_sm_move(&kill_sm, t->kill, is_stored ? KILL_STORED : KILL_DECIDED);
     if (t->phase == TASK_LAUNCHED && t->state == MU_TASK_UNREACHABLE &&
         !task_must_be_awaited(t)) {
         task_forget(s, t); /* KILL cannot reach an unreachable agent */

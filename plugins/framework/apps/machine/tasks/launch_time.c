@@ -10,7 +10,8 @@
 
 uint64_t launch_time_start(const struct sched_task *t)
 {
-    return t->progress_ms > t->launched_ms ? t->progress_ms : t->launched_ms;
+    uint64_t progress_ms = task_rare(t)->progress_ms;
+    return progress_ms > t->launched_ms ? progress_ms : t->launched_ms;
 }
 
 uint64_t launch_time_end(const struct scheduler *s, const struct sched_task *t)
@@ -29,7 +30,10 @@ uint64_t launch_time_end(const struct scheduler *s, const struct sched_task *t)
 
 void launch_time_begin_anew(const struct scheduler *s, struct sched_task *t)
 {
-    t->progress_ms = s->now.mono_ms;
+    /* A running task can only start again after it was unreachable. */
+    if (t->state != MU_TASK_RUNNING) {
+        task_edit_rare(t)->progress_ms = s->now.mono_ms;
+    }
 }
 
 void launch_time_on_progress(const struct scheduler *s,

@@ -72,12 +72,17 @@ struct sched_task *task_add(struct scheduler *s, struct sched_app *a, const char
 
 void task_set_ports(struct sched_task *t, const uint16_t *ports, size_t count)
 {
-    MU_PRE(t->ports == NULL);
-    t->ports = count <= MU_COUNT_OF(t->few_ports) ? t->few_ports
-                                                  : mu_xcalloc(count, sizeof(*ports));
+    MU_PRE(t->port_count == 0);
+    for (size_t i = 0; i < count; i++) {
+        t->port_count += ports[i] != 0;
+    }
+    uint16_t *to = t->few_ports;
+    if (t->port_count > MU_COUNT_OF(t->few_ports)) {
+        to = t->many_ports = mu_xcalloc(t->port_count, sizeof(*ports));
+    }
     for (size_t i = 0; i < count; i++) {
         if (ports[i] != 0) {
-            t->ports[t->port_count++] = ports[i];
+            *to++ = ports[i];
         }
     }
 }
@@ -160,8 +165,8 @@ void task_free(struct scheduler *s, struct sched_task *t)
         free(t->rare);
     }
     free(t->ip);
-    if (t->ports != t->few_ports) {
-        free(t->ports);
+    if (t->port_count > MU_COUNT_OF(t->few_ports)) {
+        free(t->many_ports);
     }
     mu_check_results_release(&t->results);
     containers_release(&t->containers);
@@ -286,8 +291,8 @@ void task_end(struct scheduler *s, struct sched_task *t, uint32_t state)
     if (t->home != NULL && t->home->has_data && !t->home->is_data_stored) {
         task_edit_rare(t)->left_home = mu_xstrdup(t->home->key);
     }
-    t->state = state;
-    t->phase = mu_sm_move(&task_phase_sm, t->phase, TASK_ENDED);
+    t->state = (uint8_t)state;
+    t->phase = (uint8_t)mu_sm_move(&task_phase_sm, t->phase, TASK_ENDED);
     leave_home(t);
     /* Without this task, a constraint may allow an agent that was refused earlier. */
     queue_places_changed(s, t->app);

@@ -30,6 +30,7 @@ struct task_rare {
     uint64_t asked_in;
     /* Monotonic times. 0 means that the event has not happened. */
     uint64_t kill_sent_ms, unreachable_ms, unknown_ms;
+    uint64_t progress_ms;     /* the launch last made progress: see launch_time.h */
     uint64_t kill_overdue_ms; /* from then on, a repeated KILL ends a custom executor */
     /* What the master's hold of the kill waits for, and when the hold ends at the latest.
      * NULL: the kill is not held. */
@@ -60,9 +61,9 @@ struct sched_task {
     char *ip;                /* NULL: the host's address. Use task_ip() */
     struct sched_home *home; /* see homes/homes.h; NULL: no persistent volumes */
     struct task_rare *rare;  /* NULL: all its members are zero. Use task_rare() */
-    uint32_t state;          /* enum mu_task_state */
-    uint32_t phase;          /* enum task_phase */
-    uint32_t kill; /* enum kill_state: has the scheduler decided to kill the task? */
+    uint8_t state;           /* enum mu_task_state */
+    uint8_t phase;           /* enum task_phase */
+    uint8_t kill; /* enum kill_state: has the scheduler decided to kill the task? */
     /* A user killed the task with scale=true, and the app was scaled down by one for
      * it. */
     bool is_scaled : 1;
@@ -85,8 +86,10 @@ struct sched_task {
     uint8_t counted_class, counted_shown;
     uint32_t in_batch; /* index + 1 in scheduler.store.batch; 0: not there */
     uint32_t port_count;
-    uint16_t few_ports[4];
-    uint16_t *ports; /* few_ports, if they fit there */
+    union { /* use task_ports() */
+        uint16_t few_ports[4];
+        uint16_t *many_ports;
+    };
     /* The status update that the registry is storing. The update is acknowledged when the
      * record is durable. See task_storing() in containers.h. */
     uint64_t storing;
@@ -94,15 +97,19 @@ struct sched_task {
     struct mu_check_results results;
     struct verdict verdict; /* computed from results */
     struct mu_list news;    /* in app->replacements.news */
-    /* Monotonic times. 0 means that the event has not happened. progress_ms is when the
-     * launch last made progress: see launch_time.h. */
-    uint64_t launched_ms, running_ms, progress_ms;
+    /* Monotonic times. 0 means that the event has not happened. */
+    uint64_t launched_ms, running_ms;
     struct sched_timer timer;
     /* Links in the lists scheduler.known and scheduler.unheard. A confirmed task is not
      * in unheard. */
     struct mu_list known, unheard;
     struct mu_list on_agent; /* in agent->tasks */
 };
+
+static inline const uint16_t *task_ports(const struct sched_task *t)
+{
+    return t->port_count <= MU_COUNT_OF(t->few_ports) ? t->few_ports : t->many_ports;
+}
 
 /* These never return NULL. task_edit_rare() allocates the members if necessary. */
 static inline const struct task_rare *task_rare(const struct sched_task *t)

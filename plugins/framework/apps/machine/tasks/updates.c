@@ -222,7 +222,7 @@ static void on_move(struct scheduler *s,
                     uint32_t state,
                     const struct mu_task_status *st)
 {
-    t->state = state;
+    t->state = (uint8_t)state;
     t->inactive = false;
     if (state == MU_TASK_UNREACHABLE) {
         task_edit_rare(t)->unreachable_ms = s->now.mono_ms;
