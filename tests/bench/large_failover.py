@@ -82,7 +82,8 @@ def run(table, quick, agents=5000, tasks=400_000):
     program = os.path.join(os.environ["MUSTER_BENCH_BUILD"], "tests/bench/agents")
     with ha_cluster.HaCluster(masters=3, agents=0, docker="", registry=("replicated_log", 2)) as c:
         addresses = ",".join(f"127.0.0.1:{m.port}" for m in c.masters)
-        with subprocess.Popen([program, f"--count={agents}", f"--master={addresses}"], stdout=subprocess.DEVNULL) as simulated:
+        # Real agents run on other hosts, so these must not take the processors from ZooKeeper and the masters.
+        with subprocess.Popen(["nice", "-n", "19", program, f"--count={agents}", f"--master={addresses}"], stdout=subprocess.DEVNULL) as simulated:
             try:
                 cluster.wait(lambda: metrics(leader(c)).get("master/slaves_active") == agents, "all agents are registered", LIMIT, every=0.2)
                 c.accepted("PUT", "/v2/apps", [million.app(n, million.APPS, tasks) for n in range(million.APPS)])
