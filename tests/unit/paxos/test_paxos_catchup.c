@@ -334,6 +334,54 @@ static void snapshot_contains_the_changes_between_its_steps(void **state)
     kit_release(&k);
 }
 
+/* Two snapshots of one position have other parts if values were chosen while the first
+ * was made. Here the mixed parts would lack the key k1. */
+static void parts_of_two_snapshots_of_one_position_are_not_mixed(void **state)
+{
+    (void)state;
+    struct kit k;
+    struct paxos_message next;
+    far_behind(&k);
+    kit_append_bytes(&k, 0, "k8", BIG);
+    k.nodes[0].holds_work = true;
+    kit_drop(&k, 0, 2, PAXOS_MSG_WRITE);
+    kit_hold(&k, 0, 2, PAXOS_MSG_SNAPSHOT);
+    kit_connect(&k, 0, 2);
+    kit_pass(&k, 2500);
+    kit_append_bytes(&k, 0, "k0", BIG);
+    kit_run(&k);
+    k.nodes[0].holds_work = false;
+    for (int part = 0; part < 2; part++) {
+        kit_run(&k);
+        assert_true(kit_deliver(&k, 0, 2, PAXOS_MSG_SNAPSHOT));
+    }
+    assert_true(kit_take(&k, 2, 0, PAXOS_MSG_FETCH, &next));
+    /* Replica 2 is suspended until the sender has freed the snapshot and made another. */
+    uint64_t tick_ms = k.nodes[2].p->tick_ms;
+    k.nodes[2].p->tick_ms = UINT64_MAX;
+    kit_pass(&k, 32000);
+    kit_say(&k, 1, 0, &(struct paxos_message){.type = PAXOS_MSG_FETCH, .position = 1});
+    kit_run(&k);
+    assert_int_equal(k.nodes[0].p->out.position, next.committed);
+    /* The sender begins again, for receivers that ignore the id of a snapshot. */
+    struct paxos_message first;
+    kit_say(&k, 2, 0,
+            &(struct paxos_message){.type = PAXOS_MSG_FETCH,
+                                    .position = next.position,
+                                    .committed = next.committed,
+                                    .part = next.part});
+    assert_true(kit_take(&k, 0, 2, PAXOS_MSG_SNAPSHOT, &first));
+    assert_int_equal(first.part, 0);
+    paxos_message_release(&first); /* it gets lost, and the request arrives twice */
+    kit_say(&k, 2, 0, &next);
+    kit_no_rules(&k);
+    kit_run(&k);
+    k.nodes[2].p->tick_ms = tick_ms;
+    kit_pass(&k, 7000);
+    kit_assert_same(&k, 0, 2);
+    kit_release(&k);
+}
+
 /* The keys that the copy has passed may differ in the new map. */
 static void snapshot_for_another_replica_ends_when_the_map_is_replaced(void **state)
 {
@@ -375,6 +423,7 @@ int main(void)
             replica_catches_up_from_another_peer_if_a_snapshot_never_arrives),
         cmocka_unit_test(replica_stops_if_its_disk_cannot_store_a_received_map),
         cmocka_unit_test(snapshot_contains_the_changes_between_its_steps),
+        cmocka_unit_test(parts_of_two_snapshots_of_one_position_are_not_mixed),
         cmocka_unit_test(snapshot_for_another_replica_ends_when_the_map_is_replaced),
         cmocka_unit_test(leader_that_is_far_behind_gets_the_map_first),
     };

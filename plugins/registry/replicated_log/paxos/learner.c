@@ -134,15 +134,16 @@ void catchup_on_snapshot(struct paxos *p, uint64_t from, const struct paxos_mess
     if (!wanted || !is_news || !p->fetch.active || from != p->fetch.peer) {
         return;
     }
-    if (m->part == 0 && (p->in.parts == 0 || m->position != p->in.position)) {
+    bool is_other = m->position != p->in.position || m->ballot.replica != p->in.id;
+    if (m->part == 0 && (p->in.parts == 0 || is_other)) {
         /* A new snapshot begins. A second copy of the first part must not restart the
          * transfer. */
         fetch_forget_map(p);
         p->in.position = m->position;
+        p->in.id = m->ballot.replica;
         p->in.members = *m->members;
         p->in.parts = m->parts;
-    }
-    if (m->part != p->in.next || m->position != p->in.position) {
+    } else if (m->part != p->in.next || is_other) {
         return; /* a duplicate or out of order: fetch_tick() asks again */
     }
     struct mu_error err;

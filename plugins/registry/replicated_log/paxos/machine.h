@@ -42,6 +42,7 @@ struct paxos_peer {
     bool up, is_foreign;
     uint64_t since_ms;    /* when `up` last changed */
     bool awaits_snapshot; /* it has asked for the snapshot that is being made (fetch.c) */
+    uint64_t snapshot_id; /* of the last snapshot whose first part was sent to it */
     /* The rest is from the peer's last STATUS message. */
     uint64_t heard_ms; /* when it arrived; 0: there was none */
     uint8_t status;
@@ -231,7 +232,7 @@ struct paxos {
     } fetch;
     /* learner.c: the snapshot that this replica receives */
     struct {
-        uint64_t position;
+        uint64_t position, id;
         uint32_t next, parts;
         struct paxos_members members;
         struct rlog_state state;
@@ -240,6 +241,7 @@ struct paxos {
     /* fetch.c: the snapshot that this replica sends */
     struct {
         uint64_t position, used_ms; /* position 0: there is no complete snapshot */
+        uint64_t id;                /* see PAXOS_MSG_SNAPSHOT */
         struct paxos_members members;
         struct paxos_snapshot snapshot;
     } out;

@@ -48,7 +48,9 @@ enum paxos_message_type {
     /* position, committed, records (chosen values, without gaps) */
     PAXOS_MSG_VALUES,
     /* position, members, part, parts, records (exactly one, whose value is a record of
-     * map/codec.h) */
+     * map/codec.h). Two snapshots of one position may have different parts, so
+     * ballot.replica is a random id of the snapshot. It is 0 if the sender's version
+     * always makes the same parts, and such a version ignores it. */
     PAXOS_MSG_SNAPSHOT,
     /* members (only the replica that wants to become a member) */
     PAXOS_MSG_JOIN,

@@ -120,7 +120,7 @@ static void send_values(struct paxos *p, uint64_t to, uint64_t from_position)
     paxos_message_release(&m);
 }
 
-static void send_part(struct paxos *p, uint64_t to, uint32_t part)
+static void send_part(struct paxos *p, struct paxos_peer *to, uint32_t part)
 {
     static const struct paxos_ballot none;
     const struct paxos_entries *parts = &p->out.snapshot.entries;
@@ -129,14 +129,16 @@ static void send_part(struct paxos *p, uint64_t to, uint32_t part)
     int rc = paxos_entry_decode(parts->v[part].data, parts->v[part].len, &e, &err);
     assert(rc == 0); /* this replica has encoded the entry */
     struct paxos_message m = {.type = PAXOS_MSG_SNAPSHOT,
+                              .ballot = {.replica = p->out.id},
                               .position = p->out.position,
                               .part = part,
                               .parts = (uint32_t)parts->count,
                               .members = paxos_members_copy(&p->out.members)};
     paxos_message_add(&m, p->out.position, &none, e.value);
     paxos_value_unref(e.value);
-    paxos_send(p, to, &m);
+    paxos_send(p, to->id, &m);
     paxos_message_release(&m);
+    to->snapshot_id = p->out.id;
     p->out.used_ms = p->now_ms;
 }
 
@@ -146,12 +148,13 @@ void serve_go_on(struct paxos *p)
         return;
     }
     p->out.position = p->committed;
+    p->out.id = paxos_random(p, 1, UINT64_MAX);
     p->out.members = p->members;
     p->out.used_ms = p->now_ms;
     for (size_t i = 0; i < p->peer_count; i++) {
         if (p->peers[i].awaits_snapshot) {
             p->peers[i].awaits_snapshot = false;
-            send_part(p, p->peers[i].id, 0);
+            send_part(p, &p->peers[i], 0);
         }
     }
 }
@@ -165,19 +168,21 @@ void serve_go_on(struct paxos *p)
  * replacing each other's snapshot, and neither would finish. */
 static void serve_part(struct paxos *p, uint64_t to, const struct paxos_message *m)
 {
+    struct paxos_peer *peer = peers_find(p, to);
+    if (peer == NULL) {
+        return;
+    }
+    /* A receiver of an older version would mix the parts of two snapshots. */
     if (m->committed != 0 && m->committed == p->out.position &&
-        m->part < p->out.snapshot.entries.count) {
-        send_part(p, to, m->part);
+        peer->snapshot_id == p->out.id && m->part < p->out.snapshot.entries.count) {
+        send_part(p, peer, m->part);
         return;
     }
     if (p->out.position >= m->position && p->out.position + 1 >= p->kept.first) {
-        send_part(p, to, 0);
+        send_part(p, peer, 0);
         return;
     }
-    struct paxos_peer *peer = peers_find(p, to);
-    if (peer != NULL) {
-        peer->awaits_snapshot = true;
-    }
+    peer->awaits_snapshot = true;
     if (p->out.snapshot.copy == NULL) {
         p->out.position = 0;
         snapshot_begin(p, &p->out.snapshot);
