@@ -15,6 +15,7 @@
 #include "master/machine/tasks/history.h"
 
 #define CACHE_LINE ((size_t)64)
+#define MARK_GAP 1024u /* shown tasks between two marks, unless a part has more */
 
 /* One or more parts of a read. `last` is the number of the last live task that they
  * showed. `completed` is the framework's completed_total at that time. */
@@ -22,11 +23,18 @@ struct stretch {
     uint64_t last, completed;
 };
 
+/* A live task that was shown. The reader can continue behind it while it lives. */
+struct mark {
+    struct mu_task_id id;
+    uint64_t number;
+};
+
 struct master_task_reader {
     uint64_t epoch;
     struct mu_framework_id framework;
-    struct mu_task_id last_id; /* of the last live task that was shown */
-    uint64_t last;             /* its number; 0: none yet */
+    uint64_t last; /* the number of the last live task that was shown; 0: none yet */
+    MU_VEC(struct mark) marks; /* that task, and some earlier ones before it */
+    size_t gap;                /* tasks that were shown since the last mark but one */
     MU_VEC(struct stretch) stretches;
     bool is_over;
 };
@@ -153,6 +161,7 @@ struct master_task_reader *master_task_reader_create(const struct master *m,
 void master_task_reader_destroy(struct master_task_reader *r)
 {
     if (r != NULL) {
+        MU_VEC_RELEASE(&r->marks);
         MU_VEC_RELEASE(&r->stretches);
         free(r);
     }
@@ -163,20 +172,35 @@ static uint64_t number_of(const struct mu_map_entry *e)
     return ((const struct master_task *)e->value)->number;
 }
 
+/* Move the last mark to t, which is `distance` tasks further on, or add a mark. */
+static void
+note_mark(struct master_task_reader *r, const struct master_task *t, size_t distance)
+{
+    if (r->marks.count <= 1 || r->gap >= MARK_GAP) {
+        MU_VEC_PUSH_ZERO(&r->marks);
+        r->gap = 0;
+    }
+    r->marks.v[r->marks.count - 1] = (struct mark){master_task_id(t), t->number};
+    r->gap += distance;
+}
+
 /* The first live task that was not shown yet. */
-static const struct mu_map_entry *next_live(const struct master_task_reader *r,
+static const struct mu_map_entry *next_live(struct master_task_reader *r,
                                             const struct master_framework *f)
 {
-    const struct mu_map_entry *e = mu_map_find(&f->tasks, r->last_id.s);
-    /* A newer task may have the same id. */
-    if (e != NULL && number_of(e) == r->last) {
-        return e->next;
+    const struct mu_map_entry *e = f->tasks.first;
+    for (; r->marks.count > 0; r->marks.count--) {
+        const struct mark *k = &r->marks.v[r->marks.count - 1];
+        const struct mu_map_entry *found = mu_map_find(&f->tasks, k->id.s);
+        /* A newer task may have the same id. */
+        if (found != NULL && number_of(found) == k->number) {
+            e = found->next;
+            break;
+        }
+        r->gap = MARK_GAP; /* keep the mark before this one */
     }
-    /* This is the first part, or the last task that was shown has completed since, which
-     * is rare. Search from the start. */
-    e = f->tasks.first;
-    while (e != NULL && number_of(e) <= r->last) {
-        e = e->next;
+    for (; e != NULL && number_of(e) <= r->last; e = e->next) {
+        note_mark(r, e->value, 1); /* so that the next search is short, too */
     }
     return e;
 }
@@ -245,7 +269,7 @@ int master_task_reader_next(const struct master *m,
     }
     if (last != NULL) {
         r->last = last->number;
-        r->last_id = master_task_id(last);
+        note_mark(r, last, (size_t)rows.count);
         note_stretch(r, f);
     }
     if (e == NULL) {

@@ -1,6 +1,8 @@
 /* The tasks of a framework, read in parts while they change. */
 #include "master_kit.h"
 
+#include "master/machine/structs.h"
+
 struct seen {
     /* The tasks in the order of their rows. A completed task ends with '!'. */
     char text[128];
@@ -86,6 +88,25 @@ static void reading_continues_if_the_task_that_was_read_last_ends(void **state)
     end_task(&r, "t2");
     read_rest(&r);
     assert_string_equal(r.seen.text, "t1 t2 t3 t4 t5 ");
+    finish(&r);
+}
+
+/* With a million tasks, a search from the first task would be a pause. */
+static void reading_does_not_return_to_the_first_task(void **state)
+{
+    (void)state;
+    struct reading r;
+    begin(&r);
+    assert_int_equal(master_task_reader_next(r.k.m, r.reader, 1, on_task, &r.seen), 1);
+    end_task(&r, "t3");
+    const struct master_framework *f =
+        mu_map_get(&r.k.m->leadership->frameworks, r.framework);
+    struct master_task *first = mu_map_get(&f->tasks, "t1");
+    uint64_t number = first->number;
+    first->number = UINT64_MAX; /* such a search would stop here */
+    assert_int_equal(master_task_reader_next(r.k.m, r.reader, 1, on_task, &r.seen), 1);
+    first->number = number;
+    assert_string_equal(r.seen.text, "t1 t2 t3 t4 ");
     finish(&r);
 }
 
@@ -184,6 +205,7 @@ int main(void)
         cmocka_unit_test(long_history_loses_its_oldest_statuses),
         cmocka_unit_test(a_task_that_ends_during_the_reading_is_listed_once),
         cmocka_unit_test(reading_continues_if_the_task_that_was_read_last_ends),
+        cmocka_unit_test(reading_does_not_return_to_the_first_task),
         cmocka_unit_test(a_task_is_found_by_its_id),
         cmocka_unit_test(completed_tasks_are_listed_last),
         cmocka_unit_test(reading_tasks_fails_after_the_leadership_is_lost),
