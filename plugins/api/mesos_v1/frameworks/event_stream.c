@@ -69,8 +69,7 @@ static void on_drain(void *arg)
     s->is_paused = false;
     s->handed = 0;
     /* Drop what was sent, so that the buffer's limit counts only what is waiting. */
-    s->queue.len -= s->sent;
-    memmove(s->queue.data, s->queue.data + s->sent, s->queue.len);
+    mu_buf_consume(&s->queue, s->sent);
     s->sent = 0;
     pump(s);
 }
