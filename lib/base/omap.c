@@ -2,10 +2,10 @@
  * time a heap that is sorted by priority. The priorities keep the tree balanced on
  * average. All entries also form a list in the order of their keys.
  *
- * The priority of an entry is a hash of its address, which takes no memory. So the shape
- * of the tree differs from run to run, but nothing except the speed depends on it. The
- * parent of a new leaf is always its neighbour in the list, so a new entry finds its
- * place in the list in O(1).
+ * The priority of an entry is the hash of its key. So the tree needs no random numbers,
+ * and its shape depends only on its keys, which walks of the tree rely on. A change needs
+ * only a few priorities, so they are not stored. The parent of a new leaf is always its
+ * neighbour in the list, so a new entry finds its place in the list in O(1).
  */
 #include "base/omap.h"
 
@@ -14,14 +14,12 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/hash.h"
 
-/* The mixing function of SplitMix64. */
 static uint64_t priority(const struct mu_omap_entry *e)
 {
-    uint64_t x = (uintptr_t)e;
-    x = (x ^ x >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-    x = (x ^ x >> 27) * UINT64_C(0x94d049bb133111eb);
-    return x ^ x >> 31;
+    /* Any constant is fine as the seed. */
+    return mu_hash_key(UINT64_C(0x6d7573746572), e->key, strlen(e->key));
 }
 
 void mu_omap_init(struct mu_omap *m)
@@ -169,7 +167,8 @@ void *mu_omap_put(struct mu_omap *m, const char *key, void *value)
     link_order(m, e, side);
     /* The new leaf may have a higher priority than its parent. Move it up until the
      * priorities form a heap again. */
-    while (e->parent != NULL && priority(e->parent) < priority(e)) {
+    uint64_t own = priority(e);
+    while (e->parent != NULL && priority(e->parent) < own) {
         rotate_up(m, e);
     }
     m->count++;

@@ -315,6 +315,28 @@ static void heap_agrees_with_a_model_under_random_use(void **state)
     mu_heap_release(&h);
 }
 
+/* The app scheduler walks the tree, and a seed of the simulator must repeat its run. */
+static void the_shape_of_an_ordered_map_depends_only_on_its_keys(void **state)
+{
+    struct mu_omap up = {0}, down = {0};
+    char key[16];
+    for (int i = 0; i < 200; i++) {
+        (void)snprintf(key, sizeof(key), "k%d", i);
+        mu_omap_put(&up, key, state);
+        (void)snprintf(key, sizeof(key), "k%d", 199 - i);
+        mu_omap_put(&down, key, state);
+    }
+    mu_omap_put(&up, "k5 for a while", state);
+    mu_omap_remove(&up, "k5 for a while");
+    for (const struct mu_omap_entry *a = up.first, *b = down.first; a != NULL;
+         a = a->next, b = b->next) {
+        assert_string_equal(a->parent != NULL ? a->parent->key : "",
+                            b->parent != NULL ? b->parent->key : "");
+    }
+    mu_omap_release(&up);
+    mu_omap_release(&down);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -329,6 +351,7 @@ int main(void)
         cmocka_unit_test(heap_pops_equal_keys_first_in_first_out),
         cmocka_unit_test(heap_orders_equal_keys_by_the_given_tie_breaker),
         cmocka_unit_test(heap_agrees_with_a_model_under_random_use),
+        cmocka_unit_test(the_shape_of_an_ordered_map_depends_only_on_its_keys),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
