@@ -251,9 +251,7 @@ static void reply_effect(struct scheduler_driver *r, struct scheduler_effect *fx
     struct forecast *f = forecast_create(r->machine, &fx->reply);
     /* Nothing is known about the agents of a remote master. */
     if (r->core->query_master(r->core, MU_Q_AGENTS, NULL, forecast_add_agent, f) < 0) {
-        reply_with(r, fx->token, forecast_reply(f), NULL);
-        forecast_destroy(f);
-        return;
+        forecast_lacks_agents(f);
     }
     MU_VEC_PUSH(&r->dry_runs, ((struct dry_run){fx->token, f}));
     ask_for_turn(r);

@@ -35,6 +35,13 @@ runs_like(struct wanted_memo *memo, const struct sched_task *t, const struct mu_
     return memo->runs;
 }
 
+bool wanted_is_outdated(struct wanted_memo *memo,
+                        const struct sched_task *t,
+                        const struct mu_app *def)
+{
+    return t->phase != TASK_ENDED && t->kill == KILL_NONE && !runs_like(memo, t, def);
+}
+
 /* Do the counts alone show that all tasks run def? That is the usual case of scaling. */
 static bool all_run(const struct sched_app *a, const struct mu_app *def)
 {
@@ -52,28 +59,11 @@ bool wanted_has_outdated_tasks(const struct sched_app *a, const struct mu_app *d
     struct wanted_memo memo = {0};
     TASK_WALK(walk, a);
     for (const struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
-        if (t->phase != TASK_ENDED && t->kill == KILL_NONE && !runs_like(&memo, t, def)) {
+        if (wanted_is_outdated(&memo, t, def)) {
             return true;
         }
     }
     return false;
-}
-
-void wanted_list_outdated(const struct sched_app *a,
-                          const struct mu_app *def,
-                          struct mu_strings *out)
-{
-    if (all_run(a, def)) {
-        return;
-    }
-    struct wanted_memo memo = {0};
-    mu_omap_foreach (e, &a->tasks) {
-        const struct sched_task *t = e->value;
-        if (t->phase == TASK_LAUNCHED && t->kill == KILL_NONE &&
-            !runs_like(&memo, t, def)) {
-            mu_strings_add(out, t->id);
-        }
-    }
 }
 
 bool wanted_judge(struct wanted_memo *memo, const struct sched_task *t)

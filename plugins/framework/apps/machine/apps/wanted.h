@@ -14,17 +14,6 @@
 struct sched_app;
 struct sched_task;
 
-/* Return true if the app has a task that runs a configuration other than def and is not
- * being killed. */
-bool wanted_has_outdated_tasks(const struct sched_app *a, const struct mu_app *def);
-/* Append the ids of the launched ones among these tasks. */
-void wanted_list_outdated(const struct sched_app *a,
-                          const struct mu_app *def,
-                          struct mu_strings *out);
-
-/* Return true if t is outdated: t does not run the wanted configuration, or a restart
- * replaces t. The caller stores the answer in t->is_old. */
-bool wanted_is_old(const struct sched_task *t);
 /* Remembers the last comparison. Thousands of tasks share a few definitions, and
  * comparing two definitions is slow. Zeroed: none. */
 struct wanted_memo {
@@ -32,6 +21,17 @@ struct wanted_memo {
     int64_t version_ms;
     bool runs;
 };
+
+/* Return true if t runs a configuration other than def and is not being killed. */
+bool wanted_is_outdated(struct wanted_memo *memo,
+                        const struct sched_task *t,
+                        const struct mu_app *def);
+/* Return true if the app has such a task. */
+bool wanted_has_outdated_tasks(const struct sched_app *a, const struct mu_app *def);
+
+/* Return true if t is outdated: t does not run the wanted configuration, or a restart
+ * replaces t. The caller stores the answer in t->is_old. */
+bool wanted_is_old(const struct sched_task *t);
 /* The same as wanted_is_old(), for many tasks of one app. */
 bool wanted_judge(struct wanted_memo *memo, const struct sched_task *t);
 

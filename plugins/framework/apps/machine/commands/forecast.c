@@ -10,6 +10,7 @@
 #include "domain/app/app.h"
 #include "launch/matcher.h"
 #include "machine/apps/apps.h"
+#include "machine/apps/wanted.h"
 #include "machine/deployments/rolling.h"
 #include "machine/emit.h"
 #include "machine/holdups.h"
@@ -23,7 +24,7 @@
 
 /* The comparisons of an instance with a host. The client and all later changes wait for
  * them, so a larger change is judged only by its first instances. */
-enum { FORECAST_TRIES = 100000 };
+enum { FORECAST_TRIES = 100000, TASKS_AT_ONCE = 64 };
 
 struct forecast_host {
     struct mu_offer agent;
@@ -54,8 +55,8 @@ struct forecast_app {
     const char *id;
     struct mu_app *def; /* `disk` includes the volumes; NULL: it has no instances */
     char **misfit;      /* where the result goes */
-    const struct mu_strings *replaced; /* sorted */
-    size_t replaced_at;
+    const struct mu_app *given; /* NULL: it is deleted */
+    struct mu_strings *replaced;
     struct mu_task_id sorted; /* the last task that PHASE_SORT has seen */
     MU_VEC(struct forecast_task) old;
     size_t kept;
@@ -269,7 +270,7 @@ static void begin_roll(struct forecast_app *a, size_t missing)
 /* Start the missing instances on any hosts, and end the old ones as early as allowed. */
 static void play_roll(struct forecast *f, struct forecast_app *a)
 {
-    if (a->done == a->missing) {
+    if (a->done == a->missing || f->tries > FORECAST_TRIES) {
         a->phase = PHASE_END_OLD;
     } else if (a->done >= a->canaries && a->old.count > 0 && a->up > a->min_up) {
         (void)end_one_old(a);
@@ -311,7 +312,7 @@ static void play_resident(struct forecast *f, struct forecast_app *a)
     if (a->old.count > 0) {
         struct forecast_host *h = end_one_old(a);
         a->reason = -1;
-        if (h != NULL && try_host(f, a, h) >= MATCH_CPUS) {
+        if (h != NULL && f->tries <= FORECAST_TRIES && try_host(f, a, h) >= MATCH_CPUS) {
             refuse_app(f, a, mu_xstrdup("An instance must stay with its volumes"));
         }
         return;
@@ -327,24 +328,16 @@ static void play_resident(struct forecast *f, struct forecast_app *a)
     begin_roll(a, a->def->instances > homes ? a->def->instances - homes : 0);
 }
 
-/* Tasks may have ended since the list was made. */
-static bool is_replaced(struct forecast_app *a, const char *id)
-{
-    const struct mu_strings *all = a->replaced;
-    while (a->replaced_at < all->count && strcmp(all->v[a->replaced_at], id) < 0) {
-        a->replaced_at++;
-    }
-    return a->replaced_at < all->count && strcmp(all->v[a->replaced_at], id) == 0;
-}
-
-static void
-sort_task(struct forecast *f, struct forecast_app *a, const struct sched_task *t)
+static void sort_task(struct forecast *f,
+                      struct forecast_app *a,
+                      const struct sched_task *t,
+                      bool is_replaced)
 {
     struct forecast_task one = {mu_app_ref(t->def),
                                 mu_map_get(&f->of_agent, t->agent->id.s),
                                 (uint16_t *)(uintptr_t)task_ports(t), /* only read */
                                 t->port_count};
-    if (is_replaced(a, t->id)) {
+    if (is_replaced) {
         one.ports = t->port_count > 0
                         ? mu_xmemdup(task_ports(t), t->port_count * sizeof(uint16_t))
                         : NULL;
@@ -371,14 +364,23 @@ static void sort_tasks(struct forecast *f, struct forecast_app *a)
     const struct sched_app *app = app_get(f->s, a->id);
     const struct mu_omap_entry *e =
         app != NULL ? mu_omap_upper_bound(&app->tasks, a->sorted.s) : NULL;
-    for (size_t left = f->s->cfg.has_small_steps ? 1 : 64; e != NULL; e = e->next) {
-        sort_task(f, a, e->value);
+    struct wanted_memo memo = {0};
+    for (size_t left = TASKS_AT_ONCE; e != NULL; e = e->next) {
+        const struct sched_task *t = e->value;
+        bool is_replaced = a->given != NULL && t->phase == TASK_LAUNCHED &&
+                           wanted_is_outdated(&memo, t, a->given);
+        if (is_replaced) {
+            mu_strings_add(a->replaced, t->id);
+        }
+        if (f->tries <= FORECAST_TRIES) {
+            sort_task(f, a, t, is_replaced);
+        }
         if (--left == 0) {
-            a->sorted = task_id_of(e->value);
+            a->sorted = task_id_of(t);
             return;
         }
     }
-    if (a->def == NULL) {
+    if (a->def == NULL || f->tries > FORECAST_TRIES) {
         a->phase = PHASE_END_OLD;
     } else if (a->def->every_host) {
         a->phase = PHASE_EVERY_HOST;
@@ -391,21 +393,19 @@ static void sort_tasks(struct forecast *f, struct forecast_app *a)
 
 static void begin_app(struct forecast *f, const struct mu_deployment_action *action)
 {
-    static const struct mu_strings none;
     const struct mu_app **given = mu_map_get(&f->of_app, action->app_id);
     if (given != NULL && action->kind == MU_ACTION_START) {
         return; /* it launches nothing */
     }
     struct forecast_app *a = &f->app;
-    *a = (struct forecast_app){
-        .phase = PHASE_SORT, .id = action->app_id, .replaced = &none, .reason = -1};
+    *a = (struct forecast_app){.phase = PHASE_SORT, .id = action->app_id, .reason = -1};
     f->app_number++;
     if (given == NULL) {
         return; /* it is deleted */
     }
+    a->given = *given;
     a->replaced = &f->reply.replaced[given - f->reply.apps];
     a->misfit = &f->misfits[given - f->reply.apps];
-    mu_text_set(a->misfit, NULL);
     if ((*given)->instances > 0) {
         a->def = mu_app_clone(*given);
         a->def->disk_milli = disk_with_volumes(*given);
@@ -431,10 +431,6 @@ static bool next_app(struct forecast *f)
 bool forecast_step(struct forecast *f)
 {
     struct forecast_app *a = &f->app;
-    /* An app on every host still reports the full hosts that it has found. */
-    if (f->tries > FORECAST_TRIES && a->phase != PHASE_EVERY_HOST) {
-        return false;
-    }
     switch (a->phase) {
     case PHASE_NEXT_APP:
         return next_app(f);
@@ -459,6 +455,11 @@ bool forecast_step(struct forecast *f)
         break;
     }
     return true;
+}
+
+void forecast_lacks_agents(struct forecast *f)
+{
+    f->tries = FORECAST_TRIES + 1;
 }
 
 const struct scheduler_reply *forecast_reply(const struct forecast *f)

@@ -1,4 +1,5 @@
-/* Predicts whether the instances of a dry run would find room. It changes nothing.
+/* Finds the tasks that a dry run would replace, and predicts whether its instances would
+ * find room. It changes nothing.
  *
  * The forecast plays the deployment on a copy of the agents' free resources: step by
  * step, with canaries, and with the old instances that `minimumHealthCapacity` keeps. It
@@ -13,10 +14,12 @@
 
 struct forecast;
 
-/* Takes the reply to a dry run, and zeroes *r. */
+/* Takes the reply to a dry run, and zeroes *r. The steps fill its lists `replaced`. */
 struct forecast *forecast_create(const struct scheduler *s, struct scheduler_reply *r);
 /* A callback for the master's view MU_Q_AGENTS. */
 void forecast_add_agent(void *forecast, const void *row);
+/* Nothing is known about the agents, so only list the replaced tasks. */
+void forecast_lacks_agents(struct forecast *f);
 /* Returns true if more steps follow. */
 bool forecast_step(struct forecast *f);
 const struct scheduler_reply *forecast_reply(const struct forecast *f);

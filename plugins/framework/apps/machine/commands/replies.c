@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "machine/apps/wanted.h"
+#include "machine/apps/apps.h"
 #include "machine/commands/proposal.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/planner.h"
@@ -82,10 +82,4 @@ void reply_steps(struct scheduler *s, struct proposal *p)
     r->step_count = plan->step_count;
     reply_apps(s, r, p);
     r->replaced = mu_xcalloc(r->app_count, sizeof(*r->replaced));
-    for (size_t i = 0; i < r->app_count; i++) {
-        const struct sched_app *a = app_get(s, r->apps[i]->id);
-        if (a != NULL && proposal_has_app(p, a->id)) {
-            wanted_list_outdated(a, r->apps[i], &r->replaced[i]);
-        }
-    }
 }

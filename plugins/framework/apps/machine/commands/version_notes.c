@@ -19,6 +19,9 @@ static bool has_failed_instance(const struct sched_app *a)
     if (a->failure != NULL && a->failure->version_ms == a->def->version_ms) {
         return true;
     }
+    if (a->def->checks.count == 0) {
+        return false;
+    }
     TASK_WALK(walk, a);
     for (const struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
         for (size_t i = 0; t->version_ms == a->def->version_ms && i < t->results.count;

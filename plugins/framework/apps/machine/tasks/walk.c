@@ -31,7 +31,7 @@ static void open_entry(struct task_walk *w)
         }
     }
     /* Walks mostly read the members up to this one. */
-    for (size_t at = 0; at < offsetof(struct sched_task, news); at += CACHE_LINE) {
+    for (size_t at = 0; at < offsetof(struct sched_task, in_batch); at += CACHE_LINE) {
         __builtin_prefetch((const char *)e->value + at);
     }
 }
