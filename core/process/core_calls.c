@@ -182,6 +182,8 @@ struct mu_reader {
     char *key;
     struct master_task_reader *tasks; /* of one framework; NULL: another view */
     void *place;                      /* of the app scheduler */
+    struct mu_strings agents;         /* ids; empty: another view */
+    size_t agents_read;
 };
 
 static struct mu_reader *
@@ -193,6 +195,11 @@ core_read_begin(const struct mu_core *c, uint32_t type, const char *key)
     if (type == MU_Q_TASKS && key != NULL && master != NULL) {
         r->tasks = master_task_reader_create(master_driver_machine(master), key);
     }
+    /* Plugins before 0.9 were promised one part. */
+    if (type == MU_Q_AGENTS && key == NULL && master != NULL &&
+        c == &of_core(c)->latest.core) {
+        master_agent_ids(master_driver_machine(master), &r->agents);
+    }
     return r;
 }
 
@@ -202,6 +209,13 @@ static int core_read_next(struct mu_reader *r, size_t max, mu_row_cb cb, void *a
     if (r->tasks != NULL) {
         return master_task_reader_next(master_driver_machine(calls->drivers->master),
                                        r->tasks, max, cb, arg);
+    }
+    if (r->agents.count > 0) {
+        for (; max > 0 && r->agents_read < r->agents.count; max--) {
+            /* An agent that has gone has no row. */
+            (void)core_query(r->core, r->type, r->agents.v[r->agents_read++], cb, arg);
+        }
+        return r->agents_read < r->agents.count;
     }
     if ((r->type == MU_Q_APP_TASKS || r->type == MU_Q_POD_INSTANCES) &&
         calls->apps != NULL) {
@@ -216,6 +230,7 @@ static void core_read_end(struct mu_reader *r)
 {
     if (r != NULL) {
         master_task_reader_destroy(r->tasks);
+        mu_strings_release(&r->agents);
         free(r->place);
         free(r->key);
         free(r);

@@ -272,6 +272,8 @@ void master_inverse_statuses(const struct master *m,
  * agent is connected. */
 uint64_t
 master_agent_link(const struct master *m, const char *agent_id, uint32_t *out_abilities);
+/* Append the ids of all agents in any state, in the order of the views. */
+void master_agent_ids(const struct master *m, struct mu_strings *out);
 /* True if this master leads and has loaded the registry. */
 bool master_is_open(const struct master *m);
 /* Find the scheduler of a framework. The server of Mesos' API uses this before it accepts

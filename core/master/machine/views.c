@@ -272,6 +272,15 @@ master_agent_link(const struct master *m, const char *agent_id, uint32_t *out_ab
     return a->peer.link;
 }
 
+void master_agent_ids(const struct master *m, struct mu_strings *out)
+{
+    if (m->leadership != NULL) {
+        mu_map_foreach (e, &m->leadership->agents) {
+            mu_strings_add(out, e->key);
+        }
+    }
+}
+
 bool master_is_open(const struct master *m)
 {
     return m->mode == MASTER_LEADING;

@@ -185,6 +185,9 @@ static void on_metric(void *arg, const char *name, double value)
     struct sums *s = arg;
     mu_jw_key(s->w, name);
     mu_jw_double(s->w, value);
+    if (strncmp(name, "master/", strlen("master/")) != 0) {
+        return; /* such as the 40,000 metrics of 10,000 jobs */
+    }
     for (size_t i = 0; i < PLUG_COUNT_OF(stats); i++) {
         for (size_t k = 0; k < 4 && stats[i].metrics[k] != NULL; k++) {
             s->v[i] += strcmp(stats[i].metrics[k], name) == 0 ? value : 0;

@@ -349,26 +349,66 @@ static void write_list(const struct plug_viewer *v,
     mu_jw_array_end(w);
 }
 
+struct registrar_answer {
+    struct plug_pieces pieces; /* first */
+    struct plug_viewer viewer;
+    struct plug_leadership leadership;
+    struct mso_script script;
+    struct plug_reader *agents;
+    struct mu_jw w;
+};
+
+static int write_registrar(struct plug_pieces *p)
+{
+    enum { AGENTS_AT_ONCE = 32 };
+    struct registrar_answer *a = (struct registrar_answer *)p;
+    int rc = plug_leadership_check(&a->leadership, a->viewer.core);
+    if (rc < 0) {
+        return rc;
+    }
+    if (plug_read_next(a->agents, AGENTS_AT_ONCE, write_agent, &a->w) == 1) {
+        return 1;
+    }
+    mu_jw_array_end(&a->w);
+    mu_jw_object_end(&a->w);
+    write_list(&a->viewer, &a->w, "weights", MU_Q_ROLES, write_weight);
+    write_list(&a->viewer, &a->w, "quota_configs", MU_Q_ROLES, write_quota);
+    mu_jw_object_end(&a->w);
+    (void)mu_buf_puts(&p->out, a->script.end);
+    return 0;
+}
+
+static void destroy_registrar(struct plug_pieces *p)
+{
+    plug_read_end(((struct registrar_answer *)p)->agents);
+    plug_pieces_release(p);
+    free(p);
+}
+
 void mso_on_registrar(void *arg,
                       struct mu_http_exchange *x,
                       const struct mu_http_request *req)
 {
     const struct mso_route *r = arg;
-    struct plug_viewer v;
-    struct mso_object o;
     /* Only the leader knows the cluster. */
     if (!mso_lead_or_redirect(r, x, req)) {
         return;
     }
-    mso_viewer_init(r, req, &v);
-    mso_object_begin(&o);
-    plug_kv_object(&o.w, "master");
-    (void)plug_view(&v, MU_Q_MASTER, NULL, write_master_info, &o.w);
-    mu_jw_object_end(&o.w);
-    plug_kv_object(&o.w, "slaves");
-    write_list(&v, &o.w, "slaves", MU_Q_AGENTS, write_agent);
-    mu_jw_object_end(&o.w);
-    write_list(&v, &o.w, "weights", MU_Q_ROLES, write_weight);
-    write_list(&v, &o.w, "quota_configs", MU_Q_ROLES, write_quota);
-    mso_object_reply(&o, r->mso, x);
+    struct registrar_answer *a = PLUG_NEW(struct registrar_answer);
+    plug_pieces_init(&a->pieces, r->mso->host, x, MSO_JSON_MAX);
+    a->pieces.write = write_registrar;
+    a->pieces.destroy = destroy_registrar;
+    mso_script_of(req, &a->script);
+    mso_viewer_init(r, req, &a->viewer);
+    plug_leadership_note(&a->leadership, a->viewer.core);
+    a->agents = plug_read_begin(&a->viewer, MU_Q_AGENTS, NULL);
+    (void)mu_buf_puts(&a->pieces.out, a->script.begin);
+    mu_jw_init(&a->w, &a->pieces.out);
+    mu_jw_object_begin(&a->w);
+    plug_kv_object(&a->w, "master");
+    (void)plug_view(&a->viewer, MU_Q_MASTER, NULL, write_master_info, &a->w);
+    mu_jw_object_end(&a->w);
+    plug_kv_object(&a->w, "slaves");
+    plug_kv_array(&a->w, "slaves");
+    mso_send_pieces(r->mso, &a->pieces, a->script.type);
 }

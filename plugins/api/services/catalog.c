@@ -228,15 +228,28 @@ static void note_own_ports(void *arg, const void *data)
 
 void svl_catalog_open(struct svl_catalog *c)
 {
-    struct mu_strings ids = {0};
     c->must_read_all = c->must_read_scheduler = true;
     (void)c->core->query(c->core, MU_Q_PROCESS, NULL, note_own_ports, c);
     svl_masters_read(c);
-    (void)c->core->query(c->core, MU_Q_AGENTS, NULL, note_agent_id, &ids);
+    c->agent_reader = c->core->read_begin(c->core, MU_Q_AGENTS, NULL);
+    svl_catalog_read_agents(c);
+}
+
+void svl_catalog_read_agents(struct svl_catalog *c)
+{
+    enum { AGENTS_AT_ONCE = 128 };
+    struct mu_strings ids = {0};
+    int rc = c->core->read_next(c->agent_reader, AGENTS_AT_ONCE, note_agent_id, &ids);
     for (size_t i = 0; i < ids.count; i++) {
         svl_catalog_agent(c, ids.v[i]);
     }
     mu_strings_release(&ids);
+    if (rc == 1) {
+        return;
+    }
+    c->core->read_end(c->agent_reader);
+    c->agent_reader = NULL;
+    /* The agents tell the addresses of the frameworks. */
     (void)c->core->query(c->core, MU_Q_FRAMEWORKS, NULL, note_framework_id, &ids);
     for (size_t i = 0; i < ids.count; i++) {
         svl_catalog_framework(c, ids.v[i]);
@@ -253,6 +266,9 @@ bool svl_catalog_release_some(struct svl_catalog *c)
             destroy_task(c, c->tasks.first->value);
         }
         return false;
+    }
+    if (c->agent_reader != NULL) {
+        c->core->read_end(c->agent_reader);
     }
     svl_apps_release(c);
     mu_map_foreach_safe (e, &c->agents) {

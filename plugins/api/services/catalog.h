@@ -12,9 +12,12 @@
 
 #include "structs.h"
 
-/* Set the members from `host` to `arg` of a zeroed catalog first. Reads the agents, the
- * frameworks and the masters. The first svl_catalog_settle() reads the apps. */
+/* Set the members from `host` to `arg` of a zeroed catalog first. Reads the masters and
+ * the first agents. The first svl_catalog_settle() reads the apps. */
 void svl_catalog_open(struct svl_catalog *c);
+/* Read more agents, and after the last the frameworks. Call it while `agent_reader` is
+ * not NULL. */
+void svl_catalog_read_agents(struct svl_catalog *c);
 /* Release a part, without events and without queries. Returns true when nothing is left.
  * The struct may have been moved. */
 bool svl_catalog_release_some(struct svl_catalog *c);

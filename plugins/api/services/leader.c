@@ -271,7 +271,7 @@ on_let_go(void *arg, const char *instance, enum svcw_reason why, const char *phr
  * of an app, one after the other. */
 static void begin_withdrawals(struct svl_leader *l)
 {
-    while (l->doomed.first != NULL) {
+    while (l->doomed.first != NULL && l->catalog.agent_reader == NULL) {
         struct svl_task *t = mu_map_remove(&l->doomed, l->doomed.first->key);
         bool is_short =
             l->drain_ms > LAST_INSTANCE_MS && svl_instance_was_last(&l->catalog, t);
@@ -313,7 +313,9 @@ static bool take_task_event(struct svl_leader *l,
     if (!is_own) {
         traefik_meet(&l->traefik, t);
     }
-    bool has_hosts = l->expected.count + svl_feed_peers(l->feed)->count > 0;
+    /* An agent that has not been read yet may route traffic. */
+    bool has_hosts = l->expected.count + svl_feed_peers(l->feed)->count > 0 ||
+                     l->catalog.agent_reader != NULL;
     if (t->is_leaving && t->hold == HOLD_NONE &&
         (has_hosts || traefik_may_use(&l->traefik, t)) && l->drain_ms > 0 && may_hold) {
         set_hold(l, t, HOLD_ACTIVE);
@@ -331,12 +333,16 @@ static bool on_task_event(void *arg, const struct mu_task_event *ev)
     return take_task_event(l, id, ev, !l->is_replaying);
 }
 
-/* Fetch some of the tasks that existed when the leader woke up. */
-static void take_old_tasks(struct svl_leader *l, bool wants_all)
+/* Fetch some of the agents and tasks that existed when the leader woke up. */
+static void fill_catalog(struct svl_leader *l, bool wants_all)
 {
     l->is_replaying = true;
     do {
-        l->has_tasks = !l->core->report_tasks(l->core, &l->watcher, &l->place);
+        if (l->catalog.agent_reader != NULL) {
+            svl_catalog_read_agents(&l->catalog);
+        } else {
+            l->has_tasks = !l->core->report_tasks(l->core, &l->watcher, &l->place);
+        }
     } while (!l->has_tasks && (wants_all || l->host->has_time(l->host)));
     l->is_replaying = false;
     if (!l->has_tasks) {
@@ -543,7 +549,7 @@ static void catch_up(struct svl_leader *l, bool is_asked)
     svl_catalog_settle(&l->catalog);
     bool wants_all = is_asked && !l->is_open && has_at_most_tasks(l, SVL_ASKED_TASKS_MAX);
     if (!l->has_tasks) {
-        take_old_tasks(l, wants_all);
+        fill_catalog(l, wants_all);
     }
     if (l->catalog.has_apps && l->has_tasks && !l->is_open &&
         await_strangers(l, wants_all ? SVL_ASKED_TASKS_MAX : TURN_TASKS)) {

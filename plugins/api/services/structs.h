@@ -96,6 +96,7 @@ struct svl_catalog {
     void (*agent_changed)(void *arg, const struct svl_agent *a);
     void *arg;
 
+    struct mu_reader *agent_reader; /* NULL: all agents have been read */
     bool has_apps; /* the scheduler has loaded them, or this master has no scheduler */
     char *scheduler_id, *scheduler_name;
     uint32_t master_port, marathon_port; /* of this process; 0: none */

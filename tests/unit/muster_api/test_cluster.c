@@ -106,7 +106,7 @@ static void begin(struct world *w, struct plug_viewer *v)
 static void read_cluster(struct mst_cluster *c, const struct plug_viewer *v)
 {
     mst_cluster_init(c, v);
-    mst_cluster_read_nodes(c);
+    mst_cluster_plan_nodes(c);
     mst_cluster_plan_crowds(c, NULL);
     mst_cluster_plan_usage(c);
     while (mst_cluster_step(c)) {

@@ -590,6 +590,57 @@ static void a_request_makes_a_large_table_in_slices(void **state)
     assert_null(w.leader.retired);
 }
 
+static void end_two_of_the_vip(void)
+{
+    (void)world_task("K", "k3", 1, VIP(1, "/broker:1"), MU_ENDED);
+    (void)world_task("K", "k99", 1, VIP(1, "/broker:1"), MU_ENDED);
+}
+
+static void the_instances_of_a_vip_are_listed_in_steps(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 2000; i++) {
+        char id[16];
+        (void)snprintf(id, sizeof(id), "k%d", i == 1999 ? 99 : i + 100 * (i > 3));
+        (void)world_task("K", id, 1, VIP(1, "/broker:1"), MU_FIT);
+    }
+    assert_true(svl_leader_wake(&w.leader));
+    w.between_steps =
+        end_two_of_the_vip; /* after the first is listed, but not the last */
+    assert_has(world_report("view=brief"), "'instance_count':1999");
+}
+
+static void a_kill_waits_while_the_agents_are_read(void **state)
+{
+    (void)state;
+    run_web(2);
+    w.agents[2] = AGENT_ROUTING;
+    w.other_tasks = SVL_ASKED_TASKS_MAX + 1;
+    w.empty_agent_parts = 5;
+    w.is_busy = true;
+    assert_false(svl_leader_wake(&w.leader));
+    assert_true(world_task("F", WEB(1), 1, HTTP, MU_DOOMED));
+    world_run(0);
+    assert_true(w.leader.is_open);
+    assert_null(strstr(mu_buf_str(&w.said), "1: go"));
+}
+
+static void a_kill_waits_for_a_traefik_whose_first_answer_is_being_made(void **state)
+{
+    (void)state;
+    const struct mu_http_request req = {.peer = "10.0.2.1:1", .query = ""};
+    world_put(
+        "{'id':'/"
+        "web','portDefinitions':[{'port':1,'name':'http'}],'expose':[{'host':'a.org'}]}");
+    (void)world_task("F", WEB(1), 1, HTTP, MU_FIT);
+    assert_true(svl_leader_wake(&w.leader));
+    struct traefik_answer *a = traefik_answer_begin(&w.leader.traefik, &req);
+    assert_false(traefik_answer_step(a));
+    assert_true(world_task("F", WEB(1), 1, HTTP, MU_DOOMED));
+    assert_null(traefik_answer_end(a, &w.text));
+    assert_has(w.text.data, "10.0.0.1:31000");
+}
+
 static void the_table_opens_after_the_search_for_strangers(void **state)
 {
     (void)state;
@@ -662,6 +713,9 @@ int main(void)
         WORLD_TEST(the_first_snapshot_waits_for_all_tasks_that_existed),
         WORLD_TEST(a_request_makes_a_large_table_in_slices),
         WORLD_TEST(the_table_opens_after_the_search_for_strangers),
+        WORLD_TEST(a_kill_waits_while_the_agents_are_read),
+        WORLD_TEST(the_instances_of_a_vip_are_listed_in_steps),
+        WORLD_TEST(a_kill_waits_for_a_traefik_whose_first_answer_is_being_made),
         WORLD_TEST(a_slow_or_rude_host_is_cut_alone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -273,11 +273,13 @@ fake_begin(const struct mu_core *c, uint32_t type, const char *key)
 static int fake_next(struct mu_reader *r, size_t max, mu_row_cb cb, void *arg)
 {
     (void)max;
-    if (w.empty_parts > 0) {
-        w.empty_parts--;
+    int *empty = r->type == MU_Q_AGENTS ? &w.empty_agent_parts : &w.empty_parts;
+    if (*empty > 0) {
+        --*empty;
         return 1;
     }
-    return fake_query(NULL, r->type, NULL, cb, arg);
+    (void)fake_query(NULL, r->type, NULL, cb, arg);
+    return 0;
 }
 
 static void fake_end(struct mu_reader *r)

@@ -437,7 +437,7 @@ void mst_on_app(void *arg, struct mu_http_exchange *x, const struct mu_http_requ
     wr->survey.answer = answer;
     wr->survey.release = release;
     mst_array_begin(&wr->tasks);
-    mst_cluster_read_nodes(c);
+    mst_cluster_plan_nodes(c);
     /* The longest walk comes first, so that the tasks in the answer are fresh. */
     plan_failures(wr);
     mst_cluster_plan_crowds(c, wr->id);

@@ -209,7 +209,7 @@ void mst_on_apps(void *arg, struct mu_http_exchange *x, const struct mu_http_req
         memcpy(l->group, "/", 2);
     }
     l->survey.answer = answer;
-    mst_cluster_read_nodes(&l->survey.cluster);
+    mst_cluster_plan_nodes(&l->survey.cluster);
     mst_cluster_plan_crowds(&l->survey.cluster, NULL);
     mst_cluster_plan_usage(&l->survey.cluster);
     mst_survey_run(&l->survey);

@@ -175,7 +175,7 @@ static void begin_look(struct look *l)
     plug_viewer_init_all(&all, m->host, m->core);
     mst_cluster_release(cluster);
     mst_cluster_init(cluster, &all);
-    mst_cluster_read_nodes(cluster);
+    mst_cluster_plan_nodes(cluster);
     mst_cluster_plan_crowds(cluster, NULL);
     mst_cluster_plan_usage(cluster);
 }

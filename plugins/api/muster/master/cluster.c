@@ -62,8 +62,14 @@ static void on_agent(void *arg, const void *row)
     struct mst_node *n = index_add(&c->nodes, sizeof(*n));
     n->id = keep(c, a->id);
     n->host = keep(c, a->hostname);
-    *(const char **)index_add(&c->node_ids, sizeof(n->id)) = n->id;
     n->is_draining = a->connected && a->drain == MU_DRAINING;
+    c->has_drains = c->has_drains || n->is_draining;
+    if (a->waiting_for != NULL) {
+        *(struct mst_node_trouble *)index_add(
+            &c->troubles, sizeof(struct mst_node_trouble)) = (struct mst_node_trouble){
+            n->host, keep(c, a->waiting_for),
+            (!a->active && !a->connected) || a->drain == MU_DRAINING};
+    }
     /* The core's count includes tasks that are hidden from the user, so use it only if
      * the viewer sees all tasks. */
     n->tasks = c->viewer.sees_all ? (uint32_t)a->task_count : 0;
@@ -301,6 +307,11 @@ void mst_cluster_plan(
     }
 }
 
+void mst_cluster_plan_nodes(struct mst_cluster *c)
+{
+    mst_cluster_plan(c, MU_Q_AGENTS, NULL, on_agent, c);
+}
+
 void mst_cluster_plan_crowds(struct mst_cluster *c, const char *app_id)
 {
     mst_cluster_plan(c, MU_Q_APP_TASKS, app_id, on_app_task, c);
@@ -309,10 +320,7 @@ void mst_cluster_plan_crowds(struct mst_cluster *c, const char *app_id)
 
 void mst_cluster_plan_usage(struct mst_cluster *c)
 {
-    const struct mst_node *nodes = c->nodes.v;
-    for (size_t i = 0; i < c->nodes.count; i++) {
-        add_pass(c, (struct pass){nodes[i].id, MU_Q_USAGE, on_usage, c});
-    }
+    mst_cluster_plan(c, MU_Q_USAGE, NULL, on_usage, c);
 }
 
 void mst_cluster_plan_counts(struct mst_cluster *c, const char *framework_id)
@@ -325,15 +333,8 @@ void mst_cluster_plan_counts(struct mst_cluster *c, const char *framework_id)
 
 void mst_cluster_plan_drains(struct mst_cluster *c)
 {
-    const struct mst_node *nodes = c->nodes.v;
-    bool is_needed = false;
-    for (size_t i = 0; i < c->nodes.count; i++) {
-        is_needed = is_needed || nodes[i].is_draining;
-    }
-    if (is_needed) {
-        mst_cluster_plan(c, MU_Q_APP_TASKS, NULL, on_staying, c);
-        mst_cluster_plan(c, MU_Q_POD_INSTANCES, NULL, on_staying, c);
-    }
+    mst_cluster_plan(c, MU_Q_APP_TASKS, NULL, on_staying, c);
+    mst_cluster_plan(c, MU_Q_POD_INSTANCES, NULL, on_staying, c);
 }
 
 /* Returns the same as plug_read_next(). */
@@ -344,7 +345,13 @@ static int read_part(struct mst_cluster *c, const struct pass *p)
      * hidden tasks. This reveals nothing about a hidden task, because only visible apps
      * have a crowd. Usage is missing until the agents have reported it. */
     if (p->type == MU_Q_USAGE) {
-        (void)core->query(core, p->type, p->key, p->cb, p->arg);
+        const struct mst_node *nodes = c->nodes.v;
+        if (c->next_node < c->nodes.count) {
+            (void)core->query(core, p->type, nodes[c->next_node++].id, p->cb, p->arg);
+        }
+        return c->next_node < c->nodes.count;
+    }
+    if (p->cb == on_staying && !c->has_drains) {
         return 0;
     }
     if (c->reader == NULL) {
@@ -370,6 +377,10 @@ bool mst_cluster_step(struct mst_cluster *c)
         c->status = rc;
     }
     /* The rows come in the order of the core. index_find() needs them sorted by id. */
+    if (p.cb == on_agent) {
+        c->room.is_unknown = rc < 0;
+        index_sort(&c->nodes);
+    }
     if (p.cb == on_app_task) {
         index_sort(&c->crowds);
     }
@@ -384,12 +395,6 @@ bool mst_cluster_step(struct mst_cluster *c)
 void mst_cluster_init(struct mst_cluster *c, const struct plug_viewer *v)
 {
     *c = (struct mst_cluster){.viewer = *v};
-}
-
-void mst_cluster_read_nodes(struct mst_cluster *c)
-{
-    c->room.is_unknown = plug_view(&c->viewer, MU_Q_AGENTS, NULL, on_agent, c) < 0;
-    index_sort(&c->nodes);
 }
 
 int mst_cluster_complete(struct mst_cluster *c)
@@ -409,7 +414,7 @@ void mst_cluster_release(struct mst_cluster *c)
     mu_strings_release(&c->texts);
     mst_room_release(&c->room);
     free(c->nodes.v);
-    free(c->node_ids.v);
+    free(c->troubles.v);
     free(c->frameworks.v);
     free(c->queued.v);
     free(c->crowds.v);

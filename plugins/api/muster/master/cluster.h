@@ -35,6 +35,14 @@ struct mst_node {
     const char *staying_app, *staying_why;
 };
 
+/* An agent that waits for something, or takes no tasks. */
+struct mst_node_trouble {
+    const char *host, *text;
+    /* While the agent is away or draining, the text names what has to happen. Otherwise
+     * it describes what is wrong with the agent. */
+    bool waits;
+};
+
 struct mst_cluster {
     struct plug_viewer viewer; /* decides which objects are included */
     int64_t now_ms;
@@ -42,21 +50,22 @@ struct mst_cluster {
     struct mu_strings texts;
     struct mst_room room;
     struct mst_index nodes;       /* struct mst_node */
-    struct mst_index node_ids;    /* const char *, in the order of the core */
+    struct mst_index troubles;    /* struct mst_node_trouble, in the order of the core */
     struct mst_index frameworks;  /* their visible tasks; see mst_cluster_plan_counts() */
     struct mst_index queued;      /* struct mst_queued */
     struct mst_index crowds;      /* struct mst_crowd */
     struct mst_index deployments; /* struct mst_deployment */
     struct mst_index passes;      /* the planned views, in their order */
-    size_t next_pass;
+    size_t next_pass, next_node;  /* next_node: whose usage is read next */
+    bool has_drains;
     struct plug_reader *reader; /* of that pass; NULL: not begun */
     int status;                 /* the first error of the app scheduler's views */
 };
 
 /* c must not move afterwards. The caller releases it. */
 void mst_cluster_init(struct mst_cluster *c, const struct plug_viewer *v);
-/* Read the agents at once. The plans below that concern nodes need them. */
-void mst_cluster_read_nodes(struct mst_cluster *c);
+/* Plan to read the agents. The plans below that concern nodes must come later. */
+void mst_cluster_plan_nodes(struct mst_cluster *c);
 /* Plan to pass the rows of a view to cb. The arguments are those of plug_view(). */
 void mst_cluster_plan(
     struct mst_cluster *c, uint32_t type, const char *key, mu_row_cb cb, void *arg);

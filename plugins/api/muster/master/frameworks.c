@@ -123,7 +123,7 @@ void mst_on_framework(void *arg,
     l->tasks.page = page;
     l->survey.answer = answer_one;
     l->survey.release = release;
-    mst_cluster_read_nodes(&l->survey.cluster);
+    mst_cluster_plan_nodes(&l->survey.cluster);
     mst_cluster_plan_counts(&l->survey.cluster, req->params[0]);
     mst_task_list_plan(&l->tasks, &l->survey.cluster);
     mst_survey_run(&l->survey);

@@ -218,7 +218,7 @@ static enum step write_host(struct answer *a)
         return STEP_END;
     }
     mst_cluster_init(&a->rows.cluster, &a->viewer);
-    mst_cluster_read_nodes(&a->rows.cluster);
+    mst_cluster_plan_nodes(&a->rows.cluster);
     mst_cluster_plan_crowds(&a->rows.cluster, NULL);
     mst_cluster_plan_usage(&a->rows.cluster);
     mst_cluster_plan_counts(&a->rows.cluster, NULL);
@@ -246,12 +246,15 @@ static enum step write_apps(struct answer *a)
     }
     a->gauge = 0;
     release_rows(&a->rows);
-    (void)plug_view(&a->viewer, MU_Q_AGENTS, NULL, on_agent, &a->rows);
+    mst_cluster_plan(&a->rows.cluster, MU_Q_AGENTS, NULL, on_agent, &a->rows);
     return STEP_AGENTS;
 }
 
 static enum step write_agents(struct answer *a)
 {
+    if (mst_cluster_step(&a->rows.cluster)) {
+        return STEP_AGENTS;
+    }
     write_gauge(&a->pieces.out, &a->rows, "agent", of_agents, a->gauge++);
     return a->gauge < AGENT_GAUGES ? STEP_AGENTS : STEP_END;
 }

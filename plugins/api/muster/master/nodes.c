@@ -141,7 +141,7 @@ begin(struct mst *m, struct mu_http_exchange *x, mu_http_handler_cb handler)
     struct list *l = mst_survey_create(m, x, handler, sizeof(*l));
     struct mst_cluster *c = &l->survey.cluster;
     l->survey.release = release;
-    mst_cluster_read_nodes(c);
+    mst_cluster_plan_nodes(c);
     mst_cluster_plan_counts(c, NULL);
     mst_cluster_plan_usage(c);
     mst_cluster_plan_drains(c);
@@ -174,13 +174,10 @@ void mst_on_nodes(void *arg,
     }
     struct list *l = begin(arg, x, mst_on_nodes);
     struct mst_cluster *c = &l->survey.cluster;
-    const char *const *ids = c->node_ids.v;
     mst_array_begin(&l->nodes);
     l->w = &l->nodes.w;
     l->survey.answer = answer_all;
-    for (size_t i = 0; i < c->node_ids.count; i++) {
-        mst_cluster_plan(c, MU_Q_AGENTS, ids[i], on_agent, l);
-    }
+    mst_cluster_plan(c, MU_Q_AGENTS, NULL, on_agent, l);
     mst_survey_run(&l->survey);
 }
 

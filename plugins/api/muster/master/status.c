@@ -94,19 +94,17 @@ static void app_problems(struct summary *s)
     }
 }
 
-static void on_agent(void *arg, const void *row)
+static void node_problems(struct summary *s)
 {
-    struct summary *s = arg;
-    const struct mu_agent_row *a = row;
-    struct mu_buf prefix;
-    mu_buf_init(&prefix, 1024);
-    /* While the agent is away or draining, waiting_for names what has to happen, so it
-     * needs the prefix "waits for". Otherwise waiting_for describes what is wrong with
-     * the agent. */
-    bool waits = (!a->active && !a->connected) || a->drain == MU_DRAINING;
-    (void)mu_buf_printf(&prefix, "agent %s: %s", a->hostname, waits ? "waits for " : "");
-    problem(s, mu_buf_str(&prefix), a->waiting_for);
-    mu_buf_release(&prefix);
+    const struct mst_node_trouble *all = s->cluster->troubles.v;
+    for (size_t i = 0; i < s->cluster->troubles.count; i++) {
+        struct mu_buf prefix;
+        mu_buf_init(&prefix, 1024);
+        (void)mu_buf_printf(&prefix, "agent %s: %s", all[i].host,
+                            all[i].waits ? "waits for " : "");
+        problem(s, mu_buf_str(&prefix), all[i].text);
+        mu_buf_release(&prefix);
+    }
 }
 
 static void on_registry(void *arg, const void *row)
@@ -134,8 +132,8 @@ static void on_master(void *arg, const void *row)
     struct summary *s = arg;
     const struct mu_master_row *r = row;
     problem(s, "the master waits for ", r->waiting_for);
-    /* Unreachable agents are not in the view MU_Q_AGENTS, so on_agent() does not report
-     * them. */
+    /* Unreachable agents are not in the view MU_Q_AGENTS, so node_problems() does not
+     * report them. */
     if (r->agents_unreachable > 0) {
         struct trouble hosts = {0};
         struct mu_buf text;
@@ -296,7 +294,7 @@ static void read_summary(struct summary *s, const struct status_survey *metrics)
     (void)plug_view(v, MU_Q_REGISTRY, NULL, on_registry, s);
     metric_problems(s, metrics);
     (void)plug_view(v, MU_Q_SCHEDULER, NULL, on_scheduler, s);
-    (void)plug_view(v, MU_Q_AGENTS, NULL, on_agent, s);
+    node_problems(s);
     /* While the app scheduler loads, there are no apps to report. on_scheduler() has
      * already reported the loading as a problem. */
     if (mst_cluster_complete(s->cluster) == 0) {
@@ -376,7 +374,7 @@ void mst_on_status(void *arg,
     struct mst_survey *s =
         mst_survey_create(arg, x, mst_on_status, sizeof(struct status_survey));
     s->answer = read_metrics;
-    mst_cluster_read_nodes(&s->cluster);
+    mst_cluster_plan_nodes(&s->cluster);
     mst_cluster_plan_crowds(&s->cluster, NULL);
     mst_cluster_plan_counts(&s->cluster, NULL);
     mst_survey_run(s);

@@ -152,7 +152,7 @@ void mst_on_tasks(void *arg,
     filter->framework = given(r->framework);
     r->survey.answer = answer;
     r->survey.release = release;
-    mst_cluster_read_nodes(&r->survey.cluster);
+    mst_cluster_plan_nodes(&r->survey.cluster);
     mst_task_list_plan(&r->list, &r->survey.cluster);
     mst_survey_run(&r->survey);
 }

@@ -42,7 +42,7 @@ static enum mst_volume_state state_of(const struct mu_home_row *h)
            : h->task_id != NULL    ? MST_USED
            : !h->is_wanted         ? MST_IDLE
            : !h->is_made           ? MST_CREATING
-                                   : MST_WAITING;
+                                   : MST_AWAITED;
 }
 
 static void on_home(void *arg, const void *row)

@@ -10,7 +10,7 @@
  * apps. */
 enum mst_volume_state {
     MST_USED,
-    MST_WAITING,
+    MST_AWAITED,
     MST_CREATING,
     MST_IDLE,
     MST_RESTORING,

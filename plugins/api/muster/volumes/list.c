@@ -7,6 +7,7 @@
 #include "common/json_members.h"
 #include "common/retention.h"
 #include "master/leader.h"
+#include "master/survey.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
 #include "volumes/inventory.h"
@@ -80,7 +81,7 @@ void mst_write_volumes(struct mu_jw *w,
 static void write_volume(const struct writer *wr, const struct mst_volume *v)
 {
     static const char *const states[] = {
-        [MST_USED] = "used", [MST_WAITING] = "waiting",     [MST_CREATING] = "creating",
+        [MST_USED] = "used", [MST_AWAITED] = "waiting",     [MST_CREATING] = "creating",
         [MST_IDLE] = "idle", [MST_RESTORING] = "restoring", [MST_RELEASING] = "releasing",
         [MST_KEPT] = "kept", [MST_UNKNOWN] = "unknown",     [MST_OTHER] = "other"};
     struct mu_jw *w = wr->w;
@@ -119,50 +120,72 @@ static bool is_below(const char *app_id, const char *id)
            (len == 0 || app_id[len + 1] == '\0' || app_id[len + 1] == '/');
 }
 
+struct request {
+    struct mst_survey survey;
+    struct mst_array away_hosts;
+    char app[MST_TEXT_MAX];
+};
+
 static void on_agent(void *arg, const void *row)
 {
-    const struct writer *wr = arg;
+    struct request *rq = arg;
     const struct mu_agent_row *a = row;
     struct plug_retention r;
-    plug_retention_of(wr->viewer->core, a->id, a->hostname, &r);
+    plug_retention_of(rq->survey.m->core, a->id, a->hostname, &r);
     if (!r.is_known) {
-        mu_jw_string(wr->w, a->hostname);
+        mu_jw_string(&rq->away_hosts.w, a->hostname);
     }
+}
+
+static enum mst_progress answer(struct mst_survey *s)
+{
+    struct request *rq = (struct request *)s;
+    struct mst_inventory all;
+    int rc = mst_inventory_read(&s->cluster.viewer, &all);
+    if (rc < 0) {
+        mst_inventory_release(&all);
+        mst_refuse_code(s->m, s->x, rc);
+        return MST_ANSWERED;
+    }
+    struct mst_object o;
+    struct writer wr = {&o.w, &s->cluster.viewer};
+    mst_object_begin(&o);
+    plug_kv_array(&o.w, "volumes");
+    for (size_t i = 0; i < all.count; i++) {
+        if (rq->app[0] == '\0' || is_below(all.v[i].app_id, rq->app)) {
+            write_volume(&wr, &all.v[i]);
+        }
+    }
+    mu_jw_array_end(&o.w);
+    mst_array_write(&rq->away_hosts, &o.w, "awayHosts");
+    mst_object_reply(&o, s->m, s->x);
+    mst_inventory_release(&all);
+    return MST_ANSWERED;
+}
+
+static void release(struct mst_survey *s)
+{
+    mst_array_drop(&((struct request *)s)->away_hosts);
 }
 
 void mst_on_volumes(void *arg,
                     struct mu_http_exchange *x,
                     const struct mu_http_request *req)
 {
-    struct mst *m = arg;
-    char app[MST_TEXT_MAX];
-    struct plug_viewer viewer;
-    struct mst_inventory all;
-    if (!mst_lead(m, x, mst_on_volumes) || !mst_get_text(m, x, "app", app)) {
+    (void)req;
+    if (!mst_lead(arg, x, mst_on_volumes)) {
         return;
     }
-    mst_viewer_init(m, req, &viewer);
-    int rc = mst_inventory_read(&viewer, &all);
-    if (rc < 0) {
-        mst_inventory_release(&all);
-        mst_refuse_code(m, x, rc);
+    struct request *rq = mst_survey_create(arg, x, mst_on_volumes, sizeof(*rq));
+    if (!mst_get_text(arg, x, "app", rq->app)) {
+        mst_survey_destroy(&rq->survey);
         return;
     }
-    struct mst_object o;
-    struct writer wr = {&o.w, &viewer};
-    mst_object_begin(&o);
-    plug_kv_array(&o.w, "volumes");
-    for (size_t i = 0; i < all.count; i++) {
-        if (app[0] == '\0' || is_below(all.v[i].app_id, app)) {
-            write_volume(&wr, &all.v[i]);
-        }
-    }
-    mu_jw_array_end(&o.w);
-    plug_kv_array(&o.w, "awayHosts");
+    rq->survey.answer = answer;
+    rq->survey.release = release;
+    mst_array_begin(&rq->away_hosts);
     /* A process without a master has neither view. */
-    (void)plug_view(&viewer, MU_Q_AGENTS, NULL, on_agent, &wr);
-    (void)plug_view(&viewer, MU_Q_UNREACHABLE_AGENTS, NULL, on_agent, &wr);
-    mu_jw_array_end(&o.w);
-    mst_object_reply(&o, m, x);
-    mst_inventory_release(&all);
+    mst_cluster_plan(&rq->survey.cluster, MU_Q_AGENTS, NULL, on_agent, rq);
+    mst_cluster_plan(&rq->survey.cluster, MU_Q_UNREACHABLE_AGENTS, NULL, on_agent, rq);
+    mst_survey_run(&rq->survey);
 }
