@@ -8,6 +8,7 @@
 
 #include <muster/json_writer.h>
 
+#include "common/alloc.h"
 #include "common/json_members.h"
 #include "common/task_key.h"
 #include "definitions/app_id.h"
@@ -22,17 +23,44 @@
 #include "requests/pages.h"
 #include "rows/task_row.h"
 
-enum { IDS_MAX = 100000 };
+enum { IDS_MAX = 100000, TASKS_AT_ONCE = 64 };
 
+/* The state of a call, which finds its tasks in slices. */
 struct kill {
     struct mrt_call *c;
-    const char *host;                /* only tasks on this host; NULL: all */
-    const char *app_id;              /* only tasks of this app; NULL: all */
-    const struct mu_strings *wanted; /* only these ids, equal ones adjacent; NULL: all */
-    const char *id;                  /* the one of them that is being looked up */
-    struct mu_strings ids;           /* the tasks that were found */
-    struct mu_jw w;                  /* into c->body */
+    /* The tasks of one app are selected by their host, unless `has_ids` is set. */
+    const char *app_id; /* NULL: all apps and pods */
+    bool has_host, has_ids;
+    char host[MRT_NAME_MAX];
+    struct mu_strings wanted; /* equal ids are adjacent */
+    /* The progress: of the reader, or through `wanted` for apps and then for pods. */
+    struct plug_reader *reader;
+    size_t looked_up;
+    const char *id;        /* that is being looked up */
+    struct mu_strings ids; /* the tasks that were found */
+    struct mu_jw w;        /* into c->body */
 };
+
+static void destroy_kill(void *state)
+{
+    struct kill *k = state;
+    plug_read_end(k->reader);
+    mu_strings_release(&k->wanted);
+    mu_strings_release(&k->ids);
+    free(k);
+}
+
+static struct kill *begin_kill(struct mrt_call *c, const char *app_id, bool has_ids)
+{
+    struct kill *k = PLUG_NEW(struct kill);
+    *k = (struct kill){.c = c, .app_id = app_id, .has_ids = has_ids};
+    c->state = k;
+    c->destroy_state = destroy_kill;
+    mu_jw_init(&k->w, &c->body);
+    mu_jw_object_begin(&k->w);
+    plug_kv_array(&k->w, "tasks");
+    return k;
+}
 
 static int compare_texts(const void *a, const void *b)
 {
@@ -42,7 +70,7 @@ static int compare_texts(const void *a, const void *b)
 
 static bool is_meant(const struct kill *k, const struct mu_app_task_row *t)
 {
-    if (k->host != NULL && (t->host == NULL || strcmp(t->host, k->host) != 0)) {
+    if (k->has_host && (t->host == NULL || strcmp(t->host, k->host) != 0)) {
         return false;
     }
     /* The id of a pod's container would find its instance a second time. */
@@ -112,75 +140,79 @@ static void on_home(void *arg, const void *row)
 {
     struct kill *k = arg;
     const struct mu_home_row *h = row;
-    bool is_meant = h->task_id == NULL && k->wanted == NULL &&
-                    (k->host == NULL || strcmp(h->host, k->host) == 0);
+    bool is_meant = h->task_id == NULL && !k->has_ids &&
+                    (!k->has_host || strcmp(h->host, k->host) == 0);
     if (is_meant) {
         mu_strings_add(&k->ids, h->id);
     }
 }
 
-static int view_tasks(struct kill *k, enum mu_query_type type)
+/* Returns 1 if more follows, 0 at the end, or a negative code. */
+static int find_some(struct kill *k)
 {
     const struct plug_viewer *v = &k->c->rq.viewer;
-    if (k->wanted == NULL) {
-        return plug_view(v, type, k->app_id, on_task, k);
-    }
-    int rc = 0;
-    for (size_t i = 0; i < k->wanted->count && rc >= 0; i++) {
-        struct plug_task_key key;
-        k->id = k->wanted->v[i];
-        if (i == 0 || strcmp(k->id, k->wanted->v[i - 1]) != 0) {
-            rc = plug_view(v, type, plug_task_key(k->id, &key), on_task, k);
+    if (!k->has_ids) {
+        if (k->reader == NULL) {
+            k->reader = plug_read_begin(v, MU_Q_APP_TASKS, k->app_id);
         }
+        return plug_read_next(k->reader, TASKS_AT_ONCE, on_task, k);
     }
-    return rc;
+    size_t count = k->wanted.count;
+    if (k->looked_up == (k->app_id != NULL ? count : 2 * count)) {
+        return 0;
+    }
+    struct plug_task_key key;
+    uint32_t type = k->looked_up < count ? MU_Q_APP_TASKS : MU_Q_POD_INSTANCES;
+    size_t i = k->looked_up++ % count;
+    k->id = k->wanted.v[i];
+    int rc = i > 0 && strcmp(k->id, k->wanted.v[i - 1]) == 0
+                 ? 0
+                 : plug_view(v, type, plug_task_key(k->id, &key), on_task, k);
+    return rc < 0 ? rc : 1;
 }
 
-/* Find the tasks that the request selects, and write them as a list to c->body. If app_id
- * is NULL, search all apps and pods. */
-static int find_tasks(struct kill *k, const char *app_id)
+/* Find the tasks that the request selects, and write them as a list to c->body. If this
+ * returns false, the call has been answered or has paused. */
+static bool find_tasks(struct kill *k)
 {
     struct mrt_call *c = k->c;
-    mu_jw_init(&k->w, &c->body);
-    mu_jw_object_begin(&k->w);
-    plug_kv_array(&k->w, "tasks");
-    k->app_id = app_id;
-    int rc = view_tasks(k, MU_Q_APP_TASKS);
-    /* Search the instances of pods too. The task id of a pod's container selects the
-     * whole instance. */
-    if (rc >= 0 && app_id == NULL) {
-        rc = view_tasks(k, MU_Q_POD_INSTANCES);
+    int rc;
+    while ((rc = find_some(k)) == 1) {
+        if (mrt_call_pauses(c)) {
+            return false;
+        }
     }
-    if (rc >= 0 && app_id != NULL && mrt_query_flag(c->rq.http, "wipe", false)) {
-        rc = plug_view(&c->rq.viewer, MU_Q_HOMES, app_id, on_home, k);
+    if (rc >= 0 && k->app_id != NULL && mrt_query_flag(c->rq.http, "wipe", false)) {
+        rc = plug_view(&c->rq.viewer, MU_Q_HOMES, k->app_id, on_home, k);
     }
     mu_jw_array_end(&k->w);
     mu_jw_object_end(&k->w);
-    return rc == MU_E_NOT_FOUND ? 0 : rc;
+    if (rc < 0 && rc != MU_E_NOT_FOUND) {
+        mrt_call_not_ready(c, rc);
+        return false;
+    }
+    return true;
 }
 
 void mrt_app_tasks_kill(struct mrt_call *c)
 {
-    char host[MRT_NAME_MAX];
-    struct kill k = {.c = c};
-    if (!check_options(c) || !mrt_call_require_app(c)) {
-        return;
+    struct kill *k = c->state;
+    if (k == NULL) {
+        if (!check_options(c) || !mrt_call_require_app(c)) {
+            return;
+        }
+        k = begin_kill(c, c->rq.id, false);
+        int n = mu_http_query_get(c->rq.http->query, "host", 0, k->host, sizeof(k->host));
+        if (n < 0 && n != MU_E_NOT_FOUND) {
+            mrt_call_refuse(c, 422, "The host's name is not readable.");
+            return;
+        }
+        /* Marathon's rule: "*" means every host. */
+        k->has_host = n >= 0 && strcmp(k->host, "*") != 0;
     }
-    int n = mu_http_query_get(c->rq.http->query, "host", 0, host, sizeof(host));
-    /* Marathon's rule: "*" means every host. */
-    if (n >= 0 && strcmp(host, "*") != 0) {
-        k.host = host;
-    } else if (n < 0 && n != MU_E_NOT_FOUND) {
-        mrt_call_refuse(c, 422, "The host's name is not readable.");
-        return;
+    if (find_tasks(k)) {
+        submit_kill(k);
     }
-    int rc = find_tasks(&k, c->rq.id);
-    if (rc < 0) {
-        mrt_call_not_ready(c, rc);
-    } else {
-        submit_kill(&k);
-    }
-    mu_strings_release(&k.ids);
 }
 
 /* Turn {"tasks":[T]} into {"task":T}, in place. */
@@ -200,28 +232,28 @@ static void make_single(struct mu_buf *body)
 
 void mrt_app_task_kill(struct mrt_call *c)
 {
-    struct mrt_task_ref ref;
-    struct mu_strings wanted = {0};
-    struct kill k = {.c = c, .wanted = &wanted};
-    if (!check_options(c) || !mrt_call_require_app(c)) {
+    struct kill *k = c->state;
+    if (k == NULL) {
+        if (!check_options(c) || !mrt_call_require_app(c)) {
+            return;
+        }
+        struct mrt_task_ref ref;
+        k = begin_kill(c, c->rq.id, true);
+        mu_strings_add(&k->wanted, c->rq.sub);
+        if (mrt_task_id_parse(c->rq.sub, &ref) == 0) {
+            /* Clients may name a task by its instance id, which they find in events. */
+            mu_strings_add(&k->wanted, ref.task_id);
+        }
+    }
+    if (!find_tasks(k)) {
         return;
     }
-    mu_strings_add(&wanted, c->rq.sub);
-    if (mrt_task_id_parse(c->rq.sub, &ref) == 0) {
-        /* Clients may name a task by its instance id, which they find in events. */
-        mu_strings_add(&wanted, ref.task_id);
-    }
-    int rc = find_tasks(&k, c->rq.id);
-    if (rc < 0) {
-        mrt_call_not_ready(c, rc);
-    } else if (k.ids.count == 0) {
+    if (k->ids.count == 0) {
         mrt_call_refuse(c, 404, "Task '%s' does not exist", c->rq.sub);
     } else {
         make_single(&c->body);
-        submit_kill(&k);
+        submit_kill(k);
     }
-    mu_strings_release(&wanted);
-    mu_strings_release(&k.ids);
 }
 
 /* Read the task ids of the body, convert them to Muster's form, and sort them. If this
@@ -276,20 +308,15 @@ static bool read_ids(struct mrt_call *c, struct mu_strings *out)
 
 void mrt_tasks_delete(struct mrt_call *c)
 {
-    struct mu_strings wanted = {0};
+    if (c->state == NULL &&
+        !(check_options(c) && read_ids(c, &begin_kill(c, NULL, true)->wanted))) {
+        return;
+    }
     /* Ids of tasks that do not exist are ignored, as in Marathon. A task may have ended
      * since the client read the list of tasks. */
-    struct kill k = {.c = c, .wanted = &wanted};
-    if (check_options(c) && read_ids(c, &wanted)) {
-        int rc = find_tasks(&k, NULL);
-        if (rc < 0) {
-            mrt_call_not_ready(c, rc);
-        } else {
-            submit_kill(&k);
-        }
+    if (find_tasks(c->state)) {
+        submit_kill(c->state);
     }
-    mu_strings_release(&k.ids);
-    mu_strings_release(&wanted);
 }
 
 /* GET of tasks, as JSON or as the text lists of endpoints. */
