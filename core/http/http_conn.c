@@ -945,24 +945,31 @@ static void on_idle(uv_idle_t *idle)
 {
     struct http_server *s = idle->data;
     /* Work that is added meanwhile waits for the next iteration of the event loop. */
-    struct mu_list todo;
+    struct mu_list todo, skipped;
     mu_list_init(&todo);
+    mu_list_init(&skipped);
     mu_list_splice(&todo, &s->deferred);
     struct mu_list *node;
-    unsigned done = 0, ended = 0;
+    unsigned done = 0, ended = 0, late_pieces = 0;
     turn_begin_work("sending answers");
     /* The handlers learn about an end later, from libuv. So limit the ends by number. */
     while (ended < 2 * AT_ONCE && (done++ < AT_ONCE || turn_has_time()) &&
            (node = mu_list_pop(&todo)) != NULL) {
         struct http_conn *c = mu_list_entry(node, struct http_conn, deferred_link);
         unsigned what = c->deferred;
+        /* Even the smallest piece of a long answer may take a millisecond. */
+        if ((what & DEFER_DRAIN) != 0 && turn_is_late() && ++late_pieces > 3) {
+            mu_list_append(&skipped, node);
+            continue;
+        }
         c->deferred = 0;
         ended += (what & DEFER_END) != 0;
         run_deferred(c, what);
     }
     /* The work that is left comes first in the next turn. */
-    mu_list_splice(&todo, &s->deferred);
-    mu_list_splice(&s->deferred, &todo);
+    mu_list_splice(&skipped, &todo);
+    mu_list_splice(&skipped, &s->deferred);
+    mu_list_splice(&s->deferred, &skipped);
     if (mu_list_empty(&s->deferred)) {
         (void)uv_idle_stop(&s->idle); /* always 0 */
     }

@@ -102,11 +102,15 @@ bool turn_has_time(void)
     return rt_clock_now_us() < slice_end_us;
 }
 
-bool turn_is_too_late_for(uint64_t asked_us)
+bool turn_is_late(void)
 {
     const struct turn_watch *w = watch;
-    return w != NULL && w->names > 0 && asked_us >= w->began_us &&
-           rt_clock_now_us() - w->began_us >= LATE_US;
+    return w != NULL && w->names > 0 && rt_clock_now_us() - w->began_us >= LATE_US;
+}
+
+bool turn_is_too_late_for(uint64_t asked_us)
+{
+    return watch != NULL && asked_us >= watch->began_us && turn_is_late();
 }
 
 static int longer_first(const void *a, const void *b)

@@ -26,8 +26,10 @@
 void turn_begin_work(const char *what);
 /* False if the slice is over. */
 bool turn_has_time(void);
+/* True if the turn has lasted 9 ms. */
+bool turn_is_late(void);
 /* True if work that was asked for at this time (rt_clock_now_us()) should wait for the
- * next turn: the turn has lasted 9 ms, and has itself asked for the work. */
+ * next turn: the turn is late, and has itself asked for the work. */
 bool turn_is_too_late_for(uint64_t asked_us);
 
 struct turn_watch;
