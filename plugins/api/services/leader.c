@@ -333,16 +333,12 @@ static bool on_task_event(void *arg, const struct mu_task_event *ev)
     return take_task_event(l, id, ev, !l->is_replaying);
 }
 
-/* Fetch some of the agents and tasks that existed when the leader woke up. */
-static void fill_catalog(struct svl_leader *l, bool wants_all)
+/* Fetch some of the tasks that existed when the leader woke up. */
+static void take_old_tasks(struct svl_leader *l, bool wants_all)
 {
     l->is_replaying = true;
     do {
-        if (l->catalog.agent_reader != NULL) {
-            svl_catalog_read_agents(&l->catalog);
-        } else {
-            l->has_tasks = !l->core->report_tasks(l->core, &l->watcher, &l->place);
-        }
+        l->has_tasks = !l->core->report_tasks(l->core, &l->watcher, &l->place);
     } while (!l->has_tasks && (wants_all || l->host->has_time(l->host)));
     l->is_replaying = false;
     if (!l->has_tasks) {
@@ -546,10 +542,17 @@ static void catch_up(struct svl_leader *l, bool is_asked)
         l->watch = l->core->watch(l->core, on_scheduler_event, l);
         l->is_watching = true;
     }
-    svl_catalog_settle(&l->catalog);
     bool wants_all = is_asked && !l->is_open && has_at_most_tasks(l, SVL_ASKED_TASKS_MAX);
+    while (l->catalog.agent_reader != NULL) {
+        svl_catalog_read_agents(&l->catalog);
+        if (!wants_all && !l->host->has_time(l->host)) {
+            step_soon(l);
+            return;
+        }
+    }
+    svl_catalog_settle(&l->catalog);
     if (!l->has_tasks) {
-        fill_catalog(l, wants_all);
+        take_old_tasks(l, wants_all);
     }
     if (l->catalog.has_apps && l->has_tasks && !l->is_open &&
         await_strangers(l, wants_all ? SVL_ASKED_TASKS_MAX : TURN_TASKS)) {
