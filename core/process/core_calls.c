@@ -284,7 +284,7 @@ static int core_watch_tasks(const struct mu_core *c, const struct mu_task_watche
 
 static bool core_report_tasks(const struct mu_core *c,
                               const struct mu_task_watcher *w,
-                              struct mu_agent_id *place)
+                              struct mu_report_place *place)
 {
     struct master_driver *master = of_core(c)->drivers->master;
     return master != NULL && master_driver_replay(master, w, place);

@@ -10,7 +10,7 @@
  *
  * A watcher's `task` may be NULL for a while, and tasks then cost nothing. When it is set
  * again, call report_tasks() outside the callbacks until it returns false, at first with
- * an empty `place`. Each call reports a few tasks, some perhaps twice, and holds none. */
+ * a zeroed `place`. Each call reports a few tasks, some perhaps twice, and holds none. */
 #ifndef MU_TRAFFIC_H
 #define MU_TRAFFIC_H
 
@@ -37,6 +37,11 @@ struct mu_task_event { /* valid during the callback */
     uint32_t fitness; /* enum mu_fitness */
     const struct mu_task_info *info;
     const char *ip; /* of the container; "": that of the agent, or not known */
+};
+
+struct mu_report_place { /* only report_tasks() reads the members */
+    struct mu_agent_id agent;
+    uint64_t task;
 };
 
 /* The callbacks may query views and call hold_kill(), and nothing else of the core. */

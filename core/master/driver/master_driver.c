@@ -539,9 +539,9 @@ void master_driver_add(struct master_driver *r,
 
 bool master_driver_replay(struct master_driver *r,
                           const struct mu_task_watcher *w,
-                          struct mu_agent_id *place)
+                          struct mu_report_place *place)
 {
-    return master_watch_replay(r->machine, w, place);
+    return master_watch_replay(r->machine, w, 256, place);
 }
 
 void master_driver_hold_kill(struct master_driver *r,

@@ -83,7 +83,7 @@ int master_driver_query(
 /* See <muster/traffic.h>. */
 bool master_driver_replay(struct master_driver *r,
                           const struct mu_task_watcher *w,
-                          struct mu_agent_id *place);
+                          struct mu_report_place *place);
 void master_driver_hold_kill(struct master_driver *r,
                              const struct mu_task_watcher *w,
                              const char *framework_id,

@@ -225,10 +225,11 @@ void master_listen(struct master *m, bool is_wanted);
  * master_watch_leading() after each step, before its effects. */
 void master_watch_leading(struct master *m);
 void master_watch_tell(struct master *m, const struct master_effect *fx);
-/* Report the tasks of the agent `place`, and advance it. False: that was the last. */
+/* Report at most `max` tasks from `place` on, and advance it. False: none is left. */
 bool master_watch_replay(struct master *m,
                          const struct mu_task_watcher *w,
-                         struct mu_agent_id *place);
+                         size_t max,
+                         struct mu_report_place *place);
 void master_hold_kill(struct master *m,
                       const struct mu_task_watcher *w,
                       const char *framework_id,

@@ -661,7 +661,7 @@ struct svl_feed *svl_feed_create(const struct mu_host *host,
     return f;
 }
 
-void svl_feed_destroy(struct svl_feed *f)
+void svl_feed_close(struct svl_feed *f)
 {
     f->events = NULL;
     for (struct feed_link *l = f->links, *next; l != NULL; l = next) {
@@ -670,10 +670,22 @@ void svl_feed_destroy(struct svl_feed *f)
     }
     (void)dequeue(&f->waiting); /* frees them all, because all are cut */
     (void)dequeue(&f->ready);
-    for (struct stored *s = f->head.next, *next; s != NULL; s = next) {
-        next = s->next;
+}
+
+bool svl_feed_destroy_some(struct svl_feed *f)
+{
+    /* The map has no more entries than the list. */
+    for (size_t i = 0; i < 64 && f->head.next != NULL; i++) {
+        struct stored *s = f->head.next;
+        f->head.next = s->next;
         free(s->text);
         free(s);
+        if (f->lines.first != NULL) {
+            (void)mu_map_remove(&f->lines, f->lines.first->key);
+        }
+    }
+    if (f->head.next != NULL) {
+        return false;
     }
     mu_map_release(&f->lines);
     mu_map_release(&f->peers);
@@ -681,4 +693,5 @@ void svl_feed_destroy(struct svl_feed *f)
     mu_buf_release(&f->piece);
     mu_buf_release(&f->log);
     free(f);
+    return true;
 }

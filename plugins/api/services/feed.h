@@ -48,7 +48,9 @@ struct svl_feed *svl_feed_create(const struct mu_host *host,
                                  const struct svl_feed_events *events,
                                  void *arg);
 /* Closes all links, without events. */
-void svl_feed_destroy(struct svl_feed *f);
+void svl_feed_close(struct svl_feed *f);
+/* Free a part of a closed feed. Returns true when f itself has been freed. */
+bool svl_feed_destroy_some(struct svl_feed *f);
 
 /* Pass these events to the table, with the feed as their argument. */
 extern const struct svc_table_events svl_feed_table_events;

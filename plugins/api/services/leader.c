@@ -390,12 +390,15 @@ static void cancel_timer(struct svl_leader *l, struct mu_timer **timer)
 struct svl_retired {
     struct svl_retired *next;
     struct svl_catalog catalog;
+    struct svl_feed *feed; /* NULL: it has been freed */
 };
 
 static void sweep_step(struct svl_leader *l)
 {
     struct svl_retired *r = l->retired;
-    if (svl_catalog_release_some(&r->catalog)) {
+    if (r->feed != NULL) {
+        r->feed = svl_feed_destroy_some(r->feed) ? NULL : r->feed;
+    } else if (svl_catalog_release_some(&r->catalog)) {
         l->retired = r->next;
         free(r);
     }
@@ -410,11 +413,12 @@ static void on_sweep(void *arg)
     l->sweep = l->retired != NULL ? l->host->timer_start(l->host, 0, on_sweep, l) : NULL;
 }
 
-/* A large catalog takes long to free, and the next one may be needed at once. */
-static void retire_catalog(struct svl_leader *l)
+/* A large table takes long to free, and the next one may be needed at once. */
+static void retire_table(struct svl_leader *l)
 {
     struct svl_retired *r = PLUG_NEW(struct svl_retired);
-    *r = (struct svl_retired){l->retired, l->catalog};
+    *r = (struct svl_retired){l->retired, l->catalog, l->feed};
+    svl_feed_close(l->feed);
     l->retired = r;
     l->catalog = (struct svl_catalog){0};
     if (l->sweep == NULL) {
@@ -429,14 +433,13 @@ static void fall_asleep(struct svl_leader *l)
         return;
     }
     l->watcher.task = NULL;
-    l->place = (struct mu_agent_id){0};
+    l->place = (struct mu_report_place){0};
     if (l->reader != NULL) {
         l->core->read_end(l->reader);
     }
     l->reader = NULL;
     l->views_read = 0;
-    retire_catalog(l);
-    svl_feed_destroy(l->feed);
+    retire_table(l);
     svcw_destroy(l->withdrawal);
     traefik_release(&l->traefik);
     mu_map_release(&l->expected);

@@ -22,7 +22,7 @@ struct svl_leader {
     struct mu_task_watcher watcher;
     struct mu_watch *watch; /* of the app scheduler */
     struct mu_timer *step, *due, *tick, *sweep;
-    struct svl_retired *retired; /* catalogs that `sweep` frees in slices */
+    struct svl_retired *retired; /* tables that `sweep` frees in slices */
     uint64_t due_ms;
     uint64_t tables;   /* how many it has begun */
     bool knows_labels; /* this leadership has looked for Traefik's labels */
@@ -30,9 +30,9 @@ struct svl_leader {
     /* The rest is zero while it sleeps. */
     struct svl_feed *feed;
     struct svl_catalog catalog;
-    struct mu_agent_id place; /* of report_tasks() */
-    struct mu_reader *reader; /* of the search for strangers */
-    size_t views_read;        /* by that search */
+    struct mu_report_place place; /* of report_tasks() */
+    struct mu_reader *reader;     /* of the search for strangers */
+    size_t views_read;            /* by that search */
     struct svcw *withdrawal;
     struct traefik_provider traefik;
     struct mu_map expected; /* the ids of agents that should have a feed, and have none */

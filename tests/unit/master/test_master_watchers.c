@@ -305,8 +305,9 @@ static void a_watcher_without_interest_costs_nothing_until_its_replay(void **sta
     assert_int_equal(kit_count(&x.k, x.agent, MU_MSG_KILL_TASK),
                      1); /* in the same step */
     x.a.w.task = on_task;
-    struct mu_agent_id place = {"an agent that has gone"};
-    assert_false(master_watch_replay(x.k.m, &x.a.w, &place));
+    struct mu_report_place place = {{"an agent that has gone"}, 99};
+    assert_true(master_watch_replay(x.k.m, &x.a.w, 1, &place));
+    assert_false(master_watch_replay(x.k.m, &x.a.w, 1, &place));
     ask_kill("t1");
     HEARD("t1 doomed;t2 fit;");
     assert_int_equal(kills_after(0), 2);

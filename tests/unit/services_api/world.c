@@ -316,17 +316,17 @@ static int fake_watch_tasks(const struct mu_core *c,
 /* The place is a number of tasks. */
 static bool fake_report_tasks(const struct mu_core *c,
                               const struct mu_task_watcher *watcher,
-                              struct mu_agent_id *place)
+                              struct mu_report_place *place)
 {
     (void)c, (void)watcher;
-    size_t first = strtoul(place->s, NULL, 10), at = 0;
+    size_t first = place->task, at = 0;
     mu_map_foreach (e, &w.tasks) {
         if (at >= first && at < first + 500) {
             (void)tell_task(e->value);
         }
         at++;
     }
-    (void)snprintf(place->s, sizeof(place->s), "%zu", first + 500);
+    place->task = first + 500;
     return first + 500 < at;
 }
 

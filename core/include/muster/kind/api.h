@@ -745,6 +745,7 @@ typedef void (*mu_file_cb)(void *arg, const struct mu_file_part *part);
 typedef void (*mu_file_root_cb)(void *arg, const char *name, const char *path);
 struct mu_watch;
 struct mu_task_watcher; /* <muster/traffic.h> */
+struct mu_report_place;
 struct mu_traffic_host;
 struct mu_secret_source; /* <muster/secrets.h> */
 struct mu_reader;        /* a view that is read in parts; since 0.8 */
@@ -841,9 +842,9 @@ struct mu_core {
     /* Since 0.8. Read a view in parts, so that a long answer does not delay other
      * requests. The cluster may change between two parts. Each row shows its object as it
      * is when the row is read, and no object is reported twice. MU_Q_APP_TASKS has
-     * several parts, and so has MU_Q_POD_INSTANCES since 0.9. MU_Q_TASKS has several
-     * parts only if key is a framework's id, and one part if key is NULL. Other views
-     * have one part. type and key are those of query(). */
+     * several parts. Since 0.9, so have MU_Q_POD_INSTANCES, and MU_Q_AGENTS without a
+     * key. MU_Q_TASKS has several parts only if key is a framework's id, and one part if
+     * key is NULL. Other views have one part. type and key are those of query(). */
     struct mu_reader *(*read_begin)(const struct mu_core *c,
                                     uint32_t type,
                                     const char *key);
@@ -897,7 +898,7 @@ struct mu_core {
     /* Since 0.9. See <muster/traffic.h>. */
     bool (*report_tasks)(const struct mu_core *c,
                          const struct mu_task_watcher *w,
-                         struct mu_agent_id *place);
+                         struct mu_report_place *place);
 };
 
 struct mu_api_ops {

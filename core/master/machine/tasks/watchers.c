@@ -199,17 +199,27 @@ void master_watch_leading(struct master *m)
 
 bool master_watch_replay(struct master *m,
                          const struct mu_task_watcher *w,
-                         struct mu_agent_id *place)
+                         size_t max,
+                         struct mu_report_place *place)
 {
     if (m->mode != MASTER_LEADING || w->task == NULL ||
         m->leadership->agents.count == 0) {
         return false;
     }
     /* If the agent whose turn it is has gone, the walk begins again. */
-    const struct mu_map_entry *e = mu_map_find(&m->leadership->agents, place->s);
+    const struct mu_map_entry *e = mu_map_find(&m->leadership->agents, place->agent.s);
+    place->task = e != NULL ? place->task : 0;
     e = e != NULL ? e : m->leadership->agents.first;
     struct master_agent *a = e->value;
+    /* The numbers of the tasks grow along the list. */
     mu_list_each (struct master_task, t, &a->tasks, on_agent) {
+        if (t->number < place->task) {
+            continue;
+        }
+        if (max-- == 0) {
+            *place = (struct mu_report_place){a->info.id, t->number};
+            return true;
+        }
         (void)remember(t);
         if (!t->is_told_end) {
             const struct mu_task_event ev = {sizeof(ev), fitness_of(t),
@@ -219,7 +229,8 @@ bool master_watch_replay(struct master *m,
         }
     }
     if (e->next != NULL) {
-        *place = ((const struct master_agent *)e->next->value)->info.id;
+        const struct master_agent *next = e->next->value;
+        *place = (struct mu_report_place){.agent = next->info.id};
     }
     return e->next != NULL;
 }
