@@ -16,7 +16,7 @@ import children  # noqa: E402  these need the changed sys.path
 import meter  # noqa: E402
 import ratios  # noqa: E402
 
-SECTIONS = ("journal", "log", "native", "allocator", "checks", "engine", "failover", "services", "jobs", "ui", "views", "routes", "request_growth", "nomad")
+SECTIONS = ("journal", "log", "native", "allocator", "checks", "engine", "failover", "services", "jobs", "ui", "views", "routes", "large_changes", "request_growth", "nomad")
 # These run only if they are named. "scale" includes the next three, and repeats rows of SECTIONS.
 LARGE = {"scale": "scale", "many_tasks": "scale.many_tasks", "more_agents": "scale.more_agents", "large_failover": "large_failover",
          "million_failover": "large_failover.with_a_million"}
