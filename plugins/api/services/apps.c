@@ -102,16 +102,6 @@ int svl_apps_read(struct svl_catalog *c, const char *id)
                      : core->query(core, MU_Q_POD_INSTANCES, id, on_task_of_deleted, c);
 }
 
-int svl_apps_read_all(struct svl_catalog *c)
-{
-    int rc = 0;
-    mu_map_foreach (e, &c->apps) {
-        rc = rc < 0 ? rc : svl_apps_read(c, e->key); /* finds the deleted ones */
-    }
-    rc = rc < 0 ? rc : c->core->query(c->core, MU_Q_APPS, NULL, on_definition, c);
-    return rc < 0 ? rc : c->core->query(c->core, MU_Q_PODS, NULL, on_definition, c);
-}
-
 /* ---- tasks ---- */
 
 void svl_apps_join(struct svl_catalog *c, struct svl_task *t)

@@ -5,9 +5,8 @@
 
 #include "structs.h"
 
-/* Read one definition, or all. Return a negative code if the scheduler cannot answer. */
+/* Read one definition. Returns a negative code if the scheduler cannot answer. */
 int svl_apps_read(struct svl_catalog *c, const char *id);
-int svl_apps_read_all(struct svl_catalog *c);
 /* Put the task into the list of its app, if its framework runs apps, or take it out. */
 void svl_apps_join(struct svl_catalog *c, struct svl_task *t);
 void svl_apps_leave(struct svl_catalog *c, struct svl_task *t);

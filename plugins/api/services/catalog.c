@@ -179,8 +179,23 @@ static void on_scheduler_row(void *arg, const void *data)
     }
 }
 
-void svl_catalog_settle(struct svl_catalog *c)
+static void note_app_row(void *arg, const void *row)
 {
+    note_unread(arg, ((const struct mu_app_row *)row)->app->id);
+}
+
+static int note_all_unread(struct svl_catalog *c)
+{
+    mu_map_foreach (e, &c->apps) {
+        note_unread(c, e->key); /* finds the deleted ones */
+    }
+    int rc = c->core->query(c->core, MU_Q_APPS, NULL, note_app_row, c);
+    return rc < 0 ? rc : c->core->query(c->core, MU_Q_PODS, NULL, note_app_row, c);
+}
+
+bool svl_catalog_settle(struct svl_catalog *c)
+{
+    enum { FIRST_APPS_AT_ONCE = 64 };
     if (c->must_read_scheduler) {
         int rc = c->core->query(c->core, MU_Q_SCHEDULER, NULL, on_scheduler_row, c);
         if (rc == MU_E_UNSUPPORTED) {
@@ -188,22 +203,26 @@ void svl_catalog_settle(struct svl_catalog *c)
             c->must_read_scheduler = c->must_read_all = false;
         }
         if (c->must_read_scheduler) {
-            return;
+            return false;
         }
         if (c->scheduler_id != NULL) {
             svl_catalog_framework(c, c->scheduler_id);
         }
     }
-    if (c->must_read_all && svl_apps_read_all(c) >= 0) {
+    if (c->must_read_all && note_all_unread(c) >= 0) {
         c->must_read_all = false;
-        c->has_apps = true;
     }
-    mu_map_foreach (e, &c->unread) {
+    /* Nobody sees the table before it has all apps, so the first reading may pause. Later
+     * changes settle together, so that no claim has a winner that loses next. */
+    size_t left = c->has_apps ? SIZE_MAX : FIRST_APPS_AT_ONCE;
+    for (; c->unread.first != NULL && left > 0; left--) {
         /* The scheduler answers from the time it has loaded until the leadership ends. */
-        (void)svl_apps_read(c, e->key);
+        (void)svl_apps_read(c, c->unread.first->key);
+        (void)mu_map_remove(&c->unread, c->unread.first->key);
     }
-    mu_map_release(&c->unread);
+    c->has_apps = c->has_apps || (!c->must_read_all && c->unread.first == NULL);
     svl_apps_settle(c);
+    return c->unread.first != NULL;
 }
 
 /* ---- life cycle ---- */

@@ -33,7 +33,7 @@ void svl_catalog_agent_seen(struct svl_catalog *c, const char *id, const char *i
 /* Only notes what to read. Returns true if svl_catalog_settle() has work now. */
 bool svl_catalog_event(struct svl_catalog *c, const struct mu_event *ev);
 /* Read the definitions that have changed. Call it again and again while `has_apps` is
- * false. */
-void svl_catalog_settle(struct svl_catalog *c);
+ * false. Returns true if the next call has more to read at once. */
+bool svl_catalog_settle(struct svl_catalog *c);
 
 #endif

@@ -553,7 +553,12 @@ static void catch_up(struct svl_leader *l, bool is_asked)
             return;
         }
     }
-    svl_catalog_settle(&l->catalog);
+    while (svl_catalog_settle(&l->catalog)) {
+        if (!wants_all && !l->host->has_time(l->host)) {
+            step_soon(l);
+            return;
+        }
+    }
     if (!l->has_tasks) {
         take_old_tasks(l, wants_all);
     }

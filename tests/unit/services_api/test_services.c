@@ -610,6 +610,25 @@ static void the_instances_of_a_vip_are_listed_in_steps(void **state)
     assert_has(world_report("view=brief"), "'instance_count':1999");
 }
 
+static void the_first_apps_are_read_in_slices(void **state)
+{
+    (void)state;
+    /* Tasks of apps that the scheduler has not loaded make entries that must be read. */
+    w.is_loading = w.is_busy = true;
+    w.other_tasks = SVL_ASKED_TASKS_MAX + 1;
+    for (int i = 0; i < 100; i++) {
+        char id[64];
+        (void)snprintf(id, sizeof(id), "app%d" UUID "1", i);
+        (void)world_task("F", id, 1, HTTP, MU_FIT);
+    }
+    world_put(WEB_APP);
+    assert_false(svl_leader_wake(&w.leader));
+    w.is_loading = false;
+    assert_false(svl_leader_wake(&w.leader));
+    assert_true(svl_leader_wake(&w.leader));
+    assert_non_null(mu_map_get(&w.leader.catalog.table.services, "/web"));
+}
+
 static void a_kill_waits_while_the_agents_are_read(void **state)
 {
     (void)state;
@@ -714,6 +733,7 @@ int main(void)
         WORLD_TEST(a_request_makes_a_large_table_in_slices),
         WORLD_TEST(the_table_opens_after_the_search_for_strangers),
         WORLD_TEST(a_kill_waits_while_the_agents_are_read),
+        WORLD_TEST(the_first_apps_are_read_in_slices),
         WORLD_TEST(the_instances_of_a_vip_are_listed_in_steps),
         WORLD_TEST(a_kill_waits_for_a_traefik_whose_first_answer_is_being_made),
         WORLD_TEST(a_slow_or_rude_host_is_cut_alone),
