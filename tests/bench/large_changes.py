@@ -80,7 +80,10 @@ def measure(table, tasks, agents=1000):
             log.read()
             before = w.spent()
             with views.Waits(w.port, pause=0.002) as waits:
-                w.ask(method, path, body)
+                status, _, answer = cluster.request(w.api, method, path, body, timeout=300)
+                if status >= 400 and not has_turns:
+                    continue  # an older commit lacks the route or the member
+                cluster.check(status < 300, name, status, answer)
                 if begun:
                     time.sleep(1)
                 else:

@@ -94,7 +94,7 @@ def furnish(port, tasks):
     deployment = change(port, "PUT", "/v2/apps/large", {"cpus": 1000, "upgradeStrategy": {"minimumHealthCapacity": 1, "maximumOverCapacity": 0.0001},
                                                         "portDefinitions": [{"name": "http"}], "readinessChecks": [{"portName": "http"}]})
     task = change(port, "GET", "/muster/tasks?app=/large&limit=1", None)["tasks"][0]
-    return {"TASK": task["id"], "NAME": task["name"], "NODE": task["node"], "FRAMEWORK": task["framework"], "DEPLOYMENT": deployment["deploymentId"],
+    return {"TASK": task["id"], "NAME": task.get("name", task["id"]), "NODE": task["node"], "FRAMEWORK": task["framework"], "DEPLOYMENT": deployment["deploymentId"],
             "VERSION": deployment["version"], "OF_POD": pod["version"]}
 
 
@@ -107,7 +107,7 @@ def ask(ports, port, log, path):
         command += ["-H", header]
     with views.Waits(ports["master"], pause=0.002) as waits:
         answer = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=path not in STREAMS).stdout
-        if path == "/muster/traefik":
+        if path == "/muster/traefik" and answer.startswith("503"):
             cluster.wait(lambda: cluster.request(ports[port], "GET", path)[0] == 200, "the table of services is built", 120, 0.5)
     turns = re.findall(r'long turn of the event loop.*processor_ms=(\d+).*work="?([^:]*)', log.read())
     turn, work = max(((int(ms), work) for ms, work in turns), default=(0, ""))
@@ -134,7 +134,8 @@ def measure(table, tasks, words=()):
             ask_all(OF_MESOS, "", "master")
             for first in range(0, tasks // 10, 1000):
                 jobs = [{"id": f"job-{n}", "run": {"cmd": "true", "cpus": 0.1, "mem": 32}} for n in range(first, first + 1000)]
-                change(ports["marathon"], "POST", "/muster/jobs", {"jobs": jobs})
+                status, _, answer = cluster.request(ports["marathon"], "POST", "/muster/jobs", {"jobs": jobs})
+                cluster.check(status < 300 or not has_turns, "the jobs are accepted", answer)  # an older commit has no jobs
             ask_all(OF_JOBS, ", with jobs")
             ask_all(OF_MESOS_WITH_JOBS, ", with jobs", "master")
     if has_turns:
