@@ -26,10 +26,13 @@ static bool is_limited(int resource)
 
 static void take_large_steps(void)
 {
-    /* The first setting turns off glibc's own choice of the two others. */
+    /* The first setting turns off glibc's own choice of the two others. Other threads may
+     * read these numbers meanwhile, as they do when glibc changes them itself. */
+    /* NOLINTBEGIN(concurrency-mt-unsafe): see above */
     (void)mallopt(M_TOP_PAD, STEP_BYTES);
     (void)mallopt(M_TRIM_THRESHOLD, 2 * STEP_BYTES);
     (void)mallopt(M_MMAP_THRESHOLD, STEP_BYTES);
+    /* NOLINTEND(concurrency-mt-unsafe) */
 }
 
 void huge_pages_follow_heap(void)
