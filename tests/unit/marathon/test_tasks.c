@@ -240,6 +240,13 @@ static void one_request_can_kill_tasks_of_several_apps(void **state)
                 "JSON\",\"details\":[{\"path\":\"/ids\",\"errors\":[\"error."
                 "path.missing\"]}]}");
     assert_int_equal(fake_ask(f, "POST", "/v2/tasks/delete", "")->status, 400);
+    /* The answer is sorted by app, like /v2/tasks, although '-' comes before '.'. */
+    fake_add_app(f, "{\"id\":\"c-2\",\"cmd\":\"x\"}");
+    fake_add_task(f, "/c-2", "c-2." U1, MU_TASK_RUNNING, "h1", 1);
+    x = fake_ask(f, "POST", "/v2/tasks/delete",
+                 "{\"ids\":[\"c-2." U1 "\",\"c." U3 "\"]}");
+    fake_succeed(f);
+    assert_tasks(x, "c." U3 " c-2." U1 " ");
     fake_close(f);
 }
 

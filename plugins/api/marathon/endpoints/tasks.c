@@ -32,7 +32,7 @@ struct kill {
     const char *app_id; /* NULL: all apps and pods */
     bool has_host, has_ids;
     char host[MRT_NAME_MAX];
-    struct mu_strings wanted; /* equal ids are adjacent */
+    struct mu_pairs wanted; /* app id, task id; equal ids are adjacent */
     /* The progress: of the reader, or through `wanted` for apps and then for pods. */
     struct plug_reader *reader;
     size_t looked_up;
@@ -45,7 +45,7 @@ static void destroy_kill(void *state)
 {
     struct kill *k = state;
     plug_read_end(k->reader);
-    mu_strings_release(&k->wanted);
+    mu_pairs_release(&k->wanted);
     mu_strings_release(&k->ids);
     free(k);
 }
@@ -62,10 +62,11 @@ static struct kill *begin_kill(struct mrt_call *c, const char *app_id, bool has_
     return k;
 }
 
-static int compare_texts(const void *a, const void *b)
+static int by_app_and_task(const void *a, const void *b)
 {
-    const char *const *x = a, *const *y = b;
-    return strcmp(*x, *y);
+    const struct mu_pair *x = a, *y = b;
+    int order = strcmp(x->key, y->key);
+    return order != 0 ? order : strcmp(x->value, y->value);
 }
 
 static bool is_meant(const struct kill *k, const struct mu_app_task_row *t)
@@ -164,8 +165,8 @@ static int find_some(struct kill *k)
     struct plug_task_key key;
     uint32_t type = k->looked_up < count ? MU_Q_APP_TASKS : MU_Q_POD_INSTANCES;
     size_t i = k->looked_up++ % count;
-    k->id = k->wanted.v[i];
-    int rc = i > 0 && strcmp(k->id, k->wanted.v[i - 1]) == 0
+    k->id = k->wanted.v[i].value;
+    int rc = i > 0 && strcmp(k->id, k->wanted.v[i - 1].value) == 0
                  ? 0
                  : plug_view(v, type, plug_task_key(k->id, &key), on_task, k);
     return rc < 0 ? rc : 1;
@@ -239,10 +240,10 @@ void mrt_app_task_kill(struct mrt_call *c)
         }
         struct mrt_task_ref ref;
         k = begin_kill(c, c->rq.id, true);
-        mu_strings_add(&k->wanted, c->rq.sub);
+        mu_pairs_add(&k->wanted, c->rq.id, c->rq.sub);
         if (mrt_task_id_parse(c->rq.sub, &ref) == 0) {
             /* Clients may name a task by its instance id, which they find in events. */
-            mu_strings_add(&k->wanted, ref.task_id);
+            mu_pairs_add(&k->wanted, c->rq.id, ref.task_id);
         }
     }
     if (!find_tasks(k)) {
@@ -258,7 +259,7 @@ void mrt_app_task_kill(struct mrt_call *c)
 
 /* Read the task ids of the body, convert them to Muster's form, and sort them. If this
  * returns false, the call has been answered. */
-static bool read_ids(struct mrt_call *c, struct mu_strings *out)
+static bool read_ids(struct mrt_call *c, struct mu_pairs *out)
 {
     struct mrt_problems problems = {0};
     struct mu_strings given = {0};
@@ -285,8 +286,8 @@ static bool read_ids(struct mrt_call *c, struct mu_strings *out)
                 /* Add the id in two forms, as a task id and as the id of a pod's
                  * instance. At most one of the two exists, because an app and a pod
                  * cannot have the same id. */
-                mu_strings_add(out, ref.task_id);
-                mu_strings_add(out, pod_instance);
+                mu_pairs_add(out, ref.app_id, ref.task_id);
+                mu_pairs_add(out, ref.app_id, pod_instance);
             } else {
                 mrt_call_refuse(
                     c, 400,
@@ -300,8 +301,9 @@ static bool read_ids(struct mrt_call *c, struct mu_strings *out)
     mrt_problems_release(&problems);
     mu_strings_release(&given);
     if (ok && out->count > 0) {
-        /* An id that is given twice must be found once. */
-        qsort(out->v, out->count, sizeof(char *), compare_texts);
+        /* An id that is given twice must be found once, and the answer has the order of
+         * GET /v2/tasks. */
+        qsort(out->v, out->count, sizeof(*out->v), by_app_and_task);
     }
     return ok;
 }
