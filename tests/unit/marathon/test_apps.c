@@ -499,6 +499,48 @@ static void a_list_of_app_updates_becomes_one_deployment(void **state)
     fake_close(f);
 }
 
+/* The scheduler changes apps on its own, for example when it rolls a release back. */
+static void a_long_request_keeps_a_change_that_is_made_between_its_slices(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *method, *url, *head, *element, *tail;
+    } rows[] = {
+        {"PATCH", "/v2/apps", "[{\"id\":\"a\",\"instances\":7}", ",{\"id\":\"b\"}", "]"},
+        {"PUT", "/v2/groups",
+         "{\"apps\":[{\"id\":\"a\",\"cmd\":\"x\",\"instances\":7}],"
+         "\"groups\":[{\"id\":\"g\"}",
+         ",{\"id\":\"g#\"}", "]}"},
+    };
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct fake *f = fake_open(NULL);
+        struct mu_buf body;
+        mu_buf_init(&body, 4096);
+        mu_buf_puts(&body, rows[i].head);
+        for (int k = 0; k < 20; k++) {
+            for (const char *s = rows[i].element; *s != '\0'; s++) {
+                mu_buf_putc(&body, (char)(*s == '#' ? 'a' + k : *s));
+            }
+        }
+        mu_buf_puts(&body, rows[i].tail);
+        fake_add_app(f, "{\"id\":\"a\",\"cmd\":\"x\"}");
+        fake_add_app(f, "{\"id\":\"b\",\"cmd\":\"x\"}");
+        f->holds_timers = true;
+        struct mu_http_exchange *x =
+            fake_ask(f, rows[i].method, rows[i].url, mu_buf_str(&body));
+        assert_null(f->commands);
+        fake_add_app(f, "{\"id\":\"a\",\"cmd\":\"x\",\"files\":[{\"path\":\"f\","
+                        "\"text\":\"x\"}]}");
+        fake_advance(f, 0);
+        assert_int_equal(fake_command(f)->apps[0]->instances, 7);
+        assert_int_equal(fake_command(f)->apps[0]->files.count, 1);
+        fake_succeed(f);
+        assert_int_equal(x->status, 200);
+        mu_buf_release(&body);
+        fake_close(f);
+    }
+}
+
 static void apps_are_restarted_and_deleted_and_delete_forces_by_default(void **state)
 {
     (void)state;
@@ -822,6 +864,7 @@ int main(void)
             after_leadership_is_lost_a_queued_change_waits_and_then_gets_503),
         cmocka_unit_test(too_many_waiting_changes_are_refused),
         cmocka_unit_test(a_list_of_app_updates_becomes_one_deployment),
+        cmocka_unit_test(a_long_request_keeps_a_change_that_is_made_between_its_slices),
         cmocka_unit_test(apps_are_restarted_and_deleted_and_delete_forces_by_default),
         cmocka_unit_test(post_to_versions_adds_older_versions_of_an_app),
         cmocka_unit_test(versions_are_listed_and_shown),

@@ -199,7 +199,7 @@ static struct mu_app *make_update(const struct update *u)
     const struct mrt_app_source source = {
         /* Without a base, members that the body leaves out get Marathon's defaults. */
         .base = partial ? u->stored : NULL,
-        .stored = mrt_stored_of(&u->c->rq),
+        .stored = mrt_stored_of(u->c),
         .id = u->id,
         .scheduler_role = u->c->rq.m->role,
     };
@@ -316,7 +316,7 @@ static bool add_update(struct mrt_call *c,
     if (is_again) {
         stored = mu_app_ref(apps->v[at]);
     } else {
-        rc = mrt_find_app(&c->rq.viewer, id, &stored);
+        rc = mrt_find_base(c, id, &stored);
     }
     if (rc < 0) {
         mrt_call_not_ready(c, rc);
@@ -419,6 +419,7 @@ static void update_many(struct mrt_call *c, bool may_create)
             return;
         }
     }
+    open = open && !mrt_call_starts_again(c);
     if (open && mrt_problems_any(&all->problems)) {
         mrt_call_problems(c, &all->problems);
     } else if (open) {

@@ -139,8 +139,8 @@ static void destroy_reading(void *state)
     free(r);
 }
 
-/* Decode the body. If this returns false, the call has been answered or has paused.
- * Release *out in any case. */
+/* Decode the body. If this returns false, the call has been answered, has paused or
+ * starts again. Release *out in any case. */
 static bool read_group(struct mrt_call *c, bool create, struct mrt_group *out)
 {
     *out = (struct mrt_group){0};
@@ -149,7 +149,7 @@ static bool read_group(struct mrt_call *c, bool create, struct mrt_group *out)
         const struct mrt_group_source source = {
             .path = c->rq.id[0] == '\0' ? "/" : c->rq.id,
             .create = create,
-            .stored = mrt_stored_of(&c->rq),
+            .stored = mrt_stored_of(c),
             .scheduler_role = c->rq.m->role,
         };
         struct mrt_body *b = mrt_call_body(c);
@@ -165,6 +165,11 @@ static bool read_group(struct mrt_call *c, bool create, struct mrt_group *out)
         if (mrt_call_pauses(c)) {
             return false;
         }
+    }
+    if (mrt_call_starts_again(c)) {
+        destroy_reading(r);
+        c->state = NULL;
+        return false;
     }
     if (mrt_problems_any(&r->problems)) {
         mrt_call_problems(c, &r->problems);

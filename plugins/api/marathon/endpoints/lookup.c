@@ -43,18 +43,49 @@ int mrt_find_pod(const struct plug_viewer *v, const char *id, struct mu_app **ou
     return find_one(v, MU_Q_PODS, id, out);
 }
 
-static struct mu_app *find_stored(const void *viewer, const char *id, bool is_pod)
+static int find_base(struct mrt_call *c, const char *id, bool is_pod, struct mu_app **out)
+{
+    int rc = find_one(&c->rq.viewer, is_pod ? MU_Q_PODS : MU_Q_APPS, id, out);
+    c->bases = plug_grow(c->bases, c->base_count, &c->base_cap, sizeof(*c->bases));
+    c->bases[c->base_count++] = (struct mrt_base){plug_format("%s", id), is_pod,
+                                                  *out != NULL ? (*out)->version_ms : 0};
+    return rc;
+}
+
+int mrt_find_base(struct mrt_call *c, const char *id, struct mu_app **out)
+{
+    return find_base(c, id, false, out);
+}
+
+static struct mu_app *find_stored(const void *call, const char *id, bool is_pod)
 {
     struct mu_app *app = NULL;
     /* If this query fails, so does the command. */
-    (void)find_one(viewer, is_pod ? MU_Q_PODS : MU_Q_APPS, id, &app);
+    (void)find_base((struct mrt_call *)(uintptr_t)call, id, is_pod, &app);
     return app;
 }
 
-struct mrt_stored mrt_stored_of(const struct mrt_request *rq)
+struct mrt_stored mrt_stored_of(struct mrt_call *c)
 {
-    bool keeps = mrt_query_flag(rq->http, "keepMusterMembers", true);
-    return (struct mrt_stored){keeps ? find_stored : NULL, &rq->viewer};
+    bool keeps = mrt_query_flag(c->rq.http, "keepMusterMembers", true);
+    return (struct mrt_stored){keeps ? find_stored : NULL, c};
+}
+
+bool mrt_call_starts_again(struct mrt_call *c)
+{
+    bool is_stale = false;
+    for (size_t i = 0; c->has_paused && i < c->base_count && !is_stale; i++) {
+        const struct mrt_base *b = &c->bases[i];
+        struct mu_app *now;
+        /* If this query fails, the app seems gone, and the next attempt reports why. */
+        (void)find_one(&c->rq.viewer, b->is_pod ? MU_Q_PODS : MU_Q_APPS, b->id, &now);
+        is_stale = b->version_ms != (now != NULL ? now->version_ms : 0);
+        mu_app_unref(now);
+    }
+    mrt_call_forget_bases(c);
+    c->has_paused = false;
+    c->restarts += is_stale;
+    return is_stale;
 }
 
 struct version_search {

@@ -5,6 +5,8 @@
 #include "definitions/own/codec_own.h"
 #include "marathon.h"
 
+struct mrt_call;
+
 /* Find the newest definition of an app. The caller must unref *out, which is NULL if
  * there is no such app. Returns 0 or a negative code. */
 int mrt_find_app(const struct plug_viewer *v, const char *id, struct mu_app **out);
@@ -12,7 +14,14 @@ int mrt_find_app(const struct plug_viewer *v, const char *id, struct mu_app **ou
 int mrt_find_pod(const struct plug_viewer *v, const char *id, struct mu_app **out);
 /* Where the definitions of this request keep Muster's own members from. With
  * ?keepMusterMembers=false, a definition that replaces an app is complete as it is. */
-struct mrt_stored mrt_stored_of(const struct mrt_request *rq);
+struct mrt_stored mrt_stored_of(struct mrt_call *c);
+/* Like mrt_find_app(), for an app that the call bases its change on. */
+int mrt_find_base(struct mrt_call *c, const char *id, struct mu_app **out);
+/* No other call runs while a call pauses. But the scheduler may roll a release back, or
+ * restart apps for a new secret, and the call would undo that. So call this before you
+ * submit. It returns true if an app from mrt_find_base() or mrt_stored_of() has changed.
+ * Then `run` must drop its state and return. It is called again at once. */
+bool mrt_call_starts_again(struct mrt_call *c);
 /* Find one version of an app. MU_E_NOT_FOUND: there is no such version. */
 int mrt_find_version(const struct plug_viewer *v,
                      const char *id,

@@ -81,7 +81,7 @@ put_pod(struct mrt_call *c, const struct mrt_body *b, const struct mu_app *store
     struct mrt_problems problems = {0};
     bool is_new = c->rq.id[0] == '\0';
     const struct mrt_app_source source = {.id = is_new ? NULL : c->rq.id,
-                                          .stored = mrt_stored_of(&c->rq),
+                                          .stored = mrt_stored_of(c),
                                           .scheduler_role = c->rq.m->role};
     struct mu_app *pod = mrt_request_pod(b, &source, &problems);
     mrt_read_secrets_of(&c->rq, pod, &problems);

@@ -29,12 +29,21 @@ static void unlink_call(struct mrt_call *c)
     m->call_count--;
 }
 
+void mrt_call_forget_bases(struct mrt_call *c)
+{
+    while (c->base_count > 0) {
+        free(c->bases[--c->base_count].id);
+    }
+}
+
 static void free_call(struct mrt_call *c)
 {
     struct mrt *m = c->rq.m;
     if (c->state != NULL) {
         c->destroy_state(c->state);
     }
+    mrt_call_forget_bases(c);
+    free(c->bases);
     mu_buf_release(&c->body);
     free(c->location);
     free(c->unknown);
@@ -178,7 +187,7 @@ static void pump(struct mrt *m)
         if (ready < 0) {
             hand_to_standby(c, ready);
         } else {
-            c->rq.run(c); /* ends the call, pauses, or submits a command */
+            c->rq.run(c); /* ends the call, pauses, starts again, or submits */
         }
     }
     m->pumping = false;
@@ -194,12 +203,15 @@ static void on_resume(void *arg)
 
 bool mrt_call_pauses(struct mrt_call *c)
 {
-    /* A small change never pauses, so that it costs no further turn of the loop. */
-    enum { FREE_STEPS = 16 };
+    /* A small change never pauses, so that it costs no further turn of the loop.
+     * The last attempt of a call does not pause either, so that the call ends. */
+    enum { FREE_STEPS = 16, RESTARTS_MAX = 2 };
     struct mrt *m = c->rq.m;
-    if (++c->steps <= FREE_STEPS || m->host->has_time(m->host) || m->stopping) {
+    if (++c->steps <= FREE_STEPS || m->host->has_time(m->host) || m->stopping ||
+        c->restarts >= RESTARTS_MAX) {
         return false;
     }
+    c->has_paused = true;
     m->resume = m->host->timer_start(m->host, 0, on_resume, m);
     return true;
 }

@@ -20,6 +20,13 @@
 #include "definitions/codec_request.h"
 #include "requests/answer.h"
 
+/* A stored app or pod that a call has based its change on. */
+struct mrt_base {
+    char *id;
+    bool is_pod;
+    int64_t version_ms; /* 0: it did not exist */
+};
+
 struct mrt_call {
     struct mrt_call *next;
     /* rq.x is NULL when the client is gone. Then rq.http is invalid too. */
@@ -27,6 +34,11 @@ struct mrt_call {
     bool submitted;
     uint64_t began_ms;
     size_t steps; /* see mrt_call_pauses() */
+    bool has_paused;
+    /* See mrt_call_starts_again() in endpoints/lookup.h. */
+    uint32_t restarts;
+    struct mrt_base *bases;
+    size_t base_count, base_cap;
     void (*done)(struct mrt_call *c, const struct mu_command_result *r);
     /* While this is set, it gets the result of a command in place of `done`, also a
      * failure. It must not answer. Then `run` is called again, before all other calls. */
@@ -57,6 +69,7 @@ void mrt_call_begin(const struct mrt_request *rq, void (*run)(struct mrt_call *c
  * returns true, `run` must keep its progress in c->state and return. It is called again
  * in a later turn of the loop, before all other calls. */
 bool mrt_call_pauses(struct mrt_call *c);
+void mrt_call_forget_bases(struct mrt_call *c);
 /* Submit the command to the core. Call this from `run`. If the user may not make the
  * change (permission.h), the request is refused instead. If the command succeeds and the
  * client is still connected, `done` is called and must answer. If the command fails,
