@@ -114,10 +114,26 @@ static int by_load(const void *a, const void *b)
     return (x->index > y->index) - (x->index < y->index);
 }
 
-static void sort_hosts(struct balancer *p)
+/* Set the load of h after a move, and keep the hosts sorted. */
+static void update_load(struct balancer *p, struct bin *h)
 {
-    qsort(p->order, p->open_count, sizeof(*p->order), by_load);
-    p->work += p->open_count * 4;
+    struct bin **v = p->order;
+    struct bin **at = bsearch(&h, v, p->open_count, sizeof(*v), by_load);
+    MU_ASSERT(at != NULL);
+    size_t others = p->open_count - 1, low = 0, high = others;
+    memmove(at, at + 1, (others - (size_t)(at - v)) * sizeof(*v));
+    h->host->after = load_with(h, NULL, 0);
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (by_load(&v[middle], &h) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    memmove(&v[low + 1], &v[low], (others - low) * sizeof(*v));
+    v[low] = h;
+    p->work += p->open_count / 4;
 }
 
 /* ---- where an instance may go ---- */
@@ -221,13 +237,27 @@ static bool fits_into(struct balancer *p,
     return is_match;
 }
 
-/* Find the emptiest host that the instance should move to. */
-static struct choice find_host(struct balancer *p, struct bin *from, size_t instance)
+static bool is_better(double peak, size_t crowd, const struct choice *best)
+{
+    return best->to == NULL || peak < best->peak ||
+           (peak == best->peak && crowd > best->crowd);
+}
+
+/* Find the emptiest host that the instance should move to, unless no such move can be
+ * better than `best`. */
+static struct choice find_host(struct balancer *p,
+                               struct bin *from,
+                               size_t instance,
+                               const struct choice *best)
 {
     const struct mu_app *def = p->b->instances[instance].def;
     struct choice c = {.instance = instance, .crowd = count_on(p, from, def) - 1};
     struct places others = {0};
     double high = from->host->after, left = load_with(from, def, -1);
+    /* The peak is at least `left`. This saves most comparisons with offers. */
+    if (!is_better(left, c.crowd, best)) {
+        return c;
+    }
     find_others(p, instance, &others);
     for (size_t i = 0; i < p->open_count && c.to == NULL && p->work < WORK_MAX; i++) {
         struct bin *to = p->order[i];
@@ -259,9 +289,8 @@ static struct choice choose_move(struct balancer *p, struct bin *from)
             continue;
         }
         tried = p->b->instances[instance].def;
-        struct choice c = find_host(p, from, instance);
-        if (c.to != NULL && (best.to == NULL || c.peak < best.peak ||
-                             (c.peak == best.peak && c.crowd > best.crowd))) {
+        struct choice c = find_host(p, from, instance, &best);
+        if (c.to != NULL && is_better(c.peak, c.crowd, &best)) {
             best = c;
         }
     }
@@ -316,8 +345,8 @@ static void make_move(struct balancer *p, struct bin *from, const struct choice 
         from->used[k] -= size_of(one->def, k);
         c->to->used[k] += size_of(one->def, k);
     }
-    from->host->after = load_with(from, NULL, 0);
-    c->to->host->after = load_with(c->to, NULL, 0);
+    update_load(p, from);
+    update_load(p, c->to);
     size_t at = 0;
     while (from->instances.v[at] != c->instance) {
         at++;
@@ -326,7 +355,6 @@ static void make_move(struct balancer *p, struct bin *from, const struct choice 
     MU_VEC_PUSH(&c->to->instances, c->instance);
     one->to = c->to->index;
     note_move(p->b, c->instance);
-    sort_hosts(p);
 }
 
 /* Relieve the hosts until each is stuck. Returns true if an instance has moved. */
@@ -380,7 +408,7 @@ void balance_plan(struct balance *b)
     }
     b->move_count = 0;
     b->is_partial = false;
-    sort_hosts(&p);
+    qsort(p.order, p.open_count, sizeof(*p.order), by_load);
     /* A move may make room for an instance of a host that was stuck. */
     while (run_pass(&p)) {
     }
