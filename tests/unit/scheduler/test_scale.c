@@ -221,6 +221,38 @@ static void step_that_sends_its_limit_of_kills_decides_no_further_kill(void **st
     world_close(&w);
 }
 
+static void large_kill_is_stored_at_once_and_sent_in_parts(void **state)
+{
+    for (int crashes = 0; crashes < 2; crashes++) {
+        WORLD(w);
+        w.cfg.has_small_steps = true;
+        world_crash(&w);
+        run_app(&w, make_app("/a", 3));
+        struct mu_strings ids = {0};
+        for (size_t i = 0; i < 3; i++) {
+            mu_strings_add(&ids, fake_nth(&w, "/a", i));
+        }
+        const struct mu_command_request kill = {.struct_size = sizeof(kill),
+                                                .type = MU_CMD_TASKS_KILL,
+                                                .ids = (const char *const *)ids.v,
+                                                .id_count = ids.count};
+        uint64_t c = world_command(&w, &kill);
+        world_run(&w);
+        assert_ok(&w, c);
+        assert_int_equal(w.kills, 1);
+        if (crashes > 0) {
+            world_crash(&w);
+            world_run(&w);
+        }
+        world_advance(&w, 100);
+        assert_int_equal(w.kills, 3);
+        world_settle(&w);
+        assert_int_equal(w.launched, 6);
+        mu_strings_release(&ids);
+        world_close(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -233,6 +265,7 @@ int main(void)
         cmocka_unit_test(named_task_is_killed_even_if_another_deployment_takes_over),
         cmocka_unit_test(repeated_definition_returns_the_id_of_the_running_deployment),
         cmocka_unit_test(step_that_sends_its_limit_of_kills_decides_no_further_kill),
+        cmocka_unit_test(large_kill_is_stored_at_once_and_sent_in_parts),
     };
     return cmocka_run_group_tests_name("scale", tests, NULL, NULL);
 }

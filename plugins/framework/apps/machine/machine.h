@@ -45,6 +45,13 @@ struct sched_stats {
     uint64_t releases_failed, rollbacks;
 };
 
+/* Tasks whose kill is stored, but whose first KILL did not fit into that step. */
+struct unsent_kills {
+    struct mu_strings ids;
+    size_t next;
+    struct sched_timer timer;
+};
+
 struct sched_mark {
     int64_t version_ms;
     bool enforces_role; /* enforceRole of a top-level group */
@@ -99,6 +106,7 @@ struct scheduler {
      * first subscription, so that agents can report their tasks first. */
     bool may_kill_surplus;
     uint32_t kills_left; /* in this step: see kills_have_room() */
+    struct unsent_kills unsent_kills;
     struct sched_timer scale_timer;
     struct leaving leaving; /* agents to move tasks off: moves/leaving.c */
     struct rebalance rebalance;

@@ -99,7 +99,7 @@ static void drop_some(struct scheduler *s, uint32_t most)
     struct sched_timer *const timers[] = {
         &s->reconcile.all_timer, &s->reconcile.unsure_timer, &s->scale_timer,
         &s->demand.timer,        &s->store.retry_timer,      &s->store.slow_timer,
-        &s->load_timer};
+        &s->load_timer,          &s->unsent_kills.timer};
     /* app_free() requires an app without tasks, so free the tasks first. */
     for (uint32_t freed = 0; !mu_list_empty(&s->known); freed++) {
         if (freed == most && most > 0) {
@@ -109,6 +109,7 @@ static void drop_some(struct scheduler *s, uint32_t most)
     }
     s->is_dropping = false;
     clear_apps(s);
+    kills_clear(s);
     ahead_clear(s);
     homes_clear(s);
     orphans_clear(s);
@@ -187,6 +188,7 @@ struct scheduler *scheduler_create(const struct scheduler_config *cfg)
     s->reconcile.all_timer.kind = TIMER_RECONCILE;
     s->reconcile.unsure_timer.kind = TIMER_UNSURE;
     s->scale_timer.kind = TIMER_SCALE;
+    s->unsent_kills.timer.kind = TIMER_KILLS;
     s->demand.timer.kind = TIMER_REVIVE;
     s->store.retry_timer.kind = TIMER_STORE;
     s->store.slow_timer.kind = TIMER_STORE_SLOW;
@@ -334,6 +336,9 @@ static void run_timer(struct scheduler *s, struct sched_timer *t)
         return;
     case TIMER_RUNS:
         s->runs.must_sweep = true;
+        return;
+    case TIMER_KILLS:
+        kills_on_timer(s);
         return;
     case TIMER_RECONCILE:
         reconcile_all(s);

@@ -19,6 +19,7 @@ enum sched_timer_kind {
     TIMER_PLACES,  /* the prepared agents are not awaited any longer */
     TIMER_RELEASE, /* end of a watch or a deadline: releases/judge.c */
     TIMER_RUNS,    /* a sweep is repeated: releases/runs.h */
+    TIMER_KILLS,   /* the next KILLs of a large request are sent: tasks/kills.h */
     TIMER_RECONCILE,
     TIMER_UNSURE,
     TIMER_SCALE,

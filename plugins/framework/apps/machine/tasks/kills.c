@@ -126,6 +126,21 @@ void task_on_kill_held(struct scheduler *s,
     task_touch(s, t);
 }
 
+static void send_or_put_off(struct scheduler *s, struct sched_task *t)
+{
+    struct unsent_kills *u = &s->unsent_kills;
+    if (s->kills_left > 0) {
+        kills_send_stored(s, t);
+        return;
+    }
+    /* Without this time, the timer that repeats KILL would be due at once. */
+    task_edit_rare(t)->kill_sent_ms = s->now.mono_ms;
+    if (u->ids.count == 0) {
+        timer_set(s, &u->timer, later_ms(s->now.mono_ms, KILLS_PAUSE_MS));
+    }
+    mu_strings_add(&u->ids, t->id);
+}
+
 void task_kill(struct scheduler *s, struct sched_task *t, bool is_stored)
 {
     if (t->kill != KILL_NONE || t->phase == TASK_ENDED) {
@@ -141,7 +156,7 @@ void task_kill(struct scheduler *s, struct sched_task *t, bool is_stored)
     /* A task in TASK_PREPARING needs no KILL, because the master does not know it.
      * send_accept() in launch/launches.c does not launch it. */
     if (t->phase == TASK_LAUNCHED && is_stored) {
-        task_send_kill(s, t);
+        send_or_put_off(s, t);
     } else if (t->phase == TASK_LAUNCHED) {
         store_task(s, t, true);
     }
@@ -175,4 +190,27 @@ void kills_send_stored(struct scheduler *s, struct sched_task *t)
 {
     s->kills_left -= s->kills_left > 0;
     task_send_kill(s, t);
+}
+
+void kills_on_timer(struct scheduler *s)
+{
+    struct unsent_kills *u = &s->unsent_kills;
+    for (uint32_t n = 0; n < kills_per_step(s) && u->next < u->ids.count; n++) {
+        struct sched_task *t = task_get(s, u->ids.v[u->next++]);
+        if (t != NULL && t->phase == TASK_LAUNCHED && t->kill == KILL_STORED) {
+            kills_send_stored(s, t);
+            task_touch(s, t);
+        }
+    }
+    if (u->next < u->ids.count) {
+        timer_set(s, &u->timer, later_ms(s->now.mono_ms, KILLS_PAUSE_MS));
+    } else {
+        kills_clear(s);
+    }
+}
+
+void kills_clear(struct scheduler *s)
+{
+    mu_strings_release(&s->unsent_kills.ids);
+    s->unsent_kills.next = 0;
 }

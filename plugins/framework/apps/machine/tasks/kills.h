@@ -32,5 +32,9 @@ void kills_add(struct scheduler *s, struct sched_task *t);
 /* Like task_send_kill(), when the registry has stored the decision. This counts towards
  * the step's limit too, so the answer to a large commit does not begin the next one. */
 void kills_send_stored(struct scheduler *s, struct sched_task *t);
+/* A request may kill more tasks than a step's limit. task_kill() marks them all at once,
+ * and this function sends their KILLs in parts. */
+void kills_on_timer(struct scheduler *s);
+void kills_clear(struct scheduler *s);
 
 #endif
