@@ -72,7 +72,7 @@ def a_run_gives_its_output_and_its_status():
     done = muster("job", "run", "--name=twice", "--retries=2", f"test -e {marker} && echo second && exit; touch {marker}; echo first; exit 1")
     check(done.stdout == "first\nsecond\n" and "attempt 2" in done.stderr, "each attempt is shown", done)
     check(muster("job", "logs", "twice").stdout == done.stdout, "also later")
-    muster("job", "run", "--name=slow", "--time-limit=1s", "trap 'exit 0' TERM; sleep 1000 & wait", code=125)
+    muster("job", "run", "--name=slow", "--time-limit=1s", "sleep 1000 & trap 'exit 0' TERM; wait", code=125)
     has(muster("job", "run", "--like=nobody", "true", code=125).stderr, "nobody")
     with Forgetful(c.api) as proxy:
         run = muster("job", "run", f"--url={proxy.url}", "--name=single", "--detach", "echo once").stdout.strip()
@@ -111,7 +111,8 @@ def ctrl_c_stops_a_run():
             p.send_signal(number)
         check(p.wait(60) == 130 and runs("large")[0]["status"] == "FAILED", "a run that waits says why, and can be stopped")
     gate = c.dir / "gate"
-    stubborn = f"trap 'echo asked; until test -e {gate}; do sleep 0.1; done; echo bye; exit 1' TERM; echo up; sleep 1000 & wait"
+    # A child that is forked after `trap` has the handler for a moment, and would then swallow its one stop signal.
+    stubborn = f"sleep 1000 & trap 'echo asked; until test -e {gate}; do sleep 0.1; done; echo bye; exit 1' TERM; echo up; wait"
     c.accepted("PUT", "/muster/jobs/stubborn", {"id": "stubborn", "run": {"cmd": stubborn, "cpus": 0.1, "taskKillGracePeriodSeconds": 600}})
     with begin("start", "stubborn") as patient, begin("start", "stubborn") as hasty:
         try:
