@@ -941,14 +941,13 @@ static void run_deferred(struct http_conn *c, unsigned what)
 
 /* ---- deferred work ---- */
 
-static void on_idle(uv_idle_t *idle)
+static void run_some(struct mu_list *deferred)
 {
-    struct http_server *s = idle->data;
     /* Work that is added meanwhile waits for the next iteration of the event loop. */
     struct mu_list todo, skipped;
     mu_list_init(&todo);
     mu_list_init(&skipped);
-    mu_list_splice(&todo, &s->deferred);
+    mu_list_splice(&todo, deferred);
     struct mu_list *node;
     unsigned done = 0, ended = 0, late_pieces = 0;
     turn_begin_work("sending answers");
@@ -968,9 +967,16 @@ static void on_idle(uv_idle_t *idle)
     }
     /* The work that is left comes first in the next turn. */
     mu_list_splice(&skipped, &todo);
-    mu_list_splice(&skipped, &s->deferred);
-    mu_list_splice(&s->deferred, &skipped);
-    if (mu_list_empty(&s->deferred)) {
+    mu_list_splice(&skipped, deferred);
+    mu_list_splice(deferred, &skipped);
+}
+
+static void on_idle(uv_idle_t *idle)
+{
+    struct http_server *s = idle->data;
+    run_some(&s->deferred[0]);
+    run_some(&s->deferred[1]);
+    if (mu_list_empty(&s->deferred[0]) && mu_list_empty(&s->deferred[1])) {
         (void)uv_idle_stop(&s->idle); /* always 0 */
     }
 }
@@ -980,7 +986,7 @@ void http_conn_defer(struct http_conn *c, unsigned what)
     struct http_server *s = c->server;
     c->deferred |= what;
     if (!mu_list_linked(&c->deferred_link)) {
-        mu_list_append(&s->deferred, &c->deferred_link);
+        mu_list_append(&s->deferred[c->is_of_agent], &c->deferred_link);
         /* A handler may still hold an exchange when the server has stopped and its idle
          * handle is closed. */
         if (!s->own_handles_closed) {

@@ -185,6 +185,7 @@ struct http_conn {
     bool expect_continue, has_body, body_gzip;
     bool is_streamed; /* the handler reads the body itself: see mu_http_request.body */
     bool is_vital;    /* see struct mu_http_route */
+    bool is_of_agent; /* its latest request was for a route of agents */
     uint8_t http_minor;
     int reject_status; /* not 0: refuse the request with this status */
     const char *reject_text;
@@ -228,7 +229,10 @@ struct http_listener {
 struct http_server {
     uv_loop_t *loop;
     struct http_server_config cfg;
-    struct mu_list listeners, sockets, conns, orphans, deferred, handed;
+    struct mu_list listeners, sockets, conns, orphans, handed;
+    /* Thousands of agents get their pings at once, and other connections must not wait
+     * behind them. So the connections of agents have the second list for themselves. */
+    struct mu_list deferred[2];
     struct http_server_stats stats;
     struct byte_streams streams; /* connections that handlers have taken over */
     size_t unsent_held;          /* bytes of answers that clients have yet to read */

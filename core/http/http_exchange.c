@@ -650,6 +650,7 @@ static void dispatch(struct http_conn *c)
         http_router_match(l->router, r->method, r->path, strlen(r->path), &m);
     r->path = m.endpoint != NULL ? m.endpoint : r->path;
     c->is_vital = found == HTTP_ROUTE_FOUND && m.target.is_vital;
+    c->is_of_agent = c->is_vital && m.target.action == MU_ACTION_REGISTER_AGENTS;
     /* When connections run short, only vital requests are served: see
      * http_crowd.h. */
     http_crowd_attribute(c, NULL);

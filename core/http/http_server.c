@@ -56,7 +56,8 @@ struct http_server *http_server_create(uv_loop_t *loop,
     mu_list_init(&s->sockets);
     mu_list_init(&s->conns);
     mu_list_init(&s->orphans);
-    mu_list_init(&s->deferred);
+    mu_list_init(&s->deferred[0]);
+    mu_list_init(&s->deferred[1]);
     mu_list_init(&s->handed);
     byte_streams_init(&s->streams, loop, s->cfg.send_timeout_ms, on_stream_gone, s);
     mu_buf_init(&s->scratch, 1024 * 1024);

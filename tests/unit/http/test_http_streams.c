@@ -99,6 +99,53 @@ static void many_disconnects_are_spread_over_turns(void **state)
     fx_close(f);
 }
 
+static void
+on_agent_link(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    struct fx *f = arg;
+    (void)req;
+    f->held = x;
+    f->calls++;
+    http_exchange_stream_begin(x, 200, NULL, 0, false);
+}
+
+static int served;
+
+static void note_place(void *arg)
+{
+    *(int *)arg = ++served;
+}
+
+static void a_client_does_not_wait_behind_agents(void **state)
+{
+    (void)state;
+    struct fx *f = fx_open(NULL);
+    const struct mu_http_route route = {.struct_size = sizeof(route),
+                                        .action = MU_ACTION_REGISTER_AGENTS,
+                                        .listener = "test",
+                                        .method = "GET",
+                                        .pattern = "/agent",
+                                        .handler = on_agent_link,
+                                        .arg = f};
+    assert_int_equal(http_server_serve(f->server, &route, NULL), 0);
+    struct mu_http_exchange *streams[4];
+    int places[4];
+    for (size_t i = 0; i < 4; i++) {
+        struct fx_answer a;
+        fx_expect_head(f, open_stream(f, i < 3 ? "/agent" : "/stream"), &a);
+        streams[i] = f->held;
+    }
+    for (size_t i = 0; i < 4; i++) {
+        http_exchange_stream_drain(streams[i], 1, note_place, &places[i]);
+    }
+    fx_until(f, &served, 4);
+    assert_memory_equal(places, ((int[]){2, 3, 4, 1}), sizeof(places));
+    for (size_t i = 0; i < 4; i++) {
+        http_exchange_stream_end(streams[i]);
+    }
+    fx_close(f);
+}
+
 static void writing_to_a_gone_client_is_epipe_and_close_follows(void **state)
 {
     (void)state;
@@ -626,6 +673,7 @@ int main(void)
         cmocka_unit_test(stream_pieces_arrive_as_chunks),
         cmocka_unit_test(a_disconnect_of_the_client_is_noticed_without_a_write),
         cmocka_unit_test(many_disconnects_are_spread_over_turns),
+        cmocka_unit_test(a_client_does_not_wait_behind_agents),
         cmocka_unit_test(writing_to_a_gone_client_is_epipe_and_close_follows),
         cmocka_unit_test(a_slow_reader_is_disconnected),
         cmocka_unit_test(a_single_piece_larger_than_the_stream_bound_is_sent),
