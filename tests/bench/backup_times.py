@@ -13,7 +13,7 @@ import time
 
 BUILD = pathlib.Path(sys.argv[1]).resolve()
 os.environ.update(MUSTER_BENCH_BUILD=str(BUILD), MUSTER_TEST_BINARY=str(BUILD / "muster"))
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
 
 import cluster  # noqa: E402 (it reads the variables above)
 import views  # noqa: E402
