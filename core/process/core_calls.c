@@ -191,13 +191,13 @@ core_read_begin(const struct mu_core *c, uint32_t type, const char *key)
 {
     const struct master_driver *master = of_core(c)->drivers->master;
     struct mu_reader *r = MU_NEW(struct mu_reader);
-    *r = (struct mu_reader){.core = c, .type = type, .key = mu_xstrdup(key)};
+    bool is_all_agents = type == MU_Q_AGENTS && key != NULL && key[0] == '\0';
+    *r = (struct mu_reader){
+        .core = c, .type = type, .key = is_all_agents ? NULL : mu_xstrdup(key)};
     if (type == MU_Q_TASKS && key != NULL && master != NULL) {
         r->tasks = master_task_reader_create(master_driver_machine(master), key);
     }
-    /* Plugins before 0.9 were promised one part. */
-    if (type == MU_Q_AGENTS && key == NULL && master != NULL &&
-        c == &of_core(c)->latest.core) {
+    if (is_all_agents && master != NULL) {
         master_agent_ids(master_driver_machine(master), &r->agents);
     }
     return r;
@@ -275,19 +275,23 @@ static int core_agent_connect(const struct mu_core *c,
                                        err);
 }
 
-static int core_watch_tasks(const struct mu_core *c, const struct mu_task_watcher *w)
-{
-    struct core_calls *calls = of_core(c);
-    bool is_master = (calls->roles & MU_ROLE_MASTER) != 0;
-    return is_master && watchers_add(&calls->watchers, w) ? 0 : MU_E_UNSUPPORTED;
-}
-
 static bool core_report_tasks(const struct mu_core *c,
                               const struct mu_task_watcher *w,
                               struct mu_report_place *place)
 {
     struct master_driver *master = of_core(c)->drivers->master;
     return master != NULL && master_driver_replay(master, w, place);
+}
+
+static int core_watch_tasks(const struct mu_core *c, const struct mu_task_watcher *w)
+{
+    struct core_calls *calls = of_core(c);
+    if ((calls->roles & MU_ROLE_MASTER) == 0 || !watchers_add(&calls->watchers, w)) {
+        return MU_E_UNSUPPORTED;
+    }
+    for (struct mu_report_place place = {0}; core_report_tasks(c, w, &place);) {
+    }
+    return 0;
 }
 
 static void core_hold_kill(const struct mu_core *c,

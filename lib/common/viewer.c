@@ -730,6 +730,7 @@ plug_read_begin(const struct plug_viewer *v, uint32_t type, const char *key)
     mu_row_cb decide = decider_of(v, type, &is_open);
     r->f.v = v;
     r->decide = is_open ? NULL : decide;
+    key = type == MU_Q_AGENTS && key == NULL ? "" : key; /* all of them, in parts */
     r->rows = is_open || decide != NULL ? v->core->read_begin(v->core, type, key) : NULL;
     return r;
 }

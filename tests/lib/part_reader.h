@@ -24,7 +24,8 @@ part_reader_begin(const struct mu_core *c, uint32_t type, const char *key)
     struct mu_reader *r = calloc(1, sizeof(*r));
     r->core = c;
     r->type = type;
-    r->key = key != NULL ? strdup(key) : NULL;
+    bool is_all = key == NULL || (type == MU_Q_AGENTS && key[0] == '\0');
+    r->key = is_all ? NULL : strdup(key);
     return r;
 }
 

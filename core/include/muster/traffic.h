@@ -10,7 +10,8 @@
  *
  * A watcher's `task` may be NULL for a while, and tasks then cost nothing. When it is set
  * again, call report_tasks() outside the callbacks until it returns false, at first with
- * a zeroed `place`. Each call reports a few tasks, some perhaps twice, and holds none. */
+ * a zeroed `place`. Each call reports a few tasks, some perhaps twice, and holds none.
+ * Calling watch_tasks() again does the same in one step. */
 #ifndef MU_TRAFFIC_H
 #define MU_TRAFFIC_H
 

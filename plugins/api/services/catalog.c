@@ -250,7 +250,7 @@ void svl_catalog_open(struct svl_catalog *c)
     c->must_read_all = c->must_read_scheduler = true;
     (void)c->core->query(c->core, MU_Q_PROCESS, NULL, note_own_ports, c);
     svl_masters_read(c);
-    c->agent_reader = c->core->read_begin(c->core, MU_Q_AGENTS, NULL);
+    c->agent_reader = c->core->read_begin(c->core, MU_Q_AGENTS, "");
     svl_catalog_read_agents(c);
 }
 

@@ -842,9 +842,9 @@ struct mu_core {
     /* Since 0.8. Read a view in parts, so that a long answer does not delay other
      * requests. The cluster may change between two parts. Each row shows its object as it
      * is when the row is read, and no object is reported twice. MU_Q_APP_TASKS has
-     * several parts. Since 0.9, so have MU_Q_POD_INSTANCES, and MU_Q_AGENTS without a
-     * key. MU_Q_TASKS has several parts only if key is a framework's id, and one part if
-     * key is NULL. Other views have one part. type and key are those of query(). */
+     * several parts. Since 0.9, so have MU_Q_POD_INSTANCES, and all of MU_Q_AGENTS with
+     * the key "". MU_Q_TASKS has several parts if key is a framework's id, and one part
+     * if key is NULL. Other views have one part. type and key are those of query(). */
     struct mu_reader *(*read_begin)(const struct mu_core *c,
                                     uint32_t type,
                                     const char *key);
