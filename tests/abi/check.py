@@ -33,6 +33,7 @@ RELEASED = {
     "headers_0_6": "f36bbee378054f68915f5b67cf5992ac991b36cf",  # b904bb22
     "headers_0_7": "68b082970b79d7cf182dbc0016d9449237bf4535",  # 6199f642
     "headers_0_8": "a36263aa4a29c4d574af6bd8ac6067b0c81ecdf6",  # ddc266ff
+    "headers_0_9": "f2c595455852ea88801aa55492a4afdbb3d32f96",  # 22b7807b
 }
 # The structs that may grow at their end although they do not begin with struct_size, and those that may not although they do.
 MAY_GROW = r"mu_plugin|mu_app|mu_task_info|mu_\w+_row"

@@ -22,6 +22,7 @@
  *        frameworks
  *   0.9  kept volumes, backups and recovery after disasters; locked plugins, and the
  *        kind framework; a CA and a client certificate for HTTP requests; traffic.h
+ *   0.10 the digests of images
  */
 #ifndef MU_ABI_H
 #define MU_ABI_H
@@ -31,7 +32,7 @@
 #include <stdint.h>
 
 #define MU_ABI_MAJOR 0
-#define MU_ABI_MINOR 9
+#define MU_ABI_MINOR 10
 #define MU_PLUGIN_MAGIC 0x4d555354u /* "MUST" */
 
 /* Exports a symbol from libmuster.so or from a plugin. All other symbols are hidden. */
