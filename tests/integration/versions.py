@@ -137,13 +137,17 @@ def a_downgraded_master_keeps_unknown_members_of_definitions():
         wait(lambda: c.healthy("checked") == 1, "the checked app is healthy again after the upgrade")
 
 
-def plugins_that_were_compiled_for_the_old_version_work(abi="0.1"):
+def plugins_that_were_compiled_for_the_old_version_work(abi="0.1", version="0.1.0"):
     with Mixed() as c:
         # As after an upgrade: the plugins stay, and libmuster.so is the current version. The plugins look for that library beside their folder.
+        # A locked plugin fits only its own build.
+        had = subprocess.run([OLD, "--list_plugins"], capture_output=True, text=True, check=True).stdout
+        locked = {line.split()[0] for line in had.splitlines() if ", locked)" in line}
+        (c.dir / "plugins").mkdir()
         for old in (pathlib.Path(OLD).parent / "plugins").glob("*.so"):
-            (c.dir / "plugins").mkdir(exist_ok=True)
-            shutil.copy(old, c.dir / "plugins")
-        (c.dir / "core").symlink_to(pathlib.Path(cluster.MUSTER).resolve().parent / "lib")
+            shutil.copy(pathlib.Path(cluster.MUSTER).parent / "plugins" / old.name if old.stem in locked else old, c.dir / "plugins")
+        for name in "core", "lib":
+            (c.dir / name).symlink_to(pathlib.Path(cluster.MUSTER).resolve().parent / "lib")
         plugins = f"--plugin_dir={c.dir}/plugins"
         c.master.run(cluster.MUSTER, plugins)
         c.agent.run(cluster.MUSTER, plugins)
@@ -156,7 +160,7 @@ def plugins_that_were_compiled_for_the_old_version_work(abi="0.1"):
             d.until(lambda: d.offers, "an offer")
             check(any(address.startswith("slave(1)@") for address in d.agent_addresses.values()), "the agent speaks libmesos' protocol", d.agent_addresses)
         listed = subprocess.run([cluster.MUSTER, plugins, "--list_plugins"], capture_output=True, text=True, check=True).stdout
-        check(all(f"{name} 0.1.0 (ABI {abi})" in listed for name in ("api_marathon", "containerizer_mesos")), "--list_plugins shows the plugins of the old version", listed)
+        check(all(f"{name} {version} (ABI {abi})" in listed for name in ("api_marathon", "containerizer_mesos")), "--list_plugins shows the plugins of the old version", listed)
 
 
 def an_old_agent_is_not_asked_to_open_a_channel():

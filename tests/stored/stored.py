@@ -84,7 +84,8 @@ def compare(h, port=MASTER_PORTS[0][0], api=MASTER_PORTS[0][1]):
         check(not more, f"the master has no {kind} beyond expected.json", more)
     file = h.stored / "releases.json"
     # Versions without stored numbers are counted, and only the result of the current one is known.
-    for name, wanted in (json.loads(file.read_text()) if file.exists() else {"/clock": [[2, "succeeded"], [1, None]]}).items():
+    first = "succeeded" if (h.stored.parent / "one/releases.json").exists() else None
+    for name, wanted in (json.loads(file.read_text()) if file.exists() else {"/clock": [[2, "succeeded"], [1, first]]}).items():
         check(releases(api, name) == wanted, f"the versions of {name} have their numbers and results", releases(api, name))
     return NEW["id"] in got["apps"]
 

@@ -1,0 +1,82 @@
+"""Masters, agents and plugins of commit 22b7807b (version 0.2.0) beside the current ones. Either version may lead, and no request fails.
+
+Run under with-zookeeper. MUSTER_TEST_OLD_BINARY names the old executable (tests/integration/released builds it)."""
+import cluster
+import versions
+from cluster import check, wait
+from ha_cluster import NATIVE
+from job_kit import HeldJob
+from services_kit import WEB, ThreeHosts, no_request_fails
+from upgrade_kit import DATABASE, SLEEP, OldCluster, Upgrading, run, works
+
+
+class OldHosts(Upgrading, ThreeHosts):
+    pass
+
+
+def change(c, node, binary):
+    run(node, binary)
+    c.wait_ready()
+    c.wait_hosts()
+
+
+def no_request_fails_while_the_hosts_are_upgraded():
+    with OldHosts() as c:
+        c.accepted("POST", "/v2/apps", {**WEB, "constraints": [["hostname", "GROUP_BY"]], "release": {"canary": 1, "watchSeconds": 0}})
+        c.wait_quiet()
+        c.wait_hosts()
+        new, old = c.masters
+        with no_request_fails(c) as flows:
+            first = {t["id"] for t in c.wait_running("shop/web", 3)}
+            change(c, new, cluster.MUSTER)
+            for agent in c.agents[0], c.agents[2]:  # the first has the inner client, and both are gateways
+                change(c, agent, cluster.MUSTER)
+                flows()
+            check({t["id"] for t in c.wait_running("shop/web", 3)} == first, "the upgrade restarts no task")
+            for master in old, new:
+                c.elect(master)
+                c.wait_hosts()
+                c.restart("/shop/web")
+                newest = {t["id"] for t in c.wait_running("shop/web", 3)}
+                wait(lambda: newest <= flows(), f"the instances that {master.name} has started get requests")
+            change(c, c.agents[1], cluster.MUSTER)
+
+
+def jobs_secrets_and_volumes_outlast_leaders_of_both_versions():
+    c = OldCluster(masters=3, registry=("replicated_log", 2))
+    key = c.dir / "secrets.key"
+    key.write_text("5a" * 32 + "\n")
+    key.chmod(0o600)
+    for master in c.masters:
+        master.args.append(f"--secrets_key={key}")
+    with c:
+        got = c.dir / "got"
+        job = HeldJob(c, "nightly")
+        job.store()
+        c.accepted("PUT", "/muster/secrets/password", b"value-0")
+        c.accepted("POST", "/v2/apps", {**NATIVE, "id": "user", "cmd": f'echo "$PASSWORD" >> {got}; {SLEEP}',
+                                        "secrets": {"p": {"source": "password"}}, "env": {"PASSWORD": {"secret": "p"}}})
+        c.accepted("POST", "/v2/apps", DATABASE)
+        wait(lambda: c.volumes("db") == ["start\n"] * 2, "the databases have data")
+        held = job.start()
+        new, old = c.masters[:2]
+        run(new, cluster.MUSTER)
+        run(c.agents[0], cluster.MUSTER)
+        for turn, master in enumerate((new, old, new), 1):
+            c.elect(master)
+            job.wait_status(held, "ACTIVE")
+            job.let_end()
+            job.wait_status(held, "SUCCESS")
+            check(job.count("start") == turn, "the run of the last leader was not repeated", job.count("start"))
+            job.gate.unlink()
+            held = job.start()
+            c.accepted("PUT", "/muster/secrets/password", f"value-{turn}".encode())
+            wait(lambda: got.read_text().split() == [f"value-{n}" for n in range(turn + 1)], "the app gets each value of its secret once")
+            works(c, turn)
+
+
+def the_compiled_plugins_of_the_release_work():
+    versions.plugins_that_were_compiled_for_the_old_version_work("0.9", "0.2.0")
+
+
+cluster.main(no_request_fails_while_the_hosts_are_upgraded, jobs_secrets_and_volumes_outlast_leaders_of_both_versions, the_compiled_plugins_of_the_release_work)
