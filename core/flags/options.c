@@ -366,6 +366,40 @@ static void check_removals(struct check *c)
     }
 }
 
+/* A host that has lost its flags must not open its ports. A flag that is given, also as
+ * false, is the operator's choice. */
+static void check_security(struct check *c)
+{
+    const struct mu_flags *f = c->flags;
+    if (!mu_flags_bool(f, "require_security")) {
+        return;
+    }
+    const char *users = mu_flags_string(f, "http_credentials");
+    bool has_pair = users != NULL && users[0] != '/'; /* all clients must then sign in */
+    const struct {
+        const char *flag;
+        bool is_needed;
+    } guards[] = {
+        {"ssl_cert_file", !mu_flags_is_set(f, "ssl_enabled")},
+        {"authenticate_http_readonly", !has_pair},
+        {"authenticate_http_readwrite", !has_pair},
+        {"authenticate_agents", is_master(c->command)},
+    };
+    MU_AUTO_BUF(missing, 200);
+    for (size_t i = 0; i < MU_COUNT_OF(guards); i++) {
+        if (guards[i].is_needed && !mu_flags_is_set(f, guards[i].flag)) {
+            (void)mu_buf_printf(&missing, " --%s", guards[i].flag);
+        }
+    }
+    if (missing.len > 0) {
+        complain(c,
+                 "this host belongs to a secure cluster, but would start open. These "
+                 "flags are missing:%s. Put the lines of 'muster init' or 'join' back "
+                 "into /etc/muster/%s.conf, or write require_security=false there",
+                 mu_buf_str(&missing), options_command_name(c->command));
+    }
+}
+
 static void check_weights(struct check *c)
 {
     struct mu_error err;
@@ -685,6 +719,7 @@ int options_resolve(uint32_t command,
     c.failed = options_select(command, flags, &out->plugins, errors) < 0;
     c.failed = !options_check_ranges(command, flags, errors) || c.failed;
     check_zk(&c, &out->plugins);
+    check_security(&c);
     if (is_master(command)) {
         check_removals(&c);
         check_weights(&c);

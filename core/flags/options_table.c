@@ -197,6 +197,10 @@ static const struct option option_table[] = {
      .flag = {"jwt_secret_key", MU_FLAG_STRING, FLAGS_FILE | FLAGS_YIELDS, NULL, "FILE",
               "File with the key of bearer tokens (JWT with HS256), which can be used "
               "instead of a password."}},
+    {ALL, .flag = {"require_security", MU_FLAG_BOOL, FLAGS_YIELDS, "false", NULL,
+                   "Refuse to start if TLS or the passwords are off because their flags "
+                   "are missing. The package's services set this on a host of a secure "
+                   "cluster."}},
     {ALL, .flag = {"acls", MU_FLAG_STRING, FLAGS_FILE | FLAGS_YIELDS, NULL, "FILE|JSON",
                    "Access control lists, in Mesos' format."}},
     {SCHEDULERS,

@@ -305,6 +305,48 @@ static void a_log_of_several_masters_is_refused_without_an_election(void **state
     end(&x);
 }
 
+static void a_secure_host_starts_open_only_if_a_flag_says_so(void **state)
+{
+    (void)state;
+#define REQUIRED "--work_dir=%D", "--require_security"
+#define TLS "--ssl_cert_file=/host.pem"
+#define READ "--authenticate_http_readonly"
+#define CHANGE "--authenticate_http_readwrite"
+    struct {
+        struct fixture x;
+        const char *said; /* "": it starts */
+    } cases[] = {
+        {RESOLVE(OPTIONS_MASTER, REQUIRED),
+         "missing: --ssl_cert_file " READ " " CHANGE " --authenticate_agents."},
+        {RESOLVE(OPTIONS_MASTER, REQUIRED, TLS, READ, CHANGE),
+         "missing: --authenticate_agents."},
+        {RESOLVE(OPTIONS_AGENT, REQUIRED, "--master=m:1", READ, CHANGE),
+         "missing: --ssl_cert_file."},
+        {RESOLVE(OPTIONS_AGENT, REQUIRED, "--master=m:1", TLS, READ,
+                 "--http_credentials=/users"),
+         "missing: " CHANGE ". Put the lines of 'muster init' or 'join' back into "
+         "/etc/muster/agent.conf"},
+        {RESOLVE(OPTIONS_SCHEDULER, REQUIRED, "--master=m:1", TLS, CHANGE),
+         "missing: " READ "."},
+        {RESOLVE(OPTIONS_AGENT, REQUIRED, "--master=m:1", TLS, READ, CHANGE), ""},
+        {RESOLVE(OPTIONS_SCHEDULER, REQUIRED, "--master=m:1", TLS,
+                 "--http_credentials=ann:secret"),
+         ""},
+        {RESOLVE(OPTIONS_MASTER, REQUIRED, "--no-ssl_enabled", READ "=false", CHANGE,
+                 "--no-authenticate_agents"),
+         ""},
+        {RESOLVE(OPTIONS_MASTER, "--work_dir=%D", "--no-require_security"), ""},
+    };
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        const char *errors = mu_buf_str(&cases[i].x.errors);
+        if (strstr(errors, cases[i].said) == NULL ||
+            (cases[i].x.status == 0) != (cases[i].said[0] == '\0')) {
+            fail_msg("case %zu: %s", i, errors);
+        }
+        end(&cases[i].x);
+    }
+}
+
 static void a_replicated_log_with_zk_needs_quorum_and_work_dir(void **state)
 {
     (void)state;
@@ -596,6 +638,7 @@ int main(void)
         cmocka_unit_test(ip_discovery_command_sets_the_address),
         cmocka_unit_test(a_zk_url_in_the_master_flag_selects_the_election_of_a_master),
         cmocka_unit_test(the_error_for_an_invalid_value_names_the_flag),
+        cmocka_unit_test(a_secure_host_starts_open_only_if_a_flag_says_so),
         cmocka_unit_test(a_log_of_several_masters_is_refused_without_an_election),
         cmocka_unit_test(values_that_their_author_cannot_have_meant_get_a_warning),
         cmocka_unit_test(a_replicated_log_with_zk_needs_quorum_and_work_dir),
