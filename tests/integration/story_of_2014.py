@@ -12,6 +12,7 @@ import sys
 import tempfile
 
 import cluster
+import package_life
 from cluster import check, wait
 from zookeepers import ZooKeepers
 
@@ -236,4 +237,4 @@ def install_and_run():
 if __name__ == "__main__":
     if "MUSTER_TEST_PACKAGE" not in os.environ:
         sys.exit(install_and_run())
-    cluster.main(the_story_of_2014_runs_as_typed, the_package_has_the_whole_manual, the_package_has_all_parts_and_names_their_libraries)
+    cluster.main(the_story_of_2014_runs_as_typed, the_package_has_the_whole_manual, the_package_has_all_parts_and_names_their_libraries, *package_life.CASES)

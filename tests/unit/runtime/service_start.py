@@ -12,7 +12,7 @@ import tempfile
 START = sys.argv[1]
 SHOW = """#!/bin/sh
 printf '%s\\n' "$@"
-env | grep -E '^(MESOS_|MARATHON_|MUSTER_DOCKER|MUSTER_SECRETS)' | sort
+env | grep -E '^(MESOS_|MARATHON_|MUSTER_DOCKER|MUSTER_SECRETS|MUSTER_REQUIRE)' | sort
 ulimit -n
 """
 
@@ -43,6 +43,9 @@ def main():
     got = flags({}, "master")
     check("a fresh host's master", got, ["master", "--work_dir=/var/lib/muster/master", "MUSTER_SECRETS_KEY=/etc/muster/secure/secrets.key"], ["--zk", "--ip"])
     check("a master with --secure_dir", flags({"etc/muster/master.conf": "secure_dir=/s"}, "master"), ["--secure_dir=/s"], ["MUSTER_SECRETS"])
+    check("an open cluster with secrets", flags({"etc/muster/secure/secrets.key": ""}, "master"), [], ["MUSTER_REQUIRE"])
+    check("a secure host", flags({"etc/muster/secure/host.pem": "", "etc/muster/agent.conf": "require_security=false"}, "agent"),
+          ["MUSTER_REQUIRE_SECURITY=true", "--require_security=false"])
     got = flags({}, "agent", "--port=1")
     check("a fresh host's agent", got, ["agent", "--work_dir=/var/lib/muster/agent", "--master=127.0.0.1:5050", "--port=1"])
 

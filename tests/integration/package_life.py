@@ -1,0 +1,123 @@
+"""What dpkg does to a host's flags and data. story_of_2014.py runs these cases last, in its private copies of /usr, /etc and /var."""
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+
+from cluster import check
+
+SOURCE = pathlib.Path(__file__).resolve().parents[2]
+CONFIG, STATE = pathlib.Path("/etc/muster"), pathlib.Path("/var/lib/muster")
+FILES = [CONFIG / "master.conf", CONFIG / "agent.conf"]
+START = "/usr/lib/muster/start"
+
+
+def run(*words, works=True, **variables):
+    """Without a terminal, so a question of dpkg is a failure."""
+    done = subprocess.run(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=180, check=False,
+                          env={"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/nonexistent", **variables})
+    check((done.returncode == 0) == works, f"{words} {'works' if works else 'fails'}", done.returncode, done.stdout)
+    return done.stdout
+
+
+def dpkg(*words, works=True):
+    return run("dpkg", "--no-triggers", "--force-unsafe-io", *words, works=works)
+
+
+def install():
+    return dpkg("-i", os.environ["MUSTER_TEST_PACKAGE"])
+
+
+def start_afresh():
+    dpkg("--purge", "muster")
+    for folder in CONFIG, STATE:
+        shutil.rmtree(folder, ignore_errors=True)
+
+
+def make_package(folder, version, files):
+    tree = pathlib.Path(folder, version)
+    control = f"Package: muster\nVersion: {version}\nArchitecture: all\nMaintainer: M <m@localhost>\nDescription: test\n"
+    for name, text in {**files, "DEBIAN/control": control}.items():
+        path = tree / name.lstrip("/")
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+        path.chmod(0o755 if text.startswith("#!") else 0o644)
+    run("dpkg-deb", "--root-owner-group", "--build", str(tree))
+    return f"{tree}.deb"
+
+
+def install_release(folder):
+    """The scripts and conffiles of 0.2.0, without its programs. Its comments differ from today's, which made dpkg ask."""
+    def released(name):
+        return run("git", "-c", "safe.directory=*", "-C", str(SOURCE), "show", f"22b7807b:scripts/debian/{name}")
+    start_afresh()
+    dpkg("-i", make_package(folder, "0.2.0", {
+        **{str(f): released(f.name) + "# another comment\n" for f in FILES}, START: released("start"), "DEBIAN/conffiles": "".join(f"{f}\n" for f in FILES),
+        **{f"DEBIAN/{name}": released(name) for name in ("postinst", "prerm", "postrm")}}))
+    with FILES[1].open("a") as edited:
+        edited.write("ssl_cert_file=/host.pem\n")
+    FILES[1].chmod(0o640)
+    return contents()
+
+
+def contents():
+    return {p: (p.read_bytes(), p.stat().st_mode) for folder in (CONFIG, STATE) for p in folder.rglob("*") if p.is_file()}
+
+
+def has_its_flags():
+    return "--ssl_cert_file=/host.pem" in run(START, "agent", MUSTER_PROGRAM="echo")
+
+
+def no_upgrade_asks_about_the_flags_or_replaces_them():
+    with tempfile.TemporaryDirectory() as folder:
+        before = install_release(folder)
+        scripts = {f"DEBIAN/{name}": (SOURCE / "scripts/debian" / name).read_text() for name in ("preinst", "postrm")}
+        dpkg("-i", make_package(folder, "9", {**scripts, "/usr/bin/dpkg": "This file belongs to another package."}), works=False)
+        check(contents() == before and has_its_flags(), "an upgrade that fails leaves the old version as it was", contents())
+
+        dpkg("--unpack", os.environ["MUSTER_TEST_PACKAGE"])
+        check(has_its_flags(), "a service that starts in the middle of the upgrade has its flags")
+        dpkg("--force-confnew", "--configure", "muster")
+        check(contents() == before, "the upgrade keeps the files, even if it is told to take the new ones", contents())
+        check(".conf" not in run("dpkg-query", "--show", "--showformat=${Conffiles}", "muster"), "they are no conffiles any more")
+
+        before = install_release(folder)
+        dpkg("--remove", "muster")
+        install()
+        check(contents() == before and has_its_flags(), "the files of a removed package are kept too", contents())
+
+
+def a_purge_keeps_the_data_and_the_host_stays_secure():
+    start_afresh()
+    install()
+    check(all(f.read_text() == (SOURCE / "scripts/debian" / f.name).read_text() for f in FILES), "a new host gets both files")
+    said = dpkg("--purge", "muster")
+    check(not CONFIG.exists() and "rm -rf" not in said, "nothing stays of a host that has no data", said)
+
+    install()
+    run("muster", "init")
+    volume = STATE / "agent/volumes/roles/db/data/table"
+    volume.parent.mkdir(parents=True)
+    volume.write_text("orders")
+    with FILES[1].open("a") as edited:
+        edited.write("work_dir=/var/lib/other-disk\n")
+    before = contents()
+    said = dpkg("--purge", "muster")
+    check(contents() == before, "the purge keeps volumes, the CA and the key of the secrets", before.keys() - contents().keys())
+    for words in ("agent/volumes", "secure/ca.key", "secure/secrets.key", "/var/lib/other-disk", f"rm -rf --one-file-system {STATE} {CONFIG}\n"):
+        check(words in said, f"the purge names {words}", said)
+    check("secure cluster" in install() and contents() == before, "a new installation goes on with them")
+
+    for file in FILES:
+        shutil.copy(SOURCE / "scripts/debian" / file.name, file)
+    for role, *flags in ["master"], ["agent"], ["scheduler", "--master=127.0.0.1:5050"]:
+        said = run(START, role, *flags, works=False)
+        check("would start open" in said and f"{role}.conf" in said, f"a secure host's {role} does not start without its flags", said)
+
+    (CONFIG / "secure/host.pem").unlink()  # an open cluster has the key of its secrets in that folder too
+    said = dpkg("--purge", "muster")
+    check((CONFIG / "secure/secrets.key").exists() and "secure/secrets.key" in said and not FILES[0].exists(), "its purge keeps the key, but no flags", said)
+
+
+CASES = (no_upgrade_asks_about_the_flags_or_replaces_them, a_purge_keeps_the_data_and_the_host_stays_secure)
