@@ -11,6 +11,7 @@ import shutil
 import signal
 import socket
 import ssl
+import struct
 import subprocess
 import sys
 import tempfile
@@ -27,7 +28,7 @@ INNER, PLAIN, TLS = ("127.0.0.2", 7000), ("127.0.0.1", 7080), ("127.0.0.1", 7443
 
 
 class Web(http.server.BaseHTTPRequestHandler):
-    """Answers with its port and the request's headers. /slow waits, /crash hangs up, and an upgrade makes it an echo."""
+    """Answers with its port and the request's headers. /slow waits, /crash and /reset hang up, and an upgrade makes it an echo."""
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
 
@@ -37,7 +38,10 @@ class Web(http.server.BaseHTTPRequestHandler):
             self.wfile.write(b"HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: echo\r\n\r\n")
             for line in self.rfile:
                 self.wfile.write(line)
-        if self.headers["Upgrade"] or self.path == f"/crash/{self.server.server_port}":
+        if self.headers["Upgrade"] or self.path in ("/crash", "/reset", f"/crash/{self.server.server_port}"):
+            if self.path == "/reset":
+                self.connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+                os.close(self.connection.detach())
             self.close_connection = True
             return
         if self.path == "/slow":
@@ -293,6 +297,23 @@ def a_crash_and_a_gap_are_bridged():
         check(waiting.result().port == b.server_port, "a connection waits for the next instance")
 
 
+def a_request_is_repeated_once_but_refusals_do_not_count():
+    servers, dead = [Server() for _ in range(7)], [Server(listens=False) for _ in range(4)]
+    with Proxy(service("/web", route("web.test"), public(7001), {"kind": "inner", "port": 7000}), *(instance("/web", s) for s in servers),
+               service("/few", route("few.test"), sticky=True), *(instance("/few", s) for s in (*dead, servers[0]))) as p:
+        for at in PLAIN, INNER, ("127.0.0.1", 7001):
+            for path, is_pooled in ("/crash", False), ("/reset", False), ("/crash", True), ("/reset", True):
+                client = http.client.HTTPConnection(*at, timeout=60)
+                for s in servers:
+                    if is_pooled:
+                        ask(None, "web.test", connection=client)
+                    s.paths.clear()
+                status = ask(None, "web.test", path, connection=client).status
+                check((status, sum(s.paths.count(path) for s in servers)) == (502, 2), "two instances get the request", at, path, status, [s.paths for s in servers])
+        check({ask(PLAIN, "few.test").status for _ in range(2)} == {200}, "a request passes four instances that refuse it")
+        wait(lambda: p.metric("apps//web/errors_total") == 12, "the errors are counted")
+
+
 def only_connections_to_a_dead_host_are_ended():
     pooled, busy, database, alive = servers = [Server() for _ in range(4)]
     lines = [service(f"/{k}", public(7001 + k), is_http=server is not database) for k, server in enumerate(servers)]
@@ -396,4 +417,5 @@ if __name__ == "__main__":
         print("skipped: this test needs HAProxy, nft, and a network namespace of its own")
         sys.exit(77)
     cluster.main(requests_find_their_app_without_a_reload, an_instance_is_drained_in_old_workers_too, no_request_is_lost_in_replacements_and_reloads, a_crash_and_a_gap_are_bridged,
+                 a_request_is_repeated_once_but_refusals_do_not_count,
                  only_connections_to_a_dead_host_are_ended, a_bad_certificate_or_a_taken_port_stops_nothing_else, haproxy_outlives_the_agent_and_is_watched)

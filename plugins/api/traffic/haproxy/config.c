@@ -9,8 +9,9 @@
 #define SPARES_MIN 32u
 #define STICKY_SPARES 4u
 
-/* HAProxy refuses at once when a backend has no server. This action waits for one until
- * the gap is ten seconds old. A backend that has never had a server has no gap. */
+/* HAProxy refuses at once when a backend has no server. The action "bridge" waits for one
+ * until the gap is ten seconds old. A backend that has never had a server has no gap.
+ * "give_up" answers with 502, which no rule of "tcp-response" can do. */
 const char hap_script[] =
     "core.register_action('bridge', {'tcp-req', 'http-req'}, function(txn)\n"
     "    local name = txn:get_var('txn.to'):match('^[^:]*')\n"
@@ -19,6 +20,10 @@ const char hap_script[] =
     "        if txn.f:nbsrv(name) > 0 or txn.f:stopping() == 1 then return end\n"
     "        core.msleep(25)\n"
     "    end\n"
+    "end)\n"
+    "core.register_action('give_up', {'tcp-res'}, function(txn)\n"
+    "    txn:done({status = 502, headers = {['content-type'] = {'text/plain'}},\n"
+    "              body = 'The app has given no answer, twice.\\n'})\n"
     "end)\n";
 
 #define IS_GAP "{ var(txn.to),field(1,:),nbsrv eq 0 }"
@@ -59,6 +64,17 @@ static const char http_defaults[] =
     "    http-request del-header x-real-ip\n"
     "    http-request add-header X-Forwarded-Port %[dst_port]\n"
     "    http-request add-header X-Forwarded-Proto %[fe_name,field(1,.)]\n";
+
+/* "retries" counts refusals and hang-ups together. But these rules run once for each
+ * connection that has taken the request, and before HAProxy decides on a repeat. The
+ * first connection passes, and the second must bring an answer. Each backend has a copy,
+ * because HAProxy skips the rules of "defaults" when it has waited for one. */
+static const char one_repeat[] =
+    "    tcp-response inspect-delay 5m\n"
+    "    tcp-response content accept if !{ var(txn.sent) -m found }"
+    " { int(1),set-var(txn.sent) -m found } || { status gt 0 }\n"
+    ".if feature(LUA)\n    tcp-response content lua.give_up\n"
+    ".else\n    tcp-response content reject\n.endif\n";
 
 static void write_global(const struct hap_frame *f, struct mu_buf *out)
 {
@@ -204,7 +220,14 @@ uint64_t hap_write_frame(const struct hap_frame *f, struct mu_buf *out_config)
         common_defaults, http_defaults);
     uint64_t hash = mu_hash64(0, hap_script, sizeof(hap_script));
     hash = mu_hash64(hash, HAP_SERVER_OPTIONS, sizeof(HAP_SERVER_OPTIONS));
+    hash = mu_hash64(hash, one_repeat, sizeof(one_repeat));
     return mu_hash64(hash, out_config->data, out_config->len);
+}
+
+static void write_backend(uint32_t number, size_t kind, struct mu_buf *out)
+{
+    (void)mu_buf_printf(out, "backend b%" PRIu32 " from %s\n%s", number,
+                        hap_kind_names[kind], kind != HAP_TCP ? one_repeat : "");
 }
 
 static void write_pool(const struct hap_pool *p,
@@ -213,8 +236,7 @@ static void write_pool(const struct hap_pool *p,
                        struct mu_buf *map)
 {
     uint32_t kind = p->service != NULL ? p->kind : p->live_kind;
-    (void)mu_buf_printf(config, "backend b%" PRIu32 " from %s\n", number,
-                        hap_kind_names[kind]);
+    write_backend(number, kind, config);
     mu_map_foreach (e, &p->servers) {
         if (hap_server_is_wanted(e->value)) {
             (void)mu_buf_printf(config, "    server %s %s " HAP_SERVER_OPTIONS "\n",
@@ -262,9 +284,7 @@ void hap_write_table(const struct hap_model *m,
         size_t count =
             counts[kind] / 4 + (kind == HAP_STICKY ? STICKY_SPARES : SPARES_MIN);
         for (size_t i = 0; i < count; i++) {
-            last++;
-            (void)mu_buf_printf(out_config, "backend b%" PRIu32 " from %s\n", last,
-                                hap_kind_names[kind]);
+            write_backend(++last, kind, out_config);
             (void)mu_buf_printf(out_map, "spare:b%" PRIu32 " %s\n", last,
                                 hap_kind_names[kind]);
         }
