@@ -46,7 +46,7 @@ class Web(http.server.BaseHTTPRequestHandler):
             return
         if self.path == "/slow":
             self.server.may_answer.wait(60)
-        body = json.dumps({"port": self.server.server_port, **{k.lower(): ",".join(self.headers.get_all(k)) for k in self.headers}}).encode()
+        body = json.dumps({"port": self.server.server_port, "target": self.requestline.split()[1], **{k.lower(): ",".join(self.headers.get_all(k)) for k in self.headers}}).encode()
         self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
 
     do_POST = do_GET
@@ -217,6 +217,43 @@ def requests_find_their_app_without_a_reload():
         check((p.metric("apps//empty/requests_total"), p.metric("apps//empty/errors_total")) == (1, 1), "requests and errors are counted", p.said)
 
 
+def a_path_is_routed_as_the_instance_will_read_it():
+    root, api, admin = Server(), Server(), Server()
+    p = Proxy(service("/root", route("a.test"), route("*.wild.test")), instance("/root", root),
+              service("/api", route("a.test", "/api"), route("*.wild.test", "/api"), route("only.test", "/api", groups=["ours"])), instance("/api", api),
+              service("/admin", route("a.test", "/api/admin"), route("*.wild.test", "/api/admin")), instance("/admin", admin))
+    make_certificate("a.test", p.certificates / "a.crt", p.certificates / "a.key")
+    climbing = ["/api/..", "/api/../x", "/api/%2e%2e/x", "/api/.%2E/x", "/api/..%2fx", "/api/a%2F..%2F..%2Fx", "/api/..\\x", "/api/a\\..\\..\\x", "/api/..%5Cx", "/api/..;/x", "/api/..;a=b/x",
+                "/api/..%3b/x", "/api//../x", "/api/%252e%252e/x", "/api/..%00", "/api/..?q", "/api/%zz/../../x", "/api/" + "a/" * 5000 + "../x"]
+    unchanged = ["/api/a..b", "/api/..a/b../...", "/api/x?to=../../%2e%2e//", "/api/group%2Fname", "/api/./x", "/api/.well-known", "/api/x;v=1", "/api/http://b.test//c", "/api/%7Eann/%C3%A4%20",
+                 "/api/100%", "/api/%zz", "/api/%2561dmin", "/api/" + "a/" * 5000]
+    respelt = ["/api/%61dmin/a%2Fb?q", "/%61pi/admin/a%2Fb?q", "/api//admin/a%2Fb?q", "//api/admin/a%2Fb?q", "/api/./admin/a%2Fb?q", "/api/%2E/admin/a%2Fb?q"]
+    unclear = ["/api%2Fadmin", "/api/admin%2fx", "/api\\admin", "/api/%5cadmin", "/api/admin;x", "/api/;x/admin", "/api;x%2Fy/admin", "/api/%61dmin/%zz", "/api/%61dmin/%"]
+    rows = [*((path, 400, None) for path in climbing + unclear), *((path, api.server_port, path) for path in unchanged),
+            *((path, admin.server_port, "/api/admin/a%2Fb?q") for path in respelt), ("/a%2Fb//c", root.server_port, "/a%2Fb//c")]
+
+    def raw(host, target, method="GET"):
+        with socket.create_connection(PLAIN, 60) as s:
+            s.sendall(f"{method} {target} HTTP/1.1\r\nHost: {host}\r\n\r\n".encode())
+            r = http.client.HTTPResponse(s)
+            r.begin()
+            return json.load(r) if r.status == 200 else {"port": r.status}
+
+    with p:
+        for host, before in ("a.test", ""), ("x.wild.test", ""), ("a.test", "http://a.test"):
+            for path, port, target in rows:
+                seen = raw(host, before + path)
+                check(seen["port"] == port and (target is None or seen["target"] in (target, before + target)), "the path has its fate", host, before + path[:99], seen)
+        for host, target, port in (("a.test", "api/admin", 400), ("a.test", "x:/api/admin", 400), ("only.test:80?", "http://only.test:80?/api/", 400), ("a.test", "http://a.test", root.server_port),
+                                   ("only.test", "/api/../x", 400), ("only.test", "/%61pi", api.server_port), ("only.test", "/%61pis", 404)):
+            check(raw(host, target)["port"] == port, "the target has its fate", target)
+        check(raw("a.test", "*", "OPTIONS")["port"] == 501, "a question to the whole server passes")
+        rows = [row for row in rows if len(row[0]) < 99]
+        said = subprocess.run(["curl", "-skg", "--noproxy", "*", "--http2", "--path-as-is", "-H", "Host: a.test", "-w", "%{stderr}%{http_version} %{http_code}\n",
+                               *(f"https://127.0.0.1:7443{row[0]}" for row in rows)], capture_output=True, text=True, timeout=60).stderr
+        check(said.splitlines() == ["2 400" if port == 400 else "2 200" for _, port, _ in rows], "the same holds for HTTP/2", said)
+
+
 def an_instance_is_drained_in_old_workers_too():
     a, b = Server(), Server()
     web = service("/web", route("web.test"), public(7001), {"kind": "inner", "port": 7000})
@@ -311,6 +348,7 @@ def a_request_is_repeated_once_but_refusals_do_not_count():
                 status = ask(None, "web.test", path, connection=client).status
                 check((status, sum(s.paths.count(path) for s in servers)) == (502, 2), "two instances get the request", at, path, status, [s.paths for s in servers])
         check({ask(PLAIN, "few.test").status for _ in range(2)} == {200}, "a request passes four instances that refuse it")
+        p.apply(service("/other", public(7002)))  # the counters are read before a reload
         wait(lambda: p.metric("apps//web/errors_total") == 12, "the errors are counted")
 
 
@@ -417,5 +455,5 @@ if __name__ == "__main__":
         print("skipped: this test needs HAProxy, nft, and a network namespace of its own")
         sys.exit(77)
     cluster.main(requests_find_their_app_without_a_reload, an_instance_is_drained_in_old_workers_too, no_request_is_lost_in_replacements_and_reloads, a_crash_and_a_gap_are_bridged,
-                 a_request_is_repeated_once_but_refusals_do_not_count,
+                 a_request_is_repeated_once_but_refusals_do_not_count, a_path_is_routed_as_the_instance_will_read_it,
                  only_connections_to_a_dead_host_are_ended, a_bad_certificate_or_a_taken_port_stops_nothing_else, haproxy_outlives_the_agent_and_is_watched)

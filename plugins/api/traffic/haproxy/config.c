@@ -30,6 +30,27 @@ const char hap_script[] =
 #define IS_UNKNOWN "!{ var(txn.to) -m found }"
 #define HOST "req.hdr(host),field(1,:/),rtrim(.),lower"
 
+/* Servers do not agree on how to read a path. They do agree on a plain target: none of
+ * its segments is empty, begins with a dot, or has one of % ; \ # in it. */
+#define AUTHORITY "https?://[a-z0-9._:-]+"
+#define SEGMENT "[^/%;\\\\#?.][^/%;\\\\#?]*"
+#define IS_PLAIN                                                                         \
+    "{ url -m reg -i '^(" AUTHORITY ")?/(" SEGMENT "/)*(" SEGMENT ")?([?]|$)' }"
+#define IS_ODD "{ var(txn.odd) -m found }"
+/* In other targets, a server may find a path where HAProxy finds none or another. */
+#define HAS_KNOWN_FORM "{ url -m reg -i '^(/|[*]$|" AUTHORITY "(/|$|[?][^/\\\\]*$))' }"
+/* A segment "..", also if it is encoded twice, or has parameters as in Java. */
+#define CLIMBS                                                                           \
+    "{ path -m reg -i '([/\\\\]|%(25)?(2f|5c))([.]|%(25)?2e){2}"                         \
+    "([/\\\\;#]|%(25)?(2f|5c|3b|00)|$)' }"
+/* The path for the most lenient server. It drops parameters, decodes, takes backslashes
+ * for slashes, and skips empty segments and dots. url_dec fails on a bad escape. No route
+ * has a '!' or such an escape, so the path is cut there. */
+#define LENIENT_PATH                                                                     \
+    "'path,regsub(\"[;#][^/]*\",,g),regsub(\"%([^2-7]|.[^0-9a-f]|.?$).*\",!,i),"         \
+    "url_dec,regsub(\";[^/]*\",,g),regsub(\"[\\\\\\\\]\",/,g),"                          \
+    "regsub(\"/[.]/\",//,g),regsub(\"/[.]/\",//,g),regsub(//+,/,g)'"
+
 /* The first part of a name is the value of X-Forwarded-Proto. */
 static const char *const frontend_names[] = {[HAP_INNER] = "inner",
                                              [HAP_PUBLIC] = "http.public",
@@ -95,6 +116,7 @@ static void write_global(const struct hap_frame *f, struct mu_buf *out)
         /* An old worker closes no idle connection: a request may be on its way. This is
          * idle-close-on-response, also for the frontends in TCP mode. */
         "    close-spread-time infinite\n"
+        "    expose-experimental-directives\n" /* for normalize-uri */
         "    ssl-default-bind-options ssl-min-ver TLSv1.2\n"
         ".if feature(LUA)\n    lua-load " HAP_SCRIPT "\n.endif\n",
         f->inputs, f->connections_max, f->threads);
@@ -119,25 +141,70 @@ static void write_port_rules(uint32_t role, struct mu_buf *out)
         role == HAP_INNER ? "inner:%[dst]" : "public", frontend_names[role]);
 }
 
+/* Unless the variable `to` is set, look for the route of the exact host name, or of its
+ * wildcard. `when` has further conditions. */
+static void write_lookup(
+    struct mu_buf *out, const char *to, bool is_wild, const char *path, const char *when)
+{
+    (void)mu_buf_printf(out,
+                        "    http-request set-var-fmt(txn.key) route:%s%%[%s]/"
+                        " if !{ var(%s) -m found } %s\n"
+                        "    http-request set-var(%s) var(txn.key),map_beg(" HAP_MAP ")"
+                        " if !{ var(%s) -m found } %s\n",
+                        is_wild ? "*.%[" HOST ",field(2,.,0)]" : "%[" HOST "]", path, to,
+                        when, to, to, when);
+}
+
+/* An odd path passes unchanged if its strictest and its most lenient reading have the
+ * same route. Otherwise it gets its normal spelling (RFC 3986, section 6.2.2) and single
+ * slashes. If the readings still differ, the instance's own is unknown. */
+static void write_odd_path_rules(struct mu_buf *out)
+{
+    static const char *const spellings[] = {"percent-decode-unreserved strict",
+                                            "path-strip-dot", "path-merge-slashes"};
+    static const char differ[] =
+        "{ var(txn.lenient) -m found } !{ var(txn.to),strcmp(txn.lenient) eq 0 }";
+    static const char refuse[] =
+        "    http-request return status 400 content-type text/plain"
+        " string \"Servers read this path in different ways.\\n\" if";
+    (void)mu_buf_puts(out, "    http-request set-var(txn.odd) int(1) if !" IS_PLAIN "\n");
+    (void)mu_buf_printf(out, "%s %s\n", refuse,
+                        IS_ODD " !" HAS_KNOWN_FORM " || " IS_ODD " " CLIMBS);
+    (void)mu_buf_puts(out, "    http-request set-var(txn.path) " LENIENT_PATH
+                           " if " IS_ODD "\n");
+    write_lookup(out, "txn.lenient", false, "var(txn.path)", IS_ODD);
+    write_lookup(out, "txn.lenient", true, "var(txn.path)", IS_ODD);
+    for (size_t i = 0; i < PLUG_COUNT_OF(spellings); i++) {
+        (void)mu_buf_printf(out, "    http-request normalize-uri %s if %s\n",
+                            spellings[i], differ);
+    }
+    (void)mu_buf_printf(out, "    http-request unset-var(txn.to) if %s\n", differ);
+    write_lookup(out, "txn.to", false, "path", IS_ODD);
+    write_lookup(out, "txn.to", true, "path", IS_ODD);
+    (void)mu_buf_printf(out, "%s %s\n", refuse, differ);
+}
+
 static void write_web_rules(const struct hap_frame *f, uint32_t role, struct mu_buf *out)
 {
+    /* Nearly all requests need none of the rules behind this one. */
+    static const char shortcut[] =
+        "    http-request allow if { var(txn.to),nbsrv gt 0 } " IS_PLAIN
+        " || { stopping }\n";
     char port[8] = "";
     if (f->https_port != 443 && f->https_port != 0) {
         (void)snprintf(port, sizeof(port), ":%u", f->https_port);
     }
     (void)mu_buf_puts(
-        out,
-        "    mode http\n"
-        "    http-request set-var-fmt(txn.key) route:%[" HOST "]%[path]/\n"
-        "    http-request set-var(txn.to) var(txn.key),map_beg(" HAP_MAP ")\n"
-        /* Nearly all requests need none of the further rules. */
-        "    http-request allow if { var(txn.to),nbsrv gt 0 } || { stopping }\n"
-        "    http-request set-var-fmt(txn.key) route:*.%[" HOST ",field(2,.,0)]%[path]/"
-        " if " IS_UNKNOWN "\n"
-        "    http-request set-var(txn.to) var(txn.key),map_beg(" HAP_MAP ")"
-        " if " IS_UNKNOWN "\n"
-        "    http-request return status 404 content-type text/plain"
-        " string \"No app has this host name and path.\\n\" if " IS_UNKNOWN "\n");
+        out, "    mode http\n"
+             "    http-request set-var-fmt(txn.key) route:%[" HOST "]%[path]/\n"
+             "    http-request set-var(txn.to) var(txn.key),map_beg(" HAP_MAP ")\n");
+    (void)mu_buf_puts(out, shortcut);
+    write_lookup(out, "txn.to", true, "path", "");
+    (void)mu_buf_puts(out, shortcut);
+    write_odd_path_rules(out);
+    (void)mu_buf_puts(
+        out, "    http-request return status 404 content-type text/plain"
+             " string \"No app has this host name and path.\\n\" if " IS_UNKNOWN "\n");
     /* After a 301, browsers repeat every request as a GET. */
     for (int i = 0; role == HAP_PLAIN && i < 2; i++) {
         (void)mu_buf_printf(
