@@ -399,6 +399,40 @@ def certificate_of(name):
         return s.getpeercert(True)
 
 
+def dated_certificate(file, names, begins, ends, key="ec"):
+    """The times are in days from now. The file gets the key too."""
+    d = pathlib.Path(tempfile.mkdtemp(dir=file.parents[1]))
+    (d / "index").touch()
+    (d / "conf").write_text(f"[ca]\ndefault_ca=c\n[c]\ndatabase=index\nnew_certs_dir=.\nrand_serial=yes\ndefault_md=sha256\npolicy=p\nx509_extensions=x\n[p]\nCN=supplied\n"
+                            f"[x]\nsubjectAltName={','.join('DNS:' + name for name in names.split())}\n")
+    dates = [time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() + days * 86400)) for days in (begins, ends)]
+    subprocess.run(["sh", "-ec", f"openssl req -newkey {'ec -pkeyopt ec_paramgen_curve:P-256' if key == 'ec' else key} -nodes -subj /CN=none -keyout key -out request;"
+                    f"openssl ca -batch -notext -config conf -selfsign -keyfile key -in request -out chain -startdate {dates[0]} -enddate {dates[1]}"], cwd=d, check=True, capture_output=True)
+    (d / "both").write_text((d / "chain").read_text() + (d / "key").read_text())
+    (d / "both").rename(file)
+    return ssl.PEM_cert_to_DER_cert((d / "chain").read_text())
+
+
+def a_valid_certificate_wins_and_an_end_is_announced():
+    p = Proxy()
+    files = {name: dated_certificate(p.certificates / f"{name}.pem", *rest) for name, *rest in (
+        ("a-expired", "one.test", -90, -1), ("b-early", "One.test", 1, 90), ("c-valid", "one.test", -1, 89), ("d-exact", "x.wild.test", -90, -1), ("e-wild", "*.wild.test", -1, 89),
+        ("f-wild", "*.old.test one.test", -90, -1), ("g-rsa", "x.old.test", -1, 89, "rsa:2048"), ("h-ending", "ending.test", -77, 13), ("i-short", "short.test", -4, 2),
+        ("j-renewed", "y.wild.test", -77, 13), ("k-long", "long.test", -350, 15), ("z-next", "now.test", -1, 89))}
+    with p:
+        wanted = {"one.test": "c-valid", "unknown.test": "c-valid", "x.wild.test": "e-wild", "x.old.test": "g-rsa", "y.old.test": "f-wild", "ending.test": "h-ending"}
+        seen = {name: file for name in wanted for der in [certificate_of(name)] for file in files if files[file] == der}
+        check(seen == wanted, "each name has its certificate", seen)
+        text = wait(lambda: p.problem(""), "there is a problem")
+        check([file for file in files if file in text] == ["f-wild", "h-ending"] and "f-wild.pem has expired on 20" in text and "h-ending.pem ends on 20" in text, "it names those that need work", text)
+        check(p.metric("certificates/ending") == 2 and abs(p.metric("certificates/first_end_timestamp_seconds") - time.time() + 86400) < 3600, "the metrics say so too", p.said)
+        for file in "f-wild", "h-ending":
+            (p.certificates / f"{file}.pem").unlink()
+        dated_certificate(p.certificates / "l-last-seconds.pem", "now.test last.test", -90, 5 / 86400)
+        wait(lambda: "l-last-seconds.pem has expired" in p.problem("") and certificate_of("now.test") == files["z-next"], "a certificate gives way when it ends")
+        check(p.metric("certificates/ending") == 1, "the deleted ones do not count", p.said)
+
+
 def a_bad_certificate_or_a_taken_port_stops_nothing_else():
     a = Server()
     p = Proxy(service("/web", route("web.test", https=True)), instance("/web", a), service("/taken", public(7001)), service("/fine", public(7002)), instance("/fine", a))
@@ -455,5 +489,5 @@ if __name__ == "__main__":
         print("skipped: this test needs HAProxy, nft, and a network namespace of its own")
         sys.exit(77)
     cluster.main(requests_find_their_app_without_a_reload, an_instance_is_drained_in_old_workers_too, no_request_is_lost_in_replacements_and_reloads, a_crash_and_a_gap_are_bridged,
-                 a_request_is_repeated_once_but_refusals_do_not_count, a_path_is_routed_as_the_instance_will_read_it,
+                 a_request_is_repeated_once_but_refusals_do_not_count, a_path_is_routed_as_the_instance_will_read_it, a_valid_certificate_wins_and_an_end_is_announced,
                  only_connections_to_a_dead_host_are_ended, a_bad_certificate_or_a_taken_port_stops_nothing_else, haproxy_outlives_the_agent_and_is_watched)

@@ -100,7 +100,7 @@ ARROWS = {
     "plugins/api/muster": "common definitions",
     "plugins/api/secrets": "locked base common jobs openssl/",
     "plugins/api/services": "base common services",
-    "plugins/api/traffic": "common services uv.h",
+    "plugins/api/traffic": "common services uv.h openssl/",
     "plugins/api/traffic/names": "base system services uv.h ldns/",  # a program, and no plugin
     "plugins/api/ui": "common wslay/ openssl/",
 

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include <muster/error.h>
@@ -13,17 +14,20 @@
 #include "base/hash.h"
 #include "common/alloc.h"
 #include "common/files.h"
+#include "validity.h"
 
 #define COPY_PREFIX "certificate-"
 #define PEM_BYTES_MAX (256u * 1024)
 #define CERTIFICATES_MAX 1000u
+#define ALARMS_NAMED 3u
 
-struct copy_name {
-    char text[40]; /* "": none */
+struct pem_copy {
+    char text[40]; /* its name; "": none */
+    struct hap_validity validity;
 };
 struct certificate {
     uint64_t stamp; /* of its files' sizes and times */
-    struct copy_name newest, accepted;
+    struct pem_copy newest, accepted;
     int error; /* of reading or copying the newest version */
     bool is_refused;
 };
@@ -59,14 +63,14 @@ static int append_pem(int dir, const char *name, struct mu_buf *out)
     return mu_buf_putc(out, '\n');
 }
 
-static int copy_pem(const struct hap_certificates *c,
+static int copy_pem(struct hap_certificates *c,
                     int source,
                     const char *chain,
                     const char *key,
-                    struct copy_name *out)
+                    struct pem_copy *out)
 {
     MU_AUTO_BUF(pem, 4 * (size_t)PEM_BYTES_MAX);
-    struct copy_name name;
+    struct pem_copy name;
     int rc = append_pem(source, chain, &pem);
     rc = rc < 0 || key == NULL ? rc : append_pem(source, key, &pem);
     (void)snprintf(name.text, sizeof(name.text), COPY_PREFIX "%016" PRIx64 ".pem",
@@ -74,10 +78,12 @@ static int copy_pem(const struct hap_certificates *c,
     if (rc == 0 && faccessat(c->dir, name.text, F_OK, 0) < 0) {
         rc = plug_replace_file(c->dir, "fresh.pem", name.text, 0600, pem.data, pem.len);
     }
-    explicit_bzero(pem.data, pem.len);
     if (rc == 0) {
+        c->lacks_openssl = !hap_validity_read(pem.data, pem.len, &name.validity);
+        hap_validity_release(&out->validity);
         *out = name;
     }
+    explicit_bzero(pem.data, pem.len);
     return rc;
 }
 
@@ -136,7 +142,38 @@ static int by_entry_name(const struct dirent **a, const struct dirent **b)
     return strcmp((*a)->d_name, (*b)->d_name);
 }
 
-bool hap_certificates_scan(struct hap_certificates *c)
+static struct pem_copy *copy_in_use(struct certificate *one)
+{
+    return one->is_refused || one->error < 0 ? &one->accepted : &one->newest;
+}
+
+static bool is_alarming(const struct hap_validity *v)
+{
+    return v->age != HAP_FRESH && !v->is_replaced;
+}
+
+/* Call this when a copy in use or its age has changed. */
+static void compare_copies(struct hap_certificates *c)
+{
+    size_t count = 0;
+    mu_auto_free struct hap_validity **all =
+        plug_alloc_array(c->all.count + 1, sizeof(struct hap_validity *));
+    mu_map_foreach (e, &c->all) {
+        all[count++] = &copy_in_use(e->value)->validity;
+    }
+    hap_validity_compare(all, count, c->now_s);
+    c->alarm_count = 0;
+    c->first_end_s = 0;
+    for (size_t i = 0; i < count; i++) {
+        c->alarm_count += is_alarming(all[i]);
+        if (all[i]->names != NULL && !all[i]->is_replaced &&
+            (c->first_end_s == 0 || all[i]->until_s < c->first_end_s)) {
+            c->first_end_s = all[i]->until_s;
+        }
+    }
+}
+
+bool hap_certificates_scan(struct hap_certificates *c, int64_t now_s)
 {
     if (c->source == NULL) {
         return false;
@@ -159,19 +196,30 @@ bool hap_certificates_scan(struct hap_certificates *c)
         hap_certificates_release(c);
         c->all = found;
     }
+    c->now_s = now_s;
+    mu_map_foreach (e, &c->all) {
+        const struct hap_validity *v = &copy_in_use(e->value)->validity;
+        is_changed |= v->age != hap_validity_age(v, now_s);
+    }
+    if (is_changed) {
+        compare_copies(c);
+    }
     return is_changed;
-}
-
-static const struct copy_name *copy_in_use(const struct certificate *one)
-{
-    return one->is_refused || one->error < 0 ? &one->accepted : &one->newest;
 }
 
 void hap_certificates_list(const struct hap_certificates *c, struct mu_buf *out)
 {
-    mu_map_foreach (e, &c->all) {
-        const char *name = copy_in_use(e->value)->text;
-        (void)mu_buf_printf(out, "%s%s", name, *name != '\0' ? "\n" : "");
+    /* The valid ones come first, so that one of them is the default. */
+    for (int is_valid = 1; is_valid >= 0; is_valid--) {
+        mu_map_foreach (e, &c->all) {
+            const struct pem_copy *copy = copy_in_use(e->value);
+            const struct hap_validity *v = &copy->validity;
+            if (copy->text[0] != '\0' && hap_is_valid(v) == is_valid &&
+                (is_valid || !v->is_replaced)) {
+                (void)mu_buf_printf(out, "%s%s\n", copy->text,
+                                    v->filter != NULL ? v->filter : "");
+            }
+        }
     }
 }
 
@@ -184,10 +232,14 @@ bool hap_certificates_blame(struct hap_certificates *c, const char *alert)
         if (*name != '\0' && strstr(alert, name) != NULL) {
             if (strcmp(name, one->accepted.text) == 0) {
                 one->accepted.text[0] = '\0';
+                hap_validity_release(&one->accepted.validity);
             }
             one->is_refused = true;
             is_news = true;
         }
+    }
+    if (is_news) {
+        compare_copies(c);
     }
     return is_news;
 }
@@ -197,7 +249,13 @@ void hap_certificates_confirm(struct hap_certificates *c)
     struct mu_map used = {0};
     mu_map_foreach (e, &c->all) {
         struct certificate *one = e->value;
-        one->accepted = *copy_in_use(one);
+        if (strcmp(one->accepted.text, copy_in_use(one)->text) != 0) {
+            struct hap_validity *v = &one->accepted.validity;
+            hap_validity_release(v);
+            one->accepted = one->newest;
+            v->names = plug_strdup(v->names);
+            v->filter = plug_strdup(v->filter);
+        }
         (void)mu_map_put(&used, one->accepted.text, one);
     }
     struct dirent **entries = NULL;
@@ -212,6 +270,38 @@ void hap_certificates_confirm(struct hap_certificates *c)
     }
     free(entries);
     mu_map_release(&used);
+}
+
+/* The texts have dates and no remaining times, so that they stay the same. */
+static void write_alarms(const struct hap_certificates *c, struct mu_buf *out)
+{
+    static const char *const verbs[] = {[HAP_ENDING] = "ends on",
+                                        [HAP_ENDED] = "has expired on",
+                                        [HAP_EARLY] = "is not valid before"};
+    size_t count = 0;
+    mu_map_foreach (e, &c->all) {
+        const struct hap_validity *v = &copy_in_use(e->value)->validity;
+        if (is_alarming(v) && count++ < ALARMS_NAMED) {
+            time_t when = v->age == HAP_EARLY ? v->from_s : v->until_s;
+            struct tm parts = {0};
+            char date[32] = "";
+            (void)gmtime_r(&when, &parts); /* a certificate's year has four digits */
+            (void)strftime(date, sizeof(date), "%Y-%m-%d %H:%M UTC", &parts);
+            (void)mu_buf_printf(out, "The certificate %s/%s %s %s. %s ", c->source,
+                                e->key, verbs[v->age], date,
+                                v->age == HAP_EARLY ? "Check this host's clock."
+                                                    : "Renew it, or delete it.");
+        }
+    }
+    if (count > ALARMS_NAMED) {
+        (void)mu_buf_printf(out,
+                            "Further certificates that end soon or are not valid: %zu. ",
+                            count - ALARMS_NAMED);
+    }
+    if (c->lacks_openssl) {
+        (void)mu_buf_puts(out, "The dates of certificates cannot be read. Install "
+                               "OpenSSL's libcrypto.so.3, and start the agent again. ");
+    }
 }
 
 void hap_certificates_problems(const struct hap_certificates *c, struct mu_buf *out)
@@ -234,12 +324,16 @@ void hap_certificates_problems(const struct hap_certificates *c, struct mu_buf *
                                               : "");
         }
     }
+    write_alarms(c, out);
 }
 
 void hap_certificates_release(struct hap_certificates *c)
 {
     mu_map_foreach (e, &c->all) {
-        free(e->value);
+        struct certificate *one = e->value;
+        hap_validity_release(&one->newest.validity);
+        hap_validity_release(&one->accepted.validity);
+        free(one);
     }
     mu_map_release(&c->all);
 }

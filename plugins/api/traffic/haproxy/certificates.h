@@ -14,11 +14,17 @@ struct hap_certificates {
     int dir;           /* HAProxy's */
     struct mu_map all; /* by the name in `source` */
     int error;         /* of reading `source` */
+    bool lacks_openssl;
+    int64_t now_s; /* of the last scan */
+    /* Of the certificates that no other replaces: how many end soon or are not valid, and
+     * when the first one ends (0: there is none). */
+    size_t alarm_count;
+    int64_t first_end_s;
 };
 
-/* Read what has changed. Returns true if anything has. */
-bool hap_certificates_scan(struct hap_certificates *c);
-/* Append the names of the copies to use, one on each line. The first is the default. */
+/* Read what has changed, in the files or by the time. Returns true if anything has. */
+bool hap_certificates_scan(struct hap_certificates *c, int64_t now_s);
+/* Append HAProxy's list of the copies to use. The first is the default. */
 void hap_certificates_list(const struct hap_certificates *c, struct mu_buf *out);
 /* Take an alert of HAProxy. Returns true if it refuses one more copy. */
 bool hap_certificates_blame(struct hap_certificates *c, const char *alert);

@@ -682,6 +682,18 @@ static void on_unanswered_found(void *arg)
     }
 }
 
+static void scan_certificates(struct hap *h)
+{
+    struct hap_certificates *c = &h->setup.certificates;
+    h->must_compare |= hap_certificates_scan(c, h->host->wall_ms(h->host) / 1000);
+    if (c->source != NULL) {
+        h->host->gauge_set(h->host, "traffic/certificates/ending",
+                           (double)c->alarm_count);
+        h->host->gauge_set(h->host, "traffic/certificates/first_end_timestamp_seconds",
+                           (double)c->first_end_s);
+    }
+}
+
 static void on_hap_tick(void *arg)
 {
     struct hap *h = arg;
@@ -689,8 +701,8 @@ static void on_hap_tick(void *arg)
     h->ticks++;
     h->is_tick_due = true;
     /* The copies must not change under a HAProxy that reads them. */
-    if (!h->is_loading && hap_certificates_scan(&h->setup.certificates)) {
-        h->must_compare = true;
+    if (!h->is_loading) {
+        scan_certificates(h);
     }
     h->must_compare |= h->setup.lacks_ports;
     if (h->runs) {
@@ -845,7 +857,7 @@ void hap_begin(struct hap *h)
     }
     h->host->counter_add(h->host, "traffic/haproxy/starts_total", 0);
     h->host->counter_add(h->host, "traffic/haproxy/reloads_total", 0);
-    (void)hap_certificates_scan(&h->setup.certificates); /* the first round compares */
+    scan_certificates(h);
     h->ticker = h->host->timer_start(h->host, HAP_TICK_MS, on_hap_tick, h);
     open_program(h, true);
 }
