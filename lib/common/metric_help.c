@@ -42,6 +42,8 @@ static const char *const metric_helps[][2] = {
      "Certificates that end soon or are not valid, and that no other replaces."},
     {"traffic/certificates/first_end_timestamp_seconds",
      "When the first certificate that no other replaces ends, in seconds since 1970."},
+    {"traffic/gateway/connections_open", "Connections of the gateway's clients."},
+    {"traffic/gateway/connections_limit", "Connections that the gateway takes at once."},
     {"traffic/haproxy/starts_total", "Times that this agent has started HAProxy."},
     {"traffic/haproxy/reloads_total",
      "Reloads of HAProxy for new ports, certificates or many new services."},

@@ -7,6 +7,7 @@ import http.server
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import socket
@@ -115,12 +116,12 @@ def echoes(s):
 
 
 class Proxy:
-    def __init__(self, *lines):
+    def __init__(self, *lines, duties="both", files=None):
         self.root = pathlib.Path(tempfile.mkdtemp(prefix="muster-proxy-"))
         self.dir = self.root / ("too-long-for-a-socket" * 6)
         self.certificates = self.root / "certificates"
         self.certificates.mkdir()
-        self.lines, self.mark = lines, 0
+        self.lines, self.mark, self.duties, self.prefix = lines, 0, duties, ["prlimit", f"--nofile={files}"] if files else []
 
     def __enter__(self):
         self.start(*self.lines)
@@ -132,7 +133,8 @@ class Proxy:
 
     def start(self, *lines):
         self.said = {"applied": {"": "0"}, "connections": {}, "problem": {}, "metric": {}}
-        self.process = subprocess.Popen([DRIVER, HAPROXY, self.dir, self.certificates, "external,ours"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
+        self.process = subprocess.Popen([*self.prefix, DRIVER, HAPROXY, self.dir, self.certificates, "external,ours", self.duties],
+                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
         threading.Thread(target=self.read, args=(self.process.stdout, self.said), daemon=True).start()
         self.apply({"type": "begin"}, *lines, {"type": "end"})
 
@@ -159,7 +161,7 @@ class Proxy:
         wait(self.is_applied, "the changes are applied", every=0.002)
 
     def problem(self, name):
-        return self.said["problem"].get(name, "")
+        return "".join(self.said["problem"].get(f"{source} {name}", "") for source in ("haproxy", "gateway"))
 
     def open_connections(self, line):
         return self.said["connections"].get(line["id"])
@@ -169,11 +171,27 @@ class Proxy:
         self.apply()
         return int(self.said["metric"].get("traffic/" + name, -1))
 
-    def worker(self):
-        with contextlib.suppress(OSError, IndexError), socket.socket(socket.AF_UNIX) as s, open(self.dir / "haproxy.pid") as f:
-            s.connect(f"/proc/{f.read().split()[0]}/cwd/admin.sock")
+    def master(self, folder):
+        return int((self.dir / folder / "haproxy.pid").read_text().split()[0])
+
+    def worker(self, folder="gateway"):
+        with contextlib.suppress(OSError, IndexError), socket.socket(socket.AF_UNIX) as s:
+            s.connect(f"/proc/{self.master(folder)}/cwd/admin.sock")
             s.sendall(b"show info\n")
             return int(s.makefile().read().split("\nPid: ")[1].split()[0])
+
+    def reload(self, folder):
+        """Reload while no agent runs. An agent leaves up to two seconds between its reloads."""
+        before = self.worker(folder)
+
+        def master_waits():
+            with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX) as s:
+                s.connect(f"/proc/{self.master(folder)}/cwd/master.sock")
+                s.sendall(f"@!{before} show info\n".encode())
+                s.shutdown(socket.SHUT_WR)
+                return re.search("Stopping: 1|Can't find", s.makefile().read())
+        os.kill(self.master(folder), signal.SIGUSR2)
+        wait(master_waits, "the reload is over", every=0.005)
 
 
 def wait_for_port(port):
@@ -223,10 +241,10 @@ def a_path_is_routed_as_the_instance_will_read_it():
               service("/api", route("a.test", "/api"), route("*.wild.test", "/api"), route("only.test", "/api", groups=["ours"])), instance("/api", api),
               service("/admin", route("a.test", "/api/admin"), route("*.wild.test", "/api/admin")), instance("/admin", admin))
     make_certificate("a.test", p.certificates / "a.crt", p.certificates / "a.key")
-    climbing = ["/api/..", "/api/../x", "/api/%2e%2e/x", "/api/.%2E/x", "/api/..%2fx", "/api/a%2F..%2F..%2Fx", "/api/..\\x", "/api/a\\..\\..\\x", "/api/..%5Cx", "/api/..;/x", "/api/..;a=b/x",
-                "/api/..%3b/x", "/api//../x", "/api/%252e%252e/x", "/api/..%00", "/api/..?q", "/api/%zz/../../x", "/api/" + "a/" * 5000 + "../x"]
-    unchanged = ["/api/a..b", "/api/..a/b../...", "/api/x?to=../../%2e%2e//", "/api/group%2Fname", "/api/./x", "/api/.well-known", "/api/x;v=1", "/api/http://b.test//c", "/api/%7Eann/%C3%A4%20",
-                 "/api/100%", "/api/%zz", "/api/%2561dmin", "/api/" + "a/" * 5000]
+    climbing = ["/api/..", "/api/../x", "/api/%2e%2e/x", "/api/.%2E/x", "/api/..%2fx", "/api/a%2F..%2F..%2Fx", "/api/..\\x", "/api/a\\..\\..\\x", "/api/..%5Cx", "/api/..;/x",
+                "/api/..;a=b/x", "/api/..%3b/x", "/api//../x", "/api/%252e%252e/x", "/api/..%00", "/api/..?q", "/api/%zz/../../x", "/api/" + "a/" * 5000 + "../x"]
+    unchanged = ["/api/a..b", "/api/..a/b../...", "/api/x?to=../../%2e%2e//", "/api/group%2Fname", "/api/./x", "/api/.well-known", "/api/x;v=1", "/api/http://b.test//c",
+                 "/api/%7Eann/%C3%A4%20", "/api/100%", "/api/%zz", "/api/%2561dmin", "/api/" + "a/" * 5000]
     respelt = ["/api/%61dmin/a%2Fb?q", "/%61pi/admin/a%2Fb?q", "/api//admin/a%2Fb?q", "//api/admin/a%2Fb?q", "/api/./admin/a%2Fb?q", "/api/%2E/admin/a%2Fb?q"]
     unclear = ["/api%2Fadmin", "/api/admin%2fx", "/api\\admin", "/api/%5cadmin", "/api/admin;x", "/api/;x/admin", "/api;x%2Fy/admin", "/api/%61dmin/%zz", "/api/%61dmin/%"]
     rows = [*((path, 400, None) for path in climbing + unclear), *((path, api.server_port, path) for path in unchanged),
@@ -244,8 +262,8 @@ def a_path_is_routed_as_the_instance_will_read_it():
             for path, port, target in rows:
                 seen = raw(host, before + path)
                 check(seen["port"] == port and (target is None or seen["target"] in (target, before + target)), "the path has its fate", host, before + path[:99], seen)
-        for host, target, port in (("a.test", "api/admin", 400), ("a.test", "x:/api/admin", 400), ("only.test:80?", "http://only.test:80?/api/", 400), ("a.test", "http://a.test", root.server_port),
-                                   ("only.test", "/api/../x", 400), ("only.test", "/%61pi", api.server_port), ("only.test", "/%61pis", 404)):
+        for host, target, port in (("a.test", "api/admin", 400), ("a.test", "x:/api/admin", 400), ("only.test:80?", "http://only.test:80?/api/", 400),
+                                   ("a.test", "http://a.test", root.server_port), ("only.test", "/api/../x", 400), ("only.test", "/%61pi", api.server_port), ("only.test", "/%61pis", 404)):
             check(raw(host, target)["port"] == port, "the target has its fate", target)
         check(raw("a.test", "*", "OPTIONS")["port"] == 501, "a question to the whole server passes")
         rows = [row for row in rows if len(row[0]) < 99]
@@ -277,7 +295,7 @@ def an_instance_is_drained_in_old_workers_too():
         check([p.open_connections(i) for i in leaving] == ["1", "1"], "the old worker's connections count", p.said)
         for c in kept:
             r = ask(None, "web.test", connection=c)
-            check(r.port == a.server_port and r.will_close, "the old worker passes the request on, and sends the client away", r.seen, r.getheaders())
+            check(r.port == a.server_port and r.will_close == (c.port != INNER[1]), "the old worker passes the request on, and sends the client away", r.seen, r.getheaders())
             check(r.seen["x-forwarded-for"].count("127.") == 1, "the client's address is passed on", r.seen)
         check(echoes(websocket) and echoes(database), "tunnels outlive the reload")
         websocket.close()
@@ -348,8 +366,8 @@ def a_request_is_repeated_once_but_refusals_do_not_count():
                 status = ask(None, "web.test", path, connection=client).status
                 check((status, sum(s.paths.count(path) for s in servers)) == (502, 2), "two instances get the request", at, path, status, [s.paths for s in servers])
         check({ask(PLAIN, "few.test").status for _ in range(2)} == {200}, "a request passes four instances that refuse it")
-        p.apply(service("/other", public(7002)))  # the counters are read before a reload
-        wait(lambda: p.metric("apps//web/errors_total") == 12, "the errors are counted")
+        p.apply(service("/other", public(7002)))  # the gateway's counters are read before its reload
+        wait(lambda: p.metric("apps//web/errors_total") >= 8, "the errors are counted")
 
 
 def only_connections_to_a_dead_host_are_ended():
@@ -407,7 +425,8 @@ def dated_certificate(file, names, begins, ends, key="ec"):
                             f"[x]\nsubjectAltName={','.join('DNS:' + name for name in names.split())}\n")
     dates = [time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() + days * 86400)) for days in (begins, ends)]
     subprocess.run(["sh", "-ec", f"openssl req -newkey {'ec -pkeyopt ec_paramgen_curve:P-256' if key == 'ec' else key} -nodes -subj /CN=none -keyout key -out request;"
-                    f"openssl ca -batch -notext -config conf -selfsign -keyfile key -in request -out chain -startdate {dates[0]} -enddate {dates[1]}"], cwd=d, check=True, capture_output=True)
+                    f"openssl ca -batch -notext -config conf -selfsign -keyfile key -in request -out chain -startdate {dates[0]} -enddate {dates[1]}"],
+                   cwd=d, check=True, capture_output=True)
     (d / "both").write_text((d / "chain").read_text() + (d / "key").read_text())
     (d / "both").rename(file)
     return ssl.PEM_cert_to_DER_cert((d / "chain").read_text())
@@ -424,7 +443,8 @@ def a_valid_certificate_wins_and_an_end_is_announced():
         seen = {name: file for name in wanted for der in [certificate_of(name)] for file in files if files[file] == der}
         check(seen == wanted, "each name has its certificate", seen)
         text = wait(lambda: p.problem(""), "there is a problem")
-        check([file for file in files if file in text] == ["f-wild", "h-ending"] and "f-wild.pem has expired on 20" in text and "h-ending.pem ends on 20" in text, "it names those that need work", text)
+        check([file for file in files if file in text] == ["f-wild", "h-ending"] and "f-wild.pem has expired on 20" in text and "h-ending.pem ends on 20" in text,
+              "it names those that need work", text)
         check(p.metric("certificates/ending") == 2 and abs(p.metric("certificates/first_end_timestamp_seconds") - time.time() + 86400) < 3600, "the metrics say so too", p.said)
         for file in "f-wild", "h-ending":
             (p.certificates / f"{file}.pem").unlink()
@@ -462,6 +482,86 @@ def a_bad_certificate_or_a_taken_port_stops_nothing_else():
         wait_for_port(7001)
 
 
+def visitors_do_not_block_inner_traffic():
+    a = Server()
+    with Proxy(service("/web", route("web.test"), {"kind": "inner", "port": 7000}), instance("/web", a), service("/thief", public(7000)), files=256) as p, contextlib.ExitStack() as stack:
+        check("kept for the traffic between apps" in p.problem("/thief"), "the inner port is no public port", p.said)
+        for _ in range(110):
+            stack.enter_context(socket.create_connection(PLAIN, 60))
+        wait(lambda: "The gateway's HAProxy has reached its limit of 102 connections" in p.problem(""), "the limit is reported")
+        check(ask(INNER).status == 200 and p.metric("gateway/connections_open") == p.metric("gateway/connections_limit") == 102, "an inner request passes", p.said)
+        stack.close()
+        wait(lambda: not p.problem("") and ask(PLAIN, "web.test").status == 200, "the gateway recovers")
+
+
+def no_change_cuts_a_connection_to_a_database():
+    a = Server()
+    lines = service("/db", public(7001), {"kind": "inner", "port": 7000}, is_http=False), instance("/db", a), service("/web", route("web.test")), instance("/web", a)
+    with Proxy(*lines) as p:
+        p.stop()
+        websocket, pool = tunnel(PLAIN, "web.test"), []
+        p.reload("gateway")
+        for _ in range(17):
+            for folder, at in ("", INNER), ("gateway", ("127.0.0.1", 7001)):
+                pool.append(tunnel(at))
+                p.reload(folder)
+        p.start(*lines)
+        inner = p.worker("")
+        p.apply(service("/other", public(7002)))
+        wait_for_port(7002)
+        check(p.worker("") == inner, "a public port does not concern the inner HAProxy")
+        check(websocket.recv(1) == b"", "a gateway's worker without a TCP connection is ended")
+        p.apply(*(service(f"/many/{k}", {"kind": "inner", "port": 8000 + k}) for k in range(50)))
+        wait(lambda: p.metric("haproxy/reloads_total") == 2, "many inner services need a reload")
+        check(all(map(echoes, pool)), "all connections live")
+
+
+def listening_sockets():
+    return sorted(line.split()[9] for line in open("/proc/net/tcp") if line.split()[3] == "0A" and int(line.split()[1][-4:], 16) in (7001, 7080, 7443))
+
+
+def the_gateway_moves_to_its_own_process_without_a_loss():
+    """A gateway without names has one HAProxy in the main directory, as every host of version 0.2.0."""
+    a, b = Server(), Server()
+    web, is_over = service("/web", route("web.test"), public(7001), {"kind": "inner", "port": 7000}), threading.Event()
+
+    def client():
+        statuses = set()
+        while not is_over.is_set():
+            statuses.add(ask(PLAIN, "web.test", method="POST").status)
+        return statuses
+
+    p = Proxy(web, instance("/web", a), duties="gateway")
+    make_certificate("web.test", p.certificates / "web.crt", p.certificates / "web.key")
+    with p, ThreadPoolExecutor() as pool:
+        check(not (p.dir / "gateway").exists(), "one duty needs one HAProxy")
+        sockets, websocket, kept = listening_sockets(), tunnel(PLAIN, "web.test"), http.client.HTTPConnection(*PLAIN, timeout=60)
+        ask(None, "web.test", connection=kept)
+        (p.certificates / "bad.pem").write_text("nonsense")
+        clients = [pool.submit(client) for _ in range(2)]
+        try:
+            p.stop()
+            p.duties = "both"
+            p.start(web, instance("/web", a))
+            wait(lambda: "route:" not in (p.dir / "table.map").read_text() and "bad.pem" in p.problem(""), "the first HAProxy gives up the routes")
+            leaving = instance("/web", a, "leaving")
+            p.apply(instance("/web", b), leaving)
+        finally:
+            is_over.set()
+        check([c.result() for c in clients] == [{200}] * 2 and len(sockets) == 3 and listening_sockets() == sockets, "the same sockets serve all requests", sockets, listening_sockets())
+        check(ask(None, "web.test", connection=kept).port == ask(INNER).port == b.server_port, "a client of the first worker reaches the new gateway")
+        wait(lambda: p.open_connections(leaving) == "1", "the first worker's connection counts")
+        check(echoes(websocket) and p.problem("").count("bad.pem") == 1, "it lives, and a problem is reported once", p.said)
+        p.apply(service("/other", public(7002)))
+        wait_for_port(7002)
+        inner = p.worker("")
+        p.stop()
+        p.duties = "inner"
+        p.start(web, instance("/web", b))
+        wait(lambda: not listening_sockets() and not (p.dir / "gateway").exists(), "a host that is no gateway has no process for it")
+        check(p.worker("") == inner and ask(INNER).status == 200, "the inner one stays")
+
+
 def haproxy_outlives_the_agent_and_is_watched():
     a, b = Server(), Server()
     web = service("/web", route("web.test"), public(7001))
@@ -488,6 +588,8 @@ if __name__ == "__main__":
     if os.geteuid() != 0 or b"with-own-network" not in pathlib.Path("/proc/1/cmdline").read_bytes() or not HAPROXY or not shutil.which("nft"):
         print("skipped: this test needs HAProxy, nft, and a network namespace of its own")
         sys.exit(77)
-    cluster.main(requests_find_their_app_without_a_reload, an_instance_is_drained_in_old_workers_too, no_request_is_lost_in_replacements_and_reloads, a_crash_and_a_gap_are_bridged,
-                 a_request_is_repeated_once_but_refusals_do_not_count, a_path_is_routed_as_the_instance_will_read_it, a_valid_certificate_wins_and_an_end_is_announced,
-                 only_connections_to_a_dead_host_are_ended, a_bad_certificate_or_a_taken_port_stops_nothing_else, haproxy_outlives_the_agent_and_is_watched)
+    cluster.main(requests_find_their_app_without_a_reload, a_path_is_routed_as_the_instance_will_read_it, an_instance_is_drained_in_old_workers_too,
+                 no_request_is_lost_in_replacements_and_reloads, a_crash_and_a_gap_are_bridged, a_request_is_repeated_once_but_refusals_do_not_count,
+                 only_connections_to_a_dead_host_are_ended, a_valid_certificate_wins_and_an_end_is_announced, a_bad_certificate_or_a_taken_port_stops_nothing_else,
+                 visitors_do_not_block_inner_traffic, no_change_cuts_a_connection_to_a_database, the_gateway_moves_to_its_own_process_without_a_loss,
+                 haproxy_outlives_the_agent_and_is_watched)

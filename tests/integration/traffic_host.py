@@ -119,7 +119,7 @@ def story(c):
     first = programs()
     with running(agent(c, "second", "--services")) as second:
         logged(second, f"another agent (pid {local.popen.pid})")
-    check(len(first) == 2 and programs() == first, "a second agent starts and ends nothing", first, programs())
+    check(len(first) == 3 and programs() == first, "a second agent starts and ends nothing", first, programs())
 
     local.stop()
     logged(local, "names and gateway keep running for the tasks")
@@ -133,14 +133,15 @@ def story(c):
     logged(local, "until the tasks that were given them have ended")
     c.wait_ready()
     wait(lambda: look_up("web.shop.muster") == address and fetch(f"{address}:7000") == "hello", "running tasks keep their names without --services")
-    check(programs() == first, "the agent has taken both programs over", first, programs())
+    wait(lambda: len(programs()) == 2, "the gateway ends")
+    check(programs() < first, "the agent has taken the other programs over", first, programs())
     c.accepted("DELETE", "/v2/groups/shop?force=true")
     wait(lambda: not traces() and not (c.dir / "work/traffic").exists(), "nothing is left after these tasks")
     local.stop()
 
     local.args = local.args[:-2]
     local.start()
-    wait(lambda: len(traces()) == 4, "route, rules and both programs are back")
+    wait(lambda: len(traces()) == 5, "route, rules and all programs are back")
     check(local.stop() == 0 and not traces(), "muster local removes all when it stops without tasks", traces())
 
 

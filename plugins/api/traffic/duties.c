@@ -534,7 +534,7 @@ static void make_dir(struct trf_duties *d)
      * and serve their last table for ever. */
     if (is_new) {
         d->had_strays = trf_program_kill_strays(d->dir, NAMES_PROGRAM);
-        d->had_strays |= trf_program_kill_strays(d->hap_dir, "haproxy");
+        d->had_strays |= hap_kill_strays(d->hap_dir);
     }
     if (d->had_strays) {
         d->host->log(d->host, MU_INFO,
@@ -561,8 +561,7 @@ struct trf_duties *trf_duties_open(const struct mu_host *host,
         const struct trf_claim claim = wanted_claim(d);
         t->addresses.range = claim.range.prefix_bits != 0 ? claim.range : settings->range;
         trf_table_load(t, d->dir,
-                       trf_program_runs(d->dir, TRF_NAMES_FILES) ||
-                           trf_program_runs(d->hap_dir, "haproxy"));
+                       trf_program_runs(d->dir, TRF_NAMES_FILES) || hap_runs(d->hap_dir));
         start_names(d, &claim);
         start_hap(d);
     }

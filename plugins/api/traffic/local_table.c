@@ -298,9 +298,10 @@ static void on_connections(void *arg, const char *instance_id, uint32_t count)
                    .type = SVC_LINE_CONNECTIONS, .id = instance_id, .open = count});
 }
 
-static void on_hap_problem(void *arg, const char *service_id, const char *text)
+static void
+on_hap_problem(void *arg, const char *source, const char *service_id, const char *text)
 {
-    mu_auto_free char *id = plug_format("haproxy %.900s", service_id);
+    mu_auto_free char *id = plug_format("%s %.900s", source, service_id);
     note_problem(arg, id, service_id[0] != '\0' ? service_id : NULL, text);
 }
 

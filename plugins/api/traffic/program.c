@@ -491,6 +491,14 @@ static void on_found(void *arg)
     }
 }
 
+void trf_program_set_args(struct trf_program *p, const char *const *argv)
+{
+    mu_strings_release(&p->args);
+    for (const char *const *a = argv; a != NULL && *a != NULL; a++) {
+        mu_strings_add(&p->args, *a);
+    }
+}
+
 struct trf_program *trf_program_open(const struct mu_host *host,
                                      const struct trf_program_spec *spec)
 {
@@ -502,9 +510,7 @@ struct trf_program *trf_program_open(const struct mu_host *host,
     if (spec->events != NULL) {
         p->events = *spec->events;
     }
-    for (const char *const *a = spec->argv; a != NULL && *a != NULL; a++) {
-        mu_strings_add(&p->args, *a);
-    }
+    trf_program_set_args(p, spec->argv);
     p->began_ms = host->now_ms(host);
     p->process = find_earlier(p->dir, p->name);
     if (p->process.pid != 0) {

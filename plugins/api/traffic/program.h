@@ -33,7 +33,8 @@ struct trf_program_spec {
     const char *name; /* for the files and the log */
     const char *dir;  /* exists, and is absolute; also the program's working directory */
     /* Ends with NULL. argv[0] is an absolute path. NULL: never start the program, and
-     * only find an earlier one, so that trf_program_close() can end it. */
+     * only find an earlier one, so that trf_program_close() can end it. Or call
+     * trf_program_set_args() at once. */
     const char *const *argv;
     const struct trf_program_events *events; /* may be NULL if argv is NULL */
     void *arg;
@@ -47,6 +48,8 @@ bool trf_program_runs(const char *dir, const char *name);
 /* Kill all processes of this name whose working directory was at `dir`, and has been
  * deleted with their pid file. Returns whether there were any. Reads all of /proc. */
 bool trf_program_kill_strays(const char *dir, const char *process_name);
+/* Replace the arguments for all later starts. starting() may call this. */
+void trf_program_set_args(struct trf_program *p, const char *const *argv);
 /* Signal the main process. Returns false if none runs. */
 bool trf_program_signal(struct trf_program *p, int signal_number);
 /* End the process. ended() and a new start follow without a pause. */

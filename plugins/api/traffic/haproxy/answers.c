@@ -53,6 +53,17 @@ uint64_t hap_number(const char *text)
     return plug_scan_u64(&text);
 }
 
+uint64_t hap_count_open(char *text)
+{
+    enum { OPEN = 4, FIELDS };
+    uint64_t sum = 0;
+    for (char *line; (line = hap_next_line(&text)) != NULL;) {
+        char *f[FIELDS];
+        sum += hap_split(line, ',', f, FIELDS) == FIELDS ? hap_number(f[OPEN]) : 0;
+    }
+    return sum;
+}
+
 struct old_worker {
     int pid;
     uint64_t reloads;

@@ -7,7 +7,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define HAP_OLD_WORKERS_MAX 16
+/* Each takes memory, and the list of some hundreds would be cut off. */
+#define HAP_OLD_WORKERS_MAX 64
 
 /* Each returns the next piece and moves *rest behind it, or returns NULL at the end. An
  * answer ends with the next prompt, so an answer that was cut off is not returned. */
@@ -16,6 +17,9 @@ char *hap_next_line(char **rest);
 /* Returns the number of fields. A blank as the separator stands for any run of blanks. */
 size_t hap_split(char *line, char separator, char **out_fields, size_t max);
 uint64_t hap_number(const char *text);
+
+/* The sum of the open connections in an answer to "show stat". */
+uint64_t hap_count_open(char *text);
 
 struct hap_processes {
     uint64_t reloads; /* those that failed too */

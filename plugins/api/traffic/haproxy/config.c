@@ -52,10 +52,10 @@ const char hap_script[] =
     "regsub(\"/[.]/\",//,g),regsub(\"/[.]/\",//,g),regsub(//+,/,g)'"
 
 /* The first part of a name is the value of X-Forwarded-Proto. */
-static const char *const frontend_names[] = {[HAP_INNER] = "inner",
-                                             [HAP_PUBLIC] = "http.public",
-                                             [HAP_PLAIN] = "http",
-                                             [HAP_TLS] = "https"};
+const char *const hap_frontend_names[HAP_TLS + 1] = {[HAP_INNER] = "inner",
+                                                     [HAP_PUBLIC] = "http.public",
+                                                     [HAP_PLAIN] = "http",
+                                                     [HAP_TLS] = "https"};
 
 static const char common_defaults[] =
     "    timeout connect 2s\n"
@@ -77,9 +77,9 @@ static const char http_defaults[] =
     "    balance roundrobin\n"
     "    option forwardfor\n"
     "    retry-on conn-failure empty-response\n"
-    "    http-request disable-l7-retry unless { method GET HEAD OPTIONS }\n"
-    /* An app may pass on what the gateway has told it, so inner requests keep theirs. */
-    "    http-request allow if { fe_id 1 }\n"
+    "    http-request disable-l7-retry unless { method GET HEAD OPTIONS }\n";
+
+static const char forwarding_rules[] =
     "    http-request del-header x-forwarded- -m beg\n"
     "    http-request del-header forwarded\n"
     "    http-request del-header x-real-ip\n"
@@ -97,6 +97,13 @@ static const char one_repeat[] =
     ".if feature(LUA)\n    tcp-response content lua.give_up\n"
     ".else\n    tcp-response content reject\n.endif\n";
 
+/* HAProxy takes a socket from another one if their paths are the same text. The gateway
+ * must only get the ports. */
+static const char *socket_prefix(const struct hap_frame *f)
+{
+    return f->is_apart ? "./" : "";
+}
+
 static void write_global(const struct hap_frame *f, struct mu_buf *out)
 {
     (void)mu_buf_printf(
@@ -104,7 +111,8 @@ static void write_global(const struct hap_frame *f, struct mu_buf *out)
         "# Muster writes this file for each start and reload, so it may be out of date.\n"
         "# Program and certificates: %016" PRIx64 "\n"
         "global\n"
-        "    stats socket unix@" HAP_ADMIN_SOCKET " mode 600 level admin\n"
+        "    stats socket unix@%s" HAP_ADMIN_SOCKET " mode 600 level admin"
+        " expose-fd listeners\n"
         "    stats timeout 1m\n"
         "    maxconn %" PRIu32 "\n"
         "    nbthread %" PRIu32 "\n"
@@ -119,7 +127,7 @@ static void write_global(const struct hap_frame *f, struct mu_buf *out)
         "    expose-experimental-directives\n" /* for normalize-uri */
         "    ssl-default-bind-options ssl-min-ver TLSv1.2\n"
         ".if feature(LUA)\n    lua-load " HAP_SCRIPT "\n.endif\n",
-        f->inputs, f->connections_max, f->threads);
+        f->inputs, socket_prefix(f), f->connections_max, f->threads);
     if (f->uid != 0) {
         (void)mu_buf_printf(out,
                             "    chroot .\n    uid %" PRIu32 "\n    gid %" PRIu32 "\n",
@@ -138,7 +146,7 @@ static void write_port_rules(uint32_t role, struct mu_buf *out)
         ",-:tcp)\n"
         ".if feature(LUA)\n    tcp-request content lua.bridge if " IS_GAP "\n.endif\n"
         "    use_backend %s.next.tcp if { stopping } { var(txn.to) -m end :tcp }\n",
-        role == HAP_INNER ? "inner:%[dst]" : "public", frontend_names[role]);
+        role == HAP_INNER ? "inner:%[dst]" : "public", hap_frontend_names[role]);
 }
 
 /* Unless the variable `to` is set, look for the route of the exact host name, or of its
@@ -221,7 +229,7 @@ static void write_web_rules(const struct hap_frame *f, uint32_t role, struct mu_
  * new request to the current worker, and then asks the client to connect anew. */
 static void write_relays(uint32_t role, struct mu_buf *out)
 {
-    const char *name = frontend_names[role];
+    const char *name = hap_frontend_names[role];
     (void)mu_buf_printf(
         out,
         "backend %s.next from tcp\n"
@@ -240,11 +248,11 @@ static void write_relays(uint32_t role, struct mu_buf *out)
 
 static void write_frontend(const struct hap_frame *f, uint32_t role, struct mu_buf *out)
 {
-    const char *name = frontend_names[role];
+    const char *name = hap_frontend_names[role];
     (void)mu_buf_printf(out,
                         "frontend %s.in from tcp\n    id %" PRIu32 "\n"
-                        "    bind unix@%s.sock accept-proxy mode 600",
-                        name, role, name);
+                        "    bind unix@%s%s.sock accept-proxy mode 600",
+                        name, role, socket_prefix(f), name);
     if (f->uid != 0) {
         (void)mu_buf_printf(out, " uid %" PRIu32, f->uid);
     }
@@ -270,21 +278,33 @@ static void write_frontend(const struct hap_frame *f, uint32_t role, struct mu_b
     write_relays(role, out);
 }
 
+static void
+write_http_defaults(const struct hap_frame *f, uint32_t kind, struct mu_buf *out)
+{
+    (void)mu_buf_printf(out, "defaults %s\n%s%s", hap_kind_names[kind], common_defaults,
+                        http_defaults);
+    /* An app may pass on what the gateway has told it, so inner requests keep theirs. */
+    if (f->is_gateway) {
+        (void)mu_buf_printf(out, "%s%s",
+                            f->has_inner ? "    http-request allow if { fe_id 1 }\n" : "",
+                            forwarding_rules);
+    }
+}
+
 uint64_t hap_write_frame(const struct hap_frame *f, struct mu_buf *out_config)
 {
     write_global(f, out_config);
     for (uint32_t role = HAP_INNER; role <= HAP_TLS; role++) {
-        write_frontend(f, role, out_config);
+        if (role == HAP_INNER ? f->has_inner : f->is_gateway) {
+            write_frontend(f, role, out_config);
+        }
     }
-    (void)mu_buf_printf(out_config, "defaults http\n%s%s", common_defaults,
-                        http_defaults);
+    write_http_defaults(f, HAP_HTTP, out_config);
+    write_http_defaults(f, HAP_STICKY, out_config);
     /* The cookie has marathon-lb's name, and the same value on all gateways. */
-    (void)mu_buf_printf(
-        out_config,
-        "defaults sticky\n%s%s"
-        "    cookie mesosphere_server_id insert indirect nocache dynamic\n"
-        "    dynamic-cookie-key muster\n",
-        common_defaults, http_defaults);
+    (void)mu_buf_puts(out_config,
+                      "    cookie mesosphere_server_id insert indirect nocache dynamic\n"
+                      "    dynamic-cookie-key muster\n");
     uint64_t hash = mu_hash64(0, hap_script, sizeof(hap_script));
     hash = mu_hash64(hash, HAP_SERVER_OPTIONS, sizeof(HAP_SERVER_OPTIONS));
     hash = mu_hash64(hash, one_repeat, sizeof(one_repeat));
@@ -349,7 +369,8 @@ void hap_write_table(const struct hap_model *m,
     /* No command adds a backend, so new services take spare ones. */
     for (size_t kind = HAP_TCP; kind < HAP_KINDS; kind++) {
         size_t count =
-            counts[kind] / 4 + (kind == HAP_STICKY ? STICKY_SPARES : SPARES_MIN);
+            counts[kind] / 4 +
+            (size_t)f->spares_factor * (kind == HAP_STICKY ? STICKY_SPARES : SPARES_MIN);
         for (size_t i = 0; i < count; i++) {
             write_backend(++last, kind, out_config);
             (void)mu_buf_printf(out_map, "spare:b%" PRIu32 " %s\n", last,

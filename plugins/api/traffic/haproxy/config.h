@@ -15,6 +15,8 @@
 
 #include "model.h"
 
+#define HAP_PROGRAM "haproxy"
+#define HAP_GATEWAY_DIR "gateway" /* in the main directory */
 #define HAP_CONFIG "haproxy.cfg"
 #define HAP_SCRIPT "bridge.lua"
 #define HAP_CERTIFICATES "certificates.list"
@@ -28,6 +30,8 @@
     "error-limit 2 on-error mark-down pool-max-conn -1 pool-purge-delay 5s"
 
 enum hap_role { HAP_INNER = 1, HAP_PUBLIC, HAP_PLAIN, HAP_TLS };
+/* An old worker passes new requests to the socket NAME.sock. */
+extern const char *const hap_frontend_names[HAP_TLS + 1];
 struct hap_listener {
     uint32_t role;
     const char *ip;
@@ -36,6 +40,9 @@ struct hap_listener {
 struct hap_frame {
     const struct hap_listener *listeners;
     size_t listener_count;
+    bool has_inner, is_gateway;
+    bool is_apart;          /* in HAP_GATEWAY_DIR */
+    uint32_t spares_factor; /* no part of the frame's hash */
     uint16_t https_port;
     uint32_t connections_max, threads;
     uint32_t uid, gid; /* 0: HAProxy stays who it is */

@@ -1,829 +1,246 @@
-/* See haproxy.h. The work goes in rounds of fixed stages, with one question to HAProxy at
- * a time. A stage that has nothing to ask is skipped. A bad answer ends the round, and
- * the next one asks anew which workers there are. Only a whole round confirms anything.
- */
+/* See haproxy.h. Inner traffic and the gateway each have a HAProxy, so that neither
+ * visitors nor the gateway's reloads touch a connection between apps. This file decides
+ * which of them run, passes the table on to each, and adds up their answers.
+ *
+ * The main directory has the inner HAProxy, or the gateway of a host without names. So a
+ * HAProxy that runs there may have the gateway's ports. Closing a listening socket resets
+ * the connections that wait in it, so the sockets themselves move:
+ *
+ *  1. The joint part takes that HAProxy over, and serves both kinds of traffic.
+ *  2. When it has settled, the gateway starts and gets copies of the sockets.
+ *  3. When that has settled, the main part replaces the joint one. Its reload closes the
+ *     other copies, and the old workers keep their connections.
+ *
+ * An agent that dies in between finds no gateway and begins at 1, or goes on with 3. */
 #include "haproxy.h"
 
-#include <inttypes.h>
-#include <signal.h>
+#include <fcntl.h>
 #include <unistd.h>
 
-#include "answers.h"
-#include "base/hash.h"
 #include "common/alloc.h"
-#include "metrics.h"
-#include "netlink.h"
+#include "common/os/tree.h"
+#include "config.h"
+#include "process.h"
 #include "program.h"
-#include "setup.h"
-#include "socket.h"
 
-#define BATCH_BYTES_MAX ((size_t)1024 * 1024 * 1024)
-#define PROBLEM_BYTES_MAX 1000
+enum { PART_MAIN, PART_GATEWAY, PART_JOINT, PARTS };
 
-enum hap_times {
-    HAP_TICK_MS = 1000,
-    HAP_RETRY_MS = 5,
-    HAP_DRAIN_POLL_MS = 4,
-    HAP_FIRST_GAP_MS = 100, /* between reloads; it doubles while they follow closely */
-    HAP_LONGEST_GAP_MS = 2000,
-    HAP_GAP_AFTER_FAILURE_MS = 5000,
-    HAP_MARK_WAITS_MS = 500, /* for a reload that is this near */
-    HAP_STATS_TICKS = 5,
-    HAP_UNANSWERED_TICKS = 2,
-    HAP_SILENT_TICKS = 3, /* until it is reported */
-    HAP_OLD_DEAD_TICKS = 5,
-    HAP_DEAD_TICKS = 10,
-    HAP_LOADING_TICKS = 60, /* the same, while it reads its files */
-    HAP_NAMES_PER_LINE = 200
-};
-
-enum hap_stage {
-    STAGE_REST = 0,
-    STAGE_FIND,     /* which workers are there? */
-    STAGE_HANDOVER, /* has the last worker ceased to accept? */
-    STAGE_LEARN,    /* what does a new worker have? */
-    STAGE_CHANGES,
-    STAGE_DRAIN, /* connections of leaving instances */
-    STAGE_DRAIN_OLD,
-    STAGE_FRONTENDS, /* does the worker answer, and has it had traffic? */
-    STAGE_BACKENDS,
-    STAGE_BACKENDS_OLD,
-    STAGE_SETTLE
+struct hap_part {
+    struct hap *owner;
+    struct hap_process *process; /* NULL: this host has no such part */
+    bool is_active;              /* its answers count */
+    uint64_t applied;
+    struct mu_map gauges; /* a name -> uint64_t, unless that is 0 */
 };
 
 struct hap {
     const struct mu_host *host;
     struct hap_events events;
     void *arg;
-    struct hap_model model;
-    struct hap_setup setup;
-    struct hap_metrics metrics;
-    struct trf_program *program;
+    char *gateway_dir;
+    struct hap_part parts[PARTS];
+    uint64_t applied;
+    struct mu_timer *step_timer;
 
-    /* The program. Neither runs nor is down until program.c has looked for it. */
-    bool runs, is_down, is_loading;
-    bool omits_certificates; /* at a start after one that failed */
-    struct hap_processes processes;
-    struct hap_facts facts;
-    bool must_find, must_learn;
-    unsigned wrong_answers; /* in a row */
-
-    /* The round */
-    uint32_t stage;
-    struct hap_call *call;
-    struct hap_batch batch;
-    struct mu_map names; /* the backends that the old workers are asked about */
-    struct mu_map_entry *next_name;
-    size_t old_index;
-    bool is_tick_due, is_tick, wants_stats, has_stats;
-    uint64_t frontends_hash, counted_hash;
-    uint64_t began_ms, changed_ms, resume_ms;
-
-    bool must_compare; /* the frame with that of the worker */
-    bool is_blamed;    /* a certificate is the cause of this load's failure */
-    uint64_t reloads_before, reload_ms, gap_ms;
-
-    uint64_t mark, round_mark;
-    bool has_mark, has_round_mark, must_repeat;
-    char *alert, *failure, *reported;
-
-    struct mu_timer *timer, *ticker;
-    uint64_t timer_ms, ticks;
-    unsigned silent_ticks;
-    size_t progress;                  /* of the call at the last tick */
-    struct trf_unanswered unanswered; /* a worker owns it while is_searching is set */
-    bool is_searching, cannot_abort;
-
+    size_t closing_count;
     bool is_closing;
     mu_cb closed_cb;
     void *closed_arg;
 };
 
-static void advance(struct hap *h);
-
-static uint64_t time_of(const struct hap *h)
+/* The next part that this host has, or NULL. p NULL: the first. */
+static struct hap_part *next_part(struct hap *h, struct hap_part *p)
 {
-    return h->host->now_ms(h->host);
-}
-
-static void on_hap_timer(void *arg)
-{
-    struct hap *h = arg;
-    h->timer = NULL;
-    advance(h);
-}
-
-static void wake_in(struct hap *h, uint64_t delay_ms)
-{
-    if (!h->is_closing && (h->timer == NULL || time_of(h) + delay_ms < h->timer_ms)) {
-        h->host->timer_cancel(h->host, h->timer);
-        h->timer_ms = time_of(h) + delay_ms;
-        h->timer = h->host->timer_start(h->host, delay_ms, on_hap_timer, h);
-    }
-}
-
-static void give_up_round(struct hap *h, uint64_t pause_ms)
-{
-    h->stage = STAGE_REST;
-    h->must_find = true;
-    h->resume_ms = time_of(h) + pause_ms;
-}
-
-/* ---- reports ---- */
-
-static void set_failure(struct hap *h, const char *what, const char *why)
-{
-    free(h->failure);
-    h->failure = what != NULL ? plug_format("HAProxy %s: %s. ", what, why) : NULL;
-}
-
-static void on_service_problem(void *arg, const char *service_id, const char *text)
-{
-    struct hap *h = arg;
-    if (text != NULL) {
-        h->host->log(h->host, MU_WARN, "traffic has a problem", "service=%s problem=%s",
-                     *service_id != '\0' ? service_id : "all", text);
-    }
-    h->events.problem(h->arg, service_id, text);
-}
-
-static void report_host_problem(struct hap *h)
-{
-    MU_AUTO_BUF(text, PROBLEM_BYTES_MAX);
-    if (h->silent_ticks >= HAP_SILENT_TICKS && !h->is_loading) {
-        (void)mu_buf_puts(&text,
-                          "HAProxy does not answer. It is restarted if that lasts. ");
-    }
-    (void)mu_buf_puts(&text, h->failure != NULL ? h->failure : "");
-    (void)mu_buf_puts(&text, mu_buf_str(&h->setup.problems));
-    hap_certificates_problems(&h->setup.certificates, &text);
-    if (text.len > 0) {
-        text.data[--text.len] = '\0'; /* the last blank */
-    }
-    if (strcmp(mu_buf_str(&text), h->reported != NULL ? h->reported : "") != 0) {
-        free(h->reported);
-        h->reported = text.len > 0 ? mu_buf_take(&text) : NULL;
-        on_service_problem(h, "", h->reported);
-    }
-}
-
-static void repeat_reports(struct hap *h)
-{
-    h->must_repeat = false;
-    mu_map_foreach (e, &h->model.leavers) {
-        const struct hap_leaver *l = e->value;
-        if (l->is_reported) {
-            h->events.connections(h->arg, l->id, l->reported);
+    for (p = p != NULL ? p + 1 : h->parts; p < h->parts + PARTS; p++) {
+        if (p->process != NULL) {
+            return p;
         }
     }
-    mu_map_foreach (e, &h->model.services) {
-        const struct hap_service *s = e->value;
-        if (s->reported != NULL) {
-            h->events.problem(h->arg, s->id, s->reported);
-        }
-    }
-    if (h->reported != NULL) {
-        h->events.problem(h->arg, "", h->reported);
-    }
+    return NULL;
 }
 
-static void report_all(struct hap *h, bool may_confirm)
+/* ---- the parts' answers ---- */
+
+static void on_part_applied(void *arg, uint64_t mark)
 {
-    hap_report_draining(&h->model, h->events.connections, h->arg);
-    hap_model_review(&h->model, on_service_problem, h);
-    if (may_confirm && h->has_round_mark) {
-        h->has_round_mark = false;
-        h->events.applied(h->arg, h->round_mark);
+    struct hap_part *part = arg;
+    struct hap *h = part->owner;
+    part->applied = mark;
+    for (struct hap_part *p = NULL; (p = next_part(h, p)) != NULL;) {
+        mark = p->is_active && p->applied < mark ? p->applied : mark;
+    }
+    if (mark > h->applied) {
+        h->applied = mark;
+        h->events.applied(h->arg, mark);
     }
 }
 
-static void take_mark(struct hap *h)
+static void on_part_connections(void *arg, const char *instance_id, uint32_t count)
 {
-    if (h->has_mark) {
-        h->round_mark = h->mark;
-        h->has_round_mark = true;
-        h->has_mark = false;
+    struct hap *h = ((struct hap_part *)arg)->owner;
+    bool is_whole = true;
+    count = 0;
+    for (struct hap_part *p = NULL; (p = next_part(h, p)) != NULL;) {
+        is_whole &=
+            !p->is_active || hap_process_add_connections(p->process, instance_id, &count);
+    }
+    if (is_whole || count > 0) { /* 0 is final, so it needs the word of all */
+        h->events.connections(h->arg, instance_id, count);
     }
 }
 
-/* ---- reloads ---- */
-
-static bool may_need_reload(const struct hap *h)
+static void on_part_problem(void *arg, const char *service_id, const char *text)
 {
-    return h->must_compare || h->model.are_ports_changed || h->model.lacks_backends;
+    const struct hap_part *part = arg;
+    const struct hap *h = part->owner;
+    h->events.problem(h->arg, part == &h->parts[PART_GATEWAY] ? "gateway" : "haproxy",
+                      service_id, text);
 }
 
-static uint64_t wait_for_reload_ms(const struct hap *h)
+static void on_part_gauge(void *arg, const char *name, uint64_t value)
 {
-    uint64_t due_ms = h->reload_ms + h->gap_ms;
-    return due_ms > time_of(h) ? due_ms - time_of(h) : 0;
-}
-
-static void begin_loading(struct hap *h)
-{
-    h->is_loading = true;
-    h->is_blamed = false;
-    h->must_find = true;
-    h->silent_ticks = 0;
-    free(mu_steal(&h->alert));
-}
-
-static void reload_failed(struct hap *h, const char *why)
-{
-    hap_setup_free_ports(&h->setup);
-    h->must_compare = true;
-    h->reload_ms = time_of(h);
-    h->gap_ms = h->is_blamed ? 0 : HAP_GAP_AFTER_FAILURE_MS;
-    if (!h->is_blamed) {
-        set_failure(h, "cannot take new ports, services or certificates", why);
+    struct hap_part *part = arg;
+    struct hap *h = part->owner;
+    uint64_t sum = value;
+    for (struct hap_part *p = NULL; (p = next_part(h, p)) != NULL;) {
+        const uint64_t *share = p != part ? mu_map_get(&p->gauges, name) : NULL;
+        sum += share != NULL ? *share : 0;
+    }
+    h->host->gauge_set(h->host, name, (double)sum);
+    if (value == 0) {
+        free(mu_map_remove(&part->gauges, name));
+    } else {
+        uint64_t *own = PLUG_NEW(uint64_t);
+        *own = value;
+        free(mu_map_put(&part->gauges, name, own));
     }
 }
 
-static void reload_if_needed(struct hap *h)
+/* ---- closing ---- */
+
+static void on_part_closed(void *arg)
 {
-    struct mu_error err;
-    h->must_compare = false;
-    if (!hap_setup_prepare(&h->setup, &h->model, &h->facts, true, time_of(h)) &&
-        !h->model.lacks_backends) {
-        hap_certificates_confirm(&h->setup.certificates);
-        set_failure(h, NULL, NULL);
+    struct hap *h = arg;
+    if (--h->closing_count > 0 || !h->is_closing) {
         return;
     }
-    if (hap_setup_write(&h->setup, &h->model, &err) < 0) {
-        h->is_blamed = false;
-        reload_failed(h, err.text);
-        return;
+    mu_cb cb = h->closed_cb;
+    void *cb_arg = h->closed_arg;
+    free(h->gateway_dir);
+    free(h);
+    if (cb != NULL) {
+        cb(cb_arg);
     }
-    bool is_soon = time_of(h) - h->reload_ms < h->gap_ms + HAP_TICK_MS && h->gap_ms > 0;
-    h->gap_ms = is_soon ? 2 * h->gap_ms : HAP_FIRST_GAP_MS;
-    h->gap_ms = h->gap_ms < HAP_LONGEST_GAP_MS ? h->gap_ms : HAP_LONGEST_GAP_MS;
-    h->reloads_before = h->processes.reloads;
-    begin_loading(h);
-    (void)trf_program_signal(h->program, SIGUSR2); /* otherwise ended() follows */
 }
 
-static void end_old_worker(struct hap *h, int pid, const char *why)
+static void close_part(struct hap_part *part, bool must_end, mu_cb cb)
 {
-    h->host->log(h->host, MU_WARN,
-                 "an old worker of HAProxy is ended with its connections",
-                 "pid=%d why=%s", pid, why);
-    (void)kill(pid, SIGKILL); /* it may have ended */
+    mu_map_foreach_safe (e, &part->gauges) {
+        on_part_gauge(part, e->key, 0);
+    }
+    mu_map_release(&part->gauges);
+    part->owner->closing_count++;
+    hap_process_close(mu_steal(&part->process), must_end, cb, part->owner);
 }
 
-static void take_new_worker(struct hap *h, const struct hap_processes *found)
+void hap_close(struct hap *h, bool must_end, mu_cb closed_cb, void *arg)
 {
-    if (h->processes.worker != 0) {
-        h->host->counter_add(h->host, "traffic/haproxy/reloads_total", 1);
-        h->reload_ms = time_of(h);
+    h->is_closing = true;
+    h->closed_cb = closed_cb;
+    h->closed_arg = arg;
+    h->host->timer_cancel(h->host, h->step_timer);
+    for (struct hap_part *p = NULL; (p = next_part(h, p)) != NULL;) {
+        close_part(p, must_end, on_part_closed);
     }
-    h->host->log(h->host, MU_INFO, "HAProxy serves", "worker=%d old_workers=%zu",
-                 found->worker, found->old_count);
-    for (size_t i = HAP_OLD_WORKERS_MAX; i < found->old_count; i++) {
-        end_old_worker(h, found->old[i], "too many old workers have connections");
-    }
-    mu_map_foreach (e, &h->model.pools) {
-        ((struct hap_pool *)e->value)->counted = (struct hap_totals){0};
-    }
-    if (h->is_loading && !h->omits_certificates) {
-        hap_certificates_confirm(&h->setup.certificates);
-    }
-    hap_setup_free_ports(&h->setup);
-    set_failure(h, NULL, NULL);
-    h->omits_certificates = false;
-    h->must_learn = true;
-    h->counted_hash = 0;
+    h->closing_count++;
+    (void)h->host->timer_start(h->host, 0, on_part_closed, h); /* never cancelled */
 }
 
-/* ---- answers ---- */
-
-static bool take_processes(struct hap *h, char *answer)
+static void on_gateway_ended(void *arg)
 {
-    struct hap_processes found;
-    if (!hap_read_processes(answer, &found)) {
-        return false;
-    }
-    if (found.worker != h->processes.worker) {
-        take_new_worker(h, &found);
-    } else if (h->is_loading && found.reloads == h->reloads_before) {
-        return false;
-    } else if (h->is_loading) {
-        reload_failed(h, h->alert != NULL ? h->alert : "the reload has failed");
-    }
-    if (found.old_count != h->processes.old_count) {
-        h->counted_hash = 0;
-    }
-    h->processes = found;
-    h->silent_ticks = h->is_loading ? 0 : h->silent_ticks;
-    h->is_loading = false;
-    h->must_find = false;
-    h->host->gauge_set(h->host, "traffic/haproxy/old_workers", (double)found.old_count);
-    return true;
+    const struct hap *h = arg;
+    /* It has copies of the keys. If this fails, the next agent tries again. */
+    (void)plug_tree_remove(AT_FDCWD, h->gateway_dir, NULL, NULL);
+    on_part_closed(arg);
 }
 
-static bool take_results(struct hap *h, char *answer)
+/* An earlier agent's HAProxy would keep its ports and an outdated table for ever. */
+static void end_unwanted_haproxy(struct hap *h, const char *dir, mu_cb cb)
 {
-    struct mu_error err;
-    if (hap_take_answers(&h->model, &h->batch, answer, &err) < 0) {
-        h->host->log(h->host, MU_WARN, "HAProxy has refused a command", "why=%s",
-                     err.text);
-        h->wrong_answers++;
-        return false;
-    }
-    h->wrong_answers = 0;
-    h->must_learn = false;
-    return true;
+    const struct trf_program_spec spec = {.name = HAP_PROGRAM, .dir = dir};
+    h->closing_count++;
+    trf_program_close(trf_program_open(h->host, &spec), true, cb, h);
 }
 
-static bool is_gone(const char *answer)
-{
-    return strstr(answer, "Can't find the target PID") != NULL;
-}
+/* ---- the gateway's move ---- */
 
-/* An old worker that ends in the middle of a question leaves it without an answer. */
-static bool is_whole_answer(const char *answer)
-{
-    size_t len = strlen(answer);
-    return len >= 2 && strcmp(answer + len - 2, "\n\n") == 0;
-}
-
-/* Returns false if the round cannot go on. */
-static bool take_answer(struct hap *h, char *answer)
-{
-    char *first = NULL;
-    switch ((enum hap_stage)h->stage) {
-    case STAGE_FIND:
-        return take_processes(h, answer);
-    case STAGE_HANDOVER:
-        return strstr(answer, "\nStopping: 1\n") != NULL || is_gone(answer);
-    case STAGE_LEARN:
-        h->must_learn = !hap_learn(&h->model, answer, &h->facts);
-        h->must_compare = true;
-        return !h->must_learn;
-    case STAGE_CHANGES:
-        return take_results(h, answer);
-    case STAGE_DRAIN:
-        hap_take_connections(&h->model, false, answer);
-        return true;
-    case STAGE_DRAIN_OLD:
-        if (is_gone(answer) || !is_whole_answer(answer)) {
-            return false;
-        }
-        hap_take_connections(&h->model, true, answer);
-        return true;
-    case STAGE_FRONTENDS:
-        first = hap_next_answer(&answer);
-        h->frontends_hash = first != NULL ? mu_hash64(0, first, strlen(first)) : 0;
-        return first != NULL;
-    case STAGE_BACKENDS:
-    case STAGE_BACKENDS_OLD:
-        hap_metrics_take(&h->metrics, h->host, &h->model, h->stage == STAGE_BACKENDS_OLD,
-                         answer);
-        return true;
-    case STAGE_REST: /* the program has ended meanwhile */
-    case STAGE_SETTLE:
-        break;
-    }
-    return false;
-}
-
-static void maybe_hap_closed(struct hap *h);
-
-static void on_hap_answer(void *arg, char *answer)
+static void on_joint_closed(void *arg)
 {
     struct hap *h = arg;
-    h->call = NULL;
-    if (h->is_closing) {
-        maybe_hap_closed(h);
-        return;
-    }
-    if (answer == NULL || !take_answer(h, answer)) {
-        give_up_round(h, h->wrong_answers > 1 ? HAP_TICK_MS : HAP_RETRY_MS);
-    } else if (h->stage != STAGE_DRAIN_OLD && h->stage != STAGE_BACKENDS_OLD) {
-        h->stage++;
-    }
-    hap_batch_release(&h->batch);
-    advance(h);
-}
-
-/* ---- questions ---- */
-
-static void ask_worker(struct hap *h, const char *lines)
-{
-    h->call = hap_ask_worker(h->host, h->setup.dir, lines, on_hap_answer, h);
-}
-
-static void ask_master(struct hap *h, const char *line)
-{
-    h->call = hap_ask_master(h->host, h->setup.dir, line, on_hap_answer, h);
-}
-
-static void ask_old_worker(struct hap *h, size_t index, const char *command)
-{
-    mu_auto_free char *line = plug_format("@!%d %s", h->processes.old[index], command);
-    h->old_index = index + 1;
-    ask_master(h, line);
-}
-
-static void send_changes(struct hap *h)
-{
-    if (hap_has_changes(&h->model)) {
-        h->changed_ms = time_of(h);
-    }
-    take_mark(h);
-    mu_buf_init(&h->batch.text, BATCH_BYTES_MAX);
-    hap_write_changes(&h->model, h->is_tick, &h->batch);
-    if (h->batch.count > 0) {
-        h->must_learn = true; /* unless all answers are right */
-        ask_worker(h, mu_buf_str(&h->batch.text));
-    }
-}
-
-static void ask_for_connections(struct hap *h)
-{
-    MU_AUTO_BUF(lines, BATCH_BYTES_MAX);
-    mu_map_release(&h->names);
-    hap_list_draining(&h->model, false, &h->names);
-    mu_map_foreach (e, &h->names) {
-        (void)mu_buf_printf(&lines, HAP_SERVERS_COMMAND "\n", e->key);
-    }
-    mu_map_release(&h->names);
-    hap_list_draining(&h->model, true, &h->names);
-    h->next_name = NULL;
-    h->old_index = 0;
-    if (lines.len > 0) {
-        ask_worker(h, mu_buf_str(&lines));
-    }
-}
-
-/* old_index counts the workers whose turn has begun. */
-static void ask_for_old_connections(struct hap *h)
-{
-    MU_AUTO_BUF(line, BATCH_BYTES_MAX);
-    if (h->next_name == NULL && h->old_index < h->processes.old_count) {
-        h->next_name = h->names.first;
-        h->old_index++;
-    }
-    for (int i = 0; h->next_name != NULL && i < HAP_NAMES_PER_LINE; i++) {
-        (void)mu_buf_printf(&line, "%s@!%d " HAP_SERVERS_COMMAND, i > 0 ? ";" : "",
-                            h->processes.old[h->old_index - 1], h->next_name->key);
-        h->next_name = h->next_name->next;
-    }
-    if (line.len > 0) {
-        ask_master(h, mu_buf_str(&line));
-    }
-}
-
-/* The ABI does not tell when somebody reads the metrics. So they are polled, but only
- * while there is traffic. */
-static void ask_for_backends(struct hap *h)
-{
-    h->has_stats = h->wants_stats &&
-                   (h->frontends_hash != h->counted_hash || h->processes.old_count > 0);
-    h->old_index = 0;
-    if (h->has_stats) {
-        hap_metrics_rewind(&h->metrics);
-        ask_worker(h, HAP_BACKENDS_COMMAND "\n");
-    }
-}
-
-static void settle_round(struct hap *h)
-{
-    h->silent_ticks = 0;
-    if (h->has_stats) {
-        hap_metrics_publish(&h->metrics, h->host);
-        h->counted_hash = h->frontends_hash;
-    }
-    /* A reload loses the worker's counters, so only a round that has read them reloads.
-     */
-    bool is_compared = h->wants_stats && may_need_reload(h) && wait_for_reload_ms(h) == 0;
-    if (is_compared) {
-        reload_if_needed(h);
-    }
-    bool is_reload_near =
-        may_need_reload(h) && wait_for_reload_ms(h) <= HAP_MARK_WAITS_MS;
-    if (is_compared || h->is_tick || h->failure != NULL || h->reported != NULL) {
-        report_host_problem(h);
-    }
-    report_all(h, !h->is_loading && !is_reload_near);
-    if (!mu_list_empty(&h->model.draining)) {
-        /* Most drains end within milliseconds. Long ones are watched less closely. */
-        uint64_t now_ms = time_of(h);
-        uint64_t pause_ms = now_ms - h->changed_ms < HAP_TICK_MS ? HAP_DRAIN_POLL_MS
-                                                                 : 5 * HAP_DRAIN_POLL_MS;
-        wake_in(h, pause_ms + (now_ms - h->began_ms));
-    }
-}
-
-static void run_stage(struct hap *h)
-{
-    switch ((enum hap_stage)h->stage) {
-    case STAGE_FIND:
-        if (h->must_find || h->is_tick) {
-            ask_master(h, "show proc");
-        }
-        break;
-    case STAGE_HANDOVER:
-        /* Until then it shares all sockets with the new one, also that for commands. */
-        if (h->must_learn && h->processes.old_count > 0) {
-            ask_old_worker(h, 0, "show info");
-        }
-        break;
-    case STAGE_LEARN:
-        if (h->must_learn) {
-            ask_worker(h, HAP_LEARN_COMMANDS);
-        }
-        break;
-    case STAGE_CHANGES:
-        send_changes(h);
-        break;
-    case STAGE_DRAIN:
-        ask_for_connections(h);
-        break;
-    case STAGE_DRAIN_OLD:
-        ask_for_old_connections(h);
-        break;
-    case STAGE_FRONTENDS:
-        h->wants_stats = (h->is_tick && h->ticks % HAP_STATS_TICKS == 0) ||
-                         (may_need_reload(h) && wait_for_reload_ms(h) == 0);
-        if (h->is_tick || h->wants_stats) {
-            ask_worker(h, HAP_FRONTENDS_COMMAND "\n");
-        }
-        break;
-    case STAGE_BACKENDS:
-        ask_for_backends(h);
-        break;
-    case STAGE_BACKENDS_OLD:
-        if (h->has_stats && h->old_index < h->processes.old_count) {
-            ask_old_worker(h, h->old_index, HAP_BACKENDS_COMMAND);
-        }
-        break;
-    case STAGE_SETTLE:
-        settle_round(h);
-        break;
-    case STAGE_REST:
-        break;
-    }
-}
-
-static bool begin_round(struct hap *h)
-{
-    uint64_t now_ms = time_of(h);
-    bool has_work = h->must_find || h->has_mark || h->is_tick_due ||
-                    hap_has_changes(&h->model) ||
-                    !mu_list_empty(&h->model.changed_services) ||
-                    (!mu_list_empty(&h->model.draining) && h->timer == NULL) ||
-                    (may_need_reload(h) && wait_for_reload_ms(h) == 0);
-    if (now_ms < h->resume_ms) {
-        wake_in(h, h->resume_ms - now_ms);
-        return false;
-    }
-    if (!has_work && may_need_reload(h)) {
-        wake_in(h, wait_for_reload_ms(h));
-    }
-    if (has_work) {
-        h->is_tick = h->is_tick_due;
-        h->is_tick_due = false;
-        h->began_ms = now_ms;
-        h->stage = STAGE_FIND;
-    }
-    return has_work;
-}
-
-static void advance(struct hap *h)
-{
-    if (h->must_repeat) {
-        repeat_reports(h);
-    }
-    if (h->is_down && h->call == NULL) {
-        /* No traffic flows, and the next start has the table as it is then. */
-        take_mark(h);
-        hap_forget_worker(&h->model);
-        report_host_problem(h);
-        report_all(h, true);
-    }
-    while (h->runs && h->call == NULL && (h->stage != STAGE_REST || begin_round(h))) {
-        run_stage(h);
-        if (h->call != NULL) {
-            h->progress = SIZE_MAX;
-        } else {
-            h->stage = h->stage == STAGE_SETTLE ? STAGE_REST : h->stage + 1;
-        }
-    }
-}
-
-/* ---- the program ---- */
-
-/* Counts ticks and not time, because the agent itself may have been stopped. */
-static void watch_silence(struct hap *h)
-{
-    size_t progress = h->call != NULL ? hap_call_progress(h->call) : 0;
-    bool is_of_old =
-        h->call != NULL && (h->stage == STAGE_HANDOVER || h->stage == STAGE_DRAIN_OLD ||
-                            h->stage == STAGE_BACKENDS_OLD);
-    h->silent_ticks = progress > h->progress ? 0 : h->silent_ticks + 1;
-    h->progress = h->call != NULL ? progress : SIZE_MAX;
-    if (h->silent_ticks >= (h->is_loading ? HAP_LOADING_TICKS : HAP_DEAD_TICKS)) {
-        h->host->log(h->host, MU_ERROR, "HAProxy does not answer and is restarted", NULL);
-        h->silent_ticks = 0;
-        trf_program_restart(h->program);
-    } else if (h->silent_ticks == HAP_OLD_DEAD_TICKS && is_of_old) {
-        end_old_worker(h, h->processes.old[h->old_index - 1], "it does not answer");
-        hap_call_cancel(h->call);
-    } else if (h->silent_ticks == HAP_SILENT_TICKS) {
-        report_host_problem(h);
-    }
-}
-
-static bool is_server(void *arg, const char *peer)
-{
-    const struct hap_model *m = arg;
-    mu_map_foreach (e, &m->pools) {
-        if (mu_map_get(&((const struct hap_pool *)e->value)->servers, peer) != NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* TCP sends no keep-alives while it repeats data, and repeats them for 15 minutes.
- * HAProxy's tcp-ut is no remedy: "add server" refuses it, and it also cuts a living
- * instance that reads nothing for that long. */
-static void abort_unanswered(struct hap *h)
-{
-    int count = trf_unanswered_abort(&h->unanswered, is_server, &h->model);
-    h->cannot_abort = count < 0;
-    if (count < 0) {
-        h->host->log(h->host, MU_WARN,
-                     "connections to dead hosts cannot be ended early, which needs root "
-                     "and a kernel with CONFIG_INET_DIAG_DESTROY",
-                     "error=%s", mu_strerror(count));
-    } else if (count > 0) {
-        h->host->log(h->host, MU_INFO,
-                     "connections to hosts that do not answer are ended", "count=%d",
-                     count);
-    }
-}
-
-static void find_unanswered(void *arg)
-{
-    trf_unanswered_find(&((struct hap *)arg)->unanswered);
-}
-
-static void on_unanswered_found(void *arg)
-{
-    struct hap *h = arg;
-    h->is_searching = false;
     if (!h->is_closing) {
-        abort_unanswered(h);
+        hap_process_begin(h->parts[PART_MAIN].process);
     }
-    trf_unanswered_release(&h->unanswered);
-    if (h->is_closing) {
-        maybe_hap_closed(h);
-    }
+    on_part_closed(h);
 }
 
-static void scan_certificates(struct hap *h)
-{
-    struct hap_certificates *c = &h->setup.certificates;
-    h->must_compare |= hap_certificates_scan(c, h->host->wall_ms(h->host) / 1000);
-    if (c->source != NULL) {
-        h->host->gauge_set(h->host, "traffic/certificates/ending",
-                           (double)c->alarm_count);
-        h->host->gauge_set(h->host, "traffic/certificates/first_end_timestamp_seconds",
-                           (double)c->first_end_s);
-    }
-}
-
-static void on_hap_tick(void *arg)
+static void on_step_due(void *arg)
 {
     struct hap *h = arg;
-    h->ticker = h->host->timer_start(h->host, HAP_TICK_MS, on_hap_tick, h);
-    h->ticks++;
-    h->is_tick_due = true;
-    /* The copies must not change under a HAProxy that reads them. */
-    if (!h->is_loading) {
-        scan_certificates(h);
+    struct hap_part *gateway = &h->parts[PART_GATEWAY], *joint = &h->parts[PART_JOINT];
+    h->step_timer = NULL;
+    if (!gateway->is_active) {
+        gateway->is_active = true;
+        hap_process_set_giver(gateway->process, joint->process);
+        hap_process_begin(gateway->process);
+        return;
     }
-    h->must_compare |= h->setup.lacks_ports;
-    if (h->runs) {
-        watch_silence(h);
-    }
-    if (h->ticks % HAP_UNANSWERED_TICKS == 0 && h->model.pools.count > 0 &&
-        !h->cannot_abort && !h->is_searching) {
-        h->unanswered.uid = h->setup.frame.uid != 0 ? h->setup.frame.uid : geteuid();
-        /* If the host has no thread, a later tick tries again. */
-        h->is_searching =
-            h->host->work(h->host, find_unanswered, on_unanswered_found, h) == 0;
-    }
-    advance(h);
+    h->host->log(h->host, MU_INFO, "the gateway has moved to a HAProxy of its own", NULL);
+    hap_process_set_giver(gateway->process, NULL);
+    hap_process_retract_problems(joint->process);
+    h->parts[PART_MAIN].is_active = true;
+    close_part(joint, false, on_joint_closed);
 }
 
-static void on_haproxy_starting(void *arg)
+static void on_part_settled(void *arg)
 {
-    struct hap *h = arg;
-    struct mu_error err;
-    (void)hap_setup_prepare(&h->setup, &h->model, &h->facts, !h->omits_certificates,
-                            time_of(h));
-    if (hap_setup_write(&h->setup, &h->model, &err) < 0) {
-        /* Earlier files will do: the first round mends what they lack. */
-        h->host->log(h->host, MU_WARN, "HAProxy starts without new files", "why=%s",
-                     err.text);
+    const struct hap_part *part = arg;
+    struct hap *h = part->owner;
+    size_t awaited = h->parts[PART_GATEWAY].is_active ? PART_GATEWAY : PART_JOINT;
+    if (h->parts[PART_JOINT].process != NULL && part == &h->parts[awaited] &&
+        h->step_timer == NULL) {
+        h->step_timer = h->host->timer_start(h->host, 0, on_step_due, h);
     }
-    begin_loading(h);
-}
-
-static void on_haproxy_running(void *arg, enum trf_start how)
-{
-    struct hap *h = arg;
-    if (how == TRF_STARTED) {
-        h->host->counter_add(h->host, "traffic/haproxy/starts_total", 1);
-    }
-    h->runs = true;
-    h->is_down = false;
-    give_up_round(h, 0);
-    wake_in(h, 0);
-}
-
-static void on_haproxy_ended(void *arg, const char *why)
-{
-    struct hap *h = arg;
-    if (h->processes.worker == 0) {
-        /* Each failure shows one bad certificate. Reloads find them without a pause in
-         * the traffic. */
-        h->omits_certificates = true;
-        if (!h->is_blamed) {
-            set_failure(h, "cannot start", h->alert != NULL ? h->alert : why);
-        }
-    }
-    hap_setup_free_ports(&h->setup);
-    h->processes = (struct hap_processes){0};
-    h->facts.frame[0] = '\0';
-    mu_map_release(&h->facts.listeners);
-    h->runs = false;
-    h->is_down = true;
-    h->is_loading = false;
-    h->silent_ticks = 0;
-    give_up_round(h, 0);
-    if (h->call != NULL) {
-        hap_call_cancel(h->call);
-    }
-    wake_in(h, 0);
-}
-
-/* Some alerts tell of a service without instances, of a question to a worker that is just
- * ending, or of descriptors for health checks that never run at once. */
-static bool is_real_alert(const char *line)
-{
-    return strncmp(line, "[ALERT]", 7) == 0 &&
-           strstr(line, "has no server available") == NULL &&
-           strstr(line, "Cannot transfer the fd") == NULL &&
-           strstr(line, "FD limit (") == NULL;
-}
-
-static void on_haproxy_output(void *arg, const char *line)
-{
-    struct hap *h = arg;
-    const char *text = strstr(line, ") : ");
-    bool is_alert = is_real_alert(line);
-    bool is_of_health = strstr(line, " is DOWN, reason") != NULL ||
-                        strstr(line, " is UP, reason") != NULL;
-    h->host->log(h->host,
-                 is_alert       ? MU_WARN
-                 : is_of_health ? MU_INFO
-                                : MU_DEBUG,
-                 "output of HAProxy", "text=%s", line);
-    if (is_alert && h->alert == NULL) {
-        h->alert = plug_format("%.400s", text != NULL ? text + 4 : line);
-    }
-    /* The line may also come after the news of the failure. */
-    if (strncmp(line, "[WARNING]", 9) != 0 &&
-        hap_certificates_blame(&h->setup.certificates, line)) {
-        h->is_blamed = true;
-        h->must_compare = true;
-        h->gap_ms = 0;
-        set_failure(h, NULL, NULL);
-        wake_in(h, 0);
-    }
-}
-
-static void open_program(struct hap *h, bool may_start)
-{
-    static const struct trf_program_events events = {.starting = on_haproxy_starting,
-                                                     .running = on_haproxy_running,
-                                                     .ended = on_haproxy_ended,
-                                                     .output = on_haproxy_output};
-    static const char master[] = "unix@" HAP_MASTER_SOCKET ",mode,600";
-    const char *const argv[] = {
-        h->setup.options.program, "-W", "-S", master, "-f", HAP_CONFIG, NULL};
-    const struct trf_program_spec spec = {.name = "haproxy",
-                                          .dir = h->setup.options.dir,
-                                          .argv = may_start ? argv : NULL,
-                                          .events = may_start ? &events : NULL,
-                                          .arg = h};
-    h->program = trf_program_open(h->host, &spec);
 }
 
 /* ---- the owner's calls ---- */
+
+bool hap_runs(const char *dir)
+{
+    mu_auto_free char *gateway_dir = plug_format("%s/" HAP_GATEWAY_DIR, dir);
+    return trf_program_runs(dir, HAP_PROGRAM) ||
+           trf_program_runs(gateway_dir, HAP_PROGRAM);
+}
+
+bool hap_kill_strays(const char *dir)
+{
+    mu_auto_free char *gateway_dir = plug_format("%s/" HAP_GATEWAY_DIR, dir);
+    bool has_killed = trf_program_kill_strays(dir, HAP_PROGRAM);
+    return trf_program_kill_strays(gateway_dir, HAP_PROGRAM) || has_killed;
+}
+
+static int open_part(struct hap *h,
+                     size_t index,
+                     const struct hap_options *options,
+                     enum hap_place place,
+                     struct mu_error *err)
+{
+    static const struct hap_process_events events = {on_part_applied, on_part_connections,
+                                                     on_part_problem, on_part_gauge,
+                                                     on_part_settled};
+    struct hap_part *part = &h->parts[index];
+    part->owner = h;
+    return hap_process_open(h->host, options, place, &events, part, &part->process, err);
+}
 
 int hap_open(const struct mu_host *host,
              const struct hap_options *options,
@@ -833,33 +250,54 @@ int hap_open(const struct mu_host *host,
              struct mu_error *err)
 {
     struct hap *h = PLUG_NEW(struct hap);
-    int rc = hap_setup_init(&h->setup, options, err);
+    *h = (struct hap){.host = host,
+                      .events = *events,
+                      .arg = arg,
+                      .gateway_dir = plug_format("%s/" HAP_GATEWAY_DIR, options->dir)};
+    bool has_inner = options->program != NULL && options->inner_ip != NULL;
+    bool is_gateway = options->program != NULL && options->gateway_ip != NULL;
+    bool runs_apart = trf_program_runs(h->gateway_dir, HAP_PROGRAM);
+    bool is_apart = is_gateway && (has_inner || runs_apart);
+    bool has_main = has_inner || (is_gateway && !is_apart);
+    bool must_move =
+        is_apart && !runs_apart && trf_program_runs(options->dir, HAP_PROGRAM);
+    struct hap_options first = *options, second = *options;
+    first.gateway_ip = is_apart ? NULL : options->gateway_ip;
+    first.inner_port = second.inner_port = has_inner ? options->inner_port : 0;
+    second.inner_ip = NULL;
+    second.dir = h->gateway_dir;
+    int rc = has_main ? open_part(h, PART_MAIN, &first, HAP_MAIN, err) : 0;
+    if (rc == 0 && is_apart) {
+        rc = open_part(h, PART_GATEWAY, &second, has_main ? HAP_BESIDE_MAIN : HAP_APART,
+                       err);
+    }
+    if (rc == 0 && must_move) {
+        rc = open_part(h, PART_JOINT, options, HAP_MAIN, err);
+    }
     if (rc < 0) {
-        hap_setup_release(&h->setup);
-        free(h);
+        hap_close(h, false, NULL, NULL);
         return rc;
     }
-    h->host = host;
-    h->events = *events;
-    h->arg = arg;
-    hap_model_init(&h->model, host->random(host));
-    h->model.has_inner = options->inner_ip != NULL;
-    h->model.is_gateway = options->gateway_ip != NULL;
-    h->model.groups = plug_strdup(options->groups);
+    for (struct hap_part *p = NULL; (p = next_part(h, p)) != NULL;) {
+        p->is_active = must_move == (p == &h->parts[PART_JOINT]);
+    }
+    if (!has_main) {
+        end_unwanted_haproxy(h, options->dir, on_part_closed);
+    }
+    if (!is_apart && access(h->gateway_dir, F_OK) == 0) {
+        end_unwanted_haproxy(h, h->gateway_dir, on_gateway_ended);
+    }
     *out = h;
     return 0;
 }
 
 void hap_begin(struct hap *h)
 {
-    if (h->setup.options.program == NULL) {
-        return;
+    for (struct hap_part *p = NULL; (p = next_part(h, p)) != NULL;) {
+        if (p->is_active) {
+            hap_process_begin(p->process);
+        }
     }
-    h->host->counter_add(h->host, "traffic/haproxy/starts_total", 0);
-    h->host->counter_add(h->host, "traffic/haproxy/reloads_total", 0);
-    scan_certificates(h);
-    h->ticker = h->host->timer_start(h->host, HAP_TICK_MS, on_hap_tick, h);
-    open_program(h, true);
 }
 
 void hap_service_changed(struct hap *h,
@@ -867,78 +305,37 @@ void hap_service_changed(struct hap *h,
                          const struct svc_service *after,
                          const char *address)
 {
-    hap_model_set_service(&h->model, after != NULL ? after->id : before->id, after,
-                          address);
-    wake_in(h, 0);
+    for (struct hap_part *p = NULL; (p = next_part(h, p)) != NULL;) {
+        hap_process_service_changed(p->process, before, after, address);
+    }
 }
 
 void hap_instance_changed(struct hap *h,
                           const struct svc_instance *before,
                           const struct svc_instance *after)
 {
-    hap_model_change_instance(&h->model, before, after);
-    wake_in(h, 0);
+    for (struct hap_part *p = NULL; (p = next_part(h, p)) != NULL;) {
+        hap_process_instance_changed(p->process, before, after);
+    }
 }
 
 void hap_keepers_changed(struct hap *h)
 {
-    h->model.are_ports_changed = true;
-    wake_in(h, 0);
+    for (struct hap_part *p = NULL; (p = next_part(h, p)) != NULL;) {
+        hap_process_keepers_changed(p->process);
+    }
 }
 
 void hap_mark(struct hap *h, uint64_t mark)
 {
-    h->mark = mark;
-    h->has_mark = true;
-    wake_in(h, 0);
+    for (struct hap_part *p = NULL; (p = next_part(h, p)) != NULL;) {
+        hap_process_mark(p->process, mark);
+    }
 }
 
 void hap_report_again(struct hap *h)
 {
-    h->must_repeat = true;
-    h->has_mark = h->has_round_mark = false; /* they are the last leader's numbers */
-    wake_in(h, 0);
-}
-
-static void maybe_hap_closed(struct hap *h)
-{
-    if (h->call != NULL || h->program != NULL || h->is_searching) {
-        return;
+    for (struct hap_part *p = NULL; (p = next_part(h, p)) != NULL;) {
+        hap_process_report_again(p->process);
     }
-    mu_cb cb = h->closed_cb;
-    void *arg = h->closed_arg;
-    hap_model_release(&h->model);
-    hap_setup_release(&h->setup);
-    hap_metrics_release(&h->metrics);
-    hap_batch_release(&h->batch);
-    mu_map_release(&h->facts.listeners);
-    mu_map_release(&h->names);
-    free(h->alert);
-    free(h->failure);
-    free(h->reported);
-    free(h);
-    cb(arg);
-}
-
-static void on_haproxy_closed(void *arg)
-{
-    struct hap *h = arg;
-    h->program = NULL;
-    maybe_hap_closed(h);
-}
-
-void hap_close(struct hap *h, bool must_end, mu_cb closed_cb, void *arg)
-{
-    h->is_closing = true;
-    h->closed_cb = closed_cb;
-    h->closed_arg = arg;
-    h->host->timer_cancel(h->host, h->timer);
-    h->host->timer_cancel(h->host, h->ticker);
-    if (h->call != NULL) {
-        hap_call_cancel(h->call);
-    }
-    if (h->program == NULL) {
-        open_program(h, false);
-    }
-    trf_program_close(h->program, must_end, on_haproxy_closed, h);
 }

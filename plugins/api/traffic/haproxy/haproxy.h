@@ -1,8 +1,8 @@
-/* Keeps this host's HAProxy in step with the table of services. This is the only header
- * of the folder that the rest of the plugin includes.
+/* Keeps this host's HAProxies in step with the table of services: one for inner traffic,
+ * and one for the gateway. This is the only header of the folder that the rest of the
+ * plugin includes.
  *
- * The owner passes on the table's changes. This module writes HAProxy's files, runs it
- * through program.h, talks to its sockets, and reloads it. It copies what it needs of
+ * The owner passes on the table's changes. This module copies what it needs of
  * options and entries. Loop thread only. Events come from the loop, never inside a call,
  * and must not call hap_close(). */
 #ifndef TRAFFIC_HAPROXY_H
@@ -15,8 +15,7 @@
 struct hap;
 
 struct hap_options {
-    /* The path of HAProxy. NULL: only find an earlier one, so that hap_close() can end
-     * it. */
+    /* The path of HAProxy. NULL: none is wanted. hap_open() ends each that is not. */
     const char *program;
     const char *dir; /* absolute; hap_open() makes it, and nobody else writes there */
     /* The listener to which nftables redirects all TCP ports of all service addresses.
@@ -42,10 +41,17 @@ struct hap_events {
      * then when the number changes. 0 is final. */
     void (*connections)(void *arg, const char *instance_id, uint32_t count);
     /* The problem of a service on this host has changed. text is NULL if it has none any
-     * more. service_id is "" for the host itself, as for a bad certificate. This module
-     * logs the problems. */
-    void (*problem)(void *arg, const char *service_id, const char *text);
+     * more. service_id is "" for the host itself, as for a bad certificate. Each `source`
+     * has problems of its own. This module logs the problems. */
+    void (*problem)(void *arg,
+                    const char *source,
+                    const char *service_id,
+                    const char *text);
 };
+
+/* As trf_program_runs() and trf_program_kill_strays(), for the `dir` of the options. */
+bool hap_runs(const char *dir);
+bool hap_kill_strays(const char *dir);
 
 int hap_open(const struct mu_host *host,
              const struct hap_options *options,

@@ -13,6 +13,7 @@ enum stat_column {
     STAT_RESPONSE_ERRORS = 14,
     STAT_5XX = 43,
     STAT_REQUESTS = 48,
+    STAT_MODE = 75,
     STAT_CONNECTS = 84,
     STAT_COLUMNS
 };
@@ -40,17 +41,20 @@ static void count_pool(const struct mu_host *host, struct hap_pool *p, char *con
                &p->counted.connections);
 }
 
-void hap_metrics_take(struct hap_metrics *x,
+bool hap_metrics_take(struct hap_metrics *x,
                       const struct mu_host *host,
                       struct hap_model *m,
                       bool of_old_worker,
                       char *answer)
 {
+    bool has_tcp = false;
     for (char *line; (line = hap_next_line(&answer)) != NULL;) {
         char *f[STAT_COLUMNS];
-        struct hap_pool *p = hap_split(line, ',', f, STAT_COLUMNS) == STAT_COLUMNS
-                                 ? mu_map_get(&m->backends, f[STAT_NAME])
-                                 : NULL;
+        if (hap_split(line, ',', f, STAT_COLUMNS) < STAT_COLUMNS) {
+            continue;
+        }
+        struct hap_pool *p = mu_map_get(&m->backends, f[STAT_NAME]);
+        has_tcp |= strcmp(f[STAT_MODE], "tcp") == 0 && hap_number(f[STAT_OPEN]) > 0;
         /* Metrics cannot be removed, so a service gets them with its first traffic. */
         if (p == NULL || p->service == NULL || hap_number(f[STAT_SESSIONS]) == 0) {
             continue;
@@ -65,14 +69,17 @@ void hap_metrics_take(struct hap_metrics *x,
             count_pool(host, p, f);
         }
     }
+    return has_tcp;
 }
 
-void hap_metrics_publish(struct hap_metrics *x, const struct mu_host *host)
+void hap_metrics_publish(struct hap_metrics *x,
+                         void (*gauge)(void *arg, const char *name, uint64_t value),
+                         void *arg)
 {
     mu_map_foreach_safe (e, &x->open) {
         const uint64_t *open_count = e->value;
         mu_auto_free char *name = plug_format("traffic/apps/%s/connections_open", e->key);
-        host->gauge_set(host, name, (double)*open_count);
+        gauge(arg, name, *open_count);
         if (*open_count == 0) {
             free(mu_map_remove(&x->open, e->key));
         }

@@ -16,13 +16,16 @@ struct hap_metrics {
 };
 
 /* Pass on the answer of each worker to HAP_BACKENDS_COMMAND, and then publish. Of an old
- * worker only the open connections count: it passes new requests on. */
-void hap_metrics_take(struct hap_metrics *x,
+ * worker only the open connections count: it passes new requests on. Returns whether the
+ * worker has a connection to a TCP port. */
+bool hap_metrics_take(struct hap_metrics *x,
                       const struct mu_host *host,
                       struct hap_model *m,
                       bool of_old_worker,
                       char *answer);
-void hap_metrics_publish(struct hap_metrics *x, const struct mu_host *host);
+void hap_metrics_publish(struct hap_metrics *x,
+                         void (*gauge)(void *arg, const char *name, uint64_t value),
+                         void *arg);
 /* Forget what was taken since the last publishing. */
 void hap_metrics_rewind(struct hap_metrics *x);
 void hap_metrics_release(struct hap_metrics *x);

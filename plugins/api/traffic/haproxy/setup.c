@@ -58,6 +58,9 @@ static void choose_user(struct hap_setup *s)
 int hap_setup_init(struct hap_setup *s, const struct hap_options *o, struct mu_error *err)
 {
     *s = (struct hap_setup){.options = *o, .dir = -1, .frame.https_port = o->https_port};
+    s->frame.has_inner = o->inner_ip != NULL;
+    s->frame.is_gateway = o->gateway_ip != NULL;
+    s->frame.spares_factor = 1;
     s->options.program = plug_strdup(o->program);
     s->options.dir = plug_strdup(o->dir);
     s->options.inner_ip = plug_strdup(o->inner_ip);
@@ -225,6 +228,8 @@ static char *add_public_listener(struct hap_setup *s,
     bool is_label = hap_door_winner(d)->has_groups;
     const char *keeper =
         o->keeper != NULL ? o->keeper(o->keeper_arg, l.port, is_label) : NULL;
+    /* The gateway must not take that port while the inner HAProxy starts again. */
+    keeper = l.port == o->inner_port ? "the traffic between apps" : keeper;
     if (keeper != NULL) {
         return plug_format("The public port %u is kept for %s on this host. Choose "
                            "another public port.",
@@ -324,7 +329,31 @@ bool hap_setup_prepare(struct hap_setup *s,
     return strcmp(hash, facts->frame) != 0;
 }
 
+bool hap_setup_must_shed(const struct hap_setup *s, const struct hap_facts *facts)
+{
+    if (s->frame.is_gateway) {
+        return false;
+    }
+    mu_auto_free char *own =
+        plug_format("%s:%u", s->options.inner_ip, s->options.inner_port);
+    return facts->listeners.count >
+           (mu_map_get(&facts->listeners, own) != NULL ? 1u : 0u);
+}
+
 /* ---- files ---- */
+
+void hap_setup_link_gateway(const struct hap_setup *s)
+{
+    for (size_t role = HAP_PUBLIC; role <= HAP_TLS; role++) {
+        mu_auto_free char *target =
+            plug_format(HAP_GATEWAY_DIR "/%s.sock", hap_frontend_names[role]);
+        (void)unlinkat(s->dir, "link.new", 0); /* usually there is none */
+        /* On a full disk, a client of an old worker gets 503 and connects anew. */
+        if (symlinkat(target, s->dir, "link.new") == 0) {
+            (void)renameat(s->dir, "link.new", s->dir, strchr(target, '/') + 1);
+        }
+    }
+}
 
 static int write_fresh(int dir, const char *name, const char *text)
 {

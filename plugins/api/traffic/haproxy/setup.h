@@ -39,6 +39,10 @@ bool hap_setup_prepare(struct hap_setup *s,
                        uint64_t now_ms);
 /* Write the files for what was just prepared. */
 int hap_setup_write(struct hap_setup *s, const struct hap_model *m, struct mu_error *err);
+/* Whether the worker has ports of a gateway, although the options name none. */
+bool hap_setup_must_shed(const struct hap_setup *s, const struct hap_facts *facts);
+/* Lead the requests that old workers pass on to the gateway in HAP_GATEWAY_DIR. */
+void hap_setup_link_gateway(const struct hap_setup *s);
 /* Call this when HAProxy has bound its ports, or will not. */
 void hap_setup_free_ports(struct hap_setup *s);
 
