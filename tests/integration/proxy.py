@@ -516,6 +516,27 @@ def no_change_cuts_a_connection_to_a_database():
         check(all(map(echoes, pool)), "all connections live")
 
 
+def a_stalled_old_worker_keeps_its_connections_and_holds_up_no_change():
+    a, b = Server(), Server()
+    db = service("/db", {"kind": "inner", "port": 7000}, is_http=False)
+    with Proxy(db, instance("/db", a)) as p:
+        p.stop()
+        database, old, leaving = tunnel(INNER), p.worker(""), instance("/db", a, "leaving")
+        p.reload("")
+        p.start(db, instance("/db", a))
+        os.kill(old, signal.SIGSTOP)
+        try:
+            p.send(leaving)
+            wait(lambda: "does not answer" in p.problem(""), "the silence is reported")
+            p.send(instance("/db", b))
+            check(ask(INNER).port == b.server_port, "a new instance gets traffic")
+            check(not p.is_applied() and p.open_connections(leaving) is None, "the gateway's word alone confirms nothing", p.said)
+        finally:
+            os.kill(old, signal.SIGCONT)
+        wait(lambda: p.is_applied() and p.open_connections(leaving) == "1" and not p.problem(""), "the old worker counts again")
+        check(echoes(database), "its connection lives")
+
+
 def listening_sockets():
     return sorted(line.split()[9] for line in open("/proc/net/tcp") if line.split()[3] == "0A" and int(line.split()[1][-4:], 16) in (7001, 7080, 7443))
 
@@ -592,4 +613,4 @@ if __name__ == "__main__":
                  no_request_is_lost_in_replacements_and_reloads, a_crash_and_a_gap_are_bridged, a_request_is_repeated_once_but_refusals_do_not_count,
                  only_connections_to_a_dead_host_are_ended, a_valid_certificate_wins_and_an_end_is_announced, a_bad_certificate_or_a_taken_port_stops_nothing_else,
                  visitors_do_not_block_inner_traffic, no_change_cuts_a_connection_to_a_database, the_gateway_moves_to_its_own_process_without_a_loss,
-                 haproxy_outlives_the_agent_and_is_watched)
+                 a_stalled_old_worker_keeps_its_connections_and_holds_up_no_change, haproxy_outlives_the_agent_and_is_watched)

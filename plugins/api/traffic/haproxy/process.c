@@ -34,6 +34,7 @@ enum hap_times {
     HAP_UNANSWERED_TICKS = 2,
     HAP_SILENT_TICKS = 3, /* until it is reported */
     HAP_OLD_DEAD_TICKS = 5,
+    HAP_OLD_INNER_DEAD_TICKS = 60, /* it may be swapped out, and serve a database */
     HAP_DEAD_TICKS = 10,
     HAP_LOADING_TICKS = 60, /* the same, while it reads its files */
     HAP_NAMES_PER_LINE = 200
@@ -75,6 +76,10 @@ struct hap_process {
     /* The round */
     uint32_t stage;
     struct hap_call *call;
+    /* An open question to a silent old worker. Rounds that begin meanwhile ask no old
+     * worker for numbers, so they prove no drain and begin no reload. */
+    struct hap_call *late_call;
+    bool skips_old;
     struct hap_batch batch;
     struct mu_map names; /* the backends that the old workers are asked about */
     struct mu_map_entry *next_name;
@@ -94,7 +99,8 @@ struct hap_process {
 
     struct mu_timer *timer, *ticker;
     uint64_t timer_ms, ticks;
-    unsigned silent_ticks;
+    unsigned silent_ticks, old_silent_ticks;
+    int silent_old_worker;
     size_t progress;                  /* of the call at the last tick */
     struct trf_unanswered unanswered; /* a worker owns it while is_searching is set */
     bool is_searching, skips_search;
@@ -134,6 +140,16 @@ static void give_up_round(struct hap_process *h, uint64_t pause_ms)
     h->resume_ms = time_of(h) + pause_ms;
 }
 
+static void cancel_calls(struct hap_process *h)
+{
+    if (h->call != NULL) {
+        hap_call_cancel(h->call);
+    }
+    if (h->late_call != NULL) {
+        hap_call_cancel(h->late_call);
+    }
+}
+
 /* ---- reports ---- */
 
 static void set_failure(struct hap_process *h, const char *what, const char *why)
@@ -158,6 +174,12 @@ static void report_host_problem(struct hap_process *h)
     if (h->silent_ticks >= HAP_SILENT_TICKS && !h->is_loading) {
         (void)mu_buf_printf(&text, "%s does not answer. It is restarted if that lasts. ",
                             h->title);
+    }
+    if (h->old_silent_ticks >= HAP_SILENT_TICKS) {
+        (void)mu_buf_printf(&text,
+                            "%s has an earlier process, %d, that does not answer. It is "
+                            "ended with its connections if that lasts. ",
+                            h->title, h->silent_old_worker);
     }
     if (h->is_full) {
         (void)mu_buf_printf(&text,
@@ -238,7 +260,8 @@ static bool may_need_reload(const struct hap_process *h)
 
 static uint64_t wait_for_reload_ms(const struct hap_process *h)
 {
-    uint64_t due_ms = h->reload_ms + h->gap_ms;
+    uint64_t due_ms =
+        h->late_call != NULL ? time_of(h) + HAP_TICK_MS : h->reload_ms + h->gap_ms;
     return due_ms > time_of(h) ? due_ms - time_of(h) : 0;
 }
 
@@ -395,7 +418,6 @@ static bool is_whole_answer(const char *answer)
 static void take_old_backends(struct hap_process *h, char *answer)
 {
     bool is_whole = !is_gone(answer) && is_whole_answer(answer);
-    h->silent_ticks = 0; /* many workers make a long round */
     bool has_tcp = hap_metrics_take(&h->metrics, h->host, &h->model, true, answer);
     if (is_whole && !has_tcp && !h->model.has_inner &&
         h->old_index > OLD_WEB_WORKERS_MAX) {
@@ -449,6 +471,14 @@ static bool take_answer(struct hap_process *h, char *answer)
     return false;
 }
 
+/* The old worker that the last question went to, or 0. */
+static int asked_old_worker(const struct hap_process *h)
+{
+    bool is_of_old = h->stage == STAGE_HANDOVER || h->stage == STAGE_DRAIN_OLD ||
+                     h->stage == STAGE_BACKENDS_OLD;
+    return is_of_old ? h->processes.old[h->old_index - 1] : 0;
+}
+
 static void maybe_hap_closed(struct hap_process *h);
 
 static void on_hap_answer(void *arg, char *answer)
@@ -459,6 +489,9 @@ static void on_hap_answer(void *arg, char *answer)
         maybe_hap_closed(h);
         return;
     }
+    if (answer != NULL && asked_old_worker(h) == h->silent_old_worker) {
+        h->old_silent_ticks = 0;
+    }
     if (answer == NULL || !take_answer(h, answer)) {
         give_up_round(h, h->wrong_answers > 1 ? HAP_TICK_MS : HAP_RETRY_MS);
     } else if (h->stage != STAGE_DRAIN_OLD && h->stage != STAGE_BACKENDS_OLD) {
@@ -466,6 +499,20 @@ static void on_hap_answer(void *arg, char *answer)
     }
     hap_batch_release(&h->batch);
     advance(h);
+}
+
+/* NOLINTNEXTLINE(readability-non-const-parameter): the type is that of all answers */
+static void on_late_answer(void *arg, char *answer)
+{
+    struct hap_process *h = arg;
+    (void)answer; /* the next round asks again */
+    h->late_call = NULL;
+    h->old_silent_ticks = 0;
+    h->must_find = true;
+    wake_in(h, 0);
+    if (h->is_closing) {
+        maybe_hap_closed(h);
+    }
 }
 
 /* ---- questions ---- */
@@ -558,6 +605,9 @@ static void ask_for_backends(struct hap_process *h)
 static void settle_round(struct hap_process *h)
 {
     h->silent_ticks = 0;
+    if (h->wants_stats) { /* this round has heard all old workers that are left */
+        h->old_silent_ticks = 0;
+    }
     if (h->has_stats) {
         hap_metrics_publish(&h->metrics, h->events.gauge, h->arg);
         h->counted_hash = h->frontends_hash;
@@ -573,7 +623,11 @@ static void settle_round(struct hap_process *h)
     if (is_compared || h->is_tick || h->failure != NULL || h->reported != NULL) {
         report_host_problem(h);
     }
-    report_all(h, !h->is_loading && !is_reload_near);
+    if (h->skips_old && !mu_list_empty(&h->model.draining)) {
+        hap_model_review(&h->model, on_service_problem, h);
+    } else {
+        report_all(h, !h->is_loading && !is_reload_near);
+    }
     if (!mu_list_empty(&h->model.draining)) {
         /* Most drains end within milliseconds. Long ones are watched less closely. */
         uint64_t now_ms = time_of(h);
@@ -609,11 +663,14 @@ static void run_stage(struct hap_process *h)
         ask_for_connections(h);
         break;
     case STAGE_DRAIN_OLD:
-        ask_for_old_connections(h);
+        if (!h->skips_old) {
+            ask_for_old_connections(h);
+        }
         break;
     case STAGE_FRONTENDS:
         h->wants_stats = (h->is_tick && h->ticks % HAP_STATS_TICKS == 0) ||
                          (may_need_reload(h) && wait_for_reload_ms(h) == 0);
+        h->wants_stats &= !h->skips_old;
         if (h->is_tick || h->wants_stats) {
             ask_worker(h, HAP_FRONTENDS_COMMAND "\n");
         }
@@ -652,6 +709,7 @@ static bool begin_round(struct hap_process *h)
     if (has_work) {
         h->is_tick = h->is_tick_due;
         h->is_tick_due = false;
+        h->skips_old = h->late_call != NULL;
         h->began_ms = now_ms;
         h->stage = STAGE_FIND;
     }
@@ -682,23 +740,43 @@ static void advance(struct hap_process *h)
 
 /* ---- the program ---- */
 
+static void watch_old_worker(struct hap_process *h, int pid)
+{
+    unsigned limit = h->model.has_inner ? HAP_OLD_INNER_DEAD_TICKS : HAP_OLD_DEAD_TICKS;
+    h->old_silent_ticks = pid == h->silent_old_worker ? h->old_silent_ticks + 1 : 1;
+    h->silent_old_worker = pid;
+    if (h->old_silent_ticks >= limit) {
+        end_old_worker(h, pid, "it does not answer");
+        h->old_silent_ticks = 0;
+        hap_call_cancel(h->late_call != NULL ? h->late_call : h->call);
+    } else if (h->old_silent_ticks > 1 && h->late_call == NULL &&
+               h->stage != STAGE_HANDOVER) {
+        /* Changes must go on. A cancelled question would keep one of the master's ten
+         * connections, so the worker gets no second one. */
+        hap_call_redirect(h->call, on_late_answer);
+        h->late_call = mu_steal(&h->call);
+        give_up_round(h, 0);
+    }
+    report_host_problem(h);
+}
+
 /* Counts ticks and not time, because the agent itself may have been stopped. */
 static void watch_silence(struct hap_process *h)
 {
     size_t progress = h->call != NULL ? hap_call_progress(h->call) : 0;
-    bool is_of_old =
-        h->call != NULL && (h->stage == STAGE_HANDOVER || h->stage == STAGE_DRAIN_OLD ||
-                            h->stage == STAGE_BACKENDS_OLD);
+    int old_worker = h->call != NULL ? asked_old_worker(h) : 0;
     h->silent_ticks = progress > h->progress ? 0 : h->silent_ticks + 1;
     h->progress = h->call != NULL ? progress : SIZE_MAX;
+    bool is_of_old = h->silent_ticks > 0 && old_worker != 0;
+    h->silent_ticks -= is_of_old; /* such a tick is not the current worker's fault */
+    if (is_of_old || h->late_call != NULL) {
+        watch_old_worker(h, h->late_call != NULL ? h->silent_old_worker : old_worker);
+    }
     if (h->silent_ticks >= (h->is_loading ? HAP_LOADING_TICKS : HAP_DEAD_TICKS)) {
         h->host->log(h->host, MU_ERROR, "HAProxy does not answer and is restarted",
                      "gateway=%d", h->model.is_gateway);
         h->silent_ticks = 0;
         trf_program_restart(h->program);
-    } else if (h->silent_ticks == HAP_OLD_DEAD_TICKS && is_of_old) {
-        end_old_worker(h, h->processes.old[h->old_index - 1], "it does not answer");
-        hap_call_cancel(h->call);
     } else if (h->silent_ticks == HAP_SILENT_TICKS) {
         report_host_problem(h);
     }
@@ -847,11 +925,9 @@ static void on_haproxy_ended(void *arg, const char *why)
     h->is_down = true;
     h->is_loading = false;
     h->is_full = false;
-    h->silent_ticks = 0;
+    h->silent_ticks = h->old_silent_ticks = 0;
     give_up_round(h, 0);
-    if (h->call != NULL) {
-        hap_call_cancel(h->call);
-    }
+    cancel_calls(h);
     wake_in(h, 0);
 }
 
@@ -1012,7 +1088,8 @@ void hap_process_retract_problems(struct hap_process *h)
 
 static void maybe_hap_closed(struct hap_process *h)
 {
-    if (h->call != NULL || h->program != NULL || h->is_searching) {
+    if (h->call != NULL || h->late_call != NULL || h->program != NULL ||
+        h->is_searching) {
         return;
     }
     mu_cb cb = h->closed_cb;
@@ -1044,9 +1121,7 @@ void hap_process_close(struct hap_process *h, bool must_end, mu_cb closed_cb, vo
     h->closed_arg = arg;
     h->host->timer_cancel(h->host, h->timer);
     h->host->timer_cancel(h->host, h->ticker);
-    if (h->call != NULL) {
-        hap_call_cancel(h->call);
-    }
+    cancel_calls(h);
     if (h->program == NULL) {
         open_program(h, false);
     }

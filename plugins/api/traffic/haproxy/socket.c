@@ -109,6 +109,11 @@ size_t hap_call_progress(const struct hap_call *c)
     return c->answer.len;
 }
 
+void hap_call_redirect(struct hap_call *c, hap_answer_cb cb)
+{
+    c->cb = cb;
+}
+
 void hap_call_cancel(struct hap_call *c)
 {
     c->is_whole = false;

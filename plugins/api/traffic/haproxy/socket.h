@@ -22,5 +22,6 @@ struct hap_call *hap_ask_master(
 size_t hap_call_progress(const struct hap_call *c);
 /* End the call early. Its callback follows, with NULL. */
 void hap_call_cancel(struct hap_call *c);
+void hap_call_redirect(struct hap_call *c, hap_answer_cb cb);
 
 #endif
