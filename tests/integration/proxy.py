@@ -116,11 +116,12 @@ def echoes(s):
 
 
 class Proxy:
-    def __init__(self, *lines, duties="both", files=None):
+    def __init__(self, *lines, duties="both", files=None, ip="127.0.0.1"):
         self.root = pathlib.Path(tempfile.mkdtemp(prefix="muster-proxy-"))
         self.dir = self.root / ("too-long-for-a-socket" * 6)
         self.certificates = self.root / "certificates"
         self.certificates.mkdir()
+        self.ip = ip
         self.lines, self.mark, self.duties, self.prefix = lines, 0, duties, ["prlimit", f"--nofile={files}"] if files else []
 
     def __enter__(self):
@@ -133,7 +134,7 @@ class Proxy:
 
     def start(self, *lines):
         self.said = {"applied": {"": "0"}, "connections": {}, "problem": {}, "metric": {}}
-        self.process = subprocess.Popen([*self.prefix, DRIVER, HAPROXY, self.dir, self.certificates, "external,ours", self.duties],
+        self.process = subprocess.Popen([*self.prefix, DRIVER, HAPROXY, self.dir, self.certificates, "external,ours", self.duties, self.ip],
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
         threading.Thread(target=self.read, args=(self.process.stdout, self.said), daemon=True).start()
         self.apply({"type": "begin"}, *lines, {"type": "end"})
@@ -232,6 +233,9 @@ def requests_find_their_app_without_a_reload():
         check("Uid:\t0" not in open(f"/proc/{p.worker()}/status").read() and (p.dir / "admin.sock").stat().st_mode & 0o77 == 0, "the worker is not root, and only the agent commands it")
         p.apply(*(service(f"/many/{k}", route(f"{k}.test")) for k in range(40)), instance("/many/39", c))
         wait(lambda: ask(PLAIN, "39.test").port == c.server_port, "a reload brings more backends")
+        p.apply(service("/twin", public(INNER[1])))
+        check(not p.problem("/twin"), "a gateway with an address of its own may use the number of the inner port", p.said)
+        wait_for_port(INNER[1])
         check((p.metric("apps//empty/requests_total"), p.metric("apps//empty/errors_total")) == (1, 1), "requests and errors are counted", p.said)
 
 
@@ -484,7 +488,8 @@ def a_bad_certificate_or_a_taken_port_stops_nothing_else():
 
 def visitors_do_not_block_inner_traffic():
     a = Server()
-    with Proxy(service("/web", route("web.test"), {"kind": "inner", "port": 7000}), instance("/web", a), service("/thief", public(7000)), files=256) as p, contextlib.ExitStack() as stack:
+    with Proxy(service("/web", route("web.test"), {"kind": "inner", "port": 7000}), instance("/web", a), service("/thief", public(7000)), files=256, ip="0.0.0.0") as p, \
+            contextlib.ExitStack() as stack:
         check("kept for the traffic between apps" in p.problem("/thief"), "the inner port is no public port", p.said)
         for _ in range(110):
             stack.enter_context(socket.create_connection(PLAIN, 60))

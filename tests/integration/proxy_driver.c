@@ -1,6 +1,6 @@
 /* Runs the part of api/traffic that drives HAProxy, for proxy.py:
  *
- *     proxy_driver HAPROXY DIR CERTIFICATES GROUPS inner|gateway|both
+ *     proxy_driver HAPROXY DIR CERTIFICATES GROUPS inner|gateway|both GATEWAY_IP
  *
  * The lines of the table come on the input. A line with a number asks for a mark, and the
  * first end of a snapshot begins the work. The line "metrics" prints those, and "end"
@@ -108,19 +108,19 @@ int main(int argc, char **argv)
 {
     static const struct hap_events events = {on_applied, on_connections, on_problem};
     static const struct svc_table_events changes = {on_service, on_instance, NULL};
-    if (argc != 6 || setvbuf(stdout, NULL, _IOLBF, 0) != 0) {
+    if (argc != 7 || setvbuf(stdout, NULL, _IOLBF, 0) != 0) {
         return 2;
     }
-    const struct hap_options options = {
-        .program = argv[1],
-        .dir = argv[2],
-        .inner_ip = argv[5][0] != 'g' ? "127.0.0.2" : NULL,
-        .inner_port = 7000,
-        .gateway_ip = argv[5][0] != 'i' ? "127.0.0.1" : NULL,
-        .http_port = 7080,
-        .https_port = 7443,
-        .certificates_dir = argv[3],
-        .groups = argv[4]};
+    const struct hap_options options = {.program = argv[1],
+                                        .dir = argv[2],
+                                        .inner_ip =
+                                            argv[5][0] != 'g' ? "127.0.0.2" : NULL,
+                                        .inner_port = 7000,
+                                        .gateway_ip = argv[5][0] != 'i' ? argv[6] : NULL,
+                                        .http_port = 7080,
+                                        .https_port = 7443,
+                                        .certificates_dir = argv[3],
+                                        .groups = argv[4]};
     struct driver d = {.th = test_host_open()};
     struct mu_error err;
     if (hap_open(d.th->host, &options, &events, &d, &d.hap, &err) < 0) {

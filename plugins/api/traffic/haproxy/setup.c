@@ -229,7 +229,10 @@ static char *add_public_listener(struct hap_setup *s,
     const char *keeper =
         o->keeper != NULL ? o->keeper(o->keeper_arg, l.port, is_label) : NULL;
     /* The gateway must not take that port while the inner HAProxy starts again. */
-    keeper = l.port == o->inner_port ? "the traffic between apps" : keeper;
+    bool is_everywhere = l.ip[strspn(l.ip, "0.:")] == '\0';
+    if (is_everywhere && l.port == o->inner_port) {
+        keeper = "the traffic between apps";
+    }
     if (keeper != NULL) {
         return plug_format("The public port %u is kept for %s on this host. Choose "
                            "another public port.",
