@@ -4,7 +4,9 @@ It changes routes and rules, so it runs only in a network namespace of its own (
 import contextlib
 import os
 import pathlib
+import select
 import shutil
+import signal
 import socket
 import subprocess
 import sys
@@ -80,10 +82,36 @@ def only_this_host_and_its_containers_get_through(local, address):
             check(fetch(place, machine) is None, f"another machine cannot reach {place}")
         for port in "53", "61053":
             check(look_up("web.shop.muster", "-p", port, inside=machine) is None, f"another machine gets no names from port {port}")
+        clients_of_the_gap_get_through(local, address)
         sh("ip route replace default via 10.9.1.2")
         sh("nft flush ruleset; ip route flush table local root 198.18.0.0/15")
         wait(lambda: fetch(f"{address}:7000") == "hello", "route and rules come back")
         check(look_up("web.shop.muster", inside=container) is None, "a bridge with the default route leads to other machines")
+
+
+def clients_of_the_gap_get_through(local, address):
+    """A firewall replaces all rules. The clients send their first packets before the agent can notice, and keep their sockets."""
+    query = bytes(5) + b"\1" + bytes(6) + b"\3web\4shop\6muster\0\0\1\0\1"
+    with contextlib.ExitStack() as stack:
+        asker = stack.enter_context(socket.socket(type=socket.SOCK_DGRAM))
+        callers = {place: stack.enter_context(socket.socket()) for place in ((address, 7000), (LITERAL, 81))}
+        local.popen.send_signal(signal.SIGSTOP)
+        try:
+            os.waitid(os.P_PID, local.popen.pid, os.WSTOPPED)
+            sh("nft 'flush ruleset; table ip wall { chain out { type nat hook output priority 0; }; "
+               "chain late { type filter hook prerouting priority 0; ct state new ip daddr 198.18.0.0/15 tcp dport 7000 drop; }; }'")
+            asker.sendto(query, (SERVER, 53))
+            for place, caller in callers.items():
+                caller.setblocking(False)
+                caller.connect_ex(place)
+        finally:
+            local.popen.send_signal(signal.SIGCONT)
+        wait(lambda: asker.sendto(query, (SERVER, 53)) and select.select([asker], [], [], 0.1)[0], "the socket of the gap gets its answer")
+        check(socket.inet_aton(address) in asker.recv(512), "the answer has the address")
+        for place, caller in callers.items():
+            wait(lambda: select.select([], [caller], [], 0.1)[1], f"the connection to {place} is made")
+            check(caller.getpeername() == place, "it was not refused")
+    sh("nft delete table ip wall")
 
 
 def agent(c, name, *flags):

@@ -5,8 +5,10 @@
 #include <errno.h>
 #include <linux/inet_diag.h>
 #include <linux/netfilter.h>
+#include <linux/netfilter/nf_conntrack_common.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
+#include <linux/netfilter/nfnetlink_conntrack.h>
 #include <linux/rtnetlink.h>
 #include <linux/sock_diag.h>
 #include <netinet/tcp.h>
@@ -299,6 +301,79 @@ uint64_t trf_packets_count(const char *table, const char *chain)
     uint64_t count = 0;
     (void)ask_kernel(NETLINK_NETFILTER, &r, on_counter, &count); /* then it stays 0 */
     return be64toh(count);
+}
+
+/* ---- tracked flows ---- */
+
+struct flow_search {
+    bool (*is_stale)(void *arg, const struct trf_flow *flow);
+    void *arg;
+    int status;
+};
+
+static struct kernel_request request_for_flows(uint16_t type, uint16_t flags)
+{
+    const struct nfgenmsg m = {.nfgen_family = AF_INET};
+    return new_request(NFNL_SUBSYS_CTNETLINK << 8 | type, flags, &m, sizeof(m));
+}
+
+static uint32_t address_in(struct kernel_bytes tuple, uint16_t type)
+{
+    return ntohl(find_u32(find_attribute(tuple, CTA_TUPLE_IP), type));
+}
+
+static void
+read_protocol_field(struct kernel_bytes tuple, uint16_t type, void *out, size_t size)
+{
+    (void)take_fixed(find_attribute(find_attribute(tuple, CTA_TUPLE_PROTO), type), out,
+                     size); /* absent: 0 */
+}
+
+static void on_flow(void *arg, struct kernel_bytes payload)
+{
+    enum { TUPLE_MAX = 96 }; /* what a request has room for */
+    struct flow_search *s = arg;
+    struct nfgenmsg m;
+    struct kernel_bytes all = take_fixed(payload, &m, sizeof(m));
+    struct kernel_bytes there = find_attribute(all, CTA_TUPLE_ORIG),
+                        back = find_attribute(all, CTA_TUPLE_REPLY),
+                        zone = find_attribute(all, CTA_ZONE);
+    uint8_t protocol;
+    uint16_t port, translated_port;
+    read_protocol_field(there, CTA_PROTO_NUM, &protocol, sizeof(protocol));
+    read_protocol_field(there, CTA_PROTO_DST_PORT, &port, sizeof(port));
+    read_protocol_field(back, CTA_PROTO_SRC_PORT, &translated_port,
+                        sizeof(translated_port));
+    const struct trf_flow flow = {
+        .is_udp = protocol == IPPROTO_UDP,
+        .is_answered = (ntohl(find_u32(all, CTA_STATUS)) & IPS_SEEN_REPLY) != 0,
+        .address = address_in(there, CTA_IP_V4_DST),
+        .translated_address = address_in(back, CTA_IP_V4_SRC),
+        .port = ntohs(port),
+        .translated_port = ntohs(translated_port)};
+    /* A deletion without a tuple would delete all flows of the host. */
+    if (there.len == 0 || there.len > TUPLE_MAX ||
+        (protocol != IPPROTO_TCP && !flow.is_udp) || !s->is_stale(s->arg, &flow)) {
+        return;
+    }
+    struct kernel_request r = request_for_flows(IPCTNL_MSG_CT_DELETE, NLM_F_ACK);
+    add_attribute(&r, CTA_TUPLE_ORIG | NLA_F_NESTED, there.data, there.len);
+    /* The id tells the flow from a later one with the same ends. */
+    const uint32_t id = find_u32(all, CTA_ID);
+    add_attribute(&r, CTA_ID, &id, sizeof(id));
+    if (zone.len == sizeof(uint16_t)) {
+        add_attribute(&r, CTA_ZONE, zone.data, zone.len);
+    }
+    int rc = ask_kernel(NETLINK_NETFILTER, &r, NULL, NULL);
+    s->status = rc < 0 && rc != -ENOENT ? rc : s->status;
+}
+
+int trf_flows_forget(bool (*is_stale)(void *arg, const struct trf_flow *flow), void *arg)
+{
+    struct flow_search s = {is_stale, arg, 0};
+    const struct kernel_request r = request_for_flows(IPCTNL_MSG_CT_GET, NLM_F_DUMP);
+    int rc = ask_kernel(NETLINK_NETFILTER, &r, on_flow, &s);
+    return rc < 0 ? rc : s.status;
 }
 
 /* ---- connections ---- */

@@ -34,6 +34,16 @@ int trf_rules_count(const char *table);
  */
 uint64_t trf_packets_count(const char *table, const char *chain);
 
+/* A flow that the kernel's connection tracking knows. */
+struct trf_flow {
+    bool is_udp, is_answered;
+    uint32_t address, translated_address; /* where its client sends, and who gets that */
+    uint16_t port, translated_port;
+};
+/* Make the kernel forget each TCP or UDP flow for which is_stale() returns true. Its next
+ * packet then meets the rules again. This reads all flows of the host. */
+int trf_flows_forget(bool (*is_stale)(void *arg, const struct trf_flow *flow), void *arg);
+
 /* The TCP connections of a user whose data the peer has not acknowledged for about 13
  * seconds. */
 struct trf_unanswered {

@@ -46,6 +46,8 @@ struct trf_network {
     size_t door_count;
     unsigned checks;
     bool must_look_closely, has_repaired, is_walled;
+    bool has_new_rules; /* older flows may have missed them */
+    int flows_status;
     char *script; /* the one that is in effect */
     int rule_count;
     int status;
@@ -195,12 +197,35 @@ static int put_in_place(struct trf_network *n, struct mu_error *err)
         free(n->script);
         n->script = mu_buf_take(&script);
         n->rule_count = trf_rules_count(RULES_TABLE);
+        n->has_new_rules = true;
     }
     if (routes.outdated.prefix_bits != 0) {
         (void)trf_route_change(routes.outdated, false); /* the next check tries again */
     }
     rc = routes.has_ours ? 0 : trf_route_change(n->range, true);
     return rc < 0 ? route_failure(rc, err) : 0;
+}
+
+/* Only the first packet of a flow meets the rules for translation. So a flow that began
+ * without ours never gets through, and each retry of its client keeps it alive. A TCP
+ * connection that somebody has answered is left alone. */
+static bool has_missed_rules(void *arg, const struct trf_flow *f)
+{
+    const struct trf_network *n = arg;
+    uint32_t server = trf_server_address(n->range);
+    if ((!f->is_udp && f->is_answered) ||
+        (f->translated_address == server &&
+         (f->translated_port == TRF_DNS_PORT || f->translated_port == TRF_PROXY_PORT))) {
+        return false;
+    }
+    if (f->address == server || (f->address == n->former_server && f->address != 0)) {
+        return f->port == 53;
+    }
+    bool is_ours = trf_range_has(n->range, f->address);
+    for (size_t i = 0; !f->is_udp && !is_ours && i < n->door_count; i++) {
+        is_ours = n->doors[i].address == f->address && n->doors[i].port == f->port;
+    }
+    return is_ours && !f->is_udp;
 }
 
 static void check_network(void *arg)
@@ -217,6 +242,10 @@ static void check_network(void *arg)
         n->status = put_in_place(n, &n->error);
     }
     n->must_look_closely = false;
+    if (n->has_new_rules) {
+        n->has_new_rules = false;
+        n->flows_status = trf_flows_forget(has_missed_rules, n);
+    }
     /* One query may be between the two counters. */
     n->is_walled = trf_packets_count(RULES_TABLE, "arrived") > 1 &&
                    trf_packets_count(RULES_TABLE, "passed") == 0;
@@ -275,7 +304,14 @@ static void on_checked(void *arg)
                      "and they are back",
                      NULL);
     }
+    if (n->flows_status < 0) {
+        n->host->log(n->host, MU_WARN,
+                     "sockets that are older than the rules for services may get no "
+                     "names. Use a kernel with nf_conntrack_netlink",
+                     "error=%s", mu_strerror(n->flows_status));
+    }
     n->has_repaired = false;
+    n->flows_status = 0;
     plan_check(n);
     mu_auto_free char *text =
         n->status < 0
