@@ -12,6 +12,8 @@
 #define NDOTS "ndots:"
 
 enum { HOST_CONF_MAX = 32 * 1024 };
+/* musl ignores a line of more than 255 bytes. Each domain comes after a space. */
+enum { SEARCH_ROOM = 255 - (sizeof("search\n") - 1) };
 
 /* Add the words up to the end of the line or a comment, unless the list has them. */
 static void add_words(struct mu_strings *list, const char *text)
@@ -66,11 +68,30 @@ static void take_options(const struct mu_strings *of_host, struct mu_strings *ou
     mu_strings_add(out, ndots);
 }
 
-void plug_task_dns_merge(const char *server,
-                         const char *search,
-                         const char *host_conf,
-                         const char *hostname,
-                         struct plug_dns *out)
+/* Keep the domains that fit, in their order. The last of the task's own domains is the
+ * widest, so its room is set aside first. */
+static size_t shorten_search(struct mu_strings *list, size_t own_count)
+{
+    size_t used = own_count > 0 ? 1 + strlen(list->v[own_count - 1]) : 0;
+    size_t count = list->count;
+    list->count = 0;
+    for (size_t i = 0; i < count; i++) {
+        size_t more = i + 1 == own_count ? 0 : 1 + strlen(list->v[i]);
+        if (used + more <= SEARCH_ROOM) {
+            used += more;
+            list->v[list->count++] = list->v[i];
+        } else {
+            free(list->v[i]);
+        }
+    }
+    return count - list->count;
+}
+
+size_t plug_task_dns_merge(const char *server,
+                           const char *search,
+                           const char *host_conf,
+                           const char *hostname,
+                           struct plug_dns *out)
 {
     *out = (struct plug_dns){0};
     /* The host's servers are no fallback, because they deny the names of services. musl
@@ -78,6 +99,7 @@ void plug_task_dns_merge(const char *server,
      * our server restarts, and a denial is final, whereas silence makes it ask again. */
     add_words(&out->nameservers, server);
     add_words(&out->search, search != NULL ? search : "");
+    size_t own_count = out->search.count;
     /* resolv.conf(5): the last line with `search` or `domain` counts. Without such a
      * line, the list is the domain in the host's name. */
     const char *dot = strchr(hostname, '.');
@@ -96,14 +118,17 @@ void plug_task_dns_merge(const char *server,
     add_words(&out->search, domains);
     take_options(&options, &out->options);
     mu_strings_release(&options);
+    return shorten_search(&out->search, own_count);
 }
 
-void plug_task_dns(const char *server, const char *search, struct plug_dns *out)
+size_t plug_task_dns(const char *server, const char *search, struct plug_dns *out)
 {
     char hostname[HOST_NAME_MAX + 1] = "";
     char *conf = plug_alloc(HOST_CONF_MAX);
     (void)gethostname(hostname, sizeof(hostname)); /* it fits */
     bool has_conf = plug_read_file(AT_FDCWD, "/etc/resolv.conf", conf, HOST_CONF_MAX) > 0;
-    plug_task_dns_merge(server, search, has_conf ? conf : "", hostname, out);
+    size_t left_out =
+        plug_task_dns_merge(server, search, has_conf ? conf : "", hostname, out);
     free(conf);
+    return left_out;
 }

@@ -9,6 +9,7 @@
 #include "common/alloc.h"
 #include "common/app_of_task.h"
 #include "common/files.h"
+#include "common/os/task_dns.h"
 #include "common/os/tree.h"
 #include "local_table.h"
 #include "names/protocol.h"
@@ -386,6 +387,22 @@ static void write_search_list(const struct mu_task_info *task, struct mu_buf *ou
     mu_strings_release(&domains);
 }
 
+/* The containerizers add the host's domains, and shorten the list in the same way. */
+static void
+warn_of_long_search(const struct mu_host *host, const char *task_id, const char *search)
+{
+    struct plug_dns dns;
+    size_t left_out = plug_task_dns("", search, &dns);
+    if (left_out > 0) {
+        host->log(host, MU_WARN,
+                  "a task does not get all search domains, because musl ignores a line "
+                  "of more than 255 bytes. Shorten the list in /etc/resolv.conf, or let "
+                  "the task use full names",
+                  "task=%s left_out=%zu", task_id, left_out);
+    }
+    plug_dns_release(&dns);
+}
+
 static bool has_own_network(const struct mu_task_info *task)
 {
     return task->container.network > MU_NETWORK_HOST ||
@@ -405,6 +422,7 @@ void trf_duties_resolver(const struct trf_duties *d,
         (t->copy.is_complete || !trf_feed_is_refused(t->feed))) {
         mu_buf_puts(out_server, trf_ip_format(trf_server_address(d->claim.range)).s);
         write_search_list(task, out_search);
+        warn_of_long_search(d->host, task->id.s, mu_buf_str(out_search));
     }
 }
 

@@ -3,5 +3,5 @@ traffic_sources = files('addresses.c', 'claims.c', 'duties.c', 'feed.c', 'local_
     'program.c', 'store.c')
 subdir('haproxy')
 plugin_list += {'api_traffic': {'sources': traffic_sources + traffic_haproxy_sources,
-    'deps': [dep_services, dep_common, dep_http_wire, dep_uv, dep_ssl.partial_dependency(compile_args: true, includes: true),
+    'deps': [dep_services, dep_common, dep_images, dep_http_wire, dep_uv, dep_ssl.partial_dependency(compile_args: true, includes: true),
         declare_dependency(include_directories: '.', compile_args: '-DTRF_LIBEXECDIR="@0@"'.format(libexecdir))]}}

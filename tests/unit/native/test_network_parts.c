@@ -413,6 +413,34 @@ static void the_hosts_domains_and_options_follow_those_of_the_task(void **state)
     }
 }
 
+#define D10 "d123456789"
+#define D60 D10 D10 D10 D10 D10 D10
+#define D238 D60 "." D60 "." D60 "." D10 D10 D10 D10 D10 "12345"
+
+static void the_search_list_fits_into_a_line_of_musl(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *search, *host_conf, *wanted;
+        size_t left_out;
+    } cases[] = {
+        {"muster", "search " D238 " x", "muster " D238 " x|", 0}, /* 255 bytes */
+        {"muster", "search " D238 " xy", "muster " D238 "|", 1},
+        {"a.muster muster", "search " D238 " x", "a.muster muster x|", 1},
+        {D238 ".muster a.muster muster", "search x", "a.muster muster x|", 1},
+    };
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        struct plug_dns dns;
+        MU_AUTO_BUF(out, 1024);
+        assert_int_equal(plug_task_dns_merge("10.0.0.1", cases[i].search,
+                                             cases[i].host_conf, "host", &dns),
+                         cases[i].left_out);
+        put_words(&out, &dns.search);
+        assert_string_equal(mu_buf_str(&out), cases[i].wanted);
+        plug_dns_release(&dns);
+    }
+}
+
 static void mistakes_in_the_default_dns_are_named(void **state)
 {
     (void)state;
@@ -459,6 +487,7 @@ int main(void)
         cmocka_unit_test(name_servers_on_the_loopback_are_left_out),
         cmocka_unit_test(the_default_for_a_named_network_wins),
         cmocka_unit_test(the_hosts_domains_and_options_follow_those_of_the_task),
+        cmocka_unit_test(the_search_list_fits_into_a_line_of_musl),
         cmocka_unit_test(mistakes_in_the_default_dns_are_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -108,6 +108,20 @@ bool answers_read_query(const uint8_t *data, size_t len, bool is_tcp, struct que
     return true;
 }
 
+/* Returns NULL for a name that has only names below it, such as that of a group. RFC 8020
+ * would have it exist. But musl ends its search at a name that exists, so the group "git"
+ * would hide the host "git" of a later search domain. */
+static struct zone_name *name_with_records(const struct zone *z, const char *name)
+{
+    struct zone_name *n = zone_get(z, name);
+    for (size_t k = 0; n != NULL && k < ZONE_TYPES; k++) {
+        if (n->sets[k].count > 0) {
+            return n;
+        }
+    }
+    return NULL;
+}
+
 enum query_way answers_choose_way(const struct zone *z, const struct query *q)
 {
     if (q->refusal != 0) {
@@ -122,13 +136,7 @@ enum query_way answers_choose_way(const struct zone *z, const struct query *q)
     if (strcmp(q->domain, SVC_DOMAIN) == 0) {
         return QUERY_OURS;
     }
-    const struct zone_name *n = zone_get(z, q->name);
-    for (size_t k = 0; n != NULL && k < ZONE_TYPES; k++) {
-        if (n->sets[k].count > 0) {
-            return QUERY_OURS;
-        }
-    }
-    return QUERY_SHARED;
+    return name_with_records(z, q->name) != NULL ? QUERY_OURS : QUERY_SHARED;
 }
 
 /* An answer that is being written. ldns does not keep a limit, so `used` counts. */
@@ -251,7 +259,7 @@ static void push_soa(struct answer *a, ldns_pkt_section section)
  * of a name also stands for '-'. An alias counts if no app has the name. */
 static struct zone_name *find_asked_name(struct zone *z, const struct query *q)
 {
-    struct zone_name *n = zone_get(z, q->name);
+    struct zone_name *n = name_with_records(z, q->name);
     char name[sizeof(q->name) + sizeof(NAMES_ALIAS_END)];
     if (n != NULL || strcmp(q->domain, SVC_DOMAIN) != 0) {
         return n;
@@ -263,9 +271,9 @@ static struct zone_name *find_asked_name(struct zone *z, const struct query *q)
             name[k] = '-';
         }
     }
-    n = zone_get(z, name);
+    n = name_with_records(z, name);
     memcpy(name + len, NAMES_ALIAS_END, sizeof(NAMES_ALIAS_END));
-    return n != NULL ? n : zone_get(z, name);
+    return n != NULL ? n : name_with_records(z, name);
 }
 
 /* Returns the response code. */
@@ -297,7 +305,8 @@ static uint16_t push_from_zone(struct answer *a)
      * that from a failure. */
     bool is_empty_list =
         q->type == LDNS_RR_TYPE_SRV && strcmp(q->domain, NAMES_MESOS) == 0;
-    return n != NULL || is_empty_list ? LDNS_RCODE_NOERROR : LDNS_RCODE_NXDOMAIN;
+    return n != NULL || is_apex || is_empty_list ? LDNS_RCODE_NOERROR
+                                                 : LDNS_RCODE_NXDOMAIN;
 }
 
 static struct answer begin_answer(struct zone *z, const struct query *q)
