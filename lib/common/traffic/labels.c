@@ -62,6 +62,9 @@ enum lb_key {
 static const char *const lb_keys[LB_KEYS] = {
     "GROUP", "ENABLED", "VHOST", "PATH", "PORT", "MODE", "STICKY", "REDIRECT_TO_HTTPS"};
 
+static const char not_a_feature[] =
+    "has no effect, because the gateways do not have that feature of marathon-lb.";
+
 static void find_lb_labels(const struct mu_app *app,
                            size_t index,
                            const struct mu_pair **out,
@@ -84,21 +87,57 @@ static void find_lb_labels(const struct mu_app *app,
         if (k < LB_KEYS) {
             out[k] = label;
         } else {
-            complain(problems, label,
-                     "has no effect, because the gateways do not have that feature of "
-                     "marathon-lb.");
+            complain(problems, label, not_a_feature);
         }
     }
 }
 
-static bool is_true_label(const struct mu_pair *label)
+void plug_lb_find_strays(const struct mu_app *app, struct mu_strings *problems)
 {
-    static const char *const words[] = {"true", "t", "yes", "y"};
-    bool is_true = false;
-    for (size_t i = 0; label != NULL && i < PLUG_COUNT_OF(words); i++) {
-        is_true = is_true || strcasecmp(label->value, words[i]) == 0;
+    static const char prefix[] = "HAPROXY_";
+    for (size_t i = 0; i < app->labels.count; i++) {
+        const struct mu_pair *label = &app->labels.v[i];
+        if (strncmp(label->key, prefix, strlen(prefix)) != 0) {
+            continue;
+        }
+        const char *rest = label->key + strlen(prefix);
+        size_t digits = strspn(rest, "0123456789");
+        if (digits == 0 || rest[digits] != '_') {
+            complain(strcmp(rest, "GROUP") != 0 ? problems : NULL, label, not_a_feature);
+        } else if ((digits > 1 && rest[0] == '0') ||
+                   strtoull(rest, NULL, 10) >= plug_port_count(app)) {
+            complain(problems, label,
+                     "has no effect, because no port has that index. The first has 0.");
+        }
     }
-    return is_true;
+}
+
+/* marathon-lb takes each unknown word for false. */
+static bool is_true_label(const struct mu_pair *label, struct mu_strings *problems)
+{
+    static const char *const words[] = {"true", "t", "yes", "y", "false", "f", "no", "n"};
+    if (label == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < PLUG_COUNT_OF(words); i++) {
+        if (strcasecmp(label->value, words[i]) == 0) {
+            return i < PLUG_COUNT_OF(words) / 2;
+        }
+    }
+    complain(problems, label, "must be true or false, and counts as false.");
+    return false;
+}
+
+/* These labels say something only about the addresses that marathon-lb would serve. */
+static void complain_of_idle(const struct mu_pair **labels,
+                             const char *why,
+                             struct mu_strings *problems)
+{
+    for (size_t k = LB_VHOST; k <= LB_MODE; k++) {
+        if (labels[k] != NULL) {
+            complain(problems, labels[k], why);
+        }
+    }
 }
 
 static bool settle_group(char *group)
@@ -204,8 +243,14 @@ bool plug_lb_read(const struct mu_app *app,
     const struct plug_port port = plug_port_at(app, index);
     *out = (struct plug_lb_port){0};
     find_lb_labels(app, index, labels, problems);
-    if (!port.has_tcp ||
-        (labels[LB_ENABLED] != NULL && !is_true_label(labels[LB_ENABLED]))) {
+    out->is_sticky = is_true_label(labels[LB_STICKY], problems);
+    out->wants_https = is_true_label(labels[LB_HTTPS], problems);
+    if (labels[LB_ENABLED] != NULL && !is_true_label(labels[LB_ENABLED], problems)) {
+        return false;
+    }
+    if (!port.has_tcp) {
+        complain_of_idle(labels, "has no effect, because services carry only TCP.",
+                         problems);
         return false;
     }
     if (!read_words(labels[LB_GROUP], settle_group, PLUG_LB_VALUES_MAX, &out->groups)) {
@@ -219,12 +264,15 @@ bool plug_lb_read(const struct mu_app *app,
         mu_strings_add(&out->groups, "*");
     }
     if (out->groups.count == 0) {
+        static const char why[] = "has no effect without a group in HAPROXY_GROUP.";
+        complain_of_idle(labels, why, problems);
+        if (labels[LB_ENABLED] != NULL) {
+            complain(problems, labels[LB_ENABLED], why);
+        }
         return false;
     }
     read_routes(labels, out, problems);
     read_mode(labels[LB_MODE], out, problems);
-    out->is_sticky = is_true_label(labels[LB_STICKY]);
-    out->wants_https = is_true_label(labels[LB_HTTPS]);
     out->has_port_label = labels[LB_PORT] != NULL;
     if (!out->has_port_label) {
         out->public_port = port.service_port;

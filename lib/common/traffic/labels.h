@@ -26,15 +26,17 @@ struct plug_lb_port {
     uint16_t public_port;
     bool has_port_label;
     bool has_mode, is_http; /* HAPROXY_n_MODE. Without it, is_http: there are hosts */
-    bool is_sticky, wants_https;
+    bool is_sticky, wants_https; /* these also apply to the routes of `expose` */
 };
-/* Return false, and leave *out empty, if marathon-lb would not serve the port: it has no
- * group, is not enabled, or has no TCP. */
+/* Return false if marathon-lb would not serve the port: it has no group, is not enabled,
+ * or has no TCP. *out then has only is_sticky and wants_https. */
 bool plug_lb_read(const struct mu_app *app,
                   size_t index,
                   struct plug_lb_port *out,
                   struct mu_strings *problems);
 void plug_lb_release(struct plug_lb_port *p);
+/* Name the labels that belong to none of the app's ports. */
+void plug_lb_find_strays(const struct mu_app *app, struct mu_strings *problems);
 
 /* ---- DC/OS ---- */
 

@@ -172,19 +172,13 @@ static void add_door(struct draft *d, struct svc_port *p, const struct svc_door 
         *door = (struct svc_door){.kind = wish->kind,
                                   .port = wish->port,
                                   .host = plug_strdup(wish->host),
-                                  .path = plug_strdup(wish->path),
-                                  .wants_https = wish->wants_https};
+                                  .path = plug_strdup(wish->path)};
         mu_strings_copy(&door->groups, &wish->groups);
     } else if (owner != p) {
         svl_problem(d->problems,
                     "Port %s does not get %s, because port %s has it. Choose another "
                     "one in expose.",
                     p->id, text, owner->id);
-    } else if (wish->wants_https) {
-        svl_problem(d->problems,
-                    "The label REDIRECT_TO_HTTPS has no effect on %s, because expose "
-                    "has that route too.",
-                    text);
     }
     free(text);
 }
@@ -234,24 +228,28 @@ static void add_default_door(struct draft *d, size_t index)
     }
 }
 
+#define NEEDS_HTTP                                                                       \
+    "HAPROXY_%zu_%s has no effect, because port %s does not have the protocol http."
+
 static void add_labelled(struct draft *d, size_t index, const struct plug_lb_port *lb)
 {
     struct svc_port *p = d->ports[index];
     if (!d->has_protocol[index] && (lb->has_mode || lb->is_http)) {
         p->is_http = lb->is_http;
+    } else if (lb->has_mode && lb->is_http != p->is_http) {
+        svl_problem(d->problems,
+                    "HAPROXY_%zu_MODE has no effect, because expose gives port %s "
+                    "another protocol.",
+                    index, p->id);
     }
-    p->is_sticky = lb->is_sticky && p->is_http;
     if (lb->public_port != 0) {
         add_door(d, p,
                  &(struct svc_door){
                      .kind = SVC_PUBLIC, .port = lb->public_port, .groups = lb->groups});
     }
     if (!p->is_http) {
-        if (lb->hosts.count > 0 || lb->is_sticky) {
-            svl_problem(d->problems,
-                        "HAPROXY_%zu_%s has no effect, because port %s does not have "
-                        "the protocol http.",
-                        index, lb->hosts.count > 0 ? "VHOST" : "STICKY", p->id);
+        if (lb->hosts.count > 0) {
+            svl_problem(d->problems, NEEDS_HTTP, index, "VHOST", p->id);
         }
         return;
     }
@@ -262,22 +260,49 @@ static void add_labelled(struct draft *d, size_t index, const struct plug_lb_por
                 &(struct svc_door){.kind = SVC_ROUTE,
                                    .host = lb->hosts.v[h],
                                    .path = i < lb->paths.count ? lb->paths.v[i] : NULL,
-                                   .wants_https = lb->wants_https,
                                    .groups = lb->groups});
         }
     }
 }
 
-static void read_labels(struct draft *d, size_t index)
+/* These labels apply to all doors of the port, also to those of `expose`. */
+static void apply_switches(struct draft *d, size_t index, const struct plug_lb_port *lb)
 {
-    struct plug_lb_port lb;
-    struct mu_strings found = {0};
-    if (plug_lb_read(d->app, index, &lb, &found)) {
-        if (d->ports[index] != NULL) {
-            add_labelled(d, index, &lb);
+    struct svc_port *p = d->ports[index];
+    bool has_route = false;
+    for (size_t k = 0; p != NULL && k < p->door_count; k++) {
+        if (p->doors[k].kind == SVC_ROUTE) {
+            p->doors[k].wants_https = lb->wants_https;
+            has_route = true;
         }
+    }
+    if (lb->wants_https && !has_route) {
+        svl_problem(d->problems,
+                    "HAPROXY_%zu_REDIRECT_TO_HTTPS has no effect, because that port has "
+                    "no host name.",
+                    index);
+    }
+    if (p != NULL && p->is_http) {
+        p->is_sticky = lb->is_sticky;
+    } else if (lb->is_sticky) {
+        struct svl_port_id id;
+        (void)svl_port_id(d->app, index, &id); /* a UDP port has an id too */
+        svl_problem(d->problems, NEEDS_HTTP, index, "STICKY", id.s);
+    }
+}
+
+static void read_labels(struct draft *d, size_t port_count)
+{
+    struct mu_strings found = {0};
+    for (size_t i = 0; i < port_count; i++) {
+        struct plug_lb_port lb;
+        if (plug_lb_read(d->app, i, &lb, &found) && d->ports[i] != NULL) {
+            add_labelled(d, i, &lb);
+        }
+        apply_switches(d, i, &lb);
         plug_lb_release(&lb);
     }
+    plug_lb_find_strays(d->app, &found);
     for (size_t i = 0; i < found.count; i++) {
         svl_problem(d->problems, "%s", found.v[i]);
     }
@@ -313,9 +338,7 @@ struct svc_service *svl_service_of(const struct mu_app *app, struct mu_strings *
             add_default_door(&d, i);
         }
     }
-    for (size_t i = 0; i < count; i++) {
-        read_labels(&d, i);
-    }
+    read_labels(&d, count);
     mu_map_release(&d.taken);
     return s;
 }

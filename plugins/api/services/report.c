@@ -205,16 +205,18 @@ static const struct gateway *first_gateway(const struct report *r,
     return NULL;
 }
 
-/* The first public port or route of `expose` that no gateway serves, or NULL. Labels do
- * not count, because they may be meant for a real marathon-lb. */
+/* The first public port or route that no gateway serves, or NULL. Labels may be meant for
+ * a real marathon-lb, so they count only if they name no group and there are gateways. */
 static const struct svc_door *unserved_door(const struct report *r, const char *id)
 {
     const struct svc_service *s = mu_map_get(&r->leader->catalog.table.services, id);
     for (size_t i = 0; s != NULL && i < s->port_count; i++) {
         for (size_t k = 0; k < s->ports[i].door_count; k++) {
             const struct svc_door *d = &s->ports[i].doors[k];
-            if (d->kind != SVC_INNER && d->groups.count == 0 &&
-                first_gateway(r, d) == NULL) {
+            bool counts =
+                d->groups.count == 0 || (r->gateway_count > 0 && d->groups.count == 1 &&
+                                         strcmp(d->groups.v[0], "*") == 0);
+            if (d->kind != SVC_INNER && counts && first_gateway(r, d) == NULL) {
                 return d;
             }
         }
@@ -469,9 +471,12 @@ static void write_problems(struct report *r,
     }
     if (unserved != NULL) {
         char *door = svl_door_text(unserved);
-        char *text =
-            plug_format("No gateway serves %s. Start an agent with %s.", door,
-                        r->gateway_count == 0 ? "--gateway" : "--gateway_http_port");
+        const char *advice =
+            unserved->groups.count > 0 ? "Name a gateway's group in HAPROXY_GROUP, or "
+                                         "replace the HAPROXY labels with expose"
+            : r->gateway_count == 0    ? "Start an agent with --gateway"
+                                       : "Start an agent with --gateway_http_port";
+        char *text = plug_format("No gateway serves %s. %s.", door, advice);
         write_problem(r, text, NULL);
         free(text);
         free(door);

@@ -46,6 +46,9 @@ static void connect_and_run(int n)
 
 /* ---- policy ---- */
 
+#define SITE                                                                             \
+    "'portDefinitions':[{'port':1,'name':'http'}],'expose':[{'host':'a.org'}],'labels':"
+
 static void a_definition_gives_a_name_ports_and_doors(void **state)
 {
     static const struct {
@@ -87,6 +90,26 @@ static void a_definition_gives_a_name_ports_and_doors(void **state)
         {"'portDefinitions':[{'port':10000}],'labels':{'HAPROXY_GROUP':'ext',"
          "'HAPROXY_0_BACKEND_SERVER_OPTIONS':'x'}",
          ", 0 tcp 10000 :10000@", "HAPROXY_0_BACKEND_SERVER_OPTIONS"},
+        {SITE "{'HAPROXY_0_REDIRECT_TO_HTTPS':'true','HAPROXY_0_STICKY':'true'}",
+         ", http http sticky https:a.org 1", NULL},
+        {SITE "{'HAPROXY_0_REDIRECT_TO_HTTPS':'true','HAPROXY_GROUP':'ext',"
+              "'HAPROXY_0_VHOST':'a.org,b.org'}",
+         ", http http https:a.org 1 :1@ https:b.org@", NULL},
+        {SITE "{'HAPROXY_0_REDIRECT_TO_HTTPS':'on'}", ", http http a.org 1",
+         "HTTPS must be true or false"},
+        {SITE "{'HAPROXY_1_REDIRECT_TO_HTTPS':'true'}", ", http http a.org 1",
+         "no port has that index"},
+        {SITE "{'HAPROXY_REDIRECT_TO_HTTPS':'true'}", ", http http a.org 1",
+         "do not have that feature"},
+        {SITE "{'HAPROXY_0_PATH':'/p'}", ", http http a.org 1", "without a group"},
+        {SITE "{'HAPROXY_0_VHOST':'b.org'}", ", http http a.org 1 :1@ b.org@",
+         "Name a gateway's group"},
+        {SITE "{'HAPROXY_GROUP':'ext','HAPROXY_0_MODE':'tcp'}", ", http http a.org 1 :1@",
+         "HAPROXY_0_MODE has no effect"},
+        {"'portDefinitions':[{'port':1}],'labels':{'HAPROXY_0_REDIRECT_TO_HTTPS':'y'}",
+         ", 0 tcp 1", "has no host name"},
+        {"'portDefinitions':[{'port':1}],'labels':{'HAPROXY_0_STICKY':'y'}", ", 0 tcp 1",
+         "HAPROXY_0_STICKY has no effect"},
         {"'portDefinitions':[{'port':1}],'expose':[{'public':8080},{'public':5050}]",
          ", 0 tcp 1", "The public port 8080 stays closed"},
         {"'portDefinitions':[{'port':8080}],'labels':{'HAPROXY_GROUP':'ext'}",
