@@ -327,6 +327,39 @@ def only_allowed_claims_can_be_added(c):
     check(status == 403 and other in text, "Ann does not get the host back by cancelling", status, text)
 
 
+def a_name_belongs_to_its_group():
+    """Ann may change what the rules list. Ben may change everything but what they keep for others."""
+    def aliased(app_id, alias=None, port=1):
+        return app(app_id, instances=0, portDefinitions=[{"labels": {"VIP_0": f"/{alias}:{port}"} if alias else {}}])
+
+    def only(who, *ids):
+        return {"principals": who, "apps": {"values": list(ids)}}
+    acls = {"change_apps": [rule("ops", apps=ANY), only({"values": ["ann"]}, "/lab/%", "/example.org/%", "/db.shop", "/tasks.solo"),
+                            only({"type": "NONE"}, "/shop/%", "/later/%", "/example.org/%", "/solo"), rule("ben", apps=ANY), {"principals": ANY, "apps": {"type": "NONE"}}]}
+    endpoint = pod("/lab/pod")
+    endpoint["containers"][0]["endpoints"] = [{"name": "db", "hostPort": 0, "labels": {"VIP_0": "/store.shop.muster:1"}}]
+    with files(users=USERS, acls=json.dumps(acls)) as f, signed_in("ops", "ops-secret"), \
+            Cluster(["--authenticate_http_readwrite", f"--credentials={f['users']}", f"--acls={f['acls']}"], docker="") as c:
+        for given in aliased("/shop/db", "store.shop.muster"), aliased("/solo"), aliased("/lab/given", "store.shop.muster"), aliased("/old.shop"):
+            first = c.accepted("POST", "/v2/apps", given)["version"]
+        for who, method, path, body, owner in (
+                *((who, "POST", "/v2/apps", aliased(app_id, alias), owner) for who, app_id, alias, owner in (
+                    ("ann", "/lab/a", "store.shop.muster", "/shop/store"), ("ann", "/lab/a", "Store.SHOP.mus!ter.lab.muster", "/shop/store"),
+                    ("ann", "/lab/a", "new_one.shop.muster.x", "/shop/new-one"), ("ann", "/lab/a", "git.muster", "/git"),
+                    ("ann", "/db.shop", None, "/shop/db"), ("ann", "/tasks.solo", None, "/solo/tasks"),
+                    ("ben", "/eu.later/db", None, "/later/eu/db"), ("ben", "/org/example/db", None, "/example.org/db"),
+                    ("ben", "/a", "db.example.org.muster", "/example.org/db"), ("ben", "/a", "tasks.solo.muster", "/solo"),
+                    ("ann", "/lab/blue", "web.lab.muster", None), ("ann", "/lab/green", "web.lab.muster", None), ("ann", "/lab/a.shop", "db", None),
+                    ("ann", "/example.org/web", "www.example.org.muster", None), ("ann", "/lab/tasks/worker", None, None), ("ben", "/a.b", "web.lab.muster", None))),
+                ("ann", "POST", "/v2/pods", endpoint, "/shop/store"),
+                ("ann", "PUT", "/v2/apps/lab/given?force=true", {"mem": 33}, None),
+                ("ann", "PUT", "/v2/apps/lab/given?force=true", aliased("/lab/given", "store.shop.muster", 2), "/shop/store"),
+                ("ben", "PUT", "/v2/apps/old.shop?force=true", {"mem": 33}, None),
+                ("ben", "PUT", "/v2/apps/old.shop?force=true", {"version": first}, None)):
+            status, answer = Company(c, {}).ask(who, method, path, body)
+            check(status == 403 and f"may change '{owner}'" in answer if owner else status in (200, 201), f"{who}: {method} {path}", body, status, answer)
+
+
 def example():
     return json.loads(Page("security.md").block('"change_apps"'))
 
@@ -346,4 +379,4 @@ def rules_that_do_not_name_secrets_and_logs_protect_them_too():
 
 if __name__ == "__main__":
     main(no_answer_reveals_the_apps_of_another_team, users_can_change_only_what_the_acls_allow, events_are_only_about_visible_apps,
-         the_example_of_the_manual_is_strict, rules_that_do_not_name_secrets_and_logs_protect_them_too)
+         the_example_of_the_manual_is_strict, rules_that_do_not_name_secrets_and_logs_protect_them_too, a_name_belongs_to_its_group)

@@ -8,6 +8,7 @@
 #include "base/parse.h"
 #include "common/alloc.h"
 #include "common/app_ports.h"
+#include "common/traffic/names.h"
 
 static void
 complain(struct mu_strings *problems, const struct mu_pair *label, const char *why)
@@ -336,6 +337,7 @@ static bool parse_vip(const char *value, const char *framework_name, struct plug
     struct mu_buf name;
     mu_buf_init(&name, PLUG_HOST_MAX + 1);
     append_vip_name(&name, value, len);
+    out->name_len = name.len;
     (void)mu_buf_puts(&name, ".");
     append_vip_name(&name, framework_name, strlen(framework_name));
     (void)mu_buf_puts(&name, ".l4lb.thisdcos.directory");
@@ -343,6 +345,8 @@ static bool parse_vip(const char *value, const char *framework_name, struct plug
                     plug_is_route_host(mu_buf_str(&name));
     if (is_valid) {
         memcpy(out->host, mu_buf_str(&name), name.len + 1);
+        (void)snprintf(out->alias, sizeof(out->alias), "%.*s",
+                       (int)plug_alias_length(out->host), out->host);
     }
     mu_buf_release(&name);
     return is_valid;
@@ -448,21 +452,30 @@ static void claim_host(const struct claimant *c,
                        const char *member)
 {
     c->cb(c->arg,
-          &(struct plug_claim){false, host, detail != NULL ? detail : "", member});
+          &(struct plug_claim){false, host, detail != NULL ? detail : "", member, NULL});
 }
 
 static void claim_port(const struct claimant *c, uint16_t port, const char *member)
 {
     char text[8];
     (void)snprintf(text, sizeof(text), "%u", port);
-    c->cb(c->arg, &(struct plug_claim){true, text, "", member});
+    c->cb(c->arg, &(struct plug_claim){true, text, "", member, NULL});
 }
 
 static void claim_vip(void *arg, const struct plug_vip *vip)
 {
+    const struct claimant *c = arg;
+    const char *alias = vip->alias[0] != '\0' ? vip->alias : NULL;
     char port[8];
     (void)snprintf(port, sizeof(port), ":%u", vip->port);
-    claim_host(arg, vip->host, port, vip->label);
+    c->cb(c->arg, &(struct plug_claim){false, vip->host, port, vip->label, alias});
+    /* A tail after the alias makes another VIP with the same alias. It must not get
+     * around a rule for the VIP without the tail. */
+    if (alias != NULL && strlen(alias) < vip->name_len) {
+        char *host = plug_format("%s%s", alias, vip->host + vip->name_len);
+        claim_host(c, host, port, vip->label);
+        free(host);
+    }
 }
 
 static void claim_lb(const struct claimant *c, const struct mu_app *app, size_t index)

@@ -47,6 +47,8 @@ struct plug_vip {
     bool is_address;
     /* A numeric IPv4 address, or "NAME.FRAMEWORK.l4lb.thisdcos.directory". */
     char host[PLUG_HOST_MAX + 1];
+    size_t name_len;               /* of NAME */
+    char alias[PLUG_HOST_MAX + 1]; /* see names.h; "": none */
     uint16_t port;
 };
 /* Call cb for each valid VIP label of the port. */
@@ -75,6 +77,7 @@ struct plug_claim {
     /* With `object`, this tells claims apart: a path, a VIP's port, a rule, or "". */
     const char *detail;
     const char *member; /* where the definition says so, such as "HAPROXY_0_VHOST" */
+    const char *alias;  /* that comes with the name of a VIP; NULL: none */
 };
 /* The claim is valid only during the call. */
 void plug_claims_read(const struct mu_app *app,

@@ -26,6 +26,7 @@ marathon_sources = files(
     'requests/calls.c',
     'requests/claim_rights.c',
     'requests/leader.c',
+    'requests/name_rights.c',
     'requests/pages.c',
     'requests/permission.c',
     'requests/standby.c',

@@ -2,7 +2,9 @@
 #include "claims.h"
 
 #include "common/alloc.h"
+#include "common/app_ports.h"
 #include "common/list.h"
+#include "common/traffic/labels.h"
 #include "doors.h"
 
 struct svl_claim {
@@ -18,7 +20,7 @@ struct svl_bid {
     bool is_stale;
 };
 
-enum { RANK_LABEL = 1, RANK_DELETED = 2 };
+enum { RANK_LABEL = 1, RANK_DELETED = 2, RANK_ALIAS = 4 };
 
 typedef void (*claim_cb)(void *arg, const char *text, bool is_label);
 
@@ -97,7 +99,7 @@ static bool beats(const struct svl_catalog *c, struct svl_bid *a, struct svl_bid
     if (a->rank != b->rank) {
         return a->rank < b->rank;
     }
-    if (bid_since(c, a) != bid_since(c, b)) {
+    if (a->rank != RANK_ALIAS && bid_since(c, a) != bid_since(c, b)) {
         return a->since_ms < b->since_ms;
     }
     return strcmp(a->app->id, b->app->id) < 0;
@@ -125,12 +127,13 @@ struct bidder {
     struct svl_app *app;
 };
 
-static void place_bid(void *arg, const char *text, bool is_label)
+/* Of an app's two bids for one claim, the first counts. */
+static void place_bid(const struct bidder *by, const char *text, uint32_t rank)
 {
-    const struct bidder *by = arg;
-    uint32_t rank =
-        (is_label ? RANK_LABEL : 0) + (by->app->is_deleted ? RANK_DELETED : 0);
     struct svl_bid *b = mu_map_get(&by->app->bids, text);
+    if (b != NULL && !b->is_stale) {
+        return;
+    }
     bool is_changed = b == NULL || b->rank != rank;
     if (b == NULL) {
         struct svl_claim *claim = mu_map_get(&by->c->claims, text);
@@ -148,6 +151,21 @@ static void place_bid(void *arg, const char *text, bool is_label)
     if (is_changed) {
         b->since_ms = 0;
         decide_claim(by->c, b->claim, by->app);
+    }
+}
+
+static void on_wanted(void *arg, const char *text, bool is_label)
+{
+    const struct bidder *by = arg;
+    place_bid(by, text,
+              (is_label ? RANK_LABEL : 0) + (by->app->is_deleted ? RANK_DELETED : 0));
+}
+
+static void on_wanted_vip(void *arg, const struct plug_vip *vip)
+{
+    if (vip->alias[0] != '\0') {
+        mu_auto_free char *text = plug_format("the name %s", vip->alias);
+        place_bid(arg, text, RANK_ALIAS);
     }
 }
 
@@ -172,7 +190,11 @@ void svl_claims_enter(struct svl_catalog *c,
         ((struct svl_bid *)e->value)->is_stale = true;
     }
     if (wanted != NULL) {
-        each_claim(wanted, place_bid, &(struct bidder){c, a});
+        struct bidder by = {c, a};
+        each_claim(wanted, on_wanted, &by);
+        for (size_t i = 0; i < plug_port_count(a->def) && i < SVL_PORTS_MAX; i++) {
+            plug_vips_read(a->def, i, c->scheduler_name, on_wanted_vip, &by, NULL);
+        }
     }
     mu_map_foreach_safe (e, &a->bids) {
         if (((struct svl_bid *)e->value)->is_stale) {
@@ -184,7 +206,8 @@ void svl_claims_enter(struct svl_catalog *c,
 bool svl_claims_have_name(const struct svl_catalog *c, const char *name)
 {
     mu_auto_free char *text = plug_format("the name %s", name);
-    return mu_map_get(&c->claims, text) != NULL;
+    const struct svl_claim *claim = mu_map_get(&c->claims, text);
+    return claim != NULL && claim->winner->rank != RANK_ALIAS;
 }
 
 /* Takes `text`. */
@@ -207,6 +230,12 @@ void svl_claims_apply(struct svl_app *a, struct svc_service *wanted)
         mu_text_set(&wanted->name, NULL);
     } else if (wanted->name != NULL) {
         (void)is_lost(a, name_claim(wanted, "tasks."), rename); /* the name stays */
+    }
+    mu_map_foreach (e, &a->bids) {
+        const struct svl_bid *b = e->value;
+        if (b->rank == RANK_ALIAS && b->claim->winner->rank != RANK_ALIAS) {
+            (void)is_lost(a, plug_strdup(e->key), "Choose another alias.");
+        }
     }
     for (size_t i = 0; i < wanted->port_count; i++) {
         struct svc_port *p = &wanted->ports[i];

@@ -3,7 +3,8 @@
  * The scheduler refuses such entries of `expose`. But names and labels were never
  * checked, and a deleted app keeps its service while it drains. An app that exists wins
  * over a deleted one. Then `expose` wins over a label, and then the older claim wins. The
- * age comes from the app's stored versions, so that the next leader decides alike. */
+ * age comes from the app's stored versions, so that the next leader decides alike. Apps
+ * may share an alias, but it loses to every app that has that name. */
 #ifndef SVL_CLAIMS_H
 #define SVL_CLAIMS_H
 

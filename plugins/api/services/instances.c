@@ -6,6 +6,7 @@
 #include "common/alloc.h"
 #include "common/app_of_task.h"
 #include "common/app_ports.h"
+#include "common/traffic/names.h"
 #include "counts.h"
 #include "doors.h"
 #include "services/codec.h"
@@ -33,6 +34,15 @@ static void on_task_vip(void *arg, const struct plug_vip *label)
                     "claim_hosts of --acls does not allow the framework to use %s.",
                     label->host);
         return;
+    }
+    if (!f->runs_apps && label->alias[0] != '\0') {
+        char id[sizeof(label->alias)];
+        plug_id_of_name(label->alias, id);
+        if (!host->may(host, f->principal, MU_ACTION_CHANGE_APPS, id)) {
+            svl_problem(&r->problems, "The name %s needs change_apps of --acls for %s.",
+                        label->alias, id);
+            return;
+        }
     }
     struct svl_vip_use *use =
         svl_vips_use(r->c, &r->t->vips, label, f->runs_apps ? SVL_NO_VOTE : SVL_FOR_TCP);

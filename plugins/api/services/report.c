@@ -7,6 +7,7 @@
 #include "common/leadership.h"
 #include "common/list.h"
 #include "common/task_key.h"
+#include "common/traffic/names.h"
 #include "common/viewer.h"
 #include "doors.h"
 
@@ -288,13 +289,11 @@ write_route(struct report *r, const struct svc_port *p, const struct svc_door *d
 static char *typed_name(const struct report *r, const struct svc_service *s)
 {
     const char *name = s != NULL ? s->name : NULL;
-    const char *domain =
-        name != NULL && s->id[0] != '/' ? strstr(name, "." SVC_DOMAIN ".") : NULL;
-    if (domain == NULL) {
+    size_t len = name != NULL && s->id[0] != '/' ? plug_alias_length(name) : 0;
+    if (len == 0) {
         return plug_strdup(name);
     }
-    mu_auto_free char *alias =
-        plug_format("%.*s." SVC_DOMAIN, (int)(domain - name), name);
+    mu_auto_free char *alias = plug_copy(name, len);
     return plug_strdup(svl_claims_have_name(&r->leader->catalog, alias) ? name : alias);
 }
 

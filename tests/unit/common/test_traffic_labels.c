@@ -47,6 +47,10 @@ static void labels_become_claims_and_bad_values_become_problems(void **state)
         {{"VIP_0=/Shop/my_db-:6379"},
          "shopmy-db.marathon-2.l4lb.thisdcos.directory:6379 ",
          0},
+        {{"VIP_0=/A.Muster.x:1"},
+         "a.muster.x.marathon-2.l4lb.thisdcos.directory:1 "
+         "a.muster.marathon-2.l4lb.thisdcos.directory:1 ",
+         0},
         {{"vip1=10.1.2.3:80"}, "10.1.2.3:80 ", 0},
         {{"VIP_0=10.1.2.03:80", "VIP_1=/db", "VIP_2=/:80"}, "", 3},
         {{"VIP_0=[::1]:80", "VIP_1=/db:0"}, "", 2},

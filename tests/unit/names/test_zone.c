@@ -247,6 +247,19 @@ static void records_follow_the_table(void **state)
     assert_int_equal(z->members.count, 0);
 }
 
+static void a_name_below_tasks_has_one_owner(void **state)
+{
+    struct zone *z = *state;
+    apply(z, "{'type':'service','id':'vip:t','name':'tasks.my-db.muster.m.l4lb.thisdcos."
+             "directory','address':'198.18.0.3'}");
+    expect(z, "tasks.my-db.muster", "A", "NXDOMAIN");
+    apply(z, "{'type':'service_gone','id':'/my-db'}");
+    expect(z, "tasks.my-db.muster", "A", "198.18.0.3");
+    apply(z, "{'type':'service','id':'/tasks.idle','name':'tasks.idle.muster',"
+             "'address':'198.18.0.2'}");
+    expect(z, "tasks.idle.muster", "A", "198.18.0.2");
+}
+
 static void only_a_loaded_zone_denies_names(void **state)
 {
     static const struct {
@@ -410,6 +423,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WITH_ZONE(each_name_has_its_records),
         WITH_ZONE(records_follow_the_table),
+        WITH_ZONE(a_name_below_tasks_has_one_owner),
         WITH_ZONE(only_a_loaded_zone_denies_names),
         WITH_ZONE(a_long_answer_is_cut_and_shuffled),
         WITH_ZONE(a_query_may_be_cut_or_damaged_at_every_byte),

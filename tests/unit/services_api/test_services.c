@@ -267,6 +267,43 @@ static void vips_are_shared_and_take_no_address_of_the_cluster(void **state)
     assert_int_equal(COPY->nodes.count, 9);
 }
 
+#define ALIASED(id)                                                                      \
+    "{'id':'" id                                                                         \
+    "','portDefinitions':[{'port':1,'labels':{'VIP_0':'/store.shop.muster:1'}}]}"
+
+static void apps_share_an_alias_until_an_app_has_that_name(void **state)
+{
+    (void)state;
+    connect_and_run(1);
+    world_put(ALIASED("/shop/blue"));
+    world_put(ALIASED("/shop/green"));
+    world_run(0);
+    assert_string_equal(strstr(world_report("view=problems"), "'services'"),
+                        "'services':[]}");
+    assert_has(world_report(""), "'name':'store.shop.muster'");
+    world_put(ALIASED("/shop/store"));
+    world_run(0);
+    assert_has(world_report("app=/shop/store"), "'problems':[],'kind':'app'");
+    assert_has(world_report("app=/shop/green"),
+               "not get the name store.shop.muster, because /shop/store has it");
+    world_delete("/shop/store");
+    world_run(0);
+    assert_has(world_report("app=/shop/green"), "'problems':[],'kind':'app'");
+}
+
+static void a_framework_needs_the_right_to_the_group_of_an_alias(void **state)
+{
+    (void)state;
+    connect_and_run(1);
+    w.hidden = "/shop/store";
+    (void)world_task("K", "k1", 1,
+                     VIP(1, "/Store.shop.muster:1") "," VIP(2, "/a.lab.muster:2"),
+                     MU_FIT);
+    world_run(0);
+    assert_instance("K/k1", "up 2=10.0.0.1:2");
+    assert_said("[ignoring a VIP label] ");
+}
+
 static void the_report_has_links_and_hides_other_apps(void **state)
 {
     (void)state;
@@ -742,6 +779,8 @@ int main(void)
         WORLD_TEST(the_older_claim_wins_under_every_leader),
         WORLD_TEST(an_instance_keeps_the_ports_of_its_own_version),
         WORLD_TEST(vips_are_shared_and_take_no_address_of_the_cluster),
+        WORLD_TEST(apps_share_an_alias_until_an_app_has_that_name),
+        WORLD_TEST(a_framework_needs_the_right_to_the_group_of_an_alias),
         WORLD_TEST(the_report_has_links_and_hides_other_apps),
         WORLD_TEST(without_hosts_only_expose_is_a_problem),
         WORLD_TEST(a_kill_waits_for_hosts_and_connections),

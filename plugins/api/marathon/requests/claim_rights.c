@@ -6,6 +6,7 @@
 #include "common/app_ports.h"
 #include "common/list.h"
 #include "common/traffic/labels.h"
+#include "requests/name_rights.h"
 
 struct claim_check {
     const struct plug_viewer *v;
@@ -39,15 +40,17 @@ static void on_scheduler_flag(void *arg, const void *row)
 static bool
 claim_check_begin(struct claim_check *c, const struct plug_viewer *v, struct mu_buf *out)
 {
-    if (plug_may(v, MU_ACTION_CLAIM_HOSTS, NULL) &&
-        plug_may(v, MU_ACTION_CLAIM_PORTS, NULL)) {
+    bool may_have_ports = plug_may(v, MU_ACTION_CLAIM_PORTS, NULL);
+    if (may_have_ports && plug_may(v, MU_ACTION_CLAIM_HOSTS, NULL) &&
+        plug_may(v, MU_ACTION_CHANGE_APPS, NULL)) {
         return false;
     }
     *c = (struct claim_check){.v = v,
                               .out = out,
                               .framework_name = plug_strdup("marathon"),
                               .port_min = 10000,
-                              .port_max = 20000};
+                              .port_max = 20000,
+                              .may_have_chosen_ports = may_have_ports};
     (void)v->core->query(v->core, MU_Q_FLAGS, NULL, on_scheduler_flag, c);
     return true;
 }
@@ -120,6 +123,25 @@ static bool may_have_chosen_ports(struct claim_check *c)
     return true;
 }
 
+/* `alias` is NULL for the name that the id gives. */
+static void check_name(struct claim_check *c, const char *alias, const char *member)
+{
+    mu_auto_free char *id =
+        c->status == 0 ? mrt_name_obstacle(c->v, c->app->id, alias) : NULL;
+    if (id != NULL) {
+        c->status = 403;
+        (void)mu_buf_printf(c->out,
+                            "You may not claim the name%s%s, which '%s' of the %s '%s' "
+                            "asks for. It belongs to "
+                            "those who may change '%s'. Choose another, or ask an "
+                            "administrator for a rule for "
+                            "'change_apps' in --acls.",
+                            alias != NULL ? " " : "", alias != NULL ? alias : "",
+                            strlen(member) <= 200 ? member : "labels",
+                            c->app->pod != NULL ? "pod" : "app", c->app->id, id);
+    }
+}
+
 static void on_new_claim(void *arg, const struct plug_claim *claim)
 {
     struct claim_check *c = arg;
@@ -128,6 +150,9 @@ static void on_new_claim(void *arg, const struct plug_claim *claim)
         c->had.count > 0 && bsearch(&key, c->had.v, c->had.count, sizeof(*c->had.v),
                                     plug_compare_texts) != NULL;
     free(key);
+    if (!is_kept && claim->alias != NULL) {
+        check_name(c, claim->alias, claim->member);
+    }
     bool is_chosen = claim->is_port && strcmp(claim->object, "0") == 0;
     if (c->status != 0 || is_kept ||
         (is_chosen
@@ -164,8 +189,10 @@ static void on_new_claim(void *arg, const struct plug_claim *claim)
 static void check_definition(struct claim_check *c, const struct mu_app *app)
 {
     c->app = mu_app_clone(app);
-    (void)c->v->core->query(c->v->core, app->pod != NULL ? MU_Q_PODS : MU_Q_APPS, app->id,
-                            on_stored_definition, c);
+    if (c->v->core->query(c->v->core, app->pod != NULL ? MU_Q_PODS : MU_Q_APPS, app->id,
+                          on_stored_definition, c) <= 0) {
+        check_name(c, NULL, "id");
+    }
     plug_claims_read(c->app, c->framework_name, on_new_claim, c);
     mu_strings_release(&c->had);
     mu_app_unref(c->app);

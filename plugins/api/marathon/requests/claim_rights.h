@@ -1,6 +1,7 @@
-/* Checks the rules claim_hosts and claim_ports of --acls. A person needs them only for
- * the claims (common/traffic/labels.h) that a definition adds to the stored one. So an
- * app keeps the addresses that an administrator has given it. */
+/* Checks the rules claim_hosts and claim_ports of --acls, and the right to names
+ * (name_rights.h). A person needs them only for the claims (common/traffic/labels.h) that
+ * a definition adds to the stored one. So an app keeps the addresses that an
+ * administrator has given it. */
 #ifndef MRT_CLAIM_RIGHTS_H
 #define MRT_CLAIM_RIGHTS_H
 

@@ -261,7 +261,8 @@ static struct zone_name *find_asked_name(struct zone *z, const struct query *q)
 {
     struct zone_name *n = name_with_records(z, q->name);
     char name[sizeof(q->name) + sizeof(NAMES_ALIAS_END)];
-    if (n != NULL || strcmp(q->domain, SVC_DOMAIN) != 0) {
+    bool is_of_tasks = strncmp(q->name, NAMES_TASKS, strlen(NAMES_TASKS)) == 0;
+    if ((n != NULL && !is_of_tasks) || strcmp(q->domain, SVC_DOMAIN) != 0) {
         return n;
     }
     size_t len = strlen(q->name);
@@ -272,6 +273,14 @@ static struct zone_name *find_asked_name(struct zone *z, const struct query *q)
         }
     }
     n = name_with_records(z, name);
+    if (is_of_tasks) {
+        bool is_taken = name_with_records(z, name + strlen(NAMES_TASKS)) != NULL;
+        memcpy(name + len, NAMES_WINNER_END, sizeof(NAMES_WINNER_END));
+        struct zone_name *winner = name_with_records(z, name);
+        if (winner != NULL || is_taken) {
+            return winner != NULL ? winner : n;
+        }
+    }
     memcpy(name + len, NAMES_ALIAS_END, sizeof(NAMES_ALIAS_END));
     return n != NULL ? n : name_with_records(z, name);
 }

@@ -10,6 +10,8 @@
 
 #include <muster/abi.h>
 
+#include "common/traffic/names.h"
+
 #define LABEL_MAX 63
 /* Longer than any valid name, so a name that was cut to this size is not valid. */
 #define NAME_ROOM 320
@@ -113,12 +115,12 @@ void records_of_service(const struct records_sink *to, const struct svc_service 
     if (s->name == NULL) {
         return;
     }
-    put_record(to, s->address, 0, "%s", s->name);
-    /* The label VIP_0=/NAME.muster:PORT gives an app an alias. */
-    const char *domain = strstr(s->name, "." SVC_DOMAIN ".");
-    if (domain != NULL && strncmp(s->id, SVC_VIP_PREFIX, strlen(SVC_VIP_PREFIX)) == 0) {
-        put_record(to, s->address, 0, "%.*s." SVC_DOMAIN NAMES_ALIAS_END,
-                   (int)(domain - s->name), s->name);
+    bool is_vip = strncmp(s->id, SVC_VIP_PREFIX, strlen(SVC_VIP_PREFIX)) == 0;
+    bool is_winner = !is_vip && strncmp(s->name, NAMES_TASKS, strlen(NAMES_TASKS)) == 0;
+    put_record(to, s->address, 0, "%s%s", s->name, is_winner ? NAMES_WINNER_END : "");
+    size_t len = is_vip ? plug_alias_length(s->name) : 0;
+    if (len > 0) {
+        put_record(to, s->address, 0, "%.*s" NAMES_ALIAS_END, (int)len, s->name);
     }
 }
 

@@ -11,6 +11,9 @@
 /* The zone keeps the alias NAME.muster as NAME.muster and this ending. So an alias never
  * adds its address to that of an app with the same name. */
 #define NAMES_ALIAS_END ".l4lb." NAMES_DCOS
+/* Likewise for an app that has won the name tasks.NAME against the instances of NAME. */
+#define NAMES_TASKS "tasks."
+#define NAMES_WINNER_END ".app"
 
 /* `put` gets only valid names, in lower case, and may get a record twice. With port 0,
  * `value` is a numeric address. Otherwise it is the target of an SRV record. */
