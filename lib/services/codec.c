@@ -409,6 +409,7 @@ void svc_encode_instance(struct mu_buf *out,
     put_free_text(&w, "task_name", i->task_name);
     put_free_text(&w, "discovery_name", i->discovery_name);
     put_free_text(&w, "framework_name", i->framework_name);
+    put_flag(&w, "no_label", i->lacks_label);
     plug_kv_optional(&w, "container_ip", i->container_ip);
     encode_ports(&w, i);
     end_line(&w);
@@ -427,6 +428,7 @@ static struct svc_instance *decode_instance(const json_t *o, const char **bad)
     i->task_name = copy_text(o, "task_name", is_free_text, bad);
     i->discovery_name = copy_text(o, "discovery_name", is_free_text, bad);
     i->framework_name = copy_text(o, "framework_name", is_free_text, bad);
+    i->lacks_label = get_flag(o, "no_label", bad);
     i->container_ip = copy_text(o, "container_ip", svc_is_ip, bad);
     decode_ports(o, i, bad);
     return i;

@@ -1,5 +1,7 @@
 #include "services/table.h"
 
+#include <ctype.h>
+
 #include "base/alloc.h"
 
 static bool same_text(const char *a, const char *b)
@@ -105,12 +107,30 @@ void svc_table_remove_service(struct svc_table *t, const char *id)
 
 /* ---- instances ---- */
 
+/* Mesos-DNS' rule for a label (RFC1123() in labels.go). */
+void svc_make_label(char out[SVC_LABEL_MAX + 1], const char *text, size_t len)
+{
+    size_t n = 0;
+    for (size_t k = 0; k < len && n < SVC_LABEL_MAX; k++) {
+        if (isalnum((unsigned char)text[k])) {
+            out[n++] = (char)tolower((unsigned char)text[k]);
+        } else if (n > 0 && strchr("._-", text[k]) != NULL) {
+            out[n++] = '-';
+        }
+    }
+    while (n > 0 && out[n - 1] == '-') {
+        n--;
+    }
+    out[n] = '\0';
+}
+
 static bool same_instance(const struct svc_instance *a, const struct svc_instance *b)
 {
     bool is_same =
-        a->state == b->state && same_text(a->agent_id, b->agent_id) &&
-        same_text(a->agent_ip, b->agent_ip) && same_text(a->service, b->service) &&
-        same_text(a->task_id, b->task_id) && same_text(a->task_name, b->task_name) &&
+        a->state == b->state && a->lacks_label == b->lacks_label &&
+        same_text(a->agent_id, b->agent_id) && same_text(a->agent_ip, b->agent_ip) &&
+        same_text(a->service, b->service) && same_text(a->task_id, b->task_id) &&
+        same_text(a->task_name, b->task_name) &&
         same_text(a->discovery_name, b->discovery_name) &&
         same_text(a->framework_name, b->framework_name) &&
         same_text(a->container_ip, b->container_ip) &&

@@ -77,6 +77,8 @@ struct svc_instance {
     char *service; /* the id of its app or pod, for the records below "tasks." */
     /* Mesos-DNS' names are made from the remaining members. */
     char *task_id, *task_name, *discovery_name, *framework_name;
+    /* Another app has the name in which hyphens replace the dots of the task's name. */
+    bool lacks_label;
     char *container_ip;
     struct svc_listed_port *listed;
     size_t listed_count;
@@ -127,6 +129,10 @@ void svc_table_remove_instance(struct svc_table *t, const char *id);
 void svc_table_remove_node(struct svc_table *t, const char *id);
 /* Free all entries, without events. */
 void svc_table_release(struct svc_table *t);
+
+enum { SVC_LABEL_MAX = 63 };
+/* Make one part of a DNS name from a text, as Mesos-DNS does. It may be empty. */
+void svc_make_label(char out[SVC_LABEL_MAX + 1], const char *text, size_t len);
 
 struct svc_service *svc_service_clone(const struct svc_service *s);
 void svc_service_destroy(struct svc_service *s);

@@ -29,9 +29,23 @@ static char *name_claim(const struct svc_service *s, const char *prefix)
     return plug_format("the name %s%s", prefix, s->name);
 }
 
+/* `out_has_other` may be NULL. It says whether the dotted name differs. */
+static char *label_claim(const char *app_id, bool *out_has_other)
+{
+    char label[SVC_LABEL_MAX + 1];
+    mu_auto_free char *dotted = svl_dotted_name(app_id);
+    svc_make_label(label, dotted, strlen(dotted));
+    if (out_has_other != NULL) {
+        *out_has_other = strcmp(label, dotted) != 0;
+    }
+    return plug_format("the Mesos-DNS name %s", label);
+}
+
 static void each_claim(const struct svc_service *s, claim_cb cb, void *arg)
 {
     static const char *const prefixes[] = {"", "tasks."};
+    mu_auto_free char *label = label_claim(s->id, NULL);
+    cb(arg, label, false);
     for (size_t i = 0; s->name != NULL && i < PLUG_COUNT_OF(prefixes); i++) {
         char *text = name_claim(s, prefixes[i]);
         cb(arg, text, false);
@@ -231,6 +245,13 @@ void svl_claims_apply(struct svl_app *a, struct svc_service *wanted)
     } else if (wanted->name != NULL) {
         (void)is_lost(a, name_claim(wanted, "tasks."), rename); /* the name stays */
     }
+    /* The dotted name goes with the name below "muster", because it is the same. */
+    bool has_other = false;
+    uint32_t names = !is_lost(a, label_claim(a->id, &has_other), rename) ? SVL_BOTH_NAMES
+                     : has_other && wanted->name != NULL                 ? SVL_DOTTED_NAME
+                                                                         : SVL_NO_NAME;
+    a->has_new_ports = a->has_new_ports || names != a->mesos_names;
+    a->mesos_names = names;
     mu_map_foreach (e, &a->bids) {
         const struct svl_bid *b = e->value;
         if (b->rank == RANK_ALIAS && b->claim->winner->rank != RANK_ALIAS) {

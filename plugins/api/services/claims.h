@@ -15,7 +15,8 @@
 void svl_claims_enter(struct svl_catalog *c,
                       struct svl_app *a,
                       const struct svc_service *wanted);
-/* Take out of `wanted` what other apps have won, and say so in a->problems. */
+/* Take out of `wanted` what other apps have won, and say so in a->problems. Also set
+ * a->mesos_names. */
 void svl_claims_apply(struct svl_app *a, struct svc_service *wanted);
 /* Return whether an app has this DNS name. */
 bool svl_claims_have_name(const struct svl_catalog *c, const char *name);

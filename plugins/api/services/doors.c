@@ -28,33 +28,36 @@ void svl_problem(struct mu_strings *problems, const char *fmt, ...)
 
 /* ---- the name ---- */
 
-/* /shop/db is db.shop.muster. */
-static char *name_of_app(const char *id, struct mu_strings *problems)
+char *svl_dotted_name(const char *id)
 {
-    struct mu_buf out;
-    mu_buf_init(&out, 2 * MU_APP_ID_MAX);
-    /* The records below "tasks." must have a valid name too. */
-    (void)mu_buf_puts(&out, "tasks.");
-    size_t skipped = out.len;
+    char *name = plug_alloc(strlen(id) + 1), *at = name;
     for (size_t end = strlen(id); end > 0;) {
         size_t begin = end;
         while (begin > 0 && id[begin - 1] != '/') {
             begin--;
         }
-        (void)mu_buf_printf(&out, "%.*s.", (int)(end - begin), id + begin);
+        if (at > name) {
+            *at++ = '.';
+        }
+        memcpy(at, id + begin, end - begin);
+        at += end - begin;
         end = begin > 0 ? begin - 1 : 0;
     }
-    (void)mu_buf_puts(&out, SVC_DOMAIN);
-    char *name = NULL;
-    if (mu_buf_ok(&out) && svc_is_name(mu_buf_str(&out))) {
-        name = plug_strdup(out.data + skipped);
-    } else {
-        svl_problem(problems,
-                    "The id gives no valid DNS name. Choose an id of at most 240 "
-                    "characters, with at most 63 between slashes and dots.");
-    }
-    mu_buf_release(&out);
     return name;
+}
+
+/* /shop/db is db.shop.muster. */
+static char *name_of_app(const char *id, struct mu_strings *problems)
+{
+    /* The records below "tasks." must have a valid name too. */
+    mu_auto_free char *dotted = svl_dotted_name(id);
+    mu_auto_free char *longest = plug_format("tasks.%s." SVC_DOMAIN, dotted);
+    if (svc_is_name(longest)) {
+        return plug_strdup(longest + strlen("tasks."));
+    }
+    svl_problem(problems, "The id gives no valid DNS name. Choose an id of at most 240 "
+                          "characters, with at most 63 between slashes and dots.");
+    return NULL;
 }
 
 /* ---- ports ---- */

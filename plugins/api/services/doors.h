@@ -19,6 +19,8 @@ struct svl_port_id {
 
 /* The caller owns the result. */
 struct svc_service *svl_service_of(const struct mu_app *app, struct mu_strings *problems);
+/* Return "db.shop" for /shop/db. The caller frees it. */
+char *svl_dotted_name(const char *id);
 /* Write the id of the app's port. Returns false if the service lacks that port. */
 bool svl_port_id(const struct mu_app *app, size_t index, struct svl_port_id *out);
 /* Return the service's port with this id, or NULL. */

@@ -192,8 +192,15 @@ static char *copy_if_valid(const char *text)
 static void add_listing(struct svc_instance *i, const struct svl_task *t)
 {
     i->task_id = plug_strdup(t->task_id);
-    i->task_name = copy_if_valid(t->name);
-    i->discovery_name = copy_if_valid(t->discovery.name);
+    uint32_t names = t->app != NULL ? t->app->mesos_names : SVL_BOTH_NAMES;
+    if (names != SVL_NO_NAME) {
+        /* The task of a pod bears the name of its container, which no claim covers. */
+        bool is_of_pod =
+            t->app != NULL && t->app->def != NULL && t->app->def->pod != NULL;
+        i->task_name = is_of_pod ? NULL : copy_if_valid(t->name);
+        i->discovery_name = copy_if_valid(t->discovery.name);
+        i->lacks_label = names == SVL_DOTTED_NAME;
+    }
     i->framework_name = copy_if_valid(t->framework->name);
     i->container_ip = plug_strdup(t->ip);
     i->listed_count = t->discovery.port_count;

@@ -54,12 +54,17 @@ struct svl_vip {
     struct mu_map tasks; /* id -> struct svl_task */
 };
 
+/* Mesos-DNS calls the app /shop/web both web-shop and web.shop. Other apps may have won
+ * the first, or both. */
+enum svl_mesos_names { SVL_BOTH_NAMES, SVL_DOTTED_NAME, SVL_NO_NAME };
+
 struct svl_app {
     const char *id;
     /* NULL: tasks bear the id, but the scheduler has no definition for them. */
     const struct mu_app *def;
     bool is_deleted;    /* it stays while it has tasks, with its last definition */
     bool has_new_ports; /* its tasks must be published again */
+    uint32_t mesos_names;
     struct svl_task *tasks;
     struct mu_map bids; /* a claim's text -> struct svl_bid of claims.c */
     struct svl_vip_uses vips;

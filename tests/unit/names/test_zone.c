@@ -260,6 +260,19 @@ static void a_name_below_tasks_has_one_owner(void **state)
     expect(z, "tasks.idle.muster", "A", "198.18.0.2");
 }
 
+static void the_loser_of_a_label_keeps_only_its_dotted_name(void **state)
+{
+    struct zone *z = *state;
+    apply(z,
+          "{'type':'instance','id':'9','state':'up','agent':'x-S9','agent_ip':'10.0.0.9',"
+          "'task':'t','discovery_name':'a.b','framework_name':'m','no_label':true,"
+          "'host_ports':[1],'listed':[{'name':'p','port':1}]}");
+    expect(z, "a.b.m.mesos", "A", "10.0.0.9");
+    mu_map_foreach (e, &z->records) {
+        assert_null(strstr(e->key, "a-b"));
+    }
+}
+
 static void only_a_loaded_zone_denies_names(void **state)
 {
     static const struct {
@@ -423,6 +436,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WITH_ZONE(each_name_has_its_records),
         WITH_ZONE(records_follow_the_table),
+        WITH_ZONE(the_loser_of_a_label_keeps_only_its_dotted_name),
         WITH_ZONE(a_name_below_tasks_has_one_owner),
         WITH_ZONE(only_a_loaded_zone_denies_names),
         WITH_ZONE(a_long_answer_is_cut_and_shuffled),

@@ -184,6 +184,47 @@ static void the_older_claim_wins_under_every_leader(void **state)
     assert_service("/a.b", "a.b.muster");
 }
 
+#define PADDED "db-eu-shop-----------------------------------------------------x"
+
+static const char *mesos_names_of(const char *id)
+{
+    const struct svc_instance *i = mu_map_get(&COPY->instances, id);
+    return i->discovery_name == NULL && i->task_name == NULL ? "none"
+           : i->lacks_label                                  ? "dotted"
+                                                             : "both";
+}
+
+static void the_older_app_keeps_a_name_of_mesos_dns(void **state)
+{
+    static const char *const rows[][3] = {
+        {NO_PORTS("/shop/db-eu"), "F/shop_db-eu" UUID "1", "both"},
+        {NO_PORTS("/eu-shop/db"), "F/eu-shop_db" UUID "1", "dotted"},
+        {NO_PORTS("/db-eu-shop"), "F/db-eu-shop" UUID "1", "none"},
+        {NO_PORTS("/db-eu.shop"), "F/db-eu.shop" UUID "1", "none"},
+        /* The name is cut after 63 characters, and then loses its last hyphens. */
+        {NO_PORTS("/lab/" PADDED), "F/lab_" PADDED UUID "1", "none"},
+    };
+    (void)state;
+    for (size_t i = 0; i < PLUG_COUNT_OF(rows); i++) {
+        world_put(rows[i][0]);
+    }
+    for (int round = 0; round < 2; round++) {
+        world_fail_over();
+        connect_and_run(1);
+        for (size_t i = PLUG_COUNT_OF(rows); i-- > 0;) {
+            (void)world_task("F", rows[i][1] + strlen("F/"), 1, "", MU_FIT);
+            world_run(0);
+            assert_string_equal(mesos_names_of(rows[i][1]), rows[i][2]);
+        }
+    }
+    assert_has(world_report("app=/eu-shop/db"),
+               "the Mesos-DNS name db-eu-shop, because /shop/db-eu has it");
+    world_delete("/shop/db-eu");
+    world_run(0);
+    assert_string_equal(mesos_names_of(rows[0][1]), "none");
+    assert_string_equal(mesos_names_of(rows[1][1]), "both");
+}
+
 static void an_instance_keeps_the_ports_of_its_own_version(void **state)
 {
     static const struct {
@@ -777,6 +818,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WORLD_TEST(a_definition_gives_a_name_ports_and_doors),
         WORLD_TEST(the_older_claim_wins_under_every_leader),
+        WORLD_TEST(the_older_app_keeps_a_name_of_mesos_dns),
         WORLD_TEST(an_instance_keeps_the_ports_of_its_own_version),
         WORLD_TEST(vips_are_shared_and_take_no_address_of_the_cluster),
         WORLD_TEST(apps_share_an_alias_until_an_app_has_that_name),

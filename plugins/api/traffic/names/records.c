@@ -12,7 +12,6 @@
 
 #include "common/traffic/names.h"
 
-#define LABEL_MAX 63
 /* Longer than any valid name, so a name that was cut to this size is not valid. */
 #define NAME_ROOM 320
 
@@ -25,7 +24,7 @@ static bool settle_name(char *name)
         if (*c == '.' && label > 0) {
             label = 0;
         } else if ((!isalnum((unsigned char)*c) && *c != '-' && *c != '_') ||
-                   ++label > LABEL_MAX) {
+                   ++label > SVC_LABEL_MAX) {
             return false;
         }
     }
@@ -55,32 +54,15 @@ static MU_PRINTF(4, 5) void put_record(
     }
 }
 
-/* Mesos-DNS' rule for a label (RFC1123() in labels.go). */
-static void make_label(char out[LABEL_MAX + 1], const char *text, size_t len)
-{
-    size_t n = 0;
-    for (size_t k = 0; k < len && n < LABEL_MAX; k++) {
-        if (isalnum((unsigned char)text[k])) {
-            out[n++] = (char)tolower((unsigned char)text[k]);
-        } else if (n > 0 && strchr("._-", text[k]) != NULL) {
-            out[n++] = '-';
-        }
-    }
-    while (n > 0 && out[n - 1] == '-') {
-        n--;
-    }
-    out[n] = '\0';
-}
-
 /* A framework's name keeps its dots. */
 static void make_labels(char out[NAME_ROOM], const char *text)
 {
     size_t n = 0;
     out[0] = '\0';
     while (*text != '\0' && n <= NAMES_MAX) {
-        char label[LABEL_MAX + 1];
+        char label[SVC_LABEL_MAX + 1];
         size_t len = strcspn(text, ".");
-        make_label(label, text, len);
+        svc_make_label(label, text, len);
         if (label[0] != '\0') {
             n +=
                 (size_t)snprintf(out + n, NAME_ROOM - n, "%s%s", n > 0 ? "." : "", label);
@@ -137,7 +119,7 @@ void records_of_member(const struct records_sink *to,
         is_listed = true;
         put_record(to, e->ip, 0, "tasks.%s", name);
         /* An SRV record needs a name as its target. */
-        char label[LABEL_MAX + 1], target[NAME_ROOM];
+        char label[SVC_LABEL_MAX + 1], target[NAME_ROOM];
         (void)snprintf(label, sizeof(label), "ip-%s", e->ip);
         for (char *c = label; (c = strpbrk(c, ".:")) != NULL; c++) {
             *c = '-';
@@ -172,7 +154,7 @@ static bool is_host_port(const struct svc_instance *i, uint16_t port)
 
 static void put_listed_port(const struct task_naming *t, const struct svc_listed_port *p)
 {
-    char target[NAME_ROOM], port_name[LABEL_MAX + 1], protocol[LABEL_MAX + 1];
+    char target[NAME_ROOM], port_name[SVC_LABEL_MAX + 1], protocol[SVC_LABEL_MAX + 1];
     /* The task's own name has the agent's address if any port is mapped. A port that is
      * not mapped must not be paired with that address. */
     bool is_inside = t->i->container_ip != NULL && t->i->host_port_count > 0 &&
@@ -185,12 +167,12 @@ static void put_listed_port(const struct task_naming *t, const struct svc_listed
     if (is_inside) {
         put_record(t->to, t->i->container_ip, 0, "%s", target);
     }
-    make_label(port_name, p->name, p->name != NULL ? strlen(p->name) : 0);
+    svc_make_label(port_name, p->name, p->name != NULL ? strlen(p->name) : 0);
     const char *rest =
         p->protocol != NULL && *p->protocol != '\0' ? p->protocol : "tcp,udp";
     while (*rest != '\0') {
         size_t len = strcspn(rest, ",");
-        make_label(protocol, rest, len);
+        svc_make_label(protocol, rest, len);
         rest += len + (rest[len] == ',');
         put_record(t->to, target, p->port, "_%s._%s.%s." NAMES_MESOS, t->name, protocol,
                    t->framework);
@@ -217,18 +199,18 @@ static void put_host_port(const struct task_naming *t, const char *target, uint1
 static void put_task(struct task_naming *t, const char *name)
 {
     const struct svc_instance *i = t->i;
-    char hash[6], agent[LABEL_MAX + 1], target[NAME_ROOM];
+    char hash[6], agent[SVC_LABEL_MAX + 1], target[NAME_ROOM];
     t->name = name;
     put_record(t->to, reachable_ip(i), 0, "%s.%s." NAMES_MESOS, name, t->framework);
     put_record(t->to, i->agent_ip, 0, "%s.%s.slave." NAMES_MESOS, name, t->framework);
 
     const char *dash = strrchr(i->agent_id, '-');
     const char *tail = dash != NULL ? dash + 1 : i->agent_id;
-    make_label(agent, tail, strnlen(tail, 40));
+    svc_make_label(agent, tail, strnlen(tail, 40));
     hash_task_id(hash, i->task_id);
     /* A long name is shortened, so that the task still has SRV records. */
     const char *dot = strrchr(name, '.');
-    size_t keep = (dot != NULL ? (size_t)(dot + 1 - name) : 0) + LABEL_MAX -
+    size_t keep = (dot != NULL ? (size_t)(dot + 1 - name) : 0) + SVC_LABEL_MAX -
                   strlen("-hhhhh-") - strlen(agent);
     if (!format_name(t->own, "%.*s-%s-%s.%s", (int)keep, name, hash, agent,
                      t->framework) ||
@@ -252,17 +234,20 @@ void records_of_task(const struct records_sink *to, const struct svc_instance *i
         i->agent_id == NULL) {
         return;
     }
-    char label[LABEL_MAX + 1], framework[NAME_ROOM];
-    make_label(label, name, strlen(name));
+    char label[SVC_LABEL_MAX + 1], framework[NAME_ROOM];
+    svc_make_label(label, name, strlen(name));
     make_labels(framework, i->framework_name);
     if (label[0] == '\0') {
         return;
     }
     struct task_naming t = {.to = to, .i = i, .framework = framework};
-    put_task(&t, label);
     if (i->discovery_name != NULL && strcasecmp(name, label) != 0) {
         put_task(&t, name);
     }
+    if (i->lacks_label) {
+        return;
+    }
+    put_task(&t, label);
     put_record(to, i->agent_ip, 0, "%s.%s.agentip.dcos." NAMES_DCOS, label, framework);
     put_record(to, reachable_ip(i), 0, "%s.%s.autoip.dcos." NAMES_DCOS, label, framework);
     put_record(to, i->container_ip != NULL ? i->container_ip : i->agent_ip, 0,
