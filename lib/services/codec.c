@@ -294,6 +294,7 @@ void svc_encode_service(struct mu_buf *out, const struct svc_service *s, uint64_
         mu_jw_kv_string(&w, "id", p->id);
         put_flag(&w, "http", p->is_http);
         put_flag(&w, "sticky", p->is_sticky);
+        put_flag(&w, "tcp_inside", p->is_tcp_inside);
         plug_kv_array(&w, "doors");
         for (size_t d = 0; d < capped(p->door_count); d++) {
             encode_door(&w, &p->doors[d]);
@@ -322,6 +323,7 @@ static struct svc_service *decode_service(const json_t *o, const char **bad)
         require(bad, "ports", p->id != NULL && mu_map_put(&ids, p->id, p) == NULL);
         p->is_http = get_flag(port, "http", bad);
         p->is_sticky = get_flag(port, "sticky", bad);
+        p->is_tcp_inside = get_flag(port, "tcp_inside", bad);
         const json_t *doors = get_list(port, "doors", bad);
         p->doors = mu_xcalloc(json_array_size(doors), sizeof(*p->doors));
         for (size_t d = 0; d < json_array_size(doors); d++) {

@@ -14,7 +14,8 @@ static bool same_text(const char *a, const char *b)
 static bool same_port(const struct svc_port *a, const struct svc_port *b)
 {
     bool is_same = same_text(a->id, b->id) && a->is_http == b->is_http &&
-                   a->is_sticky == b->is_sticky && a->door_count == b->door_count;
+                   a->is_sticky == b->is_sticky && a->is_tcp_inside == b->is_tcp_inside &&
+                   a->door_count == b->door_count;
     for (size_t k = 0; is_same && k < a->door_count; k++) {
         const struct svc_door *x = &a->doors[k], *y = &b->doors[k];
         is_same = x->kind == y->kind && x->port == y->port &&

@@ -33,9 +33,15 @@ struct svc_door {
 struct svc_port {
     char *id;                /* unique in the service: the port's name, or its index */
     bool is_http, is_sticky; /* is_http: each request is balanced, not each connection */
+    /* The port is HTTP only for the gateways. Its inner doors pass on any bytes. */
+    bool is_tcp_inside;
     struct svc_door *doors;
     size_t door_count;
 };
+static inline bool svc_is_http_inside(const struct svc_port *p)
+{
+    return p->is_http && !p->is_tcp_inside;
+}
 /* An app, a pod, or all ports that have the same VIP label. It exists without instances
  * too. Each host gives a service with a name an address of its own choice. */
 struct svc_service {

@@ -78,6 +78,18 @@ def a_claim_belongs_to_one_app(c):
     c.accepted("POST", "/v2/apps", {"id": "heir", **IDLE, "expose": public(83) + route})
 
 
+def a_host_that_changes_a_public_port_warns(c):
+    for name, before, warns in ("inner", {"as": 9000, "protocol": "tcp"}, 0), ("public", {"public": 87}, 1), ("web", {"public": 88, "protocol": "http"}, 0):
+        plain = {**IDLE, "id": f"/w/{name}", "portDefinitions": [{}], "expose": [before]}
+        named = {**plain, "expose": [before, {"host": f"{name}.example.org"}]}
+        for method, path, body in ("PUT", f"/v2/apps/w/{name}?force=true", named), ("POST", "/muster/apply?force=true", {"definitions": [named]}):
+            c.accepted("PUT", f"/v2/apps/w/{name}?force=true", plain)
+            status, headers, _ = c.ask(method, path, body)
+            warning = headers.get("Warning", "")
+            check(status == 200 and warning.count("only HTTP/1") == warns and " more:" not in warning, f"{name}: {path}", status, headers)
+    c.accepted("DELETE", "/v2/groups/w?force=true")
+
+
 def commands_keep_the_member_and_restart_nothing(c):
     user = User(c)
     c.accepted("POST", "/v2/apps", {"id": "web", **WEB})
@@ -123,6 +135,7 @@ def the_member_works_in_one_cluster():
         a_claim_belongs_to_one_app(c)
         # This comes first, because a task without a fixed port could get the port 32500.
         run_chooses_between_host_ports_and_public_ports(c)
+        a_host_that_changes_a_public_port_warns(c)
         commands_keep_the_member_and_restart_nothing(c)
 
 

@@ -7,6 +7,7 @@
 #include "common/app_ports.h"
 #include "common/json_members.h"
 #include "common/routes.h"
+#include "common/traffic/protocol.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
 
@@ -147,12 +148,6 @@ static bool same_text(const char *a, const char *b)
     return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
-/* What the entry says about its port: "tcp", "http" or NULL. */
-static const char *protocol_of(const struct mu_exposed *e)
-{
-    return e->host != NULL ? "http" : e->protocol;
-}
-
 static void check_earlier(const struct mrt_at *in,
                           const struct mu_app *app,
                           const struct mu_exposed *e)
@@ -164,8 +159,8 @@ static void check_earlier(const struct mrt_at *in,
         has_public |= e->public_port != 0 && e->public_port == other->public_port;
         has_route |= e->host != NULL && same_text(e->host, other->host) &&
                      same_text(e->path, other->path);
-        has_other_protocol |= protocol_of(e) != NULL && protocol_of(other) != NULL &&
-                              !same_text(protocol_of(e), protocol_of(other)) &&
+        has_other_protocol |= e->protocol != NULL && other->protocol != NULL &&
+                              !same_text(e->protocol, other->protocol) &&
                               plug_exposed_port(app, e) == plug_exposed_port(app, other);
     }
     if (has_as) {
@@ -177,10 +172,13 @@ static void check_earlier(const struct mrt_at *in,
     if (has_route) {
         mrt_refuse(in, "host", "an earlier entry has the same host and path");
     }
-    if (has_other_protocol || (e->host != NULL && same_text(e->protocol, "tcp"))) {
+    /* A gateway has one protocol for a port. */
+    struct plug_exposure all = plug_exposure_of(app, (size_t)plug_exposed_port(app, e));
+    if (has_other_protocol ||
+        (same_text(e->protocol, "tcp") && all.has_host && all.has_public)) {
         mrt_refuse(in, "protocol",
-                   "must be the same in all entries of a port, and \"http\" if one of "
-                   "them has a 'host'");
+                   "must be the same in all entries of a port, and \"http\" if they have "
+                   "both 'host' and 'public'");
     }
 }
 

@@ -160,8 +160,8 @@ read_app_vips(struct svl_catalog *c, struct svl_app *a, const struct svc_service
         struct svl_port_id id;
         const struct svc_port *p =
             svl_port_id(a->def, i, &id) ? svl_port_get(s, id.s) : NULL;
-        struct app_vip_reader r = {c, a,
-                                   p != NULL && p->is_http ? SVL_FOR_HTTP : SVL_FOR_TCP};
+        struct app_vip_reader r = {
+            c, a, p != NULL && svc_is_http_inside(p) ? SVL_FOR_HTTP : SVL_FOR_TCP};
         plug_vips_read(a->def, i, c->scheduler_name, on_app_vip, &r, &found);
     }
     for (size_t i = 0; i < found.count; i++) {

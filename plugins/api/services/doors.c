@@ -4,6 +4,7 @@
 #include "common/alloc.h"
 #include "common/app_ports.h"
 #include "common/traffic/labels.h"
+#include "common/traffic/protocol.h"
 #include "services/codec.h"
 
 enum { PROBLEMS_MAX = 32 };
@@ -86,50 +87,6 @@ struct svc_port *svl_port_get(const struct svc_service *s, const char *id)
     return NULL;
 }
 
-/* `first` is the index of the port that the checks call 0. */
-static bool checks_speak_http(const struct mu_checks *checks,
-                              size_t first,
-                              size_t index,
-                              const struct plug_port *p)
-{
-    for (size_t i = 0; i < checks->count; i++) {
-        const struct mu_check *c = &checks->v[i];
-        bool is_meant = first + c->port_index == index;
-        if (c->has_port) {
-            is_meant = c->port != 0 && c->port == p->container_port;
-        } else if (c->port_name != NULL) {
-            is_meant = p->name != NULL && strcmp(c->port_name, p->name) == 0;
-        }
-        if (is_meant && c->protocol == MU_CHECK_HTTP) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool looks_like_http(const struct mu_app *app, size_t index)
-{
-    struct plug_port p = plug_port_at(app, index);
-    const char *protocols =
-        p.name != NULL ? mu_pairs_get(&app->endpoint_protocols, p.name) : NULL;
-    if ((p.name != NULL && strcmp(p.name, "http") == 0) ||
-        (protocols != NULL && strcmp(protocols, "http") == 0)) {
-        return true;
-    }
-    if (app->pod == NULL) {
-        return checks_speak_http(&app->checks, 0, index, &p);
-    }
-    size_t first = 0;
-    for (size_t i = 0; i < app->pod->container_count; i++) {
-        const struct mu_pod_container *c = &app->pod->containers[i];
-        if (index < first + c->endpoint_count) {
-            return checks_speak_http(&c->checks, first, index, &p);
-        }
-        first += c->endpoint_count;
-    }
-    return false;
-}
-
 /* ---- doors ---- */
 
 struct draft {
@@ -186,6 +143,14 @@ static void add_door(struct draft *d, struct svc_port *p, const struct svc_door 
     free(text);
 }
 
+/* A host name needs HTTP at the gateways. Other apps may speak gRPC or TLS to the port.
+ */
+static void open_to_visitors(struct svc_port *p)
+{
+    p->is_tcp_inside = !svc_is_http_inside(p);
+    p->is_http = true;
+}
+
 static void add_exposed(struct draft *d, const struct mu_exposed *e)
 {
     int index = plug_exposed_port(d->app, e);
@@ -194,10 +159,9 @@ static void add_exposed(struct draft *d, const struct mu_exposed *e)
         svl_problem(d->problems, "An entry of expose names no TCP port that is served.");
         return;
     }
-    if (e->protocol != NULL || e->host != NULL) {
-        bool is_http = e->host != NULL || strcmp(e->protocol, "http") == 0;
-        p->is_http = is_http || (d->has_protocol[index] && p->is_http);
-        d->has_protocol[index] = true;
+    d->has_protocol[index] |= e->protocol != NULL || e->host != NULL;
+    if (e->host != NULL) {
+        open_to_visitors(p);
     }
     if (e->as != 0) {
         d->has_inner[index] = true;
@@ -237,13 +201,17 @@ static void add_default_door(struct draft *d, size_t index)
 static void add_labelled(struct draft *d, size_t index, const struct plug_lb_port *lb)
 {
     struct svc_port *p = d->ports[index];
-    if (!d->has_protocol[index] && (lb->has_mode || lb->is_http)) {
+    if (!d->has_protocol[index] && lb->has_mode) {
         p->is_http = lb->is_http;
+    } else if (!d->has_protocol[index] && lb->is_http) {
+        open_to_visitors(p);
     } else if (lb->has_mode && lb->is_http != p->is_http) {
         svl_problem(d->problems,
                     "HAPROXY_%zu_MODE has no effect, because expose gives port %s "
                     "another protocol.",
                     index, p->id);
+    } else if (lb->has_mode && !plug_exposure_of(d->app, index).says_tcp) {
+        p->is_tcp_inside = false;
     }
     if (lb->public_port != 0) {
         add_door(d, p,
@@ -329,7 +297,7 @@ struct svc_service *svl_service_of(const struct mu_app *app, struct mu_strings *
         if (svl_port_id(app, i, &id) && svl_port_get(s, id.s) == NULL) {
             d.ports[i] = &s->ports[s->port_count++];
             d.ports[i]->id = plug_strdup(id.s);
-            d.ports[i]->is_http = looks_like_http(app, i);
+            d.ports[i]->is_http = plug_port_is_http(app, i);
         }
     }
     /* The order is the precedence: expose, the defaults, the labels. */

@@ -234,7 +234,8 @@ static void begin_address(struct report *r,
     mu_jw_object_begin(&r->w);
     mu_jw_kv_string(&r->w, "kind", kind);
     mu_jw_kv_string(&r->w, "port", p->id);
-    mu_jw_kv_string(&r->w, "protocol", p->is_http ? "http" : "tcp");
+    bool is_http = strcmp(kind, "inner") == 0 ? svc_is_http_inside(p) : p->is_http;
+    mu_jw_kv_string(&r->w, "protocol", is_http ? "http" : "tcp");
     mu_jw_kv_bool(&r->w, "served", is_served);
 }
 
@@ -307,7 +308,8 @@ write_addresses(struct report *r, const struct svc_service *s, const char *name)
             const struct svc_door *d = &p->doors[k];
             if (d->kind == SVC_INNER) {
                 begin_address(r, "inner", p, r->has_names);
-                write_place(r, p->is_http, name != NULL ? name : s->address, d->port);
+                write_place(r, svc_is_http_inside(p), name != NULL ? name : s->address,
+                            d->port);
             } else if (d->kind == SVC_PUBLIC) {
                 write_public(r, p, d);
             } else {

@@ -622,7 +622,10 @@ const char *world_service(const struct svc_table *t, const char *id)
                                                     : "-");
     for (size_t i = 0; i < s->port_count; i++) {
         const struct svc_port *p = &s->ports[i];
-        (void)mu_buf_printf(&w.text, ", %s %s%s", p->id, p->is_http ? "http" : "tcp",
+        (void)mu_buf_printf(&w.text, ", %s %s%s", p->id,
+                            p->is_tcp_inside ? "tcp/http"
+                            : p->is_http     ? "http"
+                                             : "tcp",
                             p->is_sticky ? " sticky" : "");
         for (size_t k = 0; k < p->door_count; k++) {
             put_door(&p->doors[k]);

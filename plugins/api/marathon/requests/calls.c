@@ -448,6 +448,7 @@ void mrt_call_submit(struct mrt_call *c,
         c->app_count = cmd->app_count;
         mrt_note_warnings(c->rq.viewer.core, cmd->apps, cmd->dry_run ? cmd->app_count : 0,
                           &c->notes);
+        mrt_note_new_hosts(c->rq.viewer.core, cmd, &c->notes);
     }
     if (mrt_problems_any(&problems)) {
         mrt_call_problems(c, &problems);

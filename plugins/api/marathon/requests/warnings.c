@@ -5,7 +5,9 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "common/app_ports.h"
 #include "common/json_members.h"
+#include "common/traffic/protocol.h"
 #include "definitions/codec_warnings.h"
 #include "requests/arguments.h"
 
@@ -63,6 +65,48 @@ static void note_warning(void *arg, const struct mrt_warning *w)
 {
     const struct noting *n = arg;
     mrt_notes_add(n->notes, MRT_STORED, n->id, w->member, w->why);
+}
+
+struct host_search {
+    const struct mu_app *app;
+    struct mrt_notes *notes;
+};
+
+/* A gateway has one protocol for a port, so a host name changes its public ports. */
+static void note_new_host(void *arg, const void *row)
+{
+    const struct host_search *s = arg;
+    const struct mu_app *stored = ((const struct mu_app_row *)row)->app;
+    for (size_t i = 0; i < plug_port_count(s->app); i++) {
+        struct plug_exposure now = plug_exposure_of(s->app, i);
+        int old =
+            now.has_host && now.has_public ? plug_port_in_version(s->app, i, stored) : -1;
+        if (old < 0 || plug_port_is_http(s->app, i) ||
+            plug_port_is_http(stored, (size_t)old)) {
+            continue;
+        }
+        struct plug_exposure before = plug_exposure_of(stored, (size_t)old);
+        if (before.has_public && !before.has_host) {
+            mrt_notes_add(
+                s->notes, MRT_STORED, s->app->id, "expose",
+                "now has a 'host', so the public port beside it takes only HTTP/1. For "
+                "gRPC or TLS there, give the host another port of the app.");
+            return;
+        }
+    }
+}
+
+void mrt_note_new_hosts(const struct mu_core *core,
+                        const struct mu_command_request *cmd,
+                        struct mrt_notes *notes)
+{
+    for (size_t i = 0; i < cmd->app_count; i++) {
+        const struct mu_app *app = cmd->apps[i];
+        if (app->exposed_count > 0) {
+            (void)core->query(core, app->pod != NULL ? MU_Q_PODS : MU_Q_APPS, app->id,
+                              note_new_host, &(struct host_search){app, notes});
+        }
+    }
 }
 
 static void find_services(void *arg, const void *row)

@@ -12,6 +12,11 @@ void mrt_note_warnings(const struct mu_core *core,
                        const struct mu_app *const *apps,
                        size_t count,
                        struct mrt_notes *notes);
+/* Warn of each public port that a new host name turns into HTTP. This compares with the
+ * stored definitions, so call it before the command is submitted. */
+void mrt_note_new_hosts(const struct mu_core *core,
+                        const struct mu_command_request *cmd,
+                        struct mrt_notes *notes);
 /* Only the scheduler knows the role of an app that names none, so it may drop accepted
  * roles. Return how many each app of cmd has. The caller frees the result. */
 size_t *mrt_count_accepted_roles(const struct mu_command_request *cmd);

@@ -362,7 +362,8 @@ static void claim_doors(struct hap_model *m,
             continue;
         }
         serve_pool(m, p, s);
-        p->kind = !port->is_http ? HAP_TCP : port->is_sticky ? HAP_STICKY : HAP_HTTP;
+        bool is_http = m->is_gateway ? port->is_http : svc_is_http_inside(port);
+        p->kind = !is_http ? HAP_TCP : port->is_sticky ? HAP_STICKY : HAP_HTTP;
         struct hap_claim *c = &s->claims[s->claim_count++];
         *c = (struct hap_claim){.door = hap_touch_door(m, mu_buf_str(&key)),
                                 .pool = p,

@@ -5,7 +5,9 @@
 
 #include "base/alloc.h"
 #include "common/app_executor.h"
+#include "common/app_ports.h"
 #include "common/linux_info.h"
+#include "common/traffic/protocol.h"
 #include "machine/machine.h"
 
 static bool uses_secret_volumes(const struct mu_app *a)
@@ -54,6 +56,17 @@ static bool uses_expose(const struct mu_app *a)
     return a->exposed_count > 0;
 }
 
+/* An older master refuses each later change of such an app. */
+static bool uses_host_with_tcp(const struct mu_app *a)
+{
+    bool uses = false;
+    for (size_t i = 0; !uses && i < plug_port_count(a); i++) {
+        struct plug_exposure e = plug_exposure_of(a, i);
+        uses = e.has_host && e.says_tcp;
+    }
+    return uses;
+}
+
 static bool uses_files(const struct mu_app *a)
 {
     return a->files.count > 0;
@@ -87,6 +100,7 @@ static const struct {
     {uses_ipc_info, "0.2.0", "apps with ipcInfo", "/container/linuxInfo/ipcInfo"},
     {plug_app_has_executor, "0.2.0", "apps with a custom executor", "/executor"},
     {uses_expose, "0.2.0", "definitions with 'expose'", "/expose"},
+    {uses_host_with_tcp, "0.3.0", "a 'host' on a port with the protocol tcp", "/expose"},
     {uses_files, "0.2.0", "definitions with 'files'", "/files"},
     {uses_release, "0.2.0", "definitions with 'release'", "/release"},
     {uses_jobs_before, "0.2.0", "releases with 'before'", "/release/before"},

@@ -1,0 +1,52 @@
+/* See protocol.h. */
+#include "common/traffic/protocol.h"
+
+/* `first` is the index of the port that the checks call 0. */
+static bool checks_speak_http(const struct mu_checks *checks,
+                              size_t first,
+                              size_t index,
+                              const struct plug_port *p)
+{
+    for (size_t i = 0; i < checks->count; i++) {
+        const struct mu_check *c = &checks->v[i];
+        bool is_meant = first + c->port_index == index;
+        if (c->has_port) {
+            is_meant = c->port != 0 && c->port == p->container_port;
+        } else if (c->port_name != NULL) {
+            is_meant = p->name != NULL && strcmp(c->port_name, p->name) == 0;
+        }
+        if (is_meant && c->protocol == MU_CHECK_HTTP) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool looks_like_http(const struct mu_app *app, size_t index)
+{
+    struct plug_port p = plug_port_at(app, index);
+    const char *protocols =
+        p.name != NULL ? mu_pairs_get(&app->endpoint_protocols, p.name) : NULL;
+    if ((p.name != NULL && strcmp(p.name, "http") == 0) ||
+        (protocols != NULL && strcmp(protocols, "http") == 0)) {
+        return true;
+    }
+    if (app->pod == NULL) {
+        return checks_speak_http(&app->checks, 0, index, &p);
+    }
+    size_t first = 0;
+    for (size_t i = 0; i < app->pod->container_count; i++) {
+        const struct mu_pod_container *c = &app->pod->containers[i];
+        if (index < first + c->endpoint_count) {
+            return checks_speak_http(&c->checks, first, index, &p);
+        }
+        first += c->endpoint_count;
+    }
+    return false;
+}
+
+bool plug_port_is_http(const struct mu_app *app, size_t index)
+{
+    struct plug_exposure e = plug_exposure_of(app, index);
+    return e.says_http || (!e.says_tcp && looks_like_http(app, index));
+}
