@@ -8,6 +8,7 @@
 #include "base/parse.h"
 #include "common/alloc.h"
 #include "common/app_ports.h"
+#include "common/files.h"
 #include "common/traffic/names.h"
 
 static void
@@ -105,8 +106,8 @@ void plug_lb_find_strays(const struct mu_app *app, struct mu_strings *problems)
         size_t digits = strspn(rest, "0123456789");
         if (digits == 0 || rest[digits] != '_') {
             complain(strcmp(rest, "GROUP") != 0 ? problems : NULL, label, not_a_feature);
-        } else if ((digits > 1 && rest[0] == '0') ||
-                   strtoull(rest, NULL, 10) >= plug_port_count(app)) {
+        } else if ((digits > 1 && rest[0] == '0') || digits > 9 ||
+                   plug_scan_u64(&rest) >= plug_port_count(app)) {
             complain(problems, label,
                      "has no effect, because no port has that index. The first has 0.");
         }

@@ -1,6 +1,23 @@
 /* See protocol.h. */
 #include "common/traffic/protocol.h"
 
+#include "common/app_ports.h"
+
+struct plug_exposure plug_exposure_of(const struct mu_app *app, size_t index)
+{
+    struct plug_exposure all = {0};
+    for (size_t i = 0; i < app->exposed_count; i++) {
+        const struct mu_exposed *e = &app->exposed[i];
+        if (plug_exposed_port(app, e) == (int)index) {
+            all.says_tcp |= e->protocol != NULL && strcmp(e->protocol, "tcp") == 0;
+            all.says_http |= e->protocol != NULL && strcmp(e->protocol, "http") == 0;
+            all.has_host |= e->host != NULL;
+            all.has_public |= e->public_port != 0;
+        }
+    }
+    return all;
+}
+
 /* `first` is the index of the port that the checks call 0. */
 static bool checks_speak_http(const struct mu_checks *checks,
                               size_t first,

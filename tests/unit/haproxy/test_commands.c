@@ -241,6 +241,31 @@ static void a_cut_list_of_workers_is_refused(void **state)
 
 #define BENCH(test) cmocka_unit_test_setup_teardown(test, open_bench, close_bench)
 
+static void only_a_gateway_speaks_http_to_a_port_that_is_tcp_inside(void **state)
+{
+    (void)state;
+    char id[] = "p", host[] = "a.test";
+    struct svc_door doors[] = {{.kind = SVC_INNER, .port = 9000},
+                               {.kind = SVC_ROUTE, .host = host}};
+    struct svc_port port = {.id = id,
+                            .is_http = true,
+                            .is_tcp_inside = true,
+                            .doors = doors,
+                            .door_count = 2};
+    for (int is_gateway = 0; is_gateway < 2; is_gateway++) {
+        struct hap_model m;
+        hap_model_init(&m, 1);
+        m.is_gateway = is_gateway;
+        m.has_inner = !is_gateway;
+        hap_model_set_service(&m, "/web",
+                              &(struct svc_service){.ports = &port, .port_count = 1},
+                              "198.18.0.2");
+        const struct hap_pool *p = mu_map_get(&m.pools, "/web,p");
+        assert_int_equal(p->kind, is_gateway ? HAP_HTTP : HAP_TCP);
+        hap_model_release(&m);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -251,6 +276,7 @@ int main(void)
         BENCH(a_backend_serves_only_one_service_ever),
         BENCH(a_bad_value_becomes_a_problem_and_no_command),
         BENCH(a_door_passes_to_its_next_claimant_without_a_gap),
+        cmocka_unit_test(only_a_gateway_speaks_http_to_a_port_that_is_tcp_inside),
         cmocka_unit_test(a_cut_list_of_workers_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -49,96 +49,98 @@ static void connect_and_run(int n)
 #define SITE                                                                             \
     "'portDefinitions':[{'port':1,'name':'http'}],'expose':[{'host':'a.org'}],'labels':"
 
+static const struct {
+    const char *members, *service, *problem;
+} definitions[] = {
+    {"'portDefinitions':[]", "", NULL},
+    {"'portDefinitions':[{'port':10000},{'port':53,'protocol':'udp'},{'port':10001,'"
+     "name':'0'}]",
+     ", 0_ tcp 10000, 0 tcp 10001", NULL},
+    {BRIDGE "'portMappings':[{'containerPort':80,'servicePort':10000,'name':'http'},"
+            "{'containerPort':0,'servicePort':10001}]}",
+     ", http http 80, 1 tcp 10001", NULL},
+    {"'portDefinitions':[{'port':1,'name':'http'},{'port':2}],'expose':[{'port':'"
+     "http',"
+     "'as':80,'public':8000,'protocol':'tcp'},{'port':1,'host':'x.org','path':'/a'}]",
+     ", http tcp 80 :8000, 1 tcp/http x.org/a 2", NULL},
+    {"'portDefinitions':[{'port':1,'name':'http'}],'expose':[{'as':9,'protocol':'tcp'"
+     "},{'host':'a.org'}]",
+     ", http tcp/http 9 a.org", NULL},
+    {"'portDefinitions':[{'port':1}],'expose':[{'host':'a.org'},{'protocol':'http'}]",
+     ", 0 http a.org 1", NULL},
+    {"'portDefinitions':[{'port':1},{'port':2},{'port':3}],'healthChecks':[{'"
+     "protocol':"
+     "'MESOS_HTTP','portIndex':1},{'protocol':'HTTPS','portIndex':2}]",
+     ", 0 tcp 1, 1 http 2, 2 tcp 3", NULL},
+    {"'portDefinitions':[{'port':1},{'port':2,'name':'b'}],'readinessChecks':[{'"
+     "portName':'b'}]",
+     ", 0 tcp 1, b http 2", NULL},
+    {BRIDGE "'portMappings':[{'containerPort':80},{'containerPort':80}]}",
+     ", 0 tcp 80, 1 tcp", "Port 1 does not get the inner port 80"},
+    {"'portDefinitions':[{'port':10000}],'labels':{'HAPROXY_GROUP':'ext','HAPROXY_0_"
+     "VHOST':"
+     "'a.org,b.org','HAPROXY_0_PATH':'/p','HAPROXY_0_REDIRECT_TO_HTTPS':'true',"
+     "'HAPROXY_0_STICKY':'true','HAPROXY_0_PORT':'81'}",
+     ", 0 tcp/http sticky 10000 :81@ https:a.org/p@ https:b.org/p@", NULL},
+    {"'portDefinitions':[{'port':10000,'name':'http'}],'labels':{'HAPROXY_GROUP':'"
+     "ext',"
+     "'HAPROXY_0_MODE':'tcp'}",
+     ", http tcp 10000 :10000@", NULL},
+    {"'portDefinitions':[{'port':10000,'name':'http'}],'labels':{'HAPROXY_0_VHOST':'"
+     "a.org'},"
+     "'expose':[{'port':0,'protocol':'tcp'}]",
+     ", http tcp 10000 :10000@", "HAPROXY_0_VHOST has no effect"},
+    {"'portDefinitions':[{'port':10000}],'labels':{'HAPROXY_GROUP':'ext',"
+     "'HAPROXY_0_BACKEND_SERVER_OPTIONS':'x'}",
+     ", 0 tcp 10000 :10000@", "HAPROXY_0_BACKEND_SERVER_OPTIONS"},
+    {SITE "{'HAPROXY_0_REDIRECT_TO_HTTPS':'true','HAPROXY_0_STICKY':'true'}",
+     ", http http sticky https:a.org 1", NULL},
+    {SITE "{'HAPROXY_0_REDIRECT_TO_HTTPS':'true','HAPROXY_GROUP':'ext',"
+          "'HAPROXY_0_VHOST':'a.org,b.org'}",
+     ", http http https:a.org 1 :1@ https:b.org@", NULL},
+    {SITE "{'HAPROXY_0_REDIRECT_TO_HTTPS':'on'}", ", http http a.org 1",
+     "HTTPS must be true or false"},
+    {SITE "{'HAPROXY_1_REDIRECT_TO_HTTPS':'true'}", ", http http a.org 1",
+     "no port has that index"},
+    {SITE "{'HAPROXY_REDIRECT_TO_HTTPS':'true'}", ", http http a.org 1",
+     "do not have that feature"},
+    {SITE "{'HAPROXY_0_PATH':'/p'}", ", http http a.org 1", "without a group"},
+    {SITE "{'HAPROXY_0_VHOST':'b.org'}", ", http http a.org 1 :1@ b.org@",
+     "Name a gateway's group"},
+    {SITE "{'HAPROXY_GROUP':'ext','HAPROXY_0_MODE':'tcp'}", ", http http a.org 1 :1@",
+     "HAPROXY_0_MODE has no effect"},
+    {"'portDefinitions':[{'port':1}],'labels':{'HAPROXY_0_REDIRECT_TO_HTTPS':'y'}",
+     ", 0 tcp 1", "has no host name"},
+    {"'portDefinitions':[{'port':1}],'labels':{'HAPROXY_0_STICKY':'y'}", ", 0 tcp 1",
+     "HAPROXY_0_STICKY has no effect"},
+    {"'portDefinitions':[{'port':1}],'expose':[{'public':8080},{'public':5050}]",
+     ", 0 tcp 1", "The public port 8080 stays closed"},
+    {"'portDefinitions':[{'port':8080}],'labels':{'HAPROXY_GROUP':'ext'}",
+     ", 0 tcp 8080 :8080@", NULL},
+    {"'portDefinitions':[{'port':1,'labels':{'VIP_0':'nonsense'}}]", ", 0 tcp 1",
+     "VIP_0"},
+    {"'containers':[{'name':'a'," POD_PART ",'endpoints':[{'name':'x','hostPort':7}]},"
+     "{'name':'b'," POD_PART ",'endpoints':[{'name':'y','hostPort':0}],"
+     "'healthCheck':{'http':{'endpoint':'y'}}}]",
+     ", x tcp 7, y http", "Port y has no fixed number"},
+};
+
 static void a_definition_gives_a_name_ports_and_doors(void **state)
 {
-    static const struct {
-        const char *members, *service, *problem;
-    } rows[] = {
-        {"'portDefinitions':[]", "", NULL},
-        {"'portDefinitions':[{'port':10000},{'port':53,'protocol':'udp'},{'port':10001,'"
-         "name':'0'}]",
-         ", 0_ tcp 10000, 0 tcp 10001", NULL},
-        {BRIDGE "'portMappings':[{'containerPort':80,'servicePort':10000,'name':'http'},"
-                "{'containerPort':0,'servicePort':10001}]}",
-         ", http http 80, 1 tcp 10001", NULL},
-        {"'portDefinitions':[{'port':1,'name':'http'},{'port':2}],'expose':[{'port':'"
-         "http',"
-         "'as':80,'public':8000,'protocol':'tcp'},{'port':1,'host':'x.org','path':'/a'}]",
-         ", http tcp 80 :8000, 1 tcp/http x.org/a 2", NULL},
-        {"'portDefinitions':[{'port':1,'name':'http'}],'expose':[{'as':9,'protocol':'tcp'"
-         "},{'host':'a.org'}]",
-         ", http tcp/http 9 a.org", NULL},
-        {"'portDefinitions':[{'port':1}],'expose':[{'host':'a.org'},{'protocol':'http'}]",
-         ", 0 http a.org 1", NULL},
-        {"'portDefinitions':[{'port':1},{'port':2},{'port':3}],'healthChecks':[{'"
-         "protocol':"
-         "'MESOS_HTTP','portIndex':1},{'protocol':'HTTPS','portIndex':2}]",
-         ", 0 tcp 1, 1 http 2, 2 tcp 3", NULL},
-        {"'portDefinitions':[{'port':1},{'port':2,'name':'b'}],'readinessChecks':[{'"
-         "portName':'b'}]",
-         ", 0 tcp 1, b http 2", NULL},
-        {BRIDGE "'portMappings':[{'containerPort':80},{'containerPort':80}]}",
-         ", 0 tcp 80, 1 tcp", "Port 1 does not get the inner port 80"},
-        {"'portDefinitions':[{'port':10000}],'labels':{'HAPROXY_GROUP':'ext','HAPROXY_0_"
-         "VHOST':"
-         "'a.org,b.org','HAPROXY_0_PATH':'/p','HAPROXY_0_REDIRECT_TO_HTTPS':'true',"
-         "'HAPROXY_0_STICKY':'true','HAPROXY_0_PORT':'81'}",
-         ", 0 tcp/http sticky 10000 :81@ https:a.org/p@ https:b.org/p@", NULL},
-        {"'portDefinitions':[{'port':10000,'name':'http'}],'labels':{'HAPROXY_GROUP':'"
-         "ext',"
-         "'HAPROXY_0_MODE':'tcp'}",
-         ", http tcp 10000 :10000@", NULL},
-        {"'portDefinitions':[{'port':10000,'name':'http'}],'labels':{'HAPROXY_0_VHOST':'"
-         "a.org'},"
-         "'expose':[{'port':0,'protocol':'tcp'}]",
-         ", http tcp 10000 :10000@", "HAPROXY_0_VHOST has no effect"},
-        {"'portDefinitions':[{'port':10000}],'labels':{'HAPROXY_GROUP':'ext',"
-         "'HAPROXY_0_BACKEND_SERVER_OPTIONS':'x'}",
-         ", 0 tcp 10000 :10000@", "HAPROXY_0_BACKEND_SERVER_OPTIONS"},
-        {SITE "{'HAPROXY_0_REDIRECT_TO_HTTPS':'true','HAPROXY_0_STICKY':'true'}",
-         ", http http sticky https:a.org 1", NULL},
-        {SITE "{'HAPROXY_0_REDIRECT_TO_HTTPS':'true','HAPROXY_GROUP':'ext',"
-              "'HAPROXY_0_VHOST':'a.org,b.org'}",
-         ", http http https:a.org 1 :1@ https:b.org@", NULL},
-        {SITE "{'HAPROXY_0_REDIRECT_TO_HTTPS':'on'}", ", http http a.org 1",
-         "HTTPS must be true or false"},
-        {SITE "{'HAPROXY_1_REDIRECT_TO_HTTPS':'true'}", ", http http a.org 1",
-         "no port has that index"},
-        {SITE "{'HAPROXY_REDIRECT_TO_HTTPS':'true'}", ", http http a.org 1",
-         "do not have that feature"},
-        {SITE "{'HAPROXY_0_PATH':'/p'}", ", http http a.org 1", "without a group"},
-        {SITE "{'HAPROXY_0_VHOST':'b.org'}", ", http http a.org 1 :1@ b.org@",
-         "Name a gateway's group"},
-        {SITE "{'HAPROXY_GROUP':'ext','HAPROXY_0_MODE':'tcp'}", ", http http a.org 1 :1@",
-         "HAPROXY_0_MODE has no effect"},
-        {"'portDefinitions':[{'port':1}],'labels':{'HAPROXY_0_REDIRECT_TO_HTTPS':'y'}",
-         ", 0 tcp 1", "has no host name"},
-        {"'portDefinitions':[{'port':1}],'labels':{'HAPROXY_0_STICKY':'y'}", ", 0 tcp 1",
-         "HAPROXY_0_STICKY has no effect"},
-        {"'portDefinitions':[{'port':1}],'expose':[{'public':8080},{'public':5050}]",
-         ", 0 tcp 1", "The public port 8080 stays closed"},
-        {"'portDefinitions':[{'port':8080}],'labels':{'HAPROXY_GROUP':'ext'}",
-         ", 0 tcp 8080 :8080@", NULL},
-        {"'portDefinitions':[{'port':1,'labels':{'VIP_0':'nonsense'}}]", ", 0 tcp 1",
-         "VIP_0"},
-        {"'containers':[{'name':'a'," POD_PART
-         ",'endpoints':[{'name':'x','hostPort':7}]},"
-         "{'name':'b'," POD_PART ",'endpoints':[{'name':'y','hostPort':0}],"
-         "'healthCheck':{'http':{'endpoint':'y'}}}]",
-         ", x tcp 7, y http", "Port y has no fixed number"},
-    };
     (void)state;
     connect_and_run(1);
-    for (size_t i = 0; i < PLUG_COUNT_OF(rows); i++) {
+    for (size_t i = 0; i < PLUG_COUNT_OF(definitions); i++) {
         char text[1024];
-        (void)snprintf(text, sizeof(text), "{'id':'/shop/db',%s}", rows[i].members);
+        (void)snprintf(text, sizeof(text), "{'id':'/shop/db',%s}",
+                       definitions[i].members);
         world_delete("/shop/db");
         world_put(text);
         world_run(0);
-        (void)snprintf(text, sizeof(text), "db.shop.muster%s", rows[i].service);
+        (void)snprintf(text, sizeof(text), "db.shop.muster%s", definitions[i].service);
         assert_service("/shop/db", text);
-        assert_has(world_report("app=shop/db"),
-                   rows[i].problem != NULL ? rows[i].problem : "'problems':[],'kind'");
+        assert_has(world_report("app=shop/db"), definitions[i].problem != NULL
+                                                    ? definitions[i].problem
+                                                    : "'problems':[],'kind'");
     }
 }
 

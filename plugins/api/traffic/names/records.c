@@ -10,8 +10,6 @@
 
 #include <muster/abi.h>
 
-#include "common/traffic/names.h"
-
 /* Longer than any valid name, so a name that was cut to this size is not valid. */
 #define NAME_ROOM 320
 
@@ -100,9 +98,12 @@ void records_of_service(const struct records_sink *to, const struct svc_service 
     bool is_vip = strncmp(s->id, SVC_VIP_PREFIX, strlen(SVC_VIP_PREFIX)) == 0;
     bool is_winner = !is_vip && strncmp(s->name, NAMES_TASKS, strlen(NAMES_TASKS)) == 0;
     put_record(to, s->address, 0, "%s%s", s->name, is_winner ? NAMES_WINNER_END : "");
-    size_t len = is_vip ? plug_alias_length(s->name) : 0;
-    if (len > 0) {
-        put_record(to, s->address, 0, "%.*s" NAMES_ALIAS_END, (int)len, s->name);
+    /* The label VIP_0=/NAME.muster:PORT gives an app an alias. The access rules must find
+     * the same one: see plug_alias_length() in common/traffic/names.h. */
+    const char *domain = is_vip ? strstr(s->name, "." SVC_DOMAIN ".") : NULL;
+    if (domain != NULL) {
+        put_record(to, s->address, 0, "%.*s." SVC_DOMAIN NAMES_ALIAS_END,
+                   (int)(domain - s->name), s->name);
     }
 }
 

@@ -7,7 +7,6 @@
 #include "common/app_executor.h"
 #include "common/app_ports.h"
 #include "common/linux_info.h"
-#include "common/traffic/protocol.h"
 #include "machine/machine.h"
 
 static bool uses_secret_volumes(const struct mu_app *a)
@@ -60,9 +59,13 @@ static bool uses_expose(const struct mu_app *a)
 static bool uses_host_with_tcp(const struct mu_app *a)
 {
     bool uses = false;
-    for (size_t i = 0; !uses && i < plug_port_count(a); i++) {
-        struct plug_exposure e = plug_exposure_of(a, i);
-        uses = e.has_host && e.says_tcp;
+    for (size_t i = 0; !uses && i < a->exposed_count; i++) {
+        const struct mu_exposed *e = &a->exposed[i];
+        bool is_tcp = e->protocol != NULL && strcmp(e->protocol, "tcp") == 0;
+        for (size_t k = 0; is_tcp && !uses && k < a->exposed_count; k++) {
+            uses = a->exposed[k].host != NULL &&
+                   plug_exposed_port(a, &a->exposed[k]) == plug_exposed_port(a, e);
+        }
     }
     return uses;
 }
