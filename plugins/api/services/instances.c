@@ -1,6 +1,8 @@
 /* See instances.h. */
 #include "instances.h"
 
+#include <strings.h>
+
 #include <muster/traffic.h>
 
 #include "common/alloc.h"
@@ -20,6 +22,13 @@ struct vip_reader {
     size_t port;
     struct mu_strings problems;
 };
+
+/* A pod may spell the protocol in any case. The rules do not see the VIP labels of its
+ * UDP ports, so this must agree with the pod's decoder. */
+static bool is_udp_port(const struct svl_task_port *p)
+{
+    return p->protocol != NULL && strcasecmp(p->protocol, "udp") == 0;
+}
 
 static void on_task_vip(void *arg, const struct plug_vip *label)
 {
@@ -62,8 +71,7 @@ static void read_task_vips(struct svl_catalog *c, struct svl_task *t)
             continue;
         }
         /* The reader takes an app, so it gets one that has only this port. */
-        bool is_udp = p->protocol != NULL && strcmp(p->protocol, "udp") == 0;
-        struct mu_port_definition port = {.protocol = is_udp ? p->protocol : NULL,
+        struct mu_port_definition port = {.protocol = is_udp_port(p) ? p->protocol : NULL,
                                           .name = p->name,
                                           .labels = p->vip_labels};
         const struct mu_app app = {
@@ -145,7 +153,7 @@ static void add_endpoint(struct svc_instance *i,
                          const char *port_id)
 {
     const char *ip = p->host_port != 0 ? t->agent->ip : t->ip;
-    if (ip == NULL || (p->protocol != NULL && strcmp(p->protocol, "udp") == 0)) {
+    if (ip == NULL || is_udp_port(p)) {
         return;
     }
     for (size_t k = 0; k < i->endpoint_count; k++) {

@@ -352,6 +352,19 @@ static void a_framework_needs_the_right_to_the_group_of_an_alias(void **state)
     assert_said("[ignoring a VIP label] ");
 }
 
+/* The rules skip such a port of a pod, so its task must not get the VIP either. */
+static void a_udp_port_gets_no_vip_in_any_spelling(void **state)
+{
+    (void)state;
+    connect_and_run(1);
+    (void)world_task(
+        "F", WEB(1), 1,
+        "{'number':1,'protocol':'UDP'," LABEL("VIP_0", "/store.shop.muster:1") "}",
+        MU_FIT);
+    world_run(0);
+    assert_service("vip:store.shop.muster.marathon.l4lb.thisdcos.directory", "none");
+}
+
 static void the_report_has_links_and_hides_other_apps(void **state)
 {
     (void)state;
@@ -830,6 +843,7 @@ int main(void)
         WORLD_TEST(vips_are_shared_and_take_no_address_of_the_cluster),
         WORLD_TEST(apps_share_an_alias_until_an_app_has_that_name),
         WORLD_TEST(a_framework_needs_the_right_to_the_group_of_an_alias),
+        WORLD_TEST(a_udp_port_gets_no_vip_in_any_spelling),
         WORLD_TEST(the_report_has_links_and_hides_other_apps),
         WORLD_TEST(without_hosts_only_expose_is_a_problem),
         WORLD_TEST(a_kill_waits_for_hosts_and_connections),
