@@ -15,9 +15,11 @@ import cluster
 from cluster import Cluster, Process, check, wait
 
 SERVER, LITERAL = "198.18.0.1", "192.0.2.7"
+OWN = "10.9.1.1"  # a bridge of the host gets this address
 STORED = pathlib.Path(__file__).resolve().parents[1] / "stored/traffic"
 WEB = {"id": "/shop/web", "cmd": "echo hello >index.html; exec busybox httpd -f -p $PORT0", "cpus": 0.1, "mem": 32,
-       "portDefinitions": [{"name": "web", "port": 0, "labels": {"VIP_0": f"{LITERAL}:81"}}], "expose": [{"port": "web", "as": 7000, "public": 8000}]}
+       "portDefinitions": [{"name": "web", "port": 0, "labels": {"VIP_0": f"{LITERAL}:81", "VIP_1": f"{OWN}:7000"}}],
+       "expose": [{"port": "web", "as": 7000, "public": 8000}]}
 CLIENT = {"id": "/shop/eu/client", "cmd": "cat /etc/resolv.conf; until busybox wget -qO- http://web:7000/; do sleep 0.1; done; exec sleep 600", "cpus": 0.1, "mem": 32}
 
 
@@ -99,7 +101,11 @@ def clients_of_the_gap_get_through(local, address):
         try:
             os.waitid(os.P_PID, local.popen.pid, os.WSTOPPED)
             sh("nft 'flush ruleset; table ip wall { chain out { type nat hook output priority 0; }; "
-               "chain late { type filter hook prerouting priority 0; ct state new ip daddr 198.18.0.0/15 tcp dport 7000 drop; }; }'")
+               "chain late { type filter hook prerouting priority 0; ct state new ip daddr { 198.18.0.0/15, " + OWN + " } tcp dport 7000 drop; }; }'")
+            with socket.socket() as stranger:  # it is closed, so no retry renews its flow
+                stranger.setblocking(False)
+                stranger.connect_ex((OWN, 7000))
+                port = stranger.getsockname()[1]
             asker.sendto(query, (SERVER, 53))
             for place, caller in callers.items():
                 caller.setblocking(False)
@@ -111,6 +117,9 @@ def clients_of_the_gap_get_through(local, address):
         for place, caller in callers.items():
             wait(lambda: select.select([], [caller], [], 0.1)[1], f"the connection to {place} is made")
             check(caller.getpeername() == place, "it was not refused")
+    flows = pathlib.Path("/proc/net/nf_conntrack")
+    if flows.exists():  # some kernels are built without this file
+        check(f"dst={OWN} sport={port} dport=7000 " in flows.read_text(), "a flow to a port of the host itself stays")
     sh("nft delete table ip wall")
 
 

@@ -223,7 +223,9 @@ static bool has_missed_rules(void *arg, const struct trf_flow *f)
     }
     bool is_ours = trf_range_has(n->range, f->address);
     for (size_t i = 0; !f->is_udp && !is_ours && i < n->door_count; i++) {
-        is_ours = n->doors[i].address == f->address && n->doors[i].port == f->port;
+        /* The rules leave out the host's own addresses: see write_rules(). */
+        is_ours = n->doors[i].address == f->address && n->doors[i].port == f->port &&
+                  !trf_address_is_local(f->address);
     }
     return is_ours && !f->is_udp;
 }
