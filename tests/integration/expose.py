@@ -78,15 +78,30 @@ def a_claim_belongs_to_one_app(c):
     c.accepted("POST", "/v2/apps", {"id": "heir", **IDLE, "expose": public(83) + route})
 
 
-def a_host_that_changes_a_public_port_warns(c):
-    for name, before, warns in ("inner", {"as": 9000, "protocol": "tcp"}, 0), ("public", {"public": 87}, 1), ("web", {"public": 88, "protocol": "http"}, 0):
-        plain = {**IDLE, "id": f"/w/{name}", "portDefinitions": [{}], "expose": [before]}
-        named = {**plain, "expose": [before, {"host": f"{name}.example.org"}]}
-        for method, path, body in ("PUT", f"/v2/apps/w/{name}?force=true", named), ("POST", "/muster/apply?force=true", {"definitions": [named]}):
-            c.accepted("PUT", f"/v2/apps/w/{name}?force=true", plain)
-            status, headers, _ = c.ask(method, path, body)
-            warning = headers.get("Warning", "")
-            check(status == 200 and warning.count("only HTTP/1") == warns and " more:" not in warning, f"{name}: {path}", status, headers)
+def a_host_that_alone_makes_a_port_http_warns(c):
+    def app(*expose, **labels):
+        return {**IDLE, "portDefinitions": [{}], "expose": list(expose), "labels": labels}
+
+    def pod(*expose):
+        return {**POD, "containers": [{**POD["containers"][0], "endpoints": [{"name": "rpc", "hostPort": 0}]}], "expose": list(expose)}
+    host, vhost, keep = {"host": "w.example.org"}, {"HAPROXY_0_VHOST": "w.example.org"}, "to keep gRPC or TLS between apps"
+    for kind, before, after, advice in (
+            ("apps", app({"as": 9000}), app({"as": 9000}, host), keep), ("apps", app({**host, "protocol": "tcp"}), app(host), keep),
+            ("apps", app({"public": 87}), app({"public": 87}, host), "give the host another port"), ("apps", app(), app(**vhost), "HAPROXY_n_MODE"),
+            ("apps", app(), app({"as": 9000, "protocol": "tcp"}, host), None), ("apps", app(), app({**host, "protocol": "http"}), None),
+            ("apps", app(), app(**vhost, HAPROXY_0_MODE="http"), None), ("apps", app(), {**app(host), **IDLE}, None),
+            ("apps", app(host), {**app(host), "mem": 33}, None), ("pods", pod(), pod({**host, "as": 80}), keep), ("pods", pod(), pod(host), None)):
+        path = f"/v2/{kind}/w/{kind}?force=true"
+        c.accepted("PUT", path, {**before, "id": f"/w/{kind}"})
+        status, headers, _ = c.ask("PUT", path, {**after, "id": f"/w/{kind}"})
+        warning = headers.get("Warning", "")
+        check(status == 200 and (advice in warning if advice else not warning), "the warning", before, after, status, headers)
+        c.accepted("DELETE", path, want=(200, 202))
+    user = User(c)
+    for args, body in ((("app", "create", "-"), {**app(host), "id": "/w/a"}), (("app", "set", "w/a", 'expose[0].protocol="tcp"'), None),
+                       (("apply", "-f", "-"), {**app(host), "id": "/w/a"})):
+        text = user.error(*args, stdin=json.dumps(body))
+        check(text.count(keep) == (body is not None), f"{args} warns once, unless it names the protocol", text)
     c.accepted("DELETE", "/v2/groups/w?force=true")
 
 
@@ -135,7 +150,7 @@ def the_member_works_in_one_cluster():
         a_claim_belongs_to_one_app(c)
         # This comes first, because a task without a fixed port could get the port 32500.
         run_chooses_between_host_ports_and_public_ports(c)
-        a_host_that_changes_a_public_port_warns(c)
+        a_host_that_alone_makes_a_port_http_warns(c)
         commands_keep_the_member_and_restart_nothing(c)
 
 

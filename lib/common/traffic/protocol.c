@@ -2,6 +2,7 @@
 #include "common/traffic/protocol.h"
 
 #include "common/app_ports.h"
+#include "common/traffic/labels.h"
 
 struct plug_exposure plug_exposure_of(const struct mu_app *app, size_t index)
 {
@@ -62,8 +63,21 @@ static bool looks_like_http(const struct mu_app *app, size_t index)
     return false;
 }
 
-bool plug_port_is_http(const struct mu_app *app, size_t index)
+enum plug_protocol plug_port_protocol(const struct mu_app *app, size_t index)
 {
     struct plug_exposure e = plug_exposure_of(app, index);
-    return e.says_http || (!e.says_tcp && looks_like_http(app, index));
+    if (e.says_http || e.says_tcp) {
+        return e.says_http ? PLUG_HTTP : PLUG_TCP;
+    }
+    struct plug_lb_port lb;
+    (void)plug_lb_read(app, index, &lb, NULL); /* then it has no mode and no hosts */
+    bool has_mode = lb.has_mode, is_http = lb.is_http;
+    plug_lb_release(&lb);
+    if (has_mode && (is_http || !e.has_host)) {
+        return is_http ? PLUG_HTTP : PLUG_TCP;
+    }
+    return looks_like_http(app, index) ? PLUG_HTTP
+           : e.has_host                ? PLUG_HTTP_FOR_HOST
+           : is_http                   ? PLUG_HTTP_FOR_VHOST
+                                       : PLUG_TCP;
 }

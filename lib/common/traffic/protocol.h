@@ -10,8 +10,16 @@ struct plug_exposure {
     bool says_tcp, says_http, has_host, has_public;
 };
 struct plug_exposure plug_exposure_of(const struct mu_app *app, size_t index);
-/* `protocol` of `expose` decides, or else the port's name and checks. A host name does
- * not count: it says how visitors come, and not what other apps send. */
-bool plug_port_is_http(const struct mu_app *app, size_t index);
+
+enum plug_protocol {
+    PLUG_TCP,
+    PLUG_HTTP,
+    /* Only a host name makes the port HTTP: one in `expose`, or HAPROXY_n_VHOST. */
+    PLUG_HTTP_FOR_HOST,
+    PLUG_HTTP_FOR_VHOST
+};
+/* Return the protocol between apps. The gateways speak HTTP to each port that has a
+ * `host` in `expose`, even if this is PLUG_TCP. */
+enum plug_protocol plug_port_protocol(const struct mu_app *app, size_t index);
 
 #endif

@@ -94,9 +94,8 @@ struct draft {
     struct mu_strings *problems;
     /* By the app's index. NULL: the service lacks the port. */
     struct svc_port *ports[SVL_PORTS_MAX];
-    /* `expose` has decided whether the port is HTTP, or has given it an inner port. */
-    bool has_protocol[SVL_PORTS_MAX], has_inner[SVL_PORTS_MAX];
-    struct mu_map taken; /* svl_door_text() -> struct svc_port */
+    bool has_inner[SVL_PORTS_MAX]; /* `expose` has given it an inner port */
+    struct mu_map taken;           /* svl_door_text() -> struct svc_port */
 };
 
 char *svl_door_text(const struct svc_door *d)
@@ -143,14 +142,6 @@ static void add_door(struct draft *d, struct svc_port *p, const struct svc_door 
     free(text);
 }
 
-/* A host name needs HTTP at the gateways. Other apps may speak gRPC or TLS to the port.
- */
-static void open_to_visitors(struct svc_port *p)
-{
-    p->is_tcp_inside = !svc_is_http_inside(p);
-    p->is_http = true;
-}
-
 static void add_exposed(struct draft *d, const struct mu_exposed *e)
 {
     int index = plug_exposed_port(d->app, e);
@@ -159,9 +150,8 @@ static void add_exposed(struct draft *d, const struct mu_exposed *e)
         svl_problem(d->problems, "An entry of expose names no TCP port that is served.");
         return;
     }
-    d->has_protocol[index] |= e->protocol != NULL || e->host != NULL;
-    if (e->host != NULL) {
-        open_to_visitors(p);
+    if (e->host != NULL && !p->is_http) {
+        p->is_http = p->is_tcp_inside = true;
     }
     if (e->as != 0) {
         d->has_inner[index] = true;
@@ -201,17 +191,11 @@ static void add_default_door(struct draft *d, size_t index)
 static void add_labelled(struct draft *d, size_t index, const struct plug_lb_port *lb)
 {
     struct svc_port *p = d->ports[index];
-    if (!d->has_protocol[index] && lb->has_mode) {
-        p->is_http = lb->is_http;
-    } else if (!d->has_protocol[index] && lb->is_http) {
-        open_to_visitors(p);
-    } else if (lb->has_mode && lb->is_http != p->is_http) {
+    if (lb->has_mode && lb->is_http != p->is_http) {
         svl_problem(d->problems,
                     "HAPROXY_%zu_MODE has no effect, because expose gives port %s "
                     "another protocol.",
                     index, p->id);
-    } else if (lb->has_mode && !plug_exposure_of(d->app, index).says_tcp) {
-        p->is_tcp_inside = false;
     }
     if (lb->public_port != 0) {
         add_door(d, p,
@@ -297,7 +281,7 @@ struct svc_service *svl_service_of(const struct mu_app *app, struct mu_strings *
         if (svl_port_id(app, i, &id) && svl_port_get(s, id.s) == NULL) {
             d.ports[i] = &s->ports[s->port_count++];
             d.ports[i]->id = plug_strdup(id.s);
-            d.ports[i]->is_http = plug_port_is_http(app, i);
+            d.ports[i]->is_http = plug_port_protocol(app, i) != PLUG_TCP;
         }
     }
     /* The order is the precedence: expose, the defaults, the labels. */

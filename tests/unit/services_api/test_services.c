@@ -62,7 +62,7 @@ static const struct {
     {"'portDefinitions':[{'port':1,'name':'http'},{'port':2}],'expose':[{'port':'"
      "http',"
      "'as':80,'public':8000,'protocol':'tcp'},{'port':1,'host':'x.org','path':'/a'}]",
-     ", http tcp 80 :8000, 1 tcp/http x.org/a 2", NULL},
+     ", http tcp 80 :8000, 1 http x.org/a 2", NULL},
     {"'portDefinitions':[{'port':1,'name':'http'}],'expose':[{'as':9,'protocol':'tcp'"
      "},{'host':'a.org'}]",
      ", http tcp/http 9 a.org", NULL},
@@ -81,7 +81,7 @@ static const struct {
      "VHOST':"
      "'a.org,b.org','HAPROXY_0_PATH':'/p','HAPROXY_0_REDIRECT_TO_HTTPS':'true',"
      "'HAPROXY_0_STICKY':'true','HAPROXY_0_PORT':'81'}",
-     ", 0 tcp/http sticky 10000 :81@ https:a.org/p@ https:b.org/p@", NULL},
+     ", 0 http sticky 10000 :81@ https:a.org/p@ https:b.org/p@", NULL},
     {"'portDefinitions':[{'port':10000,'name':'http'}],'labels':{'HAPROXY_GROUP':'"
      "ext',"
      "'HAPROXY_0_MODE':'tcp'}",
@@ -170,8 +170,8 @@ static void the_older_claim_wins_under_every_leader(void **state)
         assert_service("/tasks.shop", "-");
         assert_service("/tasks.todo", "tasks.todo.muster");
         assert_service("/" LONG, "-");
-        assert_service("/z", "z.muster, 0 tcp/http 1 :81@ a.org@");
-        assert_service("/late", "late.muster, 0 tcp/http 1");
+        assert_service("/z", "z.muster, 0 http 1 :81@ a.org@");
+        assert_service("/late", "late.muster, 0 http 1");
         assert_has(world_report("app=/a.b"), "the name a.b.muster, because /b/a has it");
         assert_has(world_report("app=/" LONG), "no valid DNS name");
         assert_has(world_report("app=/late"), "the route a.org, because /z has it");
@@ -187,7 +187,7 @@ static void the_older_claim_wins_under_every_leader(void **state)
     world_delete("/b/a");
     world_run(0);
     assert_service("/new", "new.muster, 0 tcp :81 2");
-    assert_service("/z", "z.muster, 0 tcp/http 1 a.org@");
+    assert_service("/z", "z.muster, 0 http 1 a.org@");
     assert_service("/a.b", "a.b.muster");
 }
 

@@ -67,48 +67,6 @@ static void note_warning(void *arg, const struct mrt_warning *w)
     mrt_notes_add(n->notes, MRT_STORED, n->id, w->member, w->why);
 }
 
-struct host_search {
-    const struct mu_app *app;
-    struct mrt_notes *notes;
-};
-
-/* A gateway has one protocol for a port, so a host name changes its public ports. */
-static void note_new_host(void *arg, const void *row)
-{
-    const struct host_search *s = arg;
-    const struct mu_app *stored = ((const struct mu_app_row *)row)->app;
-    for (size_t i = 0; i < plug_port_count(s->app); i++) {
-        struct plug_exposure now = plug_exposure_of(s->app, i);
-        int old =
-            now.has_host && now.has_public ? plug_port_in_version(s->app, i, stored) : -1;
-        if (old < 0 || plug_port_is_http(s->app, i) ||
-            plug_port_is_http(stored, (size_t)old)) {
-            continue;
-        }
-        struct plug_exposure before = plug_exposure_of(stored, (size_t)old);
-        if (before.has_public && !before.has_host) {
-            mrt_notes_add(
-                s->notes, MRT_STORED, s->app->id, "expose",
-                "now has a 'host', so the public port beside it takes only HTTP/1. For "
-                "gRPC or TLS there, give the host another port of the app.");
-            return;
-        }
-    }
-}
-
-void mrt_note_new_hosts(const struct mu_core *core,
-                        const struct mu_command_request *cmd,
-                        struct mrt_notes *notes)
-{
-    for (size_t i = 0; i < cmd->app_count; i++) {
-        const struct mu_app *app = cmd->apps[i];
-        if (app->exposed_count > 0) {
-            (void)core->query(core, app->pod != NULL ? MU_Q_PODS : MU_Q_APPS, app->id,
-                              note_new_host, &(struct host_search){app, notes});
-        }
-    }
-}
-
 static void find_services(void *arg, const void *row)
 {
     const struct mu_flag_row *flag = row;
@@ -136,6 +94,95 @@ void mrt_note_warnings(const struct mu_core *core,
                 notes, MRT_STORED, apps[i]->id, "expose",
                 "has no effect until you add 'services' to the masters' --api.");
         }
+    }
+}
+
+static bool has_inner_address(const struct mu_app *app, size_t index)
+{
+    /* Each port of an app gets a service port. A pod's port needs a fixed number. */
+    bool has = app->pod == NULL || plug_port_at(app, index).container_port != 0 ||
+               (app->network_mode == MU_APP_NET_HOST && app->ports[index].port != 0);
+    for (size_t i = 0; !has && i < app->exposed_count; i++) {
+        has = app->exposed[i].as != 0 &&
+              plug_exposed_port(app, &app->exposed[i]) == (int)index;
+    }
+    return has;
+}
+
+/* Return the warning for a port that only a host name makes HTTP, or NULL. */
+static const char *
+host_warning(const struct mu_app *app, size_t index, const char **out_member)
+{
+    enum plug_protocol protocol = plug_port_protocol(app, index);
+    *out_member = protocol == PLUG_HTTP_FOR_HOST ? "expose" : "labels";
+    /* A gateway has one protocol for a port, so "tcp" would be refused. */
+    if (protocol == PLUG_HTTP_FOR_HOST && plug_exposure_of(app, index).has_public) {
+        return "has a 'host', so that port takes only HTTP/1, also from other apps and "
+               "at its public port. Write 'protocol': 'http' to confirm that. For gRPC "
+               "or TLS, give the host another port of the app.";
+    }
+    if (!plug_port_at(app, index).has_tcp || !has_inner_address(app, index)) {
+        return NULL;
+    }
+    if (protocol == PLUG_HTTP_FOR_HOST) {
+        return "has a 'host', so that port takes only HTTP/1, also from other apps. "
+               "Write 'protocol': 'http' to confirm that, or 'protocol': 'tcp' to keep "
+               "gRPC or TLS between apps.";
+    }
+    /* With "tcp", the label would have no effect. */
+    return protocol != PLUG_HTTP_FOR_VHOST
+               ? NULL
+               : "has a HAPROXY_n_VHOST, so that port takes only HTTP/1, also from other "
+                 "apps. Set HAPROXY_n_MODE to http to confirm that. To keep gRPC or TLS "
+                 "between apps, replace the label with a 'host' and 'protocol': 'tcp' in "
+                 "'expose'.";
+}
+
+struct port_search {
+    const struct mu_app *app;
+    size_t index;
+    bool was_http;
+};
+
+static void on_stored_port(void *arg, const void *row)
+{
+    struct port_search *s = arg;
+    const struct mu_app *stored = ((const struct mu_app_row *)row)->app;
+    int old = plug_port_in_version(s->app, s->index, stored);
+    s->was_http = old >= 0 && plug_port_protocol(stored, (size_t)old) != PLUG_TCP;
+}
+
+static void note_new_host(const struct mu_core *core,
+                          const struct mu_app *app,
+                          struct mrt_notes *notes)
+{
+    for (size_t i = 0; i < plug_port_count(app); i++) {
+        const char *member, *why = host_warning(app, i, &member);
+        if (why == NULL) {
+            continue;
+        }
+        struct port_search s = {.app = app, .index = i};
+        /* If this query fails, so does the command. */
+        (void)core->query(core, app->pod != NULL ? MU_Q_PODS : MU_Q_APPS, app->id,
+                          on_stored_port, &s);
+        if (s.was_http) {
+            continue;
+        }
+        bool has_services = true;
+        (void)core->query(core, MU_Q_FLAGS, NULL, find_services, &has_services);
+        if (has_services) {
+            mrt_notes_add(notes, MRT_STORED, app->id, member, why);
+        }
+        return;
+    }
+}
+
+void mrt_note_new_hosts(const struct mu_core *core,
+                        const struct mu_command_request *cmd,
+                        struct mrt_notes *notes)
+{
+    for (size_t i = 0; i < cmd->app_count; i++) {
+        note_new_host(core, cmd->apps[i], notes);
     }
 }
 

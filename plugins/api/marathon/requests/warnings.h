@@ -12,8 +12,9 @@ void mrt_note_warnings(const struct mu_core *core,
                        const struct mu_app *const *apps,
                        size_t count,
                        struct mrt_notes *notes);
-/* Warn of each public port that a new host name turns into HTTP. This compares with the
- * stored definitions, so call it before the command is submitted. */
+/* Warn of ports that are HTTP only because of a host name, unless they are HTTP already.
+ * This compares with the stored definitions, so call it before the command is submitted.
+ */
 void mrt_note_new_hosts(const struct mu_core *core,
                         const struct mu_command_request *cmd,
                         struct mrt_notes *notes);
