@@ -334,28 +334,61 @@ static void snapshot_contains_the_changes_between_its_steps(void **state)
     kit_release(&k);
 }
 
-/* Two snapshots of one position have other parts if values were chosen while the first
- * was made. Here the mixed parts would lack the key k1. */
+/* Replica 2 has two parts of a snapshot, and asks for the third. A value was chosen while
+ * the snapshot was made, so a second snapshot of that position has other parts. */
+static void begin_a_transfer(struct kit *k, struct paxos_message *out_next)
+{
+    far_behind(k);
+    kit_append_bytes(k, 0, "k8", BIG);
+    k->nodes[0].holds_work = true;
+    kit_drop(k, 0, 2, PAXOS_MSG_WRITE);
+    kit_hold(k, 0, 2, PAXOS_MSG_SNAPSHOT);
+    kit_connect(k, 0, 2);
+    kit_pass(k, 2500);
+    kit_append_bytes(k, 0, "k0", BIG);
+    kit_run(k);
+    k->nodes[0].holds_work = false;
+    for (int part = 0; part < 2; part++) {
+        kit_run(k);
+        assert_true(kit_deliver(k, 0, 2, PAXOS_MSG_SNAPSHOT));
+    }
+    assert_true(kit_take(k, 2, 0, PAXOS_MSG_FETCH, out_next));
+}
+
+/* Receivers of version 0.1.0 ignore the id of a snapshot. */
+static void a_snapshot_stays_while_a_new_one_would_have_its_position(void **state)
+{
+    (void)state;
+    struct kit k;
+    struct paxos_message next;
+    begin_a_transfer(&k, &next);
+    const struct paxos *sender = k.nodes[0].p;
+    uint64_t id = sender->out.id;
+    k.nodes[2].p->tick_ms = UINT64_MAX;
+    kit_pass(&k, 32000);
+    kit_say(&k, 1, 0,
+            &(struct paxos_message){.type = PAXOS_MSG_FETCH,
+                                    .position = sender->committed + 1,
+                                    .committed = 1});
+    kit_run(&k);
+    assert_int_equal(sender->out.position, next.committed);
+    assert_int_equal(sender->out.id, id);
+    kit_append(&k, 0, "k1", "later");
+    kit_pass(&k, 32000);
+    assert_int_equal(sender->out.position, 0);
+    paxos_message_release(&next);
+    kit_release(&k);
+}
+
+/* Here the mixed parts would lack the key k1. */
 static void parts_of_two_snapshots_of_one_position_are_not_mixed(void **state)
 {
     (void)state;
     struct kit k;
     struct paxos_message next;
-    far_behind(&k);
-    kit_append_bytes(&k, 0, "k8", BIG);
-    k.nodes[0].holds_work = true;
-    kit_drop(&k, 0, 2, PAXOS_MSG_WRITE);
-    kit_hold(&k, 0, 2, PAXOS_MSG_SNAPSHOT);
-    kit_connect(&k, 0, 2);
-    kit_pass(&k, 2500);
-    kit_append_bytes(&k, 0, "k0", BIG);
-    kit_run(&k);
-    k.nodes[0].holds_work = false;
-    for (int part = 0; part < 2; part++) {
-        kit_run(&k);
-        assert_true(kit_deliver(&k, 0, 2, PAXOS_MSG_SNAPSHOT));
-    }
-    assert_true(kit_take(&k, 2, 0, PAXOS_MSG_FETCH, &next));
+    begin_a_transfer(&k, &next);
+    /* The sender loses its snapshot, as it does when it restarts. */
+    k.nodes[0].p->out.began_at = k.nodes[0].p->out.position;
     /* Replica 2 is suspended until the sender has freed the snapshot and made another. */
     uint64_t tick_ms = k.nodes[2].p->tick_ms;
     k.nodes[2].p->tick_ms = UINT64_MAX;
@@ -424,6 +457,7 @@ int main(void)
         cmocka_unit_test(replica_stops_if_its_disk_cannot_store_a_received_map),
         cmocka_unit_test(snapshot_contains_the_changes_between_its_steps),
         cmocka_unit_test(parts_of_two_snapshots_of_one_position_are_not_mixed),
+        cmocka_unit_test(a_snapshot_stays_while_a_new_one_would_have_its_position),
         cmocka_unit_test(snapshot_for_another_replica_ends_when_the_map_is_replaced),
         cmocka_unit_test(leader_that_is_far_behind_gets_the_map_first),
     };

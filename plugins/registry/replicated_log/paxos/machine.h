@@ -242,6 +242,7 @@ struct paxos {
     struct {
         uint64_t position, used_ms; /* position 0: there is no complete snapshot */
         uint64_t id;                /* see PAXOS_MSG_SNAPSHOT */
+        uint64_t began_at;          /* the position at which the copy began */
         struct paxos_members members;
         struct paxos_snapshot snapshot;
     } out;

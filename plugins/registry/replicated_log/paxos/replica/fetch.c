@@ -159,6 +159,14 @@ void serve_go_on(struct paxos *p)
     }
 }
 
+/* Would a new snapshot have the same position as this one, but other parts? A receiver of
+ * version 0.1.0 knows a snapshot only by its position, and could mix the two. */
+static bool is_irreplaceable(const struct paxos *p)
+{
+    return p->out.position != 0 && p->out.position == p->committed &&
+           p->out.began_at != p->out.position;
+}
+
 /* Answer with one part of a snapshot. m->position is the first position that the receiver
  * does not have. m->committed and m->part identify the snapshot and the part that the
  * receiver asks for. m->committed 0 asks for a new snapshot.
@@ -178,13 +186,15 @@ static void serve_part(struct paxos *p, uint64_t to, const struct paxos_message 
         send_part(p, peer, m->part);
         return;
     }
-    if (p->out.position >= m->position && p->out.position + 1 >= p->kept.first) {
+    if (is_irreplaceable(p) ||
+        (p->out.position >= m->position && p->out.position + 1 >= p->kept.first)) {
         send_part(p, peer, 0);
         return;
     }
     peer->awaits_snapshot = true;
     if (p->out.snapshot.copy == NULL) {
         p->out.position = 0;
+        p->out.began_at = p->committed;
         snapshot_begin(p, &p->out.snapshot);
         serve_go_on(p);
     }
@@ -208,7 +218,8 @@ void serve_on_fetch(struct paxos *p, uint64_t from, const struct paxos_message *
 
 void serve_tick(struct paxos *p)
 {
-    if (p->out.position != 0 && p->now_ms - p->out.used_ms > OUT_IDLE_MS) {
+    if (p->out.position != 0 && p->now_ms - p->out.used_ms > OUT_IDLE_MS &&
+        !is_irreplaceable(p)) {
         snapshot_drop(p, &p->out.snapshot);
         p->out.position = 0;
     }
