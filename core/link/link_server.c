@@ -210,7 +210,7 @@ enum {
 static void
 hold(struct link_queue *q, struct mu_http_exchange *x, const struct mu_http_request *req);
 static struct waiting *take(struct link_queue *q);
-static void invite(struct link_server *s);
+static bool invite(struct link_server *s);
 
 /* The estimated size of the report that req announces or contains. 0: req does not say.
  */
@@ -231,10 +231,11 @@ static void on_doubt(void *arg)
     struct link_server *s = arg;
     s->doubt = NULL;
     s->invited_bytes /= 2;
-    invite(s);
+    s->events->queue(s->arg, invite(s));
 }
 
-static void invite(struct link_server *s)
+/* Returns true if agents still wait, or are expected. */
+static bool invite(struct link_server *s)
 {
     struct waiting *w;
     while (s->opening.waiting_bytes + s->invited_bytes < INVITED_BYTES &&
@@ -244,9 +245,11 @@ static void invite(struct link_server *s)
         s->host->http_reply(w->x, 204, NULL, 0, NULL, 0);
         free(w);
     }
-    if (s->doubt == NULL && s->invited_bytes + s->knocks.waiting_bytes > 0) {
+    size_t bytes = s->invited_bytes + s->knocks.waiting_bytes + s->opening.waiting_bytes;
+    if (s->doubt == NULL && bytes > 0) {
         s->doubt = s->host->timer_start(s->host, DOUBT_MS, on_doubt, s);
     }
+    return bytes > 0;
 }
 
 void link_server_pause(struct link_server *s, bool is_paused)

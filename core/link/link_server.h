@@ -30,6 +30,9 @@ struct link_server_events {
     void (*message)(void *arg, uint64_t link, const struct mu_msg *msg);
     /* The agent has disconnected. Not called after link_server_close. */
     void (*closed)(void *arg, uint64_t link);
+    /* Do agents wait with a knock or a report, or does the server expect a report? The
+     * call comes every 250 ms while that is so, and once afterwards. */
+    void (*queue)(void *arg, bool has_queue);
 };
 
 struct link_server *link_server_create(const struct mu_host *host,

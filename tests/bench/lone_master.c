@@ -139,11 +139,17 @@ void lone_master_kill(struct lone_master *m, uint64_t number)
     mu_msg_release(&msg);
 }
 
+static void on_queue(void *arg, bool has_queue)
+{
+    (void)arg, (void)has_queue;
+}
+
 void lone_master_open(struct lone_master *m,
                       void (*on_status)(void *arg, const struct mu_task_status *s),
                       void *arg)
 {
-    static const struct link_server_events events = {on_gate, on_message, on_closed};
+    static const struct link_server_events events = {on_gate, on_message, on_closed,
+                                                     on_queue};
     const struct rt_host_config config = {.loop = &m->loop, .log_fd = STDERR_FILENO};
     struct rt_host *rt;
     struct mu_error err;

@@ -164,6 +164,7 @@ static bool has_apps(struct sim *s)
 static void strike(struct sim *s, const struct definitions *d, const struct store *copies)
 {
     const struct census before = count(s);
+    s->has_had_disaster = true;
     sim_note(s, "disaster: the registries are %s", copies != NULL ? "older" : "lost");
     for (size_t k = 0; k < s->master_count; k++) {
         sim_master_crash(s, k);

@@ -191,9 +191,17 @@ static void on_closed(void *arg, uint64_t link)
     sim_master_link_closed(m->sim, m->index, FIRST_LINK + link);
 }
 
+static void on_queue(void *arg, bool has_queue)
+{
+    const struct linked_master *m = arg;
+    struct master_event ev = {.type = MASTER_EV_QUEUE, .has_queue = has_queue};
+    sim_master_step(m->sim, m->index, &ev);
+}
+
 void sim_link_start_master(struct sim *s, size_t k)
 {
-    static const struct link_server_events events = {gate, on_master_message, on_closed};
+    static const struct link_server_events events = {gate, on_master_message, on_closed,
+                                                     on_queue};
     struct linked_master *m = &s->links->masters[k];
     m->server = link_server_create(&s->wire->masters[k].host, &events, m);
     m->paused_until_ms = 0;
@@ -234,9 +242,7 @@ void sim_link_opened(struct sim *s, size_t k)
     if (s->links == NULL) {
         return;
     }
-    /* After a disaster, launches wait only while an agent reports every 5 s. A real crowd
-     * does that, but this one sends no reports. */
-    uint64_t most = sim_chance(s, 400000) ? 120 : 4;
+    uint64_t most = mu_prng_chance(&s->prng, 400000) ? 120 : 4;
     for (uint64_t n = sim_rand(s, 0, most); n > 0; n--) {
         wire_crowd_knock(s->wire, k);
     }

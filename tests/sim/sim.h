@@ -314,7 +314,7 @@ struct sim {
     struct mu_now now;
     struct mu_heap heap;
     uint64_t hash, events;
-    bool trace, faults_over, failed;
+    bool trace, faults_over, has_had_disaster, failed;
     char failure[512];
     struct faults faults;
     FILE *golden; /* gets a copy of the trace; may be NULL */

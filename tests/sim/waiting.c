@@ -208,7 +208,7 @@ static void take_wish(void *arg, const void *data)
     const struct mu_queue_row *row = data;
     const char *id = row->app->id;
     /* After a disaster (disaster.c), launches wait for the other agents. */
-    bool is_held = row->waiting_for != NULL &&
+    bool is_held = w->s->has_had_disaster && row->waiting_for != NULL &&
                    strstr(row->waiting_for, "which the registry lacks") != NULL;
     if (row->delay_left_ms > 0 || is_held || !is_asked_for(w, id) ||
         sim_is_moving(w->s, w->leader, id)) {

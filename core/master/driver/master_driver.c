@@ -468,8 +468,13 @@ static void on_link_closed(void *arg, uint64_t link)
     step(r, &ev);
 }
 
+static void on_link_queue(void *arg, bool has_queue)
+{
+    step(arg, &(struct master_event){.type = MASTER_EV_QUEUE, .has_queue = has_queue});
+}
+
 static const struct link_server_events link_events = {gate, on_link_message,
-                                                      on_link_closed};
+                                                      on_link_closed, on_link_queue};
 
 /* ---- struct mu_master, for the transports of plugins ---- */
 

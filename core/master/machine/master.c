@@ -16,6 +16,7 @@
 #include "master/machine/agents/drain.h"
 #include "master/machine/agents/leaving.h"
 #include "master/machine/agents/old_records.h"
+#include "master/machine/agents/reports.h"
 #include "master/machine/agents/timeouts.h"
 #include "master/machine/agents/unreachable.h"
 #include "master/machine/frameworks/frameworks.h"
@@ -231,6 +232,11 @@ static void dispatch(struct master *m, const struct master_event *ev)
     case MASTER_EV_ORDER:
         master_on_order(m, ev->token, ev->order);
         break;
+    case MASTER_EV_QUEUE:
+        if (m->mode == MASTER_LEADING) {
+            master_note_queue(m, ev->has_queue);
+        }
+        break;
     }
 }
 
@@ -268,6 +274,7 @@ void master_step(struct master *m,
         /* The consequences of the event follow, always in this order. */
         master_orders_settle(m);
         master_missing_agents_settle(m);
+        master_report_queue(m);
         master_frameworks_settle(m);
         master_drains_settle(m);
         master_agents_recount(m);

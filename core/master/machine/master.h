@@ -151,6 +151,7 @@ enum master_event_type {
     MASTER_EV_LINK_CLOSED, /* link */
     /* token (chosen by the driver), order (borrowed): an operator asks for a change. */
     MASTER_EV_ORDER,
+    MASTER_EV_QUEUE, /* has_queue: see `queue` in link/link_server.h */
 };
 struct master_event {
     uint32_t type;
@@ -159,6 +160,7 @@ struct master_event {
     int status;
     const char *text;
     bool is_restored; /* the entries come from a backup */
+    bool has_queue;
     const struct mu_member *leader;
     const struct master_record *record;
     const struct mu_msg *msg;

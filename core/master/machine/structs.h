@@ -390,6 +390,10 @@ struct leadership {
         bool is_over, is_held, has_changed;
         struct master_timer timer;
     } failover;
+    struct { /* agents that wait to report: timeouts.h and reports.h */
+        uint64_t patient_until_ms;
+        bool exists, is_reported;
+    } queue;
     struct { /* unreachable_queue.h */
         struct mu_list agents;
         uint64_t next_us; /* monotonic: the next agent is marked at this time or later */

@@ -64,13 +64,24 @@ static void call(struct kit *k, uint64_t link, uint32_t type, const char *task)
     kit_message(k, link, &msg);
 }
 
+static const struct mu_msg *first_report(const struct kit *k, uint64_t link)
+{
+    const struct mu_msg *m;
+    size_t n = 0;
+    do {
+        m = kit_find(k, link, MU_MSG_AGENT_REPORT, n++);
+        assert_non_null(m);
+    } while (m->agent == NULL);
+    return m;
+}
+
 static void the_heir_gets_only_the_tasks_of_the_lost_app_scheduler(void **state)
 {
     (void)state;
     struct kit k;
     struct scene s = begin(&k);
     assert_non_null(kit_status(&k, s.framework, "ours"));
-    assert_true(kit_expect(&k, s.framework, MU_MSG_AGENT_REPORT)->is_unlisted);
+    assert_true(first_report(&k, s.framework)->is_unlisted);
     kit_simple(&k, s.framework, MU_MSG_RECONCILE);
     assert_int_equal(kit_count(&k, s.framework, MU_MSG_UPDATE), 2);
     call(&k, s.framework, MU_MSG_DESCRIBE, "");
@@ -127,9 +138,47 @@ static void a_private_registry_misses_agents_only_beside_a_new_framework(void **
         kit_lead(&k);
         uint64_t own = subscribe_own(&k, is_new == 1 ? "" : "old");
         (void)return_agent(&k);
-        assert_int_equal(kit_expect(&k, own, MU_MSG_AGENT_REPORT)->is_unlisted, is_new);
+        assert_int_equal(first_report(&k, own)->is_unlisted, is_new);
         kit_destroy(&k);
     }
+}
+
+/* The reports without an agent since the last call: '+' if agents wait, '-' if not. */
+static void assert_queue_reports(struct kit *k, const char *wanted)
+{
+    MU_AUTO_BUF(told, 64);
+    for (size_t i = 0; i < k->sent.count; i++) {
+        const struct mu_msg *m = &k->sent.v[i].msg;
+        if (m->type == MU_MSG_AGENT_REPORT && m->agent == NULL) {
+            (void)mu_buf_puts(&told, m->is_unlisted ? "+" : "-");
+        }
+    }
+    assert_string_equal(mu_buf_str(&told), wanted);
+    kit_forget(k);
+}
+
+static void the_scheduler_learns_that_agents_wait_to_be_taken_back(void **state)
+{
+    (void)state;
+    struct master_event queue = {.type = MASTER_EV_QUEUE, .has_queue = true};
+    struct kit k;
+    kit_create(&k, NULL);
+    kit_lead(&k);
+    kit_step(&k, &queue);
+    for (size_t i = 0; i < 2; i++) {
+        (void)subscribe_own(&k, "old");
+        kit_step(&k, &queue);
+        assert_queue_reports(&k, "+");
+    }
+    /* The last agent has left the queue, but the registry is slow to store it. */
+    k.hold_commits = true;
+    (void)kit_reregister(&k, AGENT, "host1");
+    queue.has_queue = false;
+    kit_step(&k, &queue);
+    assert_queue_reports(&k, "");
+    kit_commit(&k, 0);
+    assert_queue_reports(&k, "-");
+    kit_destroy(&k);
 }
 
 static size_t count_all_back(const struct kit *k)
@@ -286,6 +335,7 @@ int main(void)
         cmocka_unit_test(the_heir_gets_only_the_tasks_of_the_lost_app_scheduler),
         cmocka_unit_test(a_scheduler_that_subscribes_after_the_agent_gets_the_ids),
         cmocka_unit_test(the_scheduler_learns_when_all_agents_are_back),
+        cmocka_unit_test(the_scheduler_learns_that_agents_wait_to_be_taken_back),
         cmocka_unit_test(the_agent_gets_the_heirs_calls_with_the_old_id),
         cmocka_unit_test(another_framework_of_the_process_inherits_nothing),
         cmocka_unit_test(another_framework_of_the_process_must_ask_for_gpus),

@@ -234,6 +234,33 @@ static void missing_agents_become_unreachable_after_the_reregister_timeout(void 
     kit_destroy(&k);
 }
 
+static void let_agents_queue(struct kit *k, uint64_t ms)
+{
+    for (uint64_t end_ms = k->now.mono_ms + ms; k->now.mono_ms < end_ms;) {
+        kit_step(k, &(struct master_event){.type = MASTER_EV_QUEUE, .has_queue = true});
+        kit_wait(k, 1000);
+    }
+}
+
+static void no_agent_becomes_unreachable_while_agents_wait_to_report(void **state)
+{
+    (void)state;
+    for (size_t never_ends = 0; never_ends < 2; never_ends++) {
+        struct kit k;
+        lead_with(&k, NULL, 1);
+        let_agents_queue(&k, 19 * MINUTE);
+        assert_int_equal(kit_record_state(&k, S(0)), MASTER_AGENT_ADMITTED);
+        if (never_ends == 1) {
+            let_agents_queue(&k, MINUTE + 10000);
+        } else {
+            kit_step(&k, &(struct master_event){.type = MASTER_EV_QUEUE});
+            kit_wait(&k, 10000);
+        }
+        assert_int_equal(kit_record_state(&k, S(0)), MASTER_AGENT_UNREACHABLE);
+        kit_destroy(&k);
+    }
+}
+
 static void one_agent_a_minute(struct master_config *cfg)
 {
     cfg->agent_removal_permits = 2;
@@ -678,6 +705,7 @@ int main(void)
             unknown_agent_that_connects_twice_is_admitted_with_its_latest_info),
         cmocka_unit_test(answer_to_a_registration_contains_the_epoch_of_the_leader),
         cmocka_unit_test(missing_agents_become_unreachable_after_the_reregister_timeout),
+        cmocka_unit_test(no_agent_becomes_unreachable_while_agents_wait_to_report),
         cmocka_unit_test(agent_removals_obey_the_rate_limit),
         cmocka_unit_test(return_in_time_cancels_a_scheduled_removal),
         cmocka_unit_test(removal_rate_limit_also_applies_to_agents_that_miss_pings),

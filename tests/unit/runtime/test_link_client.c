@@ -396,7 +396,7 @@ struct door {
     mu_cb doubt;
     void *doubt_arg;
     const struct mu_http_request *last;
-    bool was_asked;
+    bool was_asked, has_queue;
     struct guest guests[3];
 };
 
@@ -435,6 +435,11 @@ static void on_guest_gone(void *arg, uint64_t link)
     (void)arg, (void)link;
 }
 
+static void on_queue(void *arg, bool has_queue)
+{
+    ((struct door *)arg)->has_queue = has_queue;
+}
+
 static void on_invited(void *arg, uint64_t link)
 {
     struct guest *g = arg;
@@ -451,7 +456,8 @@ static void on_guest_down(void *arg, uint64_t link, const char *why)
 static void the_leader_invites_an_agent_when_it_has_room_for_the_report(void **state)
 {
     (void)state;
-    static const struct link_server_events of_door = {let_in, on_report, on_guest_gone};
+    static const struct link_server_events of_door = {let_in, on_report, on_guest_gone,
+                                                      on_queue};
     static const struct link_client_events of_guest = {on_invited, on_guest_down,
                                                        on_message};
     struct door d = {.th = test_host_open()};
@@ -486,8 +492,13 @@ static void the_leader_invites_an_agent_when_it_has_room_for_the_report(void **s
     d.doubt(d.doubt_arg);
     test_host_turn(d.th, 10);
     assert_false(g[2].is_invited);
+    assert_true(d.has_queue);
     link_server_pause(server, false);
     assert_true(test_host_run_until(d.th, &g[2].is_invited, TEST_LIMIT_MS));
+    for (size_t i = 0; i < 32; i++) { /* the expectation of two reports fades */
+        d.doubt(d.doubt_arg);
+    }
+    assert_false(d.has_queue);
     for (size_t i = 0; i < 3; i++) {
         bool stopped = false;
         link_client_stop(g[i].client, set_flag, &stopped);

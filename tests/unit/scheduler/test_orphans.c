@@ -185,6 +185,55 @@ static void agents_may_come_back_one_by_one_after_the_import(void **state)
     world_close(&w);
 }
 
+static void tell_queue(struct world *w, bool has_queue)
+{
+    struct mu_msg m;
+    mu_msg_init(&m, MU_MSG_AGENT_REPORT);
+    m.is_unlisted = has_queue;
+    MU_VEC_PUSH(&w->inbox, m);
+    world_run(w);
+}
+
+static void launches_wait_as_long_as_agents_wait_for_the_master(void **state)
+{
+    WORLD(w);
+    put_on_second(&w, web(2));
+    put_on_second(&w, resident_app(1));
+    stay_away(&w, 1);
+    define_all(&w);
+    stay_away(&w, 0);
+    replace_registry(&w, NULL);
+    define_all(&w);
+    tell_queue(&w, true);
+    come_back(&w, 0);
+    world_advance(&w, 2 * MINUTE_MS);
+    assert_non_null(
+        strstr(view_queue(&w, "/shop/web").waiting_for, "agents that wait for it"));
+    tell_queue(&w, false);
+    world_advance(&w, ORPHANS_WAIT_MS - 1000);
+    come_back(&w, 1);
+    assert_all_adopted(&w);
+    world_close(&w);
+}
+
+static void a_queue_of_agents_holds_launches_only_after_a_loss(void **state)
+{
+    WORLD(w);
+    tell_queue(&w, true);
+    put_ok(&w, web(1));
+    world_advance(&w, 1000);
+    assert_int_equal(w.launched, 1);
+    replace_registry(&w, NULL);
+    tell_queue(&w, true);
+    put_ok(&w, web(2));
+    world_advance(&w, MINUTE_MS);
+    assert_int_equal(w.launched, 0);
+    tell_queue(&w, false);
+    world_advance(&w, ORPHANS_WAIT_MS + 1000);
+    assert_int_equal(w.launched, 1);
+    world_close(&w);
+}
+
 static void the_next_leader_waits_too_while_there_are_orphans(void **state)
 {
     WORLD(w);
@@ -611,6 +660,35 @@ static void an_older_copy_adopts_or_lists_what_is_newer(void **state)
     world_close(&w);
 }
 
+static void a_task_that_has_ended_since_the_copy_makes_launches_wait(void **state)
+{
+    for (size_t is_pod = 0; is_pod < 2; is_pod++) {
+        WORLD(w);
+        struct mu_omap copy = {0};
+        const char *id = is_pod == 1 ? "/pod" : "/shop/web";
+        stay_away(&w, 1);
+        put_ok(&w, is_pod == 1 ? pod("serve") : web(1));
+        world_copy_records(&copy, &w.records);
+        /* The successor starts on agent 1, which returns late. */
+        w.offer_nothing = true;
+        fake_update(&w, fake_nth(&w, id, 0), MU_TASK_FAILED);
+        world_advance(&w, MINUTE_MS);
+        w.offer_nothing = false;
+        stay_away(&w, 0);
+        come_back(&w, 1);
+        world_advance(&w, MINUTE_MS);
+        come_back(&w, 0);
+        stay_away(&w, 1);
+        restore(&w, &copy);
+        world_advance(&w, ORPHANS_WAIT_MS - 1000);
+        come_back(&w, 1);
+        world_advance(&w, LONG_MS);
+        assert_int_equal(w.launched, 0);
+        assert_int_equal(orphans(&w), 0);
+        world_close(&w);
+    }
+}
+
 static void a_volume_that_was_deleted_since_the_copy_asks_for_a_decision(void **state)
 {
     WORLD(w);
@@ -857,6 +935,8 @@ int main(void)
         cmocka_unit_test(a_task_that_is_reported_with_the_hash_of_its_file_is_adopted),
         cmocka_unit_test(orphans_are_listed_until_their_apps_are_defined),
         cmocka_unit_test(agents_may_come_back_one_by_one_after_the_import),
+        cmocka_unit_test(launches_wait_as_long_as_agents_wait_for_the_master),
+        cmocka_unit_test(a_queue_of_agents_holds_launches_only_after_a_loss),
         cmocka_unit_test(the_adoption_survives_a_crash_at_every_commit),
         cmocka_unit_test(a_task_that_differs_is_replaced_by_a_deployment),
         cmocka_unit_test(a_task_is_replaced_only_for_another_stored_value),
@@ -869,6 +949,7 @@ int main(void)
         cmocka_unit_test(volumes_of_other_schedulers_are_not_orphans),
         cmocka_unit_test(an_adopted_task_leaves_a_drained_agent),
         cmocka_unit_test(an_older_copy_adopts_or_lists_what_is_newer),
+        cmocka_unit_test(a_task_that_has_ended_since_the_copy_makes_launches_wait),
         cmocka_unit_test(a_volume_that_was_deleted_since_the_copy_asks_for_a_decision),
         cmocka_unit_test(a_volume_that_was_replaced_since_the_copy_is_forgotten),
         cmocka_unit_test(data_that_is_newer_than_the_copy_is_kept),

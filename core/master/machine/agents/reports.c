@@ -134,6 +134,18 @@ void master_report_release(struct master *m, struct master_agent *a)
     report(m, a, false);
 }
 
+void master_report_queue(struct master *m)
+{
+    struct leadership *l = m->leadership;
+    bool waits = l->queue.exists || l->agents_in[AGENT_READMITTING] > 0;
+    if (own_link(m) != 0 && waits != l->queue.is_reported) {
+        struct mu_msg msg;
+        mu_msg_init(&msg, MU_MSG_AGENT_REPORT);
+        msg.is_unlisted = l->queue.is_reported = waits;
+        master_send(m, own_link(m), &msg);
+    }
+}
+
 /* The scheduler has missed the updates that followed the agent's re-registration, so this
  * report names the tasks too. */
 static void report_late(struct master *m, const struct master_agent *a)
@@ -159,6 +171,7 @@ void master_report_on_connect(struct master *m, const struct master_framework *f
     if (own_link(m) == 0 || (!is_own && !is_other_apps)) {
         return;
     }
+    m->leadership->queue.is_reported = m->leadership->queue.is_reported && !is_own;
     mu_map_foreach (e, &m->leadership->agents) {
         const struct master_agent *a = e->value;
         if (master_agent_is_registered(a) && is_own) {

@@ -6,7 +6,7 @@
  *
  * - AGENT_REPORT: agent, is_unlisted, frameworks (the other frameworks that the labels of
  *   its reservations name), task_ids (the scheduler's live tasks, unless UPDATE has named
- *   them).
+ *   them). Without an agent, is_unlisted says whether agents wait to be taken back.
  * - DESCRIBE: agent_id.
  * - DESCRIPTIONS, the answer: agent_id, agent (NULL if it is unknown), records (the
  *   scheduler's live tasks on the agent).
@@ -24,6 +24,8 @@ void master_report_agent(struct master *m, struct master_agent *a, bool is_unlis
 void master_report_host(struct master *m, const struct master_agent *a);
 /* Some of a's reservations have been released. */
 void master_report_release(struct master *m, struct master_agent *a);
+/* Part of each step: report that agents have begun or ceased to wait. */
+void master_report_queue(struct master *m);
 /* f has subscribed. */
 void master_report_on_connect(struct master *m, const struct master_framework *f);
 void master_on_describe(struct master *m,

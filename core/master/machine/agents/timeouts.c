@@ -92,6 +92,19 @@ void master_agent_expire(struct master *m, struct master_agent *a)
 /* ---- after a failover ---- */
 
 #define PPM 1000000u
+#define KNOCK_AGAIN_MS 5000u /* the longest pause between two knocks of an agent */
+/* A queue counts only so much longer, because an agent can knock in vain for ever. */
+#define QUEUE_MAX_MS 600000u
+
+void master_note_queue(struct master *m, bool has_queue)
+{
+    struct leadership *l = m->leadership;
+    l->queue.exists = has_queue && m->now.mono_ms - l->began_mono_ms <
+                                       m->cfg.agent_reregister_timeout_ms + QUEUE_MAX_MS;
+    if (l->queue.exists) {
+        l->queue.patient_until_ms = m->now.mono_ms + KNOCK_AGAIN_MS;
+    }
+}
 
 /* True if more agents are missing than --recovery_agent_removal_limit allows. */
 static bool too_many(const struct master *m)
@@ -118,6 +131,12 @@ void master_missing_agents_decide(struct master *m)
 {
     struct leadership *l = m->leadership;
     uint32_t missing = l->agents_in[AGENT_RECOVERED];
+    if (m->now.mono_ms < l->queue.patient_until_ms) {
+        master_log(m, MU_INFO,
+                   "agents wait to report, so none is marked unreachable yet");
+        master_timer_set(m, &l->failover.timer, TIMER_MISSING_AGENTS, KNOCK_AGAIN_MS);
+        return;
+    }
     l->failover.is_over = true;
     if (missing == 0) {
         return;

@@ -32,6 +32,8 @@ void master_agent_expire(struct master *m, struct master_agent *a);
  * the agents are alive. So the master marks no agent unreachable until enough have come
  * back, or until an operator restarts the masters with a higher limit. */
 
+/* MASTER_EV_QUEUE. A missing agent may be in the queue, so its time is prolonged. */
+void master_note_queue(struct master *m, bool has_queue);
 /* TIMER_MISSING_AGENTS: the time to come back is over. */
 void master_missing_agents_decide(struct master *m);
 /* Part of each step: if the master has held back because too many agents were missing,

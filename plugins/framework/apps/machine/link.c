@@ -165,7 +165,8 @@ void link_on_subscribed(struct scheduler *s, const struct mu_msg *m)
     mu_omap_foreach (e, &s->with_tasks) {
         resume_app(s, e->value);
     }
-    orphans_forget_all(s); /* the master reports them again */
+    orphans_forget_all(s); /* the master reports them again, and the queue too */
+    s->orphans.has_queue = false;
     /* The master's answers about tasks may have been lost when the previous link
      * broke. */
     homes_suspect_tasks(s, NULL);

@@ -406,5 +406,6 @@ void orphans_clear(struct scheduler *s)
     timer_set(s, &s->orphans.wait_timer, MU_NEVER_MS);
     timer_set(s, &s->orphans.redeploy_timer, MU_NEVER_MS);
     s->orphans.returned_ms = 0;
+    s->orphans.is_prolonged = false;
     s->orphans.may_redeploy = s->orphans.has_held_back = s->orphans.is_marked = false;
 }

@@ -71,6 +71,8 @@ struct orphans {
     uint64_t returned_ms;
     struct mu_omap outdated; /* ids of apps that have adopted outdated tasks */
     bool may_redeploy;
+    bool has_queue;     /* the master says that agents wait to be taken back */
+    bool is_prolonged;  /* the time of the wait does not run */
     bool is_marked;     /* the registry has the record "orphans", or is storing it */
     bool has_held_back; /* offers were declined while hosts were asked */
     struct sched_timer wait_timer, redeploy_timer;

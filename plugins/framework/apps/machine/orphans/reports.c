@@ -292,6 +292,8 @@ void orphans_on_message(struct scheduler *s, const struct mu_msg *m)
 {
     if (m->type == MU_MSG_DESCRIPTIONS) {
         on_descriptions(s, m);
+    } else if (m->agent == NULL) {
+        s->orphans.has_queue = m->is_unlisted;
     } else {
         on_report(s, m);
     }

@@ -9,7 +9,8 @@
 
 static uint64_t left_ms(const struct scheduler *s, uint64_t wait_ms, uint64_t now_ms)
 {
-    uint64_t end_ms = later_ms(s->orphans.returned_ms, wait_ms);
+    uint64_t end_ms =
+        later_ms(s->orphans.is_prolonged ? now_ms : s->orphans.returned_ms, wait_ms);
     return s->orphans.returned_ms != 0 && end_ms > now_ms ? end_ms - now_ms : 0;
 }
 
@@ -17,8 +18,9 @@ static void set_timer(struct scheduler *s)
 {
     uint64_t left = left_ms(s, ORPHANS_WAIT_MS, s->now.mono_ms);
     left = left > 0 ? left : left_ms(s, ORPHANS_WAIT_FOR_VOLUMES_MS, s->now.mono_ms);
+    bool runs = left > 0 && !s->orphans.is_prolonged;
     timer_set(s, &s->orphans.wait_timer,
-              left > 0 ? later_ms(s->now.mono_ms, left) : MU_NEVER_MS);
+              runs ? later_ms(s->now.mono_ms, left) : MU_NEVER_MS);
 }
 
 void orphans_note_return(struct scheduler *s)
@@ -45,8 +47,20 @@ bool orphans_hold_launches(struct scheduler *s)
     return s->orphans.asked > 0 || left_ms(s, ORPHANS_WAIT_MS, s->now.mono_ms) > 0;
 }
 
+static void prolong(struct scheduler *s)
+{
+    bool is = (s->orphans.has_queue || s->link != LINK_SUBSCRIBED) &&
+              left_ms(s, ORPHANS_WAIT_FOR_VOLUMES_MS, s->now.mono_ms) > 0;
+    if (is != s->orphans.is_prolonged) {
+        s->orphans.is_prolonged = is;
+        s->orphans.returned_ms = s->now.mono_ms != 0 ? s->now.mono_ms : 1;
+        set_timer(s);
+    }
+}
+
 void orphans_wait_settle(struct scheduler *s)
 {
+    prolong(s);
     bool is_marked =
         s->orphans.by_id.count > 0 || left_ms(s, ORPHANS_WAIT_MS, s->now.mono_ms) > 0;
     if (is_marked != s->orphans.is_marked) {
@@ -109,6 +123,10 @@ bool orphans_put_wait(const struct scheduler *s,
                             "its data ('muster "
                             "orphan list' says why the app has not adopted it)",
                             o->id, orphan_host_name(o->host));
+    } else if (s->orphans.is_prolonged) {
+        (void)mu_buf_puts(out, "the app waits for agents that may have instances which "
+                               "the registry lacks, until the master has taken back all "
+                               "agents that wait for it");
     } else if (left > 0) {
         (void)mu_buf_printf(
             out,

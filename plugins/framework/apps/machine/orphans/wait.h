@@ -1,9 +1,14 @@
 /* Holds launches back while an orphan may make them needless.
  *
  * Nobody knows how many agents are still to come back, or what they hold. The scheduler
- * takes each unlisted agent and each new orphan as a sign that more will follow, and
- * waits a little. It waits longer before it creates an empty volume, because it can take
- * back a needless task but not the data that the task has written.
+ * takes each unlisted agent, each new orphan and each task that has ended unnoticed as a
+ * sign that more will follow, and waits a little. It waits longer before it creates an
+ * empty volume, because it can take back a needless task but not the data that the task
+ * has written.
+ *
+ * The time of that wait does not run while agents wait for the master, or while the
+ * scheduler cannot hear of them. Such a queue alone begins no wait, because each failover
+ * of a large cluster has one.
  *
  * A leader may end before its orphans are adopted, and the first agent that returns to
  * the next leader may have none. So the registry has the record "orphans" while there are

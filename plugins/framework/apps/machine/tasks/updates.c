@@ -30,6 +30,7 @@
 #include "machine/orphans/delete.h"
 #include "machine/orphans/ended.h"
 #include "machine/orphans/reports.h"
+#include "machine/orphans/wait.h"
 #include "machine/releases/faults.h"
 #include "machine/states.h"
 #include "machine/store/batch.h"
@@ -401,6 +402,18 @@ static void on_container(struct scheduler *s,
 
 /* ---- all updates ---- */
 
+/* An agent keeps a task until the registry has stored its end. So if the agent does not
+ * know a task that has run, the registry is an older copy. It may also lack the task's
+ * successor on another agent. */
+static bool shows_older_registry(const struct sched_task *t,
+                                 const struct scheduler_container *c,
+                                 const struct mu_task_status *st)
+{
+    return st->state == MU_TASK_GONE &&
+           strcmp(st->reason, "REASON_RECONCILIATION") == 0 && !t->confirmed &&
+           (c != NULL ? c->state : t->state) == MU_TASK_RUNNING;
+}
+
 void task_on_update(struct scheduler *s,
                     const struct mu_task_status *st,
                     const struct mu_check_results *results)
@@ -420,6 +433,9 @@ void task_on_update(struct scheduler *s,
             store_task_update(s, t, st);
         }
         return;
+    }
+    if (shows_older_registry(t, c, st)) {
+        orphans_note_return(s);
     }
     if (c != NULL) {
         on_container(s, t, c, st, results);
