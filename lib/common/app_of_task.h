@@ -37,9 +37,16 @@ static inline const char *plug_container_of_task(const char *task_id)
 
 /* The task of a job's run has the id of an app's task at the job's path, such as
  * "shop_backup.2c4b4a5e-6f1d-8b0c-9d3c-0d6f5a3b7e11". So agents of all versions apply the
- * rules of that path to it. The version of the UUID tells the two apart. */
+ * rules of that path to it. The version of the UUID tells the two apart.
+ *
+ * If the variant of the UUID is 'c', the run's id stands before the UUID:
+ * "shop_backup.20260105030000sched.2c4b4a5e-6f1d-8b0c-cd3c-0d6f5a3b7e11". Version 0.2.0
+ * takes such a task for a run of another job in the same group. */
 #define PLUG_RUN_UUID_VERSION '8'
 #define PLUG_UUID_VERSION_AT 14
+#define PLUG_RUN_UUID_VARIANT 'c'
+#define PLUG_UUID_VARIANT_AT 19
+#define PLUG_RUN_IN_TASK_SINCE "0.3.0"
 /* A label of such a task: the id of the app that the run is like. */
 #define PLUG_LABEL_LIKE "MUSTER_JOB_LIKE"
 
@@ -57,10 +64,10 @@ static inline bool plug_is_task_of_run(const char *task_id)
 /* Find the job of such a task: "shop.backup" for "shop_backup.UUID". */
 static inline bool plug_job_of_task(const char *task_id, struct plug_app_id *out)
 {
-    if (!plug_is_task_of_run(task_id)) {
+    if (!plug_is_task_of_run(task_id) || !plug_app_of_task(task_id, out)) {
         return false;
     }
-    size_t len = (size_t)(strrchr(task_id, '.') - task_id);
+    size_t len = strlen(out->s) - 1;
     for (size_t i = 0; i < len; i++) {
         out->s[i] = (char)(task_id[i] == '_' ? '.' : task_id[i]);
     }
@@ -73,6 +80,18 @@ static inline const char *plug_like_of_task(const struct mu_task_info *t)
 {
     return plug_is_task_of_run(t->id.s) ? mu_pairs_get(&t->labels, PLUG_LABEL_LIKE)
                                         : NULL;
+}
+
+/* The time between SIGTERM and SIGKILL at a job's time limit. Its default does not come
+ * from the agent's flags, because the job scheduler must know it too. */
+#define PLUG_LIMIT_GRACE_MS 3000u
+
+/* The grace period after max_completion_ms. As in Mesos, other tasks have none. */
+static inline uint64_t plug_limit_grace_ms(const struct mu_task_info *t)
+{
+    return !plug_is_task_of_run(t->id.s) ? 0
+           : t->has_kill_grace           ? t->kill_grace_ms
+                                         : PLUG_LIMIT_GRACE_MS;
 }
 
 struct plug_task_name {

@@ -115,6 +115,18 @@ static const char *dot_before(const char *text, const char *end)
     return end > text ? end - 1 : NULL;
 }
 
+/* The task of a job's run may have the id PATH.RUN.UUID (common/app_of_task.h). Return
+ * the length of the part before the uuid without ".RUN". */
+static size_t without_run(const char *task_id, size_t len)
+{
+    enum { RUN_CHARS = 19, VERSION_AT = 14, VARIANT_AT = 19 };
+    const char *uuid = task_id + len + 1;
+    bool has_run = is_uuid(uuid, strlen(uuid)) && uuid[VERSION_AT] == '8' &&
+                   uuid[VARIANT_AT] == 'c' && len > RUN_CHARS + 1 &&
+                   task_id[len - RUN_CHARS - 1] == '.';
+    return has_run ? len - RUN_CHARS - 1 : len;
+}
+
 bool mu_app_of_task(const char *task_id, char out[MU_APP_ID_MAX])
 {
     /* A task id has the form APP.INSTANCE or APP.INSTANCE.CONTAINER. The app id may
@@ -131,6 +143,7 @@ bool mu_app_of_task(const char *task_id, char out[MU_APP_ID_MAX])
         !is_instance(dot + 1, (size_t)(end - dot) - 1)) {
         return false;
     }
+    len = without_run(task_id, len);
     out[0] = '/';
     memcpy(out + 1, task_id, len);
     out[len + 1] = '\0';

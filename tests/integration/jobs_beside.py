@@ -139,8 +139,8 @@ def a_run_counts_for_the_quota_of_its_group(c):
 
 
 def the_time_limit_holds_while_the_agent_is_frozen(c):
-    mark = f"{c.dir.name}-overdue"
-    path = start(c, "overdue", f"sleep 1000; echo {mark}", timeLimitSeconds=2)
+    mark, tidied = f"{c.dir.name}-overdue", c.dir / "tidied"
+    path = start(c, "overdue", f"trap 'sleep 0.2; touch {tidied}; exit 0' TERM; sleep 1000 & wait; echo {mark}", timeLimitSeconds=2, taskKillGracePeriodSeconds=20)
     running(c, path)
     agent = c.processes[1].popen
     agent.send_signal(signal.SIGSTOP)
@@ -150,6 +150,7 @@ def the_time_limit_holds_while_the_agent_is_frozen(c):
         agent.send_signal(signal.SIGCONT)
     run = ended(c, path, "FAILED")
     check("time limit" in run["reason"], "the history names the limit", run)
+    check(tidied.exists(), "the task has had its grace period")
 
 
 def a_drain_lets_a_run_finish_until_its_deadline(c):

@@ -48,6 +48,8 @@ export const texts: [string, () => void][] = [
   ["task names are shortened, and are not capitalised in a sentence", () => {
     assert.equal(shortTask("shop_cart.c10e5010-fdf5-11f1-a767-5f119268649c"), "cart.68649c");
     assert.equal(shortTask("eu_shop.instance-c10e5010-fdf5-11f1-a767-5f119268649c.log"), "shop.68649c.log");
+    const ofRun = "shop_dump.20260105030000sched.c10e5010-fdf5-81f1-c767-5f119268649c";
+    assert.deepEqual([shortTask(ofRun), jobOfTask(ofRun)], ["dump.68649c", "shop.dump"]);
     assert.deepEqual(["other", "job.7"].map(shortTask), ["other", "job.7"]);
     assert.equal(sentence("step 1 of 2: waits"), "Step 1 of 2: waits.");
     assert.equal(sentence("cart.8f on a: waits"), "cart.8f on a: waits.");

@@ -15,6 +15,7 @@
 #include "agent/machine/task_start.h"
 #include "agent/machine/timers.h"
 #include "agent/machine/updates.h"
+#include "common/app_of_task.h"
 
 #define DESTROY_RETRY_MS 10000u
 
@@ -188,10 +189,10 @@ void agent_task_on_end_timer(struct agent *a, struct task *t)
 
 void agent_task_on_overdue(struct agent *a, struct task *t)
 {
-    static const uint64_t at_once = 0;
+    const uint64_t grace_ms = plug_limit_grace_ms(t->info);
     if (!t->terminal && !t->kill_asked) {
         t->is_overdue = true;
-        agent_task_kill(a, t, &at_once);
+        agent_task_kill(a, t, &grace_ms);
     }
 }
 

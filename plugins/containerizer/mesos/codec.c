@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cgroups/limits.h"
+#include "common/app_of_task.h"
 #include "rootfs/rootfs.h"
 
 /* Write the directories of a program that runs in an image: the path of the sandbox
@@ -192,13 +193,14 @@ static void put_descriptors(uint64_t soft, uint64_t hard, struct nat_out *out)
 }
 
 /* The agent enforces a time limit, and reports the reason. But its process may be down or
- * frozen then, and the scheduler relies on the task's end. So the supervisor kills the
+ * frozen then, and the scheduler relies on the task's end. So the supervisor ends the
  * task a little later. */
 static void put_time_limit(const struct mu_task_info *t, struct nat_out *out)
 {
     enum { HEAD_START_MS = 2000 };
     if (t->max_completion_ms > 0) {
         nat_out_u64(out, NAT_KEY_TIMEOUT_MS, t->max_completion_ms + HEAD_START_MS);
+        nat_out_u64(out, NAT_KEY_GRACE_MS, plug_limit_grace_ms(t));
     }
 }
 

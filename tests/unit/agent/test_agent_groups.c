@@ -224,6 +224,27 @@ static void a_task_fails_after_its_max_completion_time(void **state)
                         "REASON_MAX_COMPLETION_TIME_REACHED");
 }
 
+static void only_the_task_of_a_job_gets_its_grace_period_at_the_limit(void **state)
+{
+    static const char *const ids[] = {"a", "a.2c4b4a5e-6f1d-8b0c-9d3c-0d6f5a3b7e11"};
+    (void)state;
+    w.ignores_term = true;
+    for (size_t is_job = 0; is_job < 2; is_job++) {
+        struct mu_task_info *t = world_task(ids[is_job], "cpus:0.5");
+        t->max_completion_ms = 5000;
+        t->has_kill_grace = true;
+        t->kill_grace_ms = 10000;
+        world_run_tasks(&w, &t, 1, MU_CAP_TASK_KILLING_STATE);
+        mu_task_info_unref(t);
+        world_pass(&w, 14000);
+        assert_string_equal(states(ids[is_job]),
+                            is_job ? "TASK_RUNNING" : "TASK_RUNNING TASK_FAILED");
+        world_pass(&w, 2000);
+        assert_string_equal(world_last_status(&w, ids[is_job])->reason,
+                            "REASON_MAX_COMPLETION_TIME_REACHED");
+    }
+}
+
 static void mesos_frameworks_get_task_starting_and_health_check_updates(void **state)
 {
     (void)state;
@@ -262,6 +283,7 @@ int main(void)
         TEST(an_executor_that_has_ended_is_not_reported_again_after_a_restart),
         TEST(docker_containers_are_refused),
         TEST(a_task_fails_after_its_max_completion_time),
+        TEST(only_the_task_of_a_job_gets_its_grace_period_at_the_limit),
         TEST(mesos_frameworks_get_task_starting_and_health_check_updates),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

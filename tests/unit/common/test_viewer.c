@@ -384,6 +384,13 @@ static void the_id_of_a_task_names_its_app(void **state)
         {"a_b.2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e1", NULL},
         {"a_b.2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e111", NULL},
         {".2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e11", NULL},
+        /* Only the variant 'c' of the version 8 has the id of a run. */
+        {"a_b.20260105030000sched.2c4b4a5e-6f1d-8b0c-cd3c-0d6f5a3b7e11", "/a/b"},
+        {"a.20260105030000sched.2c4b4a5e-6f1d-1b0c-cd3c-0d6f5a3b7e11",
+         "/a.20260105030000sched"},
+        {"a_20260105030000sched.2c4b4a5e-6f1d-8b0c-9d3c-0d6f5a3b7e11",
+         "/a/20260105030000sched"},
+        {"a.2c4b4a5e-6f1d-8b0c-cd3c-0d6f5a3b7e11", "/a"},
         {"driver.3", NULL},
         {"driver", NULL},
         {"", NULL},

@@ -42,6 +42,7 @@ void nat_exit_text(const struct nat_status *s, char *out, size_t size)
         snprintf(out, size, "terminated by %s (%d)%s", signal_name(number), number,
                  s->is_overdue ? " after its time limit" : "");
     } else {
-        snprintf(out, size, "exited with status %d", WEXITSTATUS(s->wait_status));
+        snprintf(out, size, "exited with status %d%s", WEXITSTATUS(s->wait_status),
+                 s->is_overdue ? " after its time limit" : "");
     }
 }

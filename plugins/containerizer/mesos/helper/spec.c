@@ -151,6 +151,9 @@ static void take_number(struct nat_spec *s, const struct nat_field *f)
     case NAT_KEY_TIMEOUT_MS:
         s->timeout_ms = v;
         break;
+    case NAT_KEY_GRACE_MS:
+        s->grace_ms = v;
+        break;
     case NAT_KEY_FILES_SOFT:
         s->files_soft = v;
         break;

@@ -62,7 +62,7 @@ struct nat_spec {
     size_t setting_count;
     struct nat_volume *volumes;
     size_t volume_count;
-    uint64_t timeout_ms;
+    uint64_t timeout_ms, grace_ms;
     uint64_t files_soft, files_hard; /* hard 0: not given */
     uint64_t output_max;             /* 0: no limit */
     bool has_effective, has_bounding, no_new_privs;

@@ -375,12 +375,22 @@ enum {
 };
 
 /* Returns the milliseconds until the time limit, or -1 for never. An agent that is
- * stopping the task measures the grace period itself, as long as it is connected. */
+ * stopping the task measures the grace period itself, as long as it is connected. But
+ * nothing prolongs a limit that has a grace period of its own, because the scheduler
+ * relies on its end, and a connected agent may be frozen. */
 static int enforce_time_limit(struct supervisor *s, uint64_t now_ms)
 {
+    bool has_grace = s->spec.grace_ms > 0;
     if (s->latest_ms == 0 ||
-        (s->is_in_grace_period && nat_channel_count(&s->channel) > 0)) {
+        (!has_grace && s->is_in_grace_period && nat_channel_count(&s->channel) > 0)) {
         return -1;
+    }
+    if (now_ms >= s->latest_ms && has_grace && !s->status.is_overdue) {
+        s->status.is_overdue = true;
+        s->latest_ms += s->spec.grace_ms;
+        if (!s->is_in_grace_period) {
+            pass_on(s, SIGTERM);
+        }
     }
     if (now_ms < s->latest_ms) {
         return s->latest_ms - now_ms < INT_MAX ? (int)(s->latest_ms - now_ms) : INT_MAX;

@@ -112,6 +112,9 @@ enum nat_key {
     /* In NAT_SPEC: the text of resolv.conf for a task that has a name server. With
      * NAT_KEY_NETWORK, the network's file counts instead. */
     NAT_KEY_RESOLVERS,
+    /* In NAT_SPEC: at NAT_KEY_TIMEOUT_MS, the command gets its stop signal, and is killed
+     * only this much later. */
+    NAT_KEY_GRACE_MS,
 };
 
 /* A NAT_WARNING begins with this text if NAT_KEY_RESOLVERS has no effect. */

@@ -80,11 +80,14 @@ export const exactMoment = (iso: string): string => exact(new Date(iso));
 export const nameOf = (id: string): string => id.slice(id.lastIndexOf("/") + 1);
 export const groupOf = (id: string): string => id.slice(0, id.lastIndexOf("/")) || "/";
 
+/* The task of a job may have its run's id before the UUID (lib/common/app_of_task.h). */
+const RUN_IN_TASK_ID = /\.\w{19}(?=\.[0-9a-f]{8}-[0-9a-f]{4}-8[0-9a-f]{3}-c[0-9a-f]{3}-[0-9a-f]{12}$)/;
+
 /* The short name of a task, as the master and the command line have it: "cart.8f2c1a", and
  * "shop.8f2c1a.web" for a container of a pod. It has the end of the UUID, because instances
  * that start together have the same beginning. Any other id is its own name. */
 export function shortTask(id: string): string {
-  const found = /^(?:.*_)?([^_]+)\.(?:instance-)?[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{6}([0-9a-f]{6})(\.[^.]+)?$/.exec(id);
+  const found = /^(?:.*_)?([^_]+)\.(?:instance-)?[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{6}([0-9a-f]{6})(\.[^.]+)?$/.exec(id.replace(RUN_IN_TASK_ID, ""));
   return found === null ? id : `${found[1]}.${found[2]}${found[3] ?? ""}`;
 }
 

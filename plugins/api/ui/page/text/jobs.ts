@@ -88,7 +88,7 @@ export const newRunId = (): string =>
   new Date().toISOString().replace(/\D/g, "").slice(0, 14) + Array.from(crypto.getRandomValues(new Uint8Array(5)), (n) => (n % 36).toString(36)).join("");
 
 /* As plug_job_of_task(): the UUID of a run's task has the version 8. */
-export const jobOfTask = (id: string): string | undefined => /^([a-z0-9_-]+)\.[0-9a-f]{8}-[0-9a-f]{4}-8[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}$/.exec(id)?.[1].replace(/_/g, ".");
+export const jobOfTask = (id: string): string | undefined => /^([a-z0-9_-]+)(?:\.\w{19})?\.[0-9a-f]{8}-[0-9a-f]{4}-8[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}$/.exec(id)?.[1].replace(/_/g, ".");
 
 export interface Piece {
   text: string;
