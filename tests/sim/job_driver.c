@@ -13,13 +13,21 @@ find_zone(void *arg, const char *name, const struct cron_zone **out, struct mu_e
     return 0;
 }
 
+static int
+ask_master(void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg)
+{
+    const struct sim_jobs *j = arg;
+    return master_query(j->stepping, type, key, cb, cb_arg);
+}
+
 void sim_jobs_start(struct sim *s, size_t k)
 {
     struct jobs_config cfg = jobs_config_defaults();
     cfg.seed = sim_rand(s, 1, UINT64_MAX - 1);
     cfg.history_max = 12;
     cfg.load_at_once = sim_loads_slowly(s) ? 3 : cfg.load_at_once;
-    cfg.lookups = (struct jobs_lookups){.arg = s->jobs, .zone = find_zone};
+    cfg.lookups = (struct jobs_lookups){
+        .arg = s->jobs, .zone = find_zone, .query_master = ask_master};
     s->jobs->processes[k] = (struct job_process){.machine = jobs_machine_create(&cfg)};
 }
 
@@ -36,6 +44,11 @@ static void on_message(struct sim *s, struct event *e)
         sim_jobs_step(s, e->master,
                       &(struct jobs_event){.type = JOBS_EV_MESSAGE, .msg = &m});
     } else {
+        /* As process/framework_role.c does, so that the master sees no app scheduler. */
+        if (m.framework != NULL) {
+            ((struct mu_framework_info *)(uintptr_t)m.framework)->capabilities |=
+                MU_CAP_MUSTER;
+        }
         struct master_event ev = {
             .type = MASTER_EV_MESSAGE, .link = e->link, .msg = &m, .is_own = true};
         sim_master_step(s, e->master, &ev);
@@ -197,6 +210,8 @@ void sim_jobs_step(struct sim *s, size_t k, struct jobs_event *ev)
     if (ev->now.wall_ms > s->jobs->highest_ms) {
         s->jobs->highest_ms = ev->now.wall_ms;
     }
+    ev->is_restored = s->jobs->is_restored;
+    s->jobs->stepping = s->masters[k].master;
     struct jobs_effects fx = {0};
     struct mu_error err;
     jobs_machine_step(p->machine, ev, &fx);

@@ -1,10 +1,13 @@
 /* The rules for jobs, and what the containers of their runs do. */
 #include "jobs.h"
 
+#include <signal.h>
+
 #include "records/job_json.h"
 
 /* The longest launch that agent.c simulates. */
 #define LAUNCH_MS 30000u
+#define SUPERVISOR_MS 2000u /* the agent's head start at a time limit */
 /* Without faults, a run starts within this time. */
 #define PROMPT_MS 2000
 
@@ -60,11 +63,18 @@ static bool is_past_limit(const struct sim *s, const struct execution *x)
     return limit_ms != 0 && s->now.mono_ms >= x->started_at + limit_ms;
 }
 
-/* May the scheduler go on as if the container had ended, without having seen its end? */
+/* A container that ends in its grace period has failed, whatever its status. */
+static bool has_succeeded_in_time(const struct execution *x)
+{
+    uint64_t limit_ms = x->run->version->job->time_limit_ms;
+    return has_exited_with_0(x) &&
+           (limit_ms == 0 || x->ended_at < x->started_at + limit_ms);
+}
+
+/* Only a person may let the scheduler go on as if a running container had ended. */
 static bool may_be_given_up(const struct sim *s, const struct execution *x)
 {
-    return x->run->is_forced || mu_omap_get(&s->jobs->gone, x->agent_id.s) != NULL ||
-           (is_past_limit(s, x) && !s->jobs->is_calm);
+    return x->run->is_forced || mu_omap_get(&s->jobs->gone, x->agent_id.s) != NULL;
 }
 
 /* ---- each due time has one run or is counted once as missed ---- */
@@ -223,7 +233,7 @@ static void check_outcome(struct sim *s, const struct run_truth *r)
         /* The task may still run, so no retry follows. */
         fault = s->jobs->is_calm ? "its task has not" : NULL;
     } else if (s->jobs->is_calm && count > 0 &&
-               has_exited_with_0(r->executions.v[count - 1])) {
+               has_succeeded_in_time(r->executions.v[count - 1])) {
         fault = "it is called failed, although its container has succeeded";
     } else if (restart->is_on_failure && restart->active_deadline_ms == 0 &&
                (!restart->has_retries || run->attempts <= restart->retries)) {
@@ -424,6 +434,10 @@ static void take_records(struct sim *s, const struct commit *c)
 
 void sim_jobs_check_commit(struct sim *s, const struct commit *c)
 {
+    s->jobs->is_restored = false;
+    if (s->jobs->has_disaster) {
+        return;
+    }
     take_records(s, c);
     for (size_t i = 0; i < c->keys.count; i++) {
         if (c->values.v[i].data == NULL && strncmp(c->keys.v[i], "states/", 7) == 0) {
@@ -508,7 +522,7 @@ static void check_retry(struct sim *s, const struct run_truth *r)
         fault = "it has no retry left";
     } else if (may_be_given_up(s, last)) {
         fault = NULL;
-    } else if (has_exited_with_0(last) && s->faults.agent_crash == 0 &&
+    } else if (has_succeeded_in_time(last) && s->faults.agent_crash == 0 &&
                s->jobs->counts.lost_hosts == 0 && !s->jobs->has_drains) {
         /* An agent that dies can lose the exit status. */
         fault = "it has succeeded";
@@ -549,6 +563,14 @@ static void plan_end(struct sim *s, const struct execution *x)
     if (limit_ms != 0) {
         sim_later(s, limit_ms + JOB_GRACE_MS + LAUNCH_MS + 1000, "limit", on_limit_over)
             ->number = s->jobs->executions.count - 1;
+    }
+    /* The supervisor of a native container needs no agent. Docker has none. */
+    if (limit_ms != 0 && x->run->version->job->task->image == NULL) {
+        struct event *e = sim_later(s, limit_ms + SUPERVISOR_MS + JOB_GRACE_MS,
+                                    "supervisor", on_container_done);
+        e->agent = x->agent;
+        e->id = x->container->id;
+        e->status = SIGKILL;
     }
     if (limit_ms == 0 || !sim_chance(s, 250000)) {
         uint64_t most_ms = sim_chance(s, 300000)   ? 150000
@@ -594,6 +616,10 @@ void sim_jobs_check_start(struct sim *s,
                           struct container *c,
                           const struct mu_task_info *info)
 {
+    if (s->jobs->has_disaster) {
+        sim_jobs_check_dump(s, i, c);
+        return;
+    }
     const struct job_version *v = version_of(s, c->cmd);
     const char *run_id = mu_pairs_get(&info->command.env, "METRONOME_JOB_RUN_ID");
     struct run_truth *r =
@@ -622,6 +648,9 @@ void sim_jobs_check_start(struct sim *s,
 void sim_jobs_check_stop(struct sim *s, const struct container *c)
 {
     const struct execution *x = execution_of(s, c);
+    if (s->jobs->has_disaster) {
+        sim_fail(s, "task %s is stopped after the disaster", c->task.s);
+    }
     /* An agent that has restarted takes a task's age from the wall clock. */
     bool may_misjudge = x != NULL && x->run->version->job->time_limit_ms != 0 &&
                         !has_true_clocks(s) && s->agents[x->agent].gen != x->agent_gen;

@@ -35,6 +35,11 @@ static struct mu_app *make_task(struct sim *s, const struct job_slot *slot)
     struct mu_app *task = mu_app_create();
     mu_text_set(&task->id, path);
     task->cmd = mu_xasprintf("job %zu", s->jobs->versions.count);
+    if (sim_rand(s, 0, 1) == 0) {
+        task->has_container = true;
+        task->container_type = MU_CONTAINER_DOCKER;
+        mu_text_set(&task->image, "tool");
+    }
     task->cpus_milli = 100;
     task->mem_milli = 64000;
     task->max_launch_delay_ms = 20000;
@@ -82,9 +87,7 @@ static struct job_version *make_version(struct sim *s, size_t k, struct job_slot
 
 /* ---- commands ---- */
 
-/* The master that takes commands for jobs, or MASTERS_MAX. It may be a leader that the
- * registry refuses already. */
-static size_t job_leader(const struct sim *s)
+size_t sim_jobs_leader(const struct sim *s)
 {
     for (size_t k = 0; k < s->master_count; k++) {
         if (sim_leads(s, k) && !sim_is_cut(s, k) &&
@@ -214,7 +217,7 @@ static void on_job_user(struct sim *s, struct event *e)
     struct job_slot *slot = &s->jobs->slots[sim_rand(s, 0, s->jobs->slot_count - 1)];
     sim_later(s, sim_rand(s, 1, slot->stored == NULL ? 3000 : s->user_pause_ms), "user",
               on_job_user);
-    size_t k = job_leader(s);
+    size_t k = sim_jobs_leader(s);
     if (k == MASTERS_MAX || slot->token != 0) {
         return;
     }
@@ -266,7 +269,7 @@ static const char *agent_of(const struct run_truth *r)
                                               : NULL;
 }
 
-static void mark_gone(struct sim *s, size_t k, const char *agent_id)
+void sim_jobs_mark_gone(struct sim *s, size_t k, const char *agent_id)
 {
     struct mu_order o = {.type = MU_ORDER_MARK_GONE};
     (void)snprintf(o.agent_id.s, sizeof(o.agent_id.s), "%s", agent_id);
@@ -308,11 +311,11 @@ static void on_job_faults(struct sim *s, struct event *e)
         sim_agent_lose(s, i, sim_rand(s, 0, 1) == 0);
         sim_later(s, sim_rand(s, 1000, 240000), "host_back", on_host_back)->agent = i;
     }
-    size_t k = job_leader(s);
+    size_t k = sim_jobs_leader(s);
     if (sim_chance(s, s->jobs->marked_gone) && k != MASTERS_MAX) {
         const char *agent_id = agent_of(an_active_run(s));
         if (agent_id != NULL) {
-            mark_gone(s, k, agent_id);
+            sim_jobs_mark_gone(s, k, agent_id);
         }
     }
 }
@@ -387,7 +390,7 @@ static void give_up_lost_hosts(struct sim *s, size_t k)
             mu_omap_get(&s->jobs->gone, agent_of(r)) != NULL) {
             stop_run(s, k, r, true);
         } else {
-            mark_gone(s, k, agent_of(r));
+            sim_jobs_mark_gone(s, k, agent_of(r));
         }
     }
 }
@@ -410,14 +413,14 @@ static const char *unsettled(const struct sim *s)
             return "the acknowledgement of an agent's updates";
         }
     }
-    return job_leader(s) == MASTERS_MAX ? "the election" : NULL;
+    return sim_jobs_leader(s) == MASTERS_MAX ? "the election" : NULL;
 }
 
 static void pass_time(struct sim *s)
 {
     sim_run_until(s, s->now.mono_ms + 20000);
-    if (job_leader(s) != MASTERS_MAX && !s->failed) {
-        give_up_lost_hosts(s, job_leader(s));
+    if (sim_jobs_leader(s) != MASTERS_MAX && !s->failed) {
+        give_up_lost_hosts(s, sim_jobs_leader(s));
     }
 }
 
@@ -432,9 +435,9 @@ static void for_each_job(struct sim *s,
             sim_fail(s, "this never ends: %s",
                      unsettled(s) != NULL ? unsettled(s) : "a command");
         } else if (next < s->jobs->slot_count && slot->token == 0 &&
-                   job_leader(s) != MASTERS_MAX) {
+                   sim_jobs_leader(s) != MASTERS_MAX) {
             slot->is_unsure = false;
-            command(s, job_leader(s), slot);
+            command(s, sim_jobs_leader(s), slot);
             sim_run_until(s, s->now.mono_ms + 1000);
             next++;
         } else {
@@ -451,7 +454,10 @@ void sim_jobs_finish(struct sim *s)
     for_each_job(s, put_job);   /* takes its schedule away */
     for_each_job(s, start_run); /* must succeed */
     if (!s->failed) {
-        sim_jobs_check_end(s, job_leader(s));
+        sim_jobs_check_end(s, sim_jobs_leader(s));
+    }
+    if (!s->failed && s->seed % 3 == 0) {
+        sim_jobs_disaster(s);
     }
 }
 

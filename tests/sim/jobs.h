@@ -3,6 +3,7 @@
  *
  *   job_driver.c  connects that machine to the master, the registry and the clock
  *   job_user.c    a user of jobs, jumping clocks, lost hosts, and the end of a run
+ *   job_disaster.c  after that, the registry is lost or goes back to a copy
  *   job_rules.c   the rules. They judge by what the registry has accepted and by what the
  *                 agents have executed, and never by the machine's memory */
 #ifndef SIM_JOBS_H
@@ -90,6 +91,7 @@ struct job_counts {
 
 struct sim_jobs {
     struct job_process processes[MASTERS_MAX];
+    const struct master *stepping; /* beside the machine that has stepped last */
     struct cron_zone zone;
     struct cron_change changes[2];
     int64_t highest_ms; /* the latest time that a leader's wall clock has shown */
@@ -105,6 +107,11 @@ struct sim_jobs {
     MU_VEC(struct execution *) executions;
     struct mu_omap gone; /* the ids of agents that an operator has tried to mark gone */
     struct job_counts counts;
+
+    /* job_disaster.c */
+    bool has_disaster; /* the rules of job_rules.c have ended */
+    bool is_restored;  /* no leader has written to the copy yet */
+    struct execution last_dump;
 };
 
 /* job_driver.c */
@@ -119,7 +126,15 @@ void sim_jobs_lost(struct sim *s, size_t k);
 bool sim_jobs_hear(struct sim *s, size_t k, uint64_t link, const struct mu_msg *m);
 bool sim_jobs_closed(struct sim *s, size_t k, uint64_t link);
 
+/* job_disaster.c */
+void sim_jobs_disaster(struct sim *s);
+void sim_jobs_check_dump(struct sim *s, size_t i, struct container *c);
+
 /* job_user.c */
+/* The master that takes commands for jobs, or MASTERS_MAX. It may be a leader that the
+ * registry refuses already. */
+size_t sim_jobs_leader(const struct sim *s);
+void sim_jobs_mark_gone(struct sim *s, size_t k, const char *agent_id);
 /* Choose the jobs and the faults. Call it before the masters start. */
 void sim_jobs_begin(struct sim *s);
 void sim_jobs_reply(struct sim *s, uint64_t token, const struct job_result *result);

@@ -363,7 +363,7 @@ static int framework_row(const struct sink *s, const struct master_framework *f)
     row.used = &used;
     row.offered = &offered;
     row.task_count = f->tasks.count;
-    row.is_former = f->heir != NULL;
+    row.is_former = f->heir != NULL && master_is_of_built_in(&f->info);
     row.offer_constraints = offer_constraints_json(f->constraints);
     s->cb(s->arg, &row);
     mu_resources_release(&used);

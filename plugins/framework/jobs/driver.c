@@ -55,6 +55,7 @@ struct jobs_driver {
     bool is_leading;
     /* The store has a record of a newer format, so the machine never becomes ready. */
     bool is_store_newer, is_store_damaged;
+    bool is_store_lost; /* it cannot be read at all, so the machine has stopped */
 };
 
 /* ---- effects ---- */
@@ -257,7 +258,7 @@ void jobs_driver_lead(void *instance, uint64_t epoch)
 void jobs_driver_follow(void *instance)
 {
     struct jobs_driver *d = instance;
-    d->is_leading = false;
+    d->is_leading = d->is_store_lost = false;
     d->reign++;
     drop_inputs(d);
     step_machine(d, (struct jobs_event){.type = JOBS_EV_STOP});
@@ -285,6 +286,7 @@ void jobs_driver_entry(void *instance, const char *key, const void *value, size_
 void jobs_driver_recovered(void *instance, int status, const char *text)
 {
     struct jobs_driver *d = instance;
+    d->is_store_lost = status == MU_E_CORRUPT;
     /* With a part of the records, the machine could repeat runs or delete the rest. The
      * leadership goes on, because the apps need it. */
     if (status == 0 && d->is_store_newer) {
@@ -345,6 +347,32 @@ static void explain_store(void *arg, struct mu_buf *out)
     }
 }
 
+struct older_master {
+    const char *than;
+    char name[112], version[24]; /* of the first one; "": none */
+};
+
+static void note_older_master(void *arg, const void *row)
+{
+    const struct mu_member_row *listed = row;
+    const struct mu_member *m = listed->member;
+    struct older_master *o = arg;
+    if (o->version[0] == '\0' && listed->state != MU_MEMBER_AWAY && m->version != NULL &&
+        m->version[0] != '\0' && strverscmp(m->version, o->than) < 0) {
+        (void)snprintf(o->name, sizeof(o->name), "%.80s:%u", m->hostname,
+                       (unsigned)m->port);
+        (void)snprintf(o->version, sizeof(o->version), "%.20s", m->version);
+    }
+}
+
+static bool look_for_older_master(void *arg, const char *version)
+{
+    const struct jobs_driver *d = arg;
+    struct older_master older = {.than = version};
+    d->core->list_masters(d->core, note_older_master, &older);
+    return older.version[0] != '\0';
+}
+
 static int
 look_up_master(void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg)
 {
@@ -387,6 +415,7 @@ void jobs_driver_start(struct jobs_driver *d, struct jobs_config *cfg)
                                          .zone = look_up_zone,
                                          .resolve = look_up_launch,
                                          .stored_size = look_up_size,
+                                         .has_older_master = look_for_older_master,
                                          .explain_store = explain_store,
                                          .query_master = look_up_master};
     d->machine = jobs_machine_create(cfg);
@@ -414,18 +443,24 @@ void jobs_driver_destroy(void *instance)
 
 /* ---- struct job_calls ---- */
 
+static int check_service(const struct jobs_driver *d)
+{
+    return !d->is_leading ? MU_E_NOT_LEADER : d->is_store_lost ? MU_E_CORRUPT : 0;
+}
+
 static int call_job(void *instance, const char *id, job_row_cb cb, void *arg)
 {
     const struct jobs_driver *d = instance;
-    return d->is_leading ? jobs_view_job(d->machine, id, cb, arg) : MU_E_NOT_LEADER;
+    int rc = check_service(d);
+    return rc < 0 ? rc : jobs_view_job(d->machine, id, cb, arg);
 }
 
 static int
 call_jobs(void *instance, const char *after, size_t max, job_row_cb cb, void *arg)
 {
     const struct jobs_driver *d = instance;
-    return d->is_leading ? jobs_view_jobs(d->machine, after, max, cb, arg)
-                         : MU_E_NOT_LEADER;
+    int rc = check_service(d);
+    return rc < 0 ? rc : jobs_view_jobs(d->machine, after, max, cb, arg);
 }
 
 static int call_runs(void *instance,
@@ -436,8 +471,8 @@ static int call_runs(void *instance,
                      void *arg)
 {
     const struct jobs_driver *d = instance;
-    return d->is_leading ? jobs_view_runs(d->machine, job_id, run_id, max, cb, arg)
-                         : MU_E_NOT_LEADER;
+    int rc = check_service(d);
+    return rc < 0 ? rc : jobs_view_runs(d->machine, job_id, run_id, max, cb, arg);
 }
 
 static const struct mu_app *
@@ -454,31 +489,19 @@ static void ignore_job(void *arg, const struct job_row *row)
     (void)row;
 }
 
-static void note_older_master(void *arg, const void *row)
-{
-    const struct mu_member_row *listed = row;
-    const struct mu_member *m = listed->member;
-    struct mu_buf *why = arg;
-    if (why->len == 0 && listed->state != MU_MEMBER_AWAY && m->version != NULL &&
-        m->version[0] != '\0' && strverscmp(m->version, FIRST_VERSION_WITH_JOBS) < 0) {
-        (void)mu_buf_printf(why,
-                            "The master %.80s:%u has version %.20s, which cannot run "
-                            "jobs. Upgrade all masters to version %s or later first.",
-                            m->hostname, (unsigned)m->port, m->version,
-                            FIRST_VERSION_WITH_JOBS);
-    }
-}
-
 /* While an older master leads, no job runs. Such a master damages nothing, so the jobs
  * that exist can still be changed and deleted. */
 static int
 check_masters(struct jobs_driver *d, const struct job_command *cmd, struct mu_error *err)
 {
-    MU_AUTO_BUF(why, 512);
-    d->core->list_masters(d->core, note_older_master, &why);
-    for (size_t i = 0; why.len > 0 && i < cmd->job_count; i++) {
+    struct older_master older = {.than = FIRST_VERSION_WITH_JOBS};
+    d->core->list_masters(d->core, note_older_master, &older);
+    for (size_t i = 0; older.version[0] != '\0' && i < cmd->job_count; i++) {
         if (call_job(d, cmd->jobs[i]->id, ignore_job, NULL) == MU_E_NOT_FOUND) {
-            return mu_fail(err, MU_E_INVALID, "%s", mu_buf_str(&why));
+            return mu_fail(err, MU_E_INVALID,
+                           "The master %s has version %s, which cannot run jobs. Upgrade "
+                           "all masters to version %s or later first.",
+                           older.name, older.version, FIRST_VERSION_WITH_JOBS);
         }
     }
     return 0;
@@ -536,6 +559,9 @@ static int call_submit(void *instance,
     struct jobs_driver *d = instance;
     if (!d->is_leading) {
         return mu_fail(err, MU_E_NOT_LEADER, "This master does not lead.");
+    }
+    if (d->is_store_lost) {
+        return mu_fail(err, MU_E_CORRUPT, "The store of the jobs cannot be read.");
     }
     int rc = check_masters(d, cmd, err);
     rc = rc < 0 ? rc : check_deletion(d, cmd, err);
@@ -619,6 +645,7 @@ void jobs_driver_metrics(void *instance, mu_metric_cb cb, void *arg)
     struct jobs_driver *d = instance;
     struct metric_sink sink = {cb, arg};
     if (d->machine != NULL) {
+        cb(arg, "jobs/store_unreadable", d->is_store_lost);
         jobs_view_metrics(d->machine, cb, arg);
         (void)call_jobs(d, NULL, SIZE_MAX, on_job_metrics, &sink);
     }

@@ -92,6 +92,33 @@ static void a_task_knows_its_run(void **state)
     assert_int_equal(t->max_completion_ms, 9 * SECOND);
 }
 
+static void a_task_has_the_id_of_its_run_if_all_can_read_that(void **state)
+{
+    static const struct {
+        const char *agent;
+        bool has_older_master, names_run;
+    } rows[] = {{"0.3.0", false, true},
+                {"0.10.0", false, true},
+                {"0.2.0", false, false},
+                {NULL, false, false},
+                {"0.3.0", true, false}};
+    struct world *w = *state;
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        mu_auto_free char *version = mu_xstrdup(rows[i].agent);
+        struct plug_app_id job;
+        w->has_older_master = rows[i].has_older_master;
+        start_new(w, job_named("shop.backup"));
+        assert_int_equal(
+            offer_as(w, 1, (struct mu_offer){.agent_id = {"a1"}, .version = version}), 1);
+        const char *id = last_task(w)->id.s;
+        assert_int_equal(strstr(id, w->run_id) != NULL, rows[i].names_run);
+        assert_true(plug_job_of_task(id, &job));
+        assert_string_equal(job.s, "shop.backup");
+        assert_true(plug_app_of_task(id, &job));
+        assert_string_equal(job.s, "/shop/backup");
+    }
+}
+
 static void the_end_of_a_task_gives_status_and_reason(void **state)
 {
     static const struct {
@@ -270,6 +297,37 @@ static void the_time_limit_ends_an_unreachable_run_without_a_retry(void **state)
     pass_time(w, 7 * SECOND);
     assert_has(run_at(w, "a", 0).reason, "time limit");
     assert_int_equal(run_at(w, "a", 0).state, JOB_RUN_FAILED);
+}
+
+static void the_time_limit_ends_no_run_whose_task_may_still_run(void **state)
+{
+    enum { DOWNLOADS, IS_DOCKER, IS_LIKE_AN_APP, CASES };
+    struct world *w = *state;
+    for (int which = 0; which < CASES; which++) {
+        struct job *job = job_named("a");
+        struct mu_app *task = (struct mu_app *)(uintptr_t)job->task;
+        job->time_limit_ms = MINUTE;
+        job->like = mu_xstrdup(which == IS_LIKE_AN_APP ? "/web" : NULL);
+        if (which == IS_DOCKER) {
+            task->has_container = true;
+            task->container_type = MU_CONTAINER_DOCKER;
+            mu_text_set(&task->image, "tool");
+        }
+        start_new(w, job);
+        assert_int_equal(offer(w, 1), 1);
+        agent_says(w, last_task(w),
+                   which == DOWNLOADS ? MU_TASK_STAGING : MU_TASK_RUNNING, "");
+        /* Only the first leader knows the container of the app. */
+        for (int leader = which == IS_LIKE_AN_APP; leader < 2; leader++) {
+            if (leader > 0) {
+                fail_over(w, 0);
+            }
+            master_says(w, last_task(w), MU_TASK_UNREACHABLE);
+            pass_time(w, 10 * MINUTE);
+            assert_has(run_at(w, "a", 0).waits_for, "'muster job stop --force'");
+        }
+        agent_says(w, last_task(w), MU_TASK_FAILED, "");
+    }
 }
 
 static void a_stop_is_repeated_until_the_task_has_ended(void **state)
@@ -574,6 +632,7 @@ int main(void)
         WORLD_TEST(without_jobs_it_costs_nothing),
         WORLD_TEST(nothing_leaves_before_it_is_stored),
         WORLD_TEST(a_task_knows_its_run),
+        WORLD_TEST(a_task_has_the_id_of_its_run_if_all_can_read_that),
         WORLD_TEST(the_end_of_a_task_gives_status_and_reason),
         WORLD_TEST(a_run_waits_for_an_agent_that_the_master_does_not_know),
         WORLD_TEST(retries_have_a_growing_delay_and_an_end),
@@ -583,6 +642,7 @@ int main(void)
         WORLD_TEST(nothing_is_launched_if_offer_or_run_end_during_the_commit),
         WORLD_TEST(a_run_on_an_unreachable_host_stays_active),
         WORLD_TEST(the_time_limit_ends_an_unreachable_run_without_a_retry),
+        WORLD_TEST(the_time_limit_ends_no_run_whose_task_may_still_run),
         WORLD_TEST(a_stop_is_repeated_until_the_task_has_ended),
         WORLD_TEST(the_task_of_a_forced_stop_or_deletion_is_killed_when_it_returns),
         WORLD_TEST(a_removed_framework_ends_its_runs_and_is_made_anew),

@@ -155,10 +155,10 @@ static void forbid_drops_times_into_one_row_also_behind_an_unreachable_host(void
     const struct mu_task_info *t = launch(w);
     pass_time(w, MINUTE);
     master_says(w, t, MU_TASK_UNREACHABLE);
-    pass_time(w, 2 * MINUTE);
-    assert_int_equal(count_runs(w, "a"), 2);
+    pass_time(w, 3 * MINUTE);
+    assert_int_equal(count_runs(w, "a"), 3);
     assert_int_equal(run_at(w, "a", 1).missed_count, 3);
-    assert_has(run_at(w, "a", 1).reason, "FORBID");
+    assert_has(run_at(w, "a", 1).reason, "FORBID. The run waits for a1");
     assert_int_equal(start(w, "a"), 0); /* by hand */
     run_to_end(w, MU_TASK_FINISHED);
     agent_says(w, t, MU_TASK_FINISHED, "");
@@ -408,6 +408,101 @@ static void the_next_leader_knows_of_a_restore_too(void **state)
     assert_int_equal(w->sent[MU_MSG_KILL], 2);
 }
 
+#define NEW_TASK "shop_a.20260601115900sched.2c4b4a5e-6f1d-8b0c-cd3c-0d6f5a3b7e11"
+#define OLD_TASK "shop_a.2c4b4a5e-6f1d-8b0c-9d3c-0d6f5a3b7e11" /* of version 0.2.0 */
+
+static void restore_with_forbid(struct world *w)
+{
+    struct job *job = job_every_minute("shop.a", JOB_FORBID);
+    job->restart.is_on_failure = true;
+    job->time_limit_ms = SECOND;
+    assert_int_equal(put(w, job), 0);
+    w->is_restored = true;
+    fail_over(w, 0);
+    w->is_restored = false;
+}
+
+static void a_task_that_is_newer_than_the_backup_is_an_active_run(void **state)
+{
+    static const struct mu_task_info tasks[] = {{.id = {NEW_TASK}, .agent_id = {"a1"}},
+                                                {.id = {OLD_TASK}, .agent_id = {"a1"}}};
+    struct world *w = *state;
+    for (size_t i = 0; i < MU_COUNT_OF(tasks); i++) {
+        restore_with_forbid(w);
+        master_says(w, &tasks[i], MU_TASK_RUNNING);
+        assert_int_equal(strstr(tasks[i].id.s, run_at(w, "shop.a", 0).id) != NULL,
+                         i == 0);
+        fail_over(w, 0);
+        master_says(w, &tasks[i], MU_TASK_UNREACHABLE);
+        pass_time(w, 2 * MINUTE);
+        assert_int_equal(offer(w, 8), 0);
+        assert_has(run_at(w, "shop.a", 1).reason, "'muster job stop --force'");
+        agent_says(w, &tasks[i], MU_TASK_FAILED, "");
+        assert_int_equal(w->sent[MU_MSG_KILL], i);
+        master_says(w, &tasks[i], MU_TASK_RUNNING); /* a late answer */
+        assert_int_equal(job_row_of(w, "shop.a").active_count, 0);
+    }
+}
+
+static void a_run_of_the_backup_waits_for_an_agent_that_the_master_lacks(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(put(w, job_named("shop.a")), 0);
+    assert_int_equal(start(w, "shop.a"), 0);
+    const struct mu_task_info *t = launch(w);
+    restore_with_forbid(w);
+    master_says(w, t, MU_TASK_UNKNOWN);
+    pass_time(w, MINUTE);
+    assert_int_equal(offer(w, 8), 0);
+}
+
+static void after_a_restore_forbid_waits_for_all_agents(void **state)
+{
+    const struct mu_task_info newer = {.id = {NEW_TASK}, .agent_id = {"a2"}};
+    struct world *w = *state;
+    let_master_answer(w);
+    for (int has_task = 0; has_task < 2; has_task++) {
+        w->a2 = A2_RECOVERED;
+        restore_with_forbid(w);
+        pass_time(w, 30 * SECOND);
+        assert_int_equal(offer(w, 8), 0);
+        w->a2 = A2_UNREACHABLE;
+        fail_over(w, 0);
+        pass_time(w, 20 * SECOND);
+        assert_int_equal(offer(w, 8), 0);
+        assert_has(run_at(w, "shop.a", 0).waits_for, "waits for a2");
+        assert_has(run_at(w, "shop.a", 0).waits_for, "'muster node remove'");
+        w->a2 = A2_NONE; /* it is back, or was removed */
+        if (has_task) {
+            master_says(w, &newer, MU_TASK_RUNNING);
+        }
+        pass_time(w, 10 * SECOND);
+        assert_int_equal(offer(w, 8), !has_task);
+        assert_int_equal(job_row_of(w, "shop.a").missed_count, has_task);
+        agent_says(w, has_task ? &newer : last_task(w), MU_TASK_FINISHED, "");
+    }
+}
+
+static void a_job_that_is_defined_again_adopts_the_task_of_the_lost_store(void **state)
+{
+    const struct mu_task_info lost = {.id = {OLD_TASK}, .agent_id = {"a1"}};
+    struct world *w = *state;
+    let_master_answer(w);
+    w->a2 = A2_UNREACHABLE;
+    fail_over(w, 25 * SECOND);
+    assert_int_equal(put(w, job_every_minute("other", JOB_FORBID)), 0);
+    send_status(
+        w, &lost,
+        (struct mu_task_status){.state = MU_TASK_RUNNING, .framework_id = {"former"}});
+    assert_int_equal(put(w, job_every_minute("shop.a", JOB_FORBID)), 0);
+    pass_time(w, 10 * SECOND);
+    assert_int_equal(offer(w, 8), 0); /* other agents may still come */
+    pass_time(w, 10 * SECOND);
+    assert_int_equal(offer(w, 8), 1);
+    assert_has(last_task(w)->id.s, "other");
+    assert_int_equal(w->sent[MU_MSG_KILL], 0);
+}
+
 static void a_damaged_record_does_not_cost_a_job_its_other_records(void **state)
 {
     struct world *w = *state;
@@ -534,6 +629,10 @@ int run_schedule_tests(void)
         WORLD_TEST(wrong_dependencies_are_refused),
         WORLD_TEST(a_restored_backup_starts_nothing_that_may_have_run),
         WORLD_TEST(the_next_leader_knows_of_a_restore_too),
+        WORLD_TEST(a_task_that_is_newer_than_the_backup_is_an_active_run),
+        WORLD_TEST(a_run_of_the_backup_waits_for_an_agent_that_the_master_lacks),
+        WORLD_TEST(after_a_restore_forbid_waits_for_all_agents),
+        WORLD_TEST(a_job_that_is_defined_again_adopts_the_task_of_the_lost_store),
         WORLD_TEST(a_damaged_record_does_not_cost_a_job_its_other_records),
         WORLD_TEST(many_children_start_in_several_steps),
         WORLD_TEST(many_due_jobs_leave_runs_for_later_offers),

@@ -44,6 +44,34 @@ static size_t stored_size(void *arg, const struct job *job)
     return 1000 + (job->description != NULL ? strlen(job->description) : 0);
 }
 
+static bool has_older_master(void *arg, const char *version)
+{
+    (void)version;
+    return ((const struct world *)arg)->has_older_master;
+}
+
+static int
+query_master(void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg)
+{
+    const struct world *w = arg;
+    if (type == MU_Q_AGENTS) {
+        cb(cb_arg, &(struct mu_agent_row){.hostname = "a1",
+                                          .connected = true,
+                                          .registered_ms = 1,
+                                          .reregistered_ms = 1});
+    }
+    if (key == NULL && ((type == MU_Q_AGENTS && w->a2 == A2_RECOVERED) ||
+                        (type == MU_Q_UNREACHABLE_AGENTS && w->a2 == A2_UNREACHABLE))) {
+        cb(cb_arg, &(struct mu_agent_row){.hostname = "a2"});
+    }
+    return 0;
+}
+
+void let_master_answer(struct world *w)
+{
+    w->cfg.lookups.query_master = query_master;
+}
+
 void store_silently(struct world *w)
 {
     for (size_t i = 0; i < w->commit.record_count; i++) {
@@ -239,8 +267,11 @@ int world_setup(void **state)
     w->now.wall_ms = NOON_MS + 30 * SECOND;
     w->cfg = jobs_config_defaults();
     w->cfg.load_at_once = 5;
-    w->cfg.lookups = (struct jobs_lookups){
-        .arg = w, .zone = find_zone, .resolve = resolve, .stored_size = stored_size};
+    w->cfg.lookups = (struct jobs_lookups){.arg = w,
+                                           .zone = find_zone,
+                                           .resolve = resolve,
+                                           .stored_size = stored_size,
+                                           .has_older_master = has_older_master};
     fail_over(w, 0);
     *state = w;
     return 0;
@@ -369,6 +400,7 @@ size_t offer(struct world *w, int cpus)
 {
     return offer_as(w, cpus,
                     (struct mu_offer){.agent_id = {"a1"},
+                                      .version = (char[]){"0.3.0"},
                                       .abilities = MU_ABILITIES | MU_GETS_SECRETS});
 }
 

@@ -52,6 +52,10 @@ struct world {
     const char *waits_for, *role, *secret_version, *home;
     const char *damaged; /* a new leader cannot read the record with this key */
     const char *zone;    /* the lookup `zone` answers with this one. NULL: as asked */
+    bool has_older_master;
+    /* The master's views, after let_master_answer(): "a1" is back, and "a2" is as
+     * follows. */
+    enum { A2_NONE, A2_RECOVERED, A2_UNREACHABLE } a2;
 };
 
 int world_setup(void **state);
@@ -66,6 +70,8 @@ void step_once(struct world *w, struct jobs_event ev);
 /* End the leadership, and let another machine lead after this time. A commit that is
  * under way is lost. */
 void fail_over(struct world *w, uint64_t gap_ms);
+/* The machines of later leaderships can ask the master for its agents. */
+void let_master_answer(struct world *w);
 void answer_commit(struct world *w, int status);
 /* Store a commit that is under way, without telling the machine. */
 void store_silently(struct world *w);

@@ -3,6 +3,7 @@
 
 #include <muster/log.h>
 
+#include "domain/texts.h"
 #include "master/machine/effects.h"
 
 bool master_is_of_built_in(const struct mu_framework_info *info)
@@ -14,18 +15,29 @@ bool master_is_of_built_in(const struct mu_framework_info *info)
     return (info->capabilities & (has | MU_CAP_MESOS | MU_CAP_MUSTER)) == has;
 }
 
-static void inherit(struct master *m, struct master_framework *f)
+/* The other frameworks of this process have MU_CAP_MUSTER (process/framework_role.c). */
+static bool is_same_scheduler(const struct mu_framework_info *own,
+                              const struct mu_framework_info *f)
 {
-    struct master_framework *own = m->leadership->own;
-    bool is_former = f->heir != NULL ||
-                     (f->state == FRAMEWORK_RECOVERED && master_is_of_built_in(&f->info));
-    if (own == NULL || f->heir == own || !is_former) {
+    return (own->capabilities & MU_CAP_MUSTER) == 0
+               ? master_is_of_built_in(f)
+               : f->capabilities == own->capabilities &&
+                     texts_equal(f->name, own->name) &&
+                     texts_equal(f->principal, own->principal);
+}
+
+static void
+inherit(struct master *m, struct master_framework *own, struct master_framework *f)
+{
+    if (own == NULL || f->heir == own ||
+        (f->heir == NULL && f->state != FRAMEWORK_RECOVERED) ||
+        !is_same_scheduler(&own->info, &f->info)) {
         return;
     }
     f->heir = own;
     own->has_formers = true;
     master_log(m, MU_WARN,
-               "found tasks of an earlier app scheduler, whose registry is lost: "
+               "found tasks of an earlier scheduler, whose registry is lost: "
                "framework=%s heir=%s",
                f->info.id.s, own->info.id.s);
 }
@@ -34,19 +46,25 @@ void master_formers_find(struct master *m, struct master_framework *f)
 {
     struct leadership *l = m->leadership;
     if (f->state != FRAMEWORK_CONNECTED) {
-        inherit(m, f);
+        inherit(m, l->own, f);
+        mu_map_foreach (e, &l->frameworks) {
+            struct master_framework *other = e->value;
+            if (other->is_own && (other->info.capabilities & MU_CAP_MUSTER) != 0) {
+                inherit(m, other, f);
+            }
+        }
         return;
     }
     f->heir = NULL; /* it has a scheduler of its own */
-    /* The other frameworks of this process have MU_CAP_MUSTER (process/framework_role.c).
-     */
     if (!f->is_own || (f->info.capabilities & MU_CAP_MUSTER) != 0) {
         l->own = l->own == f ? NULL : l->own;
-        return;
+    } else {
+        l->own = f;
     }
-    l->own = f;
-    mu_map_foreach (e, &l->frameworks) {
-        inherit(m, e->value);
+    if (f->is_own) {
+        mu_map_foreach (e, &l->frameworks) {
+            inherit(m, f, e->value);
+        }
     }
 }
 

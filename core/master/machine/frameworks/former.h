@@ -6,6 +6,9 @@
  * gets the updates of these tasks, and its calls reach them. The ids of its tasks are
  * unique, so the scheduler need not know which framework a task has.
  *
+ * The other frameworks of this process, such as the job scheduler, inherit in the same
+ * way from frameworks with their name.
+ *
  * Nothing of this is stored. Each leader recognizes a former framework by its info. */
 #ifndef MU_MASTER_MACHINE_FRAMEWORKS_FORMER_H
 #define MU_MASTER_MACHINE_FRAMEWORKS_FORMER_H

@@ -11,6 +11,7 @@
 
 #include <muster/log.h>
 
+#include "common/app_of_task.h"
 #include "machine/effects.h"
 #include "machine/queue.h"
 #include "machine/records.h"
@@ -22,7 +23,6 @@
 /* After this many refusals of agents in a row, the attempt counts as failed. */
 #define REFUSALS_MAX 5u
 #define REFUSAL_PAUSE_MS 50u
-#define USUAL_GRACE_MS 3000u /* the agents' default */
 /* Without its agent, the supervisor of a native task kills it this much later. */
 #define SUPERVISOR_DELAY_MS 2000u
 
@@ -127,8 +127,9 @@ static void ask_about(struct jobs_machine *m, const struct jobs_attempt *a)
     mu_msg_add_status(&m->question, &s);
 }
 
-/* Kill a task that belongs to no run. The next sweep shows whether it has ended. */
-static void kill_stray(struct jobs_machine *m, const char *task_id, const char *agent_id)
+void jobs_attempt_kill_stray(struct jobs_machine *m,
+                             const char *task_id,
+                             const char *agent_id)
 {
     send_kill(m, task_id, agent_id);
     m->sweep_pause_ms = m->cfg.repeat_ms;
@@ -151,13 +152,27 @@ static void set_attempt_timer(struct jobs_machine *m, struct jobs_run *r)
     jobs_heap_set(&m->timers, &l->timer, at_ms);
 }
 
-/* The agent counts the time limit from the task's start, which was no later than now. A
- * new leader counts anew: a wall clock that has jumped must not end a run early. */
+/* Only the supervisor of a native task enforces the limit while the agent is down. The
+ * task of an adopted run may have another definition than its job. */
+static bool has_certain_limit(const struct jobs_live *l)
+{
+    const struct mu_app *app = l->launch.app;
+    if (app == NULL && l->def->like == NULL && l->release == NULL) {
+        app = l->def->task;
+    }
+    return l->def->time_limit_ms > 0 && !l->run->rec.is_adopted && app != NULL &&
+           app->container_type != MU_CONTAINER_DOCKER;
+}
+
+/* The agent counts the time limit from the task's start, so the task must have started by
+ * now. A new leader counts anew: a wall clock that has jumped must not end a run
+ * early. */
 static void count_time_limit(struct jobs_machine *m, struct jobs_live *l)
 {
     const struct mu_app *task = l->def->task;
-    if (l->def->time_limit_ms > 0) {
-        uint64_t grace_ms = task->has_kill_grace ? task->kill_grace_ms : USUAL_GRACE_MS;
+    if (has_certain_limit(l)) {
+        uint64_t grace_ms =
+            task->has_kill_grace ? task->kill_grace_ms : PLUG_LIMIT_GRACE_MS;
         l->over_ms = jobs_later(jobs_later(m->now.mono_ms, l->def->time_limit_ms),
                                 jobs_later(grace_ms, SUPERVISOR_DELAY_MS));
     }
@@ -168,7 +183,7 @@ void jobs_attempt_launched(struct jobs_machine *m, struct jobs_run *r)
     const struct jobs_attempt *a = jobs_last_attempt(r);
     r->live->phase = JOBS_LAUNCHED;
     mu_map_put(&m->tasks, a->task_id, r);
-    if (a->started_ms != 0 || a->state == MU_TASK_UNREACHABLE) {
+    if (a->started_ms != 0) {
         count_time_limit(m, r->live);
     }
     set_attempt_timer(m, r);
@@ -180,12 +195,12 @@ static void abandon(struct jobs_machine *m, struct jobs_run *r, const char *reas
 {
     struct jobs_attempt *a = jobs_last_attempt(r);
     a->finished_ms = m->now.wall_ms;
-    if (m->spares_strays) {
+    if (m->spares_strays || r->rec.is_adopted) {
         mu_map_put(&m->abandoned, a->task_id, m);
     }
     let_go(m, r);
     jobs_run_end(m, r, JOB_RUN_FAILED, reason);
-    kill_stray(m, a->task_id, a->agent_id);
+    jobs_attempt_kill_stray(m, a->task_id, a->agent_id);
 }
 
 void jobs_attempt_on_timer(struct jobs_machine *m, struct jobs_run *r)
@@ -354,9 +369,9 @@ on_task_news(struct jobs_machine *m, struct jobs_run *r, const struct mu_task_st
         a->has_arrived || is_agent || (!is_away && state != MU_TASK_STAGING);
     bool is_change = state != a->state || has_arrived != a->has_arrived;
     bool is_back = a->state == MU_TASK_UNREACHABLE && !is_away;
-    if (a->started_ms == 0 && is_change && (state == MU_TASK_RUNNING || is_away)) {
+    if (a->started_ms == 0 && is_change && state == MU_TASK_RUNNING) {
         count_time_limit(m, l);
-        a->started_ms = is_away ? 0 : m->now.wall_ms;
+        a->started_ms = m->now.wall_ms;
     }
     /* The progress of a download is shown, but is not worth a commit. */
     if (is_change || (is_agent && state == s->state)) {
@@ -377,39 +392,22 @@ on_task_news(struct jobs_machine *m, struct jobs_run *r, const struct mu_task_st
     }
 }
 
-/* A backup knows nothing of the runs that began after it. Their tasks may finish. */
-static void on_stray(struct jobs_machine *m, const struct mu_task_status *s)
-{
-    if (mu_task_state_is_terminal(s->state)) {
-        (void)mu_map_remove(&m->abandoned, s->task_id.s);
-    } else if (s->state != MU_TASK_UNREACHABLE && s->state != MU_TASK_UNKNOWN &&
-               (!m->spares_strays || mu_map_get(&m->abandoned, s->task_id.s) != NULL)) {
-        jobs_emit_log(m, MU_INFO, "killing a task without a run: task=%s", s->task_id.s);
-        kill_stray(m, s->task_id.s, s->agent_id.s);
-    }
-}
-
 void jobs_attempt_on_update(struct jobs_machine *m, const struct mu_task_status *s)
 {
     struct jobs_run *r = mu_map_get(&m->tasks, s->task_id.s);
     if (r == NULL) {
-        on_stray(m, s);
-    } else if (r->live->phase != JOBS_LAUNCHED) {
+        send_acknowledgement(m, s);
+        return;
+    }
+    if (r->live->phase != JOBS_LAUNCHED) {
         return; /* nobody can know this task yet */
-    } else if (s->state == MU_TASK_UNKNOWN && !r->live->is_from_backup) {
-        /* With the registry `in_memory`, a new leader knows no agent that is cut off. The
-         * task may still run there. */
+    }
+    if (s->state == MU_TASK_UNKNOWN) {
+        /* With the registry `in_memory`, or with a backup, a new leader may not know an
+         * agent that is cut off. The task may still run there. */
         struct mu_task_status away = *s;
         away.state = MU_TASK_UNREACHABLE;
         on_task_news(m, r, &away);
-    } else if (s->state == MU_TASK_UNKNOWN) {
-        struct jobs_attempt *a = jobs_last_attempt(r);
-        mu_auto_free char *reason =
-            mu_xasprintf("The master no longer knows the agent on %s, so the task's "
-                         "outcome is unknown.",
-                         a->host);
-        a->state = s->state;
-        abandon(m, r, reason);
     } else if (mu_task_state_is_terminal(s->state)) {
         on_task_end(m, r, s);
     } else {

@@ -15,6 +15,11 @@ void jobs_attempt_launched(struct jobs_machine *m, struct jobs_run *r);
 /* The attempt has certainly started nothing. It does not count, and the run waits again
  * or ends. */
 void jobs_attempt_take_back(struct jobs_machine *m, struct jobs_run *r);
+/* Kill a task that belongs to no run. The next sweep shows whether it has ended. */
+void jobs_attempt_kill_stray(struct jobs_machine *m,
+                             const char *task_id,
+                             const char *agent_id);
+/* Apply and acknowledge an update. strays.h must have seen it before. */
 void jobs_attempt_on_update(struct jobs_machine *m, const struct mu_task_status *s);
 void jobs_attempt_on_timer(struct jobs_machine *m, struct jobs_run *r);
 /* The master has removed the framework with all its tasks. */

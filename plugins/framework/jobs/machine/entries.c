@@ -10,6 +10,7 @@
 #include "machine/runs.h"
 #include "machine/schedules.h"
 #include "machine/store.h"
+#include "machine/strays.h"
 
 struct jobs_entry *jobs_entry_add(struct jobs_machine *m, const struct job *def)
 {
@@ -72,6 +73,7 @@ struct jobs_entry *jobs_entry_put(struct jobs_machine *m, const struct job *def)
     jobs_store_state(m, e);
     jobs_schedule_open(m, e);
     jobs_run_set_expiry(m, e);
+    jobs_strays_adopt(m, e);
     return e;
 }
 

@@ -42,7 +42,7 @@ static void check_live(struct census *c, const struct jobs_run *r)
     const struct jobs_live *l = r->live;
     bool has_task = l->phase == JOBS_STORING || l->phase == JOBS_LAUNCHED;
     bool needs_timer = l->phase == JOBS_WAITS_DELAY || l->phase == JOBS_WAITS_LOOKUP ||
-                       l->phase == JOBS_LAUNCHED;
+                       l->phase == JOBS_WAITS_AGENTS || l->phase == JOBS_LAUNCHED;
     const struct job_restart *p = &l->def->restart;
     c->active++;
     c->with_task += has_task;

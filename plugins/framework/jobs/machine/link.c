@@ -8,6 +8,7 @@
 #include "machine/offers.h"
 #include "machine/queue.h"
 #include "machine/store.h"
+#include "machine/strays.h"
 
 #define SWEEP_PAUSE_MAX_MS 600000u
 /* After REVIVE the master may offer all agents again. So this many declined offers delay
@@ -57,6 +58,7 @@ void jobs_link_set(struct jobs_machine *m, bool is_connected)
 {
     jobs_offers_void(m);
     mu_msg_release(&m->question);
+    m->has_heard_all = false;
     m->link = is_connected ? JOBS_LINK_UP : JOBS_LINK_DOWN;
 }
 
@@ -125,6 +127,7 @@ void jobs_link_receive(struct jobs_machine *m, const struct mu_msg *msg)
     } else if (msg->type == MU_MSG_RESCIND) {
         jobs_offers_rescind(m, msg);
     } else if (msg->type == MU_MSG_UPDATE && msg->status_count > 0) {
+        jobs_strays_on_update(m, &msg->statuses[0]);
         jobs_attempt_on_update(m, &msg->statuses[0]);
     }
 }

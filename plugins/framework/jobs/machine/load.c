@@ -161,6 +161,7 @@ static bool load_one(struct jobs_loading *l, struct jobs_record *rec)
     case JOBS_REC_FRAMEWORK:
         m->framework_id = rec->framework_id;
         m->restored_ms = rec->restored_ms;
+        m->doubt = rec->doubt;
         break;
     case JOBS_REC_JOB:
         m->version_ms = rec->version_ms > m->version_ms ? rec->version_ms : m->version_ms;
@@ -226,7 +227,8 @@ static void resume_run(struct jobs_machine *m, struct jobs_run *r)
     if (m->is_restored) {
         resume_restored(m, r);
     } else if (r->rec.state == JOB_RUN_ACTIVE) {
-        r->live->is_from_backup = jobs_last_attempt(r)->launched_ms < m->restored_ms;
+        r->live->is_from_backup =
+            r->rec.is_adopted || jobs_last_attempt(r)->launched_ms < m->restored_ms;
         jobs_attempt_launched(m, r);
     } else {
         if (r->rec.task_count > 0) {
@@ -240,29 +242,25 @@ static void resume_run(struct jobs_machine *m, struct jobs_run *r)
 /* Runs that began after the backup may outlast the leader that has restored it. */
 static void note_restore(struct jobs_machine *m)
 {
+    if (m->is_restored) {
+        m->doubt = JOBS_STORE_WAS_RESTORED;
+    } else if (MU_ID_EMPTY(m->framework_id)) {
+        m->doubt = JOBS_STORE_WAS_EMPTY;
+    }
+    if (m->cfg.lookups.query_master == NULL) {
+        m->doubt = JOBS_SURE; /* nothing could end it */
+    }
     if (m->is_restored && !MU_ID_EMPTY(m->framework_id)) {
         m->restored_ms = m->now.wall_ms;
         jobs_store_framework(m);
     }
     m->spares_strays =
-        m->restored_ms != 0 && m->now.wall_ms - m->restored_ms < SPARE_STRAYS_MS;
-}
-
-static void note_abandoned(struct jobs_machine *m, struct jobs_entry *e)
-{
-    mu_list_each (struct jobs_run, r, &e->history, link) {
-        if (r->rec.task_count > 0 && jobs_last_attempt(r)->state != MU_TASK_FINISHED &&
-            !jobs_last_attempt(r)->has_exited) {
-            mu_map_put(&m->abandoned, jobs_last_attempt(r)->task_id, m);
-        }
-    }
+        m->doubt == JOBS_STORE_WAS_RESTORED ||
+        (m->restored_ms != 0 && m->now.wall_ms - m->restored_ms < SPARE_STRAYS_MS);
 }
 
 static void resume_entry(struct jobs_machine *m, struct jobs_entry *e)
 {
-    if (m->spares_strays) {
-        note_abandoned(m, e);
-    }
     jobs_dependencies_link(m, e);
     jobs_run_mark_trigger(m, e);
     jobs_store_cut(m);

@@ -14,6 +14,7 @@
 #include "machine/runs.h"
 #include "machine/schedules.h"
 #include "machine/store.h"
+#include "machine/strays.h"
 
 #define WEEK_MS ((uint64_t)7 * 24 * 3600 * 1000)
 #define QUOTA_AGE_MS 1000u
@@ -70,7 +71,7 @@ static void forget_leadership(struct jobs_machine *m)
     jobs_entries_clear(m);
     jobs_queue_clear(m);
     jobs_load_clear(m);
-    mu_map_release(&m->abandoned);
+    jobs_strays_clear(m);
     m->restored_ms = 0;
     mu_text_set(&m->link_error, NULL);
     m->framework_id = (struct mu_framework_id){0};
@@ -197,6 +198,7 @@ void jobs_machine_step(struct jobs_machine *m,
     }
     /* The consequences follow, always in this order. */
     if (m->status == JOBS_READY) {
+        jobs_strays_settle(m);
         run_timers(m);
         jobs_schedules_settle(m);
         jobs_dependencies_settle(m, false);
@@ -219,6 +221,7 @@ uint64_t jobs_machine_deadline_ms(const struct jobs_machine *m)
         m->store_at_ms,
         jobs_schedules_deadline_ms(m),
         jobs_link_deadline_ms(m),
+        jobs_strays_deadline_ms(m),
         mu_list_empty(&m->triggers) ? MU_NEVER_MS : m->now.mono_ms,
         /* Views keep what they know about quotas until the next step. */
         m->needs.count > 0 ? jobs_later(m->now.mono_ms, QUOTA_AGE_MS) : MU_NEVER_MS,

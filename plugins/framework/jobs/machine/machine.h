@@ -52,6 +52,8 @@ struct jobs_lookups {
                     struct jobs_launch *out);
     /* The bytes that the store needs for a definition. NULL: the size is not checked. */
     size_t (*stored_size)(void *arg, const struct job *job);
+    /* True if a master that could lead next is older than `version`. May be NULL. */
+    bool (*has_older_master)(void *arg, const char *version);
     /* As in struct mu_framework_core. Both may be NULL. */
     void (*explain_store)(void *arg, struct mu_buf *out);
     int (*query_master)(
@@ -83,7 +85,7 @@ struct jobs_config jobs_config_defaults(void);
 /* ---- what the store keeps ---- */
 
 enum jobs_record_kind {
-    JOBS_REC_FRAMEWORK = 1, /* "framework": framework_id, restored_ms */
+    JOBS_REC_FRAMEWORK = 1, /* "framework": framework_id, restored_ms, doubt */
     /* "jobs/<job_id>/<version_ms>": job, with is_once and version_ms. An older version
      * stays while a run that began with it is active. */
     JOBS_REC_JOB,
@@ -93,6 +95,9 @@ enum jobs_record_kind {
     JOBS_REC_RELEASE, /* "releases/<job_id>/<run_id>": app, of struct job_command */
     JOBS_REC_LAUNCH   /* "launches/<job_id>/<run_id>": app, if it has secret_versions */
 };
+
+/* Why agents may run tasks of runs that the store lacks. See strays.h. */
+enum jobs_doubt { JOBS_SURE = 0, JOBS_STORE_WAS_EMPTY, JOBS_STORE_WAS_RESTORED };
 
 /* A job exists if, and only if, it has this record. */
 struct jobs_state_record {
@@ -128,6 +133,7 @@ struct jobs_run_record {
     uint64_t missed_count;
     /* As in struct job_run_row. An active run with a reason is being stopped. */
     char *reason;
+    bool is_adopted; /* the run was made for a task that ran already (strays.h) */
     uint32_t attempts;
     struct jobs_attempt *tasks; /* from malloc; at most JOBS_ATTEMPTS_KEPT */
     size_t task_count;
@@ -143,6 +149,7 @@ struct jobs_record {
     int64_t version_ms;
     struct mu_framework_id framework_id;
     int64_t restored_ms; /* when a backup was last restored */
+    uint32_t doubt;      /* enum jobs_doubt */
     const struct job *job;
     struct jobs_state_record state;
     struct jobs_run_record run;

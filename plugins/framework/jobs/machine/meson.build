@@ -14,6 +14,7 @@ job_machine_sources = files(
   'runs.c',
   'schedules.c',
   'store.c',
+    'strays.c',
   'views.c',
   'waiting.c',
 )

@@ -71,17 +71,29 @@ static void set_like_label(const struct jobs_live *l, struct mu_pairs *labels)
 }
 
 /* See common/app_of_task.h. */
-static void
-make_task_id(struct jobs_machine *m, const struct jobs_run *r, struct mu_task_id *out)
+static void make_task_id(struct jobs_machine *m,
+                         const struct jobs_run *r,
+                         const struct mu_offer *o,
+                         struct mu_task_id *out)
 {
+    /* Older processes would not apply the rules that name exactly this job. */
+    const struct jobs_lookups *l = &m->cfg.lookups;
+    bool names_run = o->version != NULL &&
+                     strverscmp(o->version, PLUG_RUN_IN_TASK_SINCE) >= 0 &&
+                     (l->has_older_master == NULL ||
+                      !l->has_older_master(l->arg, PLUG_RUN_IN_TASK_SINCE));
     char path[JOB_ID_MAX + 2];
     struct mu_uuid uuid;
     uint64_t first = mu_prng_next(&m->prng);
     mu_uuid_make(first, mu_prng_next(&m->prng), &uuid);
     uuid.s[PLUG_UUID_VERSION_AT] = PLUG_RUN_UUID_VERSION;
+    if (names_run) {
+        uuid.s[PLUG_UUID_VARIANT_AT] = PLUG_RUN_UUID_VARIANT;
+    }
     job_path(r->entry->id, path);
     mu_auto_free char *name = app_id_safe_path(path);
-    (void)snprintf(out->s, sizeof(out->s), "%s.%s", name, uuid.s); /* see JOB_ID_MAX */
+    (void)snprintf(out->s, sizeof(out->s), "%s.%s%s%s", name, names_run ? r->id : "",
+                   names_run ? "." : "", uuid.s); /* see JOB_ID_MAX */
 }
 
 static const struct mu_task_info *build_task(const struct jobs_machine *m,
@@ -187,7 +199,7 @@ static void give_offer(struct jobs_machine *m,
         o->accept->offer_id = o->offer->id;
         o->accept->revives = m->revives;
     }
-    make_task_id(m, r, &id);
+    make_task_id(m, r, o->offer, &id);
     jobs_store_cut(m);
     jobs_attempt_begin(m, r, &id, o->offer);
     const struct mu_task_info *t = build_task(m, r, o, &id, match);

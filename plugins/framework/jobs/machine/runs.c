@@ -377,6 +377,10 @@ void jobs_run_wait(struct jobs_machine *m, struct jobs_run *r)
     }
     if (must_wait_turn(r)) {
         l->phase = JOBS_WAITS_TURN;
+    } else if (m->doubt != JOBS_SURE && jobs_run_is_exclusive(r)) {
+        jobs_queue_leave(m, l);
+        l->phase = JOBS_WAITS_AGENTS;
+        wake_ms = jobs_later(now_ms, LOOK_AGAIN_MS);
     } else if (l->ready_ms > now_ms) {
         l->phase = JOBS_WAITS_DELAY;
         wake_ms = l->ready_ms;

@@ -9,6 +9,7 @@
 #include "machine/effects.h"
 #include "machine/runs.h"
 #include "machine/store.h"
+#include "machine/waiting.h"
 
 /* Timers are monotonic. The machine looks this often whether the wall clock has
  * jumped. */
@@ -119,9 +120,15 @@ static void start_due(struct jobs_machine *m, struct jobs_entry *e, int64_t due_
         }
     }
     if (overlap == JOB_FORBID && e->active_count > 0) {
-        mu_auto_free char *reason =
-            mu_xasprintf("Run %s was still active, and the concurrencyPolicy is FORBID.",
-                         jobs_first_active(e)->id);
+        /* `muster status` shows the reason, so it names a wait for an operator. */
+        const struct jobs_run *r = jobs_first_active(e);
+        bool is_stuck = r->live->phase == JOBS_WAITS_AGENTS ||
+                        (r->live->phase == JOBS_LAUNCHED &&
+                         jobs_last_attempt(r)->state == MU_TASK_UNREACHABLE);
+        mu_auto_free char *waits = is_stuck ? jobs_waiting_of_run(m, r) : NULL;
+        mu_auto_free char *reason = mu_xasprintf(
+            "Run %s was still active, and the concurrencyPolicy is FORBID.%s%s", r->id,
+            waits != NULL ? " " : "", waits != NULL ? waits : "");
         miss_one(m, e, due_ms, reason);
     } else if (e->active_count >= m->cfg.active_max) {
         mu_auto_free char *reason =

@@ -100,7 +100,8 @@ void jobs_store_framework(struct jobs_machine *m)
     const struct jobs_record rec = {.kind = JOBS_REC_FRAMEWORK,
                                     .remove = MU_ID_EMPTY(m->framework_id),
                                     .framework_id = m->framework_id,
-                                    .restored_ms = m->restored_ms};
+                                    .restored_ms = m->restored_ms,
+                                    .doubt = m->doubt};
     write_record(m, &rec, 0);
 }
 

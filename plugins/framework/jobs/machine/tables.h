@@ -23,6 +23,7 @@
 enum jobs_phase {
     JOBS_NEW = 0,
     JOBS_WAITS_TURN,   /* REPLACE: older runs have not ended yet */
+    JOBS_WAITS_AGENTS, /* not ALLOW: the store may lack active runs */
     JOBS_WAITS_DELAY,  /* until ready_ms */
     JOBS_WAITS_LOOKUP, /* launch.waits_for says why */
     JOBS_WAITS_OFFER,  /* in `need` */
@@ -46,7 +47,7 @@ struct jobs_live {
     uint64_t ready_ms;
     uint64_t over_ms;    /* the agent has ended the attempt for its time limit by then */
     bool is_confirmed;   /* the master has reported the attempt on this link */
-    bool is_from_backup; /* so it may have had more attempts than its record says */
+    bool is_from_backup; /* or adopted: it may have had more attempts than its record */
     uint32_t refusals;   /* launches in a row that were refused */
     char *refusal;       /* the words of the last one */
 };
@@ -136,6 +137,12 @@ struct jobs_machine {
     bool is_restored;    /* in this leadership */
     int64_t restored_ms; /* in any leadership, as in struct jobs_record */
     bool spares_strays;  /* a restore is so recent that it may explain unknown tasks */
+    /* strays.c */
+    uint32_t doubt;         /* enum jobs_doubt */
+    uint64_t doubt_at_ms;   /* the next look at the agents */
+    bool has_heard_all;     /* at the last look */
+    char unheard_host[112]; /* of an agent that was missing then; "": none */
+    struct mu_map strays;   /* task id -> struct mu_task_status, of undefined jobs */
 
     struct mu_omap entries; /* id -> struct jobs_entry */
     size_t once_count, active_count;
@@ -160,7 +167,7 @@ struct jobs_machine {
     struct mu_msg question; /* the RECONCILE that this step collects */
     /* When the master is next asked for all tasks, and the pause after that. */
     uint64_t sweep_at_ms, sweep_pause_ms;
-    /* With spares_strays, only these unknown tasks are killed. Values mean nothing. */
+    /* Tasks that are killed although they could be adopted. Values mean nothing. */
     struct mu_map abandoned;
 
     struct mu_list batches;
@@ -226,6 +233,12 @@ static inline struct jobs_attempt *jobs_last_attempt(const struct jobs_run *r)
 {
     MU_PRE(r->rec.task_count > 0);
     return &r->rec.tasks[r->rec.task_count - 1];
+}
+
+/* True if the run must not start beside another run of its job. */
+static inline bool jobs_run_is_exclusive(const struct jobs_run *r)
+{
+    return r->rec.cause == JOB_BY_SCHEDULE && r->live->def->schedule.overlap != JOB_ALLOW;
 }
 
 /* The oldest run of the job that has not ended, or NULL. */

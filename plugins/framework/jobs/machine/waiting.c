@@ -87,6 +87,21 @@ static char *wait_for_delay(const struct jobs_machine *m, const struct jobs_run 
                         r->rec.attempts + 1);
 }
 
+static char *wait_for_agents(const struct jobs_machine *m)
+{
+    if (m->unheard_host[0] == '\0') {
+        return mu_xstrdup("The run waits a few seconds for the agents, which may have a "
+                          "run of this job that the masters do not know.");
+    }
+    return mu_xasprintf(
+        "The run waits for %s, which may have a run of this job that %s. If that host "
+        "is down for good, 'muster node remove' ends the wait. 'muster job start' does "
+        "not wait.",
+        m->unheard_host,
+        m->doubt == JOBS_STORE_WAS_RESTORED ? "is newer than the restored backup"
+                                            : "the masters do not know");
+}
+
 static char *wait_for_task(const struct jobs_run *r)
 {
     const struct jobs_attempt *a = jobs_last_attempt(r);
@@ -119,6 +134,8 @@ char *jobs_waiting_of_run(const struct jobs_machine *m, const struct jobs_run *r
     case JOBS_WAITS_TURN:
         return mu_xasprintf("The run waits for the end of run %s, which it replaces.",
                             jobs_first_active(r->entry)->id);
+    case JOBS_WAITS_AGENTS:
+        return wait_for_agents(m);
     case JOBS_WAITS_DELAY:
         return wait_for_delay(m, r);
     case JOBS_WAITS_LOOKUP:

@@ -199,6 +199,7 @@ static void run_record_encode(struct mu_jw *w, const struct jobs_run_record *run
     mu_jw_opt_int(w, "finished", run->finished_ms);
     mu_jw_opt_uint(w, "missed", run->missed_count);
     mu_jw_opt_text(w, "reason", run->reason);
+    mu_jw_opt_true(w, "adopted", run->is_adopted);
     mu_jw_opt_uint(w, "attempts", run->attempts);
     mu_jw_key(w, "tasks");
     mu_jw_array_begin(w);
@@ -220,6 +221,7 @@ run_record_decode(struct mu_jr *r, const struct mu_jv *o, struct jobs_run_record
     run->finished_ms = mu_jr_int(r, o, "finished");
     run->missed_count = count_decode(r, o, "missed");
     run->reason = mu_jr_strdup(r, o, "reason");
+    run->is_adopted = mu_jr_bool(r, o, "adopted");
     run->attempts = (uint32_t)mu_jr_uint(r, o, "attempts", UINT32_MAX);
     mu_jv_foreach(e, mu_jr_objects(r, o, "tasks"))
     {
@@ -248,6 +250,7 @@ void jobs_record_encode(struct mu_buf *out, const struct jobs_record *rec)
     case JOBS_REC_FRAMEWORK:
         mu_jw_kv_string(&w, "id", rec->framework_id.s);
         mu_jw_opt_int(&w, "restored", rec->restored_ms);
+        mu_jw_opt_uint(&w, "doubt", rec->doubt);
         break;
     case JOBS_REC_JOB:
         definition_encode(&w, rec->job);
@@ -319,6 +322,7 @@ record_value_decode(struct mu_jr *r, const struct mu_jv *o, struct jobs_record *
     case JOBS_REC_FRAMEWORK:
         MU_JR_ID(r, o, "id", &rec->framework_id);
         rec->restored_ms = mu_jr_int(r, o, "restored");
+        rec->doubt = (uint32_t)mu_jr_uint(r, o, "doubt", JOBS_STORE_WAS_RESTORED);
         break;
     case JOBS_REC_JOB:
         rec->job = definition_decode(r, o, rec);
