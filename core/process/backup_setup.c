@@ -272,12 +272,21 @@ describe(const struct runtime_plugin *registry, const char *store, struct mu_buf
 
 void registry_row(const struct runtime_plugin *registry,
                   const char *store,
+                  const char *damage,
                   mu_row_cb cb,
                   void *arg)
 {
     MU_AUTO_BUF(why, REGISTRY_WHY_MAX);
     MU_AUTO_BUF(details, DETAILS_MAX);
-    registry_explain(registry, store, &why);
+    if (damage != NULL) {
+        (void)mu_buf_printf(
+            &why,
+            "the store cannot be read, so the leader works without %s and makes no "
+            "backups (see 'A damaged store of jobs' in the manual): %s",
+            store, damage);
+    } else {
+        registry_explain(registry, store, &why);
+    }
     describe(registry, store, &details);
     const struct mu_registry_row row = {
         .store = store,

@@ -37,9 +37,10 @@ void registry_explain_framework(const struct runtime *rt,
                                 struct mu_buf *out);
 /* True if the registry lacks what other masters have written. It may be NULL. */
 bool registry_is_private(const struct runtime_plugin *registry);
-/* Calls cb with one struct mu_registry_row. */
+/* Calls cb with one struct mu_registry_row. `damage` is from registry_store_damage(). */
 void registry_row(const struct runtime_plugin *registry,
                   const char *store,
+                  const char *damage,
                   mu_row_cb cb,
                   void *arg);
 

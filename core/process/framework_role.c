@@ -26,6 +26,8 @@ struct framework {
     struct remote_link *remote;
     char url[320];
     bool leads;
+    bool has_stepped_aside; /* because of a damaged store */
+    struct mu_timer *look;  /* see on_look_for_standby() */
 };
 
 static const struct framework *of_core(const struct mu_framework_core *c)
@@ -148,9 +150,45 @@ static void on_entry(void *arg, const char *key, const void *value, size_t len)
     f->ops->entry(f->plugin->instance, key, value, len);
 }
 
+static void count_candidate(void *arg, const void *row)
+{
+    *(size_t *)arg += ((const struct mu_member_row *)row)->state != MU_MEMBER_AWAY;
+}
+
+/* Another master may have a sound replica of a damaged store, so it gets one chance to
+ * lead, also if it starts later. The apps need a leader, so this master stays if it is
+ * elected again. */
+static void on_look_for_standby(void *arg)
+{
+    enum { AGAIN_MS = 1000 };
+    struct framework *f = arg;
+    const struct mu_host *host = f->core.host;
+    size_t candidates = 0;
+    core_list_masters(&f->core, count_candidate, &candidates);
+    f->has_stepped_aside = candidates > 1;
+    f->look =
+        candidates > 1 ? NULL : host->timer_start(host, AGAIN_MS, on_look_for_standby, f);
+    if (f->has_stepped_aside) {
+        host->log(host, MU_WARN, "letting another master try a damaged store", "store=%s",
+                  f->ops->store);
+        core_abdicate(&f->core);
+    }
+}
+
 static void on_recovered(void *arg, int status, const char *text)
 {
-    const struct framework *f = arg;
+    struct framework *f = arg;
+    if (registry_store_damage(f->store) != NULL) {
+        f->core.host->log(f->core.host, MU_ERROR,
+                          "a store cannot be read: leading without its framework",
+                          "store=%s error=%s", f->ops->store, text);
+        f->ops->recovered(f->plugin->instance, MU_E_CORRUPT, text);
+        if (!f->has_stepped_aside && f->look == NULL) {
+            on_look_for_standby(f);
+        }
+        return;
+    }
+    f->has_stepped_aside = f->has_stepped_aside && status < 0;
     f->ops->recovered(f->plugin->instance, status, text);
     /* MU_E_FENCED means that the registry was written under a higher epoch. This master
      * can only get a higher epoch from a new election. If the registry cannot be reached
@@ -198,6 +236,7 @@ static void on_follow(void *arg)
         return;
     }
     f->leads = false;
+    f->core.host->timer_cancel(f->core.host, mu_steal(&f->look));
     /* From here on, answers of the registry belong to a leadership that has ended. */
     if (f->store != NULL) {
         registry_store_drop(f->store);
@@ -265,6 +304,9 @@ static void attach(struct roles *r, struct framework *f, const struct runtime_pl
         registry_store_set_election(f->store, rt->election->plugin->ops,
                                     rt->election->instance);
         registry_store_set_late(f->store, f->ops->late_prefix);
+        if (f->ops->apps == NULL) {
+            registry_store_set_optional(f->store);
+        }
         r->drivers.stores[r->drivers.store_count++] = f->store;
     }
     if (is_remote) {

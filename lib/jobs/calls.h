@@ -3,7 +3,8 @@
  *
  * Loop thread only. Views call back before they return, and their rows are valid during
  * the callback. submit() and watch() never call back before they return. All functions
- * answer MU_E_NOT_LEADER on a standby, and MU_E_UNAVAILABLE while the jobs are loaded. */
+ * answer MU_E_NOT_LEADER on a standby, MU_E_UNAVAILABLE while the jobs are loaded, and
+ * MU_E_CORRUPT if the leader cannot read their store. */
 #ifndef MU_JOBS_CALLS_H
 #define MU_JOBS_CALLS_H
 

@@ -75,6 +75,8 @@ struct registry_store {
     void *warden_arg;
     struct question *kept; /* a recovery that the warden holds back */
     bool is_restored;
+    bool is_optional;
+    char *damage;    /* see registry_store_damage() */
     size_t commits;  /* of this generation, that the registry has not answered */
     bool is_reading; /* a read is under way, or waits for these commits */
     /* struct question: commits that wait for the read, or for the witness */
@@ -172,6 +174,10 @@ static void answer(struct question *q, int status, const char *text)
         if (q->is_recover) {
             s->writing = status == 0 ? s->generation : 0;
             s->epoch = q->epoch;
+            if (s->is_optional && status < 0 && status != MU_E_FENCED &&
+                !registry_store_is_away(status)) {
+                s->damage = mu_xstrdup(text != NULL ? text : mu_strerror(status));
+            }
             tell_warden(s, status == 0 ? REGISTRY_STORE_OPEN : REGISTRY_STORE_CLOSED);
             s->events->recovered(s->arg, status, text);
         } else if (q->ward != NULL) {
@@ -355,6 +361,7 @@ static int survey(struct question *q, struct mu_error *err)
 static void next_generation(struct registry_store *s)
 {
     s->generation++;
+    free(mu_steal(&s->damage));
     drop_copy(s);
     if (s->handing != NULL) {
         s->host->timer_cancel(s->host, s->handing_timer);
@@ -838,6 +845,16 @@ const char *registry_store_name(const struct registry_store *s)
     return s->name;
 }
 
+void registry_store_set_optional(struct registry_store *s)
+{
+    s->is_optional = true;
+}
+
+const char *registry_store_damage(const struct registry_store *s)
+{
+    return s->damage;
+}
+
 bool registry_store_is_restored(const struct registry_store *s)
 {
     return s->is_restored;
@@ -848,6 +865,7 @@ void registry_store_destroy(struct registry_store *s)
     if (s != NULL) {
         drop_copy(s);
         free(s->broken_text);
+        free(s->damage);
         free(s->name);
         free(s);
     }

@@ -61,6 +61,12 @@ void registry_store_set_late(struct registry_store *s, const char *prefix);
  * prefixes overlap, a key may come twice. Returns 1, or 0 if no key is left. After an
  * error the owner may try again later. */
 int registry_store_load_late(struct registry_store *s, const char *prefix, char *place);
+/* The process goes on if this store is damaged. Call this before the first recovery. */
+void registry_store_set_optional(struct registry_store *s);
+/* The error, if the store is optional and this leadership has failed to recover it for a
+ * reason that will not pass by itself. Otherwise NULL. Nothing is written to such a
+ * store. */
+const char *registry_store_damage(const struct registry_store *s);
 /* Open the store if necessary, and recover it. `recovered` is always called later, also
  * after an immediate error. */
 void registry_store_recover(struct registry_store *s, uint64_t epoch);

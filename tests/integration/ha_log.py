@@ -8,7 +8,7 @@ import time
 import cluster
 from cluster import check, wait
 from ha_cluster import HaCluster
-from ha_log_kit import LOGS, REGISTRY, Writes, begin, log_cluster, logged, make_master, third, votes, wait_votes
+from ha_log_kit import LOGS, REGISTRY, Writes, begin, log_cluster, logged, make_master, metrics, third, votes, wait_votes
 from log_tool import muster_log
 
 
@@ -104,6 +104,22 @@ def a_damaged_log_is_named_and_replaced():
         writes.ends_well(want)
 
 
+def a_leader_with_a_damaged_log_of_jobs_lets_another_master_lead():
+    with log_cluster() as c:
+        c.get("/muster/jobs")
+        first, *others = c.masters
+        for node in c.masters:
+            wait(lambda: metrics(node).get("registry/jobs/log/recovered") == 1, f"{node.name} has the log")
+        for node in c.masters:
+            node.stop()
+        (log_dir(c, first) / "jobs.log").write_bytes(b"damaged!" * 100)
+        first.start()
+        wait(lambda: logged(first, "a store cannot be read"), "the only master is elected")
+        for node in others:
+            node.start()
+        wait(lambda: c.try_ask("GET", "/muster/jobs", master=first)[0] == 200, "a master with a sound log leads")
+
+
 def a_new_master_replaces_a_dead_member_of_the_log():
     with log_cluster() as c:
         want, writes = begin(c), Writes(c)
@@ -156,4 +172,4 @@ class TwoOfThree(HaCluster):
 if __name__ == "__main__":
     cluster.main(no_change_is_lost_when_a_master_is_killed_stopped_or_frozen, a_rolling_restart_loses_nothing, no_change_is_lost_when_all_masters_die_at_once,
                  a_master_that_lost_its_disk_rejoins_as_a_new_replica, a_damaged_log_is_named_and_replaced,
-                 a_new_master_replaces_a_dead_member_of_the_log, a_master_logs_how_many_masters_it_waits_for)
+                 a_leader_with_a_damaged_log_of_jobs_lets_another_master_lead, a_new_master_replaces_a_dead_member_of_the_log, a_master_logs_how_many_masters_it_waits_for)

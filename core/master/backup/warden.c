@@ -272,17 +272,34 @@ static bool is_absent(const struct warden *k, const struct side *s)
 {
     enum registry_store_state home = k->sides[0].state;
     return s->state == REGISTRY_STORE_CLOSED && registry_store_is_unused(s->store) &&
+           registry_store_damage(s->store) == NULL &&
            (home == REGISTRY_STORE_OPEN || home == REGISTRY_STORE_STAGED);
 }
 
 static bool is_loading(const struct warden *k)
 {
     for (size_t i = 0; i < k->count; i++) {
-        if (k->sides[i].state == REGISTRY_STORE_CLOSED && !is_absent(k, &k->sides[i])) {
+        const struct side *s = &k->sides[i];
+        if (s->state == REGISTRY_STORE_CLOSED && !is_absent(k, s) &&
+            registry_store_damage(s->store) == NULL) {
             return true;
         }
     }
     return false;
+}
+
+/* A backup would lack a damaged store, and a restore would have to overwrite it. */
+static int check_damage(const struct warden *k, struct mu_error *err)
+{
+    for (size_t i = 0; i < k->count; i++) {
+        const char *damage = registry_store_damage(k->sides[i].store);
+        if (damage != NULL) {
+            return mu_fail(err, MU_E_CONFLICT,
+                           "the store '%s' cannot be read, so repair it first (%s)",
+                           k->sides[i].name, damage);
+        }
+    }
+    return 0;
 }
 
 static struct backup_entries entries_of(const struct side *s)
@@ -369,6 +386,9 @@ accept_request(struct warden *k, mu_backup_cb cb, void *arg, struct mu_error *er
 {
     if (k->phase != IDLE && k->phase != CHANGING && k->phase != FAILED) {
         return mu_fail(err, MU_E_UNAVAILABLE, "another backup or restore is running");
+    }
+    if (check_damage(k, err) < 0) {
+        return MU_E_CONFLICT;
     }
     if (k->phase != IDLE || is_loading(k) || has_state(k, REGISTRY_STORE_STAGED)) {
         return mu_fail(err, MU_E_UNAVAILABLE,
@@ -581,7 +601,7 @@ static void begin_change(struct warden *k, struct side *s)
     struct mu_error err = {.text = "the registry is too large"};
     bool is_decided = home->state == REGISTRY_STORE_STAGED &&
                       staging_read(entries_of(home), &k->staged);
-    if (!mu_buf_ok(&s->entries) ||
+    if (!mu_buf_ok(&s->entries) || (is_decided && check_damage(k, &err) < 0) ||
         (is_decided &&
          backup_file_decode(mu_buf_str(&k->staged), k->staged.len, &file, &err) < 0)) {
         mu_auto_free char *text = mu_xasprintf(

@@ -52,6 +52,10 @@ void sec_refuse_code(const struct mu_host *host, struct mu_http_exchange *x, int
     if (code == MU_E_UNSUPPORTED) {
         sec_refuse(host, x, 404,
                    "This master runs no app scheduler, so it stores no secrets.");
+    } else if (code == MU_E_CORRUPT) {
+        sec_refuse(host, x, 409,
+                   "The store of the jobs cannot be read, so it is not known which "
+                   "secrets they use. 'muster status' says why.");
     } else {
         sec_refuse(host, x, 503, "The leader has not loaded the secrets. Try again.");
     }

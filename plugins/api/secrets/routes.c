@@ -122,12 +122,19 @@ void sec_on_list(void *routes,
     plug_kv_nonempty(&a.w, "key", own.s);
     plug_kv_array(&a.w, "secrets");
     int rc = sec_job_users_read(r->core, &l.jobs);
-    rc = rc < 0 ? rc : r->core->query(r->core, MU_Q_SECRETS, NULL, list_row, &l);
+    bool lacks_jobs = rc == MU_E_CORRUPT;
+    if (rc == 0 || lacks_jobs) {
+        rc = r->core->query(r->core, MU_Q_SECRETS, NULL, list_row, &l);
+    }
     close_listed(&l);
     sec_job_users_release(&l.jobs);
     mu_jw_array_end(&a.w);
     plug_kv_array(&a.w, "problems");
     sec_keys_write_problems(r->keys, &a.w);
+    if (lacks_jobs) {
+        mu_jw_string(&a.w,
+                     "The store of the jobs cannot be read, so the list names no jobs.");
+    }
     mu_map_foreach (e, &l.keys) {
         if (strcmp(e->key, r->keys->wanted.s) != 0) {
             mu_auto_free char *text = plug_format(

@@ -120,7 +120,9 @@ struct mu_framework_ops {
      * other key for something that a user has made. */
     const char *store;
     void (*entry)(void *instance, const char *key, const void *value, size_t len);
-    /* After an error, the core logs it, and ends the leadership or the process. */
+    /* After an error, the core logs it, and ends the leadership or the process. But if
+     * the status is MU_E_CORRUPT and the framework is no app scheduler, the leadership
+     * may go on. The framework must then do nothing until follow. */
     void (*recovered)(void *instance, int status, const char *text);
     void (*committed)(void *instance, uint64_t token, int status, const char *text);
     /* Another leader has taken the store over. The core then ends the leadership. */

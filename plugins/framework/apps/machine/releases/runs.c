@@ -72,8 +72,12 @@ int runs_check(const struct scheduler *s,
         }
         int rc = read_job_kind(&v, id, &is_for_each);
         if (rc < 0) {
-            return mu_fail(err, MU_E_UNAVAILABLE,
-                           "The job scheduler is still loading its jobs. Try again.");
+            return mu_fail(
+                err, MU_E_UNAVAILABLE,
+                rc == MU_E_CORRUPT
+                    ? "The store of the jobs cannot be read. 'muster status' "
+                      "says why."
+                    : "The job scheduler is still loading its jobs. Try again.");
         }
         /* A job of `muster job run` would go away by itself. */
         bool is_once = false;
