@@ -7,7 +7,9 @@ import pathlib
 import re
 
 from access import basic, files, signed_in
+from backup import muster
 from cluster import Cluster, check, free_ports, main, request, wait
+from job_kit import HeldJob
 from placement import set_quota
 
 C = None  # the shared cluster
@@ -38,6 +40,10 @@ def wait_run(job_id, run_id, status):
         run = expect(200, "GET", f"/muster/jobs/{job_id}/runs/{run_id}")
         return run if run["status"] == status else None
     return wait(reached, f"the run of {job_id} is {status}")
+
+
+def url_of_one(c):
+    return f"http://127.0.0.1:{c.api}"
 
 
 def paths_of(refusal):
@@ -161,14 +167,17 @@ def concurrent_changes_of_a_job_and_its_schedule_lose_nothing():
 
 def metronome_starts_and_stops_runs_and_keeps_their_history():
     one = "/v1/jobs/met.runs"
-    metronome(201, "POST", "/v1/jobs", job("met.runs", f"test -e {C.dir}/quick || exec sleep 1000"))
+    metronome(201, "POST", "/v1/jobs", job("met.runs", f"test -e {C.dir}/quick || {{ trap 'sleep 0.3; exit 1' TERM; touch {C.dir}/slow; sleep 1000 & wait; }}"))
     run = metronome(201, "POST", f"{one}/runs")
     check((run["jobId"], run["status"], run["completedAt"]) == ("met.runs", "INITIAL", None) and METRONOME_TIME.fullmatch(run["createdAt"]), "the run is new", run)
     wait(lambda: [task["status"] for task in metronome(200, "GET", f"{one}/runs/{run['id']}")["tasks"]] == ["TASK_RUNNING"], "the task runs")
     active = metronome(200, "GET", f"{one}/runs")
     check([r["status"] for r in active] == ["ACTIVE"] and metronome(200, "GET", f"{one}?embed=activeRuns")["activeRuns"] == active, "the run is active", active)
     check("stopCurrentJobRuns" in metronome(409, "DELETE", one)["message"], "the refusal names the way out")
+    check(run["id"] in active[0]["tasks"][0]["id"], "the task's id has that of its run", active)
+    wait((C.dir / "slow").exists, "the task handles its signal")
     metronome(200, "POST", f"{one}/runs/{run['id']}/actions/stop")
+    check(metronome(200, "GET", f"{one}/runs") == [], "the stop is answered when the run is gone")
     wait_run("met.runs", run["id"], "FAILED")
     for method, end in ("GET", ""), ("POST", "/actions/stop"):
         check(metronome(404, method, f"{one}/runs/{run['id']}{end}") == {"jobSpec": "met.runs", "id": run["id"], "message": "Job Run not found"}, "an ended run is gone")
@@ -186,6 +195,25 @@ def metronome_starts_and_stops_runs_and_keeps_their_history():
     metronome(200, "DELETE", f"{one}?stopCurrentJobRuns=1")
     check(queued not in metronome(200, "GET", "/v1/queue"), "the run goes with its job")
     check(metronome(200, "GET", "/v1/metrics")["counters"]["metronome.jobs.started.counter"]["count"] >= 2, "the runs are counted")
+
+
+def metronome_takes_ids_with_a_leading_slash():
+    metronome(201, "POST", "/v0/scheduled-jobs", job("met.slash", schedules=[NEVER]))
+    for path in "//met.slash", "//met.slash/schedules/rare", "/met.slash/schedules//rare", "//met.slash/schedules//rare", "//met.slash/runs":
+        check(metronome(200, "GET", f"/v1/jobs{path}") == metronome(200, "GET", "/v1/jobs" + path.replace("//", "/")), "both spellings mean the same", path)
+    metronome(200, "DELETE", "/v1/jobs/met.slash/schedules//rare")
+    metronome(200, "DELETE", "/v1/jobs//met.slash")
+
+
+def args_beside_cmd_get_a_warning_in_every_way():
+    one, other, third = (job(f"both.{name}", args=["false"]) for name in "abc")
+    for method, path, body in ("POST", "/v1/jobs", one), ("PUT", "/v1/jobs/both.a", one), ("POST", "/v0/scheduled-jobs", other), ("PUT", "/v0/scheduled-jobs/both.b", other):
+        check("Metronome would run" in request(C.api, method, path, body)[1].get("Warning", ""), "the answer has the header Warning", method, path)
+    check("Metronome would run" in expect(200, "PUT", "/muster/jobs/both.a", one)["warnings"][0], "Muster's route warns")
+    check("Metronome would run" in expect(201, "POST", "/muster/jobs/both.c/runs", {"job": third})["warnings"][0], "a job for one run gets the warning")
+    for words, content in (["apply", "-f"], {"jobs": [job("both.d", args=["false"])]}), (["import", "--yes"], {"id": "/", "jobs": [job("both.e", args=["false"])]}):
+        (C.dir / "both.json").write_text(json.dumps(content))
+        check("Metronome would run" in muster(url_of_one(C), *words, C.dir / "both.json"), "the command warns", words)
 
 
 def metronomes_port_tells_about_the_server():
@@ -211,7 +239,8 @@ ROWS = [pages_of_an_allowed_origin_can_use_the_routes, an_id_in_the_body_that_di
         a_job_has_metrics_until_it_is_deleted,
         a_job_for_one_run_starts_once_and_keeps_its_exit_status, the_job_of_the_reference_has_its_next_times, wrong_requests_are_refused_and_store_nothing,
         a_long_list_comes_in_parts_and_is_complete, metronome_stores_jobs_and_schedules, concurrent_changes_of_a_job_and_its_schedule_lose_nothing,
-        metronome_starts_and_stops_runs_and_keeps_their_history, metronomes_port_tells_about_the_server]
+        metronome_starts_and_stops_runs_and_keeps_their_history, metronomes_port_tells_about_the_server,
+        metronome_takes_ids_with_a_leading_slash, args_beside_cmd_get_a_warning_in_every_way]
 
 
 # ---- with a cluster of its own ----
@@ -341,10 +370,49 @@ def jobs_have_the_rules_of_apps():
             check(request(port, "GET", path, headers=basic("ann", "wrong"))[0] == status, "Metronome's port has the same sign-in", path)
 
 
+def a_damaged_store_costs_only_the_jobs_and_there_is_a_way_back():
+    with Cluster(docker="", two_processes=True) as c:
+        master, file, url = c.processes[0], c.dir / "master/replicated_log/jobs.log", url_of_one(c)
+        c.accepted("POST", "/v2/apps", {"id": "web", "cmd": "exec sleep 1000", **SMALL})
+        dump = HeldJob(c, "dump")
+        dump.store()
+        run = dump.start()
+        muster(url, "export", c.dir / "all.json")
+        master.stop()
+        sound = file.read_bytes()
+        for at in 0, len(sound) // 3, None:
+            if at is None:  # root can read every file, but no directory
+                file.unlink()
+                file.mkdir()
+            else:
+                damaged = sound[:at] + b"?" * 64 + sound[at + 64:]
+                file.write_bytes(damaged)
+            master.start()
+            c.wait_ready()
+            for path in "/muster/jobs", "/v1/jobs/dump":
+                check("jobs.log" in expect(500, "GET", path, port=c.api)["message"], "the routes of jobs name the file")
+            check("registry of jobs: the store cannot be read" in "".join(c.get("/muster/status")["problems"]), "the status has the problem")
+            check("'jobs' cannot be read" in muster(url, "backup", "save", c.dir / "half.backup", code=5), "no backup lacks the jobs")
+            check("names no jobs" in "".join(c.get("/muster/secrets")["problems"]), "the secrets are listed")
+            old = c.wait_running("web", 1)[0]["id"]
+            c.accepted("DELETE", f"/v2/apps/web/tasks/{old}")
+            wait(lambda: {task["id"] for task in c.running("web")} - {old}, "the app is healed")
+            check(master.stop() == 0 and (at is None or file.read_bytes() == damaged), "the file stays as it is")
+        check(master.log.read_text().count("a store cannot be read") == 3, "the log says so")
+
+        file.rename(c.dir / "jobs.damaged")
+        master.start()
+        c.wait_ready()
+        muster(url, "import", "--yes", c.dir / "all.json")
+        wait(lambda: [active["id"] for active in c.get(dump.path)["activeRuns"]] == [run], "the job adopts its run from the lost framework")
+        dump.let_end()
+        dump.wait_status(run, "SUCCESS")
+
+
 if __name__ == "__main__":
     with Cluster(docker="", flags=[f"--metronome_port={METRONOME}", f"--access_control_allow_origin={ORIGIN}"]) as C:
         try:
-            main(*ROWS, jobs_have_the_rules_of_apps)
+            main(*ROWS, jobs_have_the_rules_of_apps, a_damaged_store_costs_only_the_jobs_and_there_is_a_way_back)
         except SystemExit as end:
             if end.code:  # the cluster then prints its log
                 raise

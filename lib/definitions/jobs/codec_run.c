@@ -525,7 +525,8 @@ void mrt_run_warnings(const struct job *job, mrt_warning_cb cb, void *arg)
     const struct job_restart *r = &job->restart;
     mrt_warnings(job->task, on_task_warning, &s);
     warn_of_run(&s, job->task->cmd != NULL && job->task->has_args, "run.args",
-                "has no effect beside 'cmd'. Remove one of the two.");
+                "has no effect beside 'cmd', although Metronome would run it. Remove one "
+                "of the two.");
     warn_of_run(&s, r->active_deadline_ms != 0 && !r->is_on_failure,
                 "run.restart.activeDeadlineSeconds",
                 "has no effect, because it only ends retries, and the policy is NEVER. "

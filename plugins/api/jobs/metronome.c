@@ -324,17 +324,71 @@ void jap_metronome_run(struct jap_request *rq)
     jap_found_release(&found);
 }
 
-static void on_run_changed(const struct jap_change *c, const struct job_result *result)
+static void on_run_started(const struct jap_change *c, const struct job_result *result)
 {
     struct jap_answer a;
-    bool is_new = c->type == JOB_CMD_START;
-    jap_metronome_write_run(jap_answer_begin(&a), result->run, is_new);
-    jap_answer_send(&a, &c->rq, is_new ? 201 : 200);
+    jap_metronome_write_run(jap_answer_begin(&a), result->run, true);
+    jap_answer_send(&a, &c->rq, 201);
 }
 
 void jap_metronome_start(struct jap_request *rq)
 {
-    jap_start(rq, NULL, NULL, NULL, on_run_changed);
+    jap_start(rq, NULL, NULL, NULL, on_run_started);
+}
+
+/* Metronome answers a stop when the run is gone, and its clients then delete the job. */
+struct stop_wait {
+    struct jap_request rq;
+    struct jap_answer answer;
+    struct mu_strings warnings;
+    uint64_t until_ms;
+    bool is_active;
+};
+
+static void on_stopping_run(void *arg, const struct job_run_row *run)
+{
+    struct stop_wait *w = arg;
+    w->is_active = jap_is_active(run);
+    mu_buf_release(&w->answer.body);
+    jap_metronome_write_run(jap_answer_begin(&w->answer), run, false);
+    mu_strings_release(&w->warnings);
+    if (run->waits_for != NULL) {
+        mu_strings_add(&w->warnings, run->waits_for);
+    }
+}
+
+static void look_for_end(void *arg)
+{
+    enum { PAUSE_MS = 25 };
+    struct stop_wait *w = arg;
+    struct jap *api = w->rq.api;
+    const struct mu_host *host = api->host;
+    int rc = api->calls->runs(api->scheduler, w->rq.id, w->rq.sub, 0, on_stopping_run, w);
+    w->is_active = w->is_active && rc != MU_E_NOT_FOUND;
+    if (w->is_active && rc > 0 && !api->is_stopping && host->now_ms(host) < w->until_ms) {
+        (void)host->timer_start(host, PAUSE_MS, look_for_end, w); /* counted below */
+        return;
+    }
+    /* The stop is stored, so it goes on after a failover, or when the host returns. */
+    w->answer.warnings = w->is_active ? &w->warnings : NULL;
+    jap_answer_send(&w->answer, &w->rq, w->is_active ? 202 : 200);
+    mu_strings_release(&w->warnings);
+    plug_jobs_end(&api->unfinished);
+    free(w);
+}
+
+static void on_run_stopped(const struct jap_change *c, const struct job_result *result)
+{
+    enum { PATIENCE_MS = 20000 }; /* beyond the grace period */
+    const struct mu_host *host = c->rq.api->host;
+    const struct mu_app *task = c->job->task;
+    struct stop_wait *w = MU_NEW(struct stop_wait);
+    w->rq = c->rq;
+    w->until_ms = host->now_ms(host) + PATIENCE_MS +
+                  (task->has_kill_grace ? task->kill_grace_ms : 0);
+    plug_jobs_begin(&c->rq.api->unfinished);
+    on_stopping_run(w, result->run);
+    look_for_end(w);
 }
 
 void jap_metronome_stop(struct jap_request *rq)
@@ -343,7 +397,7 @@ void jap_metronome_stop(struct jap_request *rq)
     struct jap_answer before;
     if (jap_find_to_change(rq, &found) && write_run_of_url(rq, &before)) {
         mu_buf_release(&before.body);
-        jap_stop(rq, found.row.job, false, on_run_changed);
+        jap_stop(rq, found.row.job, false, on_run_stopped);
     }
     jap_found_release(&found);
 }

@@ -92,6 +92,11 @@ static void begin_here(struct jap_request *rq)
     int rc = api->calls->job(api->scheduler, "", on_probe_row, NULL);
     if (rc >= 0 || rc == MU_E_NOT_FOUND) {
         rq->handle(rq);
+    } else if (rc == MU_E_CORRUPT) {
+        /* Clients repeat a request after 503, but only an operator can end this. */
+        MU_AUTO_BUF(why, 8192);
+        (void)api->core->query(api->core, MU_Q_REGISTRY, "jobs", on_store_row, &why);
+        jap_refuse(rq, 500, "The jobs are out of order%s.", mu_buf_str(&why));
     } else if (!jap_repeat(rq)) {
         MU_AUTO_BUF(text, 8192);
         (void)mu_buf_puts(&text, "The leading master has not loaded the jobs yet");
@@ -156,8 +161,11 @@ on_preflight(void *arg, struct mu_http_exchange *x, const struct mu_http_request
     jap_answer_text(&(struct jap_request){.api = arg, .x = x}, "");
 }
 
-static int
-serve_route(struct jap *api, size_t i, const char *listener, struct mu_error *err)
+static int serve_route(struct jap *api,
+                       size_t i,
+                       const char *pattern,
+                       const char *listener,
+                       struct mu_error *err)
 {
     const struct jap_route *r = &job_routes[i];
     struct mu_http_route route = {
@@ -167,7 +175,7 @@ serve_route(struct jap *api, size_t i, const char *listener, struct mu_error *er
                                                   : MU_ACTION_CHANGE_APPS,
         .listener = listener,
         .method = r->method,
-        .pattern = r->pattern,
+        .pattern = pattern,
         .handler = on_job_request,
         .arg = &api->bindings[i],
         .is_vital = r->action == MU_ACTION_OPEN,
@@ -185,6 +193,30 @@ serve_route(struct jap *api, size_t i, const char *listener, struct mu_error *er
     return api->host->http_serve(api->host, &route, err);
 }
 
+/* Metronome's clients write ids with a leading slash, as in /v1/jobs//ID. Each bit of
+ * `doubled` stands for one id of the pattern. */
+static int
+serve_spellings(struct jap *api, size_t i, const char *listener, struct mu_error *err)
+{
+    const char *plain = job_routes[i].pattern;
+    for (unsigned doubled = 0;; doubled++) {
+        char pattern[80];
+        size_t len = 0;
+        unsigned ids = 0;
+        for (const char *c = plain; *c != '\0'; c++) {
+            if (*c == '{' && plain[1] == 'v' && (doubled >> ids++ & 1) != 0) {
+                pattern[len++] = '/';
+            }
+            pattern[len++] = *c;
+        }
+        pattern[len] = '\0';
+        int rc = serve_route(api, i, pattern, listener, err);
+        if (rc < 0 || doubled + 1 == 1u << ids) {
+            return rc;
+        }
+    }
+}
+
 static int serve_on(struct jap *api, const char *listener, struct mu_error *err)
 {
     bool is_own_port = strcmp(listener, JAP_LISTENER) == 0;
@@ -193,7 +225,7 @@ static int serve_on(struct jap *api, const char *listener, struct mu_error *err)
         const struct jap_route *r = &job_routes[i];
         if (is_own_port ? strncmp(r->pattern, "/muster/", strlen("/muster/")) != 0
                         : r->action == MU_ACTION_NONE) {
-            rc = serve_route(api, i, listener, err);
+            rc = serve_spellings(api, i, listener, err);
         }
     }
     return rc;
