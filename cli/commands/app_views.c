@@ -297,6 +297,22 @@ static void say_failed_release(struct cli_session *s, const json_t *failure)
     cli_say_release_output(s, failure);
 }
 
+static void say_digests(struct cli_session *s, const json_t *images)
+{
+    size_t i;
+    json_t *one;
+    json_array_foreach (images, i, one) {
+        const char *container = cli_text(one, "container"),
+                   *digest = cli_text(one, "digest");
+        bool is_pending = json_is_true(json_object_get(one, "pending"));
+        if (digest[0] != '\0' || is_pending) {
+            cli_say(s, "%-10s %s%s%s", "Digest", container,
+                    container[0] != '\0' ? ": " : "",
+                    is_pending ? "not known yet" : digest);
+        }
+    }
+}
+
 static void say_app(struct cli_session *s, const json_t *row)
 {
     char age[CLI_AMOUNT_TEXT];
@@ -322,6 +338,7 @@ static void say_app(struct cli_session *s, const json_t *row)
     if (image[0] != '\0') {
         cli_say(s, "%-10s %s", "Image", image);
     }
+    say_digests(s, json_object_get(row, "images"));
     if (cmd[0] != '\0') {
         cli_say(s, "%-10s %s", "Command", cmd);
     }
@@ -542,11 +559,25 @@ static int list_times(struct cli_session *s, const char *id)
     return status;
 }
 
+/* Begin the changes with the first digits of each digest, as Docker shows ids. */
+static void put_short_digests(const json_t *version, struct mu_buf *out)
+{
+    size_t i;
+    json_t *one;
+    json_array_foreach (json_object_get(version, "images"), i, one) {
+        const char *digest = cli_text(one, "digest");
+        if (digest[0] != '\0') {
+            (void)mu_buf_printf(out, "[%.19s] ", digest);
+        }
+    }
+}
+
 static void add_version(struct cli_table *t, const json_t *version, bool is_current)
 {
     char age[CLI_AMOUNT_TEXT];
     const char *release = cli_text(version, "release");
     MU_AUTO_BUF(changes, TEXT_MAX);
+    put_short_digests(version, &changes);
     cli_changes_text(version, &changes);
     cli_table_addf(t, is_current ? CLI_BOLD : CLI_PLAIN, "%d%s",
                    (int)cli_integer(version, "number"), is_current ? " (current)" : "");

@@ -378,6 +378,10 @@ static int report(struct follow *f, int status)
 {
     struct cli_session *s = f->s;
     const json_t *failure = json_object_get(f->outcome, "failure");
+    const json_t *warnings = json_object_get(f->outcome, "warnings");
+    for (size_t i = 0; json_is_string(json_array_get(warnings, i)); i++) {
+        cli_hint(s, "Warning: %s", json_string_value(json_array_get(warnings, i)));
+    }
     if (status == CLI_DONE && failure != NULL) {
         return report_failed_release(f, failure);
     }

@@ -88,7 +88,7 @@ const struct cmp_key cmp_keys[] = {
     {S "image", CMP_TEXT, CMP_TAKEN, NULL},
     {S "pull_policy", CMP_TEXT, CMP_TAKEN, NULL},
     {S "pull_refresh_after", CMP_TEXT, CMP_WARNED,
-     "'pull_policy: always' pulls before every start."},
+     "Each release and each restart asks the registry."},
     {S "build", CMP_ANY, CMP_WARNED,
      "Hosts pull the 'image', so build and push it first."},
     {S "develop", CMP_ANY, CMP_WARNED, only_local},

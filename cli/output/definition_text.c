@@ -104,8 +104,10 @@ static void put_change(const json_t *change, struct mu_buf *out)
         (void)mu_buf_puts(out, "removed");
         return;
     }
-    /* The version of a secret says nothing to people, and files fill whole screens. */
-    if (is_pin || strncmp(member, "files", strlen("files")) == 0) {
+    /* Versions of secrets and digests say little to people, and files fill whole screens.
+     */
+    if (is_pin || strncmp(member, "digest", strlen("digest")) == 0 ||
+        strncmp(member, "files", strlen("files")) == 0) {
         (void)mu_buf_puts(out, before != NULL ? "changed" : "added");
         return;
     }

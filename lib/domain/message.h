@@ -100,9 +100,10 @@
  *
  * app scheduler -> master -> agent, and back
  *   PREPARE        [MU_CAN_PREPARE] agent_id, task_id, tasks, heartbeat_ms, frameworks[0]
- *                  from the master. Fetch what these tasks need, and start nothing
- *   PREPARED       agent_id, task_id, statuses[0], heartbeat_ms. The details of both are in
- *                  core/agent/driver/fetch/ahead.h
+ *                  from the master, latest_state. Fetch what these tasks need, and start
+ *                  nothing
+ *   PREPARED       agent_id, task_id, statuses[0], heartbeat_ms, text. The details of both
+ *                  are in core/agent/driver/fetch/ahead.h
  */
 /* clang-format on */
 #ifndef MU_DOMAIN_MESSAGE_H
@@ -181,6 +182,9 @@ enum mu_host_state {
     /* The agent must be left, and other frameworks still have tasks on it. */
     MU_HOST_HAS_OTHERS = 1u << 2,
 };
+
+/* `latest_state` of a PREPARE that asks for the digest of an image. */
+#define MU_PREPARE_RESOLVES 1u
 
 enum mu_msg_type {
     MU_MSG_NONE = 0,

@@ -13,6 +13,7 @@
 #include "base/decimal.h"
 #include "common/app_executor.h"
 #include "common/app_secrets.h"
+#include "common/images/pins.h"
 #include "domain/linux_info.h"
 #include "domain/message.h"
 #include "launch/constraints.h"
@@ -485,6 +486,7 @@ void match_put_key(const struct mu_app *app, struct mu_buf *out)
                                                  : " texts");
     (void)mu_buf_puts(out, app->secret_versions.count > 0 ? " stored" : "");
     (void)mu_buf_puts(out, plug_app_has_executor(app) ? " executor" : "");
+    (void)mu_buf_puts(out, plug_images_are_pending(app) ? " pending" : "");
     ports_put_key(app, out);
     if (app->has_accepted_roles) {
         (void)mu_buf_puts(out, " roles");

@@ -15,6 +15,7 @@
 #include "base/map.h"
 #include "base/vec.h"
 #include "common/app_secrets.h"
+#include "common/images/pins.h"
 #include "common/linux_info.h"
 #include "domain/task_patch.h"
 #include "domain/texts.h"
@@ -159,9 +160,10 @@ static void build_container(const struct task_place *place, struct mu_container_
         return;
     }
     c->type = app->container_type;
-    c->image = mu_xstrdup(app->image);
+    const struct plug_image image = plug_image_at(app, 0);
+    c->image = plug_image_task_name(&image);
     c->privileged = app->privileged;
-    c->force_pull = app->force_pull;
+    c->force_pull = plug_image_is_forced(&image);
     mu_pairs_copy(&c->parameters, &app->parameters);
     if (app->may_run_unconfined) {
         mu_pairs_add(&c->parameters, PLUG_MAY_RUN_UNCONFINED, "true");

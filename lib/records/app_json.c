@@ -352,6 +352,8 @@ void app_encode_members(struct mu_jw *w, const struct mu_app *a)
     release_policy_encode(w, a);
     mu_jw_opt_true(w, "every_host", a->every_host);
     list_encode(w, "secret_versions", &a->secret_versions);
+    list_encode(w, "image_digests", &a->image_digests);
+    list_encode(w, "image_warnings", &a->image_warnings);
     /* Newer properties are stored in `extra`, because an old master that leads during an
      * upgrade keeps `extra` but drops unknown members. See app_extra_json.h. */
     mu_auto_free char *extra = app_extra_encode(a);
@@ -418,6 +420,8 @@ struct mu_app *app_decode(struct mu_jr *r, const struct mu_jv *o)
     release_policy_decode(r, o, a);
     a->every_host = mu_jr_bool(r, o, "every_host");
     mu_pairs_decode(r, o, "secret_versions", &a->secret_versions);
+    mu_pairs_decode(r, o, "image_digests", &a->image_digests);
+    mu_pairs_decode(r, o, "image_warnings", &a->image_warnings);
     app_pod_collect_checks(a);
     if (r->status < 0) {
         mu_app_unref(a);

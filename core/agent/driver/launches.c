@@ -39,7 +39,9 @@ struct launch {
     void *request;          /* to the source of secrets */
     struct mu_pairs values; /* its answer */
     bool has_values_on_disk, is_accepted;
-    mu_status_cb prepared; /* NULL: the container is launched */
+    mu_resolved_cb prepared; /* NULL: the container is launched */
+    bool asks_for_digest;
+    const char *digest; /* borrowed from the containerizer's callback */
     void *prepared_arg;
     int status;
     struct mu_error err;
@@ -121,7 +123,7 @@ static void on_launched(void *arg,
         secrets_remove(one->of->work_dir, one->id.s);
     }
     if (one->prepared != NULL) {
-        one->prepared(one->prepared_arg, status, text);
+        one->prepared(one->prepared_arg, status, text, one->digest);
     } else {
         one->of->cb(one->of->arg, &ev);
     }
@@ -130,6 +132,12 @@ static void on_launched(void *arg,
 
 static void on_image_prepared(void *arg, int status, const char *text)
 {
+    on_launched(arg, status, text, NULL);
+}
+
+static void on_digest(void *arg, int status, const char *text, const char *digest)
+{
+    ((struct launch *)arg)->digest = digest;
     on_launched(arg, status, text, NULL);
 }
 
@@ -149,7 +157,10 @@ static void hand_over(struct launch *one)
         const struct secret_places at = places_of(one);
         one->status = secrets_add(&at, &one->task->secret_env, &one->env, &one->err);
     }
-    if (one->status == 0 && one->prepared != NULL) {
+    if (one->status == 0 && one->asks_for_digest) {
+        one->status =
+            one->by->ops->resolve(one->by->instance, &spec, on_digest, one, &one->err);
+    } else if (one->status == 0 && one->prepared != NULL) {
         one->status = one->by->ops->prepare(one->by->instance, &spec, on_image_prepared,
                                             one, &one->err);
     } else if (one->status == 0) {
@@ -257,7 +268,7 @@ void launches_lose_resolver(struct launches *l)
         struct launch *one = e->value;
         l->source->cancel(l->source->arg, one->request);
         if (one->prepared != NULL) {
-            one->prepared(one->prepared_arg, -ECANCELED, "the agent is stopping");
+            one->prepared(one->prepared_arg, -ECANCELED, "the agent is stopping", NULL);
         }
         launch_free(one);
     }
@@ -267,13 +278,15 @@ void launches_lose_resolver(struct launches *l)
 static void begin_launch(struct launches *l,
                          const struct agent_containerizer *by,
                          const struct agent_effect *fx,
-                         mu_status_cb prepared,
+                         bool asks_for_digest,
+                         mu_resolved_cb prepared,
                          void *arg)
 {
     bool must_ask = fx->task->secret_versions.count > 0;
     struct launch *one = MU_NEW(struct launch);
     *one = (struct launch){
         .of = l, .by = by, .id = fx->container_id, .sandbox = mu_xstrdup(fx->sandbox)};
+    one->asks_for_digest = asks_for_digest;
     one->prepared = prepared;
     one->prepared_arg = arg;
     mu_pairs_copy(&one->env, &fx->env);
@@ -307,20 +320,21 @@ void launches_begin(struct launches *l,
 {
     bool needs_plugin = l->traffic != NULL || fx->task->secret_versions.count > 0;
     if (!l->has_lost_plugins || !needs_plugin) {
-        begin_launch(l, by, fx, NULL, NULL);
+        begin_launch(l, by, fx, false, NULL, NULL);
     }
 }
 
 void launches_prepare(struct launches *l,
                       const struct agent_containerizer *by,
                       const struct agent_effect *fx,
-                      mu_status_cb cb,
+                      bool asks_for_digest,
+                      mu_resolved_cb cb,
                       void *arg)
 {
     if (l->has_lost_plugins) {
-        cb(arg, -ECANCELED, "the agent is stopping");
+        cb(arg, -ECANCELED, "the agent is stopping", NULL);
     } else {
-        begin_launch(l, by, fx, cb, arg);
+        begin_launch(l, by, fx, asks_for_digest, cb, arg);
     }
 }
 

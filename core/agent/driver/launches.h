@@ -41,13 +41,14 @@ const struct agent_containerizer *launches_choose(const struct launches *l,
 void launches_begin(struct launches *l,
                     const struct agent_containerizer *by,
                     const struct agent_effect *fx);
-/* Like launches_begin(), but only call prepare() of the containerizer, which must have
- * that method. cb runs once. If the agent stops, it gets -ECANCELED, maybe inside this
- * call. */
+/* Like launches_begin(), but only call prepare() or resolve() of the containerizer, which
+ * must have that method. cb runs once. If the agent stops, it gets -ECANCELED, maybe
+ * inside this call. */
 void launches_prepare(struct launches *l,
                       const struct agent_containerizer *by,
                       const struct agent_effect *fx,
-                      mu_status_cb cb,
+                      bool asks_for_digest,
+                      mu_resolved_cb cb,
                       void *arg);
 /* The api plugins stop, so the resolver must not be called. A task would lack its name
  * server for all its life. So if there is a resolver, launches_begin() does nothing from

@@ -265,7 +265,15 @@ struct mu_app {
     struct mu_pairs secret_versions;
     /* `before` of `release`: the jobs that must succeed before a release begins. */
     struct mu_strings jobs_before;
+    /* Since 0.10, and set by the scheduler. The keys are those of pull_secrets. A value
+     * of image_digests is "sha256:...", which the tasks run in place of the tag, or
+     * MU_DIGEST_PENDING. A value of image_warnings is a sentence for users. It says why
+     * the image has no digest, or one that may be out of date. */
+    struct mu_pairs image_digests, image_warnings;
 };
+/* The tag is not resolved yet, so no task of this version starts. Afterwards the
+ * scheduler replaces the definition with a copy that has the same version_ms. */
+#define MU_DIGEST_PENDING ""
 
 /* Create an app with one reference and Marathon's defaults: 1 instance, 1 CPU, 128 MiB of
  * memory, host network, upgrade strategy 1/1, and a backoff of 1 s that grows by the
@@ -276,7 +284,8 @@ MU_API void mu_app_unref(const struct mu_app *a);
 /* Create a deep copy with one reference. The caller may change the copy until the copy is
  * published. */
 MU_API struct mu_app *mu_app_clone(const struct mu_app *a);
-/* True if the apps differ at most in `instances` and in the three version times. */
+/* True if the apps differ at most in `instances`, in the three version times, and in the
+ * digests of their images. */
 MU_API bool mu_app_same_config(const struct mu_app *a, const struct mu_app *b);
 MU_API struct mu_port_definition *mu_app_add_port(struct mu_app *a);
 MU_API struct mu_app_port_mapping *mu_app_add_mapping(struct mu_app *a);

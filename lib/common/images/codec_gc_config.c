@@ -6,6 +6,7 @@
 #include <jansson.h>
 
 #include "common/alloc.h"
+#include "pins.h"
 
 #define DEFAULT_HEADROOM 0.1
 #define DEFAULT_INTERVAL_MS 60000.0
@@ -91,8 +92,9 @@ bool plug_gc_is_excluded(const struct plug_gc_config *c, const char *ref)
     for (size_t i = 0; i < c->excluded_count; i++) {
         size_t len = strlen(c->excluded[i]);
         /* A name without a tag means the tag "latest". */
-        if (strncmp(ref, c->excluded[i], len) == 0 &&
-            (ref[len] == '\0' || strcmp(ref + len, ":latest") == 0)) {
+        if (plug_image_is_pin_of(ref, c->excluded[i]) ||
+            (strncmp(ref, c->excluded[i], len) == 0 &&
+             (ref[len] == '\0' || strcmp(ref + len, ":latest") == 0))) {
             return true;
         }
     }

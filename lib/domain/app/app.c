@@ -146,6 +146,8 @@ void mu_app_unref(const struct mu_app *a)
     mu_files_release(&own->files);
     mu_pairs_release(&own->secret_versions);
     mu_strings_release(&own->jobs_before);
+    mu_pairs_release(&own->image_digests);
+    mu_pairs_release(&own->image_warnings);
     free(own);
 }
 
@@ -208,7 +210,7 @@ static struct mu_app *clone_plain(const struct mu_app *src)
     a->exposed = NULL;
     a->exposed_count = 0;
     a->files = (struct mu_files){0};
-    a->secret_versions = (struct mu_pairs){0};
+    a->secret_versions = a->image_digests = a->image_warnings = (struct mu_pairs){0};
     a->jobs_before = (struct mu_strings){0};
     return a;
 }
@@ -247,6 +249,8 @@ struct mu_app *mu_app_clone(const struct mu_app *src)
     mu_files_append(&a->files, &src->files);
     mu_pairs_copy(&a->secret_versions, &src->secret_versions);
     mu_strings_copy(&a->jobs_before, &src->jobs_before);
+    mu_pairs_copy(&a->image_digests, &src->image_digests);
+    mu_pairs_copy(&a->image_warnings, &src->image_warnings);
     return a;
 }
 
@@ -373,7 +377,7 @@ static bool same_policy(const struct mu_app *a, const struct mu_app *b)
            mu_strings_equal(&a->jobs_before, &b->jobs_before);
 }
 
-bool app_same_task(const struct mu_app *a, const struct mu_app *b)
+bool app_same_task_by_tag(const struct mu_app *a, const struct mu_app *b)
 {
     /* The kill grace period is a part of the task, because the agent stores it with the
      * task. The agent needs the period when it kills the task on its own, without a KILL
@@ -385,12 +389,18 @@ bool app_same_task(const struct mu_app *a, const struct mu_app *b)
            texts_equal(a->extra_json, b->extra_json) && app_pods_equal(a->pod, b->pod);
 }
 
+bool app_same_task(const struct mu_app *a, const struct mu_app *b)
+{
+    return mu_pairs_equal(&a->image_digests, &b->image_digests) &&
+           app_same_task_by_tag(a, b);
+}
+
 bool app_same_scheduling(const struct mu_app *a, const struct mu_app *b)
 {
     /* The number of instances and the times of changes do not belong to the
      * configuration. The order among the kinds of volumes is only shown to users, so a
      * change of it restarts no task. */
-    return app_same_task(a, b) && same_policy(a, b) &&
+    return app_same_task_by_tag(a, b) && same_policy(a, b) &&
            texts_equal(a->volume_order, b->volume_order);
 }
 

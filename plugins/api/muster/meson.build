@@ -30,6 +30,7 @@ muster_api_sources = muster_api_pure + files(
     'master/tasks.c',
     'master/versions.c',
     'plugin.c',
+    'releases/digests.c',
     'releases/last_output.c',
     'releases/outcome.c',
     'requests/answers.c',

@@ -176,12 +176,16 @@ static void judge_instance(void *arg, const void *data)
     }
 }
 
-/* An agent pulls the image of the next instance while the old one still runs. */
+/* An agent pulls the image of the next instance while the old one still runs. And one
+ * agent finds the digest of an image before any instance of it starts. */
 static void judge_next_pull(void *arg, const void *data)
 {
     struct claim *c = arg;
+    const struct mu_app_row *row = data;
+    bool resolves =
+        row->resolver_id != NULL && strcmp(row->resolver_id, c->ask->agent) == 0;
     c->is_granted =
-        pins_all(((const struct mu_app_row *)data)->app, &c->ask->versions, true);
+        (c->has_instance || resolves) && pins_all(row->app, &c->ask->versions, true);
 }
 
 static int judge_run(const struct mu_core *core, const struct sec_message *ask)
@@ -209,7 +213,7 @@ static int judge_ask(const struct mu_core *core, const struct sec_message *ask)
     }
     int rc = core->query(core, is_pod ? MU_Q_POD_INSTANCES : MU_Q_APP_TASKS, app.s,
                          judge_instance, &c);
-    if (rc >= 0 && !c.is_granted && c.has_instance) {
+    if (rc >= 0 && !c.is_granted) {
         rc =
             core->query(core, is_pod ? MU_Q_PODS : MU_Q_APPS, app.s, judge_next_pull, &c);
     }

@@ -238,4 +238,5 @@ const struct mu_containerizer_ops dkr_ops = {
     .terminal_resize = dkr_terminal_resize,
     .terminal_close = dkr_terminal_close,
     .prepare = dkr_ahead_begin,
+    .resolve = dkr_ahead_resolve,
 };

@@ -402,4 +402,5 @@ const struct mu_containerizer_ops nat_ops = {
     .terminal_resize = nat_attach_resize,
     .terminal_close = nat_attach_close,
     .prepare = nat_ahead_begin,
+    .resolve = nat_ahead_resolve,
 };

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/map.h"
+#include "common/images/pins.h"
 #include "jobs/job.h"
 
 /* The job and the app may have the same name for different secrets. So the app's names
@@ -96,8 +97,9 @@ static void merge_program(struct mu_app *task, const struct mu_app *app)
     if (app->image != NULL) {
         task->has_container = true;
         task->container_type = app->container_type;
-        task->image = mu_xstrdup(app->image);
-        task->force_pull = app->force_pull;
+        const struct plug_image image = plug_image_at(app, 0);
+        task->image = plug_image_task_name(&image);
+        task->force_pull = plug_image_is_forced(&image);
     }
     for (size_t i = 0; i < app->pull_secrets.count; i++) {
         add_secret_use(&task->pull_secrets, &app->pull_secrets.v[i]);

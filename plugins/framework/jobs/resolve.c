@@ -8,6 +8,7 @@
 
 #include "base/alloc.h"
 #include "common/app_secrets.h"
+#include "common/images/pins.h"
 #include "common/secret_names.h"
 #include "like.h"
 #include "records/job_json.h"
@@ -118,6 +119,22 @@ static bool apply_like(struct resolution *r)
     return true;
 }
 
+/* A migration names the image of its app. By the tag, it might run other code than the
+ * release that it prepares. */
+static void pin_own_image(struct resolution *r, const struct mu_app *release)
+{
+    const char *name = r->job->task->image;
+    for (size_t i = 0; release != NULL && name != NULL && i < plug_image_count(release);
+         i++) {
+        const struct plug_image image = plug_image_at(release, i);
+        if (image.digest != NULL && image.name != NULL && strcmp(image.name, name) == 0) {
+            free(change_task(r)->image);
+            r->changed->image = plug_image_task_name(&image);
+            r->changed->force_pull = false;
+        }
+    }
+}
+
 /* ---- secrets ---- */
 
 static void on_secret(void *arg, const void *row)
@@ -212,6 +229,7 @@ void resolve_launch(const struct mu_core *core,
                     struct jobs_launch *out)
 {
     struct resolution r = {.core = core, .cache = cache, .job = job, .out = out};
+    pin_own_image(&r, release);
     if (find_model(&r, release) && apply_like(&r) && pin_secrets(&r, release) &&
         find_role(&r) && fits_record(&r)) {
         out->app = mu_app_ref(r.changed != NULL ? r.changed : job->task);

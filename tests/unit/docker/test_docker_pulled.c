@@ -72,6 +72,8 @@ static void excluded_images_are_not_removed(void **state)
         0);
     assert_string_equal(dkr_pulled_oldest(&list, &stock, is_needed, &c)->id, "sha256:ee");
     assert_true(plug_gc_is_excluded(&c, "x:latest"));
+    assert_true(plug_gc_is_excluded(&c, "x:latest@sha256:1"));
+    assert_false(plug_gc_is_excluded(&c, "x:1@sha256:1"));
     assert_false(plug_gc_is_excluded(&c, "x:1") || plug_gc_is_excluded(&c, "xy"));
     plug_gc_config_release(&c);
 }
@@ -146,6 +148,32 @@ static void a_listed_container_without_an_image_id_is_an_error(void **state)
     dkr_stock_release(&s);
 }
 
+#define SUM "sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
+
+static void the_digest_is_that_of_the_images_own_repository(void **state)
+{
+    static const struct {
+        const char *ref, *body, *digest;
+        bool may_be_local;
+    } rows[] = {
+        {"r:5/a:1", "{\"Descriptor\":{\"digest\":\"" SUM "\"}}", SUM, false},
+        {"r:5/a:1", "{\"RepoDigests\":[\"r:5/ab@sha256:1\",\"r:5/a@" SUM "\"]}", SUM,
+         false},
+        {"a:1", "{\"RepoDigests\":[\"docker.io/library/a@" SUM "\"]}", SUM, false},
+        {"docker.io/library/a:1", "{\"RepoDigests\":[\"a@" SUM "\"]}", SUM, false},
+        {"a:1", "{\"Id\":\"" SUM "\",\"RepoDigests\":[\"a@" SUM "\"]}", SUM, true},
+        {"a:1", "{\"Id\":\"1\",\"RepoDigests\":[\"b@" SUM "\",7]}", "", false},
+        {"a:1", "{\"Id\":\"1\",\"RepoDigests\":[\"a@sha256:1\"]}", "", false},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct dkr_digest found;
+        dkr_decode_digest(rows[i].body, strlen(rows[i].body), rows[i].ref, &found);
+        assert_string_equal(found.s, rows[i].digest);
+        assert_int_equal(found.may_be_local, rows[i].may_be_local);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -153,6 +181,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(the_least_recently_used_image_is_removed_first),
         TEST(excluded_images_are_not_removed),
+        TEST(the_digest_is_that_of_the_images_own_repository),
         TEST(externally_removed_images_are_dropped_from_the_list),
         TEST(the_list_of_pulled_images_is_encoded_and_decoded_unchanged),
         TEST(the_image_gc_config_is_parsed_in_the_format_of_mesos),

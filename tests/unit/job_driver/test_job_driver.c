@@ -149,8 +149,9 @@ static void the_run_of_a_release_gets_the_new_version(void **state)
     static const struct {
         const char *like, *own_image, *image, *pin;
     } rows[] = {
-        {NULL, NULL, "web:2", "older"},
-        {"/shop/next", NULL, "web:2", "older"},
+        {NULL, NULL, "web:2@sha256:2", "older"},
+        {NULL, "web:2", "web:2@sha256:2", NULL},
+        {"/shop/next", NULL, "web:2@sha256:2", "older"},
         {"/shop/next", "own", "own", "older"},
         {"/shop/web", NULL, "web:1", "newest"},
         {NULL, "own", "own", NULL},
@@ -159,6 +160,7 @@ static void the_run_of_a_release_gets_the_new_version(void **state)
     struct mu_app *release = mu_app_clone(s->app);
     mu_text_set(&release->id, "/shop/next");
     mu_text_set(&release->image, "web:2");
+    mu_pairs_add(&release->image_digests, "", "sha256:2");
     for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
         mu_text_set(&s->job->like, rows[i].like);
         mu_text_set(&s->task->image, rows[i].own_image);

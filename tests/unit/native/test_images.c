@@ -488,6 +488,28 @@ static void images_that_nobody_uses_can_be_removed(void **state)
     assert_string_equal(take_log(x), "inspect copy unpack ");
 }
 
+static void an_excluded_tag_protects_the_image_that_was_pinned_for_it(void **state)
+{
+    struct fixture *x = *state;
+    struct answer a;
+    struct mu_strings excluded = {0};
+    char name[128];
+    snprintf(name, sizeof(name), "busybox:latest@sha256:%064d", 1);
+    (void)get(x, "c1", name, false, NULL, &a);
+    kit_wait(x->k, &a.done);
+    assert_int_equal(a.status, 0);
+    /* The store makes its changes in order, so the name is stored after this use. */
+    snprintf(name, sizeof(name), "busybox@sha256:%064d", 1);
+    release(x, "c1");
+    (void)get(x, "c1", name, false, NULL, &a);
+    kit_wait(x->k, &a.done);
+    release(x, "c1");
+    mu_strings_add(&excluded, "busybox");
+    prune(x, &excluded);
+    assert_true(exists(a.rootfs));
+    mu_strings_release(&excluded);
+}
+
 static void deleted_files_are_pulled_again(void **state)
 {
     struct fixture *x = *state;
@@ -637,6 +659,7 @@ int main(void)
         TEST(a_running_pull_is_not_mistaken_for_a_stalled_pull),
         TEST(a_wait_can_be_cancelled_at_every_moment),
         TEST(images_that_nobody_uses_can_be_removed),
+        TEST(an_excluded_tag_protects_the_image_that_was_pinned_for_it),
         TEST(deleted_files_are_pulled_again),
         TEST(a_half_deleted_image_is_replaced),
         TEST(a_repair_keeps_the_files_that_a_container_uses),

@@ -664,17 +664,23 @@ static void on_prepare(struct world *w, const struct mu_msg *question)
     mu_msg_release(&w->last_prepare);
     mu_msg_copy(&w->last_prepare, question);
     w->prepares += question->task_count > 0;
-    if (question->task_count == 0 || w->prepared_state == 0 || agent >= WORLD_AGENTS ||
+    bool resolves = question->latest_state == MU_PREPARE_RESOLVES;
+    uint32_t state = !resolves                ? w->prepared_state
+                     : w->resolved_state != 0 ? w->resolved_state
+                                              : MU_TASK_FINISHED;
+    const char *text = resolves ? w->resolved_text : w->prepared_text;
+    if (question->task_count == 0 || state == 0 || agent >= WORLD_AGENTS ||
         !w->agents[agent].is_up || !w->agents[agent].is_known) {
         return;
     }
-    struct mu_task_status st = {.state = w->agents[agent].is_old ? MU_TASK_DROPPED
-                                                                 : w->prepared_state};
-    snprintf(st.message, sizeof(st.message), "%s", w->prepared_text);
+    struct mu_task_status st = {.state =
+                                    w->agents[agent].is_old ? MU_TASK_DROPPED : state};
+    snprintf(st.message, sizeof(st.message), "%s", text != NULL ? text : "");
     struct mu_msg *m = to_scheduler(w, MU_MSG_PREPARED);
     m->agent_id = question->agent_id;
     m->task_id = question->task_id;
     m->heartbeat_ms = w->prepare_advances;
+    m->text = mu_xstrdup(resolves && st.state == MU_TASK_FINISHED ? w->digest : NULL);
     mu_msg_add_status(m, &st);
 }
 

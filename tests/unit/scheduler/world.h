@@ -141,6 +141,10 @@ struct world {
     const char *prepared_text;
     bool prepare_advances;
     struct mu_msg last_prepare;
+    /* How they answer the question for a digest. State 0: TASK_FINISHED. The texts may be
+     * NULL. */
+    uint32_t resolved_state;
+    const char *resolved_text, *digest;
     size_t prepares; /* that had tasks */
 
     /* job scheduler: the test answers the commands up to job_token */

@@ -87,6 +87,7 @@ static void a_value_opens_only_unchanged_with_its_name_and_key(void **state)
 
 static struct {
     struct mu_app *old, *present, *run;
+    const char *resolver_id;
     int64_t registered_ms;
     int load_status, status;
     char answer[512], ticket[2][SEC_TOKEN_DIGITS + 1];
@@ -111,7 +112,8 @@ static int fake_query(
         task.id = "pod.instance-" UUID "1";
         cb(arg, &task);
     } else if (type == MU_Q_APPS) {
-        cb(arg, &(struct mu_app_row){.app = leader.present});
+        cb(arg, &(struct mu_app_row){.app = leader.present,
+                                     .resolver_id = leader.resolver_id});
     } else if (type == MU_Q_SECRETS) {
         cb(arg, &(struct mu_secret_row){.name = key, .version = "1", .sealed = SEALED});
         cb(arg, &(struct mu_secret_row){.name = key, .version = "2", .sealed = SEALED});
@@ -263,6 +265,12 @@ static void an_agent_gets_only_the_values_of_its_own_tasks(void **state)
             ask(&d, cases[i].agent, cases[i].ticket, cases[i].task, cases[i].versions),
             cases[i].status);
     }
+    leader.resolver_id = "a3";
+    assert_int_equal(ask(&d, "a2", leader.ticket[1], "web." UUID "3", pull), 409);
+    leader.resolver_id = "a2";
+    assert_int_equal(ask(&d, "a2", leader.ticket[1], "web." UUID "3", pull), 200);
+    assert_int_equal(
+        ask(&d, "a2", leader.ticket[1], "web." UUID "3", "\"shop/db\":\"2\""), 409);
     leader.load_status = MU_E_UNAVAILABLE;
     assert_int_equal(ask(&d, "a1", leader.ticket[0], "web." UUID "1", db), 503);
     assert_int_equal(ask(&d, "a1", leader.ticket[0], RUN "2", db), 503);

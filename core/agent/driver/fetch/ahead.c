@@ -39,6 +39,7 @@ struct preparation {
     struct sandbox_job *job;
     const struct agent_containerizer *puller;
     struct mu_task_status status;
+    char *digest;    /* NULL: none */
     uint64_t mark;   /* of the progress in the last answer */
     bool is_dropped; /* it waits only for the end of its work */
 };
@@ -113,6 +114,7 @@ static void report_preparation(struct preparation *p)
 {
     struct mu_msg msg = {.type = MU_MSG_PREPARED,
                          .task_id = p->order.task_id,
+                         .text = p->digest,
                          .statuses = &p->status,
                          .status_count = 1};
     if (p->status.state == MU_TASK_STAGING) {
@@ -149,6 +151,7 @@ static void end_preparation(struct preparation *p, int status, const char *text)
     if (p->is_dropped) {
         mu_msg_release(&p->order);
         free(p->dirs);
+        free(p->digest);
         free(p);
         return;
     }
@@ -167,9 +170,10 @@ static void end_preparation(struct preparation *p, int status, const char *text)
 
 static void fetch_next(struct preparation *p);
 
-static void on_task_fetched(void *arg, int status, const char *text)
+static void on_task_fetched(void *arg, int status, const char *text, const char *digest)
 {
     struct preparation *p = arg;
+    mu_text_set(&p->digest, digest);
     p->puller = NULL;
     if (p->order.tasks[p->at]->command.uris.count == 0) {
         remove_dir(p, p->at); /* it is of no use to the launch */
@@ -181,6 +185,14 @@ static void on_task_fetched(void *arg, int status, const char *text)
     }
 }
 
+static bool has_method(const struct mu_containerizer_ops *ops, bool asks_for_digest)
+{
+    return asks_for_digest
+               ? MU_HAS(struct mu_containerizer_ops, ops, resolve) && ops->resolve != NULL
+               : MU_HAS(struct mu_containerizer_ops, ops, prepare) &&
+                     ops->prepare != NULL;
+}
+
 static void on_downloaded(void *arg, int status, const char *text)
 {
     struct preparation *p = arg;
@@ -188,22 +200,22 @@ static void on_downloaded(void *arg, int status, const char *text)
     const struct agent_effect fx = {.container_id = p->container,
                                     .task = p->order.tasks[p->at],
                                     .sandbox = p->dirs[p->at]};
+    bool asks_for_digest = p->order.latest_state == MU_PREPARE_RESOLVES;
     struct mu_error err;
     p->job = NULL;
     if (status < 0 || p->is_dropped || fx.task->container.image == NULL) {
-        on_task_fetched(p, status, text);
+        on_task_fetched(p, status, text, NULL);
         return;
     }
     const struct agent_containerizer *by = launches_choose(
         cfg->launches, cfg->containerizers, cfg->containerizer_count, &fx, &err);
     if (by == NULL) {
-        on_task_fetched(p, MU_E_UNSUPPORTED, err.text);
-    } else if (!MU_HAS(struct mu_containerizer_ops, by->ops, prepare) ||
-               by->ops->prepare == NULL) {
-        on_task_fetched(p, 0, ""); /* the launch gets the image */
+        on_task_fetched(p, MU_E_UNSUPPORTED, err.text, NULL);
+    } else if (!has_method(by->ops, asks_for_digest)) {
+        on_task_fetched(p, 0, "", NULL); /* the launch gets the image */
     } else {
         p->puller = by;
-        launches_prepare(cfg->launches, by, &fx, on_task_fetched, p);
+        launches_prepare(cfg->launches, by, &fx, asks_for_digest, on_task_fetched, p);
     }
 }
 

@@ -9,6 +9,9 @@
  *   TASK_FAILED with the reason. It is TASK_LOST if the host is at fault, such as with an
  *   engine that is away. heartbeat_ms is not 0 if the work has made progress since the
  *   last answer. The master answers TASK_DROPPED for an older agent.
+ * - With latest_state MU_PREPARE_RESOLVES, PREPARE has one task, and asks for the digest
+ *   of its image. TASK_FINISHED then has the digest in `text`, and any warning as its
+ *   message. An older agent or containerizer gives neither.
  *
  * The downloads of each task go into a directory below <work_dir>/fetched_ahead, which
  * the launch renames to its sandbox. Nothing is journalled, and a start removes all. */

@@ -277,6 +277,8 @@ struct mu_app_row {
      * no automatic rollback. In the views of versions: of this version. */
     const struct mu_release_failure *release_failure;
     const char *made_by; /* since 0.9: the deployment of this version; NULL: not known */
+    /* Since 0.10: the agent that is asked for the digest of an image; NULL: none. */
+    const char *resolver_id;
 };
 /* Since 0.6: a container of an instance of a pod. */
 struct mu_container_row {

@@ -88,6 +88,12 @@ typedef void (*mu_launched_cb)(void *arg,
                                const char *error_text,
                                const struct mu_container_status *container);
 typedef void (*mu_status_cb)(void *arg, int status, const char *error_text);
+/* digest is "sha256:...", or NULL if the image has none. With status 0, text is "", or
+ * says why there is no digest or why it is not from the registry. */
+typedef void (*mu_resolved_cb)(void *arg,
+                               int status,
+                               const char *text,
+                               const char *digest);
 typedef void (*mu_usage_cb)(void *arg,
                             int status,
                             const struct mu_container_usage *usage);
@@ -282,6 +288,14 @@ struct mu_containerizer_ops {
     int (*prepare)(void *instance,
                    const struct mu_container_spec *spec,
                    mu_status_cb cb,
+                   void *arg,
+                   struct mu_error *err);
+    /* Since 0.10, optional (NULL). Like prepare, but only find the digest that the
+     * registry has for the image's tag. If that fails, the host's own image may answer,
+     * unless force_pull is set. Tasks then name the image as NAME:TAG@DIGEST. */
+    int (*resolve)(void *instance,
+                   const struct mu_container_spec *spec,
+                   mu_resolved_cb cb,
                    void *arg,
                    struct mu_error *err);
 };

@@ -19,6 +19,7 @@
 #include "master/scheduler_id.h"
 #include "master/task_row.h"
 #include "master/tasks.h"
+#include "releases/digests.h"
 #include "releases/outcome.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
@@ -339,8 +340,10 @@ static void on_app(void *arg, const void *row)
     plug_kv_object(w, "definition");
     mrt_whole_write(w, r->app);
     mu_jw_object_end(w);
+    mst_write_images(w, r->app);
     plug_kv_array(w, "warnings");
     mrt_warnings(r->app, on_warning, w);
+    mst_write_image_warnings(w, r->app);
     mu_jw_array_end(w);
     mst_array_write(&wr->tasks, w, "tasks");
     plug_kv_uint(w, "task_count", wr->task_count);

@@ -7,9 +7,11 @@
 
 #include "base/parse.h"
 #include "common/alloc.h"
+#include "common/images/pins.h"
 #include "common/json_members.h"
 #include "definitions/changes/codec_differences.h"
 #include "master/leader.h"
+#include "releases/digests.h"
 #include "releases/outcome.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
@@ -64,7 +66,9 @@ read_versions(const struct plug_viewer *v, const char *id, struct versions *out)
     for (size_t i = 0; i < out->count; i++) {
         for (size_t k = i; k-- > 0 && out->facts[i].configuration == i;) {
             if (mrt_configuration_equal(out->v[k].configuration,
-                                        out->v[i].configuration)) {
+                                        out->v[i].configuration) &&
+                mu_pairs_equal(&out->v[k].app->image_digests,
+                               &out->v[i].app->image_digests)) {
                 out->facts[i].configuration = out->facts[k].configuration;
             }
         }
@@ -99,12 +103,33 @@ static const char *release_name(enum mu_release release)
     return NULL;
 }
 
+/* A tag has moved. If the name of the image has changed, that says enough. */
+static void write_digest_changes(struct mu_jw *w,
+                                 const struct mu_app *before,
+                                 const struct mu_app *after)
+{
+    for (size_t i = 0; i < plug_image_count(after) && i < plug_image_count(before); i++) {
+        const struct plug_image x = plug_image_at(before, i), y = plug_image_at(after, i);
+        if (x.digest != NULL && y.digest != NULL && strcmp(x.name, y.name) == 0 &&
+            strcmp(x.digest, y.digest) != 0) {
+            mu_auto_free char *member =
+                plug_format("digest%s%s", after->pod != NULL ? "." : "", y.part);
+            mu_jw_object_begin(w);
+            mu_jw_kv_string(w, "member", member);
+            mu_jw_kv_string(w, "before", x.digest);
+            mu_jw_kv_string(w, "after", y.digest);
+            mu_jw_object_end(w);
+        }
+    }
+}
+
 static void write_changes(struct mu_jw *w,
                           const struct kept_version *before,
                           const struct kept_version *after)
 {
     plug_kv_array(w, "changes");
     mrt_differences_write(w, before->configuration, after->configuration);
+    write_digest_changes(w, before->app, after->app);
     if (before->app->instances != after->app->instances) {
         mu_jw_object_begin(w);
         mu_jw_kv_string(w, "member", "instances");
@@ -130,6 +155,7 @@ write_version(struct mu_jw *w, const struct versions *all, size_t i, bool has_de
     if (restored < all->count) {
         mu_jw_kv_int(w, "restores", all->v[restored].number);
     }
+    mst_write_images(w, all->v[i].app);
     if (i > 0) {
         write_changes(w, &all->v[i - 1], &all->v[i]);
     }

@@ -10,6 +10,7 @@
 #include "common/json_members.h"
 #include "master/history.h"
 #include "master/leader.h"
+#include "releases/digests.h"
 #include "requests/answers.h"
 #include "requests/task_names.h"
 #include "volumes/inventory.h"
@@ -193,6 +194,17 @@ static void find_in_app(void *arg, const void *row)
                      o);
 }
 
+/* A change that restarts nothing only inherits its warnings. */
+static void warn_of_images(void *arg, const void *row)
+{
+    struct outcome *o = arg;
+    const struct mu_app_row *r = row;
+    if (r->made_by != NULL && strcmp(r->made_by, o->id) == 0 &&
+        r->app->last_config_ms == r->app->version_ms) {
+        mst_write_image_warnings(&o->answer.w, r->app);
+    }
+}
+
 static void find_running(void *arg, const void *row)
 {
     struct outcome *o = arg;
@@ -236,6 +248,12 @@ void mst_on_outcome(void *arg,
         }
         return;
     }
+    plug_kv_array(&o.answer.w, "warnings");
+    if (!o.is_running) {
+        (void)plug_view(&o.viewer, MU_Q_APPS, NULL, warn_of_images, &o);
+        (void)plug_view(&o.viewer, MU_Q_PODS, NULL, warn_of_images, &o);
+    }
+    mu_jw_array_end(&o.answer.w);
     mu_jw_kv_string(&o.answer.w, "id", o.id);
     mu_jw_kv_string(&o.answer.w, "result",
                     o.is_running     ? "running"

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "common/alloc.h"
+#include "common/images/pins.h"
 #include "common/list.h"
 #include "settings/spec.h"
 #include "text.h"
@@ -96,7 +97,7 @@ bool dkr_containers_start_from(const struct dkr_instance *in, const char *image)
     for (const struct dkr_container *c = in->containers; c != NULL; c = c->next) {
         /* The states before DKR_RUNNING belong to a launch or a recovery. */
         if (!c->is_gone && c->image != NULL && c->machine.state < DKR_RUNNING &&
-            dkr_equal(c->image, image)) {
+            (dkr_equal(c->image, image) || plug_image_is_pin_of(c->image, image))) {
             return true;
         }
     }

@@ -4,11 +4,19 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "codec_images.h"
 #include "common/alloc.h"
 #include "common/images/credentials.h"
 #include "common/list.h"
 #include "image_gc.h"
 #include "pulls.h"
+#include "text.h"
+
+enum { AHEAD_ASK_TIMEOUT_MS = 60000, AHEAD_PATH_MAX = 4096 };
+
+/* prepare() takes only the step PULL. resolve() takes them in this order, until one has
+ * the answer. */
+enum ahead_step { AHEAD_INSPECT, AHEAD_ASK_REGISTRY, AHEAD_PULL, AHEAD_INSPECT_PULLED };
 
 struct dkr_ahead {
     struct dkr_ahead *next;
@@ -16,50 +24,129 @@ struct dkr_ahead {
     struct mu_container_id id;
     char *image;
     bool force;
-    struct plug_credentials_search *search; /* runs before wait */
+    char *login, *origin;
+    enum ahead_step step;
+    /* Of the image that the engine has under the tag. NULL: no image. "": no digest. */
+    char *own_digest;
+    /* At most one of these three is set. The search comes before the first step. */
+    struct plug_credentials_search *search;
+    struct dkr_call *call;
     struct dkr_image_wait *wait;
-    mu_status_cb cb;
+    mu_status_cb cb; /* one of these two is set */
+    mu_resolved_cb resolved;
     void *arg;
 };
 
-static void ahead_answer(struct dkr_ahead *a, int status, const char *text)
+static void ahead_begin_step(struct dkr_ahead *a, enum ahead_step step);
+
+static void
+ahead_answer(struct dkr_ahead *a, int status, const char *text, const char *digest)
 {
-    a->cb(a->arg, status, text);
+    if (a->resolved != NULL) {
+        a->resolved(a->arg, status, text, digest);
+    } else {
+        a->cb(a->arg, status, text);
+    }
     free(a->image);
+    free(a->login);
+    free(a->origin);
+    free(a->own_digest);
     free(a);
+}
+
+static void
+ahead_end(struct dkr_ahead *a, int status, const char *text, const char *digest)
+{
+    PLUG_UNLINK(&a->in->aheads, a);
+    ahead_answer(a, status, text, digest);
 }
 
 static void on_ahead_image(void *arg, enum dkr_outcome outcome, const char *text)
 {
     struct dkr_ahead *a = arg;
-    PLUG_UNLINK(&a->in->aheads, a);
-    if (outcome == DKR_OK) {
+    a->wait = NULL;
+    if (outcome == DKR_OK && a->resolved != NULL) {
+        ahead_begin_step(a, AHEAD_INSPECT_PULLED);
+    } else if (outcome == DKR_OK) {
         /* If the disk fills, other images go first. */
         dkr_image_gc_on_used(a->in->image_gc, a->image);
-        ahead_answer(a, 0, "");
+        ahead_end(a, 0, "", NULL);
+    } else if (outcome == DKR_REFUSED && a->own_digest != NULL) {
+        ahead_end(a, 0, text, a->own_digest[0] != '\0' ? a->own_digest : NULL);
     } else {
-        ahead_answer(a, outcome == DKR_REFUSED ? MU_E_INVALID : MU_E_UNAVAILABLE, text);
+        ahead_end(a, outcome == DKR_REFUSED ? MU_E_INVALID : MU_E_UNAVAILABLE, text,
+                  NULL);
     }
+}
+
+static void on_ahead_reply(void *arg, const struct dkr_reply *reply)
+{
+    struct dkr_ahead *a = arg;
+    struct dkr_digest found = {0};
+    a->call = NULL;
+    if (reply->outcome == DKR_OK) {
+        dkr_decode_digest(reply->body, reply->len, a->image, &found);
+    }
+    if (a->step == AHEAD_ASK_REGISTRY && found.s[0] == '\0') {
+        ahead_begin_step(a, AHEAD_PULL);
+    } else if (a->step == AHEAD_INSPECT && reply->http_status == 404) {
+        ahead_begin_step(a, AHEAD_ASK_REGISTRY);
+    } else if (reply->outcome != DKR_OK) {
+        ahead_end(a, reply->outcome == DKR_REFUSED ? MU_E_INVALID : MU_E_UNAVAILABLE,
+                  reply->text, NULL);
+    } else if (found.s[0] == '\0') {
+        ahead_end(a, 0, "the image was built or loaded there, and is not from a registry",
+                  NULL);
+    } else if (a->step == AHEAD_INSPECT) {
+        a->own_digest = plug_strdup(found.may_be_local ? "" : found.s);
+        ahead_begin_step(a, AHEAD_ASK_REGISTRY);
+    } else {
+        ahead_end(a, 0, "", found.s);
+    }
+}
+
+static void ahead_begin_step(struct dkr_ahead *a, enum ahead_step step)
+{
+    a->step = step;
+    if (step == AHEAD_PULL) {
+        const struct dkr_image_ask ask = {.ref = a->image,
+                                          .force = a->force || a->resolved != NULL,
+                                          .credentials = a->login,
+                                          .credentials_origin = a->origin};
+        a->wait = dkr_images_ensure(a->in->images, &ask, on_ahead_image, a);
+        return;
+    }
+    bool is_remote = step == AHEAD_ASK_REGISTRY;
+    struct mu_buf path;
+    mu_buf_init(&path, AHEAD_PATH_MAX);
+    (void)mu_buf_puts(&path, is_remote ? "/distribution/" : "/images/");
+    dkr_url_encode(&path, a->image);
+    (void)mu_buf_puts(&path, "/json");
+    const struct dkr_ask ask = {.method = "GET",
+                                .path = mu_buf_str(&path),
+                                .registry_auth = is_remote ? a->login : NULL,
+                                .timeout_ms = AHEAD_ASK_TIMEOUT_MS};
+    a->call = dkr_engine_ask(a->in->engine, &ask, on_ahead_reply, a);
+    mu_buf_release(&path);
 }
 
 static void on_ahead_credentials(void *arg, const struct plug_credentials *found)
 {
     struct dkr_ahead *a = arg;
-    const struct dkr_image_ask ask = {.ref = a->image,
-                                      .force = a->force,
-                                      .credentials = found->login.header,
-                                      .credentials_origin = found->origin};
     a->search = NULL;
-    a->wait = dkr_images_ensure(a->in->images, &ask, on_ahead_image, a);
+    a->login = plug_strdup(found->login.header);
+    a->origin = plug_strdup(found->origin);
+    ahead_begin_step(a, a->resolved == NULL ? AHEAD_PULL
+                        : a->force          ? AHEAD_ASK_REGISTRY
+                                            : AHEAD_INSPECT);
 }
 
-int dkr_ahead_begin(void *instance,
-                    const struct mu_container_spec *spec,
-                    mu_status_cb cb,
-                    void *arg,
-                    struct mu_error *err)
+/* `caller` has the instance and the callback. */
+static int ahead_start(const struct dkr_ahead *caller,
+                       const struct mu_container_spec *spec,
+                       struct mu_error *err)
 {
-    struct dkr_instance *in = instance;
+    struct dkr_instance *in = caller->in;
     const struct mu_container_info *c = &spec->task->container;
     const char *trouble =
         in->is_stopping ? "the agent is stopping" : dkr_engine_trouble(in->engine);
@@ -69,14 +156,11 @@ int dkr_ahead_begin(void *instance,
     if (c->image == NULL) {
         return mu_fail(err, MU_E_INVALID, "a docker container without an image");
     }
-    struct dkr_ahead *a = PLUG_NEW(struct dkr_ahead);
-    *a = (struct dkr_ahead){.next = in->aheads,
-                            .in = in,
-                            .id = spec->id,
-                            .image = dkr_image_with_tag(c->image),
-                            .force = c->force_pull,
-                            .cb = cb,
-                            .arg = arg};
+    struct dkr_ahead *a = plug_copy(caller, sizeof(*caller));
+    a->next = in->aheads;
+    a->id = spec->id;
+    a->image = dkr_image_with_tag(c->image);
+    a->force = c->force_pull;
     in->aheads = a;
     const struct plug_credentials_ask ask = {.sandbox = spec->sandbox,
                                              .image = a->image,
@@ -84,6 +168,26 @@ int dkr_ahead_begin(void *instance,
                                              .pull_config = plug_pull_config(spec->task)};
     a->search = plug_credentials_find(&in->jobs, &ask, on_ahead_credentials, a);
     return 0;
+}
+
+int dkr_ahead_begin(void *instance,
+                    const struct mu_container_spec *spec,
+                    mu_status_cb cb,
+                    void *arg,
+                    struct mu_error *err)
+{
+    return ahead_start(&(struct dkr_ahead){.in = instance, .cb = cb, .arg = arg}, spec,
+                       err);
+}
+
+int dkr_ahead_resolve(void *instance,
+                      const struct mu_container_spec *spec,
+                      mu_resolved_cb cb,
+                      void *arg,
+                      struct mu_error *err)
+{
+    return ahead_start(&(struct dkr_ahead){.in = instance, .resolved = cb, .arg = arg},
+                       spec, err);
 }
 
 int dkr_ahead_progress(const struct dkr_instance *in,
@@ -95,13 +199,18 @@ int dkr_ahead_progress(const struct dkr_instance *in,
         if (a->wait != NULL && strcmp(a->id.s, id->s) == 0) {
             return dkr_images_progress(a->wait, out_mark, text);
         }
+        if (a->step == AHEAD_ASK_REGISTRY && strcmp(a->id.s, id->s) == 0) {
+            *out_mark = 0;
+            (void)mu_buf_printf(text, "asking the registry about '%s'", a->image);
+            return 0;
+        }
     }
     return -ESRCH;
 }
 
 static void on_ahead_cancelled(void *arg)
 {
-    ahead_answer(arg, -ECANCELED, "the pull was cancelled");
+    ahead_answer(arg, -ECANCELED, "the pull was cancelled", NULL);
 }
 
 void dkr_ahead_cancel(struct dkr_instance *in, const struct mu_container_id *id)
@@ -111,6 +220,7 @@ void dkr_ahead_cancel(struct dkr_instance *in, const struct mu_container_id *id)
         if (id == NULL || strcmp(a->id.s, id->s) == 0) {
             PLUG_UNLINK(&in->aheads, a);
             plug_credentials_cancel(a->search);
+            dkr_engine_cancel(a->call);
             dkr_images_cancel(a->wait);
             plug_jobs_later(&in->jobs, on_ahead_cancelled, a);
         }

@@ -32,6 +32,17 @@ MU_NODISCARD int dkr_decode_image(const char *body,
                                   size_t len,
                                   struct dkr_image_seen *out,
                                   struct mu_error *err);
+struct dkr_digest {
+    char s[DKR_ENGINE_ID_SIZE]; /* "sha256:..."; "": none */
+    /* containerd's store gives a digest also to an image that no registry has. */
+    bool may_be_local;
+};
+/* Find the digest of the image `ref`, which has a tag, in the engine's answer about that
+ * image or about its registry's manifest. */
+void dkr_decode_digest(const char *body,
+                       size_t len,
+                       const char *ref,
+                       struct dkr_digest *out);
 /* Decode the list of images and the list of containers. Each function fills its part of
  * *stock. */
 MU_NODISCARD int dkr_decode_images(const char *body,

@@ -14,6 +14,7 @@
 #include "common/files.h"
 #include "common/images/codec_gc_config.h"
 #include "common/images/disk.h"
+#include "common/images/pins.h"
 #include "common/jobs.h"
 #include "container/container.h"
 #include "engine/engine.h"
@@ -491,7 +492,7 @@ void dkr_image_gc_on_used(struct dkr_image_gc *gc, const char *ref)
     const struct mu_host *host = gc->in->host;
     for (size_t i = 0; ref != NULL && i < gc->file.list.count; i++) {
         struct dkr_pulled *image = &gc->file.list.v[i];
-        if (dkr_equal(image->ref, ref)) {
+        if (dkr_equal(image->ref, ref) || plug_image_is_pin_of(ref, image->ref)) {
             int64_t now_ms = host->wall_ms(host);
             bool is_news = now_ms - image->used_ms >= STORE_USE_MS;
             image->used_ms = is_news ? now_ms : image->used_ms;

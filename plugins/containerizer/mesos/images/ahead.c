@@ -14,20 +14,54 @@ struct nat_ahead {
     struct nat_instance *n;
     struct mu_container_id id;
     struct nat_image_wait *wait;
-    mu_status_cb cb;
+    mu_status_cb cb; /* one of these two is set */
+    mu_resolved_cb resolved;
     void *arg;
 };
+
+static void
+ahead_answer(struct nat_ahead *a, int status, const char *text, const char *digest)
+{
+    if (a->resolved != NULL) {
+        a->resolved(a->arg, status, text, digest);
+    } else {
+        a->cb(a->arg, status, text);
+    }
+    free(a);
+}
 
 static void
 on_ahead_image(void *arg, int status, const char *text, const struct nat_image *image)
 {
     struct nat_ahead *a = arg;
-    (void)image;
     PLUG_UNLINK(&a->n->aheads, a);
     /* The image stays in the store as the one that was used last. */
     nat_images_release(a->n->images, &a->id);
-    a->cb(a->arg, status, text);
-    free(a);
+    ahead_answer(a, status, text, image != NULL ? image->digest : NULL);
+}
+
+/* `caller` has the instance and the callback. */
+static int ahead_start(const struct nat_ahead *caller,
+                       const struct mu_container_spec *spec,
+                       struct mu_error *err)
+{
+    struct nat_instance *n = caller->n;
+    const struct mu_container_info *c = &spec->task->container;
+    if (c->image == NULL) {
+        return mu_fail(err, MU_E_INVALID, "the container has no image");
+    }
+    struct nat_ahead *a = plug_copy(caller, sizeof(*caller));
+    a->next = n->aheads;
+    a->id = spec->id;
+    n->aheads = a;
+    const struct nat_image_ask ask = {.name = c->image,
+                                      .force = c->force_pull,
+                                      .only_resolves = a->resolved != NULL,
+                                      .sandbox = spec->sandbox,
+                                      .pull_config = plug_pull_config(spec->task),
+                                      .container = &a->id};
+    a->wait = nat_images_get(n->images, &ask, on_ahead_image, a);
+    return 0;
 }
 
 int nat_ahead_begin(void *instance,
@@ -36,22 +70,18 @@ int nat_ahead_begin(void *instance,
                     void *arg,
                     struct mu_error *err)
 {
-    struct nat_instance *n = instance;
-    const struct mu_container_info *c = &spec->task->container;
-    if (c->image == NULL) {
-        return mu_fail(err, MU_E_INVALID, "the container has no image");
-    }
-    struct nat_ahead *a = PLUG_NEW(struct nat_ahead);
-    *a = (struct nat_ahead){
-        .next = n->aheads, .n = n, .id = spec->id, .cb = cb, .arg = arg};
-    n->aheads = a;
-    const struct nat_image_ask ask = {.name = c->image,
-                                      .force = c->force_pull,
-                                      .sandbox = spec->sandbox,
-                                      .pull_config = plug_pull_config(spec->task),
-                                      .container = &a->id};
-    a->wait = nat_images_get(n->images, &ask, on_ahead_image, a);
-    return 0;
+    return ahead_start(&(struct nat_ahead){.n = instance, .cb = cb, .arg = arg}, spec,
+                       err);
+}
+
+int nat_ahead_resolve(void *instance,
+                      const struct mu_container_spec *spec,
+                      mu_resolved_cb cb,
+                      void *arg,
+                      struct mu_error *err)
+{
+    return ahead_start(&(struct nat_ahead){.n = instance, .resolved = cb, .arg = arg},
+                       spec, err);
 }
 
 int nat_ahead_progress(const struct nat_instance *in,
@@ -69,9 +99,7 @@ int nat_ahead_progress(const struct nat_instance *in,
 
 static void on_ahead_cancelled(void *arg)
 {
-    struct nat_ahead *a = arg;
-    a->cb(a->arg, -ECANCELED, "the pull was cancelled");
-    free(a);
+    ahead_answer(arg, -ECANCELED, "the pull was cancelled", NULL);
 }
 
 void nat_ahead_cancel(struct nat_instance *in, const struct mu_container_id *id)

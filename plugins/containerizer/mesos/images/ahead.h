@@ -10,6 +10,12 @@ MU_NODISCARD int nat_ahead_begin(void *instance,
                                  mu_status_cb cb,
                                  void *arg,
                                  struct mu_error *err);
+/* The same for resolve(). */
+MU_NODISCARD int nat_ahead_resolve(void *instance,
+                                   const struct mu_container_spec *spec,
+                                   mu_resolved_cb cb,
+                                   void *arg,
+                                   struct mu_error *err);
 /* -ESRCH: no pull is under way for this id. */
 int nat_ahead_progress(const struct nat_instance *in,
                        const struct mu_container_id *id,

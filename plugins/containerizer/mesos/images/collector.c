@@ -7,6 +7,7 @@
 #include "common/alloc.h"
 #include "common/images/codec_gc_config.h"
 #include "common/images/disk.h"
+#include "common/images/pins.h"
 #include "common/jobs.h"
 
 struct nat_collector {
@@ -34,7 +35,8 @@ static bool is_same(const struct nat_collector *c, const char *written, const ch
     if (nat_image_name_parse(written, c->registry, &parsed, NULL) < 0) {
         return false;
     }
-    bool is_it = strcmp(parsed.full, name) == 0;
+    bool is_it =
+        strcmp(parsed.full, name) == 0 || plug_image_is_pin_of(name, parsed.full);
     nat_image_name_release(&parsed);
     return is_it;
 }

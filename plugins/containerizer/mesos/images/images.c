@@ -32,6 +32,7 @@ struct shared_pull {
     struct shared_pull *next;
     struct nat_images *s;
     char *name, *login; /* login NULL: no credentials */
+    bool only_asks;
     struct nat_pull *pull;
     uint64_t began_ms;
     struct nat_image_wait *waits;
@@ -54,17 +55,19 @@ struct nat_image_wait {
     struct nat_image_name name;
     struct mu_container_id container;
     char *sandbox, *pull_config;
+    bool force, only_resolves;
     nat_image_cb cb; /* NULL: cancelled */
     void *arg;
 
     struct plug_credentials_search *search; /* phase search */
     struct shared_pull *pull;               /* phase pull */
+    char used[NAT_DIGEST_SIZE];             /* phase use */
     /* This is the second attempt, because the image's files were deleted from the
      * store. */
     bool is_second;
-    /* Why the wait fails, for fail_later(). */
+    /* How the wait ends, for fail_later() and resolve_later(). */
     int code;
-    char *text;
+    char *text, *digest;
 };
 
 static void begin_search(struct nat_image_wait *w);
@@ -77,6 +80,7 @@ static void wait_free(struct nat_image_wait *w)
     free(w->sandbox);
     free(w->pull_config);
     free(w->text);
+    free(w->digest);
     free(w);
 }
 
@@ -101,7 +105,50 @@ static void fail_later(struct nat_image_wait *w, int code, const char *text)
     plug_jobs_later(&w->s->n->jobs, on_fail, w);
 }
 
+/* ---- resolve ---- */
+
+static void on_resolved(void *arg)
+{
+    struct nat_image_wait *w = arg;
+    if (w->cb != NULL) {
+        w->cb(w->arg, 0, w->text, &(struct nat_image){.digest = w->digest});
+    }
+    wait_free(w);
+}
+
+/* digits may be NULL. */
+static void resolve_later(struct nat_image_wait *w, const char *digits, const char *text)
+{
+    w->digest = digits != NULL ? plug_format("sha256:%s", digits) : NULL;
+    w->text = plug_strdup(text);
+    plug_jobs_later(&w->s->n->jobs, on_resolved, w);
+}
+
+/* Return the digits of the registry's digest for the image that the store has under the
+ * tag, or NULL. */
+static const char *stored_digest(const struct nat_image_wait *w)
+{
+    const struct nat_stock *stock = &w->s->store.stock;
+    const struct nat_stock_image *image = nat_stock_find(stock, w->name.full);
+    mu_auto_free char *prefix = plug_format("%s@sha256:", w->name.repository);
+    for (size_t i = stock->name_count; image != NULL && i-- > 0;) {
+        const struct nat_stock_name *n = &stock->names[i];
+        if (strcmp(n->digest, image->digest) == 0 &&
+            strncmp(n->name, prefix, strlen(prefix)) == 0) {
+            return n->name + strlen(prefix);
+        }
+    }
+    return NULL;
+}
+
 /* ---- use ---- */
+
+static void on_named(void *arg, int status, const char *text)
+{
+    (void)arg; /* after a failure, the next launch tries again */
+    (void)status;
+    (void)text;
+}
 
 static void on_used(void *arg,
                     int status,
@@ -124,6 +171,12 @@ static void on_used(void *arg,
         wait_fail(w, status, text);
         return;
     }
+    /* By this name, the clean-up sees that the image had a tag which it must spare. */
+    if (w->name.pinned != NULL &&
+        nat_stock_find(&w->s->store.stock, w->name.pinned) == NULL) {
+        const struct nat_store_new named = {.digest = w->used, .names = {w->name.pinned}};
+        nat_store_add(&w->s->store, &named, on_named, NULL);
+    }
     const struct nat_image image = {.rootfs = rootfs,
                                     .entrypoint = &config->entrypoint,
                                     .cmd = &config->cmd,
@@ -138,6 +191,7 @@ static void on_used(void *arg,
 
 static void begin_use(struct nat_image_wait *w, const char *digest)
 {
+    memcpy(w->used, digest, sizeof(w->used));
     nat_store_use(&w->s->store, &w->container, digest, on_used, w);
 }
 
@@ -157,7 +211,7 @@ static void on_pulled(void *arg, int status, const char *text, const char *diges
     struct nat_images *s = p->s;
     struct nat_image_wait *waits = p->waits;
     const struct mu_host *host = s->n->host;
-    if (status == 0) {
+    if (status == 0 && !p->only_asks) {
         host->gauge_set(host,
                         "containerizer/mesos/provisioner/docker_store/image_pull_ms",
                         (double)(host->now_ms(host) - p->began_ms));
@@ -172,8 +226,13 @@ static void on_pulled(void *arg, int status, const char *text, const char *diges
         struct nat_image_wait *w = waits;
         waits = w->next;
         w->next = NULL;
-        if (status == 0) {
+        if (status == 0 && w->only_resolves) {
+            resolve_later(w, digest, "");
+        } else if (status == 0) {
             begin_use(w, digest);
+        } else if (status == MU_E_IMAGE && w->only_resolves && !w->force &&
+                   stored_digest(w) != NULL) {
+            resolve_later(w, stored_digest(w), text);
         } else {
             /* A callback may cancel another of these waits. So defer the callbacks until
              * after this loop. */
@@ -194,7 +253,8 @@ static void begin_pull(struct nat_image_wait *w, const char *login, const char *
     struct shared_pull *p = s->pulls;
     assert(w->name.full != NULL); /* a wait without a name fails before it gets here */
     while (p != NULL &&
-           (strcmp(p->name, w->name.full) != 0 || !is_same_login(p->login, login))) {
+           (strcmp(p->name, w->name.full) != 0 || !is_same_login(p->login, login) ||
+            p->only_asks != w->only_resolves)) {
         p = p->next;
     }
     if (p == NULL) {
@@ -203,13 +263,15 @@ static void begin_pull(struct nat_image_wait *w, const char *login, const char *
                                   .s = s,
                                   .name = plug_strdup(w->name.full),
                                   .login = plug_strdup(login),
+                                  .only_asks = w->only_resolves,
                                   .began_ms = s->n->host->now_ms(s->n->host)};
         s->pulls = p;
         p->pull = nat_pull_start(&s->store,
                                  &(struct nat_pull_ask){.name = &w->name,
                                                         .folder = s->registry.folder,
                                                         .login = login,
-                                                        .origin = origin},
+                                                        .origin = origin,
+                                                        .only_asks = p->only_asks},
                                  on_pulled, p);
     }
     w->pull = p;
@@ -271,6 +333,8 @@ struct nat_image_wait *nat_images_get(struct nat_images *s,
                                  .container = *ask->container,
                                  .sandbox = plug_strdup(ask->sandbox),
                                  .pull_config = plug_strdup(ask->pull_config),
+                                 .force = ask->force,
+                                 .only_resolves = ask->only_resolves,
                                  .cb = cb,
                                  .arg = arg};
     int rc = s->n->is_stopping
@@ -284,7 +348,9 @@ struct nat_image_wait *nat_images_get(struct nat_images *s,
         return w;
     }
     const struct nat_stock_image *image = nat_stock_find(&s->store.stock, w->name.full);
-    if (image != NULL && !ask->force) {
+    if (ask->only_resolves && s->registry.folder != NULL) {
+        resolve_later(w, NULL, "its images are files in the folder of --docker_registry");
+    } else if (image != NULL && !ask->force && !ask->only_resolves) {
         begin_use(w, image->digest);
     } else {
         begin_search(w);

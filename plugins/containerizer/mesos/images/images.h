@@ -52,6 +52,8 @@ struct nat_image {
     const char *workdir, *user;
     const char *stop_signal;          /* as the image names it; NULL: none */
     const struct mu_strings *volumes; /* the paths of VOLUME; never NULL */
+    /* With only_resolves, this is the only member: as in mu_resolved_cb. */
+    const char *digest;
 };
 
 /* On success, status is 0. On failure, status is negative, `text` is the message for the
@@ -64,6 +66,9 @@ typedef void (*nat_image_cb)(void *arg,
 struct nat_image_ask {
     const char *name; /* as in Docker: "busybox", "reg.example:5000/a/b:tag" */
     bool force;       /* ask the registry even if the store has the image */
+    /* Only find the digest of the tag, as resolve() of a containerizer does. The store
+     * and its tags stay as they are. */
+    bool only_resolves;
     /* The task's sandbox, which may contain credentials for the registry. NULL: none. */
     const char *sandbox;
     const char *pull_config; /* see plug_pull_config(); NULL: none */

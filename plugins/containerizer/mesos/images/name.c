@@ -181,6 +181,9 @@ static void compose(const char *registry,
     out->full = plug_format("%s%s%s", out->repository, mark, version);
     out->given = plug_format("%s%s%s%s%s", registry, registry[0] != '\0' ? "/" : "",
                              p->path, mark, version);
+    if (has_digest && p->tag != NULL && strlen(out->full) + strlen(p->tag) < FULL_MAX) {
+        out->pinned = plug_format("%s:%s@%s", out->repository, p->tag, p->digest);
+    }
     out->is_plain = is_loopback(host) || (fallback->is_plain && fallback->host != NULL &&
                                           strcmp(host, fallback->host) == 0);
 }
@@ -216,5 +219,6 @@ void nat_image_name_release(struct nat_image_name *name)
     free(name->full);
     free(name->repository);
     free(name->given);
+    free(name->pinned);
     *name = (struct nat_image_name){0};
 }

@@ -29,6 +29,8 @@ struct nat_image_name {
     char *repository;
     /* The name as it was given, with a tag: "busybox:latest". */
     char *given;
+    /* "reg/a:tag@sha256:...", if the name has both. NULL also if that is too long. */
+    char *pinned;
     /* The registry may speak HTTP without TLS: it is on loopback, or --docker_registry
      * names it with http://. */
     bool is_plain;

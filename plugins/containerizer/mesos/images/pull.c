@@ -44,6 +44,7 @@ struct nat_pull {
     nat_pull_cb cb; /* NULL: cancelled */
     void *arg;
 
+    bool only_asks;
     enum step step;
     enum form form;
     struct nat_tool *tool; /* NULL: this step runs no program */
@@ -103,8 +104,9 @@ static void finish(struct nat_pull *p, int code, const char *text)
     host->timer_cancel(host, p->timer);
     p->timer = NULL;
     if (code == 0) {
-        host->log(host, MU_INFO, "image pulled", "image=%s digest=%s seconds=%" PRIu64,
-                  p->name.full, p->digest, (host->now_ms(host) - p->started_ms) / 1000);
+        host->log(host, MU_INFO, p->only_asks ? "tag resolved" : "image pulled",
+                  "image=%s digest=%s seconds=%" PRIu64, p->name.full, p->digest,
+                  (host->now_ms(host) - p->started_ms) / 1000);
     } else if (p->cb != NULL && !p->s->n->is_stopping) {
         host->log(host, MU_WARN, "image cannot be pulled",
                   "image=%s reason=%s credentials=%s", p->name.full, text,
@@ -312,6 +314,11 @@ static void on_asked(void *arg, int status, const char *text)
     }
     if (status < 0) {
         go_on(p, status, text, ASK);
+        return;
+    }
+    if (p->only_asks) {
+        memcpy(p->digest, digest, sizeof(p->digest));
+        finish(p, 0, "");
         return;
     }
     p->source = plug_format("%s@sha256:%s", p->name.repository, digest);
@@ -584,6 +591,7 @@ struct nat_pull *nat_pull_start(struct nat_store *s,
                            .folder = plug_strdup(ask->folder),
                            .login = plug_strdup(ask->login),
                            .origin = plug_copy(ask->origin, strlen(ask->origin)),
+                           .only_asks = ask->only_asks,
                            .cb = cb,
                            .arg = arg,
                            .started_ms = host->now_ms(host)};
@@ -592,7 +600,8 @@ struct nat_pull *nat_pull_start(struct nat_store *s,
                                       .given = plug_strdup(ask->name->given),
                                       .is_plain = ask->name->is_plain};
     p->moved_ms = p->logged_ms = p->started_ms;
-    host->log(host, MU_INFO, "pulling image", "image=%s credentials=%s", p->name.full,
+    host->log(host, MU_INFO, p->only_asks ? "resolving tag" : "pulling image",
+              "image=%s credentials=%s", p->name.full,
               p->origin[0] == '\0' ? "none" : p->origin);
     p->timer = host->timer_start(host, WATCH_MS, on_watch, p);
     begin_step(p, PREPARE);
@@ -610,7 +619,10 @@ void nat_pull_cancel(struct nat_pull *p)
 void nat_pull_progress(const struct nat_pull *p, uint64_t *out_mark, struct mu_buf *text)
 {
     *out_mark = p->mark;
-    (void)mu_buf_printf(text, "%s image '%s'", p->step < UNPACK ? "pulling" : "unpacking",
+    (void)mu_buf_printf(text, "%s image '%s'",
+                        p->only_asks       ? "asking the registry about"
+                        : p->step < UNPACK ? "pulling"
+                                           : "unpacking",
                         p->name.given);
     if (p->written > 0) {
         (void)mu_buf_printf(text, ": %" PRIu64 " kB so far", p->written / 1000);

@@ -28,6 +28,8 @@ struct nat_pull_ask {
     const char *login;  /* the text of an auth.json; NULL: none */
     /* Where the credentials are from, for the log and for errors. "": none. */
     const char *origin;
+    /* End after the step "ask". The callback gets the registry's digest. */
+    bool only_asks;
 };
 
 /* Called when the pull is over. The pull frees itself afterwards. On failure, status is

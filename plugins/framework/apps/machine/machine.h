@@ -19,6 +19,7 @@
 #include "machine/apps/service_ports.h"
 #include "machine/commands/commands.h"
 #include "machine/deployments/ahead.h"
+#include "machine/deployments/resolving.h"
 #include "machine/homes/homes.h"
 #include "machine/hosts/hosts.h"
 #include "machine/launch/demand.h"
@@ -120,6 +121,7 @@ struct scheduler {
     struct sched_offers offers; /* those that are not answered yet */
     struct launches launches;
     struct ahead ahead; /* what agents fetch before old tasks stop */
+    struct resolving resolving;
 
     struct homes homes;     /* reserved resources and volumes: homes/homes.h */
     struct orphans orphans; /* tasks and homes without a record: orphans/orphans.h */

@@ -20,6 +20,7 @@
 #include "machine/deployments/ahead.h"
 #include "machine/deployments/converge.h"
 #include "machine/deployments/deployments.h"
+#include "machine/deployments/resolving.h"
 #include "machine/deployments/steps.h"
 #include "machine/emit.h"
 #include "machine/health/results.h"
@@ -111,6 +112,7 @@ static void drop_some(struct scheduler *s, uint32_t most)
     clear_apps(s);
     kills_clear(s);
     ahead_clear(s);
+    resolving_clear(s);
     homes_clear(s);
     orphans_clear(s);
     marks_clear(s);
@@ -331,6 +333,9 @@ static void run_timer(struct scheduler *s, struct sched_timer *t)
     case TIMER_PLACES:
         ahead_on_timer(s, t);
         return;
+    case TIMER_RESOLVE:
+        resolving_on_timer(s, t);
+        return;
     case TIMER_RELEASE:
         app_mark_dirty(s, mu_container_of(t, struct sched_app, release_timer));
         return;
@@ -447,7 +452,9 @@ static void on_message(struct scheduler *s, const struct mu_msg *m)
     } else if (m->type == MU_MSG_SET_CHECKS) {
         results_take_part(s, &m->task_id, RUNNER_PROCESS, &m->results);
     } else if (m->type == MU_MSG_PREPARED) {
-        ahead_on_message(s, m);
+        if (!resolving_on_message(s, m)) {
+            ahead_on_message(s, m);
+        }
     } else if (m->type == MU_MSG_UPDATE) {
         on_task_updates(s, m);
     } else if (m->type == MU_MSG_FAILURE && MU_ID_EMPTY(m->executor_id)) {
@@ -541,6 +548,7 @@ static void converge(struct scheduler *s)
         if (n != NULL) {
             struct sched_app *a = mu_list_entry(n, struct sched_app, dirty);
             orphans_adopt(s, a);
+            resolving_settle(s, a);
             converge_app(s, a);
             release_judge(s, a);
             app_free_if_idle(s, a);

@@ -17,6 +17,7 @@ enum sched_timer_kind {
     TIMER_WALK,    /* end of a pause between task scans: deployments/converge.c */
     TIMER_AHEAD,   /* PREPARE is repeated: deployments/ahead.h */
     TIMER_PLACES,  /* the prepared agents are not awaited any longer */
+    TIMER_RESOLVE, /* the next question or commit: deployments/resolving.h */
     TIMER_RELEASE, /* end of a watch or a deadline: releases/judge.c */
     TIMER_RUNS,    /* a sweep is repeated: releases/runs.h */
     TIMER_KILLS,   /* the next KILLs of a large request are sent: tasks/kills.h */

@@ -17,6 +17,7 @@
 #include "machine/commands/marks.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
+#include "machine/deployments/resolving.h"
 #include "machine/health/explain.h"
 #include "machine/health/replacements.h"
 #include "machine/homes/rows.h"
@@ -298,7 +299,8 @@ static const char *maker_of(const struct release *r)
     return MU_ID_EMPTY(r->made_by) ? NULL : r->made_by.s;
 }
 
-static void show_app(const struct sched_app *a, mu_row_cb cb, void *arg)
+static void
+show_app(const struct scheduler *s, const struct sched_app *a, mu_row_cb cb, void *arg)
 {
     const uint32_t *shown = a->tally.shown;
     struct mu_task_failure failure;
@@ -318,6 +320,7 @@ static void show_app(const struct sched_app *a, mu_row_cb cb, void *arg)
         .release_failure = fill_release_failure(
             &a->releases.v[releases_latest(&a->releases)], &of_release),
         .made_by = maker_of(&a->releases.v[a->releases.count - 1]),
+        .resolver_id = resolving_agent(s, a),
     };
     if (a->failure != NULL) {
         fill_failure(a->failure, &failure);
@@ -340,7 +343,7 @@ query_app(const struct scheduler *s, const char *id, bool pods, mu_row_cb cb, vo
     if (!is_shown(a, pods)) {
         return 0;
     }
-    show_app(a, cb, arg);
+    show_app(s, a, cb, arg);
     return 1;
 }
 
@@ -357,7 +360,7 @@ static int query_apps_below(
          e != NULL && strncmp(e->key, prefix, len) == 0; e = e->next) {
         const struct sched_app *a = e->value;
         if (is_shown(a, pods)) {
-            show_app(a, cb, arg);
+            show_app(s, a, cb, arg);
             rows++;
         }
     }

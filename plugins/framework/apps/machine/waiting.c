@@ -4,11 +4,13 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/images/pins.h"
 #include "domain/app/verdict.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/ahead.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
+#include "machine/deployments/resolving.h"
 #include "machine/health/explain.h"
 #include "machine/health/replacements.h"
 #include "machine/holdups.h"
@@ -270,6 +272,16 @@ put_vacancy(const struct scheduler *s, const struct sched_app *a, struct mu_buf 
     }
 }
 
+/* Returns true if the scheduler itself holds the launch back, and then says why. */
+static bool put_own_hold(const struct scheduler *s,
+                         const struct sched_app *a,
+                         uint64_t now_ms,
+                         struct mu_buf *out)
+{
+    return orphans_put_wait(s, a->launch.def, now_ms, out) ||
+           (plug_images_are_pending(a->launch.def) && resolving_put_waiting(s, a, out));
+}
+
 void waiting_put_launch(const struct scheduler *s,
                         const struct sched_app *a,
                         uint64_t now_ms,
@@ -294,7 +306,7 @@ void waiting_put_launch(const struct scheduler *s,
         (void)mu_buf_puts(out, unfit.text);
     } else if (restore_awaited(s, a->id) != NULL) {
         restore_put_waiting(restore_awaited(s, a->id), needs_refusal(&a->launch), out);
-    } else if (orphans_put_wait(s, a->launch.def, now_ms, out)) {
+    } else if (put_own_hold(s, a, now_ms, out)) {
         return;
     } else if (awaited_home(s, a) != NULL && awaited_home(s, a)->is_missing) {
         missing_put_waiting(awaited_home(s, a), out);
@@ -334,6 +346,19 @@ void waiting_put_launch(const struct scheduler *s,
     }
 }
 
+static void
+put_pending(const struct scheduler *s, const struct sched_app *a, struct mu_buf *out)
+{
+    if (!plug_images_are_pending(a->def) || a->def->instances == 0) {
+        return;
+    }
+    (void)mu_buf_puts(out, ", and ");
+    if (!resolving_put_waiting(s, a, out)) {
+        (void)mu_buf_puts(out, "no host that can run the new version was found to ask "
+                               "for the digest of its image");
+    }
+}
+
 void waiting_put_app(const struct scheduler *s,
                      const struct sched_app *a,
                      uint64_t now_ms,
@@ -341,6 +366,7 @@ void waiting_put_app(const struct scheduler *s,
 {
     if (release_awaited_job(a) != NULL) {
         runs_put_waiting(s, a, out);
+        put_pending(s, a, out);
         return;
     }
     struct goal g;
@@ -385,6 +411,9 @@ void waiting_put_app(const struct scheduler *s,
     replacements_waiting_for(a, out);
     /* A restart replaces the old instances, so their checks do not matter. */
     explain_put_checks(a, g.mode != GOAL_RESTART && g.canaries == 0, now_ms, out);
+    if (!plug_images_are_pending(a->launch.def)) {
+        put_pending(s, a, out);
+    }
     if (a->launch.want > 0) {
         (void)mu_buf_printf(out, ", %" PRIu32 " to launch: ", a->launch.want);
         waiting_put_launch(s, a, now_ms, out);

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/definition.h"
+#include "machine/commands/digest_command.h"
 #include "machine/commands/marks.h"
 #include "machine/commands/proposal.h"
 #include "machine/commands/release_commands.h"
@@ -163,6 +164,9 @@ void proposal_apply(struct scheduler *s, struct proposal *p)
     for (size_t i = 0; i < p->older.count; i++) {
         /* No other command runs meanwhile, so the app still exists. */
         app_add_version(app_get(s, p->older.v[i]->id), p->older.v[i]);
+    }
+    if (p->resolved != NULL) {
+        digest_command_apply(s, p->resolved);
     }
     version_notes_apply(s, p);
     marks_apply(s, p);

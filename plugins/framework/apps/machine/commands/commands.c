@@ -13,6 +13,7 @@
 #include "base/vec.h"
 #include "machine/apps/apps.h"
 #include "machine/commands/apply.h"
+#include "machine/commands/digest_command.h"
 #include "machine/commands/marks.h"
 #include "machine/commands/proposal.h"
 #include "machine/commands/propose.h"
@@ -108,6 +109,9 @@ static void proposal_record(const struct scheduler *s,
     }
     for (size_t i = 0; i < p->pruned.count; i++) {
         record_version(out, p->pruned.v[i], true);
+    }
+    if (p->resolved != NULL) {
+        record_app(out, p->resolved, false);
     }
     version_notes_record(p, out);
     if (d != NULL && d->change_count > 0) {
@@ -422,6 +426,18 @@ static void run_change(struct scheduler *s, struct queued_command *c)
     mu_strings_release(&o.conflicts);
 }
 
+static bool run_digests(struct scheduler *s)
+{
+    struct proposal *p = digest_command_next(s);
+    struct record_list records = {0};
+    if (p == NULL) {
+        return false;
+    }
+    proposal_record(s, p, &records);
+    commit_or_apply(s, p, &records);
+    return true;
+}
+
 void commands_run(struct scheduler *s)
 {
     if (s->state == SCHED_READY && secrets_need_sweep(s)) {
@@ -436,7 +452,7 @@ void commands_run(struct scheduler *s)
             run_change(s, own);
             continue;
         }
-        if (mu_list_empty(&s->commands.waiting)) {
+        if (run_digests(s) || mu_list_empty(&s->commands.waiting)) {
             return;
         }
         struct mu_list *first = s->commands.waiting.next;

@@ -55,6 +55,7 @@ void proposal_free(struct proposal *p)
     MU_VEC_RELEASE(&p->noted);
     MU_VEC_RELEASE(&p->promoted);
     mu_pairs_release(&p->jobs_done);
+    mu_app_unref(p->resolved);
     marks_release(p);
     free(p);
 }

@@ -87,8 +87,9 @@ struct proposal {
     struct {
         size_t *v;
         size_t count, cap;
-    } promoted;                /* indexes of the changes of a running deployment */
-    struct mu_pairs jobs_done; /* app -> a job that has succeeded for it */
+    } promoted;                    /* indexes of the changes of a running deployment */
+    const struct mu_app *resolved; /* owned; see digest_command.h; NULL: none */
+    struct mu_pairs jobs_done;     /* app -> a job that has succeeded for it */
 };
 
 void queued_command_free(struct queued_command *c);

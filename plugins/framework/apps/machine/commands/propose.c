@@ -14,6 +14,7 @@
 #include "domain/app/app.h"
 #include "domain/uuid.h"
 #include "machine/apps/apps.h"
+#include "machine/apps/digests.h"
 #include "machine/commands/marks.h"
 #include "machine/commands/proposal.h"
 #include "machine/commands/put_apps.h"
@@ -141,9 +142,11 @@ static struct deployment *new_deployment(struct scheduler *s)
 /* ---- delete, restart ---- */
 
 /* Restart the app: its tasks are replaced, although the configuration stays the same. */
-static void restart_app(struct proposal *p, const struct mu_app *old)
+static void
+restart_app(const struct scheduler *s, struct proposal *p, const struct mu_app *old)
 {
     struct mu_app *app = mu_app_clone(old);
+    digests_renew(s, app);
     app->version_ms = app->last_config_ms = p->deployment->version_ms;
     proposal_add_change(p, app->id, old, app);
     p->deployment->changes[p->deployment->change_count - 1].restart = true;
@@ -168,7 +171,7 @@ propose_named(struct scheduler *s, struct proposal *p, bool deletes, struct outc
         if (deletes) {
             proposal_add_change(p, id, old, NULL);
         } else {
-            restart_app(p, old);
+            restart_app(s, p, old);
         }
     }
 }

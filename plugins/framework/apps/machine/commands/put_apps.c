@@ -10,6 +10,7 @@
 #include "domain/app/app.h"
 #include "domain/pattern.h"
 #include "machine/apps/apps.h"
+#include "machine/apps/digests.h"
 #include "machine/apps/service_ports.h"
 #include "machine/apps/wanted.h"
 #include "machine/commands/pod_check.h"
@@ -33,7 +34,7 @@ static void stamp(struct mu_app *app, const struct mu_app *old, int64_t now)
     app->last_scaling_ms = now;
     app->last_config_ms = now;
     app->may_run_unconfined =
-        old != NULL && old->may_run_unconfined && app_same_task(old, app);
+        old != NULL && old->may_run_unconfined && app_same_task_by_tag(old, app);
     /* Clients consider a task outdated if it is older than last_config_ms. So keep
      * last_config_ms if the running tasks need not be replaced. */
     if (old != NULL && app_same_task(old, app)) {
@@ -252,6 +253,7 @@ static int put_app(struct scheduler *s,
         pins_imagine(given, &app);
     }
     rc = rc == 0 ? settle_every_host(s, old, app, o) : rc;
+    digests_choose(s, given, app);
     if (rc == 0 && put_apps_changes_nothing(old, app)) {
         const struct sched_app *a = app_get(s, old->id);
         MU_VEC_PUSH(&p->results, mu_app_ref(old));
@@ -315,5 +317,6 @@ int put_apps_refuse_scaling(const char *id, struct outcome *o)
 bool put_apps_changes_nothing(const struct mu_app *old, const struct mu_app *app)
 {
     return old != NULL && old->instances == app->instances &&
-           mu_app_same_config(old, app);
+           mu_app_same_config(old, app) &&
+           mu_pairs_equal(&old->image_digests, &app->image_digests);
 }

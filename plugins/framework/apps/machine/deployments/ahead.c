@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "common/images/pins.h"
 #include "domain/app/app.h"
 #include "launch/constraints.h"
 #include "machine/apps/apps.h"
@@ -74,8 +75,9 @@ static bool can_run_on(const struct scheduler *s,
     return slots_can_run(s, h, def);
 }
 
-static bool
-is_usable(const struct scheduler *s, const struct known_host *h, const struct mu_app *def)
+bool ahead_can_use(const struct scheduler *s,
+                   const struct known_host *h,
+                   const struct mu_app *def)
 {
     return h != NULL && (h->state & MU_HOST_IS_CONNECTED) != 0 &&
            leaving_takes_tasks(s, h) && can_run_on(s, h, def);
@@ -92,7 +94,7 @@ static const struct known_host *find_other_host(struct scheduler *s,
     for (size_t left = s->hosts.all.count; left > 0; left--, e = e->next) {
         e = e != NULL ? e : s->hosts.all.first;
         const struct known_host *h = e->value;
-        if (is_usable(s, h, def)) {
+        if (ahead_can_use(s, h, def)) {
             s->ahead.chosen = h->all.agent_id;
             return h;
         }
@@ -289,6 +291,9 @@ bool ahead_may_stop(struct scheduler *s, const struct sched_task *t, uint32_t he
     const struct sched_app *a = t->app;
     struct goal g;
     goal_of(a, &g);
+    if (plug_images_are_pending(g.def)) {
+        return false;
+    }
     /* With a surplus, the successor runs already, or the instance gets none. With
      * everyHost, the instances on other hosts are no successors. */
     uint32_t running = count_running(&a->tally);
@@ -305,7 +310,7 @@ bool ahead_may_stop(struct scheduler *s, const struct sched_task *t, uint32_t he
     ahead_info_id(g.def, t->id, &id);
     struct preparation *p = mu_omap_get(&s->ahead.preparations, id.s);
     if (p != NULL && strcmp(p->agent_id.s, t->agent->id.s) != 0 &&
-        !is_usable(s, mu_omap_get(&s->hosts.all, p->agent_id.s), g.def)) {
+        !ahead_can_use(s, mu_omap_get(&s->hosts.all, p->agent_id.s), g.def)) {
         send_prepare(s, p, NULL, 0);
         preparation_free(s, p);
         p = NULL;

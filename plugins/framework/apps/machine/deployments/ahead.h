@@ -16,6 +16,7 @@
 #include "base/omap.h"
 #include "domain/message.h"
 
+struct known_host;
 struct sched_app;
 struct sched_task;
 struct sched_timer;
@@ -40,6 +41,10 @@ struct ahead {
  * time, or else the preparation is cancelled. `held` is the number of the app's tasks for
  * which the caller has just got false. */
 bool ahead_may_stop(struct scheduler *s, const struct sched_task *t, uint32_t held);
+/* Does h take tasks, and can it run def? h may be NULL. */
+bool ahead_can_use(const struct scheduler *s,
+                   const struct known_host *h,
+                   const struct mu_app *def);
 /* m is PREPARED. */
 void ahead_on_message(struct scheduler *s, const struct mu_msg *m);
 /* For TIMER_AHEAD and TIMER_PLACES. */

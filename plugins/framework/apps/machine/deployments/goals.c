@@ -2,8 +2,10 @@
 #include "machine/deployments/goals.h"
 
 #include "base/omap.h"
+#include "common/images/pins.h"
 #include "domain/app/app.h"
 #include "machine/apps/apps.h"
+#include "machine/apps/digests.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/rolling.h"
 #include "machine/moves/plan.h"
@@ -28,6 +30,10 @@ static uint32_t room_beside(const struct mu_app *old, const struct mu_app *next)
 static void
 hold_version(const struct sched_app *a, const struct mu_app *old, struct goal *out)
 {
+    /* Only the current version gets its digests. */
+    if (old != a->def && plug_images_are_pending(old) && old->instances > 0) {
+        old = digests_last_good(a);
+    }
     out->mode = GOAL_HOLD;
     out->def = before_launchable(a, old);
     out->count = out->def != NULL ? out->def->instances : 0;

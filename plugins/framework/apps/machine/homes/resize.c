@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "common/images/pins.h"
 #include "domain/reservation.h"
 #include "launch/ports.h"
 #include "machine/apps/apps.h"
@@ -400,7 +401,8 @@ static bool fall_back(struct scheduler *s,
     /* Failures of an old definition cause no launch delay, so limit the rate here. */
     bool is_early = h->resize.fell_back_ms != 0 &&
                     s->now.mono_ms - h->resize.fell_back_ms < ASK_PAUSE_MS;
-    if (g.mode != GOAL_RESTART || def == NULL || def->disk_count == 0 || is_early) {
+    if (g.mode != GOAL_RESTART || def == NULL || def->disk_count == 0 || is_early ||
+        plug_images_are_pending(def)) {
         return false;
     }
     struct home_fit f;

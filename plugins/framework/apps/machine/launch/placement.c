@@ -12,6 +12,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/vec.h"
+#include "common/images/pins.h"
 #include "domain/task_patch.h"
 #include "launch/constraints.h"
 #include "launch/env.h"
@@ -353,6 +354,19 @@ static void prepare_match(struct scheduler *s, struct candidate *c)
     s->stats.matches++;
 }
 
+/* No instance starts before its digests are stored. If no host can run the app, nobody is
+ * asked for them. So users still need to see what else is wrong with the offer. */
+static void refuse_pending(struct scheduler *s,
+                           const struct match_request *in,
+                           struct match_result *m)
+{
+    match_offer(in, &s->prng, m);
+    if (m->matched) {
+        match_result_release(m);
+        *m = (struct match_result){.reason = MATCH_RESERVATION};
+    }
+}
+
 /* Try to place an instance of the first app in the need's list. Returns true on
  * success. */
 static bool try_place(struct round *r, size_t offer, size_t candidate)
@@ -378,6 +392,8 @@ static bool try_place(struct round *r, size_t offer, size_t candidate)
     enum resident_answer answer = RESIDENT_REFUSED;
     if (!match_master(e->def, r->s->master_lacks, &m)) {
         /* No offer of this master is of use. m has the reason. */
+    } else if (plug_images_are_pending(e->def)) {
+        refuse_pending(r->s, &in, &m);
     } else if (e->def->disk_count > 0) {
         answer = resident_match(r->s, a, o, &in, &m, &home);
         /* Collect the app's homes again. Either the app has a new home, or take_home()

@@ -6,10 +6,12 @@
 
 #include "base/alloc.h"
 #include "base/vec.h"
+#include "common/images/pins.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/wanted.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
+#include "machine/deployments/resolving.h"
 #include "machine/emit.h"
 #include "machine/health/results.h"
 #include "machine/homes/restore.h"
@@ -88,8 +90,10 @@ const char *orphan_why(const struct scheduler *s, const struct orphan *o)
 static bool
 is_current(const struct scheduler *s, struct orphan *o, const struct mu_app *def)
 {
-    if (o->compared_ms != def->version_ms) {
-        o->compared_ms = def->version_ms;
+    /* The answer may change when def gets its digests. */
+    int64_t key_ms = plug_images_are_pending(def) ? -def->version_ms : def->version_ms;
+    if (o->compared_ms != key_ms) {
+        o->compared_ms = key_ms;
         o->is_current = likeness_runs(&s->cfg, o, def);
     }
     return o->is_current;
@@ -332,6 +336,35 @@ adopt_tasks(struct scheduler *s, struct sched_app *a, const struct goal *g, bool
     }
 }
 
+static void
+learn_digests(struct scheduler *s, struct sched_app *a, const struct orphan *o)
+{
+    for (size_t i = 0; i < plug_image_count(a->def); i++) {
+        for (size_t k = 0; k < o->parts.count; k++) {
+            const struct mu_task_info *info = o->parts.v[k].info;
+            if (a->def->pod == NULL || strcmp(strrchr(info->id.s, '.') + 1,
+                                              plug_image_at(a->def, i).part) == 0) {
+                resolving_learn(s, a, i, info->container.image);
+            }
+        }
+    }
+}
+
+/* An orphan that matches a pending version waits for its digests. If the app is defined
+ * anew, the version gets those of the orphan, so that no instance restarts. */
+static bool awaits_digests(struct scheduler *s, struct sched_app *a, const struct goal *g)
+{
+    struct orphan *o = plug_images_are_pending(g->def) ? orphans_first(s, a->id) : NULL;
+    while (o != NULL &&
+           (o->is_home || refusal(s, o, g) != NULL || !is_current(s, o, g->def))) {
+        o = orphans_next(s, o);
+    }
+    if (o != NULL && g->def == a->def && a->tasks.count == 0 && a->restart_ms == 0) {
+        learn_digests(s, a, o);
+    }
+    return o != NULL && g->def->instances > 0;
+}
+
 void orphans_adopt(struct scheduler *s, struct sched_app *a)
 {
     /* Without the framework id, the next leader would drop the records of the tasks. */
@@ -341,7 +374,7 @@ void orphans_adopt(struct scheduler *s, struct sched_app *a)
     }
     struct goal g;
     goal_of(a, &g);
-    if (g.def != NULL) {
+    if (g.def != NULL && !awaits_digests(s, a, &g)) {
         adopt_tasks(s, a, &g, true);
         adopt_tasks(s, a, &g, false);
         adopt_idle_homes(s, a, &g);

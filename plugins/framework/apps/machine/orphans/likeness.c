@@ -9,6 +9,7 @@
 #include "base/alloc.h"
 #include "base/parse.h"
 #include "base/vec.h"
+#include "common/images/pins.h"
 #include "common/linux_info.h"
 #include "domain/reservation.h"
 #include "domain/task.h"
@@ -246,11 +247,14 @@ static bool same_container(const struct mu_container_info *a,
         return a->type == b->type;
     }
     const struct mu_pairs of_a = own_parameters(a), of_b = own_parameters(b);
-    bool same = a->type == b->type && texts_equal(a->image, b->image) &&
-                a->network == b->network &&
-                texts_equal(a->network_name, b->network_name) &&
-                a->privileged == b->privileged && a->force_pull == b->force_pull &&
-                texts_pairs_same_order(&of_a, &of_b) && a->ports.count == b->ports.count;
+    /* a runs. If b has no digest, any digest of its tag will do. */
+    bool is_pin =
+        a->image != NULL && b->image != NULL && plug_image_is_pin_of(a->image, b->image);
+    bool same =
+        a->type == b->type && (is_pin || texts_equal(a->image, b->image)) &&
+        a->network == b->network && texts_equal(a->network_name, b->network_name) &&
+        a->privileged == b->privileged && (is_pin || a->force_pull == b->force_pull) &&
+        texts_pairs_same_order(&of_a, &of_b) && a->ports.count == b->ports.count;
     for (size_t i = 0; same && i < a->ports.count; i++) {
         const struct mu_port_mapping *x = &a->ports.v[i], *y = &b->ports.v[i];
         same = x->host_port == y->host_port && x->container_port == y->container_port &&

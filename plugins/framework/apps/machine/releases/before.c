@@ -27,7 +27,7 @@ static bool would_owe(const struct sched_app *a, const struct mu_app *to, bool i
         return !is_undo;
     }
     for (size_t i = a->versions.count; i-- > 0;) {
-        if (!app_same_task(a->versions.v[i], to)) {
+        if (!app_same_task_by_tag(a->versions.v[i], to)) {
             continue;
         }
         if (is_undo || i + 1 == a->versions.count) {

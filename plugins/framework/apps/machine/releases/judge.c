@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "base/alloc.h"
+#include "common/images/pins.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
@@ -169,6 +170,7 @@ void release_judge(struct scheduler *s, struct sched_app *a)
     if (release_awaited_job(a) != NULL) {
         run_ms = runs_pursue(s, a,
                              d->release.halt == HALT_NONE &&
+                                 !plug_images_are_pending(a->def) &&
                                  d->states[a->change].step == d->current);
     }
     uint64_t judge_ms = judge_app(s, a);

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/hash.h"
+#include "common/images/pins.h"
 #include "domain/texts.h"
 #include "launch/task_info.h"
 #include "machine/apps/apps.h"
@@ -12,47 +13,38 @@
 
 /* An app, or one container of a pod. All members are borrowed. */
 struct fetched_part {
-    const char *name; /* "" for an app */
-    const char *image, *user;
+    struct plug_image image;
+    const char *user;
     uint32_t type;
-    bool force_pull;
     const struct mu_uris *uris;
     uint64_t grace_ms;
 };
 
-static size_t count_parts(const struct mu_app *def)
-{
-    return def->pod != NULL ? def->pod->container_count : 1;
-}
-
 static struct fetched_part part_at(const struct mu_app *def, size_t i)
 {
     if (def->pod == NULL) {
-        return (struct fetched_part){.name = "",
-                                     .image = def->has_container ? def->image : NULL,
+        return (struct fetched_part){.image = plug_image_at(def, i),
                                      .user = def->user,
                                      .type = def->container_type,
-                                     .force_pull = def->force_pull,
                                      .uris = &def->fetch,
                                      .grace_ms = def->kill_grace_ms};
     }
     const struct mu_pod_container *c = &def->pod->containers[i];
-    return (struct fetched_part){.name = c->name,
-                                 .image = c->image,
+    return (struct fetched_part){.image = plug_image_at(def, i),
                                  .user = c->command.user != NULL ? c->command.user
                                                                  : def->user,
                                  .type = MU_CONTAINER_MESOS,
-                                 .force_pull = c->force_pull,
                                  .uris = &c->command.uris,
                                  .grace_ms = c->kill_grace_ms};
 }
 
 static bool uses_image_of(const struct mu_app *def, const struct fetched_part *part)
 {
-    for (size_t i = 0; i < count_parts(def); i++) {
+    for (size_t i = 0; i < plug_image_count(def); i++) {
         const struct fetched_part own = part_at(def, i);
         /* Each containerizer has its own store of images. */
-        if (own.type == part->type && texts_equal(own.image, part->image)) {
+        if (own.type == part->type && texts_equal(own.image.name, part->image.name) &&
+            texts_equal(own.image.digest, part->image.digest)) {
             return true;
         }
     }
@@ -61,10 +53,11 @@ static bool uses_image_of(const struct mu_app *def, const struct fetched_part *p
 
 bool ahead_info_is_needed(const struct mu_app *old, const struct mu_app *def)
 {
-    for (size_t i = 0; i < count_parts(def); i++) {
+    for (size_t i = 0; i < plug_image_count(def); i++) {
         const struct fetched_part part = part_at(def, i);
         if (part.uris->count > 0 ||
-            (part.image != NULL && (part.force_pull || !uses_image_of(old, &part)))) {
+            (part.image.name != NULL &&
+             (plug_image_is_forced(&part.image) || !uses_image_of(old, &part)))) {
             return true;
         }
     }
@@ -89,8 +82,8 @@ static const char *pull_source(const struct mu_app *def, const char *part)
 
 bool ahead_info_needs_stored_secret(const struct mu_app *def)
 {
-    for (size_t i = 0; i < count_parts(def); i++) {
-        const char *source = pull_source(def, part_at(def, i).name);
+    for (size_t i = 0; i < plug_image_count(def); i++) {
+        const char *source = pull_source(def, plug_image_at(def, i).part);
         if (source != NULL && mu_pairs_get(&def->secret_versions, source) != NULL) {
             return true;
         }
@@ -102,7 +95,7 @@ static void add_pull_config(const struct mu_app *def,
                             const struct fetched_part *part,
                             struct mu_task_info *t)
 {
-    const char *source = pull_source(def, part->name);
+    const char *source = pull_source(def, part->image.part);
     if (source == NULL) {
         return;
     }
@@ -113,42 +106,47 @@ static void add_pull_config(const struct mu_app *def,
     }
 }
 
-void ahead_info_add(const struct task_place *place, struct mu_msg *m)
+void ahead_info_add_part(const struct task_place *place, size_t i, struct mu_msg *m)
 {
     const struct mu_app *def = place->app;
-    for (size_t i = 0; i < count_parts(def); i++) {
-        const struct fetched_part part = part_at(def, i);
-        if (part.image == NULL && part.uris->count == 0) {
-            continue;
-        }
-        struct mu_task_info *t = mu_task_info_create();
-        t->id = place->task_id;
-        if (def->pod != NULL) {
-            container_task_id(place->task_id.s, part.name, &t->id);
-        }
-        t->framework_id = place->framework_id;
-        t->agent_id = place->agent_id;
-        t->name = app_id_hostname(def->id);
-        t->command.user = mu_xstrdup(part.user != NULL ? part.user : place->default_user);
-        mu_uris_copy(&t->command.uris, part.uris);
-        /* The agent gives the downloads only to a task with this variable. */
-        mu_pairs_add(&t->command.env, "MARATHON_APP_ID", def->id);
-        if (part.image != NULL) {
-            t->container.type = part.type;
-            t->container.network = MU_NETWORK_HOST;
-            t->container.image = mu_xstrdup(part.image);
-            t->container.force_pull = part.force_pull;
-            add_pull_config(def, &part, t);
-        }
-        mu_msg_add_task(m, t);
-        mu_task_info_unref(t);
+    const struct fetched_part part = part_at(def, i);
+    if (part.image.name == NULL && part.uris->count == 0) {
+        return;
+    }
+    struct mu_task_info *t = mu_task_info_create();
+    t->id = place->task_id;
+    if (def->pod != NULL) {
+        container_task_id(place->task_id.s, part.image.part, &t->id);
+    }
+    t->framework_id = place->framework_id;
+    t->agent_id = place->agent_id;
+    t->name = app_id_hostname(def->id);
+    t->command.user = mu_xstrdup(part.user != NULL ? part.user : place->default_user);
+    mu_uris_copy(&t->command.uris, part.uris);
+    /* The agent gives the downloads only to a task with this variable. */
+    mu_pairs_add(&t->command.env, "MARATHON_APP_ID", def->id);
+    if (part.image.name != NULL) {
+        t->container.type = part.type;
+        t->container.network = MU_NETWORK_HOST;
+        t->container.image = plug_image_task_name(&part.image);
+        t->container.force_pull = plug_image_is_forced(&part.image);
+        add_pull_config(def, &part, t);
+    }
+    mu_msg_add_task(m, t);
+    mu_task_info_unref(t);
+}
+
+void ahead_info_add(const struct task_place *place, struct mu_msg *m)
+{
+    for (size_t i = 0; i < plug_image_count(place->app); i++) {
+        ahead_info_add_part(place, i, m);
     }
 }
 
 uint64_t ahead_info_grace_ms(const struct mu_app *def)
 {
     uint64_t longest_ms = 0;
-    for (size_t i = 0; i < count_parts(def); i++) {
+    for (size_t i = 0; i < plug_image_count(def); i++) {
         uint64_t ms = part_at(def, i).grace_ms;
         longest_ms = ms > longest_ms ? ms : longest_ms;
     }

@@ -14,6 +14,8 @@ void ahead_info_id(const struct mu_app *def, const char *old_id, struct mu_task_
 /* Add a task to m for each container that has an image or downloads. The tasks have only
  * the members that the fetching needs. The host and the ports of `place` are not used. */
 void ahead_info_add(const struct task_place *place, struct mu_msg *m);
+/* The same for the container with the index i alone. An app has one container. */
+void ahead_info_add_part(const struct task_place *place, size_t i, struct mu_msg *m);
 /* Does the pull of an image need a secret that the cluster stores? */
 bool ahead_info_needs_stored_secret(const struct mu_app *def);
 /* The longest grace period that the definition names, or 0. */

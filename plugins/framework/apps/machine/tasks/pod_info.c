@@ -225,6 +225,10 @@ static struct mu_task_info *create_task(const struct task_place *place,
     if (pull_secret != NULL) {
         mu_pairs_add(&app.pull_secrets, "", pull_secret);
     }
+    const char *digest = mu_pairs_get(&pod->image_digests, c->name);
+    if (digest != NULL) {
+        mu_pairs_add(&app.image_digests, "", digest);
+    }
     struct task_place part = *place;
     part.app = &app;
     part.host_ports += first_endpoint;
@@ -243,6 +247,7 @@ static struct mu_task_info *create_task(const struct task_place *place,
     mu_volumes_release(&app.volumes);
     mu_pairs_release(&app.secret_volumes);
     mu_pairs_release(&app.pull_secrets);
+    mu_pairs_release(&app.image_digests);
     return t;
 }
 

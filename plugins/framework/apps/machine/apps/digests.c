@@ -1,0 +1,124 @@
+/* See digests.h. */
+#include "machine/apps/digests.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/parse.h"
+#include "common/images/pins.h"
+#include "common/secret_names.h"
+#include "domain/app/app.h"
+#include "domain/texts.h"
+#include "machine/apps/apps.h"
+#include "machine/machine.h"
+
+/* Each service of a Compose file has this label, also one without `release`. */
+static bool wants_digests(const struct mu_app *app)
+{
+    return app->release.is_set ||
+           texts_equal(mu_pairs_get(&app->labels, "MUSTER_PORT_VARIABLES"), "false");
+}
+
+static bool has_only_tag(const struct plug_image *image)
+{
+    return image->name != NULL && strchr(image->name, '@') == NULL;
+}
+
+/* Return the reason why this cluster cannot pin images, or NULL. The caller frees it. */
+static char *find_obstacle(const struct scheduler *s)
+{
+    const struct oldest_master *m = &s->commands.oldest;
+    if (s->cfg.has_remote_master) {
+        return mu_xstrdup("This app scheduler runs apart from the master, so it cannot "
+                          "ask an agent for the digest.");
+    }
+    return m->version[0] != '\0' && strverscmp(m->version, "0.3.0") < 0
+               ? mu_xasprintf("The master %s had version %s, which cannot keep digests.",
+                              m->name, m->version)
+               : NULL;
+}
+
+void digests_renew(const struct scheduler *s, struct mu_app *app)
+{
+    mu_pairs_release(&app->image_digests);
+    mu_pairs_release(&app->image_warnings);
+    if (!wants_digests(app)) {
+        return;
+    }
+    mu_auto_free char *obstacle = find_obstacle(s);
+    for (size_t i = 0; i < plug_image_count(app); i++) {
+        const struct plug_image image = plug_image_at(app, i);
+        if (!has_only_tag(&image)) {
+            continue;
+        }
+        if (obstacle != NULL) {
+            mu_pairs_add(&app->image_warnings, image.part, obstacle);
+        } else {
+            mu_pairs_add(&app->image_digests, image.part, MU_DIGEST_PENDING);
+        }
+    }
+}
+
+const struct mu_app *digests_last_good(const struct sched_app *a)
+{
+    /* While the records are loaded, a version may lack its release. */
+    for (size_t i = a->releases.count == a->versions.count ? a->versions.count : 0;
+         i-- > 0;) {
+        enum mu_release result = releases_result(a, i);
+        if ((result == MU_RELEASE_SUCCEEDED || result == MU_RELEASE_UNKNOWN) &&
+            !plug_images_are_pending(a->versions.v[i])) {
+            return a->versions.v[i];
+        }
+    }
+    return NULL;
+}
+
+static bool has_same_images(const struct mu_app *a, const struct mu_app *b)
+{
+    bool has = plug_image_count(a) == plug_image_count(b);
+    for (size_t i = 0; has && i < plug_image_count(a); i++) {
+        const struct plug_image x = plug_image_at(a, i), y = plug_image_at(b, i);
+        has = texts_equal(x.part, y.part) && texts_equal(x.name, y.name);
+    }
+    return has;
+}
+
+static const struct mu_app *find_digest_model(const struct sched_app *a,
+                                              const struct mu_app *given,
+                                              const struct mu_app *app)
+{
+    const char *wish = mu_pairs_get(&given->secret_versions, PLUG_PINS_OF);
+    int64_t version_ms = 0;
+    if (wish != NULL && mu_parse_i64(wish, &version_ms, NULL) == 0) {
+        const struct mu_app *wished = app_version(a, version_ms);
+        return wished != NULL && has_same_images(wished, app) ? wished : NULL;
+    }
+    if (app_same_task_by_tag(a->def, app)) {
+        return a->def;
+    }
+    const struct mu_app *good = digests_last_good(a);
+    return good != NULL && app_same_task_by_tag(good, app) ? good : NULL;
+}
+
+void digests_choose(const struct scheduler *s,
+                    const struct mu_app *given,
+                    struct mu_app *app)
+{
+    const struct sched_app *a = app_get(s, app->id);
+    const struct mu_app *model =
+        a != NULL && a->def != NULL ? find_digest_model(a, given, app) : NULL;
+    if (model == NULL) {
+        digests_renew(s, app);
+        return;
+    }
+    mu_pairs_copy(&app->image_digests, &model->image_digests);
+    mu_pairs_copy(&app->image_warnings, &model->image_warnings);
+    for (size_t i = 0; i < plug_image_count(app) && !wants_digests(model); i++) {
+        const struct plug_image image = plug_image_at(app, i);
+        if (wants_digests(app) && has_only_tag(&image) && image.digest == NULL) {
+            mu_pairs_set(&app->image_warnings, image.part,
+                         "Its instances are older than its 'release'. A restart finds "
+                         "the digest.");
+        }
+    }
+}

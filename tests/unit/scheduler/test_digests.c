@@ -1,0 +1,380 @@
+/* A version remembers the digests of its images. All apps name the tag "i:1", and
+ * w.digest is what the registry has under it. */
+#include "residents_kit.h"
+
+#include "common/secret_names.h"
+
+#define HEX(c) c c c c c c c c c c c c c c c c
+#define A "sha256:" HEX("aaaa")
+#define B "sha256:" HEX("bbbb")
+#define C "sha256:" HEX("cccc")
+
+enum kind { ROLLING, CANARY, STOPS_FIRST, RESIDENT, EVERY_HOST, POD, KINDS };
+
+static void make_pod_of(struct mu_app *a)
+{
+    static const char *const names[] = {"web", "side"};
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
+        struct mu_pod_container *c = mu_app_add_container(a);
+        c->name = mu_xstrdup(names[i]);
+        c->image = mu_xstrdup("i:1");
+        c->cpus_milli = 100;
+        c->mem_milli = 32000;
+    }
+    mu_text_set(&a->cmd, NULL);
+    a->cpus_milli = 300;
+    a->mem_milli = 96000;
+    a->pod->executor_cpus_milli = 100;
+    a->pod->executor_mem_milli = 32000;
+    a->disk_milli = a->pod->executor_disk_milli = 10000;
+}
+
+static struct mu_app *version(enum kind kind, const char *build)
+{
+    struct mu_app *a = kind == RESIDENT ? resident_app(2) : make_app("/a", 2);
+    set_text(&a->id, "/a");
+    mu_pairs_add(&a->env, "BUILD", build);
+    a->release = (struct mu_release_policy){.is_set = true,
+                                            .canaries = kind == CANARY,
+                                            .watch_ms = 5000,
+                                            .deadline_ms = 60000};
+    a->every_host = kind == EVERY_HOST;
+    if (kind == STOPS_FIRST) {
+        a->upgrade = (struct mu_upgrade_strategy){0, 0};
+    }
+    if (kind == POD) {
+        make_pod_of(a);
+        return a;
+    }
+    a->has_container = true;
+    a->container_type = MU_CONTAINER_DOCKER;
+    a->image = mu_xstrdup("i:1");
+    return a;
+}
+
+static void deploy(struct world *w, struct mu_app *a)
+{
+    uint64_t c = world_put_forced(w, a);
+    world_advance(w, 30000);
+    assert_ok(w, c);
+}
+
+static void restart(struct world *w)
+{
+    (void)world_ids(w, MU_CMD_APP_RESTART, "/a", true, false);
+    world_advance(w, 30000);
+}
+
+static void open_with(struct world *w, struct mu_app *a)
+{
+    world_open(w);
+    w->digest = A;
+    deploy(w, a);
+    assert_false(view_deployment(w).found);
+    w->digest = B;
+    w->kills = w->launched = 0;
+}
+
+/* Return a running task with this image, or NULL, and count all such tasks. */
+static const char *find_image(struct world *w, const char *image, size_t *out_count)
+{
+    const char *found = NULL;
+    *out_count = 0;
+    mu_map_foreach (e, &w->tasks) {
+        const struct fake_task *t = e->value;
+        if (t->state == MU_TASK_RUNNING && strcmp(t->info->container.image, image) == 0) {
+            found = t->info->id.s;
+            ++*out_count;
+        }
+    }
+    return found;
+}
+
+static void assert_all_run(struct world *w, const char *image, size_t wanted)
+{
+    size_t count = 0, all = 0;
+    (void)find_image(w, image, &count);
+    mu_map_foreach (e, &w->tasks) {
+        all += ((const struct fake_task *)e->value)->state == MU_TASK_RUNNING;
+    }
+    assert_int_equal(count, wanted);
+    assert_int_equal(all, wanted);
+}
+
+static void fail_one(struct world *w, const char *image)
+{
+    size_t count = 0;
+    mu_auto_free char *id = mu_xstrdup(find_image(w, image, &count));
+    if (id != NULL) {
+        fake_update(w, id, MU_TASK_FAILED);
+    }
+}
+
+static void take_warning(void *arg, const void *data)
+{
+    const char *text =
+        mu_pairs_get(&((const struct mu_app_row *)data)->app->image_warnings, "");
+    (void)mu_buf_puts(arg, text != NULL ? text : "");
+}
+
+/* part NULL: there must be no warning. */
+static void assert_warning(struct world *w, const char *part)
+{
+    MU_AUTO_BUF(text, 4096);
+    (void)scheduler_query(w->s, &w->now, MU_Q_APPS, "/a", take_warning, &text);
+    if (part != NULL ? strstr(mu_buf_str(&text), part) == NULL : text.len > 0) {
+        fail_msg("the warning is '%s'", mu_buf_str(&text));
+    }
+}
+
+static void
+a_failed_release_goes_back_to_the_old_image_whenever_the_leader_dies(void **state)
+{
+    (void)state;
+    for (enum kind kind = 0; kind < KINDS; kind++) {
+        bool has_crashed = true;
+        for (uint64_t n = 2; has_crashed && n < 14; n++) {
+            struct world w;
+            open_with(&w, version(kind, "1"));
+            w.crash_at = w.durable + n / 2;
+            w.crash_answered = n % 2 == 1;
+            (void)world_put(&w, version(kind, "2"));
+            for (int i = 0; i < 40; i++) {
+                world_advance(&w, 1000);
+                fail_one(&w, "i:1@" B);
+            }
+            has_crashed = w.crashes > 0;
+            world_crash(&w);
+            world_advance(&w, 1000);
+            fail_one(&w, "i:1@" A);
+            world_advance(&w, 30000);
+            assert_false(view_deployment(&w).found);
+            assert_all_run(&w, "i:1@" A, kind == POD ? 4 : 2);
+            world_close(&w);
+        }
+    }
+}
+
+static void nothing_starts_or_stops_until_the_digest_is_stored(void **state)
+{
+    (void)state;
+    for (enum kind kind = 0; kind < KINDS; kind++) {
+        struct world w;
+        open_with(&w, version(kind, "1"));
+        w.resolved_state = MU_TASK_STAGING;
+        w.resolved_text = "asking";
+        deploy(&w, version(kind, "2"));
+        assert_non_null(strstr(view_deployment(&w).waiting_for,
+                               "the digest of i:1 is not known yet: the agent on h"));
+        w.resolved_state = 0;
+        w.resolved_text = NULL;
+        w.fail_commits = 3;
+        world_advance(&w, 2000);
+        assert_int_equal(w.kills + w.launched, 0);
+        w.digest = C; /* the tag moves in the middle of the release */
+        world_advance(&w, 60000);
+        assert_all_run(&w, "i:1@" B, kind == POD ? 4 : 2);
+        world_close(&w);
+    }
+}
+
+static void only_a_release_or_a_restart_resolves_the_tag_again(void **state)
+{
+    struct world w;
+    (void)state;
+    struct mu_app *a = version(ROLLING, "1");
+    a->force_pull = true;
+    open_with(&w, mu_app_clone(a));
+    int64_t first_ms = view_app(&w, "/a").version_ms;
+    deploy(&w, mu_app_clone(a));
+    assert_int_equal(view_app(&w, "/a").version_ms, first_ms);
+    a->instances = 3;
+    deploy(&w, mu_app_clone(a));
+    assert_all_run(&w, "i:1@" A, 3);
+    assert_false(fake_task(&w, fake_nth(&w, "/a", 0))->info->container.force_pull);
+    restart(&w);
+    assert_all_run(&w, "i:1@" B, 3);
+    plug_wish_pins_of(a, first_ms);
+    deploy(&w, a);
+    assert_all_run(&w, "i:1@" A, 3);
+
+    w.digest = C;
+    (void)world_ids(&w, MU_CMD_APP_RESTART, "/a", false, false);
+    world_advance(&w, 2000);
+    fail_one(&w, "i:1@" C);
+    world_advance(&w, 30000);
+    assert_all_run(&w, "i:1@" A, 3);
+    world_close(&w);
+}
+
+static void the_return_to_the_last_good_definition_keeps_its_instances(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with(&w, version(CANARY, "1"));
+    struct mu_app *a = version(CANARY, "2");
+    a->release.promotes_by_hand = true;
+    deploy(&w, a);
+    deploy(&w, version(CANARY, "1"));
+    assert_all_run(&w, "i:1@" A, 2);
+    assert_int_equal(w.kills, 1);
+    world_close(&w);
+}
+
+static void each_answer_of_the_agent_has_its_result(void **state)
+{
+    static const struct {
+        uint32_t state;
+        bool force_pull, had_digest;
+        const char *digest, *text, *image, *warning, *build;
+    } rows[] = {
+        {MU_TASK_FINISHED, false, true, NULL, "it is local", "i:1", "it is local.", "2"},
+        {MU_TASK_FINISHED, false, true, NULL, NULL, "i:1", "too old", "2"},
+        {MU_TASK_FINISHED, false, true, "sha256:x y", NULL, "i:1", "No digest", "2"},
+        {MU_TASK_DROPPED, false, true, NULL, "cannot", "i:1", "too old", "2"},
+        {MU_TASK_FINISHED, false, true, C, "down", "i:1@" A, "last digest stays", "2"},
+        {MU_TASK_FINISHED, false, false, C, "down", "i:1@" C, "the host's image", "2"},
+        {MU_TASK_FAILED, false, true, NULL, "down", "i:1@" A, "down.", "2"},
+        {MU_TASK_FAILED, false, false, NULL, "down", "i:1", NULL, "1"},
+        {MU_TASK_FAILED, true, true, NULL, "down", "i:1@" A, NULL, "1"},
+        {MU_TASK_LOST, false, true, NULL, "no engine", "i:1@" A, NULL, "1"},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct world w;
+        struct mu_app *a = version(STOPS_FIRST, "1");
+        a->release.is_set = rows[i].had_digest;
+        open_with(&w, a);
+        w.resolved_state = rows[i].state;
+        w.resolved_text = rows[i].text;
+        w.digest = rows[i].digest;
+        a = version(STOPS_FIRST, "2");
+        a->force_pull = rows[i].force_pull;
+        deploy(&w, a);
+        world_advance(&w, 60000);
+        assert_false(view_deployment(&w).found);
+        assert_all_run(&w, rows[i].image, 2);
+        assert_warning(&w, rows[i].warning);
+        const struct mu_task_info *t = fake_task(&w, fake_nth(&w, "/a", 0))->info;
+        assert_string_equal(mu_pairs_get(&t->command.env, "BUILD"), rows[i].build);
+        assert_int_equal(w.kills, strcmp(rows[i].build, "2") == 0 ? 2 : 0);
+        world_close(&w);
+    }
+}
+
+static void only_releases_and_compose_get_digests(void **state)
+{
+    static const struct {
+        bool has_release, is_compose, is_remote;
+        const char *name, *oldest, *image, *warning;
+    } rows[] = {
+        {.name = "i:1", .image = "i:1"},
+        {.is_compose = true, .name = "r:5000/i", .image = "r:5000/i:latest@" A},
+        {.has_release = true, .name = "i@" C, .image = "i@" C},
+        {.has_release = true, .name = "i:1", .oldest = "0.3.0", .image = "i:1@" A},
+        {.has_release = true,
+         .name = "i:1",
+         .oldest = "0.2.0",
+         .image = "i:1",
+         .warning = "version 0.2.0"},
+        {.has_release = true,
+         .is_remote = true,
+         .name = "i:1",
+         .image = "i:1",
+         .warning = "apart from the master"},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct world w;
+        struct oldest_master oldest = {0};
+        world_create(&w);
+        w.cfg.has_remote_master = rows[i].is_remote;
+        w.digest = A;
+        world_crash(&w); /* starts a scheduler with these settings */
+        snprintf(oldest.version, sizeof(oldest.version), "%s",
+                 rows[i].oldest != NULL ? rows[i].oldest : "");
+        const struct mu_command_request reset = {.type = MU_CMD_QUEUE_RESET};
+        world_step(&w, &(struct scheduler_event){.type = SCHED_EV_COMMAND,
+                                                 .token = ++w.next_command,
+                                                 .command = &reset,
+                                                 .oldest = &oldest});
+        struct mu_app *a = version(ROLLING, "1");
+        set_text(&a->image, rows[i].name);
+        a->release.is_set = rows[i].has_release;
+        if (rows[i].is_compose) {
+            mu_pairs_add(&a->labels, "MUSTER_PORT_VARIABLES", "false");
+        }
+        deploy(&w, a);
+        assert_all_run(&w, rows[i].image, 2);
+        assert_warning(&w, rows[i].warning);
+        world_close(&w);
+    }
+}
+
+static void adding_release_restarts_nothing_and_warns(void **state)
+{
+    struct world w;
+    (void)state;
+    struct mu_app *a = version(ROLLING, "1");
+    a->release.is_set = false;
+    open_with(&w, a);
+    deploy(&w, version(ROLLING, "1"));
+    assert_int_equal(w.kills, 0);
+    assert_warning(&w, "A restart finds the digest.");
+    restart(&w);
+    assert_all_run(&w, "i:1@" B, 2);
+    assert_warning(&w, NULL);
+    world_close(&w);
+}
+
+static void a_job_before_the_release_gets_the_digest(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with(&w, version(ROLLING, "1"));
+    struct mu_app *a = version(ROLLING, "2");
+    mu_strings_add(&a->jobs_before, "migrate");
+    deploy(&w, a);
+    assert_int_equal(w.jobs.runs.count, 1);
+    assert_string_equal(mu_pairs_get(&w.jobs.runs.v[0].release->image_digests, ""), B);
+    world_close(&w);
+}
+
+static void an_app_that_is_defined_anew_takes_the_digest_of_its_orphans(void **state)
+{
+    (void)state;
+    for (enum kind kind = 0; kind < KINDS; kind++) {
+        struct world w;
+        open_with(&w, version(kind, "1"));
+        world_copy_records(&w.records, NULL);
+        for (size_t i = 0; i < WORLD_AGENTS; i++) {
+            w.agents[i].is_unlisted = true;
+        }
+        world_crash(&w);
+        world_advance(&w, 20 * MINUTE_MS);
+        deploy(&w, version(kind, "1"));
+        assert_int_equal(w.kills + w.launched, 0);
+        assert_int_equal(view_count(&w, MU_Q_ORPHANS, NULL), 0);
+        fail_one(&w, "i:1@" A);
+        world_advance(&w, 30000);
+        assert_all_run(&w, "i:1@" A, kind == POD ? 4 : 2);
+        world_close(&w);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(
+            a_failed_release_goes_back_to_the_old_image_whenever_the_leader_dies),
+        cmocka_unit_test(nothing_starts_or_stops_until_the_digest_is_stored),
+        cmocka_unit_test(only_a_release_or_a_restart_resolves_the_tag_again),
+        cmocka_unit_test(the_return_to_the_last_good_definition_keeps_its_instances),
+        cmocka_unit_test(each_answer_of_the_agent_has_its_result),
+        cmocka_unit_test(only_releases_and_compose_get_digests),
+        cmocka_unit_test(adding_release_restarts_nothing_and_warns),
+        cmocka_unit_test(a_job_before_the_release_gets_the_digest),
+        cmocka_unit_test(an_app_that_is_defined_anew_takes_the_digest_of_its_orphans),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
