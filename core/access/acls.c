@@ -419,12 +419,16 @@ find_rule(const struct acls *a, int action, const char *principal, const char *o
 {
     MU_PRE(action >= 0 && (size_t)action < acl_action_count);
     const struct rules *rules = &a->actions[action];
+    bool is_user = object != NULL && strcmp(acl_actions[action].object, "users") == 0;
+    /* "www:" is the user "www" with its usual groups, also in a Docker container. */
+    size_t len = is_user ? strcspn(object, ":") : 0;
+    mu_auto_free char *plain =
+        len > 0 && strcmp(object + len, ":") == 0 ? mu_xstrndup(object, len) : NULL;
     /* Only the agent knows which user a number stands for. It may be a forbidden one, as
      * may one of the hosts that a star stands for. */
     bool may_be_any = object == NULL ||
                       (acl_actions[action].objects == ACL_HOSTS && object[0] == '*') ||
-                      (mu_parse_user_has_ids(object) &&
-                       strcmp(acl_actions[action].object, "users") == 0);
+                      (is_user && mu_parse_user_has_ids(plain != NULL ? plain : object));
     for (size_t i = 0; i < rules->list.count; i++) {
         const struct rule *r = &rules->list.v[i];
         if (!set_matches(&r->principals, principal, ACL_NAMES)) {
@@ -434,7 +438,7 @@ find_rule(const struct acls *a, int action, const char *principal, const char *o
          * exception is a rule that forbids the listed objects to everybody. */
         bool forbids_some = may_be_any && r->principals.type == SET_NONE &&
                             r->objects.type == SET_NAMES && r->objects.names.count > 0;
-        if (forbids_some ||
+        if (forbids_some || set_matches(&r->objects, plain, ACL_NAMES) ||
             set_matches(&r->objects, object, acl_actions[action].objects)) {
             return r;
         }
@@ -455,6 +459,22 @@ bool acls_has_match(const struct acls *a,
                     const char *object)
 {
     return find_rule(a, action, principal, object) != NULL;
+}
+
+int acls_principals(const struct acls *a, void (*cb)(void *, const void *), void *arg)
+{
+    static const char *const keys[] = {"view_apps", "change_apps", "run_tasks"};
+    int count = 0;
+    for (size_t k = 0; a != NULL && k < MU_COUNT_OF(keys); k++) {
+        const struct rules *rules = &a->actions[acls_action(keys[k])];
+        for (size_t i = 0; i < rules->list.count; i++) {
+            const struct mu_strings *names = &rules->list.v[i].principals.names;
+            for (size_t n = 0; n < names->count; n++, count++) {
+                cb(arg, names->v[n]);
+            }
+        }
+    }
+    return count;
 }
 
 bool acls_may_some(const struct acls *a, int action, const char *principal)

@@ -45,6 +45,9 @@ bool acls_has_match(const struct acls *a,
                     const char *object);
 /* Return whether acls_may() can be true for at least one object. */
 bool acls_may_some(const struct acls *a, int action, const char *principal);
+/* Call cb with each principal that a rule for apps or for run_tasks names, and return
+ * the number of calls. a may be NULL. */
+int acls_principals(const struct acls *a, void (*cb)(void *, const void *), void *arg);
 /* Return whether the two files may give this principal different rights. */
 bool acls_differ_for(const struct acls *a, const struct acls *b, const char *principal);
 

@@ -641,6 +641,11 @@ struct http_gate access_gate_functions(struct access_gate *g)
         .check = on_check, .answered = on_answered, .ticket = on_ticket, .arg = g};
 }
 
+const struct acls *access_gate_acls(const struct access_gate *g)
+{
+    return g != NULL ? g->cfg.permissions.acls : NULL;
+}
+
 bool access_gate_may(void *arg,
                      const char *principal,
                      enum mu_action action,

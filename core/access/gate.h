@@ -49,6 +49,8 @@ struct http_gate access_gate_functions(struct access_gate *g);
  * If key is NULL, the gate accepts no executor tokens. */
 void access_gate_accept_executors(struct access_gate *g, const void *key, size_t key_len);
 
+/* The rules that are in force. NULL: none. g may be NULL. */
+const struct acls *access_gate_acls(const struct access_gate *g);
 /* Implements may() of struct mu_host. arg is the gate. */
 bool access_gate_may(void *arg,
                      const char *principal,

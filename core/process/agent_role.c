@@ -207,6 +207,10 @@ int agent_role_create(struct roles *r, struct mu_error *err)
     if (rc < 0) {
         return rc;
     }
+    if (!mu_flags_bool(f, "switch_user") && geteuid() == 0) {
+        r->host->log(r->host, MU_WARN, "tasks can run as root whatever run_tasks says",
+                     "flag=--no-switch_user");
+    }
     struct mu_pairs environment = {0};
     rc = task_variables_read(roles_text_flag(f, "executor_environment_variables"),
                              &environment, err);

@@ -5,11 +5,13 @@
 
 #include <muster/locked/framework.h>
 
+#include "access/acls.h"
 #include "access/gate.h"
 #include "agent/driver/agent_driver.h"
 #include "agent/driver/disk/keeper.h"
 #include "agent/driver/exec_calls.h"
 #include "base/alloc.h"
+#include "common/rights/principal_view.h"
 #include "election/driver/roster.h"
 #include "flags/flags.h"
 #include "host/host.h"
@@ -148,6 +150,9 @@ static int core_query(
     const struct core_calls *calls = of_core(c);
     if (type == MU_Q_FLAGS || type == MU_Q_PROCESS) {
         return query_process(calls, type, cb, arg);
+    }
+    if (type == PLUG_Q_PRINCIPALS) {
+        return acls_principals(access_gate_acls(calls->runtime->gate), cb, arg);
     }
     if (type == MU_Q_REGISTRY) {
         return query_registry(calls, key, cb, arg);

@@ -1,11 +1,18 @@
 /* Tells what an option of `docker run` does as a parameter of a container, so that a
  * master can warn of it before any agent sees it. The containerizer's table in
- * plugins/containerizer/docker/settings/params.c decides, and a test compares the two. */
+ * plugins/containerizer/docker/settings/params.c decides, and a test compares the two.
+ * The rule run_tasks also learns here which user a container gets. */
 #ifndef PLUG_DOCKER_OPTIONS_H
 #define PLUG_DOCKER_OPTIONS_H
 
 #include <stdbool.h>
 #include <string.h>
+#include <strings.h>
+
+#include <muster/error.h>
+#include <muster/task.h>
+
+#include "base/parse.h"
 
 /* Lists of names, with a blank before and after each name. */
 #define PLUG_OPTIONS_APPLIED                                                             \
@@ -53,6 +60,84 @@ static inline const char *plug_option_warning(const char *key)
                  "containers."
                : "is not an option that Muster can pass to Docker, so every task will "
                  "fail. Correct it or remove it.";
+}
+
+/* Return the value of the last parameter `user`. NULL: the engine gets none. */
+static inline const char *plug_option_user(const struct mu_pairs *parameters)
+{
+    const char *user = NULL;
+    for (size_t i = 0; i < parameters->count; i++) {
+        if (plug_option_is_in(" user u ", parameters->v[i].key)) {
+            user = parameters->v[i].value;
+        }
+    }
+    return user != NULL && user[0] != '\0' ? user : NULL;
+}
+
+/* Return the user of a Docker container whose task names the user `named`, which may be
+ * NULL. The result is "root" wherever the image can decide: the engine looks the name in
+ * a parameter up in the image, and the agent ignores a plain name that its host knows
+ * (plugins/containerizer/docker/container/owner.h). */
+static inline const char *plug_docker_user(const struct mu_pairs *parameters,
+                                           const char *named)
+{
+    const char *given = plug_option_user(parameters);
+    const char *user = given != NULL ? given : named != NULL ? named : "";
+    bool is_certain = given != NULL ? strspn(given, "0123456789") == strcspn(given, ":")
+                                    : mu_parse_user_has_ids(user);
+    return is_certain && !mu_parse_user_is_root(user) ? user : "root";
+}
+
+static inline bool plug_option_needs_root(const char *key, const char *value)
+{
+    if (plug_option_is_in(" privileged ", key)) {
+        return strcasecmp(value, "false") != 0;
+    }
+    if (plug_option_is_in(" cap-add ", key)) {
+        const char *name = strncasecmp(value, "CAP_", 4) == 0 ? value + 4 : value;
+        return strcasecmp(name, "NET_BIND_SERVICE") != 0;
+    }
+    if (plug_option_is_in(" security-opt ", key)) {
+        /* The engine may have no-new-privileges as its default. */
+        return strncmp(value, "no-new-privileges", 17) == 0 && value[17] != '\0' &&
+               strcasecmp(value + 18, "true") != 0;
+    }
+    if (plug_option_is_in(" net network ipc ", key)) {
+        return strncmp(value, "container:", 10) == 0;
+    }
+    return plug_option_is_in(" group-add device device-cgroup-rule volumes-from pid ",
+                             key);
+}
+
+/* Return the name of a setting that gives a container more than the rights of its user,
+ * or that leads into other containers and to their secrets. NULL: there is none. */
+static inline const char *plug_docker_root_option(const struct mu_pairs *parameters,
+                                                  bool is_privileged)
+{
+    for (size_t i = 0; i < parameters->count; i++) {
+        const struct mu_pair *p = &parameters->v[i];
+        if (plug_option_needs_root(p->key, p->value != NULL ? p->value : "")) {
+            return p->key + strspn(p->key, "-");
+        }
+    }
+    return is_privileged ? "privileged" : NULL;
+}
+
+/* Tell a framework what to write. The arguments are results of the functions above. */
+static inline int
+plug_docker_refuse(const char *user, const char *option, struct mu_error *err)
+{
+    return option != NULL
+               ? mu_fail(
+                     err, MU_E_INVALID,
+                     "Not authorized to launch as user 'root', which Docker's '%.40s' "
+                     "needs. Leave it out",
+                     option)
+               : mu_fail(err, MU_E_INVALID,
+                         "Not authorized to launch as user '%.40s'. The user of a Docker "
+                         "image counts as root. Write the user as 'NAME:' or as numbers, "
+                         "and the Docker parameter 'user' only as numbers",
+                         user);
 }
 
 #endif

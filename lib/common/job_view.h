@@ -6,7 +6,7 @@
 
 #include <muster/app.h>
 
-/* A number that enum mu_query_type leaves free. key: a job's id, required. */
+/* A number that enum mu_query_type leaves free. key: a job's id, or NULL for all. */
 enum { PLUG_Q_JOB = 16 };
 
 /* The members of struct job (lib/jobs/job.h) with these names. */

@@ -10,6 +10,7 @@
 
 #include "common/alloc.h"
 #include "common/app_of_task.h"
+#include "common/docker_options.h"
 #include "common/metric_name.h"
 
 void plug_viewer_init(struct plug_viewer *v,
@@ -187,6 +188,28 @@ object_of(enum mu_action action, const struct mu_task_info *t, const char *frame
     return is_program && (user == NULL || user[0] == '\0') ? "root" : user;
 }
 
+/* A program in a Docker container runs as that container's user, which may not be the
+ * user that the task names. */
+static bool may_with_user(const struct plug_viewer *v,
+                          enum mu_action action,
+                          const struct mu_task_info *t,
+                          const char *framework_user)
+{
+    const char *named = object_of(action, t, framework_user);
+    const struct mu_executor_info *e = t->executor;
+    bool is_custom = e != NULL && e->type == MU_EXECUTOR_CUSTOM;
+    const struct mu_container_info *c = is_custom ? &e->container : &t->container;
+    if (c->type != MU_CONTAINER_DOCKER || !is_change_of_task(action) ||
+        action == MU_ACTION_KILL_CONTAINERS || plug_may(v, action, "root")) {
+        return plug_may(v, action, named);
+    }
+    const char *owner =
+        e != NULL && e->command.user != NULL ? e->command.user : framework_user;
+    return plug_docker_root_option(&c->parameters, c->privileged) == NULL &&
+           plug_may(v, action,
+                    plug_docker_user(&c->parameters, is_custom ? owner : named));
+}
+
 /* A program in a container can change everything that the app does. So the person also
  * needs the right to change the app. The program can also read the task's secrets. These
  * rights do not exist in Mesos' own rules. */
@@ -228,7 +251,7 @@ bool plug_may_with_task(const struct plug_viewer *v,
         return true;
     }
     (void)sees_framework(&f, t->info->framework_id.s); /* finds its user */
-    bool may = plug_may(v, action, object_of(action, t->info, f.framework_user));
+    bool may = may_with_user(v, action, t->info, f.framework_user);
     filter_release(&f);
     return may;
 }
@@ -241,7 +264,7 @@ bool plug_may_with_local_task(const struct plug_viewer *v,
      * not enough. The person must also be allowed to see this task. */
     return plug_sees_task(v, t->info, t->framework_user) &&
            may_with_app(v, action, t->info) &&
-           plug_may(v, action, object_of(action, t->info, t->framework_user));
+           may_with_user(v, action, t->info, t->framework_user);
 }
 
 /* ---- rows ---- */

@@ -125,6 +125,9 @@ endforeach
 test('users', find_program('with-dockerd'), args: [python.full_path(), meson.current_source_dir() / 'users.py'], suite: 'integration', timeout: 300,
     env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'], depends: [muster, muster_container, all_plugins])
 
+test('rights', find_program('with-dockerd'), args: [python.full_path(), meson.current_source_dir() / 'rights.py'], suite: 'integration', timeout: 300,
+    env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'], depends: [muster, muster_container, all_plugins])
+
 # Container networks. Their bridges and rules are in a network of the test's own.
 test('networks', own_network, suite: 'integration', timeout: 300,
     args: [python.full_path(), meson.current_source_dir() / 'networks.py'],

@@ -4,34 +4,129 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/alloc.h"
 #include "common/app_secrets.h"
+#include "common/rights/user_rights.h"
+#include "common/traffic/labels.h"
 
-static void on_default_user(void *arg, const void *row)
+bool plug_job_is_like(const struct plug_job_row *job, const struct mu_app *app)
 {
-    mu_text_set(arg, ((const struct mu_scheduler_row *)row)->user);
+    if (app->pod != NULL || job->like != NULL) {
+        return app->pod == NULL && strcmp(job->like, app->id) == 0;
+    }
+    for (size_t i = 0; job->task->image == NULL && i < app->jobs_before.count; i++) {
+        if (strcmp(app->jobs_before.v[i], job->id) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
-/* user is NULL for the default: --mesos_user, or else the agent's user, which is root. */
+/* ---- the user ---- */
+
+struct job_user_check {
+    struct plug_user_rule rule;
+    const struct plug_job_row *job;
+    struct mu_buf *out;
+    int status;
+};
+
+static void on_like_version(void *arg, const void *row)
+{
+    struct job_user_check *c = arg;
+    const struct mu_app *version = ((const struct mu_app_row *)row)->app;
+    const struct plug_program p = {c->job->task, version, c->job->id};
+    if (c->status == 0 && plug_job_is_like(c->job, version) &&
+        plug_user_needs_exemption(&c->rule, &p)) {
+        (void)mu_buf_printf(c->out, "The app '%s' can go back to an earlier version. ",
+                            version->id);
+        c->status = plug_user_refusal(&c->rule, &p, false, c->out);
+    }
+}
+
+static bool has_same_program(const struct plug_job_row *a, const struct plug_job_row *b)
+{
+    return strcmp(a->like != NULL ? a->like : "", b->like != NULL ? b->like : "") == 0 &&
+           mu_app_same_config(a->task, b->task);
+}
+
 static int check_job_user(const struct plug_viewer *v,
                           const struct plug_job_row *job,
-                          const char *user,
+                          const struct plug_job_row *had,
+                          const struct mu_app *like,
                           struct mu_buf *out)
 {
-    char *fallback = NULL;
-    if (user == NULL) {
-        (void)v->core->query(v->core, MU_Q_SCHEDULER, NULL, on_default_user, &fallback);
-        user = fallback != NULL && fallback[0] != '\0' ? fallback : "root";
+    struct job_user_check c = {.job = job, .out = out};
+    bool is_stored = had != NULL && has_same_program(job, had);
+    plug_user_rule_init(&c.rule, v);
+    c.status = plug_user_refusal(
+        &c.rule, &(struct plug_program){job->task, like, job->id}, is_stored, out);
+    /* A rollback of the app is exempt, so a new job must be right with each version. */
+    if (!is_stored && like != NULL && !plug_user_rule_is_open(&c.rule)) {
+        (void)v->core->query(v->core, MU_Q_APP_VERSIONS, like->id, on_like_version, &c);
     }
-    bool may = plug_may(v, MU_ACTION_RUN_TASKS, user);
-    if (!may) {
-        (void)mu_buf_printf(out,
-                            "You may not run tasks as the user '%.200s'. The job '%s' "
-                            "would run as that user (its member 'run.user').",
-                            user, job->id);
-    }
-    free(fallback);
-    return may ? 0 : 403;
+    plug_user_rule_release(&c.rule);
+    return c.status;
 }
+
+/* ---- the claims of Docker's parameters ---- */
+
+struct job_claim_check {
+    const struct plug_viewer *v;
+    const char *job_id;
+    struct mu_strings had;
+    struct mu_buf *out;
+    int status;
+};
+
+static char *job_claim_key(const struct plug_claim *claim)
+{
+    return plug_format("%s %s", claim->object != NULL ? claim->object : "",
+                       claim->detail);
+}
+
+static void on_kept_job_claim(void *arg, const struct plug_claim *claim)
+{
+    mu_auto_free char *key = job_claim_key(claim);
+    mu_strings_add(arg, key);
+}
+
+static void on_job_claim(void *arg, const struct plug_claim *claim)
+{
+    struct job_claim_check *c = arg;
+    mu_auto_free char *key = job_claim_key(claim);
+    if (c->status == 0 && !plug_texts_have(&c->had, key) &&
+        !plug_may(c->v, claim->is_port ? MU_ACTION_CLAIM_PORTS : MU_ACTION_CLAIM_HOSTS,
+                  claim->object)) {
+        (void)mu_buf_printf(
+            c->out,
+            "You may not claim %s %s%s%s, which a Docker parameter of the "
+            "job '%s' asks for. An administrator can allow it with a rule "
+            "for '%s' in --acls.",
+            claim->object != NULL ? "the" : "every",
+            claim->is_port ? "public port" : "host", claim->object != NULL ? " " : "",
+            claim->object != NULL ? claim->object : "", c->job_id,
+            claim->is_port ? "claim_ports" : "claim_hosts");
+        c->status = 403;
+    }
+}
+
+static int check_job_claims(const struct plug_viewer *v,
+                            const struct plug_job_row *job,
+                            const struct plug_job_row *had,
+                            struct mu_buf *out)
+{
+    struct job_claim_check c = {.v = v, .job_id = job->id, .out = out};
+    if (had != NULL) {
+        plug_parameter_claims_read(had->task, on_kept_job_claim, &c.had);
+        plug_texts_sort(&c.had);
+    }
+    plug_parameter_claims_read(job->task, on_job_claim, &c);
+    mu_strings_release(&c.had);
+    return c.status;
+}
+
+/* ---- secrets, and the whole ---- */
 
 /* A task can print its secrets, so naming a secret is as good as reading it. `had` has
  * secrets that are in use already, and may be NULL. */
@@ -76,8 +171,7 @@ static int find_like_app(const struct plug_viewer *v,
                          struct mu_app **out_app,
                          struct mu_buf *out)
 {
-    if (release != NULL && (job->like != NULL ? strcmp(job->like, release->id) == 0
-                                              : job->task->image == NULL)) {
+    if (release != NULL && plug_job_is_like(job, release)) {
         *out_app = mu_app_ref(release);
         return 0;
     }
@@ -104,16 +198,17 @@ static int find_like_app(const struct plug_viewer *v,
  * the app's command. */
 int plug_job_refusal(const struct plug_viewer *v,
                      const struct plug_job_row *job,
-                     const struct mu_app *had,
+                     const struct plug_job_row *had,
                      const struct mu_app *release,
                      struct mu_buf *out)
 {
     struct mu_app *like = NULL;
     int rc = find_like_app(v, job, release, &like, out);
-    const char *user =
-        job->task->user == NULL && like != NULL ? like->user : job->task->user;
-    rc = rc != 0 ? rc : check_job_user(v, job, user, out);
-    rc = rc != 0 ? rc : check_job_secrets(v, job, job->task, had, out);
+    rc = rc != 0 ? rc : check_job_user(v, job, had, like, out);
+    rc = rc != 0 ? rc : check_job_claims(v, job, had, out);
+    rc = rc != 0
+             ? rc
+             : check_job_secrets(v, job, job->task, had != NULL ? had->task : NULL, out);
     rc = rc != 0 || like == NULL ? rc : check_job_secrets(v, job, like, like, out);
     mu_app_unref(like);
     return rc;

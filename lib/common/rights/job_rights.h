@@ -7,12 +7,16 @@
 #include "common/job_view.h"
 #include "common/viewer.h"
 
-/* Returns 0, or else an HTTP status, with the reason in `out`. `had` is the task of the
- * stored job, whose secrets are in use already. `release` is the app whose release starts
- * the run. Both may be NULL. The caller checks the right to change `release`. */
+/* Return true if runs of the job are like the app: always, or in the app's releases. */
+bool plug_job_is_like(const struct plug_job_row *job, const struct mu_app *app);
+
+/* Returns 0, or else an HTTP status, with the reason in `out`. `had` is the
+ * stored job, whose secrets and claims are in use already. `release` is the app whose
+ * release starts the run. Both may be NULL. The caller checks the right to change
+ * `release`. */
 int plug_job_refusal(const struct plug_viewer *v,
                      const struct plug_job_row *job,
-                     const struct mu_app *had,
+                     const struct plug_job_row *had,
                      const struct mu_app *release,
                      struct mu_buf *out);
 

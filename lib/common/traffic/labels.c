@@ -8,6 +8,7 @@
 #include "base/parse.h"
 #include "common/alloc.h"
 #include "common/app_ports.h"
+#include "common/docker_options.h"
 #include "common/files.h"
 #include "common/traffic/names.h"
 
@@ -523,6 +524,56 @@ static void claim_traefik(const struct claimant *c, const struct mu_pair *label)
     mu_strings_release(&hosts);
 }
 
+/* Docker takes a published port of the host even from a gateway that listens there. The
+ * value is [[IP:][PORT[-PORT]]:]PORTS. *left limits the claims of one definition. */
+static void claim_published(const struct claimant *c, const char *value, size_t *left)
+{
+    const char *end = strrchr(value, ':');
+    mu_auto_free char *host = plug_copy(value, end != NULL ? (size_t)(end - value) : 0);
+    char *ports = strrchr(host, ':') != NULL ? strrchr(host, ':') + 1 : host;
+    char *dash = strchr(ports, '-');
+    uint16_t first = 0, last = 0;
+    if (ports[0] == '\0') {
+        return; /* the engine chooses a free port */
+    }
+    if (dash != NULL) {
+        *dash = '\0';
+    }
+    if (!parse_port(ports, &first) ||
+        !parse_port(dash != NULL ? dash + 1 : ports, &last) || last < first ||
+        (size_t)(last - first) >= *left) {
+        c->cb(c->arg, &(struct plug_claim){true, NULL, value, "publish"});
+        return;
+    }
+    for (unsigned port = first; port <= last; port++, (*left)--) {
+        claim_port(c, (uint16_t)port, "publish");
+    }
+}
+
+void plug_parameter_claims_read(const struct mu_app *app,
+                                void (*cb)(void *arg, const struct plug_claim *claim),
+                                void *arg)
+{
+    const struct claimant c = {cb, arg};
+    size_t ports_left = 1024;
+    for (size_t i = 0;
+         app->container_type == MU_CONTAINER_DOCKER && i < app->parameters.count; i++) {
+        const struct mu_pair *p = &app->parameters.v[i];
+        const char *value = p->value != NULL ? p->value : "";
+        if (plug_option_is_in(" publish p ", p->key)) {
+            claim_published(&c, value, &ports_left);
+        } else if (plug_option_is_in(" label l ", p->key)) {
+            /* Traefik also reads the labels of containers. */
+            mu_auto_free char *key = plug_strdup(value);
+            char *text = key + strcspn(key, "=");
+            if (*text != '\0') {
+                *text++ = '\0';
+            }
+            claim_traefik(&c, &(struct mu_pair){key, text});
+        }
+    }
+}
+
 void plug_claims_read(const struct mu_app *app,
                       const char *framework_name,
                       void (*cb)(void *arg, const struct plug_claim *claim),
@@ -545,4 +596,5 @@ void plug_claims_read(const struct mu_app *app,
     for (size_t i = 0; i < app->labels.count; i++) {
         claim_traefik(&c, &app->labels.v[i]);
     }
+    plug_parameter_claims_read(app, cb, arg);
 }

@@ -71,7 +71,7 @@ bool plug_traefik_rule_hosts(const char *rule, struct mu_strings *out_hosts);
 /* An address whose traffic an app asks for, in `expose` or in a label. */
 struct plug_claim {
     bool is_port;
-    /* The host, the address or the port, as rules name it. NULL: any host. "0": the
+    /* The host, the address or the port, as rules name it. NULL: any. "0": the
      * service port that the scheduler will choose. */
     const char *object;
     /* With `object`, this tells claims apart: a path, a VIP's port, a rule, or "". */
@@ -79,6 +79,10 @@ struct plug_claim {
     const char *member; /* where the definition says so, such as "HAPROXY_0_VHOST" */
     const char *alias;  /* that comes with the name of a VIP; NULL: none */
 };
+/* Only the claims of Docker's parameters `publish` and `label`, which jobs have too. */
+void plug_parameter_claims_read(const struct mu_app *app,
+                                void (*cb)(void *arg, const struct plug_claim *claim),
+                                void *arg);
 /* The claim is valid only during the call. */
 void plug_claims_read(const struct mu_app *app,
                       const char *framework_name,

@@ -1,7 +1,7 @@
 /* See rights.h.
  *
- * Two checks of apps have no counterpart. A job has no ports, so it claims no host name
- * and no public port. And it names no role, so it has the one that its group gives. */
+ * The check of an app's role has no counterpart. A job names no role, so it has the one
+ * that its group gives. */
 #include "rights.h"
 
 #include <string.h>
@@ -66,7 +66,7 @@ static bool has_job_id(const struct mu_strings *ids, const char *id)
 /* A job with neither `like` nor an image runs like each app that names it. */
 static int check_releases(const struct plug_viewer *v,
                           const struct plug_job_row *job,
-                          const struct mu_app *had,
+                          const struct plug_job_row *had,
                           struct jap_releases *r,
                           struct mu_buf *out)
 {
@@ -143,7 +143,10 @@ int jap_job_refusal(const struct plug_viewer *v,
                     struct mu_buf *out)
 {
     const struct plug_job_row row = {.id = job->id, .like = job->like, .task = job->task};
-    const struct mu_app *had = stored != NULL ? stored->task : NULL;
+    const struct job *old = stored != NULL ? stored : job;
+    const struct plug_job_row old_row = {
+        .id = old->id, .like = old->like, .task = old->task};
+    const struct plug_job_row *had = stored != NULL ? &old_row : NULL;
     int rc = jap_change_refusal(v, job->id, out);
     rc = rc != 0 ? rc : check_parents(v, job, stored, out);
     rc = rc != 0 ? rc : plug_job_refusal(v, &row, had, NULL, out);

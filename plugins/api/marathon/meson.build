@@ -30,6 +30,7 @@ marathon_sources = files(
     'requests/pages.c',
     'requests/permission.c',
     'requests/standby.c',
+    'requests/task_users.c',
     'requests/warnings.c',
     'routes.c',
     'rows/app_row.c',

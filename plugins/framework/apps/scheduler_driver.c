@@ -302,9 +302,12 @@ static int query_job(struct scheduler_driver *r, const char *id, mu_row_cb cb, v
 {
     void *instance;
     const struct job_calls *calls = find_jobs(r, &instance);
-    return calls == NULL || id == NULL
-               ? MU_E_UNSUPPORTED
-               : calls->job(instance, id, on_queried_job, &(struct job_query){cb, arg});
+    struct job_query q = {cb, arg};
+    if (calls == NULL) {
+        return MU_E_UNSUPPORTED;
+    }
+    return id != NULL ? calls->job(instance, id, on_queried_job, &q)
+                      : calls->jobs(instance, NULL, SIZE_MAX, on_queried_job, &q);
 }
 
 struct job_request {

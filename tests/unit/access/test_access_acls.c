@@ -100,7 +100,8 @@ static void a_number_does_not_get_past_a_forbidden_name(void **state)
         {"ann", "0", false},     {"ann", "000", false},    {"ann", "0:0", false},
         {"ann", "33", false},    {"ann", "root:5", false}, {"ann", "web:root", false},
         {"ann", "1500", true},   {"ann", "1500:0", false}, {"ann", "web1", true},
-        {"ops", "1500:0", true},
+        {"ops", "1500:0", true}, {"ann", "web:", true},    {"ann", "root:", false},
+        {"ann", "0:", false},    {"ann", ":", false},      {"ann", "web::", false},
     };
     struct acls *a = parse(
         "{\"run_tasks\": ["

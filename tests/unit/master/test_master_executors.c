@@ -669,6 +669,73 @@ static struct mu_task_info *task_as(const char *id, const char *user, const char
     return t;
 }
 
+static bool may_be_web(void *arg, const char *who, uint32_t action, const char *object)
+{
+    (void)arg, (void)who;
+    return action != MU_ACTION_RUN_TASKS || strncmp(object, "web", 3) == 0 ||
+           strcmp(object, "1000") == 0;
+}
+
+static void only_web(struct master_config *cfg)
+{
+    cfg->may = may_be_web;
+}
+
+static void a_docker_container_is_judged_by_the_user_that_it_gets(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *user, *owner, *key, *value;
+        bool passes_flag, passes_rule;
+    } cases[] = {
+        {NULL, "", NULL, NULL, false, false},
+        {"web", "", NULL, NULL, false, false},
+        {"web:", "", NULL, NULL, true, true},
+        {"web:", "", "--u", "00:5", false, false},
+        {"web:", "", "user", "web", false, false},
+        {"web:", "", "user", "", true, true},
+        {"web", "", "user", "1000", true, true},
+        {"web", "", "user", "1001", true, false},
+        {"web:", "", "group-add", "0", true, false},
+        {"web:", "web", NULL, NULL, false, false},
+        {"web:", NULL, NULL, NULL, false, false},
+        {"web", "web:", NULL, NULL, true, true},
+    };
+    for (size_t n = 0; n < 2 * MU_COUNT_OF(cases); n++) {
+        size_t i = n / 2;
+        bool has_flag = n % 2 == 0;
+        struct scenery s;
+        kit_create(&s.k, has_flag ? no_root : only_web);
+        kit_lead(&s.k);
+        s.agent = register_able(&s.k, MU_CAN_EXECUTE | MU_CAN_GROUP);
+        struct mu_framework_info info = framework_info("", "fw");
+        mu_text_set(&info.user, "web");
+        s.link = kit_subscribe_info(&s.k, &info);
+        mu_framework_info_release(&info);
+        kit_take_offer(&s.k, s.link, &s.offer);
+        struct mu_task_info *t = task_as("t", cases[i].user, cases[i].owner);
+        struct mu_executor_info *e =
+            t->executor != NULL ? mu_executor_info_ref(t->executor) : NULL;
+        struct mu_container_info *c = e != NULL ? &e->container : &t->container;
+        c->type = MU_CONTAINER_DOCKER;
+        mu_text_set(&c->image, "busybox");
+        if (cases[i].key != NULL) {
+            mu_pairs_add(&c->parameters, cases[i].key, cases[i].value);
+        }
+        mu_executor_info_unref(e);
+        accept(&s, MU_OPERATION_LAUNCH, &t, 1);
+        const struct mu_task_status *status = kit_status(&s.k, s.link, "t");
+        if ((status == NULL) !=
+            (has_flag ? cases[i].passes_flag : cases[i].passes_rule)) {
+            fail_msg("case %zu, %s", i, has_flag ? "flag" : "rule");
+        }
+        if (status != NULL) {
+            assert_string_equal(status->reason, "REASON_TASK_UNAUTHORIZED");
+        }
+        end(&s);
+    }
+}
+
 static void nothing_runs_as_root_if_the_master_forbids_it(void **state)
 {
     (void)state;
@@ -788,6 +855,7 @@ int main(void)
         cmocka_unit_test(a_group_for_a_custom_executor_needs_no_commands),
         cmocka_unit_test(a_group_with_one_invalid_task_is_refused_as_a_whole),
         cmocka_unit_test(a_fault_of_a_groups_executor_is_not_blamed_on_a_task),
+        cmocka_unit_test(a_docker_container_is_judged_by_the_user_that_it_gets),
         cmocka_unit_test(nothing_runs_as_root_if_the_master_forbids_it),
         cmocka_unit_test(the_master_keeps_a_limited_amount_of_unacknowledged_updates),
     };

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/parse.h"
+#include "common/docker_options.h"
 #include "domain/linux_info.h"
 #include "domain/reservation.h"
 #include "domain/resource_words.h"
@@ -79,8 +80,22 @@ int master_user_check(const struct master *m,
     /* A custom executor is a process of its own, which can run as another user than the
      * task. So check the executor's user too. */
     bool is_custom = executor != NULL && executor->type == MU_EXECUTOR_CUSTOM;
-    return status == 0 && is_custom ? check_user(m, f, executor->command.user, err)
-                                    : status;
+    user = is_custom ? executor->command.user : user;
+    status = status == 0 && is_custom ? check_user(m, f, user, err) : status;
+    const struct mu_container_info *c =
+        is_custom ? &executor->container : &info->container;
+    /* The own frameworks judge a Docker container when a person stores its definition,
+     * so that stored apps and jobs go on starting tasks. */
+    if (status < 0 || f->is_own || c->type != MU_CONTAINER_DOCKER) {
+        return status;
+    }
+    user = plug_docker_user(&c->parameters, user != NULL ? user : f->info.user);
+    const char *option = plug_docker_root_option(&c->parameters, c->privileged);
+    bool may = master_may(m, f, MU_ACTION_RUN_TASKS, "root") ||
+               (option == NULL && master_may(m, f, MU_ACTION_RUN_TASKS, user));
+    return may && !(m->cfg.refuses_root && mu_parse_user_is_root(user))
+               ? 0
+               : plug_docker_refuse(user, may ? NULL : option, err);
 }
 
 /* ---- resources ---- */

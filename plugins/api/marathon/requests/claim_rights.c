@@ -153,7 +153,8 @@ static void on_new_claim(void *arg, const struct plug_claim *claim)
     if (!is_kept && claim->alias != NULL) {
         check_name(c, claim->alias, claim->member);
     }
-    bool is_chosen = claim->is_port && strcmp(claim->object, "0") == 0;
+    bool is_chosen =
+        claim->is_port && claim->object != NULL && strcmp(claim->object, "0") == 0;
     if (c->status != 0 || is_kept ||
         (is_chosen
              ? may_have_chosen_ports(c)
@@ -168,7 +169,7 @@ static void on_new_claim(void *arg, const struct plug_claim *claim)
         (void)mu_buf_printf(c->out, "every service port from %u to %u",
                             (unsigned)c->port_min, (unsigned)c->port_max - 1);
     } else if (claim->object == NULL) {
-        (void)mu_buf_puts(c->out, "every host");
+        (void)mu_buf_puts(c->out, claim->is_port ? "every public port" : "every host");
     } else {
         (void)mu_buf_printf(c->out, "the %s %s", claim->is_port ? "public port" : "host",
                             claim->object);
@@ -180,7 +181,7 @@ static void on_new_claim(void *arg, const struct plug_claim *claim)
         strlen(claim->member) <= 200 ? claim->member : "labels",
         c->app->pod != NULL ? "pod" : "app", c->app->id,
         is_chosen ? "Name a service port that you may claim. "
-        : claim->object == NULL
+        : claim->object == NULL && !claim->is_port
             ? "A rule with Host() in each alternative needs only those hosts. "
             : "",
         claim->is_port ? "claim_ports" : "claim_hosts");

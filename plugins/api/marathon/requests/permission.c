@@ -13,6 +13,7 @@
 #include "common/rights/job_rights.h"
 #include "definitions/app_id.h"
 #include "requests/claim_rights.h"
+#include "requests/task_users.h"
 
 /* A change needs both the permission to see the app and the permission to change it. */
 static bool may_change(const struct plug_viewer *v, const char *id)
@@ -93,69 +94,6 @@ static int check_tree(const struct plug_viewer *v,
              ? rc
              : check_ids(v, cmd->lenient_groups, cmd->lenient_group_count, "group", out);
     return rc != 0 ? rc : check_subgroups(v, cmd, out);
-}
-
-/* ---- Unix users that tasks run as ---- */
-
-static void take_user(void *arg, const void *row)
-{
-    const char *user = ((const struct mu_scheduler_row *)row)->user;
-    (void)mu_buf_puts(arg, user != NULL ? user : "");
-}
-
-static int check_user(const struct plug_viewer *v,
-                      const char *user,
-                      const struct mu_app *app,
-                      struct mu_buf *out)
-{
-    if (plug_may(v, MU_ACTION_RUN_TASKS, user)) {
-        return 0;
-    }
-    (void)mu_buf_printf(out,
-                        "You may not run tasks as the user '%s'. The %s '%s' would run "
-                        "as that user (its member 'user').",
-                        user, app->pod != NULL ? "pod" : "app", app->id);
-    return 403;
-}
-
-/* Each container of a pod can have a user of its own. fallback is the user for an app or
- * pod that names no user. */
-static int check_users_of(const struct plug_viewer *v,
-                          const struct mu_app *app,
-                          const char *fallback,
-                          struct mu_buf *out)
-{
-    const char *user = app->user != NULL ? app->user : fallback;
-    int rc = app->pod == NULL ? check_user(v, user, app, out) : 0;
-    for (size_t i = 0; app->pod != NULL && i < app->pod->container_count && rc == 0;
-         i++) {
-        const char *own = app->pod->containers[i].command.user;
-        rc = check_user(v, own != NULL ? own : user, app, out);
-    }
-    return rc;
-}
-
-/* Check the users that the tasks run as, because the user decides a task's rights on the
- * host. The default is --mesos_user, or else the agent's user, which is root. */
-static int check_users(const struct plug_viewer *v,
-                       const struct mu_command_request *cmd,
-                       struct mu_buf *out)
-{
-    int rc = 0;
-    struct mu_buf fallback;
-    if (cmd->app_count == 0 || plug_may(v, MU_ACTION_RUN_TASKS, NULL)) {
-        return 0;
-    }
-    mu_buf_init(&fallback, 4096);
-    (void)v->core->query(v->core, MU_Q_SCHEDULER, NULL, take_user, &fallback);
-    if (fallback.len == 0) {
-        (void)mu_buf_puts(&fallback, "root");
-    }
-    for (size_t i = 0; i < cmd->app_count && rc == 0; i++) {
-        rc = check_users_of(v, cmd->apps[i], mu_buf_str(&fallback), out);
-    }
-    mu_buf_release(&fallback);
-    return rc;
 }
 
 /* ---- secrets ---- */
@@ -294,7 +232,7 @@ static void on_named_job(void *arg, const void *row)
 {
     struct job_search *s = arg;
     const struct plug_job_row *job = row;
-    s->status = plug_job_refusal(s->v, job, job->task, s->app, s->out);
+    s->status = plug_job_refusal(s->v, job, job, s->app, s->out);
 }
 
 /* A release starts its jobs, possibly with the app's image. So naming a job needs all
@@ -450,7 +388,9 @@ int mrt_refusal(const struct plug_viewer *v,
     int rc = check_objects(v, cmd, out_text);
     bool defines_apps =
         cmd->type == MU_CMD_APPS_PUT || cmd->type == MU_CMD_APP_VERSIONS_ADD;
-    rc = rc == 0 && defines_apps ? check_users(v, cmd, out_text) : rc;
+    rc = rc == 0 && defines_apps
+             ? mrt_users_refusal(v, cmd->apps, cmd->app_count, out_text)
+             : rc;
     rc = rc == 0 && defines_apps ? check_jobs(v, cmd, out_text) : rc;
     rc = rc == 0 && defines_apps ? check_roles(v, cmd, out_text) : rc;
     rc = rc == 0 && defines_apps

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/json_members.h"
+#include "master/exempt.h"
 #include "master/leader.h"
 #include "master/orphans.h"
 #include "master/survey.h"
@@ -27,6 +28,7 @@ struct trouble {
 struct status_survey {
     struct mst_survey survey;
     double unusable_files, masters_without_key; /* two metrics */
+    struct mst_exempt *exempt;
 };
 
 struct summary {
@@ -305,6 +307,7 @@ static void read_summary(struct summary *s, const struct status_survey *metrics)
     (void)plug_view(v, MU_Q_FRAMEWORKS, NULL, count_tasks, s);
     app_problems(s);
     mst_write_orphan_problem(&s->w, v);
+    mst_exempt_write_problem(metrics->exempt, &s->w);
     mu_jw_array_end(&s->w);
 }
 
@@ -339,6 +342,7 @@ static enum mst_progress answer(struct mst_survey *survey)
     mu_jw_object_end(&o.w);
     mu_jw_kv_int(&o.w, "tasks", s.tasks);
     mu_jw_kv_int(&o.w, "deployments", s.deployments);
+    mst_exempt_write(((const struct status_survey *)survey)->exempt, &o.w);
     mu_jw_key(&o.w, "problems");
     mu_jw_raw(&o.w, problems.data, problems.len);
     if (mu_buf_ok(&problems)) {
@@ -363,6 +367,24 @@ static enum mst_progress read_metrics(struct mst_survey *survey)
     return MST_GOES_ON;
 }
 
+static void release_exempt(struct mst_survey *survey)
+{
+    mst_exempt_destroy(((struct status_survey *)survey)->exempt);
+}
+
+static enum mst_progress find_exempt(struct mst_survey *survey)
+{
+    struct status_survey *s = (struct status_survey *)survey;
+    if (s->exempt == NULL) {
+        s->exempt = mst_exempt_create(&survey->cluster.viewer);
+        survey->release = release_exempt;
+    }
+    if (!mst_exempt_step(s->exempt)) {
+        survey->answer = read_metrics;
+    }
+    return MST_GOES_ON;
+}
+
 void mst_on_status(void *arg,
                    struct mu_http_exchange *x,
                    const struct mu_http_request *req)
@@ -373,7 +395,7 @@ void mst_on_status(void *arg,
     }
     struct mst_survey *s =
         mst_survey_create(arg, x, mst_on_status, sizeof(struct status_survey));
-    s->answer = read_metrics;
+    s->answer = find_exempt;
     mst_cluster_plan_nodes(&s->cluster);
     mst_cluster_plan_crowds(&s->cluster, NULL);
     mst_cluster_plan_counts(&s->cluster, NULL);
