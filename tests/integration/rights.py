@@ -227,17 +227,13 @@ def a_job_does_not_become_root_through_its_app():
         store_job("can go back to an earlier version", "nobody")
 
 
-def the_flag_refuses_new_definitions_and_stops_nothing():
-    C.accepted("POST", "/v2/apps", app("/other/before"))
+def the_flags_keep_their_meaning():
     C.processes[0].stop()
     C.processes[0].args.append("--no-root_submissions")
     C.processes[0].start()
     C.wait_ready()
-    for settings, wanted in ({}, 403), ({"user": "nobody:", **parameters("user=0")}, 403), ({"user": "nobody:", "privileged": True}, 201):
-        status, _, answer = C.ask("POST", "/v2/apps", app("/other/after", **settings))
-        check(status == wanted and (status == 201 or "--no-root_submissions" in answer["message"]), "the flag also binds an administrator", status, answer)
-    C.accepted("PATCH", "/v2/apps/other/before", {"instances": 1})
-    check(uids(C, "/other/before") == [0] and "/other/before" in exempt("ops")["apps"], "a stored app runs, and is named", exempt("ops"))
+    C.accepted("POST", "/v2/apps", app("/other/image", instances=1))
+    check(uids(C, "/other/image") == [0] and "/other/image" not in exempt("ops")["apps"], "--no-root_submissions allows the user of an image", exempt("ops"))
     agent, warning = C.processes[1], "tasks can run as root whatever run_tasks says"
     check(warning not in agent.log.read_text(), "an agent that switches users does not warn")
     agent.stop()
@@ -253,7 +249,7 @@ if __name__ == "__main__":
     with ruled_cluster() as C:
         try:
             cluster.main(each_rule_holds_for_each_kind_of_definition, stored_definitions_go_on_but_get_no_new_code, a_job_does_not_become_root_through_its_app,
-                         the_flag_refuses_new_definitions_and_stops_nothing)
+                         the_flags_keep_their_meaning)
         except SystemExit as end:
             if end.code:  # the cluster then prints its log
                 raise

@@ -10,21 +10,10 @@ static void on_rule_scheduler(void *arg, const void *row)
     mu_text_set(&r->default_user, ((const struct mu_scheduler_row *)row)->user);
 }
 
-static void on_rule_flag(void *arg, const void *row)
-{
-    struct plug_user_rule *r = arg;
-    const struct mu_flag_row *flag = row;
-    if (strcmp(flag->name, "root_submissions") == 0) {
-        r->refuses_root =
-            strcasecmp(flag->value, "false") == 0 || strcmp(flag->value, "0") == 0;
-    }
-}
-
 void plug_user_rule_init(struct plug_user_rule *r, const struct plug_viewer *v)
 {
     *r = (struct plug_user_rule){.v = v};
     (void)v->core->query(v->core, MU_Q_SCHEDULER, NULL, on_rule_scheduler, r);
-    (void)v->core->query(v->core, MU_Q_FLAGS, NULL, on_rule_flag, r);
 }
 
 void plug_user_rule_release(struct plug_user_rule *r)
@@ -34,7 +23,7 @@ void plug_user_rule_release(struct plug_user_rule *r)
 
 bool plug_user_rule_is_open(const struct plug_user_rule *r)
 {
-    return !r->refuses_root && plug_may(r->v, MU_ACTION_RUN_TASKS, "root");
+    return plug_may(r->v, MU_ACTION_RUN_TASKS, "root");
 }
 
 /* NULL: the definition leaves the choice to --mesos_user. */
@@ -145,8 +134,7 @@ static void explain_docker_user(const struct plug_user_rule *r,
         (void)mu_buf_printf(out, " to \"%.100s:\", with the colon",
                             fits ? named : "NAME");
     }
-    (void)mu_buf_puts(out,
-                      r->refuses_root ? ". The master has --no-root_submissions." : ".");
+    (void)mu_buf_puts(out, ".");
 }
 
 static int check_docker_user(const struct plug_user_rule *r,
@@ -154,12 +142,13 @@ static int check_docker_user(const struct plug_user_rule *r,
                              const struct docker_settings *d,
                              struct mu_buf *out)
 {
-    const char *user = plug_docker_user(&d->parameters, named_user(r, written_user(p)));
     /* Root can become every other user. */
-    bool may_be_root = plug_may(r->v, MU_ACTION_RUN_TASKS, "root");
+    if (plug_user_rule_is_open(r)) {
+        return 0;
+    }
+    const char *user = plug_docker_user(&d->parameters, named_user(r, written_user(p)));
     int status = 0;
-    if ((r->refuses_root && mu_parse_user_is_root(user)) ||
-        (!may_be_root && !plug_may(r->v, MU_ACTION_RUN_TASKS, user))) {
+    if (!plug_may(r->v, MU_ACTION_RUN_TASKS, user)) {
         status = refuse_user(p, user, out);
         if (out != NULL) {
             explain_docker_user(r, p, d, out);
@@ -167,7 +156,7 @@ static int check_docker_user(const struct plug_user_rule *r,
         return status;
     }
     const char *option = plug_docker_root_option(&d->parameters, d->is_privileged);
-    if (option != NULL && !may_be_root) {
+    if (option != NULL) {
         status = refuse_user(p, "root", out);
         if (out != NULL) {
             (void)mu_buf_printf(out,

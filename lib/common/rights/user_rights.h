@@ -2,7 +2,7 @@
  *
  * A task has up to two users. The *named* user is `user`, or else --mesos_user, or else
  * root. It fetches the files and runs a native container. A Docker container may get
- * another user (common/docker_options.h), which --no-root_submissions judges here too.
+ * another user (common/docker_options.h).
  *
  * Stored definitions are exempt from the check of that second user, so that they go on
  * running. The caller says whether a definition is such a one. */
@@ -14,7 +14,6 @@
 struct plug_user_rule {
     const struct plug_viewer *v;
     char *default_user;
-    bool refuses_root; /* --no-root_submissions */
 };
 
 /* The source of a task. The members are borrowed. */

@@ -93,9 +93,7 @@ int master_user_check(const struct master *m,
     const char *option = plug_docker_root_option(&c->parameters, c->privileged);
     bool may = master_may(m, f, MU_ACTION_RUN_TASKS, "root") ||
                (option == NULL && master_may(m, f, MU_ACTION_RUN_TASKS, user));
-    return may && !(m->cfg.refuses_root && mu_parse_user_is_root(user))
-               ? 0
-               : plug_docker_refuse(user, may ? NULL : option, err);
+    return may ? 0 : plug_docker_refuse(user, option, err);
 }
 
 /* ---- resources ---- */

@@ -153,7 +153,7 @@ int mrt_users_refusal(const struct plug_viewer *v,
     struct followers jobs = {0};
     int status = 0;
     plug_user_rule_init(&rule, v);
-    if (!rule.refuses_root && plug_may(v, MU_ACTION_RUN_TASKS, NULL)) {
+    if (plug_may(v, MU_ACTION_RUN_TASKS, NULL)) {
         count = 0;
     } else if (!plug_user_rule_is_open(&rule)) {
         jobs.code = v->core->query(v->core, PLUG_Q_JOB, NULL, on_follower, &jobs);

@@ -214,10 +214,9 @@ void mst_exempt_write_problem(const struct mst_exempt *e, struct mu_jw *w)
         return;
     }
     mu_buf_init(&text, 16384);
-    (void)mu_buf_printf(&text, "%s would refuse the Docker user of %zu stored %s now:",
-                        e->rule.refuses_root ? "run_tasks or --no-root_submissions"
-                                             : "run_tasks",
-                        count, count == 1 ? "definition" : "definitions");
+    (void)mu_buf_printf(
+        &text, "run_tasks would refuse the Docker user of %zu stored %s now:", count,
+        count == 1 ? "definition" : "definitions");
     for (size_t i = 0; i < count && i < EXEMPT_NAMES_MAX; i++) {
         bool is_app = i < e->apps.count;
         (void)mu_buf_printf(&text, "%s %s%s", i > 0 ? "," : "", is_app ? "" : "job ",
