@@ -227,6 +227,30 @@ def a_job_does_not_become_root_through_its_app():
         store_job("can go back to an earlier version", "nobody")
 
 
+def a_job_does_not_become_root_through_a_version_that_comes_back():
+    name, path, back = "/team/back", "/v2/apps/team/back", "can go back to an earlier version"
+    stubborn = {"user": "41000", "instances": 1, "taskKillGracePeriodSeconds": 60,
+                "cmd": f"trap '' TERM; echo {name}=$(id -u); until [ -e $MESOS_SANDBOX/end ]; do sleep 0.1; done"}
+    release = {"before": "team.back", "watchSeconds": 0}
+
+    def store_job(expected, user):
+        as_builder(C, expected, "PUT", "/muster/jobs/team.back", job("team.back", user=user))
+    store_job(OK, "nobody:")
+    as_builder(C, OK, "POST", "/v2/apps", app(name, user="41000", release=release))
+    as_builder(C, OK, "PUT", f"{path}?force=true", app(name, user="41000", release=None))
+    store_job(back, "nobody")
+    C.accepted("DELETE", "/muster/jobs/team.back", want=(200,))
+    store_job(back, "nobody")
+    store_job(OK, "nobody:")
+    as_builder(C, OK, "PUT", f"{path}?force=true", app(name, release=release, **stubborn))
+    uids(C, name)
+    as_builder(C, OK, "DELETE", f"{path}?force=true")  # this deployment can be cancelled until the task ends
+    store_job(back, "nobody")
+    for sandbox in paths(C.dir / "agent", "slaves/*/frameworks/*/executors/team_back*/runs/*-*"):
+        (sandbox / "end").touch()
+    wait(lambda: C.ask("PUT", "/muster/jobs/team.back", job("team.back", user="nobody"), headers=BUILDER)[0] in (200, 201), "the job is free once the app is gone")
+
+
 def the_flags_keep_their_meaning():
     C.processes[0].stop()
     C.processes[0].args.append("--no-root_submissions")
@@ -249,7 +273,7 @@ if __name__ == "__main__":
     with ruled_cluster() as C:
         try:
             cluster.main(each_rule_holds_for_each_kind_of_definition, stored_definitions_go_on_but_get_no_new_code, a_job_does_not_become_root_through_its_app,
-                         the_flags_keep_their_meaning)
+                         a_job_does_not_become_root_through_a_version_that_comes_back, the_flags_keep_their_meaning)
         except SystemExit as end:
             if end.code:  # the cluster then prints its log
                 raise

@@ -36,18 +36,55 @@ static void on_like_version(void *arg, const void *row)
     struct job_user_check *c = arg;
     const struct mu_app *version = ((const struct mu_app_row *)row)->app;
     const struct plug_program p = {c->job->task, version, c->job->id};
-    if (c->status == 0 && plug_job_is_like(c->job, version) &&
-        plug_user_needs_exemption(&c->rule, &p)) {
+    if (c->status != 0 || !plug_job_is_like(c->job, version) ||
+        !plug_user_needs_exemption(&c->rule, &p)) {
+        return;
+    }
+    c->status = 403;
+    if (plug_may(c->rule.v, MU_ACTION_VIEW_APPS, version->id)) {
         (void)mu_buf_printf(c->out, "The app '%s' can go back to an earlier version. ",
                             version->id);
-        c->status = plug_user_refusal(&c->rule, &p, false, c->out);
+        (void)plug_user_refusal(&c->rule, &p, false, c->out);
+    } else {
+        (void)mu_buf_printf(c->out,
+                            "The job '%s' would count as root with an earlier version of "
+                            "an app that you may not see. Give the job an image of its "
+                            "own, or a 'run.user' such as \"NAME:\".",
+                            c->job->id);
     }
 }
 
 static bool has_same_program(const struct plug_job_row *a, const struct plug_job_row *b)
 {
-    return strcmp(a->like != NULL ? a->like : "", b->like != NULL ? b->like : "") == 0 &&
+    return b != NULL &&
+           strcmp(a->like != NULL ? a->like : "", b->like != NULL ? b->like : "") == 0 &&
            mu_app_same_config(a->task, b->task);
+}
+
+int plug_job_versions_refusal(const struct plug_viewer *v,
+                              const struct plug_job_row *job,
+                              const struct plug_job_row *had,
+                              struct mu_buf *out)
+{
+    if ((job->like == NULL && job->task->image != NULL) || has_same_program(job, had) ||
+        plug_may(v, MU_ACTION_RUN_TASKS, "root")) {
+        return 0;
+    }
+    struct job_user_check c = {.job = job, .out = out};
+    plug_user_rule_init(&c.rule, v);
+    int rc = job->like != NULL ? v->core->query(v->core, MU_Q_APP_VERSIONS, job->like,
+                                                on_like_version, &c)
+                               : MU_E_NOT_FOUND;
+    if (rc == MU_E_NOT_FOUND) {
+        rc = v->core->query(v->core, MU_Q_APP_VERSIONS, PLUG_VERSIONS_ALL,
+                            on_like_version, &c);
+    }
+    plug_user_rule_release(&c.rule);
+    if (rc == MU_E_UNAVAILABLE) {
+        (void)mu_buf_puts(out, "The leader has not loaded the apps yet. Try again.");
+        return 503;
+    }
+    return c.status;
 }
 
 static int check_job_user(const struct plug_viewer *v,
@@ -56,17 +93,13 @@ static int check_job_user(const struct plug_viewer *v,
                           const struct mu_app *like,
                           struct mu_buf *out)
 {
-    struct job_user_check c = {.job = job, .out = out};
-    bool is_stored = had != NULL && has_same_program(job, had);
-    plug_user_rule_init(&c.rule, v);
-    c.status = plug_user_refusal(
-        &c.rule, &(struct plug_program){job->task, like, job->id}, is_stored, out);
-    /* A rollback of the app is exempt, so a new job must be right with each version. */
-    if (!is_stored && like != NULL && !plug_user_rule_is_open(&c.rule)) {
-        (void)v->core->query(v->core, MU_Q_APP_VERSIONS, like->id, on_like_version, &c);
-    }
-    plug_user_rule_release(&c.rule);
-    return c.status;
+    struct plug_user_rule rule;
+    plug_user_rule_init(&rule, v);
+    int status =
+        plug_user_refusal(&rule, &(struct plug_program){job->task, like, job->id},
+                          has_same_program(job, had), out);
+    plug_user_rule_release(&rule);
+    return status;
 }
 
 /* ---- the claims of Docker's parameters ---- */

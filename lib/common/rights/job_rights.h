@@ -19,5 +19,11 @@ int plug_job_refusal(const struct plug_viewer *v,
                      const struct plug_job_row *had,
                      const struct mu_app *release,
                      struct mu_buf *out);
+/* The same for the job's user with each stored version that the job is like. Such a
+ * version is exempt when it comes back, and a failed release needs no person for that. */
+int plug_job_versions_refusal(const struct plug_viewer *v,
+                              const struct plug_job_row *job,
+                              const struct plug_job_row *had,
+                              struct mu_buf *out);
 
 #endif

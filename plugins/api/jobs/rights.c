@@ -155,9 +155,10 @@ int jap_job_refusal(const struct plug_viewer *v,
         return rc;
     }
     /* An app can name only a job that is stored. */
-    return stored != NULL && job->like == NULL && job->task->image == NULL
-               ? check_releases(v, &row, had, releases, out)
-               : check_own_user(v, job, out);
+    rc = stored != NULL && job->like == NULL && job->task->image == NULL
+             ? check_releases(v, &row, had, releases, out)
+             : check_own_user(v, job, out);
+    return rc != 0 ? rc : plug_job_versions_refusal(v, &row, had, out);
 }
 
 /* ---- sentences ---- */

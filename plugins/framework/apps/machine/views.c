@@ -9,6 +9,7 @@
 #include <muster/kind/api.h>
 
 #include "base/alloc.h"
+#include "common/job_view.h"
 #include "common/task_key.h"
 #include "domain/app/verdict.h"
 #include "launch/matcher.h"
@@ -367,9 +368,33 @@ static int query_apps_below(
     return rows;
 }
 
+static int query_all_versions(const struct scheduler *s, mu_row_cb cb, void *arg)
+{
+    int rows = 0;
+    mu_omap_foreach (e, &s->apps) {
+        const struct sched_app *a = e->value;
+        for (size_t i = 0; i < a->versions.count; i++, rows++) {
+            cb(arg, &(struct mu_app_row){.app = a->versions.v[i]});
+        }
+    }
+    /* Only its deployment keeps the last version of a deleted app. */
+    mu_list_each (const struct deployment, d, &s->deployments, link) {
+        for (size_t i = 0; i < d->change_count; i++) {
+            if (d->changes[i].to == NULL && d->changes[i].from != NULL) {
+                cb(arg, &(struct mu_app_row){.app = d->changes[i].from});
+                rows++;
+            }
+        }
+    }
+    return rows;
+}
+
 static int query_versions(
     const struct scheduler *s, const char *key, bool pods, mu_row_cb cb, void *arg)
 {
+    if (key != NULL && !pods && strcmp(key, PLUG_VERSIONS_ALL) == 0) {
+        return query_all_versions(s, cb, arg);
+    }
     const struct sched_app *a = key != NULL ? app_get(s, key) : NULL;
     if (!is_shown(a, pods)) {
         return MU_E_NOT_FOUND;
