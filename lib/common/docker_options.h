@@ -88,6 +88,20 @@ static inline const char *plug_docker_user(const struct mu_pairs *parameters,
     return is_certain && !mu_parse_user_is_root(user) ? user : "root";
 }
 
+/* Return true if `user`, which may be NULL, has the form "NAME:". A job in the Docker
+ * image of such an app gets that form for its own plain name too. */
+static inline bool plug_user_has_colon(const char *user)
+{
+    return user != NULL && user[0] != ':' && strcmp(user + strcspn(user, ":"), ":") == 0;
+}
+
+/* Return true if a job gets that colon. Both users may be NULL. */
+static inline bool plug_job_gets_colon(const char *job_user, const char *app_user)
+{
+    return job_user != NULL && !mu_parse_user_has_ids(job_user) &&
+           !mu_parse_user_is_root(job_user) && plug_user_has_colon(app_user);
+}
+
 static inline bool plug_option_needs_root(const char *key, const char *value)
 {
     if (plug_option_is_in(" privileged ", key)) {

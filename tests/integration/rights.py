@@ -53,7 +53,9 @@ USERS = [  # run_tasks
     ({"user": "root", **parameters("user=41000")}, ROOT, None),
     (parameters("user=41000", "user="), COLON, None),
     (parameters("user=41002"), "'41002'", None),
-    *(({"user": "nobody:", **parameters(text)}, ROOT, None) for text in ("user=root", "u=0", "--user=00", "-u=0:41001", "user=+0", "user=:41001", "user=nobody", "user=nobody:")),
+    *((parameters(f"user={text}"), f"'{text}'", None) for text in ("4294967296", "41000:0")),
+    *(({"user": "nobody:", **parameters(text)}, ROOT, None) for text in ("user=root", "u=0", "--user=00", "-u=0:41001", "user=+0", "user=0:", "user= 0",
+                                                                         "user=:41001", "user=nobody", "user=nobody:")),
 ]
 TABLE = USERS + [  # the next rows have the user "nobody:"
     # run_tasks and use_secrets: more than the user's rights, and ways into other containers
@@ -155,8 +157,8 @@ def each_rule_holds_for_each_kind_of_definition():
         check(uids(C, name) == [uid], f"{name} runs as {uid}", uids(C, name))
 
 
-def command(*words):
-    login = {"MUSTER_URL": f"http://builder:builder-secret@127.0.0.1:{C.api}", "HOME": str(C.dir)}
+def command(*words, who="builder"):
+    login = {"MUSTER_URL": f"http://{who}:{who}-secret@127.0.0.1:{C.api}", "HOME": str(C.dir)}
     done = subprocess.run([cluster.MUSTER, *map(str, words)], env={**os.environ, **login}, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
     return done.returncode, done.stdout + done.stderr
 
@@ -206,6 +208,17 @@ def stored_definitions_go_on_but_get_no_new_code():
         check((COLON in output) == (status == 1) and "/team/web" in output, "Compose has the same rule", user, output)
 
 
+def a_compose_project_has_the_same_rules():
+    def apply(user, note, who):
+        (C.dir / "compose.yaml").write_text(f"name: team\nservices:\n  shop:\n    image: {IMAGE}\n    {user}\n    stop_grace_period: 0s\n    x-muster: {{release: null}}\n"
+                                            f"    command: [sh, -c, 'echo shop-{note}=$$(id -u); exec sleep 1000']\n")
+        return command("apply", "-f", C.dir / "compose.yaml", who=who)
+    for user, note, who, status in ("", "a", "ops", 0), ("", "a", "builder", 0), ("", "b", "builder", 1), ("user: '41000'", "b", "builder", 0):
+        done = apply(user, note, who)
+        check(done[0] == status and (COLON in done[1]) == (status == 1), "a stored project is applied unchanged, and a change needs a user", user, note, done)
+    check(uids(C, "shop-a") + uids(C, "shop-b") == [0, 41000], "only the change gives it another user")
+
+
 def a_job_does_not_become_root_through_its_app():
     for name, tie in ("like", {"like": "/team/like"}), ("before", {}):
         path, job_id = f"/v2/apps/team/{name}", f"team.{name}"
@@ -215,7 +228,7 @@ def a_job_does_not_become_root_through_its_app():
             as_builder(C, expected, "PUT", f"/muster/jobs/{job_id}", job(job_id, user=user, **tie))
 
         def store_app(expected, kind, **more):
-            as_builder(C, expected, "PUT", f"{path}?force=true", app(f"/team/{name}", kind, **{"user": "nobody:", **release, **more}))
+            as_builder(C, expected, "PUT", f"{path}?force=true", app(f"/team/{name}", kind, **{"user": "41000", **release, **more}))
         store_job(OK, "nobody")
         store_app(OK, "MESOS")
         store_app(f"The job '{job_id}' is like", "DOCKER")
@@ -225,6 +238,11 @@ def a_job_does_not_become_root_through_its_app():
         store_job(COLON, "nobody")
         store_app(OK, "MESOS")
         store_job("can go back to an earlier version", "nobody")
+    as_builder(C, OK, "POST", "/v2/apps", app("/team/colon", "MESOS"))
+    as_builder(C, OK, "PUT", "/muster/jobs/team.colon", job("team.colon", user="nobody", like="/team/colon"))
+    as_builder(C, OK, "PUT", "/v2/apps/team/colon?force=true", app("/team/colon", user="41000:"))
+    as_builder(C, OK, "POST", "/muster/jobs/team.colon/runs")
+    check(uids(C, "team.colon") == [65534], "the app's colon also holds for the job's user", uids(C, "team.colon"))
 
 
 def a_job_does_not_become_root_through_a_version_that_comes_back():
@@ -273,7 +291,7 @@ if __name__ == "__main__":
     with ruled_cluster() as C:
         try:
             cluster.main(each_rule_holds_for_each_kind_of_definition, stored_definitions_go_on_but_get_no_new_code, a_job_does_not_become_root_through_its_app,
-                         a_job_does_not_become_root_through_a_version_that_comes_back, the_flags_keep_their_meaning)
+                         a_job_does_not_become_root_through_a_version_that_comes_back, a_compose_project_has_the_same_rules, the_flags_keep_their_meaning)
         except SystemExit as end:
             if end.code:  # the cluster then prints its log
                 raise

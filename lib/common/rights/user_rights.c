@@ -146,7 +146,13 @@ static int check_docker_user(const struct plug_user_rule *r,
     if (plug_user_rule_is_open(r)) {
         return 0;
     }
-    const char *user = plug_docker_user(&d->parameters, named_user(r, written_user(p)));
+    mu_auto_free char *with_colon =
+        p->like != NULL && p->own->image == NULL &&
+                plug_job_gets_colon(p->own->user, p->like->user)
+            ? plug_format("%s:", p->own->user)
+            : NULL;
+    const char *user = plug_docker_user(
+        &d->parameters, with_colon != NULL ? with_colon : named_user(r, written_user(p)));
     int status = 0;
     if (!plug_may(r->v, MU_ACTION_RUN_TASKS, user)) {
         status = refuse_user(p, user, out);
@@ -166,6 +172,15 @@ static int check_docker_user(const struct plug_user_rule *r,
         }
     }
     return status;
+}
+
+bool plug_user_binds_jobs(const struct mu_app *app)
+{
+    const struct docker_settings d =
+        docker_settings_of(&(struct plug_program){&(struct mu_app){0}, app, ""});
+    const char *given = plug_option_user(&d.parameters);
+    return !d.is_docker || (given != NULL ? given == plug_option_user(&app->parameters)
+                                          : plug_user_has_colon(app->user));
 }
 
 /* ---- both users ---- */

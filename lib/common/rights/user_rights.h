@@ -37,5 +37,8 @@ int plug_user_refusal(const struct plug_user_rule *r,
 /* Return true if the person may have the program only as a stored definition. */
 bool plug_user_needs_exemption(const struct plug_user_rule *r,
                                const struct plug_program *p);
+/* Return true if no job that is like the app can get the user of the app's image, given
+ * that the app itself does not. */
+bool plug_user_binds_jobs(const struct mu_app *app);
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/map.h"
+#include "common/docker_options.h"
 #include "common/images/pins.h"
 #include "jobs/job.h"
 
@@ -100,6 +101,12 @@ static void merge_program(struct mu_app *task, const struct mu_app *app)
         const struct plug_image image = plug_image_at(app, 0);
         task->image = plug_image_task_name(&image);
         task->force_pull = plug_image_is_forced(&image);
+    }
+    /* The app does not let its image choose the user, so the job must not either. */
+    if (app->container_type == MU_CONTAINER_DOCKER &&
+        plug_job_gets_colon(task->user, app->user)) {
+        mu_auto_free char *user = mu_xasprintf("%s:", task->user);
+        mu_text_set(&task->user, user);
     }
     for (size_t i = 0; i < app->pull_secrets.count; i++) {
         add_secret_use(&task->pull_secrets, &app->pull_secrets.v[i]);

@@ -6,7 +6,8 @@
  * frameworks of the user "ann". Ann may change what she sees, and run tasks as every
  * system user but "dba". Ben may only view. "ops" may do everything. "guard" may do
  * everything except change apps, "chief" everything except change the cluster, and
- * "clerk" everything except read logs. All other principals may do nothing. */
+ * "clerk" everything except read logs. "tenant" may do everything except run tasks as
+ * root. All other principals may do nothing. */
 #ifndef TESTS_UNIT_COMMON_TEAM_RULES_H
 #define TESTS_UNIT_COMMON_TEAM_RULES_H
 
@@ -29,6 +30,10 @@ static inline bool team_may(const struct mu_host *h,
     }
     if (strcmp(principal, "guard") == 0) {
         return action != MU_ACTION_CHANGE_APPS;
+    }
+    if (strcmp(principal, "tenant") == 0) {
+        return action != MU_ACTION_RUN_TASKS ||
+               (object != NULL && strcmp(object, "root") != 0);
     }
     if (strcmp(principal, "clerk") == 0) {
         return action != MU_ACTION_ACCESS_LOGS;

@@ -358,6 +358,48 @@ static void a_release_that_names_a_new_job_waits_until_the_jobs_are_loaded(void 
     fake_close(c.f);
 }
 
+#define DOCKER_APP(user, parameters)                                                     \
+    "{\"id\":\"/d\",\"user\":\"" user "\",\"container\":{\"type\":\"DOCKER\","           \
+    "\"docker\":{\"image\":\"i\",\"parameters\":[" parameters "]}}"
+#define AS_1500(key) "{\"key\":\"" key "\",\"value\":\"1500\"}"
+
+static void docker_apps_can_change_while_the_jobs_cannot_be_read(void **state)
+{
+    (void)state;
+    static const int codes[] = {MU_E_UNAVAILABLE, MU_E_CORRUPT, MU_E_UNSUPPORTED};
+    static const char native[] = "{\"id\":\"/d\",\"cmd\":\"a\",\"user\":\"1500\"}";
+    static const struct {
+        const char *stored, *given;
+        bool needs_jobs;
+    } cases[] = {
+        {native, DOCKER_APP("www:", "") "}", false},
+        {native, DOCKER_APP("www", AS_1500("user")) "}", false},
+        {DOCKER_APP("1500", "") "}", DOCKER_APP("1500", "") ",\"cmd\":\"new\"}", false},
+        {native, DOCKER_APP("1500", "") "}", true},
+        {native, DOCKER_APP("www", AS_1500("u")) "}", true},
+        {DOCKER_APP("www:", "") "}", DOCKER_APP("1500", "") "}", true},
+    };
+    for (size_t n = 0; n < MU_COUNT_OF(codes) * MU_COUNT_OF(cases); n++) {
+        size_t i = n / MU_COUNT_OF(codes);
+        struct fake *f = fake_open(NULL);
+        (void)fake_add_app(f, cases[i].stored);
+        f->principal = "tenant";
+        f->job_code = codes[n % MU_COUNT_OF(codes)];
+        const struct mu_http_exchange *x =
+            fake_ask(f, "PUT", "/v2/apps/d", cases[i].given);
+        if (cases[i].needs_jobs && f->job_code != MU_E_UNSUPPORTED) {
+            fake_advance(f, 6000);
+            assert_null(f->commands);
+            assert_int_equal(x->status, 503);
+            assert_non_null(strstr(mu_buf_str(&x->body), "with a colon"));
+        } else {
+            assert_non_null(f->commands);
+            fake_conflict(f, "d");
+        }
+        fake_close(f);
+    }
+}
+
 static void a_read_only_user_cannot_change_anything(void **state)
 {
     (void)state;
@@ -547,6 +589,7 @@ int main(void)
         cmocka_unit_test(a_container_cannot_run_as_a_forbidden_user),
         cmocka_unit_test(a_release_cannot_name_the_job_of_another_team),
         cmocka_unit_test(a_release_that_names_a_new_job_waits_until_the_jobs_are_loaded),
+        cmocka_unit_test(docker_apps_can_change_while_the_jobs_cannot_be_read),
         cmocka_unit_test(a_read_only_user_cannot_change_anything),
         cmocka_unit_test(a_change_of_a_group_leaves_hidden_apps_alone),
         cmocka_unit_test(a_group_with_a_hidden_subgroup_cannot_be_deleted),

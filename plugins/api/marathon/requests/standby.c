@@ -20,6 +20,7 @@
 #include "common/list.h"
 #include "requests/answer.h"
 #include "requests/leader.h"
+#include "requests/task_users.h"
 
 #define ANSWER_MAX (256u * 1024 * 1024)
 #define CONNECT_MS 5000u
@@ -341,6 +342,10 @@ static void give_up(struct mrt_passage *p, const struct situation *s)
         struct mu_buf text;
         mu_buf_init(&text, 8192);
         mrt_not_ready_text(p->rq.m, MU_E_UNAVAILABLE, &text);
+        if (p->rq.needs_jobs) {
+            (void)mu_buf_puts(&text,
+                              " The change needs the jobs. " MRT_USER_WITHOUT_JOBS);
+        }
         refuse(p, 503, mu_buf_str(&text));
         mu_buf_release(&text);
     } else if (p->why != NULL) {

@@ -3,6 +3,7 @@
 
 #include "common/alloc.h"
 #include "common/app_ports.h"
+#include "common/docker_options.h"
 #include "common/rights/job_rights.h"
 #include "common/rights/user_rights.h"
 #include "definitions/changes/codec_differences.h"
@@ -100,6 +101,34 @@ static void on_naming_app(void *arg, const void *row)
     s->is_like = plug_job_is_like(s->job, ((const struct mu_app_row *)row)->app);
 }
 
+static void on_current_user(void *arg, const void *row)
+{
+    struct version_search *s = arg;
+    const struct mu_app *now = ((const struct mu_app_row *)row)->app;
+    const struct mu_pairs *a = &now->parameters, *b = &s->given->parameters;
+    s->is_found = now->container_type == MU_CONTAINER_DOCKER &&
+                  is_same_text(now->user, s->given->user) &&
+                  plug_option_user(a) == NULL && plug_option_user(b) == NULL;
+}
+
+/* The jobs may stay away for long, and may then come back. So refuse only a change that
+ * would newly give them an image's user. Another spelling avoids that. */
+static int check_without_jobs(const struct mu_core *core,
+                              const struct mu_app *app,
+                              struct mu_buf *out)
+{
+    struct version_search same_user = {.given = app};
+    (void)core->query(core, MU_Q_APPS, app->id, on_current_user, &same_user);
+    if (same_user.is_found || plug_user_binds_jobs(app) || is_stored_version(core, app)) {
+        return 0;
+    }
+    (void)mu_buf_printf(out,
+                        "The leader has not loaded the jobs, so it cannot check those "
+                        "that are like the app '%s'. " MRT_USER_WITHOUT_JOBS,
+                        app->id);
+    return 503;
+}
+
 /* A job with the user "www" runs as root as soon as its app gets a Docker image, and no
  * person is checked when a schedule or a release starts it. */
 static int check_followers(const struct plug_user_rule *rule,
@@ -108,12 +137,8 @@ static int check_followers(const struct plug_user_rule *rule,
                            struct mu_buf *out)
 {
     const struct mu_core *core = rule->v->core;
-    /* Without the jobs, hold up only the changes that can give a job an image's user. */
-    if (all->code == MU_E_UNAVAILABLE && app->container_type == MU_CONTAINER_DOCKER &&
-        !plug_may(rule->v, MU_ACTION_RUN_TASKS, "root") &&
-        !is_stored_version(core, app)) {
-        (void)mu_buf_puts(out, "The job scheduler is still loading its jobs. Try again.");
-        return 503;
+    if (all->code < 0 && all->code != MU_E_UNSUPPORTED) {
+        return check_without_jobs(core, app, out);
     }
     for (size_t i = 0; i < all->count; i++) {
         const struct follower *f = &all->v[i];

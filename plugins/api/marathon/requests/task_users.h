@@ -5,6 +5,11 @@
 
 #include "common/viewer.h"
 
+/* What a person can do about 503 while the leader has not loaded the jobs. */
+#define MRT_USER_WITHOUT_JOBS                                                            \
+    "A Docker app needs no jobs if its 'user' ends with a colon, or if its Docker "      \
+    "parameter 'user' has numbers."
+
 /* Returns 0, or else 403 or 503 with the reason in `out`. */
 int mrt_users_refusal(const struct plug_viewer *v,
                       const struct mu_app *const *apps,
