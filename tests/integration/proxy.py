@@ -184,6 +184,8 @@ class Proxy:
     def reload(self, folder):
         """Reload while no agent runs. An agent leaves up to two seconds between its reloads."""
         before = self.worker(folder)
+        with open(self.dir / folder / "haproxy.cfg", "a") as f:
+            f.write("global\n    httpclient.ssl.verify none\n")  # most of a reload's time goes into the host's CAs, for a client that nothing uses
 
         def master_waits():
             with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX) as s:
@@ -438,10 +440,12 @@ def dated_certificate(file, names, begins, ends, key="ec"):
 
 def a_valid_certificate_wins_and_an_end_is_announced():
     p = Proxy()
-    files = {name: dated_certificate(p.certificates / f"{name}.pem", *rest) for name, *rest in (
+    rows = (
         ("a-expired", "one.test", -90, -1), ("b-early", "One.test", 1, 90), ("c-valid", "one.test", -1, 89), ("d-exact", "x.wild.test", -90, -1), ("e-wild", "*.wild.test", -1, 89),
         ("f-wild", "*.old.test one.test", -90, -1), ("g-rsa", "x.old.test", -1, 89, "rsa:2048"), ("h-ending", "ending.test", -77, 13), ("i-short", "short.test", -4, 2),
-        ("j-renewed", "y.wild.test", -77, 13), ("k-long", "long.test", -350, 15), ("z-next", "now.test", -1, 89))}
+        ("j-renewed", "y.wild.test", -77, 13), ("k-long", "long.test", -350, 15), ("z-next", "now.test", -1, 89))
+    with ThreadPoolExecutor() as pool:
+        files = dict(pool.map(lambda row: (row[0], dated_certificate(p.certificates / f"{row[0]}.pem", *row[1:])), rows))
     with p:
         wanted = {"one.test": "c-valid", "unknown.test": "c-valid", "x.wild.test": "e-wild", "x.old.test": "g-rsa", "y.old.test": "f-wild", "ending.test": "h-ending"}
         seen = {name: file for name in wanted for der in [certificate_of(name)] for file in files if files[file] == der}
@@ -502,14 +506,16 @@ def visitors_do_not_block_inner_traffic():
 def no_change_cuts_a_connection_to_a_database():
     a = Server()
     lines = service("/db", public(7001), {"kind": "inner", "port": 7000}, is_http=False), instance("/db", a), service("/web", route("web.test")), instance("/web", a)
-    with Proxy(*lines) as p:
+    with Proxy(*lines) as p, ThreadPoolExecutor() as threads:
         p.stop()
         websocket, pool = tunnel(PLAIN, "web.test"), []
-        p.reload("gateway")
-        for _ in range(17):
-            for folder, at in ("", INNER), ("gateway", ("127.0.0.1", 7001)):
+
+        def pile_up(folder, at):
+            for _ in range(17):
                 pool.append(tunnel(at))
                 p.reload(folder)
+        p.reload("gateway")
+        list(threads.map(pile_up, ("", "gateway"), (INNER, ("127.0.0.1", 7001))))
         p.start(*lines)
         inner = p.worker("")
         p.apply(service("/other", public(7002)))
