@@ -233,7 +233,7 @@ static void each_answer_of_the_agent_has_its_result(void **state)
         {MU_TASK_FINISHED, false, true, "sha256:x y", NULL, "i:1", "No digest", "2"},
         {MU_TASK_DROPPED, false, true, NULL, "cannot", "i:1", "too old", "2"},
         {MU_TASK_FINISHED, false, true, C, "down", "i:1@" A, "last digest stays", "2"},
-        {MU_TASK_FINISHED, false, false, C, "down", "i:1@" C, "the host's image", "2"},
+        {MU_TASK_FINISHED, false, false, C, "down", "i:1", "down.", "2"},
         {MU_TASK_FAILED, false, true, NULL, "down", "i:1@" A, "down.", "2"},
         {MU_TASK_FAILED, false, false, NULL, "down", "i:1", NULL, "1"},
         {MU_TASK_FAILED, true, true, NULL, "down", "i:1@" A, NULL, "1"},

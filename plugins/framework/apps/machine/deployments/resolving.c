@@ -247,12 +247,13 @@ static void on_outcome(struct scheduler *s,
         on_refusal(s, a, r, st);
         return;
     }
+    /* Only the registry's digest will do. Other hosts may have a loaded copy of the
+     * image, which has no digest, and no registry to pull from. */
     if (st->state == MU_TASK_FAILED || (digest != NULL && has_text)) {
-        digest = last != NULL ? last : digest;
+        digest = last;
         warning =
             agent_sentence(last != NULL ? "The last digest stays, after this failure"
-                                        : "The digest is that of the host's image, "
-                                          "after this failure",
+                                        : "No digest was found",
                            r->host, st->message);
     } else if (digest == NULL) {
         warning = agent_sentence("No digest was found", r->host,
