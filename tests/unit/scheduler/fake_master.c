@@ -680,6 +680,7 @@ static void on_prepare(struct world *w, const struct mu_msg *question)
     m->agent_id = question->agent_id;
     m->task_id = question->task_id;
     m->heartbeat_ms = w->prepare_advances;
+    m->latest_state = resolves && w->awaits_registry ? MU_PREPARE_RESOLVES : 0;
     m->text = mu_xstrdup(resolves && st.state == MU_TASK_FINISHED ? w->digest : NULL);
     mu_msg_add_status(m, &st);
 }

@@ -262,6 +262,37 @@ static void each_answer_of_the_agent_has_its_result(void **state)
     }
 }
 
+static void a_silent_registry_does_not_hold_a_release_for_long(void **state)
+{
+    static const struct {
+        bool had_digest, force_pull, advances;
+        const char *image, *warning;
+        size_t kills;
+    } rows[] = {
+        {true, false, false, "i:1@" A, "has not answered", 2},
+        {false, false, false, "i:1", "has not answered", 2},
+        {true, true, false, "i:1@" A, NULL, 0},
+        {true, false, true, "i:1@" A, NULL, 0},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct world w;
+        struct mu_app *a = version(STOPS_FIRST, "1");
+        a->release.is_set = rows[i].had_digest;
+        open_with(&w, a);
+        w.resolved_state = MU_TASK_STAGING;
+        w.awaits_registry = true;
+        w.prepare_advances = rows[i].advances;
+        a = version(STOPS_FIRST, "2");
+        a->force_pull = rows[i].force_pull;
+        deploy(&w, a);
+        assert_int_equal(w.kills, rows[i].kills);
+        assert_all_run(&w, rows[i].image, 2);
+        assert_warning(&w, rows[i].warning);
+        world_close(&w);
+    }
+}
+
 static void only_releases_and_compose_get_digests(void **state)
 {
     static const struct {
@@ -371,6 +402,7 @@ int main(void)
         cmocka_unit_test(only_a_release_or_a_restart_resolves_the_tag_again),
         cmocka_unit_test(the_return_to_the_last_good_definition_keeps_its_instances),
         cmocka_unit_test(each_answer_of_the_agent_has_its_result),
+        cmocka_unit_test(a_silent_registry_does_not_hold_a_release_for_long),
         cmocka_unit_test(only_releases_and_compose_get_digests),
         cmocka_unit_test(adding_release_restarts_nothing_and_warns),
         cmocka_unit_test(a_job_before_the_release_gets_the_digest),

@@ -145,7 +145,8 @@ struct world {
      * NULL. */
     uint32_t resolved_state;
     const char *resolved_text, *digest;
-    size_t prepares; /* that had tasks */
+    bool awaits_registry; /* with TASK_STAGING: the downloads are over */
+    size_t prepares;      /* that had tasks */
 
     /* job scheduler: the test answers the commands up to job_token */
     struct fake_jobs jobs;

@@ -126,6 +126,7 @@ static void report_preparation(struct preparation *p)
         task_status_set_message(&p->status,
                                 text.len > 0 ? mu_buf_str(&text) : "starting to fetch");
         msg.heartbeat_ms = mark != p->mark ? 1 : 0;
+        msg.latest_state = p->job == NULL ? p->order.latest_state : 0;
         p->mark = mark;
     }
     link_client_send(p->of->cfg.link, p->link, &msg);

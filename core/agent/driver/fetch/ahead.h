@@ -11,7 +11,8 @@
  *   last answer. The master answers TASK_DROPPED for an older agent.
  * - With latest_state MU_PREPARE_RESOLVES, PREPARE has one task, and asks for the digest
  *   of its image. TASK_FINISHED then has the digest in `text`, and any warning as its
- *   message. An older agent or containerizer gives neither.
+ *   message. An older agent or containerizer gives neither. TASK_STAGING repeats
+ *   latest_state once the downloads are over.
  *
  * The downloads of each task go into a directory below <work_dir>/fetched_ahead, which
  * the launch renames to its sandbox. Nothing is journalled, and a start removes all. */

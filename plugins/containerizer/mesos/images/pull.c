@@ -618,7 +618,8 @@ void nat_pull_cancel(struct nat_pull *p)
 
 void nat_pull_progress(const struct nat_pull *p, uint64_t *out_mark, struct mu_buf *text)
 {
-    *out_mark = p->mark;
+    /* The program's attempts to reach the registry are no progress. */
+    *out_mark = p->only_asks ? 0 : p->mark;
     (void)mu_buf_printf(text, "%s image '%s'",
                         p->only_asks       ? "asking the registry about"
                         : p->step < UNPACK ? "pulling"

@@ -25,6 +25,7 @@
 #define RESOLVE_REPEAT_MS 1000u
 #define RESOLVE_KEEP_MS 60000u /* on the agent, after the last PREPARE */
 #define RESOLVE_PAUSE_MAX_MS 60000u
+#define RESOLVE_SILENCE_S 20u /* of the registry; then the version goes on without it */
 
 struct resolution {
     /* The definition with the answers so far. The app may have been scaled since. */
@@ -37,6 +38,7 @@ struct resolution {
     char *failure; /* of the last attempt; NULL: none */
     uint32_t failures;
     uint64_t next_ms, pause_ms;
+    uint64_t moved_ms; /* since then, the agent has only waited for the registry */
     struct sched_timer timer;
 };
 
@@ -145,6 +147,7 @@ ask_agent(struct scheduler *s, const struct sched_app *a, struct resolution *r)
             mu_xasprintf("digest %zu %u", first_pending(r->draft), r->failures);
         ahead_info_id(r->draft, about, &r->id);
         r->agent_id = h->all.agent_id;
+        r->moved_ms = s->now.mono_ms;
         mu_text_set(&r->host, h->all.hostname);
         mu_omap_put(&s->resolving.by_id, r->id.s, r);
     }
@@ -263,6 +266,28 @@ static void on_outcome(struct scheduler *s,
     note_answer(s, r, index, digest, warning);
 }
 
+/* A host without a network may need minutes to give up on the registry, although it has
+ * the image. */
+static void on_waiting(struct scheduler *s,
+                       struct sched_app *a,
+                       struct resolution *r,
+                       const struct mu_msg *m)
+{
+    size_t index = first_pending(r->draft);
+    const struct plug_image image = plug_image_at(r->draft, index);
+    mu_text_set(&r->doing, m->statuses[0].message);
+    if (m->heartbeat_ms > 0 || m->latest_state != MU_PREPARE_RESOLVES ||
+        image.force_pull) {
+        r->moved_ms = s->now.mono_ms;
+    } else if (s->now.mono_ms - r->moved_ms >= RESOLVE_SILENCE_S * 1000ull) {
+        mu_auto_free char *warning =
+            mu_xasprintf("The registry has not answered %s within %u seconds.", r->host,
+                         RESOLVE_SILENCE_S);
+        note_answer(s, r, index, last_digest(a, &image), warning);
+        app_mark_dirty(s, a);
+    }
+}
+
 bool resolving_on_message(struct scheduler *s, const struct mu_msg *m)
 {
     struct resolution *r = mu_omap_get(&s->resolving.by_id, m->task_id.s);
@@ -271,7 +296,7 @@ bool resolving_on_message(struct scheduler *s, const struct mu_msg *m)
     }
     struct sched_app *a = app_get(s, r->draft->id);
     if (m->statuses[0].state == MU_TASK_STAGING) {
-        mu_text_set(&r->doing, m->statuses[0].message);
+        on_waiting(s, a, r, m);
     } else {
         on_outcome(s, a, r, m);
         app_mark_dirty(s, a);
