@@ -744,6 +744,44 @@ static void an_absent_image_is_pulled_with_the_credentials_in_the_sandbox(void *
     x->ops->destroy(x->instance, &x->task.spec.id, on_destroyed, x);
 }
 
+#define HEX(c) "sha256:" c c c c c c c c c c c c c c c c
+#define OWN HEX("aaaa")
+#define NEWER HEX("bbbb")
+#define ASK "GET /v1.41/distribution/libmesos/ubuntu:latest"
+
+static void on_resolved(void *arg, int status, const char *text, const char *digest)
+{
+    struct fixture *x = arg;
+    (void)text;
+    assert_int_equal(status, 0);
+    strcpy(x->text, digest != NULL ? digest : "none");
+}
+
+/* containerd's store has a digest for every image, and it is also the image's id. */
+static void the_registrys_tag_wins_only_over_an_image_from_that_registry(void **state)
+{
+    struct fixture *x = *state;
+    struct mu_error err;
+    be_ready(x);
+    recover_none(x);
+    for (int is_pulled = 0; is_pulled < 2; is_pulled++) {
+        assert_int_equal(
+            x->ops->resolve(x->instance, &x->task.spec, on_resolved, x, &err), 0);
+        fake_turn(&x->host);
+        fake_answer(fake_take(&x->host, IMAGE), 200,
+                    "{\"Id\":\"" OWN "\",\"RepoDigests\":[\"libmesos/ubuntu@" OWN "\"]}");
+        struct mu_http_call *own = fake_take(&x->host, ASK "@" OWN "/json");
+        if (is_pulled) {
+            fake_answer(own, 200, "{\"Descriptor\":{\"digest\":\"" OWN "\"}}");
+            fake_answer(fake_take(&x->host, ASK "/json"), 200,
+                        "{\"Descriptor\":{\"digest\":\"" NEWER "\"}}");
+        } else {
+            fake_answer(own, 404, "{\"message\":\"manifest unknown\"}");
+        }
+        assert_string_equal(x->text, is_pulled ? NEWER : "none");
+    }
+}
+
 static void bad_flags_are_refused_by_name(void **state)
 {
     struct fixture *x = *state;
@@ -798,6 +836,7 @@ int main(void)
         TEST(a_stop_directly_after_the_start_answers_all_pending_calls),
         TEST(a_bad_docker_config_is_refused_without_showing_it),
         TEST(an_absent_image_is_pulled_with_the_credentials_in_the_sandbox),
+        TEST(the_registrys_tag_wins_only_over_an_image_from_that_registry),
         TEST(bad_flags_are_refused_by_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

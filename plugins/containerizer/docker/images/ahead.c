@@ -16,7 +16,13 @@ enum { AHEAD_ASK_TIMEOUT_MS = 60000, AHEAD_PATH_MAX = 4096 };
 
 /* prepare() takes only the step PULL. resolve() takes them in this order, until one has
  * the answer. */
-enum ahead_step { AHEAD_INSPECT, AHEAD_ASK_REGISTRY, AHEAD_PULL, AHEAD_INSPECT_PULLED };
+enum ahead_step {
+    AHEAD_INSPECT,
+    AHEAD_ASK_ABOUT_OWN, /* only if the engine does not tell where its image is from */
+    AHEAD_ASK_REGISTRY,
+    AHEAD_PULL,
+    AHEAD_INSPECT_PULLED
+};
 
 struct dkr_ahead {
     struct dkr_ahead *next;
@@ -26,7 +32,7 @@ struct dkr_ahead {
     bool force;
     char *login, *origin;
     enum ahead_step step;
-    /* Of the image that the engine has under the tag. NULL: no image. "": no digest. */
+    /* Of the image that the engine has under the tag. NULL: no image. */
     char *own_digest;
     /* At most one of these three is set. The search comes before the first step. */
     struct plug_credentials_search *search;
@@ -72,7 +78,7 @@ static void on_ahead_image(void *arg, enum dkr_outcome outcome, const char *text
         dkr_image_gc_on_used(a->in->image_gc, a->image);
         ahead_end(a, 0, "", NULL);
     } else if (outcome == DKR_REFUSED && a->own_digest != NULL) {
-        ahead_end(a, 0, text, a->own_digest[0] != '\0' ? a->own_digest : NULL);
+        ahead_end(a, 0, text, a->own_digest);
     } else {
         ahead_end(a, outcome == DKR_REFUSED ? MU_E_INVALID : MU_E_UNAVAILABLE, text,
                   NULL);
@@ -91,6 +97,11 @@ static void on_ahead_reply(void *arg, const struct dkr_reply *reply)
         ahead_begin_step(a, AHEAD_PULL);
     } else if (a->step == AHEAD_INSPECT && reply->http_status == 404) {
         ahead_begin_step(a, AHEAD_ASK_REGISTRY);
+    } else if (a->step == AHEAD_ASK_ABOUT_OWN && reply->outcome == DKR_REFUSED) {
+        mu_auto_free char *text = plug_format(
+            "the registry does not confirm that the image there is from it: %s",
+            reply->text);
+        ahead_end(a, 0, text, NULL);
     } else if (reply->outcome != DKR_OK) {
         ahead_end(a, reply->outcome == DKR_REFUSED ? MU_E_INVALID : MU_E_UNAVAILABLE,
                   reply->text, NULL);
@@ -98,7 +109,10 @@ static void on_ahead_reply(void *arg, const struct dkr_reply *reply)
         ahead_end(a, 0, "the image was built or loaded there, and is not from a registry",
                   NULL);
     } else if (a->step == AHEAD_INSPECT) {
-        a->own_digest = plug_strdup(found.may_be_local ? "" : found.s);
+        a->own_digest = plug_strdup(found.s);
+        ahead_begin_step(a,
+                         found.may_be_local ? AHEAD_ASK_ABOUT_OWN : AHEAD_ASK_REGISTRY);
+    } else if (a->step == AHEAD_ASK_ABOUT_OWN) {
         ahead_begin_step(a, AHEAD_ASK_REGISTRY);
     } else {
         ahead_end(a, 0, "", found.s);
@@ -116,11 +130,14 @@ static void ahead_begin_step(struct dkr_ahead *a, enum ahead_step step)
         a->wait = dkr_images_ensure(a->in->images, &ask, on_ahead_image, a);
         return;
     }
-    bool is_remote = step == AHEAD_ASK_REGISTRY;
+    bool is_remote = step == AHEAD_ASK_REGISTRY || step == AHEAD_ASK_ABOUT_OWN;
     struct mu_buf path;
     mu_buf_init(&path, AHEAD_PATH_MAX);
     (void)mu_buf_puts(&path, is_remote ? "/distribution/" : "/images/");
     dkr_url_encode(&path, a->image);
+    if (step == AHEAD_ASK_ABOUT_OWN) {
+        (void)mu_buf_printf(&path, "@%s", a->own_digest);
+    }
     (void)mu_buf_puts(&path, "/json");
     const struct dkr_ask ask = {.method = "GET",
                                 .path = mu_buf_str(&path),
@@ -199,7 +216,8 @@ int dkr_ahead_progress(const struct dkr_instance *in,
         if (a->wait != NULL && strcmp(a->id.s, id->s) == 0) {
             return dkr_images_progress(a->wait, out_mark, text);
         }
-        if (a->step == AHEAD_ASK_REGISTRY && strcmp(a->id.s, id->s) == 0) {
+        if ((a->step == AHEAD_ASK_REGISTRY || a->step == AHEAD_ASK_ABOUT_OWN) &&
+            strcmp(a->id.s, id->s) == 0) {
             *out_mark = 0;
             (void)mu_buf_printf(text, "asking the registry about '%s'", a->image);
             return 0;
