@@ -287,6 +287,16 @@ static void registry_ports_and_digests_are_not_mistaken_for_tags(void **state)
     }
 }
 
+static void a_failed_pull_of_a_digest_says_what_to_do_about_a_loaded_copy(void **state)
+{
+    struct fixture *x = *state;
+    struct answer a = {0};
+    const struct dkr_image_ask ask = {.ref = "a:1@sha256:00ff", .force = true};
+    dkr_images_ensure(x->images, &ask, on_image, &a);
+    fake_answer(fake_take(&x->host, "POST *"), 500, "{\"message\":\"no route\"}");
+    assert_non_null(strstr(a.text, "give it a tag that no registry has"));
+}
+
 /* Ask for the same image with these credentials. */
 static void ensure_with(struct fixture *x, struct answer *a, const char *credentials)
 {
@@ -352,6 +362,7 @@ int main(void)
         TEST(a_pull_without_progress_is_given_up),
         TEST(the_progress_of_a_pull_is_reported),
         TEST(registry_ports_and_digests_are_not_mistaken_for_tags),
+        TEST(a_failed_pull_of_a_digest_says_what_to_do_about_a_loaded_copy),
         TEST(tasks_with_other_credentials_do_not_share_a_pull),
         TEST(tasks_with_the_same_credentials_share_a_pull),
     };

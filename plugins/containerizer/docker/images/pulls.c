@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "common/images/pins.h"
 #include "common/list.h"
 #include "engine/codec_answers.h"
 #include "pull_stream.h"
@@ -124,9 +125,15 @@ static void image_refused(struct image *image, const char *why)
     char text[DKR_TEXT_SIZE + 832];
     const char *origin = image->credentials_origin;
     const char *what = image->is_pulling ? "pulled" : "inspected";
+    /* The advice comes before the engine's text, because a status cuts long messages. */
+    bool is_pin = image->is_pulling && strchr(image->ref, '@') != NULL &&
+                  plug_image_has_tag(image->ref);
+    const char *advice = is_pin ? "(to run a loaded copy instead, give it a tag that no "
+                                  "registry has, on every host) "
+                                : "";
     (void)snprintf(text, /* may be cut */
-                   sizeof(text), "image '%.256s' cannot be %s: %s%s%s%s", image->ref,
-                   what, why, *origin == '\0' ? "" : " (", origin,
+                   sizeof(text), "image '%.256s' cannot be %s: %s%s%s%s%s", image->ref,
+                   what, advice, why, *origin == '\0' ? "" : " (", origin,
                    *origin == '\0' ? "" : ")");
     image->images->host->log(image->images->host, MU_WARN,
                              image->is_pulling ? "image cannot be pulled"
