@@ -342,6 +342,36 @@ static void only_releases_and_compose_get_digests(void **state)
     }
 }
 
+static void a_version_without_instances_needs_no_digest(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 4 * KINDS; i++) {
+        struct world w;
+        enum kind kind = (enum kind)(i % KINDS);
+        open_with(&w, version(kind, "1"));
+        w.resolved_state = MU_TASK_STAGING;
+        struct mu_app *a = version(kind, "2");
+        if (i / KINDS % 2 == 1) {
+            mu_strings_add(&a->jobs_before, "migrate");
+        }
+        if (i / KINDS >= 2) {
+            deploy(&w, mu_app_clone(a));
+        }
+        a->instances = 0;
+        deploy(&w, a);
+        assert_false(view_deployment(&w).found);
+        assert_all_run(&w, "", 0);
+        restart(&w);
+        assert_false(view_deployment(&w).found);
+        w.resolved_state = 0;
+        a = version(kind, "2");
+        a->instances = kind == EVERY_HOST ? 1 : 2;
+        deploy(&w, a);
+        assert_all_run(&w, "i:1@" B, kind == POD ? 4 : 2);
+        world_close(&w);
+    }
+}
+
 static void adding_release_restarts_nothing_and_warns(void **state)
 {
     struct world w;
@@ -404,6 +434,7 @@ int main(void)
         cmocka_unit_test(each_answer_of_the_agent_has_its_result),
         cmocka_unit_test(a_silent_registry_does_not_hold_a_release_for_long),
         cmocka_unit_test(only_releases_and_compose_get_digests),
+        cmocka_unit_test(a_version_without_instances_needs_no_digest),
         cmocka_unit_test(adding_release_restarts_nothing_and_warns),
         cmocka_unit_test(a_job_before_the_release_gets_the_digest),
         cmocka_unit_test(an_app_that_is_defined_anew_takes_the_digest_of_its_orphans),
