@@ -184,9 +184,8 @@ static void note_answer(struct scheduler *s,
     mu_text_set(&r->failure, NULL);
     r->next_ms = r->pause_ms = 0;
     emit_log(s, warning != NULL ? MU_WARN : MU_INFO,
-             "tag resolved: app=%s image=%s digest=%s%s%s", r->draft->id, name,
-             digest != NULL ? digest : "none", warning != NULL ? " warning=" : "",
-             warning != NULL ? warning : "");
+             "tag resolved: app=%s image=%s digest=%s warning=%s", r->draft->id, name,
+             digest != NULL ? digest : "none", warning != NULL ? warning : "none");
 }
 
 /* Without the registry, the digest that the app runs is better than the one that a host
