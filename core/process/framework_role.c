@@ -26,8 +26,10 @@ struct framework {
     struct remote_link *remote;
     char url[320];
     bool leads;
-    bool has_stepped_aside; /* because of a damaged store */
-    struct mu_timer *look;  /* see on_look_for_standby() */
+    /* See on_look_for_standby(). */
+    unsigned steps_aside;
+    uint64_t aside_ms; /* the last of them */
+    struct mu_timer *look;
 };
 
 static const struct framework *of_core(const struct mu_framework_core *c)
@@ -155,9 +157,9 @@ static void count_candidate(void *arg, const void *row)
     *(size_t *)arg += ((const struct mu_member_row *)row)->state != MU_MEMBER_AWAY;
 }
 
-/* Another master may have a sound replica of a damaged store, so it gets one chance to
+/* Another master may have a sound replica of a damaged store, so it gets a chance to
  * lead, also if it starts later. The apps need a leader, so this master stays if it is
- * elected again. */
+ * elected again and again. */
 static void on_look_for_standby(void *arg)
 {
     enum { AGAIN_MS = 1000 };
@@ -165,10 +167,11 @@ static void on_look_for_standby(void *arg)
     const struct mu_host *host = f->core.host;
     size_t candidates = 0;
     core_list_masters(&f->core, count_candidate, &candidates);
-    f->has_stepped_aside = candidates > 1;
     f->look =
         candidates > 1 ? NULL : host->timer_start(host, AGAIN_MS, on_look_for_standby, f);
-    if (f->has_stepped_aside) {
+    if (candidates > 1) {
+        f->steps_aside++;
+        f->aside_ms = host->now_ms(host);
         host->log(host, MU_WARN, "letting another master try a damaged store", "store=%s",
                   f->ops->store);
         core_abdicate(&f->core);
@@ -177,18 +180,21 @@ static void on_look_for_standby(void *arg)
 
 static void on_recovered(void *arg, int status, const char *text)
 {
+    enum { STEPS_ASIDE_MAX = 3, FORGET_MS = 600000 };
     struct framework *f = arg;
+    if (status == 0 || f->core.host->now_ms(f->core.host) - f->aside_ms > FORGET_MS) {
+        f->steps_aside = 0;
+    }
     if (registry_store_damage(f->store) != NULL) {
         f->core.host->log(f->core.host, MU_ERROR,
                           "a store cannot be read: leading without its framework",
                           "store=%s error=%s", f->ops->store, text);
         f->ops->recovered(f->plugin->instance, MU_E_CORRUPT, text);
-        if (!f->has_stepped_aside && f->look == NULL) {
+        if (f->steps_aside < STEPS_ASIDE_MAX && f->look == NULL) {
             on_look_for_standby(f);
         }
         return;
     }
-    f->has_stepped_aside = f->has_stepped_aside && status < 0;
     f->ops->recovered(f->plugin->instance, status, text);
     /* MU_E_FENCED means that the registry was written under a higher epoch. This master
      * can only get a higher epoch from a new election. If the registry cannot be reached

@@ -118,6 +118,11 @@ def a_leader_with_a_damaged_log_of_jobs_lets_another_master_lead():
         for node in others:
             node.start()
         wait(lambda: c.try_ask("GET", "/muster/jobs", master=first)[0] == 200, "a master with a sound log leads")
+        for _ in others:  # one of these failovers elects the first master again
+            wait(lambda: sum(name.startswith("json.info_") for name in c.zk.list(c.path)) == len(c.masters), "all masters stand for election")
+            leader = c.wait_leader()
+            c.try_ask("DELETE", "/v2/leader", master=leader)
+            wait(lambda: c.try_ask("GET", "/muster/jobs", master=c.wait_leader(not_=leader))[0] == 200, "jobs work after a failover")
 
 
 def a_new_master_replaces_a_dead_member_of_the_log():
