@@ -134,6 +134,13 @@ bool registry_store_is_away(int status)
     return false;
 }
 
+/* A lack of descriptors or memory says nothing about the data, and a restart ends it. */
+static bool is_damage(int status)
+{
+    return status < 0 && status != MU_E_FENCED && !registry_store_is_away(status) &&
+           status != -EMFILE && status != -ENFILE && status != -ENOMEM;
+}
+
 static struct question *
 question_create(struct registry_store *s, bool is_recover, uint64_t token)
 {
@@ -174,8 +181,7 @@ static void answer(struct question *q, int status, const char *text)
         if (q->is_recover) {
             s->writing = status == 0 ? s->generation : 0;
             s->epoch = q->epoch;
-            if (s->is_optional && status < 0 && status != MU_E_FENCED &&
-                !registry_store_is_away(status)) {
+            if (s->is_optional && is_damage(status)) {
                 s->damage = mu_xstrdup(text != NULL ? text : mu_strerror(status));
             }
             tell_warden(s, status == 0 ? REGISTRY_STORE_OPEN : REGISTRY_STORE_CLOSED);

@@ -29,6 +29,7 @@ struct world {
     size_t drops_at;    /* the owner ends its leadership at this entry; 0: never */
     size_t late;        /* entries that a recovery leaves out */
     unsigned recovered;
+    int recovery_status; /* the registry's answer to the next recoveries */
 };
 
 static struct mu_timer *
@@ -122,7 +123,7 @@ static int recover(struct mu_registry_store *s,
         on_entry(arg, key, &i, sizeof(i));
     }
     assert_int_equal(epoch, 7);
-    cb(arg, 0, NULL);
+    cb(arg, x->recovery_status, NULL);
     return 0;
 }
 
@@ -171,7 +172,7 @@ static void on_recovered(void *arg, int status, const char *text)
 {
     struct world *x = arg;
     (void)text;
-    assert_int_equal(status, 0);
+    assert_int_equal(status, x->recovery_status);
     assert_int_equal(x->got, x->stored - x->late);
     x->recovered++;
 }
@@ -296,6 +297,28 @@ static void late_keys_come_when_the_owner_asks_for_them(void **state)
     registry_store_destroy(x.store);
 }
 
+static void only_a_lasting_error_counts_as_damage(void **state)
+{
+    (void)state;
+    static const struct {
+        int status;
+        bool is_damage;
+    } rows[] = {{MU_E_CORRUPT, true}, {-EACCES, true},  {MU_E_UNAVAILABLE, false},
+                {-EMFILE, false},     {-ENFILE, false}, {-ENOMEM, false}};
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct world x;
+        begin(&x, 0);
+        registry_store_drop(x.store);
+        registry_store_set_optional(x.store);
+        x.recovery_status = rows[i].status;
+        registry_store_recover(x.store, 7);
+        run_timers(&x);
+        assert_int_equal(x.recovered, 2);
+        assert_int_equal(registry_store_damage(x.store) != NULL, rows[i].is_damage);
+        registry_store_destroy(x.store);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -304,6 +327,7 @@ int main(void)
         cmocka_unit_test(many_entries_are_delivered_over_several_loop_iterations),
         cmocka_unit_test(late_keys_come_when_the_owner_asks_for_them),
         cmocka_unit_test(losing_the_leadership_stops_the_delivery_of_entries),
+        cmocka_unit_test(only_a_lasting_error_counts_as_damage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
