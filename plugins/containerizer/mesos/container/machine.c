@@ -1,7 +1,6 @@
 #include "machine.h"
 
 #include <errno.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -59,8 +58,7 @@ static void keep_exit(struct nat_machine *m, const struct nat_status *s)
     m->exit = (struct mu_container_exit){
         .struct_size = sizeof(m->exit),
         .has_status = s->has_status,
-        /* A command that the supervisor has stopped at its limit has not succeeded. */
-        .wait_status = s->is_overdue && s->wait_status == 0 ? SIGTERM : s->wait_status,
+        .wait_status = s->wait_status,
         .oom = s->oom,
         .was_killed = s->asked || m->was_killed,
         .message = m->exit_text,

@@ -234,6 +234,11 @@ static _Noreturn void finish(struct supervisor *s)
     }
     end_all(s);
     nat_outputs_finish(&s->outputs);
+    /* A command that was stopped at its limit has not succeeded. Agents of version 0.2.0
+     * judge by the status alone. */
+    if (s->status.is_overdue && s->status.wait_status == 0) {
+        s->status.wait_status = W_EXITCODE(0, SIGTERM);
+    }
     /* The command may have ended before poll() reported the OOM. */
     s->status.oom |= nat_oom_kills(&s->spec) > 0;
     s->status.mem_limit_bytes = nat_memory_limit_bytes(&s->spec);
