@@ -23,6 +23,8 @@ static const char *const line_types[] = {
     [SVC_LINE_APPLIED] = "applied",
     [SVC_LINE_CONNECTIONS] = "connections",
     [SVC_LINE_PROBLEM] = "problem",
+    [SVC_LINE_ASK] = "ask",
+    [SVC_LINE_TOLD] = "told",
 };
 static const char *const door_kinds[] = {
     [SVC_INNER] = "inner", [SVC_PUBLIC] = "public", [SVC_ROUTE] = "route"};
@@ -466,6 +468,8 @@ void svc_encode_line(struct mu_buf *out, const struct svc_line *line)
     put_free_text(&w, "text", line->text);
     put_flag(&w, "names", line->has_names);
     put_flag(&w, "gateway", line->is_gateway);
+    put_flag(&w, "remembers", line->remembers);
+    put_flag(&w, "all", line->wants_all);
     plug_kv_optional(&w, "gateway_ip", line->gateway_ip);
     put_number(&w, "http_port", line->http_port);
     put_number(&w, "https_port", line->https_port);
@@ -479,6 +483,8 @@ static void decode_plain(const json_t *o, struct svc_line *line, const char **ba
     line->text = get_text(o, "text", is_free_text, bad);
     line->has_names = get_flag(o, "names", bad);
     line->is_gateway = get_flag(o, "gateway", bad);
+    line->remembers = get_flag(o, "remembers", bad);
+    line->wants_all = get_flag(o, "all", bad);
     line->gateway_ip = get_text(o, "gateway_ip", svc_is_ip, bad);
     line->http_port = get_port(o, "http_port", bad);
     line->https_port = get_port(o, "https_port", bad);
@@ -511,7 +517,8 @@ int svc_decode_line(const char *text,
         out->id = get_text(o, "id", svc_is_id, &bad);
         require(&bad, "id",
                 out->id != NULL || type == SVC_LINE_PING || type == SVC_LINE_BEGIN ||
-                    type == SVC_LINE_END || type == SVC_LINE_APPLIED);
+                    type == SVC_LINE_END || type == SVC_LINE_APPLIED ||
+                    type == SVC_LINE_ASK || type == SVC_LINE_TOLD);
     }
     if (type == SVC_LINE_SERVICE) {
         out->service = decode_service(o, &bad);

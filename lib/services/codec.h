@@ -51,7 +51,12 @@ enum svc_line_type {
     SVC_LINE_CONNECTIONS, /* id: a leaving instance; open (0: it is drained) */
     /* id: names the problem on this host; service_id (NULL: it concerns the host); text:
      * a sentence (NULL: the problem is over) */
-    SVC_LINE_PROBLEM
+    SVC_LINE_PROBLEM,
+
+    /* From the leader to a host that `remembers`, just before END. The host answers with
+     * entries that the snapshot lacks (svc_copy_tell()), and then with TOLD. */
+    SVC_LINE_ASK, /* wants_all */
+    SVC_LINE_TOLD
 };
 
 struct svc_line {
@@ -61,6 +66,8 @@ struct svc_line {
     /* SVC_LINE_HELLO: the host's --gateway_groups, with commas; NULL: none */
     const char *text;
     bool has_names, is_gateway;
+    bool remembers; /* SVC_LINE_HELLO: the host has a table, and answers SVC_LINE_ASK */
+    bool wants_all; /* SVC_LINE_ASK: also all instances on awaited agents */
     /* SVC_LINE_HELLO of a gateway. NULL or 0: all addresses, no such port. */
     const char *gateway_ip;
     uint16_t http_port, https_port;

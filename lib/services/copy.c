@@ -222,6 +222,32 @@ void svc_copy_apply(struct svc_copy *c, struct svc_line *line)
     }
 }
 
+void svc_copy_tell(const struct svc_copy *c, bool wants_all, struct mu_buf *out)
+{
+    enum { BYTES_OF_KIND = 4 * 1024 * 1024 };
+    size_t end = out->len + BYTES_OF_KIND;
+    mu_map_foreach (agent, &c->old_instances) {
+        /* After an ordinary failover, nearly all instances are on awaited agents. */
+        bool is_wanted = wants_all || mu_map_get(&c->awaited, agent->key) == NULL;
+        mu_map_foreach (e, (struct mu_map *)agent->value) {
+            const struct svc_instance *i = mu_map_get(&c->table.instances, e->key);
+            if (i != NULL && out->len < end &&
+                (is_wanted || (i->service != NULL &&
+                               mu_map_get(&c->old_services, i->service) != NULL))) {
+                svc_encode_instance(out, i, 0);
+            }
+        }
+    }
+    end = out->len + BYTES_OF_KIND;
+    mu_map_foreach (e, &c->old_services) {
+        const struct svc_service *s = mu_map_get(&c->table.services, e->key);
+        if (s != NULL && s->id[0] == '/' && out->len < end) {
+            svc_encode_service(out, s, 0);
+        }
+    }
+    svc_encode_line(out, &(struct svc_line){.type = SVC_LINE_TOLD});
+}
+
 void svc_copy_release(struct svc_copy *c)
 {
     forget_old(c);

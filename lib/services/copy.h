@@ -23,6 +23,9 @@ struct svc_copy {
 void svc_copy_init(struct svc_copy *c, const struct svc_table_events *events, void *arg);
 /* Takes the line's entry. Types that do not concern the table are ignored. */
 void svc_copy_apply(struct svc_copy *c, struct svc_line *line);
+/* Append the answer to SVC_LINE_ASK: instances that the snapshot has not named, then such
+ * services of apps, and SVC_LINE_TOLD. It leaves entries out to stay near 8 MiB. */
+void svc_copy_tell(const struct svc_copy *c, bool wants_all, struct mu_buf *out);
 /* Without events. */
 void svc_copy_release(struct svc_copy *c);
 

@@ -16,6 +16,7 @@ SERVER, LITERAL = "198.18.0.1", "192.0.2.7"
 STORED = pathlib.Path(__file__).resolve().parents[1] / "stored/traffic"
 WEB = {"id": "/shop/web", "cmd": "echo hello >index.html; exec busybox httpd -f -p $PORT0", "cpus": 0.1, "mem": 32,
        "portDefinitions": [{"name": "web", "port": 0, "labels": {"VIP_0": f"{LITERAL}:81"}}], "expose": [{"port": "web", "as": 7000, "public": 8000}]}
+NAMED = {**WEB, "id": "/shop/named", "portDefinitions": [{"name": "web"}], "expose": [{"port": "web", "host": "localhost"}]}
 CLIENT = {"id": "/shop/eu/client", "cmd": "cat /etc/resolv.conf; until busybox wget -qO- http://web:7000/; do sleep 0.1; done; exec sleep 600", "cpus": 0.1, "mem": 32}
 
 
@@ -113,7 +114,7 @@ def story(c):
     only_this_host_and_its_containers_get_through(local, address)
     with socket.create_server(("0.0.0.0", 80)):  # without host names, the port is free for other programs
         pass
-    c.accepted("PUT", "/v2/apps/shop/named", {**WEB, "id": "/shop/named", "portDefinitions": [{"name": "web"}], "expose": [{"port": "web", "host": "localhost"}]})
+    c.accepted("PUT", "/v2/apps/shop/named", NAMED)
     wait(lambda: fetch("localhost") == "hello", "the first host name opens the port")
 
     first = programs()
@@ -124,8 +125,13 @@ def story(c):
     local.stop()
     logged(local, "names and gateway keep running for the tasks")
     wait(lambda: look_up("web.shop.muster") == address and fetch(f"{address}:7000") == "hello", "tasks that outlive muster local keep their names")
+    shutil.rmtree(c.dir / "work/replicated_log")
     local.start()
     c.wait_ready()
+    wait(lambda: [h["up_to_date"] for h in c.get("/muster/services")["hosts"]] == [True], "the host has the table of a master that has lost its state")
+    wait(lambda: look_up("web.shop.muster") == address and fetch(f"{address}:7000") == fetch("127.0.0.1:8000") == fetch("localhost") == "hello", "lost apps keep their traffic")
+    c.accepted("PUT", "/v2/apps", [WEB, NAMED, CLIENT])
+    wait(lambda: c.get("/muster/orphans")["orphans"] == [], "the apps adopt their tasks")
     local.kill()
     wait(lambda: look_up("web.shop.muster") == address and fetch(f"{address}:7000") == "hello", "names and traffic outlive the agent")
     local.args += ["--no-services", "--no-gateway"]

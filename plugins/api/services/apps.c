@@ -6,8 +6,10 @@
 #include "common/app_of_task.h"
 #include "common/app_ports.h"
 #include "common/list.h"
+#include "common/task_key.h"
 #include "doors.h"
 #include "instances.h"
+#include "kept.h"
 #include "traefik/codec_labels.h"
 #include "vips.h"
 
@@ -22,9 +24,69 @@ static struct svl_app *make_app(struct svl_catalog *c, const char *id)
     return a;
 }
 
-static void unsettle(struct svl_catalog *c, struct svl_app *a)
+void svl_apps_unsettle(struct svl_catalog *c, struct svl_app *a)
 {
     (void)mu_map_put(&c->unsettled, a->id, a);
+}
+
+/* ---- orphans ---- */
+
+static void ignore_row(void *arg, const void *row)
+{
+    (void)arg;
+    (void)row;
+}
+
+bool svl_apps_has_record(const struct svl_catalog *c,
+                         const struct svl_app *a,
+                         const char *task_id)
+{
+    const struct mu_core *core = c->core;
+    struct plug_task_key key;
+    (void)plug_task_key(task_id, &key);
+    bool is_pod = a->def != NULL && a->def->pod != NULL;
+    return (!is_pod && core->query(core, MU_Q_APP_TASKS, key.s, ignore_row, NULL) > 0) ||
+           core->query(core, MU_Q_POD_INSTANCES, key.s, ignore_row, NULL) > 0;
+}
+
+static void shun_orphans(struct svl_catalog *c, struct svl_app *a)
+{
+    if (!a->shuns_orphans && a->orphan_count + a->away.count > 0) {
+        a->has_new_ports = true;
+        svl_apps_unsettle(c, a);
+    }
+    a->shuns_orphans = true;
+}
+
+void svl_apps_review(struct svl_catalog *c, struct svl_task *t)
+{
+    struct svl_app *a = t->app;
+    if (a == NULL) {
+        return;
+    }
+    if (!t->is_own && svl_apps_has_record(c, a, t->task_id)) {
+        t->is_own = true;
+        a->orphan_count--;
+        a->own_count++;
+    }
+    if (t->is_own && t->fitness == MU_FIT) {
+        shun_orphans(c, a);
+    }
+    if (a->kept != NULL) {
+        svl_apps_unsettle(c, a); /* its claims depend on its tasks */
+    }
+}
+
+static void find_adopted(struct svl_catalog *c, struct svl_app *a)
+{
+    size_t own_count = a->own_count;
+    for (struct svl_task *t = a->tasks; t != NULL && a->orphan_count > 0; t = t->next) {
+        svl_apps_review(c, t);
+    }
+    if (a->own_count != own_count) {
+        a->has_new_ports = true;
+        svl_apps_unsettle(c, a);
+    }
 }
 
 /* ---- definitions ---- */
@@ -65,7 +127,11 @@ static void define_app(struct svl_catalog *c, const struct mu_app *def, bool is_
     a->def = mu_app_ref(def);
     a->is_deleted = is_deleted;
     mu_app_unref(old);
-    unsettle(c, a);
+    svc_service_destroy(mu_steal(&a->kept));
+    if (is_deleted) {
+        shun_orphans(c, a);
+    }
+    svl_apps_unsettle(c, a);
 }
 
 static void on_definition(void *arg, const void *row)
@@ -89,6 +155,9 @@ int svl_apps_read(struct svl_catalog *c, const char *id)
     int rows = core->query(core, MU_Q_APPS, id, on_definition, c);
     rows = rows != 0 ? rows : core->query(core, MU_Q_PODS, id, on_definition, c);
     struct svl_app *a = mu_map_get(&c->apps, id);
+    if (a != NULL) {
+        find_adopted(c, a);
+    }
     if (rows != 0 || a == NULL) {
         return rows;
     }
@@ -102,6 +171,16 @@ int svl_apps_read(struct svl_catalog *c, const char *id)
                      : core->query(core, MU_Q_POD_INSTANCES, id, on_task_of_deleted, c);
 }
 
+struct svl_app *svl_apps_meet(struct svl_catalog *c, const char *id)
+{
+    struct svl_app *a = mu_map_get(&c->apps, id);
+    if (a == NULL) {
+        a = make_app(c, id);
+        (void)svl_apps_read(c, id); /* if it fails, all apps are read later */
+    }
+    return a;
+}
+
 /* ---- tasks ---- */
 
 void svl_apps_join(struct svl_catalog *c, struct svl_task *t)
@@ -111,14 +190,12 @@ void svl_apps_join(struct svl_catalog *c, struct svl_task *t)
         !plug_app_of_task(t->task_id, &id)) {
         return;
     }
-    bool is_new = mu_map_get(&c->apps, id.s) == NULL;
-    t->app = make_app(c, id.s);
+    t->app = svl_apps_meet(c, id.s);
+    t->app->orphan_count++;
     t->prev = NULL;
     t->joined = ++c->joins;
     PLUG_DLIST_ADD(&t->app->tasks, t);
-    if (is_new) {
-        (void)svl_apps_read(c, id.s); /* if it fails, all apps are read later */
-    }
+    svl_apps_review(c, t);
 }
 
 void svl_apps_leave(struct svl_catalog *c, struct svl_task *t)
@@ -127,8 +204,10 @@ void svl_apps_leave(struct svl_catalog *c, struct svl_task *t)
     if (a != NULL) {
         PLUG_DLIST_REMOVE(&a->tasks, t);
         t->app = NULL;
-        if (a->is_deleted && a->tasks == NULL) {
-            unsettle(c, a);
+        a->own_count -= t->is_own;
+        a->orphan_count -= !t->is_own;
+        if (a->is_deleted && a->own_count == 0) {
+            svl_apps_unsettle(c, a);
         }
     }
 }
@@ -171,15 +250,23 @@ read_app_vips(struct svl_catalog *c, struct svl_app *a, const struct svc_service
     svl_vips_drop(c, &old);
 }
 
-static void destroy_app(struct svl_catalog *c, struct svl_app *a)
+static void end_service(struct svl_catalog *c, struct svl_app *a)
 {
     svl_claims_enter(c, a, NULL);
     svl_vips_drop(c, &a->vips);
     svc_table_remove_service(&c->table, a->id);
-    mu_map_release(&a->bids);
-    traefik_part_destroy(a->traefik);
+    traefik_part_destroy(mu_steal(&a->traefik));
     mu_strings_release(&a->problems);
     mu_app_unref(a->def);
+    a->def = NULL;
+    svc_service_destroy(mu_steal(&a->kept));
+}
+
+static void destroy_app(struct svl_catalog *c, struct svl_app *a)
+{
+    end_service(c, a);
+    mu_map_release(&a->bids);
+    mu_map_release(&a->away);
     free(mu_map_remove(&c->apps, a->id));
 }
 
@@ -204,16 +291,32 @@ spare_masters(const struct svl_catalog *c, struct svl_app *a, struct svc_service
     }
 }
 
+/* The caller owns the result. NULL: the app has no service. */
+static struct svc_service *wanted_service(const struct svl_app *a,
+                                          struct mu_strings *problems)
+{
+    return a->def != NULL    ? svl_service_of(a->def, problems)
+           : a->kept != NULL ? svc_service_clone(a->kept)
+                             : NULL;
+}
+
 static void publish_app(struct svl_catalog *c, struct svl_app *a)
 {
     mu_strings_release(&a->problems);
-    struct svc_service *s = svl_service_of(a->def, &a->problems);
-    svl_claims_apply(a, s);
-    spare_masters(c, a, s);
-    read_app_vips(c, a, s);
-    traefik_part_destroy(a->traefik);
-    a->traefik = traefik_part_create(a->def, &a->problems);
-    svc_table_put_service(&c->table, s);
+    struct svc_service *s = wanted_service(a, &a->problems);
+    if (s != NULL) {
+        svl_claims_apply(a, s);
+        spare_masters(c, a, s);
+        if (a->def != NULL) {
+            read_app_vips(c, a, s);
+            traefik_part_destroy(a->traefik);
+            a->traefik = traefik_part_create(a->def, &a->problems);
+        }
+        svc_table_put_service(&c->table, s);
+    }
+    if (a->shuns_orphans && a->has_new_ports) {
+        svl_kept_shun(c, a);
+    }
     for (struct svl_task *t = a->tasks; t != NULL && a->has_new_ports; t = t->next) {
         svl_instance_publish(c, t);
     }
@@ -226,9 +329,11 @@ void svl_apps_settle(struct svl_catalog *c)
      * that this loop adds to the map is visited too. */
     for (struct mu_map_entry *e = c->unsettled.first, *next; e != NULL; e = next) {
         struct svl_app *a = e->value;
-        bool is_over = a->is_deleted && a->tasks == NULL;
-        struct svc_service *s =
-            a->def != NULL && !is_over ? svl_service_of(a->def, NULL) : NULL;
+        bool is_over = a->is_deleted && a->tasks == NULL && a->away.count == 0;
+        if (is_over || (a->is_deleted && a->def != NULL && a->own_count == 0)) {
+            end_service(c, a);
+        }
+        struct svc_service *s = wanted_service(a, NULL);
         svl_claims_enter(c, a, s);
         svc_service_destroy(s);
         next = e->next;
@@ -238,10 +343,7 @@ void svl_apps_settle(struct svl_catalog *c)
         }
     }
     mu_map_foreach (e, &c->unsettled) {
-        struct svl_app *a = e->value;
-        if (a->def != NULL) {
-            publish_app(c, a);
-        }
+        publish_app(c, e->value);
     }
     mu_map_release(&c->unsettled);
 }

@@ -3,8 +3,10 @@
 
 #include "apps.h"
 #include "common/alloc.h"
+#include "common/leadership.h"
 #include "counts.h"
 #include "instances.h"
+#include "kept.h"
 #include "nodes.h"
 #include "services/codec.h"
 
@@ -40,7 +42,6 @@ create_task(struct svl_catalog *c, const char *id, const struct mu_task_info *in
     t->name = plug_strdup(info->name);
     svl_discovery_read(info, &t->discovery);
     read_host_ports(t, &info->resources);
-    svl_apps_join(c, t);
     return t;
 }
 
@@ -79,7 +80,10 @@ svl_catalog_task(struct svl_catalog *c, const char *id, const struct mu_task_eve
                   (t == NULL && fitness == MU_DOOMED);
     t = t != NULL ? t : create_task(c, id, ev->info);
     t->was_fit = t->was_fit || is_fit;
+    t->was_unfit = t->was_unfit || fitness == MU_UNFIT;
     t->fitness = fitness;
+    svl_apps_review(c, t);
+    svl_apps_join(c, t);
     if (svl_is_usable_ip(ev->ip)) {
         mu_text_set(&t->ip, ev->ip);
     }
@@ -157,6 +161,14 @@ bool svl_catalog_event(struct svl_catalog *c, const struct mu_event *ev)
             note_unread(c, ev->deployment->affected[i]);
         }
         return true;
+    case MU_EV_INSTANCE_CHANGED: {
+        /* The app may have adopted an orphan. */
+        const struct svl_app *a = mu_map_get(&c->apps, ev->task->app_id);
+        if (a != NULL && a->orphan_count > 0) {
+            note_unread(c, a->id);
+        }
+        return a != NULL && a->orphan_count > 0;
+    }
     case MU_EV_DEPLOYMENT_FAILED:
         c->must_read_all = true;
         return true;
@@ -172,7 +184,13 @@ static void on_scheduler_row(void *arg, const void *data)
 {
     struct svl_catalog *c = arg;
     const struct mu_scheduler_row *row = data;
-    if (row->recovered) {
+    /* The master recognizes the scheduler's former frameworks when it subscribes. Until
+     * then their tasks have no app, and the hosts would stop serving them. */
+    enum { SUBSCRIPTION_MS = 5000 };
+    struct plug_leadership own;
+    plug_leadership_note(&own, c->core);
+    int64_t age_ms = c->host->wall_ms(c->host) - own.elected_ms;
+    if (row->recovered && (row->connected || age_ms < 0 || age_ms >= SUBSCRIPTION_MS)) {
         mu_text_set(&c->scheduler_id, row->framework_id);
         mu_text_set(&c->scheduler_name, row->name);
         c->must_read_scheduler = false;
@@ -207,6 +225,9 @@ bool svl_catalog_settle(struct svl_catalog *c)
         }
         if (c->scheduler_id != NULL) {
             svl_catalog_framework(c, c->scheduler_id);
+        }
+        mu_map_foreach_safe (e, &c->frameworks) {
+            svl_catalog_framework(c, e->key);
         }
     }
     if (c->must_read_all && note_all_unread(c) >= 0) {
@@ -289,6 +310,7 @@ bool svl_catalog_release_some(struct svl_catalog *c)
     if (c->agent_reader != NULL) {
         c->core->read_end(c->agent_reader);
     }
+    svl_kept_release(c);
     svl_apps_release(c);
     mu_map_foreach_safe (e, &c->agents) {
         ((struct svl_agent *)e->value)->is_listed = false;

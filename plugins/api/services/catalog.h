@@ -3,7 +3,8 @@
  *
  * The owner passes on the core's events, and learns the results from the events of
  * `table`. The catalog reads the core's views, and changes nothing outside itself. Its
- * parts are apps.h, claims.h, vips.h, instances.h and nodes.h. Loop thread only. */
+ * parts are apps.h, kept.h, claims.h, vips.h, instances.h and nodes.h. Loop thread only.
+ */
 #ifndef SVL_CATALOG_H
 #define SVL_CATALOG_H
 

@@ -18,7 +18,7 @@ struct svl_bid {
     bool is_stale;
 };
 
-enum { RANK_LABEL = 1, RANK_DELETED = 2 };
+enum { RANK_LABEL = 1, RANK_DELETED = 2, RANK_KEPT = 4 };
 
 typedef void (*claim_cb)(void *arg, const char *text, bool is_label);
 
@@ -76,6 +76,15 @@ static void on_older_version(void *arg, const void *row)
     }
 }
 
+static int64_t kept_since(const struct svl_app *a)
+{
+    const struct svl_task *t = a->tasks;
+    while (t != NULL && t->fitness != MU_FIT && t->fitness != MU_FITNESS_UNKNOWN) {
+        t = t->next;
+    }
+    return t != NULL ? INT64_MIN : a->kept_ms;
+}
+
 static int64_t bid_since(const struct svl_catalog *c, struct svl_bid *b)
 {
     if (b->since_ms == 0) {
@@ -94,8 +103,9 @@ static int64_t bid_since(const struct svl_catalog *c, struct svl_bid *b)
 
 static bool beats(const struct svl_catalog *c, struct svl_bid *a, struct svl_bid *b)
 {
-    if (a->rank != b->rank) {
-        return a->rank < b->rank;
+    uint32_t mask = ((a->rank | b->rank) & RANK_KEPT) != 0 ? RANK_DELETED : UINT32_MAX;
+    if ((a->rank & mask) != (b->rank & mask)) {
+        return (a->rank & mask) < (b->rank & mask);
     }
     if (bid_since(c, a) != bid_since(c, b)) {
         return a->since_ms < b->since_ms;
@@ -128,10 +138,14 @@ struct bidder {
 static void place_bid(void *arg, const char *text, bool is_label)
 {
     const struct bidder *by = arg;
+    bool is_kept = by->app->kept != NULL;
     uint32_t rank =
-        (is_label ? RANK_LABEL : 0) + (by->app->is_deleted ? RANK_DELETED : 0);
+        is_kept ? RANK_KEPT
+                : (is_label ? RANK_LABEL : 0) + (by->app->is_deleted ? RANK_DELETED : 0);
+    int64_t since_ms = is_kept ? kept_since(by->app) : 0;
     struct svl_bid *b = mu_map_get(&by->app->bids, text);
-    bool is_changed = b == NULL || b->rank != rank;
+    bool is_changed =
+        b == NULL || b->rank != rank || (is_kept && b->since_ms != since_ms);
     if (b == NULL) {
         struct svl_claim *claim = mu_map_get(&by->c->claims, text);
         if (claim == NULL) {
@@ -146,7 +160,7 @@ static void place_bid(void *arg, const char *text, bool is_label)
     b->rank = rank;
     b->is_stale = false;
     if (is_changed) {
-        b->since_ms = 0;
+        b->since_ms = since_ms;
         decide_claim(by->c, b->claim, by->app);
     }
 }
@@ -193,6 +207,10 @@ static bool is_lost(struct svl_app *a, char *text, const char *advice)
     const struct svl_bid *b = mu_map_get(&a->bids, text);
     const struct svl_bid *winner = b->claim->winner;
     if (winner != b) {
+        advice =
+            winner->app->kept != NULL
+                ? "That app is not defined, but its tasks run: see 'muster orphan list'."
+                : advice;
         svl_problem(&a->problems, "%s does not get %s, because %s has it. %s", a->id,
                     text, winner->app->id, advice);
     }

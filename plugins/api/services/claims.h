@@ -3,7 +3,11 @@
  * The scheduler refuses such entries of `expose`. But names and labels were never
  * checked, and a deleted app keeps its service while it drains. An app that exists wins
  * over a deleted one. Then `expose` wins over a label, and then the older claim wins. The
- * age comes from the app's stored versions, so that the next leader decides alike. */
+ * age comes from the app's stored versions, so that the next leader decides alike.
+ *
+ * For a kept service (kept.h), only the age counts. Its claims are the oldest while one
+ * of its tasks works. Otherwise they date from when the leader learned of them, because
+ * the host that told of them may have missed the deletion of the app. */
 #ifndef SVL_CLAIMS_H
 #define SVL_CLAIMS_H
 

@@ -15,6 +15,10 @@ enum {
     HELLO_MS = 5000,
     HEARD_LINE_MAX = 16 * 1024,
     PEER_PROBLEMS_MAX = 256,
+    /* The hosts have much the same instances on awaited agents, and there may be very
+     * many. So only a few hosts are asked for them, and only if few agents are left. */
+    FULL_ASKS_MAX = 3,
+    FULL_ASK_AGENTS_MAX = 16,
 };
 
 /* The stored line of an entry. A removed one stays, without text, while a snapshot has
@@ -40,6 +44,8 @@ struct feed_link {
     struct stored *cursor; /* the last line that the snapshot has passed */
     uint64_t end_number;   /* of its snapshot */
     uint64_t heard_ms, written_ms, had_room_ms;
+    bool must_ask, is_asked; /* SVC_LINE_ASK is still to be sent, or to be answered */
+    uint64_t asked_ms;
 };
 
 struct link_queue {
@@ -65,6 +71,7 @@ struct svl_feed {
 
     struct feed_link *links; /* the newest first */
     size_t link_count, snapshot_count, reader_count;
+    size_t awaited_count, full_asks;
     struct mu_map peers;
     struct link_queue waiting, ready; /* for a snapshot, and for a write */
 };
@@ -206,6 +213,7 @@ const struct svc_table_events svl_feed_table_events = {
 
 void svl_feed_await(struct svl_feed *f, const char *agent_id, bool is_awaited)
 {
+    f->awaited_count = is_awaited ? f->awaited_count + 1 : f->awaited_count - 1;
     if (!is_awaited) {
         record_gone(f, 'a', SVC_LINE_SETTLED, agent_id);
         return;
@@ -379,6 +387,19 @@ static size_t send_changes(struct feed_link *l)
     return len;
 }
 
+static void ask_host(struct feed_link *l)
+{
+    struct svl_feed *f = l->feed;
+    bool wants_all = f->awaited_count > 0 && f->awaited_count <= FULL_ASK_AGENTS_MAX &&
+                     f->full_asks < FULL_ASKS_MAX;
+    f->full_asks += wants_all;
+    svc_encode_line(&f->piece,
+                    &(struct svc_line){.type = SVC_LINE_ASK, .wants_all = wants_all});
+    l->must_ask = false;
+    l->is_asked = true;
+    l->asked_ms = feed_now(f);
+}
+
 static size_t send_piece(struct feed_link *l)
 {
     struct svl_feed *f = l->feed;
@@ -395,7 +416,9 @@ static size_t send_piece(struct feed_link *l)
             (void)mu_buf_append(&f->piece, at->text, at->len);
         }
     }
-    if (at->next == NULL) {
+    if (at->next == NULL && l->must_ask) {
+        ask_host(l);
+    } else if (at->next == NULL) {
         /* A number of its own tells the answer to it from those to earlier changes. */
         l->end_number = ++f->number;
         svc_encode_line(
@@ -409,6 +432,11 @@ static size_t send_piece(struct feed_link *l)
     return f->piece.len;
 }
 
+static bool needs_piece(const struct feed_link *l)
+{
+    return l->state == LINK_SNAPSHOT && !l->is_asked;
+}
+
 static size_t serve_link(struct feed_link *l)
 {
     struct svl_feed *f = l->feed;
@@ -417,15 +445,14 @@ static size_t serve_link(struct feed_link *l)
     if (has_begun && l->sent < log_end(f) && has_room(l)) {
         bytes += send_changes(l);
     }
-    if (l->state == LINK_SNAPSHOT && (!has_begun || l->sent == log_end(f)) &&
-        has_room(l)) {
+    if (needs_piece(l) && (!has_begun || l->sent == log_end(f)) && has_room(l)) {
         bytes += send_piece(l);
     }
     if (needs_ping(l)) {
         send_ping(l);
     }
     /* Without room, the stream's event brings the link back. */
-    if ((l->state == LINK_SNAPSHOT || l->sent < log_end(f)) && has_room(l)) {
+    if ((needs_piece(l) || l->sent < log_end(f)) && has_room(l)) {
         enqueue(&f->ready, l);
     }
     return bytes;
@@ -473,6 +500,8 @@ static void tick_link(struct feed_link *l, uint64_t now)
         cut_link(l, "it is silent");
     } else if (now - l->had_room_ms >= SVC_SILENCE_MS) {
         cut_link(l, "it does not read");
+    } else if (l->is_asked && now - l->asked_ms >= SVC_SILENCE_MS) {
+        cut_link(l, "it does not tell what its table has");
     } else if (needs_ping(l) && is_reader(l)) {
         /* After a change, the pings of all hosts are due in the same tick. */
         enqueue(&f->ready, l);
@@ -515,6 +544,7 @@ static void take_hello(struct feed_link *l, const struct svc_line *line)
     p->https_port = line->https_port;
     p->behind_since_ms = feed_now(f);
     (void)mu_map_add(&f->peers, p->agent_id, l);
+    l->must_ask = line->remembers;
     l->state = LINK_WAITING;
     enqueue(&f->waiting, l);
     f->events->joined(f->arg, p);
@@ -542,6 +572,20 @@ static void take_problem(struct svl_peer *peer, const struct svc_line *line)
     }
 }
 
+static void take_answer(struct feed_link *l, const struct svc_line *line)
+{
+    struct svl_feed *f = l->feed;
+    if (line->type == SVC_LINE_INSTANCE) {
+        f->events->told_instance(f->arg, line->instance);
+    } else if (line->type == SVC_LINE_SERVICE) {
+        f->events->told_service(f->arg, line->service);
+    } else if (line->type == SVC_LINE_TOLD) {
+        l->is_asked = false;
+        enqueue(&f->ready, l);
+        f->events->has_work(f->arg);
+    }
+}
+
 /* Returns NULL, or why the link must be cut. */
 static const char *take_line(struct feed_link *l, const struct svc_line *line)
 {
@@ -559,15 +603,22 @@ static const char *take_line(struct feed_link *l, const struct svc_line *line)
         l->feed->events->connections(l->feed->arg, &l->peer, line->id, line->open);
     } else if (line->type == SVC_LINE_PROBLEM) {
         take_problem(&l->peer, line);
+    } else if (l->is_asked) {
+        take_answer(l, line);
     }
     return NULL;
+}
+
+static size_t longest_line(const struct feed_link *l)
+{
+    return l->is_asked ? SVC_LINE_MAX : HEARD_LINE_MAX;
 }
 
 static bool on_heard_line(void *arg, const char *text, size_t len)
 {
     struct feed_link *l = arg;
     const char *why = "its line is too long";
-    if (text != NULL && len <= HEARD_LINE_MAX) {
+    if (text != NULL && len <= longest_line(l)) {
         struct svc_line line;
         struct mu_error err;
         /* A bad line is skipped. If it was the hello, the link ends in silence. */
@@ -586,7 +637,7 @@ static void on_link_data(void *arg, const char *data, size_t len)
 {
     struct feed_link *l = arg;
     if (svc_split(&l->splitter, data, len, on_heard_line, l) &&
-        l->splitter.rest.len > HEARD_LINE_MAX) {
+        l->splitter.rest.len > longest_line(l)) {
         cut_link(l, "its line is too long");
     }
 }

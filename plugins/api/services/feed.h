@@ -3,7 +3,8 @@
  * Each entry is encoded once. Its line is stored for snapshots, and appended to one log
  * of changes, in which every host has its own position. Changes and the pieces of a
  * snapshot alternate on a link, so each line is newer than the lines before it. A host
- * that falls further behind than a snapshot is long is cut, and dials again.
+ * that falls further behind than a snapshot is long is cut, and dials again. The end of a
+ * snapshot makes a host drop entries, so the feed first asks the host for them (kept.h).
  *
  * The feed has no timers. Its owner calls svl_feed_send() and svl_feed_tick(). Loop
  * thread only. */
@@ -41,6 +42,10 @@ struct svl_feed_events {
                         const struct svl_peer *p,
                         const char *instance,
                         uint64_t open);
+    /* A host has entries that its snapshot lacks. These callbacks may also call
+     * svl_feed_await(). The host gets their changes before its snapshot ends. */
+    void (*told_instance)(void *arg, const struct svc_instance *i);
+    void (*told_service)(void *arg, const struct svc_service *s);
 };
 
 struct svl_feed;

@@ -153,12 +153,32 @@ static void add_endpoint(struct svc_instance *i,
                               .port = p->host_port != 0 ? p->host_port : p->number};
 }
 
+/* Return the id that svl_port_id() gave the port when the task's app was defined. */
+static const char *former_port_id(const struct svl_task *t,
+                                  const struct svl_task_port *p,
+                                  struct svl_port_id *room)
+{
+    if (p->name != NULL && svc_is_id(p->name) && strlen(p->name) < sizeof(room->s)) {
+        return p->name;
+    }
+    (void)snprintf(room->s, sizeof(room->s), "%u", p->index);
+    if (task_has_port(t, room->s)) {
+        (void)snprintf(room->s, sizeof(room->s), "%u_", p->index);
+    }
+    return room->s;
+}
+
 static void add_endpoints(struct svc_instance *i, const struct svl_task *t)
 {
     const struct mu_app *def = t->app != NULL ? t->app->def : NULL;
     struct svl_port_id id;
-    for (size_t k = 0; def != NULL && k < t->discovery.port_count; k++) {
+    for (size_t k = 0; t->app != NULL && k < t->discovery.port_count; k++) {
         const struct svl_task_port *p = &t->discovery.ports[k];
+        /* A host gets these endpoints before it tells of their service (kept.h). */
+        if (def == NULL && p->index < SVL_PORTS_MAX) {
+            add_endpoint(i, t, p, t->app->id, former_port_id(t, p, &id));
+            continue;
+        }
         int index = p->index < SVL_PORTS_MAX ? current_index(t, p) : -1;
         if (index >= 0 && svl_port_id(def, (size_t)index, &id)) {
             add_endpoint(i, t, p, def->id, id.s);
@@ -203,11 +223,17 @@ static void add_listing(struct svc_instance *i, const struct svl_task *t)
 
 static uint32_t state_of_task(const struct svl_task *t)
 {
+    bool is_orphan = t->app != NULL && !t->is_own;
+    if (is_orphan && t->app->shuns_orphans && t->fitness != MU_DOOMED) {
+        return SVC_DOWN;
+    }
     switch ((enum mu_fitness)t->fitness) {
     case MU_FITNESS_UNKNOWN:
         return SVC_UNKNOWN;
     case MU_FIT:
-        return SVC_UP;
+        /* The app's own tasks may be on awaited agents. The hosts know whether an earlier
+         * leader has taken the orphan out for them. */
+        return is_orphan && t->app->def != NULL && !t->was_unfit ? SVC_UNKNOWN : SVC_UP;
     case MU_DOOMED:
         return t->is_leaving ? SVC_LEAVING : SVC_DOWN;
     case MU_UNFIT:
@@ -247,7 +273,7 @@ static void put_entry(struct svl_catalog *c, struct svl_task *t)
     i->id = plug_strdup(t->id);
     i->agent_id = plug_strdup(t->agent->id);
     i->agent_ip = plug_strdup(t->agent->ip);
-    i->service = t->app != NULL && t->app->def != NULL ? plug_strdup(t->app->id) : NULL;
+    i->service = t->app != NULL ? plug_strdup(t->app->id) : NULL;
     add_endpoints(i, t);
     add_listing(i, t);
     /* Before the apps are loaded, any port may turn out to be an endpoint. */

@@ -6,6 +6,7 @@
 #include "common/alloc.h"
 #include "common/leadership.h"
 #include "instances.h"
+#include "kept.h"
 #include "nodes.h"
 #include "withdrawal.h"
 
@@ -13,6 +14,7 @@ enum {
     TICK_MS = 1000,
     LOAD_POLL_MS = 20, /* no event says that the apps are loaded */
     STRANGERS_MS = 60 * 1000,
+    TOLD_MS = 10 * 60 * 1000, /* the default of --agent_reregister_timeout */
     TURN_TASKS = 500,
     IDLE_MS = 60 * 1000,
     /* While no other instance is up, the wait for connections is downtime. */
@@ -90,6 +92,9 @@ static void set_awaited(struct svl_leader *l, const char *id, bool is_awaited)
 {
     if (is_awaited ? mu_map_put(&l->awaited, id, l) == NULL
                    : mu_map_remove(&l->awaited, id) != NULL) {
+        if (!is_awaited) {
+            svl_kept_settle_agent(&l->catalog, id);
+        }
         svl_feed_await(l->feed, id, is_awaited);
         if (l->awaited.count == 0) {
             repeat_vips(l);
@@ -109,12 +114,12 @@ static void await_stranger(void *arg, const void *data)
     }
 }
 
-static bool is_newly_elected(const struct svl_leader *l)
+static bool leads_less_than(const struct svl_leader *l, int64_t ms)
 {
     struct plug_leadership own;
     plug_leadership_note(&own, l->core);
     int64_t age_ms = l->host->wall_ms(l->host) - own.elected_ms;
-    return age_ms >= 0 && age_ms < STRANGERS_MS;
+    return age_ms >= 0 && age_ms < ms;
 }
 
 /* With --registry=in_memory, a new leader knows no agents. But the app scheduler knows
@@ -124,7 +129,7 @@ static bool await_strangers(struct svl_leader *l, size_t tasks_max)
 {
     static const uint32_t views[] = {MU_Q_APP_TASKS, MU_Q_POD_INSTANCES};
     while (l->views_read < PLUG_COUNT_OF(views) &&
-           (l->reader != NULL || is_newly_elected(l))) {
+           (l->reader != NULL || leads_less_than(l, STRANGERS_MS))) {
         if (l->reader == NULL) {
             l->reader = l->core->read_begin(l->core, views[l->views_read], NULL);
         }
@@ -140,14 +145,39 @@ static bool await_strangers(struct svl_leader *l, size_t tasks_max)
     return true;
 }
 
-static void give_up_strangers(struct svl_leader *l)
+static void give_up_agents(struct svl_leader *l, struct mu_map *ids, int64_t after_ms)
 {
-    if (l->strangers.count > 0 && !is_newly_elected(l)) {
-        mu_map_foreach (e, &l->strangers) {
+    if (ids->count > 0 && !leads_less_than(l, after_ms)) {
+        mu_map_foreach (e, ids) {
             set_awaited(l, e->key, false);
         }
-        mu_map_release(&l->strangers);
+        mu_map_release(ids);
     }
+}
+
+/* A registry that was lost or restored lacks agents, but the hosts know of them. */
+static void on_told_instance(void *arg, const struct svc_instance *i)
+{
+    struct svl_leader *l = arg;
+    if (i->agent_id == NULL || mu_map_get(&l->catalog.tasks, i->id) != NULL) {
+        return;
+    }
+    bool is_awaited = mu_map_get(&l->awaited, i->agent_id) != NULL;
+    if (!is_awaited && (mu_map_get(&l->catalog.agents, i->agent_id) != NULL ||
+                        !leads_less_than(l, TOLD_MS))) {
+        return;
+    }
+    bool is_lost =
+        i->service != NULL ? svl_kept_instance(&l->catalog, i) : i->state == SVC_UP;
+    if (is_lost && !is_awaited) {
+        (void)mu_map_put(&l->told, i->agent_id, l);
+        set_awaited(l, i->agent_id, true);
+    }
+}
+
+static void on_told_service(void *arg, const struct svc_service *s)
+{
+    svl_kept_service(&((struct svl_leader *)arg)->catalog, s);
 }
 
 static void on_agent_changed(void *arg, const struct svl_agent *a)
@@ -155,8 +185,9 @@ static void on_agent_changed(void *arg, const struct svl_agent *a)
     struct svl_leader *l = arg;
     if (a->is_listed) {
         (void)mu_map_remove(&l->strangers, a->id);
+        (void)mu_map_remove(&l->told, a->id);
     }
-    if (mu_map_get(&l->strangers, a->id) == NULL) {
+    if (mu_map_get(&l->strangers, a->id) == NULL && mu_map_get(&l->told, a->id) == NULL) {
         set_awaited(l, a->id, a->is_awaited);
     }
     if (a->routes_traffic) {
@@ -445,6 +476,7 @@ static void fall_asleep(struct svl_leader *l)
     mu_map_release(&l->expected);
     mu_map_release(&l->awaited);
     mu_map_release(&l->strangers);
+    mu_map_release(&l->told);
     mu_map_release(&l->doomed);
     mu_map_release(&l->held);
     cancel_timer(l, &l->step);
@@ -476,7 +508,8 @@ static void on_tick(void *arg)
     struct svl_leader *l = arg;
     l->tick = l->host->timer_start(l->host, TICK_MS, on_tick, l);
     svl_masters_read(&l->catalog);
-    give_up_strangers(l);
+    give_up_agents(l, &l->strangers, STRANGERS_MS);
+    give_up_agents(l, &l->told, TOLD_MS);
     svl_feed_tick(l->feed, links_max(l));
     set_gauges(l);
     if (svl_feed_link_count(l->feed) + l->expected.count > 0) {
@@ -494,8 +527,9 @@ static void wake_up(struct svl_leader *l)
                                                        .joined = on_peer_joined,
                                                        .left = on_peer_left,
                                                        .applied = on_peer_applied,
-                                                       .connections =
-                                                           on_peer_connections};
+                                                       .connections = on_peer_connections,
+                                                       .told_instance = on_told_instance,
+                                                       .told_service = on_told_service};
     static const struct svcw_outputs outputs = {on_let_go, on_waits_for};
     static const char *const counters[] = {
         "services/withdrawals/drained",     "services/withdrawals/timed_out",

@@ -38,6 +38,7 @@ struct svl_leader {
     struct mu_map expected; /* the ids of agents that should have a feed, and have none */
     struct mu_map awaited; /* the ids of agents that have not returned after a failover */
     struct mu_map strangers; /* those of them that only the app scheduler knows */
+    struct mu_map told;      /* those of them that only hosts know (kept.h) */
     struct mu_map doomed;    /* id -> struct svl_task, held since the last step */
     struct mu_map held;      /* id -> struct svl_task whose kill waits */
     bool is_watching;        /* the app scheduler */

@@ -6,6 +6,7 @@ services_api_sources = files(
     'doors.c',
     'feed.c',
     'instances.c',
+    'kept.c',
     'leader.c',
     'nodes.c',
     'plugin.c',

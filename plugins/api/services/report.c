@@ -3,6 +3,7 @@
 
 #include "claims.h"
 #include "common/alloc.h"
+#include "common/app_of_task.h"
 #include "common/json_members.h"
 #include "common/leadership.h"
 #include "common/list.h"
@@ -354,6 +355,13 @@ static const char *why_idle(struct listing *l, const struct svl_task *t, size_t 
     if (t->fitness == MU_DOOMED) {
         return "It is being stopped.";
     }
+    bool is_orphan = t->app != NULL && !t->is_own;
+    if (is_orphan && t->app->shuns_orphans) {
+        return "It is an orphan, and its app has had instances of its own.";
+    }
+    if (is_orphan && t->app->def != NULL && t->fitness == MU_FIT && !t->was_unfit) {
+        return "It is an orphan, so the hosts treat it as before.";
+    }
     if (t->fitness == MU_FITNESS_UNKNOWN) {
         return "The leader has no results of its checks yet, so the hosts treat it as "
                "before.";
@@ -413,7 +421,7 @@ static void write_instance(struct listing *l, const struct svl_task *t)
 
 static bool sees_app(const struct report *r, const struct svl_app *a)
 {
-    return a != NULL && a->def != NULL &&
+    return a != NULL && (a->def != NULL || a->kept != NULL) &&
            (r->viewer.sees_apps || plug_may(&r->viewer, MU_ACTION_VIEW_APPS, a->id));
 }
 
@@ -497,7 +505,8 @@ static void write_tasks(struct listing *l, const struct svl_task *t)
 {
     for (size_t i = 0; t != NULL && i < INSTANCES_AT_ONCE; i++, t = t->next) {
         /* A pod's container without ports is no instance that could get traffic. */
-        if (t->app->def->pod == NULL || !l->has_ports || t->discovery.port_count > 0) {
+        bool is_of_pod = plug_container_of_task(t->task_id) != NULL;
+        if (!is_of_pod || !l->has_ports || t->discovery.port_count > 0) {
             write_instance(l, t);
         }
     }
@@ -531,7 +540,7 @@ static const struct svl_task *next_task(const struct listing *l)
 {
     const struct svl_catalog *c = &l->r->leader->catalog;
     const struct svl_app *a = mu_map_get(&c->apps, l->service);
-    if (a == NULL || a->def == NULL) {
+    if (a == NULL) {
         return NULL;
     }
     const struct svl_task *t = mu_map_get(&c->tasks, l->next_id);
@@ -562,7 +571,11 @@ static void write_service(struct report *r,
         mu_jw_object_end(w);
         return;
     }
-    mu_jw_kv_string(w, "kind", a == NULL ? "vip" : a->def->pod != NULL ? "pod" : "app");
+    mu_jw_kv_string(w, "kind",
+                    a == NULL             ? "vip"
+                    : a->def == NULL      ? "orphans"
+                    : a->def->pod != NULL ? "pod"
+                                          : "app");
     mu_auto_free char *name = typed_name(r, s);
     plug_kv_optional(w, "name", name);
     write_addresses(r, s, name);

@@ -4,6 +4,7 @@
 #define SVL_STRUCTS_H
 
 #include <muster/kind/api.h>
+#include <muster/traffic.h>
 
 #include "codec_discovery.h"
 #include "services/table.h"
@@ -65,6 +66,15 @@ struct svl_app {
     struct svl_vip_uses vips;
     struct mu_strings problems;
     struct traefik_part *traefik; /* NULL: Traefik gets nothing of it */
+
+    size_t own_count, orphan_count; /* of `tasks`: see svl_task.is_own */
+    /* One of its own tasks has been fit, or somebody has deleted it. */
+    bool shuns_orphans;
+    /* Without `def`: the service as a host had it (kept.h), or NULL. And when the leader
+     * learned it, by the wall clock. */
+    struct svc_service *kept;
+    int64_t kept_ms;
+    struct mu_map away; /* id -> struct svc_instance: orphans on awaited agents */
 };
 
 struct svl_task {
@@ -86,6 +96,9 @@ struct svl_task {
     bool is_inherited;       /* it ran before this catalog knew it */
     uint64_t traefik_answer; /* the last that had it (traefik/pollers.h) */
     uint32_t hold;           /* belongs to the catalog's owner */
+    /* The app scheduler has had a record of it. Other tasks of an app are orphans. */
+    bool is_own;
+    bool was_unfit; /* under this leader */
 };
 
 struct svl_catalog {
@@ -107,7 +120,8 @@ struct svl_catalog {
     struct mu_map ports_up;  /* a service's id and a port's id -> size_t: instances */
     struct mu_map unread;    /* the ids of apps whose definitions may have changed */
     struct mu_map unsettled; /* id -> struct svl_app whose service may have changed */
-    uint64_t joins;          /* the last svl_task.joined */
+    struct mu_map away; /* an agent's id -> struct mu_map: its part of svl_app.away */
+    uint64_t joins;     /* the last svl_task.joined */
     bool must_read_all, must_read_scheduler;
 };
 

@@ -126,6 +126,13 @@ void trf_feed_send(struct trf_feed *f, const struct svc_line *line)
     }
 }
 
+void trf_feed_send_lines(struct trf_feed *f, const struct mu_buf *lines)
+{
+    if (f->is_open && mu_buf_append(&f->unsent, lines->data, lines->len) == 0) {
+        on_feed_room(f);
+    }
+}
+
 static bool on_feed_line(void *arg, const char *text, size_t len)
 {
     struct trf_feed *f = arg;

@@ -334,6 +334,7 @@ static void on_opened(void *arg, const char *agent_id)
     struct svc_line hello = t->hello;
     hello.type = SVC_LINE_HELLO;
     hello.id = agent_id;
+    hello.remembers = t->copy.is_complete;
     send_up(t, &hello);
     mu_map_foreach (e, &t->problems) {
         const struct trf_problem *p = e->value;
@@ -352,6 +353,11 @@ static void on_line(void *arg, struct svc_line *line)
     bool is_end = line->type == SVC_LINE_END && t->copy.is_receiving;
     if (line->type == SVC_LINE_SERVICE && line->service->name != NULL) {
         free(mu_steal(&line->service->address)); /* only this host chooses it */
+    }
+    if (line->type == SVC_LINE_ASK) {
+        MU_AUTO_BUF(lines, LINES_MAX);
+        svc_copy_tell(&t->copy, line->wants_all, &lines);
+        trf_feed_send_lines(t->feed, &lines);
     }
     apply_line(t, line);
     if (is_end) {

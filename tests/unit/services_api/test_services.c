@@ -476,6 +476,193 @@ static void a_leader_without_a_list_of_agents_asks_the_scheduler(void **state)
     assert_int_equal(w.hosts[2].copy.table.instances.count, 0);
 }
 
+/* ---- lost and restored registries ---- */
+
+#define SHOP(id)                                                                         \
+    "{'id':'" id "','portDefinitions':[{'name':'http','port':80},{'port':81}],'expose':" \
+    "[{'port':0,'public':8000,'host':'a.org'}]}"
+#define SHOP_PORTS HTTP ",{'number':31001}"
+#define SHOP_SERVICE "web.muster, http http :8000 a.org 80, 1 tcp 81"
+#define SHOP_ON(state, n) state " http=10.0.0." #n ":31000 1=10.0.0." #n ":31001"
+#define POD_TASK "pod.instance-2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e11.a"
+
+static void refuse_service_change(void *arg,
+                                  const struct svc_service *before,
+                                  const struct svc_service *after)
+{
+    (void)arg, (void)after;
+    assert_null(before);
+}
+
+static void refuse_instance_change(void *arg,
+                                   const struct svc_instance *before,
+                                   const struct svc_instance *after)
+{
+    (void)arg;
+    assert_true(before == NULL || (after != NULL && after->state == before->state &&
+                                   after->endpoint_count == before->endpoint_count));
+}
+
+/* Host 1 serves /web, whose tasks run on a1 and a2. Then the masters lose everything. */
+static void lose_the_registry(void)
+{
+    world_put(SHOP("/web"));
+    world_put("{'id':'/pod','containers':[{'name':'a'," POD_PART
+              ",'endpoints':[{'name':'x','hostPort':7}]}]}");
+    (void)world_task("F", WEB(1), 1, SHOP_PORTS, MU_FIT);
+    (void)world_task("F", WEB(2), 2, SHOP_PORTS, MU_FIT);
+    (void)world_task("F", POD_TASK, 2, "{'name':'x','number':7}", MU_FIT);
+    (void)world_task("K", "k2", 2, VIP(2, "/broker:2"), MU_FIT);
+    connect_and_run(1);
+    world_fail_over();
+    world_delete(NULL);
+    w.agents[1] = w.agents[2] = AGENT_ABSENT;
+    w.orphans = WEB(1) WEB(2) POD_TASK;
+}
+
+static void come_back(int n)
+{
+    w.agents[n] = AGENT_PLAIN;
+    (void)world_task("F", n == 1 ? WEB(1) : WEB(2), n, SHOP_PORTS, MU_FIT);
+    if (n == 2) {
+        (void)world_task("F", POD_TASK, 2, "{'name':'x','number':7}", MU_FIT);
+        (void)world_task("K", "k2", 2, VIP(2, "/broker:2"), MU_FIT);
+    }
+    world_agent(n, AGENT_PLAIN);
+    world_run(0);
+}
+
+static void lost_apps_keep_their_traffic_until_their_tasks_end(void **state)
+{
+    static const struct svc_table_events no_gap = {refuse_service_change,
+                                                   refuse_instance_change, NULL};
+    (void)state;
+    lose_the_registry();
+    COPY->events = &no_gap;
+    /* The first of these leaders ends before a2 is back. */
+    for (int leader = 0; leader < 3; leader++) {
+        come_back(1);
+        connect_and_run(1);
+        world_run(70000);
+        if (leader > 0) {
+            come_back(2);
+        }
+        assert_int_equal(w.hosts[1].snapshots, 2 + leader);
+        if (leader < 2) {
+            world_fail_over();
+        }
+    }
+    COPY->events = NULL;
+    connect_and_run(3); /* a new host */
+    const struct svc_table *fresh = &w.hosts[3].copy.table;
+    assert_string_equal(world_service(fresh, "/web"), SHOP_SERVICE);
+    assert_string_equal(world_service(fresh, "/pod"), "pod.muster, x tcp 7");
+    assert_string_equal(world_instance(fresh, "F/" WEB(2)), SHOP_ON("up", 2));
+    assert_has(world_report("app=/web"), "'kind':'orphans'");
+
+    world_put(SHOP("/new"));
+    (void)world_task("F", WEB(1), 1, "", MU_ENDED);
+    world_run(0);
+    assert_service("/web", SHOP_SERVICE);
+    assert_has(world_report("app=/new"), "the public port 8000, because /web has it");
+    (void)world_task("F", WEB(2), 2, "", MU_ENDED);
+    world_run(0);
+    assert_service("/web", "none");
+    assert_service("/new", "new.muster, http http :8000 a.org 80, 1 tcp 81");
+}
+
+static void an_agent_that_only_hosts_know_is_given_up(void **state)
+{
+    (void)state;
+    lose_the_registry();
+    /* Host 1 may have missed the deletion of /web. */
+    world_put(SHOP("/new"));
+    connect_and_run(1);
+    assert_service("/web", "web.muster, http http 80, 1 tcp 81");
+    come_back(1);
+    assert_service("/web", SHOP_SERVICE);
+    world_run(599000);
+    assert_instance("F/" WEB(2), SHOP_ON("up", 2));
+    world_run(2000);
+    assert_instance("F/" WEB(2), "none");
+    assert_service("/pod", "none");
+    assert_service(BROKER, "none");
+}
+
+static void an_orphan_gets_no_traffic_beside_an_own_instance(void **state)
+{
+    (void)state;
+    lose_the_registry();
+    w.agents[2] = AGENT_AWAITED; /* a backup has it, and the app */
+    world_put(SHOP("/web"));
+    come_back(1);
+    connect_and_run(1);
+    (void)world_task("F", WEB(3), 1, SHOP_PORTS, MU_UNFIT);
+    world_run(0);
+    assert_instance("F/" WEB(1), SHOP_ON("up", 1));
+    assert_instance("F/" WEB(2), SHOP_ON("up", 2));
+    (void)world_task("F", WEB(3), 1, SHOP_PORTS, MU_FIT);
+    world_run(0);
+    assert_instance("F/" WEB(1), SHOP_ON("down", 1));
+    assert_instance("F/" WEB(2), "down");
+    come_back(2);
+    assert_instance("F/" WEB(2), SHOP_ON("down", 2));
+    assert_has(world_report("app=/web"), "It is an orphan");
+
+    /* The next leader sees the orphan first. */
+    world_fail_over();
+    come_back(2);
+    connect_and_run(1);
+    assert_instance("F/" WEB(2), SHOP_ON("down", 2));
+    come_back(1);
+    world_adopt("/web", WEB(1));
+    world_run(0);
+    assert_instance("F/" WEB(2), SHOP_ON("up", 2));
+
+    world_delete("/web");
+    (void)world_task("F", WEB(2), 2, "", MU_ENDED);
+    world_run(0);
+    assert_service("/web", "none");
+    assert_instance("F/" WEB(1), SHOP_ON("down", 1));
+}
+
+static void the_first_snapshot_waits_until_former_frameworks_are_known(void **state)
+{
+    (void)state;
+    world_fail_over();
+    w.is_unsubscribed = true;
+    world_put(WEB_APP);
+    (void)world_task("OLD", WEB(1), 1, HTTP, MU_FIT);
+    connect_and_run(1);
+    assert_int_equal(w.hosts[1].snapshots, 0);
+    w.is_unsubscribed = false;
+    world_run(20);
+    assert_instance("OLD/" WEB(1), "up http=10.0.0.1:31000");
+}
+
+static void a_host_cannot_tell_of_an_impossible_service(void **state)
+{
+    static const char *const rows[] = {
+        "'name':'other.muster'",
+        "'ports':[{'id':'http','doors':[{'kind':'route'}]}]",
+    };
+    (void)state;
+    lose_the_registry();
+    come_back(1);
+    w.hosts[1].is_stalled = true;
+    connect_and_run(1);
+    for (size_t i = 0; i < PLUG_COUNT_OF(rows); i++) {
+        mu_auto_free char *line =
+            plug_format("{'type':'service','id':'/web',%s}", rows[i]);
+        world_say(1, line);
+        assert_string_equal(world_service(&w.leader.catalog.table, "/web"), "none");
+    }
+    world_say(1, "{'type':'service','id':'/web','name':'web.muster'}");
+    assert_string_equal(world_service(&w.leader.catalog.table, "/web"), "web.muster");
+    world_run(21000); /* it never ends its answer */
+    assert_null(w.hosts[1].events);
+}
+
 /* ---- the feed ---- */
 
 static void many_tasks(int from, int to, uint32_t fitness)
@@ -728,6 +915,11 @@ int main(void)
         WORLD_TEST(a_host_without_a_feed_delays_one_kill),
         WORLD_TEST(hosts_lose_nothing_that_a_new_leader_does_not_know),
         WORLD_TEST(a_leader_without_a_list_of_agents_asks_the_scheduler),
+        WORLD_TEST(lost_apps_keep_their_traffic_until_their_tasks_end),
+        WORLD_TEST(an_agent_that_only_hosts_know_is_given_up),
+        WORLD_TEST(an_orphan_gets_no_traffic_beside_an_own_instance),
+        WORLD_TEST(the_first_snapshot_waits_until_former_frameworks_are_known),
+        WORLD_TEST(a_host_cannot_tell_of_an_impossible_service),
         WORLD_TEST(a_snapshot_in_pieces_takes_in_the_changes_between_them),
         WORLD_TEST(the_first_snapshot_waits_for_all_tasks_that_existed),
         WORLD_TEST(a_request_makes_a_large_table_in_slices),

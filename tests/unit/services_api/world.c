@@ -8,6 +8,7 @@
 #include <jansson.h>
 
 #include "common/alloc.h"
+#include "common/task_key.h"
 #include "definitions/codec_app.h"
 #include "definitions/codec_pod.h"
 #include "definitions/json/codec_value.h"
@@ -227,12 +228,18 @@ static int fake_query(
                     .ip = "10.0.1.1", .master_port = 5050, .marathon_port = 8080});
         return 1;
     case MU_Q_SCHEDULER:
-        cb(arg, &(struct mu_scheduler_row){
-                    .framework_id = "F", .name = "marathon", .recovered = !w.is_loading});
+        cb(arg, &(struct mu_scheduler_row){.framework_id = "F",
+                                           .name = "marathon",
+                                           .recovered = !w.is_loading,
+                                           .connected = !w.is_unsubscribed});
         return 1;
     case MU_Q_AGENTS:
         return rows_of_agents(key, cb, arg);
     case MU_Q_FRAMEWORKS:
+        if (key != NULL && strcmp(key, "OLD") == 0) {
+            cb(arg, &(struct mu_framework_row){
+                        .id = key, .name = "marathon", .is_former = !w.is_unsubscribed});
+        }
         if (key != NULL ? strcmp(key, "K") == 0 : w.other_tasks > 0) {
             cb(arg, &(struct mu_framework_row){.id = "K",
                                                .task_count = w.other_tasks,
@@ -240,7 +247,11 @@ static int fake_query(
                                                .hostname = "host1"});
         }
         return 0;
+    case MU_Q_POD_INSTANCES:
     case MU_Q_APP_TASKS:
+        if (plug_task_of_key(key) != NULL) {
+            return w.orphans == NULL || strstr(w.orphans, plug_task_of_key(key)) == NULL;
+        }
         if (key == NULL && w.stranger != NULL) {
             cb(arg, &(struct mu_app_task_row){.agent_id = w.stranger,
                                               .state = MU_TASK_RUNNING});
@@ -367,6 +378,14 @@ static void tell_app(uint32_t type, const char *id)
     }
 }
 
+void world_adopt(const char *app, const char *other_orphans)
+{
+    w.orphans = other_orphans;
+    event_cb(&w.leader,
+             &(struct mu_event){.type = MU_EV_INSTANCE_CHANGED,
+                                .task = &(struct mu_app_task_row){.app_id = app}});
+}
+
 void world_put(const char *json)
 {
     char *text = plug_strdup(json);
@@ -468,6 +487,7 @@ void world_connect(int n)
     say_line(dialing, &(struct svc_line){.type = SVC_LINE_HELLO,
                                          .id = id,
                                          .has_names = true,
+                                         .remembers = dialing->copy.is_complete,
                                          .is_gateway = true,
                                          .http_port = 8080,
                                          .text = "ext"});
@@ -486,6 +506,11 @@ static bool on_line(void *arg, const char *text, size_t len)
     struct mu_error err;
     assert_int_equal(svc_decode_line(text, len, &line, &err), 0);
     s->snapshots += line.type == SVC_LINE_END;
+    if (line.type == SVC_LINE_ASK) {
+        MU_AUTO_BUF(told, 1 << 24);
+        svc_copy_tell(&s->copy, line.wants_all, &told);
+        s->events->data(s->arg, told.data, told.len);
+    }
     svc_copy_apply(&s->copy, &line);
     svc_line_release(&line);
     return true;

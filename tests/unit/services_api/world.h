@@ -29,6 +29,8 @@ struct world {
     struct mu_stream hosts[WORLD_HOSTS];
     enum world_agent agents[WORLD_AGENTS];
     bool is_loading;       /* the app scheduler */
+    bool is_unsubscribed;  /* the app scheduler */
+    const char *orphans;   /* the ids of the tasks of which it has no record */
     const char *stranger;  /* the agent of a task in its view */
     int empty_agent_parts; /* that the reader of agents gets before its rows */
     bool is_busy;          /* each slice has one step */
@@ -55,6 +57,8 @@ void world_turn(void);
 void world_fail_over(void);
 
 void world_agent(int n, enum world_agent state);
+/* The app scheduler adopts tasks of the app. */
+void world_adopt(const char *app, const char *other_orphans);
 /* A definition with "containers" is a pod. */
 void world_put(const char *json);
 void world_delete(const char *id);
