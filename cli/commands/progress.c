@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "cli/commands/logs.h"
+#include "cli/commands/services.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/client.h"
 #include "cli/exit_status.h"
@@ -473,7 +474,11 @@ int cli_follow_change(struct cli_session *s,
         status = cli_wait(&f.status, look_at_deployment, &f);
         /* The report takes the place of the status line. */
         cli_status_line_clear(&f.status);
+        bool is_over = status == CLI_DONE;
         status = report(&f, status);
+        if (is_over && goal != CLI_APP_STAYS) {
+            cli_warn_of_hosts_behind(s);
+        }
         cli_interrupt_close(&s->interrupt);
     }
     json_decref(f.outcome);

@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
+#include "cli/connection/client.h"
 #include "cli/connection/views.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -113,6 +114,29 @@ void cli_add_service_problems(struct cli_session *s, json_t *problems)
     }
     json_decref(found);
     json_decref(answer);
+}
+
+void cli_warn_of_hosts_behind(struct cli_session *s)
+{
+    /* The change is done, so a master that does not answer this is no error. */
+    struct cli_answer answer = {0};
+    struct mu_error err;
+    int rc = cli_client_call(s->client, "GET", "/muster/services?view=behind", NULL,
+                             &answer, &err);
+    json_auto_t *json =
+        rc == 0 && answer.status == 200
+            ? json_loadb(mu_buf_str(&answer.body), answer.body.len, 0, NULL)
+            : NULL;
+    size_t i;
+    json_t *host;
+    json_array_foreach (json_object_get(json, "behind"), i, host) {
+        cli_hint(
+            s,
+            "The host %s routes traffic, and has not confirmed this change. If it still "
+            "serves, its clients may reach no instance until it reaches a master again.",
+            json_is_string(host) ? json_string_value(host) : "");
+    }
+    mu_buf_release(&answer.body);
 }
 
 /* ---- one app ---- */

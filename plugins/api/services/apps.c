@@ -20,6 +20,7 @@ static struct svl_app *make_app(struct svl_catalog *c, const char *id)
         a = PLUG_NEW(struct svl_app);
         a->id = mu_map_add(&c->apps, id, a);
         a->is_deleted = true;
+        mu_list_init(&a->served);
     }
     return a;
 }
@@ -203,6 +204,7 @@ void svl_apps_leave(struct svl_catalog *c, struct svl_task *t)
     struct svl_app *a = t->app;
     if (a != NULL) {
         PLUG_DLIST_REMOVE(&a->tasks, t);
+        mu_list_remove(&t->served);
         t->app = NULL;
         a->own_count -= t->is_own;
         a->orphan_count -= !t->is_own;

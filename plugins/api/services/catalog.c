@@ -40,6 +40,7 @@ create_task(struct svl_catalog *c, const char *id, const struct mu_task_info *in
     t->framework = svl_framework_make(c, info->framework_id.s);
     t->framework->task_count++;
     t->name = plug_strdup(info->name);
+    mu_list_init(&t->served);
     svl_discovery_read(info, &t->discovery);
     read_host_ports(t, &info->resources);
     return t;

@@ -267,6 +267,23 @@ static void remove_entry(struct svl_catalog *c, const struct svl_task *t)
     svc_table_remove_instance(&c->table, t->id);
 }
 
+static bool gets_traffic(const struct svl_catalog *c, const struct svl_task *t)
+{
+    const struct svc_instance *i = mu_map_get(&c->table.instances, t->id);
+    return i != NULL && i->endpoint_count > 0 &&
+           (i->state == SVC_UP || i->state == SVC_UNKNOWN);
+}
+
+static void note_traffic(struct svl_catalog *c, struct svl_task *t)
+{
+    if (t->fitness == MU_DOOMED) {
+        mu_list_remove(&t->served);
+    } else if (t->app != NULL && !mu_list_linked(&t->served) && gets_traffic(c, t)) {
+        t->served_since = t->was_unfit ? c->change(c->arg) : 0;
+        (t->was_unfit ? mu_list_append : mu_list_prepend)(&t->app->served, &t->served);
+    }
+}
+
 static void put_entry(struct svl_catalog *c, struct svl_task *t)
 {
     struct svc_instance *i = PLUG_NEW(struct svc_instance);
@@ -285,6 +302,7 @@ static void put_entry(struct svl_catalog *c, struct svl_task *t)
     count_instance(c, i, true);
     count_instance(c, mu_map_get(&c->table.instances, t->id), false);
     svc_table_put_instance(&c->table, i);
+    note_traffic(c, t);
 }
 
 void svl_instance_publish(struct svl_catalog *c, struct svl_task *t)
@@ -304,6 +322,18 @@ void svl_instance_withdraw(struct svl_catalog *c, struct svl_task *t)
     struct svl_vip_uses old = take_task_vips(t);
     remove_entry(c, t);
     svl_vips_drop(c, &old);
+}
+
+uint64_t svl_instance_heir(const struct svl_catalog *c, const struct svl_task *t)
+{
+    if (t->app != NULL) {
+        mu_list_each (const struct svl_task, other, &t->app->served, served) {
+            if (gets_traffic(c, other)) {
+                return other->served_since;
+            }
+        }
+    }
+    return 0;
 }
 
 bool svl_instance_was_last(const struct svl_catalog *c, const struct svl_task *t)

@@ -11,5 +11,7 @@ void svl_instance_publish(struct svl_catalog *c, struct svl_task *t);
 void svl_instance_withdraw(struct svl_catalog *c, struct svl_task *t);
 /* Return true if a port that the task has served has no instance that is up. */
 bool svl_instance_was_last(const struct svl_catalog *c, const struct svl_task *t);
+/* Return the lowest served_since among the tasks of t's app that get traffic, or 0. */
+uint64_t svl_instance_heir(const struct svl_catalog *c, const struct svl_task *t);
 
 #endif

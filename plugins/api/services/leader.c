@@ -196,6 +196,11 @@ static void on_agent_changed(void *arg, const struct svl_agent *a)
     review_agent(l, a);
 }
 
+static uint64_t latest_change(void *arg)
+{
+    return svl_feed_change(((const struct svl_leader *)arg)->feed);
+}
+
 static void on_peer_joined(void *arg, const struct svl_peer *p)
 {
     struct svl_leader *l = arg;
@@ -308,8 +313,10 @@ static void begin_withdrawals(struct svl_leader *l)
             l->drain_ms > LAST_INSTANCE_MS && svl_instance_was_last(&l->catalog, t);
         uint64_t limit_ms = is_short ? LAST_INSTANCE_MS : l->drain_ms;
         traefik_leave(&l->traefik, t, limit_ms);
-        if (!svcw_leave(l->withdrawal, t->id, svl_feed_change(l->feed), limit_ms,
-                        leader_now(l))) {
+        const struct svcw_succession succession = {t->served_since,
+                                                   svl_instance_heir(&l->catalog, t)};
+        if (!svcw_hand_over(l->withdrawal, t->id, svl_feed_change(l->feed), succession,
+                            limit_ms, leader_now(l))) {
             hosts_let_go(l, t);
         }
     }
@@ -550,6 +557,7 @@ static void wake_up(struct svl_leader *l)
                              .core = l->core,
                              .table = {.events = &svl_feed_table_events, .arg = l->feed},
                              .agent_changed = on_agent_changed,
+                             .change = latest_change,
                              .arg = l};
     l->traefik.catalog = &l->catalog;
     l->traefik.awaited = &l->awaited;

@@ -59,6 +59,12 @@ on_services(void *arg, struct mu_http_exchange *x, const struct mu_http_request 
     if (!plug_to_leader(&s->to_leader, x, on_services, s)) {
         return;
     }
+    char view[8];
+    if (mu_http_query_get(req->query, "view", 0, view, sizeof(view)) > 0 &&
+        strcmp(view, "behind") == 0) {
+        svl_report_behind(&s->leader, x);
+        return;
+    }
     /* A large table that exists anyway, as for Traefik, is shown but not kept longer. */
     bool may_wake = svl_leader_is_worth_waking(&s->leader);
     if (!may_wake && !s->leader.is_open) {

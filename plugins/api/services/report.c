@@ -10,6 +10,7 @@
 #include "common/task_key.h"
 #include "common/viewer.h"
 #include "doors.h"
+#include "withdrawal.h"
 
 enum { INSTANCES_AT_ONCE = 64, ANSWERS_MAX = 64, ANSWER_PIECE_MAX = 256 * 1024 * 1024 };
 /* The longest lists of a brief answer. */
@@ -129,7 +130,8 @@ static bool note_problems(struct report *r, const struct svl_peer *p)
 static void write_host(struct report *r, const char *agent_id, const struct svl_peer *p)
 {
     struct mu_jw *w = &r->w;
-    bool lacks_something = p == NULL || note_problems(r, p);
+    bool is_silent = svcw_is_silent(r->leader->withdrawal, agent_id);
+    bool lacks_something = p == NULL || note_problems(r, p) || is_silent;
     r->host_count++;
     if (r->is_brief && (!lacks_something || r->hosts_written == BRIEF_PROBLEMS)) {
         return;
@@ -143,6 +145,10 @@ static void write_host(struct report *r, const char *agent_id, const struct svl_
     mu_jw_kv_bool(w, "connected", p != NULL);
     mu_jw_kv_bool(w, "up_to_date", p != NULL && p->behind_since_ms == 0);
     plug_kv_array(w, "problems");
+    if (p != NULL && is_silent) {
+        mu_jw_string(w, "It does not confirm changes of services, so it may send traffic "
+                        "to instances that have ended. Its agent's log says why.");
+    }
     for (struct mu_map_entry *e = p != NULL ? p->problems.first : NULL; e != NULL;
          e = e->next) {
         const struct svl_host_problem *problem = e->value;
@@ -173,6 +179,46 @@ static void write_hosts(struct report *r)
     mu_jw_array_end(&r->w);
     plug_kv_uint(&r->w, "host_count", r->host_count);
     plug_kv_uint(&r->w, "gateway_count", r->gateway_count);
+}
+
+static void note_behind(struct mu_strings *names, const char *name)
+{
+    if (names->count < BRIEF_PROBLEMS) {
+        mu_strings_add(names, name);
+    }
+}
+
+static void on_unreachable_agent(void *arg, const void *data)
+{
+    const struct mu_agent_row *row = data;
+    if (row->routes_traffic) {
+        note_behind(arg, row->hostname);
+    }
+}
+
+void svl_report_behind(const struct svl_leader *l, struct mu_http_exchange *x)
+{
+    struct mu_strings names = {0};
+    mu_map_foreach (e, &l->catalog.agents) {
+        const struct svl_agent *a = e->value;
+        if (svcw_is_silent(l->withdrawal, a->id)) {
+            note_behind(&names, a->hostname != NULL ? a->hostname : a->id);
+        }
+    }
+    (void)l->core->query(l->core, MU_Q_UNREACHABLE_AGENTS, NULL, on_unreachable_agent,
+                         &names);
+    MU_AUTO_BUF(body, ANSWER_PIECE_MAX);
+    struct mu_jw w;
+    mu_jw_init(&w, &body);
+    mu_jw_object_begin(&w);
+    plug_kv_array(&w, "behind");
+    for (size_t i = 0; i < names.count; i++) {
+        mu_jw_string(&w, names.v[i]);
+    }
+    mu_jw_array_end(&w);
+    mu_jw_object_end(&w);
+    l->host->http_reply(x, 200, json_header, 1, body.data, body.len);
+    mu_strings_release(&names);
 }
 
 /* ---- addresses ---- */
@@ -706,7 +752,7 @@ void svl_report(struct svl_leader *l,
     bool is_brief = wants_problems || (view_len > 0 && strcmp(view, "brief") == 0);
     if (view_len != MU_E_NOT_FOUND && !is_brief) {
         svl_refuse(l->host, x, 400,
-                   "The parameter view must be brief, or problems without app.");
+                   "The parameter view must be brief, behind, or problems without app.");
         return;
     }
     struct report *r = PLUG_NEW(struct report);

@@ -17,5 +17,7 @@ void svl_refuse(const struct mu_host *host,
                 struct mu_http_exchange *x,
                 int status,
                 const char *text);
+/* Answer ?view=behind: the hosts that kills have not waited for. The leader may sleep. */
+void svl_report_behind(const struct svl_leader *l, struct mu_http_exchange *x);
 
 #endif

@@ -6,6 +6,7 @@
 #include <muster/kind/api.h>
 #include <muster/traffic.h>
 
+#include "base/list.h"
 #include "codec_discovery.h"
 #include "services/table.h"
 
@@ -67,6 +68,7 @@ struct svl_app {
     struct mu_strings problems;
     struct traefik_part *traefik; /* NULL: Traefik gets nothing of it */
 
+    struct mu_list served;          /* svl_task.served, in the order of served_since */
     size_t own_count, orphan_count; /* of `tasks`: see svl_task.is_own */
     /* One of its own tasks has been fit, or somebody has deleted it. */
     bool shuns_orphans;
@@ -99,6 +101,10 @@ struct svl_task {
     /* The app scheduler has had a record of it. Other tasks of an app are orphans. */
     bool is_own;
     bool was_unfit; /* under this leader */
+    /* In its app's list from its first traffic until it is doomed. The change of the
+     * table that began the traffic is 0 if that was under an earlier leader. */
+    struct mu_list served;
+    uint64_t served_since;
 };
 
 struct svl_catalog {
@@ -107,6 +113,7 @@ struct svl_catalog {
     struct svc_table table;
     /* An agent has appeared, changed or gone. `a` is valid during the call. */
     void (*agent_changed)(void *arg, const struct svl_agent *a);
+    uint64_t (*change)(void *arg); /* the number of the table's latest change */
     void *arg;
 
     struct mu_reader *agent_reader; /* NULL: all agents have been read */

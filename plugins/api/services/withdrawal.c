@@ -14,6 +14,9 @@
 #include "base/list.h"
 #include "base/map.h"
 
+/* The key in svcw.idle of an instance that waits only for a silent host. */
+#define SPARED UINT64_MAX
+
 enum standing {
     HOST_CURRENT, /* it has applied all withdrawals */
     HOST_BEHIND,  /* it lacks one, since `since_ms` */
@@ -24,6 +27,9 @@ enum standing {
 struct host {
     char *name;
     uint64_t applied, since_ms;
+    uint64_t known; /* the last that it has applied, also of an earlier feed */
+    /* Until then, kills wait so that it keeps an instance. 0: none has waited yet. */
+    uint64_t spared_until_ms;
     enum standing standing;
     bool had_more_time;        /* for a new feed, since it last applied a change */
     struct mu_list link;       /* in svcw.standings */
@@ -34,6 +40,7 @@ struct host {
 struct leaver {
     const char *id; /* the key in svcw.leavers */
     uint64_t change, limit_at_ms;
+    struct svcw_succession succession;
     struct mu_list reports;
     size_t report_count;
     uint64_t connections;
@@ -204,12 +211,39 @@ void svcw_applied(struct svcw *w, const char *host, uint64_t change, uint64_t no
     /* A host that repeats its number may be stuck, so only progress ends a silence. */
     if (h != NULL && change > h->applied) {
         h->had_more_time = false;
+        h->known = change;
+        h->spared_until_ms = 0;
         set_standing(w, h, HOST_CURRENT, now_ms);
         set_applied(w, h, change, now_ms);
     }
 }
 
+bool svcw_is_silent(const struct svcw *w, const char *host)
+{
+    const struct host *h = mu_map_get(&w->hosts, host);
+    return h != NULL && h->standing == HOST_SILENT;
+}
+
 /* ---- instances ---- */
+
+/* Return a silent host that would have no instance left without l, or NULL. It may have
+ * lost only the masters, and still serve. Or it is dead, so it is spared only once. */
+static const struct host *
+spared_host(struct svcw *w, const struct leaver *l, uint64_t now_ms)
+{
+    const struct host *found = NULL;
+    if (l->succession.heir == 0) {
+        return NULL;
+    }
+    mu_list_each (struct host, h, &w->standings[HOST_SILENT], link) {
+        if (h->known >= l->succession.since && h->known < l->succession.heir) {
+            h->spared_until_ms =
+                h->spared_until_ms != 0 ? h->spared_until_ms : l->limit_at_ms;
+            found = found == NULL && now_ms < h->spared_until_ms ? h : found;
+        }
+    }
+    return found;
+}
 
 static void plan(struct svcw *w, struct leaver *l, uint64_t now_ms)
 {
@@ -223,11 +257,26 @@ bool svcw_leave(struct svcw *w,
                 uint64_t limit_ms,
                 uint64_t now_ms)
 {
+    return svcw_hand_over(w, instance, change, (struct svcw_succession){0}, limit_ms,
+                          now_ms);
+}
+
+bool svcw_hand_over(struct svcw *w,
+                    const char *instance,
+                    uint64_t change,
+                    struct svcw_succession succession,
+                    uint64_t limit_ms,
+                    uint64_t now_ms)
+{
     if (mu_map_get(&w->leavers, instance) != NULL) {
         return true;
     }
     w->last_change = change > w->last_change ? change : w->last_change;
-    if (w->by_applied.count == 0) {
+    const struct leaver draft = {
+        .change = change,
+        .succession = succession,
+        .limit_at_ms = limit_ms < SVCW_NEVER - now_ms ? now_ms + limit_ms : SVCW_NEVER};
+    if (w->by_applied.count == 0 && spared_host(w, &draft, now_ms) == NULL) {
         return false;
     }
     mu_list_each_safe (struct host, h, &w->standings[HOST_CURRENT], link) {
@@ -236,9 +285,8 @@ bool svcw_leave(struct svcw *w,
         }
     }
     struct leaver *l = MU_NEW(struct leaver);
+    *l = draft;
     l->id = mu_map_add(&w->leavers, instance, l);
-    l->change = change;
-    l->limit_at_ms = limit_ms < SVCW_NEVER - now_ms ? now_ms + limit_ms : SVCW_NEVER;
     mu_list_init(&l->reports);
     mu_heap_push(&w->idle, &l->idle, change);
     plan(w, l, now_ms);
@@ -284,6 +332,10 @@ static const struct host *silent_host(const struct svcw *w, uint64_t change)
 /* The instance has connections, or `late` lacks its change. The caller frees the text. */
 static char *phrase_of(const struct leaver *l, const struct host *late)
 {
+    if (l->report_count == 0 && l->idle.key == SPARED) {
+        return mu_xasprintf("%s, which does not answer, to learn of the new instances",
+                            late->name);
+    }
     if (l->report_count == 0) {
         return mu_xasprintf("%s to stop sending traffic", late->name);
     }
@@ -319,24 +371,42 @@ static uint64_t settle_silence(struct svcw *w, uint64_t now_ms)
     return SVCW_NEVER;
 }
 
-static void settle_drained(struct svcw *w)
+static void let_drained_go(struct svcw *w, struct leaver *l)
+{
+    const struct host *silent = silent_host(w, l->change);
+    let_go(w, l, silent != NULL ? SVCW_SILENT_HOST : SVCW_DRAINED, silent);
+}
+
+static void settle_drained(struct svcw *w, uint64_t now_ms)
 {
     struct mu_heap_node *top;
-    while ((top = mu_heap_top(&w->idle)) != NULL && slowest_host(w, top->key) == NULL) {
-        const struct host *silent = silent_host(w, top->key);
-        let_go(w, mu_container_of(top, struct leaver, idle),
-               silent != NULL ? SVCW_SILENT_HOST : SVCW_DRAINED, silent);
+    while ((top = mu_heap_top(&w->idle)) != NULL && top->key != SPARED &&
+           slowest_host(w, top->key) == NULL) {
+        struct leaver *l = mu_container_of(top, struct leaver, idle);
+        if (spared_host(w, l, now_ms) == NULL) {
+            let_drained_go(w, l);
+        } else {
+            mu_heap_remove(&w->idle, top);
+            mu_heap_push(&w->idle, top, SPARED);
+        }
     }
 }
 
-/* After settle_drained(), each instance has connections or a host that lacks its change.
- * Returns the time at which the next instance is due. */
+/* After settle_drained(), each instance has connections, has a host that lacks its
+ * change, or is SPARED. Returns the time at which the next instance is due. */
 static uint64_t settle_due(struct svcw *w, uint64_t now_ms)
 {
     struct mu_heap_node *top;
     while ((top = mu_heap_top(&w->due)) != NULL && top->key <= now_ms) {
         struct leaver *l = mu_container_of(top, struct leaver, due);
         const struct host *late = slowest_host(w, l->change);
+        if (late == NULL && l->report_count == 0) {
+            late = spared_host(w, l, now_ms);
+        }
+        if (late == NULL && l->report_count == 0) {
+            let_drained_go(w, l);
+            continue;
+        }
         if (now_ms >= l->limit_at_ms) {
             let_go(w, l, SVCW_LIMIT, late);
             continue;
@@ -358,7 +428,7 @@ static uint64_t settle_due(struct svcw *w, uint64_t now_ms)
 uint64_t svcw_settle(struct svcw *w, uint64_t now_ms)
 {
     uint64_t silence_ms = settle_silence(w, now_ms);
-    settle_drained(w);
+    settle_drained(w, now_ms);
     uint64_t due_ms = settle_due(w, now_ms);
     return silence_ms < due_ms ? silence_ms : due_ms;
 }

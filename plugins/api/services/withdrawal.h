@@ -10,7 +10,9 @@
  * the change, and then whenever their number changes. No report means no connections.
  *
  * A host is silent if it lacks a withdrawal and has applied nothing for SVCW_SILENCE_MS,
- * with or without a feed. No kill waits for it until it applies a change again. */
+ * with or without a feed. No kill waits for it until it applies a change again, with
+ * one exception: the kill of the last instance of a service that the host knows, while
+ * there are newer ones. Such kills wait until the limit of the first of them. */
 #ifndef MU_SERVICES_WITHDRAWAL_H
 #define MU_SERVICES_WITHDRAWAL_H
 
@@ -78,12 +80,26 @@ bool svcw_leave(struct svcw *w,
                 uint64_t change,
                 uint64_t limit_ms,
                 uint64_t now_ms);
+/* The same for an instance that got traffic from the change `since` on. `heir` is the
+ * first change with which another instance got traffic that still gets it. 0: there is
+ * no such instance, or the hosts have had it from the start. */
+struct svcw_succession {
+    uint64_t since, heir;
+};
+bool svcw_hand_over(struct svcw *w,
+                    const char *instance,
+                    uint64_t change,
+                    struct svcw_succession succession,
+                    uint64_t limit_ms,
+                    uint64_t now_ms);
 /* The instance has ended. No output follows for it. */
 void svcw_ended(struct svcw *w, const char *instance);
 
 /* The tick. Returns the time at which to call it again, or SVCW_NEVER. Its cost does not
  * depend on the hosts and instances for which nothing is due. */
 uint64_t svcw_settle(struct svcw *w, uint64_t now_ms);
+
+bool svcw_is_silent(const struct svcw *w, const char *host);
 
 /* For tests: NULL, or the invariant that is broken. */
 const char *svcw_check(const struct svcw *w);

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "common/alloc.h"
+#include "report.h"
 #include "world.h"
 
 #define UUID ".2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e1"
@@ -410,6 +411,29 @@ static void a_host_without_a_feed_delays_one_kill(void **state)
     assert_false(world_task("F", WEB(2), 1, HTTP, MU_DOOMED));
     world_run(62000);
     assert_null(w.leader.feed);
+}
+
+static void a_release_waits_for_a_host_that_knows_only_old_instances(void **state)
+{
+    (void)state;
+    run_web(2);
+    connect_and_run(1);
+    w.hosts[1].is_mute = true;
+    (void)world_task("F", WEB(3), 1, HTTP, MU_UNFIT);
+    (void)world_task("F", WEB(3), 1, HTTP, MU_FIT);
+    assert_true(world_task("F", WEB(1), 1, HTTP, MU_DOOMED));
+    world_run(2100);
+    assert_has(mu_buf_str(&w.said), "1: go; ");
+    mu_buf_clear(&w.said);
+    assert_true(world_task("F", WEB(2), 1, HTTP, MU_DOOMED));
+    world_run(29000);
+    assert_said("2: host1, which does not answer, to learn of the new instances; ");
+    world_run(1100);
+    assert_said("[stopping a task before its traffic has ended] 2: go; ");
+    assert_has(world_report("view=problems"), "It does not confirm changes");
+    mu_buf_clear(&w.text);
+    svl_report_behind(&w.leader, NULL);
+    assert_string_equal(w.text.data, "{\"behind\":[\"host1\"]}");
 }
 
 /* ---- failovers ---- */
@@ -913,6 +937,7 @@ int main(void)
         WORLD_TEST(a_report_goes_on_if_its_next_instance_ends),
         WORLD_TEST(a_deleted_app_leaves_traefik_with_its_last_instance),
         WORLD_TEST(a_host_without_a_feed_delays_one_kill),
+        WORLD_TEST(a_release_waits_for_a_host_that_knows_only_old_instances),
         WORLD_TEST(hosts_lose_nothing_that_a_new_leader_does_not_know),
         WORLD_TEST(a_leader_without_a_list_of_agents_asks_the_scheduler),
         WORLD_TEST(lost_apps_keep_their_traffic_until_their_tasks_end),

@@ -62,7 +62,8 @@ static void pass_time(struct run *r, uint64_t until_ms)
 /* Hosts are letters and instances are capitals. "?a": a is expected. "+a": it connects.
  * "-a": it is gone. "=a5": it has applied 5. "#aX3": it has 3 connections to X. "<X5": X
  * leaves with change 5, and a limit of 30 s. "!X": X ends. "@100": the time moves to 100
- * ms. "p": note the phrases too. */
+ * ms. ">X5": the same as "<X5", but X got traffic with change 2, and
+ * the only other instance with change 4. "p": note the phrases too. */
 static void play(struct run *r, const char *word)
 {
     const char name[] = {word[1], '\0'};
@@ -78,6 +79,10 @@ static void play(struct run *r, const char *word)
     } else if (word[0] == '#') {
         svcw_connections(r->w, name, (char[]){word[2], '\0'}, (uint32_t)number);
     } else if (word[0] == '<' && !svcw_leave(r->w, name, number, 30000, r->now_ms)) {
+        say(r, name, "free", NULL);
+    } else if (word[0] == '>' &&
+               !svcw_hand_over(r->w, name, number, (struct svcw_succession){2, 4}, 30000,
+                               r->now_ms)) {
         say(r, name, "free", NULL);
     } else if (word[0] == '!') {
         svcw_ended(r->w, name);
@@ -131,6 +136,18 @@ static const struct {
      "1000 X waits for 4 connections on b and 1 other host to end;"
      "1250 X waits for 1 connection on a to end;"
      "30000 X limit 1 connection on a to end;"},
+    {"a silent host keeps its last instance", "p +a =a3 >X5",
+     "250 X waits for a to stop sending traffic;"
+     "2000 X waits for a, which does not answer, to learn of the new instances;"
+     "30000 X silent a, which does not answer, to learn of the new instances;"},
+    {"but only once", "+a =a3 >X5 @20000 >Y6 @40000 >Z7",
+     "30000 X silent;30000 Y silent;40000 Z free;"},
+    {"also after its silence has begun", "+a =a2 <X3 @9000 >Y5",
+     "2000 X silent;39000 Y silent;"},
+    {"until it is back", "+a =a3 >X5 @9000 ?a +a @9900 =a5", "10000 X drained;"},
+    {"or gone", "+a =a3 >X5 @9000 -a", "9250 X drained;"},
+    {"it knows the other instance", "+a =a4 >X5", "2000 X silent;"},
+    {"it knows neither", "+a =a1 >X5", "2000 X silent;"},
     {"the silent host is named", "p ?b <X1",
      "250 X waits for b to stop sending traffic;2000 X silent b to stop sending "
      "traffic;"},
