@@ -384,10 +384,11 @@ struct leadership {
      * that have returned. `unnamed` counts returned agents that the registry did not
      * list. is_over is set when the time to return has expired. is_held is set while so
      * many agents are missing that the master marks none unreachable. has_changed makes
-     * timeouts.c check that limit again. */
+     * timeouts.c check that limit again. has_withheld: since the last return, a framework
+     * has got no answer about a task whose agent the registry does not list. */
     struct {
         uint32_t known, back, unnamed;
-        bool is_over, is_held, has_changed;
+        bool is_over, is_held, has_changed, has_withheld;
         struct master_timer timer;
     } failover;
     struct { /* unreachable_queue.h */

@@ -428,11 +428,12 @@ static void master_with_a_private_registry_waits_for_unknown_agents(void **state
     lead_with(&k, private_registry, 1);
     come_back(&k, 0);
     uint64_t framework = old_framework(&k);
+    assert_string_equal(kit_waiting_for(&k), ""); /* nobody misses an agent */
+    ask(&k, framework, "t1", S(9));
+    assert_null(kit_status(&k, framework, "t1"));
     assert_string_equal(
         kit_waiting_for(&k),
         "the return of agents that the registry does not list, 0 are back");
-    ask(&k, framework, "t1", S(9));
-    assert_null(kit_status(&k, framework, "t1"));
     kit_wait(&k, 10 * MINUTE);
     assert_string_equal(kit_waiting_for(&k), "");
     ask(&k, framework, "t1", S(9));
@@ -453,6 +454,8 @@ static void master_with_a_restored_registry_waits_for_unknown_agents(void **stat
     uint64_t framework = old_framework(&k);
     ask(&k, framework, "t1", S(9)); /* its agent has joined after the backup */
     assert_null(kit_status(&k, framework, "t1"));
+    come_back_with(&k, S(9), "host9");
+    assert_string_equal(kit_waiting_for(&k), "");
     kit_destroy(&k);
 }
 

@@ -80,29 +80,14 @@ void master_failover_count_return(struct master *m, uint32_t from)
         log_progress(m, false);
     }
     l->failover.has_changed = true;
+    /* This agent may be the one. If not, the framework asks again. */
+    l->failover.has_withheld = false;
 }
 
 void master_failover_count_removal(struct master *m)
 {
     m->leadership->failover.known--;
     m->leadership->failover.has_changed = true;
-}
-
-/* True if a framework of an earlier leadership may have tasks on agents that the registry
- * does not name. */
-static bool may_unnamed_agents_return(const struct master *m)
-{
-    if (!m->leadership->may_lack_agents || m->leadership->failover.is_over) {
-        return false;
-    }
-    mu_map_foreach (e, &m->leadership->frameworks) {
-        const struct master_framework *f = e->value;
-        /* A new framework has no tasks from an earlier leadership. */
-        if (!f->is_new) {
-            return true;
-        }
-    }
-    return false;
 }
 
 void master_failover_text(const struct master *m, char *out, size_t size)
@@ -120,7 +105,7 @@ void master_failover_text(const struct master *m, char *out, size_t size)
                        "%" PRIu32 " agents to re-register, %" PRIu32 " of %" PRIu32
                        " are back",
                        missing, l->failover.back, l->failover.known);
-    } else if (may_unnamed_agents_return(m)) {
+    } else if (l->failover.has_withheld && !l->failover.is_over) {
         (void)snprintf(out, size,
                        "the return of agents that the registry does not list, %" PRIu32
                        " are back",

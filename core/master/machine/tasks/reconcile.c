@@ -140,6 +140,8 @@ void master_answer_about(struct master *m,
         answer_known(m, f, t);
     } else if (judge(m, f, agent_id, &v)) {
         answer_unknown(m, f, task_id, agent_id, &v);
+    } else if (may_run_unknown_tasks(m, f) && master_agent_find(m, agent_id) == NULL) {
+        m->leadership->failover.has_withheld = true;
     }
 }
 
