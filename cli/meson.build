@@ -10,6 +10,7 @@ cli_sources = files(
     'commands/app_changes.c',
     'commands/app_views.c',
     'commands/backup.c',
+    'commands/backup_changes.c',
     'commands/cluster.c',
     'commands/deletion.c',
     'commands/drain.c',

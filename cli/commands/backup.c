@@ -2,6 +2,7 @@
  * off never replaces a good backup, and a damaged file never reaches a master. */
 #include "cli/commands/backup.h"
 
+#include <errno.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -10,6 +11,7 @@
 
 #include "backup/backup_file.h"
 #include "base/alloc.h"
+#include "cli/commands/backup_changes.h"
 #include "cli/connection/api.h"
 #include "cli/connection/client.h"
 #include "cli/exit_status.h"
@@ -33,20 +35,22 @@ static const char *plural(size_t count)
     return count == 1 ? "" : "s";
 }
 
-/* Print what the file holds. */
+/* Print what the file holds. `changes` is for JSON, and may be NULL. */
 static void describe(struct cli_session *s,
                      const char *path,
                      const struct backup_file *file,
-                     size_t len)
+                     size_t len,
+                     json_t *changes)
 {
     const struct backup_counts n = backup_file_count(file);
     char when[MU_TIME_TEXT], size[CLI_AMOUNT_TEXT];
     mu_time_format(file->saved_ms, when);
     if (s->wants_json) {
-        cli_print_json(s, json_pack("{s:s, s:I, s:I, s:I, s:I, s:I}", "saved", when,
+        cli_print_json(s, json_pack("{s:s, s:I, s:I, s:I, s:I, s:I, s:O*}", "saved", when,
                                     "bytes", (json_int_t)len, "apps", (json_int_t)n.apps,
                                     "tasks", (json_int_t)n.tasks, "agents",
-                                    (json_int_t)n.agents, "jobs", (json_int_t)n.jobs));
+                                    (json_int_t)n.agents, "jobs", (json_int_t)n.jobs,
+                                    "changes", changes));
         return;
     }
     mu_auto_free char *agents =
@@ -114,7 +118,7 @@ int cli_backup_save(struct cli_session *s)
         status = cli_write_file(s, path, body.data, body.len);
     }
     if (status == CLI_DONE) {
-        describe(s, path, &file, body.len);
+        describe(s, path, &file, body.len, NULL);
     }
     if (status == CLI_DONE && !s->wants_json) {
         remind_of_key(s, &file);
@@ -147,7 +151,7 @@ static void warn_of_down_machines(struct cli_session *s, const struct backup_fil
     }
 }
 
-/* A dry run asks no master, so it only names the keys. */
+/* A dry run must work without a master, so it only names the keys. */
 static void warn_of_other_key(struct cli_session *s, const struct backup_file *file)
 {
     json_t *ids = keys_of_secrets(file), *unused;
@@ -171,6 +175,68 @@ static void warn_of_other_key(struct cli_session *s, const struct backup_file *f
     }
     cli_reply_release(&r);
     json_decref(ids);
+}
+
+/* Compare the file with a backup of this moment. Returns NULL if the masters give none.
+ * That is no error, because a restore is often for a cluster that does not work. */
+static json_t *
+find_changes(struct cli_session *s, const struct backup_file *file, struct mu_error *why)
+{
+    struct cli_answer answer = {0};
+    struct backup_file now;
+    json_t *changes = NULL;
+    int rc = cli_client_call(s->client, "GET", "/muster/backup", NULL, &answer, why);
+    const char *body = mu_buf_str(&answer.body);
+    if (rc == 0 && answer.status != 200) {
+        json_auto_t *json = json_loadb(body, answer.body.len, 0, NULL);
+        rc = mu_fail(why, MU_E_UNAVAILABLE, "the master answers %ld. %s", answer.status,
+                     cli_text(json, "message"));
+    }
+    if (rc == 0 && backup_file_decode(body, answer.body.len, &now, why) == 0) {
+        changes = cli_backup_changes(&now, file);
+    }
+    why->code = rc;
+    mu_buf_release(&answer.body);
+    return changes;
+}
+
+static void say_changes(struct cli_session *s, const json_t *changes)
+{
+    size_t i;
+    json_t *one;
+    cli_say(
+        s,
+        json_array_size(changes) > 0
+            ? "The restore puts the history of versions and runs back, and changes this:"
+            : "The restore changes no definition, secret or setting.");
+    json_array_foreach (changes, i, one) {
+        cli_say(s, "  %s %s %s", cli_text(one, "kind"), cli_text(one, "id"),
+                cli_text(one, "change"));
+    }
+    if (cli_find(changes, "kind", "secret") != NULL) {
+        cli_hint(
+            s, "Running tasks keep the values of their secrets, but new tasks get those "
+               "of the backup. Set the secrets that you have changed again afterwards.");
+    }
+}
+
+/* Say what the file holds, and what it replaces. Returns the exit status. */
+static int announce(struct cli_session *s,
+                    const char *path,
+                    const struct backup_file *file,
+                    size_t len)
+{
+    struct mu_error why = {0};
+    /* Without --replace, a restore is only for a cluster that has nothing to lose. */
+    bool compares = cli_has(&s->args, CLI_DRY_RUN) || cli_has(&s->args, CLI_REPLACE);
+    json_auto_t *changes = compares ? find_changes(s, file, &why) : NULL;
+    describe(s, path, file, len, changes);
+    if (changes != NULL && !s->wants_json) {
+        say_changes(s, changes);
+    } else if (changes == NULL && compares) {
+        cli_hint(s, "It is not known what the restore changes: %s", why.text);
+    }
+    return why.code == -ECANCELED ? CLI_INTERRUPTED : CLI_DONE;
 }
 
 /* Send all pieces. *out is the last answer. */
@@ -245,11 +311,10 @@ int cli_backup_restore(struct cli_session *s)
         mu_buf_release(&bytes);
         return CLI_FAILED;
     }
-    describe(s, path, &file, bytes.len);
+    int status = announce(s, path, &file, bytes.len);
     warn_of_down_machines(s, &file);
     warn_of_other_key(s, &file);
-    int status = CLI_DONE;
-    if (!cli_has(&s->args, CLI_DRY_RUN)) {
+    if (status == CLI_DONE && !cli_has(&s->args, CLI_DRY_RUN)) {
         /* A script is not asked. Without --replace, it cannot replace any state. */
         bool is_confirmed =
             cli_has(&s->args, CLI_YES) || isatty(STDIN_FILENO) != 1 ||

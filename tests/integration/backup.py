@@ -4,6 +4,7 @@ import os
 import pty
 import shutil
 import subprocess
+import tempfile
 
 import access
 import cluster
@@ -165,6 +166,39 @@ def what_began_after_the_backup_keeps_running():
         newer.let_end()  # neither restore has killed the task that its store does not know
 
 
+def a_restore_names_what_it_changes():
+    with tempfile.NamedTemporaryFile("w") as key, cluster.Cluster([f"--secrets_key={key.name}"], docker="") as c:
+        url, file = f"http://127.0.0.1:{c.api}", c.dir / "cluster.backup"
+        print("ab" * 32, file=key, flush=True)
+
+        def change(value, *names):
+            (c.dir / "value").write_text(f"password-{value}")
+            for name in names:
+                c.accepted("PUT", f"/v2/apps/{name}?force=true", {**IDLE, "labels": {"v": str(value)}})
+                c.accepted("PUT", f"/v2/pods/{name}-pod?force=true", {"id": f"/{name}-pod", "labels": {"v": str(value)}, "scaling": {"kind": "fixed", "instances": 0}, "containers": [
+                    {"name": "a", "resources": {"cpus": 0.1, "mem": 32}, "exec": {"command": {"shell": "true"}}}]})
+                wait(lambda: c.ask("PUT", f"/muster/jobs/{name}", {"id": name, "run": {"cmd": f"echo {value}", "cpus": 0.1, "mem": 32}})[0] < 300, "the job is stored")
+                with open(c.dir / "value") as text:
+                    muster(url, "secret", "set", name, stdin=text)
+                request(c.port, "PUT", "/weights", [{"role": name, "weight": value}])
+                request(c.port, "POST", "/api/v1", {"type": "UPDATE_QUOTA", "update_quota": {"quota_configs": [{"role": name, "limits": {"cpus": {"value": value}}}]}})
+            c.wait_quiet()
+        change(2, "same", "changed")
+        c.accepted("PUT", "/v2/apps/deleted", IDLE)
+        c.wait_quiet()
+        muster(url, "backup", "save", file)
+        c.accepted("DELETE", "/v2/apps/deleted")
+        change(3, "changed", "later")
+        want = {"  app /deleted returns"} | {f"  {thing.format(name)} {what}" for name, what in (("changed", "goes back"), ("later", "disappears"))
+                                             for thing in ("app /{}", "pod /{}-pod", "job {}", "secret {}", "weight {}", "quota {}")}
+        for option in "--dry-run", "--replace":
+            said = muster(url, "backup", "restore", option, file)
+            check({line for line in said.splitlines() if line.startswith("  ")} == want and "password" not in said, f"{option} names the changes", said)
+        wait(lambda: c.get("/muster/status")["problems"] == [], "a restore leaves no problem")
+        c.processes[0].stop()
+        check("It is not known what" in muster(url, "backup", "restore", "--dry-run", file), "a dry run works without a master")
+
+
 def the_registry_is_changed_and_changed_back():
     with HaCluster(masters=3, docker="", registry=("zk", 1)) as c:
         want, first = begin(c), c.masters[0]
@@ -284,5 +318,5 @@ def an_app_scheduler_saves_only_its_apps():
 
 
 if __name__ == "__main__":
-    cluster.main(a_cluster_goes_back_to_its_backup, what_began_after_the_backup_keeps_running, the_registry_is_changed_and_changed_back,
+    cluster.main(a_cluster_goes_back_to_its_backup, what_began_after_the_backup_keeps_running, a_restore_names_what_it_changes, the_registry_is_changed_and_changed_back,
                  a_large_restore_outlives_two_leaders, only_administrators_save_and_restore, an_app_scheduler_saves_only_its_apps)
