@@ -67,6 +67,69 @@ void cli_collection_strip(json_t *group)
     }
 }
 
+/* ---- service ports ---- */
+
+/* Return an object whose names are the app's service ports. With `requirePorts` they are
+ * ports of the host, which apps on different hosts may share on purpose. */
+static json_t *service_ports_of(const json_t *app)
+{
+    const json_t *container = json_object_get(app, "container");
+    const struct {
+        const json_t *list;
+        const char *key; /* NULL: the item is the number */
+    } places[] = {
+        {json_object_get(app, "ports"), NULL},
+        {json_object_get(app, "portDefinitions"), "port"},
+        {json_object_get(container, "portMappings"), "servicePort"},
+        {json_object_get(json_object_get(container, "docker"), "portMappings"),
+         "servicePort"},
+    };
+    json_t *ports = json_object(), *one;
+    bool is_fixed = json_is_true(json_object_get(app, "requirePorts"));
+    for (size_t k = is_fixed ? 2 : 0; k < MU_COUNT_OF(places); k++) {
+        size_t i;
+        json_array_foreach (places[k].list, i, one) {
+            json_int_t port = json_integer_value(
+                places[k].key != NULL ? json_object_get(one, places[k].key) : one);
+            mu_auto_free char *name = mu_xasprintf("%" JSON_INTEGER_FORMAT, port);
+            if (port > 0) {
+                (void)json_object_set(ports, name, json_object_get(app, "id"));
+            }
+        }
+    }
+    return ports;
+}
+
+void cli_collection_find_clashes(const json_t *apps,
+                                 const json_t *present,
+                                 const json_t *replaced,
+                                 json_t *warnings)
+{
+    json_auto_t *owners = json_object();
+    json_t *app, *id;
+    const char *port;
+    size_t i;
+    json_array_foreach (present, i, app) {
+        if (cli_find(replaced, "id", cli_text(app, "id")) == NULL) {
+            (void)json_object_update_new(owners, service_ports_of(app));
+        }
+    }
+    json_array_foreach (apps, i, app) {
+        json_auto_t *ports = service_ports_of(app);
+        json_object_foreach (ports, port, id) {
+            const char *owner = json_string_value(json_object_get(owners, port));
+            if (owner != NULL) {
+                json_t *text = json_sprintf(
+                    "The service port %s belongs to %s too. A load balancer that uses "
+                    "service ports cannot tell them apart, so change one of them.",
+                    port, owner);
+                (void)json_array_append_new(
+                    warnings, json_pack("{s:O, s:o}", "id", id, "message", text));
+            }
+        }
+    }
+}
+
 /* ---- reading ---- */
 
 bool cli_is_job(const json_t *definition)

@@ -25,6 +25,13 @@ struct cli_collection {
  * counts, and older spellings of the same member. */
 void cli_collection_strip(json_t *group);
 
+/* Append {"id": "/a", "message": "..."} to `warnings` for each service port of `apps`
+ * that one of `present` has too, unless `replaced` has a new definition of that one. */
+void cli_collection_find_clashes(const json_t *apps,
+                                 const json_t *present,
+                                 const json_t *replaced,
+                                 json_t *warnings);
+
 /* The absolute form of an id that is relative to a group, as in "db", "../db" and "/db".
  * The caller frees it. */
 char *cli_collection_resolve(const char *group, const char *id);

@@ -698,6 +698,8 @@ static int make_plan(struct cli_session *s, struct plan *p, const struct source 
     }
     if (status == CLI_DONE) {
         classify(p, &present, replaces);
+        cli_collection_find_clashes(p->create, present.apps, p->replace, p->warnings);
+        cli_collection_find_clashes(p->replace, present.apps, p->replace, p->warnings);
     }
     /* The check is also part of --dry-run, which then shows the apps that the master
      * refuses. */

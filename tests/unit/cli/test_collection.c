@@ -169,9 +169,38 @@ static void the_status_of_a_table_row_is_derived_from_marathons_app_json(void **
     }
 }
 
+static void an_import_names_the_service_ports_that_are_taken(void **state)
+{
+    static const struct {
+        const char *members;
+        size_t clashes;
+    } rows[] = {
+        {"'portDefinitions':[{'port':1},{'port':2},{'port':3}]", 2},
+        {"'ports':[1]", 1},
+        {"'container':{'portMappings':[{'servicePort':1,'containerPort':2}]}", 1},
+        {"'container':{'docker':{'portMappings':[{'servicePort':2}]}}", 1},
+        {"'portDefinitions':[{'port':0}]", 0},
+        {"'portDefinitions':[{'port':1}],'requirePorts':true", 0},
+    };
+    (void)state;
+    json_auto_t *present =
+        parse("[{'id':'/a','portDefinitions':[{'port':1},{'port':0}]},"
+              "{'id':'/b','container':{'portMappings':[{'servicePort':2}]}},"
+              "{'id':'/c','ports':[3]}]");
+    json_auto_t *replaced = parse("[{'id':'/c'}]");
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        char text[200];
+        (void)snprintf(text, sizeof(text), "[{'id':'/new',%s}]", rows[i].members);
+        json_auto_t *apps = parse(text), *warnings = json_array();
+        cli_collection_find_clashes(apps, present, replaced, warnings);
+        assert_int_equal(json_array_size(warnings), rows[i].clashes);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_import_names_the_service_ports_that_are_taken),
         cmocka_unit_test(groups_become_a_list_with_absolute_ids),
         cmocka_unit_test(lists_and_single_apps_are_collections_too),
         cmocka_unit_test(json_that_is_not_an_app_a_list_or_a_group_is_refused),

@@ -601,6 +601,9 @@ static void an_older_copy_adopts_or_lists_what_is_newer(void **state)
     assert_int_equal(w.tasks.count, 5 + 3 + 2);
     w.kills = 0; /* the first answer about the pod's old instance has caused a KILL */
     assert_untouched(&w);
+    assert_string_equal(view_app(&w, "/shop/web").failure, "");
+    assert_string_equal(view_app(&w, "/db").failure, "");
+    assert_int_equal(world_records(&w, "failures/"), 0);
     assert_int_equal(orphans(&w), 3);
     assert_string_equal(an_orphan(&w, true).why, "Its app has all its instances.");
     put_ok(&w, web(5));
@@ -608,6 +611,23 @@ static void an_older_copy_adopts_or_lists_what_is_newer(void **state)
     assert_untouched(&w);
     assert_int_equal(orphans(&w), 0);
     assert_int_equal(count_volumes(&w), 3);
+    world_close(&w);
+}
+
+static void an_orphan_keeps_its_service_ports(void **state)
+{
+    WORLD(w);
+    struct mu_app *first = web(0), *other = web(0);
+    set_text(&first->id, "/first");
+    set_text(&other->id, "/other");
+    mu_app_add_port(other)->protocol = mu_xstrdup("tcp");
+    put_ok(&w, first);
+    put_ok(&w, web(1));
+    assert_int_equal(view_app(&w, "/shop/web").port, 10003);
+    replace_registry(&w, NULL);
+    put_ok(&w, other); /* 10000 to 10002, and 10006 */
+    put_ok(&w, web(1));
+    assert_int_equal(view_app(&w, "/shop/web").port, 10003);
     world_close(&w);
 }
 
@@ -869,6 +889,7 @@ int main(void)
         cmocka_unit_test(volumes_of_other_schedulers_are_not_orphans),
         cmocka_unit_test(an_adopted_task_leaves_a_drained_agent),
         cmocka_unit_test(an_older_copy_adopts_or_lists_what_is_newer),
+        cmocka_unit_test(an_orphan_keeps_its_service_ports),
         cmocka_unit_test(a_volume_that_was_deleted_since_the_copy_asks_for_a_decision),
         cmocka_unit_test(a_volume_that_was_replaced_since_the_copy_is_forgotten),
         cmocka_unit_test(data_that_is_newer_than_the_copy_is_kept),

@@ -21,9 +21,13 @@ void service_ports_count(const struct scheduler *s,
 struct service_port_plan {
     uint32_t *uses; /* a copy of s->ports.uses */
     size_t taken;   /* so many of the lowest ports are known to be in use */
+    /* Like `uses`: an orphan has the port. NULL until it is needed. The caller frees it.
+     */
+    bool *of_orphans;
 };
 /* Choose a number for each service port of app that is 0. Like Marathon, reuse a port of
  * the previous definition `old` if possible, and otherwise choose the lowest free port.
+ * An app that is defined again gets the ports of its orphans, and no other app gets them.
  * This function updates `plan`.
  * Returns 0, or MU_E_LIMIT if all ports are in use. */
 int service_ports_assign(const struct scheduler *s,

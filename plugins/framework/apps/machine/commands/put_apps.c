@@ -296,6 +296,7 @@ void put_apps(struct scheduler *s, struct proposal *p, struct outcome *o)
         o->app_id = rc != 0 ? c->apps.v[i]->id : NULL;
     }
     free(ports.uses);
+    free(ports.of_orphans);
     if (rc != 0) {
         o->refuses_tree = rc != MU_E_EXISTS;
         o->status = rc;

@@ -137,6 +137,14 @@ static void count_end(struct scheduler *s,
     if (strcmp(st->reason, "REASON_INVALID_OFFERS") == 0) {
         return;
     }
+    /* The record is older than this leader, and the agent has long forgotten the task. So
+     * its end was acknowledged by a registry that a backup has replaced, or it never
+     * arrived. */
+    if (!t->confirmed && !t->is_of_this_leader && state == MU_TASK_GONE &&
+        strcmp(st->reason, "REASON_RECONCILIATION") == 0) {
+        emit_log(s, MU_INFO, "a stored task does not run: task=%s", st->task_id.s);
+        return;
+    }
     /* As in Marathon, TASK_FINISHED also delays the next launch, because a service should
      * not end by itself. But it is not shown as the app's last failure. */
     if (state != MU_TASK_KILLED) {
