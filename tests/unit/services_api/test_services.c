@@ -595,6 +595,22 @@ static void lost_apps_keep_their_traffic_until_their_tasks_end(void **state)
     assert_service("/new", "new.muster, http http :8000 a.org 80, 1 tcp 81");
 }
 
+static void traefik_gets_no_empty_configuration_for_lost_apps(void **state)
+{
+    const struct mu_http_request req = {.peer = "10.0.0.9:1", .query = ""};
+    (void)state;
+    lose_the_registry();
+    for (int round = 0; round < 2; round++) {
+        assert_true(svl_leader_wake(&w.leader));
+        struct traefik_answer *a = traefik_answer_begin(&w.leader.traefik, &req);
+        assert_non_null(traefik_answer_end(a, &w.text));
+        come_back(1);
+    }
+    world_put(SHOP("/web"));
+    world_run(20000);
+    assert_true(traefik_has_routers());
+}
+
 static void an_agent_that_only_hosts_know_is_given_up(void **state)
 {
     (void)state;
@@ -941,6 +957,7 @@ int main(void)
         WORLD_TEST(hosts_lose_nothing_that_a_new_leader_does_not_know),
         WORLD_TEST(a_leader_without_a_list_of_agents_asks_the_scheduler),
         WORLD_TEST(lost_apps_keep_their_traffic_until_their_tasks_end),
+        WORLD_TEST(traefik_gets_no_empty_configuration_for_lost_apps),
         WORLD_TEST(an_agent_that_only_hosts_know_is_given_up),
         WORLD_TEST(an_orphan_gets_no_traffic_beside_an_own_instance),
         WORLD_TEST(the_first_snapshot_waits_until_former_frameworks_are_known),

@@ -218,6 +218,21 @@ bool traefik_answer_step(struct traefik_answer *a)
     return a->done < a->apps.count;
 }
 
+/* After a loss of the registry, only Traefik knows the routers of the running apps. */
+static bool may_lack_all_apps(const struct traefik_provider *p)
+{
+    const struct svl_catalog *c = p->catalog;
+    bool has_orphans = false;
+    mu_map_foreach (e, &c->apps) {
+        const struct svl_app *a = e->value;
+        if (a->def != NULL) {
+            return false;
+        }
+        has_orphans = has_orphans || !a->shuns_orphans;
+    }
+    return has_orphans || (c->agents.count == 0 && has_led_less_than(p, UNSURE_MS));
+}
+
 const char *traefik_answer_end(struct traefik_answer *a, struct mu_buf *out)
 {
     struct traefik_provider *p = a->search.provider;
@@ -229,6 +244,9 @@ const char *traefik_answer_end(struct traefik_answer *a, struct mu_buf *out)
         refusal = "The configuration for Traefik is too large.";
     } else if (!a->was_open) {
         refusal = "The leader has not loaded the apps and tasks. Try again.";
+    } else if (may_lack_all_apps(p)) {
+        refusal = "No app is defined, but the tasks of lost apps may run. Define the "
+                  "apps, or see 'muster orphan list'.";
     } else if (a->search.is_unsure && has_led_less_than(p, UNSURE_MS)) {
         refusal =
             "The leader is new, and does not know yet which instances work. Try again.";
