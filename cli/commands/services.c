@@ -130,11 +130,10 @@ void cli_warn_of_hosts_behind(struct cli_session *s)
     size_t i;
     json_t *host;
     json_array_foreach (json_object_get(json, "behind"), i, host) {
-        cli_hint(
-            s,
-            "The host %s routes traffic, and has not confirmed this change. If it still "
-            "serves, its clients may reach no instance until it reaches a master again.",
-            json_is_string(host) ? json_string_value(host) : "");
+        cli_hint(s,
+                 "The host %s has not confirmed this change. If it still routes traffic, "
+                 "its clients may reach no instance until it reaches a master again.",
+                 json_is_string(host) ? json_string_value(host) : "");
     }
     mu_buf_release(&answer.body);
 }
