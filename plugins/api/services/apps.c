@@ -9,7 +9,6 @@
 #include "common/task_key.h"
 #include "doors.h"
 #include "instances.h"
-#include "kept.h"
 #include "traefik/codec_labels.h"
 #include "vips.h"
 
@@ -317,7 +316,9 @@ static void publish_app(struct svl_catalog *c, struct svl_app *a)
         svc_table_put_service(&c->table, s);
     }
     if (a->shuns_orphans && a->has_new_ports) {
-        svl_kept_shun(c, a);
+        mu_map_foreach (e, &a->away) {
+            svl_instance_shun(c, e->value);
+        }
     }
     for (struct svl_task *t = a->tasks; t != NULL && a->has_new_ports; t = t->next) {
         svl_instance_publish(c, t);

@@ -324,6 +324,24 @@ void svl_instance_withdraw(struct svl_catalog *c, struct svl_task *t)
     svl_vips_drop(c, &old);
 }
 
+struct svc_instance *svl_instance_bare(const struct svc_instance *from)
+{
+    struct svc_instance *i = PLUG_NEW(struct svc_instance);
+    *i = (struct svc_instance){.id = plug_strdup(from->id),
+                               .agent_id = plug_strdup(from->agent_id),
+                               .service = plug_strdup(from->service),
+                               .state = SVC_DOWN};
+    return i;
+}
+
+void svl_instance_shun(struct svl_catalog *c, const struct svc_instance *i)
+{
+    /* An agent's tasks come before the agent is settled. */
+    if (mu_map_get(&c->tasks, i->id) == NULL) {
+        svc_table_put_instance(&c->table, svl_instance_bare(i));
+    }
+}
+
 uint64_t svl_instance_heir(const struct svl_catalog *c, const struct svl_task *t)
 {
     if (t->app != NULL) {

@@ -14,4 +14,9 @@ bool svl_instance_was_last(const struct svl_catalog *c, const struct svl_task *t
 /* Return the lowest served_since among the tasks of t's app that get traffic, or 0. */
 uint64_t svl_instance_heir(const struct svl_catalog *c, const struct svl_task *t);
 
+/* Return an entry that is down, and has only the ids of `from`. The caller owns it. */
+struct svc_instance *svl_instance_bare(const struct svc_instance *from);
+/* Stop the traffic to an instance that only the hosts have (kept.h). */
+void svl_instance_shun(struct svl_catalog *c, const struct svc_instance *i);
+
 #endif

@@ -5,33 +5,9 @@
 #include "common/alloc.h"
 #include "common/app_of_task.h"
 #include "doors.h"
+#include "instances.h"
 
 /* ---- instances ---- */
-
-static struct svc_instance *bare_instance(const struct svc_instance *from)
-{
-    struct svc_instance *i = PLUG_NEW(struct svc_instance);
-    *i = (struct svc_instance){.id = plug_strdup(from->id),
-                               .agent_id = plug_strdup(from->agent_id),
-                               .service = plug_strdup(from->service),
-                               .state = SVC_DOWN};
-    return i;
-}
-
-static void shun_instance(struct svl_catalog *c, const struct svc_instance *i)
-{
-    /* An agent's tasks come before the agent is settled. */
-    if (mu_map_get(&c->tasks, i->id) == NULL) {
-        svc_table_put_instance(&c->table, bare_instance(i));
-    }
-}
-
-void svl_kept_shun(struct svl_catalog *c, const struct svl_app *a)
-{
-    mu_map_foreach (e, &a->away) {
-        shun_instance(c, e->value);
-    }
-}
 
 bool svl_kept_instance(struct svl_catalog *c, const struct svc_instance *i)
 {
@@ -49,12 +25,12 @@ bool svl_kept_instance(struct svl_catalog *c, const struct svc_instance *i)
             (void)mu_map_add(&c->away, i->agent_id, of_agent);
         }
         if (mu_map_get(of_agent, i->id) == NULL) {
-            struct svc_instance *own = bare_instance(i);
+            struct svc_instance *own = svl_instance_bare(i);
             (void)mu_map_add(of_agent, i->id, own);
             (void)mu_map_add(&a->away, i->id, own);
         }
         if (a->shuns_orphans) {
-            shun_instance(c, i);
+            svl_instance_shun(c, i);
         }
     }
     if (a->is_deleted) {

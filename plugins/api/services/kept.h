@@ -19,8 +19,6 @@ bool svl_kept_instance(struct svl_catalog *c, const struct svc_instance *i);
 void svl_kept_service(struct svl_catalog *c, const struct svc_service *s);
 /* The agent has returned with its tasks, or the wait for it is over. */
 void svl_kept_settle_agent(struct svl_catalog *c, const char *agent_id);
-/* Stop the traffic to the app's orphans on awaited agents. */
-void svl_kept_shun(struct svl_catalog *c, const struct svl_app *a);
 void svl_kept_release(struct svl_catalog *c);
 
 #endif
