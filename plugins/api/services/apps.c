@@ -72,9 +72,6 @@ void svl_apps_review(struct svl_catalog *c, struct svl_task *t)
     if (t->is_own && t->fitness == MU_FIT) {
         shun_orphans(c, a);
     }
-    if (a->kept != NULL) {
-        svl_apps_unsettle(c, a); /* its claims depend on its tasks */
-    }
 }
 
 static void find_adopted(struct svl_catalog *c, struct svl_app *a)

@@ -18,7 +18,7 @@ struct svl_bid {
     bool is_stale;
 };
 
-enum { RANK_LABEL = 1, RANK_DELETED = 2, RANK_KEPT = 4 };
+enum { RANK_LABEL = 1, RANK_DELETED = 2, RANK_KEPT = 4, RANK_WATCHER = 8 };
 
 typedef void (*claim_cb)(void *arg, const char *text, bool is_label);
 
@@ -44,6 +44,22 @@ static void each_claim(const struct svc_service *s, claim_cb cb, void *arg)
                 free(text);
             }
         }
+    }
+}
+
+/* Name the claims that would get the door's requests without it: the shorter paths of its
+ * host name, and its wildcard with any path. */
+static void each_wider_claim(const struct svc_door *d, claim_cb cb, void *arg)
+{
+    const char *domain = strchr(d->host, '.');
+    if (domain != NULL) {
+        mu_auto_free char *text = plug_format("a route of *%s", domain);
+        cb(arg, text, false);
+    }
+    for (const char *end = d->path; end != NULL; end = strchr(end + 1, '/')) {
+        mu_auto_free char *text =
+            plug_format("the route %s%.*s", d->host, (int)(end - d->path), d->path);
+        cb(arg, text, false);
     }
 }
 
@@ -76,15 +92,6 @@ static void on_older_version(void *arg, const void *row)
     }
 }
 
-static int64_t kept_since(const struct svl_app *a)
-{
-    const struct svl_task *t = a->tasks;
-    while (t != NULL && t->fitness != MU_FIT && t->fitness != MU_FITNESS_UNKNOWN) {
-        t = t->next;
-    }
-    return t != NULL ? INT64_MIN : a->kept_ms;
-}
-
 static int64_t bid_since(const struct svl_catalog *c, struct svl_bid *b)
 {
     if (b->since_ms == 0) {
@@ -103,9 +110,8 @@ static int64_t bid_since(const struct svl_catalog *c, struct svl_bid *b)
 
 static bool beats(const struct svl_catalog *c, struct svl_bid *a, struct svl_bid *b)
 {
-    uint32_t mask = ((a->rank | b->rank) & RANK_KEPT) != 0 ? RANK_DELETED : UINT32_MAX;
-    if ((a->rank & mask) != (b->rank & mask)) {
-        return (a->rank & mask) < (b->rank & mask);
+    if (a->rank != b->rank) {
+        return a->rank < b->rank;
     }
     if (bid_since(c, a) != bid_since(c, b)) {
         return a->since_ms < b->since_ms;
@@ -135,17 +141,11 @@ struct bidder {
     struct svl_app *app;
 };
 
-static void place_bid(void *arg, const char *text, bool is_label)
+static void
+place_ranked(const struct bidder *by, const char *text, uint32_t rank, int64_t since_ms)
 {
-    const struct bidder *by = arg;
-    bool is_kept = by->app->kept != NULL;
-    uint32_t rank =
-        is_kept ? RANK_KEPT
-                : (is_label ? RANK_LABEL : 0) + (by->app->is_deleted ? RANK_DELETED : 0);
-    int64_t since_ms = is_kept ? kept_since(by->app) : 0;
     struct svl_bid *b = mu_map_get(&by->app->bids, text);
-    bool is_changed =
-        b == NULL || b->rank != rank || (is_kept && b->since_ms != since_ms);
+    bool is_changed = b == NULL || b->rank != rank;
     if (b == NULL) {
         struct svl_claim *claim = mu_map_get(&by->c->claims, text);
         if (claim == NULL) {
@@ -162,6 +162,45 @@ static void place_bid(void *arg, const char *text, bool is_label)
     if (is_changed) {
         b->since_ms = since_ms;
         decide_claim(by->c, b->claim, by->app);
+    }
+}
+
+static void place_bid(void *arg, const char *text, bool is_label)
+{
+    const struct bidder *by = arg;
+    const struct svl_app *a = by->app;
+    if (a->kept != NULL) {
+        place_ranked(by, text, RANK_KEPT, a->kept_ms);
+    } else {
+        place_ranked(by, text,
+                     (is_label ? RANK_LABEL : 0) + (a->is_deleted ? RANK_DELETED : 0), 0);
+    }
+}
+
+/* Such a bid takes nothing. It makes the app unsettled when the claim's winner changes.
+ */
+static void watch_claim(void *arg, const char *text, bool is_label)
+{
+    const struct bidder *by = arg;
+    (void)is_label;
+    const struct svl_bid *b = mu_map_get(&by->app->bids, text);
+    if (b == NULL || b->is_stale) {
+        place_ranked(by, text, RANK_WATCHER, 1);
+    }
+}
+
+static void place_wider_bids(struct bidder *by, const struct svc_service *s)
+{
+    for (size_t i = 0; i < s->port_count; i++) {
+        for (size_t k = 0; k < s->ports[i].door_count; k++) {
+            const struct svc_door *d = &s->ports[i].doors[k];
+            if (d->kind == SVC_ROUTE && by->app->kept != NULL) {
+                each_wider_claim(d, watch_claim, by);
+            } else if (d->kind == SVC_ROUTE && d->host[0] == '*') {
+                mu_auto_free char *text = plug_format("a route of %s", d->host);
+                place_ranked(by, text, 0, 1);
+            }
+        }
     }
 }
 
@@ -187,6 +226,7 @@ void svl_claims_enter(struct svl_catalog *c,
     }
     if (wanted != NULL) {
         each_claim(wanted, place_bid, &(struct bidder){c, a});
+        place_wider_bids(&(struct bidder){c, a}, wanted);
     }
     mu_map_foreach_safe (e, &a->bids) {
         if (((struct svl_bid *)e->value)->is_stale) {
@@ -201,16 +241,45 @@ bool svl_claims_have_name(const struct svl_catalog *c, const char *name)
     return mu_map_get(&c->claims, text) != NULL;
 }
 
+static const char kept_advice[] =
+    "Only orphans are left of the app: see 'muster orphan list'.";
+
+struct owner_search {
+    const struct svl_app *kept;
+    const struct svl_bid *found;
+};
+
+static void find_defined_owner(void *arg, const char *text, bool is_label)
+{
+    struct owner_search *s = arg;
+    (void)is_label;
+    const struct svl_bid *own = mu_map_get(&s->kept->bids, text);
+    s->found = own->claim->winner->rank < RANK_KEPT ? own->claim->winner : s->found;
+}
+
+/* Return true if a kept route would take requests from the route of a definition. */
+static bool is_intruding(struct svl_app *a, const struct svc_door *d)
+{
+    if (a->kept == NULL || d->kind != SVC_ROUTE) {
+        return false;
+    }
+    struct owner_search s = {a, NULL};
+    each_wider_claim(d, find_defined_owner, &s);
+    if (s.found != NULL) {
+        mu_auto_free char *text = svl_door_text(d);
+        svl_problem(&a->problems, "%s does not get %s, because %s has %s. %s", a->id,
+                    text, s.found->app->id, s.found->claim->text, kept_advice);
+    }
+    return s.found != NULL;
+}
+
 /* Takes `text`. */
 static bool is_lost(struct svl_app *a, char *text, const char *advice)
 {
     const struct svl_bid *b = mu_map_get(&a->bids, text);
     const struct svl_bid *winner = b->claim->winner;
     if (winner != b) {
-        advice =
-            winner->app->kept != NULL
-                ? "That app is not defined, but its tasks run: see 'muster orphan list'."
-                : advice;
+        advice = a->kept != NULL ? kept_advice : advice;
         svl_problem(&a->problems, "%s does not get %s, because %s has it. %s", a->id,
                     text, winner->app->id, advice);
     }
@@ -232,7 +301,8 @@ void svl_claims_apply(struct svl_app *a, struct svc_service *wanted)
             const struct svc_door *d = &p->doors[k];
             if (d->kind == SVC_INNER
                     ? wanted->name == NULL
-                    : is_lost(a, svl_door_text(d), "Remove it from one of them.")) {
+                    : is_lost(a, svl_door_text(d), "Remove it from one of them.") ||
+                          is_intruding(a, d)) {
                 svl_door_remove(p, k);
             }
         }

@@ -5,9 +5,9 @@
  * over a deleted one. Then `expose` wins over a label, and then the older claim wins. The
  * age comes from the app's stored versions, so that the next leader decides alike.
  *
- * For a kept service (kept.h), only the age counts. Its claims are the oldest while one
- * of its tasks works. Otherwise they date from when the leader learned of them, because
- * the host that told of them may have missed the deletion of the app. */
+ * A kept service (kept.h) is only the word of a host, so it loses to every definition. It
+ * also loses a route that would take requests from a definition's shorter path or
+ * wildcard. */
 #ifndef SVL_CLAIMS_H
 #define SVL_CLAIMS_H
 

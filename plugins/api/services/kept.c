@@ -84,14 +84,18 @@ static bool is_possible(const struct svc_service *s)
     bool is =
         s->name == NULL || (plain->name != NULL && strcmp(plain->name, s->name) == 0);
     svc_service_destroy(plain);
-    size_t doors = 0;
+    size_t doors = 0, segments = 0;
     for (size_t i = 0; i < s->port_count; i++) {
         for (size_t k = 0; k < s->ports[i].door_count; k++, doors++) {
             const struct svc_door *d = &s->ports[i].doors[k];
             is = is && (d->kind != SVC_ROUTE || d->host != NULL);
+            for (const char *at = d->path; at != NULL; at = strchr(at + 1, '/')) {
+                segments++; /* each becomes a claim */
+            }
         }
     }
-    return is && s->port_count <= SVL_PORTS_MAX && doors <= SVL_DOORS_MAX;
+    return is && s->port_count <= SVL_PORTS_MAX && doors <= SVL_DOORS_MAX &&
+           segments <= (size_t)SVL_DOORS_MAX * 8;
 }
 
 void svl_kept_service(struct svl_catalog *c, const struct svc_service *s)

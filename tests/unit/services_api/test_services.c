@@ -584,15 +584,52 @@ static void lost_apps_keep_their_traffic_until_their_tasks_end(void **state)
     assert_string_equal(world_instance(fresh, "F/" WEB(2)), SHOP_ON("up", 2));
     assert_has(world_report("app=/web"), "'kind':'orphans'");
 
-    world_put(SHOP("/new"));
     (void)world_task("F", WEB(1), 1, "", MU_ENDED);
     world_run(0);
     assert_service("/web", SHOP_SERVICE);
-    assert_has(world_report("app=/new"), "the public port 8000, because /web has it");
     (void)world_task("F", WEB(2), 2, "", MU_ENDED);
     world_run(0);
     assert_service("/web", "none");
-    assert_service("/new", "new.muster, http http :8000 a.org 80, 1 tcp 81");
+}
+
+static void a_definition_wins_over_the_word_of_a_host(void **state)
+{
+    static const struct {
+        const char *expose, *lost;
+    } rows[] = {
+        {"'public':8000", "the public port 8000, because /new has it"},
+        {"'host':'x.a.org','path':'/v1/b'", "x.a.org/v1/b, because /new has it"},
+        {"'host':'x.a.org','path':'/v1'", "because /new has the route x.a.org/v1."},
+        {"'host':'x.a.org'", "because /new has the route x.a.org."},
+        {"'host':'*.a.org','path':'/v1/b/c'", "because /new has a route of *.a.org."},
+        {"'host':'x.a.org','path':'/v1/b/c'", NULL},
+        {"'host':'x.a.org','path':'/v'", NULL},
+    };
+    static const char all[] = "web.muster, http http :8000 x.a.org/v1/b";
+    (void)state;
+    lose_the_registry();
+    come_back(1);
+    w.hosts[1].is_stalled = true;
+    connect_and_run(1);
+    world_say(1,
+              "{'type':'service','id':'/web','name':'web.muster','ports':[{'id':'http',"
+              "'http':true,'doors':[{'kind':'public','port':8000},"
+              "{'kind':'route','host':'x.a.org','path':'/v1/b'}]}]}");
+    for (size_t i = 0; i < PLUG_COUNT_OF(rows); i++) {
+        assert_string_equal(world_service(&w.leader.catalog.table, "/web"), all);
+        mu_auto_free char *app = plug_format(
+            "{'id':'/new','portDefinitions':[{'port':80}],'expose':[{'port':0,%s}]}",
+            rows[i].expose);
+        world_put(app);
+        world_run(0);
+        assert_null(strstr(world_report("app=/new"), "does not get"));
+        assert_has(world_report("app=/web"),
+                   rows[i].lost != NULL ? rows[i].lost : "'id':'/web'");
+        assert_int_equal(strcmp(world_service(&w.leader.catalog.table, "/web"), all) == 0,
+                         rows[i].lost == NULL);
+        world_delete("/new");
+        world_run(0);
+    }
 }
 
 static void traefik_gets_no_empty_configuration_for_lost_apps(void **state)
@@ -620,7 +657,8 @@ static void an_agent_that_only_hosts_know_is_given_up(void **state)
     connect_and_run(1);
     assert_service("/web", "web.muster, http http 80, 1 tcp 81");
     come_back(1);
-    assert_service("/web", SHOP_SERVICE);
+    assert_service("/web", "web.muster, http http 80, 1 tcp 81");
+    assert_service("/new", "new.muster, http http :8000 a.org 80, 1 tcp 81");
     world_run(599000);
     assert_instance("F/" WEB(2), SHOP_ON("up", 2));
     world_run(2000);
@@ -957,6 +995,7 @@ int main(void)
         WORLD_TEST(hosts_lose_nothing_that_a_new_leader_does_not_know),
         WORLD_TEST(a_leader_without_a_list_of_agents_asks_the_scheduler),
         WORLD_TEST(lost_apps_keep_their_traffic_until_their_tasks_end),
+        WORLD_TEST(a_definition_wins_over_the_word_of_a_host),
         WORLD_TEST(traefik_gets_no_empty_configuration_for_lost_apps),
         WORLD_TEST(an_agent_that_only_hosts_know_is_given_up),
         WORLD_TEST(an_orphan_gets_no_traffic_beside_an_own_instance),
