@@ -72,6 +72,12 @@ void svl_apps_review(struct svl_catalog *c, struct svl_task *t)
     if (t->is_own && t->fitness == MU_FIT) {
         shun_orphans(c, a);
     }
+    if (!a->is_confirmed && t->fitness != MU_DOOMED) {
+        a->is_confirmed = true;
+        if (a->kept != NULL) {
+            svl_apps_unsettle(c, a);
+        }
+    }
 }
 
 static void find_adopted(struct svl_catalog *c, struct svl_app *a)
@@ -298,6 +304,28 @@ static struct svc_service *wanted_service(const struct svl_app *a,
                              : NULL;
 }
 
+/* The host that told of this service may have missed the deletion of the app. So no other
+ * host gets it yet, and those that have it keep it (services/copy.c). But they must give
+ * up what a definition has won. Takes `s`. */
+static void
+withhold_service(struct svl_catalog *c, struct svl_app *a, struct svc_service *s)
+{
+    /* Hosts keep a service for the endpoints of its instances, so not one without ports.
+     */
+    if (a->problems.count == 0 && s->port_count > 0) {
+        svc_service_destroy(s);
+        return;
+    }
+    for (size_t i = 0; i < s->port_count; i++) {
+        for (size_t k = s->ports[i].door_count; k-- > 0;) {
+            if (s->ports[i].doors[k].kind != SVC_INNER) {
+                svl_door_remove(&s->ports[i], k);
+            }
+        }
+    }
+    svc_table_put_service(&c->table, s);
+}
+
 static void publish_app(struct svl_catalog *c, struct svl_app *a)
 {
     mu_strings_release(&a->problems);
@@ -310,7 +338,11 @@ static void publish_app(struct svl_catalog *c, struct svl_app *a)
             traefik_part_destroy(a->traefik);
             a->traefik = traefik_part_create(a->def, &a->problems);
         }
-        svc_table_put_service(&c->table, s);
+        if (a->def != NULL || a->is_confirmed) {
+            svc_table_put_service(&c->table, s);
+        } else {
+            withhold_service(c, a, s);
+        }
     }
     if (a->shuns_orphans && a->has_new_ports) {
         mu_map_foreach (e, &a->away) {

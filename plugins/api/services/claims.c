@@ -18,7 +18,13 @@ struct svl_bid {
     bool is_stale;
 };
 
-enum { RANK_LABEL = 1, RANK_DELETED = 2, RANK_KEPT = 4, RANK_WATCHER = 8 };
+enum {
+    RANK_LABEL = 1,
+    RANK_DELETED = 2,
+    RANK_KEPT = 4,
+    RANK_UNCONFIRMED = 5,
+    RANK_WATCHER = 8
+};
 
 typedef void (*claim_cb)(void *arg, const char *text, bool is_label);
 
@@ -170,7 +176,8 @@ static void place_bid(void *arg, const char *text, bool is_label)
     const struct bidder *by = arg;
     const struct svl_app *a = by->app;
     if (a->kept != NULL) {
-        place_ranked(by, text, RANK_KEPT, a->kept_ms);
+        place_ranked(by, text, a->is_confirmed ? RANK_KEPT : RANK_UNCONFIRMED,
+                     a->kept_ms);
     } else {
         place_ranked(by, text,
                      (is_label ? RANK_LABEL : 0) + (a->is_deleted ? RANK_DELETED : 0), 0);

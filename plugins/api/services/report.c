@@ -467,7 +467,9 @@ static void write_instance(struct listing *l, const struct svl_task *t)
 
 static bool sees_app(const struct report *r, const struct svl_app *a)
 {
-    return a != NULL && (a->def != NULL || a->kept != NULL) &&
+    return a != NULL &&
+           (a->def != NULL ||
+            (a->kept != NULL && (a->is_confirmed || a->problems.count > 0))) &&
            (r->viewer.sees_apps || plug_may(&r->viewer, MU_ACTION_VIEW_APPS, a->id));
 }
 

@@ -76,6 +76,7 @@ struct svl_app {
      * learned it, by the wall clock. */
     struct svc_service *kept;
     int64_t kept_ms;
+    bool is_confirmed;  /* an agent has reported a task of it that nobody was stopping */
     struct mu_map away; /* id -> struct svc_instance: orphans on awaited agents */
 };
 

@@ -667,6 +667,29 @@ static void an_agent_that_only_hosts_know_is_given_up(void **state)
     assert_service(BROKER, "none");
 }
 
+static void a_stale_host_revives_no_deleted_app(void **state)
+{
+    (void)state;
+    /* Host 1 has missed the deletion of /web. Since then, a2 was removed or has died. */
+    for (int a2 = AGENT_ABSENT; a2 <= AGENT_AWAITED; a2++) {
+        w.orphans = NULL;
+        w.agents[2] = AGENT_PLAIN;
+        world_put(SHOP("/web"));
+        (void)world_task("F", WEB(2), 2, SHOP_PORTS, MU_FIT);
+        connect_and_run(1);
+        world_fail_over();
+        world_delete(NULL);
+        w.orphans = WEB(2);
+        w.agents[2] = (enum world_agent)a2;
+        world_agent(1, AGENT_ROUTING);
+        connect_and_run(3);
+        connect_and_run(1);
+        assert_string_equal(world_service(&w.hosts[3].copy.table, "/web"), "none");
+        assert_null(strstr(world_report(""), "/web"));
+        world_fail_over();
+    }
+}
+
 static void an_orphan_gets_no_traffic_beside_an_own_instance(void **state)
 {
     (void)state;
@@ -998,6 +1021,7 @@ int main(void)
         WORLD_TEST(a_definition_wins_over_the_word_of_a_host),
         WORLD_TEST(traefik_gets_no_empty_configuration_for_lost_apps),
         WORLD_TEST(an_agent_that_only_hosts_know_is_given_up),
+        WORLD_TEST(a_stale_host_revives_no_deleted_app),
         WORLD_TEST(an_orphan_gets_no_traffic_beside_an_own_instance),
         WORLD_TEST(the_first_snapshot_waits_until_former_frameworks_are_known),
         WORLD_TEST(a_host_cannot_tell_of_an_impossible_service),
