@@ -54,9 +54,13 @@ static void each_claim(const struct svc_service *s, claim_cb cb, void *arg)
 }
 
 /* Name the claims that would get the door's requests without it: the shorter paths of its
- * host name, and its wildcard with any path. */
+ * host name, and its wildcard with any path. The first route also takes the gateways'
+ * port 80. */
 static void each_wider_claim(const struct svc_door *d, claim_cb cb, void *arg)
 {
+    mu_auto_free char *port =
+        svl_door_text(&(struct svc_door){.kind = SVC_PUBLIC, .port = 80});
+    cb(arg, port, false);
     const char *domain = strchr(d->host, '.');
     if (domain != NULL) {
         mu_auto_free char *text = plug_format("a route of *%s", domain);

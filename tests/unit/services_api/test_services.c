@@ -602,6 +602,7 @@ static void a_definition_wins_over_the_word_of_a_host(void **state)
         {"'host':'x.a.org','path':'/v1'", "because /new has the route x.a.org/v1."},
         {"'host':'x.a.org'", "because /new has the route x.a.org."},
         {"'host':'*.a.org','path':'/v1/b/c'", "because /new has a route of *.a.org."},
+        {"'public':80", "because /new has the public port 80."},
         {"'host':'x.a.org','path':'/v1/b/c'", NULL},
         {"'host':'x.a.org','path':'/v'", NULL},
     };
