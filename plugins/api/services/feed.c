@@ -46,6 +46,8 @@ struct feed_link {
     uint64_t heard_ms, written_ms, had_room_ms;
     bool must_ask, is_asked; /* SVC_LINE_ASK is still to be sent, or to be answered */
     uint64_t asked_ms;
+    bool has_turn; /* it counts in snapshot_count */
+    size_t told_bytes;
 };
 
 struct link_queue {
@@ -72,6 +74,7 @@ struct svl_feed {
     struct feed_link *links; /* the newest first */
     size_t link_count, snapshot_count, reader_count;
     size_t awaited_count, full_asks;
+    bool are_answers_short; /* the last one to SVC_LINE_ASK was */
     struct mu_map peers;
     struct link_queue waiting, ready; /* for a snapshot, and for a write */
 };
@@ -244,6 +247,12 @@ static void free_host_problem(struct svl_host_problem *p)
     }
 }
 
+static void end_turn(struct feed_link *l)
+{
+    l->feed->snapshot_count -= l->has_turn;
+    l->has_turn = false;
+}
+
 static void end_link(struct feed_link *l)
 {
     struct svl_feed *f = l->feed;
@@ -253,7 +262,7 @@ static void end_link(struct feed_link *l)
     PLUG_DLIST_REMOVE(&f->links, l);
     f->link_count--;
     f->reader_count -= is_reader(l);
-    f->snapshot_count -= l->state == LINK_SNAPSHOT;
+    end_turn(l);
     move_cursor(l, NULL);
     l->state = LINK_CUT;
     if (l->peer.agent_id != NULL) {
@@ -366,6 +375,7 @@ static void begin_snapshots(struct svl_feed *f)
            (l = dequeue(&f->waiting)) != NULL) {
         l->state = LINK_SNAPSHOT;
         l->sent = log_end(f);
+        l->has_turn = true;
         f->snapshot_count++;
         f->reader_count++;
         f->host->counter_add(f->host, "services/feed/snapshots", 1);
@@ -398,6 +408,11 @@ static void ask_host(struct feed_link *l)
     l->must_ask = false;
     l->is_asked = true;
     l->asked_ms = feed_now(f);
+    /* After a loss of the registry, the answers are long, and each one makes the next
+     * ones shorter. Otherwise no other host needs to wait for this one. */
+    if (f->are_answers_short) {
+        end_turn(l);
+    }
 }
 
 static size_t send_piece(struct feed_link *l)
@@ -424,7 +439,7 @@ static size_t send_piece(struct feed_link *l)
         svc_encode_line(
             &f->piece, &(struct svc_line){.type = SVC_LINE_END, .number = l->end_number});
         l->state = LINK_CURRENT;
-        f->snapshot_count--;
+        end_turn(l);
         at = NULL;
     }
     move_cursor(l, at);
@@ -581,6 +596,7 @@ static void take_answer(struct feed_link *l, const struct svc_line *line)
         f->events->told_service(f->arg, line->service);
     } else if (line->type == SVC_LINE_TOLD) {
         l->is_asked = false;
+        f->are_answers_short = l->told_bytes < PIECE_BYTES;
         enqueue(&f->ready, l);
         f->events->has_work(f->arg);
     }
@@ -618,6 +634,7 @@ static bool on_heard_line(void *arg, const char *text, size_t len)
 {
     struct feed_link *l = arg;
     const char *why = "its line is too long";
+    l->told_bytes += l->is_asked ? len : 0;
     if (text != NULL && len <= longest_line(l)) {
         struct svc_line line;
         struct mu_error err;

@@ -500,6 +500,18 @@ static void a_leader_without_a_list_of_agents_asks_the_scheduler(void **state)
     assert_int_equal(w.hosts[2].copy.table.instances.count, 0);
 }
 
+static void no_snapshot_waits_for_the_answers_of_other_hosts(void **state)
+{
+    (void)state;
+    run_web(1);
+    for (int n = 1; n < WORLD_HOSTS; n++) {
+        w.hosts[n].copy.is_complete = true;
+        w.hosts[n].is_stalled = n > 1 && n < WORLD_HOSTS - 1;
+        connect_and_run(n);
+    }
+    assert_int_equal(w.hosts[WORLD_HOSTS - 1].snapshots, 1);
+}
+
 /* ---- lost and restored registries ---- */
 
 #define SHOP(id)                                                                         \
@@ -1018,6 +1030,7 @@ int main(void)
         WORLD_TEST(a_release_waits_for_a_host_that_knows_only_old_instances),
         WORLD_TEST(hosts_lose_nothing_that_a_new_leader_does_not_know),
         WORLD_TEST(a_leader_without_a_list_of_agents_asks_the_scheduler),
+        WORLD_TEST(no_snapshot_waits_for_the_answers_of_other_hosts),
         WORLD_TEST(lost_apps_keep_their_traffic_until_their_tasks_end),
         WORLD_TEST(a_definition_wins_over_the_word_of_a_host),
         WORLD_TEST(traefik_gets_no_empty_configuration_for_lost_apps),

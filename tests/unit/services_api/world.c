@@ -592,10 +592,11 @@ void world_fail_over(void)
 int world_setup(void **state)
 {
     (void)state;
-    w = (struct world){
-        .leader = {.host = &fake_host, .core = &fake_core, .drain_ms = 30000},
-        .agents = {AGENT_ABSENT, AGENT_PLAIN, AGENT_PLAIN},
-        .now_ms = 1000000};
+    memset(&w, 0, sizeof(w));
+    w.leader =
+        (struct svl_leader){.host = &fake_host, .core = &fake_core, .drain_ms = 30000};
+    w.agents[1] = w.agents[2] = AGENT_PLAIN;
+    w.now_ms = 1000000;
     event_cb = NULL;
     mu_buf_init(&w.said, 1 << 20);
     mu_buf_init(&w.text, 1 << 20);

@@ -7,7 +7,7 @@
 #include "leader.h"
 #include "services/copy.h"
 
-enum { WORLD_AGENTS = 4, WORLD_HOSTS = 4, WORLD_VERSIONS = 64 };
+enum { WORLD_AGENTS = 4, WORLD_HOSTS = 67, WORLD_VERSIONS = 64 };
 
 enum world_agent { AGENT_ABSENT, AGENT_AWAITED, AGENT_PLAIN, AGENT_ROUTING };
 
