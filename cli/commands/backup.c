@@ -185,7 +185,12 @@ find_changes(struct cli_session *s, const struct backup_file *file, struct mu_er
     struct cli_answer answer = {0};
     struct backup_file now;
     json_t *changes = NULL;
-    int rc = cli_client_call(s->client, "GET", "/muster/backup", NULL, &answer, why);
+    /* A large backup takes long, so a small request finds out whether a leader works. */
+    int rc = cli_client_peek(s->client, "/muster/deployments/none", &answer, why);
+    if (rc == 0 && answer.status != 503) {
+        mu_buf_release(&answer.body);
+        rc = cli_client_call(s->client, "GET", "/muster/backup", NULL, &answer, why);
+    }
     const char *body = mu_buf_str(&answer.body);
     if (rc == 0 && answer.status != 200) {
         json_auto_t *json = json_loadb(body, answer.body.len, 0, NULL);

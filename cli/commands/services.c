@@ -121,8 +121,7 @@ void cli_warn_of_hosts_behind(struct cli_session *s)
     /* The change is done, so a master that does not answer this is no error. */
     struct cli_answer answer = {0};
     struct mu_error err;
-    int rc = cli_client_call(s->client, "GET", "/muster/services?view=behind", NULL,
-                             &answer, &err);
+    int rc = cli_client_peek(s->client, "/muster/services?view=behind", &answer, &err);
     json_auto_t *json =
         rc == 0 && answer.status == 200
             ? json_loadb(mu_buf_str(&answer.body), answer.body.len, 0, NULL)

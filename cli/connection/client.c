@@ -23,6 +23,7 @@ enum {
     /* How long to wait for a new leader, and how often to ask. */
     READY_MS = 15000,
     READY_PAUSE_MS = 200,
+    PEEK_MS = 5000,
     REDIRECTS_MAX = 5
 };
 #define ANSWER_MAX ((size_t)512 * 1024 * 1024)
@@ -312,6 +313,18 @@ int cli_client_call(struct cli_client *c,
 {
     const struct cli_body json = {body, body != NULL ? strlen(body) : 0, false};
     return cli_client_send(c, method, path, body != NULL ? &json : NULL, out, err);
+}
+
+int cli_client_peek(struct cli_client *c,
+                    const char *path,
+                    struct cli_answer *out,
+                    struct mu_error *err)
+{
+    long timeout_ms = c->timeout_ms;
+    c->timeout_ms = PEEK_MS;
+    int status = call_once(c, "GET", path, NULL, out, err);
+    c->timeout_ms = timeout_ms;
+    return status;
 }
 
 int cli_client_send(struct cli_client *c,

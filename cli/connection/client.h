@@ -74,6 +74,13 @@ const char *cli_client_next_warning(struct cli_client *c);
  * may take 90 seconds. */
 void cli_client_set_patience(struct cli_client *c, long ms);
 
+/* Like cli_client_call() with GET, for something that the command can do without. It
+ * waits only a few seconds for an answer, and not for a leader. */
+int cli_client_peek(struct cli_client *c,
+                    const char *path,
+                    struct cli_answer *out,
+                    struct mu_error *err);
+
 /* The address that answered last, for messages. */
 const char *cli_client_shown_url(const struct cli_client *c);
 /* Point `easy` at `path` on the address that answered last. Also set all options that do

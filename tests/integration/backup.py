@@ -1,10 +1,12 @@
 """`muster backup`, with the commands of docs/how-to/backup.md, and masters whose registry is empty beside the state of another registry. Run under with-zookeeper."""
+import http.server
 import json
 import os
 import pty
 import shutil
 import subprocess
 import tempfile
+import threading
 
 import access
 import cluster
@@ -197,6 +199,17 @@ def a_restore_names_what_it_changes():
         wait(lambda: c.get("/muster/status")["problems"] == [], "a restore leaves no problem")
         c.processes[0].stop()
         check("It is not known what" in muster(url, "backup", "restore", "--dry-run", file), "a dry run works without a master")
+        asked = []
+
+        class NoLeader(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                asked.append(self.path)
+                self.send_error(503)
+        with http.server.HTTPServer(("127.0.0.1", 0), NoLeader) as server:
+            threading.Thread(target=server.serve_forever, daemon=True).start()
+            said = muster(f"http://127.0.0.1:{server.server_port}", "backup", "restore", "--dry-run", file)
+            server.shutdown()
+        check("It is not known what" in said and len(asked) == 1, "a dry run does not wait for a leader", said, asked)
 
 
 def the_registry_is_changed_and_changed_back():
