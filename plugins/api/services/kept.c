@@ -108,6 +108,11 @@ void svl_kept_service(struct svl_catalog *c, const struct svc_service *s)
     c->host->log(c->host, MU_WARN, "keeping the service of an app that is not defined",
                  "app=%s", a->id);
     a->kept = svc_service_clone(s);
+    /* The scheduler stops a task of a deleted app as soon as its agent is back. */
+    a->is_confirmed = false;
+    for (const struct svl_task *t = a->tasks; t != NULL; t = t->next) {
+        a->is_confirmed = a->is_confirmed || t->fitness != MU_DOOMED;
+    }
     a->kept_ms = c->host->wall_ms(c->host);
     free(mu_steal(&a->kept->address)); /* each host chooses its own */
     svl_apps_unsettle(c, a);

@@ -155,6 +155,19 @@ static void give_up_agents(struct svl_leader *l, struct mu_map *ids, int64_t aft
     }
 }
 
+static void ignore_agent(void *arg, const void *row)
+{
+    (void)arg;
+    (void)row;
+}
+
+static bool is_in_registry(const struct svl_leader *l, const char *agent_id)
+{
+    return mu_map_get(&l->catalog.agents, agent_id) != NULL ||
+           l->core->query(l->core, MU_Q_UNREACHABLE_AGENTS, agent_id, ignore_agent,
+                          NULL) > 0;
+}
+
 /* A registry that was lost or restored lacks agents, but the hosts know of them. */
 static void on_told_instance(void *arg, const struct svc_instance *i)
 {
@@ -163,8 +176,7 @@ static void on_told_instance(void *arg, const struct svc_instance *i)
         return;
     }
     bool is_awaited = mu_map_get(&l->awaited, i->agent_id) != NULL;
-    if (!is_awaited && (mu_map_get(&l->catalog.agents, i->agent_id) != NULL ||
-                        !leads_less_than(l, TOLD_MS))) {
+    if (!is_awaited && (!leads_less_than(l, TOLD_MS) || is_in_registry(l, i->agent_id))) {
         return;
     }
     bool is_lost =

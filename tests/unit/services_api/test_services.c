@@ -703,6 +703,20 @@ static void a_stale_host_revives_no_deleted_app(void **state)
     }
 }
 
+static void a_stale_host_drops_an_app_that_was_deleted_while_it_was_away(void **state)
+{
+    (void)state;
+    lose_the_registry();
+    w.unreachable = "a2";
+    connect_and_run(3);
+    come_back(1);
+    (void)world_task("F", WEB(1), 1, SHOP_PORTS, MU_DOOMED);
+    connect_and_run(1);
+    assert_string_equal(world_service(&w.hosts[3].copy.table, "/web"), "none");
+    assert_service("/web", "none");
+    assert_instance("F/" WEB(2), "none");
+}
+
 static void an_orphan_gets_no_traffic_beside_an_own_instance(void **state)
 {
     (void)state;
@@ -1036,6 +1050,7 @@ int main(void)
         WORLD_TEST(traefik_gets_no_empty_configuration_for_lost_apps),
         WORLD_TEST(an_agent_that_only_hosts_know_is_given_up),
         WORLD_TEST(a_stale_host_revives_no_deleted_app),
+        WORLD_TEST(a_stale_host_drops_an_app_that_was_deleted_while_it_was_away),
         WORLD_TEST(an_orphan_gets_no_traffic_beside_an_own_instance),
         WORLD_TEST(the_first_snapshot_waits_until_former_frameworks_are_known),
         WORLD_TEST(a_host_cannot_tell_of_an_impossible_service),

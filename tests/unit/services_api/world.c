@@ -235,6 +235,8 @@ static int fake_query(
         return 1;
     case MU_Q_AGENTS:
         return rows_of_agents(key, cb, arg);
+    case MU_Q_UNREACHABLE_AGENTS:
+        return key != NULL && w.unreachable != NULL && strcmp(key, w.unreachable) == 0;
     case MU_Q_FRAMEWORKS:
         if (key != NULL && strcmp(key, "OLD") == 0) {
             cb(arg, &(struct mu_framework_row){

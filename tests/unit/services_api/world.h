@@ -28,12 +28,13 @@ struct world {
     void (*between_steps)(void); /* runs once, where a long answer could pause */
     struct mu_stream hosts[WORLD_HOSTS];
     enum world_agent agents[WORLD_AGENTS];
-    bool is_loading;       /* the app scheduler */
-    bool is_unsubscribed;  /* the app scheduler */
-    const char *orphans;   /* the ids of the tasks of which it has no record */
-    const char *stranger;  /* the agent of a task in its view */
-    int empty_agent_parts; /* that the reader of agents gets before its rows */
-    bool is_busy;          /* each slice has one step */
+    bool is_loading;         /* the app scheduler */
+    bool is_unsubscribed;    /* the app scheduler */
+    const char *orphans;     /* the ids of the tasks of which it has no record */
+    const char *unreachable; /* the id of such an agent */
+    const char *stranger;    /* the agent of a task in its view */
+    int empty_agent_parts;   /* that the reader of agents gets before its rows */
+    bool is_busy;            /* each slice has one step */
     int empty_parts; /* that a reader gets before its rows, each in a slice of its own */
     const char *hidden;                      /* may() refuses this object */
     struct mu_app *versions[WORLD_VERSIONS]; /* of all apps that exist, oldest first */
