@@ -6,6 +6,7 @@
 #include "common/app_of_task.h"
 #include "common/app_ports.h"
 #include "common/list.h"
+#include "common/task_key.h"
 #include "doors.h"
 #include "instances.h"
 #include "traefik/codec_labels.h"
@@ -18,13 +19,77 @@ static struct svl_app *make_app(struct svl_catalog *c, const char *id)
         a = PLUG_NEW(struct svl_app);
         a->id = mu_map_add(&c->apps, id, a);
         a->is_deleted = true;
+        mu_list_init(&a->served);
     }
     return a;
 }
 
-static void unsettle(struct svl_catalog *c, struct svl_app *a)
+void svl_apps_unsettle(struct svl_catalog *c, struct svl_app *a)
 {
     (void)mu_map_put(&c->unsettled, a->id, a);
+}
+
+/* ---- orphans ---- */
+
+static void ignore_row(void *arg, const void *row)
+{
+    (void)arg;
+    (void)row;
+}
+
+bool svl_apps_has_record(const struct svl_catalog *c,
+                         const struct svl_app *a,
+                         const char *task_id)
+{
+    const struct mu_core *core = c->core;
+    struct plug_task_key key;
+    (void)plug_task_key(task_id, &key);
+    bool is_pod = a->def != NULL && a->def->pod != NULL;
+    return (!is_pod && core->query(core, MU_Q_APP_TASKS, key.s, ignore_row, NULL) > 0) ||
+           core->query(core, MU_Q_POD_INSTANCES, key.s, ignore_row, NULL) > 0;
+}
+
+static void shun_orphans(struct svl_catalog *c, struct svl_app *a)
+{
+    if (!a->shuns_orphans && a->orphan_count + a->away.count > 0) {
+        a->has_new_ports = true;
+        svl_apps_unsettle(c, a);
+    }
+    a->shuns_orphans = true;
+}
+
+void svl_apps_review(struct svl_catalog *c, struct svl_task *t)
+{
+    struct svl_app *a = t->app;
+    if (a == NULL) {
+        return;
+    }
+    if (!t->is_own && svl_apps_has_record(c, a, t->task_id)) {
+        t->is_own = true;
+        a->orphan_count--;
+        a->own_count++;
+    }
+    if (t->is_own && t->fitness == MU_FIT) {
+        shun_orphans(c, a);
+    }
+    if (!a->is_confirmed && t->fitness != MU_DOOMED) {
+        a->is_confirmed = true;
+        if (a->kept != NULL) {
+            svl_apps_unsettle(c, a);
+        }
+    }
+}
+
+static void find_adopted(struct svl_catalog *c, struct svl_app *a)
+{
+    size_t own_count = a->own_count;
+    for (struct svl_task *t = a->tasks; t != NULL && a->orphan_count > 0; t = t->next) {
+        svl_apps_review(c, t);
+    }
+    if (a->own_count != own_count) {
+        a->has_new_ports = true;
+        svl_apps_unsettle(c, a);
+    }
 }
 
 /* ---- definitions ---- */
@@ -65,7 +130,11 @@ static void define_app(struct svl_catalog *c, const struct mu_app *def, bool is_
     a->def = mu_app_ref(def);
     a->is_deleted = is_deleted;
     mu_app_unref(old);
-    unsettle(c, a);
+    svc_service_destroy(mu_steal(&a->kept));
+    if (is_deleted) {
+        shun_orphans(c, a);
+    }
+    svl_apps_unsettle(c, a);
 }
 
 static void on_definition(void *arg, const void *row)
@@ -89,6 +158,9 @@ int svl_apps_read(struct svl_catalog *c, const char *id)
     int rows = core->query(core, MU_Q_APPS, id, on_definition, c);
     rows = rows != 0 ? rows : core->query(core, MU_Q_PODS, id, on_definition, c);
     struct svl_app *a = mu_map_get(&c->apps, id);
+    if (a != NULL) {
+        find_adopted(c, a);
+    }
     if (rows != 0 || a == NULL) {
         return rows;
     }
@@ -102,6 +174,16 @@ int svl_apps_read(struct svl_catalog *c, const char *id)
                      : core->query(core, MU_Q_POD_INSTANCES, id, on_task_of_deleted, c);
 }
 
+struct svl_app *svl_apps_meet(struct svl_catalog *c, const char *id)
+{
+    struct svl_app *a = mu_map_get(&c->apps, id);
+    if (a == NULL) {
+        a = make_app(c, id);
+        (void)svl_apps_read(c, id); /* if it fails, all apps are read later */
+    }
+    return a;
+}
+
 /* ---- tasks ---- */
 
 void svl_apps_join(struct svl_catalog *c, struct svl_task *t)
@@ -111,14 +193,12 @@ void svl_apps_join(struct svl_catalog *c, struct svl_task *t)
         !plug_app_of_task(t->task_id, &id)) {
         return;
     }
-    bool is_new = mu_map_get(&c->apps, id.s) == NULL;
-    t->app = make_app(c, id.s);
+    t->app = svl_apps_meet(c, id.s);
+    t->app->orphan_count++;
     t->prev = NULL;
     t->joined = ++c->joins;
     PLUG_DLIST_ADD(&t->app->tasks, t);
-    if (is_new) {
-        (void)svl_apps_read(c, id.s); /* if it fails, all apps are read later */
-    }
+    svl_apps_review(c, t);
 }
 
 void svl_apps_leave(struct svl_catalog *c, struct svl_task *t)
@@ -126,9 +206,12 @@ void svl_apps_leave(struct svl_catalog *c, struct svl_task *t)
     struct svl_app *a = t->app;
     if (a != NULL) {
         PLUG_DLIST_REMOVE(&a->tasks, t);
+        mu_list_remove(&t->served);
         t->app = NULL;
-        if (a->is_deleted && a->tasks == NULL) {
-            unsettle(c, a);
+        a->own_count -= t->is_own;
+        a->orphan_count -= !t->is_own;
+        if (a->is_deleted && a->own_count == 0) {
+            svl_apps_unsettle(c, a);
         }
     }
 }
@@ -171,15 +254,23 @@ read_app_vips(struct svl_catalog *c, struct svl_app *a, const struct svc_service
     svl_vips_drop(c, &old);
 }
 
-static void destroy_app(struct svl_catalog *c, struct svl_app *a)
+static void end_service(struct svl_catalog *c, struct svl_app *a)
 {
     svl_claims_enter(c, a, NULL);
     svl_vips_drop(c, &a->vips);
     svc_table_remove_service(&c->table, a->id);
-    mu_map_release(&a->bids);
-    traefik_part_destroy(a->traefik);
+    traefik_part_destroy(mu_steal(&a->traefik));
     mu_strings_release(&a->problems);
     mu_app_unref(a->def);
+    a->def = NULL;
+    svc_service_destroy(mu_steal(&a->kept));
+}
+
+static void destroy_app(struct svl_catalog *c, struct svl_app *a)
+{
+    end_service(c, a);
+    mu_map_release(&a->bids);
+    mu_map_release(&a->away);
     free(mu_map_remove(&c->apps, a->id));
 }
 
@@ -204,16 +295,60 @@ spare_masters(const struct svl_catalog *c, struct svl_app *a, struct svc_service
     }
 }
 
+/* The caller owns the result. NULL: the app has no service. */
+static struct svc_service *wanted_service(const struct svl_app *a,
+                                          struct mu_strings *problems)
+{
+    return a->def != NULL    ? svl_service_of(a->def, problems)
+           : a->kept != NULL ? svc_service_clone(a->kept)
+                             : NULL;
+}
+
+/* The host that told of this service may have missed the deletion of the app. So no other
+ * host gets it yet, and those that have it keep it (services/copy.c). But they must give
+ * up what a definition has won. Takes `s`. */
+static void
+withhold_service(struct svl_catalog *c, struct svl_app *a, struct svc_service *s)
+{
+    /* Hosts keep a service for the endpoints of its instances, so not one without ports.
+     */
+    if (a->problems.count == 0 && s->port_count > 0) {
+        svc_service_destroy(s);
+        return;
+    }
+    for (size_t i = 0; i < s->port_count; i++) {
+        for (size_t k = s->ports[i].door_count; k-- > 0;) {
+            if (s->ports[i].doors[k].kind != SVC_INNER) {
+                svl_door_remove(&s->ports[i], k);
+            }
+        }
+    }
+    svc_table_put_service(&c->table, s);
+}
+
 static void publish_app(struct svl_catalog *c, struct svl_app *a)
 {
     mu_strings_release(&a->problems);
-    struct svc_service *s = svl_service_of(a->def, &a->problems);
-    svl_claims_apply(a, s);
-    spare_masters(c, a, s);
-    read_app_vips(c, a, s);
-    traefik_part_destroy(a->traefik);
-    a->traefik = traefik_part_create(a->def, &a->problems);
-    svc_table_put_service(&c->table, s);
+    struct svc_service *s = wanted_service(a, &a->problems);
+    if (s != NULL) {
+        svl_claims_apply(a, s);
+        spare_masters(c, a, s);
+        if (a->def != NULL) {
+            read_app_vips(c, a, s);
+            traefik_part_destroy(a->traefik);
+            a->traefik = traefik_part_create(a->def, &a->problems);
+        }
+        if (a->def != NULL || a->is_confirmed) {
+            svc_table_put_service(&c->table, s);
+        } else {
+            withhold_service(c, a, s);
+        }
+    }
+    if (a->shuns_orphans && a->has_new_ports) {
+        mu_map_foreach (e, &a->away) {
+            svl_instance_shun(c, e->value);
+        }
+    }
     for (struct svl_task *t = a->tasks; t != NULL && a->has_new_ports; t = t->next) {
         svl_instance_publish(c, t);
     }
@@ -226,9 +361,11 @@ void svl_apps_settle(struct svl_catalog *c)
      * that this loop adds to the map is visited too. */
     for (struct mu_map_entry *e = c->unsettled.first, *next; e != NULL; e = next) {
         struct svl_app *a = e->value;
-        bool is_over = a->is_deleted && a->tasks == NULL;
-        struct svc_service *s =
-            a->def != NULL && !is_over ? svl_service_of(a->def, NULL) : NULL;
+        bool is_over = a->is_deleted && a->tasks == NULL && a->away.count == 0;
+        if (is_over || (a->is_deleted && a->def != NULL && a->own_count == 0)) {
+            end_service(c, a);
+        }
+        struct svc_service *s = wanted_service(a, NULL);
         svl_claims_enter(c, a, s);
         svc_service_destroy(s);
         next = e->next;
@@ -238,10 +375,7 @@ void svl_apps_settle(struct svl_catalog *c)
         }
     }
     mu_map_foreach (e, &c->unsettled) {
-        struct svl_app *a = e->value;
-        if (a->def != NULL) {
-            publish_app(c, a);
-        }
+        publish_app(c, e->value);
     }
     mu_map_release(&c->unsettled);
 }

@@ -20,7 +20,14 @@ struct svl_bid {
     bool is_stale;
 };
 
-enum { RANK_LABEL = 1, RANK_DELETED = 2, RANK_ALIAS = 4 };
+enum {
+    RANK_LABEL = 1,
+    RANK_DELETED = 2,
+    RANK_ALIAS = 4,
+    RANK_KEPT = 5,
+    RANK_UNCONFIRMED = 6,
+    RANK_WATCHER = 8
+};
 
 typedef void (*claim_cb)(void *arg, const char *text, bool is_label);
 
@@ -60,6 +67,26 @@ static void each_claim(const struct svc_service *s, claim_cb cb, void *arg)
                 free(text);
             }
         }
+    }
+}
+
+/* Name the claims that would get the door's requests without it: the shorter paths of its
+ * host name, and its wildcard with any path. The first route also takes the gateways'
+ * port 80. */
+static void each_wider_claim(const struct svc_door *d, claim_cb cb, void *arg)
+{
+    mu_auto_free char *port =
+        svl_door_text(&(struct svc_door){.kind = SVC_PUBLIC, .port = 80});
+    cb(arg, port, false);
+    const char *domain = strchr(d->host, '.');
+    if (domain != NULL) {
+        mu_auto_free char *text = plug_format("a route of *%s", domain);
+        cb(arg, text, false);
+    }
+    for (const char *end = d->path; end != NULL; end = strchr(end + 1, '/')) {
+        mu_auto_free char *text =
+            plug_format("the route %s%.*s", d->host, (int)(end - d->path), d->path);
+        cb(arg, text, false);
     }
 }
 
@@ -142,7 +169,8 @@ struct bidder {
 };
 
 /* Of an app's two bids for one claim, the first counts. */
-static void place_bid(const struct bidder *by, const char *text, uint32_t rank)
+static void
+place_ranked(const struct bidder *by, const char *text, uint32_t rank, int64_t since_ms)
 {
     struct svl_bid *b = mu_map_get(&by->app->bids, text);
     if (b != NULL && !b->is_stale) {
@@ -163,23 +191,52 @@ static void place_bid(const struct bidder *by, const char *text, uint32_t rank)
     b->rank = rank;
     b->is_stale = false;
     if (is_changed) {
-        b->since_ms = 0;
+        b->since_ms = since_ms;
         decide_claim(by->c, b->claim, by->app);
     }
-}
-
-static void on_wanted(void *arg, const char *text, bool is_label)
-{
-    const struct bidder *by = arg;
-    place_bid(by, text,
-              (is_label ? RANK_LABEL : 0) + (by->app->is_deleted ? RANK_DELETED : 0));
 }
 
 static void on_wanted_vip(void *arg, const struct plug_vip *vip)
 {
     if (vip->alias[0] != '\0') {
         mu_auto_free char *text = plug_format("the name %s", vip->alias);
-        place_bid(arg, text, RANK_ALIAS);
+        place_ranked(arg, text, RANK_ALIAS, 0);
+    }
+}
+
+static void place_bid(void *arg, const char *text, bool is_label)
+{
+    const struct bidder *by = arg;
+    const struct svl_app *a = by->app;
+    if (a->kept != NULL) {
+        place_ranked(by, text, a->is_confirmed ? RANK_KEPT : RANK_UNCONFIRMED,
+                     a->kept_ms);
+    } else {
+        place_ranked(by, text,
+                     (is_label ? RANK_LABEL : 0) + (a->is_deleted ? RANK_DELETED : 0), 0);
+    }
+}
+
+/* Such a bid takes nothing. It makes the app unsettled when the claim's winner changes.
+ */
+static void watch_claim(void *arg, const char *text, bool is_label)
+{
+    (void)is_label;
+    place_ranked(arg, text, RANK_WATCHER, 1);
+}
+
+static void place_wider_bids(struct bidder *by, const struct svc_service *s)
+{
+    for (size_t i = 0; i < s->port_count; i++) {
+        for (size_t k = 0; k < s->ports[i].door_count; k++) {
+            const struct svc_door *d = &s->ports[i].doors[k];
+            if (d->kind == SVC_ROUTE && by->app->kept != NULL) {
+                each_wider_claim(d, watch_claim, by);
+            } else if (d->kind == SVC_ROUTE && d->host[0] == '*') {
+                mu_auto_free char *text = plug_format("a route of %s", d->host);
+                place_ranked(by, text, 0, 1);
+            }
+        }
     }
 }
 
@@ -205,8 +262,10 @@ void svl_claims_enter(struct svl_catalog *c,
     }
     if (wanted != NULL) {
         struct bidder by = {c, a};
-        each_claim(wanted, on_wanted, &by);
-        for (size_t i = 0; i < plug_port_count(a->def) && i < SVL_PORTS_MAX; i++) {
+        each_claim(wanted, place_bid, &by);
+        place_wider_bids(&by, wanted);
+        size_t port_count = a->kept == NULL ? plug_port_count(a->def) : 0;
+        for (size_t i = 0; i < port_count && i < SVL_PORTS_MAX; i++) {
             plug_vips_read(a->def, i, c->scheduler_name, on_wanted_vip, &by, NULL);
         }
     }
@@ -224,12 +283,45 @@ bool svl_claims_have_name(const struct svl_catalog *c, const char *name)
     return claim != NULL && claim->winner->rank != RANK_ALIAS;
 }
 
+static const char kept_advice[] =
+    "Only orphans are left of the app: see 'muster orphan list'.";
+
+struct owner_search {
+    const struct svl_app *kept;
+    const struct svl_bid *found;
+};
+
+static void find_defined_owner(void *arg, const char *text, bool is_label)
+{
+    struct owner_search *s = arg;
+    (void)is_label;
+    const struct svl_bid *own = mu_map_get(&s->kept->bids, text);
+    s->found = own->claim->winner->rank < RANK_KEPT ? own->claim->winner : s->found;
+}
+
+/* Return true if a kept route would take requests from the route of a definition. */
+static bool is_intruding(struct svl_app *a, const struct svc_door *d)
+{
+    if (a->kept == NULL || d->kind != SVC_ROUTE) {
+        return false;
+    }
+    struct owner_search s = {a, NULL};
+    each_wider_claim(d, find_defined_owner, &s);
+    if (s.found != NULL) {
+        mu_auto_free char *text = svl_door_text(d);
+        svl_problem(&a->problems, "%s does not get %s, because %s has %s. %s", a->id,
+                    text, s.found->app->id, s.found->claim->text, kept_advice);
+    }
+    return s.found != NULL;
+}
+
 /* Takes `text`. */
 static bool is_lost(struct svl_app *a, char *text, const char *advice)
 {
     const struct svl_bid *b = mu_map_get(&a->bids, text);
     const struct svl_bid *winner = b->claim->winner;
     if (winner != b) {
+        advice = a->kept != NULL ? kept_advice : advice;
         svl_problem(&a->problems, "%s does not get %s, because %s has it. %s", a->id,
                     text, winner->app->id, advice);
     }
@@ -264,7 +356,8 @@ void svl_claims_apply(struct svl_app *a, struct svc_service *wanted)
             const struct svc_door *d = &p->doors[k];
             if (d->kind == SVC_INNER
                     ? wanted->name == NULL
-                    : is_lost(a, svl_door_text(d), "Remove it from one of them.")) {
+                    : is_lost(a, svl_door_text(d), "Remove it from one of them.") ||
+                          is_intruding(a, d)) {
                 svl_door_remove(p, k);
             }
         }

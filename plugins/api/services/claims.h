@@ -4,7 +4,11 @@
  * checked, and a deleted app keeps its service while it drains. An app that exists wins
  * over a deleted one. Then `expose` wins over a label, and then the older claim wins. The
  * age comes from the app's stored versions, so that the next leader decides alike. Apps
- * may share an alias, but it loses to every app that has that name. */
+ * may share an alias, but it loses to every app that has that name.
+ *
+ * A kept service (kept.h) is only the word of a host, so it loses to every definition. It
+ * also loses a route that would take requests from a definition's shorter path or
+ * wildcard. */
 #ifndef SVL_CLAIMS_H
 #define SVL_CLAIMS_H
 

@@ -171,12 +171,32 @@ static void add_endpoint(struct svc_instance *i,
                               .port = p->host_port != 0 ? p->host_port : p->number};
 }
 
+/* Return the id that svl_port_id() gave the port when the task's app was defined. */
+static const char *former_port_id(const struct svl_task *t,
+                                  const struct svl_task_port *p,
+                                  struct svl_port_id *room)
+{
+    if (p->name != NULL && svc_is_id(p->name) && strlen(p->name) < sizeof(room->s)) {
+        return p->name;
+    }
+    (void)snprintf(room->s, sizeof(room->s), "%u", p->index);
+    if (task_has_port(t, room->s)) {
+        (void)snprintf(room->s, sizeof(room->s), "%u_", p->index);
+    }
+    return room->s;
+}
+
 static void add_endpoints(struct svc_instance *i, const struct svl_task *t)
 {
     const struct mu_app *def = t->app != NULL ? t->app->def : NULL;
     struct svl_port_id id;
-    for (size_t k = 0; def != NULL && k < t->discovery.port_count; k++) {
+    for (size_t k = 0; t->app != NULL && k < t->discovery.port_count; k++) {
         const struct svl_task_port *p = &t->discovery.ports[k];
+        /* A host gets these endpoints before it tells of their service (kept.h). */
+        if (def == NULL && p->index < SVL_PORTS_MAX) {
+            add_endpoint(i, t, p, t->app->id, former_port_id(t, p, &id));
+            continue;
+        }
         int index = p->index < SVL_PORTS_MAX ? current_index(t, p) : -1;
         if (index >= 0 && svl_port_id(def, (size_t)index, &id)) {
             add_endpoint(i, t, p, def->id, id.s);
@@ -228,11 +248,17 @@ static void add_listing(struct svc_instance *i, const struct svl_task *t)
 
 static uint32_t state_of_task(const struct svl_task *t)
 {
+    bool is_orphan = t->app != NULL && !t->is_own;
+    if (is_orphan && t->app->shuns_orphans && t->fitness != MU_DOOMED) {
+        return SVC_DOWN;
+    }
     switch ((enum mu_fitness)t->fitness) {
     case MU_FITNESS_UNKNOWN:
         return SVC_UNKNOWN;
     case MU_FIT:
-        return SVC_UP;
+        /* The app's own tasks may be on awaited agents. The hosts know whether an earlier
+         * leader has taken the orphan out for them. */
+        return is_orphan && t->app->def != NULL && !t->was_unfit ? SVC_UNKNOWN : SVC_UP;
     case MU_DOOMED:
         return t->is_leaving ? SVC_LEAVING : SVC_DOWN;
     case MU_UNFIT:
@@ -266,13 +292,30 @@ static void remove_entry(struct svl_catalog *c, const struct svl_task *t)
     svc_table_remove_instance(&c->table, t->id);
 }
 
+static bool gets_traffic(const struct svl_catalog *c, const struct svl_task *t)
+{
+    const struct svc_instance *i = mu_map_get(&c->table.instances, t->id);
+    return i != NULL && i->endpoint_count > 0 &&
+           (i->state == SVC_UP || i->state == SVC_UNKNOWN);
+}
+
+static void note_traffic(struct svl_catalog *c, struct svl_task *t)
+{
+    if (t->fitness == MU_DOOMED) {
+        mu_list_remove(&t->served);
+    } else if (t->app != NULL && !mu_list_linked(&t->served) && gets_traffic(c, t)) {
+        t->served_since = t->was_unfit ? c->change(c->arg) : 0;
+        (t->was_unfit ? mu_list_append : mu_list_prepend)(&t->app->served, &t->served);
+    }
+}
+
 static void put_entry(struct svl_catalog *c, struct svl_task *t)
 {
     struct svc_instance *i = PLUG_NEW(struct svc_instance);
     i->id = plug_strdup(t->id);
     i->agent_id = plug_strdup(t->agent->id);
     i->agent_ip = plug_strdup(t->agent->ip);
-    i->service = t->app != NULL && t->app->def != NULL ? plug_strdup(t->app->id) : NULL;
+    i->service = t->app != NULL ? plug_strdup(t->app->id) : NULL;
     add_endpoints(i, t);
     add_listing(i, t);
     /* Before the apps are loaded, any port may turn out to be an endpoint. */
@@ -284,6 +327,7 @@ static void put_entry(struct svl_catalog *c, struct svl_task *t)
     count_instance(c, i, true);
     count_instance(c, mu_map_get(&c->table.instances, t->id), false);
     svc_table_put_instance(&c->table, i);
+    note_traffic(c, t);
 }
 
 void svl_instance_publish(struct svl_catalog *c, struct svl_task *t)
@@ -303,6 +347,36 @@ void svl_instance_withdraw(struct svl_catalog *c, struct svl_task *t)
     struct svl_vip_uses old = take_task_vips(t);
     remove_entry(c, t);
     svl_vips_drop(c, &old);
+}
+
+struct svc_instance *svl_instance_bare(const struct svc_instance *from)
+{
+    struct svc_instance *i = PLUG_NEW(struct svc_instance);
+    *i = (struct svc_instance){.id = plug_strdup(from->id),
+                               .agent_id = plug_strdup(from->agent_id),
+                               .service = plug_strdup(from->service),
+                               .state = SVC_DOWN};
+    return i;
+}
+
+void svl_instance_shun(struct svl_catalog *c, const struct svc_instance *i)
+{
+    /* An agent's tasks come before the agent is settled. */
+    if (mu_map_get(&c->tasks, i->id) == NULL) {
+        svc_table_put_instance(&c->table, svl_instance_bare(i));
+    }
+}
+
+uint64_t svl_instance_heir(const struct svl_catalog *c, const struct svl_task *t)
+{
+    if (t->app != NULL) {
+        mu_list_each (const struct svl_task, other, &t->app->served, served) {
+            if (gets_traffic(c, other)) {
+                return other->served_since;
+            }
+        }
+    }
+    return 0;
 }
 
 bool svl_instance_was_last(const struct svl_catalog *c, const struct svl_task *t)

@@ -650,6 +650,9 @@ static void an_older_copy_adopts_or_lists_what_is_newer(void **state)
     assert_int_equal(w.tasks.count, 5 + 3 + 2);
     w.kills = 0; /* the first answer about the pod's old instance has caused a KILL */
     assert_untouched(&w);
+    assert_string_equal(view_app(&w, "/shop/web").failure, "");
+    assert_string_equal(view_app(&w, "/db").failure, "");
+    assert_int_equal(world_records(&w, "failures/"), 0);
     assert_int_equal(orphans(&w), 3);
     assert_string_equal(an_orphan(&w, true).why, "Its app has all its instances.");
     put_ok(&w, web(5));
@@ -687,6 +690,23 @@ static void a_task_that_has_ended_since_the_copy_makes_launches_wait(void **stat
         assert_int_equal(orphans(&w), 0);
         world_close(&w);
     }
+}
+
+static void an_orphan_keeps_its_service_ports(void **state)
+{
+    WORLD(w);
+    struct mu_app *first = web(0), *other = web(0);
+    set_text(&first->id, "/first");
+    set_text(&other->id, "/other");
+    mu_app_add_port(other)->protocol = mu_xstrdup("tcp");
+    put_ok(&w, first);
+    put_ok(&w, web(1));
+    assert_int_equal(view_app(&w, "/shop/web").port, 10003);
+    replace_registry(&w, NULL);
+    put_ok(&w, other); /* 10000 to 10002, and 10006 */
+    put_ok(&w, web(1));
+    assert_int_equal(view_app(&w, "/shop/web").port, 10003);
+    world_close(&w);
 }
 
 static void a_volume_that_was_deleted_since_the_copy_asks_for_a_decision(void **state)
@@ -950,6 +970,7 @@ int main(void)
         cmocka_unit_test(an_adopted_task_leaves_a_drained_agent),
         cmocka_unit_test(an_older_copy_adopts_or_lists_what_is_newer),
         cmocka_unit_test(a_task_that_has_ended_since_the_copy_makes_launches_wait),
+        cmocka_unit_test(an_orphan_keeps_its_service_ports),
         cmocka_unit_test(a_volume_that_was_deleted_since_the_copy_asks_for_a_decision),
         cmocka_unit_test(a_volume_that_was_replaced_since_the_copy_is_forgotten),
         cmocka_unit_test(data_that_is_newer_than_the_copy_is_kept),
