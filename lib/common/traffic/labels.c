@@ -542,7 +542,7 @@ static void claim_published(const struct claimant *c, const char *value, size_t 
     if (!parse_port(ports, &first) ||
         !parse_port(dash != NULL ? dash + 1 : ports, &last) || last < first ||
         (size_t)(last - first) >= *left) {
-        c->cb(c->arg, &(struct plug_claim){true, NULL, value, "publish"});
+        c->cb(c->arg, &(struct plug_claim){true, NULL, value, "publish", NULL});
         return;
     }
     for (unsigned port = first; port <= last; port++, (*left)--) {
