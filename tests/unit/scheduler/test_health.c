@@ -239,6 +239,35 @@ static void events_report_when_health_checks_are_added_and_removed(void **state)
 
 /* ---- failover ---- */
 
+/* A leader that loads its tasks kills none, so they outlive the deletion of their app. */
+static void tasks_that_outlive_a_deletion_stay_healthy_after_a_failover(void **state)
+{
+    for (size_t is_same = 0; is_same < 2; is_same++) {
+        WORLD(w);
+        run_healthy(&w, checked_app("/a", 1));
+        run_healthy(&w, checked_app("/a", 2)); /* each task has its own version */
+        w.holds_tasks = true;
+        world_crash(&w);
+        world_load_tasks(&w, "/a");
+        uint64_t c = world_ids(&w, MU_CMD_APP_DELETE, "/a", false, false);
+        world_run(&w);
+        assert_ok(&w, c);
+        struct mu_app *again = checked_app("/a", 2);
+        set_text(&again->cmd, is_same == 1 ? "sleep 1000" : "other");
+        c = world_put_forced(&w, again);
+        world_run(&w);
+        assert_ok(&w, c);
+        w.holds_tasks = false;
+        w.offer_nothing = true;
+        world_crash(&w);
+        world_advance(&w, 60000);
+        assert_int_equal(view_app(&w, "/a").healthy, 2);
+        assert_int_equal(w.kills, 0);
+        assert_int_equal(view_count(&w, MU_Q_APP_VERSIONS, "/a"), 3);
+        world_close(&w);
+    }
+}
+
 static struct health_watch {
     uint32_t least;
 } watched;
@@ -377,6 +406,7 @@ int main(void)
         cmocka_unit_test(health_does_not_drop_with_a_new_leader),
         cmocka_unit_test(results_from_agents_replace_the_health_that_a_new_leader_loaded),
         cmocka_unit_test(checks_for_an_old_agent_are_sent_and_start_after_its_upgrade),
+        cmocka_unit_test(tasks_that_outlive_a_deletion_stay_healthy_after_a_failover),
         cmocka_unit_test(
             with_a_remote_master_a_deployment_waits_for_checks_by_the_scheduler),
     };

@@ -113,13 +113,14 @@ static void proposal_record(const struct scheduler *s,
     if (p->resolved != NULL) {
         record_app(out, p->resolved, false);
     }
-    version_notes_record(p, out);
     if (d != NULL && d->change_count > 0) {
         record_ended(s, out);
     }
     for (size_t i = 0; i < p->cancelled.count; i++) {
         deployment_record_end(s, out, deployment_get(s, p->cancelled.v[i].s));
     }
+    /* A cancelled deletion removes its version, but a task may still need the record. */
+    version_notes_record(p, out);
     if (d != NULL && d->plan.step_count > 0) {
         record_deployment(out, d);
     }

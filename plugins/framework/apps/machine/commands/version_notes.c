@@ -120,6 +120,30 @@ note_successor(struct proposal *p, const struct sched_app *a, const struct mu_ap
     return note;
 }
 
+/* The app is created again before its deletion has killed all tasks. The next leader
+ * needs their versions, or it ignores their health checks. Returns the number of
+ * versions. */
+static uint32_t note_survivors(struct proposal *p, const struct sched_app *a)
+{
+    struct sched_app used = {0};
+    TASK_WALK(walk, a);
+    for (const struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
+        if (t->phase != TASK_ENDED && t->kill == KILL_NONE &&
+            t->def->version_ms == t->version_ms) {
+            app_add_version(&used, t->def);
+        }
+    }
+    uint32_t count = 0;
+    for (size_t i = 0; i < used.versions.count; i++) {
+        struct scheduler_version_note *note = add_note(p, used.versions.v[i]);
+        note->number = ++count;
+        note->stopped = MU_RELEASE_CANCELLED; /* no automatic rollback returns to it */
+        MU_VEC_PUSH(&p->older, mu_app_ref(used.versions.v[i]));
+    }
+    app_versions_release(&used.versions);
+    return count;
+}
+
 static void note_change(struct proposal *p,
                         const struct sched_app *a,
                         const struct scheduler_change *c)
@@ -127,8 +151,9 @@ static void note_change(struct proposal *p,
     const struct mu_app *to = c->to;
     struct scheduler_version_note *note;
     if (a == NULL || a->def == NULL) {
+        uint32_t kept = a != NULL && a->deployment != NULL ? note_survivors(p, a) : 0;
         note = add_note(p, to);
-        note->number = 1;
+        note->number = kept + 1;
     } else if (to->version_ms == a->def->version_ms) {
         note = version_notes_forgive(p, a); /* the version is deployed again */
     } else {
@@ -181,7 +206,7 @@ void version_notes_propose(const struct scheduler *s, struct proposal *p)
     for (size_t i = 0; i < p->cancelled.count; i++) {
         note_stopped(s, p, deployment_get(s, p->cancelled.v[i].s));
     }
-    if (p->older.count > 0) {
+    if (p->older.count > 0 && !p->changes_tree) {
         note_older(p, app_get(s, p->older.v[0]->id));
     }
 }
