@@ -88,6 +88,19 @@ static void remember(struct sim *s, struct refusal *r)
     MU_VEC_PUSH(&s->refusals, *r);
 }
 
+/* The master keeps no refusals for an unreachable agent. */
+void sim_decliner_note(struct sim *s, size_t k, const struct master_record *r)
+{
+    for (size_t i = s->refusals.count; i > 0; i--) {
+        const struct refusal *old = &s->refusals.v[i - 1];
+        if (r->kind == MASTER_RECORD_AGENT && r->state == MASTER_AGENT_UNREACHABLE &&
+            old->epoch == s->masters[k].epoch &&
+            strcmp(old->agent.s, r->agent.id.s) == 0) {
+            forget(s, i - 1);
+        }
+    }
+}
+
 static void on_decline(struct sim *s, struct event *e)
 {
     struct mu_msg m;

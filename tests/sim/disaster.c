@@ -107,6 +107,16 @@ static void take_task(void *arg, const void *row)
     mu_strings_add(arg, ((const struct mu_app_task_row *)row)->id);
 }
 
+static void kill_task(struct sim *s, size_t k, const char *id)
+{
+    const struct mu_command_request kill = {.struct_size = sizeof(kill),
+                                            .type = MU_CMD_TASKS_KILL,
+                                            .ids = &id,
+                                            .id_count = 1};
+    (void)mu_omap_put(&s->may_stop, id, s); /* even if it is needed for health */
+    sim_command(s, k, &kill, ++s->command_token);
+}
+
 /* Kill about half of the tasks. Their replacements are newer than the copy. */
 static void replace_some_tasks(struct sim *s)
 {
@@ -117,18 +127,40 @@ static void replace_some_tasks(struct sim *s)
     (void)scheduler_query(s->masters[k].scheduler, &s->now, MU_Q_POD_INSTANCES, NULL,
                           take_task, &ids);
     for (size_t i = 0; i < ids.count; i++) {
-        const char *id = ids.v[i];
-        const struct mu_command_request kill = {.struct_size = sizeof(kill),
-                                                .type = MU_CMD_TASKS_KILL,
-                                                .ids = &id,
-                                                .id_count = 1};
         if (sim_rand(s, 0, 1) == 0) {
-            (void)mu_omap_put(&s->may_stop, id, s); /* even if it is needed for health */
-            sim_command(s, k, &kill, ++s->command_token);
+            kill_task(s, k, ids.v[i]);
         }
     }
     mu_strings_release(&ids);
     sim_run_until(s, s->now.mono_ms + REST_MS);
+}
+
+static void take_partly_finished(void *arg, const void *data)
+{
+    const struct mu_app_task_row *row = data;
+    for (size_t i = 0; i < row->container_count; i++) {
+        if (row->containers[i].state == MU_TASK_FINISHED) {
+            mu_strings_add(arg, row->id);
+            return;
+        }
+    }
+}
+
+/* An empty registry replaces a pod's instance in which a container has finished: see the
+ * limits in docs/reference/failures.md. So replace such instances before the disaster. */
+static void replace_partly_finished(struct sim *s)
+{
+    size_t k = sim_ready(s);
+    struct mu_strings ids = {0};
+    (void)scheduler_query(s->masters[k].scheduler, &s->now, MU_Q_POD_INSTANCES, NULL,
+                          take_partly_finished, &ids);
+    for (size_t i = 0; i < ids.count; i++) {
+        kill_task(s, k, ids.v[i]);
+    }
+    if (ids.count > 0) {
+        sim_run_until(s, s->now.mono_ms + REST_MS);
+    }
+    mu_strings_release(&ids);
 }
 
 struct census {
@@ -223,6 +255,8 @@ void sim_disaster(struct sim *s)
             copy_store(&copies[i], &s->shared[i]);
         }
         replace_some_tasks(s);
+    } else if (!d.is_restless) {
+        replace_partly_finished(s);
     }
     if (!s->failed && await_leader(s) != MASTERS_MAX && !d.is_restless) {
         read_definitions(s, &d);

@@ -255,6 +255,7 @@ static void master_apply(struct sim *s, size_t k, struct master_effect *fx)
         }
         sim_commit_add(c, &key, &value);
         sim_commit_submit(s, k, c);
+        sim_decliner_note(s, k, &fx->record);
         break;
     }
     case MASTER_FX_LOG:

@@ -625,6 +625,7 @@ void sim_user_release(struct sim *s);
 /* Master k leads and has read its registry, so the framework subscribes. */
 void sim_decliner_join(struct sim *s, size_t k);
 void sim_decliner_hear(struct sim *s, size_t k, const struct mu_msg *m);
+void sim_decliner_note(struct sim *s, size_t k, const struct master_record *r);
 void sim_decliner_release(struct sim *s);
 
 /* rivals.c */
