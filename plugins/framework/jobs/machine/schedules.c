@@ -122,6 +122,7 @@ static void start_due(struct jobs_machine *m, struct jobs_entry *e, int64_t due_
     if (overlap == JOB_FORBID && e->active_count > 0) {
         /* `muster status` shows the reason, so it names a wait for an operator. */
         const struct jobs_run *r = jobs_first_active(e);
+        MU_PRE(r != NULL);
         bool is_stuck = r->live->phase == JOBS_WAITS_AGENTS ||
                         (r->live->phase == JOBS_LAUNCHED &&
                          jobs_last_attempt(r)->state == MU_TASK_UNREACHABLE);
