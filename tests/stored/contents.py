@@ -115,6 +115,11 @@ def releases(port, name):
     return found
 
 
+def pinned(port):
+    app = get(port, "/muster/apps/pinned")
+    return {"images": app["images"], "expose": app["definition"]["expose"], "versions": [v["images"] for v in get(port, "/muster/versions/pinned")["versions"]]}
+
+
 def jobs(port):
     """The definitions and runs of all jobs. What a run waits for is not stored, and a schedule adds runs as the years pass."""
     def runs(job):

@@ -2,10 +2,11 @@
 """Let one version of Muster store data, and keep it as a set for the tests:
 
     tests/stored/make.py MUSTER DIRECTORY [--newer] [--volumes] [--files] [--linux] [--roles] [--shared] [--releases] [--nested] [--expose] [--texts] [--secrets]
-        [--paused] [--before] [--jobs]
+        [--paused] [--before] [--jobs] [--digests]
 
 MUSTER is an executable that was built from the commit that DIRECTORY is named after. --newer: also use features that commit 9420823 lacks.
 --volumes: also a pod, persistent volumes and the settings of operators, which commit 5b289aa lacks.
+--digests: with --files, also an app with the digest of its image and with `host` beside the protocol tcp, which commit 22b7807b lacks.
 --paused: with --releases, also a release that has failed and is paused, which commit 4861f558 lacks.
 --jobs: with --files, also jobs with a schedule and a history, and an active run that borrows a volume, which commit ec4d940d lacks.
 --before: with --releases, also a release that waits for its second job, and a version that owes its job, which commit ec4d940d lacks.
@@ -34,12 +35,13 @@ import types
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "integration"))
 import cluster  # noqa: E402
+import registry  # noqa: E402
 import sharing  # noqa: E402
 import task_containers  # noqa: E402
 from cluster import Process, wait  # noqa: E402
 from contents import (AGENT_FLAGS, BROKEN, CHECKED, CLOCK, CONFINED, CONFINED_POD, EMPTY_GROUP, EXPOSED, FILED, JOBS, KEYED, LEDGER, MASTER_PORTS, POD, RESIDENT_POD,  # noqa: E402
                       SECRETIVE, SECRETS_KEY, SETTINGS, SHOP, SUBSCRIBER, TEAM, TOO_BIG, VAULT, accepted, agents, containers, get, is_up, jobs, pods_and_settings, read, releases,
-                      shared_volumes)
+                      pinned, shared_volumes)
 from zookeepers import ZooKeepers  # noqa: E402
 
 HOME = pathlib.Path("/srv/muster")  # in a mount namespace of our own
@@ -179,6 +181,23 @@ def store_secrets(out, api):
     write_lines(out / "secrets.json", get(api, "/muster/secrets"))
 
 
+def pin_image(out, api):
+    """The second version keeps the digest with a warning, because the registry is gone."""
+    def wait_released():
+        wait(lambda: not get(api, "/v2/apps/pinned")["app"]["deployments"], "the app with an image is released")
+    with registry.Registry(has_password=False) as r:
+        image = r.push(registry.save_image(r.dir / "image.tar", [registry.busybox()]), "shop:live")
+        accepted(api, "POST", "/v2/apps", {"id": "/pinned", "cmd": "exec sleep 100000", "cpus": 0.1, "mem": 32, "taskKillGracePeriodSeconds": 0, "release": {"watchSeconds": 0},
+                                           "container": {"type": "MESOS", "docker": {"image": image}}, "portDefinitions": [{"name": "rpc"}],
+                                           "expose": [{"port": "rpc", "as": 9000, "host": "rpc.example.org", "protocol": "tcp"}]})
+        wait_released()
+    accepted(api, "POST", "/v2/apps/pinned/restart", None)
+    wait_released()
+    accepted(api, "PUT", "/v2/apps/pinned", {"instances": 0})
+    wait_released()
+    write_lines(out / "pinned.json", pinned(api))
+
+
 def run_jobs(out, api):
     for job in JOBS:
         accepted(api, "PUT", f"/muster/jobs/{job['id']}", job)
@@ -221,6 +240,8 @@ def make_one(out, newer):
         cancel_twice(out, 8080)
     if "--jobs" in sys.argv:
         run_jobs(out, 8080)
+    if "--digests" in sys.argv:
+        pin_image(out, 8080)
     expect(out, 8080, 5050, flags)
     a.stop()
     m.stop()

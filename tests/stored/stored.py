@@ -13,7 +13,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "integration"))
 import cluster  # noqa: E402
 from cluster import Process, check, request, wait  # noqa: E402
-from contents import AGENT_FLAGS, MASTER_PORTS, SECRETS_KEY, accepted, agents, containers, differences, get, is_up, jobs, pods_and_settings, read, releases, shared_volumes  # noqa: E402
+from contents import AGENT_FLAGS, MASTER_PORTS, SECRETS_KEY, accepted, agents, containers, differences, get, is_up, jobs, pinned, pods_and_settings, read, releases, shared_volumes  # noqa: E402
 from zookeepers import ZooKeepers  # noqa: E402
 
 SETS = sorted(p.parent for p in HERE.glob("*/one"))
@@ -87,6 +87,8 @@ def compare(h, port=MASTER_PORTS[0][0], api=MASTER_PORTS[0][1]):
     first = "succeeded" if (h.stored.parent / "one/releases.json").exists() else None
     for name, wanted in (json.loads(file.read_text()) if file.exists() else {"/clock": [[2, "succeeded"], [1, first]]}).items():
         check(releases(api, name) == wanted, f"the versions of {name} have their numbers and results", releases(api, name))
+    for file in h.stored.glob("pinned.json"):
+        check(pinned(api) == json.loads(file.read_text()), "the versions have the digests of their images", pinned(api))
     return NEW["id"] in got["apps"]
 
 
