@@ -82,6 +82,12 @@ def no_upgrade_asks_about_the_flags_or_replaces_them():
         check(contents() == before, "the upgrade keeps the files, even if it is told to take the new ones", contents())
         check(".conf" not in run("dpkg-query", "--show", "--showformat=${Conffiles}", "muster"), "they are no conffiles any more")
 
+        install_release(folder)
+        dpkg("--unpack", os.environ["MUSTER_TEST_PACKAGE"])
+        FILES[1].write_text("port=5052\n")
+        dpkg("--force-confold", "-i", f"{folder}/0.2.0.deb")
+        check(has_its_flags() and "port=5052" in FILES[1].read_text(), "going back from the middle of the upgrade loses no line", contents())
+
         before = install_release(folder)
         dpkg("--remove", "muster")
         install()
