@@ -107,12 +107,14 @@ def a_purge_keeps_the_data_and_the_host_stays_secure():
     volume.parent.mkdir(parents=True)
     volume.write_text("orders")
     with FILES[1].open("a") as edited:
-        edited.write("work_dir=/var/lib/other-disk\n")
+        edited.write('work_dir=/var/lib/other-disk\nexecutor_environment_variables={"DB_USER": "root", "DB_PASSWORD": "sesame"}\n'
+                     'resources=[{"name": "disk", "type": "SCALAR", "scalar": {"value": 9}, "disk": {"source": {"type": "PATH", "path": {"root": "/mnt/big"}}}}]\n')
     before = contents()
     said = dpkg("--purge", "muster")
     check(contents() == before, "the purge keeps volumes, the CA and the key of the secrets", before.keys() - contents().keys())
-    for words in ("agent/volumes", "secure/ca.key", "secure/secrets.key", "/var/lib/other-disk", f"rm -rf --one-file-system {STATE} {CONFIG}\n"):
+    for words in ("agent/volumes", "secure/ca.key", "secure/secrets.key", "/var/lib/other-disk", "/mnt/big", f"rm -rf --one-file-system {STATE} {CONFIG}\n"):
         check(words in said, f"the purge names {words}", said)
+    check("sesame" not in said, "the purge prints no other flags", said)
     check("secure cluster" in install() and contents() == before, "a new installation goes on with them")
 
     for file in FILES:
