@@ -22,6 +22,12 @@ WEB = {"id": "/shop/web", "cmd": "echo hello >index.html; exec busybox httpd -f 
        "expose": [{"port": "web", "as": 7000, "public": 8000}]}
 NAMED = {**WEB, "id": "/shop/named", "portDefinitions": [{"name": "web"}], "expose": [{"port": "web", "host": "localhost"}]}
 CLIENT = {"id": "/shop/eu/client", "cmd": "cat /etc/resolv.conf; until busybox wget -qO- http://web:7000/; do sleep 0.1; done; exec sleep 600", "cpus": 0.1, "mem": 32}
+BOTH = r"""read -r line
+case $line in
+GET*) while read -r line && [ ${#line} -gt 1 ]; do :; done; printf 'HTTP/1.0 200 OK\r\nContent-Length: 4\r\n\r\nboth' ;;
+*) echo "got $line" ;;
+esac
+"""
 
 
 def sh(command):
@@ -124,6 +130,23 @@ def clients_of_the_gap_get_through(local, address):
     sh("nft delete table ip wall")
 
 
+def a_port_is_tcp_inside_and_http_at_the_gateway(c):
+    (c.dir / "both").write_text(BOTH)
+    c.accepted("POST", "/v2/apps", {**NAMED, "id": "/shop/both", "cmd": f"exec busybox nc -ll -p $PORT0 -e sh {c.dir}/both",
+                                    "expose": [{"port": "web", "as": 7001, "protocol": "tcp", "host": "both.example"}]})
+    wait(lambda: cluster.request(80, "GET", "/", headers={"Host": "both.example"})[2] == "both", "the host name answers")
+    address = wait(lambda: look_up("both.shop.muster"), "the name is known")
+
+    def answer():
+        with contextlib.suppress(ConnectionError), socket.create_connection((address, 7001), 60) as inner:
+            inner.sendall(b"\x16\x03 no HTTP\n")
+            return inner.makefile("rb").readline()
+    got = wait(answer, "the inner address answers")
+    check(got == b"got \x16\x03 no HTTP\n", "the bytes pass as they are", got)
+    c.accepted("DELETE", "/v2/apps/shop/both")
+    c.wait_gone("shop/both")
+
+
 def agent(c, name, *flags):
     """An agent whose master never answers."""
     port, master = cluster.free_ports(2)
@@ -153,6 +176,7 @@ def story(c):
         pass
     c.accepted("PUT", "/v2/apps/shop/named", NAMED)
     wait(lambda: fetch("localhost") == "hello", "the first host name opens the port")
+    a_port_is_tcp_inside_and_http_at_the_gateway(c)
 
     first = programs()
     with running(agent(c, "second", "--services")) as second:
