@@ -124,6 +124,11 @@ def a_purge_keeps_the_data_and_the_host_stays_secure():
         check("would start open" in said and f"{role}.conf" in said, f"a secure host's {role} does not start without its flags", said)
 
     (CONFIG / "secure/host.pem").unlink()  # an open cluster has the key of its secrets in that folder too
+    FILES[1].write_text("ssl_cert_file=/host.pem\n")
+    dpkg("--purge", "muster")
+    check(FILES[1].exists(), "a host that was secured by hand keeps its flags")
+    FILES[1].unlink()
+    install()
     said = dpkg("--purge", "muster")
     check((CONFIG / "secure/secrets.key").exists() and "secure/secrets.key" in said and not FILES[0].exists(), "its purge keeps the key, but no flags", said)
 
