@@ -196,6 +196,7 @@ def a_task_gets_the_stored_value_that_its_app_pins(stored):
         h.wait_up()
         listed = json.loads((h.stored / "secrets.json").read_text())
         listed["secrets"] = [{"jobs": [], **secret} for secret in listed["secrets"]]
+        wait(lambda: request(api, "GET", "/muster/secrets")[0] != 503, "the leader has loaded the jobs, which may use secrets")
         check(get(api, "/muster/secrets") == listed, "the secrets are listed as before", get(api, "/muster/secrets"))
         check(not request(api, "PUT", "/muster/secrets/vault/db?dryRun=true", b"newer")[2]["changed"], "the newest value opens")
         h.agent()
