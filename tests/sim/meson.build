@@ -36,7 +36,7 @@ test('sim_jobs', sim_exe, args: ['--seeds', '4000005..4000250', '--once'], suite
 test('sim_jobs_twice', sim_exe, args: ['--seeds', '4000001..4000004'], suite: 'sim', timeout: 900)
 test('sim_jobs_all', sim_exe, args: ['--seeds', '4000251..4002000', '--once'], suite: ['sim', 'long'], timeout: 1800)
 # Each of these seeds fails without the fix for the bug that seeds.txt describes.
-foreach seed : ['47006', '500016', '505033', '505053', '520121', '2005167', '2500021', '2505032', '2505098', '2755017', '2755032', '2755041', '2755125', '2759033', '2780030', '3008041', '3008057', '3008074', '3008079', '3008182', '4001162']
+foreach seed : ['47006', '47038', '47040', '500016', '505033', '505053', '520121', '2005167', '2500021', '2505032', '2505098', '2755017', '2755032', '2755041', '2755125', '2759033', '2780030', '3008041', '3008057', '3008074', '3008079', '3008182', '4001162']
     test('sim_seed_' + seed, sim_exe, args: ['--seeds', seed + '..' + seed, '--once'], suite: 'sim', timeout: 300)
 endforeach
 # The golden traces: what happens, in which order and when. After an intended change, run: sim --story NAME > golden/NAME.txt

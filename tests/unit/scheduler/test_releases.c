@@ -998,6 +998,33 @@ static void a_version_owes_its_jobs_when_its_deployment_is_gone(void **state)
     }
 }
 
+/* A release that is sent again can have its own version as the way back. */
+static void a_pause_of_the_same_configuration_launches_no_surplus(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    struct mu_app *idle = after("migrate", pausing(version("/a", "new", 1)));
+    idle->instances = 0;
+    deploy(&w, idle);
+    deploy(&w, after("migrate", pausing(version("/a", "new", 1))));
+    stop_deployment(&w, true);
+    deploy(&w, after("migrate", pausing(version("/a", "new", 1))));
+    pass(&w, 5000);
+    move_run(&w, w.jobs.runs.count - 1, JOB_RUN_SUCCESS);
+    pass(&w, 2000);
+    assert_int_equal(count(&w, "new"), 3);
+    end_one(&w, "new", MU_TASK_FAILED);
+    pass(&w, 5000);
+    assert_has(view_deployment(&w).waiting_for, "is paused");
+    assert_int_equal(count(&w, "new"), 3);
+    assert_int_equal(promote(&w), 0);
+    pass(&w, 30000);
+    assert_false(view_deployment(&w).found);
+    assert_true(count(&w, "new") == 3 && w.kills == 0);
+    world_close(&w);
+}
+
 static void a_replaced_release_never_has_two_runs_at_once(void **state)
 {
     (void)state;
@@ -1138,6 +1165,7 @@ int main(void)
         cmocka_unit_test(a_failed_run_fails_the_release_and_a_promotion_repeats_it),
         cmocka_unit_test(a_run_that_cannot_start_is_stopped_at_the_deadline),
         cmocka_unit_test(a_version_owes_its_jobs_when_its_deployment_is_gone),
+        cmocka_unit_test(a_pause_of_the_same_configuration_launches_no_surplus),
         cmocka_unit_test(a_replaced_release_never_has_two_runs_at_once),
         cmocka_unit_test(apps_share_a_run_unless_it_is_like_each_of_them),
         cmocka_unit_test(a_job_that_cannot_run_is_refused),

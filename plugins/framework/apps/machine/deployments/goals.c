@@ -39,6 +39,12 @@ hold_version(const struct sched_app *a, const struct mu_app *old, struct goal *o
     out->count = out->def != NULL ? out->def->instances : 0;
 }
 
+/* If the held version has the wanted configuration, its instances count as new ones. */
+static bool launches_old(const struct sched_app *a, const struct mu_app *held)
+{
+    return held->version_ms < a->restart_ms || !app_same_task(held, a->def);
+}
+
 static void hold_back(const struct sched_app *a, struct goal *out)
 {
     const struct scheduler_change *c = &a->deployment->changes[a->change];
@@ -53,7 +59,8 @@ static void hold_back(const struct sched_app *a, struct goal *out)
      * serving users, or if they have the place that an old instance would need. */
     if (release_canaries(c) > 0) {
         out->count += tally_present(&a->tally, 0);
-    } else if (!app_is_tied(out->def) && !app_is_tied(a->def) && !out->def->every_host) {
+    } else if (!app_is_tied(out->def) && !app_is_tied(a->def) && !out->def->every_host &&
+               launches_old(a, out->def)) {
         uint32_t idle = n[CLASS_STARTING] + n[CLASS_SETTLING] + n[CLASS_SICK];
         uint32_t room = room_beside(out->def, a->def);
         out->count += idle < room ? idle : room;
