@@ -13,7 +13,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "integration"))
 import cluster  # noqa: E402
 from cluster import Process, check, request, wait  # noqa: E402
-from contents import AGENT_FLAGS, MASTER_PORTS, SECRETS_KEY, accepted, agents, containers, differences, get, is_up, jobs, pinned, pods_and_settings, read, releases, shared_volumes  # noqa: E402
+from contents import (AGENT_FLAGS, MASTER_PORTS, SECRETS_KEY, accepted, agents, containers, differences, get, is_up, jobs, pinned, pods_and_settings, read,  # noqa: E402
+                      releases, shared_volumes)
 from zookeepers import ZooKeepers  # noqa: E402
 
 SETS = sorted(p.parent for p in HERE.glob("*/one"))
