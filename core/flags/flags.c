@@ -670,6 +670,11 @@ void flags_each(const struct flags *f,
     }
 }
 
+bool flags_has(const struct flags *f, const char *full_name)
+{
+    return find(f, full_name) != NULL;
+}
+
 const char *flags_text(const struct flags *f, const char *full_name)
 {
     const struct entry *e = find(f, full_name);

@@ -93,6 +93,7 @@ void flags_each(const struct flags *f,
                 void (*cb)(void *arg, const char *full_name, const char *value),
                 void *arg);
 
+bool flags_has(const struct flags *f, const char *full_name);
 /* The value of a flag of any table. NULL: it is unset, or no table has it. */
 const char *flags_text(const struct flags *f, const char *full_name);
 

@@ -272,6 +272,10 @@ int options_select(uint32_t command,
 {
     struct check c = {.command = command, .flags = flags, .errors = errors};
     *out = (struct options_selection){.plugin_dir = mu_flags_string(flags, "plugin_dir")};
+    out->roles = options_roles(command);
+    if (is_master(command) && lacks_marathon(command, flags)) {
+        out->roles &= ~(uint32_t)MU_ROLE_SCHEDULER;
+    }
     out->election = mu_flags_string(flags, "election");
     if (command == OPTIONS_SCHEDULER) {
         select_for_scheduler(&c, out);
@@ -710,13 +714,10 @@ int options_resolve(uint32_t command,
                     struct mu_buf *errors)
 {
     struct check c = {.command = command, .flags = flags, .errors = errors};
-    *out = (struct options){
-        .command = command, .roles = options_roles(command), .flags = flags};
-    if (is_master(command) && lacks_marathon(command, flags)) {
-        out->roles &= ~(uint32_t)MU_ROLE_SCHEDULER;
-    }
+    *out = (struct options){.command = command, .flags = flags};
     /* Continue after each mistake, so that the user sees all mistakes at once. */
     c.failed = options_select(command, flags, &out->plugins, errors) < 0;
+    out->roles = out->plugins.roles;
     c.failed = !options_check_ranges(command, flags, errors) || c.failed;
     check_zk(&c, &out->plugins);
     check_security(&c);

@@ -48,6 +48,7 @@ struct options_selection {
     const char *apis[OPTIONS_PLUGINS_MAX + 1]; /* those of --api, and of --mesos_v1 */
     size_t api_count;
     const char *plugin_dir; /* NULL: only the default directories */
+    uint32_t roles;         /* enum mu_roles: they choose the extensions */
 };
 
 struct options {

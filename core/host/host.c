@@ -17,6 +17,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/log_fields.h"
+#include "base/vec.h"
 #include "host/timers.h"
 #include "host/workers.h"
 #include "http/byte_dial.h"
@@ -160,6 +161,13 @@ struct work {
     void *arg;
 };
 
+/* A table that find_interface() gives. */
+struct offer {
+    const char *name, *by;
+    const void *table;
+    void *instance;
+};
+
 struct rt_host {
     uint32_t magic;
     struct uv_loop_s *loop;
@@ -180,6 +188,7 @@ struct rt_host {
     struct http_client *client;  /* NULL: not needed yet */
     struct byte_streams streams; /* connections to other members of the cluster */
     struct view *views;          /* the core's view is the last */
+    MU_VEC(struct offer) offers;
     uint64_t random_pool[RANDOM_POOL];
     size_t random_left;
     struct workers *workers; /* NULL: not needed yet */
@@ -626,6 +635,43 @@ void rt_host_set_master_address(struct rt_host *host, const char *address)
     host->master_address = mu_xstrdup(address);
 }
 
+static const struct offer *find_offer(const struct rt_host *host, const char *name)
+{
+    for (size_t i = 0; i < host->offers.count; i++) {
+        if (strcmp(host->offers.v[i].name, name) == 0) {
+            return &host->offers.v[i];
+        }
+    }
+    return NULL;
+}
+
+static const void *
+host_find_interface(const struct mu_host *h, const char *name, void **out_instance)
+{
+    const struct offer *o = find_offer(view_of(h)->host, name);
+    *out_instance = o != NULL ? o->instance : NULL;
+    return o != NULL ? o->table : NULL;
+}
+
+int rt_host_offer(const struct mu_host *by,
+                  const char *name,
+                  const void *table,
+                  void *instance,
+                  struct mu_error *err)
+{
+    const struct view *v = view_of(by);
+    const struct offer o = {name, v->plugin != NULL ? v->plugin : "the core", table,
+                            instance};
+    const struct offer *taken = find_offer(v->host, name);
+    if (taken != NULL) {
+        return mu_fail(err, MU_E_EXISTS,
+                       "%s and %s both offer the interface '%s'; switch one of them off",
+                       taken->by, o.by, name);
+    }
+    MU_VEC_PUSH(&v->host->offers, o);
+    return 0;
+}
+
 static const struct mu_host host_table = {
     .struct_size = sizeof(struct mu_host),
     .abi_major = MU_ABI_MAJOR,
@@ -679,6 +725,7 @@ static const struct mu_host host_table = {
     .begin_work = host_begin_work,
     .has_time = host_has_time,
     .journal_rewrite_bufs = journal_rewrite_bufs,
+    .find_interface = host_find_interface,
 };
 
 const struct mu_host *rt_host_view(struct rt_host *host, const char *plugin)
@@ -777,6 +824,7 @@ static void maybe_closed(void *rt_host)
         free(v->plugin);
         free(v);
     }
+    MU_VEC_RELEASE(&host->offers);
     byte_streams_release(&host->streams);
     metric_table_release(&host->metrics);
     free(host->work_dir);

@@ -285,7 +285,7 @@ static int by_text(const void *a, const void *b)
  * file name of a plugin. */
 static uint32_t split_file_name(const char *file_name, char *out_name, size_t cap)
 {
-    for (uint32_t kind = MU_KIND_ELECTION; kind <= MU_KIND_FRAMEWORK; kind++) {
+    for (uint32_t kind = MU_KIND_ELECTION; kind <= MU_KIND_EXTENSION; kind++) {
         const char *prefix = loader_kind_name(kind);
         size_t len = strlen(prefix);
         size_t name_len = strlen(file_name) - strlen(".so");
@@ -310,9 +310,8 @@ static const char *record_file(const struct loader *l, const struct mu_plugin *p
     MU_NEVER("a loaded plugin has a record");
 }
 
-void loader_scan(struct loader *l,
-                 void (*cb)(void *arg, const struct loader_found *found),
-                 void *arg)
+/* The names of all plugin files, sorted. */
+static struct mu_strings list_files(const struct loader *l)
 {
     struct mu_strings names = {0};
     /* The first entry is "@PROGRAM@", not a plugin. */
@@ -328,6 +327,26 @@ void loader_scan(struct loader *l,
     if (names.count > 0) {
         qsort(names.v, names.count, sizeof(char *), by_text);
     }
+    return names;
+}
+
+void loader_list(const struct loader *l, uint32_t kind, struct mu_strings *out)
+{
+    struct mu_strings files = list_files(l);
+    for (size_t i = 0; i < files.count; i++) {
+        char name[64] = "";
+        if (split_file_name(files.v[i], name, sizeof(name)) == kind) {
+            mu_strings_add(out, name);
+        }
+    }
+    mu_strings_release(&files);
+}
+
+void loader_scan(struct loader *l,
+                 void (*cb)(void *arg, const struct loader_found *found),
+                 void *arg)
+{
+    struct mu_strings names = list_files(l);
     for (size_t i = 0; i < names.count; i++) {
         char name[64] = "";
         uint32_t kind = split_file_name(names.v[i], name, sizeof(name));
@@ -415,6 +434,9 @@ static const struct kind kinds[] = {
                             METHOD(struct mu_framework_ops, follow),
                             METHOD(struct mu_framework_ops, connected),
                             METHOD(struct mu_framework_ops, receive)}},
+    [MU_KIND_EXTENSION] = {"extension",
+                           END_OF(struct mu_api_ops, attach),
+                           {METHOD(struct mu_api_ops, attach)}},
 };
 
 static const struct method life_methods[] = {
@@ -433,6 +455,14 @@ const char *loader_kind_name(uint32_t kind)
 bool loader_is_locked(const struct mu_plugin *p)
 {
     return MU_HAS(struct mu_plugin, p, build_id) && p->build_id != NULL;
+}
+
+const struct mu_interface *loader_interfaces(const struct mu_plugin *p)
+{
+    static const struct mu_interface none;
+    return MU_HAS(struct mu_plugin, p, interfaces) && p->interfaces != NULL
+               ? p->interfaces
+               : &none;
 }
 
 static bool has_method(const void *table, size_t offset)
@@ -501,6 +531,11 @@ static int check_identity(const struct mu_plugin *p,
                        "it has no build id, and a framework works only with the build "
                        "that it was compiled for; begin it with MU_LOCKED_HEAD");
     }
+    if (kind == MU_KIND_EXTENSION &&
+        (!MU_HAS(struct mu_plugin, p, roles) || p->roles == 0)) {
+        return mu_fail(err, MU_E_PLUGIN,
+                       "it names no roles, so no process would load it; set .roles");
+    }
     if (p->name == NULL || strcmp(p->name, name) != 0) {
         return mu_fail(err, MU_E_PLUGIN, "its name is '%s', its file name says '%s'",
                        p->name == NULL ? "" : p->name, name);
@@ -518,6 +553,15 @@ static int check_methods(const struct mu_plugin *p, struct mu_error *err)
         if (!has_method(p, life_methods[i].offset)) {
             return mu_fail(err, MU_E_PLUGIN, "it has no method '%s'",
                            life_methods[i].name);
+        }
+    }
+    for (const struct mu_interface *i = loader_interfaces(p); i->name != NULL; i++) {
+        if (!is_plain_name(i->name) || i->table == NULL) {
+            return mu_fail(
+                err, MU_E_PLUGIN,
+                "its interface '%.40s' needs a table, and a name of lower-case "
+                "letters, digits and underscores",
+                i->name);
         }
     }
     const struct kind *k = &kinds[p->kind];

@@ -5,8 +5,9 @@
  * its own error message. The file is checked first: it exists, it is a shared object, its
  * libraries are present, its symbols can be resolved, and it has the symbol mu_plugin.
  * That symbol is the plugin's descriptor. The descriptor is then checked in this order:
- * magic number, ABI major, ABI minor, size, build id, kind, name, version and summary,
- * life-cycle methods, size of the ops, methods of the ops, and flags.
+ * magic number, ABI major, ABI minor, size, build id, kind, roles, name, version and
+ * summary, life-cycle methods, interfaces, size of the ops, methods of the ops, and
+ * flags.
  *
  * If a plugin of this source tree is locked, the search passes over unlocked files of its
  * name, which are of an older version.
@@ -21,6 +22,7 @@
 #include <muster/plugin.h>
 
 struct loader;
+struct mu_strings;
 
 struct loader_config {
     /* The loader copies these directories, and searches them in this order. Missing
@@ -41,6 +43,9 @@ MU_NODISCARD int loader_open(struct loader *l,
                              const struct mu_plugin **out,
                              struct mu_error *err);
 
+/* Append the names of the installed plugins of a kind, sorted. This loads nothing. */
+void loader_list(const struct loader *l, uint32_t kind, struct mu_strings *out);
+
 /* A plugin file. If plugin is NULL, the file was refused, and refusal says why. */
 struct loader_found {
     const char *file;
@@ -59,6 +64,8 @@ void loader_describe(const struct loader *l, struct mu_buf *out);
 const char *loader_kind_name(uint32_t kind); /* "election"; NULL: no such kind */
 /* Whether the plugin uses <muster/locked/...>. */
 bool loader_is_locked(const struct mu_plugin *p);
+/* The interfaces that the plugin offers. The list ends with a zeroed entry. */
+const struct mu_interface *loader_interfaces(const struct mu_plugin *p);
 /* Check a descriptor in memory. The loader uses this, and tests call it directly. */
 MU_NODISCARD int loader_check(const struct mu_plugin *p,
                               uint32_t kind,

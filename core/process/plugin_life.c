@@ -73,6 +73,23 @@ create_one(struct runtime *rt, const struct plugin_choice *choice, struct mu_buf
     return 0;
 }
 
+static int offer_interfaces(const struct runtime *rt, struct mu_buf *errors)
+{
+    int status = 0;
+    for (size_t k = 0; k < rt->plugin_count; k++) {
+        const struct runtime_plugin *p = &rt->plugins[k];
+        const struct mu_interface *i = loader_interfaces(p->plugin);
+        for (; i->name != NULL && p != rt->master_election; i++) {
+            struct mu_error err;
+            if (rt_host_offer(p->host, i->name, i->table, p->instance, &err) < 0) {
+                (void)mu_buf_printf(errors, "%s\n", err.text);
+                status = MU_E_PLUGIN;
+            }
+        }
+    }
+    return status;
+}
+
 int plugins_create(struct runtime *rt,
                    const struct plugin_choice *choices,
                    size_t count,
@@ -87,6 +104,7 @@ int plugins_create(struct runtime *rt,
     }
     if (status == 0) {
         assign(rt);
+        status = offer_interfaces(rt, errors);
     }
     return status;
 }

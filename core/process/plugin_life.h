@@ -16,9 +16,10 @@ struct plugin_choice {
     bool is_for_masters;
 };
 
-/* Call `create` of all chosen plugins, and set the plugin pointers in rt. The function
- * continues after an error, so that all configuration errors are reported. It appends one
- * line for each error to `errors` and returns MU_E_PLUGIN. */
+/* Call `create` of all chosen plugins, set the plugin pointers in rt, and offer the
+ * plugins' interfaces. The function continues after an error, so that all configuration
+ * errors are reported. It appends one line for each error to `errors` and returns
+ * MU_E_PLUGIN. */
 MU_NODISCARD int plugins_create(struct runtime *rt,
                                 const struct plugin_choice *choices,
                                 size_t count,

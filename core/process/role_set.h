@@ -8,7 +8,14 @@
 #include "process/core_calls.h"
 #include "process/roles.h"
 
-enum stopping { STOP_API, STOP_AGENT, STOP_FRAMEWORKS, STOP_MASTER, STOP_DONE };
+enum stopping {
+    STOP_API,
+    STOP_EXTENSIONS,
+    STOP_AGENT,
+    STOP_FRAMEWORKS,
+    STOP_MASTER,
+    STOP_DONE
+};
 
 struct roles {
     struct runtime *runtime;

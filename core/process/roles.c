@@ -4,8 +4,8 @@
  * At the start, the agent starts before the master and the api plugins, because the agent
  * locks the work_dir and fails if another process uses that directory. At a stop, the
  * master resigns first, so that another master is elected while the rest of this process
- * ends. Then the api plugins, the agent, the frameworks and the master end one after
- * another (enum stopping). process.c stops the other plugins. */
+ * ends. Then the api plugins, the extensions, the agent, the frameworks and the master
+ * end one after another (enum stopping). process.c stops the other plugins. */
 #include "process/roles.h"
 
 #include <stdlib.h>
@@ -95,16 +95,19 @@ static void refresh_metrics(void *arg)
 
 /* ---- life ---- */
 
-/* Give the api plugins the functions of the core that they may call. */
+/* Give the api plugins and the extensions the functions of the core that they may call.
+ */
 static void attach_apis(struct roles *r)
 {
     /* The drivers do not exist yet. Until they are created, the calls return errors. */
     core_calls_init(&r->calls, r->runtime, r->roles, &r->drivers);
-    for (size_t i = 0; i < r->runtime->options->plugins.api_count; i++) {
-        const struct mu_plugin *plugin = r->runtime->apis[i]->plugin;
-        const struct mu_api_ops *ops = plugin->ops;
-        ops->attach(r->runtime->apis[i]->instance, r->roles,
-                    core_calls_for(&r->calls, plugin->abi_minor));
+    for (size_t i = 0; i < r->runtime->plugin_count; i++) {
+        const struct runtime_plugin *p = &r->runtime->plugins[i];
+        if (p->plugin->kind == MU_KIND_API || p->plugin->kind == MU_KIND_EXTENSION) {
+            const struct mu_api_ops *ops = p->plugin->ops;
+            ops->attach(p->instance, r->roles,
+                        core_calls_for(&r->calls, p->plugin->abi_minor));
+        }
     }
 }
 
@@ -180,6 +183,7 @@ int roles_start(struct runtime *rt, uint32_t roles, struct mu_error *err)
     if (rc == 0) {
         rc = start_roles(r, err);
     }
+    rc = rc < 0 ? rc : plugins_start(rt, MU_KIND_EXTENSION, err);
     return rc == 0 ? plugins_start(rt, MU_KIND_API, err) : rc;
 }
 
@@ -206,6 +210,9 @@ static void stop_on(void *arg)
     case STOP_API:
         core_calls_stop(&r->calls);
         plugins_stop(r->runtime, MU_KIND_API, stop_on, r);
+        return;
+    case STOP_EXTENSIONS:
+        plugins_stop(r->runtime, MU_KIND_EXTENSION, stop_on, r);
         return;
     case STOP_AGENT:
         if (r->agent_started) {

@@ -6,9 +6,9 @@
  * opens the HTTP listeners and calls roles_start. Before the plugins start, roles_start
  * calls their methods `listen` and `attach`, to pass them their callbacks and the core's
  * functions. roles_start then starts everything in this order: containerizers,
- * registries, frameworks, elections, the roles, the api plugins. roles_stop stops the api
- * plugins and then the roles. process.c stops the remaining plugins and calls
- * roles_destroy. Loop thread. */
+ * registries, frameworks, elections, the roles, the extensions, the api plugins.
+ * roles_stop stops the api plugins, the extensions and then the roles. process.c stops
+ * the remaining plugins and calls roles_destroy. Loop thread. */
 #ifndef MU_PROCESS_ROLES_H
 #define MU_PROCESS_ROLES_H
 
@@ -30,7 +30,8 @@ struct runtime_plugin {
     bool is_started, is_stopping;
 };
 
-#define RUNTIME_PLUGINS_MAX (3 * OPTIONS_PLUGINS_MAX + 5)
+#define RUNTIME_EXTENSIONS_MAX 64
+#define RUNTIME_PLUGINS_MAX (3 * OPTIONS_PLUGINS_MAX + 5 + RUNTIME_EXTENSIONS_MAX)
 
 struct runtime {
     struct uv_loop_s *loop;

@@ -182,6 +182,85 @@ static int choose_all(struct startup *s, const struct options_selection *selecti
     return status;
 }
 
+/* The switch of an extension is a boolean flag with the extension's name. */
+static struct mu_flag switch_of(const char *name)
+{
+    return (struct mu_flag){.name = name,
+                            .type = MU_FLAG_BOOL,
+                            .default_text = "true",
+                            .help = "Load this extension."};
+}
+
+/* An extension may give its own name to a flag of another type. The value of that flag is
+ * a mistake for this parser, and leaves the extension on. */
+static bool is_switched_off(const char *name,
+                            const struct startup_input *in,
+                            const struct arguments *a)
+{
+    const struct mu_flag table[] = {switch_of(name), {0}};
+    const struct flags_input input = {.argc = (int)a->rest.count,
+                                      .argv = a->rest.v,
+                                      .envp = in->envp,
+                                      .known_only = true};
+    struct flags *f = flags_create();
+    const struct mu_flags *values = NULL;
+    struct mu_error err;
+    MU_AUTO_BUF(ignored, TEXT_MAX);
+    bool is_off = false;
+    if (flags_add(f, &(struct flags_table){.title = name, .table = table}, &values,
+                  &err) == 0) {
+        (void)flags_parse(f, &input, &ignored, &ignored); /* phase 2 reports mistakes */
+        is_off = !mu_flags_bool(values, name);
+    }
+    flags_destroy(f);
+    return is_off;
+}
+
+/* An extension that is switched off is not even opened, so that the switch also helps
+ * against a broken file. */
+static int choose_extensions(struct startup *s,
+                             uint32_t roles,
+                             const struct startup_input *in,
+                             const struct arguments *a)
+{
+    loader_list(s->loader, MU_KIND_EXTENSION, &s->extensions);
+    if (s->extensions.count > RUNTIME_EXTENSIONS_MAX) {
+        (void)mu_buf_printf(&s->errors,
+                            "%zu extensions are installed, and at most %d may be\n",
+                            s->extensions.count, RUNTIME_EXTENSIONS_MAX);
+        return MU_E_PLUGIN;
+    }
+    int status = 0;
+    size_t switches = 0;
+    struct mu_error err;
+    for (size_t i = 0; i < s->extensions.count; i++) {
+        const char *name = s->extensions.v[i];
+        const struct mu_plugin *p = NULL;
+        if (!is_switched_off(name, in, a)) {
+            int one = loader_open(s->loader, MU_KIND_EXTENSION, name, &p, &err);
+            if (one == 0 && (p->roles & roles) == 0) {
+                continue;
+            }
+            if (one < 0 || add_plugin(s, p, &err) < 0) {
+                (void)mu_buf_printf(&s->errors,
+                                    "%s; --no-%s starts without this extension\n",
+                                    err.text, name);
+                status = MU_E_PLUGIN;
+            }
+        }
+        if (!flags_has(s->flags, name)) {
+            s->switches[switches++] = switch_of(name);
+        }
+    }
+    const struct flags_table t = {.title = "Extensions", .table = s->switches};
+    if (switches > 0 && flags_add(s->flags, &t, NULL, &err) < 0) {
+        (void)mu_buf_printf(&s->errors, "an extension's name must suit a flag: %s\n",
+                            err.text);
+        status = MU_E_PLUGIN;
+    }
+    return status;
+}
+
 /* Phase 1: find out which plugins to load, and load them. */
 static int select_and_load(struct startup *s,
                            const struct startup_input *in,
@@ -199,6 +278,7 @@ static int select_and_load(struct startup *s,
     if (status == 0) {
         add_core(s); /* a new parser, to which the plugins' tables are added */
         status = choose_all(s, &selection);
+        status = choose_extensions(s, selection.roles, in, a) < 0 ? MU_E_PLUGIN : status;
     }
     /* `selection` borrows its names from the first parser, so free that parser last. */
     flags_destroy(first);
@@ -450,6 +530,7 @@ void startup_release(struct startup *s)
     flags_destroy(s->master_flags);
     loader_destroy(s->loader);
     free(s->core_table);
+    mu_strings_release(&s->extensions);
     mu_buf_release(&s->out);
     mu_buf_release(&s->errors);
     mu_buf_release(&s->warnings);

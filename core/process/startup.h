@@ -45,6 +45,8 @@ struct startup {
     struct log_tool log;    /* of STARTUP_LOG */
     struct plugin_choice choices[RUNTIME_PLUGINS_MAX];
     size_t choice_count;
+    struct mu_strings extensions; /* the names of all that are installed */
+    struct mu_flag switches[RUNTIME_EXTENSIONS_MAX + 1];
     const struct mu_scheduler_dialect *dialect; /* of `muster scheduler` */
     uint64_t descriptors_soft, descriptors_hard;
     struct mu_buf out, errors, warnings;

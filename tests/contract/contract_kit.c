@@ -130,6 +130,15 @@ static bool virtual_has_time(const struct mu_host *h)
     return false;
 }
 
+static const void *
+virtual_find_interface(const struct mu_host *h, const char *name, void **out_instance)
+{
+    (void)h;
+    (void)name;
+    *out_instance = NULL;
+    return NULL;
+}
+
 static const struct mu_host virtual_table = {
     .struct_size = sizeof(struct mu_host),
     .abi_major = MU_ABI_MAJOR,
@@ -142,6 +151,7 @@ static const struct mu_host virtual_table = {
     .timer_start = virtual_timer_start,
     .begin_work = virtual_begin_work,
     .has_time = virtual_has_time,
+    .find_interface = virtual_find_interface,
     .timer_cancel = virtual_timer_cancel,
     .work_dir = virtual_work_dir,
 };

@@ -284,6 +284,15 @@ struct mu_host {
                                 size_t count,
                                 mu_journal_done_cb cb,
                                 void *arg);
+
+    /* Since 0.10. Return the table that the core or a plugin offers under this name
+     * (struct mu_interface in plugin.h), and set *out_instance to the first argument of
+     * its functions. NULL: nothing in this process offers the name. The result is always
+     * NULL in `create`, and never changes afterwards. Do not call the table's functions
+     * in `destroy`. */
+    const void *(*find_interface)(const struct mu_host *h,
+                                  const char *name,
+                                  void **out_instance);
 };
 
 MU_EXTERN_C_END

@@ -24,6 +24,20 @@ enum mu_plugin_kind {
     MU_KIND_CONTAINERIZER,
     MU_KIND_API,
     MU_KIND_FRAMEWORK, /* Since 0.9. Always locked: <muster/locked/framework.h> */
+    MU_KIND_EXTENSION, /* Since 0.10: <muster/kind/extension.h> */
+};
+
+/* Since 0.10. A table of functions that a plugin of any kind offers to the core and to
+ * other plugins, which get it from find_interface() of struct mu_host. Only one plugin of
+ * a process may offer a name.
+ *
+ * The table begins with `uint32_t struct_size` and grows only at its end, so callers test
+ * newer members with MU_HAS. Its functions get the instance of the offering plugin.
+ * Plugins start and stop one after another, so a function may be called before `start`
+ * and after `stop`, but never after `destroy`. */
+struct mu_interface {
+    const char *name; /* lower-case letters, digits and underscores */
+    const void *table;
 };
 
 struct mu_plugin {
@@ -44,6 +58,11 @@ struct mu_plugin {
     void (*destroy)(void *instance);
     /* Since 0.9. NULL, except in locked plugins: see <muster/locked/plugin.h>. */
     const char *build_id;
+    /* The members below exist since 0.10. */
+    const struct mu_interface *interfaces; /* ends with a zeroed entry; NULL: none */
+    /* Only for extensions: enum mu_roles. A process loads the extension if it has one of
+     * these roles. */
+    uint32_t roles;
 };
 
 #ifdef MU_STATIC_PLUGINS /* libltdl looks for <module>_LTX_<symbol> first */
