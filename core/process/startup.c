@@ -209,7 +209,8 @@ static bool is_switched_off(const char *name,
     bool is_off = false;
     if (flags_add(f, &(struct flags_table){.title = name, .table = table}, &values,
                   &err) == 0) {
-        (void)flags_parse(f, &input, &ignored, &ignored); /* phase 2 reports mistakes */
+        int status = flags_parse(f, &input, &ignored, &ignored);
+        (void)status; /* phase 2 reports all mistakes */
         is_off = !mu_flags_bool(values, name);
     }
     flags_destroy(f);

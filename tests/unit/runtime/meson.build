@@ -82,6 +82,9 @@ if 'api_skeleton' in plugin_targets and 'election_zk' in plugin_targets
     test('process', import('python').find_installation('python3'), suite: 'runtime', timeout: 120,
         args: [files('process.py'), muster] + (sanitizing ? ['sanitized'] : []),
         depends: process_plugins)
+    subdir('plugins')
+    test('extensions', import('python').find_installation('python3'), suite: 'runtime', timeout: 120,
+        args: ['-B', files('extensions.py'), muster, test_extensions_dir], depends: [process_plugins, test_extensions])
 endif
 
 # The start script of the Debian package.

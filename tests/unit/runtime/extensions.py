@@ -1,0 +1,85 @@
+#!/usr/bin/env python3
+"""Which extensions a master loads, in which order they live, and how they find each other. Their source is plugins/extension.c.
+
+Usage: extensions.py MUSTER DIRECTORY_OF_THE_EXTENSIONS
+"""
+import contextlib
+import os
+import pathlib
+import re
+import signal
+import sys
+import tempfile
+
+from process import MASTER, Muster
+
+MUSTER, BUILT = sys.argv[1], pathlib.Path(sys.argv[2]).resolve()
+
+
+@contextlib.contextmanager
+def master(names, *flags, **variables):
+    with tempfile.TemporaryDirectory() as tmp:
+        for name in names:
+            file = pathlib.Path(tmp, f"extension_{name}.so")
+            if (BUILT / file.name).exists():
+                file.symlink_to(BUILT / file.name)
+            else:
+                file.write_text("no program")
+        with Muster(MUSTER, *MASTER, f"--plugin_dir={tmp}", *flags, env=dict(os.environ, **variables)) as m:
+            yield m
+
+
+def lives(names, *flags, **variables):
+    """Start and stop a master. Return the events of the extensions, and the start of the api plugin."""
+    with master(names, *flags, **variables) as m:
+        m.wait_for("skeleton ready")
+        assert m.end(signal.SIGTERM)[0] == 0 and "still open" not in m.seen, m.seen
+        return [" ".join(words).strip() for words in re.findall(r"of=(\w+) when=(\w+) found=(\w+)|(skeleton ready)", m.seen)]
+
+
+def refusal(names, *flags):
+    with master(names, *flags) as m:
+        assert m.end()[0] == 1 and "when=start" not in m.seen, m.seen
+        return m.seen
+
+
+def extensions_of_the_role_start_before_the_apis_and_find_each_other():
+    seen = lives(["gives", "asks", "of_agents"], "--gives=hi")
+    assert seen == ["asks create nothing", "gives create nothing", "asks attach hi", "gives attach hi", "asks start hi", "gives start hi",
+                    "skeleton ready", "gives stop hi", "asks stop hi"], seen
+
+
+def a_master_without_apps_lacks_the_role_of_the_scheduler():
+    assert "of_apps start nothing" in lives(["of_apps"])
+    assert lives(["of_apps"], "--frameworks=") == ["skeleton ready"]
+
+
+def a_flag_or_a_variable_switches_an_extension_off():
+    assert "asks start nothing" in lives(["asks", "gives"], "--no-gives")
+    assert lives(["asks"], MUSTER_ASKS="false") == ["skeleton ready"]
+    assert "asks start nothing" in lives(["asks"], "--asks", MUSTER_ASKS="false")
+
+
+def the_flags_of_an_extension_that_is_off_are_refused():
+    assert "unknown flag '--asks_asks'" in refusal(["asks"], "--no-asks", "--asks_asks=x")
+    assert "--gives is given twice" in refusal(["gives"], "--no-gives", "--gives=x")
+
+
+def only_one_plugin_may_offer_a_name():
+    assert "extension_gives and extension_rival both offer the interface 'greeting'" in refusal(["gives", "rival"])
+    assert "asks start other" in lives(["asks", "gives", "rival"], "--no-gives", "--rival_rival=other")
+
+
+def a_broken_extension_stops_the_start_unless_it_is_off():
+    for name, reason in {"text": "not a shared object", "roleless": "it names no roles", "bad_name": "its interface 'A b' needs"}.items():
+        said = refusal([name])
+        assert reason in said and f"--no-{name} starts without this extension" in said, said
+        assert lives([name], f"--no-{name}") == ["skeleton ready"]
+
+
+if __name__ == "__main__":
+    for case in (extensions_of_the_role_start_before_the_apis_and_find_each_other, a_master_without_apps_lacks_the_role_of_the_scheduler,
+                 a_flag_or_a_variable_switches_an_extension_off, the_flags_of_an_extension_that_is_off_are_refused, only_one_plugin_may_offer_a_name,
+                 a_broken_extension_stops_the_start_unless_it_is_off):
+        case()
+        print("ok", case.__name__)
