@@ -124,11 +124,6 @@ struct job_calls {
                 size_t max,
                 job_run_cb cb,
                 void *arg);
-    /* The definition of a live task of a run on this agent, with its secret_versions.
-     * NULL if there is no such task. It is valid until the caller returns to the loop. */
-    const struct mu_app *(*task_definition)(void *instance,
-                                            const char *task_id,
-                                            const char *agent_id);
     /* cb gets each run whose new state has been stored, in this and later leaderships. It
      * may call submit(). watch() also works on a standby. */
     struct job_watch *(*watch)(void *instance, job_run_cb cb, void *arg);

@@ -55,7 +55,7 @@ def each_plugin_exports_one_symbol_and_only_few_are_locked():
     listed = dict(re.findall(r"^(\w+) \S+ \(ABI [\d.]+(, locked)?\)", output(cluster.MUSTER, "--list_plugins"), re.M))
     check({"api_marathon", "framework_apps", "api_mesos_v0", "api_mesos_v1"} <= set(listed), "the plugins are listed", listed)
     for name, locked in listed.items():
-        check(bool(locked) == name.startswith(("framework_", "api_mesos_v", "api_jobs", "api_secrets")), f"whether {name} is locked", locked)
+        check(bool(locked) == name.startswith(("framework_", "api_mesos_v", "api_jobs")), f"whether {name} is locked", locked)
         exported = symbols(BUILD / f"plugins/{name}.so", "--dynamic", "--defined-only")
         check([symbol for symbol in exported if not symbol.startswith("_")] == ["mu_plugin"], f"{name} exports its descriptor alone", exported)
     for name in ("election_zk", "registry_zk", "registry_replicated_log"):

@@ -99,7 +99,7 @@ ARROWS = {
     "plugins/containerizer/fetcher": "base system curl/",  # a program, and no plugin
     "plugins/api/marathon": "common definitions",
     "plugins/api/muster": "common definitions",
-    "plugins/api/secrets": "locked base common jobs openssl/",
+    "plugins/api/secrets": "base common openssl/",
     "plugins/api/services": "base common services",
     "plugins/api/traffic": "common services uv.h openssl/",
     "plugins/api/traffic/names": "base system services uv.h ldns/",  # a program, and no plugin

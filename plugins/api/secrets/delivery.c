@@ -188,18 +188,19 @@ static void judge_next_pull(void *arg, const void *data)
         (c->has_instance || resolves) && pins_all(row->app, &c->ask->versions, true);
 }
 
-static int judge_run(const struct mu_core *core, const struct sec_message *ask)
+static int judge_run(const struct mu_host *host, const struct sec_message *ask)
 {
     const struct mu_app *task;
-    int rc = sec_jobs_find_task(core, ask->task, ask->agent, &task);
+    int rc = sec_jobs_find_task(host, ask->task, ask->agent, &task);
     return rc < 0 ? rc : task != NULL && pins_all(task, &ask->versions, false);
 }
 
 /* Returns 1 if the agent may have the values, 0 if not, or the error of a view. */
-static int judge_ask(const struct mu_core *core, const struct sec_message *ask)
+static int judge_ask(const struct sec_delivery *d, const struct sec_message *ask)
 {
+    const struct mu_core *core = d->core;
     if (plug_is_task_of_run(ask->task)) {
-        return judge_run(core, ask);
+        return judge_run(d->host, ask);
     }
     const char *container = plug_container_of_task(ask->task);
     bool is_pod = container != NULL;
@@ -317,7 +318,7 @@ answer_ask(struct sec_delivery *d, struct mu_http_exchange *x, struct sec_messag
         sec_refuse(d->host, x, 202, "The leader sends the agent a ticket.");
         return;
     }
-    int rc = judge_ask(d->core, ask);
+    int rc = judge_ask(d, ask);
     if (rc < 0) {
         sec_refuse_code(d->host, x, rc);
     } else if (rc == 0) {

@@ -10,5 +10,5 @@ secrets_api_sources = files(
     'sealing.c',
 )
 # sealing.c loads OpenSSL when it is first needed.
-plugin_list += {'api_secrets': {'sources': secrets_api_sources, 'locked': true,
-    'deps': [declare_dependency(link_with: mu_jobs), dep_common, dep_http_wire, dep_jansson, dep_ssl.partial_dependency(compile_args: true, includes: true)]}}
+plugin_list += {'api_secrets': {'sources': secrets_api_sources,
+    'deps': [dep_map, dep_common, dep_http_wire, dep_jansson, dep_ssl.partial_dependency(compile_args: true, includes: true)]}}

@@ -1,5 +1,5 @@
 /* The api plugin `secrets`: stored secrets on masters and agents. See README.md. */
-#include <muster/locked/plugin.h>
+#include <muster/plugin.h>
 
 #include "agent.h"
 #include "common/alloc.h"
@@ -186,7 +186,7 @@ static const struct mu_api_ops secrets_ops = {.struct_size = sizeof(secrets_ops)
                                               .attach = secrets_attach};
 
 MU_PLUGIN_DEFINE(api_secrets) = {
-    MU_LOCKED_HEAD,
+    MU_PLUGIN_HEAD,
     .kind = MU_KIND_API,
     .name = "secrets",
     .version = MU_PLUGIN_VERSION,

@@ -121,7 +121,7 @@ void sec_on_list(void *routes,
     sec_answer_begin(&a);
     plug_kv_nonempty(&a.w, "key", own.s);
     plug_kv_array(&a.w, "secrets");
-    int rc = sec_job_users_read(r->core, &l.jobs);
+    int rc = sec_job_users_read(r->host, &l.jobs);
     bool lacks_jobs = rc == MU_E_CORRUPT;
     if (rc == 0 || lacks_jobs) {
         rc = r->core->query(r->core, MU_Q_SECRETS, NULL, list_row, &l);
@@ -362,7 +362,7 @@ static bool check_no_job_uses(const struct change *c)
     }
     struct sec_job_users users;
     struct mu_strings seen = {0};
-    int rc = sec_job_users_read(r->core, &users);
+    int rc = sec_job_users_read(r->host, &users);
     size_t count =
         sec_job_users_show(&users, c->name.s, r->host, c->req->principal, &seen);
     MU_AUTO_BUF(names, 2048);

@@ -475,14 +475,6 @@ static int call_runs(void *instance,
     return rc < 0 ? rc : jobs_view_runs(d->machine, job_id, run_id, max, cb, arg);
 }
 
-static const struct mu_app *
-call_task_definition(void *instance, const char *task_id, const char *agent_id)
-{
-    const struct jobs_driver *d = instance;
-    return d->is_leading ? jobs_view_task_definition(d->machine, task_id, agent_id)
-                         : NULL;
-}
-
 static void ignore_job(void *arg, const struct job_row *row)
 {
     (void)arg;
@@ -603,9 +595,53 @@ const struct job_calls jobs_driver_calls = {
     .job = call_job,
     .jobs = call_jobs,
     .runs = call_runs,
-    .task_definition = call_task_definition,
     .watch = call_watch,
     .unwatch = call_unwatch,
+};
+
+/* ---- the interface "jobs" ---- */
+
+struct job_reader {
+    mu_job_cb cb;
+    void *arg;
+};
+
+static void show_public_row(void *arg, const struct job_row *row)
+{
+    const struct job_reader *reader = arg;
+    char path[JOB_ID_MAX + 2];
+    job_path(row->job->id, path);
+    reader->cb(reader->arg, &(struct mu_job_row){.id = row->job->id,
+                                                 .path = path,
+                                                 .task = row->job->task,
+                                                 .active_count = row->active_count,
+                                                 .is_once = row->job->is_once});
+}
+
+static int call_each(void *instance, mu_job_cb cb, void *arg)
+{
+    struct job_reader reader = {cb, arg};
+    return call_jobs(instance, NULL, SIZE_MAX, show_public_row, &reader);
+}
+
+static int call_find_task(void *instance,
+                          const char *task_id,
+                          const char *agent_id,
+                          const struct mu_app **out)
+{
+    const struct jobs_driver *d = instance;
+    int rc = check_service(d);
+    rc = rc < 0 ? rc : jobs_view_status(d->machine);
+    if (rc == 0) {
+        *out = jobs_view_task_definition(d->machine, task_id, agent_id);
+    }
+    return rc;
+}
+
+const struct mu_jobs_interface jobs_driver_interface = {
+    .struct_size = sizeof(jobs_driver_interface),
+    .each = call_each,
+    .find_task = call_find_task,
 };
 
 /* ---- metrics ---- */

@@ -1,5 +1,5 @@
 /* Connects the job scheduler's state machine (machine/) to a timer, to its store, to the
- * master, and to the plugins that use jobs (jobs/calls.h).
+ * master, and to the plugins that use jobs (jobs/calls.h and <muster/jobs.h>).
  *
  * Messages of the master wait for the next loop iteration, because the master is in a
  * step when it sends them. A command gets its step at once, and its effects wait instead.
@@ -7,6 +7,7 @@
 #ifndef MU_JOBS_DRIVER_H
 #define MU_JOBS_DRIVER_H
 
+#include <muster/jobs.h>
 #include <muster/locked/framework.h>
 
 #include "machine/machine.h"
@@ -33,5 +34,6 @@ void jobs_driver_metrics(void *instance, mu_metric_cb cb, void *arg);
 void jobs_driver_stop(void *instance, mu_cb cb, void *arg);
 void jobs_driver_destroy(void *instance);
 extern const struct job_calls jobs_driver_calls;
+extern const struct mu_jobs_interface jobs_driver_interface;
 
 #endif

@@ -97,6 +97,8 @@ static const struct mu_framework_ops ops = {
     .calls = &jobs_driver_calls,
 };
 
+static const struct mu_interface interfaces[] = {{"jobs", &jobs_driver_interface}, {0}};
+
 MU_PLUGIN_DEFINE(framework_jobs) = {
     MU_LOCKED_HEAD,
     .kind = MU_KIND_FRAMEWORK,
@@ -109,4 +111,5 @@ MU_PLUGIN_DEFINE(framework_jobs) = {
     .start = jobs_start,
     .stop = jobs_driver_stop,
     .destroy = jobs_driver_destroy,
+    .interfaces = interfaces,
 };

@@ -7,13 +7,12 @@
 #include <cmocka.h>
 #include <unistd.h>
 
-#include <muster/locked/api.h>
+#include <muster/jobs.h>
 
 #include "api/secrets/codec.h"
 #include "api/secrets/delivery.h"
 #include "api/secrets/sealing.h"
 #include "common/alloc.h"
-#include "jobs/calls.h"
 
 #define KEY "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f"
 /* "tiger" as shop/db, from Python's package `cryptography`. Stored values must open for
@@ -90,6 +89,7 @@ static struct {
     const char *resolver_id;
     int64_t registered_ms;
     int load_status, status;
+    bool lacks_jobs;
     char answer[512], ticket[2][SEC_TOKEN_DIGITS + 1];
 } leader;
 
@@ -122,26 +122,22 @@ static int fake_query(
 }
 
 static int
-fake_jobs(void *instance, const char *after, size_t max, job_row_cb cb, void *arg)
+fake_run(void *instance, const char *task, const char *agent, const struct mu_app **out)
 {
-    (void)instance, (void)after, (void)max, (void)cb, (void)arg;
+    (void)instance;
+    *out = strcmp(task, RUN "1") == 0 && strcmp(agent, "a1") == 0 ? leader.run : NULL;
     return leader.load_status;
 }
 
-static const struct mu_app *fake_run(void *instance, const char *task, const char *agent)
-{
-    (void)instance;
-    return strcmp(task, RUN "1") == 0 && strcmp(agent, "a1") == 0 ? leader.run : NULL;
-}
-
 static const void *
-fake_framework(const struct mu_locked_core *c, const char *name, void **out_instance)
+fake_interface(const struct mu_host *h, const char *name, void **out_instance)
 {
-    static const struct job_calls calls = {.jobs = fake_jobs,
-                                           .task_definition = fake_run};
-    (void)c, (void)name;
+    static const struct mu_jobs_interface jobs = {.struct_size = sizeof(jobs),
+                                                  .find_task = fake_run};
+    (void)h;
+    assert_string_equal(name, "jobs");
     *out_instance = NULL;
-    return &calls;
+    return leader.lacks_jobs ? NULL : &jobs;
 }
 
 static int fake_connect(const struct mu_core *c,
@@ -243,11 +239,10 @@ static void an_agent_gets_only_the_values_of_its_own_tasks(void **state)
                                  .stream_write = fake_write,
                                  .stream_close = fake_close,
                                  .now_ms = fake_now,
-                                 .log = fake_log};
-    const struct mu_locked_core core = {
-        .core = {.query = fake_query, .agent_connect = fake_connect},
-        .framework = fake_framework};
-    struct sec_delivery d = {.host = &host, .core = &core.core, .key_path = key_path};
+                                 .log = fake_log,
+                                 .find_interface = fake_interface};
+    const struct mu_core core = {.query = fake_query, .agent_connect = fake_connect};
+    struct sec_delivery d = {.host = &host, .core = &core, .key_path = key_path};
     struct sec_key key;
     (void)state;
     assert_int_equal(read_key_from(KEY, &key), 0);
@@ -275,6 +270,9 @@ static void an_agent_gets_only_the_values_of_its_own_tasks(void **state)
     assert_int_equal(ask(&d, "a1", leader.ticket[0], "web." UUID "1", db), 503);
     assert_int_equal(ask(&d, "a1", leader.ticket[0], RUN "2", db), 503);
     leader.load_status = 0;
+    leader.lacks_jobs = true;
+    assert_int_equal(ask(&d, "a1", leader.ticket[0], RUN "1", "\"shop/db\":\"removed\""),
+                     409);
     leader.registered_ms++;
     assert_int_equal(ask(&d, "a1", leader.ticket[0], "web." UUID "1", db), 202);
     assert_int_equal(ask(&d, "a1", leader.ticket[0], "web." UUID "1", db), 200);
