@@ -1,6 +1,6 @@
 # Each folder's meson.build adds its sources.
 runtime_sources = []
-foreach folder : ['election', 'master', 'agent', 'remote', 'access', 'http', 'journal', 'host', 'files', 'flags', 'loader', 'link', 'process']
+foreach folder : ['election', 'master', 'agent', 'remote', 'access', 'http', 'journal', 'host', 'flags', 'loader', 'link', 'process']
     subdir(folder)
 endforeach
 foreach list : is_batched ? ['master_sources', 'agent_sources', 'runtime_sources'] : []

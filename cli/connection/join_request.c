@@ -98,7 +98,8 @@ static int ask(const char *address,
                          is_wrong_time ? "; compare the clocks of both hosts" : "");
     } else if (code == 404) {
         status = mu_fail(err, MU_E_NOT_FOUND,
-                         "%s: this master has no --secure_dir, so it cannot admit hosts",
+                         "%s: this master has no --secure_dir, so it cannot admit hosts; "
+                         "or its extension join_server is switched off",
                          full);
     } else if (code == 401 || json == NULL) {
         status = mu_fail(err, MU_E_INVALID,

@@ -1,4 +1,5 @@
-/* The request of a host that wants to join a secure cluster (core/access/join_server.h).
+/* The request of a host that wants to join a secure cluster
+ * (plugins/extension/join_server).
  */
 #ifndef MU_CLI_JOIN_REQUEST_H
 #define MU_CLI_JOIN_REQUEST_H

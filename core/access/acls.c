@@ -28,9 +28,28 @@
 
 /* ---- actions ---- */
 
+/* The actions that the file of --acls can have rules for, such as "view_tasks", and the
+ * kind of object that each action applies to. */
+
+enum acl_objects {
+    ACL_NAMES,
+    /* The names are paths, so "a/%" in a rule means everything below "a". */
+    ACL_PATHS,
+    ACL_HOSTS, /* "*.a.org" in a rule means every name that ends in ".a.org" */
+    ACL_PORTS, /* a rule may name a range, such as "8000-8999" */
+    /* The objects have no names, so a rule may only use ANY or NONE. */
+    ACL_NO_NAMES,
+};
+
+struct acl_action {
+    const char *key;
+    const char *object; /* the JSON member of a rule that lists the objects */
+    enum acl_objects objects;
+};
+
 /* Users bring their ACL files from Mesos, so this table has all keys of Mesos. Rules for
  * a feature that Muster lacks have no effect. */
-const struct acl_action acl_actions[] = {
+static const struct acl_action acl_actions[] = {
     {"view_apps", "apps", ACL_PATHS},
     {"change_apps", "apps", ACL_PATHS},
     {"view_cluster", "cluster", ACL_NO_NAMES},
@@ -96,7 +115,7 @@ const struct acl_action acl_actions[] = {
     {"prune_images", "images", ACL_NO_NAMES},
 };
 
-const size_t acl_action_count = MU_COUNT_OF(acl_actions);
+static const size_t acl_action_count = MU_COUNT_OF(acl_actions);
 
 int acls_action(const char *key)
 {
@@ -109,6 +128,16 @@ int acls_action(const char *key)
         }
     }
     return -1;
+}
+
+bool acls_find_action(const char *key, struct mu_acl_action *out)
+{
+    int i = acls_action(key);
+    if (i >= 0) {
+        const struct acl_action *a = &acl_actions[i];
+        *out = (struct mu_acl_action){a->key, a->object, a->objects == ACL_PATHS};
+    }
+    return i >= 0;
 }
 
 /* Return the known key that is most similar to a misspelled key, or NULL. */

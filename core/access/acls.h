@@ -16,14 +16,17 @@
 
 #include <stddef.h>
 
+#include <muster/acl_review.h>
 #include <muster/error.h>
 
 struct acls;
 
-/* Return the index in acl_actions of a key such as "view_tasks", or -1 if the key is
+/* Return the index of a key such as "view_tasks", or -1 if the key is
  * unknown. Names from older versions of Mesos are accepted. The functions below take the
  * index, because it is faster to look up. */
 int acls_action(const char *key);
+/* Implements find_action() of struct mu_acl_review. */
+bool acls_find_action(const char *key, struct mu_acl_action *out);
 
 /* The caller destroys *out. MU_E_INVALID: the text is malformed, or has an unknown key.
  * The error names the line and the column. */
@@ -50,29 +53,5 @@ bool acls_may_some(const struct acls *a, int action, const char *principal);
 int acls_principals(const struct acls *a, void (*cb)(void *, const void *), void *arg);
 /* Return whether the two files may give this principal different rights. */
 bool acls_differ_for(const struct acls *a, const struct acls *b, const char *principal);
-
-/* ---- actions ---- */
-
-/* The actions that the file of --acls can have rules for, such as "view_tasks", and the
- * kind of object that each action applies to. */
-
-enum acl_objects {
-    ACL_NAMES,
-    /* The names are paths, so "a/%" in a rule means everything below "a". */
-    ACL_PATHS,
-    ACL_HOSTS, /* "*.a.org" in a rule means every name that ends in ".a.org" */
-    ACL_PORTS, /* a rule may name a range, such as "8000-8999" */
-    /* The objects have no names, so a rule may only use ANY or NONE. */
-    ACL_NO_NAMES,
-};
-
-struct acl_action {
-    const char *key;
-    const char *object; /* the JSON member of a rule that lists the objects */
-    enum acl_objects objects;
-};
-
-extern const struct acl_action acl_actions[];
-extern const size_t acl_action_count;
 
 #endif

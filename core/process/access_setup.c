@@ -5,9 +5,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include <muster/acl_review.h>
 #include <muster/kind/api.h>
 
-#include "access/acl_review.h"
 #include "access/acls.h"
 #include "access/gate.h"
 #include "access/rate_limits.h"
@@ -428,6 +428,12 @@ on_doubtful_rule(void *arg, size_t line, const char *action, const char *advice)
 
 static void review_rules(struct access_setup *s)
 {
+    void *instance;
+    const struct mu_acl_review_interface *reviewer =
+        s->host->find_interface(s->host, "acl_review", &instance);
+    if (reviewer == NULL) {
+        return;
+    }
     const struct access_gate_config cfg = make_config(s);
     MU_VEC(const char *) names = {0};
     for (size_t i = 0; i < MU_COUNT_OF(cfg.users); i++) {
@@ -436,15 +442,18 @@ static void review_rules(struct access_setup *s)
             MU_VEC_PUSH(&names, credentials_principal(cfg.users[i], k));
         }
     }
-    const struct acl_review review = {
+    const struct mu_acl_review review = {
+        .struct_size = sizeof(review),
+        .text = s->now.acls_text,
         .names = names.v,
         .name_count = names.count,
         .has_all_people = is_master(s) && cfg.token_key == NULL,
         .has_all_frameworks = cfg.must_sign_in[ACCESS_FRAMEWORKS],
+        .find_action = acls_find_action,
         .warn = on_doubtful_rule,
         .arg = s,
     };
-    acl_review_run(&review, s->now.acls_text);
+    reviewer->run(instance, &review);
     MU_VEC_RELEASE(&names);
 }
 
@@ -469,7 +478,7 @@ static void review_own(const struct access_setup *s)
                  "principal=%s file=%s", name, text_flag(s, "credential"));
 }
 
-static void review(struct access_setup *s)
+void access_setup_review(struct access_setup *s)
 {
     if (s->now.acls != NULL) {
         review_rules(s);
@@ -581,7 +590,7 @@ static void look_at_files(void *arg)
     }
     s->host->gauge_set(s->host, "access/unusable_files", (double)broken);
     if (has_news) {
-        review(s);
+        access_setup_review(s);
     }
 }
 
@@ -642,7 +651,6 @@ int access_setup_open(struct rt_host *services,
         return status;
     }
     set_access(s);
-    review(s);
     if (s->files.count > 0) {
         look_at_files(s);
     }

@@ -20,6 +20,8 @@ MU_NODISCARD int access_setup_open(struct rt_host *services,
                                    const struct options *options,
                                    struct access_setup **out,
                                    struct mu_error *err);
+/* Warn of settings that cannot be meant. Call this when the plugins exist. */
+void access_setup_review(struct access_setup *s);
 /* Returns NULL if no client has to sign in and there are no rules. */
 struct access_gate *access_setup_gate(const struct access_setup *s);
 /* Call this after the server was destroyed. NULL is accepted. */

@@ -11,6 +11,7 @@
 #include "agent/driver/disk/keeper.h"
 #include "agent/driver/exec_calls.h"
 #include "base/alloc.h"
+#include "base/host_calls.h"
 #include "common/rights/principal_view.h"
 #include "election/driver/roster.h"
 #include "flags/flags.h"
@@ -398,12 +399,52 @@ static int core_exec(const struct mu_core *c,
 
 /* ---- files ---- */
 
+/* What a struct mu_file is while no plugin offers the interface "file_access". */
+struct refused_file {
+    const struct mu_host *host;
+    struct mu_timer *timer;
+    mu_file_cb cb;
+    void *arg;
+};
+
+static void on_file_refused(void *arg)
+{
+    static const struct mu_file_part part = {
+        .struct_size = sizeof(part),
+        .status = 501,
+        .text = "This process shows no files, because its extension file_access is "
+                "switched off or not installed.\n"};
+    struct refused_file *f = arg;
+    f->timer = NULL;
+    f->cb(f->arg, &part);
+}
+
+static int refused_file_next(struct mu_file *file)
+{
+    (void)file;
+    return MU_E_UNSUPPORTED;
+}
+
+static void refused_file_close(struct mu_file *file)
+{
+    struct refused_file *f = (void *)file;
+    host_timer_stop(f->host, &f->timer);
+    free(f);
+}
+
 static struct mu_file *core_file_open(const struct mu_core *c,
                                       const struct mu_file_ask *ask,
                                       mu_file_cb cb,
                                       void *arg)
 {
-    return files_open(&of_core(c)->files, ask, cb, arg);
+    const struct core_calls *calls = of_core(c);
+    if (calls->files != NULL) {
+        return calls->files->open(calls->files_instance, ask, cb, arg);
+    }
+    const struct mu_host *h = calls->runtime->host;
+    struct refused_file *f = MU_NEW(struct refused_file);
+    *f = (struct refused_file){h, h->timer_start(h, 0, on_file_refused, f), cb, arg};
+    return (void *)f;
 }
 
 static void core_file_roots(const struct mu_core *c,
@@ -412,7 +453,10 @@ static void core_file_roots(const struct mu_core *c,
                             mu_file_root_cb cb,
                             void *arg)
 {
-    files_roots(&of_core(c)->files, role, principal, cb, arg);
+    const struct core_calls *calls = of_core(c);
+    if (calls->files != NULL) {
+        calls->files->roots(calls->files_instance, role, principal, cb, arg);
+    }
 }
 
 /* ---- backups ---- */
@@ -509,6 +553,11 @@ void core_calls_init(struct core_calls *calls,
             calls->apps_instance = runtime->frameworks[i]->instance;
         }
     }
+    const struct mu_host *h = runtime->host;
+    calls->files = h->find_interface(h, "file_access", &calls->files_instance);
+    if (calls->files != NULL) {
+        calls->files->set_log_file(calls->files_instance, log_file_of(runtime->options));
+    }
     calls->latest = (struct mu_locked_core){
         .host = runtime->host,
         .flags = runtime->options->flags,
@@ -544,8 +593,8 @@ void core_calls_init(struct core_calls *calls,
         .exec_resize = exec_call_resize,
         .operate = core_operate,
         .file_open = core_file_open,
-        .file_next = files_next,
-        .file_close = files_close,
+        .file_next = calls->files != NULL ? calls->files->next : refused_file_next,
+        .file_close = calls->files != NULL ? calls->files->close : refused_file_close,
         .file_roots = core_file_roots,
         .read_begin = core_read_begin,
         .read_next = core_read_next,
@@ -558,9 +607,6 @@ void core_calls_init(struct core_calls *calls,
         .backup_save = core_backup_save,
         .backup_restore = core_backup_restore,
     };
-    calls->files = (struct files){.host = runtime->host,
-                                  .core = &calls->latest.core,
-                                  .log_file = log_file_of(runtime->options)};
     /* All tables have the same functions. events_for() tells the plugins apart by the
      * address of their table. */
     calls->of_0_1 = calls->of_0_5 = calls->of_0_8 = calls->latest.core;

@@ -4,10 +4,10 @@
 #ifndef MU_PROCESS_CORE_CALLS_H
 #define MU_PROCESS_CORE_CALLS_H
 
+#include <muster/file_access.h>
 #include <muster/locked/api.h>
 
 #include "domain/traffic/watchers.h"
-#include "files/files.h"
 #include "flags/options.h"
 
 struct runtime;
@@ -36,7 +36,8 @@ struct core_calls {
     const struct mu_secret_source *secret_source; /* from provide_secrets(), or NULL */
     const struct mu_app_calls *apps;              /* NULL: no framework has them */
     void *apps_instance;
-    struct files files;
+    const struct mu_file_access_interface *files; /* NULL: no plugin offers it */
+    void *files_instance;
     struct watchers watchers;
 };
 

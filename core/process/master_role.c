@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "access/gate.h"
-#include "access/join_server.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/parse.h"
@@ -144,22 +143,6 @@ void master_role_add_transports(struct roles *r)
         }
     }
     access_gate_watch(rt->gate, master_driver_access_changed, r->drivers.master);
-}
-
-/* Let hosts join, if this master has the files of `muster init`. */
-int master_role_admit_hosts(struct roles *r, struct mu_error *err)
-{
-    const struct options *o = r->runtime->options;
-    const char *dir = roles_text_flag(o->flags, "secure_dir");
-    if (dir == NULL) {
-        return 0;
-    }
-    /* With --zk, new agents find the leader through ZooKeeper. Otherwise they connect to
-     * this master. */
-    const char *zk = roles_text_flag(o->flags, "zk");
-    mu_auto_free char *self = mu_xasprintf("%s:%u", o->hostname, r->self.port);
-    int rc = join_server_create(r->host, dir, zk != NULL ? zk : self, &r->joins, err);
-    return rc < 0 ? mu_wrap(err, rc, "--secure_dir") : 0;
 }
 
 /* For `muster scheduler`, whose master runs in another process. */

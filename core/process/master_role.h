@@ -9,7 +9,6 @@ void master_role_create(struct roles *r);
 /* Add the transports of the api plugins. Call this after the frameworks of this process
  * have got their links, so that their messages need no search. */
 void master_role_add_transports(struct roles *r);
-int master_role_admit_hosts(struct roles *r, struct mu_error *err);
 void master_role_create_remote(struct roles *r);
 
 #endif

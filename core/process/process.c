@@ -598,6 +598,7 @@ static int start(struct process *p, const struct startup *s, struct mu_error *er
         log_line_each(p, MU_ERROR, "a plugin cannot be set up", mu_buf_str(&errors));
         (void)mu_fail(err, status, "plugins cannot be set up");
     }
+    access_setup_review(p->access);
     /* The roles advertise the ports, and the system may choose the port numbers. So
      * listen first. No request is handled before uv_run() begins. */
     if (status == 0) {

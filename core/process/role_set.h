@@ -29,7 +29,6 @@ struct roles {
     /* Watches the election for an agent. NULL if the agent has a fixed master or a master
      * in this process, or if there is no agent. */
     struct leader_detector *detector;
-    struct join_server *joins; /* NULL: this process admits no hosts */
     struct token_maker *executor_tokens;
     uint64_t began_ms;
     struct mu_timer *abdicate;

@@ -12,7 +12,6 @@
 #include <unistd.h>
 
 #include "access/gate.h"
-#include "access/join_server.h"
 #include "agent/driver/agent_driver.h"
 #include "base/alloc.h"
 #include "base/host_calls.h"
@@ -151,7 +150,6 @@ int roles_start(struct runtime *rt, uint32_t roles, struct mu_error *err)
         master_role_create(r);
         rc = framework_role_create(r, err);
         master_role_add_transports(r);
-        rc = rc < 0 ? rc : master_role_admit_hosts(r, err);
     } else if ((roles & MU_ROLE_SCHEDULER) != 0) {
         master_role_create_remote(r);
         rc = framework_role_create(r, err);
@@ -274,7 +272,6 @@ void roles_destroy(struct runtime *rt)
     agent_driver_destroy(r->drivers.agent);
     executor_tokens_close(r->executor_tokens);
     leader_detector_destroy(r->detector);
-    join_server_destroy(r->joins);
     framework_role_destroy(r);
     master_driver_destroy(r->drivers.master);
     remote_master_destroy(r->drivers.remote);

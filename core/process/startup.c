@@ -18,7 +18,6 @@
 #include "flags/flags.h"
 #include "flags/zk_url.h"
 #include "join/secrets_key.h"
-#include "join/secure_dir.h"
 #include "loader/loader.h"
 #include "process/startup_help.h"
 #include "system/file.h"
@@ -411,7 +410,7 @@ static void choose_secrets_key(struct startup *s)
     mu_auto_free char *path = mu_xasprintf("%s/" SECRETS_KEY_FILE, dir);
     /* The flag is unknown if --api leaves its plugin out. */
     if (flags_assign(s->flags, "secrets_key", path, &err) == 0 && given == NULL &&
-        secure_dir_provide_key(dir, &err) < 0) {
+        (file_make_dirs(dir, 0755, &err) < 0 || secrets_key_provide(path, &err) < 0)) {
         /* A full disk must not keep the tasks of a cluster without secrets down. */
         (void)mu_buf_printf(&s->warnings, "no key for secrets was made: %s\n", err.text);
     }

@@ -108,7 +108,7 @@ static int make_tokens_dir(const char *dir, struct mu_error *err)
 /* ---- the key of the secrets. It is not in `shared`, since it must not be replaced, and
  * a cluster may have none. ---- */
 
-int secure_dir_provide_key(const char *dir, struct mu_error *err)
+static int secure_dir_provide_key(const char *dir, struct mu_error *err)
 {
     mu_auto_free char *path = mu_xasprintf("%s/" SECRETS_KEY_FILE, dir);
     int status = file_make_dirs(dir, 0755, err);

@@ -33,8 +33,6 @@ MU_NODISCARD int secure_dir_create(const char *dir,
                                    size_t name_count,
                                    char **out_password,
                                    struct mu_error *err);
-/* Make the folder and the key of the secrets, unless they exist. */
-MU_NODISCARD int secure_dir_provide_key(const char *dir, struct mu_error *err);
 /* Read one file. The caller frees *out. */
 MU_NODISCARD int
 secure_dir_read(const char *dir, const char *name, char **out, struct mu_error *err);

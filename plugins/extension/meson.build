@@ -1,1 +1,4 @@
 # One folder for each extension, in alphabetical order.
+subdir('acl_review')
+subdir('file_access')
+subdir('join_server')

@@ -5,13 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "access/acl_review.h"
 #include "access/acls.h"
 #include "access/gate.h"
 #include "access/token.h"
 #include "credentials/credentials.h"
 #include "credentials/digest.h"
 #include "http/http_share.h"
+#include "unit/access/review_call.h"
 
 static void try_credentials(const char *text)
 {
@@ -50,7 +50,12 @@ static void try_acls(const char *text)
         assert(!acls_may(a, action, "ann", apps[i]) || acls_may_some(a, action, "ann"));
     }
     assert(!acls_differ_for(a, a, "ann"));
-    acl_review_run(&(struct acl_review){apps, 3, true, true, on_warning, NULL}, text);
+    review_call((struct mu_acl_review){.names = apps,
+                                       .name_count = 3,
+                                       .has_all_people = true,
+                                       .has_all_frameworks = true,
+                                       .warn = on_warning},
+                text);
     acls_destroy(a);
 }
 

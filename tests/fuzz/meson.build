@@ -6,7 +6,7 @@ if get_option('fuzz')
         'link_args': '-fsanitize=fuzzer',
         'dependencies': [dep_common, dep_uv, dep_http_wire, dep_jansson, dep_mesos]}
     fuzz_targets = { # target: the plugin whose code it calls
-        'access': '',
+        'access': 'extension_acl_review',
         'compose': '',
         'cron': '',
         'docker': 'containerizer_docker',

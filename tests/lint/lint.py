@@ -78,13 +78,12 @@ ARROWS = {
     "core/remote": f"locked {PURE} common election link",
     "core/link": f"{PURE} codec common",
     "core/http": "base system tls uv.h curl/ llhttp.h zlib.h",
-    "core/access": "base codec tls credentials join http jansson.h",
+    "core/access": "base codec tls credentials http jansson.h",
     "core/journal": "base system uv.h",
     "core/host": "base system tls http journal uv.h",
-    "core/files": "base common",
     "core/flags": f"{PURE} codec system uv.h jansson.h",
     "core/loader": "locked base flags ltdl.h",
-    "core/process": f"locked {PURE} store system tls credentials join access http journal host files flags loader election/driver master/driver master/backup "
+    "core/process": f"locked {PURE} store system tls credentials join access http journal host flags loader election/driver master/driver master/backup "
                     "agent/driver remote uv.h",
 
     "cli": "base common system join backup definitions/json curl/ jansson.h yaml.h",
@@ -104,6 +103,9 @@ ARROWS = {
     "plugins/api/traffic": "common services uv.h openssl/",
     "plugins/api/traffic/names": "base system services uv.h ldns/",  # a program, and no plugin
     "plugins/api/ui": "common wslay/ openssl/",
+
+    "plugins/extension/acl_review": "base credentials jansson.h",
+    "plugins/extension/join_server": "base join jansson.h",
 
     "plugins/framework/apps/machine": f"{PURE} launch jobs",
     "plugins/framework/apps": f"locked {PURE} codec launch jobs records store checks probe uv.h jansson.h",

@@ -1,7 +1,7 @@
 /* /files/browse, /files/read, /files/download and /files/debug. They show the sandboxes
  * of this agent's tasks and the log of this process, and nothing else of the host.
  *
- * The core finds and reads the files (file_open() in <muster/kind/api.h>). */
+ * An extension finds and reads the files (file_open() in <muster/kind/api.h>). */
 #ifndef MSO_FILES_H
 #define MSO_FILES_H
 

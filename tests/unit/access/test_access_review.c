@@ -7,9 +7,9 @@
 
 #include <cmocka.h>
 
-#include "access/acl_review.h"
 #include "access/acls.h"
 #include "base/alloc.h"
+#include "review_call.h"
 
 #define ANY "{\"type\":\"ANY\"}"
 #define NONE "{\"type\":\"NONE\"}"
@@ -36,9 +36,13 @@ review(const char *text, bool has_all_people, bool has_all_frameworks)
     struct acls *acls = NULL;
     assert_int_equal(acls_parse(text, &acls, NULL), 0);
     acls_destroy(acls);
-    acl_review_run(&(struct acl_review){names, MU_COUNT_OF(names), has_all_people,
-                                        has_all_frameworks, on_warning, &w},
-                   text);
+    review_call((struct mu_acl_review){.names = names,
+                                       .name_count = MU_COUNT_OF(names),
+                                       .has_all_people = has_all_people,
+                                       .has_all_frameworks = has_all_frameworks,
+                                       .warn = on_warning,
+                                       .arg = &w},
+                text);
     return w;
 }
 

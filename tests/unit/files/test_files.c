@@ -1,6 +1,6 @@
-/* The reading of sandboxes and logs (core/files), on a real disk: the names of the files,
+/* The reading of sandboxes and logs, on a real disk: the names of the files,
  * the permissions, and links that a task creates to get out of its sandbox. */
-#include "files/files.h"
+#include "extension/file_access/files.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -7,7 +7,7 @@
 #include <strings.h>
 
 #include "base/alloc.h"
-#include "files/files.h"
+#include "extension/file_access/files.h"
 #include "http/http_router.h"
 #include "lib/part_reader.h"
 #include "unit/common/team_rules.h"
@@ -156,7 +156,7 @@ static struct mu_file *core_file_open(const struct mu_core *c,
                                       mu_file_cb cb,
                                       void *arg)
 {
-    const struct files files = files_of(c);
+    struct files files = files_of(c);
     return files_open(&files, ask, cb, arg);
 }
 
@@ -166,7 +166,7 @@ static void core_file_roots(const struct mu_core *c,
                             mu_file_root_cb cb,
                             void *arg)
 {
-    const struct files files = files_of(c);
+    struct files files = files_of(c);
     files_roots(&files, role, principal, cb, arg);
 }
 

@@ -1,10 +1,20 @@
-/* See join_server.h. */
-#include "access/join_server.h"
-
+/* The extension `join_server`, the master's end of `muster agent join` and `muster master
+ * join`: GET and POST /muster/join on the listener "master". Only a master of a secure
+ * cluster (secure_dir.h) has this route.
+ *
+ *   GET   The answer is {"authority": the certificate of the authority}. The client
+ *         cannot verify the server yet. It checks this certificate against the
+ *         fingerprint in its token (join_tokens.h).
+ *   POST  The request is {"token", "key": the host's public key}. The answer is
+ *         {"certificate", "files": {NAME: TEXT}, "master": the value for the agent's
+ *         flag --master, "is_master"}.
+ */
 #include <stdlib.h>
 #include <string.h>
 
 #include <jansson.h>
+
+#include <muster/kind/extension.h>
 
 #include "base/alloc.h"
 #include "join/join_tokens.h"
@@ -14,7 +24,9 @@
 
 struct join_server {
     const struct mu_host *host;
-    char *dir, *tokens, *master;
+    const struct mu_core *core;
+    const char *dir; /* NULL: this master admits no hosts */
+    char *tokens, *master;
 };
 
 static void answer(struct join_server *s, struct mu_http_exchange *x, int code, json_t *j)
@@ -142,37 +154,96 @@ static char *without_login(const char *master)
     return at != NULL ? mu_xasprintf("%s%s", scheme, at + 1) : mu_xstrdup(master);
 }
 
-int join_server_create(const struct mu_host *host,
-                       const char *dir,
-                       const char *master,
-                       struct join_server **out,
+/* The core declares and describes both flags. */
+static const struct mu_flag join_flags[] = {
+    {"secure_dir", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME | MU_FLAG_HIDDEN, NULL, NULL, ""},
+    {"zk", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME | MU_FLAG_HIDDEN | MU_FLAG_SECRET, NULL,
+     NULL, ""},
+    {0},
+};
+
+static int join_create(const struct mu_host *host,
+                       const struct mu_flags *values,
+                       void **out_instance,
                        struct mu_error *err)
 {
-    struct join_server *s = MU_NEW(struct join_server);
-    s->host = host;
-    s->dir = mu_xstrdup(dir);
-    s->tokens = mu_xasprintf("%s/tokens", dir);
-    s->master = without_login(master);
+    const char *dir = mu_flags_string(values, "secure_dir");
+    const char *zk = mu_flags_string(values, "zk");
+    dir = dir != NULL && dir[0] != '\0' ? dir : NULL;
     /* Read ca.pem now, so that a master fails at its start if the folder of --secure_dir
      * is missing. */
     mu_auto_free char *cert = NULL;
-    int status = secure_dir_read(s->dir, "ca.pem", &cert, err);
-    status = status < 0 ? status : add_route(s, "GET", on_get, err);
-    status = status < 0 ? status : add_route(s, "POST", on_post, err);
+    int status = dir != NULL ? secure_dir_read(dir, "ca.pem", &cert, err) : 0;
     if (status < 0) {
-        join_server_destroy(s);
-        return status;
+        return mu_wrap(err, status, "--secure_dir");
     }
-    *out = s;
+    struct join_server *s = MU_NEW(struct join_server);
+    s->host = host;
+    s->dir = dir;
+    s->tokens = dir != NULL ? mu_xasprintf("%s/tokens", dir) : NULL;
+    s->master = zk != NULL && zk[0] != '\0' ? without_login(zk) : NULL;
+    *out_instance = s;
     return 0;
 }
 
-void join_server_destroy(struct join_server *s)
+static void join_attach(void *instance, uint32_t roles, const struct mu_core *core)
 {
-    if (s != NULL) {
-        free(s->dir);
-        free(s->tokens);
-        free(s->master);
-        free(s);
-    }
+    struct join_server *s = instance;
+    (void)roles;
+    s->core = core;
 }
+
+static void name_this_master(void *arg, const void *data)
+{
+    struct join_server *s = arg;
+    const struct mu_master_row *row = data;
+    s->master = mu_xasprintf("%s:%u", row->hostname, row->port);
+}
+
+static int join_start(void *instance, struct mu_error *err)
+{
+    struct join_server *s = instance;
+    if (s->dir == NULL) {
+        return 0;
+    }
+    /* With --zk, new agents find the leader through ZooKeeper. Otherwise they connect to
+     * this master. */
+    if (s->master == NULL &&
+        s->core->query(s->core, MU_Q_MASTER, NULL, name_this_master, s) != 1) {
+        return mu_fail(err, MU_E_UNAVAILABLE, "the address of this master is not known");
+    }
+    int status = add_route(s, "GET", on_get, err);
+    return status < 0 ? status : add_route(s, "POST", on_post, err);
+}
+
+static void join_stop(void *instance, mu_cb stopped_cb, void *arg)
+{
+    const struct join_server *s = instance;
+    (void)s->host->timer_start(s->host, 0, stopped_cb, arg);
+}
+
+static void join_destroy(void *instance)
+{
+    struct join_server *s = instance;
+    free(s->tokens);
+    free(s->master);
+    free(s);
+}
+
+static const struct mu_api_ops join_ops = {.struct_size = sizeof(join_ops),
+                                           .attach = join_attach};
+
+MU_PLUGIN_DEFINE(extension_join_server) = {
+    MU_PLUGIN_HEAD,
+    .kind = MU_KIND_EXTENSION,
+    .name = "join_server",
+    .version = MU_PLUGIN_VERSION,
+    .summary = "admits hosts that have a token: /muster/join",
+    .flags = join_flags,
+    .ops = &join_ops,
+    .create = join_create,
+    .start = join_start,
+    .stop = join_stop,
+    .destroy = join_destroy,
+    .roles = MU_ROLE_MASTER,
+};

@@ -1,5 +1,5 @@
 /* See files.h. */
-#include "files/files.h"
+#include "files.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -8,7 +8,7 @@
 
 #include "base/alloc.h"
 #include "common/viewer.h"
-#include "files/reader.h"
+#include "reader.h"
 
 /* ---- places ---- */
 
@@ -232,11 +232,10 @@ aim(const struct files *files, const struct mu_file_ask *ask, struct file_reader
     r->length = ask->length;
 }
 
-struct mu_file *files_open(const struct files *files,
-                           const struct mu_file_ask *ask,
-                           mu_file_cb cb,
-                           void *arg)
+struct mu_file *
+files_open(void *instance, const struct mu_file_ask *ask, mu_file_cb cb, void *arg)
 {
+    const struct files *files = instance;
     struct mu_file *f = MU_NEW(struct mu_file);
     *f = (struct mu_file){.host = files->host, .cb = cb, .arg = arg};
     file_reader_init(&f->reader, ask->verb);
@@ -249,12 +248,10 @@ struct mu_file *files_open(const struct files *files,
     return f;
 }
 
-void files_roots(const struct files *files,
-                 uint32_t role,
-                 const char *principal,
-                 mu_file_root_cb cb,
-                 void *arg)
+void files_roots(
+    void *instance, uint32_t role, const char *principal, mu_file_root_cb cb, void *arg)
 {
+    const struct files *files = instance;
     struct plug_viewer viewer;
     plug_viewer_init_person(&viewer, files->host, files->core, principal);
     struct roots r = {&viewer, cb, arg};

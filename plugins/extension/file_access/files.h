@@ -10,7 +10,7 @@
 
 #include <muster/kind/api.h>
 
-/* The caller fills this in. The requests copy what they need. */
+/* The instance of the plugin. The requests copy what they need. */
 struct files {
     const struct mu_host *host;
     const struct mu_core *core; /* for query() */
@@ -18,16 +18,11 @@ struct files {
 };
 
 /* Returns NULL if no worker is free. */
-struct mu_file *files_open(const struct files *files,
-                           const struct mu_file_ask *ask,
-                           mu_file_cb cb,
-                           void *arg);
+struct mu_file *
+files_open(void *instance, const struct mu_file_ask *ask, mu_file_cb cb, void *arg);
 int files_next(struct mu_file *f);
 void files_close(struct mu_file *f);
-void files_roots(const struct files *files,
-                 uint32_t role,
-                 const char *principal,
-                 mu_file_root_cb cb,
-                 void *arg);
+void files_roots(
+    void *instance, uint32_t role, const char *principal, mu_file_root_cb cb, void *arg);
 
 #endif

@@ -1,5 +1,5 @@
 /* See reader.h. */
-#include "files/reader.h"
+#include "reader.h"
 
 #include <errno.h>
 #include <fcntl.h>

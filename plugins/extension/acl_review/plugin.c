@@ -1,6 +1,7 @@
-/* See acl_review.h. */
-#include "access/acl_review.h"
-
+/* The extension `acl_review` finds rules of --acls that are valid, but cannot mean what
+ * their author meant. A rule that forbids "prod/%" forbids nothing, because ids begin
+ * with a slash. Such a rule gets a warning and no error, so that a file that has worked
+ * keeps working. No I/O. */
 #include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -9,15 +10,18 @@
 
 #include <jansson.h>
 
-#include "access/acls.h"
+#include <muster/acl_review.h>
+#include <muster/kind/extension.h>
+
 #include "base/alloc.h"
 #include "base/nearest.h"
 #include "credentials/json_place.h"
 
+enum { ACL_REVIEW_WARNINGS_MAX = 50 };
+
 struct reader {
-    const struct acl_review *review;
-    const char *text;
-    const struct acl_action *action;
+    const struct mu_acl_review *review;
+    struct mu_acl_action action;
     struct json_place place; /* of the rule */
     json_t *told;            /* its keys are the principals that have had a warning */
     size_t warnings;
@@ -36,8 +40,8 @@ warn(struct reader *r, const char *format, ...)
     va_start(args, format);
     (void)vsnprintf(advice, sizeof(advice), format, args);
     va_end(args);
-    json_place_find(r->text, &r->place, &line, &column);
-    r->review->warn(r->review->arg, line, r->action->key, advice);
+    json_place_find(r->review->text, &r->place, &line, &column);
+    r->review->warn(r->review->arg, line, r->action.key, advice);
 }
 
 /* Copy the name without the blanks at its ends. Text that was pasted from a web page may
@@ -64,7 +68,7 @@ static char *trimmed(const char *name)
 /* ---- principals ---- */
 
 /* Frameworks are the only or the usual principals of these actions. */
-static bool is_for_frameworks(const struct acl_action *a)
+static bool is_for_frameworks(const struct mu_acl_action *a)
 {
     return strcmp(a->key, "register_frameworks") == 0 ||
            strcmp(a->key, "run_tasks") == 0 || strcmp(a->key, "use_secrets") == 0 ||
@@ -74,7 +78,7 @@ static bool is_for_frameworks(const struct acl_action *a)
 
 static void review_principal(struct reader *r, const char *name)
 {
-    const struct acl_review *v = r->review;
+    const struct mu_acl_review *v = r->review;
     mu_auto_free char *bare = trimmed(name);
     const char *meant = strcmp(bare, name) != 0 ? bare : NULL;
     for (size_t i = 0; i < v->name_count; i++) {
@@ -85,7 +89,7 @@ static void review_principal(struct reader *r, const char *name)
         meant = strcasecmp(known, bare) == 0 ? v->names[i] : meant;
     }
     bool has_all =
-        v->has_all_people && (v->has_all_frameworks || !is_for_frameworks(r->action));
+        v->has_all_people && (v->has_all_frameworks || !is_for_frameworks(&r->action));
     if ((meant == NULL && !has_all) || json_object_get(r->told, name) != NULL) {
         return;
     }
@@ -149,9 +153,9 @@ static bool is_impossible(const char *path, bool is_app)
 
 static void review_object(struct reader *r, const char *name)
 {
-    const char *kind = r->action->object;
+    const char *kind = r->action.object;
     bool is_app = strcmp(kind, "apps") == 0;
-    bool is_path = r->action->objects == ACL_PATHS;
+    bool is_path = r->action.has_paths;
     mu_auto_free char *bare = trimmed(name);
     mu_auto_free char *proper = is_path ? proper_path(bare, is_app) : NULL;
     bool has_spare_slash = strcmp(kind, "secrets") == 0 && name[0] == '/';
@@ -219,26 +223,78 @@ static void review_rules(struct reader *r, const json_t *rules)
                     "never used. Move it above that rule.");
         }
         review_set(r, rule, "principals");
-        review_set(r, rule, r->action->object);
+        review_set(r, rule, r->action.object);
         is_decided = is_decided || (!is_list(json_object_get(rule, "principals")) &&
-                                    !is_list(json_object_get(rule, r->action->object)));
+                                    !is_list(json_object_get(rule, r->action.object)));
     }
 }
 
-void acl_review_run(const struct acl_review *review, const char *text)
+static void review_run(void *instance, const struct mu_acl_review *review)
 {
-    json_auto_t *root = json_loads(text, JSON_REJECT_DUPLICATES, NULL);
-    struct reader r = {
-        .review = review, .text = text, .place = {.depth = 2}, .told = json_object()};
+    json_auto_t *root = json_loads(review->text, JSON_REJECT_DUPLICATES, NULL);
+    struct reader r = {.review = review, .place = {.depth = 2}, .told = json_object()};
     const char *key;
     json_t *rules;
+    (void)instance;
     json_object_foreach (root, key, rules) {
-        int action = acls_action(key);
-        if (action >= 0) {
-            r.action = &acl_actions[action];
+        if (review->find_action(key, &r.action)) {
             review_rules(&r, rules);
         }
         r.place.index[0]++;
     }
     json_decref(r.told);
 }
+
+/* ---- life: the instance holds only the host ---- */
+
+static int review_create(const struct mu_host *host,
+                         const struct mu_flags *values,
+                         void **out_instance,
+                         struct mu_error *err)
+{
+    (void)values;
+    (void)err;
+    *out_instance = mu_xmemdup(&host, sizeof(void *));
+    return 0;
+}
+
+static void review_attach(void *instance, uint32_t roles, const struct mu_core *core)
+{
+    (void)instance;
+    (void)roles;
+    (void)core;
+}
+
+static int review_start(void *instance, struct mu_error *err)
+{
+    (void)instance;
+    (void)err;
+    return 0;
+}
+
+static void review_stop(void *instance, mu_cb stopped_cb, void *arg)
+{
+    const struct mu_host *host = *(const struct mu_host **)instance;
+    (void)host->timer_start(host, 0, stopped_cb, arg);
+}
+
+static const struct mu_acl_review_interface review_table = {
+    .struct_size = sizeof(review_table), .run = review_run};
+static const struct mu_interface review_offers[] = {{"acl_review", &review_table}, {0}};
+static const struct mu_api_ops review_ops = {.struct_size = sizeof(review_ops),
+                                             .attach = review_attach};
+
+MU_PLUGIN_DEFINE(extension_acl_review) = {
+    MU_PLUGIN_HEAD,
+    .kind = MU_KIND_EXTENSION,
+    .name = "acl_review",
+    .version = MU_PLUGIN_VERSION,
+    .summary = "warns of rules of --acls that cannot do what they seem to do",
+    .ops = &review_ops,
+    .create = review_create,
+    .start = review_start,
+    .stop = review_stop,
+    .destroy = free,
+    .interfaces = review_offers,
+    .roles = MU_ROLE_MASTER | MU_ROLE_SCHEDULER | MU_ROLE_AGENT,
+};

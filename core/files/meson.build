@@ -1,4 +1,0 @@
-runtime_sources += files(
-    'files.c',
-    'reader.c',
-)
