@@ -192,7 +192,8 @@ static struct mu_flag switch_of(const char *name)
 
 /* An extension may give its own name to a flag of another type. The value of that flag is
  * a mistake for this parser, and leaves the extension on. */
-static bool is_switched_off(const char *name,
+static bool is_switched_off(uint32_t command,
+                            const char *name,
                             const struct startup_input *in,
                             const struct arguments *a)
 {
@@ -202,6 +203,7 @@ static bool is_switched_off(const char *name,
                                       .envp = in->envp,
                                       .known_only = true};
     struct flags *f = flags_create();
+    flags_set_command(f, command); /* read the same variables as phase 2 */
     const struct mu_flags *values = NULL;
     struct mu_error err;
     MU_AUTO_BUF(ignored, TEXT_MAX);
@@ -236,7 +238,7 @@ static int choose_extensions(struct startup *s,
     for (size_t i = 0; i < s->extensions.count; i++) {
         const char *name = s->extensions.v[i];
         const struct mu_plugin *p = NULL;
-        if (!is_switched_off(name, in, a)) {
+        if (!is_switched_off(s->command, name, in, a)) {
             int one = loader_open(s->loader, MU_KIND_EXTENSION, name, &p, &err);
             if (one == 0 && (p->roles & roles) == 0) {
                 continue;
