@@ -1,16 +1,26 @@
 #!/usr/bin/env python3
-"""The boundaries between the daemon, the command line and the plugins are real: in the default build, and in one with five plugins."""
+"""The boundaries between the daemon, the command line and the plugins are real: in the default build, and in one with five plugins.
+The daemon stays small, and works without its extensions."""
+import collections
 import json
 import pathlib
 import re
+import socket
 import subprocess
+import tempfile
 
 import cluster
-from cluster import Cluster, check, request, wait
+from cluster import Cluster, Process, check, request, wait
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(cluster.MUSTER).resolve().parent
 FEW = ["api_mesos", "containerizer_mesos", "election_in_memory", "framework_skeleton", "registry_in_memory"]
+# Lines of C in core/ and in the files of lib/ that the daemon links. This is the count of version 0.2.0. Do not raise it: a new feature is a plugin.
+MAX_DAEMON_LINES = 99212
+# A build without tests compiles these folders in groups (lib/meson.build), so the daemon that users get links all their files.
+LINKED_WHOLE = ("base", "codec", "domain")
+# Extensions use the stable ABI, except those that are named here.
+LOCKED = ("framework_", "api_mesos_v", "api_jobs")
 
 
 def output(*args, **options):
@@ -39,6 +49,39 @@ def the_daemon_has_no_code_of_plugins_or_commands():
     check(not {"libuv", "libltdl"} & set(needed(BUILD / "muster")), "the command line needs neither libuv nor libltdl")
 
 
+def linked_files(root, build):
+    """The C files of lib/ in the daemon. The linker takes an object whole or not at all, so the daemon then has all its global symbols."""
+    in_daemon = set(symbols(build / "core/muster", "--defined-only"))
+    whole = {path for folder in LINKED_WHOLE for path in (root / "lib" / folder).rglob("*.c")}
+    sources = {build / unit["output"]: (build / unit["file"]).resolve() for unit in json.loads((build / "compile_commands.json").read_text())}
+    objects = [path for path, source in sources.items() if source.is_relative_to(root / "lib") and source not in whole and path.exists()]
+    defined = collections.defaultdict(set)
+    # A sanitizer adds symbols of its own, which begin with an underscore.
+    for path, name in re.findall(r"^(.+):\w+ \w ([^_].*)", output("nm", "--print-file-name", "--defined-only", "--extern-only", *objects), re.M):
+        defined[path].add(name)
+    return whole | {sources[pathlib.Path(path)] for path, names in defined.items() if names <= in_daemon}
+
+
+def count_daemon(root, build):
+    """The lines of each folder."""
+    linked = linked_files(root, build)
+    lines = collections.Counter()
+    for path in {*(root / "core").rglob("*.[ch]"), *linked, *(source.with_suffix(".h") for source in linked)}:
+        top, folder = path.relative_to(root).parts[:2]
+        if path.exists():
+            lines[top if top == "core" else f"{top}/{folder}"] += path.read_bytes().count(b"\n")
+    return lines
+
+
+def the_whole_daemon_does_not_grow():
+    lines = count_daemon(ROOT, BUILD)
+    for folder, count in lines.most_common():
+        print(f"{count:7} {folder}")
+    print(f"{lines.total():7} in all, {MAX_DAEMON_LINES - lines.total()} are free")
+    check(lines["lib/store"] and not lines["lib/mesos"], "nm tells linked files from others", lines)
+    check(lines.total() <= MAX_DAEMON_LINES, f"the daemon has at most {MAX_DAEMON_LINES} lines: move a feature into a plugin", lines.total())
+
+
 def the_core_and_the_libraries_compile_only_their_own_files():
     seen = set()
     for target in json.loads((BUILD / "meson-info/intro-targets.json").read_text()):
@@ -55,11 +98,54 @@ def each_plugin_exports_one_symbol_and_only_few_are_locked():
     listed = dict(re.findall(r"^(\w+) \S+ \(ABI [\d.]+(, locked)?\)", output(cluster.MUSTER, "--list_plugins"), re.M))
     check({"api_marathon", "framework_apps", "api_mesos_v0", "api_mesos_v1"} <= set(listed), "the plugins are listed", listed)
     for name, locked in listed.items():
-        check(bool(locked) == name.startswith(("framework_", "api_mesos_v", "api_jobs")), f"whether {name} is locked", locked)
+        check(bool(locked) == name.startswith(LOCKED), f"whether {name} is locked", locked)
         exported = symbols(BUILD / f"plugins/{name}.so", "--dynamic", "--defined-only")
         check([symbol for symbol in exported if not symbol.startswith("_")] == ["mu_plugin"], f"{name} exports its descriptor alone", exported)
     for name in ("election_zk", "registry_zk", "registry_replicated_log"):
         check("libzookeeper_mt" in needed(BUILD / f"plugins/{name}.so"), f"{name} uses ZooKeeper's library")
+
+
+def files_and_the_review_of_rules_can_be_switched_off():
+    rules = json.dumps({"view_apps": [{"principals": {"values": ["ann"]}, "apps": {"values": ["prod/%"]}}]})
+    for off in (), ("--no-file_access",):
+        c = Cluster([f"--acls={rules}", *off], docker="")
+        c.processes[0].prefix = ("env", f"MESOS_ACL_REVIEW={0 if off else 1}")
+        log = c.processes[0].log
+        c.processes[0].args.append(f"--external_log_file={log}")
+        with c:
+            check(("Write '/prod/%'" in log.read_text()) != bool(off), "the rule gets a warning, unless the review is off", off)
+            check(("/master/log" in request(c.port, "GET", "/files/debug")[2]) != bool(off), "the log is listed, unless files are off", off)
+            for port, path in (c.port, "/files/read?path=/master/log&offset=0"), (c.agent_port, "/files/download?path=/slave/log"):
+                status, _, value = request(port, "GET", path)
+                wanted = (501, "file_access is switched off") if off else (200, "starting")
+                check(status == wanted[0] and wanted[1] in str(value), f"{path} answers {wanted}", status, value)
+            check(c.processes[0].stop() == 0, "the process stops in order")
+
+
+def a_host_that_joins_learns_where_the_masters_are():
+    """secure.py has the whole story, and the refusals."""
+    def join(body):
+        try:
+            return request(port, "POST", "/muster/join", body)
+        except OSError:
+            return None
+    with tempfile.TemporaryDirectory(prefix="muster-join-") as folder, socket.create_server(("127.0.0.1", 0)) as silent_zookeeper:
+        port, = cluster.free_ports(1)
+        zk = f"127.0.0.1:{silent_zookeeper.getsockname()[1]}/mesos"
+        flags = ["master", "--ip=127.0.0.1", f"--port={port}", "--marathon_port=0", "--hostname=localhost", "--registry=in_memory",
+                 f"--work_dir={folder}/work", f"--secure_dir={folder}/secure"]
+        refused = subprocess.run([cluster.MUSTER, *flags], capture_output=True, text=True, timeout=60)
+        check(refused.returncode == 1 and "--secure_dir: " in refused.stderr, "a master without its folder does not start", refused.stderr)
+        output(cluster.MUSTER, "init", "localhost", f"--dir={folder}")
+        key = output("openssl", "pkey", "-pubout", "-in", f"{folder}/secure/host.key")
+        for flag, wanted in ("--advertise_port=7", "localhost:7"), (f"--zk=zk://ann:p@ss@{zk}", f"zk://{zk}"), ("--no-join_server", None):
+            token = json.loads(output(cluster.MUSTER, "agent", "token", "worker", "--json", f"--dir={folder}"))["token"]
+            master = Process([*flags, flag], f"{folder}/master.log").start()
+            try:
+                status, _, value = wait(lambda: join({"token": token, "key": key}), "the master answers")
+                check(status == 200 and value["master"] == wanted if wanted else status == 404, f"the answer with {flag}", status, value)
+            finally:
+                master.kill()
 
 
 def build_few_plugins():
@@ -71,9 +157,15 @@ def build_few_plugins():
     return build
 
 
+def always_built():
+    entries = "".join(path.read_text() for path in ROOT.glob("plugins/*/*/meson.build")).split("plugin_list += {'")[1:]
+    return [entry.split("'")[0] for entry in entries if "'always': true" in entry]
+
+
 def five_plugins_run_a_task():
     build = build_few_plugins()
-    check(sorted(path.stem for path in build.glob("plugins/*.so")) == FEW, "only the chosen plugins are built")
+    built = sorted(path.stem for path in build.glob("plugins/*.so"))
+    check(built == sorted(FEW + always_built()), "only the chosen plugins are built, and those that every build has", built)
     check(not [path for path in build.rglob("*.o") if re.search("pb-c|mesos_v[01]|scheduler|apps", path.name)], "no code of the other plugins is compiled")
     sought = re.findall(r"^(?:Program|(?:Run-time d|D)ependency) (\S+) found", (build / "meson-logs/meson-log.txt").read_text(), re.M)
     check("libuv" in sought and not {"protoc-c", "libprotobuf-c"} & set(sought), "the build does not look for protobuf-c", sought)
@@ -106,5 +198,6 @@ def five_plugins_run_a_task():
 
 
 if __name__ == "__main__":
-    cluster.main(the_daemon_has_no_code_of_plugins_or_commands, the_core_and_the_libraries_compile_only_their_own_files,
-                 each_plugin_exports_one_symbol_and_only_few_are_locked, five_plugins_run_a_task)
+    cluster.main(the_daemon_has_no_code_of_plugins_or_commands, the_whole_daemon_does_not_grow, the_core_and_the_libraries_compile_only_their_own_files,
+                 each_plugin_exports_one_symbol_and_only_few_are_locked, files_and_the_review_of_rules_can_be_switched_off,
+                 a_host_that_joins_learns_where_the_masters_are, five_plugins_run_a_task)

@@ -38,7 +38,7 @@ CASES = {
                     '#include "base/vec.h"\n#include <string.h>\n')],
     "file-size": [("lib/base/a.c", "int x;\n" * 1201, "int x;\n" * 1100)],
     "file-bytes": [("heap.dump", "x" * 600000, "x" * 500000)],
-    "core-size": [("core/host/a.c", "/* NOLINT(file-size): the test */\n" + "int x;\n" * 72500, "/* NOLINT(file-size): the test */\n" + "int x;\n" * 71000)],
+    "core-size": [("core/host/a.c", "/* NOLINT(file-size): the test */\n" + "int x;\n" * 72000, "/* NOLINT(file-size): the test */\n" + "int x;\n" * 71000)],
     "function-size": [("lib/base/a.c", LONG, "/* NOLINT(function-size): a table */\n" + LONG)],
     "unfinished": [("lib/base/a.c", "/* TODO later */\n", "/* done */\n")],
     "machine-path": [("docs/a.md", "see /home/joe/x\n", "see /var/lib/x\n")],
