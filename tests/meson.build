@@ -10,6 +10,7 @@ if not get_option('tests') and not get_option('fuzz')
     subdir_done()
 endif
 subdir('lint')
+subdir('runner')
 subdir('unit')
 subdir('paxos')
 subdir('sim')

@@ -17,14 +17,16 @@ if flake8.found()
 endif
 mypy = find_program('mypy', required: false)
 if mypy.found()
-    test('python_types', mypy, suite: 'lint', timeout: 120, args: ['--strict', '--cache-dir=/dev/null', test_source_root / 'scripts' / 'batch-sources'])
+    test('python_types', mypy, suite: 'lint', timeout: 120, args: ['--strict', '--cache-dir=/dev/null', test_source_root / 'scripts' / 'batch-sources',
+        files('../runner/passes.py', '../runner/phase.py', '../runner/summary.py')])
 endif
 shellcheck = find_program('shellcheck', required: false)
 if shellcheck.found()
     test('shell', shellcheck, suite: 'lint', timeout: 120, workdir: test_source_root,
         args: ['--severity=warning', '.ci/run', 'core/include/muster/locked/build-id.sh', 'plugins/api/ui/build-page.sh', 'tests/ui/run', 'scripts/bench', 'scripts/debian/preinst', 'scripts/debian/postinst', 'scripts/debian/prerm', 'scripts/debian/postrm', 'scripts/debian/start',
             'scripts/ha-demo', 'scripts/install-packages', 'scripts/package', 'scripts/quickstart',
-            'scripts/test', 'tests/integration/released', 'tests/integration/with-dockerd', 'tests/integration/with-own-network', 'tests/model/run_model.sh'])
+            'scripts/test', 'tests/integration/released', 'tests/integration/with-dockerd', 'tests/integration/with-own-network', 'tests/model/run_model.sh',
+            'tests/runner/timed'])
 endif
 tsc = find_program('tsc', required: false)
 if tsc.found() and has_ui
