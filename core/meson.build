@@ -10,7 +10,7 @@ endforeach
 core_kwargs = {'include_directories': [inc_public, inc_core], 'pic': true, 'gnu_symbol_visibility': 'hidden'}
 mu_election = static_library('mu_election', election_sources, kwargs: core_kwargs, link_with: mu_base)
 mu_master = static_library('mu_master', master_sources, kwargs: core_kwargs, link_with: mu_codec, dependencies: dep_jansson)
-mu_agent = static_library('mu_agent', agent_sources, kwargs: core_kwargs, link_with: [mu_codec, mu_checks, plug_common, plug_program_run], dependencies: dep_jansson)
+mu_agent = static_library('mu_agent', agent_sources, kwargs: core_kwargs, link_with: [mu_codec, mu_checks, plug_common], dependencies: dep_jansson)
 
 runtime_deps = [loaded_deps, dep_build_id, dep_uv, dep_zlib, dep_http_wire, dep_jansson, dep_ltdl, dep_dl, dep_threads, dep_m]
 mu_runtime = static_library('mu_runtime', runtime_sources, empty_plugin_table, include_directories: [inc_public, inc_core],

@@ -27,12 +27,10 @@ agent_sources = files(
     'machine/updates.c',
     'machine/views.c',
     'codec/agent_json.c',
-    'codec/volume_program_json.c',
 )
 runtime_sources += files(
     'driver/agent_driver.c',
     'driver/attach/attacher.c',
-    'driver/attach/earlier_runs.c',
     'driver/attach/mount_points.c',
     'driver/channel_dialer.c',
     'driver/disk/cleaner.c',

@@ -510,15 +510,6 @@ static const struct option option_table[] = {
                       "Directory with the secrets that tasks may get: the source of a "
                       "secret is the path "
                       "of a file in it."}},
-    {AGENTS,
-     .flag = {"volume_program", MU_FLAG_STRING, 0, NULL, "PATH",
-              "Program that attaches external volumes to this host and detaches them. "
-              "Without this flag, the agent gets no apps with external volumes."}},
-    {AGENTS,
-     {"volume_program_timeout", MU_FLAG_DURATION, 0, "2mins", NULL,
-      "A run of --volume_program that takes longer is killed."},
-     SECOND,
-     DAY},
 
     /* ---- log ---- */
     {OPTIONS_LOG,

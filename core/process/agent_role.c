@@ -4,8 +4,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include <muster/volumes.h>
+
 #include "agent/driver/agent_driver.h"
-#include "agent/driver/attach/attacher.h"
 #include "agent/driver/host_resources.h"
 #include "base/check.h"
 #include "base/parse.h"
@@ -97,14 +98,14 @@ static int agent_info_fill(struct roles *r, struct mu_error *err)
     if (roles_text_flag(o->flags, "secrets_dir") != NULL) {
         a->abilities |= MU_CAN_SECRETS;
     }
-    const char *program = roles_text_flag(o->flags, "volume_program");
-    if (program != NULL) {
-        a->abilities |= MU_CAN_ATTACH;
-        rc = attacher_check_program(program, err);
-        if (rc < 0) {
-            return mu_wrap(err, rc, "--volume_program");
-        }
+    void *instance = NULL;
+    const struct mu_volume_driver *volumes =
+        r->host->find_interface(r->host, MU_VOLUMES, &instance);
+    rc = volumes != NULL ? volumes->check(instance, err) : MU_E_UNSUPPORTED;
+    if (rc < 0 && rc != MU_E_UNSUPPORTED) {
+        return rc;
     }
+    a->abilities |= rc >= 0 ? MU_CAN_ATTACH : 0;
     const char *role = roles_text_flag(o->flags, "default_role");
     rc = host_resources(roles_text_flag(o->flags, "resources"), role != NULL ? role : "*",
                         o->work_dir, &a->resources, err);
@@ -239,8 +240,6 @@ int agent_role_create(struct roles *r, struct mu_error *err)
         .traffic = r->calls.traffic,
         .secret_source = r->calls.secret_source,
         .secrets_dir = roles_text_flag(f, "secrets_dir"),
-        .volume_program = roles_text_flag(f, "volume_program"),
-        .volume_limit_ms = mu_flags_duration_ms(f, "volume_program_timeout"),
         .volume_retention_ms = mu_flags_duration_ms(f, "volume_retention"),
         .keep_user = !mu_flags_bool(f, "switch_user"),
         .docker_grace_ms =

@@ -2,3 +2,4 @@
 subdir('acl_review')
 subdir('file_access')
 subdir('join_server')
+subdir('volume_program')

@@ -619,6 +619,7 @@ void agent_driver_end_programs(struct agent_driver *r)
     if (r != NULL) {
         exec_calls_stop(&r->execs);
         launches_lose_resolver(r->launches);
+        attacher_stop(r->attacher);
         usage_sampler_stop(r->usage);
     }
 }
@@ -920,8 +921,7 @@ struct agent_driver *agent_driver_create(const struct agent_driver_config *cfg)
         .host = cfg->host,
         .work_dir = r->work_dir,
         .hostname = cfg->machine->info.hostname,
-        .program = cfg->volume_program,
-        .limit_ms = cfg->volume_limit_ms,
+        .can_attach = (cfg->machine->info.abilities & MU_CAN_ATTACH) != 0,
         .answer = on_event,
         .arg = r,
     });
@@ -1042,14 +1042,13 @@ void agent_driver_stop(struct agent_driver *r, mu_cb cb, void *arg)
     fixed_masters_destroy(r->masters);
     r->masters = NULL;
     /* The journal and the prober exist only if the start got that far. */
-    r->stop = (struct countdown){2 + (r->journal != NULL) + (r->prober != NULL), cb, arg};
+    r->stop = (struct countdown){1 + (r->journal != NULL) + (r->prober != NULL), cb, arg};
     channel_dialer_stop(r->channels);
     while (r->started_transports > 0) {
         const struct mu_executor_transport *t = &r->transports[--r->started_transports];
         t->stop(t->arg);
     }
     link_client_stop(r->link, countdown_step, &r->stop);
-    attacher_stop(r->attacher, countdown_step, &r->stop);
     if (r->prober != NULL) {
         prober_stop(r->prober, countdown_step, &r->stop);
     }

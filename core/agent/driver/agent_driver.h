@@ -12,7 +12,7 @@
 #include "agent/machine/agent.h"
 
 /* The abilities of this driver. The agent reports them to the master. An agent with a
- * secrets_dir also has MU_CAN_SECRETS, and an agent with a volume_program has
+ * secrets_dir also has MU_CAN_SECRETS, and an agent with a volume driver has
  * MU_CAN_ATTACH. An agent with a volume_retention_ms has MU_CAN_KEEP. The transports
  * add their own abilities. */
 #define AGENT_ABILITIES                                                                  \
@@ -35,9 +35,7 @@ struct agent_driver_config {
     size_t transport_count;
     const struct mu_traffic_host *traffic;        /* NULL: none; borrowed */
     const struct mu_secret_source *secret_source; /* likewise */
-    const char *secrets_dir;    /* NULL: none; borrowed for the process's life */
-    const char *volume_program; /* attach/attacher.h; NULL: none; borrowed */
-    uint64_t volume_limit_ms;
+    const char *secrets_dir;      /* NULL: none; borrowed for the process's life */
     uint64_t volume_retention_ms; /* domain/kept.h; 0: keep nothing */
     bool keep_user;               /* ignore the user that a task names */
     /* How long a Docker task may take to stop if it sets no time of its own. */
@@ -80,7 +78,8 @@ MU_NODISCARD int agent_driver_exec(struct agent_driver *r,
                                    void *arg,
                                    struct mu_exec_call **out,
                                    struct mu_error *err);
-/* See exec_calls_stop() and launches_lose_resolver(). r may be NULL. */
+/* Call this before the api plugins and the extensions stop. See exec_calls_stop(),
+ * launches_lose_resolver() and attacher_stop(). r may be NULL. */
 void agent_driver_end_programs(struct agent_driver *r);
 int agent_driver_query(
     struct agent_driver *r, uint32_t type, const char *key, mu_row_cb cb, void *arg);

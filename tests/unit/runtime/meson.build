@@ -1,9 +1,11 @@
 # The parts of the runtime. HTTP and the journal are tested in tests/unit/http and tests/unit/journal.
 if dep_cmocka.found()
+    extension_of = {'attacher': 'volume_program'}
     foreach name : ['timers', 'inbox', 'log', 'host_services', 'flags', 'options', 'leader_watch', 'permit_server', 'link_client', 'link_http', 'link_queue', 'scheduler_link', 'sandbox', 'cleaner', 'mounts', 'attacher',
         'clock_watch', 'turns', 'huge_pages', 'detector', 'registry_store', 'backup', 'secrets', 'settings', 'workers', 'default_dir', 'exec_calls', 'roster', 'channel_table', 'usage', 'task_defaults', 'framework_request', 'event_stream', 'volume_directories', 'keeper', 'nested', 'chunks']
         is_of_mesos = name in ['scheduler_link', 'framework_request', 'event_stream', 'nested', 'chunks']
         program = executable('test_' + name, 'test_' + name + '.c', dependencies: [is_of_mesos ? test_v1_dep : test_dep, dep_llhttp],
+            link_with: name in extension_of ? plugin_parts['extension_' + extension_of[name]] : [], include_directories: '../../../plugins',
             c_args: name == 'sandbox' ? '-DFETCHER_PATH="@0@"'.format(muster_fetcher.full_path()) : [])
         test(name, program, suite: 'unit', timeout: 60, depends: name == 'sandbox' ? muster_fetcher : [])
         if name == 'link_client'

@@ -1,5 +1,5 @@
-/* The attacher runs the program of --volume_program, which attaches external volumes. The
- * tests check what the program's answers mean, and what happens when the program hangs or
+/* The attacher, with the extension that runs the program of --volume_program. The tests
+ * check what the program's answers mean, and what happens when the program hangs or
  * outlives the agent. All mounts are in a mount namespace that ends with this process. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,13 +16,22 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <muster/plugin.h>
+#include <muster/volumes.h>
+
 #include "agent/driver/attach/attacher.h"
 #include "base/alloc.h"
+#include "base/flag_values.h"
+#include "host/host.h"
 #include "lib/test_host.h"
 
 #define LONG_MS TEST_LIMIT_MS
 
+extern const struct mu_plugin mu_plugin;
+
 static struct test_host *th;
+static struct mu_flags *flags;
+static void *extension;
 static struct attacher *attacher;
 static char program[512];
 static bool has_answered, has_stopped;
@@ -55,22 +64,45 @@ static void write_program(const char *text)
     assert_int_equal(chmod(program, 0755), 0);
 }
 
+/* A host takes each interface only once, but a test may start the extension again. */
+static int forward(void *call,
+                   const struct mu_volume_order *o,
+                   mu_volume_cb cb,
+                   void *arg,
+                   struct mu_error *err)
+{
+    const struct mu_volume_driver *d = mu_plugin.interfaces[0].table;
+    return (*(const bool *)call ? d->attach : d->detach)(extension, o, cb, arg, err);
+}
+
+static bool is_attach;
+static const struct mu_volume_driver forwarder = {sizeof(forwarder), NULL, forward,
+                                                  forward};
+
 static void open_attacher(uint64_t limit_ms)
 {
+    mu_auto_free char *limit = mu_xasprintf("%ums", (unsigned)limit_ms);
+    assert_int_equal(mu_flags_create(mu_plugin.flags, &flags, NULL), 0);
+    assert_int_equal(mu_flags_assign(flags, "volume_program", program, NULL), 0);
+    assert_int_equal(mu_flags_assign(flags, "volume_program_timeout", limit, NULL), 0);
+    assert_int_equal(mu_plugin.create(th->host, flags, &extension, NULL), 0);
+    assert_int_equal(mu_plugin.start(extension, NULL), 0);
     attacher = attacher_create(&(struct attacher_config){.host = th->host,
                                                          .work_dir = th->work_dir,
                                                          .hostname = "node-1",
-                                                         .program = program,
-                                                         .limit_ms = limit_ms,
+                                                         .can_attach = true,
                                                          .answer = on_answer});
 }
 
 static void close_attacher(void)
 {
     has_stopped = false;
-    attacher_stop(attacher, on_stopped, NULL);
+    attacher_stop(attacher);
+    mu_plugin.stop(extension, on_stopped, NULL);
     assert_true(test_host_run_until(th, &has_stopped, LONG_MS));
     attacher_destroy(attacher);
+    mu_plugin.destroy(extension);
+    mu_flags_destroy(flags);
 }
 
 static int setup(void **state)
@@ -78,7 +110,9 @@ static int setup(void **state)
     (void)state;
     th = test_host_open();
     (void)snprintf(program, sizeof(program), "%s/program", th->work_dir);
-    return 0;
+    mu_auto_free char *meta = mu_xasprintf("%s/meta", th->work_dir);
+    assert_int_equal(mkdir(meta, 0700), 0);
+    return rt_host_offer(th->host, MU_VOLUMES, &forwarder, &is_attach, NULL);
 }
 
 static int teardown(void **state)
@@ -102,6 +136,7 @@ static void begin(uint32_t type)
     v->size_milli = 1024000;
     mu_pairs_add(&v->options, "dvdi/driver", "x");
     has_answered = false;
+    is_attach = type == AGENT_FX_ATTACH;
     attacher_order(attacher, &fx);
     mu_external_volumes_release(&fx.record.attached);
     free(fx.text);
@@ -131,6 +166,9 @@ static void each_answer_of_the_program_gives_the_right_status(void **state)
         {"kill -9 $$", -ECANCELED, -ECANCELED, true, "attach' was ended by signal 9"},
         {"echo hello", MU_E_PROTOCOL, MU_E_PROTOCOL, true,
          "the program has not answered with a JSON object"},
+        {"echo '{\"error\":1}'", MU_E_PROTOCOL, MU_E_PROTOCOL, true,
+         "member 'error': a string was expected"},
+        {"echo '[]'", MU_E_PROTOCOL, MU_E_PROTOCOL, true, "a JSON object was expected"},
         {":", MU_E_PROTOCOL, MU_E_PROTOCOL, true,
          "the program has not answered with a JSON object"},
         {"head -c 100000 /dev/zero", -E2BIG, -E2BIG, true, "printed too much output"},
@@ -209,7 +247,7 @@ static void a_mounted_volume_is_attached(void **state)
 static void a_volume_program_that_hangs_times_out(void **state)
 {
     (void)state;
-    open_attacher(200);
+    open_attacher(1000);
     write_program("sleep 1000 & wait");
     order(AGENT_FX_ATTACH);
     assert_int_equal(answer.status, -ETIMEDOUT);
@@ -239,6 +277,20 @@ static void a_restarted_agent_waits_for_a_volume_program_that_still_runs(void **
     close_attacher();
 }
 
+/* The extension stops before the agent, which may still give orders. */
+static void a_stopping_agent_starts_no_program(void **state)
+{
+    (void)state;
+    open_attacher(LONG_MS);
+    write_program("echo '{}'");
+    attacher_stop(attacher);
+    begin(AGENT_FX_ATTACH);
+    mu_auto_free char *path = mu_xasprintf("%s/attached", th->work_dir);
+    assert_int_equal(access(path, F_OK), -1);
+    close_attacher();
+    assert_false(has_answered);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -249,6 +301,7 @@ int main(void)
         TEST(a_mounted_volume_is_attached),
         TEST(a_volume_program_that_hangs_times_out),
         TEST(a_restarted_agent_waits_for_a_volume_program_that_still_runs),
+        TEST(a_stopping_agent_starts_no_program),
     };
     if (geteuid() == 0 && (unshare(CLONE_NEWNS) < 0 ||
                            mount("none", "/", "none", MS_REC | MS_PRIVATE, NULL) < 0)) {

@@ -1,5 +1,5 @@
 /* See earlier_runs.h. */
-#include "agent/driver/attach/earlier_runs.h"
+#include "earlier_runs.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -13,10 +13,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/alloc.h"
 #include "base/parse.h"
-#include "base/vec.h"
-#include "system/file.h"
+#include "common/alloc.h"
+#include "common/files.h"
 
 #define STAT_MAX 1024u
 /* The position of the start time in /proc/PID/stat, counted from the program's name. */
@@ -32,7 +31,8 @@ struct earlier_runs {
     const struct mu_host *host;
     char *dir;
     uint64_t limit_ms;
-    MU_VEC(struct run) left;
+    struct run *left;
+    size_t count, cap;
 };
 
 /* Return the number at the start of text, or 0 if there is none. */
@@ -49,8 +49,9 @@ static uint64_t start_of(int pid)
 {
     char path[64], text[STAT_MAX];
     (void)snprintf(path, sizeof(path), "/proc/%d/stat", pid);
-    const char *at =
-        file_read_start(path, text, sizeof(text)) == 0 ? strrchr(text, ')') : NULL;
+    const char *at = plug_read_file(AT_FDCWD, path, text, sizeof(text)) >= 0
+                         ? strrchr(text, ')')
+                         : NULL;
     /* A zombie has ended, too. The state is the first field after the program's name. */
     if (at == NULL || strncmp(at, ") Z", 3) == 0) {
         return 0;
@@ -77,9 +78,7 @@ void earlier_runs_begin(const struct earlier_runs *e, int pid)
                      "a run of the volume program could not be recorded",
                      "file=%s error=%s", path, mu_strerror(-errno));
     }
-    if (fd >= 0) {
-        close(fd);
-    }
+    plug_close(fd);
 }
 
 void earlier_runs_end(const struct earlier_runs *e, int pid)
@@ -90,8 +89,8 @@ void earlier_runs_end(const struct earlier_runs *e, int pid)
 
 int earlier_runs_find(struct earlier_runs *e)
 {
-    while (e->left.count > 0) {
-        const struct run *r = &e->left.v[0];
+    while (e->count > 0) {
+        const struct run *r = &e->left[0];
         if (start_of(r->pid) == r->start) {
             int64_t age_ms = e->host->wall_ms(e->host) - r->wall_ms;
             if (age_ms > (int64_t)e->limit_ms) {
@@ -100,7 +99,7 @@ int earlier_runs_find(struct earlier_runs *e)
             return r->pid;
         }
         earlier_runs_end(e, r->pid);
-        MU_VEC_REMOVE(&e->left, 0);
+        e->left[0] = e->left[--e->count];
     }
     return 0;
 }
@@ -112,11 +111,13 @@ static void take(struct earlier_runs *e, const char *name)
     struct stat st;
     uint64_t pid = read_number(name);
     if (pid > 1 && pid <= INT_MAX && stat(path, &st) == 0) {
-        (void)file_read_start(path, text, sizeof(text)); /* empty: matches no process */
-        uint64_t start = read_number(text);
-        struct run r = {(int)pid, start != 0 ? start : UINT64_MAX,
-                        (int64_t)st.st_mtim.tv_sec * 1000};
-        MU_VEC_PUSH(&e->left, r);
+        /* An empty or unreadable file matches no process. */
+        uint64_t start = plug_read_file(AT_FDCWD, path, text, sizeof(text)) > 0
+                             ? read_number(text)
+                             : 0;
+        e->left = plug_grow(e->left, e->count, &e->cap, sizeof(*e->left));
+        e->left[e->count++] = (struct run){(int)pid, start != 0 ? start : UINT64_MAX,
+                                           (int64_t)st.st_mtim.tv_sec * 1000};
     }
 }
 
@@ -127,10 +128,9 @@ earlier_runs_open(const struct mu_host *host, const char *work_dir, uint64_t lim
     e->host = host;
     e->limit_ms = limit_ms;
     e->dir = mu_xasprintf("%s/meta/volume-program", work_dir);
-    struct mu_error err;
-    if (file_make_dirs(e->dir, 0700, &err) < 0) {
+    if (mkdir(e->dir, 0700) < 0 && errno != EEXIST) {
         host->log(host, MU_WARN, "runs of the volume program cannot be recorded",
-                  "error=%s", err.text);
+                  "dir=%s error=%s", e->dir, mu_strerror(-errno));
     }
     DIR *dir = opendir(e->dir);
     const struct dirent *entry;
@@ -147,7 +147,7 @@ earlier_runs_open(const struct mu_host *host, const char *work_dir, uint64_t lim
 void earlier_runs_close(struct earlier_runs *e)
 {
     if (e != NULL) {
-        MU_VEC_RELEASE(&e->left);
+        free(e->left);
         free(e->dir);
         free(e);
     }

@@ -1,21 +1,17 @@
 /* The JSON messages between the agent and its --volume_program, which attaches and
  * detaches external volumes. An order is the agent's request, and an answer is the
  * program's reply. See docs/design/volume-program.md. */
-#ifndef MU_AGENT_CODEC_VOLUME_PROGRAM_JSON_H
-#define MU_AGENT_CODEC_VOLUME_PROGRAM_JSON_H
+#ifndef VOLUME_PROGRAM_CODEC_H
+#define VOLUME_PROGRAM_CODEC_H
 
-#include <muster/task.h>
+#include <muster/buf.h>
+#include <muster/volumes.h>
 
 #define VOLUME_ORDER_MAX (1u << 20)
 #define VOLUME_ANSWER_MAX (1u << 16)
 
-struct volume_order {
-    const struct mu_external_volume *volume;
-    const char *host, *path;
-    const char *user; /* the task's user; NULL: the agent's user */
-};
 /* Write the request as one line of JSON, for the program's stdin. */
-void volume_order_encode(struct mu_buf *out, const struct volume_order *o);
+void volume_order_encode(struct mu_buf *out, const struct mu_volume_order *o);
 
 /* All members are NULL if the program has succeeded. The caller frees the members. */
 struct volume_answer {

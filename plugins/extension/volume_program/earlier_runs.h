@@ -5,8 +5,8 @@
  * not start another run until these runs have ended. So each run has a file in
  * <work_dir>/meta/volume-program. The file is named after the process id, and contains
  * the start time of the process. Use this module only on the event loop's thread. */
-#ifndef MU_AGENT_DRIVER_ATTACH_EARLIER_RUNS_H
-#define MU_AGENT_DRIVER_ATTACH_EARLIER_RUNS_H
+#ifndef VOLUME_PROGRAM_EARLIER_RUNS_H
+#define VOLUME_PROGRAM_EARLIER_RUNS_H
 
 #include <muster/host.h>
 
