@@ -39,8 +39,6 @@ runtime_sources += files(
     'driver/disk/remove_tree.c',
     'driver/disk/volumes.c',
     'driver/exec_calls.c',
-    'driver/fetch/ahead.c',
-    'driver/fetch/launch.c',
     'driver/host_resources.c',
     'driver/launches.c',
     'driver/mounts/paths.c',

@@ -172,6 +172,10 @@ static int add_entry(struct flags *f, const struct mu_flag *flag, struct mu_erro
         taken->is_first_name = false;
         taken = NULL;
     }
+    /* Extensions come last, so their flags yield in the other direction. */
+    if (taken != NULL && !shares && (flag->bits & FLAGS_YIELDS) != 0) {
+        return 0;
+    }
     if (taken != NULL && !shares) {
         return mu_fail(err, MU_E_EXISTS, "flag '--%s' is declared by '%s' already",
                        e.full_name, f->groups.v[taken->group].src.title);

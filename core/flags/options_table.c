@@ -492,16 +492,6 @@ static const struct option option_table[] = {
       "How often to measure the free space on the disk of --work_dir."},
      SECOND,
      DAY},
-    {AGENTS,
-     {"fetcher_stall_timeout", MU_FLAG_DURATION, FLAGS_YIELDS, "1mins", NULL,
-      "A task fails if a download for it receives no data for this long."},
-     1,
-     YEAR},
-    {AGENTS, .flag = {"fetcher_cache_size", MU_FLAG_BYTES, FLAGS_YIELDS, "2GB", NULL,
-                      "Size of the cache for URIs with 'cache'. 0B turns it off."}},
-    {AGENTS,
-     .flag = {"fetcher_cache_dir", MU_FLAG_STRING, FLAGS_YIELDS, NULL, "DIR",
-              "Where the agent makes the folder of that cache. Default: --work_dir."}},
 
     {MASTERS, .flag = {"secure_dir", MU_FLAG_STRING, 0, NULL, "DIR",
                        "The folder of 'muster init'. With it, other hosts can join this "

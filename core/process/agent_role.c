@@ -99,6 +99,8 @@ static int agent_info_fill(struct roles *r, struct mu_error *err)
         a->abilities |= MU_CAN_SECRETS;
     }
     void *instance = NULL;
+    a->abilities |=
+        r->host->find_interface(r->host, MU_FETCHER, &instance) ? MU_CAN_PREPARE : 0;
     const struct mu_volume_driver *volumes =
         r->host->find_interface(r->host, MU_VOLUMES, &instance);
     rc = volumes != NULL ? volumes->check(instance, err) : MU_E_UNSUPPORTED;
@@ -246,9 +248,6 @@ int agent_role_create(struct roles *r, struct mu_error *err)
             mu_flags_duration_ms(f, mu_flags_is_set(f, "docker_stop_timeout")
                                         ? "docker_stop_timeout"
                                         : "executor_shutdown_grace_period"),
-        .fetcher = {.stall_ms = mu_flags_duration_ms(f, "fetcher_stall_timeout"),
-                    .cache_bytes = mu_flags_bytes(f, "fetcher_cache_size"),
-                    .cache_parent = roles_text_flag(f, "fetcher_cache_dir")},
         .tokens = executor_tokens_functions(r->executor_tokens),
         .machine = &machine,
         .shutdown = on_shutdown,

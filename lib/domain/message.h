@@ -103,7 +103,7 @@
  *                  from the master, latest_state. Fetch what these tasks need, and start
  *                  nothing
  *   PREPARED       agent_id, task_id, statuses[0], heartbeat_ms, text. The details of both
- *                  are in core/agent/driver/fetch/ahead.h
+ *                  are in plugins/extension/fetcher/ahead.h
  */
 /* clang-format on */
 #ifndef MU_DOMAIN_MESSAGE_H

@@ -1,4 +1,4 @@
-/* What the agent (core/agent/driver/fetch) and the program muster-fetcher
+/* What the agent (plugins/extension/fetcher) and the program muster-fetcher
  * (plugins/containerizer/fetcher) agree on: two descriptors, and the memory they share.
  *
  * The agent writes the order (what to fetch, and as which user) before it starts the

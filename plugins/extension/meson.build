@@ -1,5 +1,6 @@
 # One folder for each extension, in alphabetical order.
 subdir('acl_review')
+subdir('fetcher')
 subdir('file_access')
 subdir('join_server')
 subdir('volume_program')

@@ -113,6 +113,8 @@ ARROWS = {
     "plugins/framework/jobs": f"locked {PURE} codec launch records store cron jobs jansson.h",
     "plugins/framework/skeleton": f"locked {PURE}",
 
+    "plugins/extension/fetcher": f"locked {PURE} common system",
+
     "plugins/api/jobs": f"locked {PURE} common definitions cron jobs",
     "plugins/api/mesos_v1": f"locked {PURE} common codec mesos protobuf-c/",
     "plugins/api/mesos_v0": f"locked {PURE} common codec mesos uv.h protobuf-c/",

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include <muster/locked/agent.h>
+#include <muster/locked/agent_parts.h>
 
 /* Returns NULL if no containerizer in the list has this name. */
 static inline const struct agent_containerizer *agent_containerizer_find(
@@ -57,19 +57,6 @@ static inline uint32_t agent_containerizers_lack(const struct agent_containerize
     return ((kinds & MU_RUNS_COMMANDS) == 0 ? MU_LACKS_COMMANDS : 0u) |
            ((kinds & MU_RUNS_IMAGES) == 0 ? MU_LACKS_IMAGES : 0u) |
            ((kinds & MU_RUNS_DOCKER) == 0 ? MU_LACKS_DOCKER : 0u);
-}
-
-/* Ask the containerizer how far the launch of a container has got (see `progress` in
- * <muster/kind/containerizer.h>). Returns false if it has nothing to report, if the
- * plugin is older than ABI 0.3, or if c is NULL. */
-static inline bool agent_containerizer_look(const struct agent_containerizer *c,
-                                            const struct mu_container_id *id,
-                                            uint64_t *out_mark,
-                                            struct mu_buf *text)
-{
-    return c != NULL && MU_HAS(struct mu_containerizer_ops, c->ops, progress) &&
-           c->ops->progress != NULL &&
-           c->ops->progress(c->instance, id, out_mark, text) == 0;
 }
 
 #endif

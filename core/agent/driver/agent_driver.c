@@ -22,9 +22,9 @@
 #include "agent/driver/channel_dialer.h"
 #include "agent/driver/disk/cleaner.h"
 #include "agent/driver/disk/keeper.h"
+#include "agent/driver/disk/remove_tree.h"
 #include "agent/driver/disk/volumes.h"
 #include "agent/driver/exec_calls.h"
-#include "agent/driver/fetch/ahead.h"
 #include "agent/driver/launches.h"
 #include "agent/driver/recovery.h"
 #include "agent/driver/sandbox.h"
@@ -65,7 +65,9 @@ struct agent_driver {
     struct prober *prober;      /* NULL: not started */
     struct mu_map preparations; /* container id -> struct sandbox_job */
     struct launches *launches;
-    struct fetch_ahead *ahead;
+    struct mu_agent_services services; /* for the extensions */
+    const struct mu_fetcher *fetcher;  /* NULL: there is no such extension */
+    void *fetcher_instance;
     struct mu_timer *deadline;
     struct recovery *recovery;
     struct usage_sampler *usage;
@@ -332,7 +334,8 @@ static void prepare(struct agent_driver *r, const struct agent_effect *fx)
 {
     const struct mu_executor_info *group =
         fx->task->group.s[0] != '\0' ? fx->task->executor : NULL;
-    mu_auto_free char *fetched = fetch_ahead_take(r->ahead, fx->task);
+    mu_auto_free char *fetched =
+        r->fetcher != NULL ? r->fetcher->take(r->fetcher_instance, fx->task) : NULL;
     struct mu_resources borrowed = {0};
     /* The machine has found these volumes, and keeps them until the task has ended. */
     (void)!resources_borrowed(fx->task, agent_reserved(r->machine), &borrowed, NULL);
@@ -344,8 +347,7 @@ static void prepare(struct agent_driver *r, const struct agent_effect *fx)
                                       .uris = &fx->task->command.uris,
                                       .work_dir = r->work_dir,
                                       .resources = &fx->task->resources,
-                                      .shared = group != NULL ? &group->resources : NULL,
-                                      .fetcher = &r->cfg.fetcher};
+                                      .shared = group != NULL ? &group->resources : NULL};
     struct sandbox_job *job =
         sandbox_prepare(r->host, &wish, on_prepared, ask(r, &fx->container_id, NULL));
     mu_resources_release(&borrowed);
@@ -383,8 +385,9 @@ static void look(struct agent_driver *r, const struct agent_effect *fx)
 static void choose(struct agent_driver *r, const struct agent_effect *fx)
 {
     struct mu_error err;
+    const struct mu_container_spec what = launches_spec(fx);
     const struct agent_containerizer *c = launches_choose(
-        r->launches, r->containerizers, r->cfg.containerizer_count, fx, &err);
+        r->launches, r->containerizers, r->cfg.containerizer_count, &what, &err);
     answer_later(ask(r, &fx->container_id, c), AGENT_EV_CHOSEN,
                  c != NULL ? 0 : MU_E_UNSUPPORTED, c != NULL ? c->name : err.text);
 }
@@ -841,8 +844,8 @@ static void on_message(void *arg, uint64_t link, const struct mu_msg *msg)
         volumes_expect(r->volumes, &msg->operations[0]);
     }
     /* The driver handles the next three types itself. The machine does not need them. */
-    if (msg->type == MU_MSG_PREPARE) {
-        fetch_ahead_on_message(r->ahead, link, msg);
+    if (msg->type == MU_MSG_PREPARE && r->fetcher != NULL) {
+        r->fetcher->on_prepare(r->fetcher_instance, link, msg);
         return;
     }
     if (msg->type == MU_MSG_OPEN_CHANNEL) {
@@ -872,6 +875,42 @@ query_machine(void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_
 struct keeper *agent_driver_keeper(const struct agent_driver *r)
 {
     return r->keeper;
+}
+
+static void send_for_extension(void *arg, uint64_t link, const struct mu_msg *msg)
+{
+    link_client_send(((struct agent_driver *)arg)->link, link, msg);
+}
+
+static struct sandbox_job *
+prepare_ahead(void *impl, const struct mu_container_spec *of, sandbox_cb cb, void *arg)
+{
+    const struct sandbox_wish wish = {.dir = of->sandbox,
+                                      .user = of->task->command.user,
+                                      .has_image = of->task->container.image != NULL,
+                                      .uris = &of->task->command.uris};
+    return sandbox_prepare(((struct agent_driver *)impl)->host, &wish, cb, arg);
+}
+
+static void find_extensions(struct agent_driver *r)
+{
+    r->services = (struct mu_agent_services){
+        .impl = r,
+        .host = r->host,
+        .containerizers = r->containerizers,
+        .containerizer_count = r->cfg.containerizer_count,
+        .send = send_for_extension,
+        .remove_tree = remove_tree,
+        .sandbox_prepare = prepare_ahead,
+        .sandbox_progress = sandbox_progress,
+        .sandbox_cancel = sandbox_cancel,
+        .launches = r->launches,
+        .choose = launches_choose,
+        .prepare = launches_prepare,
+        .look = launches_look,
+        .cancel = launches_cancel,
+    };
+    r->fetcher = r->host->find_interface(r->host, MU_FETCHER, &r->fetcher_instance);
 }
 
 static void set_transports(struct agent_driver *r, const struct agent_driver_config *cfg)
@@ -907,11 +946,6 @@ struct agent_driver *agent_driver_create(const struct agent_driver_config *cfg)
                                                             sizeof(*cfg->containerizers));
     r->work_dir = mu_xstrdup(cfg->machine->work_dir);
     r->machine = agent_create(cfg->machine);
-    fetcher_open(&r->cfg.fetcher, NULL);
-    /* Create the counters, so that the metrics show them from the start. sandbox.c
-     * increments them. */
-    r->host->counter_add(r->host, "containerizer/fetcher/task_fetches_failed", 0);
-    r->host->counter_add(r->host, "containerizer/fetcher/task_fetches_succeeded", 0);
     r->launches = launches_create(cfg->host, r->work_dir, cfg->secrets_dir, cfg->traffic,
                                   cfg->secret_source, on_event, r);
     r->cleaner = cleaner_create(cfg->host, r->work_dir, on_cleaned, r);
@@ -929,15 +963,7 @@ struct agent_driver *agent_driver_create(const struct agent_driver_config *cfg)
     link_client_count_tasks(r->link, count_tasks);
     r->keeper = keeper_create(cfg->host, r->work_dir, cfg->volume_retention_ms,
                               r->machine, r->link);
-    r->ahead = fetch_ahead_create(&(struct fetch_ahead_config){
-        .host = cfg->host,
-        .work_dir = r->work_dir,
-        .fetcher = &r->cfg.fetcher,
-        .launches = r->launches,
-        .containerizers = r->containerizers,
-        .containerizer_count = cfg->containerizer_count,
-        .link = r->link,
-    });
+    find_extensions(r);
     r->channels = channel_dialer_create(cfg->host, cfg->http);
     set_transports(r, cfg);
     r->recovery = recovery_create(&(struct recovery_config){
@@ -999,8 +1025,9 @@ int agent_driver_start(struct agent_driver *r, struct mu_error *err)
     if (rc < 0) {
         return mu_wrap(err, rc, "--resources");
     }
-    fetcher_start_cache(&r->cfg.fetcher, r->host, r->work_dir);
-    fetch_ahead_start(r->ahead);
+    if (r->fetcher != NULL) {
+        r->fetcher->start(r->fetcher_instance, &r->services);
+    }
     cleaner_survey(r->cleaner);
     keeper_start(r->keeper);
     struct agent_event ev = {.type = AGENT_EV_REPLAYED};
@@ -1034,7 +1061,9 @@ void agent_driver_stop(struct agent_driver *r, mu_cb cb, void *arg)
      * removal. */
     cleaner_cancel(r->cleaner);
     launches_cancel(r->launches, NULL);
-    fetch_ahead_stop(r->ahead);
+    if (r->fetcher != NULL) {
+        r->fetcher->stop(r->fetcher_instance);
+    }
     volumes_cancel(r->volumes);
     keeper_stop(r->keeper);
     usage_sampler_stop(r->usage);
@@ -1074,14 +1103,12 @@ void agent_driver_destroy(struct agent_driver *r)
     attacher_destroy(r->attacher);
     mu_map_release(&r->preparations);
     launches_destroy(r->launches);
-    fetch_ahead_destroy(r->ahead);
     recovery_destroy(r->recovery);
     usage_sampler_destroy(r->usage);
     free(r->link_problem);
     fixed_masters_destroy(r->masters);
     free(r->transports);
     free(r->containerizers);
-    fetcher_close(&r->cfg.fetcher);
     free(r->work_dir);
     free(r);
 }

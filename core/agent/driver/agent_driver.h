@@ -8,19 +8,17 @@
 #include <muster/kind/api.h>
 
 #include "agent/driver/agent_containerizer.h"
-#include "agent/driver/fetch/launch.h"
 #include "agent/machine/agent.h"
 
 /* The abilities of this driver. The agent reports them to the master. An agent with a
  * secrets_dir also has MU_CAN_SECRETS, and an agent with a volume driver has
  * MU_CAN_ATTACH. An agent with a volume_retention_ms has MU_CAN_KEEP. The transports
- * add their own abilities. */
+ * and the extensions add their own abilities. */
 #define AGENT_ABILITIES                                                                  \
     ((uint32_t)(MU_CAN_CHECK | MU_CAN_LIMIT | MU_CAN_PROGRESS | MU_CAN_CHANNEL |         \
                 MU_CAN_USAGE | MU_CAN_GROUP | MU_CAN_RESERVE | MU_CAN_DRAIN |            \
                 MU_CAN_RESIZE | MU_CAN_NETWORK | MU_CAN_RESTORE | MU_CAN_FILES |         \
-                MU_CAN_SHARE | MU_CAN_TERMINAL | MU_CAN_WRITE_FILES | MU_CAN_PREPARE |   \
-                MU_CAN_LEND))
+                MU_CAN_SHARE | MU_CAN_TERMINAL | MU_CAN_WRITE_FILES | MU_CAN_LEND))
 
 struct agent_driver;
 struct http_server;
@@ -40,9 +38,8 @@ struct agent_driver_config {
     bool keep_user;               /* ignore the user that a task names */
     /* How long a Docker task may take to stop if it sets no time of its own. */
     uint64_t docker_grace_ms;
-    struct fetcher fetcher;             /* only its settings; the driver opens it */
-    struct executor_tokens tokens;      /* for the transports */
-    const struct agent_config *machine; /* its work_dir is absolute */
+    struct executor_tokens tokens;                 /* for the transports */
+    const struct agent_config *machine;            /* its work_dir is absolute */
     void (*shutdown)(void *arg, const char *text); /* AGENT_FX_SHUTDOWN */
     void (*failed)(void *arg, const char *text);
     void *arg;

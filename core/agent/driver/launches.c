@@ -68,20 +68,20 @@ static struct mu_container_spec spec_of(const struct launches *l,
 const struct agent_containerizer *launches_choose(const struct launches *l,
                                                   const struct agent_containerizer *all,
                                                   size_t count,
-                                                  const struct agent_effect *fx,
+                                                  const struct mu_container_spec *what,
                                                   struct mu_error *err)
 {
     /* The containerizers judge the volumes in the form in which they will get them. */
     struct mu_task_info *copy = NULL;
     struct mount_plan plan = {0};
     int rc = 0;
-    if (fx->task->container.volumes.count > 0) {
-        copy = task_info_copy(fx->task);
-        rc = mount_plan_make(fx->task, fx->sandbox, &plan, err);
+    if (what->task->container.volumes.count > 0) {
+        copy = task_info_copy(what->task);
+        rc = mount_plan_make(what->task, what->sandbox, &plan, err);
         mount_plan_list(&plan, &copy->container.volumes);
     }
-    const struct mu_container_spec spec = spec_of(
-        l, &fx->container_id, copy != NULL ? copy : fx->task, fx->sandbox, &fx->env);
+    const struct mu_container_spec spec =
+        spec_of(l, &what->id, copy != NULL ? copy : what->task, what->sandbox, what->env);
     const struct agent_containerizer *c =
         rc == 0 ? agent_containerizer_choose(all, count, &spec, err) : NULL;
     mount_plan_release(&plan);
@@ -277,22 +277,22 @@ void launches_lose_resolver(struct launches *l)
 
 static void begin_launch(struct launches *l,
                          const struct agent_containerizer *by,
-                         const struct agent_effect *fx,
+                         const struct mu_container_spec *what,
                          bool asks_for_digest,
                          mu_resolved_cb prepared,
                          void *arg)
 {
-    bool must_ask = fx->task->secret_versions.count > 0;
+    bool must_ask = what->task->secret_versions.count > 0;
     struct launch *one = MU_NEW(struct launch);
     *one = (struct launch){
-        .of = l, .by = by, .id = fx->container_id, .sandbox = mu_xstrdup(fx->sandbox)};
+        .of = l, .by = by, .id = what->id, .sandbox = mu_xstrdup(what->sandbox)};
     one->asks_for_digest = asks_for_digest;
     one->prepared = prepared;
     one->prepared_arg = arg;
-    mu_pairs_copy(&one->env, &fx->env);
-    bool has_mounts = fx->task->container.volumes.count + fx->task->files.count > 0;
-    one->copy = has_mounts || must_ask ? task_info_copy(fx->task) : NULL;
-    one->task = one->copy != NULL ? one->copy : mu_task_info_ref(fx->task);
+    mu_pairs_copy(&one->env, what->env);
+    bool has_mounts = what->task->container.volumes.count + what->task->files.count > 0;
+    one->copy = has_mounts || must_ask ? task_info_copy(what->task) : NULL;
+    one->task = one->copy != NULL ? one->copy : mu_task_info_ref(what->task);
     if (l->traffic != NULL && prepared == NULL) {
         add_name_server(l->traffic, one);
     }
@@ -320,13 +320,14 @@ void launches_begin(struct launches *l,
 {
     bool needs_plugin = l->traffic != NULL || fx->task->secret_versions.count > 0;
     if (!l->has_lost_plugins || !needs_plugin) {
-        begin_launch(l, by, fx, false, NULL, NULL);
+        const struct mu_container_spec what = launches_spec(fx);
+        begin_launch(l, by, &what, false, NULL, NULL);
     }
 }
 
 void launches_prepare(struct launches *l,
                       const struct agent_containerizer *by,
-                      const struct agent_effect *fx,
+                      const struct mu_container_spec *what,
                       bool asks_for_digest,
                       mu_resolved_cb cb,
                       void *arg)
@@ -334,7 +335,7 @@ void launches_prepare(struct launches *l,
     if (l->has_lost_plugins) {
         cb(arg, -ECANCELED, "the agent is stopping", NULL);
     } else {
-        begin_launch(l, by, fx, asks_for_digest, cb, arg);
+        begin_launch(l, by, what, asks_for_digest, cb, arg);
     }
 }
 

@@ -30,11 +30,19 @@ struct launches *launches_create(const struct mu_host *host,
                                  void *arg);
 /* Call this after the host has stopped. l may be NULL. */
 void launches_destroy(struct launches *l);
+/* The container of an effect. The functions here read only these members of `what`. */
+static inline struct mu_container_spec launches_spec(const struct agent_effect *fx)
+{
+    return (struct mu_container_spec){.id = fx->container_id,
+                                      .task = fx->task,
+                                      .sandbox = fx->sandbox,
+                                      .env = &fx->env};
+}
 /* For AGENT_FX_CHOOSE: see agent_containerizer_choose(). */
 const struct agent_containerizer *launches_choose(const struct launches *l,
                                                   const struct agent_containerizer *all,
                                                   size_t count,
-                                                  const struct agent_effect *fx,
+                                                  const struct mu_container_spec *what,
                                                   struct mu_error *err);
 /* Carry out AGENT_FX_LAUNCH. `by` is NULL if the containerizer is not loaded. cb follows
  * once, from the loop. */
@@ -46,7 +54,7 @@ void launches_begin(struct launches *l,
  * inside this call. */
 void launches_prepare(struct launches *l,
                       const struct agent_containerizer *by,
-                      const struct agent_effect *fx,
+                      const struct mu_container_spec *what,
                       bool asks_for_digest,
                       mu_resolved_cb cb,
                       void *arg);

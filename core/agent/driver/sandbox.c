@@ -1,27 +1,23 @@
 /* See sandbox.h.
  *
  * A job occupies a worker thread from start to finish. The worker creates the directory,
- * and then waits for the fetcher process. The loop thread owns a pipe to the fetcher, and
- * closes it to stop the fetcher. The loop thread also reads the progress from memory that
- * it shares with the fetcher. */
+ * and then waits for the fetcher. */
 #include "agent/driver/sandbox.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <muster/locked/agent_parts.h>
+
 #include "agent/driver/disk/remove_tree.h"
 #include "agent/driver/disk/volumes.h"
-#include "agent/driver/fetch/launch.h"
 #include "agent/driver/mounts/plan.h"
 #include "base/alloc.h"
-#include "common/users.h"
 #include "domain/resource_forms.h"
 #include "system/file.h"
-#include "system/log_sinks.h"
 
 struct sandbox_job {
     const struct mu_host *host;
@@ -30,10 +26,8 @@ struct sandbox_job {
     struct mu_uris uris;
     char *work_dir;
     struct mu_resources resources, shared, borrowed; /* with the persistent volumes */
-    struct fetcher *fetcher;
-    struct fetch_map map; /* empty if there are no URIs */
-    bool has_fetched;     /* the fetcher was started */
-    int life[2];          /* pipe to the fetcher; -1: closed */
+    const struct mu_fetcher *fetcher;
+    struct fetch_job *fetch; /* NULL: there are no URIs */
     bool is_cancelled;
     int status;
     struct mu_error err;
@@ -43,11 +37,26 @@ struct sandbox_job {
 
 /* ---- the directory, on a worker ---- */
 
+int sandbox_find_user(const char *name,
+                      bool has_image,
+                      struct plug_user *out,
+                      struct mu_error *err)
+{
+    *out = (struct plug_user){0};
+    int rc = name != NULL && has_image
+                 ? plug_user_find_in_image(name, NULL, NULL, out, err)
+                 : plug_user_find(name, out, err);
+    /* Only root can switch to another user. If the agent is not root, the containerizer
+     * reports that problem later. */
+    out->must_switch = out->must_switch && out->uid != 0 && geteuid() == 0;
+    return rc == -EAGAIN ? 0 : rc;
+}
+
 /* Create a file for the task's output. The containerizer appends to it. An earlier
  * attempt to start the same container may have left anything under this name, so do not
  * follow links, and change the owner only if it is a plain file. */
 static int make_output(const struct sandbox_job *p,
-                       const struct fetch_user *user,
+                       const struct plug_user *user,
                        const char *name,
                        struct mu_error *err)
 {
@@ -70,7 +79,7 @@ static int make_output(const struct sandbox_job *p,
 
 /* Create a directory in which the task can create files. */
 static int make_directory(const struct sandbox_job *p,
-                          const struct fetch_user *user,
+                          const struct plug_user *user,
                           const char *path,
                           struct mu_error *err)
 {
@@ -84,7 +93,7 @@ static int make_directory(const struct sandbox_job *p,
 
 /* An older agent with a strict umask has made directories that other users cannot pass.
  * A task without an image reaches its sandbox through them. */
-static void open_the_way(const struct sandbox_job *p, const struct fetch_user *user)
+static void open_the_way(const struct sandbox_job *p, const struct plug_user *user)
 {
     const char *rest = mount_path_below(p->dir, p->work_dir);
     int fd = rest != NULL ? open(p->work_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
@@ -114,7 +123,7 @@ static void open_the_way(const struct sandbox_job *p, const struct fetch_user *u
  * a volume, and the containerizer lets the others in (common/handover.h). A volume
  * that was created as shared is left to the containerizer altogether. */
 static int give_volumes(const struct sandbox_job *p,
-                        const struct fetch_user *user,
+                        const struct plug_user *user,
                         const struct mu_resources *resources,
                         struct mu_error *err)
 {
@@ -135,7 +144,7 @@ static int give_volumes(const struct sandbox_job *p,
 }
 
 static int make_sandbox(const struct sandbox_job *p,
-                        const struct fetch_user *user,
+                        const struct plug_user *user,
                         struct mu_error *err)
 {
     int rc = make_directory(p, user, p->dir, err);
@@ -159,25 +168,11 @@ static bool take_fetched(const struct sandbox_job *p)
     return false;
 }
 
-/* ---- the files ---- */
-
-/* The current URI for a status message. User and password are hidden, because more people
- * can read a task's messages than its definition. The caller releases the buffer. */
-static struct mu_buf shown_uri(const struct sandbox_job *p, unsigned at)
-{
-    const char *uri = p->uris.v[at].uri;
-    struct mu_buf shown;
-    mu_buf_init(&shown, strlen(uri));
-    (void)mu_buf_puts(&shown, uri);
-    rt_hide_credentials(&shown);
-    return shown;
-}
-
 static void work(void *arg)
 {
     struct sandbox_job *p = arg;
-    struct fetch_user user;
-    p->status = fetch_find_user(p->user, p->has_image, &user, &p->err);
+    struct plug_user user;
+    p->status = sandbox_find_user(p->user, p->has_image, &user, &p->err);
     if (p->status == 0) {
         p->status = make_sandbox(p, &user, &p->err);
     }
@@ -186,29 +181,12 @@ static void work(void *arg)
     }
     p->status = p->status < 0 ? p->status : make_output(p, &user, "stdout", &p->err);
     p->status = p->status < 0 ? p->status : make_output(p, &user, "stderr", &p->err);
-    if (p->status < 0 || p->map.board == NULL) {
-        return;
-    }
-    p->map.board->user = user;
-    p->has_fetched = true;
-    p->status = fetch_run(p->fetcher, &p->map, p->dir, p->life[0], &p->err);
-    unsigned at = atomic_load(&p->map.board->at);
-    if (p->status < 0 && at < p->uris.count) {
-        struct mu_buf shown = shown_uri(p, at);
-        (void)mu_wrap(&p->err, p->status, "fetch '%s'", mu_buf_str(&shown));
-        mu_buf_release(&shown);
+    if (p->status == 0 && p->fetch != NULL) {
+        p->status = p->fetcher->run(p->fetch, &user, &p->err);
     }
 }
 
 /* ---- life ---- */
-
-static void close_pipe(struct sandbox_job *p, int end)
-{
-    if (p->life[end] >= 0) {
-        close(p->life[end]);
-        p->life[end] = -1;
-    }
-}
 
 static void finish(void *arg)
 {
@@ -216,21 +194,11 @@ static void finish(void *arg)
     if (p->is_cancelled) {
         p->status = mu_fail(&p->err, -ECANCELED, "sandbox '%s': cancelled", p->dir);
     }
-    if (p->has_fetched) {
-        fetcher_report(p->fetcher, p->host, p->map.board, p->dir);
-    }
-    if (p->has_fetched && !p->is_cancelled) {
-        p->host->counter_add(p->host,
-                             p->status < 0
-                                 ? "containerizer/fetcher/task_fetches_failed"
-                                 : "containerizer/fetcher/task_fetches_succeeded",
-                             1);
+    if (p->fetch != NULL) {
+        p->fetcher->end(mu_steal(&p->fetch));
     }
     /* The text is in p, so call the owner before p is freed. */
     p->cb(p->arg, p->status, p->status < 0 ? p->err.text : "");
-    close_pipe(p, 0);
-    close_pipe(p, 1);
-    fetch_board_release(&p->map);
     mu_uris_release(&p->uris);
     free(p->work_dir);
     mu_resources_release(&p->resources);
@@ -244,12 +212,15 @@ static void finish(void *arg)
 
 static int begin(struct sandbox_job *p)
 {
+    void *instance = NULL;
+    p->fetcher = p->host->find_interface(p->host, MU_FETCHER, &instance);
     if (p->uris.count > 0) {
-        if (pipe2(p->life, O_CLOEXEC) < 0) {
-            return mu_fail(&p->err, -errno, "sandbox '%s': %s", p->dir,
-                           mu_strerror(-errno));
-        }
-        int rc = fetch_board_create(&p->map, p->fetcher, p->user, &p->uris, &p->err);
+        int rc = p->fetcher != NULL
+                     ? p->fetcher->begin(instance, p->dir, p->user, &p->uris, &p->fetch,
+                                         &p->err)
+                     : mu_fail(&p->err, MU_E_UNSUPPORTED,
+                               "the task has URIs to fetch, but the agent's extension "
+                               "'fetcher' is switched off or not installed");
         if (rc < 0) {
             return rc;
         }
@@ -271,8 +242,6 @@ struct sandbox_job *sandbox_prepare(const struct mu_host *host,
     p->user = mu_xstrdup(wish->user);
     p->fetched = mu_xstrdup(wish->fetched);
     p->has_image = wish->has_image;
-    p->life[0] = p->life[1] = -1;
-    p->fetcher = wish->fetcher;
     p->cb = cb;
     p->arg = arg;
     mu_uris_copy(&p->uris, wish->uris);
@@ -299,49 +268,12 @@ struct sandbox_job *sandbox_prepare(const struct mu_host *host,
 void sandbox_cancel(struct sandbox_job *p)
 {
     p->is_cancelled = true;
-    /* Closing the pipe stops the fetcher, even if the fetcher only starts later. */
-    close_pipe(p, 1);
-}
-
-/* ---- progress ---- */
-
-static void put_size(struct mu_buf *out, uint64_t bytes)
-{
-    if (bytes < 10000) {
-        (void)mu_buf_printf(out, "%" PRIu64 " bytes", bytes);
-    } else if (bytes < 10000000) {
-        (void)mu_buf_printf(out, "%" PRIu64 " kB", bytes / 1000);
-    } else {
-        (void)mu_buf_printf(out, "%" PRIu64 " MB", bytes / 1000000);
+    if (p->fetch != NULL) {
+        p->fetcher->cancel(p->fetch);
     }
 }
 
 uint64_t sandbox_progress(const struct sandbox_job *p, struct mu_buf *text)
 {
-    const struct fetch_board *b = p->map.board;
-    unsigned at = b != NULL ? atomic_load(&b->at) : 0;
-    if (b == NULL || at >= p->uris.count) {
-        return 0;
-    }
-    uint64_t bytes = atomic_load(&b->bytes), size = atomic_load(&b->size);
-    uint64_t unpacked = fetch_unpacked_bytes(b);
-    struct mu_buf uri = shown_uri(p, at);
-    if (unpacked > 0) {
-        (void)mu_buf_printf(text, "unpacking '%s'", mu_buf_str(&uri));
-    } else {
-        (void)mu_buf_printf(text, "%s '%s': ",
-                            atomic_load(&b->is_waiting)
-                                ? "waiting for another task's download of"
-                                : "fetching",
-                            mu_buf_str(&uri));
-        put_size(text, bytes);
-        if (size > 0) {
-            (void)mu_buf_puts(text, " of ");
-            put_size(text, size);
-        }
-    }
-    mu_buf_release(&uri);
-    /* `bytes` starts at 0 for each URI. The index in the upper bits keeps the numbers of
-     * two URIs apart. */
-    return ((uint64_t)at << 48) + bytes + unpacked + atomic_load(&b->moved);
+    return p->fetch != NULL ? p->fetcher->progress(p->fetch, text) : 0;
 }

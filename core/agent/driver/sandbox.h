@@ -1,12 +1,14 @@
 /* Creates sandboxes. A sandbox is the directory of a task, with the files stdout and
  * stderr and the files that the task's URIs name. A worker thread creates the directory.
- * A separate process fetches the files, as the task's user (fetch/README.md). Use this
+ * The extension `fetcher` fetches the files, as the task's user. Use this
  * module only on the event loop's thread. */
 #ifndef MU_AGENT_DRIVER_SANDBOX_H
 #define MU_AGENT_DRIVER_SANDBOX_H
 
 #include <muster/host.h>
 #include <muster/task.h>
+
+#include "common/users.h"
 
 typedef void (*sandbox_cb)(void *arg, int status, const char *text);
 
@@ -15,8 +17,9 @@ struct sandbox_wish { /* copied */
     const char *user; /* owner of the sandbox; NULL: the user of this process */
     bool has_image;   /* the containerizer may find `user` there */
     const struct mu_uris *uris;
-    /* A directory with the files of these URIs (fetch/ahead.h). The job renames it to
-     * `dir`. If that fails, the job removes it and fetches the files. NULL: none. */
+    /* A directory with the files of these URIs that were fetched ahead. The job renames
+     * it to `dir`. If that fails, the job removes it and fetches the files. NULL: none.
+     */
     const char *fetched;
     /* These two fields locate the task's persistent volumes. Their directories must
      * exist, and `user` becomes their owner too. */
@@ -27,7 +30,6 @@ struct sandbox_wish { /* copied */
     const struct mu_resources *shared;
     /* Volumes of another task, which must exist and keep their owner. NULL: none. */
     const struct mu_resources *borrowed;
-    struct fetcher *fetcher; /* borrowed until the callback; needed for URIs */
 };
 
 /* A preparation that has not finished. Do not use the pointer after its callback. */
@@ -45,5 +47,13 @@ uint64_t sandbox_progress(const struct sandbox_job *p, struct mu_buf *text);
 /* End the job. This kills running downloads and unpacking programs, so cb is called
  * soon. */
 void sandbox_cancel(struct sandbox_job *p);
+
+/* Look up a user and its groups. must_switch stays false if name is NULL or the agent's
+ * own user, or if the agent is not root: only root may switch. A name that only the image
+ * can know gets PLUG_UNKNOWN_ID. Blocks. Any thread. */
+MU_NODISCARD int sandbox_find_user(const char *name,
+                                   bool has_image,
+                                   struct plug_user *out,
+                                   struct mu_error *err);
 
 #endif

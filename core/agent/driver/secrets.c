@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "agent/driver/disk/remove_tree.h"
-#include "agent/driver/fetch/launch.h"
+#include "agent/driver/sandbox.h"
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "system/file.h"
@@ -159,7 +159,7 @@ struct provision {
     const struct secret_places *at;
     const char *sandbox, *own; /* own: the directory of the copies */
     struct mu_task_info *task;
-    struct fetch_user user;
+    struct plug_user user;
     bool can_mount, would_hide_mount;
 };
 
@@ -291,8 +291,8 @@ int secrets_provide(const struct secret_places *at,
     }
     mu_auto_free char *own = mu_xasprintf(COPIES "/%s", at->work_dir, at->container);
     struct provision p = {.at = at, .sandbox = sandbox, .own = own, .task = task};
-    int rc =
-        fetch_find_user(task->command.user, task->container.image != NULL, &p.user, err);
+    int rc = sandbox_find_user(task->command.user, task->container.image != NULL, &p.user,
+                               err);
     rc = rc < 0 ? rc : make_own_directory(&p, err);
     for (size_t i = 0; i < at->stored->count && rc == 0; i++) {
         const char *source = at->stored->v[i].key;

@@ -12,11 +12,16 @@
 
 #include <cmocka.h>
 
-#include "agent/driver/fetch/launch.h"
+#include <muster/plugin.h>
+
 #include "agent/driver/sandbox.h"
 #include "base/alloc.h"
+#include "extension/fetcher/launch.h"
+#include "host/host.h"
 #include "http/http_server.h"
 #include "lib/test_host.h"
+
+extern const struct mu_plugin mu_plugin;
 
 enum { WAIT_MS = TEST_LIMIT_MS, STALL_MS = 200, PIECES = 40, PIECE_MS = 20 };
 
@@ -147,8 +152,12 @@ static int setup(void **state)
     clear_environment();
     x->th = test_host_open();
     x->sandbox = mu_xasprintf("%s/sandbox", x->th->work_dir);
+    x->fetcher.host = x->th->host;
     x->fetcher.stall_ms = WAIT_MS;
     fetcher_open(&x->fetcher, FETCHER_PATH);
+    assert_int_equal(rt_host_offer(x->th->host, MU_FETCHER, mu_plugin.interfaces[0].table,
+                                   &x->fetcher, NULL),
+                     0);
     x->port = serve(x, "first", "127.0.0.1");
     x->other_port = serve(x, "other", "127.0.0.2");
     x->proxy_port = serve(x, "proxy", "127.0.0.1");
@@ -183,8 +192,7 @@ static void begin(struct fixture *x, const char *before_port, const char *after_
     struct mu_uri one = {.uri = uri};
     const struct mu_uris uris = {.v = &one, .count = 1};
     x->is_done = false;
-    const struct sandbox_wish wish = {
-        .dir = x->sandbox, .uris = &uris, .fetcher = &x->fetcher};
+    const struct sandbox_wish wish = {.dir = x->sandbox, .uris = &uris};
     x->job = sandbox_prepare(x->th->host, &wish, on_prepared, x);
 }
 
@@ -452,6 +460,7 @@ static void the_agent_keeps_its_fetcher_when_an_upgrade_replaces_the_file(void *
 static struct {
     mu_cb done;
     void *arg;
+    struct fetcher *fetcher;
 } late;
 
 /* Run the work at once, as a worker thread that ends before the caller continues. */
@@ -471,16 +480,25 @@ static void expect_failed_fetch(const struct mu_host *h, const char *name, doubl
     assert_int_equal((int)delta, 1);
 }
 
+static const void *find_fetcher(const struct mu_host *h, const char *name, void **out)
+{
+    (void)h, (void)name;
+    *out = late.fetcher;
+    return mu_plugin.interfaces[0].table;
+}
+
 static void an_error_that_comes_at_once_is_reported(void **state)
 {
     struct fixture *x = *state;
     const struct mu_host quick = {.work = work_at_once,
-                                  .counter_add = expect_failed_fetch};
+                                  .counter_add = expect_failed_fetch,
+                                  .find_interface = find_fetcher};
+    x->fetcher.host = &quick;
+    late.fetcher = &x->fetcher;
     char path[] = "/no/such/file";
     struct mu_uri missing = {.uri = path};
     const struct mu_uris uris = {.v = &missing, .count = 1};
-    const struct sandbox_wish wish = {
-        .dir = x->sandbox, .uris = &uris, .fetcher = &x->fetcher};
+    const struct sandbox_wish wish = {.dir = x->sandbox, .uris = &uris};
     (void)sandbox_prepare(&quick, &wish, on_prepared, x);
     late.done(late.arg);
     assert_true(x->is_done);

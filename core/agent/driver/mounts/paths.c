@@ -10,8 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/driver/fetch/launch.h"
 #include "agent/driver/mounts/plan.h"
+#include "agent/driver/sandbox.h"
 #include "base/alloc.h"
 #include "system/file.h"
 
@@ -25,7 +25,7 @@ struct walk {
     const char *rest; /* the components that do not exist */
 };
 
-static int make(int dir, const char *name, enum making what, const struct fetch_user *u)
+static int make(int dir, const char *name, enum making what, const struct plug_user *u)
 {
     int rc = what == MAKE_FILE ? mknodat(dir, name, S_IFREG | 0644, 0)
                                : mkdirat(dir, name, 0755);
@@ -59,7 +59,7 @@ static int step(struct walk *w, const char *name)
 static int walk_to(struct walk *w,
                    const struct mount_place *p,
                    enum making what,
-                   const struct fetch_user *user)
+                   const struct plug_user *user)
 {
     *w = (struct walk){
         .base = mu_xcalloc(PATH_MAX, 1), .at = mu_xalloc(PATH_MAX), .rest = p->below};
@@ -106,7 +106,7 @@ static int refuse(const struct planned_mount *m, int rc, struct mu_error *err)
 
 /* The caller frees *out_path. */
 static int find_source(const struct planned_mount *m,
-                       const struct fetch_user *user,
+                       const struct plug_user *user,
                        char **out_path,
                        struct mu_error *err)
 {
@@ -137,7 +137,7 @@ static int find_source(const struct planned_mount *m,
  * absolute path of a container without an image. */
 static void make_point(const struct planned_mount *m,
                        const char *source,
-                       const struct fetch_user *user)
+                       const struct plug_user *user)
 {
     /* A relative source may not exist yet, so its kind is unknown. */
     if (source == NULL || source[0] != '/' || m->point.base == NULL ||
@@ -173,10 +173,10 @@ int mount_paths_resolve(struct mu_task_info *task,
                         struct mu_error *err)
 {
     struct mount_plan plan;
-    struct fetch_user user = {0};
+    struct plug_user user = {0};
     int rc = mount_plan_make(task, sandbox, &plan, err);
-    rc = rc == 0 ? fetch_find_user(task->command.user, task->container.image != NULL,
-                                   &user, err)
+    rc = rc == 0 ? sandbox_find_user(task->command.user, task->container.image != NULL,
+                                     &user, err)
                  : rc;
     for (size_t i = 0; rc == 0 && i < plan.mounts.count; i++) {
         mark_covered(&plan.mounts.v[i], sandbox);

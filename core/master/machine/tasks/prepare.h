@@ -1,5 +1,5 @@
 /* Passes PREPARE from the app scheduler to an agent, and PREPARED back. The master keeps
- * nothing, because the scheduler repeats its message. agent/driver/fetch/ahead.h
+ * nothing, because the scheduler repeats its message. plugins/extension/fetcher/ahead.h
  * describes both messages. */
 #ifndef MU_MASTER_MACHINE_TASKS_PREPARE_H
 #define MU_MASTER_MACHINE_TASKS_PREPARE_H

@@ -6,7 +6,7 @@
  * if the successor cannot run there. It repeats that message while it waits, and then
  * places the successor on that agent. Nothing is stored. A new leader asks with the same
  * id, so the agent's work goes on.
- * core/agent/driver/fetch/ahead.h describes the messages. */
+ * plugins/extension/fetcher/ahead.h describes the messages. */
 #ifndef MU_APPS_MACHINE_DEPLOYMENTS_AHEAD_H
 #define MU_APPS_MACHINE_DEPLOYMENTS_AHEAD_H
 

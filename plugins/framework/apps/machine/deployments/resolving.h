@@ -1,7 +1,7 @@
 /* Finds the digests of a version whose tags are pending (apps/digests.h).
  *
  * The scheduler asks one agent about one image after the other, with PREPARE
- * (core/agent/driver/fetch/ahead.h). A command then stores the version again, with its
+ * (plugins/extension/fetcher/ahead.h). A command then stores the version again, with its
  * digests (commands/digest_command.h). Until that commit, no task and no job of the
  * version starts, and no instance stops for its sake. So a version never runs two images,
  * and nothing else needs a record: a new leader asks again.

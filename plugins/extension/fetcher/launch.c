@@ -1,5 +1,6 @@
-/* See launch.h. */
-#include "agent/driver/fetch/launch.h"
+/* See launch.h. The loop thread owns a pipe to the fetcher, and closes it to stop the
+ * fetcher. It also reads the progress from memory that it shares with the fetcher. */
+#include "launch.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,34 +15,25 @@
 
 #include <muster/buf.h>
 
-#include "agent/driver/disk/remove_tree.h"
 #include "base/alloc.h"
 #include "base/hash.h"
 #include "base/utf8.h"
 #include "common/users.h"
+#include "system/fetch_board.h"
 #include "system/file.h"
+#include "system/log_sinks.h"
 #include "system/programs.h"
 
-int fetch_find_user(const char *name,
-                    bool has_image,
-                    struct fetch_user *out,
-                    struct mu_error *err)
-{
-    struct plug_user u = {0};
-    int rc = name != NULL && has_image
-                 ? plug_user_find_in_image(name, NULL, NULL, &u, err)
-                 : plug_user_find(name, &u, err);
-    /* Only root can switch to another user. If the agent is not root, the containerizer
-     * reports that problem later. */
-    *out =
-        (struct fetch_user){.must_switch = u.must_switch && u.uid != 0 && geteuid() == 0,
-                            .uid = u.uid,
-                            .gid = u.gid,
-                            .group_count = u.group_count};
-    _Static_assert(sizeof(out->groups) == sizeof(u.groups), "the same limit");
-    memcpy(out->groups, u.groups, sizeof(u.groups));
-    return rc == -EAGAIN ? 0 : rc;
-}
+struct fetch_job {
+    struct fetcher *fetcher;
+    const char *dir;
+    const struct mu_uris *uris;
+    struct fetch_board *board; /* the shared memory; NULL: none */
+    size_t len;
+    int fd;      /* of the board */
+    int life[2]; /* pipe to the fetcher; -1: closed */
+    bool has_run, has_failed, is_cancelled;
+};
 
 /* ---- the shared memory ---- */
 
@@ -57,28 +49,27 @@ static void put_uri(struct mu_buf *texts, const struct mu_uri *u)
     mu_buf_append(texts, output_file, strlen(output_file) + 1);
 }
 
-static int map_board(struct fetch_map *m, int fd, size_t len)
+static int map_board(struct fetch_job *j, int fd, size_t len)
 {
     void *memory = mmap(NULL, len, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
     if (memory == MAP_FAILED) {
         return -errno;
     }
-    *m = (struct fetch_map){.board = memory, .len = len, .fd = fd};
+    j->board = memory;
+    j->len = len;
+    j->fd = fd;
     return 0;
 }
 
-int fetch_board_create(struct fetch_map *m,
-                       const struct fetcher *f,
-                       const char *user,
-                       const struct mu_uris *uris,
-                       struct mu_error *err)
+static int create_board(struct fetch_job *j, const char *user, struct mu_error *err)
 {
+    const struct fetcher *f = j->fetcher;
     struct mu_buf texts;
     mu_buf_init(&texts, SIZE_MAX / 2);
     (void)mu_buf_printf(&texts, "%s%c%s%c", f->cache_dir != NULL ? f->cache_dir : "", 0,
                         user != NULL ? user : "", 0);
-    for (size_t i = 0; i < uris->count; i++) {
-        put_uri(&texts, &uris->v[i]);
+    for (size_t i = 0; i < j->uris->count; i++) {
+        put_uri(&texts, &j->uris->v[i]);
     }
     size_t len = sizeof(struct fetch_board) + texts.len;
     int fd = memfd_create("muster-fetch", MFD_CLOEXEC | MFD_ALLOW_SEALING);
@@ -87,28 +78,19 @@ int fetch_board_create(struct fetch_map *m,
     int rc = fd < 0 || ftruncate(fd, (off_t)len) < 0 ||
                      fcntl(fd, F_ADD_SEALS, F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL) < 0
                  ? -errno
-                 : map_board(m, fd, len);
+                 : map_board(j, fd, len);
     if (rc == 0) {
-        memcpy(m->board->texts, mu_buf_str(&texts), texts.len);
-        m->board->version = FETCH_BOARD_VERSION;
-        m->board->stall_ms = f->stall_ms;
-        m->board->cache_bytes = f->cache_bytes;
-        m->board->uri_count = uris->count;
+        memcpy(j->board->texts, mu_buf_str(&texts), texts.len);
+        j->board->version = FETCH_BOARD_VERSION;
+        j->board->stall_ms = f->stall_ms;
+        j->board->cache_bytes = f->cache_bytes;
+        j->board->uri_count = j->uris->count;
     } else if (fd >= 0) {
         close(fd);
     }
     mu_buf_release(&texts);
     return rc < 0 ? mu_fail(err, rc, "allocate memory for a fetcher: %s", mu_strerror(rc))
                   : 0;
-}
-
-void fetch_board_release(struct fetch_map *m)
-{
-    if (m->board != NULL) {
-        (void)munmap(m->board, m->len); /* the mapping exists */
-        close(m->fd);
-    }
-    *m = (struct fetch_map){0};
 }
 
 /* Copy the error text. Invalid UTF-8 and control characters become '?'. */
@@ -127,7 +109,8 @@ static void copy_text(const struct mu_error *from, struct mu_error *out)
     }
 }
 
-uint64_t fetch_unpacked_bytes(const struct fetch_board *b)
+/* The bytes that the unpacking program has read and written so far. 0 if none runs. */
+static uint64_t unpacked_bytes(const struct fetch_board *b)
 {
     char path[64], text[128];
     uint64_t in = 0, out = 0;
@@ -159,10 +142,10 @@ void fetcher_close(struct fetcher *f)
 
 #define METRIC "containerizer/fetcher/"
 
-void fetcher_start_cache(struct fetcher *f,
-                         const struct mu_host *host,
-                         const char *work_dir)
+void fetcher_start_cache(struct fetcher *f, const struct mu_agent_services *agent)
 {
+    const struct mu_host *host = f->host;
+    const char *work_dir = host->work_dir(host);
     static const atomic_bool never;
     struct mu_error err;
     /* Other agents and programs may use the operator's directory too. */
@@ -172,7 +155,7 @@ void fetcher_start_cache(struct fetcher *f,
                        ? mu_xasprintf("%s/fetcher_cache", parent)
                        : mu_xasprintf("%s/muster-%016" PRIx64, parent,
                                       mu_hash64(0, work_dir, strlen(work_dir)));
-    if (remove_tree(f->cache_dir, &never, &err) < 0) {
+    if (agent->remove_tree(f->cache_dir, &never, &err) < 0) {
         host->log(host, MU_WARN, "fetcher cache cannot be emptied", "reason=%s",
                   err.text);
     }
@@ -180,13 +163,14 @@ void fetcher_start_cache(struct fetcher *f,
     host->gauge_set(host, METRIC "cache_size_used_bytes", 0);
     host->counter_add(host, METRIC "cache_hits", 0);
     host->counter_add(host, METRIC "cache_misses", 0);
+    host->counter_add(host, METRIC "task_fetches_failed", 0);
+    host->counter_add(host, METRIC "task_fetches_succeeded", 0);
 }
 
-void fetcher_report(struct fetcher *f,
-                    const struct mu_host *host,
-                    const struct fetch_board *b,
-                    const char *dir)
+/* Log and count what the fetcher for the sandbox `dir` has left. */
+static void report(struct fetcher *f, const struct fetch_board *b, const char *dir)
 {
+    const struct mu_host *host = f->host;
     if (b->warning.code != 0) {
         struct mu_error warning;
         copy_text(&b->warning, &warning);
@@ -299,26 +283,25 @@ static int read_result(const struct fetch_board *b, int wait_status, struct mu_e
                          WEXITSTATUS(wait_status));
 }
 
-int fetch_run(const struct fetcher *f,
-              const struct fetch_map *m,
-              const char *dir,
-              int life_fd,
-              struct mu_error *err)
+/* Closing the write end of the pipe stops the fetcher, so no child process of the agent
+ * may keep a copy of it open. */
+static int run_program(const struct fetch_job *j, struct mu_error *err)
 {
+    const struct fetcher *f = j->fetcher;
     /* posix_spawn() calls dup2() for one descriptor after the other. These copies have
      * higher numbers than all targets, so that no dup2() overwrites a descriptor that is
      * still needed. */
     int late_fd = f->fd < 0 ? open(f->path, O_PATH | O_CLOEXEC) : -1;
     int rc = f->fd < 0 && late_fd < 0 ? -errno : 0;
-    int fds[FETCHER_FDS] = {[FETCHER_BOARD_FD] = m->fd,
-                            [FETCHER_LIFE_FD] = life_fd,
+    int fds[FETCHER_FDS] = {[FETCHER_BOARD_FD] = j->fd,
+                            [FETCHER_LIFE_FD] = j->life[0],
                             [FETCHER_PROGRAM_FD] = f->fd < 0 ? late_fd : f->fd};
     for (int i = FETCHER_BOARD_FD; i < FETCHER_FDS; i++) {
         fds[i] = rc < 0 ? -1 : fcntl(fds[i], F_DUPFD_CLOEXEC, FETCHER_FDS);
         rc = rc == 0 && fds[i] < 0 ? -errno : rc;
     }
     pid_t pid = -1;
-    rc = rc < 0 ? rc : start(dir, fds, &pid);
+    rc = rc < 0 ? rc : start(j->dir, fds, &pid);
     fds[FETCHER_BOARD_FD - 1] = late_fd;
     for (int i = FETCHER_BOARD_FD - 1; i < FETCHER_FDS; i++) {
         if (fds[i] >= 0) {
@@ -326,7 +309,7 @@ int fetch_run(const struct fetcher *f,
         }
     }
     if (rc < 0) {
-        return mu_fail(err, rc, "start the program '%s' in '%s': %s", f->path, dir,
+        return mu_fail(err, rc, "start the program '%s' in '%s': %s", f->path, j->dir,
                        mu_strerror(rc));
     }
     int wait_status = 0;
@@ -335,5 +318,132 @@ int fetch_run(const struct fetcher *f,
         ended = waitpid(pid, &wait_status, 0);
     } while (ended < 0 && errno == EINTR);
     return ended < 0 ? mu_fail(err, -errno, "wait for a fetcher: %s", mu_strerror(-errno))
-                     : read_result(m->board, wait_status, err);
+                     : read_result(j->board, wait_status, err);
+}
+
+/* ---- jobs ---- */
+
+/* The current URI for a status message. User and password are hidden, because more people
+ * can read a task's messages than its definition. The caller releases the buffer. */
+static struct mu_buf shown_uri(const struct fetch_job *j, unsigned at)
+{
+    const char *uri = j->uris->v[at].uri;
+    struct mu_buf shown;
+    mu_buf_init(&shown, strlen(uri));
+    (void)mu_buf_puts(&shown, uri);
+    rt_hide_credentials(&shown);
+    return shown;
+}
+
+int fetch_begin(void *fetcher,
+                const char *dir,
+                const char *user,
+                const struct mu_uris *uris,
+                struct fetch_job **out,
+                struct mu_error *err)
+{
+    struct fetch_job *j = *out = MU_NEW(struct fetch_job);
+    *j = (struct fetch_job){
+        .fetcher = fetcher, .dir = dir, .uris = uris, .life = {-1, -1}};
+    if (pipe2(j->life, O_CLOEXEC) < 0) {
+        return mu_fail(err, -errno, "sandbox '%s': %s", dir, mu_strerror(-errno));
+    }
+    return create_board(j, user, err);
+}
+
+int fetch_run(struct fetch_job *j, const struct plug_user *u, struct mu_error *err)
+{
+    struct fetch_user *to = &j->board->user;
+    *to = (struct fetch_user){u->must_switch, u->uid, u->gid, {0}, u->group_count};
+    _Static_assert(sizeof(to->groups) == sizeof(u->groups), "the same limit");
+    memcpy(to->groups, u->groups, sizeof(u->groups));
+    int rc = run_program(j, err);
+    j->has_run = true;
+    j->has_failed = rc < 0;
+    unsigned at = atomic_load(&j->board->at);
+    if (rc < 0 && at < j->uris->count) {
+        struct mu_buf shown = shown_uri(j, at);
+        (void)mu_wrap(err, rc, "fetch '%s'", mu_buf_str(&shown));
+        mu_buf_release(&shown);
+    }
+    return rc;
+}
+
+static void close_pipe(struct fetch_job *j, int end)
+{
+    if (j->life[end] >= 0) {
+        close(j->life[end]);
+        j->life[end] = -1;
+    }
+}
+
+void fetch_cancel(struct fetch_job *j)
+{
+    j->is_cancelled = true;
+    /* Closing the pipe stops the fetcher, even if the fetcher only starts later. */
+    close_pipe(j, 1);
+}
+
+void fetch_end(struct fetch_job *j)
+{
+    const struct mu_host *host = j->fetcher->host;
+    if (j->has_run) {
+        report(j->fetcher, j->board, j->dir);
+    }
+    if (j->has_run && !j->is_cancelled) {
+        host->counter_add(host,
+                          j->has_failed ? METRIC "task_fetches_failed"
+                                        : METRIC "task_fetches_succeeded",
+                          1);
+    }
+    close_pipe(j, 0);
+    close_pipe(j, 1);
+    if (j->board != NULL) {
+        (void)munmap(j->board, j->len); /* the mapping exists */
+        close(j->fd);
+    }
+    free(j);
+}
+
+/* ---- progress ---- */
+
+static void put_size(struct mu_buf *out, uint64_t bytes)
+{
+    if (bytes < 10000) {
+        (void)mu_buf_printf(out, "%" PRIu64 " bytes", bytes);
+    } else if (bytes < 10000000) {
+        (void)mu_buf_printf(out, "%" PRIu64 " kB", bytes / 1000);
+    } else {
+        (void)mu_buf_printf(out, "%" PRIu64 " MB", bytes / 1000000);
+    }
+}
+
+uint64_t fetch_progress(const struct fetch_job *j, struct mu_buf *text)
+{
+    const struct fetch_board *b = j->board;
+    unsigned at = b != NULL ? atomic_load(&b->at) : 0;
+    if (b == NULL || at >= j->uris->count) {
+        return 0;
+    }
+    uint64_t bytes = atomic_load(&b->bytes), size = atomic_load(&b->size);
+    uint64_t unpacked = unpacked_bytes(b);
+    struct mu_buf uri = shown_uri(j, at);
+    if (unpacked > 0) {
+        (void)mu_buf_printf(text, "unpacking '%s'", mu_buf_str(&uri));
+    } else {
+        (void)mu_buf_printf(text, "%s '%s': ",
+                            atomic_load(&b->is_waiting)
+                                ? "waiting for another task's download of"
+                                : "fetching",
+                            mu_buf_str(&uri));
+        put_size(text, bytes);
+        if (size > 0) {
+            (void)mu_buf_puts(text, " of ");
+            put_size(text, size);
+        }
+    }
+    mu_buf_release(&uri);
+    /* `bytes` starts at 0 for each URI. The index in the upper bits keeps the numbers of
+     * two URIs apart. */
+    return ((uint64_t)at << 48) + bytes + unpacked + atomic_load(&b->moved);
 }

@@ -16,37 +16,30 @@
  *
  * The downloads of each task go into a directory below <work_dir>/fetched_ahead, which
  * the launch renames to its sandbox. Nothing is journalled, and a start removes all. */
-#ifndef MU_AGENT_DRIVER_FETCH_AHEAD_H
-#define MU_AGENT_DRIVER_FETCH_AHEAD_H
+#ifndef FETCHER_AHEAD_H
+#define FETCHER_AHEAD_H
 
-#include "agent/driver/fetch/launch.h"
-#include "agent/driver/launches.h"
-#include "link/link_client.h"
+#include <muster/locked/agent_parts.h>
 
-struct fetch_ahead;
+#include "base/map.h"
 
-struct fetch_ahead_config { /* all members are borrowed */
-    const struct mu_host *host;
-    const char *work_dir;
-    struct fetcher *fetcher;
-    struct launches *launches;
-    const struct agent_containerizer *containerizers;
-    size_t containerizer_count;
-    struct link_client *link;
+struct fetch_ahead { /* zeroed: not started */
+    const struct mu_agent_services *agent;
+    char *root;
+    struct mu_map preparations; /* id -> struct preparation */
+    uint64_t last_number;
+    atomic_bool is_stopping;
 };
 
-struct fetch_ahead *fetch_ahead_create(const struct fetch_ahead_config *cfg);
 /* Remove what an earlier run has left. The agent must have locked work_dir. Blocks. */
-void fetch_ahead_start(struct fetch_ahead *f);
+void fetch_ahead_start(struct fetch_ahead *f, const struct mu_agent_services *agent);
 /* msg is PREPARE. */
-void fetch_ahead_on_message(struct fetch_ahead *f,
-                            uint64_t link,
-                            const struct mu_msg *msg);
+void fetch_ahead_on_message(void *ahead, uint64_t link, const struct mu_msg *msg);
 /* Return the directory that was prepared for a task with the same user and URIs, whose
  * variables this task has too. The caller owns the path and the directory. NULL: none. */
-char *fetch_ahead_take(struct fetch_ahead *f, const struct mu_task_info *task);
-void fetch_ahead_stop(struct fetch_ahead *f);
+char *fetch_ahead_take(void *ahead, const struct mu_task_info *task);
+void fetch_ahead_stop(void *ahead);
 /* Call this after the host has stopped. */
-void fetch_ahead_destroy(struct fetch_ahead *f);
+void fetch_ahead_release(struct fetch_ahead *f);
 
 #endif

@@ -1,31 +1,20 @@
 /* See ahead.h. A preparation handles one task after the other: first the downloads, then
  * the image, because the downloads may contain the credentials for the registry. */
-#include "agent/driver/fetch/ahead.h"
+#include "ahead.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "agent/driver/disk/remove_tree.h"
-#include "agent/driver/sandbox.h"
 #include "base/alloc.h"
 #include "base/host_calls.h"
-#include "base/map.h"
 #include "domain/task.h"
 #include "domain/texts.h"
 #include "system/file.h"
 
 #define AHEAD_KEEP_MAX_MS (24u * 3600 * 1000)
 #define AHEAD_TEXT_MAX 4096u
-
-struct fetch_ahead {
-    struct fetch_ahead_config cfg;
-    char *root;
-    struct mu_map preparations; /* id -> struct preparation */
-    uint64_t last_number;
-    atomic_bool is_stopping;
-};
 
 struct preparation {
     struct fetch_ahead *of;
@@ -55,7 +44,7 @@ static void remove_on_worker(void *arg)
 {
     const struct ahead_removal *r = arg;
     /* After a failure, the next start of the agent tries again. */
-    (void)!remove_tree(r->dir, &r->of->is_stopping, NULL);
+    (void)r->of->agent->remove_tree(r->dir, &r->of->is_stopping, NULL);
 }
 
 static void on_dir_removed(void *arg)
@@ -67,7 +56,7 @@ static void on_dir_removed(void *arg)
 
 static void remove_dir(struct preparation *p, size_t i)
 {
-    const struct mu_host *host = p->of->cfg.host;
+    const struct mu_host *host = p->of->agent->host;
     struct ahead_removal *r = MU_NEW(struct ahead_removal);
     *r = (struct ahead_removal){p->of, mu_steal(&p->dirs[i])};
     if (r->dir == NULL || p->of->is_stopping ||
@@ -95,8 +84,9 @@ static bool is_for(const struct mu_task_info *prepared, const struct mu_task_inf
     return is_same;
 }
 
-char *fetch_ahead_take(struct fetch_ahead *f, const struct mu_task_info *task)
+char *fetch_ahead_take(void *ahead, const struct mu_task_info *task)
 {
+    struct fetch_ahead *f = ahead;
     mu_map_foreach (e, &f->preparations) {
         struct preparation *p = e->value;
         for (size_t i = 0; p->status.state == MU_TASK_FINISHED && i < p->at; i++) {
@@ -112,6 +102,7 @@ char *fetch_ahead_take(struct fetch_ahead *f, const struct mu_task_info *task)
 
 static void report_preparation(struct preparation *p)
 {
+    const struct mu_agent_services *a = p->of->agent;
     struct mu_msg msg = {.type = MU_MSG_PREPARED,
                          .task_id = p->order.task_id,
                          .text = p->digest,
@@ -119,8 +110,8 @@ static void report_preparation(struct preparation *p)
                          .status_count = 1};
     if (p->status.state == MU_TASK_STAGING) {
         MU_AUTO_BUF(text, AHEAD_TEXT_MAX);
-        uint64_t mark = p->job != NULL ? sandbox_progress(p->job, &text) : 0;
-        if (p->job == NULL && !launches_look(p->of->cfg.launches, &p->container, &text)) {
+        uint64_t mark = p->job != NULL ? a->sandbox_progress(p->job, &text) : 0;
+        if (p->job == NULL && !a->look(a->launches, &p->container, &text)) {
             (void)agent_containerizer_look(p->puller, &p->container, &mark, &text);
         }
         task_status_set_message(&p->status,
@@ -129,19 +120,19 @@ static void report_preparation(struct preparation *p)
         msg.latest_state = p->job == NULL ? p->order.latest_state : 0;
         p->mark = mark;
     }
-    link_client_send(p->of->cfg.link, p->link, &msg);
+    a->send(a->impl, p->link, &msg);
 }
 
 static void forget_preparation(struct preparation *p)
 {
-    host_timer_stop(p->of->cfg.host, &p->expiry);
+    host_timer_stop(p->of->agent->host, &p->expiry);
     (void)mu_map_remove(&p->of->preparations, p->order.task_id.s);
     p->is_dropped = true;
 }
 
 static void end_preparation(struct preparation *p, int status, const char *text)
 {
-    const struct mu_host *host = p->of->cfg.host;
+    const struct mu_host *host = p->of->agent->host;
     /* The agent is stopping, which must not fail a release. The scheduler asks again. */
     if (status == -ECANCELED && !p->is_dropped) {
         forget_preparation(p);
@@ -194,45 +185,47 @@ static bool has_method(const struct mu_containerizer_ops *ops, bool asks_for_dig
                      ops->prepare != NULL;
 }
 
+static struct mu_container_spec spec_of_task(const struct preparation *p)
+{
+    static const struct mu_pairs none;
+    return (struct mu_container_spec){.id = p->container,
+                                      .task = p->order.tasks[p->at],
+                                      .sandbox = p->dirs[p->at],
+                                      .env = &none};
+}
+
 static void on_downloaded(void *arg, int status, const char *text)
 {
     struct preparation *p = arg;
-    const struct fetch_ahead_config *cfg = &p->of->cfg;
-    const struct agent_effect fx = {.container_id = p->container,
-                                    .task = p->order.tasks[p->at],
-                                    .sandbox = p->dirs[p->at]};
+    const struct mu_agent_services *a = p->of->agent;
+    const struct mu_container_spec spec = spec_of_task(p);
     bool asks_for_digest = p->order.latest_state == MU_PREPARE_RESOLVES;
     struct mu_error err;
     p->job = NULL;
-    if (status < 0 || p->is_dropped || fx.task->container.image == NULL) {
+    if (status < 0 || p->is_dropped || spec.task->container.image == NULL) {
         on_task_fetched(p, status, text, NULL);
         return;
     }
-    const struct agent_containerizer *by = launches_choose(
-        cfg->launches, cfg->containerizers, cfg->containerizer_count, &fx, &err);
+    const struct agent_containerizer *by =
+        a->choose(a->launches, a->containerizers, a->containerizer_count, &spec, &err);
     if (by == NULL) {
         on_task_fetched(p, MU_E_UNSUPPORTED, err.text, NULL);
     } else if (!has_method(by->ops, asks_for_digest)) {
         on_task_fetched(p, 0, "", NULL); /* the launch gets the image */
     } else {
         p->puller = by;
-        launches_prepare(cfg->launches, by, &fx, asks_for_digest, on_task_fetched, p);
+        a->prepare(a->launches, by, &spec, asks_for_digest, on_task_fetched, p);
     }
 }
 
 static void fetch_next(struct preparation *p)
 {
     struct fetch_ahead *f = p->of;
-    const struct mu_task_info *t = p->order.tasks[p->at];
     (void)snprintf(p->container.s, sizeof(p->container.s), "ahead-%" PRIu64,
                    ++f->last_number);
     p->dirs[p->at] = mu_xasprintf("%s/%s", f->root, p->container.s);
-    const struct sandbox_wish wish = {.dir = p->dirs[p->at],
-                                      .user = t->command.user,
-                                      .has_image = t->container.image != NULL,
-                                      .uris = &t->command.uris,
-                                      .fetcher = f->cfg.fetcher};
-    p->job = sandbox_prepare(f->cfg.host, &wish, on_downloaded, p);
+    const struct mu_container_spec spec = spec_of_task(p);
+    p->job = f->agent->sandbox_prepare(f->agent->impl, &spec, on_downloaded, p);
 }
 
 static void on_pull_destroyed(void *arg, int status, const char *text)
@@ -246,9 +239,9 @@ static void drop_preparation(struct preparation *p)
 {
     forget_preparation(p);
     if (p->job != NULL) {
-        sandbox_cancel(p->job);
+        p->of->agent->sandbox_cancel(p->job);
     } else if (p->puller != NULL) {
-        launches_cancel(p->of->cfg.launches, &p->container);
+        p->of->agent->cancel(p->of->agent->launches, &p->container);
         p->puller->ops->destroy(p->puller->instance, &p->container, on_pull_destroyed,
                                 NULL);
     } else {
@@ -280,11 +273,10 @@ static struct preparation *begin_preparation(struct fetch_ahead *f,
     return p;
 }
 
-void fetch_ahead_on_message(struct fetch_ahead *f,
-                            uint64_t link,
-                            const struct mu_msg *msg)
+void fetch_ahead_on_message(void *ahead, uint64_t link, const struct mu_msg *msg)
 {
-    const struct mu_host *host = f->cfg.host;
+    struct fetch_ahead *f = ahead;
+    const struct mu_host *host = f->agent->host;
     struct preparation *p = mu_map_get(&f->preparations, msg->task_id.s);
     if (f->is_stopping || (p == NULL && msg->task_count == 0)) {
         return;
@@ -306,36 +298,31 @@ void fetch_ahead_on_message(struct fetch_ahead *f,
 
 /* ---- life ---- */
 
-struct fetch_ahead *fetch_ahead_create(const struct fetch_ahead_config *cfg)
+void fetch_ahead_start(struct fetch_ahead *f, const struct mu_agent_services *agent)
 {
-    struct fetch_ahead *f = MU_NEW(struct fetch_ahead);
-    f->cfg = *cfg;
-    f->root = mu_xasprintf("%s/fetched_ahead", cfg->work_dir);
-    return f;
-}
-
-void fetch_ahead_start(struct fetch_ahead *f)
-{
+    const struct mu_host *host = agent->host;
     struct mu_error err;
-    if (remove_tree(f->root, &f->is_stopping, &err) < 0) {
-        f->cfg.host->log(f->cfg.host, MU_WARN, "files that were fetched ahead stay",
-                         "reason=%s", err.text);
+    f->agent = agent;
+    f->root = mu_xasprintf("%s/fetched_ahead", host->work_dir(host));
+    if (agent->remove_tree(f->root, &f->is_stopping, &err) < 0) {
+        host->log(host, MU_WARN, "files that were fetched ahead stay", "reason=%s",
+                  err.text);
     }
     /* New names must differ from those of the directories that stay. */
-    f->last_number = (uint64_t)f->cfg.host->wall_ms(f->cfg.host);
+    f->last_number = (uint64_t)host->wall_ms(host);
 }
 
-void fetch_ahead_stop(struct fetch_ahead *f)
+void fetch_ahead_stop(void *ahead)
 {
+    struct fetch_ahead *f = ahead;
     f->is_stopping = true;
     mu_map_foreach_safe (e, &f->preparations) {
         drop_preparation(e->value);
     }
 }
 
-void fetch_ahead_destroy(struct fetch_ahead *f)
+void fetch_ahead_release(struct fetch_ahead *f)
 {
     mu_map_release(&f->preparations);
     free(f->root);
-    free(f);
 }
