@@ -47,5 +47,4 @@ runtime_sources += files(
     'driver/recovery.c',
     'driver/sandbox.c',
     'driver/secrets.c',
-    'driver/usage_sampler.c',
 )

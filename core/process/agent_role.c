@@ -99,8 +99,12 @@ static int agent_info_fill(struct roles *r, struct mu_error *err)
         a->abilities |= MU_CAN_SECRETS;
     }
     void *instance = NULL;
-    a->abilities |=
-        r->host->find_interface(r->host, MU_FETCHER, &instance) ? MU_CAN_PREPARE : 0;
+    if (r->host->find_interface(r->host, MU_FETCHER, &instance) == NULL) {
+        a->abilities &= ~(uint32_t)MU_CAN_PREPARE;
+    }
+    if (r->host->find_interface(r->host, MU_USAGE, &instance) == NULL) {
+        a->abilities &= ~(uint32_t)MU_CAN_USAGE;
+    }
     const struct mu_volume_driver *volumes =
         r->host->find_interface(r->host, MU_VOLUMES, &instance);
     rc = volumes != NULL ? volumes->check(instance, err) : MU_E_UNSUPPORTED;

@@ -114,6 +114,7 @@ ARROWS = {
     "plugins/framework/skeleton": f"locked {PURE}",
 
     "plugins/extension/fetcher": f"locked {PURE} common system",
+    "plugins/extension/usage": f"locked {PURE} system",
 
     "plugins/api/jobs": f"locked {PURE} common definitions cron jobs",
     "plugins/api/mesos_v1": f"locked {PURE} common codec mesos protobuf-c/",

@@ -2,21 +2,7 @@
 #ifndef MU_AGENT_DRIVER_AGENT_CONTAINERIZER_H
 #define MU_AGENT_DRIVER_AGENT_CONTAINERIZER_H
 
-#include <string.h>
-
 #include <muster/locked/agent_parts.h>
-
-/* Returns NULL if no containerizer in the list has this name. */
-static inline const struct agent_containerizer *agent_containerizer_find(
-    const struct agent_containerizer *list, size_t count, const char *name)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (strcmp(list[i].name, name) == 0) {
-            return &list[i];
-        }
-    }
-    return NULL;
-}
 
 /* Choose the first containerizer that can run the container. Returns NULL if none can,
  * and err contains the reason. */

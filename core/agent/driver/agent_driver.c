@@ -29,7 +29,6 @@
 #include "agent/driver/recovery.h"
 #include "agent/driver/sandbox.h"
 #include "agent/driver/secrets.h"
-#include "agent/driver/usage_sampler.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/host_calls.h"
@@ -65,14 +64,12 @@ struct agent_driver {
     struct prober *prober;      /* NULL: not started */
     struct mu_map preparations; /* container id -> struct sandbox_job */
     struct launches *launches;
-    struct mu_agent_services services; /* for the extensions */
-    const struct mu_fetcher *fetcher;  /* NULL: there is no such extension */
-    void *fetcher_instance;
+    struct mu_agent_services services;    /* for the extensions */
+    const struct mu_fetcher *fetcher;     /* NULL: there is no such extension */
+    const struct mu_usage_sampler *usage; /* likewise */
+    void *fetcher_instance, *usage_instance;
     struct mu_timer *deadline;
     struct recovery *recovery;
-    struct usage_sampler *usage;
-    struct mu_timer *usage_timer; /* NULL: the master wants no reports */
-    uint64_t usage_link, usage_until_ms;
     struct fixed_masters *masters; /* NULL: the election names the master */
     char *link_problem;            /* the last reason in the log; NULL: the link works */
     uint64_t link_problem_ms;
@@ -623,13 +620,15 @@ void agent_driver_end_programs(struct agent_driver *r)
         exec_calls_stop(&r->execs);
         launches_lose_resolver(r->launches);
         attacher_stop(r->attacher);
-        usage_sampler_stop(r->usage);
+    }
+    if (r != NULL && r->usage != NULL) {
+        r->usage->stop(r->usage_instance);
     }
 }
 
 bool agent_driver_measure(struct agent_driver *r, mu_cb cb, void *arg)
 {
-    return r != NULL && usage_sampler_measure(r->usage, cb, arg);
+    return r != NULL && r->usage != NULL && r->usage->measure(r->usage_instance, cb, arg);
 }
 
 /* ---- recovery ---- */
@@ -647,9 +646,9 @@ static void on_event(void *arg, struct agent_event *ev)
     }
     if (ev->status < 0) {
         r->cfg.failed(r->cfg.arg, ev->text);
-    } else {
+    } else if (r->usage != NULL) {
         /* From here on, the containerizers answer questions about the containers. */
-        usage_sampler_start(r->usage);
+        r->usage->start(r->usage_instance);
     }
 }
 
@@ -735,54 +734,6 @@ static void apply(struct agent_driver *r, struct agent_effect *fx)
     }
 }
 
-/* ---- reports of the usage ---- */
-
-static void add_usage(void *arg, const void *data)
-{
-    struct mu_msg *msg = arg;
-    const struct mu_usage_row *row = data;
-    /* The query always returns a row for the host, so the id is set even without
-     * tasks. */
-    (void)snprintf(msg->agent_id.s, sizeof(msg->agent_id.s), "%s", row->agent_id);
-    /* The master shows only the newest values. The agent itself answers queries about the
-     * last hour. */
-    if (row->task_id != NULL && row->sample_count > 0) {
-        mu_msg_add_usage(msg, row->task_id, row->framework_id,
-                         &row->samples[row->sample_count - 1]);
-    }
-}
-
-static void report_usage(void *arg)
-{
-    struct agent_driver *r = arg;
-    r->usage_timer = NULL;
-    if (r->host->now_ms(r->host) >= r->usage_until_ms) {
-        return;
-    }
-    struct mu_msg msg;
-    mu_msg_init(&msg, MU_MSG_USAGE);
-    (void)usage_sampler_query(r->usage, NULL, add_usage, &msg);
-    /* If the link has ended, this does nothing. */
-    link_client_send(r->link, r->usage_link, &msg);
-    mu_msg_release(&msg);
-    r->usage_timer = r->host->timer_start(r->host, USAGE_INTERVAL_MS, report_usage, r);
-}
-
-/* WANT_USAGE: send reports on this link for the next for_ms, the first one at once. */
-static void want_usage(struct agent_driver *r, uint64_t link, uint64_t for_ms)
-{
-    /* On a new link, the master has no report of this agent yet. */
-    bool is_new = r->usage_timer == NULL || r->usage_link != link;
-    r->usage_link = link;
-    r->usage_until_ms = r->host->now_ms(r->host) + for_ms;
-    /* The master repeats WANT_USAGE. Only the first message starts the reports, and later
-     * messages extend the time. */
-    if (is_new) {
-        r->host->timer_cancel(r->host, r->usage_timer);
-        report_usage(r);
-    }
-}
-
 /* ---- the link ---- */
 
 static void on_up(void *arg, uint64_t link)
@@ -852,8 +803,8 @@ static void on_message(void *arg, uint64_t link, const struct mu_msg *msg)
         channel_dialer_dial(r->channels, link_client_master(r->link), msg->text);
         return;
     }
-    if (msg->type == MU_MSG_WANT_USAGE) {
-        want_usage(r, link, msg->heartbeat_ms);
+    if (msg->type == MU_MSG_WANT_USAGE && r->usage != NULL) {
+        r->usage->on_want(r->usage_instance, link, msg->heartbeat_ms);
         return;
     }
     struct agent_event ev = {.type = AGENT_EV_MESSAGE, .link = link, .msg = msg};
@@ -899,6 +850,7 @@ static void find_extensions(struct agent_driver *r)
         .host = r->host,
         .containerizers = r->containerizers,
         .containerizer_count = r->cfg.containerizer_count,
+        .query = query_machine,
         .send = send_for_extension,
         .remove_tree = remove_tree,
         .sandbox_prepare = prepare_ahead,
@@ -911,6 +863,10 @@ static void find_extensions(struct agent_driver *r)
         .cancel = launches_cancel,
     };
     r->fetcher = r->host->find_interface(r->host, MU_FETCHER, &r->fetcher_instance);
+    r->usage = r->host->find_interface(r->host, MU_USAGE, &r->usage_instance);
+    if (r->usage != NULL) {
+        r->usage->attach(r->usage_instance, &r->services);
+    }
 }
 
 static void set_transports(struct agent_driver *r, const struct agent_driver_config *cfg)
@@ -975,14 +931,6 @@ struct agent_driver *agent_driver_create(const struct agent_driver_config *cfg)
         .secrets_dir = cfg->secrets_dir,
         .event = on_event,
         .arg = r,
-    });
-    r->usage = usage_sampler_create(&(struct usage_sampler_config){
-        .host = cfg->host,
-        .containerizers = r->containerizers,
-        .containerizer_count = cfg->containerizer_count,
-        .query = query_machine,
-        .arg = r,
-        .interval_ms = USAGE_INTERVAL_MS,
     });
     for (size_t i = 0; i < cfg->containerizer_count; i++) {
         r->containerizers[i].ops->listen(r->containerizers[i].instance,
@@ -1066,8 +1014,6 @@ void agent_driver_stop(struct agent_driver *r, mu_cb cb, void *arg)
     }
     volumes_cancel(r->volumes);
     keeper_stop(r->keeper);
-    usage_sampler_stop(r->usage);
-    r->host->timer_cancel(r->host, mu_steal(&r->usage_timer));
     fixed_masters_destroy(r->masters);
     r->masters = NULL;
     /* The journal and the prober exist only if the start got that far. */
@@ -1104,7 +1050,6 @@ void agent_driver_destroy(struct agent_driver *r)
     mu_map_release(&r->preparations);
     launches_destroy(r->launches);
     recovery_destroy(r->recovery);
-    usage_sampler_destroy(r->usage);
     free(r->link_problem);
     fixed_masters_destroy(r->masters);
     free(r->transports);
@@ -1135,8 +1080,11 @@ int agent_driver_query(
         struct with_master w = {link_client_master(r->link), cb, arg};
         return agent_query(r->machine, type, NULL, add_master, &w);
     }
-    return type == MU_Q_LOCAL_USAGE ? usage_sampler_query(r->usage, key, cb, arg)
-                                    : agent_query(r->machine, type, key, cb, arg);
+    if (type == MU_Q_LOCAL_USAGE) {
+        return r->usage != NULL ? r->usage->query(r->usage_instance, key, cb, arg)
+                                : MU_E_UNSUPPORTED;
+    }
+    return agent_query(r->machine, type, key, cb, arg);
 }
 
 void agent_driver_metrics(struct agent_driver *r, mu_metric_cb cb, void *arg)

@@ -13,12 +13,13 @@
 /* The abilities of this driver. The agent reports them to the master. An agent with a
  * secrets_dir also has MU_CAN_SECRETS, and an agent with a volume driver has
  * MU_CAN_ATTACH. An agent with a volume_retention_ms has MU_CAN_KEEP. The transports
- * and the extensions add their own abilities. */
+ * add their own abilities. MU_CAN_USAGE and MU_CAN_PREPARE need their extensions. */
 #define AGENT_ABILITIES                                                                  \
     ((uint32_t)(MU_CAN_CHECK | MU_CAN_LIMIT | MU_CAN_PROGRESS | MU_CAN_CHANNEL |         \
                 MU_CAN_USAGE | MU_CAN_GROUP | MU_CAN_RESERVE | MU_CAN_DRAIN |            \
                 MU_CAN_RESIZE | MU_CAN_NETWORK | MU_CAN_RESTORE | MU_CAN_FILES |         \
-                MU_CAN_SHARE | MU_CAN_TERMINAL | MU_CAN_WRITE_FILES | MU_CAN_LEND))
+                MU_CAN_SHARE | MU_CAN_TERMINAL | MU_CAN_WRITE_FILES | MU_CAN_PREPARE |   \
+                MU_CAN_LEND))
 
 struct agent_driver;
 struct http_server;
@@ -61,8 +62,8 @@ void agent_driver_set_masters(struct agent_driver *r, const char *masters);
 /* Take this agent out of the cluster. It stops its tasks, then cfg->shutdown is
  * called. */
 void agent_driver_retire(struct agent_driver *r);
-/* Stop this driver. The containers keep running, so that the next start can take them
- * over. */
+/* Stop this driver, after agent_driver_end_programs(). The containers keep running, so
+ * that the next start can take them over. */
 void agent_driver_stop(struct agent_driver *r, mu_cb cb, void *arg);
 /* Call this after the containerizers and the host have stopped. Until then, their answers
  * may still arrive. */

@@ -13,8 +13,8 @@
 #include <errno.h>
 #include <unistd.h>
 
-#include "agent/driver/usage_sampler.h"
 #include "base/vec.h"
+#include "extension/usage/usage_sampler.h"
 #include "host/host.h"
 #include "lib/test_host.h"
 
@@ -186,6 +186,7 @@ static const struct mu_containerizer_ops fake_ops = {.struct_size = sizeof(fake_
 static void begin(struct fixture *f, size_t running, size_t silent)
 {
     static struct agent_containerizer fake;
+    static struct mu_agent_services agent;
     *f = (struct fixture){.th = test_host_open(), .running = running, .silent = silent};
     for (size_t i = 0; i < TASKS; i++) {
         f->infos[i] = mu_task_info_create();
@@ -193,14 +194,10 @@ static void begin(struct fixture *f, size_t running, size_t silent)
         (void)snprintf(f->ids[i].s, sizeof(f->ids[i].s), "c%zu", i);
     }
     fake = (struct agent_containerizer){"fake", &fake_ops, f};
-    f->sampler = usage_sampler_create(&(struct usage_sampler_config){
-        .host = f->th->host,
-        .containerizers = &fake,
-        .containerizer_count = 1,
-        .query = list,
-        .arg = f,
-        .interval_ms = INTERVAL_MS,
-    });
+    agent = (struct mu_agent_services){
+        .impl = f, .containerizers = &fake, .containerizer_count = 1, .query = list};
+    f->sampler = usage_sampler_create(f->th->host, INTERVAL_MS);
+    usage_sampler_attach(f->sampler, &agent);
     usage_sampler_start(f->sampler);
 }
 

@@ -5,6 +5,7 @@
 #define MU_LOCKED_AGENT_PARTS_H
 
 #include <stdatomic.h>
+#include <string.h>
 
 #include <muster/locked/agent.h>
 
@@ -19,6 +20,8 @@ struct mu_agent_services {
     const struct mu_host *host; /* the core's own */
     const struct agent_containerizer *containerizers;
     size_t containerizer_count;
+    /* Answers MU_Q_LOCAL_TASKS and MU_Q_LOCAL_AGENT. */
+    int (*query)(void *impl, uint32_t type, const char *key, mu_row_cb cb, void *arg);
     /* To the master. Does nothing if the link has ended. */
     void (*send)(void *impl, uint64_t link, const struct mu_msg *msg);
 
@@ -49,6 +52,18 @@ struct mu_agent_services {
                  struct mu_buf *text);
     void (*cancel)(struct launches *l, const struct mu_container_id *id);
 };
+
+/* Returns NULL if no containerizer in the list has this name. */
+static inline const struct agent_containerizer *agent_containerizer_find(
+    const struct agent_containerizer *list, size_t count, const char *name)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(list[i].name, name) == 0) {
+            return &list[i];
+        }
+    }
+    return NULL;
+}
 
 /* Ask the containerizer how far the launch of a container has got (see `progress` in
  * <muster/kind/containerizer.h>). Returns false if it has nothing to report, if the
@@ -87,6 +102,25 @@ struct mu_fetcher {
     uint64_t (*progress)(const struct fetch_job *j, struct mu_buf *text);
     void (*cancel)(struct fetch_job *j); /* `run` returns soon, even if it begins later */
     void (*end)(struct fetch_job *j);
+};
+
+#define MU_USAGE "usage"
+struct mu_usage_sampler {
+    uint32_t struct_size;
+    void (*attach)(void *instance,
+                   const struct mu_agent_services *agent); /* comes first */
+    /* The containerizers have taken over their containers. */
+    void (*start)(void *instance);
+    /* Call the callbacks of `measure` that still wait, because the api plugins stop. */
+    void (*stop)(void *instance);
+    /* WANT_USAGE: send reports on this link for the next for_ms, the first one at once.
+     */
+    void (*on_want)(void *instance, uint64_t link, uint64_t for_ms);
+    /* See measure() of struct mu_core. */
+    bool (*measure)(void *instance, mu_cb cb, void *arg);
+    /* Answer MU_Q_LOCAL_USAGE. The row for the whole host comes only if task_id is NULL.
+     */
+    int (*query)(void *instance, const char *task_id, mu_row_cb cb, void *arg);
 };
 
 #endif

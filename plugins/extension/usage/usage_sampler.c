@@ -3,7 +3,7 @@
  * Time is divided into rounds. Each round takes the list of running tasks from the
  * agent's state machine and asks the containerizer of each task once for the task's
  * usage. */
-#include "agent/driver/usage_sampler.h"
+#include "usage_sampler.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -52,7 +52,9 @@ struct waiter {
 };
 
 struct usage_sampler {
-    struct usage_sampler_config cfg;
+    const struct mu_host *host;
+    const struct mu_agent_services *agent;
+    uint64_t interval_ms;
     struct usage_history of_host;
     bool is_host_asked;
     struct mu_map tracked;         /* container id -> struct tracked */
@@ -71,6 +73,8 @@ struct usage_sampler {
     size_t wanted_open;                    /* questions without an answer */
     MU_VEC(struct waiter) waiters;
     struct mu_timer *waiters_timer;
+    struct mu_timer *report_timer; /* NULL: the master wants no reports */
+    uint64_t report_link, report_until_ms;
 };
 
 /* A question to a containerizer. The task may have ended before the answer arrives. */
@@ -84,7 +88,7 @@ static void go_on(struct usage_sampler *s);
 
 static struct mu_now now_of(const struct usage_sampler *s)
 {
-    const struct mu_host *host = s->cfg.host;
+    const struct mu_host *host = s->host;
     return (struct mu_now){host->now_ms(host), host->wall_ms(host)};
 }
 
@@ -124,7 +128,7 @@ static void ask_host(struct usage_sampler *s)
     /* Reading /proc/stat is slow on a host with many CPUs, so a worker reads the file. */
     struct host_reading *r = MU_NEW(struct host_reading);
     r->sampler = s;
-    s->is_host_asked = s->cfg.host->work(s->cfg.host, read_host, on_host_read, r) == 0;
+    s->is_host_asked = s->host->work(s->host, read_host, on_host_read, r) == 0;
     if (!s->is_host_asked) {
         free(r);
     }
@@ -219,7 +223,7 @@ static bool is_running(const struct mu_local_task_row *row)
 static struct tracked *track(struct usage_sampler *s, const struct mu_local_task_row *row)
 {
     const struct agent_containerizer *by = agent_containerizer_find(
-        s->cfg.containerizers, s->cfg.containerizer_count, row->containerizer);
+        s->agent->containerizers, s->agent->containerizer_count, row->containerizer);
     if (!is_running(row) || by == NULL) {
         return NULL;
     }
@@ -262,11 +266,11 @@ static void forget(struct usage_sampler *s, struct tracked *t)
 
 static void begin_round(struct usage_sampler *s)
 {
-    s->round_ms = s->cfg.host->now_ms(s->cfg.host);
+    s->round_ms = s->host->now_ms(s->host);
     s->next = 0;
     MU_VEC_CLEAR(&s->list);
     ask_host(s);
-    (void)s->cfg.query(s->cfg.arg, MU_Q_LOCAL_TASKS, NULL, on_task, s);
+    (void)s->agent->query(s->agent->impl, MU_Q_LOCAL_TASKS, NULL, on_task, s);
     mu_map_foreach_safe (e, &s->tracked) {
         struct tracked *t = e->value;
         /* on_task() has marked all tasks that still run. */
@@ -280,19 +284,19 @@ static void begin_round(struct usage_sampler *s)
 static uint64_t due_ms(const struct usage_sampler *s, size_t i)
 {
     /* The first division rounds down, so the tasks of a slot get the same time. */
-    return s->round_ms + i * SLOTS / s->list.count * s->cfg.interval_ms / SLOTS;
+    return s->round_ms + i * SLOTS / s->list.count * s->interval_ms / SLOTS;
 }
 
 static void on_timer(void *arg)
 {
     struct usage_sampler *s = arg;
     s->timer = NULL;
-    uint64_t now_ms = s->cfg.host->now_ms(s->cfg.host);
+    uint64_t now_ms = s->host->now_ms(s->host);
     if (now_ms >= s->patience_ms) {
         /* Give up the questions that are still open, so that new ones can be asked. */
         s->round++;
         s->open = 0;
-        s->patience_ms = now_ms + s->cfg.interval_ms;
+        s->patience_ms = now_ms + s->interval_ms;
         if (s->next == s->list.count) {
             begin_round(s);
         }
@@ -303,7 +307,7 @@ static void on_timer(void *arg)
 /* Ask about all tasks that are due, and set the timer for the next ones. */
 static void go_on(struct usage_sampler *s)
 {
-    const struct mu_host *host = s->cfg.host;
+    const struct mu_host *host = s->host;
     uint64_t now_ms = host->now_ms(host);
     while (s->next < s->list.count && s->open < OPEN_MAX &&
            due_ms(s, s->next) <= now_ms) {
@@ -321,7 +325,7 @@ static void go_on(struct usage_sampler *s)
 
 static void wake_waiters(struct usage_sampler *s)
 {
-    host_timer_stop(s->cfg.host, &s->waiters_timer);
+    host_timer_stop(s->host, &s->waiters_timer);
     struct waiter *all = s->waiters.v;
     size_t count = s->waiters.count;
     memset(&s->waiters, 0, sizeof(s->waiters)); /* a callback may ask again */
@@ -379,13 +383,14 @@ static void want_if_stale(void *arg, const void *row)
     }
 }
 
-bool usage_sampler_measure(struct usage_sampler *s, mu_cb cb, void *arg)
+bool usage_sampler_measure(void *sampler, mu_cb cb, void *arg)
 {
-    const struct mu_host *host = s->cfg.host;
+    struct usage_sampler *s = sampler;
+    const struct mu_host *host = s->host;
     if (s->timer == NULL) {
         return false; /* not started yet, or stopped */
     }
-    (void)s->cfg.query(s->cfg.arg, MU_Q_LOCAL_TASKS, NULL, want_if_stale, s);
+    (void)s->agent->query(s->agent->impl, MU_Q_LOCAL_TASKS, NULL, want_if_stale, s);
     ask_wanted(s);
     if (s->wanted_open == 0) {
         return false;
@@ -399,33 +404,48 @@ bool usage_sampler_measure(struct usage_sampler *s, mu_cb cb, void *arg)
 
 /* ---- life ---- */
 
-struct usage_sampler *usage_sampler_create(const struct usage_sampler_config *cfg)
+struct usage_sampler *usage_sampler_create(const struct mu_host *host,
+                                           uint64_t interval_ms)
 {
     struct usage_sampler *s = MU_NEW(struct usage_sampler);
-    s->cfg = *cfg;
+    s->host = host;
+    s->interval_ms = interval_ms;
     return s;
 }
 
-void usage_sampler_start(struct usage_sampler *s)
+void usage_sampler_attach(void *sampler, const struct mu_agent_services *agent)
 {
+    ((struct usage_sampler *)sampler)->agent = agent;
+}
+
+void usage_sampler_start(void *sampler)
+{
+    struct usage_sampler *s = sampler;
     if (!s->is_stopped) {
         ask_host(s);
-        s->timer = s->cfg.host->timer_start(s->cfg.host, FIRST_ROUND_MS, on_timer, s);
+        s->timer = s->host->timer_start(s->host, FIRST_ROUND_MS, on_timer, s);
     }
 }
 
-void usage_sampler_stop(struct usage_sampler *s)
+void usage_sampler_stop(void *sampler)
 {
+    struct usage_sampler *s = sampler;
     s->is_stopped = true;
-    host_timer_stop(s->cfg.host, &s->timer);
+    host_timer_stop(s->host, &s->timer);
+    host_timer_stop(s->host, &s->report_timer);
     wake_waiters(s);
 }
 
-void usage_sampler_destroy(struct usage_sampler *s)
+void usage_sampler_close(void *sampler, mu_cb cb, void *arg)
 {
-    if (s == NULL) {
-        return;
-    }
+    struct usage_sampler *s = sampler;
+    usage_sampler_stop(s);
+    (void)s->host->timer_start(s->host, 0, cb, arg);
+}
+
+void usage_sampler_destroy(void *sampler)
+{
+    struct usage_sampler *s = sampler;
     mu_map_foreach_safe (e, &s->tracked) {
         forget(s, e->value);
     }
@@ -481,19 +501,66 @@ static void copy_agent_id(void *arg, const void *data)
     (void)snprintf(id->s, sizeof(id->s), "%s", ((const struct mu_agent_row *)data)->id);
 }
 
-int usage_sampler_query(const struct usage_sampler *s,
-                        const char *task_id,
-                        mu_row_cb cb,
-                        void *arg)
+int usage_sampler_query(void *sampler, const char *task_id, mu_row_cb cb, void *arg)
 {
+    struct usage_sampler *s = sampler;
     struct rows rows = {.sampler = s, .cb = cb, .arg = arg};
-    (void)s->cfg.query(s->cfg.arg, MU_Q_LOCAL_AGENT, NULL, copy_agent_id, &rows.agent_id);
+    (void)s->agent->query(s->agent->impl, MU_Q_LOCAL_AGENT, NULL, copy_agent_id,
+                          &rows.agent_id);
     if (task_id == NULL) {
         struct mu_usage_row row = {0};
         put_row(&rows, &s->of_host, &row);
     }
-    (void)s->cfg.query(s->cfg.arg, MU_Q_LOCAL_TASKS, task_id, put_task, &rows);
+    (void)s->agent->query(s->agent->impl, MU_Q_LOCAL_TASKS, task_id, put_task, &rows);
     return rows.count;
+}
+
+/* ---- reports to the master ---- */
+
+static void add_usage(void *arg, const void *data)
+{
+    struct mu_msg *msg = arg;
+    const struct mu_usage_row *row = data;
+    /* The query always returns a row for the host, so the id is set even without
+     * tasks. */
+    (void)snprintf(msg->agent_id.s, sizeof(msg->agent_id.s), "%s", row->agent_id);
+    /* The master shows only the newest values. The agent itself answers queries about the
+     * last hour. */
+    if (row->task_id != NULL && row->sample_count > 0) {
+        mu_msg_add_usage(msg, row->task_id, row->framework_id,
+                         &row->samples[row->sample_count - 1]);
+    }
+}
+
+static void report_usage(void *arg)
+{
+    struct usage_sampler *s = arg;
+    s->report_timer = NULL;
+    if (s->host->now_ms(s->host) >= s->report_until_ms) {
+        return;
+    }
+    struct mu_msg msg;
+    mu_msg_init(&msg, MU_MSG_USAGE);
+    (void)usage_sampler_query(s, NULL, add_usage, &msg);
+    /* If the link has ended, this does nothing. */
+    s->agent->send(s->agent->impl, s->report_link, &msg);
+    mu_msg_release(&msg);
+    s->report_timer = s->host->timer_start(s->host, USAGE_INTERVAL_MS, report_usage, s);
+}
+
+void usage_sampler_on_want(void *sampler, uint64_t link, uint64_t for_ms)
+{
+    struct usage_sampler *s = sampler;
+    /* On a new link, the master has no report of this agent yet. */
+    bool is_new = s->report_timer == NULL || s->report_link != link;
+    s->report_link = link;
+    s->report_until_ms = s->host->now_ms(s->host) + for_ms;
+    /* The master repeats WANT_USAGE. Only the first message starts the reports, and later
+     * messages extend the time. */
+    if (is_new && !s->is_stopped) {
+        s->host->timer_cancel(s->host, s->report_timer);
+        report_usage(s);
+    }
 }
 
 /* ---- the whole host ---- */

@@ -5,43 +5,31 @@
  * requests wait for an answer. So a thousand tasks cause no peak of load. A containerizer
  * that does not answer delays the other measurements by one interval at most. Use this
  * module only on the event loop's thread. */
-#ifndef MU_AGENT_DRIVER_USAGE_SAMPLER_H
-#define MU_AGENT_DRIVER_USAGE_SAMPLER_H
+#ifndef USAGE_SAMPLER_H
+#define USAGE_SAMPLER_H
 
-#include <muster/kind/api.h>
-#include <muster/kind/containerizer.h>
+#include <muster/locked/agent_parts.h>
 
-#include "agent/driver/agent_containerizer.h"
 #include "domain/now.h"
 
 struct usage_sampler;
 
-struct usage_sampler_config {
-    const struct mu_host *host;
-    const struct agent_containerizer *containerizers; /* borrowed */
-    size_t containerizer_count;
-    /* Answers MU_Q_LOCAL_TASKS and MU_Q_LOCAL_AGENT, see <muster/kind/api.h>. */
-    int (*query)(void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg);
-    void *arg;
-    uint64_t interval_ms; /* USAGE_INTERVAL_MS; shorter in tests */
-};
-
-struct usage_sampler *usage_sampler_create(const struct usage_sampler_config *cfg);
-/* Begin to measure. The containerizers must have taken over their containers. */
-void usage_sampler_start(struct usage_sampler *s);
-/* This calls the callbacks of measure() that still wait. It may be called twice. */
-void usage_sampler_stop(struct usage_sampler *s);
+/* interval_ms is USAGE_INTERVAL_MS, or shorter in tests. */
+struct usage_sampler *usage_sampler_create(const struct mu_host *host,
+                                           uint64_t interval_ms);
+/* Stop, and call cb from the loop. */
+void usage_sampler_close(void *sampler, mu_cb cb, void *arg);
 /* Call this after the containerizers and the host have stopped, because their answers may
- * arrive until then. s may be NULL. */
-void usage_sampler_destroy(struct usage_sampler *s);
-/* See measure() in <muster/kind/api.h>. */
-bool usage_sampler_measure(struct usage_sampler *s, mu_cb cb, void *arg);
-/* Answer MU_Q_LOCAL_USAGE. The row for the whole host is included only if task_id is
- * NULL. */
-int usage_sampler_query(const struct usage_sampler *s,
-                        const char *task_id,
-                        mu_row_cb cb,
-                        void *arg);
+ * arrive until then. */
+void usage_sampler_destroy(void *sampler);
+
+/* The functions of struct mu_usage_sampler. */
+void usage_sampler_attach(void *sampler, const struct mu_agent_services *agent);
+void usage_sampler_start(void *sampler);
+void usage_sampler_stop(void *sampler);
+void usage_sampler_on_want(void *sampler, uint64_t link, uint64_t for_ms);
+bool usage_sampler_measure(void *sampler, mu_cb cb, void *arg);
+int usage_sampler_query(void *sampler, const char *task_id, mu_row_cb cb, void *arg);
 
 /* ---- the whole host ---- */
 
