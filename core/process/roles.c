@@ -182,6 +182,10 @@ int roles_start(struct runtime *rt, uint32_t roles, struct mu_error *err)
         rc = start_roles(r, err);
     }
     rc = rc < 0 ? rc : plugins_start(rt, MU_KIND_EXTENSION, err);
+    if (rc < 0) {
+        /* The agent runs until the stop begins, but some extensions have not started. */
+        agent_driver_end_programs(r->drivers.agent);
+    }
     return rc == 0 ? plugins_start(rt, MU_KIND_API, err) : rc;
 }
 
