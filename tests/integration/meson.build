@@ -113,6 +113,11 @@ foreach run : [['external_volumes', 'with-own-network', []], ['external_volumes_
         depends: [muster, muster_container, all_plugins])
 endforeach
 
+test('agent_extensions', find_program('with-own-network'), suite: 'integration', timeout: 300,
+    args: [python.full_path(), meson.current_source_dir() / 'agent_extensions.py'],
+    env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],
+    depends: [muster, muster_container, all_plugins])
+
 # Volumes that lead into each other, and what a deletion says about them. Both tests also run the version that did neither.
 foreach run : [['mounts', 'with-dockerd'], ['deletions', 'with-own-network']]
     test(run[0], find_program(run[1]), suite: 'integration', timeout: 1200,

@@ -354,6 +354,27 @@ static void a_plugin_keeps_a_name_that_core_took_later(void **state)
     close_fixture(&x);
 }
 
+/* The flags of an extension are added after those of such a plugin. */
+static void a_plugin_keeps_a_name_that_an_extension_took_later(void **state)
+{
+    (void)state;
+    static const struct mu_flag later[] = {{"log_dir", MU_FLAG_STRING,
+                                            MU_FLAG_GLOBAL_NAME | FLAGS_YIELDS, "none",
+                                            NULL, "Where the log is."},
+                                           {0}};
+    static const struct mu_flag own[] = {{"dir", MU_FLAG_INT, 0, NULL, NULL, "One of 9."},
+                                         {0}};
+    struct fixture x = open_fixture();
+    const struct flags_table extension = {"x", "x", later}, plugin = {"log", "log", own};
+    const struct mu_flags *extensions = NULL, *plugins = NULL;
+    assert_int_equal(flags_add(x.flags, &plugin, &plugins, NULL), 0);
+    assert_int_equal(flags_add(x.flags, &extension, &extensions, NULL), 0);
+    assert_int_equal(parse_env(&x, NULL, "--log_dir=7", (char *)NULL), 0);
+    assert_int_equal(mu_flags_int(plugins, "dir"), 7);
+    assert_string_equal(mu_flags_string(extensions, "log_dir"), "none");
+    close_fixture(&x);
+}
+
 static void bad_tables_are_refused(void **state)
 {
     (void)state;
@@ -455,6 +476,7 @@ int main(void)
         cmocka_unit_test(known_only_skips_unknown_arguments),
         cmocka_unit_test(missing_required_flag_is_named_with_its_help),
         cmocka_unit_test(a_plugin_keeps_a_name_that_core_took_later),
+        cmocka_unit_test(a_plugin_keeps_a_name_that_an_extension_took_later),
         cmocka_unit_test(bad_tables_are_refused),
         cmocka_unit_test(secrets_are_hidden_wherever_values_are_shown),
         cmocka_unit_test(help_names_every_flag_with_default_and_fits_the_terminal),
