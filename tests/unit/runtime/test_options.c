@@ -536,8 +536,8 @@ static void muster_log_refuses_wrong_actions_and_flags(void **state)
         {{"dump", "--work_dir=/tmp", "--registry=log_storage"},
          "no plugin 'registry_replicated_log.so'"},
     };
+    struct startup s;
     for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
-        struct startup s;
         const char *const *args = cases[i].args;
         assert_int_equal(START(&s, "log", args[0], args[1], args[2]), STARTUP_REFUSED);
         if (strstr(mu_buf_str(&s.errors), cases[i].text) == NULL) {
@@ -545,7 +545,6 @@ static void muster_log_refuses_wrong_actions_and_flags(void **state)
         }
         startup_release(&s);
     }
-    struct startup s;
     assert_int_equal(START(&s, "log", "--help"), STARTUP_PRINTED);
     assert_non_null(strstr(mu_buf_str(&s.out), "Usage: muster log status|dump|verify"));
     assert_non_null(strstr(mu_buf_str(&s.out), "--work_dir=DIR"));
