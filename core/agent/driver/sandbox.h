@@ -1,7 +1,7 @@
 /* Creates sandboxes. A sandbox is the directory of a task, with the files stdout and
  * stderr and the files that the task's URIs name. A worker thread creates the directory.
- * The extension `fetcher` fetches the files, as the task's user. Use this
- * module only on the event loop's thread. */
+ * The extension `fetcher` fetches the files, as the task's user. Use this module only on
+ * the event loop's thread. */
 #ifndef MU_AGENT_DRIVER_SANDBOX_H
 #define MU_AGENT_DRIVER_SANDBOX_H
 
@@ -17,9 +17,8 @@ struct sandbox_wish { /* copied */
     const char *user; /* owner of the sandbox; NULL: the user of this process */
     bool has_image;   /* the containerizer may find `user` there */
     const struct mu_uris *uris;
-    /* A directory with the files of these URIs that were fetched ahead. The job renames
-     * it to `dir`. If that fails, the job removes it and fetches the files. NULL: none.
-     */
+    /* A directory into which these URIs were fetched ahead. The job renames it to `dir`.
+     * If that fails, the job removes it and fetches the files. NULL: none. */
     const char *fetched;
     /* These two fields locate the task's persistent volumes. Their directories must
      * exist, and `user` becomes their owner too. */

@@ -107,19 +107,17 @@ struct mu_fetcher {
 #define MU_USAGE "usage"
 struct mu_usage_sampler {
     uint32_t struct_size;
-    void (*attach)(void *instance,
-                   const struct mu_agent_services *agent); /* comes first */
+    /* Called before all other functions. */
+    void (*attach)(void *instance, const struct mu_agent_services *agent);
     /* The containerizers have taken over their containers. */
     void (*start)(void *instance);
     /* Call the callbacks of `measure` that still wait, because the api plugins stop. */
     void (*stop)(void *instance);
-    /* WANT_USAGE: send reports on this link for the next for_ms, the first one at once.
-     */
+    /* WANT_USAGE: send reports on this link for for_ms, the first one at once. */
     void (*on_want)(void *instance, uint64_t link, uint64_t for_ms);
     /* See measure() of struct mu_core. */
     bool (*measure)(void *instance, mu_cb cb, void *arg);
-    /* Answer MU_Q_LOCAL_USAGE. The row for the whole host comes only if task_id is NULL.
-     */
+    /* Answer MU_Q_LOCAL_USAGE. The host's row comes only if task_id is NULL. */
     int (*query)(void *instance, const char *task_id, mu_row_cb cb, void *arg);
 };
 
