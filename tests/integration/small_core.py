@@ -20,7 +20,7 @@ MAX_DAEMON_LINES = 99212
 # A build without tests compiles these folders in groups (lib/meson.build), so the daemon that users get links all their files.
 LINKED_WHOLE = ("base", "codec", "domain")
 # Extensions use the stable ABI, except those that are named here.
-LOCKED = ("framework_", "api_mesos_v", "api_jobs")
+LOCKED = ("framework_", "api_mesos_v", "api_jobs", "extension_fetcher", "extension_store", "extension_usage")
 
 
 def output(*args, **options):
