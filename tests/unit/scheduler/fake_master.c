@@ -301,15 +301,15 @@ void fake_host_state(struct world *w, size_t agent)
     if (!a->is_up || !a->is_known || !w->subscribed || w->cfg.has_remote_master) {
         return;
     }
+    uint32_t can = MU_ABILITIES & ~(a->lacks_fetcher ? (uint32_t)MU_CAN_PREPARE : 0u);
     struct mu_msg *m = to_scheduler(w, MU_MSG_HOST_STATE);
     mu_msg_add_offer(
-        m,
-        &(struct mu_offer){.agent_id = a->id,
-                           .hostname = a->host,
-                           .abilities = MU_ABILITIES | (a->is_old ? 0u : MU_GETS_SECRETS),
-                           .resources = a->total,
-                           .attributes = a->attributes,
-                           .unavailable = a->unavailable});
+        m, &(struct mu_offer){.agent_id = a->id,
+                              .hostname = a->host,
+                              .abilities = can | (a->is_old ? 0u : MU_GETS_SECRETS),
+                              .resources = a->total,
+                              .attributes = a->attributes,
+                              .unavailable = a->unavailable});
     m->latest_state = MU_HOST_IS_CONNECTED | (a->is_drained ? 0u : MU_HOST_TAKES_TASKS) |
                       (a->has_others ? MU_HOST_HAS_OTHERS : 0u);
 }
@@ -673,8 +673,8 @@ static void on_prepare(struct world *w, const struct mu_msg *question)
         !w->agents[agent].is_up || !w->agents[agent].is_known) {
         return;
     }
-    struct mu_task_status st = {.state =
-                                    w->agents[agent].is_old ? MU_TASK_DROPPED : state};
+    bool cannot = w->agents[agent].is_old || w->agents[agent].lacks_fetcher;
+    struct mu_task_status st = {.state = cannot ? MU_TASK_DROPPED : state};
     snprintf(st.message, sizeof(st.message), "%s", text != NULL ? text : "");
     struct mu_msg *m = to_scheduler(w, MU_MSG_PREPARED);
     m->agent_id = question->agent_id;

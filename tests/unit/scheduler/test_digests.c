@@ -262,6 +262,26 @@ static void each_answer_of_the_agent_has_its_result(void **state)
     }
 }
 
+static void an_agent_without_the_fetcher_is_asked_last(void **state)
+{
+    (void)state;
+    /* Two agents are up. In the last round, neither has the fetcher. */
+    for (size_t able = 0; able <= 2; able++) {
+        struct world w;
+        world_open(&w);
+        for (size_t i = 0; i < WORLD_AGENTS; i++) {
+            w.agents[i].lacks_fetcher = i != able;
+            fake_host_state(&w, i);
+        }
+        world_advance(&w, 1000);
+        w.digest = A;
+        deploy(&w, version(ROLLING, "1"));
+        assert_all_run(&w, able < 2 ? "i:1@" A : "i:1", 2);
+        assert_warning(&w, able < 2 ? NULL : "the extension 'fetcher'");
+        world_close(&w);
+    }
+}
+
 static void a_silent_registry_does_not_hold_a_release_for_long(void **state)
 {
     static const struct {
@@ -432,6 +452,7 @@ int main(void)
         cmocka_unit_test(only_a_release_or_a_restart_resolves_the_tag_again),
         cmocka_unit_test(the_return_to_the_last_good_definition_keeps_its_instances),
         cmocka_unit_test(each_answer_of_the_agent_has_its_result),
+        cmocka_unit_test(an_agent_without_the_fetcher_is_asked_last),
         cmocka_unit_test(a_silent_registry_does_not_hold_a_release_for_long),
         cmocka_unit_test(only_releases_and_compose_get_digests),
         cmocka_unit_test(a_version_without_instances_needs_no_digest),

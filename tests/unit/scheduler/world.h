@@ -29,6 +29,7 @@ struct fake_agent {
     /* is_known: the agent is registered with the master. */
     bool is_up, is_known;
     bool is_old; /* the agent has an older version, which runs no checks */
+    bool lacks_fetcher;
     bool is_drained;
     bool has_others;  /* other frameworks have tasks there */
     bool is_unlisted; /* its next report says that the master's registry lacked it */

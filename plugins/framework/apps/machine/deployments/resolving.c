@@ -85,9 +85,11 @@ choose_resolver(const struct scheduler *s, const struct sched_app *a, uint32_t f
     mu_omap_foreach (e, &s->hosts.all) {
         const struct known_host *h = e->value;
         bool is_own = mu_omap_get(&own, e->key) != NULL;
+        bool can_fetch = (h->all.abilities & MU_CAN_PREPARE) != 0;
         bool is_new = h->all.version != NULL && strverscmp(h->all.version, "0.3.0") >= 0;
-        uint64_t rank = (uint64_t)is_own << 63 | (uint64_t)is_new << 62 |
-                        mu_hash64(seed, e->key, strlen(e->key)) >> 2;
+        uint64_t rank = (uint64_t)is_own << 63 | (uint64_t)can_fetch << 62 |
+                        (uint64_t)is_new << 61 |
+                        mu_hash64(seed, e->key, strlen(e->key)) >> 3;
         if (rank >= best && (is_own || !needs_own) && ahead_can_use(s, h, a->def)) {
             best = rank;
             found = h;
@@ -258,9 +260,11 @@ static void on_outcome(struct scheduler *s,
                                         : "No digest was found",
                            r->host, st->message);
     } else if (digest == NULL) {
-        warning = agent_sentence("No digest was found", r->host,
-                                 has_text ? st->message
-                                          : "its agent or its containerizer is too old");
+        const char *why = st->state == MU_TASK_DROPPED
+                              ? "its agent is too old, or lacks the extension 'fetcher'"
+                              : "its agent or its containerizer is too old";
+        warning =
+            agent_sentence("No digest was found", r->host, has_text ? st->message : why);
     }
     note_answer(s, r, index, digest, warning);
 }
