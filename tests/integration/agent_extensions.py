@@ -26,6 +26,7 @@ def an_agent_without_extensions_runs_and_releases_plain_apps():
         c.accepted("PUT", "/v2/apps/plain", {**app, "uris": [__file__]})
         message = wait(lambda: c.app("plain").get("lastTaskFailure"), "the task with a URI fails")["message"]
         check("extension 'fetcher' is switched off" in message, "the failure says why", message)
+        check("nothing is fetched ahead" in c.processes[0].log.read_text(), "the log says that the old task did not wait")
         check(c.processes[0].stop() == 0, "the process stops in order")
 
 

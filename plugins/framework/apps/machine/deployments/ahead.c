@@ -35,7 +35,7 @@ enum preparation_state {
     PREPARATION_PAUSED, /* until send_ms: at the start, or after a failure */
     PREPARATION_ASKED,
     PREPARATION_DONE,
-    PREPARATION_SKIPPED /* the agent is too old for PREPARE */
+    PREPARATION_SKIPPED /* the agent lacks MU_CAN_PREPARE */
 };
 
 struct preparation {
@@ -395,6 +395,12 @@ void ahead_on_message(struct scheduler *s, const struct mu_msg *m)
         (void)release_fail(s, old->app, reason);
     } else {
         p->state = st->state == MU_TASK_FINISHED ? PREPARATION_DONE : PREPARATION_SKIPPED;
+        if (p->state == PREPARATION_SKIPPED) {
+            emit_log(s, MU_WARN,
+                     "nothing is fetched ahead, because the agent is too old or lacks "
+                     "the extension 'fetcher': app=%s host=%s",
+                     p->app_id, p->host);
+        }
         app_mark_dirty(s, old->app);
     }
 }
