@@ -211,6 +211,13 @@ static void the_scheduler_learns_when_all_agents_are_back(void **state)
             (void)subscribe_own(&k, "old");
         }
         assert_int_equal(count_all_back(&k), !is_private);
+        /* The scheduler prefers a new agent when it asks for a digest. */
+        for (size_t i = 0; i < k.sent.count; i++) {
+            const struct mu_msg *m = &k.sent.v[i].msg;
+            if (m->type == MU_MSG_HOST_STATE && m->offer_count > 0) {
+                assert_non_null(m->offers[0].version);
+            }
+        }
         kit_destroy(&k);
     }
 }

@@ -96,6 +96,7 @@ void master_report_host(struct master *m, const struct master_agent *a)
     mu_msg_init(&msg, MU_MSG_HOST_STATE);
     mu_msg_add_offer(&msg, &(struct mu_offer){.agent_id = a->info.id,
                                               .hostname = a->info.hostname,
+                                              .version = a->info.version,
                                               .abilities = a->info.abilities,
                                               .resources = a->info.resources,
                                               .attributes = a->info.attributes,
