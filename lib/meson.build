@@ -29,8 +29,8 @@ mu_store = static_library('mu_store', store_sources, kwargs: lib_kwargs, link_wi
 mu_checks = static_library('mu_checks', checks_sources, kwargs: lib_kwargs, link_with: mu_base)
 mu_probe = static_library('mu_probe', probe_sources, kwargs: lib_kwargs, link_with: mu_system, dependencies: [loaded_deps, dep_uv])
 
-subdir('mesos')
 subdir('common')
+subdir('mesos')
 subdir('launch')
 subdir('records')
 subdir('cron')

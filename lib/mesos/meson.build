@@ -72,7 +72,7 @@ mu_mesos_types = static_library('mu_mesos_types', mesos_generated, pic: true,
     c_args: ['-w', mesos_types_args], dependencies: dep_protobuf_c)
 dep_mesos = declare_dependency(sources: mesos_headers, compile_args: mesos_types_args, dependencies: dep_protobuf_c)
 mesos_kwargs = {'objects': mu_mesos_types.extract_all_objects(recursive: false), 'include_directories': inc_plugins,
-    'link_with': [mu_codec, mu_base], 'dependencies': [dep_mesos, dep_jansson, dep_m]}
+    'link_with': [mu_codec, mu_base, plug_older_words], 'dependencies': [dep_mesos, dep_jansson, dep_m]}
 if get_option('static_plugins') or get_option('fuzz')
     mu_mesos = static_library('mu_mesos', mesos_sources, kwargs: mesos_kwargs, pic: true)
 else

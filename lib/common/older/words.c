@@ -1,0 +1,8 @@
+/* See words.h. */
+#include "common/older/words.h"
+
+#include <string.h>
+
+/* ---- exit statuses and hidden names ---- */
+
+/* ---- refusals, waits and releases ---- */
