@@ -6,7 +6,7 @@ Usage: lint.py ROOT            all rules
 
 The rules: a folder includes only certain other folders, and a .c file includes its own header
 first. Some functions are banned, and functions, files and the core have a maximum size. There are no
-sleeps, disabled asserts, notes about unfinished work, or paths of one machine. If a document names a file, that file must exist.
+sleeps, disabled asserts, notes about unfinished work, or paths of one machine. No program matches Muster's own sentences. If a document names a file, that file must exist.
 
 A comment `NOLINT(rule): reason` on a line, or on the line above, exempts that line. For the size
 of a function, this is the line where the function begins.
@@ -139,6 +139,35 @@ BANNED = {  # function: (what to use instead, files where it is allowed)
 }
 SLEEPS = ("sleep", "usleep", "nanosleep", "uv_sleep")
 CALL = re.compile(r"(?<![\w.>])(" + "|".join(sorted(BANNED, key=len, reverse=True)) + r")\s*\(")
+
+# Programs read members, and people read sentences. Only these files may search a text for two words.
+MAY_MATCH_WORDS = {
+    "lib/common/older/words.c": "Muster 0.2.0 and older",
+    # The others match the texts of other programs.
+    "cli/compose/mounts.c": "the PEM header of a private key",
+    "cli/documents/yaml_reader.c": "libyaml's errors",
+    "core/agent/machine/retirement.c": "Mesos' 'marked gone', which Muster's masters repeat",
+    "core/http/client/http_call.c": "OpenSSL's errors",
+    "core/journal/journal_file.c": "/proc/locks",
+    "core/loader/loader.c": "dlerror()",
+    "lib/definitions/changes/hiding.c": "the PEM header of a private key",
+    "lib/zk/link.c": "the log of libzookeeper",
+    "plugins/api/mesos_v1/plugin.c": "Mesos' refusals of malformed calls, which Muster's masters repeat",
+    "plugins/api/traffic/haproxy/process.c": "HAProxy's answers and log",
+    "plugins/containerizer/docker/container/engine_calls.c": "Docker's errors",
+    "plugins/containerizer/docker/engine/engine.c": "Docker's errors",
+    "plugins/containerizer/docker/exec/reason.c": "the errors of Docker and runc",
+    "plugins/containerizer/docker/images/pulls.c": "Docker's progress of a pull",
+    "plugins/containerizer/docker/output/logs.c": "Docker's errors",
+    "plugins/containerizer/fetcher/unpack.c": "the errors of tar, gzip and unzip",
+    "plugins/containerizer/mesos/images/pull.c": "skopeo's errors",
+    "plugins/framework/apps/machine/link.c": "Mesos' 'has been removed', which Muster's masters repeat",
+    "plugins/framework/apps/machine/scheduler.c": "Mesos' 'marked gone', which Muster's masters repeat",
+    "plugins/framework/jobs/machine/link.c": "Mesos' 'has been removed', which Muster's masters repeat",
+}
+# function: the positions of the arguments that it searches for. A function that passes a parameter on to one of them counts too.
+MATCHERS = {"strstr": {1}, "strcasestr": {1}, "memmem": {2}, "sscanf": {1}, "strncmp": {0, 1}, "strncasecmp": {0, 1}}
+LITERAL = r'"(?:\\.|[^"\\\n])*"'
 
 TEXT_RULES = [
     ("unfinished", re.compile(r"\b(TODO|FIXME|XXX|HACK)\b"),
@@ -283,6 +312,77 @@ def check_calls(lint, path, code, lines):
             lint.say(path, number, "banned", f"{name}(): use {instead}")
 
 
+def calls_of(code, names):
+    """Yield (name, offset, [(begin, end) of each argument]) for each call. `code` has no comments and literals."""
+    for match in re.finditer(r"\b(\w+)\(", code):
+        if match.group(1) not in names:
+            continue
+        depth, begin, spans = 0, match.end(), []
+        for sign in re.compile(r"[(){},]").finditer(code, match.end()):
+            depth += (sign.group() in "({") - (sign.group() in ")}")
+            if depth < 0 or (depth == 0 and sign.group() == ","):
+                spans.append((begin, sign.start()))
+                begin = sign.end()
+            if depth < 0:
+                break
+        yield match.group(1), match.start(), spans
+
+
+def has_two_words(text):
+    """True if a literal of this C text has two words. Conversions such as %d are no words."""
+    runs = ("".join(s[1:-1] for s in re.findall(LITERAL, run)) for run in re.findall(rf"(?:{LITERAL}[\s\\]*)+", text))
+    return any(re.search(r"[A-Za-z]\S* +\S*[A-Za-z]", re.sub(r"%\*?\d*l*[a-z]|\\.", "", run)) for run in runs)
+
+
+def is_phrase(name, text, code):
+    """True if the file defines `name` as a macro, a constant or a table with two words in a literal."""
+    forms = rf"#define {name} (?:\\\n|.)*|{name}(?:\[\w*\])+ =(?:\s*\{{[^;]*;|\s+[,;])|\*const {name} =\s+[,;]"
+    return any(has_two_words(text[m.start():m.end()]) for m in re.finditer(forms, code) if m.group()[0] in "#*" or code[m.start() - 1] in " *")
+
+
+def learn_matchers(code, known):
+    """Add to `known` the functions and macros that search for one of their parameters. Returns those that other files can call."""
+    public = {}
+    for callee, at, spans in calls_of(code, known):
+        wanted = [code[a:b].strip() for i, (a, b) in enumerate(spans) if i in known[callee]]
+        if "" in wanted:  # a literal is searched for, so a parameter is only the text that is searched
+            continue
+        macro, body = code.rfind("#define ", 0, at), code.rfind("\n{", 0, at)
+        is_macro = macro >= 0 and not re.search(r"[^\\]\n", code[macro:at])
+        head = code[macro:at] if is_macro else re.split(r"[};]|\n\n", code[max(0, body - 600):body])[-1]
+        if callee.startswith("strn"):  # of its two texts, it searches for the one whose length is taken
+            wanted = [name for name in wanted if f"strlen({name})" in code[macro if is_macro else body:spans[-1][1]]]
+        match = re.search(r"(\w+)\(([^()]*)\)", head)
+        found = {i for i, p in enumerate(match.group(2).split(",")) if re.split(r"\W", p.strip())[-1] in wanted} if match else None
+        if found and match.group(1) != callee:
+            known[match.group(1)] = known.get(match.group(1), set()) | found
+            if "static" not in head or "inline" in head:
+                public[match.group(1)] = known[match.group(1)]
+    return public
+
+
+def check_words(lint, sources):
+    """sources: {path: (text, the text without comments and literals)} of the product."""
+    matchers = dict(MATCHERS)
+    for _, code in sources.values():
+        if any(name in code for name in MATCHERS):
+            matchers.update(learn_matchers(code, dict(MATCHERS)))
+    headers = {name: source for path, source in sources.items() if path.endswith(".h") for name in re.findall(r"#define (\w+) ", source[1])}
+    for path, (text, code) in sources.items():
+        known, places = {name: at for name, at in matchers.items() if name in code}, []
+        if known:
+            learn_matchers(code, known)
+        for function, at, spans in calls_of(code, known) if known else ():
+            for a, b in (span for i, span in enumerate(spans) if i in known[function]):
+                names = re.findall(r"^\s*(\w+)", code[a:b])
+                if has_two_words(text[a:b]) or any(is_phrase(name, *headers.get(name, (text, code))) for name in names):
+                    places.append((code.count("\n", 0, at) + 1, function))
+        for number, function in places if path not in MAY_MATCH_WORDS else ():
+            lint.say(path, number, "words", f"{function}() matches a sentence: send the fact as a member")
+        if path in MAY_MATCH_WORDS and not places:
+            lint.say(path, 1, "words", "it matches no sentence: take it out of MAY_MATCH_WORDS")
+
+
 def check_sizes(lint, path, code, lines):
     if len(lines) > MAX_FILE_LINES and not is_let_off(lines, 1, "file-size"):
         lint.say(path, 1, "file-size", f"{len(lines)} lines, {MAX_FILE_LINES} are allowed")
@@ -393,6 +493,7 @@ def main(argv):
         print(f"{len(c_files)} files, {lint.count} complaints")
         return 1 if lint.count else 0
     check_core_size(lint, c_files)
+    product = {}
     for path in files:
         if (root / path).stat().st_size > MAX_FILE_BYTES:
             lint.say(path, 1, "file-bytes", f"larger than {MAX_FILE_BYTES // 1024} KiB: keep it out of the repository")
@@ -407,10 +508,13 @@ def main(argv):
             check_includes(lint, path, lines)
             check_calls(lint, path, code, lines)
             check_sizes(lint, path, code, lines)
+            if not path.startswith("tests/"):
+                product[path] = (text, code)
             if path.endswith(".h") and not path.startswith("tests/"):
                 check_guard(lint, path, lines)
         elif path.endswith(".md"):
             check_named_files(lint, path, lines)
+    check_words(lint, product)
     print(f"{len(files)} files, {lint.count} complaints")
     return 1 if lint.count else 0
 

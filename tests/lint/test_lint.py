@@ -11,6 +11,7 @@ import sys
 import tempfile
 
 LONG = "static void f(void)\n{\n" + "    g();\n" * 90 + "}\n"
+BEGINS = "static bool begins(const char *t, const char *w)\n{\n    return strncmp(t, w, strlen(w)) == 0;\n}\n"
 # rule: (file, content that breaks it, content that does not)
 CASES = {
     "include": [
@@ -33,6 +34,18 @@ CASES = {
         ("lib/base/a.c", "strcpy(a, b);\n", 'f("strcpy(a, b)");\n'),
         ("tests/unit/a.c", "sleep(1);\n", "int x = atoi(s);\n"),
         ("core/process/a.c", "exit(1);\n", "on_exit_cb(1);\n"),
+    ],
+    "words": [
+        ("cli/a.c", 'strstr(text, "no such");\n', 'strstr(text, "no-such"); strstr(" a b ", word); /* strstr(text, "no such") */\n'),
+        ("cli/a.c", 'strncmp(f(a, b),\n"No " "agent", 8);\n', 'strncmp(text, "HTTP/1.1 404 ", 13); f("No agent");\n'),
+        ("cli/a.c", 'memmem(text, n, "no such", 7);\n', 'memmem(text, n, "such", 4);\n'),
+        ("cli/a.c", 'sscanf(text, "exited with %d", &n);\n', 'sscanf(text, "%d %lu", &n, &m);\n'),
+        ("cli/a.c", '#define W "no such"\nstrcasestr(text, W);\n', '#define W "no such"\nputs(W);\n'),
+        ("cli/a.c", 'const char w[] = "no such";\nstrstr(text, w);\n', 'const char new[] = "no such";\nstrstr(text, w);\n'),
+        ("cli/a.c", 'const char *const w[] = {"a", "no such"};\nstrstr(text, w[i]);\n', 'const char *const w[] = {"no", "such"};\nstrstr(text, w[i]);\n'),
+        ("cli/a.c", BEGINS + 'begins(text, "no such");\n', BEGINS + 'begins("no such", word);\n'),
+        ("cli/a.c", '#define HAS(t, w) strstr(t, w)\nHAS(text, "no such");\n', '#define HAS(t, w) strstr(t, w)\nHAS(text, "such");\n'),
+        ("lib/common/older/words.c", "int x;\n", 'strstr(text, "no such");\n'),
     ],
     "own-header": [("lib/base/vec.c", '#include <string.h>\n#include "base/vec.h"\n',
                     '#include "base/vec.h"\n#include <string.h>\n')],
