@@ -268,6 +268,8 @@ void task_status_encode(struct mu_jw *w, const struct mu_task_status *s)
         mu_jw_kv_bool(w, "healthy", s->healthy);
     }
     mu_jw_opt_string(w, "ip", s->ip);
+    mu_jw_opt_uint(w, "end", s->end);
+    mu_jw_opt_uint(w, "wait_status", s->wait_status);
     mu_jw_object_end(w);
 }
 
@@ -294,6 +296,9 @@ void task_status_decode(struct mu_jr *r,
     out->has_healthy = mu_jv_get(o, "healthy") != NULL;
     out->healthy = mu_jr_bool(r, o, "healthy");
     mu_jr_text(r, o, "ip", out->ip, sizeof(out->ip));
+    uint64_t end = mu_jr_uint(r, o, "end", UINT8_MAX); /* later versions may know more */
+    out->end = end <= MU_END_OF_CONTAINER ? (uint8_t)end : MU_END_KNOWN;
+    out->wait_status = (uint16_t)mu_jr_uint(r, o, "wait_status", UINT16_MAX);
 }
 
 void container_context_encode(struct mu_jw *w, const struct mu_container_context *c)

@@ -89,9 +89,10 @@ int mesos_muster_task_read(const char *json, struct mu_task_info *t, struct mu_e
     return r.status;
 }
 
-char *mesos_muster_status_create(const struct mu_check_results *results)
+char *mesos_muster_status_create(const struct mu_task_status *s,
+                                 const struct mu_check_results *results)
 {
-    if (results->count == 0) {
+    if (results->count == 0 && s->end == MU_END_UNKNOWN) {
         return NULL;
     }
     struct mu_buf out;
@@ -100,10 +101,14 @@ char *mesos_muster_status_create(const struct mu_check_results *results)
     mu_jw_init(&w, &out);
     mu_jw_object_begin(&w);
     check_results_encode(&w, "results", results);
+    if (s->end != MU_END_UNKNOWN) {
+        mu_jw_kv_int(&w, "wait_status", s->wait_status);
+    }
     return finish(&w, &out);
 }
 
 int mesos_muster_status_read(const char *json,
+                             struct mu_task_status *s,
                              struct mu_check_results *out,
                              struct mu_error *err)
 {
@@ -115,6 +120,8 @@ int mesos_muster_status_read(const char *json,
     struct mu_jv *o = mu_jr_load(&r, json, strlen(json), TEXT_MAX);
     if (o != NULL) {
         check_results_decode(&r, o, "results", &results);
+        s->end = mu_jv_get(o, "wait_status") != NULL ? MU_END_KNOWN : MU_END_UNKNOWN;
+        s->wait_status = (uint16_t)mu_jr_uint(&r, o, "wait_status", UINT16_MAX);
         mu_jv_free(o);
     }
     if (r.status == 0) {

@@ -10,7 +10,7 @@
  *   sends TaskInfo.muster only to agents whose offers have this member.
  * - TaskInfo.muster: the checks and the external volumes of the task, and the variables
  *   with secrets, in JSON.
- * - TaskStatus.muster: the results of these checks, in JSON.
+ * - TaskStatus.muster: the results of these checks, and the wait status, in JSON.
  * - muster_version, beside each `version` of a master or agent: common/mesos_release.h.
  *   Frameworks do not get it: some read JSON with a parser that refuses unknown members.
  * - DrainAgent.deadline: after this time, the master kills the tasks that are left.
@@ -30,10 +30,13 @@ char *mesos_muster_task_create(const struct mu_task_info *t);
 MU_NODISCARD int
 mesos_muster_task_read(const char *json, struct mu_task_info *t, struct mu_error *err);
 
-/* The value of TaskStatus.muster. NULL: there are no results. */
-char *mesos_muster_status_create(const struct mu_check_results *results);
-/* out must be initialized. json may be NULL, and then out stays as it is. */
+/* The value of TaskStatus.muster. NULL: there are no results and no wait status. */
+char *mesos_muster_status_create(const struct mu_task_status *s,
+                                 const struct mu_check_results *results);
+/* out must be initialized. s gets the wait status. If json is NULL, both stay as they
+ * are. */
 MU_NODISCARD int mesos_muster_status_read(const char *json,
+                                          struct mu_task_status *s,
                                           struct mu_check_results *out,
                                           struct mu_error *err);
 

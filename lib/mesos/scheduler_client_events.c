@@ -220,7 +220,8 @@ static int read_update(const event_t *ev,
     if (rc == 0) {
         s.framework_id = *framework_id;
         mu_msg_add_status(out, &s);
-        rc = mesos_muster_status_read(ev->update->status->muster, &out->results, err);
+        rc = mesos_muster_status_read(ev->update->status->muster, &out->statuses[0],
+                                      &out->results, err);
     }
     const Mesos__V1__CheckStatusInfo *general = ev->update->status->check_status;
     if (rc == 0 && out->results.count == 0 && general != NULL) {

@@ -4,8 +4,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 
 #include "base/alloc.h"
+#include "common/older/words.h"
 #include "domain/task.h"
 #include "mesos/fields.h"
 #include "mesos/ids.h"
@@ -82,51 +84,24 @@ mesos_container_status_create(const struct mu_task_status *s,
     return c;
 }
 
-static bool begins_with(const char *text, const char *start)
+/* Return the message of a command's end in Mesos' words. The caller frees the result. */
+static char *end_in_mesos_words(const struct mu_task_status *s)
 {
-    return strncmp(text, start, strlen(start)) == 0;
-}
-
-/* Return true if text is `before`, a number, and `after`. */
-static bool
-has_number_between(const char *text, const char *before, const char *after, int *out)
-{
-    if (!begins_with(text, before)) {
-        return false;
+    uint16_t status = s->wait_status;
+    uint8_t end =
+        s->end > MU_END_KNOWN ? s->end : plug_older_plain_end(s->message, &status);
+    if (end == MU_END_UNKNOWN) {
+        return mu_xstrdup(s->message);
     }
-    const char *digits = text + strlen(before);
-    size_t count = strspn(digits, "0123456789");
-    if (count == 0 || count > 3 || strcmp(digits + count, after) != 0) {
-        return false;
-    }
-    *out = 0;
-    for (size_t i = 0; i < count; i++) {
-        *out = *out * 10 + (digits[i] - '0');
-    }
-    return true;
-}
-
-/* Translate the message of a command's end. The caller frees the result. This happens
- * here and not in the agent, so that it also works for the tasks of older agents. */
-static char *end_in_mesos_words(const char *text)
-{
-    const char *bracket = strrchr(text, '(');
-    int n = 0;
-    if (has_number_between(text, "exited with status ", "", &n)) {
-        return mu_xasprintf("Command exited with status %d", n);
-    }
-    if (has_number_between(text, "ended by signal ", "", &n) ||
-        (begins_with(text, "terminated by ") && bracket != NULL &&
-         has_number_between(bracket, "(", ")", &n))) {
+    if (WIFSIGNALED(status)) {
         /* NOLINTNEXTLINE(concurrency-mt-unsafe): each thread has its own buffer */
-        return mu_xasprintf("Command terminated with signal %s", strsignal(n));
+        const char *name = strsignal(WTERMSIG(status));
+        return mu_xasprintf("Command terminated with signal %s", name);
     }
-    /* Frameworks take the last word of Docker's message for the exit code. */
-    if (begins_with(text, "Container exited with status ") && bracket != NULL &&
-        has_number_between(bracket - 1, " (signal ", ")", &n)) {
-        return mu_xasprintf("%.*s", (int)(bracket - 1 - text), text);
-    }
-    return mu_xstrdup(text);
+    /* Frameworks take the last word for the exit code. */
+    return mu_xasprintf("%s exited with status %d",
+                        end == MU_END_OF_COMMAND ? "Command" : "Container",
+                        WEXITSTATUS(status));
 }
 
 /* As in Mesos, a check that has no result yet has its type and an empty value. */
@@ -235,8 +210,7 @@ Mesos__V1__TaskStatus *mesos_status_create(const struct mu_task_status *s,
         m->executor_id = mesos_executor_id_create(more->executor_id->s);
     }
     if (s->message[0] != '\0') {
-        m->message =
-            is_translated ? end_in_mesos_words(s->message) : mu_xstrdup(s->message);
+        m->message = is_translated ? end_in_mesos_words(s) : mu_xstrdup(s->message);
     }
     m->has_healthy = s->has_healthy;
     m->healthy = s->healthy;

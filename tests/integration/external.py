@@ -1,7 +1,8 @@
 """An external containerizer: a shell program runs the containers of a real agent."""
 import pathlib
+import tempfile
 
-from cluster import Cluster, check, files_below, main, paths, wait
+from cluster import Cluster, check, files_below, main, paths, request, wait
 
 PROGRAM = pathlib.Path(__file__).parents[1] / "lib/external-containerizer"
 FLAGS = ["--containerizers=external", f"--containerizer_path={PROGRAM}", "--external_format=json"]
@@ -44,6 +45,43 @@ def a_failed_task_is_reported_with_its_exit_status():
         check("status 3" in failure["message"], "the failure names the exit status", failure)
 
 
+def other_words_still_give_a_run_and_a_pod_their_exit_status():
+    """Both end while the master is away, so the status comes out of the journal of a restarted agent."""
+    with tempfile.TemporaryDirectory() as folder:
+        program, go = pathlib.Path(folder, "program"), pathlib.Path(folder, "go")
+        program.parent.chmod(0o755)
+        program.write_text(PROGRAM.read_text().replace('"message":""', '"message":"all over"'))
+        program.chmod(0o755)
+        with Cluster(docker="", two_processes=True, agent_flags=[FLAGS[0], f"--containerizer_path={program}", FLAGS[2]]) as c:
+            def states():
+                frameworks = (lambda s: s["frameworks"] + s["completed_frameworks"])(request(c.agent_port, "GET", "/state")[2])
+                return sorted(t["state"] for f in frameworks for e in f["executors"] + f["completed_executors"] for t in e["tasks"] + e["completed_tasks"])
+
+            def container(name, cmd):
+                return {"name": name, "resources": {"cpus": 0.1, "mem": 32}, "exec": {"command": {"shell": cmd}}}
+
+            def ends():
+                status, _, pod = c.ask("GET", "/v2/pods/pair::status")
+                return status == 200 and [x["termination"] for i in pod["instances"] for x in i["containers"] if "termination" in x]
+            hold = f"while [ -e {program} ] && [ ! -e {go} ]; do sleep 0.05; done"
+            c.accepted("POST", "/v2/pods", {"id": "/pair", "containers": [container("brief", hold), container("long", f"while [ -e {program} ]; do sleep 0.1; done")]})
+            run = "/muster/jobs/once/runs/" + c.accepted("POST", "/muster/jobs/once/runs", {"job": {"id": "once", "run": {"cmd": hold + "; exit 3", "cpus": 0.1, "mem": 32}}})["id"]
+            wait(lambda: states() == ["TASK_RUNNING"] * 3, "all tasks run")
+            master, agent = c.processes
+            master.kill()
+            go.touch()
+            wait(lambda: states() == ["TASK_FAILED", "TASK_FINISHED", "TASK_RUNNING"], "the agent has seen both ends")
+            agent.stop()
+            agent.start()
+            master.start()
+            c.wait_ready()
+            ended = wait(lambda: (lambda r: r[0] == 200 and r[2]["status"] == "FAILED" and r[2])(c.ask("GET", run)), "the run has ended")
+            check(ended["exitStatus"] == 3 and "all over" in ended["reason"], "the run has its exit status", ended)
+            check(wait(ends, "a container has ended") == [{"exitCode": 0, "message": "all over"}], "the container has its exit status", ends())
+            check(c.ask("DELETE", "/v2/pods/pair?force=true")[0] == 202, "the pod is deleted")
+            wait(lambda: not paths(c.dir, "agent/external/*"), "no container is left")
+
+
 def a_launch_that_the_program_refuses_is_reported():
     with Cluster(docker="", flags=FLAGS) as c:
         c.accepted("POST", "/v2/apps", {"id": "/image", "cmd": "true", "cpus": 0.1, "mem": 32, "container": {"type": "DOCKER", "docker": {"image": "busybox"}}})
@@ -52,4 +90,4 @@ def a_launch_that_the_program_refuses_is_reported():
 
 
 main(an_app_runs_and_outlives_its_agent, a_tasks_variables_do_not_affect_the_containerizer_program, a_failed_task_is_reported_with_its_exit_status,
-     a_launch_that_the_program_refuses_is_reported)
+     other_words_still_give_a_run_and_a_pod_their_exit_status, a_launch_that_the_program_refuses_is_reported)

@@ -99,9 +99,11 @@ struct task {
     bool launched;
     bool answered; /* the containerizer has reported the container during the recovery */
     bool kill_asked;
-    bool is_overdue;   /* the task was killed because of its max_completion_ms */
-    bool is_prepared;  /* KIND_MEMBER: its sandbox and volumes are ready */
-    bool is_retired;   /* nobody had killed the task when the agent began to retire */
+    bool is_overdue;  /* the task was killed because of its max_completion_ms */
+    bool is_prepared; /* KIND_MEMBER: its sandbox and volumes are ready */
+    bool is_retired;  /* nobody had killed the task when the agent began to retire */
+    uint8_t end;      /* with wait_status: for the terminal update */
+    uint16_t wait_status;
     uint64_t grace_ms; /* from the kill to the removal of the container */
 
     /* attachments.c */

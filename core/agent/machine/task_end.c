@@ -76,6 +76,13 @@ void agent_task_on_exited(struct agent *a,
     if (t->kind == KIND_EXECUTOR && how->has_status) {
         t->executor->exit_status = how->wait_status;
     }
+    if (how->has_status) {
+        /* The message of an overdue task is the agent's own. */
+        bool is_plain = MU_HAS(struct mu_container_exit, how, plain_end) &&
+                        !t->is_overdue && how->plain_end > MU_END_KNOWN;
+        t->end = is_plain ? (uint8_t)how->plain_end : MU_END_KNOWN;
+        t->wait_status = (uint16_t)how->wait_status;
+    }
     if (!t->terminal && t->kind == KIND_NESTED && how->has_status && !how->oom) {
         mu_auto_free char *number = mu_xasprintf("%d", (int)how->wait_status);
         agent_update_add(a, t, MU_TASK_FINISHED, NULL, number);

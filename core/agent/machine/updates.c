@@ -76,6 +76,8 @@ static void fill_task_status(struct agent *a,
     s->container_id = t->container_id;
     fill_status(a, s, state, reason, message);
     memcpy(s->ip, t->ip, sizeof(s->ip));
+    s->end = t->end;
+    s->wait_status = t->wait_status;
     if (t->kind != KIND_GUEST && (t->framework.capabilities & MU_CAP_MESOS) != 0 &&
         is_from_executor(state, reason)) {
         s->source = MU_SOURCE_EXECUTOR;

@@ -411,6 +411,16 @@ MU_API struct mu_executor_info *mu_executor_info_create(void);
 MU_API struct mu_executor_info *mu_executor_info_ref(const struct mu_executor_info *e);
 MU_API void mu_executor_info_unref(const struct mu_executor_info *e);
 
+/* Since 0.10: what is known about the end of a task's program. */
+enum mu_end {
+    MU_END_UNKNOWN, /* it runs, has left no wait status, or an older peer has reported */
+    MU_END_KNOWN,   /* there is a wait status */
+    /* Like MU_END_KNOWN, and the message says no more than the wait status. Frameworks of
+     * Mesos get the sentence of Mesos' command executor or of its Docker executor. */
+    MU_END_OF_COMMAND,
+    MU_END_OF_CONTAINER
+};
+
 struct mu_task_status {
     struct mu_task_id task_id;
     struct mu_framework_id framework_id;
@@ -418,6 +428,10 @@ struct mu_task_status {
     struct mu_container_id container_id;
     /* Empty if the master created this status. Such a status is not acknowledged. */
     struct mu_uuid uuid;
+    /* Since 0.10: enum mu_end, and the status as from waitpid. They fill the gap that
+     * alignment leaves behind `uuid`, so the size and all other offsets stay. */
+    uint8_t end;
+    uint16_t wait_status;
     uint32_t state;  /* enum mu_task_state */
     uint32_t source; /* enum mu_status_source */
     /* A reason of Mesos, such as "REASON_CONTAINER_LAUNCH_FAILED". "": none. */

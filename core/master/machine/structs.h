@@ -196,8 +196,10 @@ struct master_framework {
 struct master_note {
     int64_t wall_ms;
     struct mu_uuid uuid;
-    uint8_t state, source;
-    bool has_healthy : 1, healthy : 1;
+    uint8_t state;
+    uint8_t code; /* the low byte of the wait status if is_signal, or else the high one */
+    unsigned source : 2, end : 2;
+    bool has_healthy : 1, healthy : 1, is_signal : 1;
     char *texts; /* reason, message, container id and ip, each with its '\0' */
 };
 

@@ -15,6 +15,15 @@
 
 /* ---- exit statuses and hidden names ---- */
 
+/* Find the wait status in the message of a terminal update, which may be NULL. Mesos uses
+ * the same words for a program that has exited. */
+bool plug_older_wait_status(const char *message, uint16_t *out);
+/* If the message says no more than a wait status, return MU_END_OF_COMMAND or
+ * MU_END_OF_CONTAINER and set *out. Otherwise return MU_END_UNKNOWN. */
+uint8_t plug_older_plain_end(const char *message, uint16_t *out);
+/* The length of the stored reason of a job's run, up to the numbers of a quota. */
+size_t plug_older_length_without_quota(const char *reason);
+
 /* ---- refusals, waits and releases ---- */
 
 #endif

@@ -186,7 +186,7 @@ static Mesos__V1__TaskStatus *create_status(const struct mu_msg *msg,
     };
     Mesos__V1__TaskStatus *m = mesos_status_create(&msg->statuses[0], &more);
     if ((recipient->capabilities & MU_CAP_MUSTER) != 0) {
-        m->muster = mesos_muster_status_create(&msg->results);
+        m->muster = mesos_muster_status_create(&msg->statuses[0], &msg->results);
     }
     return m;
 }

@@ -119,6 +119,10 @@ static void expect_same(struct scheduler_record *rec, const char *want_key)
     assert_int_equal(back.kind, rec->kind);
     scheduler_record_encode(&b, &back);
     assert_string_equal(a.data, b.data);
+    if (rec->task != NULL && rec->task->containers.count > 0) {
+        assert_int_equal(back.task->containers.v[0].wait_status,
+                         rec->task->containers.v[0].wait_status);
+    }
     if (rec->app != NULL) {
         assert_true(mu_app_same_config(rec->app, back.app));
         assert_int_equal(back.app->instances, rec->app->instances);
@@ -155,6 +159,10 @@ static void scheduler_records_read_back_the_same(void **state)
     t->ports[0] = 31000;
     t->ports[1] = 65535;
     mu_pairs_add(&t->attributes, "rack", "r1");
+    (void)containers_add(&t->containers,
+                         (struct scheduler_container){.name = mu_xstrdup("c"),
+                                                      .has_wait_status = true,
+                                                      .wait_status = 3 << 8});
     struct scheduler_record task = {.kind = SCHED_REC_TASK, .task = t};
     expect_same(&task, "tasks/a_b.550e8400-e29b-11d4-a716-446655440000");
 

@@ -481,6 +481,36 @@ static void reconciliation_of_a_known_task_reports_its_state(void **state)
     kit_destroy(&k);
 }
 
+static void reconciliation_of_an_ended_task_reports_its_wait_status(void **state)
+{
+    (void)state;
+    static const uint16_t statuses[] = {0, 3 << 8, 9};
+    for (size_t i = 0; i < MU_COUNT_OF(statuses); i++) {
+        struct kit k;
+        lead(&k);
+        struct scene s = kit_running_task(&k);
+        struct mu_task_status end = {.task_id = {"t1"},
+                                     .uuid = {"u2"},
+                                     .state = MU_TASK_FAILED,
+                                     .end = MU_END_OF_COMMAND,
+                                     .wait_status = statuses[i]};
+        (void)snprintf(end.framework_id.s, sizeof(end.framework_id.s), "%s",
+                       s.framework_id);
+        struct mu_msg msg;
+        mu_msg_init(&msg, MU_MSG_STATUS_UPDATE);
+        mu_msg_add_status(&msg, &end);
+        msg.latest_state = end.state;
+        kit_message(&k, s.agent, &msg);
+        kit_forget(&k);
+        reconcile(&k, s.framework, S0, "t1");
+        const struct mu_task_status *u = kit_status(&k, s.framework, "t1");
+        assert_string_equal(u->reason, "REASON_RECONCILIATION");
+        assert_int_equal(u->end, MU_END_KNOWN);
+        assert_int_equal(u->wait_status, statuses[i]);
+        kit_destroy(&k);
+    }
+}
+
 static void implicit_reconciliation_reports_all_tasks_that_are_not_completed(void **state)
 {
     (void)state;
@@ -705,6 +735,7 @@ int main(void)
             kill_of_an_unreachable_task_is_answered_and_sent_when_its_agent_returns),
         cmocka_unit_test(kill_of_an_ended_task_is_not_passed_on),
         cmocka_unit_test(kill_of_an_unknown_task_is_answered),
+        cmocka_unit_test(reconciliation_of_an_ended_task_reports_its_wait_status),
         cmocka_unit_test(reconciliation_of_a_known_task_reports_its_state),
         cmocka_unit_test(
             implicit_reconciliation_reports_all_tasks_that_are_not_completed),

@@ -86,6 +86,25 @@ static void the_end_of_a_command_has_the_words_of_mesos_and_no_reason(void **sta
         assert_int_equal(m->has_reason, more.keeps_words);
         mesos_message_destroy(&m->base);
     }
+    static const struct {
+        uint8_t end;
+        uint16_t wait_status;
+        const char *mesos;
+    } ends[] = {
+        {MU_END_KNOWN, 3 << 8, "all over"},
+        {MU_END_OF_COMMAND, 3 << 8, "Command exited with status 3"},
+        {MU_END_OF_COMMAND, 9, "Command terminated with signal Killed"},
+        {MU_END_OF_CONTAINER, 137 << 8, "Container exited with status 137"},
+    };
+    for (size_t i = 0; i < MU_COUNT_OF(ends); i++) {
+        const struct mu_task_status s = {.state = MU_TASK_FAILED,
+                                         .end = ends[i].end,
+                                         .wait_status = ends[i].wait_status,
+                                         .message = "all over"};
+        Mesos__V1__TaskStatus *m = mesos_status_create(&s, NULL);
+        assert_string_equal(m->message, ends[i].mesos);
+        mesos_message_destroy(&m->base);
+    }
 }
 
 static void the_agent_completes_the_container_status_of_an_executor(void **state)

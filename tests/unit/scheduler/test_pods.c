@@ -634,6 +634,10 @@ static void the_exit_status_is_parsed_from_the_message_of_a_container(void **sta
     assert_false(container_exit_status(&c, &status));
     c.message = (char[]){"exited with status "};
     assert_false(container_exit_status(&c, &status));
+    c.has_wait_status = true;
+    c.wait_status = 3 << 8;
+    assert_true(container_exit_status(&c, &status));
+    assert_int_equal(status, 3 << 8);
 }
 
 /* ---- the description for the agent ---- */

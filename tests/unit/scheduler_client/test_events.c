@@ -150,13 +150,22 @@ static void an_agent_of_muster_reports_the_results_of_checks(void **state)
     struct mu_check_result *r = mu_check_results_add(&results);
     r->is_known = r->is_good = true;
     r->first_success_ms = 5;
-    char *text = mesos_muster_status_create(&results);
+    char *text = mesos_muster_status_create(&(struct mu_task_status){0}, &results);
     struct mu_check_results back = {0};
     struct mu_error err;
-    assert_int_equal(mesos_muster_status_read(text, &back, &err), 0);
+    assert_int_equal(
+        mesos_muster_status_read(text, &(struct mu_task_status){0}, &back, &err), 0);
     assert_int_equal(back.count, 1);
     assert_true(back.v[0].is_good && back.v[0].first_success_ms == 5);
-    assert_int_equal(mesos_muster_status_read("{", &back, &err), MU_E_INVALID);
+    assert_int_equal(
+        mesos_muster_status_read("{", &(struct mu_task_status){0}, &back, &err),
+        MU_E_INVALID);
+    free(text);
+    struct mu_task_status ended = {.end = MU_END_OF_COMMAND, .wait_status = 3 << 8},
+                          got = {0};
+    text = mesos_muster_status_create(&ended, &(struct mu_check_results){0});
+    assert_int_equal(mesos_muster_status_read(text, &got, &back, &err), 0);
+    assert_true(got.end == MU_END_KNOWN && got.wait_status == 3 << 8);
     free(text);
     mu_check_results_release(&back);
     mu_check_results_release(&results);

@@ -55,6 +55,8 @@ struct mu_container_exit {
     /* One phrase for users, never NULL: "Memory limit exceeded: ...", "exited with status
      * 1". */
     const char *message;
+    /* Since 0.10: MU_END_OF_COMMAND or MU_END_OF_CONTAINER if that applies, or else 0. */
+    uint32_t plain_end;
 };
 
 struct mu_container_status { /* of a launched container */

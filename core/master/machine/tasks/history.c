@@ -84,8 +84,12 @@ void master_note_add(struct master *m,
     /* The history outlives the agent, so it has to contain the address of the host. */
     const char *const texts[] = {s->reason, s->message, s->container_id.s,
                                  address_of(t, s)};
+    bool is_signal = (s->wait_status & 0xff) != 0;
     struct master_note note = {.state = (uint8_t)s->state,
-                               .source = (uint8_t)s->source,
+                               .code = (uint8_t)(s->wait_status >> (is_signal ? 0 : 8)),
+                               .is_signal = is_signal,
+                               .source = s->source & 3u,
+                               .end = s->end & 3u,
                                .has_healthy = s->has_healthy,
                                .healthy = s->healthy,
                                .wall_ms = s->wall_ms,
@@ -110,6 +114,8 @@ void master_note_expand(const struct mu_task_info *info,
     out->uuid = n->uuid;
     out->state = n->state;
     out->source = n->source;
+    out->end = n->end;
+    out->wait_status = master_note_wait_status(n);
     out->wall_ms = n->wall_ms;
     out->has_healthy = n->has_healthy;
     out->healthy = n->healthy;
@@ -121,6 +127,11 @@ void master_note_expand(const struct mu_task_info *info,
     text += strlen(text) + 1;
     put_text(out->container_id.s, sizeof(out->container_id.s), text);
     put_text(out->ip, sizeof(out->ip), text + strlen(text) + 1);
+}
+
+uint16_t master_note_wait_status(const struct master_note *n)
+{
+    return (uint16_t)(n->code << (n->is_signal ? 0 : 8));
 }
 
 const char *master_note_ip(const struct master_note *n)

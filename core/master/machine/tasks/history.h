@@ -22,6 +22,7 @@ void master_note_add(struct master *m,
 void master_note_expand(const struct mu_task_info *info,
                         const struct master_note *n,
                         struct mu_task_status *out);
+uint16_t master_note_wait_status(const struct master_note *n);
 /* "": the note has no address. */
 const char *master_note_ip(const struct master_note *n);
 /* Remember what the agent has reported. Empty members of c change nothing. */

@@ -60,6 +60,11 @@ void master_status_add_health(const struct master_task *t, struct mu_task_status
         const struct master_note *n = &t->notes[t->note_count - 1];
         s->has_healthy = n->has_healthy;
         s->healthy = n->healthy;
+        /* The message is the master's own, so the end is not a plain one. */
+        if (n->end != MU_END_UNKNOWN && n->state == s->state) {
+            s->end = MU_END_KNOWN;
+            s->wait_status = master_note_wait_status(n);
+        }
     }
 }
 

@@ -21,7 +21,8 @@ void master_status_make(struct master *m,
                         struct mu_task_status *out,
                         const char *fmt,
                         ...) MU_PRINTF(5, 6);
-/* Add the last known health of t to a status that the master creates itself. */
+/* Add the last known health and wait status of t to a status that the master creates
+ * itself. */
 void master_status_add_health(const struct master_task *t, struct mu_task_status *s);
 /* Send s to the framework, if it is connected. */
 void master_send_update(struct master *m,

@@ -59,6 +59,7 @@ static void set_status(struct dkr_machine *m, int64_t code, bool oom, const char
          * process. Such a container may still end with status 0. */
         .oom = oom && code != 0,
         .message = m->exit_text,
+        .plain_end = (oom && code != 0) || *error != '\0' ? 0 : MU_END_OF_CONTAINER,
     };
     (void)snprintf(m->exit_text, /* long enough for the longest error text */
                    sizeof(m->exit_text), "%sContainer exited with status %d%s%s%s",

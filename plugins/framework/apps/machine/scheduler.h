@@ -100,7 +100,9 @@ enum scheduler_record_kind {
 /* The state of one container of an instance of a pod. */
 struct scheduler_container {
     char *name;
-    uint32_t state;   /* of its task */
+    uint32_t state; /* of its task */
+    bool has_wait_status;
+    uint16_t wait_status;
     int64_t since_ms; /* wall time at which it entered this state */
     char *message;    /* of the update that set the state; NULL: none */
     uint64_t storing; /* see task_storing(); not part of the stored record */
@@ -337,6 +339,7 @@ struct scheduler_reply {
     char *text, *path;
     int64_t version_ms;
     struct mu_uuid deployment_id; /* empty: none */
+    char *without, *other_app;    /* as in struct mu_named; NULL: `text` names nobody */
     struct mu_strings conflicts;
     const struct mu_app **apps; /* owned references */
     size_t app_count;

@@ -86,6 +86,9 @@ static void containers_encode(struct mu_jw *w, const struct scheduler_containers
         mu_jw_kv_int(w, "state", c->v[i].state);
         mu_jw_kv_int(w, "since", c->v[i].since_ms);
         mu_jw_opt_text(w, "message", c->v[i].message);
+        if (c->v[i].has_wait_status) {
+            mu_jw_kv_int(w, "wait_status", c->v[i].wait_status);
+        }
         mu_jw_object_end(w);
     }
     mu_jw_array_end(w);
@@ -103,6 +106,8 @@ static void containers_decode(struct mu_jr *r,
         c->state = (uint32_t)mu_jr_uint(r, e, "state", MU_TASK_STATE_COUNT - 1);
         c->since_ms = mu_jr_int(r, e, "since");
         c->message = mu_jr_strdup(r, e, "message");
+        c->has_wait_status = mu_jv_get(e, "wait_status") != NULL;
+        c->wait_status = (uint16_t)mu_jr_uint(r, e, "wait_status", UINT16_MAX);
         if (c->name == NULL) {
             mu_jr_fail(r, "name", "a container needs one");
         }

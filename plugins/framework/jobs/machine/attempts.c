@@ -8,10 +8,12 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/wait.h>
 
 #include <muster/log.h>
 
 #include "common/app_of_task.h"
+#include "common/older/words.h"
 #include "machine/effects.h"
 #include "machine/queue.h"
 #include "machine/records.h"
@@ -224,42 +226,23 @@ void jobs_attempt_on_timer(struct jobs_machine *m, struct jobs_run *r)
 
 /* ---- the end of a task ---- */
 
-static bool number_behind(const char *text, const char *words, int32_t *out)
-{
-    const char *at = text != NULL ? strstr(text, words) : NULL;
-    size_t digits = at != NULL ? strspn(at + strlen(words), "0123456789") : 0;
-    if (digits == 0 || digits > 3) {
-        return false;
-    }
-    *out = 0;
-    for (size_t i = 0; i < digits; i++) {
-        *out = *out * 10 + (at[strlen(words) + i] - '0');
-    }
-    return true;
-}
-
-/* A status has the exit status only in its message, in the words of the containerizer. */
 static void read_exit_status(const struct mu_task_status *s, struct jobs_attempt *a)
 {
     enum { SIGNAL_BASE = 128, KILL_SIGNAL = 9 };
-    int32_t n = 0;
+    uint16_t status = s->wait_status;
     /* A launch that has failed may quote the exit status of a helper, such as the
      * fetcher. */
     if (strstr(s->reason, "LAUNCH_FAILED") != NULL) {
         return;
     }
-    a->has_exited = true;
-    if (s->state == MU_TASK_FINISHED ||
-        number_behind(s->message, "exited with status ", &n)) {
-        a->exit_status = n;
-    } else if (number_behind(s->message, "ended by signal ", &n) ||
-               number_behind(strstr(s->message, "terminated by "), "(", &n)) {
-        a->exit_status = SIGNAL_BASE + n;
-    } else if (strcmp(s->reason, "REASON_CONTAINER_LIMITATION_MEMORY") == 0) {
-        a->exit_status = SIGNAL_BASE + KILL_SIGNAL;
-    } else {
-        a->has_exited = false;
+    a->has_exited = s->end != MU_END_UNKNOWN || s->state == MU_TASK_FINISHED ||
+                    plug_older_wait_status(s->message, &status);
+    if (status == 0 && strcmp(s->reason, "REASON_CONTAINER_LIMITATION_MEMORY") == 0) {
+        a->has_exited = true;
+        status = KILL_SIGNAL;
     }
+    a->exit_status =
+        WIFSIGNALED(status) ? SIGNAL_BASE + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
 static bool may_retry(const struct jobs_run *r)

@@ -7,8 +7,8 @@
 
 #include "base/alloc.h"
 #include "base/hash.h"
-#include "base/parse.h"
 #include "base/vec.h"
+#include "common/older/words.h"
 #include "machine/tasks/tasks.h"
 
 void containers_create(struct scheduler_containers *out,
@@ -144,27 +144,12 @@ uint32_t containers_state(const struct scheduler_containers *c)
 
 bool container_exit_status(const struct scheduler_container *c, int32_t *out)
 {
-    /* Updates have no member for the exit status. All containerizers write it into the
-     * message, as Mesos does. */
-    static const char words[] = "exited with status ";
-    const char *at = c->message != NULL && mu_task_state_is_terminal(c->state)
-                         ? strstr(c->message, words)
-                         : NULL;
-    if (at == NULL) {
+    uint16_t status = c->wait_status;
+    if (!mu_task_state_is_terminal(c->state) ||
+        !(c->has_wait_status || plug_older_wait_status(c->message, &status))) {
         return false;
     }
-    /* More text may follow the number. */
-    char digits[4] = "";
-    size_t len = strspn(at + strlen(words), "0123456789");
-    if (len >= sizeof(digits)) {
-        return false;
-    }
-    memcpy(digits, at + strlen(words), len);
-    uint64_t code = 0;
-    if (mu_parse_u64(digits, &code, NULL) < 0 || code > 255) {
-        return false;
-    }
-    *out = (int32_t)code << 8;
+    *out = status;
     return true;
 }
 

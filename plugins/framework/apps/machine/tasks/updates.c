@@ -340,6 +340,8 @@ static bool move_container(const struct scheduler *s,
     }
     c->state = state;
     c->since_ms = time_of(s, st);
+    c->has_wait_status = st->end != MU_END_UNKNOWN;
+    c->wait_status = st->wait_status;
     free(c->message);
     c->message = st->message[0] != '\0' ? mu_xstrdup(st->message) : NULL;
     return true;
