@@ -279,43 +279,35 @@ static void show(struct filter *f, bool is_visible, const void *row)
 
 /* ---- the reasons why apps wait ---- */
 
-/* A reason may name a task or the quota of a role, in parentheses
- * (plugins/framework/apps/machine/holdups.c). */
-static const char task_detail[] = " (held by task ", role_detail[] = " (role ";
-
-/* Return the text without the detail that the person may not see, or NULL if nothing must
- * be hidden. The caller frees the result. */
-static char *hide_detail(struct filter *f, const char *text)
+static bool sees_named(struct filter *f, const struct mu_named *n)
 {
-    const char *task = text != NULL ? strstr(text, task_detail) : NULL;
-    const char *role = text != NULL && task == NULL ? strstr(text, role_detail) : NULL;
-    const char *begin = task != NULL ? task : role;
-    if (begin == NULL) {
-        return NULL;
+    if (n->app_id == NULL && n->task_id == NULL && n->framework_id == NULL &&
+        n->role == NULL) {
+        return f->v->sees_apps;
     }
-    const char *at = begin + strlen(task != NULL ? task_detail : role_detail);
-    const char *closing = task != NULL ? ")" : " in use)", *end = strstr(at, closing);
-    size_t len = strcspn(at, task != NULL ? " )" : " ");
-    char *name = plug_copy(at, role != NULL && len > 0 ? len - 1 : len);
-    /* The task of another framework is followed by that framework's name. */
-    bool is_visible = role != NULL
-                          ? plug_may(f->v, MU_ACTION_VIEW_QUOTAS, name)
-                          : f->v->sees_all || (at[len] == ')' && sees_app_of(f, name));
-    free(name);
-    return is_visible ? NULL
-                      : plug_format("%.*s%s%s", (int)(begin - text), text,
-                                    task != NULL ? " (held by another task)" : "",
-                                    end != NULL ? end + strlen(closing) : "");
+    return (n->app_id == NULL || sees_app(f, n->app_id)) &&
+           (n->task_id == NULL || sees_app_of(f, n->task_id)) &&
+           (n->framework_id == NULL || f->v->sees_all) &&
+           (n->role == NULL || plug_may(f->v, MU_ACTION_VIEW_QUOTAS, n->role));
 }
 
-/* Show a copy of a row. `why` points to the copy's member waiting_for. */
-static void
-show_waiting(struct filter *f, bool is_visible, const void *copy, const char **why)
+/* Change a text and its member `named` to what the person may read. */
+static void hide_named(struct filter *f, const char **text, const struct mu_named **named)
 {
-    char *text = is_visible ? hide_detail(f, *why) : NULL;
-    *why = text != NULL ? text : *why;
-    show(f, is_visible, copy);
-    free(text);
+    if (*named != NULL && !sees_named(f, *named)) {
+        *text = (*named)->without;
+        *named = NULL;
+    }
+}
+
+const char *plug_view_text(const struct plug_viewer *v,
+                           const char *text,
+                           const struct mu_named *named)
+{
+    struct filter f = {.v = v};
+    hide_named(&f, &text, &named);
+    filter_release(&f);
+    return text;
 }
 
 static void on_app(void *arg, const void *row)
@@ -326,7 +318,8 @@ static void on_app(void *arg, const void *row)
 static void on_app_task(void *arg, const void *row)
 {
     struct mu_app_task_row t = *(const struct mu_app_task_row *)row;
-    show_waiting(arg, sees_app(arg, t.app_id), &t, &t.waiting_for);
+    hide_named(arg, &t.waiting_for, &t.named);
+    show(arg, sees_app(arg, t.app_id), &t);
 }
 
 static void on_home(void *arg, const void *row)
@@ -343,7 +336,8 @@ static void on_orphan(void *arg, const void *row)
 static void on_queued(void *arg, const void *row)
 {
     struct mu_queue_row q = *(const struct mu_queue_row *)row;
-    show_waiting(arg, sees_app(arg, q.app->id), &q, &q.waiting_for);
+    hide_named(arg, &q.waiting_for, &q.named);
+    show(arg, sees_app(arg, q.app->id), &q);
 }
 
 static void on_group(void *arg, const void *row)
@@ -436,7 +430,11 @@ static void on_deployment(void *arg, const void *row)
 {
     struct plug_deployment_part part;
     bool is_visible = deployment_part(row, is_app_wanted, arg, &part);
-    show_waiting(arg, is_visible, &part.row, &part.row.waiting_for);
+    if (part.row.waiting_for != ((const struct mu_deployment_row *)row)->waiting_for) {
+        part.row.named = NULL; /* both of its texts are about a hidden app */
+    }
+    hide_named(arg, &part.row.waiting_for, &part.row.named);
+    show(arg, is_visible, &part.row);
     deployment_part_release(&part);
 }
 
@@ -526,11 +524,7 @@ static void on_agent(void *arg, const void *row)
     visible.used_detailed = visible_part(f, visible.used_detailed, &parts[1]);
     visible.offered_detailed = visible_part(f, visible.offered_detailed, &parts[2]);
     visible.configured = visible_part(f, visible.configured, &parts[3]);
-    /* The reason of a drain may name a framework, and the executor of a pod. */
-    if (!f->v->sees_all && visible.waiting_for != NULL &&
-        strstr(visible.waiting_for, " of framework ") != NULL) {
-        visible.waiting_for = "its tasks to end or to move away";
-    }
+    hide_named(f, &visible.waiting_for, &visible.named);
     show(f, true, &visible);
     for (size_t i = 0; i < PLUG_COUNT_OF(parts); i++) {
         free(parts[i].v);

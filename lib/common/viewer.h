@@ -100,6 +100,11 @@ void plug_view_resources(const struct plug_viewer *v,
                          struct mu_resources *out);
 /* Return true if the person may see every one of these resources. */
 bool plug_sees_resources(const struct plug_viewer *v, const struct mu_resources *all);
+/* Return text, or named->without if the person may not see all that text names. named may
+ * be NULL. plug_view() has done this for the texts of its rows. */
+const char *plug_view_text(const struct plug_viewer *v,
+                           const char *text,
+                           const struct mu_named *named);
 /* Call cb with an event of the core, unless the person may not see it. */
 void plug_view_event(const struct plug_viewer *v,
                      const struct mu_event *ev,

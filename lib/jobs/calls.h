@@ -47,6 +47,10 @@ struct job_run_row {
     uint64_t missed_count;
     const char *reason;    /* a sentence on why it failed or was missed; NULL: none */
     const char *waits_for; /* a sentence; NULL: nothing */
+    /* The numbers of a quota are not for everybody, so the sentences lack them. They
+     * belong before the last full stop of waits_for, or else of reason. Only the first
+     * case has a quota_role. NULL or "": no quota holds the run back. */
+    const char *quota, *quota_role;
     const struct job_task_row *tasks; /* the latest attempts, oldest first */
     size_t task_count;
     uint32_t attempts;

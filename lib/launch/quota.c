@@ -2,6 +2,7 @@
  * (core/master/machine/offers/allocator/quota.h). */
 #include "launch/quota.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -124,18 +125,23 @@ static void put_quota(const struct quota_question *ask,
                       bool is_own,
                       size_t i,
                       int64_t wanted,
-                      struct mu_buf *out)
+                      struct mu_buf *out,
+                      struct quota_detail *out_detail)
 {
     const char *unit = i == 1 || i == 2 ? " MB" : "";
     char want[32], bound[32], used[32];
     (void)mu_milli_format(wanted, false, want);
     (void)mu_milli_format(is_own ? q->limit[i] : q->guarantee[i], false, bound);
     (void)mu_milli_format(q->used[i], false, used);
-    (void)mu_buf_printf(out, "%s: %s needs %s%s, %s (role %s: %s %s%s, %s%s in use)",
-                        i == 1 ? "memory" : scalar_names[i], ask->subject, want, unit,
-                        is_own ? "which is more than the quota allows"
-                               : "but what is free is kept for the quota of another role",
-                        q->role, is_own ? "limit" : "guarantee", bound, unit, used, unit);
+    (void)mu_buf_printf(out, "%s: %s needs %s%s, %s", i == 1 ? "memory" : scalar_names[i],
+                        ask->subject, want, unit,
+                        is_own
+                            ? "which is more than the quota allows"
+                            : "but what is free is kept for the quota of another role");
+    (void)snprintf(out_detail->role, sizeof(out_detail->role), "%s", q->role);
+    (void)snprintf(out_detail->text, sizeof(out_detail->text),
+                   " (role %s: %s %s%s, %s%s in use)", q->role,
+                   is_own ? "limit" : "guarantee", bound, unit, used, unit);
 }
 
 static bool takes_unreserved(const struct mu_app *app)
@@ -146,7 +152,8 @@ static bool takes_unreserved(const struct mu_app *app)
 
 bool quota_explain(struct quota_cache *h,
                    const struct quota_question *ask,
-                   struct mu_buf *out)
+                   struct mu_buf *out,
+                   struct quota_detail *out_detail)
 {
     const struct mu_app *app = ask->app;
     if (ask->query_master == NULL) {
@@ -185,7 +192,7 @@ bool quota_explain(struct quota_cache *h,
         const struct role_quota *q =
             is_over ? own : find_guarantee(h, ask, usable, i, wanted[i]);
         if (q != NULL) {
-            put_quota(ask, q, is_over, i, wanted[i], out);
+            put_quota(ask, q, is_over, i, wanted[i], out, out_detail);
             return true;
         }
     }

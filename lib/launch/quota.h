@@ -1,8 +1,5 @@
 /* Names the quota that holds a task back. No offer shows a quota, so this module reads
- * the master's views when a user asks. It costs nothing while offers are matched.
- *
- * The detail in parentheses is not for everybody. lib/common/viewer.c finds it by its
- * first words, so change both files together. */
+ * the master's views when a user asks. It costs nothing while offers are matched. */
 #ifndef MU_LAUNCH_QUOTA_H
 #define MU_LAUNCH_QUOTA_H
 
@@ -28,10 +25,18 @@ struct quota_question {
     bool (*may_use)(const void *arg, const char *own, const char *offered);
     const void *may_use_arg;
 };
+/* The part of an explanation that is not for everybody. */
+struct quota_detail {
+    char role[MU_ID_MAX];
+    char text[2 * MU_ID_MAX]; /* " (role dev: limit 2, 2 in use)" */
+};
+
 /* Append the quota that leaves no room for the task, such as "cpus: a run needs 2, which
- * is more than the quota allows (role ...)". Returns false if there is no such quota. */
+ * is more than the quota allows", and fill *out_detail. Returns false if there is no such
+ * quota. */
 bool quota_explain(struct quota_cache *h,
                    const struct quota_question *ask,
-                   struct mu_buf *out);
+                   struct mu_buf *out,
+                   struct quota_detail *out_detail);
 
 #endif

@@ -296,6 +296,11 @@ def sentences_hide_parents_and_quotas(c):
     wait(lambda: "(role public: limit 1" in c.get(run)["waitsFor"], "an administrator sees the quota")
     shown = request(c.api, "GET", run, headers=basic("ann", "ann-secret"))[2]["waitsFor"]
     check("quota" in shown and "limit 1" not in shown, "ann sees only that there is one", shown)
+    created = c.accepted("PUT", "/v2/apps/team-a/held", {"cmd": "true", "user": getpass.getuser(), **SMALL, "release": {"before": "public.large"}})
+    outcome = f"/muster/deployments/{created['deploymentId']}"
+    wait(lambda: "(role public: limit 1, 0 in use))" in c.get(outcome).get("why", ""), "an administrator sees the quota of a release's job")
+    shown = request(c.api, "GET", outcome, headers=basic("ann", "ann-secret"))[2]["why"]
+    check(shown.endswith("the quota allows)"), "ann does not see its numbers there either", shown)
 
 
 def jobs_have_the_rules_of_apps():

@@ -60,8 +60,10 @@ static struct wait wait_of(const struct master_task *t)
     return (struct wait){t->framework, what_for(t)};
 }
 
-static void
-explain_tasks(const struct master *m, const struct master_agent *a, struct mu_buf *out)
+static void explain_tasks(const struct master *m,
+                          const struct master_agent *a,
+                          struct mu_buf *out,
+                          struct mu_named *named)
 {
     mu_list_each (const struct master_task, t, &a->tasks, on_agent) {
         if (master_hold_phrase(m, t) != NULL) {
@@ -79,6 +81,7 @@ explain_tasks(const struct master *m, const struct master_agent *a, struct mu_bu
         same += is_same ? 1 : 0;
         others += is_same ? 0 : 1;
     }
+    named->framework_id = first.framework->info.id.s;
     mu_buf_printf(out, "%u task%s of framework %s %s", same, same == 1 ? "" : "s",
                   name_of(first.framework), first.what);
     if (others > 0) {
@@ -90,16 +93,18 @@ explain_tasks(const struct master *m, const struct master_agent *a, struct mu_bu
  * agent is not draining. */
 static void master_drain_explain(const struct master *m,
                                  const struct master_agent *a,
-                                 struct mu_buf *out)
+                                 struct mu_buf *out,
+                                 struct mu_named *named)
 {
     if (a->drain.state != MU_DRAINING) {
         return;
     }
     if (!mu_list_empty(&a->tasks)) {
-        explain_tasks(m, a, out);
+        explain_tasks(m, a, out, named);
     } else if (!mu_list_empty(&a->executors)) {
         const struct master_executor *e =
             mu_list_entry(mu_list_first(&a->executors), struct master_executor, on_agent);
+        named->framework_id = e->framework->info.id.s;
         mu_buf_printf(out, "executor %s of framework %s to end", e->info->id.s,
                       name_of(e->framework));
     } else if (!mu_list_empty(&a->operations)) {
@@ -168,7 +173,8 @@ static int query_master(const struct master *m, mu_row_cb cb, void *arg)
  * nothing. scratch is an empty buffer for the text. */
 static const char *agent_waits_for(const struct master *m,
                                    const struct master_agent *a,
-                                   struct mu_buf *scratch)
+                                   struct mu_buf *scratch,
+                                   struct mu_named *named)
 {
     if (mu_list_linked(&a->queued)) {
         return "its turn to be marked unreachable, unless it comes back "
@@ -188,7 +194,7 @@ static const char *agent_waits_for(const struct master *m,
     case AGENT_MARKING_GONE:
         return "the registry to mark it gone";
     case AGENT_ACTIVE:
-        master_drain_explain(m, a, scratch);
+        master_drain_explain(m, a, scratch, named);
         return scratch->len > 0 ? mu_buf_str(scratch) : a->trouble;
     case AGENT_UNREACHABLE:
         return "the agent to come back";
@@ -219,6 +225,8 @@ static int agent_row(const struct sink *s, struct master_agent *a)
     struct mu_resources total = {0}, used = {0}, offered = {0}, base = {0};
     struct capability_names names;
     MU_AUTO_BUF(waiting, WAITING_MAX);
+    struct mu_named named = {.without = "its tasks to end or to move away"};
+    const char *waiting_for = agent_waits_for(s->m, a, &waiting, &named);
     const struct mu_agent_row row = {
         .id = a->info.id.s,
         .hostname = a->info.hostname,
@@ -236,7 +244,8 @@ static int agent_row(const struct sink *s, struct master_agent *a)
         .used_detailed = &a->used,
         .offered_detailed = &a->offered,
         .attributes = &a->info.attributes,
-        .waiting_for = agent_waits_for(s->m, a, &waiting),
+        .waiting_for = waiting_for,
+        .named = named.framework_id != NULL ? &named : NULL,
         .deactivated = a->drain.deactivated,
         .drain = a->drain.state,
         .drain_has_grace = a->drain.has_grace,

@@ -34,13 +34,12 @@ static void write_moment(struct mu_jw *w, const char *key, int64_t wall_ms)
 
 static void write_sentence(struct mu_jw *w,
                            const struct jap_request *rq,
+                           const struct job_run_row *run,
                            const char *key,
                            const char *text)
 {
     mu_auto_free char *shown =
-        text == NULL
-            ? NULL
-            : mu_xasprintf("%.*s", (int)jap_visible_length(&rq->viewer, text), text);
+        text == NULL ? NULL : jap_visible_sentence(&rq->viewer, run, text);
     write_text_or_null(w, key, shown);
 }
 
@@ -96,8 +95,8 @@ void jap_write_run(struct mu_jw *w,
     plug_kv_uint(w, "missedCount", run->missed_count);
     bool has_end = !jap_is_active(run) && run->task_count > 0;
     write_exit_status(w, has_end ? &run->tasks[run->task_count - 1] : NULL);
-    write_sentence(w, rq, "reason", run->reason);
-    write_sentence(w, rq, "waitsFor", run->waits_for);
+    write_sentence(w, rq, run, "reason", run->reason);
+    write_sentence(w, rq, run, "waitsFor", run->waits_for);
     plug_kv_uint(w, "attempts", run->attempts);
     plug_kv_array(w, "tasks");
     for (size_t i = 0; i < run->task_count; i++) {
@@ -267,7 +266,7 @@ static void on_brief_run(void *arg, const struct job_run_row *run)
     write_moment(s->w, is_active ? "createdAt" : "finishedAt",
                  is_active ? run->created_ms : run->finished_ms);
     if (text != NULL) {
-        write_sentence(s->w, s->rq, is_active ? "waitsFor" : "reason", text);
+        write_sentence(s->w, s->rq, run, is_active ? "waitsFor" : "reason", text);
     }
     mu_jw_object_end(s->w);
 }

@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "common/older/words.h"
 #include "common/rights/job_rights.h"
 
 static bool may_change_path(const struct plug_viewer *v, const char *path)
@@ -175,11 +176,15 @@ const char *jap_visible_wait(const struct plug_viewer *v, const struct job_row *
     return row->waits_for;
 }
 
-/* The details in parentheses may name another app's task, or the quota of a role. */
-size_t jap_visible_length(const struct plug_viewer *v, const char *sentence)
+char *jap_visible_sentence(const struct plug_viewer *v,
+                           const struct job_run_row *run,
+                           const char *text)
 {
-    const char *task = v->sees_all ? NULL : strstr(sentence, " (held by task ");
-    const char *role = v->sees_reasons ? NULL : strstr(sentence, " (role ");
-    const char *cut = task == NULL || (role != NULL && role < task) ? role : task;
-    return cut != NULL ? (size_t)(cut - sentence) : strlen(sentence);
+    if (!v->sees_reasons) { /* an older leader has stored the quota inside the reason */
+        return mu_xstrndup(text, plug_older_length_without_quota(text));
+    }
+    bool has_quota = run->quota != NULL && run->quota[0] != '\0' && text[0] != '\0' &&
+                     text == (run->waits_for != NULL ? run->waits_for : run->reason);
+    return has_quota ? mu_xasprintf("%.*s%s.", (int)strlen(text) - 1, text, run->quota)
+                     : mu_xstrdup(text);
 }

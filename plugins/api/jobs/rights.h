@@ -32,7 +32,10 @@ int jap_job_refusal(const struct plug_viewer *v,
 
 /* What the person may read of row->waits_for. */
 const char *jap_visible_wait(const struct plug_viewer *v, const struct job_row *row);
-/* The length of the part of a scheduler's sentence that the person may read. */
-size_t jap_visible_length(const struct plug_viewer *v, const char *sentence);
+/* What the person may read of `text`, which is a sentence of the run. The caller frees
+ * it. */
+char *jap_visible_sentence(const struct plug_viewer *v,
+                           const struct job_run_row *run,
+                           const char *text);
 
 #endif

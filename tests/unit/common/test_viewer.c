@@ -68,25 +68,47 @@ static void a_deployment_is_shown_without_the_apps_of_other_teams(void **state)
         {"/team-b/web: 0 of 1 running", "other apps of this deployment"},
         {"/team-a/web: 0 of 1 running", "/team-a/web: 0 of 1 running"},
         {"the registry", "the registry"},
-        {"/team-a/web: h (held by task team-b_db.2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e11), "
-         "1",
-         "/team-a/web: h (held by another task), 1"},
-        {"/team-a/web: h (held by task team-a_db.2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e11)",
-         "/team-a/web: h (held by task team-a_db.2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e11)"},
-        {"/team-a/web: h (held by task t1 of framework team-b)",
-         "/team-a/web: h (held by another task)"},
-        {"/team-a/web: h (held by task team-b_cu",
-         "/team-a/web: h (held by another task)"},
-        {"/team-a/web: a quota (role team-b): limit 1, 1 in use), 1",
-         "/team-a/web: a quota, 1"},
     };
     struct plug_viewer ann = viewer_of("ann");
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         deployment.waiting_for = cases[i][0];
+        /* The shorter text names the hidden app too. */
+        static const struct mu_named quota = {.without = "/team-b/web: 0", .role = "b"};
+        deployment.named = i == 0 ? &quota : NULL;
         assert_int_equal(plug_view(&ann, MU_Q_DEPLOYMENTS, NULL, check_part,
                                    (void *)(uintptr_t)cases[i][1]),
                          1);
     }
+}
+
+static void a_text_names_only_what_the_person_may_see(void **state)
+{
+    (void)state;
+    static const char whole[] = "/team-a/web: any words", without[] = "/team-a/web: few";
+    static const struct {
+        struct mu_named named;
+        const char *shown;
+    } cases[] = {
+        {{.task_id = "team-a_db.2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e11"}, whole},
+        {{.task_id = "team-b_db.2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e11"}, without},
+        {{.task_id = "t1", .framework_id = "f"}, without},
+        {{.app_id = "/team-a/db"}, whole},
+        {{.app_id = "/team-b/db"}, without},
+        {{.role = "team-b"}, without},
+        {{0}, without},
+    };
+    const struct mu_deployment_row before = deployment;
+    struct plug_viewer ann = viewer_of("ann");
+    deployment.waiting_for = whole;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct mu_named named = cases[i].named;
+        named.without = without;
+        deployment.named = &named;
+        assert_int_equal(plug_view(&ann, MU_Q_DEPLOYMENTS, NULL, check_part,
+                                   (void *)(uintptr_t)cases[i].shown),
+                         1);
+    }
+    deployment = before;
 }
 
 static void never(void *arg, const void *row)
@@ -268,7 +290,8 @@ static int agent_query(
     const struct mu_agent_row row = {
         .total = &all,
         .total_detailed = &all,
-        .waiting_for = "executor team-b_pod.instance-1 of framework marathon to end"};
+        .waiting_for = "executor team-b_pod.instance-1 of framework marathon to end",
+        .named = &(struct mu_named){.without = "its tasks", .framework_id = "f"}};
     cb(arg, &row);
     return 1;
 }
@@ -431,6 +454,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_deployment_is_shown_without_the_apps_of_other_teams),
+        cmocka_unit_test(a_text_names_only_what_the_person_may_see),
         cmocka_unit_test(a_deployment_of_another_team_is_not_shown),
         cmocka_unit_test(a_view_that_cannot_be_filtered_by_rows_is_refused),
         cmocka_unit_test(metrics_do_not_name_hidden_frameworks_and_roles),

@@ -1,5 +1,6 @@
 /* Due times, overlap, dependencies, and many jobs at once. The first due time of
  * job_every_minute() is 30 s after the world's beginning. */
+#include "common/older/words.h"
 #include "world.h"
 
 static void a_run_is_created_at_its_due_time(void **state)
@@ -126,6 +127,26 @@ static void a_schedule_begins_at_its_change(void **state)
     w->now.wall_ms += 30 * SECOND; /* the command overtakes the timer */
     assert_int_equal(put(w, disabled), 0);
     assert_int_equal(count_runs(w, "a"), 1);
+}
+
+static void the_numbers_of_a_quota_are_stored_apart_from_the_reason(void **state)
+{
+    struct world *w = *state;
+    let_master_answer(w);
+    w->has_quota = true;
+    fail_over(w, 0);
+    assert_int_equal(put(w, job_every_minute("a", JOB_ALLOW)), 0);
+    pass_time(w, 30 * SECOND);
+    assert_int_equal(offer(w, 0), 0);
+    pass_time(w, 40 * SECOND);
+    fail_over(w, 0);
+    const struct seen_run r = run_at(w, "a", 0);
+    assert_int_equal(r.state, JOB_RUN_MISSED);
+    assert_has(r.reason, "more than the quota allows.");
+    assert_string_equal(r.quota, " (role *: limit 0, 0 in use)");
+    /* Version 0.2.0 has stored both in one text. */
+    assert_int_equal(
+        plug_older_length_without_quota("allows (role a: limit 0, 0 in use)."), 6);
 }
 
 static void a_run_that_cannot_start_in_time_is_missed(void **state)
@@ -615,6 +636,7 @@ int run_schedule_tests(void)
         WORLD_TEST(after_an_outage_the_newest_time_runs_if_it_is_in_time),
         WORLD_TEST(a_jump_of_the_clock_is_noticed_and_repeats_nothing),
         WORLD_TEST(a_schedule_begins_at_its_change),
+        WORLD_TEST(the_numbers_of_a_quota_are_stored_apart_from_the_reason),
         WORLD_TEST(a_run_that_cannot_start_in_time_is_missed),
         WORLD_TEST(forbid_drops_times_into_one_row_also_behind_an_unreachable_host),
         WORLD_TEST(forbid_hears_of_a_run_that_has_ended_during_the_failover),

@@ -60,6 +60,13 @@ query_master(void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_a
                                           .registered_ms = 1,
                                           .reregistered_ms = 1});
     }
+    if (type == MU_Q_ROLES && w->has_quota) {
+        struct mu_resource no_cpus = {
+            .name = (char[]){"cpus"}, .role = (char[]){"*"}, .type = MU_VALUE_SCALAR};
+        const struct mu_resources limit = {.v = &no_cpus, .count = 1}, none = {0};
+        cb(cb_arg,
+           &(struct mu_role_row){.name = "*", .limit = &limit, .reserved = &none});
+    }
     if (key == NULL && ((type == MU_Q_AGENTS && w->a2 == A2_RECOVERED) ||
                         (type == MU_Q_UNREACHABLE_AGENTS && w->a2 == A2_UNREACHABLE))) {
         cb(cb_arg, &(struct mu_agent_row){.hostname = "a2"});
@@ -474,6 +481,8 @@ static void on_run(void *arg, const struct job_run_row *row)
     (void)snprintf(r->id, sizeof(r->id), "%s", row->id);
     (void)snprintf(r->reason, sizeof(r->reason), "%s",
                    row->reason != NULL ? row->reason : "");
+    (void)snprintf(r->quota, sizeof(r->quota), "%s",
+                   row->quota != NULL ? row->quota : "");
     (void)snprintf(r->waits_for, sizeof(r->waits_for), "%s",
                    row->waits_for != NULL ? row->waits_for : "");
 }

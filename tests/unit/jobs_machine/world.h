@@ -24,7 +24,7 @@
 #define NO_REPLY 1
 
 struct seen_run {
-    char id[JOB_RUN_ID_LEN + 1], reason[512], waits_for[512];
+    char id[JOB_RUN_ID_LEN + 1], reason[512], waits_for[512], quota[128];
     uint32_t state, cause, attempts;
     uint64_t missed_count;
     int exit_status; /* of the last attempt; -1: none */
@@ -39,7 +39,7 @@ struct world {
     struct jobs_effect commit; /* under way; type 0: none */
     bool holds_commits;        /* false: each commit succeeds at once */
     bool is_large;             /* no check after each step */
-    bool is_restored, lacks_zones, has_abdicated;
+    bool is_restored, lacks_zones, has_abdicated, has_quota;
     size_t commits, largest_commit, offers;
     size_t sent[MU_MSG_TYPE_COUNT];
     struct mu_msg last[MU_MSG_TYPE_COUNT];

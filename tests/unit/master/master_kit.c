@@ -589,6 +589,7 @@ static void on_agent_row(void *arg, const void *row)
     const struct mu_agent_row *a = row;
     v->found = true;
     v->active = a->active;
+    v->names_framework = a->named != NULL && a->named->framework_id != NULL;
     v->registered_ms = a->registered_ms;
     text_of(a->used, v->used, sizeof(v->used));
     text_of(a->offered, v->offered, sizeof(v->offered));

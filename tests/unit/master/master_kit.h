@@ -161,7 +161,7 @@ void kit_take_offer(const struct kit *k, uint64_t link, struct mu_offer *out);
 /* The state of the task in MU_Q_TASKS, or -1 if it is absent. completed may be NULL. */
 int kit_task_state(struct kit *k, const char *task, bool *completed);
 struct agent_view {
-    bool found, active;
+    bool found, active, names_framework;
     char used[256], offered[256], waiting_for[256];
     int64_t registered_ms;
 };

@@ -224,6 +224,7 @@ static void an_agent_is_drained_when_its_last_task_is_acknowledged(void **state)
     assert_int_equal(kit_count(&k, s.framework, MU_MSG_INVERSE_OFFERS), 0);
     assert_int_equal(kit_count(&k, s.agent, MU_MSG_DRAIN), 0); /* no MU_CAN_DRAIN */
     assert_string_equal(kit_agent(&k, S0).waiting_for, "1 task of framework fw to end");
+    assert_true(kit_agent(&k, S0).names_framework);
     const char *uuid = "eeeeeeee-0000-4000-8000-000000000000";
     kit_update(&k, s.agent, s.framework_id, "t1", MU_TASK_KILLED, uuid);
     assert_int_equal(view(&k).state, MU_DRAINING);
@@ -595,6 +596,7 @@ static void a_drain_shuts_down_an_executor_without_tasks_and_waits_for_it(void *
     (void)kit_expect(&k, agent, MU_MSG_SHUTDOWN_EXECUTOR);
     assert_string_equal(kit_agent(&k, S0).waiting_for,
                         "executor e1 of framework reported to end");
+    assert_true(kit_agent(&k, S0).names_framework);
     struct mu_msg end;
     mu_msg_init(&end, MU_MSG_EXECUTOR_EXITED);
     (void)snprintf(end.framework_id.s, sizeof(end.framework_id.s), FW);

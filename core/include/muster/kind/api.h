@@ -122,6 +122,12 @@ struct mu_move_row { /* since 0.9 */
     /* The loads of both hosts in percent, before and after all moves of the plan. */
     uint32_t from_before, from_after, to_before, to_after;
 };
+/* Since 0.10. A text names others than its own subject, or shows a role's quota. A person
+ * who may not see all of those gets `without`. If the other members are NULL, the text
+ * names several apps. */
+struct mu_named {
+    const char *without, *app_id, *task_id, *framework_id, *role;
+};
 struct mu_command_result { /* valid during the callback */
     uint32_t struct_size;
     /* 0, MU_E_NOT_FOUND, MU_E_EXISTS, MU_E_CONFLICT, MU_E_INVALID, MU_E_NOT_LEADER,
@@ -152,6 +158,7 @@ struct mu_command_result { /* valid during the callback */
      * fit into the cluster, or NULL. And the tasks that the deployment would replace. */
     const char *const *misfits;
     const struct mu_strings *replaced; /* one list for each of `apps` */
+    const struct mu_named *named;      /* since 0.10, of `text`; NULL: nobody */
 };
 typedef void (*mu_command_cb)(void *arg, const struct mu_command_result *result);
 
@@ -364,6 +371,7 @@ struct mu_app_task_row {
     size_t container_count;
     const struct mu_home_row *home; /* since 0.7; NULL: no persistent volumes */
     bool is_canary;                 /* since 0.9 */
+    const struct mu_named *named;   /* since 0.10, of waiting_for; NULL: nobody */
 };
 /* Since 0.9. A task of the app scheduler, or the volumes of one instance, that the
  * registry has never known and that no app has adopted. */
@@ -420,6 +428,7 @@ struct mu_deployment_row {
     size_t pod_count;
     uint32_t phase;     /* since 0.9: enum mu_release_phase */
     const char *undoes; /* since 0.9: the failed deployment that this one rolls back */
+    const struct mu_named *named; /* since 0.10, of waiting_for; NULL: nobody */
 };
 /* Since 0.2, a key of MU_Q_QUEUE. The answer then also contains apps that have nothing to
  * launch (count 0), but whose instances are starting or are on an agent that cannot be
@@ -438,6 +447,7 @@ struct mu_queue_row {
         const char *reason; /* "InsufficientCpus" and so on, in Marathon's order */
         uint64_t declined, processed;
     } rejects[10];
+    const struct mu_named *named; /* since 0.10, of waiting_for; NULL: nobody */
 };
 struct mu_scheduler_row {
     const char *framework_id; /* NULL: not yet */
@@ -508,6 +518,7 @@ struct mu_agent_row {
     const char *const *capabilities; /* since 0.9: "AGENT_DRAINING" and so on */
     size_t capability_count;
     bool routes_traffic; /* since 0.9: see route_traffic() in <muster/traffic.h> */
+    const struct mu_named *named; /* since 0.10, of waiting_for; NULL: nobody */
 };
 struct mu_framework_row {
     const char *id, *name, *user, *role, *hostname, *principal, *webui_url;

@@ -126,7 +126,7 @@ static void on_trial(struct mrt_call *c, const struct mu_command_result *r)
         mrt_plan_settle(p, r);
     } else if (r->status == MU_E_INVALID || r->status == MU_E_EXISTS) {
         const struct mrt_batch_app *a = find_refused(&p->batch, r);
-        mu_auto_free char *text = mrt_refusal_text(c->rq.m, c->rq.x, r->text);
+        const char *text = mrt_refusal_text(c->rq.m, c->rq.x, r);
         mrt_batch_add_fault(&p->batch, a != NULL ? a->path : "/definitions",
                             a != NULL && r->path != NULL ? r->path : "", text);
     }

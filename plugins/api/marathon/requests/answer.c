@@ -11,6 +11,7 @@
 #include "common/hops.h"
 #include "common/json_members.h"
 #include "common/origins.h"
+#include "common/viewer.h"
 #include "requests/leader.h"
 
 enum { ERROR_BODY_MAX = 256 * 1024 };
@@ -261,25 +262,13 @@ static void answer_conflict(struct mrt *m,
     mu_buf_release(&body);
 }
 
-char *mrt_refusal_text(struct mrt *m, struct mu_http_exchange *x, const char *text)
+const char *mrt_refusal_text(struct mrt *m,
+                             struct mu_http_exchange *x,
+                             const struct mu_command_result *r)
 {
-    const char *principal = m->host->http_request_of(x)->principal;
-    /* Only these two refusals name an app that the request does not name. */
-    if (m->host->may(m->host, principal, MU_ACTION_VIEW_APPS, NULL)) {
-        return plug_strdup(text);
-    }
-    if (strstr(text, "of same name in app(s)") != NULL) {
-        return plug_strdup(
-            "Another app has an external volume of the same name. Choose another name.");
-    }
-    /* The scheduler cuts an id at 80 bytes, and rules cannot judge a part of one. */
-    size_t len = strcspn(text, " ");
-    mu_auto_free char *owner = plug_format("%.*s", (int)len, text);
-    if (text[0] == '/' && strstr(text, " both claim ") != NULL &&
-        (len >= 80 || !m->host->may(m->host, principal, MU_ACTION_VIEW_APPS, owner))) {
-        return plug_format("Another app%s", text + len);
-    }
-    return plug_strdup(text);
+    struct plug_viewer v;
+    plug_viewer_init(&v, m->host, m->core, m->host->http_request_of(x));
+    return plug_view_text(&v, r->text == NULL ? "not valid" : r->text, r->named);
 }
 
 static void answer_invalid(struct mrt *m,
@@ -290,8 +279,7 @@ static void answer_invalid(struct mrt *m,
      * dependencies. Clients get these faults in the same form as the problems that the
      * decoders find. */
     struct mrt_problems p = {0};
-    mu_auto_free char *text =
-        mrt_refusal_text(m, x, r->text == NULL ? "not valid" : r->text);
+    const char *text = mrt_refusal_text(m, x, r);
     mrt_problem_add(&p, MRT_MODEL, r->path == NULL ? "/" : r->path, "%s", text);
     mrt_answer_problems(m, x, &p);
     mrt_problems_release(&p);

@@ -70,9 +70,10 @@ void mrt_not_ready_text(struct mrt *m, int code, struct mu_buf *out);
  * done for the request. If another master has forwarded the request, a header tells that
  * master that it may send the request again (common/hops.h). */
 void mrt_answer_not_ready(struct mrt *m, struct mu_http_exchange *x, int code);
-/* The text of an invalid command, without what the client may not see. The caller frees
- * it. */
-char *mrt_refusal_text(struct mrt *m, struct mu_http_exchange *x, const char *text);
+/* The text of an invalid command, without what the client may not see. */
+const char *mrt_refusal_text(struct mrt *m,
+                             struct mu_http_exchange *x,
+                             const struct mu_command_result *r);
 /* Answer a command that failed, with Marathon's status codes and messages. */
 void mrt_answer_failure(struct mrt *m,
                         struct mu_http_exchange *x,

@@ -22,10 +22,16 @@ static int ask_master(
                : MU_E_UNSUPPORTED;
 }
 
-/* ---- quotas ---- */
+struct holdup_detail {
+    size_t begin, end; /* the bytes of the text that the detail replaces */
+    struct mu_named named;
+    char name[MU_ID_MAX], framework_id[MU_ID_MAX], text[3 * MU_ID_MAX];
+    char whole[16384];
+};
 
 struct holdups {
     struct quota_cache *quotas;
+    struct holdup_detail *kept; /* of the text that a view is writing */
 };
 
 struct holdups *holdups_create(void)
@@ -38,7 +44,48 @@ struct holdups *holdups_create(void)
 void holdups_destroy(struct holdups *h)
 {
     quota_cache_destroy(h->quotas);
+    free(h->kept);
     free(h);
+}
+
+/* The detail replaces what `text` has from `begin` on. */
+static struct holdup_detail *
+keep_detail(struct holdups *h, const struct mu_buf *text, size_t begin)
+{
+    free(h->kept);
+    h->kept = MU_NEW(struct holdup_detail);
+    h->kept->begin = begin;
+    h->kept->end = text->len;
+    return h->kept;
+}
+
+void *holdups_reveal(const struct scheduler *s,
+                     const char **text,
+                     const struct mu_named **out_named)
+{
+    struct holdup_detail *d = s->holdups->kept;
+    s->holdups->kept = NULL;
+    if (d != NULL && *text != NULL && d->end <= strlen(*text)) {
+        (void)snprintf(d->whole, sizeof(d->whole), "%.*s%s%s", (int)d->begin, *text,
+                       d->text, *text + d->end);
+        d->named.without = *text;
+        *text = d->whole;
+        *out_named = &d->named;
+    }
+    return d;
+}
+
+/* ---- quotas ---- */
+
+void holdups_keep_quota(const struct scheduler *s,
+                        const struct mu_buf *text,
+                        const struct quota_detail *quota)
+{
+    if (s->out == NULL) { /* or else a step writes the text, and no view follows */
+        struct holdup_detail *d = keep_detail(s->holdups, text, text->len);
+        (void)snprintf(d->text, sizeof(d->text), "%s", quota->text);
+        d->named.role = memcpy(d->name, quota->role, sizeof(d->name));
+    }
 }
 
 static bool may_use_role(const void *arg, const char *own, const char *offered)
@@ -59,7 +106,12 @@ bool holdups_put_quota(const struct scheduler *s,
                                             .query_arg = s->cfg.explain_arg,
                                             .may_use = may_use_role,
                                             .may_use_arg = s};
-    return quota_explain(s->holdups->quotas, &question, out);
+    struct quota_detail detail;
+    if (!quota_explain(s->holdups->quotas, &question, out, &detail)) {
+        return false;
+    }
+    holdups_keep_quota(s, out, &detail);
+    return true;
 }
 
 /* ---- ports ---- */
@@ -133,8 +185,8 @@ static void put_own_instance(const struct sched_task *t, struct mu_buf *out)
     }
 }
 
-/* Another framework has chosen the text. A parenthesis in it would end the part that the
- * viewer hides. */
+/* Another framework has chosen the text. With a parenthesis in it, the rest would
+ * look like Muster's own words. */
 static void put_foreign(const char *text, struct mu_buf *out)
 {
     for (; *text != '\0'; text++) {
@@ -222,14 +274,22 @@ void holdups_put_port(const struct scheduler *s,
         }
         return;
     }
-    (void)mu_buf_puts(out, " (held by task ");
-    put_foreign(p.task, out);
+    MU_AUTO_BUF(detail, 3 * (size_t)MU_ID_MAX);
+    (void)mu_buf_puts(&detail, " (held by task ");
+    put_foreign(p.task, &detail);
     if (p.framework[0] != '\0') {
         char name[MU_ID_MAX];
         memcpy(name, p.framework, sizeof(name));
         (void)ask_master(s, MU_Q_FRAMEWORKS, p.framework, take_framework_name, name);
-        (void)mu_buf_puts(out, " of framework ");
-        put_foreign(name, out);
+        (void)mu_buf_puts(&detail, " of framework ");
+        put_foreign(name, &detail);
     }
-    (void)mu_buf_putc(out, ')');
+    size_t begin = out->len;
+    (void)mu_buf_puts(out, " (held by another task)");
+    struct holdup_detail *d = keep_detail(s->holdups, out, begin);
+    (void)snprintf(d->text, sizeof(d->text), "%s)", mu_buf_str(&detail));
+    d->named.task_id = memcpy(d->name, p.task, MU_ID_MAX);
+    if (own == NULL) {
+        d->named.framework_id = memcpy(d->framework_id, p.framework, MU_ID_MAX);
+    }
 }

@@ -21,6 +21,7 @@
 #include "machine/deployments/resolving.h"
 #include "machine/health/explain.h"
 #include "machine/health/replacements.h"
+#include "machine/holdups.h"
 #include "machine/homes/rows.h"
 #include "machine/launch/backoff.h"
 #include "machine/launch/needs.h"
@@ -452,6 +453,7 @@ static void show_task(const struct sched_task *t, const struct task_query *q)
          (row.waiting_for != NULL && explain_put_first_check(t, q->now_ms, &text)))) {
         row.waiting_for = mu_buf_str(&text);
     }
+    mu_auto_free void *detail = holdups_reveal(q->s, &row.waiting_for, &row.named);
     q->cb(q->arg, &row);
     home_row_release(&home);
     container_rows_release(&containers);
@@ -604,6 +606,7 @@ query_deployments(const struct scheduler *s, uint64_t now_ms, mu_row_cb cb, void
         /* The explanation is built anew for each query, because it contains times. */
         waiting_put_deployment(s, d, now_ms, &text);
         row.waiting_for = mu_buf_str(&text);
+        mu_auto_free void *detail = holdups_reveal(s, &row.waiting_for, &row.named);
         cb(arg, &row);
         mu_buf_release(&text);
         rows++;
@@ -652,6 +655,7 @@ static void show_queue(const struct scheduler *s,
         row.rejects[i].declined = counts.declined[i];
         row.rejects[i].processed = counts.checked[i];
     }
+    mu_auto_free void *detail = holdups_reveal(s, &row.waiting_for, &row.named);
     cb(arg, &row);
 }
 

@@ -52,11 +52,13 @@ static bool refuse(struct request *q, int status, const char *fmt, ...)
 
 static void confirm(struct request *q, int64_t version_ms, const struct jobs_run *r)
 {
-    mu_auto_free char *waits_for = r != NULL ? jobs_waiting_of_run(q->m, r) : NULL;
+    struct quota_detail quota = {0};
+    mu_auto_free char *waits_for =
+        r != NULL ? jobs_waiting_of_run(q->m, r, &quota) : NULL;
     struct jobs_effect *fx = jobs_store_hold(q->m, JOBS_FX_REPLY);
     fx->token = q->token;
     fx->result.version_ms = version_ms;
-    fx->result.run = r != NULL ? jobs_row_create(q->m, r, waits_for) : NULL;
+    fx->result.run = r != NULL ? jobs_row_create(q->m, r, waits_for, quota.text) : NULL;
 }
 
 static struct jobs_entry *find_or_refuse(struct request *q, const char *id)

@@ -115,12 +115,15 @@ static void own_text(struct owned_row *row, const char **text)
 
 const struct job_run_row *jobs_row_create(const struct jobs_machine *m,
                                           const struct jobs_run *r,
-                                          const char *waits_for)
+                                          const char *waits_for,
+                                          const char *quota)
 {
     struct owned_row *own = MU_NEW(struct owned_row);
     struct job_run_row *row = &own->view.row;
     jobs_row_fill(m, r, &own->view);
     row->waits_for = waits_for;
+    row->quota = waits_for != NULL ? quota : r->rec.quota;
+    own_text(own, &row->quota);
     own_text(own, &row->id);
     own_text(own, &row->job_id);
     own_text(own, &row->framework_id);

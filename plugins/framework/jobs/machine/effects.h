@@ -24,6 +24,7 @@ void jobs_row_fill(const struct jobs_machine *m,
 /* Make a row that owns its strings, for the result of an effect. */
 const struct job_run_row *jobs_row_create(const struct jobs_machine *m,
                                           const struct jobs_run *r,
-                                          const char *waits_for);
+                                          const char *waits_for,
+                                          const char *quota);
 
 #endif

@@ -134,6 +134,7 @@ struct jobs_run_record {
     /* As in struct job_run_row. An active run with a reason is being stopped. */
     char *reason;
     bool is_adopted; /* the run was made for a task that ran already (strays.h) */
+    char *quota;     /* of `reason`, as in struct job_run_row */
     uint32_t attempts;
     struct jobs_attempt *tasks; /* from malloc; at most JOBS_ATTEMPTS_KEPT */
     size_t task_count;

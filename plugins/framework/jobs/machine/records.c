@@ -19,6 +19,7 @@ void jobs_run_record_copy(struct jobs_run_record *dst, const struct jobs_run_rec
 {
     *dst = *src;
     dst->reason = mu_xstrdup(src->reason);
+    dst->quota = mu_xstrdup(src->quota);
     dst->tasks = src->task_count > 0
                      ? mu_xmemdup(src->tasks, src->task_count * sizeof(*src->tasks))
                      : NULL;
@@ -38,6 +39,7 @@ void jobs_run_record_release(struct jobs_run_record *r)
     }
     free(r->tasks);
     free(r->reason);
+    free(r->quota);
     *r = (struct jobs_run_record){0};
 }
 

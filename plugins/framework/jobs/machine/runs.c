@@ -345,7 +345,9 @@ static void end_late(struct jobs_machine *m, struct jobs_run *r)
         jobs_run_end(m, r, JOB_RUN_FAILED, reason);
         return;
     }
-    mu_auto_free char *waits = jobs_waiting_of_run(m, r);
+    struct quota_detail quota = {0};
+    mu_auto_free char *waits = jobs_waiting_of_run(m, r, &quota);
+    mu_text_set(&r->rec.quota, quota.text[0] != '\0' ? quota.text : NULL);
     mu_auto_free char *reason =
         mu_xasprintf("The run could not start within startingDeadlineSeconds.%s%s",
                      waits != NULL ? " At that time: " : "", waits != NULL ? waits : "");

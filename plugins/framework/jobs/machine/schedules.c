@@ -126,7 +126,8 @@ static void start_due(struct jobs_machine *m, struct jobs_entry *e, int64_t due_
         bool is_stuck = r->live->phase == JOBS_WAITS_AGENTS ||
                         (r->live->phase == JOBS_LAUNCHED &&
                          jobs_last_attempt(r)->state == MU_TASK_UNREACHABLE);
-        mu_auto_free char *waits = is_stuck ? jobs_waiting_of_run(m, r) : NULL;
+        struct quota_detail none = {0}; /* a stuck run waits for no offer */
+        mu_auto_free char *waits = is_stuck ? jobs_waiting_of_run(m, r, &none) : NULL;
         mu_auto_free char *reason = mu_xasprintf(
             "Run %s was still active, and the concurrencyPolicy is FORBID.%s%s", r->id,
             waits != NULL ? " " : "", waits != NULL ? waits : "");

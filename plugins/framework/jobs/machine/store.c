@@ -136,7 +136,7 @@ void jobs_store_run(struct jobs_machine *m, const struct jobs_run *r)
     struct jobs_record rec = record_of_run(JOBS_REC_RUN, r);
     rec.run = r->rec;
     write_record(m, &rec, r->rec.task_count * ATTEMPT_BYTES);
-    jobs_store_hold(m, JOBS_FX_RUN)->result.run = jobs_row_create(m, r, NULL);
+    jobs_store_hold(m, JOBS_FX_RUN)->result.run = jobs_row_create(m, r, NULL, NULL);
 }
 
 void jobs_store_app(struct jobs_machine *m,

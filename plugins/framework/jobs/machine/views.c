@@ -66,10 +66,13 @@ int jobs_view_jobs(
 static void
 show_run(const struct jobs_machine *m, const struct jobs_run *r, job_run_cb cb, void *arg)
 {
-    mu_auto_free char *waits_for = jobs_waiting_of_run(m, r);
+    struct quota_detail quota = {0};
+    mu_auto_free char *waits_for = jobs_waiting_of_run(m, r, &quota);
     struct jobs_row view;
     jobs_row_fill(m, r, &view);
     view.row.waits_for = waits_for;
+    view.row.quota = waits_for != NULL ? quota.text : r->rec.quota;
+    view.row.quota_role = quota.role[0] != '\0' ? quota.role : NULL;
     cb(arg, &view.row);
 }
 

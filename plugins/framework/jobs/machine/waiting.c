@@ -32,7 +32,9 @@ static const char *why_host_is_out(const struct jobs_machine *m, const char *age
                : NULL;
 }
 
-static char *wait_for_offer(const struct jobs_machine *m, const struct jobs_live *l)
+static char *wait_for_offer(const struct jobs_machine *m,
+                            const struct jobs_live *l,
+                            struct quota_detail *out_quota)
 {
     if (m->link != JOBS_SUBSCRIBED) {
         return m->link_error != NULL
@@ -56,7 +58,7 @@ static char *wait_for_offer(const struct jobs_machine *m, const struct jobs_live
         .query_master = m->cfg.lookups.query_master,
         .query_arg = m->cfg.lookups.arg,
     };
-    if (quota_explain(m->quotas, &question, &quota)) {
+    if (quota_explain(m->quotas, &question, &quota, out_quota)) {
         return mu_xasprintf("The run waits for quota: %s.", mu_buf_str(&quota));
     }
     if (l->need->refusal[0] != '\0') {
@@ -121,7 +123,9 @@ static char *wait_for_task(const struct jobs_run *r)
     return NULL;
 }
 
-char *jobs_waiting_of_run(const struct jobs_machine *m, const struct jobs_run *r)
+char *jobs_waiting_of_run(const struct jobs_machine *m,
+                          const struct jobs_run *r,
+                          struct quota_detail *out_quota)
 {
     const struct jobs_live *l = r->live;
     if (l == NULL) {
@@ -141,7 +145,7 @@ char *jobs_waiting_of_run(const struct jobs_machine *m, const struct jobs_run *r
     case JOBS_WAITS_LOOKUP:
         return mu_xstrdup(l->launch.waits_for);
     case JOBS_WAITS_OFFER:
-        return wait_for_offer(m, l);
+        return wait_for_offer(m, l, out_quota);
     case JOBS_STORING:
     case JOBS_LAUNCHED:
         return wait_for_task(r);

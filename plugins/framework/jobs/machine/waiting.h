@@ -3,9 +3,13 @@
 #ifndef MU_JOBS_MACHINE_WAITING_H
 #define MU_JOBS_MACHINE_WAITING_H
 
+#include "launch/quota.h"
 #include "machine/tables.h"
 
-char *jobs_waiting_of_run(const struct jobs_machine *m, const struct jobs_run *r);
+/* *out_quota is set only if a quota holds the run back. */
+char *jobs_waiting_of_run(const struct jobs_machine *m,
+                          const struct jobs_run *r,
+                          struct quota_detail *out_quota);
 char *jobs_waiting_of_job(const struct jobs_machine *m, const struct jobs_entry *e);
 /* Has the latest run of `parent` succeeded since the child was last triggered? */
 bool jobs_parent_is_done(const struct jobs_entry *child, const struct jobs_entry *parent);

@@ -201,6 +201,7 @@ static void run_record_encode(struct mu_jw *w, const struct jobs_run_record *run
     mu_jw_opt_text(w, "reason", run->reason);
     mu_jw_opt_true(w, "adopted", run->is_adopted);
     mu_jw_opt_uint(w, "attempts", run->attempts);
+    mu_jw_opt_text(w, "quota", run->quota);
     mu_jw_key(w, "tasks");
     mu_jw_array_begin(w);
     for (size_t i = 0; i < run->task_count; i++) {
@@ -223,6 +224,7 @@ run_record_decode(struct mu_jr *r, const struct mu_jv *o, struct jobs_run_record
     run->reason = mu_jr_strdup(r, o, "reason");
     run->is_adopted = mu_jr_bool(r, o, "adopted");
     run->attempts = (uint32_t)mu_jr_uint(r, o, "attempts", UINT32_MAX);
+    run->quota = mu_jr_strdup(r, o, "quota");
     mu_jv_foreach(e, mu_jr_objects(r, o, "tasks"))
     {
         if (run->task_count == JOBS_ATTEMPTS_KEPT) {

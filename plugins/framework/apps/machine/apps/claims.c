@@ -89,6 +89,7 @@ static const char *unchanged_owner(const struct scheduler *s,
 int claims_check(const struct scheduler *s,
                  const struct scheduler_change *changes,
                  size_t count,
+                 struct other_app *out_other,
                  struct mu_error *err)
 {
     struct mu_omap given = {0}; /* claim -> the id of a changed app */
@@ -103,10 +104,13 @@ int claims_check(const struct scheduler *s,
             const char *other = mu_omap_put(&given, claim, app->id);
             other = other != NULL ? other : unchanged_owner(s, changes, count, claim);
             if (other != NULL && strcmp(other, app->id) != 0) {
-                rc = mu_fail(err, MU_E_INVALID,
-                             "%.80s and %.80s both claim %.120s. Change the 'expose' of "
-                             "one of them.",
-                             other, app->id, claim);
+                mu_auto_free char *rest = mu_xasprintf(
+                    "and %.80s both claim %.120s. Change the 'expose' of one of them.",
+                    app->id, claim);
+                out_other->id = other;
+                (void)snprintf(out_other->without, sizeof(out_other->without),
+                               "Another app %s", rest);
+                rc = mu_fail(err, MU_E_INVALID, "%.80s %s", other, rest);
             }
         }
     }

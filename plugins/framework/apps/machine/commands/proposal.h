@@ -7,6 +7,7 @@
 #include "base/map.h"
 #include "base/omap.h"
 #include "machine/apps/apps.h"
+#include "machine/apps/claims.h"
 #include "machine/deployments/deployments.h"
 #include "machine/store/records.h"
 
@@ -33,6 +34,7 @@ struct outcome {
     const char *app_id;          /* of the app that has this member; NULL: not known */
     struct mu_strings conflicts; /* ids of the deployments that lock the apps */
     bool refuses_tree;           /* emit MU_EV_GROUP_CHANGE_FAILED */
+    struct other_app other;
 };
 
 struct mark_change {

@@ -437,7 +437,8 @@ static void finish_tree_change(struct scheduler *s, struct proposal *p, struct o
     o->refuses_tree = true;
     /* An invalid change is refused even with force, so check this before looking for
      * conflicts. */
-    int rc = tree_check(s, d->changes, d->change_count, &o->app_id, &o->path, &o->err);
+    int rc = tree_check(s, d->changes, d->change_count, &o->app_id, &o->path, &o->other,
+                        &o->err);
     if (rc != 0) {
         o->status = rc;
         return;

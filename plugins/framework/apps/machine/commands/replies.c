@@ -69,6 +69,10 @@ void reply_refused(struct scheduler *s, const struct queued_command *c, struct o
     r->path = o->status == MU_E_INVALID ? mu_xstrdup(o->path) : NULL;
     r->conflicts = o->conflicts;
     o->conflicts = (struct mu_strings){0};
+    if (o->other.without[0] != '\0') {
+        r->without = mu_xstrdup(o->other.without);
+        r->other_app = mu_xstrdup(o->other.id);
+    }
     if (o->refuses_tree) {
         reply_to_watches(s, o->err.text);
     }

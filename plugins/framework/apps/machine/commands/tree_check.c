@@ -4,6 +4,7 @@
  * because the other apps were checked when they were defined. */
 #include "machine/commands/tree_check.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -65,6 +66,7 @@ static bool has_volumes(const struct scheduler_change *changes, size_t count)
 static int volume_check(const struct mu_omap *tree,
                         const struct scheduler_change *changes,
                         size_t count,
+                        struct other_app *out_other,
                         struct mu_error *err)
 {
     if (!has_volumes(changes, count)) {
@@ -88,6 +90,10 @@ static int volume_check(const struct mu_omap *tree,
         const struct claim *x = &all.v[i - 1], *y = &all.v[i];
         if (strcmp(x->name, y->name) == 0 && strcmp(x->provider, y->provider) == 0 &&
             strcmp(x->app, y->app) != 0) {
+            /* Either app may be the other one, so out_other->id stays NULL. */
+            (void)snprintf(out_other->without, sizeof(out_other->without),
+                           "Another app has an external volume of the same name. Choose "
+                           "another name.");
             rc = mu_fail(err, MU_E_INVALID,
                          "Volume name '%.60s' in %.60s conflicts with volume(s) of same "
                          "name in app(s): %.60s",
@@ -142,6 +148,7 @@ int tree_check(const struct scheduler *s,
                size_t count,
                const char **out_app_id,
                const char **out_path,
+               struct other_app *out_other,
                struct mu_error *err)
 {
     for (size_t i = 0; i < count; i++) {
@@ -168,11 +175,11 @@ int tree_check(const struct scheduler *s,
     }
     *out_app_id = NULL; /* the next two texts name their apps */
     *out_path = "/container/volumes";
-    if (volume_check(&s->tree, changes, count, err) < 0) {
+    if (volume_check(&s->tree, changes, count, out_other, err) < 0) {
         return MU_E_INVALID;
     }
     *out_path = "/expose";
-    if (claims_check(s, changes, count, err) < 0) {
+    if (claims_check(s, changes, count, out_other, err) < 0) {
         return MU_E_INVALID;
     }
     *out_path = "/dependencies";

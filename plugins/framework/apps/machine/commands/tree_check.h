@@ -5,6 +5,7 @@
 #ifndef MU_APPS_MACHINE_COMMANDS_TREE_CHECK_H
 #define MU_APPS_MACHINE_COMMANDS_TREE_CHECK_H
 
+#include "machine/apps/claims.h"
 #include "machine/scheduler.h"
 
 /* Marathon's text for an id that names both an app and a group. */
@@ -17,6 +18,7 @@ int tree_check(const struct scheduler *s,
                size_t count,
                const char **out_app_id,
                const char **out_path,
+               struct other_app *out_other,
                struct mu_error *err);
 
 /* Return true if a parent path of id, such as /a for /a/b, will be the id of an app after

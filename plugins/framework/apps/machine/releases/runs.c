@@ -1,5 +1,6 @@
 /* See runs.h. */
 #include "machine/releases/runs.h"
+#include "launch/quota.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,6 +13,7 @@
 #include "machine/apps/apps.h"
 #include "machine/deployments/deployments.h"
 #include "machine/emit.h"
+#include "machine/holdups.h"
 #include "machine/machine.h"
 #include "machine/releases/faults.h"
 
@@ -133,6 +135,7 @@ struct seen_run {
     int32_t exit_status;
     char id[JOB_RUN_ID_LEN + 1], job_id[JOB_ID_MAX + 1];
     char task_id[MU_ID_MAX], host[256], text[500];
+    struct quota_detail quota; /* of `text`; empty: none */
     struct mu_agent_id agent_id;
 };
 
@@ -144,6 +147,10 @@ static void on_seen_run(void *arg, const struct job_run_row *row)
     (void)snprintf(r->id, sizeof(r->id), "%s", row->id);
     (void)snprintf(r->job_id, sizeof(r->job_id), "%s", row->job_id);
     (void)snprintf(r->text, sizeof(r->text), "%s", text != NULL ? text : "");
+    if (row->quota_role != NULL) {
+        (void)snprintf(r->quota.text, sizeof(r->quota.text), "%s", row->quota);
+        (void)snprintf(r->quota.role, sizeof(r->quota.role), "%s", row->quota_role);
+    }
     if (row->task_count > 0) {
         const struct job_task_row *t = &row->tasks[row->task_count - 1];
         r->has_running_task = row->state == JOB_RUN_ACTIVE && t->state == MU_TASK_RUNNING;
@@ -341,7 +348,8 @@ uint64_t runs_pursue(struct scheduler *s, struct sched_app *a, bool is_due)
     return again_ms;
 }
 
-static void put_seen_run(const struct seen_run *r, struct mu_buf *out)
+static void
+put_seen_run(const struct scheduler *s, const struct seen_run *r, struct mu_buf *out)
 {
     size_t len = strlen(r->text);
     (void)mu_buf_printf(out, "run %s", r->id);
@@ -353,8 +361,11 @@ static void put_seen_run(const struct seen_run *r, struct mu_buf *out)
                                                             : " has ended");
     }
     if (len > 0) {
-        (void)mu_buf_printf(out, " (%.*s)", (int)len - (r->text[len - 1] == '.'),
-                            r->text);
+        (void)mu_buf_printf(out, " (%.*s", (int)len - (r->text[len - 1] == '.'), r->text);
+        if (r->quota.text[0] != '\0') {
+            holdups_keep_quota(s, out, &r->quota);
+        }
+        (void)mu_buf_putc(out, ')');
     }
 }
 
@@ -374,11 +385,11 @@ void runs_put_waiting(const struct scheduler *s,
     find_own_run(&v, release_of(a), job_id, &run);
     if (run.state != 0) {
         (void)mu_buf_puts(out, ", whose ");
-        put_seen_run(&run, out);
+        put_seen_run(s, &run, out);
     } else if (find_rival(s, &v, a, &rival) && rival.state != 0) {
         (void)mu_buf_printf(out,
                             ", which starts after another run of %s: ", rival.job_id);
-        put_seen_run(&rival, out);
+        put_seen_run(s, &rival, out);
     }
 }
 

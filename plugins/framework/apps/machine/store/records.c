@@ -309,6 +309,8 @@ void scheduler_reply_release(struct scheduler_reply *r)
 {
     free(r->text);
     free(r->path);
+    free(r->without);
+    free(r->other_app);
     mu_strings_release(&r->conflicts);
     for (size_t i = 0; r->replaced != NULL && i < r->app_count; i++) {
         mu_strings_release(&r->replaced[i]);
