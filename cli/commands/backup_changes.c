@@ -121,7 +121,9 @@ static json_t *inventory_of(const struct backup_file *file, bool wants_master)
                       put_of_jobs);
         } else {
             json_auto_t *sum = json_integer(mu_crc32c(0, store.value, store.value_len));
-            put_thing(inventory, "state of the framework", store.key, sum);
+            bool is_shared = strcmp(store.key, BACKUP_PLUGINS) == 0;
+            put_thing(inventory, is_shared ? "state of the" : "state of the framework",
+                      store.key, sum);
         }
     }
     if (wants_master) {

@@ -635,6 +635,11 @@ void rt_host_set_master_address(struct rt_host *host, const char *address)
     host->master_address = mu_xstrdup(address);
 }
 
+const char *rt_host_plugin(const struct mu_host *view)
+{
+    return view_of(view)->plugin;
+}
+
 static const struct offer *find_offer(const struct rt_host *host, const char *name)
 {
     for (size_t i = 0; i < host->offers.count; i++) {

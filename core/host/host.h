@@ -37,6 +37,8 @@ const struct mu_host *rt_host_get(struct rt_host *host);
 /* Create a view whose log lines carry the plugin's name. The name is copied. The view
  * lives as long as the host. */
 const struct mu_host *rt_host_view(struct rt_host *host, const char *plugin);
+/* The name of a view. NULL for the core's. */
+const char *rt_host_plugin(const struct mu_host *view);
 /* Let find_interface() give this table and instance. `by` is the view of the plugin that
  * offers them, or the core's. name is borrowed. Errors: MU_E_EXISTS. */
 MU_NODISCARD int rt_host_offer(const struct mu_host *by,

@@ -9,6 +9,7 @@
 
 #include "base/alloc.h"
 #include "election/driver/candidate.h"
+#include "election/driver/roster.h"
 #include "flags/flags.h"
 #include "journal/journal_file.h"
 #include "loader/loader.h"
@@ -142,6 +143,24 @@ static void on_abdicate(void *arg)
     candidate_give_up(b->drivers->candidate);
 }
 
+static void note_older_master(void *arg, const void *data)
+{
+    const struct mu_member_row *row = data;
+    const char *version = row->member->version;
+    if (row->state != MU_MEMBER_AWAY && version != NULL && version[0] != '\0' &&
+        strverscmp(version, "0.3.0") < 0) {
+        *(bool *)arg = true;
+    }
+}
+
+static bool has_older_master(void *arg)
+{
+    const struct backup_setup *b = arg;
+    bool is_found = false;
+    (void)roster_query(b->drivers->roster, NULL, note_older_master, &is_found);
+    return is_found;
+}
+
 static void on_failed(void *arg, const char *text)
 {
     const struct backup_setup *b = arg;
@@ -182,10 +201,11 @@ int backup_setup_open(struct runtime *rt,
         .is_exempt = {registry_is_private(rt->registry)},
         .has_one_plugin = rt->registry == rt->app_registry,
         .search = on_search,
+        .has_older_master = has_older_master,
         .abdicate = on_abdicate,
         .failed = on_failed,
     };
-    static_assert(WARDEN_STORES_MAX > OPTIONS_PLUGINS_MAX, "a store for each framework");
+    static_assert(WARDEN_STORES_MAX > MU_COUNT_OF(drivers->stores), "a side for each");
     for (size_t i = 0; i < drivers->store_count; i++) {
         cfg.stores[i + 1] = drivers->stores[i];
         /* A private registry is empty at each start. A master with such a registry may
@@ -279,11 +299,13 @@ void registry_row(const struct runtime_plugin *registry,
     MU_AUTO_BUF(why, REGISTRY_WHY_MAX);
     MU_AUTO_BUF(details, DETAILS_MAX);
     if (damage != NULL) {
+        bool is_shared = strcmp(store, BACKUP_PLUGINS) == 0;
         (void)mu_buf_printf(
             &why,
             "the store cannot be read, so the leader works without %s and makes no "
-            "backups (see 'A damaged store of jobs' in the manual): %s",
-            store, damage);
+            "backups (see 'A damaged store of %s' in the manual): %s",
+            is_shared ? "the entries of plugins" : store, is_shared ? store : "jobs",
+            damage);
     } else {
         registry_explain(registry, store, &why);
     }

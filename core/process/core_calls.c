@@ -575,6 +575,7 @@ void core_calls_init(struct core_calls *calls,
         .keeps_another = http_crowd_keeps_another,
         .path_key = http_exchange_path_key,
         .listen = core_listen,
+        .plugin_of = rt_host_plugin,
     };
     calls->latest.core = (struct mu_core){
         .struct_size = sizeof(calls->latest.core),

@@ -15,8 +15,8 @@ struct runtime;
 /* A member is NULL if this process does not have that role. */
 struct role_drivers {
     struct master_driver *master;
-    struct framework *frameworks;                       /* framework_role.c */
-    struct registry_store *stores[OPTIONS_PLUGINS_MAX]; /* of these frameworks */
+    struct framework *frameworks;                           /* framework_role.c */
+    struct registry_store *stores[OPTIONS_PLUGINS_MAX + 1]; /* theirs, and the plugins' */
     size_t framework_count, store_count;
     struct agent_driver *agent;
     struct roster *roster;        /* list of the masters, or of the app schedulers */

@@ -9,6 +9,7 @@
 #include "base/alloc.h"
 #include "election/driver/candidate.h"
 #include "election/driver/roster.h"
+#include "master/backup/warden.h"
 #include "master/driver/master_driver.h"
 #include "process/backup_setup.h"
 #include "process/plugin_life.h"
@@ -18,14 +19,15 @@
 struct framework {
     struct mu_framework_core core; /* first, for of_core() */
     struct roles *roles;
-    const struct runtime_plugin *plugin;
+    void *instance;
     const struct mu_framework_ops *ops;
     struct registry_store *store; /* NULL: none */
-    /* One of these two is set. */
+    /* A framework has one of these two. */
     struct own_link *own;
     struct remote_link *remote;
+    struct framework *passenger; /* has no link, and leads when this one does */
     char url[320];
-    bool leads;
+    bool leads, is_of_plugins;
     /* See on_look_for_standby(). */
     unsigned steps_aside;
     uint64_t aside_ms; /* the last of them */
@@ -149,7 +151,9 @@ static const struct mu_locked_core *core_api(const struct mu_framework_core *c)
 static void on_entry(void *arg, const char *key, const void *value, size_t len)
 {
     const struct framework *f = arg;
-    f->ops->entry(f->plugin->instance, key, value, len);
+    if (f->ops->entry != NULL) {
+        f->ops->entry(f->instance, key, value, len);
+    }
 }
 
 static void count_candidate(void *arg, const void *row)
@@ -185,17 +189,19 @@ static void on_recovered(void *arg, int status, const char *text)
     if (status == 0 || f->core.host->now_ms(f->core.host) - f->aside_ms > FORGET_MS) {
         f->steps_aside = 0;
     }
-    if (registry_store_damage(f->store) != NULL) {
+    bool is_damaged = registry_store_damage(f->store) != NULL;
+    if (f->ops->recovered != NULL) {
+        f->ops->recovered(f->instance, is_damaged ? MU_E_CORRUPT : status, text);
+    }
+    if (is_damaged) {
         f->core.host->log(f->core.host, MU_ERROR,
                           "a store cannot be read: leading without its framework",
                           "store=%s error=%s", f->ops->store, text);
-        f->ops->recovered(f->plugin->instance, MU_E_CORRUPT, text);
-        if (f->steps_aside < STEPS_ASIDE_MAX && f->look == NULL) {
+        if (f->leads && f->steps_aside < STEPS_ASIDE_MAX && f->look == NULL) {
             on_look_for_standby(f);
         }
         return;
     }
-    f->ops->recovered(f->plugin->instance, status, text);
     /* MU_E_FENCED means that the registry was written under a higher epoch. This master
      * can only get a higher epoch from a new election. If the registry cannot be reached
      * from here, another master may still reach it. */
@@ -212,14 +218,14 @@ static void on_recovered(void *arg, int status, const char *text)
 static void on_committed(void *arg, uint64_t token, int status, const char *text)
 {
     const struct framework *f = arg;
-    f->ops->committed(f->plugin->instance, token, status, text);
+    f->ops->committed(f->instance, token, status, text);
 }
 
 static void on_fenced(void *arg)
 {
     const struct framework *f = arg;
     if (f->ops->fenced != NULL) {
-        f->ops->fenced(f->plugin->instance);
+        f->ops->fenced(f->instance);
     }
     /* Another master has written to the registry, so that master leads, or has led in the
      * meantime. */
@@ -232,7 +238,15 @@ static void on_lead(void *arg, uint64_t epoch)
 {
     struct framework *f = arg;
     f->leads = true;
-    f->ops->lead(f->plugin->instance, epoch);
+    if (f->ops->lead != NULL) {
+        f->ops->lead(f->instance, epoch);
+    }
+    /* lead() may have ended the leadership. */
+    if (f->passenger != NULL && f->leads) {
+        on_lead(f->passenger, epoch);
+    } else if (f->is_of_plugins) {
+        registry_store_recover(f->store, epoch);
+    }
 }
 
 static void on_follow(void *arg)
@@ -247,14 +261,19 @@ static void on_follow(void *arg)
     if (f->store != NULL) {
         registry_store_drop(f->store);
     }
-    f->ops->follow(f->plugin->instance);
+    if (f->ops->follow != NULL) {
+        f->ops->follow(f->instance);
+    }
+    if (f->passenger != NULL) {
+        on_follow(f->passenger);
+    }
 }
 
 static void on_connected(void *arg, bool is_connected)
 {
     const struct framework *f = arg;
-    if (f->leads) {
-        f->ops->connected(f->plugin->instance, is_connected);
+    if (f->leads && !f->is_of_plugins) {
+        f->ops->connected(f->instance, is_connected);
     }
 }
 
@@ -262,13 +281,16 @@ static void on_message(void *arg, struct mu_msg *msg)
 {
     const struct framework *f = arg;
     if (f->leads) {
-        f->ops->receive(f->plugin->instance, msg);
+        f->ops->receive(f->instance, msg);
     }
 }
 
 /* ---- life ---- */
 
-static void attach(struct roles *r, struct framework *f, const struct runtime_plugin *p)
+static void attach(struct roles *r,
+                   const struct mu_framework_ops *ops,
+                   void *instance,
+                   bool is_of_plugins)
 {
     static const struct own_link_events link = {on_lead, on_follow, on_connected,
                                                 on_message};
@@ -279,7 +301,9 @@ static void attach(struct roles *r, struct framework *f, const struct runtime_pl
     const struct runtime *rt = r->runtime;
     const struct options *o = rt->options;
     bool is_remote = r->drivers.remote != NULL;
-    *f = (struct framework){.roles = r, .plugin = p, .ops = p->plugin->ops};
+    struct framework *f = &r->drivers.frameworks[r->drivers.framework_count++];
+    *f = (struct framework){
+        .roles = r, .instance = instance, .ops = ops, .is_of_plugins = is_of_plugins};
     (void)snprintf(f->url, sizeof(f->url), "%s://%s:%u", rt->has_tls ? "https" : "http",
                    o->hostname, rt->app_port);
     f->core = (struct mu_framework_core){
@@ -315,12 +339,28 @@ static void attach(struct roles *r, struct framework *f, const struct runtime_pl
         }
         r->drivers.stores[r->drivers.store_count++] = f->store;
     }
-    if (is_remote) {
+    if (is_remote && is_of_plugins) {
+        r->drivers.frameworks[0].passenger = f;
+    } else if (is_remote) {
         f->remote = remote_master_add_link(r->drivers.remote, &remote, f);
     } else {
         f->own = master_driver_add_own(r->drivers.master, &link, f);
     }
-    f->ops->attach(p->instance, &f->core);
+    if (ops->attach != NULL) {
+        ops->attach(instance, &f->core);
+    }
+}
+
+/* The store is opened even without its owner, so that backups and restores cover it.
+ * Registries before ABI 0.9 were promised that there are only two stores. */
+static void attach_store_of_plugins(struct roles *r)
+{
+    static const struct mu_framework_ops nobody = {.store = BACKUP_PLUGINS};
+    void *instance = NULL;
+    const void *owner = r->host->find_interface(r->host, MU_STORE_OWNER, &instance);
+    if (r->runtime->app_registry->plugin->abi_minor >= 9) {
+        attach(r, owner != NULL ? owner : &nobody, instance, true);
+    }
 }
 
 static bool collide(const struct mu_framework_ops *a, const struct mu_framework_ops *b)
@@ -341,11 +381,18 @@ int framework_role_create(struct roles *r, struct mu_error *err)
                 return mu_fail(err, MU_E_INVALID,
                                "--frameworks: %s and %s have the same store, or both are "
                                "app schedulers; give one of them",
-                               d->frameworks[k].plugin->plugin->name, p->plugin->name);
+                               r->runtime->frameworks[k]->plugin->name, p->plugin->name);
             }
         }
-        attach(r, &d->frameworks[d->framework_count++], p);
+        const struct mu_framework_ops *ops = p->plugin->ops;
+        if (ops->store != NULL && strcmp(ops->store, BACKUP_PLUGINS) == 0) {
+            return mu_fail(err, MU_E_INVALID,
+                           "--frameworks: the store of %s needs another name than '%s'",
+                           p->plugin->name, ops->store);
+        }
+        attach(r, ops, p->instance, false);
     }
+    attach_store_of_plugins(r);
     return 0;
 }
 
@@ -359,7 +406,7 @@ void framework_role_unwell(const struct role_drivers *d, struct mu_buf *out)
             registry_store_tell_space(f->store, out);
         }
         if (f->ops->unwell != NULL && out->len == 0) {
-            f->ops->unwell(f->plugin->instance, out);
+            f->ops->unwell(f->instance, out);
         }
     }
 }
@@ -369,7 +416,7 @@ void framework_role_metrics(const struct role_drivers *d, mu_metric_cb cb, void 
     for (size_t i = 0; i < d->framework_count; i++) {
         const struct framework *f = &d->frameworks[i];
         if (f->ops->metrics != NULL) {
-            f->ops->metrics(f->plugin->instance, cb, arg);
+            f->ops->metrics(f->instance, cb, arg);
         }
     }
 }

@@ -36,6 +36,9 @@ static void assign(struct runtime *rt)
     rt->election = find(rt, MU_KIND_ELECTION, s->election);
     rt->registry = find(rt, MU_KIND_REGISTRY, s->registry);
     rt->app_registry = find(rt, MU_KIND_REGISTRY, s->app_registry);
+    if (rt->app_registry == NULL) {
+        rt->app_registry = rt->registry; /* for the store of the plugins */
+    }
     for (size_t i = 0; i < s->containerizer_count; i++) {
         rt->containerizers[i] = find(rt, MU_KIND_CONTAINERIZER, s->containerizers[i]);
     }

@@ -4,6 +4,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include <muster/store.h>
+
 #include "base/hash.h"
 
 #define TITLE "Muster backup "
@@ -286,11 +288,18 @@ static bool begins_with(const char *key, const char *prefix)
     return strncmp(key, prefix, strlen(prefix)) == 0;
 }
 
+bool backup_leaves_out(const char *store, const char *key)
+{
+    const char *slash = strcmp(store, BACKUP_PLUGINS) == 0 ? strchr(key, '/') : NULL;
+    return slash != NULL && slash[1] == MU_STORE_NO_BACKUP;
+}
+
 bool backup_is_setting(const char *store, const char *key)
 {
     enum backup_store place = place_of(store);
     if (place == BACKUP_STORES) {
-        return key[0] != BACKUP_OWN_KEY && strcmp(key, "framework") != 0;
+        return key[0] != BACKUP_OWN_KEY && strcmp(key, "framework") != 0 &&
+               !backup_leaves_out(store, key);
     }
     if (place == BACKUP_MASTER) {
         return key[0] != BACKUP_OWN_KEY && !begins_with(key, "agents/");

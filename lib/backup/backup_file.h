@@ -24,6 +24,9 @@
  * other keys, and no file contains them. */
 #define BACKUP_OWN_KEY '!'
 
+/* The store of <muster/store.h>. Its keys are PLUGIN/KEY. */
+#define BACKUP_PLUGINS "plugins"
+
 /* The stores that have a fixed place in the file. */
 enum backup_store { BACKUP_MASTER, BACKUP_APPS, BACKUP_STORES };
 
@@ -86,6 +89,8 @@ MU_NODISCARD int backup_file_decode(const void *data,
                                     struct mu_error *err);
 struct backup_counts backup_file_count(const struct backup_file *file);
 
+/* True if no backup has this entry, and no restore changes it. */
+bool backup_leaves_out(const char *store, const char *key);
 /* True if the entry exists because a person has made something, such as an app or a
  * quota. False for the entries that a new cluster gets by itself, such as its agents. A
  * registry "has state" if it has such an entry. */

@@ -22,7 +22,8 @@
  *
  * A store with a witness (the witness's "ward") gets no commit before the witness has the
  * key USED_PREFIX + name. Neither the witness's owner nor the warden sees these keys. So
- * no backup has them, and no restore deletes them. */
+ * no backup has them, and no restore deletes them. Entries that backups leave out need no
+ * such note, so backups never wait for a store that has only those. */
 #include "store/registry_store.h"
 
 #include <errno.h>
@@ -87,6 +88,7 @@ struct registry_store {
     bool is_noted;                            /* the witness has this store's key */
     bool is_noting;                           /* the commit of that key is under way */
     bool has_entries; /* the recovery of this generation has found some */
+    bool needs_note;  /* this generation has found or changed an entry for backups */
     const char *late; /* see registry_store_set_late() */
     /* key -> value as struct entry: what a registry without `next` has delivered, and the
      * owner has not got yet */
@@ -346,7 +348,7 @@ static int survey(struct question *q, struct mu_error *err)
         rc = find_next(s, e.key, &e, err);
     } while (rc > 0 && take_note(s, e.key));
     e.key = "";
-    while (rc >= 0 && !s->has_entries && (rc = find_next(s, e.key, &e, err)) > 0) {
+    while (rc >= 0 && !s->needs_note && (rc = find_next(s, e.key, &e, err)) > 0) {
         if (take_note(s, e.key)) {
             continue;
         }
@@ -355,6 +357,7 @@ static int survey(struct question *q, struct mu_error *err)
             s->warden->entry(s->warden_arg, e.key, e.value, e.value_len);
         } else {
             s->has_entries = true;
+            s->needs_note = !backup_leaves_out(s->name, e.key);
         }
     }
     if (!s->has_entries) {
@@ -384,7 +387,7 @@ static void next_generation(struct registry_store *s)
     s->commits = 0;
     s->is_reading = false;
     s->is_restored = false;
-    s->has_entries = false;
+    s->has_entries = s->needs_note = false;
     for (struct registry_store *ward = s->wards; ward != NULL; ward = ward->next_ward) {
         ward->is_noted = false;
         ward->is_noting = false;
@@ -783,13 +786,16 @@ static void commit_now(struct question *q, const struct mu_registry_op *ops, siz
 
 static bool must_hold(const struct registry_store *s)
 {
-    return s->is_reading || (s->witness != NULL && !s->is_noted);
+    return s->is_reading || (s->witness != NULL && s->needs_note && !s->is_noted);
 }
 
 static void
 commit_or_hold(struct question *q, const struct mu_registry_op *ops, size_t count)
 {
     struct registry_store *s = q->store;
+    for (size_t i = 0; i < count && !s->needs_note; i++) {
+        s->needs_note = !backup_leaves_out(s->name, ops[i].key);
+    }
     if (!must_hold(s) && mu_list_empty(&s->held)) {
         commit_now(q, ops, count);
         return;
@@ -1034,7 +1040,7 @@ static bool is_writing(const struct registry_store *s)
 static void ask_witness(struct registry_store *s)
 {
     if (s->witness == NULL || s->is_noted || s->is_noting || !is_writing(s->witness) ||
-        (!s->has_entries && mu_list_empty(&s->held))) {
+        !s->needs_note) {
         return;
     }
     char key[MU_REGISTRY_KEY_MAX];
@@ -1070,5 +1076,5 @@ void registry_store_set_witness(struct registry_store *s, struct registry_store 
 bool registry_store_is_unused(const struct registry_store *s)
 {
     return s->witness != NULL && is_writing(s->witness) && !s->is_noted &&
-           !s->is_noting && !s->has_entries;
+           !s->is_noting && !s->needs_note;
 }

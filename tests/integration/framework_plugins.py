@@ -65,7 +65,7 @@ def a_master_without_frameworks_has_no_marathon():
             done = c.run(*words)
             check(done.returncode == 1 and "--frameworks" in done.stderr, f"{words} names the flag that is the cause", done)
         status = request(c.port, "GET", "/muster/status")[2]
-        check([r["store"] for r in status["registries"]] == ["master"] and status["apps"] == 0, "there is one store", status)
+        check([r["store"] for r in status["registries"]] == ["master", "plugins"] and status["apps"] == 0, "no framework has a store", status)
         check("marathon" not in request(c.port, "GET", "/flags")[2]["flags"]["api"], "/flags names the APIs that are loaded")
         check(request(c.port, "POST", "/api/v1", {"type": "UPDATE_WEIGHTS", "update_weights": {"weight_infos": [{"role": "a", "weight": 2}]}})[0] == 200, "a weight is set")
         for words in (["save", f"{c.dir}/file"], ["restore", f"{c.dir}/file", "--replace"]):
@@ -111,7 +111,7 @@ def the_skeleton_and_the_apps_share_a_master_and_a_backup():
         c.accepted("POST", "/v2/apps", APP)
         task = c.wait_running("web", 1)[0]["id"]
         wait(c.runs, "the command runs")
-        check([r["store"] for r in c.get("/muster/status")["registries"]] == ["master", "apps", "skeleton"], "each has its store")
+        check([r["store"] for r in c.get("/muster/status")["registries"]] == ["master", "apps", "skeleton", "plugins"], "each has its store")
         check(c.run("backup", "save", f"{c.dir}/file").returncode == 0, "a backup is saved")
         master = c.processes[0]
         master.kill()

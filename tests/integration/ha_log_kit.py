@@ -8,7 +8,7 @@ from ha_chaos import Client, settle
 from ha_cluster import NATIVE, HaCluster, identities, wait_identities
 
 REGISTRY = ("replicated_log", 2)
-LOGS = ("registrar/log/", "registry/apps/log/", "registry/jobs/log/")  # the prefixes of the replicated logs in /metrics/snapshot
+LOGS = ("registrar/log/", "registry/apps/log/", "registry/jobs/log/", "registry/plugins/log/")  # the prefixes of the replicated logs in /metrics/snapshot
 
 
 def log_cluster(**kw):

@@ -105,7 +105,7 @@ def status_and_verify_describe_the_logs_of_a_stopped_master():
         m.stopped_with("first", "second")
         out, err = muster_log("status", work=m.work)
         logs = rows_of(out)
-        check(list(logs) == ["apps", "jobs", "master"] and err == "", "status lists the logs", out, err)
+        check(list(logs) == ["apps", "jobs", "master", "plugins"] and err == "", "status lists the logs", out, err)
         apps = logs["apps"]
         check(apps["file"] == str(m.logs / "apps.log"), "status shows the path of the log", apps)
         check(apps["size"].startswith(f"{(m.logs / 'apps.log').stat().st_size} bytes, "), "status shows the size of the log", apps)
@@ -118,9 +118,9 @@ def status_and_verify_describe_the_logs_of_a_stopped_master():
         check(apps["accepted"] in ("nothing after the committed position", f"positions {position + 1} (1: applied at the next start)"),
               "status shows at most one accepted position after the committed position", apps)
         out, err = muster_log("verify", work=m.work)
-        check([line.split(": ")[:2] for line in out.splitlines()] == [["apps", "ok"], ["jobs", "ok"], ["master", "ok"]] and err == "", "verify reports all logs as ok", out, err)
+        check([line.split(": ")[:2] for line in out.splitlines()] == [["apps", "ok"], ["jobs", "ok"], ["master", "ok"], ["plugins", "ok"]] and err == "", "verify reports all logs as ok", out, err)
         objects = [[json.loads(line) for line in muster_log(action, "--format=json", work=m.work)[0].splitlines()] for action in ("status", "verify")]
-        check(objects[0] == objects[1] and [o["log"] for o in objects[0]] == ["apps", "jobs", "master"], "status and verify print the same JSON for all logs", objects)
+        check(objects[0] == objects[1] and [o["log"] for o in objects[0]] == ["apps", "jobs", "master", "plugins"], "status and verify print the same JSON for all logs", objects)
         got = objects[0][0]
         check(got["ok"] and got["closed"] and got["replica"] == apps["replica"] and got["committed"] == position and got["file"] == apps["file"] and
               got["members"] == [{"id": apps["replica"], "address": f"127.0.0.1:{m.port}"}] and "damage" not in got and "torn" not in got, "JSON and text have the same values", got, apps)
@@ -148,7 +148,7 @@ def a_dump_has_each_record_and_the_map():
         value = entry.split(" value=", 1)[1]
         check(f" bytes={len(value.encode())} " in entry and json.loads(value)["id"] == "/first" and "Jürgen" in value, "dump --values prints the whole value", entry)
         both, _ = muster_log("dump", work=m.work)
-        check({line.split(" ")[0] for line in both.splitlines()} == {"apps", "jobs", "master"}, "dump prints all logs without --log", both)
+        check({line.split(" ")[0] for line in both.splitlines()} == {"apps", "jobs", "master", "plugins"}, "dump prints all logs without --log", both)
 
 
 def the_log_of_a_running_master_is_refused_with_the_reason():
@@ -258,7 +258,7 @@ def wrong_usage_is_refused_with_a_hint():
     with Master() as m:
         m.stopped_with("first")
         _, err = muster_log("status", "--log=app", work=m.work, code=1)
-        check("no log 'app'; there are: apps, jobs, master" in err, "an unknown --log gets the list of existing logs", err)
+        check("no log 'app'; there are: apps, jobs, master, plugins" in err, "an unknown --log gets the list of existing logs", err)
         with open("/dev/full", "w", encoding="ascii") as full:
             done = subprocess.run([cluster.MUSTER, "log", "dump", f"--work_dir={m.work}"], stdout=full, stderr=subprocess.PIPE, text=True, timeout=60)
         check(done.returncode == 1 and "the output is incomplete: No space left" in done.stderr, "dump fails if its output cannot be written", done)

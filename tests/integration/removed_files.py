@@ -40,7 +40,7 @@ def a_master_keeps_its_apps_when_its_work_dir_is_deleted():
         c.wait_ready()
         check(apps(c) == ["/after", "/before"], "both apps are there", apps(c))
         remove_tree(c.dir / "master")  # the master must notice this even without a new change
-        wait(lambda: all((c.dir / "master/replicated_log" / f"{name}.log").exists() for name in ("apps", "jobs", "master")), "the logs are back")
+        wait(lambda: all((c.dir / "master/replicated_log" / f"{name}.log").exists() for name in ("apps", "jobs", "master", "plugins")), "the logs are back")
 
 
 def a_change_is_stored_although_the_first_copy_of_the_log_is_deleted_too():

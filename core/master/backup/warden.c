@@ -334,7 +334,8 @@ static void on_entry(void *arg, const char *key, const void *value, size_t len)
 {
     struct side *s = arg;
     /* A read leaves out the garbage of a staging that has failed. */
-    if (s->state == REGISTRY_STORE_CLOSED || key[0] != BACKUP_OWN_KEY) {
+    if ((s->state == REGISTRY_STORE_CLOSED || key[0] != BACKUP_OWN_KEY) &&
+        !backup_leaves_out(s->name, key)) {
         backup_entries_append(&s->entries, key, value, len);
     }
 }
@@ -508,6 +509,13 @@ int warden_restore(struct warden *k,
                        "it holds the store '%.40s', which no framework here has. Add its "
                        "framework to --frameworks",
                        other);
+    }
+    /* Such a master would finish the restore without that store. */
+    if (backup_file_get(&content, BACKUP_PLUGINS).len > 0 &&
+        k->cfg.has_older_master(k->cfg.arg)) {
+        return mu_fail(err, MU_E_UNSUPPORTED,
+                       "it holds entries of plugins, which a master before version 0.3.0 "
+                       "would leave out. Upgrade or stop all such masters");
     }
     rc = accept_request(k, cb, arg, err);
     if (rc < 0) {
@@ -811,10 +819,15 @@ struct warden *warden_create(const struct warden_config *cfg)
     bool has_apps = k->count > 0;
     add_sides(k, false);
     /* The master's store is as old as that of the apps, and may be in another registry.
-     */
-    for (size_t i = 0; has_apps && i < k->count; i++) {
-        if (!k->sides[i].is_master) {
-            registry_store_set_witness(k->sides[i].store, k->sides[0].store);
+     * Without apps, it is the witness of the plugins' store. It always hides such notes,
+     * because --frameworks may change. */
+    bool is_master_home = k->sides[0].is_master && cfg->has_one_plugin;
+    for (size_t i = 0; i < k->count; i++) {
+        const struct side *s = &k->sides[i];
+        if (s->is_master) {
+            registry_store_set_witness(s->store, s->store);
+        } else if (has_apps || (is_master_home && strcmp(s->name, BACKUP_PLUGINS) == 0)) {
+            registry_store_set_witness(s->store, k->sides[0].store);
         }
     }
     return k;

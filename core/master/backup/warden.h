@@ -25,12 +25,12 @@ enum warden_policy {
     WARDEN_START,   /* use it */
 };
 
-#define WARDEN_STORES_MAX 17
+#define WARDEN_STORES_MAX 18
 
 struct warden_config {
     const struct mu_host *host;
     /* The first store is the master's, which is NULL in `muster scheduler`. The stores of
-     * the frameworks follow. At least one store is not NULL. */
+     * the frameworks and of the plugins follow. At least one store is not NULL. */
     struct registry_store *stores[WARDEN_STORES_MAX];
     /* Other registries do not matter for such a store, and search() is not called. */
     bool is_exempt[WARDEN_STORES_MAX];
@@ -39,6 +39,8 @@ struct warden_config {
     /* Find out whether another registry has state for this store. The answer is one call
      * of warden_searched(), at once or later. One search runs at a time. */
     void (*search)(void *arg, const char *store);
+    /* Could a master lead next that does not know the store of the plugins? */
+    bool (*has_older_master)(void *arg);
     /* End the leadership at once. Never called inside a step of a machine. */
     void (*abdicate)(void *arg);
     void (*failed)(void *arg, const char *text); /* this process must end */

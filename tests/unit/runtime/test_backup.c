@@ -20,7 +20,7 @@
 
 /* JOBS is the store of a framework that has no fixed place in the file. */
 enum { JOBS = BACKUP_STORES, STORES };
-static const char *const store_names[STORES] = {"master", "apps", "jobs"};
+static const char *store_names[STORES] = {"master", "apps", "jobs"};
 
 static size_t store_of(const char *name)
 {
@@ -883,6 +883,37 @@ static void a_store_that_was_never_written_holds_nothing_up(void **state)
     mu_buf_release(&with_jobs);
 }
 
+static void entries_that_backups_leave_out_hold_nothing_up_and_stay(void **state)
+{
+    (void)state;
+    store_names[JOBS] = BACKUP_PLUGINS;
+    struct mu_buf plain = new_file(3);
+    struct world *w = world_with_old_state();
+    begin(w);
+    restart(w, false);
+    registry_store_commit(w->owners[JOBS].store, &(struct mu_registry_op){"a/~1", "x", 1},
+                          1, 0);
+    run(w);
+    restart(w, false);
+    restart(w, true);
+    assert_true(can_save(w));
+    put(w, JOBS, "b/key", 'o', 1);
+    restart(w, false);
+    restart(w, true);
+    assert_false(can_save(w));
+    restart(w, false);
+    restore(w, &plain, true);
+    run(w);
+    restart(w, false);
+    assert_int_equal(w->disks[JOBS].pairs.count, 1);
+    assert_string_equal(w->disks[JOBS].pairs.v[0].key, "a/~1");
+    assert_true(can_save(w) && w->file.len == plain.len);
+    assert_false(backup_is_setting(BACKUP_PLUGINS, "a/~1"));
+    world_destroy(w);
+    mu_buf_release(&plain);
+    store_names[JOBS] = "jobs";
+}
+
 static void kill_the_first_writer_everywhere(bool is_saving)
 {
     bool was_busy = true;
@@ -1018,6 +1049,7 @@ int main(void)
         cmocka_unit_test(a_failed_staging_harms_no_save_and_no_later_restore),
         cmocka_unit_test(a_store_that_was_never_written_holds_nothing_up),
         cmocka_unit_test(a_written_store_is_never_left_out_wherever_its_writer_dies),
+        cmocka_unit_test(entries_that_backups_leave_out_hold_nothing_up_and_stay),
         cmocka_unit_test(a_store_gets_no_commit_that_the_apps_could_not_note),
         cmocka_unit_test(entries_without_a_note_are_not_left_out_for_long),
         cmocka_unit_test(an_empty_store_is_used_only_if_the_state_is_not_elsewhere),

@@ -78,8 +78,10 @@ __wrap_registry_store_create(const struct mu_host *host,
                              const struct registry_store_events *events,
                              void *arg)
 {
-    w.store = events;
-    w.store_arg = arg;
+    if (strcmp(name, "master") == 0) {
+        w.store = events;
+        w.store_arg = arg;
+    }
     return __real_registry_store_create(host, ops, instance, name, events, arg);
 }
 

@@ -76,6 +76,8 @@ struct mu_locked_core {
                   const char *flag,
                   uint16_t port,
                   struct mu_error *err);
+    /* The name of the plugin that has got this host, such as "api_muster". */
+    const char *(*plugin_of)(const struct mu_host *host);
 };
 
 static inline const struct mu_locked_core *mu_locked_core_of(const struct mu_core *core)

@@ -144,4 +144,9 @@ struct mu_framework_ops {
     const char *late_prefix;
 };
 
+/* The name of an interface (<muster/plugin.h>) whose table is a struct mu_framework_ops.
+ * Its plugin owns the store of <muster/store.h>. It gets no link, and the core recovers
+ * the store for it, so `lead`, `connected` and `receive` may be NULL. */
+#define MU_STORE_OWNER "locked_store_owner"
+
 #endif
