@@ -25,6 +25,8 @@ static const char *const metric_helps[][2] = {
     {"jobs/launches_total", "Tasks that this master has launched for runs."},
     {"jobs/commits_total", "Commits of this master to the store of jobs."},
     {"jobs/store_unreadable", "1 if this master cannot read the store of jobs."},
+    {"store/damaged_parts", "Plugins whose stored entries are damaged or too large."},
+    {"store/unreadable", "1 if this master cannot read the store of plugins."},
     {"job/*/last_success_timestamp_seconds",
      "When the job's last successful run ended, in seconds since 1970. 0: never."},
     {"job/*/last_failure_timestamp_seconds",

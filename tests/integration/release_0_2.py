@@ -7,6 +7,7 @@ from cluster import check, wait
 from ha_cluster import NATIVE
 from job_kit import HeldJob
 from services_kit import WEB, ThreeHosts, no_request_fails
+from store_kit import SKELETON, backup, loaded_note, note, wait_stored
 from upgrade_kit import DATABASE, SLEEP, OldCluster, Upgrading, run, works
 
 
@@ -42,6 +43,22 @@ def no_request_fails_while_the_hosts_are_upgraded():
             change(c, c.agents[1], cluster.MUSTER)
 
 
+def the_store_of_plugins_outlasts(c, master, new, turn):
+    """The old master leads in turn 2, and keeps a replica of a store that it does not know."""
+    if master is not new:
+        return
+    check(loaded_note(new.port) == ("" if turn == 1 else "kept"), "the skeleton has its note")
+    if turn == 1:
+        check(note(new.port, b"kept")[0] == 200, "the note is stored")
+        c.accepted("POST", "/v2/apps", {**NATIVE, "id": "remembered", "instances": 0})
+        wait_stored(c.dir / "master1", "/remembered has succeeded")
+        status, _, value = c.ask("POST", "/muster/backup?replace=true", backup(new.port))
+        check(status == 400 and "before version 0.3.0" in value["message"], "no restore is left to a master that would do half of it", status, value)
+    else:
+        check(c.get("/muster/history?app=remembered")["deployments"], "the history has outlasted two failovers")
+        check(not [problem for problem in c.get("/muster/status")["problems"] if "plugin" in problem], "the store is no problem")
+
+
 def jobs_secrets_and_volumes_outlast_leaders_of_both_versions():
     c = OldCluster(masters=3, registry=("replicated_log", 2))
     key = c.dir / "secrets.key"
@@ -60,10 +77,12 @@ def jobs_secrets_and_volumes_outlast_leaders_of_both_versions():
         wait(lambda: c.volumes("db") == ["start\n"] * 2, "the databases have data")
         held = job.start()
         new, old = c.masters[:2]
+        new.args.append(SKELETON)
         run(new, cluster.MUSTER)
         run(c.agents[0], cluster.MUSTER)
         for turn, master in enumerate((new, old, new), 1):
             c.elect(master)
+            the_store_of_plugins_outlasts(c, master, new, turn)
             job.wait_status(held, "ACTIVE")
             job.let_end()
             job.wait_status(held, "SUCCESS")

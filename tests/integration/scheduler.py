@@ -12,6 +12,7 @@ import time
 
 from cluster import Process, check, free_ports, main, request, wait, when_unlocked
 from fake_mesos import FakeMesos
+from store_kit import wait_stored
 
 APP = {"id": "web", "cmd": "sleep 1000", "cpus": 0.1, "mem": 32, "instances": 1, "backoffSeconds": 1}
 CHECK = {"protocol": "HTTP", "path": "/health", "portIndex": 0, "gracePeriodSeconds": 10, "intervalSeconds": 1, "timeoutSeconds": 60, "maxConsecutiveFailures": 2}
@@ -85,8 +86,10 @@ def an_app_runs_and_survives_the_scheduler():
         framework = s.framework()
         (info,) = master.frameworks.values()
         check((info["name"], info["user"], info["checkpoint"]) == ("teams", "nobody", True), "Mesos knows the framework", info)
+        wait_stored(s.dir / "work", "/web has succeeded")
         s.restart()
         wait(lambda: len(master.calls_of("SUBSCRIBE")) == 2, "the scheduler is back")
+        wait(lambda: s.ask("GET", "/muster/history")[2].get("deployments"), "the history is back")
         check(s.wait_running(1) == before, "the same task runs", before, s.running())
         wait(lambda: s.framework() == framework, "the framework keeps its id")
         check(s.change("PUT", "/v2/apps/web", {"instances": 3})[0] == 200, "the app is scaled")

@@ -5,6 +5,7 @@
  *   GET /oot/tasks       one line for each task
  *   POST /oot/operate    since 0.6: the body is a call of the master's operator API
  *   GET /oot/local       since 0.6: the agent's tasks, as write_task writes them
+ *   GET /oot/note        since 0.10: the note of the extension x, through its interface
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -158,6 +159,27 @@ on_local(void *arg, struct mu_http_exchange *x, const struct mu_http_request *re
 }
 #endif
 
+#if MU_ABI_MINOR >= 10
+struct x_interface {
+    uint32_t struct_size;
+    int (*get_note)(void *instance, struct mu_slice *out, struct mu_error *err);
+};
+
+static void
+on_note(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    const struct mu_host *h = ((struct api *)arg)->host;
+    void *instance;
+    const struct x_interface *table = h->find_interface(h, "x", &instance);
+    struct mu_slice note = {"", 0};
+    (void)req;
+    int status = table == NULL                                ? 404
+                 : table->get_note(instance, &note, NULL) < 0 ? 503
+                                                              : 200;
+    h->http_reply(x, status, NULL, 0, note.data, note.len);
+}
+#endif
+
 static int api_create(const struct mu_host *host,
                       const struct mu_flags *values,
                       void **out_instance,
@@ -199,6 +221,11 @@ static int api_start(void *instance, struct mu_error *err)
     }
     if (status == 0) {
         status = h->http_route(h, "master", "GET", "/oot/local", on_local, a, err);
+    }
+#endif
+#if MU_ABI_MINOR >= 10
+    if (status == 0) {
+        status = h->http_route(h, "master", "GET", "/oot/note", on_note, a, err);
     }
 #endif
     return status < 0

@@ -126,9 +126,9 @@ def running(plugins, work_dir, env, *flags):
     try:
         port = read_until(process, r"for=master ip=127\.0\.0\.1 port=(\d+)\n", 60).group(1)
 
-        def ask(path, body=None):
+        def ask(path, body=None, method=None):
             url = f"http://127.0.0.1:{port}{path}"
-            return urllib.request.urlopen(url, body, timeout=60).read().decode()
+            return urllib.request.urlopen(urllib.request.Request(url, body, method=method), timeout=60).read().decode()
         yield ask
         process.send_signal(signal.SIGTERM)
         output = process.communicate(timeout=60)[1].decode()
@@ -269,6 +269,27 @@ def check_all_kinds(tmp, env):
         wait_for_output(folder / "work")
 
 
+def check_extension(tmp, env):
+    """Another plugin finds the skeleton's interface, and reads the skeleton's key under the next leadership."""
+    folder = build(["extension", *BACK_ENDS], tmp / "extension", env)
+    build_probe(folder, env)
+    with running(folder, folder / "work", env, "--api=oot") as ask:
+        loaded(ask)
+        ask("/x/note", b"kept", "PUT")
+    with running(folder, folder / "work", env, "--api=oot") as ask:
+        expect(loaded(ask) == "kept" and ask("/x/note") == "kept", "the note has outlived its master", "")
+
+
+def loaded(ask):
+    end = time.monotonic() + 60
+    while True:
+        try:
+            return ask("/oot/note")
+        except urllib.error.HTTPError as error:
+            expect(error.code == 503 and time.monotonic() < end, "the store is loaded", error.read().decode())
+            time.sleep(0.02)
+
+
 def check_locked(tmp, env):
     """All installed headers of the locked interface compile and link. A plugin of another build is refused."""
     include = find(tmp / "dest", "build_id.h").parent
@@ -288,7 +309,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="muster-oot-") as tmp, concurrent.futures.ThreadPoolExecutor(3) as pool:
         tmp = pathlib.Path(tmp)
         env = install(tmp / "dest")
-        jobs = [pool.submit(check, tmp, env) for check in (check_contracts, check_meson, check_all_kinds, check_locked)]
+        jobs = [pool.submit(check, tmp, env) for check in (check_contracts, check_meson, check_all_kinds, check_extension, check_locked)]
         jobs += [pool.submit(check_abi, headers, tmp, env) for headers in [None, *sorted(SOURCE.glob("tests/abi/headers_*"))]]
         for job in jobs:
             job.result()

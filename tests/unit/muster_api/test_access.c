@@ -144,6 +144,13 @@ static bool has_time(const struct mu_host *h)
     return ((const struct world *)h->impl)->is_for_metrics;
 }
 
+static const void *find_interface(const struct mu_host *h, const char *name, void **out)
+{
+    (void)h, (void)name;
+    *out = NULL;
+    return NULL;
+}
+
 static uint64_t now_ms(const struct mu_host *h)
 {
     (void)h;
@@ -407,6 +414,7 @@ static struct world *open_world(uint32_t role)
     struct mu_error err;
     struct world *w = MU_NEW(struct world);
     w->host = (struct mu_host){.struct_size = sizeof(w->host),
+                               .find_interface = find_interface,
                                .impl = w,
                                .http_serve = host_serve,
                                .http_reply = host_reply,

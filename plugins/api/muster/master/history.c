@@ -1,9 +1,14 @@
 /* See history.h. */
 #include "master/history.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include <muster/store.h>
+
+#include "base/parse.h"
 #include "common/alloc.h"
 #include "common/app_of_task.h"
 #include "common/json_members.h"
@@ -17,10 +22,11 @@ enum { EVENTS_KEPT = 1000, DEPLOYMENTS_KEPT = 100, ACTIONS_SHOWN = 20, REASON_MA
 
 struct past_event {
     int64_t at_ms;
-    const char *kind;
+    char *kind;
     bool is_bad;
     char *app; /* NULL: the event is about several apps */
     char *task, *text;
+    size_t reason_at; /* where text quotes a task or a check; 0: nowhere */
 };
 
 struct past_deployment {
@@ -35,6 +41,7 @@ struct past_deployment {
         char *app;
     } * actions;
     size_t count;
+    uint64_t app_count; /* the store may lack some of the actions */
 };
 
 /* Both lists are rings. The counts include the entries that have been overwritten. */
@@ -46,12 +53,20 @@ struct mst_history {
     uint64_t event_count, deployment_count;
     /* A release has just failed, so the end of its deployment follows at once. */
     bool has_failed;
+    const struct mu_host *host;
+    const struct mu_store_interface *store; /* NULL: none */
+    struct mu_store *part;
+    bool is_loaded, is_saving; /* is_loaded: the lists include the stored entries */
+    uint64_t events_saved, deployments_saved; /* the counts of the latest commit */
+    uint64_t save_ms;                         /* the earliest time for the next commit */
+    struct mu_timer *timer;
 };
 
 /* ---- remembering ---- */
 
 static void forget_event(struct past_event *e)
 {
+    free(e->kind);
     free(e->app);
     free(e->task);
     free(e->text);
@@ -80,6 +95,10 @@ static void forget_history(struct mst_history *h)
     }
     h->event_count = h->deployment_count = 0;
     h->since_ms = 0;
+    h->is_loaded = false;
+    if (h->timer != NULL) {
+        h->host->timer_cancel(h->host, mu_steal(&h->timer));
+    }
 }
 
 /* Takes `text`. */
@@ -89,7 +108,7 @@ static struct past_event *add_event(
     struct past_event *e = &h->events[h->event_count++ % EVENTS_KEPT];
     forget_event(e);
     e->at_ms = at_ms;
-    e->kind = kind;
+    e->kind = plug_strdup(kind);
     e->app = app != NULL ? plug_strdup(app) : NULL;
     e->text = text;
     return e;
@@ -116,6 +135,7 @@ static void add_task_event(struct mst_history *h,
         add_event(h, ev->wall_ms, ev->type == MU_EV_STATUS_UPDATE ? "task" : "health",
                   t->app_id, text);
     e->is_bad = is_bad;
+    e->reason_at = len > 0 ? strlen(text) - len - strlen(": .") : 0;
     /* The instance of a pod is no task. Only its containers are. */
     e->task = t->app->pod == NULL ? plug_strdup(t->id) : NULL;
 }
@@ -138,7 +158,7 @@ static void add_status(struct mst_history *h, const struct mu_event *ev)
     }
 }
 
-/* Is d a rollback that no user has asked for? A new leader does not know. */
+/* Is d a rollback that no user has asked for? */
 static bool is_automatic_rollback(const struct mst_history *h,
                                   const struct mu_deployment_row *d)
 {
@@ -219,11 +239,272 @@ static void add_deployment(struct mst_history *h, const struct mu_event *ev)
     d->undoes =
         ev->deployment->undoes != NULL ? plug_strdup(ev->deployment->undoes) : NULL;
     keep_actions(d, ev->deployment);
+    d->app_count = d->count;
     add_deployment_event(h, ev,
                          h->has_failed ? "was given up"
                          : has_failed  ? "was cancelled"
                                        : "has succeeded");
 }
+
+/* ---- the store ----
+ *
+ * The keys mirror the rings, so none is ever deleted. "~0" has the format and the
+ * counts. The next keys have PAGE slots of the events each, and the rest one deployment.
+ * A value is a row of fields, each of which ends with a 0 byte. Backups lack these keys,
+ * so masters of all versions can restore them, and a restore does not erase what has
+ * happened. */
+
+enum {
+    PAGE = 20,
+    PAGES = EVENTS_KEPT / PAGE,
+    KEYS = 1 + PAGES + DEPLOYMENTS_KEPT,
+    TEXT_STORED = 1000,
+    ACTIONS_BYTES = 16 * 1024, /* of one deployment */
+    STORED_BYTES = 8 * 1024 * 1024,
+    GATHER_MS = 100,
+    PAUSE_MS = 1000, /* between two commits */
+};
+
+/* The functions named pass_* encode to `out`. If that is NULL, they decode. */
+struct fields {
+    struct mu_buf *out;
+    const char *at, *end; /* after a fault, `at` is NULL */
+};
+
+static void pass_text(struct fields *f, char **text)
+{
+    if (f->out != NULL) {
+        (void)mu_buf_printf(f->out, "%.*s%c", TEXT_STORED, *text != NULL ? *text : "", 0);
+    } else if (f->at != NULL && f->at < f->end) {
+        *text = f->at[0] != '\0' ? plug_strdup(f->at) : NULL;
+        f->at += strlen(f->at) + 1; /* a 0 byte follows each value of the store */
+    } else {
+        f->at = NULL;
+    }
+}
+
+static void pass_needed(struct fields *f, char **text)
+{
+    pass_text(f, text);
+    f->at = *text != NULL ? f->at : NULL;
+}
+
+static int64_t pass_number(struct fields *f, int64_t number)
+{
+    mu_auto_free char *text = f->out != NULL ? plug_format("%" PRId64, number) : NULL;
+    pass_needed(f, &text);
+    if (f->at != NULL && (mu_parse_i64(text, &number, NULL) < 0 || number < 0)) {
+        f->at = NULL;
+    }
+    return number;
+}
+
+/* A reason is left out, because a task or its check may have printed a secret. */
+static void pass_event(struct fields *f, struct past_event *e)
+{
+    mu_auto_free char *own =
+        e->reason_at > 0 ? plug_format("%.*s.", (int)e->reason_at, e->text) : NULL;
+    e->at_ms = pass_number(f, e->at_ms);
+    e->is_bad = pass_number(f, e->is_bad) != 0;
+    pass_needed(f, &e->kind);
+    pass_text(f, &e->app);
+    pass_text(f, &e->task);
+    pass_needed(f, own != NULL ? &own : &e->text);
+}
+
+static void pass_deployment(struct fields *f, struct past_deployment *d)
+{
+    pass_needed(f, &d->id);
+    d->version_ms = pass_number(f, d->version_ms);
+    d->ended_ms = pass_number(f, d->ended_ms);
+    pass_text(f, &d->why);
+    pass_text(f, &d->undoes);
+    d->has_failed = pass_number(f, d->has_failed) != 0;
+    d->is_given_up = pass_number(f, d->is_given_up) != 0;
+    d->is_automatic = pass_number(f, d->is_automatic) != 0;
+    d->app_count = (uint64_t)pass_number(f, (int64_t)d->app_count);
+    for (size_t i = 0, cap = 0;
+         f->out != NULL ? i < d->count && f->out->len < ACTIONS_BYTES
+                        : f->at != NULL && f->at < f->end;
+         i++) {
+        if (f->out == NULL) {
+            d->actions = plug_grow(d->actions, d->count, &cap, sizeof(*d->actions));
+            d->actions[d->count++] = (struct past_action){0};
+        }
+        d->actions[i].kind = (uint32_t)pass_number(f, d->actions[i].kind);
+        pass_needed(f, &d->actions[i].app);
+    }
+}
+
+static void pass_value(struct fields *f, struct mst_history *h, unsigned key)
+{
+    if (key == 0) {
+        f->at = pass_number(f, 1) == 1 ? f->at : NULL; /* the format */
+        h->since_ms = pass_number(f, h->since_ms);
+        h->event_count = (uint64_t)pass_number(f, (int64_t)h->event_count);
+        h->deployment_count = (uint64_t)pass_number(f, (int64_t)h->deployment_count);
+    } else if (key > PAGES) {
+        pass_deployment(f, &h->deployments[key - 1 - PAGES]);
+    } else {
+        for (unsigned i = (key - 1) * PAGE; i < key * PAGE && i < h->event_count; i++) {
+            pass_event(f, &h->events[i]);
+        }
+    }
+}
+
+/* Has the value of a key changed since the counts were `events` and `deployments`? */
+static bool has_changed(const struct mst_history *h,
+                        unsigned key,
+                        uint64_t events,
+                        uint64_t deployments)
+{
+    if (key > PAGES) {
+        uint64_t slot = key - 1 - PAGES + DEPLOYMENTS_KEPT;
+        return (slot - deployments % DEPLOYMENTS_KEPT) % DEPLOYMENTS_KEPT <
+               h->deployment_count - deployments;
+    }
+    return key == 0 || (h->event_count > events &&
+                        (key - 1 + PAGES - events / PAGE % PAGES) % PAGES <=
+                            (h->event_count - 1) / PAGE - events / PAGE);
+}
+
+static void on_save_history(void *arg);
+
+/* Each ended deployment also adds an event. */
+static void save_later(struct mst_history *h)
+{
+    if (h->is_loaded && !h->is_saving && h->timer == NULL &&
+        h->event_count > h->events_saved) {
+        uint64_t now_ms = h->host->now_ms(h->host);
+        uint64_t wait_ms =
+            h->save_ms > now_ms + GATHER_MS ? h->save_ms - now_ms : GATHER_MS;
+        h->timer = h->host->timer_start(h->host, wait_ms, on_save_history, h);
+    }
+}
+
+static void on_history_saved(void *arg, int status, const char *text)
+{
+    struct mst_history *h = arg;
+    h->is_saving = false;
+    if (status < 0) {
+        h->events_saved = h->deployments_saved = 0; /* the next commit has all keys */
+    }
+    if (status < 0 && status != MU_E_UNKNOWN_OUTCOME && status != MU_E_NOT_LEADER) {
+        h->host->log(h->host, MU_WARN, "cannot store the history", "error=%s", text);
+    }
+    h->save_ms = h->host->now_ms(h->host) + (status == 0 ? PAUSE_MS : 10 * PAUSE_MS);
+    save_later(h);
+}
+
+static void on_save_history(void *arg)
+{
+    struct mst_history *h = arg;
+    struct mu_registry_op ops[KEYS];
+    char names[KEYS][8], *values[KEYS];
+    size_t count = 0;
+    struct mu_error err;
+    h->timer = NULL;
+    for (unsigned key = 0; key < KEYS; key++) {
+        if (has_changed(h, key, h->events_saved, h->deployments_saved)) {
+            struct mu_buf value;
+            mu_buf_init(&value, MU_REGISTRY_VALUE_MAX);
+            pass_value(&(struct fields){.out = &value}, h, key);
+            (void)snprintf(names[count], sizeof(names[count]), "~%u", key);
+            ops[count] = (struct mu_registry_op){names[count], value.data, value.len};
+            values[count++] = value.data;
+        }
+    }
+    h->events_saved = h->event_count;
+    h->deployments_saved = h->deployment_count;
+    h->is_saving = true;
+    int rc = h->store->commit(h->part, ops, count, on_history_saved, h, &err);
+    if (rc < 0) {
+        on_history_saved(h, rc, err.text);
+    }
+    while (count > 0) {
+        free(values[--count]);
+    }
+}
+
+/* Move the entries of h behind those of `older`, and then all of them back. */
+static void put_in_front(struct mst_history *h, struct mst_history *older)
+{
+    for (uint64_t n = h->event_count > EVENTS_KEPT ? h->event_count - EVENTS_KEPT : 0;
+         n < h->event_count; n++) {
+        struct past_event *e = &older->events[older->event_count++ % EVENTS_KEPT];
+        forget_event(e);
+        *e = h->events[n % EVENTS_KEPT];
+    }
+    for (uint64_t n = h->deployment_count > DEPLOYMENTS_KEPT
+                          ? h->deployment_count - DEPLOYMENTS_KEPT
+                          : 0;
+         n < h->deployment_count; n++) {
+        struct past_deployment *d =
+            &older->deployments[older->deployment_count++ % DEPLOYMENTS_KEPT];
+        forget_deployment(d);
+        *d = h->deployments[n % DEPLOYMENTS_KEPT];
+    }
+    memcpy(h->events, older->events, sizeof(h->events));
+    memcpy(h->deployments, older->deployments, sizeof(h->deployments));
+    h->event_count = older->event_count;
+    h->deployment_count = older->deployment_count;
+    h->since_ms = older->since_ms != 0 ? older->since_ms : h->since_ms;
+}
+
+static void on_history_loaded(void *arg, bool is_restored)
+{
+    struct mst_history *h = arg;
+    mu_auto_free struct mst_history *stored = PLUG_NEW(struct mst_history);
+    (void)is_restored;
+    for (unsigned key = 0; key < KEYS; key++) {
+        char name[8];
+        struct mu_slice value = {"", 0};
+        (void)snprintf(name, sizeof(name), "~%u", key);
+        int rc = h->store->get(h->part, name, &value, NULL);
+        struct fields f = {NULL, value.data, (const char *)value.data + value.len};
+        if (has_changed(stored, key, 0, 0) && (key > 0 || rc > 0)) {
+            pass_value(&f, stored, key);
+        }
+        if (rc < 0 || f.at == NULL) {
+            mu_auto_free char *why = plug_format(
+                "the key '%s' of the history is damaged, or has a newer format", name);
+            if (rc >= 0) {
+                h->store->report_damage(h->part, why);
+            }
+            forget_history(stored);
+            return;
+        }
+    }
+    h->events_saved = stored->event_count;
+    h->deployments_saved = stored->deployment_count;
+    put_in_front(h, stored);
+    h->is_loaded = true;
+    h->save_ms = 0;
+    save_later(h);
+}
+
+static void on_history_lost(void *arg)
+{
+    struct mst_history *h = arg;
+    if (h->is_loaded) {
+        forget_history(h);
+    }
+}
+
+/* Without the store, each leader begins with empty lists. */
+static void open_store(struct mst_history *h, const struct mu_host *host)
+{
+    const struct mu_store_user user = {sizeof(user), STORED_BYTES, on_history_loaded,
+                                       on_history_lost, h};
+    void *instance;
+    h->host = host;
+    h->store = host->find_interface(host, MU_STORE_INTERFACE, &instance);
+    if (h->store != NULL && h->store->open(instance, host, &user, &h->part, NULL) < 0) {
+        h->store = NULL;
+    }
+}
+
+/* ---- events of the app scheduler ---- */
 
 static void remember_event(void *arg, const struct mu_event *ev)
 {
@@ -231,7 +512,7 @@ static void remember_event(void *arg, const struct mu_event *ev)
     h->since_ms = h->since_ms != 0 ? h->since_ms : ev->wall_ms;
     switch (ev->type) {
     case MU_EV_LEADERSHIP_LOST:
-        /* If this master leads again, its lists would have a gap. */
+        /* Another leader may add to the stored lists. */
         forget_history(h);
         break;
     case MU_EV_STATUS_UPDATE:
@@ -256,11 +537,14 @@ static void remember_event(void *arg, const struct mu_event *ev)
     case MU_EV_DEPLOYMENT_FAILED:
         add_deployment(h, ev);
         break;
-    case MU_EV_RELEASE_FAILED:
-        add_event(h, ev->wall_ms, "deployment", ev->app_id,
-                  plug_format("The release of %s has failed. %s", ev->app_id, ev->text))
-            ->is_bad = true;
+    case MU_EV_RELEASE_FAILED: {
+        struct past_event *e = add_event(
+            h, ev->wall_ms, "deployment", ev->app_id,
+            plug_format("The release of %s has failed. %s", ev->app_id, ev->text));
+        e->is_bad = true;
+        e->reason_at = strlen(e->text) - strlen(ev->text) - strlen(". ");
         break;
+    }
     case MU_EV_APP_TERMINATED:
         (void)add_event(h, ev->wall_ms, "app", ev->app_id,
                         plug_format("%s is deleted.", ev->app_id));
@@ -270,6 +554,7 @@ static void remember_event(void *arg, const struct mu_event *ev)
     }
     h->has_failed =
         ev->type == MU_EV_RELEASE_FAILED && ev->deployment->phase != MU_PHASE_PAUSED;
+    save_later(h);
 }
 
 void mst_history_start(struct mst *m)
@@ -277,6 +562,7 @@ void mst_history_start(struct mst *m)
     if ((m->roles & MU_ROLE_SCHEDULER) != 0) {
         m->history = PLUG_NEW(struct mst_history);
         m->history->watch = m->core->watch(m->core, remember_event, m->history);
+        open_store(m->history, m->host);
     }
 }
 
@@ -289,6 +575,9 @@ void mst_history_stop(struct mst *m)
         m->core->unwatch(m->history->watch);
     }
     forget_history(m->history);
+    if (m->history->store != NULL) {
+        m->history->store->close(m->history->part);
+    }
     free(m->history);
     m->history = NULL;
 }
@@ -366,7 +655,7 @@ static bool write_past_deployment(struct mu_jw *w,
         mu_jw_object_end(w);
     }
     mu_jw_array_end(w);
-    plug_kv_uint(w, "app_count", count);
+    plug_kv_uint(w, "app_count", is_asked_for(f, NULL) ? d->app_count : count);
     mu_jw_object_end(w);
     return true;
 }

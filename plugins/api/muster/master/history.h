@@ -1,5 +1,6 @@
 /* GET /muster/history: the last deployments that have ended, and the last events. The
- * leader keeps both in its memory, and a new leader begins with empty lists. */
+ * leader keeps both in its memory, and copies them to <muster/store.h> for the next
+ * leader. */
 #ifndef MST_HISTORY_H
 #define MST_HISTORY_H
 

@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include <muster/store.h>
+
 #include "common/json_members.h"
 #include "master/exempt.h"
 #include "master/leader.h"
@@ -112,9 +114,17 @@ static void node_problems(struct summary *s)
 static void on_registry(void *arg, const void *row)
 {
     const struct mu_registry_row *r = row;
-    /* Apps work while only the store of jobs waits, so that store is named. */
-    problem(arg, strcmp(r->store, "jobs") == 0 ? "registry of jobs: " : "registry: ",
+    /* Apps work while only one of these stores waits, so that store is named. */
+    problem(arg,
+            strcmp(r->store, "jobs") == 0      ? "registry of jobs: "
+            : strcmp(r->store, "plugins") == 0 ? "registry of plugins: "
+                                               : "registry: ",
             r->waiting_for);
+}
+
+static void on_store_problem(void *arg, const char *text)
+{
+    problem(arg, "", text);
 }
 
 static void on_scheduler(void *arg, const void *row)
@@ -294,6 +304,12 @@ static void read_summary(struct summary *s, const struct status_survey *metrics)
     (void)plug_view(v, MU_Q_MASTER, NULL, on_master, s);
     (void)plug_view(v, MU_Q_MASTERS, NULL, on_member, s);
     (void)plug_view(v, MU_Q_REGISTRY, NULL, on_registry, s);
+    void *instance;
+    const struct mu_store_interface *store =
+        v->host->find_interface(v->host, MU_STORE_INTERFACE, &instance);
+    if (store != NULL) {
+        store->problems(instance, on_store_problem, s);
+    }
     metric_problems(s, metrics);
     (void)plug_view(v, MU_Q_SCHEDULER, NULL, on_scheduler, s);
     node_problems(s);

@@ -1,0 +1,1 @@
+plugin_list += {'extension_skeleton': {'sources': files('plugin.c'), 'deps': []}}
