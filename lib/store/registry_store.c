@@ -245,10 +245,12 @@ static int find_next(const struct registry_store *s,
                      struct mu_registry_op *out,
                      struct mu_error *err)
 {
+    if (has_next(s) && (s->open == NULL || s->closing)) {
+        (void)mu_fail(err, MU_E_UNAVAILABLE, "the store is being opened again");
+        return MU_E_UNAVAILABLE;
+    }
     if (has_next(s)) {
-        return s->open != NULL && !s->closing
-                   ? s->ops->next(s->open, after, out, err)
-                   : mu_fail(err, MU_E_UNAVAILABLE, "the store is being opened again");
+        return s->ops->next(s->open, after, out, err);
     }
     const struct mu_omap_entry *found = mu_omap_upper_bound(&s->copy, after);
     if (found != NULL) {

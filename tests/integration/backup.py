@@ -307,6 +307,8 @@ def only_administrators_save_and_restore():
         for headers, statuses in (({}, (401, 401)), (access.basic("reader", "r-secret"), (403, 403)), (access.basic("ops", "o-secret"), (200, 400))):
             got = tuple(request(c.masters[0].api, method, "/muster/backup", body, headers)[0] for method, body in (("GET", None), ("POST", "x")))
             check(got == statuses, "a backup is for administrators, also with rules that do not name change_cluster", headers, got)
+            wiped = request(c.masters[0].api, "POST", "/muster/store/nobody/wipe", None, headers)[0]
+            check(wiped == statuses[0] or (statuses[0], wiped) == (200, 404), "so is the wipe of a plugin's entries", headers, wiped)
 
 
 def an_app_scheduler_saves_only_its_apps():

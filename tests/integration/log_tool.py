@@ -118,7 +118,8 @@ def status_and_verify_describe_the_logs_of_a_stopped_master():
         check(apps["accepted"] in ("nothing after the committed position", f"positions {position + 1} (1: applied at the next start)"),
               "status shows at most one accepted position after the committed position", apps)
         out, err = muster_log("verify", work=m.work)
-        check([line.split(": ")[:2] for line in out.splitlines()] == [["apps", "ok"], ["jobs", "ok"], ["master", "ok"], ["plugins", "ok"]] and err == "", "verify reports all logs as ok", out, err)
+        check([line.split(": ")[:2] for line in out.splitlines()] == [["apps", "ok"], ["jobs", "ok"], ["master", "ok"], ["plugins", "ok"]] and err == "",
+              "verify reports all logs as ok", out, err)
         objects = [[json.loads(line) for line in muster_log(action, "--format=json", work=m.work)[0].splitlines()] for action in ("status", "verify")]
         check(objects[0] == objects[1] and [o["log"] for o in objects[0]] == ["apps", "jobs", "master", "plugins"], "status and verify print the same JSON for all logs", objects)
         got = objects[0][0]

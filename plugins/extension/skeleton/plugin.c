@@ -26,8 +26,11 @@ struct skeleton_interface {
 static int get_note(void *instance, struct mu_slice *out, struct mu_error *err)
 {
     const struct skeleton *s = instance;
-    return s->part != NULL ? s->store->get(s->part, "note", out, err)
-                           : mu_fail(err, MU_E_UNAVAILABLE, "the store is not open");
+    if (s->part == NULL) {
+        (void)mu_fail(err, MU_E_UNAVAILABLE, "the store is not open");
+        return MU_E_UNAVAILABLE;
+    }
+    return s->store->get(s->part, "note", out, err);
 }
 
 static const struct skeleton_interface skeleton_table = {sizeof(skeleton_table),
@@ -82,12 +85,12 @@ on_put(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
         abort();
     }
     *p = (struct put){s->host, x};
-    int rc = op.value != NULL && memchr(op.value, 0, op.value_len) != NULL
-                 ? mu_fail(&err, MU_E_INVALID, "the note has a 0 byte")
-             : s->part == NULL ? mu_fail(&err, MU_E_UNAVAILABLE, "the store is not open")
-                               : s->store->commit(s->part, &op, 1, on_stored, p, &err);
-    if (rc < 0) {
-        on_stored(p, rc, err.text);
+    if (s->part == NULL) {
+        on_stored(p, MU_E_UNAVAILABLE, "the store is not open");
+    } else if (op.value != NULL && memchr(op.value, 0, op.value_len) != NULL) {
+        on_stored(p, MU_E_INVALID, "the note has a 0 byte");
+    } else if (s->store->commit(s->part, &op, 1, on_stored, p, &err) < 0) {
+        on_stored(p, err.code, err.text);
     }
 }
 

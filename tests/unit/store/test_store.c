@@ -603,6 +603,36 @@ static void a_cut_history_is_left_alone_and_memory_takes_its_place(void **state)
     }
 }
 
+/* Never change these bytes: masters have stored such values. '|' stands for a 0 byte. */
+static void a_history_of_format_1_is_read(void **state)
+{
+    (void)state;
+    char head[] = "1|5|1|1|", events[] = "7|1|task|/web|web.1|It has failed.|",
+         deployment[] = "id|5|6|It was stopped.|older|1|0|1|2|3|/web|";
+    const struct {
+        const char *key;
+        char *value;
+    } stored[] = {{"api_muster/~0", head},
+                  {"api_muster/~1", events},
+                  {"api_muster/~51", deployment}};
+    follow();
+    for (size_t i = 0; i < MU_COUNT_OF(stored); i++) {
+        size_t len = strlen(stored[i].value);
+        for (char *bar; (bar = strrchr(stored[i].value, '|')) != NULL;) {
+            *bar = '\0';
+        }
+        sto_owner.entry(&w.parts, stored[i].key, stored[i].value, len);
+    }
+    lead();
+    const struct past_event *e = &w.m.history->events[0];
+    const struct past_deployment *d = &w.m.history->deployments[0];
+    assert_true(w.m.history->since_ms == 5 && e->at_ms == 7 && e->is_bad);
+    assert_string_equal(e->task, "web.1");
+    assert_true(d->ended_ms == 6 && d->has_failed && !d->is_given_up && d->is_automatic);
+    assert_true(d->app_count == 2 && d->count == 1 && d->actions[0].kind == 3);
+    assert_string_equal(d->undoes, "older");
+}
+
 #define WORLD_TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void)
@@ -617,6 +647,7 @@ int main(void)
         WORLD_TEST(the_history_is_whole_after_each_failover_while_its_rings_turn),
         WORLD_TEST(events_before_the_load_and_of_a_failed_commit_are_stored_later),
         WORLD_TEST(the_stored_history_is_bounded_and_quotes_no_task),
+        WORLD_TEST(a_history_of_format_1_is_read),
         WORLD_TEST(a_cut_history_is_left_alone_and_memory_takes_its_place),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
