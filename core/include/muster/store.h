@@ -37,7 +37,7 @@ struct mu_store_user {
 /* get, list and commit fail with MU_E_NOT_LEADER, MU_E_UNAVAILABLE (not loaded) or
  * MU_E_CORRUPT (damaged). They do so as soon as the leadership may have ended, which is
  * before `lost`. get and list show only commits that have succeeded. */
-struct mu_store_interface {
+struct mu_store_calls {
     uint32_t struct_size;
     /* Call this in `start`, with the host that `create` has got, which names the part.
      * `user` is copied. Errors: MU_E_INVALID, MU_E_EXISTS (it is open). */

@@ -11,7 +11,7 @@
 
 struct skeleton {
     const struct mu_host *host;
-    const struct mu_store_interface *store;
+    const struct mu_store_calls *store;
     struct mu_store *part;
 };
 

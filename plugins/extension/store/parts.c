@@ -455,7 +455,7 @@ list_problems(void *instance, void (*cb)(void *arg, const char *text), void *arg
     }
 }
 
-const struct mu_store_interface sto_interface = {
+const struct mu_store_calls sto_interface = {
     .struct_size = sizeof(sto_interface),
     .open = open_part,
     .close = close_part,

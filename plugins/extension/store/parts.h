@@ -26,7 +26,7 @@ struct sto_parts {
 };
 
 /* The instance of both tables is the struct sto_parts. */
-extern const struct mu_store_interface sto_interface;
+extern const struct mu_store_calls sto_interface;
 extern const struct mu_framework_ops sto_owner;
 
 /* Delete all entries of a plugin that does not work with them. As commit(), with the

@@ -47,7 +47,7 @@ static struct world {
     struct mst m;
 } w;
 
-static const struct mu_store_interface *const store = &sto_interface;
+static const struct mu_store_calls *const store = &sto_interface;
 
 /* ---- the fakes ---- */
 

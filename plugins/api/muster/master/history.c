@@ -54,7 +54,7 @@ struct mst_history {
     /* A release has just failed, so the end of its deployment follows at once. */
     bool has_failed;
     const struct mu_host *host;
-    const struct mu_store_interface *store; /* NULL: none */
+    const struct mu_store_calls *store; /* NULL: none */
     struct mu_store *part;
     bool is_loaded, is_saving; /* is_loaded: the lists include the stored entries */
     uint64_t events_saved, deployments_saved; /* the counts of the latest commit */

@@ -305,7 +305,7 @@ static void read_summary(struct summary *s, const struct status_survey *metrics)
     (void)plug_view(v, MU_Q_MASTERS, NULL, on_member, s);
     (void)plug_view(v, MU_Q_REGISTRY, NULL, on_registry, s);
     void *instance;
-    const struct mu_store_interface *store =
+    const struct mu_store_calls *store =
         v->host->find_interface(v->host, MU_STORE_INTERFACE, &instance);
     if (store != NULL) {
         store->problems(instance, on_store_problem, s);
