@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "common/older/words.h"
+
 const char *cli_text(const json_t *object, const char *name)
 {
     const char *text = json_string_value(json_object_get(object, name));
@@ -42,4 +44,10 @@ bool cli_is_below(const char *id, const char *group)
     size_t len = strlen(group);
     return strcmp(group, "/") == 0 ||
            (strncmp(id, group, len) == 0 && (id[len] == '\0' || id[len] == '/'));
+}
+
+const char *cli_why_kind(const json_t *task)
+{
+    const char *kind = cli_text(task, "why_kind");
+    return kind[0] != '\0' ? kind : plug_older_why_kind(cli_text(task, "why"));
 }

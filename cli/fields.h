@@ -17,5 +17,7 @@ double cli_number(const json_t *object, const char *name);
 json_t *cli_find(const json_t *array, const char *name, const char *text);
 /* True if the absolute id is that of the group, or of something in the group. */
 bool cli_is_below(const char *id, const char *group);
+/* The kind of a task's member `why`: "wait", "check" and so on. */
+const char *cli_why_kind(const json_t *task);
 
 #endif

@@ -491,7 +491,8 @@ static int follow_all(struct cli_session *s, json_t *deployments, bool has_faile
     json_t *version;
     json_object_foreach (deployments, id, version) {
         struct cli_reply reply = {
-            200, json_pack("{s:s, s:O}", "deploymentId", id, "version", version)};
+            .status = 200,
+            .json = json_pack("{s:s, s:O}", "deploymentId", id, "version", version)};
         bool is_last = --left == 0;
         last = id;
         s->out = is_last ? out : s->err;

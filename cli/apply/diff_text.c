@@ -7,6 +7,7 @@
 #include "cli/fields.h"
 #include "cli/session.h"
 #include "common/app_of_task.h"
+#include "common/older/words.h"
 
 enum { DIFF_NAMES_MAX = 8, DIFF_LINE_MAX = 16 * 1024 };
 
@@ -74,10 +75,12 @@ static void append_names(struct mu_buf *out, const json_t *list)
 
 const char *cli_diff_missing_secret(const json_t *app)
 {
-    return strstr(cli_text(app, "misfit"), "--secrets_dir") != NULL
-               ? json_string_value(
-                     json_array_get(json_object_get(app, "unstoredSecrets"), 0))
-               : NULL;
+    bool lacks_dir = json_object_get(app, "misfitKind") != NULL
+                         ? cli_is(app, "misfitKind", "secrets_dir")
+                         : plug_older_lacks_secrets_dir(cli_text(app, "misfit"));
+    return lacks_dir ? json_string_value(
+                           json_array_get(json_object_get(app, "unstoredSecrets"), 0))
+                     : NULL;
 }
 
 static void print_obstacles(struct cli_session *s, const json_t *app)

@@ -8,6 +8,7 @@
 #include "cli/documents/document.h"
 #include "cli/fields.h"
 #include "cli/session.h"
+#include "common/older/words.h"
 
 /* If *path begins with "/KEY(N)", skip that and return N. Otherwise return SIZE_MAX. */
 static size_t skip_index(const char **path, const char *key)
@@ -64,8 +65,9 @@ static char *place_of_path(const struct cli_sources *all, const char **path)
     return mu_xasprintf(CLI_PLACE, CLI_PLACE_OF(node->key_place));
 }
 
-const char *cli_plain_fault(const char *member, const char *text)
+const char *cli_plain_fault(const char *member, const json_t *detail)
 {
+    /* Marathon's codes, and two sentences that it has in place of codes. */
     static const struct {
         const char *code, *words;
     } codes[] = {
@@ -82,20 +84,23 @@ const char *cli_plain_fault(const char *member, const char *text)
          "An app needs 'cmd', 'args' or an image, and cannot have both 'cmd' and "
          "'args'."},
     };
+    const char *text =
+        json_string_value(json_array_get(json_object_get(detail, "errors"), 0));
+    text = text != NULL ? text : "";
+    const char *kind = cli_text(detail, "unknownIn");
+    kind = kind[0] != '\0' ? kind : plug_older_unknown_in(text);
     for (size_t i = 0; i < MU_COUNT_OF(codes); i++) {
         if (strcmp(text, codes[i].code) == 0) {
             return codes[i].words;
         }
     }
-    if (strcmp(member, "id") == 0 && strncmp(text, "must fully match", 16) == 0) {
+    if (strcmp(member, "id") == 0 && plug_is_marathon_pattern_fault(text)) {
         return "Use lower-case letters, digits and hyphens. A slash makes a group.";
     }
-    if (strcmp(member, "image") == 0 &&
-        strstr(text, "apps have no such member") != NULL) {
+    if (strcmp(member, "image") == 0 && strcmp(kind, "apps") == 0) {
         return "Write container: {docker: {image: NAME}}.";
     }
-    if (strcmp(member, "jobs") == 0 &&
-        strstr(text, "groups have no such member") != NULL) {
+    if (strcmp(member, "jobs") == 0 && strcmp(kind, "groups") == 0) {
         return "This must be a list.";
     }
     const char *colon = strstr(text, ": ");
@@ -111,8 +116,6 @@ void cli_faults_print(struct cli_session *s,
     json_array_foreach (details, i, one) {
         const char *path = cli_text(one, "path"),
                    *other_path = cli_text(one, "otherPath");
-        const char *text =
-            json_string_value(json_array_get(json_object_get(one, "errors"), 0));
         mu_auto_free char *place = place_of_path(all, &path);
         mu_auto_free char *other = place_of_path(all, &other_path);
         mu_auto_free char *member = mu_xstrdup(path + strspn(path, "/"));
@@ -120,8 +123,7 @@ void cli_faults_print(struct cli_session *s,
             *p = (char)(*p == '/' ? '.' : *p == '(' ? '[' : ']');
         }
         cli_hint(s, "%s%s%s%s%s%s%s", place, place[0] != '\0' ? ": " : "", member,
-                 member[0] != '\0' ? ": " : "",
-                 cli_plain_fault(member, text != NULL ? text : ""),
+                 member[0] != '\0' ? ": " : "", cli_plain_fault(member, one),
                  other[0] != '\0' ? " The other is at " : "", other);
     }
 }

@@ -651,7 +651,6 @@ int cli_app_versions(struct cli_session *s)
  * check can fail without making the task unhealthy. */
 static const char *health_of(const json_t *row)
 {
-    static const char fails[] = "a health check fails";
     const json_t *healthy = json_object_get(row, "healthy");
     char state[CLI_AMOUNT_TEXT];
     (void)cli_format_state(cli_text(row, "state"), state);
@@ -661,7 +660,7 @@ static const char *health_of(const json_t *row)
     if (json_is_false(healthy)) {
         return "unhealthy";
     }
-    if (strncmp(cli_text(row, "why"), fails, sizeof(fails) - 1) == 0) {
+    if (strcmp(cli_why_kind(row), "check") == 0) {
         return "check fails";
     }
     return json_is_true(healthy) ? "healthy" : NULL;

@@ -137,7 +137,7 @@ static void put_reasons(const json_t *tasks, struct mu_buf *out)
             may_finish ? mu_xasprintf("The drain waits for a run of the job %s. To end "
                                       "it now: muster job stop %s",
                                       job, job)
-            : strncmp(why, "waits for ", strlen("waits for ")) == 0
+            : strcmp(cli_why_kind(task), "wait") == 0
                 ? mu_xasprintf("%s %s", name, why)
                 : mu_xasprintf("%s is %s%s%s", name, state, why[0] != '\0' ? ": " : "",
                                why);

@@ -32,7 +32,7 @@ static void take_refused_jobs(struct cli_job_plan *p, json_t *jobs, const json_t
                     json_pack("{s:s, s:s, s:s++}", "id",
                               id_of_listed(json_array_get(jobs, i)), "action", "refuse",
                               "reason", path + len + (path[len] != '\0'),
-                              path[len] != '\0' ? ": " : "", cli_plain_fault("", text)));
+                              path[len] != '\0' ? ": " : "", cli_plain_fault("", one)));
                 (void)json_array_remove(jobs, i);
                 break;
             }

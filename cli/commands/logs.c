@@ -28,6 +28,7 @@
 #include "cli/output/plain_text.h"
 #include "cli/session.h"
 #include "common/app_of_task.h"
+#include "common/refusal.h"
 #include "system/clock.h"
 
 enum {
@@ -179,7 +180,7 @@ static void end_of_run_source(struct source *so, const struct cli_stream_end *en
     struct cli_logs *l = so->l;
     const struct cli_run_task *t = l->of_run;
     /* After a failover, the new leader may not know the agent yet. */
-    bool is_gone = end->status == 404 && strncmp(end->message, "No agent", 8) != 0;
+    bool is_gone = end->status == 404 && strcmp(end->refusal.s, PLUG_NO_AGENT) != 0;
     bool is_final =
         end->is_complete && end->status < 502 && (end->status != 404 || is_gone);
     if (!is_final && rt_clock_now_ms() < l->retries_until_ms) {
@@ -196,7 +197,7 @@ static void end_of_run_source(struct source *so, const struct cli_stream_end *en
         return;
     }
     struct plug_task_name name;
-    if (is_gone && strncmp(end->message, "The task has no", 15) == 0) {
+    if (is_gone && strcmp(end->refusal.s, PLUG_NO_OUTPUT) == 0) {
         cli_error(l->s, "The output of %s is gone: %s has removed its sandbox.",
                   plug_task_name(t->id, &name), t->host);
     } else {
@@ -235,7 +236,7 @@ static void on_end(void *arg, const struct cli_stream_end *end)
     if (is_answered) {
         if (l->status != CLI_DONE) {
             /* Another source has already printed an error. */
-        } else if (strncmp(end->message, "URI not found", 13) == 0 ||
+        } else if (strcmp(end->refusal.s, PLUG_NO_ROUTE) == 0 ||
                    end->message[0] == '\0') {
             cli_error(l->s, "Reading the output needs a newer master, or one that has "
                             "'muster' in --api.");

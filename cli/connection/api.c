@@ -10,10 +10,8 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
-
-/* The masters also answer 404 for an unknown app or task. Only this message shows that
- * the master does not serve the path at all. */
-static const char no_route[] = "URI not found";
+#include "common/older/words.h"
+#include "common/refusal.h"
 
 int cli_refuse_unreachable(struct cli_session *s, const struct mu_error *err)
 {
@@ -57,6 +55,8 @@ static int ask(struct cli_session *s,
          * unreadable. */
         out->json = json_loadb(mu_buf_str(&answer.body), answer.body.len,
                                JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
+        out->refusal = answer.refusal;
+        cli_refusal_complete(&out->refusal, out->status, cli_text(out->json, "message"));
     } else if (status == -ECANCELED) {
         result = CLI_INTERRUPTED;
     } else if (status == MU_E_UNKNOWN_OUTCOME) {
@@ -124,8 +124,7 @@ void cli_reply_release(struct cli_reply *r)
 bool cli_reply_has_no_route(const struct cli_reply *r)
 {
     return r->status == 404 &&
-           (r->json == NULL ||
-            strncmp(cli_text(r->json, "message"), no_route, strlen(no_route)) == 0);
+           (r->json == NULL || strcmp(r->refusal.s, PLUG_NO_ROUTE) == 0);
 }
 
 /* Marathon's form of errors in a definition: {"details": [{"path": "/cpus", "errors":
@@ -151,8 +150,7 @@ static void print_details(struct cli_session *s, const json_t *details)
             }
             /* Marathon's message quotes a regular expression. Print the rule in words
              * instead. */
-            if (cli_is(one, "path", "/id") &&
-                strncmp(text, "must fully match", strlen("must fully match")) == 0) {
+            if (cli_is(one, "path", "/id") && plug_is_marathon_pattern_fault(text)) {
                 text =
                     "use lower-case letters, digits and hyphens; a slash makes a group";
             }
@@ -163,7 +161,6 @@ static void print_details(struct cli_session *s, const json_t *details)
 
 int cli_reply_explain(struct cli_session *s, const struct cli_reply *r)
 {
-    static const char unknown[] = "Unknown member: ";
     const char *message = cli_text(r->json, "message");
     if (cli_reply_has_no_route(r)) {
         cli_error(s, "%s has no such page.", cli_client_shown_url(s->client));
@@ -171,14 +168,14 @@ int cli_reply_explain(struct cli_session *s, const struct cli_reply *r)
                     "or --frameworks, or another program.");
         return CLI_FAILED;
     }
-    /* These words are Marathon's, which the API has to keep. */
-    if (strcmp(message, "Object is not valid") == 0) {
+    if (strcmp(r->refusal.s, PLUG_NOT_VALID) == 0) {
         cli_error(s, "The master has refused the definition.");
-    } else if (strcmp(message, "Invalid JSON") == 0) {
+    } else if (strcmp(r->refusal.s, PLUG_NOT_READABLE) == 0) {
         cli_error(s, "The master cannot read the definition.");
-    } else if (strncmp(message, unknown, strlen(unknown)) == 0) {
+    } else if (strcmp(r->refusal.s, PLUG_UNKNOWN_MEMBER) == 0) {
         cli_error(s, "Nothing is changed, because Muster does not know every member:");
-        for (const char *line = message + strlen(unknown); *line != '\0';) {
+        const char *colon = strstr(message, ": ");
+        for (const char *line = colon != NULL ? colon + 2 : message; *line != '\0';) {
             size_t len = strcspn(line, "\n");
             cli_hint(s, "  %.*s", (int)len, line);
             line += len + (line[len] != '\0');

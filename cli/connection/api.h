@@ -6,6 +6,8 @@
 
 #include <jansson.h>
 
+#include "cli/connection/client.h"
+
 /* A parameter for a request that replaces definitions. The user's file is the whole
  * truth, so `expose` goes if the file lacks it. */
 #define CLI_WHOLE "keepMusterMembers=false"
@@ -17,6 +19,7 @@ struct mu_error;
 struct cli_reply {
     long status;  /* of HTTP */
     json_t *json; /* NULL: the answer is not JSON */
+    struct cli_refusal refusal;
 };
 
 /* Send a request. body is borrowed and may be NULL. Returns CLI_DONE for every answer,

@@ -11,6 +11,8 @@
 #include "cli/connection/addresses.h"
 #include "cli/connection/interrupt.h"
 #include "cli/connection/profile.h"
+#include "common/older/words.h"
+#include "common/refusal.h"
 #include "system/clock.h"
 #include "system/curl_library.h"
 
@@ -29,6 +31,7 @@ enum {
 #define ANSWER_MAX ((size_t)512 * 1024 * 1024)
 
 struct cli_client {
+    struct cli_refusal refusal; /* of the answer that is being read */
     struct cli_addresses addresses;
     size_t current; /* the address that answered last */
     struct cli_interrupt *interrupt;
@@ -154,12 +157,30 @@ static size_t on_data(char *data, size_t size, size_t count, void *arg)
     return mu_buf_append(body, data, size * count) < 0 ? 0 : size * count;
 }
 
+void cli_refusal_read(struct cli_refusal *r, const char *line, size_t len)
+{
+    static const char name[] = PLUG_REFUSAL ":";
+    if (len > strlen(name) && strncasecmp(line, name, strlen(name)) == 0) {
+        mu_auto_free char *value = mu_xstrndup(line + strlen(name), len - strlen(name));
+        const char *code = value + strspn(value, " \t");
+        (void)snprintf(r->s, sizeof(r->s), "%.*s", (int)strcspn(code, " \t\r\n"), code);
+    }
+}
+
+void cli_refusal_complete(struct cli_refusal *r, long status, const char *message)
+{
+    if (r->s[0] == '\0') {
+        (void)snprintf(r->s, sizeof(r->s), "%s", plug_older_refusal(status, message));
+    }
+}
+
 /* Keep the text of a master's warning. libcurl passes one whole line, without a NUL. */
 static size_t on_header(char *line, size_t size, size_t count, void *arg)
 {
     static const char prefix[] = "Warning: 299 muster \"";
     struct cli_client *c = arg;
     size_t len = size * count, skipped = strlen(prefix);
+    cli_refusal_read(&c->refusal, line, len);
     if (len <= skipped || strncasecmp(line, prefix, skipped) != 0) {
         return len;
     }
@@ -226,7 +247,9 @@ static CURLcode send_request(struct cli_client *c,
     }
     /* The options for the body have made this a POST, so name the method last. */
     CLI_SET_OPTION(c->easy, CURLOPT_CUSTOMREQUEST, method);
+    c->refusal = (struct cli_refusal){0};
     CURLcode code = curl_easy_perform(c->easy);
+    out->refusal = c->refusal;
     (void)curl_easy_getinfo(c->easy, CURLINFO_RESPONSE_CODE, &out->status);
     return code;
 }

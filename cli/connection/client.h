@@ -33,9 +33,19 @@ MU_NODISCARD int cli_client_create(const char *urls,
                                    struct mu_error *err);
 void cli_client_destroy(struct cli_client *c);
 
+/* The code of a refusal (common/refusal.h). "": the answer has none. */
+struct cli_refusal {
+    char s[32];
+};
+/* Take the code from one line of an answer's head, as libcurl passes it. */
+void cli_refusal_read(struct cli_refusal *r, const char *line, size_t len);
+/* Call this when the answer is complete, because an older master sends no code. */
+void cli_refusal_complete(struct cli_refusal *r, long status, const char *message);
+
 struct cli_answer {
     long status;
     struct mu_buf body;
+    struct cli_refusal refusal;
 };
 
 /* Send a request to `path`, which begins with a slash. body may be NULL. If the request

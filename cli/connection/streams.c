@@ -28,6 +28,7 @@ struct cli_stream {
     struct curl_slist *headers;
     int64_t offset; /* of the header Muster-Offset; -1: none */
     bool has_begun;
+    struct cli_refusal code;
     struct mu_buf refusal; /* the body of an answer whose status is not 200 */
 };
 
@@ -71,6 +72,7 @@ static size_t on_header(char *line, size_t size, size_t count, void *arg)
     static const char name[] = "Muster-Offset:";
     struct cli_stream *st = arg;
     size_t len = size * count;
+    cli_refusal_read(&st->code, line, len);
     /* The names of headers are case-insensitive (RFC 9110, section 5.1). */
     if (len > strlen(name) && strncasecmp(line, name, strlen(name)) == 0) {
         const char *value = line + strlen(name);
@@ -169,10 +171,11 @@ static void forget(struct cli_streams *ss, const struct cli_stream *st)
  * stream. */
 static void end(struct cli_streams *ss, struct cli_stream *st, CURLcode code)
 {
-    struct cli_stream_end e = {.is_complete = code == CURLE_OK};
+    struct cli_stream_end e = {.is_complete = code == CURLE_OK, .refusal = st->code};
     (void)curl_easy_getinfo(st->easy, CURLINFO_RESPONSE_CODE, &e.status);
     json_t *json = json_loadb(mu_buf_str(&st->refusal), st->refusal.len, 0, NULL);
     e.message = code == CURLE_OK ? cli_text(json, "message") : curl_easy_strerror(code);
+    cli_refusal_complete(&e.refusal, e.status, e.message);
     if (code == CURLE_OK && e.status == 200) {
         begin(st); /* an empty answer */
     }

@@ -7,7 +7,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct cli_client;
+#include "cli/connection/client.h"
+
 struct cli_interrupt;
 struct cli_stream;
 struct cli_streams;
@@ -20,6 +21,7 @@ struct cli_stream_end {
     /* The master's error message, or the reason why the connection failed. Otherwise
      * "". */
     const char *message;
+    struct cli_refusal refusal;
 };
 
 struct cli_stream_user {

@@ -7,6 +7,7 @@
 #include <muster/text.h>
 
 #include "base/alloc.h"
+#include "base/text_fault.h"
 #include "cli/documents/place.h"
 #include "cli/user_files.h"
 
@@ -69,21 +70,32 @@ int cli_text_clean(
     }
     /* UTF-16 has 2 bytes for characters that take 3 in UTF-8. */
     MU_AUTO_BUF(text, 2 * TEXT_MAX);
-    int status = mu_text_decode(data, len, &text, err);
+    struct text_fault f;
+    int status = text_decode_with_fault(data, len, &text, &f);
     if (status < 0 && memchr(data, '\n', len) == NULL) {
         /* The decoder counts only \n as the end of a line, so ask it again. */
         mu_auto_free char *lines = mu_xmemdup(data, len);
         for (size_t i = 0; i < len; i++) {
             lines[i] = lines[i] == '\r' ? '\n' : lines[i];
         }
-        status = mu_text_decode(lines, len, &text, err);
+        status = text_decode_with_fault(lines, len, &text, &f);
     }
     if (status < 0) {
-        return cli_fail_in(err, status, name);
+        const struct cli_place at = {name, (unsigned)f.line, (unsigned)f.column};
+        return cli_fail_at(err, status, at, "%s", f.cause);
     }
     *out_text = mu_buf_take(&text);
     mend_lines(*out_text);
     return 0;
+}
+
+static const char odd_space[] = "a no-break or typographic space; write a plain one";
+static const char invisible[] = "an invisible character; delete it";
+
+bool cli_text_looks_blank(const char *s)
+{
+    const char *cause = cli_text_lookalike(s);
+    return cause == odd_space || cause == invisible;
 }
 
 const char *cli_text_lookalike(const char *s)
@@ -94,11 +106,10 @@ const char *cli_text_lookalike(const char *s)
         {{"\u201c", "\u201d", "\u201e", "\u2018", "\u2019", "\u201a", "\u00ab", "\u00bb"},
          "a typographic quotation mark; write \" or '"},
         {{"\u00a0", "\u2002", "\u2003", "\u2007", "\u2009", "\u202f", "\u3000"},
-         "a no-break or typographic space; write a plain one"},
+         odd_space},
         {{"\u2010", "\u2011", "\u2013", "\u2014", "\u2212"},
          "a typographic dash; write -"},
-        {{"\u200b", "\u200e", "\u200f", "\u2060", "\u00ad", ORDER_MARK},
-         "an invisible character; delete it"},
+        {{"\u200b", "\u200e", "\u200f", "\u2060", "\u00ad", ORDER_MARK}, invisible},
     };
     for (size_t i = 0; (unsigned char)s[0] >= 0x80 && i < MU_COUNT_OF(table); i++) {
         for (const char *const *c = table[i].characters; *c != NULL; c++) {

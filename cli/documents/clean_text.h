@@ -26,5 +26,7 @@ MU_NODISCARD int cli_text_clean(const char *name,
  * or is invisible: "a typographic quotation mark; write \" or '". Otherwise return NULL.
  * Call this where such a character would be syntax: at the start of a key or value. */
 const char *cli_text_lookalike(const char *s);
+/* Is it such a character, and one that people do not see? */
+bool cli_text_looks_blank(const char *s);
 
 #endif

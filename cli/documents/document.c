@@ -92,10 +92,13 @@ static int read_clean(const char *name,
 {
     char first = text[strspn(text, " \t\n")];
     bool may_be_json = first == '{' || first == '[' || has_ending(name, ".json");
-    bool is_json = may_be_json && mrt_json_fault(text, strlen(text), err) == 0;
+    size_t at = 0;
+    struct mu_error fault;
+    bool is_json = may_be_json && mrt_json_fault_at(text, strlen(text), &at, &fault) == 0;
     if (may_be_json && !is_json && !has_ending(name, ".yaml") &&
         !has_ending(name, ".yml")) {
-        return cli_fail_in(err, MU_E_INVALID, name);
+        return cli_fail_at(err, MU_E_INVALID, cli_place_in(name, text, at), "%s",
+                           fault.text);
     }
     struct cli_documents d = {0};
     const char *file = mu_arena_strdup(&d.arena, name);

@@ -37,28 +37,3 @@ int cli_fail_at(struct mu_error *err, int code, struct cli_place at, const char 
     }
     return mu_fail(err, code, "...%s%s", tail, cause);
 }
-
-/* Read `words` and the number behind them. Returns 0 if *s begins otherwise. */
-static unsigned take_number_after(const char **s, const char *words)
-{
-    unsigned number = 0;
-    if (strncmp(*s, words, strlen(words)) == 0) {
-        for (*s += strlen(words); **s >= '0' && **s <= '9'; ++*s) {
-            number = 10 * number + (unsigned)(**s - '0');
-        }
-    }
-    return number;
-}
-
-int cli_fail_in(struct mu_error *err, int code, const char *file)
-{
-    if (err == NULL) {
-        return code;
-    }
-    struct cli_place at = {.file = file};
-    const char *cause = err->text;
-    at.line = take_number_after(&cause, "line ");
-    at.column = take_number_after(&cause, ", column ");
-    cause += at.line > 0 ? strlen(": ") : 0;
-    return cli_fail_at(err, code, at, "%s", cause);
-}

@@ -21,7 +21,5 @@ struct cli_place cli_place_in(const char *file, const char *text, size_t at);
  * long path loses its beginning, so that the cause still fits. */
 int cli_fail_at(struct mu_error *err, int code, struct cli_place at, const char *fmt, ...)
     MU_PRINTF(4, 5);
-/* Put the file into an error whose text may begin with "line 3, column 5: ". */
-int cli_fail_in(struct mu_error *err, int code, const char *file);
 
 #endif

@@ -208,8 +208,7 @@ static int check_plain(const struct yaml_input *in, const struct cli_node *node)
         if (cause == NULL) {
             continue;
         }
-        bool is_blank =
-            strstr(cause, "space") != NULL || strstr(cause, "invisible") != NULL;
+        bool is_blank = cli_text_looks_blank(begin);
         if (begin == node->text ||
             (is_blank && (*s == '\0' || begin[-1] == ':' || begin[-1] == '-'))) {
             return cli_fail_at(in->err, MU_E_INVALID, at, "%s, or " QUOTE_IT, cause);

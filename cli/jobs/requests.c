@@ -10,6 +10,8 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
+#include "common/older/words.h"
+#include "common/refusal.h"
 
 char *cli_job_path(const char *job, const char *run, const char *rest)
 {
@@ -46,12 +48,12 @@ int cli_job_explain(struct cli_session *s, const char *job, const struct cli_rep
                      "--frameworks.");
         return CLI_FAILED;
     }
-    /* The API names its own parameter. */
-    const char *message = cli_text(r->json, "message");
-    const char *force = strstr(message, "force=true");
-    if (r->status == 409 && force != NULL) {
-        cli_error(s, "%.*s--force%s", (int)(force - message), message,
-                  force + strlen("force=true"));
+    /* The API's message names its own parameter. */
+    if (strcmp(r->refusal.s, PLUG_ACTIVE_RUNS) == 0) {
+        cli_error(s,
+                  "The job '%s' has active runs. Wait for them, stop them, or delete the "
+                  "job with --force.",
+                  job);
         return CLI_CONFLICT;
     }
     struct cli_reply all = {0};
@@ -123,10 +125,9 @@ void cli_job_name_options(struct cli_reply *r)
 
 const char *cli_run_brief_reason(const json_t *run)
 {
-    static const char lead[] = "The task has failed on ";
-    const char *reason = cli_text(run, "reason");
-    const char *colon = strstr(reason, ": ");
-    return colon != NULL && strncmp(reason, lead, strlen(lead)) == 0 ? colon + 2 : reason;
+    const char *reason = cli_text(run, "reason"), *detail = cli_text(run, "detail");
+    detail = detail[0] != '\0' ? detail : plug_older_run_detail(reason);
+    return detail != NULL ? detail : reason;
 }
 
 bool cli_run_is_active(const json_t *run)

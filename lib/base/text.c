@@ -8,6 +8,7 @@
 
 #include "base/json_size.h"
 #include "base/nearest.h"
+#include "base/text_fault.h"
 #include "base/utf8.h"
 
 enum { BYTE_ORDER_MARK = 0xfeff };
@@ -34,26 +35,26 @@ void mu_text_place(const char *s, size_t at, size_t *out_line, size_t *out_colum
 }
 
 /* Report an error in the character that follows the first len bytes of s. */
-static int fail_at(const char *s, size_t len, struct mu_error *err, const char *what)
+static int fail_at(const char *s, size_t len, struct text_fault *fault, const char *what)
 {
-    size_t line;
-    size_t column;
-    mu_text_place(s, len, &line, &column);
-    return mu_fail(err, MU_E_INVALID, "line %zu, column %zu: %s", line, column, what);
+    mu_text_place(s, len, &fault->line, &fault->column);
+    fault->cause = what;
+    return MU_E_INVALID;
 }
 
 /* ---- UTF-8 ---- */
 
 /* The error texts do not quote the input, because it may be a secret. */
-static int fail_at_byte(const char *s, size_t i, struct mu_error *err)
+static int fail_at_byte(const char *s, size_t i, struct text_fault *fault)
 {
-    return fail_at(s, i, err,
+    return fail_at(s, i, fault,
                    s[i] == '\0' ? "a zero byte, so this is not text"
                                 : "not UTF-8; the text is probably in an older code page "
                                   "such as Windows-1252, save or send it as UTF-8");
 }
 
-static int take_utf8(const char *s, size_t len, struct mu_buf *out, struct mu_error *err)
+static int
+take_utf8(const char *s, size_t len, struct mu_buf *out, struct text_fault *fault)
 {
     /* Skip byte order marks. A file can have more than one mark if several programs have
      * processed it. */
@@ -67,7 +68,7 @@ static int take_utf8(const char *s, size_t len, struct mu_buf *out, struct mu_er
         bool is_ascii = c > 0 && c < 0x80; /* the usual case needs no call */
         n = is_ascii ? 1 : c == 0 ? 0 : mu_utf8_sequence(s + i, len - i);
         if (n == 0) {
-            return fail_at_byte(s, i, err);
+            return fail_at_byte(s, i, fault);
         }
     }
     return mu_buf_append(out, s, len);
@@ -116,14 +117,14 @@ static int take_utf16(const char *s,
                       size_t len,
                       bool is_big_endian,
                       struct mu_buf *out,
-                      struct mu_error *err)
+                      struct text_fault *fault)
 {
     size_t start = out->len;
     int status = 0;
     for (size_t i = 0, n; i < len && status == 0; i += n) {
         uint32_t c = take_char(s + i, len - i, is_big_endian, &n);
         if (c == 0) {
-            status = fail_at(mu_buf_str(out) + start, out->len - start, err,
+            status = fail_at(mu_buf_str(out) + start, out->len - start, fault,
                              "the text begins as UTF-16, but this character is invalid");
         } else if (c != BYTE_ORDER_MARK || out->len > start) {
             status = put_utf8(out, c);
@@ -132,25 +133,40 @@ static int take_utf16(const char *s,
     return status;
 }
 
-int mu_text_decode(const char *data, size_t len, struct mu_buf *out, struct mu_error *err)
+int text_decode_with_fault(const char *data,
+                           size_t len,
+                           struct mu_buf *out,
+                           struct text_fault *fault)
 {
     uint32_t first = len < 2 ? 0 : unit_at(data, true);
     size_t before = out->len;
     int status;
+    *fault = (struct text_fault){.cause = "the text is too long"};
     /* Guess the encoding. UTF-8 text has no zero bytes. So if one of the first two bytes
      * is zero, the text is UTF-16. */
     if (first == BYTE_ORDER_MARK || (first != 0 && first < 0x80)) {
-        status = take_utf16(data, len, true, out, err);
+        status = take_utf16(data, len, true, out, fault);
     } else if (first == 0xfffe || (first != 0 && (first & 0xff) == 0)) {
-        status = take_utf16(data, len, false, out, err);
+        status = take_utf16(data, len, false, out, fault);
     } else {
-        status = take_utf8(data, len, out, err);
+        status = take_utf8(data, len, out, fault);
     }
     if (status < 0 && out->data != NULL) {
         out->len = before;
         out->data[before] = '\0';
     }
-    return status == -E2BIG ? mu_fail(err, status, "the text is too long") : status;
+    return status;
+}
+
+int mu_text_decode(const char *data, size_t len, struct mu_buf *out, struct mu_error *err)
+{
+    struct text_fault f;
+    int status = text_decode_with_fault(data, len, out, &f);
+    if (status < 0 && f.line > 0) {
+        return mu_fail(err, status, "line %zu, column %zu: %s", f.line, f.column,
+                       f.cause);
+    }
+    return status < 0 ? mu_fail(err, status, "%s", f.cause) : status;
 }
 
 /* ---- the size of JSON ---- */

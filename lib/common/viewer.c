@@ -360,23 +360,6 @@ static bool deployment_part(const struct mu_deployment_row *d,
                             void *arg,
                             struct plug_deployment_part *out);
 
-/* Return true if the text begins with the name of an app that is not in the part. The
- * core begins such a text with the app that the deployment waits for, as in "/shop/web: 1
- * of 2 running". */
-static bool names_other(const struct plug_deployment_part *p, const char *text)
-{
-    if (text == NULL || text[0] != '/') {
-        return false;
-    }
-    size_t len = strcspn(text, ": ");
-    for (size_t i = 0; i < p->row.affected_count; i++) {
-        if (strlen(p->affected[i]) == len && strncmp(p->affected[i], text, len) == 0) {
-            return false;
-        }
-    }
-    return true;
-}
-
 /* Copy d without the apps that is_wanted refuses. The steps keep their numbers, so a step
  * may become empty. The strings are borrowed from d. Returns false if no app is left.
  * The caller must release *out in either case. */
@@ -413,8 +396,11 @@ static bool deployment_part(const struct mu_deployment_row *d,
         }
         out->steps[i].count = (size_t)(at - out->steps[i].actions);
     }
-    if (names_other(out, d->waiting_for)) {
+    if (d->awaited_app != NULL && !is_wanted(arg, d->awaited_app)) {
         out->row.waiting_for = "other apps of this deployment";
+        out->row.wait = MU_WAIT_OTHER;
+        out->row.awaited_app = NULL;
+        out->row.has_canaries = false;
     }
     return out->row.affected_count > 0;
 }

@@ -29,6 +29,13 @@ enum job_run_cause {
     JOB_BY_RELEASE
 };
 
+enum job_wait {
+    JOB_WAITS_OTHER,
+    JOB_WAITS_START,   /* a run, for its task to start */
+    JOB_WAITS_STOP,    /* a run, for its task to stop */
+    JOB_WAITS_SCHEDULE /* a job, until its schedule works again */
+};
+
 /* Times are those of the wall clock, and 0 means "not yet" or "never". */
 struct job_task_row { /* one attempt */
     const char *id, *agent_id, *host;
@@ -54,6 +61,10 @@ struct job_run_row {
     const struct job_task_row *tasks; /* the latest attempts, oldest first */
     size_t task_count;
     uint32_t attempts;
+    uint32_t wait;      /* enum job_wait */
+    uint32_t detail_at; /* its only task has failed, and `reason` says how from here on;
+                           0: no */
+    bool is_stopped_by_user;
 };
 struct job_row {
     const struct job *job;
@@ -62,6 +73,7 @@ struct job_row {
     uint64_t success_count, failure_count, missed_count;
     int64_t last_success_ms, last_failure_ms;
     const char *waits_for; /* its dependencies, or a time zone that is gone; NULL: none */
+    uint32_t wait;         /* enum job_wait */
 };
 typedef void (*job_row_cb)(void *arg, const struct job_row *row);
 typedef void (*job_run_cb)(void *arg, const struct job_run_row *row);
@@ -94,6 +106,7 @@ struct job_command {
     /* START for a release: the new version of the app. NULL for a run by hand. */
     const struct mu_app *release;
     const char *reason; /* STOP: a sentence for the history; NULL: a user has asked */
+    bool is_by_user;    /* STOP: a user has asked, although there is a `reason` */
 };
 struct job_result { /* valid during the callback */
     /* 0, MU_E_NOT_FOUND, MU_E_EXISTS, MU_E_CONFLICT, MU_E_INVALID, MU_E_LIMIT,

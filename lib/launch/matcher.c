@@ -280,6 +280,7 @@ static bool match_abilities(const struct match_request *in, struct match_result 
             /* Marathon's list has no reason for a missing ability. MATCH_CONSTRAINT is
              * the closest. */
             refuse(out, MATCH_CONSTRAINT, text);
+            out->missed_ability = needs[i].ability;
             return false;
         }
     }

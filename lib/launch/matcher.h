@@ -44,6 +44,7 @@ struct match_result {
     enum match_reason reason; /* if not matched */
     char text[160];       /* if not matched: what the app wants and what the offer has */
     uint16_t missed_port; /* if not matched: a fixed port that the offer lacks; 0: none */
+    uint32_t missed_ability;       /* if not matched: enum mu_ability; 0: none */
     struct mu_resources resources; /* if matched: what the instance takes */
     struct ports_pick ports;
 };

@@ -419,6 +419,58 @@ def apps_are_imported_from_a_running_marathon():
         server.server_close()
 
 
+def commands_read_members_and_only_without_them_the_words_of_0_2():
+    class Master(http.server.BaseHTTPRequestHandler):
+        def answer(self):
+            self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            status, code, value = self.server.answer
+            body = json.dumps(value).encode()
+            self.send_response(status)
+            if code:
+                self.send_header("Muster-Refusal", code)
+            self.send_header("Content-Length", str(len(body)))
+            self.end_headers()
+            self.wfile.write(body)
+        do_GET = do_POST = do_PUT = do_DELETE = answer
+
+        def log_message(self, *args):
+            pass
+
+    def refusal(status, code, older):
+        return (status, code, {"message": "Other words: x"}), (status, None, {"message": older}), (status, None, {"message": "Other words: x"})
+
+    def member(status, make, name, value, text, older):
+        return [(status, None, make(one)) for one in ({name: value, text: "other words"}, {text: older}, {text: "other words"})]
+
+    def fault(one):
+        return {"details": [{**one, "path": "/definitions(0)/image", "errors": [one["errors"]]}]}
+
+    def misfit(one):
+        return {"changed": True, "knowsJobs": True, "apps": [{"id": "/a", "action": "create", "unstoredSecrets": ["p"], **one}]}
+    task = "a.2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e11"
+    rows = [("app create -", "has no such page", refusal(404, "no-route", "URI not found: /v2/apps")),
+            ("app create -", "has refused the definition", refusal(422, "not-valid", "Object is not valid")),
+            ("app create -", "cannot read the definition", refusal(400, "not-readable", "Invalid JSON")),
+            ("app create -", "every member:\n  x\n", refusal(400, "unknown-member", "Unknown member: x")),
+            (f"task logs {task}", "needs a newer master", refusal(404, "no-route", "URI not found: /muster")),
+            ("job delete j", "with --force", refusal(409, "active-runs", "The job 'j' has active runs. Wait for them, stop them, or delete the job with force=true.")),
+            ("diff -f -", "Write container:", member(422, fault, "unknownIn", "apps", "errors", "Muster's apps have no such member.")),
+            ("apply -f - --detach", "needs the secret p", member(200, misfit, "misfitKind", "secrets_dir", "misfit", "the agent on h has no --secrets_dir")),
+            (f"task show {task}", "Health     check fails", member(200, lambda one: {"state": "running", **one}, "why_kind", "check", "why", "a health check fails: no")),
+            ("job runs j", "  no disk", member(200, lambda one: {"runs": [{"id": "1", "status": "FAILED", **one}]}, "detail", "no disk", "reason",
+                                               "The task has failed on h: no disk"))]
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Master) as server:
+        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+        try:
+            for command, words, answers in rows:
+                for server.answer, is_known in zip(answers, (True, True, False)):
+                    done = subprocess.run([cluster.MUSTER, *command.split()], capture_output=True, text=True, timeout=60, input='{"id": "a", "cmd": "x"}',
+                                          env={**os.environ, "MUSTER_URL": f"http://127.0.0.1:{server.server_port}"})
+                    check((words in done.stdout + done.stderr) == is_known, f"muster {command} acts on {server.answer}", done)
+        finally:
+            server.shutdown()
+
+
 def events_are_printed_live():
     with Cluster(docker="") as c:
         user = User(c)
@@ -566,4 +618,4 @@ if __name__ == "__main__":
                  a_deployment_shows_what_it_waits_for, a_blocked_drain_shows_what_each_app_waits_for, a_drain_continues_after_its_agent_is_killed_and_restarted,
                  escape_codes_in_app_definitions_do_not_reach_the_terminal, export_and_import_copy_apps_groups_and_versions, apps_are_imported_from_a_running_marathon,
                  events_are_printed_live, output_is_followed_until_the_task_ends, task_exec_runs_programs_in_the_container_of_a_task, shells_complete_ids,
-                 secrets_are_typed_or_piped_and_released, only_requests_need_libcurl)
+                 secrets_are_typed_or_piped_and_released, only_requests_need_libcurl, commands_read_members_and_only_without_them_the_words_of_0_2)

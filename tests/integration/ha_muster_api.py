@@ -36,6 +36,15 @@ def each_master_answers_for_the_leader():
         check(end["status"] == 0, "a program runs through both masters", end)
         check(answer.readline() == b"last\n", "the followed output shows the effect of the program")
         connection.close()
+        node = c.get(f"/muster/tasks/{task}")["node"]
+        stderr = next(c.dir.glob(f"**/executors/{task}/runs/*/stderr"))
+        stderr.unlink()
+        stderr.mkdir()
+        for method, path, body, code in (("GET", "/v2/none", None, "no-route"), ("POST", "/v2/apps", "{", "not-readable"),
+                                         ("POST", "/v2/apps", {"id": "a"}, "not-valid"), ("GET", f"/muster/nodes/{node}0/agent/health", None, "no-agent"),
+                                         ("GET", f"/muster/tasks/{task}/output?stream=stderr", None, "no-output")):
+            answer = cluster.request(standby.api, method, path, body)
+            check(answer[1].get("Muster-Refusal") == code, f"the code {code} comes through the standby", answer)
         leader.kill()
         wait(lambda: output_of(standby, task) == (200, b"first\n"), "the new leader reaches the agent, too", 60)
         status = c.get("/muster/status", standby)

@@ -89,6 +89,7 @@ def mistakes_are_explained():
     has(muster("jobs", code=2).stderr, "'job list'")
     has(muster("help", "local", code=2).stderr, "'muster local --help'")
     has(muster("job", "run", "--name=three", "exit 3", code=3).stderr, "of three has failed on 127.0.0.1: exited with status 3")
+    check(runs("three")[0]["detail"] == "exited with status 3.", "a member says how the task has failed", runs("three"))
     has(muster("job", "show", "three").stdout, "Last run          The task has failed")
 
 
@@ -124,6 +125,8 @@ def ctrl_c_stops_a_run():
             check(hasty.wait(60) == 130 and patient.poll() is None, "only the second Ctrl-C leaves")
             has(hasty.stderr.read(), "may still be running on 127.0.0.1")
             has(muster("job", "delete", "stubborn", code=5).stderr, "with --force")
+            check(cluster.request(c.api, "DELETE", "/muster/jobs/stubborn")[1]["Muster-Refusal"] == "active-runs", "the refusal has a code")
+            check({(r["waitKind"], r["stoppedByUser"]) for r in runs("stubborn")} == {("stop", True)}, "members say that a user stops the runs", runs("stubborn"))
         finally:
             gate.touch()
         check(patient.stdout.read() == "bye\n" and patient.wait(60) == 130, "the first one waits for the end")

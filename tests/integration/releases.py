@@ -49,6 +49,7 @@ def a_bad_release_rolls_back_and_says_why(c, user):
     check({t["id"] for t in c.tasks("web")} == tasks and c.app("web")["cmd"] == GOOD, "the old instances have stayed")
     check("release_failed" not in read_until(plain, "deployment_failed"), "Marathon's clients do not get the event")
     check('"reason":"A new instance' in read_until(own, "deployment_failed"), "other clients do")
+    check(c.get("/muster/apps/web")["release_failure"].get("automatic"), "no user has asked for the rollback")
     check("was rolled back" in user.out("app", "show", "web") and "Version 2 has failed" in user.out("app", "versions", "web"), "the views keep the failure")
     check(c.get("/muster/history")["deployments"][1]["result"] == "failed", "so does the history")
     check("marathon_releases_failed_counter 1" in str(c.ask("GET", "/metrics/prometheus")[2]), "a metric counts it")
@@ -59,6 +60,9 @@ def a_person_promotes_or_goes_back(c, user):
         wait(lambda: c.get("/muster/apps/web").get("deployment", {}).get("phase") == phase, f"the phase is {phase}")
     user.run("app", "set", "web", "mem=33", "release.promote=manual", "release.onFailure=pause", "--detach")
     wait_for_phase("awaiting_promotion")
+    app = c.get("/muster/apps/web")
+    check(app["deployment"]["canaries"] and (app["wait_kind"], app["wait_app"]) == ("instances", "/web") and app["why"].startswith(app["why_lead"]),
+          "members say what it waits for", app)
     check([t.get("canary") for t in c.get("/muster/apps/web")["tasks"]].count(True) == 1, "one task is a canary")
     check(user.out("app", "show", "web").count(" (canary) ") == 1, "the command line marks it")
     user.run("deployment", "promote", "web")
@@ -68,6 +72,7 @@ def a_person_promotes_or_goes_back(c, user):
     user.run("deployment", "cancel", "web")
     outcome = c.get(f"/muster/deployments/{result['deploymentId']}")
     check(outcome["result"] == "failed" and c.get(f"/muster/deployments/{outcome['failure']['rollback']}")["result"] == "succeeded", "both ends are known", outcome)
+    check("automatic" not in outcome["failure"], "a user has asked for the rollback", outcome)
     check((c.app("web")["cmd"], c.app("web")["mem"]) == (GOOD, 33), "the promoted version is back")
     user.run("deployment", "promote", "web", code=4)
 
@@ -80,7 +85,7 @@ def the_next_leader_gets_the_output_of_a_pod(c):
         return c.get("/muster/apps/pod").get("release_failure", {})
 
     def is_checked():
-        return "a health check fails" in json.dumps(c.get("/muster/apps/pod")["tasks"])
+        return any(t.get("why_kind") == "check" for t in c.get("/muster/apps/pod")["tasks"])
     check_fails = {"exec": {"command": {"shell": "false"}}, "delaySeconds": 0, "intervalSeconds": 2, "timeoutSeconds": 1}
     c.accepted("POST", "/v2/pods", {"id": "pod", "release": {"deadlineSeconds": 3},
                                     "containers": [container("good", GOOD), container("sick", f"echo not yet; {GOOD}", healthCheck=check_fails)]})
@@ -125,6 +130,7 @@ def a_migration_runs_once_before_its_version(c, user, folder):
     gate.touch()
     c.accepted("PUT", "/v2/apps/shop/web", app("2"))
     wait(lambda: "the job shop.migrate, whose run" in waits_for() and "migrate 2" in lines(), "the deployment names the run")
+    check(c.get("/muster/apps/shop/web")["wait_kind"] == "job", "a member says that it waits for a job")
     check({t["id"] for t in c.tasks("shop/web")} == tasks, "the old instances have noticed nothing")
     c.processes[0].kill()
     gate.unlink()

@@ -5,6 +5,8 @@
 
 #include <muster/task.h>
 
+#include "common/refusal.h"
+
 /* ---- exit statuses and hidden names ---- */
 
 /* If text begins with `words` and a number up to 255, return the rest of the text. */
@@ -68,3 +70,57 @@ size_t plug_older_length_without_quota(const char *reason)
 }
 
 /* ---- refusals, waits and releases ---- */
+
+static bool has_beginning(const char *text, const char *words)
+{
+    return strncmp(text, words, strlen(words)) == 0;
+}
+
+const char *plug_older_refusal(long status, const char *message)
+{
+    return has_beginning(message, "URI not found")       ? PLUG_NO_ROUTE
+           : has_beginning(message, "No agent")          ? PLUG_NO_AGENT
+           : has_beginning(message, "The task has no")   ? PLUG_NO_OUTPUT
+           : strcmp(message, "Object is not valid") == 0 ? PLUG_NOT_VALID
+           : strcmp(message, "Invalid JSON") == 0        ? PLUG_NOT_READABLE
+           : has_beginning(message, "Unknown member: ")  ? PLUG_UNKNOWN_MEMBER
+           : status == 409 && strstr(message, "delete the job with force=true") != NULL
+               ? PLUG_ACTIVE_RUNS
+               : "";
+}
+
+const char *plug_older_unknown_in(const char *fault)
+{
+    return strstr(fault, "apps have no such member") != NULL     ? "apps"
+           : strstr(fault, "groups have no such member") != NULL ? "groups"
+                                                                 : "";
+}
+
+const char *plug_older_why_kind(const char *why)
+{
+    return has_beginning(why, "waits for ")             ? "wait"
+           : has_beginning(why, "a health check fails") ? "check"
+                                                        : "";
+}
+
+const char *plug_older_run_detail(const char *reason)
+{
+    const char *colon = strstr(reason, ": ");
+    return colon != NULL && has_beginning(reason, "The task has failed on ") ? colon + 2
+                                                                             : NULL;
+}
+
+bool plug_older_lacks_secrets_dir(const char *misfit)
+{
+    return strstr(misfit, "--secrets_dir") != NULL;
+}
+
+bool plug_older_rollback_was_refused(const char *reason)
+{
+    return strstr(reason, "The rollback was refused") != NULL;
+}
+
+bool plug_is_marathon_pattern_fault(const char *fault)
+{
+    return has_beginning(fault, "must fully match");
+}

@@ -70,7 +70,11 @@ add_unknown(struct mrt_batch *b, const char *path, const struct mrt_unknown *u)
                      ? plug_format("Muster's %s have no such member.", u->kind)
                      : plug_format("Muster's %s have no such member. Did you mean '%s'?",
                                    u->kind, u->suggestion);
+    size_t count = b->fault_count;
     mrt_batch_add_fault(b, path, below, text);
+    if (b->fault_count > count) {
+        b->faults[count].unknown_in = u->kind;
+    }
     free(text);
     free(below);
 }

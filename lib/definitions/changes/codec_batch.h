@@ -18,7 +18,8 @@ struct mrt_batch_group {
 };
 struct mrt_batch_fault {
     char *path, *text;
-    char *other_path; /* a second place that takes part in the fault; NULL: none */
+    char *other_path;       /* a second place that takes part in the fault; NULL: none */
+    const char *unknown_in; /* for an unknown member: "apps" and so on; static */
 };
 
 struct mrt_batch { /* zeroed: empty */

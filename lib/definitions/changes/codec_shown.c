@@ -173,6 +173,7 @@ void mrt_faults_write(const struct mrt_batch *b, struct mu_buf *out)
         mu_jw_object_begin(&w);
         mu_jw_kv_string(&w, "path", b->faults[i].path);
         plug_kv_optional(&w, "otherPath", b->faults[i].other_path);
+        plug_kv_optional(&w, "unknownIn", b->faults[i].unknown_in);
         plug_kv_array(&w, "errors");
         mu_jw_string(&w,
                      strstr(b->faults[i].text, "://") != NULL ? text : b->faults[i].text);

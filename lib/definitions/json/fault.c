@@ -28,6 +28,7 @@ struct reader {
     enum wants wants;
     char open[DEPTH_MAX]; /* the bracket that closes each level */
     size_t depth;
+    size_t *out_at;
     struct mu_error *err;
 };
 
@@ -35,15 +36,12 @@ __attribute__((format(printf, 3, 4))) static int
 fault(const struct reader *r, size_t at, const char *fmt, ...)
 {
     char what[160];
-    size_t line;
-    size_t column;
     va_list ap;
     va_start(ap, fmt);
     (void)vsnprintf(what, sizeof(what), fmt, ap);
     va_end(ap);
-    /* Editors show the line and the column, but not the byte offset. */
-    mu_text_place(r->s, at, &line, &column);
-    return mu_fail(r->err, MU_E_INVALID, "line %zu, column %zu: %s", line, column, what);
+    *r->out_at = at;
+    return mu_fail(r->err, MU_E_INVALID, "%s", what);
 }
 
 /* A value is complete. Set what may follow. */
@@ -323,9 +321,9 @@ static int take_next(struct reader *r)
     }
 }
 
-int mrt_json_fault(const char *text, size_t len, struct mu_error *err)
+int mrt_json_fault_at(const char *text, size_t len, size_t *out_at, struct mu_error *err)
 {
-    struct reader r = {.s = text, .len = len, .err = err};
+    struct reader r = {.s = text, .len = len, .out_at = out_at, .err = err};
     int status = 0;
     while (status == 0 && r.at < len) {
         status = take_next(&r);
@@ -340,4 +338,15 @@ int mrt_json_fault(const char *text, size_t len, struct mu_error *err)
                                 : "the text ends too early; is it complete?");
     }
     return status;
+}
+
+int mrt_json_fault(const char *text, size_t len, struct mu_error *err)
+{
+    size_t at = 0, line, column;
+    if (mrt_json_fault_at(text, len, &at, err) == 0) {
+        return 0;
+    }
+    /* Editors show the line and the column, but not the byte offset. */
+    mu_text_place(text, at, &line, &column);
+    return mu_wrap(err, MU_E_INVALID, "line %zu, column %zu", line, column);
 }

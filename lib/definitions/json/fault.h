@@ -12,5 +12,7 @@
 /* Returns MU_E_INVALID and a message such as "line 3, column 5: cause". Returns 0 if it
  * finds no error in the text. text is UTF-8. */
 int mrt_json_fault(const char *text, size_t len, struct mu_error *err);
+/* The same with only the cause in err. out_at gets the offset of the error. */
+int mrt_json_fault_at(const char *text, size_t len, size_t *out_at, struct mu_error *err);
 
 #endif

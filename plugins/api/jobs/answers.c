@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/json_members.h"
+#include "common/refusal.h"
 #include "definitions/json/problems.h"
 
 enum { WARNING_HEADERS_MAX = 8, WARNING_BYTES = 400 };
@@ -63,6 +64,8 @@ void jap_answer_send(struct jap_answer *a, const struct jap_request *rq, int sta
     }
     if (status == 503) {
         headers[count++] = (struct mu_http_header){"Retry-After", "1"};
+    } else if (rq->refusal != NULL) {
+        headers[count++] = (struct mu_http_header){PLUG_REFUSAL, rq->refusal};
     }
     for (size_t i = 0;
          a->warnings != NULL && i < a->warnings->count && i < WARNING_HEADERS_MAX; i++) {
@@ -136,7 +139,9 @@ void jap_refuse_problems(const struct jap_request *rq,
     struct jap_answer a;
     (void)jap_answer_begin(&a); /* the body is written without the writer */
     mrt_problems_write(&shown, &a.body);
-    jap_answer_send(&a, rq, 422);
+    struct jap_request coded = *rq;
+    coded.refusal = PLUG_NOT_VALID;
+    jap_answer_send(&a, &coded, 422);
 }
 
 void jap_refuse_member(const struct jap_request *rq, const char *path, const char *text)

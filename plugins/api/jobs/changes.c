@@ -7,6 +7,7 @@
 
 #include "answers.h"
 #include "base/alloc.h"
+#include "common/refusal.h"
 #include "definitions/codec_request.h"
 #include "definitions/jobs/codec_job.h"
 #include "rights.h"
@@ -208,7 +209,9 @@ void jap_delete(const struct jap_request *rq, const char *force_name, jap_done_c
         return;
     }
     if (found.row.active_count > 0 && !cmd.force) {
-        jap_refuse(rq, 409,
+        struct jap_request coded = *rq;
+        coded.refusal = PLUG_ACTIVE_RUNS;
+        jap_refuse(&coded, 409,
                    "The job '%s' has active runs. Wait for them, stop them, or delete "
                    "the job with %s=true.",
                    rq->id, force_name);
@@ -254,6 +257,7 @@ void jap_stop(const struct jap_request *rq,
                                     .job_id = job->id,
                                     .run_id = rq->sub,
                                     .force = force,
-                                    .reason = reason};
+                                    .reason = reason,
+                                    .is_by_user = true};
     submit_job_command(rq, &cmd, job, NULL, done);
 }

@@ -43,6 +43,15 @@ static void write_sentence(struct mu_jw *w,
     write_text_or_null(w, key, shown);
 }
 
+static void write_wait_kind(struct mu_jw *w, const char *waits_for, uint32_t wait)
+{
+    static const char *const names[] = {[JOB_WAITS_OTHER] = "other",
+                                        [JOB_WAITS_START] = "start",
+                                        [JOB_WAITS_STOP] = "stop",
+                                        [JOB_WAITS_SCHEDULE] = "schedule"};
+    plug_kv_optional(w, "waitKind", waits_for != NULL ? names[wait] : NULL);
+}
+
 /* ---- runs ---- */
 
 static const char *const own_run_states[] = {[JOB_RUN_STARTING] = "STARTING",
@@ -97,6 +106,11 @@ void jap_write_run(struct mu_jw *w,
     write_exit_status(w, has_end ? &run->tasks[run->task_count - 1] : NULL);
     write_sentence(w, rq, run, "reason", run->reason);
     write_sentence(w, rq, run, "waitsFor", run->waits_for);
+    write_wait_kind(w, run->waits_for, run->wait);
+    mu_jw_kv_bool(w, "stoppedByUser", run->is_stopped_by_user);
+    if (run->detail_at > 0) {
+        write_sentence(w, rq, run, "detail", run->reason + run->detail_at);
+    }
     plug_kv_uint(w, "attempts", run->attempts);
     plug_kv_array(w, "tasks");
     for (size_t i = 0; i < run->task_count; i++) {
@@ -231,6 +245,7 @@ void jap_write_job(struct mu_jw *w,
     mu_jw_kv_bool(w, "once", job->is_once);
     jap_write_times(w, rq->api, job, next_count);
     write_text_or_null(w, "waitsFor", jap_visible_wait(&rq->viewer, row));
+    write_wait_kind(w, row->waits_for, row->wait);
     jap_write_runs(w, rq, "activeRuns", job->id, 0);
     mu_jw_key(w, "lastRun");
     (void)rq->api->calls->runs(rq->api->scheduler, job->id, NULL, 1, on_last_run,
@@ -268,6 +283,10 @@ static void on_brief_run(void *arg, const struct job_run_row *run)
     if (text != NULL) {
         write_sentence(s->w, s->rq, run, is_active ? "waitsFor" : "reason", text);
     }
+    write_wait_kind(s->w, run->waits_for, run->wait);
+    if (run->is_stopped_by_user) {
+        mu_jw_kv_bool(s->w, "stoppedByUser", true);
+    }
     mu_jw_object_end(s->w);
 }
 
@@ -295,6 +314,7 @@ void jap_write_brief_job(struct mu_jw *w,
         write_moment(w, "nextAt", row->next_ms);
     }
     plug_kv_nonempty(w, "waitsFor", jap_visible_wait(&rq->viewer, row));
+    write_wait_kind(w, row->waits_for, row->wait);
     (void)rq->api->calls->runs(rq->api->scheduler, job->id, NULL, 1, on_brief_run,
                                &runs); /* the caller has just found the job */
 }

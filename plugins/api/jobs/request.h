@@ -47,6 +47,7 @@ struct jap_request {
     void (*begin)(struct jap_request *rq);
     void (*handle)(struct jap_request *rq);
     uint64_t patient_until_ms;
+    const char *refusal; /* for the answer: a code of common/refusal.h; NULL: none */
 };
 
 /* Start the request again in a moment. Returns false, without an answer, if the request

@@ -15,6 +15,7 @@
 
 #include "apply/apply.h"
 #include "common/alloc.h"
+#include "common/refusal.h"
 #include "definitions/app_id.h"
 #include "endpoints/apps_read.h"
 #include "endpoints/apps_write.h"
@@ -453,7 +454,7 @@ static void dispatch(struct mrt_request *rq)
     const struct resource *r = rq->resource;
     int ready = mrt_refresh_leadership(m);
     if (r == NULL) {
-        mrt_answer_message(m, rq->x, 404, "URI not found: %s", rq->http->path);
+        mrt_answer_refusal(m, rq->x, 404, PLUG_NO_ROUTE, "URI not found", rq->http->path);
         return;
     }
     const struct method *method = find_method(r, rq->http->method);

@@ -219,7 +219,7 @@ static void reply_lost(struct scheduler_driver *r, uint64_t token)
 static void reply_with(struct scheduler_driver *r,
                        uint64_t token,
                        const struct scheduler_reply *rep,
-                       const char *const *misfits)
+                       const struct forecast *forecast)
 {
     const struct mu_command_result result = {
         .struct_size = sizeof(result),
@@ -240,7 +240,9 @@ static void reply_with(struct scheduler_driver *r,
         .moves = rep->moves,
         .move_count = rep->move_count,
         .replaced = rep->replaced,
-        .misfits = misfits,
+        .misfits = forecast != NULL ? forecast_misfits(forecast) : NULL,
+        .limit = rep->limit,
+        .misfit_kinds = forecast != NULL ? forecast_misfit_kinds(forecast) : NULL,
     };
     reply(r, token, &result);
 }
@@ -271,8 +273,7 @@ static void continue_dry_run(struct scheduler_driver *r)
     }
     MU_VEC_REMOVE(&r->dry_runs, 0);
     if (r->leading) {
-        reply_with(r, first.token, forecast_reply(first.forecast),
-                   forecast_misfits(first.forecast));
+        reply_with(r, first.token, forecast_reply(first.forecast), first.forecast);
     } else {
         reply_lost(r, first.token);
     }

@@ -59,6 +59,7 @@ static void check_part(void *arg, const void *row)
     assert_int_equal(d->steps[1].count, 1);
     assert_string_equal(d->steps[1].actions[0].app_id, "/team-a/web");
     assert_string_equal(d->waiting_for, arg);
+    assert_true(d->awaited_app == NULL || strcmp(d->awaited_app, "/team-a/web") == 0);
 }
 
 static void a_deployment_is_shown_without_the_apps_of_other_teams(void **state)
@@ -75,6 +76,7 @@ static void a_deployment_is_shown_without_the_apps_of_other_teams(void **state)
         /* The shorter text names the hidden app too. */
         static const struct mu_named quota = {.without = "/team-b/web: 0", .role = "b"};
         deployment.named = i == 0 ? &quota : NULL;
+        deployment.awaited_app = i == 0 ? "/team-b/web" : i == 2 ? NULL : "/team-a/web";
         assert_int_equal(plug_view(&ann, MU_Q_DEPLOYMENTS, NULL, check_part,
                                    (void *)(uintptr_t)cases[i][1]),
                          1);

@@ -131,6 +131,7 @@ struct fake {
     const struct mu_queue_row *queue;
     size_t queue_count;
     struct fake_command *commands; /* oldest first */
+    uint32_t limit;                /* enum mu_limit, for fake_fail() */
     int submit_code;               /* if negative, submit() fails with this code */
     int job_code;                  /* the result of PLUG_Q_JOB */
     mu_event_cb watch_cb;

@@ -476,8 +476,11 @@ void fake_steps(struct fake *f)
 
 void fake_fail(struct fake *f, int status, const char *text, const char *path)
 {
-    const struct mu_command_result r = {
-        .struct_size = sizeof(r), .status = status, .text = text, .path = path};
+    const struct mu_command_result r = {.struct_size = sizeof(r),
+                                        .status = status,
+                                        .text = text,
+                                        .path = path,
+                                        .limit = f->limit};
     answer(f, &r);
 }
 

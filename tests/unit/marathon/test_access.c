@@ -23,6 +23,7 @@ static const struct mu_deployment_row deployments[] = {
      .steps = &both,
      .step_count = 1,
      .current_step = 1,
+     .awaited_app = "/team-b/web",
      .waiting_for = "/team-b/web: 0 of 1 running"},
     {.id = "d-hidden",
      .affected = hidden,
@@ -30,6 +31,7 @@ static const struct mu_deployment_row deployments[] = {
      .steps = &one,
      .step_count = 1,
      .current_step = 1,
+     .awaited_app = "/team-b/web",
      .waiting_for = "/team-b/web: 0 of 1 running"},
 };
 

@@ -101,10 +101,8 @@ static void failures_of_the_core_have_marathons_status_and_body(void **state)
          "\"errors\":[\"Dependency graph has cyclic dependencies.\"]}]}"},
         {MU_E_NOT_FOUND, "App '/a' does not exist", NULL, 404,
          "{\"message\":\"App '/a' does not exist\"}"},
-        {MU_E_LIMIT, "Max number (100) of running deployments is achieved.", NULL, 403,
-         "{\"message\":\"Max number (100) of running deployments is achieved.\"}"},
-        {MU_E_LIMIT, "All ports in the range [10000-20000) are already in use", NULL, 500,
-         "{\"message\":\"All ports in the range [10000-20000) are already in use\"}"},
+        {MU_E_LIMIT, "Too many.", NULL, 403, "{\"message\":\"Too many.\"}"},
+        {MU_E_LIMIT, "No port.", NULL, 500, "{\"message\":\"No port.\"}"},
         {MU_E_LIMIT, "the change is too big", NULL, 422,
          "{\"message\":\"the change is too big\"}"},
         {MU_E_NOT_LEADER, "whether the change was stored is not known", NULL, 503,
@@ -115,6 +113,9 @@ static void failures_of_the_core_have_marathons_status_and_body(void **state)
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct mu_http_exchange *x =
             fake_ask(f, "POST", "/v2/apps", "{\"id\":\"a\",\"cmd\":\"x\"}");
+        f->limit = cases[i].status == 403   ? MU_LIMIT_DEPLOYMENTS
+                   : cases[i].status == 500 ? MU_LIMIT_SERVICE_PORTS
+                                            : MU_LIMIT_OTHER;
         fake_fail(f, cases[i].code, cases[i].text, cases[i].path);
         fake_expect_answer(x, cases[i].status, cases[i].body);
         assert_true((fake_header(x, "Retry-After") != NULL) == (cases[i].status == 503));

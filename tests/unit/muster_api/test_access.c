@@ -288,6 +288,7 @@ static int show_one(const struct world *w, uint32_t type, mu_row_cb cb, void *ar
                                                  .steps = &step,
                                                  .step_count = 1,
                                                  .current_step = 1,
+                                                 .awaited_app = "/team-b/web",
                                                  .waiting_for =
                                                      "/team-b/web: 0 of 1 running"};
     const struct mu_group_row group = {.id = "/team-b/empty"};

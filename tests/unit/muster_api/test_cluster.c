@@ -57,6 +57,7 @@ static int app_tasks(const struct world *w, const char *id, mu_row_cb cb, void *
                                             .host = "h1",
                                             .state = states[i],
                                             .waiting_for = "pulling image 'x'",
+                                            .wait = MU_WAIT_ACTIVITY,
                                             .app = w->app};
         if (id == NULL || strcmp(id, ids[i]) == 0) {
             cb(arg, &row);

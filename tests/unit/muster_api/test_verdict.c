@@ -33,8 +33,11 @@ static void healthy_world(struct world *w)
         .host = "h1", .message = "exited with status 1", .wall_ms = NOW - 60000};
     w->queued = (struct mst_queued){
         .count = 1, .since_ms = NOW, .waiting_for = "constraint rack UNIQUE"};
-    w->deployment = (struct mst_deployment){
-        .step = 2, .step_count = 3, .waiting_for = "/a: 1 of 3 healthy, 2 not yet"};
+    w->deployment =
+        (struct mst_deployment){.step = 2,
+                                .step_count = 3,
+                                .awaited_app = "/a",
+                                .waiting_for = "/a: 1 of 3 healthy, 2 not yet"};
     assert_int_equal(mu_resources_parse("cpus:4;mem:8192", "*", &all, NULL), 0);
     mst_room_add(&w->room, "h1", &all, &taken);
     mu_resources_release(&all);
@@ -185,10 +188,12 @@ static void the_reason_shows_the_step_and_the_progress_of_a_deployment(void **st
     healthy_world(&w);
     w.facts.deployment = &w.deployment;
     w.deployment.waiting_for = "/ab: 0 of 1 running";
+    w.deployment.awaited_app = "/ab";
     expect(&w, MST_DEPLOYING, "step 2 of 3: waits for /ab");
     healthy_world(&w);
     w.facts.deployment = &w.deployment;
     w.deployment.waiting_for = "/ab: 0 of 1 running";
+    w.deployment.awaited_app = "/ab";
     w.facts.crowd = &w.crowd;
     w.crowd.unchecked = (struct mst_example){1, "h2", "its first health check, soon"};
     expect(&w, MST_DEPLOYING,
@@ -196,6 +201,7 @@ static void the_reason_shows_the_step_and_the_progress_of_a_deployment(void **st
     healthy_world(&w);
     w.facts.deployment = &w.deployment;
     w.deployment.waiting_for = "/ab: 0 of 1 running";
+    w.deployment.awaited_app = "/ab";
     w.facts.crowd = &w.crowd;
     w.crowd.sick = (struct mst_example){1, "h2", "connection refused"};
     expect(&w, MST_DEPLOYING,
@@ -203,6 +209,7 @@ static void the_reason_shows_the_step_and_the_progress_of_a_deployment(void **st
     healthy_world(&w);
     w.facts.deployment = &w.deployment;
     w.deployment.waiting_for = "";
+    w.deployment.awaited_app = NULL;
     expect(&w, MST_DEPLOYING, "step 2 of 3: it is almost done");
     healthy_world(&w);
     w.facts.deployment = &w.deployment;

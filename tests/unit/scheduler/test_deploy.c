@@ -366,6 +366,7 @@ static void too_many_deployments_are_refused(void **state)
     world_run(&w);
     uint64_t c = world_put(&w, make_app("/c", 1));
     assert_int_equal(world_reply(&w, c)->status, MU_E_LIMIT);
+    assert_int_equal(world_reply(&w, c)->limit, MU_LIMIT_DEPLOYMENTS);
     c = world_put_forced(&w, make_app("/a", 2)); /* this replaces a running deployment */
     world_run(&w);
     assert_ok(&w, c);
@@ -418,6 +419,7 @@ static void app_is_refused_with_a_reason_when_no_service_port_is_free(void **sta
     uint64_t c = world_put(&w, port_app("/b", 0));
     assert_refused_with(&w, c, MU_E_LIMIT,
                         "All ports in the range [10000-10001) are already in use");
+    assert_int_equal(world_reply(&w, c)->limit, MU_LIMIT_SERVICE_PORTS);
     assert_false(view_app(&w, "/b").found);
     world_close(&w);
 }

@@ -189,6 +189,7 @@ static void keep_reply(struct world *w, const struct scheduler_effect *fx)
     const struct scheduler_reply *r = &fx->reply;
     struct world_reply out = {.token = fx->token,
                               .status = r->status,
+                              .limit = r->limit,
                               .version_ms = r->version_ms,
                               .conflicts = r->conflicts.count,
                               .steps = r->step_count,

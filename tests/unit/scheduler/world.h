@@ -74,6 +74,7 @@ struct world_commit {
 };
 
 struct world_reply {
+    uint32_t limit;
     uint64_t token;
     int status;
     int64_t version_ms;

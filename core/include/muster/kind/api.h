@@ -128,6 +128,8 @@ struct mu_move_row { /* since 0.9 */
 struct mu_named {
     const char *without, *app_id, *task_id, *framework_id, *role;
 };
+enum mu_limit { MU_LIMIT_OTHER, MU_LIMIT_DEPLOYMENTS, MU_LIMIT_SERVICE_PORTS };
+enum mu_misfit { MU_MISFIT_OTHER, MU_MISFIT_SECRETS_DIR /* the best host has none */ };
 struct mu_command_result { /* valid during the callback */
     uint32_t struct_size;
     /* 0, MU_E_NOT_FOUND, MU_E_EXISTS, MU_E_CONFLICT, MU_E_INVALID, MU_E_NOT_LEADER,
@@ -159,6 +161,8 @@ struct mu_command_result { /* valid during the callback */
     const char *const *misfits;
     const struct mu_strings *replaced; /* one list for each of `apps` */
     const struct mu_named *named;      /* since 0.10, of `text`; NULL: nobody */
+    uint32_t limit;                    /* since 0.10, MU_E_LIMIT: enum mu_limit */
+    const uint32_t *misfit_kinds; /* since 0.10: enum mu_misfit for each of `misfits` */
 };
 typedef void (*mu_command_cb)(void *arg, const struct mu_command_result *result);
 
@@ -256,6 +260,7 @@ enum mu_release {
     MU_RELEASE_FAILED,   /* it was cancelled after an instance had failed */
     MU_RELEASE_CANCELLED /* by a user, or by another deployment */
 };
+enum mu_rollback { MU_ROLLBACK_UNKNOWN, MU_ROLLBACK_AUTOMATIC, MU_ROLLBACK_BY_USER };
 /* Since 0.9. Why the scheduler has given up a release (`release` of struct mu_app). */
 struct mu_release_failure {
     const char *reason;                    /* a sentence */
@@ -286,6 +291,8 @@ struct mu_app_row {
     const char *made_by; /* since 0.9: the deployment of this version; NULL: not known */
     /* Since 0.10: the agent that is asked for the digest of an image; NULL: none. */
     const char *resolver_id;
+    /* Since 0.10, in the views of versions: enum mu_rollback, of release_failure. */
+    uint32_t rollback;
 };
 /* Since 0.6: a container of an instance of a pod. */
 struct mu_container_row {
@@ -353,6 +360,15 @@ struct mu_retention_row {
     bool is_too_old;       /* the agent's version cannot keep volumes */
     uint64_t retention_ms; /* 0: it keeps nothing */
 };
+/* Since 0.10. The kind of a row's member waiting_for. */
+enum mu_wait {
+    MU_WAIT_OTHER,       /* a thing: "its agent to come back" */
+    MU_WAIT_ACTIVITY,    /* what the task's agent does: "pulling image 'x'" */
+    MU_WAIT_FIRST_CHECK, /* the task's first health check */
+    MU_WAIT_INSTANCES,   /* the instances of an app, which are all launched */
+    MU_WAIT_LAUNCH,      /* the launch of more instances of an app */
+    MU_WAIT_JOB          /* a job that runs before an app's release */
+};
 struct mu_app_task_row {
     const char *id, *app_id, *agent_id, *host, *ip;
     uint32_t state;
@@ -372,6 +388,7 @@ struct mu_app_task_row {
     const struct mu_home_row *home; /* since 0.7; NULL: no persistent volumes */
     bool is_canary;                 /* since 0.9 */
     const struct mu_named *named;   /* since 0.10, of waiting_for; NULL: nobody */
+    uint32_t wait;                  /* since 0.10: enum mu_wait */
 };
 /* Since 0.9. A task of the app scheduler, or the volumes of one instance, that the
  * registry has never known and that no app has adopted. */
@@ -429,6 +446,11 @@ struct mu_deployment_row {
     uint32_t phase;     /* since 0.9: enum mu_release_phase */
     const char *undoes; /* since 0.9: the failed deployment that this one rolls back */
     const struct mu_named *named; /* since 0.10, of waiting_for; NULL: nobody */
+    /* The next members exist since 0.10. */
+    uint32_t wait; /* enum mu_wait */
+    /* NULL: waiting_for is about no app. Otherwise it begins with this id and ": ". */
+    const char *awaited_app;
+    bool has_canaries; /* the release of awaited_app waits for its canaries */
 };
 /* Since 0.2, a key of MU_Q_QUEUE. The answer then also contains apps that have nothing to
  * launch (count 0), but whose instances are starting or are on an agent that cannot be

@@ -102,6 +102,11 @@ bool mrt_report_prepare(struct mrt_plan *p, const struct plug_viewer *v)
     if (p->replaced_at == item->replaced.len) {
         mu_jw_array_end(&p->w);
         plug_kv_optional(&p->w, "misfit", item->misfit);
+        if (item->misfit != NULL) {
+            mu_jw_kv_string(&p->w, "misfitKind",
+                            item->misfit_kind == MU_MISFIT_SECRETS_DIR ? "secrets_dir"
+                                                                       : "other");
+        }
         write_unstored(&p->w, item);
         mu_jw_object_end(&p->w);
         p->prepared++;

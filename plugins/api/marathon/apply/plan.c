@@ -233,6 +233,7 @@ void mrt_plan_settle(struct mrt_plan *p, const struct mu_command_result *r)
         }
         if (r->misfits != NULL) {
             mu_text_set(&item->misfit, r->misfits[i]);
+            item->misfit_kind = r->misfit_kinds[i];
         }
     }
 }

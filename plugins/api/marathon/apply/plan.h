@@ -29,6 +29,7 @@ struct mrt_item {
     struct mu_buf replaced; /* ids of tasks, each with its NUL */
     struct mu_buf details;  /* a JSON object with some members of the answer, or empty */
     char *misfit;           /* NULL: none */
+    uint32_t misfit_kind;   /* enum mu_misfit */
 };
 
 enum { MRT_TOKEN_TEXT = 40, MRT_DETAILS_MAX = 64 * 1024 * 1024 };

@@ -11,6 +11,7 @@
 #include "common/hops.h"
 #include "common/json_members.h"
 #include "common/origins.h"
+#include "common/refusal.h"
 #include "common/viewer.h"
 #include "requests/leader.h"
 
@@ -149,6 +150,23 @@ void mrt_answer_message(
     mu_buf_release(&body);
 }
 
+void mrt_answer_refusal(struct mrt *m,
+                        struct mu_http_exchange *x,
+                        int status,
+                        const char *code,
+                        const char *lead,
+                        const char *subject)
+{
+    char text[2048];
+    struct mu_buf body;
+    mu_buf_init(&body, ERROR_BODY_MAX);
+    (void)snprintf(text, sizeof(text), "%s: %s", lead, subject); /* cut when longer */
+    write_message(&body, text);
+    mrt_answer_with(m, x, status, MRT_JSON, &body,
+                    &(struct mu_http_header){PLUG_REFUSAL, code}, 1);
+    mu_buf_release(&body);
+}
+
 void mrt_answer_problems(struct mrt *m,
                          struct mu_http_exchange *x,
                          const struct mrt_problems *p)
@@ -158,7 +176,9 @@ void mrt_answer_problems(struct mrt *m,
     mrt_problems_write(p, &body);
     /* Since version 1.5, Marathon answers 422 here. It uses 400 only for a body that is
      * not JSON. */
-    mrt_answer(m, x, 422, &body);
+    const char *code = mrt_problems_shape(p) ? PLUG_NOT_READABLE : PLUG_NOT_VALID;
+    mrt_answer_with(m, x, 422, MRT_JSON, &body,
+                    &(struct mu_http_header){PLUG_REFUSAL, code}, 1);
     mu_buf_release(&body);
 }
 
@@ -176,7 +196,8 @@ void mrt_answer_not_json(struct mrt *m,
      * list. */
     mu_jw_kv_string(&w, "details", err->text);
     mu_jw_object_end(&w);
-    mrt_answer(m, x, 400, &body);
+    mrt_answer_with(m, x, 400, MRT_JSON, &body,
+                    &(struct mu_http_header){PLUG_REFUSAL, PLUG_NOT_READABLE}, 1);
     mu_buf_release(&body);
 }
 
@@ -285,16 +306,13 @@ static void answer_invalid(struct mrt *m,
     mrt_problems_release(&p);
 }
 
-/* The core reports three errors as MU_E_LIMIT: too many deployments, no free service
- * port, and a change that is too big to store. Only their texts differ. */
-static int limit_status(const char *text)
+/* As in Marathon, the status is 403 if there are too many deployments, and 500 if no
+ * service port is free. */
+static int limit_status(uint32_t limit)
 {
-    if (strncmp(text, "Max number", 10) == 0) {
-        return 403;
-    }
-    /* As in Marathon, the status is 403 if there are too many deployments, and 500 if no
-     * service port is free. */
-    return strncmp(text, "All ports", 9) == 0 ? 500 : 422;
+    return limit == MU_LIMIT_DEPLOYMENTS     ? 403
+           : limit == MU_LIMIT_SERVICE_PORTS ? 500
+                                             : 422;
 }
 
 void mrt_answer_failure(struct mrt *m,
@@ -320,7 +338,7 @@ void mrt_answer_failure(struct mrt *m,
         answer_invalid(m, x, r);
         break;
     case MU_E_LIMIT:
-        mrt_answer_message(m, x, limit_status(text), "%s", text);
+        mrt_answer_message(m, x, limit_status(r->limit), "%s", text);
         break;
     case MU_E_UNSUPPORTED:
         mrt_answer_message(m, x, 501, "%s", text);

@@ -54,6 +54,13 @@ void mrt_answer_message(struct mrt *m,
                         int status,
                         const char *fmt,
                         ...) MU_PRINTF(4, 5);
+/* {"message": "LEAD: SUBJECT"}, with a code of common/refusal.h. */
+void mrt_answer_refusal(struct mrt *m,
+                        struct mu_http_exchange *x,
+                        int status,
+                        const char *code,
+                        const char *lead,
+                        const char *subject);
 void mrt_answer_problems(struct mrt *m,
                          struct mu_http_exchange *x,
                          const struct mrt_problems *p);

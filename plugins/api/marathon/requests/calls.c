@@ -12,6 +12,7 @@
 #include "common/hops.h"
 #include "common/list.h"
 #include "common/pieces.h"
+#include "common/refusal.h"
 #include "common/retention.h"
 #include "common/viewer.h"
 #include "definitions/json/problems.h"
@@ -433,7 +434,9 @@ void mrt_call_submit(struct mrt_call *c,
         return;
     }
     if (c->unknown != NULL) {
-        mrt_call_refuse(c, 400, "Unknown member: %s", c->unknown);
+        mrt_answer_refusal(m, c->rq.x, 400, PLUG_UNKNOWN_MEMBER, "Unknown member",
+                           c->unknown);
+        mrt_call_end(c);
         return;
     }
     struct mrt_problems problems = {0};

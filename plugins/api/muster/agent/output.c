@@ -15,6 +15,7 @@
 #include "agent/sandbox.h"
 #include "agent/transfer.h"
 #include "common/alloc.h"
+#include "common/refusal.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
 
@@ -126,9 +127,9 @@ static bool begin(void *source, struct mst *m, struct mu_http_exchange *x)
     char offset[32];
     if (o->status < 0) {
         /* A link that leads out of the sandbox looks like a missing file. */
-        mst_refuse(m, x, 404, "The task has no %s: %s.", o->name,
-                   o->status == -ENOENT ? "its sandbox was removed"
-                                        : "the file cannot be read");
+        mst_refuse_as(m, x, 404, PLUG_NO_OUTPUT, "The task has no %s: %s.", o->name,
+                      o->status == -ENOENT ? "its sandbox was removed"
+                                           : "the file cannot be read");
         return false;
     }
     (void)snprintf(offset, sizeof(offset), "%" PRId64, o->begin);

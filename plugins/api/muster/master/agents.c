@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/refusal.h"
 #include "common/task_place.h"
 #include "master/leader.h"
 #include "requests/answers.h"
@@ -292,7 +293,8 @@ void mst_on_node_rest(void *arg,
     }
     mst_viewer_init(m, req, &viewer);
     if (plug_view(&viewer, MU_Q_AGENTS, id, ignore_row, NULL) <= 0) {
-        mst_refuse(m, x, 404, "No agent with the id '%.64s' is registered.", id);
+        mst_refuse_as(m, x, 404, PLUG_NO_AGENT,
+                      "No agent with the id '%.64s' is registered.", id);
         return;
     }
     struct rest path = rest_of(req, 4);

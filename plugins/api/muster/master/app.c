@@ -72,7 +72,7 @@ static void note_waiting(struct writer *wr, const struct mst_task_view *v)
     }
     mu_buf_init(&text, 16384);
     (void)mu_buf_printf(&text, "%s on %s: %s%s", plug_task_name(v->id, &name), v->host,
-                        v->why_intro != NULL ? v->why_intro : "", v->why);
+                        mst_why_words[v->why_kind].intro, v->why);
     mu_strings_add(&wr->waiting, mu_buf_str(&text));
     mu_buf_release(&text);
 }

@@ -15,6 +15,13 @@ static enum mst_status write_verdict(struct mu_jw *w, const struct mst_app_facts
     if (why.len > 0) {
         mu_jw_kv_string(w, "why", mu_buf_str(&why));
     }
+    const struct mst_deployment *d = f->deployment;
+    if (d != NULL) {
+        mu_buf_clear(&why);
+        mst_put_lead(d, f->row->app->id, &why);
+        mu_jw_kv_string(w, "why_lead", mu_buf_str(&why));
+        mst_write_wait(w, d->wait, d->awaited_app);
+    }
     mu_buf_release(&why);
     return status;
 }
@@ -105,6 +112,16 @@ void mst_write_may_change(struct mu_jw *w,
     if (v->principal != NULL) {
         mu_jw_kv_bool(w, "may_change", plug_may(v, MU_ACTION_CHANGE_APPS, app_id));
     }
+}
+
+void mst_write_wait(struct mu_jw *w, uint32_t wait, const char *app_id)
+{
+    mu_jw_kv_string(w, "wait_kind",
+                    wait == MU_WAIT_JOB         ? "job"
+                    : wait == MU_WAIT_LAUNCH    ? "launch"
+                    : wait == MU_WAIT_INSTANCES ? "instances"
+                                                : "other");
+    plug_kv_optional(w, "wait_app", app_id);
 }
 
 const char *mst_action_name(uint32_t kind)

@@ -21,5 +21,7 @@ void mst_write_may_change(struct mu_jw *w,
 
 /* "start", "stop", "scale" or "restart", for an enum mu_action_kind. */
 const char *mst_action_name(uint32_t kind);
+/* Write what a deployment waits for: an enum mu_wait, and its app or NULL. */
+void mst_write_wait(struct mu_jw *w, uint32_t wait, const char *app_id);
 
 #endif

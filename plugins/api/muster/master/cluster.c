@@ -156,6 +156,8 @@ static void on_deployment(void *arg, const void *row)
         .is_rollback = d->undoes != NULL,
         .step_count = d->step_count,
         .waiting_for = keep(c, d->waiting_for),
+        .wait = d->wait,
+        .awaited_app = keep(c, d->awaited_app),
     };
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/json_members.h"
+#include "common/refusal.h"
 #include "master/leader.h"
 #include "master/tasks.h"
 #include "requests/answers.h"
@@ -195,7 +196,8 @@ static enum mst_progress answer_one(struct mst_survey *s)
         mst_object_reply(&o, s->m, s->x);
     } else {
         mst_object_drop(&o);
-        mst_refuse(s->m, s->x, 404, "No agent with the id '%.64s' is registered.", id);
+        mst_refuse_as(s->m, s->x, 404, PLUG_NO_AGENT,
+                      "No agent with the id '%.64s' is registered.", id);
     }
     return MST_ANSWERED;
 }

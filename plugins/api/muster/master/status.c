@@ -39,6 +39,7 @@ struct summary {
     struct mst_cluster *cluster;
     uint32_t apps, wanted, running, deployments, tasks;
     struct trouble by_status[MST_SUSPENDED + 1];
+    struct mst_array named_apps; /* the apps that the problems name */
 };
 
 static void problem(struct summary *s, const char *prefix, const char *text)
@@ -70,7 +71,12 @@ static void on_app(void *arg, const void *row)
     struct mu_buf why;
     mu_buf_init(&why, 16384);
     mst_cluster_facts(s->cluster, r, &facts);
-    add_name(&s->by_status[mst_app_verdict(&facts, &why)], r->app->id);
+    enum mst_status status = mst_app_verdict(&facts, &why);
+    add_name(&s->by_status[status], r->app->id);
+    if (s->by_status[status].count <= NAMES_MAX &&
+        (status == MST_FAILING || status == MST_WAITING || status == MST_UNHEALTHY)) {
+        mu_jw_string(&s->named_apps.w, r->app->id);
+    }
     mu_buf_release(&why);
     s->apps++;
     s->wanted += r->app->instances;
@@ -336,6 +342,7 @@ static enum mst_progress answer(struct mst_survey *survey)
     struct mst_object o;
     mu_buf_init(&problems, (size_t)16 * 1024 * 1024);
     mu_jw_init(&s.w, &problems);
+    mst_array_begin(&s.named_apps);
     for (size_t i = 0; i < sizeof(s.by_status) / sizeof(s.by_status[0]); i++) {
         mu_buf_init(&s.by_status[i].names, 4096);
     }
@@ -359,6 +366,8 @@ static enum mst_progress answer(struct mst_survey *survey)
     mu_jw_kv_int(&o.w, "tasks", s.tasks);
     mu_jw_kv_int(&o.w, "deployments", s.deployments);
     mst_exempt_write(((const struct status_survey *)survey)->exempt, &o.w);
+    mst_array_write(&s.named_apps, &o.w, "problem_apps");
+    mst_array_drop(&s.named_apps);
     mu_jw_key(&o.w, "problems");
     mu_jw_raw(&o.w, problems.data, problems.len);
     if (mu_buf_ok(&problems)) {

@@ -38,32 +38,25 @@ const char *mst_failed_check(const struct mu_app_task_row *t)
 
 const char *mst_first_check(const struct mu_app_task_row *t)
 {
-    static const char words[] = "its first health check, ";
-    bool is_first = t->state == MU_TASK_RUNNING && t->waiting_for != NULL &&
-                    strncmp(t->waiting_for, words, sizeof(words) - 1) == 0;
-    return is_first ? t->waiting_for : NULL;
-}
-
-/* waiting_for usually names a thing that the task waits for, such as "its agent to come
- * back". While the task starts, it can instead describe what the agent is doing, such as
- * "pulling image 'x'". Return true in the second case. The first word distinguishes the
- * two cases. */
-static bool is_activity(const struct mu_app_task_row *t)
-{
-    return (t->state == MU_TASK_STAGING || t->state == MU_TASK_STARTING) &&
-           t->waiting_for != NULL && strncmp(t->waiting_for, "its ", 4) != 0 &&
-           strncmp(t->waiting_for, "the ", 4) != 0;
+    return t->state == MU_TASK_RUNNING && t->wait == MU_WAIT_FIRST_CHECK ? t->waiting_for
+                                                                         : NULL;
 }
 
 const char *mst_start_activity(const struct mu_app_task_row *t)
 {
-    return is_activity(t) ? t->waiting_for : NULL;
+    return t->wait == MU_WAIT_ACTIVITY ? t->waiting_for : NULL;
 }
+
+const struct mst_why_words mst_why_words[] = {
+    [MST_WHY_END] = {"end", ""},
+    [MST_WHY_WAIT] = {"wait", "waits for "},
+    [MST_WHY_ACTIVITY] = {"activity", ""},
+    [MST_WHY_CHECK] = {"check", "a health check fails: "},
+};
 
 void mst_view_app_task(const struct mu_app_task_row *t, struct mst_task_view *out)
 {
     const char *cause = mst_failed_check(t);
-    bool is_thing = cause == NULL && t->waiting_for != NULL && !is_activity(t);
     *out = (struct mst_task_view){
         .id = t->id,
         .app_id = t->app_id,
@@ -85,9 +78,9 @@ void mst_view_app_task(const struct mu_app_task_row *t, struct mst_task_view *ou
         /* Prefer the cause of a failed check, because it is more informative than the
          * state that results from the failure. */
         .why = cause != NULL ? cause : t->waiting_for,
-        .why_intro = is_thing        ? "waits for "
-                     : cause != NULL ? "a health check fails: "
-                                     : NULL,
+        .why_kind = cause != NULL                 ? MST_WHY_CHECK
+                    : t->wait == MU_WAIT_ACTIVITY ? MST_WHY_ACTIVITY
+                                                  : MST_WHY_WAIT,
     };
 }
 
@@ -146,10 +139,10 @@ void mst_view_container(const struct mu_app_task_row *t,
     if (is_over(c->state)) {
         out->ended_ms = c->since_ms;
         out->why = c->message;
-        out->why_intro = NULL;
+        out->why_kind = MST_WHY_END;
     } else if (cause != NULL) {
         out->why = cause;
-        out->why_intro = "a health check fails: ";
+        out->why_kind = MST_WHY_CHECK;
     }
     out->state = c->state;
 }
@@ -263,8 +256,9 @@ static void write_why(struct mu_jw *w, const struct mst_task_view *v)
         return;
     }
     mu_buf_init(&text, 16384);
-    (void)mu_buf_printf(&text, "%s%s", v->why_intro != NULL ? v->why_intro : "", v->why);
+    (void)mu_buf_printf(&text, "%s%s", mst_why_words[v->why_kind].intro, v->why);
     mu_jw_kv_string(w, "why", mu_buf_str(&text));
+    mu_jw_kv_string(w, "why_kind", mst_why_words[v->why_kind].name);
     mu_buf_release(&text);
 }
 
@@ -318,7 +312,7 @@ void mst_write_known_task(struct mu_jw *w,
     }
     both.version_ms = known->version_ms;
     both.why = known->why;
-    both.why_intro = known->why_intro;
+    both.why_kind = known->why_kind;
     both.named_ports = named_ports;
     mst_write_task_members(w, &both);
     free(named_ports);

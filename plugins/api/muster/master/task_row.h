@@ -6,6 +6,12 @@
 #include <muster/json_writer.h>
 #include <muster/kind/api.h>
 
+enum mst_why { MST_WHY_END, MST_WHY_WAIT, MST_WHY_ACTIVITY, MST_WHY_CHECK };
+/* For each enum mst_why: its name in JSON, and the words before a task's `why`. */
+extern const struct mst_why_words {
+    const char *name, *intro;
+} mst_why_words[];
+
 /* All strings are borrowed. NULL, "" and 0 mean that a member is not known. */
 struct mst_task_view {
     const char *id, *app_id, *node, *host, *ip, *framework;
@@ -23,7 +29,7 @@ struct mst_task_view {
     const char *named_ports; /* a result of mst_named_ports(), used if `app` is NULL */
     const struct mu_resources *resources; /* holds the ports if `ports` is NULL */
     const char *why;
-    const char *why_intro; /* words before `why`; NULL: none */
+    enum mst_why why_kind;
 };
 
 /* Return why the last health check of the task failed, or NULL. */

@@ -8,6 +8,8 @@
 #include "common/app_of_task.h"
 #include "common/job_view.h"
 #include "common/json_members.h"
+#include "common/older/words.h"
+#include "master/app_row.h"
 #include "master/history.h"
 #include "master/leader.h"
 #include "releases/digests.h"
@@ -35,6 +37,8 @@ void mst_write_phase(struct mu_jw *w, const struct mu_deployment_row *d)
     };
     mu_jw_kv_string(w, "phase", names[d->phase]);
     plug_kv_optional(w, "undoes", d->undoes);
+    mu_jw_kv_bool(w, "canaries", d->has_canaries);
+    mst_write_wait(w, d->wait, d->awaited_app);
 }
 
 /* ---- the failure ---- */
@@ -142,10 +146,12 @@ static void write_failed_version(void *arg, const void *row)
     }
     mu_jw_kv_bool(w, "rolled_back", r->rollback_id != NULL);
     plug_kv_optional(w, "rollback", r->rollback_id);
-    /* Only a user rolls a paused release back. A release pauses if its definition says
-     * so, or after the refusal that release_refused() adds to the reason. */
-    if (r->rollback_id != NULL && !f->row->app->release.pauses_on_failure &&
-        strstr(r->reason, "The rollback was refused") == NULL) {
+    /* An older leader has not stored who asked. Only a user rolls a paused release back.
+     * A release pauses if its definition says so, or if its rollback was refused. */
+    if (f->row->rollback == MU_ROLLBACK_AUTOMATIC ||
+        (f->row->rollback == MU_ROLLBACK_UNKNOWN && r->rollback_id != NULL &&
+         !f->row->app->release.pauses_on_failure &&
+         !plug_older_rollback_was_refused(r->reason))) {
         mu_jw_kv_bool(w, "automatic", true);
     }
     mu_jw_object_end(w);

@@ -19,7 +19,7 @@ void mst_each_version(const struct plug_viewer *v,
                       const struct mu_app *app,
                       mu_row_cb cb,
                       void *arg);
-/* Write the members `phase` and `undoes`. */
+/* Write the members `phase`, `undoes`, `canaries`, `wait_kind` and `wait_app`. */
 void mst_write_phase(struct mu_jw *w, const struct mu_deployment_row *d);
 /* Write the member `key`, if the release of this version of the app has failed. */
 void mst_write_release_failure(struct mu_jw *w,

@@ -9,12 +9,16 @@
 
 #include "common/alloc.h"
 #include "common/json_members.h"
+#include "common/refusal.h"
 
 /* Limit for the body of an answer. Endpoints that can have longer lists are paged. */
 #define BODY_MAX ((size_t)256 * 1024 * 1024)
 
-static void
-reply(struct mst *m, struct mu_http_exchange *x, int status, const struct mu_buf *body)
+static void reply(struct mst *m,
+                  struct mu_http_exchange *x,
+                  int status,
+                  const char *code,
+                  const struct mu_buf *body)
 {
     /* An answer describes this moment, so it must not be cached. Browsers must not guess
      * another type, because ids and messages in the answer come from users. */
@@ -22,10 +26,10 @@ reply(struct mst *m, struct mu_http_exchange *x, int status, const struct mu_buf
         {"Content-Type", "application/json"},
         {"Cache-Control", "no-store"},
         {"X-Content-Type-Options", "nosniff"},
-        {"Retry-After", "1"},
+        {code != NULL ? PLUG_REFUSAL : "Retry-After", code != NULL ? code : "1"},
     };
-    /* Only a 503 has the last header. This header tells the client to try again. */
-    size_t count = PLUG_COUNT_OF(headers) - (status == 503 ? 0 : 1);
+    /* Retry-After tells the client of a 503 to try again. */
+    size_t count = PLUG_COUNT_OF(headers) - (status == 503 || code != NULL ? 0 : 1);
     m->host->http_reply(x, status, headers, count, mu_buf_str(body), body->len);
 }
 
@@ -48,7 +52,7 @@ void mst_object_reply_with(struct mst_object *o,
 {
     mu_jw_object_end(&o->w);
     if (mu_buf_ok(&o->body)) {
-        reply(m, x, status, &o->body);
+        reply(m, x, status, NULL, &o->body);
     } else {
         mst_refuse(m, x, 500, MST_TOO_LONG);
     }
@@ -81,8 +85,12 @@ void mst_array_drop(struct mst_array *a)
     mu_buf_release(&a->text);
 }
 
-void mst_refuse(
-    struct mst *m, struct mu_http_exchange *x, int status, const char *fmt, ...)
+void mst_refuse_as(struct mst *m,
+                   struct mu_http_exchange *x,
+                   int status,
+                   const char *code,
+                   const char *fmt,
+                   ...)
 {
     char text[2048];
     struct mst_object o;
@@ -93,7 +101,7 @@ void mst_refuse(
     mst_object_begin(&o);
     mu_jw_kv_string(&o.w, "message", text);
     mu_jw_object_end(&o.w);
-    reply(m, x, status, &o.body);
+    reply(m, x, status, code, &o.body);
     mu_buf_release(&o.body);
 }
 

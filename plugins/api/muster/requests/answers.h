@@ -36,12 +36,15 @@ void mst_array_write(struct mst_array *a, struct mu_jw *w, const char *key);
 /* Accepts a zeroed array. */
 void mst_array_drop(struct mst_array *a);
 
-/* Answer with an error. The text is a sentence for people. */
-void mst_refuse(struct mst *m,
-                struct mu_http_exchange *x,
-                int status,
-                const char *fmt,
-                ...) MU_PRINTF(4, 5);
+/* Answer with an error. The text is a sentence for people. `code` is one of
+ * common/refusal.h, or NULL. */
+void mst_refuse_as(struct mst *m,
+                   struct mu_http_exchange *x,
+                   int status,
+                   const char *code,
+                   const char *fmt,
+                   ...) MU_PRINTF(5, 6);
+#define mst_refuse(m, x, status, ...) mst_refuse_as(m, x, status, NULL, __VA_ARGS__)
 /* The text of a 403 for a user who may see the task, but may not access its files or its
  * container. */
 #define MST_TASK_FORBIDDEN "You may not do this with the task: --acls does not allow it."

@@ -39,9 +39,7 @@ const char *mst_status_name(enum mst_status s)
  * app of the step, as in "/a: 1 of 4 healthy, 2 not yet". */
 static bool is_about(const struct mst_deployment *d, const char *app_id)
 {
-    size_t len = strlen(app_id);
-    return d->waiting_for != NULL && strncmp(d->waiting_for, app_id, len) == 0 &&
-           strncmp(d->waiting_for + len, ": ", 2) == 0;
+    return d->awaited_app != NULL && strcmp(d->awaited_app, app_id) == 0;
 }
 
 static void put_step(const struct mst_deployment *d, struct mu_buf *out)
@@ -51,12 +49,33 @@ static void put_step(const struct mst_deployment *d, struct mu_buf *out)
     }
 }
 
+static void put_head(const struct mst_deployment *d, struct mu_buf *out)
+{
+    (void)mu_buf_puts(out, d->is_rollback ? "rolling back a release, " : "");
+    put_step(d, out);
+}
+
+/* The details are on the page of the other app. */
+static void put_other_app(const struct mst_deployment *d, struct mu_buf *out)
+{
+    put_step(d, out);
+    (void)mu_buf_printf(out, "waits for %s", d->awaited_app);
+}
+
+void mst_put_lead(const struct mst_deployment *d, const char *app_id, struct mu_buf *out)
+{
+    if (d->awaited_app != NULL && !is_about(d, app_id)) {
+        put_other_app(d, out);
+    } else {
+        put_head(d, out);
+    }
+}
+
 void mst_put_deployment(const struct mst_deployment *d,
                         const char *app_id,
                         struct mu_buf *out)
 {
-    (void)mu_buf_puts(out, d->is_rollback ? "rolling back a release, " : "");
-    put_step(d, out);
+    put_head(d, out);
     if (is_about(d, app_id)) {
         (void)mu_buf_puts(out, d->waiting_for + strlen(app_id) + 2);
     } else if (d->waiting_for != NULL && d->waiting_for[0] != '\0') {
@@ -224,19 +243,14 @@ static void why_deploying_with(const struct mst_app_facts *f, struct mu_buf *out
     } else if (e != NULL && e->count > 0) {
         (void)mu_buf_printf(out, "waits for %s (%s); ", e->text, e->host);
     }
-    /* The details are on the page of the other app. */
-    put_step(f->deployment, out);
-    (void)mu_buf_puts(out, "waits for ");
-    (void)mu_buf_append(out, f->deployment->waiting_for,
-                        strcspn(f->deployment->waiting_for, ":"));
+    put_other_app(f->deployment, out);
 }
 
 static void why_deploying(const struct mst_app_facts *f, struct mu_buf *out)
 {
     const struct mst_deployment *d = f->deployment;
     const char *sick = f->crowd != NULL ? f->crowd->sick.text : NULL;
-    if (d->waiting_for != NULL && d->waiting_for[0] == '/' &&
-        !is_about(d, f->row->app->id)) {
+    if (d->awaited_app != NULL && !is_about(d, f->row->app->id)) {
         why_deploying_with(f, out);
         return;
     }

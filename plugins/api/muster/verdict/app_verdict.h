@@ -55,6 +55,9 @@ struct mst_deployment {
     size_t step, step_count; /* the first step is 1; 0: not begun */
     const char *waiting_for; /* the scheduler's words */
     bool is_paused, is_rollback;
+    /* As in struct mu_deployment_row. */
+    uint32_t wait;
+    const char *awaited_app;
 };
 
 struct mst_app_facts {
@@ -77,5 +80,8 @@ enum mst_status mst_app_verdict(const struct mst_app_facts *f, struct mu_buf *wh
 void mst_put_deployment(const struct mst_deployment *d,
                         const char *app_id,
                         struct mu_buf *out);
+/* Append the part of the verdict's reason that says nothing about this app: the step,
+ * and another app that the deployment waits for. */
+void mst_put_lead(const struct mst_deployment *d, const char *app_id, struct mu_buf *out);
 
 #endif

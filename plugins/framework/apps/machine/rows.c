@@ -91,6 +91,7 @@ void row_of_task(const struct sched_task *t, struct mu_app_task_row *out)
      * are outdated. */
     bool runs = t->state == MU_TASK_RUNNING;
     const struct scheduler_change *release = release_of(t->app);
+    const char *why = task_waiting_for(t);
     *out = (struct mu_app_task_row){
         .is_canary = release != NULL && release_canaries(release) > 0 && !t->is_old,
         .id = t->id,
@@ -107,7 +108,9 @@ void row_of_task(const struct sched_task *t, struct mu_app_task_row *out)
         .app = t->def,
         .has_healthy = runs && t->verdict.health != HEALTH_UNKNOWN,
         .healthy = runs && t->verdict.health == HEALTH_GOOD,
-        .waiting_for = task_waiting_for(t),
+        .waiting_for = why,
+        .wait =
+            why != NULL && why == task_rare(t)->doing ? MU_WAIT_ACTIVITY : MU_WAIT_OTHER,
         .checks = runs ? t->results.v : NULL,
         .check_count = runs ? t->results.count : 0,
     };

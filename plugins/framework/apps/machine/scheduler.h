@@ -227,6 +227,7 @@ struct scheduler_release_failure {
     struct mu_agent_id agent_id;
     int64_t wall_ms;
     struct mu_uuid rollback_id;
+    uint32_t rollback; /* enum mu_rollback */
 };
 /* What the record of a version says beside the definition: see apps/releases.h. Zeroed if
  * an older master has written the record. */
@@ -336,6 +337,7 @@ enum scheduler_effect_type {
 };
 struct scheduler_reply {
     int status;
+    uint32_t limit; /* enum mu_limit */
     char *text, *path;
     int64_t version_ms;
     struct mu_uuid deployment_id; /* empty: none */

@@ -408,6 +408,8 @@ static int query_versions(
                                  .number = r->number,
                                  .release = releases_result(a, i - 1),
                                  .release_failure = fill_release_failure(r, &failure),
+                                 .rollback =
+                                     r->failure != NULL ? r->failure->rollback : 0,
                                  .made_by = maker_of(r)};
         cb(arg, &row);
     }
@@ -448,10 +450,14 @@ static void show_task(const struct sched_task *t, const struct task_query *q)
     }
     /* row_of_task() sets waiting_for only to strings that already exist. Explanations
      * that depend on the current time are built here, in `text`. */
-    if (task_rare(t)->held_for == NULL &&
-        (moves_explain(q->s, t, q->now_ms, &text) ||
-         (row.waiting_for != NULL && explain_put_first_check(t, q->now_ms, &text)))) {
+    bool is_held = task_rare(t)->held_for != NULL;
+    if (!is_held && moves_explain(q->s, t, q->now_ms, &text)) {
         row.waiting_for = mu_buf_str(&text);
+        row.wait = MU_WAIT_OTHER;
+    } else if (!is_held && row.waiting_for != NULL &&
+               explain_put_first_check(t, q->now_ms, &text)) {
+        row.waiting_for = mu_buf_str(&text);
+        row.wait = MU_WAIT_FIRST_CHECK;
     }
     mu_auto_free void *detail = holdups_reveal(q->s, &row.waiting_for, &row.named);
     q->cb(q->arg, &row);
@@ -604,7 +610,7 @@ query_deployments(const struct scheduler *s, uint64_t now_ms, mu_row_cb cb, void
         mu_buf_init(&text, WAITING_TEXT_MAX);
         row_of_deployment(d, &row);
         /* The explanation is built anew for each query, because it contains times. */
-        waiting_put_deployment(s, d, now_ms, &text);
+        waiting_put_deployment(s, d, now_ms, &text, &row);
         row.waiting_for = mu_buf_str(&text);
         mu_auto_free void *detail = holdups_reveal(s, &row.waiting_for, &row.named);
         cb(arg, &row);

@@ -426,7 +426,8 @@ void waiting_put_app(const struct scheduler *s,
 void waiting_put_deployment(const struct scheduler *s,
                             const struct deployment *d,
                             uint64_t now_ms,
-                            struct mu_buf *out)
+                            struct mu_buf *out,
+                            struct mu_deployment_row *row)
 {
     if (d->state == DEPLOYMENT_ENDING || d->trim == TRIM_STORING || d->current == 0 ||
         d->release.halt == HALT_FAILING) {
@@ -438,6 +439,7 @@ void waiting_put_deployment(const struct scheduler *s,
     }
     if (d->release.halt == HALT_PAUSED) {
         const char *id = d->changes[d->release.culprit].app_id;
+        row->awaited_app = id;
         (void)mu_buf_printf(
             out,
             "%s: the release has failed and is paused, until somebody runs "
@@ -452,6 +454,13 @@ void waiting_put_deployment(const struct scheduler *s,
             /* Describe only the first app that waits, because a step may have thousands
              * of apps. */
             waiting_put_app(s, a, now_ms, out);
+            struct goal g;
+            goal_of(a, &g);
+            row->awaited_app = a->id;
+            row->has_canaries = g.canaries > 0;
+            row->wait = release_awaited_job(a) != NULL ? MU_WAIT_JOB
+                        : a->launch.want > 0           ? MU_WAIT_LAUNCH
+                                                       : MU_WAIT_INSTANCES;
             return;
         }
     }

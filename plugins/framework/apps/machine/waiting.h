@@ -6,6 +6,7 @@
 #include <muster/buf.h>
 
 struct deployment;
+struct mu_deployment_row;
 struct sched_app;
 struct scheduler;
 
@@ -28,9 +29,11 @@ void waiting_put_app(const struct scheduler *s,
                      const struct sched_app *a,
                      uint64_t now_ms,
                      struct mu_buf *out);
+/* This also sets the kind and the subject of the wait in `row`. */
 void waiting_put_deployment(const struct scheduler *s,
                             const struct deployment *d,
                             uint64_t now_ms,
-                            struct mu_buf *out);
+                            struct mu_buf *out,
+                            struct mu_deployment_row *row);
 
 #endif

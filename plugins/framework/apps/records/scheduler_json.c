@@ -496,6 +496,7 @@ static void release_failure_encode(struct mu_jw *w,
     mu_jw_opt_text(w, "output", f->output);
     mu_jw_kv_int(w, "time", f->wall_ms);
     mu_jw_opt_string(w, "rollback", f->rollback_id.s);
+    mu_jw_opt_uint(w, "rollback_by", f->rollback);
     mu_jw_object_end(w);
 }
 
@@ -510,6 +511,7 @@ static struct scheduler_release_failure *release_failure_decode(struct mu_jr *r,
     f->output = mu_jr_strdup(r, o, "output");
     f->wall_ms = mu_jr_int(r, o, "time");
     MU_JR_ID(r, o, "rollback", &f->rollback_id);
+    f->rollback = (uint32_t)mu_jr_uint(r, o, "rollback_by", UINT32_MAX);
     if (f->reason == NULL) {
         mu_jr_fail(r, "reason", "the failure of a release needs one");
     }

@@ -437,6 +437,11 @@ static void take_stop(struct request *q)
                                        : "A user has stopped the run.";
         mu_auto_free char *reason =
             mu_xstrndup(cmd->reason != NULL ? cmd->reason : usual, REASON_MAX);
+        /* A run that is being stopped keeps its first reason, unless this stop is forced.
+         */
+        if (r->rec.reason == NULL || cmd->force) {
+            r->rec.is_stopped_by_user = cmd->reason == NULL || cmd->is_by_user;
+        }
         jobs_attempt_stop(q->m, r, cmd->force ? JOBS_STOP_FORCED : JOBS_STOP_PLAIN,
                           reason);
     }

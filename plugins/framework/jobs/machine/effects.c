@@ -4,6 +4,7 @@
 #include <stdarg.h>
 
 #include "base/log_fields.h"
+#include "machine/waiting.h"
 
 struct owned_row {
     struct jobs_row view;
@@ -87,6 +88,9 @@ void jobs_row_fill(const struct jobs_machine *m,
         .tasks = out->tasks,
         .task_count = rec->task_count,
         .attempts = rec->attempts,
+        .wait = jobs_wait_of_run(m, r),
+        .detail_at = rec->detail_at,
+        .is_stopped_by_user = rec->is_stopped_by_user,
     };
     for (size_t i = 0; i < rec->task_count; i++) {
         const struct jobs_attempt *a = &rec->tasks[i];

@@ -133,6 +133,8 @@ struct jobs_run_record {
     uint64_t missed_count;
     /* As in struct job_run_row. An active run with a reason is being stopped. */
     char *reason;
+    uint32_t detail_at;
+    bool is_stopped_by_user;
     bool is_adopted; /* the run was made for a task that ran already (strays.h) */
     char *quota;     /* of `reason`, as in struct job_run_row */
     uint32_t attempts;

@@ -306,15 +306,16 @@ void jobs_run_miss(struct jobs_machine *m,
     jobs_run_trim_history(m, e);
 }
 
-char *jobs_run_failure(const struct jobs_run *r, const char *more)
+char *jobs_run_failure(struct jobs_run *r, const char *more)
 {
     const struct jobs_attempt *a = jobs_last_attempt(r);
     const char *what = a->message != NULL ? a->message : mu_task_state_name(a->state);
     size_t len = strlen(what);
     int shown = (int)(len > 0 && what[len - 1] == '.' ? len - 1 : len);
     if (r->rec.attempts <= 1) {
-        return mu_xasprintf("The task has failed on %s: %.*s.%s", a->host, shown, what,
-                            more);
+        mu_auto_free char *lead = mu_xasprintf("The task has failed on %s: ", a->host);
+        r->rec.detail_at = (uint32_t)strlen(lead);
+        return mu_xasprintf("%s%.*s.%s", lead, shown, what, more);
     }
     return mu_xasprintf("%" PRIu32 " attempts have failed, the last one on %s: %.*s.%s",
                         r->rec.attempts, a->host, shown, what, more);

@@ -41,8 +41,9 @@ void jobs_run_wait(struct jobs_machine *m, struct jobs_run *r);
 uint64_t jobs_run_latest_ms(const struct jobs_run *r);
 /* The pause between the run's last attempt and the next one. */
 uint64_t jobs_run_retry_delay_ms(const struct jobs_run *r);
-/* A sentence on the failure of the last attempt, and then `more`. The caller frees it. */
-char *jobs_run_failure(const struct jobs_run *r, const char *more);
+/* A sentence on the failure of the last attempt, and then `more`. The caller frees it.
+ * This sets rec.detail_at, so the caller must end the run with the result. */
+char *jobs_run_failure(struct jobs_run *r, const char *more);
 /* End a run that has no task. `reason` is copied, and may be NULL. */
 void jobs_run_end(struct jobs_machine *m,
                   struct jobs_run *r,

@@ -17,7 +17,8 @@ static void show_job(const struct jobs_machine *m,
                      job_row_cb cb,
                      void *arg)
 {
-    mu_auto_free char *waits_for = jobs_waiting_of_job(m, e);
+    uint32_t wait;
+    mu_auto_free char *waits_for = jobs_waiting_of_job(m, e, &wait);
     const struct job_row row = {
         .job = e->def,
         .next_ms = e->next_wall_ms,
@@ -28,6 +29,7 @@ static void show_job(const struct jobs_machine *m,
         .last_success_ms = e->state.last_success_ms,
         .last_failure_ms = e->state.last_failure_ms,
         .waits_for = waits_for,
+        .wait = wait,
     };
     cb(arg, &row);
 }

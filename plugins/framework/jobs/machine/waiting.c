@@ -155,6 +155,19 @@ char *jobs_waiting_of_run(const struct jobs_machine *m,
     return NULL;
 }
 
+enum job_wait jobs_wait_of_run(const struct jobs_machine *m, const struct jobs_run *r)
+{
+    bool has_task =
+        r->live != NULL && (r->live->phase == JOBS_LAUNCHED ||
+                            (r->live->phase == JOBS_STORING && m->store_fault == NULL));
+    if (!has_task || jobs_last_attempt(r)->state == MU_TASK_UNREACHABLE) {
+        return JOB_WAITS_OTHER;
+    }
+    return r->rec.reason != NULL                   ? JOB_WAITS_STOP
+           : jobs_last_attempt(r)->started_ms == 0 ? JOB_WAITS_START
+                                                   : JOB_WAITS_OTHER;
+}
+
 bool jobs_parent_is_done(const struct jobs_entry *child, const struct jobs_entry *parent)
 {
     return parent != NULL && parent->state.success_order > child->state.created_order &&
@@ -179,9 +192,13 @@ static char *wait_for_parents(const struct jobs_machine *m, const struct jobs_en
                         count > PARENTS_NAMED ? " and others" : "");
 }
 
-char *jobs_waiting_of_job(const struct jobs_machine *m, const struct jobs_entry *e)
+char *jobs_waiting_of_job(const struct jobs_machine *m,
+                          const struct jobs_entry *e,
+                          uint32_t *out_wait)
 {
+    *out_wait = JOB_WAITS_OTHER;
     if (e->fault != NULL) {
+        *out_wait = JOB_WAITS_SCHEDULE;
         return mu_xasprintf("The job waits until the leader can read its schedule: %s",
                             e->fault);
     }
@@ -190,6 +207,7 @@ char *jobs_waiting_of_job(const struct jobs_machine *m, const struct jobs_entry 
     }
     if (e->next_wall_ms != 0 && e->state.last_due_ms > m->now.wall_ms + CLOCK_BEHIND_MS) {
         char at[MU_TIME_TEXT];
+        *out_wait = JOB_WAITS_SCHEDULE;
         mu_time_format(e->state.last_due_ms, at);
         return mu_xasprintf("The job waits until the clock has passed %.19sZ again, "
                             "because no due time runs twice. To begin anew, delete the "

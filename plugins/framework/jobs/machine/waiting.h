@@ -10,7 +10,11 @@
 char *jobs_waiting_of_run(const struct jobs_machine *m,
                           const struct jobs_run *r,
                           struct quota_detail *out_quota);
-char *jobs_waiting_of_job(const struct jobs_machine *m, const struct jobs_entry *e);
+enum job_wait jobs_wait_of_run(const struct jobs_machine *m, const struct jobs_run *r);
+/* out_wait gets an enum job_wait. */
+char *jobs_waiting_of_job(const struct jobs_machine *m,
+                          const struct jobs_entry *e,
+                          uint32_t *out_wait);
 /* Has the latest run of `parent` succeeded since the child was last triggered? */
 bool jobs_parent_is_done(const struct jobs_entry *child, const struct jobs_entry *parent);
 

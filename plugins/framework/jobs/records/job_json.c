@@ -199,6 +199,8 @@ static void run_record_encode(struct mu_jw *w, const struct jobs_run_record *run
     mu_jw_opt_int(w, "finished", run->finished_ms);
     mu_jw_opt_uint(w, "missed", run->missed_count);
     mu_jw_opt_text(w, "reason", run->reason);
+    mu_jw_opt_uint(w, "detail_at", run->detail_at);
+    mu_jw_opt_true(w, "by_user", run->is_stopped_by_user);
     mu_jw_opt_true(w, "adopted", run->is_adopted);
     mu_jw_opt_uint(w, "attempts", run->attempts);
     mu_jw_opt_text(w, "quota", run->quota);
@@ -222,6 +224,9 @@ run_record_decode(struct mu_jr *r, const struct mu_jv *o, struct jobs_run_record
     run->finished_ms = mu_jr_int(r, o, "finished");
     run->missed_count = count_decode(r, o, "missed");
     run->reason = mu_jr_strdup(r, o, "reason");
+    uint32_t at = (uint32_t)mu_jr_uint(r, o, "detail_at", UINT32_MAX);
+    run->detail_at = run->reason != NULL && at < strlen(run->reason) ? at : 0;
+    run->is_stopped_by_user = mu_jr_bool(r, o, "by_user");
     run->is_adopted = mu_jr_bool(r, o, "adopted");
     run->attempts = (uint32_t)mu_jr_uint(r, o, "attempts", UINT32_MAX);
     run->quota = mu_jr_strdup(r, o, "quota");

@@ -54,7 +54,7 @@ struct forecast_app {
     enum forecast_phase phase;
     const char *id;
     struct mu_app *def; /* `disk` includes the volumes; NULL: it has no instances */
-    char **misfit;      /* where the result goes */
+    size_t index;       /* of its result */
     const struct mu_app *given; /* NULL: it is deleted */
     struct mu_strings *replaced;
     struct mu_task_id sorted; /* the last task that PHASE_SORT has seen */
@@ -68,6 +68,7 @@ struct forecast_app {
     char refusal[sizeof(((struct match_result *)NULL)->text)];
     const char *refused_by; /* the id of that agent */
     uint16_t missed_port;
+    bool lacks_secrets_dir;
 };
 
 struct forecast {
@@ -82,6 +83,7 @@ struct forecast {
     struct mu_prng prng;
     struct forecast_app app;
     char **misfits;
+    uint32_t *misfit_kinds;
 };
 
 struct forecast *forecast_create(const struct scheduler *s, struct scheduler_reply *r)
@@ -93,6 +95,7 @@ struct forecast *forecast_create(const struct scheduler *s, struct scheduler_rep
     f->reply.steps = emit_copy_steps(&f->arena, r->steps, r->step_count);
     *r = (struct scheduler_reply){0};
     f->misfits = mu_xcalloc(f->reply.app_count + 1, sizeof(*f->misfits));
+    f->misfit_kinds = mu_xcalloc(f->reply.app_count + 1, sizeof(*f->misfit_kinds));
     for (size_t i = 0; i < f->reply.app_count; i++) {
         mu_map_put(&f->of_app, f->reply.apps[i]->id, &f->reply.apps[i]);
     }
@@ -185,6 +188,7 @@ static int try_host(struct forecast *f, struct forecast_app *a, struct forecast_
         memcpy(a->refusal, m.text, sizeof(a->refusal));
         a->refused_by = h->agent.agent_id.s;
         a->missed_port = m.missed_port;
+        a->lacks_secrets_dir = m.missed_ability == MU_CAN_SECRETS;
     }
     match_result_release(&m);
     return reason;
@@ -233,9 +237,11 @@ static void refuse_app(const struct forecast *f, struct forecast_app *a, char *m
     if (a->missed_port != 0) {
         (void)holdups_put_unoffered(f->s, a->refused_by, a->missed_port, "; ", &advice);
     }
-    *a->misfit = mu_xasprintf("%s (%s%s).", misfit,
-                              f->hosts.count > 0 ? a->refusal : "no agent accepts tasks",
-                              mu_buf_str(&advice));
+    f->misfit_kinds[a->index] =
+        a->lacks_secrets_dir ? MU_MISFIT_SECRETS_DIR : MU_MISFIT_OTHER;
+    f->misfits[a->index] = mu_xasprintf(
+        "%s (%s%s).", misfit, f->hosts.count > 0 ? a->refusal : "no agent accepts tasks",
+        mu_buf_str(&advice));
     free(misfit);
     release_app(a);
 }
@@ -405,7 +411,7 @@ static void begin_app(struct forecast *f, const struct mu_deployment_action *act
     }
     a->given = *given;
     a->replaced = &f->reply.replaced[given - f->reply.apps];
-    a->misfit = &f->misfits[given - f->reply.apps];
+    a->index = (size_t)(given - f->reply.apps);
     if ((*given)->instances > 0) {
         a->def = mu_app_clone(*given);
         a->def->disk_milli = disk_with_volumes(*given);
@@ -472,6 +478,11 @@ const char *const *forecast_misfits(const struct forecast *f)
     return (const char *const *)f->misfits;
 }
 
+const uint32_t *forecast_misfit_kinds(const struct forecast *f)
+{
+    return f->misfit_kinds;
+}
+
 void forecast_destroy(struct forecast *f)
 {
     release_app(&f->app);
@@ -487,6 +498,7 @@ void forecast_destroy(struct forecast *f)
         free(f->misfits[i]);
     }
     free(f->misfits);
+    free(f->misfit_kinds);
     MU_VEC_RELEASE(&f->hosts);
     MU_VEC_RELEASE(&f->attributes);
     mu_map_release(&f->of_agent);

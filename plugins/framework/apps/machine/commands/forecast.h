@@ -25,6 +25,7 @@ bool forecast_step(struct forecast *f);
 const struct scheduler_reply *forecast_reply(const struct forecast *f);
 /* After the last step: a sentence or NULL for each of the reply's apps. */
 const char *const *forecast_misfits(const struct forecast *f);
+const uint32_t *forecast_misfit_kinds(const struct forecast *f); /* enum mu_misfit */
 void forecast_destroy(struct forecast *f);
 
 #endif

@@ -29,6 +29,7 @@ struct queued_command {  /* a copy of the request */
 /* Why a command is refused. status is 0 if the command is accepted. */
 struct outcome {
     int status;
+    uint32_t limit; /* enum mu_limit */
     struct mu_error err;
     const char *path;            /* the invalid member of the request */
     const char *app_id;          /* of the app that has this member; NULL: not known */

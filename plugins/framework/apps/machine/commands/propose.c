@@ -410,6 +410,7 @@ static void check_limit(struct scheduler *s, struct proposal *p, struct outcome 
 {
     uint32_t after = s->running_deployments - (uint32_t)p->cancelled.count;
     if (p->deployment->plan.step_count > 0 && after >= s->cfg.max_running_deployments) {
+        o->limit = MU_LIMIT_DEPLOYMENTS;
         o->status =
             mu_fail(&o->err, MU_E_LIMIT,
                     "Max number (%u) of running deployments is achieved. Wait for "

@@ -247,6 +247,7 @@ static int put_app(struct scheduler *s,
     /* Choose the service ports before the comparison. Otherwise an app that lets Muster
      * choose its ports would look changed in every request. */
     rc = service_ports_assign(s, app, old, ports, &o->err);
+    o->limit = rc == MU_E_LIMIT ? MU_LIMIT_SERVICE_PORTS : MU_LIMIT_OTHER;
     rc = rc == 0 ? role_settle_app(s, p, old, app, o) : rc;
     rc = rc == 0 ? secrets_settle_app(s, old, app, o) : rc;
     if (p->command->dry_run) {

@@ -107,6 +107,8 @@ note_successor(struct proposal *p, const struct sched_app *a, const struct mu_ap
         struct scheduler_release_failure *f = note_left(p, a)->failure;
         if (f != NULL && rolls_back) {
             f->rollback_id = p->deployment->id;
+            f->rollback =
+                p->command->is_automatic ? MU_ROLLBACK_AUTOMATIC : MU_ROLLBACK_BY_USER;
         }
     } else if (rolls_back && before == MU_RELEASE_SUCCEEDED) {
         /* It goes back with the app that has failed, so no later release returns to it.
