@@ -1,23 +1,25 @@
 /* Tests of the page's pure functions. They need no browser. */
 import { strict as assert } from "node:assert";
 import { withChanges } from "../../plugins/api/ui/page/data/apps";
-import type { AppRow, Master, Volume } from "../../plugins/api/ui/page/data/types";
+import type { AppPage, AppRow, Master, Volume } from "../../plugins/api/ui/page/data/types";
 import { afterImageChange, cloned, editable, member, openProblems, problemsAt, restored, withMember } from "../../plugins/api/ui/page/screens/edit/members";
 import { readable } from "../../plugins/api/ui/page/data/http";
 import { kindsOf } from "../../plugins/api/ui/page/parts/kinds";
 import { linesOf } from "../../plugins/api/ui/page/screens/apps/filter";
 import { spansOf } from "../../plugins/api/ui/page/text/ansi";
+import { withoutCommands } from "../../plugins/api/ui/page/text/commands";
 import { dependentsOf, fateOf } from "../../plugins/api/ui/page/text/deletion";
 import { factsOf } from "../../plugins/api/ui/page/text/definition";
 import { differences, inBrief, secretsBack, versionText } from "../../plugins/api/ui/page/text/differences";
 import { duration, number, sentence, shortTask, size, sizeOf, webAddress, whole } from "../../plugins/api/ui/page/text/format";
-import { jobOfTask, splitAtRuns, verdictOf, zoneTime } from "../../plugins/api/ui/page/text/jobs";
+import { jobOfTask, verdictOf, zoneTime } from "../../plugins/api/ui/page/text/jobs";
 import { addressOn, servingMaster } from "../../plugins/api/ui/page/text/masters";
+import { splitAtRuns } from "../../plugins/api/ui/page/text/older";
 import { sortedBy } from "../../plugins/api/ui/page/text/order";
 import { MAX_ROWS, type Source, withGap, withText } from "../../plugins/api/ui/page/text/output";
-import { canPromote, withoutCommands } from "../../plugins/api/ui/page/text/releases";
+import { canPromote } from "../../plugins/api/ui/page/text/releases";
 import { secretName, trimmedValue } from "../../plugins/api/ui/page/text/secrets";
-import { amountsText, historyOf, ownReason, problemText, rollBackText, splitAtApps, stepsOf, stepText, sumUpApps } from "../../plugins/api/ui/page/text/sentences";
+import { amountsText, detailsOf, historyOf, ownReason, problemText, rollBackText, splitAtApps, stepsOf, stepText, sumUpApps, withoutStep } from "../../plugins/api/ui/page/text/sentences";
 
 const MB = 1024 ** 2;
 
@@ -58,9 +60,9 @@ export const texts: [string, () => void][] = [
     const start = ["/a", "/b/c", "/d", "/e", "/f", "/g", "/h", "/i"].map((id) => ({ action: "start", app: id }));
     assert.equal(stepText(start.slice(0, 2)), "Start a, c");
     assert.equal(stepText([...start, { action: "StopApplication", app: "/x" }]), "Start a, c, d, e, f, g and 2 more. Stop x");
-    assert.equal(ownReason("step 2 of 2: waits for /b/c"), "");
-    assert.equal(ownReason("step 2 of 2: 1 of 4 healthy"), "1 of 4 healthy");
-    assert.equal(ownReason("a check fails: no (h); step 2 of 2: waits for /b"), "a check fails: no (h)");
+    assert.equal(ownReason(app("/a", { why: "step 2 of 2: waits for /b/c" })), "");
+    assert.equal(ownReason(app("/a", { why: "step 2 of 2: 1 of 4 healthy" })), "1 of 4 healthy");
+    assert.equal(ownReason(app("/a", { why: "a check fails: no (h); step 2 of 2: waits for /b" })), "a check fails: no (h)");
   }],
   ["an instance without a good health check is not drawn as healthy", () => {
     const shown = (more: Partial<AppRow>) => kindsOf(app("/a", { instances: 4, ...more })).map(([kind, n]) => `${n} ${kind}`).join(", ");
@@ -234,6 +236,18 @@ export const texts: [string, () => void][] = [
     assert.equal(withoutCommands("it is paused, until somebody runs 'muster deployment promote a' or 'muster deployment cancel a'. Why."), "it is paused. Why.");
   }],
 
+  ["members decide, whatever the sentences say", () => {
+    const watching = (canaries: boolean, why: string) => canPromote({ id: "d", step: 1, steps: [], phase: "watching", canaries, why });
+    assert.deepEqual([watching(true, "other words"), watching(false, "/a: 1 of 1 canaries running")], [true, false]);
+    const other = app("/a", { why: "sick; part 2, behind /b", why_lead: "part 2, behind /b", wait_kind: "job", wait_app: "/b" });
+    const own = app("/a", { why: "part 2: migrate", why_lead: "part 2: ", wait_kind: "job", wait_app: "/a" });
+    assert.deepEqual([ownReason(other), withoutStep(other), withoutStep(own)], ["sick", "sick; waits for /b", "waits for migrate"]);
+    const page = (wait_kind: string) => ({ id: "/a", why: "it fails: x", waiting: ["D, slow", "1 more", "a.1, x", "a.2, y"], deployment: { why: "/a: slow", wait_kind }, tasks: [{ why: "x" }, { why: "y" }] }) as AppPage;
+    assert.deepEqual([detailsOf(page("instances")), detailsOf(page("launch"))], [["D, slow", "a.2, y"], ["a.2, y"]]);
+    assert.deepEqual([splitAtApps("Sick: /a", ["/a"]), splitAtApps("1 app is on /var", ["/a"])], [["Sick: ", "/a", ""], ["1 app is on /var"]]);
+    assert.equal(withoutCommands("1 is up, unless you type 'muster deployment promote a'"), "1 is up, until somebody promotes them");
+  }],
+
   ["a deletion names dependent apps and the fate of data", () => {
     const apps = Object.entries({ "/a/web": "/a/db", "/all": "/", "/group": "/a", "/similar": "/a/d", "/sibling": "/ab" }).map(([id, name]) => ({ id, dependencies: [name] }));
     assert.deepEqual(dependentsOf("/a/db", apps), ["/a/web", "/all", "/group"]);
@@ -257,7 +271,7 @@ export const texts: [string, () => void][] = [
       assert.deepEqual(pieces.filter((p) => p.job).map((p) => `${p.job} ${p.run ?? ""}`), links);
       assert.equal(pieces.map((p) => p.text).join(""), text);
     }
-    assert.equal(ownReason(`step 2 of 2: the job a, whose run ${run} has not started`), `waits for the job a, whose run ${run} has not started`);
+    assert.equal(ownReason(app("/a", { why: `step 2 of 2: the job a, whose run ${run} has not started` })), `waits for the job a, whose run ${run} has not started`);
     assert.equal(jobOfTask("shop_backup.2c4b4a5e-6f1d-8b0c-9d3c-0d6f5a3b7e11"), "shop.backup");
     assert.equal(jobOfTask("shop_backup.2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e11"), undefined);
   }],
@@ -270,6 +284,10 @@ export const texts: [string, () => void][] = [
       [{ activeRun: { status: "ACTIVE", waitsFor: "The run waits for its task to start on h1." } }, "starting", false],
       [{ activeRun: { status: "ACTIVE", waitsFor: "The run waits for h1, which is unreachable." } }, "waiting", true],
       [{ lastRun: { status: "FAILED", reason: "A user has stopped the run." } }, "stopped", false],
+      [{ lastRun: { status: "FAILED", reason: "Other words.", stoppedByUser: true } }, "stopped", false],
+      [{ waitsFor: "Other words.", waitKind: "schedule" }, "waiting", true],
+      [{ activeRun: { status: "ACTIVE", waitsFor: "Other words.", waitKind: "start" } }, "starting", false],
+      [{ activeRun: { status: "ACTIVE", waitsFor: "Other words.", waitKind: "stop" } }, "stopping", false],
     ];
     for (const [job, state, needsAttention] of rows) {
       const verdict = verdictOf({ id: "a", ...job });

@@ -1,6 +1,7 @@
 /* Requests to the master that serves this page. Every failure is thrown as an object of
  * the class Failed, whose message says what to do. */
 
+import { isCommandFault, isPatternFault } from "../text/older";
 import { FROM_PAGE, takeFirst } from "./first";
 import { inRoot } from "./root";
 import { signedIn } from "./session";
@@ -59,8 +60,8 @@ const CODES: Record<string, string> = {
 /* Return a clearer text for a code or for one of two common mistakes. The server cannot
  * change its messages for these mistakes, because scripts match Marathon's wording. */
 export function readable(text: string, path: string): string {
-  if (path === "/id" && text.startsWith("must fully match regular expression")) return "Use lower-case letters, digits and hyphens. A slash makes a group.";
-  if (text.startsWith("AppDefinition must either contain one of 'cmd' or 'args'")) return "An app needs an image or a command.";
+  if (path === "/id" && isPatternFault(text)) return "Use lower-case letters, digits and hyphens. A slash makes a group.";
+  if (isCommandFault(text)) return "An app needs an image or a command.";
   return CODES[text] ?? text;
 }
 

@@ -18,7 +18,9 @@ export interface BriefRun {
   createdAt?: string | null;
   finishedAt?: string | null;
   reason?: string | null;
+  stoppedByUser?: boolean;
   waitsFor?: string | null;
+  waitKind?: "start" | "stop" | "other";
 }
 
 /* A row of JOBS?brief=true. */
@@ -29,6 +31,7 @@ export interface BriefJob {
   dependencyCount?: number;
   nextAt?: string;
   waitsFor?: string | null;
+  waitKind?: "schedule" | "other";
   activeRun?: BriefRun;
   lastRun?: BriefRun | null;
 }

@@ -14,6 +14,7 @@ export interface Status {
   deployments: number;
   tasks: number;
   problems: string[];
+  problem_apps?: string[];
 }
 
 export interface Master {
@@ -36,10 +37,18 @@ export interface Registry {
   why?: string;
 }
 
-export interface AppRow {
+/* What a deployment waits for. A leader of 0.2.0 sends only `why`. */
+export interface Wait {
+  why?: string | null;
+  wait_kind?: "instances" | "launch" | "job" | "other";
+  wait_app?: string;
+  /* For an app: the part of `why` that is about the deployment's step and other apps. */
+  why_lead?: string;
+}
+
+export interface AppRow extends Wait {
   id: string;
   status: AppStatus;
-  why?: string | null;
   instances: number;
   running: number;
   healthy: number;
@@ -146,13 +155,13 @@ export interface Failure {
   state?: string;
 }
 
-export interface Deployment {
+export interface Deployment extends Wait {
   id: string;
   version?: string;
   /* The first step is 1. 0: not begun. */
   step: number;
   steps: { actions: { action: string; app: string }[] }[];
-  why?: string | null;
+  canaries?: boolean;
   /* Missing if the leader is too old to have releases. */
   phase?: "rolling" | "canaries" | "watching" | "awaiting_promotion" | "paused";
   /* The id of the deployment that this one rolls back. */
@@ -178,7 +187,7 @@ export interface ReleaseFailure {
 }
 
 /* GET /muster/deployments/ID */
-export interface Outcome extends Pick<Deployment, "phase" | "undoes"> {
+export interface Outcome extends Pick<Deployment, "phase" | "undoes" | "canaries" | "wait_kind" | "wait_app"> {
   failure?: ReleaseFailure;
 }
 
@@ -278,6 +287,7 @@ export interface TaskRow {
   mem?: number;
   ports?: number[];
   why?: string;
+  why_kind?: "wait" | "activity" | "check" | "end";
 }
 
 export interface TaskPage extends TaskRow {

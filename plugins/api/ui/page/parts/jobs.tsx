@@ -2,7 +2,8 @@
 import type { ReactNode } from "react";
 import type { Failed } from "../data/http";
 import { Link, toJob } from "../router";
-import { splitAtRuns, type State, STATES } from "../text/jobs";
+import { type State, STATES } from "../text/jobs";
+import { splitAtRuns, withAutomaticRetry } from "../text/older";
 import { Notice, Status } from "./basics";
 
 /* The children go on after the word, as in "Running for 5 s". */
@@ -27,7 +28,7 @@ export function NoAnswer({ error, isStale = false }: { error: Failed; isStale?: 
   const isPassing = error.status === 0 || error.status > 501;
   return (
     <Notice tone={isPassing ? "busy" : "bad"} title={isStale ? "This screen may be out of date." : "Jobs cannot be shown."}>
-      <p>{error.message.replace(/Try again\.$/, "The page retries automatically.")}</p>
+      <p>{withAutomaticRetry(error.message)}</p>
     </Notice>
   );
 }

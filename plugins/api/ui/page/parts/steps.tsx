@@ -2,7 +2,7 @@
 import type { ReactNode } from "react";
 import type { Deployment } from "../data/types";
 import { sentence } from "../text/format";
-import { stepsOf, withoutStep } from "../text/sentences";
+import { stepsOf, whyText } from "../text/sentences";
 import { WithRuns } from "./jobs";
 
 interface Props {
@@ -20,7 +20,7 @@ export function Steps({ deployment, children }: Props) {
       {steps.map(({ number, text }) => (
         <li key={number} className={stateOf(number)} aria-current={number === now ? "step" : undefined}>
           {text}
-          {number === now && deployment.why && <div className="why"><WithRuns text={sentence(withoutStep(deployment.why))} /></div>}
+          {number === now && deployment.why && <div className="why"><WithRuns text={sentence(whyText(deployment))} /></div>}
           {number === now && children}
         </li>
       ))}

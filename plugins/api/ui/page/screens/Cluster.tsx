@@ -187,7 +187,7 @@ export function Cluster() {
     return error === undefined ? <Loading /> : <Notice tone="bad" title="The cluster cannot be shown."><p>{error.message}</p></Notice>;
   }
   const leader = status?.leader;
-  const problems = [...(status?.problems ?? []).map((text) => splitAtApps(sentence(text))), ...trafficProblems(services)];
+  const problems = [...(status?.problems ?? []).map((text) => splitAtApps(sentence(text), status?.problem_apps)), ...trafficProblems(services)];
   return (
     <>
       <div className="top">

@@ -54,7 +54,7 @@ const SHOWN = 5;
 function Unready({ apps }: { apps: AppRow[] }) {
   return (
     <>
-      {apps.slice(0, SHOWN).map((app) => <div key={app.id} className="why"><Link to={toApp(app.id)}>{app.id}</Link>: <WithRuns text={ownReason(app.why ?? "")} /></div>)}
+      {apps.slice(0, SHOWN).map((app) => <div key={app.id} className="why"><Link to={toApp(app.id)}>{app.id}</Link>: <WithRuns text={ownReason(app)} /></div>)}
       {apps.length > SHOWN && <div className="why">and {count(apps.length - SHOWN, "more app")}</div>}
     </>
   );
@@ -62,12 +62,11 @@ function Unready({ apps }: { apps: AppRow[] }) {
 
 function unreadyOf(row: Row, apps: AppRow[]): AppRow[] {
   const inStep = new Set(row.steps[row.currentStep - 1]?.actions.map(targetOf));
-  return apps.filter((app) => inStep.has(app.id) && app.status !== "running" && ownReason(app.why ?? "") !== "");
+  return apps.filter((app) => inStep.has(app.id) && app.status !== "running" && ownReason(app) !== "");
 }
 
-function Progress({ row, apps }: { row: Row; apps: AppRow[] }) {
+function Progress({ row, apps, deployment }: { row: Row; apps: AppRow[]; deployment: Deployment }) {
   const unready = unreadyOf(row, apps);
-  const deployment = toDeployment(row);
   return <Steps deployment={unready.length > 0 ? { ...deployment, why: null } : deployment}><Unready apps={unready} /></Steps>;
 }
 
@@ -80,7 +79,7 @@ const MOST_PHASES = 12;
 
 function Running({ row, apps, asksPhase, onStop }: { row: Row; apps: AppRow[]; asksPhase: boolean; onStop: () => void }) {
   const { data: outcome } = useOutcome(asksPhase ? row.id : null);
-  const deployment: Deployment = { ...toDeployment(row), phase: row.paused ? "paused" : outcome?.phase, undoes: outcome?.undoes };
+  const deployment: Deployment = { ...toDeployment(row), phase: row.paused ? "paused" : outcome?.phase, undoes: outcome?.undoes, canaries: outcome?.canaries, wait_kind: outcome?.wait_kind, wait_app: outcome?.wait_app };
   const { data: undone } = useOutcome(deployment.undoes ?? null);
   const phase = phaseText(deployment, undone?.failure);
   const failed = row.paused ? row.id : undone?.failure && deployment.undoes;
@@ -97,7 +96,7 @@ function Running({ row, apps, asksPhase, onStop }: { row: Row; apps: AppRow[]; a
       </div>
       {phase !== undefined && <p className={failed === undefined ? "phase" : "phase grave"}>{phase}</p>}
       {failed !== undefined && <FailureOf id={failed} />}
-      {row.paused ? <Steps deployment={{ ...deployment, why: null }} /> : <Progress row={row} apps={apps} />}
+      {row.paused ? <Steps deployment={{ ...deployment, why: null }} /> : <Progress row={row} apps={apps} deployment={deployment} />}
     </section>
   );
 }

@@ -12,6 +12,7 @@ import { UsageCard } from "../parts/usage";
 import { go, Link, toApp, toJob, toRunOfTask } from "../router";
 import { count, moment, number, sentence, shortTask, size } from "../text/format";
 import { jobOfTask } from "../text/jobs";
+import { olderIsWait } from "../text/older";
 import { historyOf } from "../text/sentences";
 
 function resultOf(check: CheckResult): [Tone, string, string] {
@@ -39,7 +40,7 @@ function Check({ check }: { check: CheckResult }) {
 function titleOf(task: TaskPage): string {
   if (hasEnded(task)) return "This task has ended.";
   if (task.healthy === false) return "This task is unhealthy.";
-  return task.state !== "running" || task.why?.startsWith("waits for ") ? "This task is waiting." : "This task is not healthy yet.";
+  return task.state !== "running" || (task.why_kind ? task.why_kind === "wait" : olderIsWait(task.why ?? "")) ? "This task is waiting." : "This task is not healthy yet.";
 }
 
 function Stop({ task, onClose }: { task: TaskPage; onClose: () => void }) {

@@ -1,6 +1,8 @@
 /* The words about jobs and their runs. */
 import type { BriefJob, BriefRun, Run } from "../data/jobs";
+import { withoutCommands } from "./commands";
 import { count, duration, whole } from "./format";
+import { olderIsStoppedByUser, olderJobWait } from "./older";
 
 export const STATES = {
   failed: ["bad", "Failed"],
@@ -18,18 +20,16 @@ export type State = keyof typeof STATES;
 
 export const isActive = ({ status }: BriefRun): boolean => status === "STARTING" || status === "ACTIVE";
 
-export function runState({ status, waitsFor, reason }: BriefRun): State {
+export function runState({ status, waitsFor, waitKind, reason, stoppedByUser }: BriefRun): State {
   if (status === "SUCCESS") return "succeeded";
   if (status === "MISSED") return "missed";
-  if (status === "FAILED") return reason?.startsWith("A user has stopped the run") ? "stopped" : "failed";
+  if (status === "FAILED") return stoppedByUser || olderIsStoppedByUser(reason ?? "") ? "stopped" : "failed";
   if (!waitsFor) return status === "ACTIVE" ? "running" : "starting";
-  if (waitsFor.startsWith("The run waits for its task to start")) return "starting";
-  return /^The run waits for its task on \S+ to stop/.test(waitsFor) ? "stopping" : "waiting";
+  const kind = waitKind ?? olderJobWait(waitsFor);
+  return kind === "start" ? "starting" : kind === "stop" ? "stopping" : "waiting";
 }
 
-/* The server's reasons name commands, where the page has buttons. */
-export const whyOf = (run: BriefRun): string =>
-  ((isActive(run) ? run.waitsFor : run.reason) ?? "").replace("'muster job stop --force' ends the run", "Stopping it by force ends the run").replace(" ('muster node list' shows them)", "");
+export const whyOf = (run: BriefRun): string => withoutCommands((isActive(run) ? run.waitsFor : run.reason) ?? "");
 
 export interface Verdict {
   state: State;
@@ -39,8 +39,8 @@ export interface Verdict {
 
 /* To wait for its dependencies is the normal state of a job. Everything else that a job waits
  * for keeps its schedule from working. A failure needs attention until a later run has ended. */
-export function verdictOf({ waitsFor, activeRun, lastRun }: BriefJob): Verdict {
-  if (waitsFor?.startsWith("The job waits until")) return { state: "waiting", why: waitsFor, needsAttention: true };
+export function verdictOf({ waitsFor, waitKind, activeRun, lastRun }: BriefJob): Verdict {
+  if (waitsFor && (waitKind ?? olderJobWait(waitsFor)) === "schedule") return { state: "waiting", why: waitsFor, needsAttention: true };
   const run = activeRun ?? lastRun;
   if (!run) return { state: "new", why: "", needsAttention: false };
   const state = runState(run);
@@ -89,25 +89,3 @@ export const newRunId = (): string =>
 
 /* As plug_job_of_task(): the UUID of a run's task has the version 8. */
 export const jobOfTask = (id: string): string | undefined => /^([a-z0-9_-]+)(?:\.\w{19})?\.[0-9a-f]{8}-[0-9a-f]{4}-8[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}$/.exec(id)?.[1].replace(/_/g, ".");
-
-export interface Piece {
-  text: string;
-  job?: string;
-  run?: string;
-}
-
-const JOB = "([a-z0-9-]+(?:\\.[a-z0-9-]+)*)";
-const RUN = "(\\d{14}[A-Za-z0-9]{5})";
-/* The sentences of plugins/framework/apps/machine/releases/runs.c. */
-const NAMED = new RegExp(`run ${RUN} of the job ${JOB}|job ${JOB}, whose run ${RUN}|run of ${JOB}: run ${RUN}|job ${JOB}(?=, which | cannot start|\\.?$|;)`, "g");
-
-/* Cut a reason of a deployment where it names a job or a run. */
-export function splitAtRuns(text: string): Piece[] {
-  const pieces: Piece[] = [];
-  let at = 0;
-  for (const m of text.matchAll(NAMED)) {
-    pieces.push({ text: text.slice(at, m.index) }, { text: m[0], job: m[2] ?? m[3] ?? m[5] ?? m[7], run: m[1] ?? m[4] ?? m[6] });
-    at = (m.index ?? 0) + m[0].length;
-  }
-  return [...pieces, { text: text.slice(at) }];
-}

@@ -1,8 +1,9 @@
 /* The words about releases. */
 import type { Deployment, ReleaseFailure } from "../data/types";
+import { olderHasCanaries } from "./older";
 
 /* A release without canaries is watched too, but has nothing to promote. */
-const hasCanaries = ({ why }: Deployment): boolean => / of \d+ canaries /.test(why ?? "");
+const hasCanaries = ({ canaries, why }: Deployment): boolean => canaries ?? olderHasCanaries(why ?? "");
 
 export const canPromote = (d: Deployment): boolean => d.phase === "paused" || d.phase === "awaiting_promotion" || (d.phase === "watching" && hasCanaries(d));
 
@@ -28,7 +29,3 @@ export function failureText({ number, rolled_back: isRolledBack, rollback, autom
   const end = isRolledBack ? `, and ${running?.id === rollback ? "is being" : "was"} rolled back${automatic ? " automatically" : ""}` : "";
   return `The release of version ${number} has failed${end}.`;
 }
-
-/* The server's reasons name commands, where the page has buttons. They name an awaited job without a verb. */
-export const withoutCommands = (why: string): string =>
-  why.replace(/(^|: )(?=the job [a-z0-9.-]+(, wh|;|$))/g, "$1waits for ").replace(/(is paused)?, until somebody runs 'muster deployment promote \S+'( or 'muster deployment cancel \S+')?/, (_, paused?: string) => paused ?? ", until somebody promotes them");

@@ -1,7 +1,8 @@
 /* Sentences that sum up what a screen shows. */
-import type { Amounts, AppRow, CheckResult, Deployment, ServiceList } from "../data/types";
+import type { Amounts, AppPage, AppRow, CheckResult, Deployment, ServiceList, Wait } from "../data/types";
+import { withoutCommands } from "./commands";
 import { count, nameOf, number, sentence, size, whole } from "./format";
-import { withoutCommands } from "./releases";
+import { lacksSubject, olderNamesApps, olderWait } from "./older";
 
 const NUMBERS = ["no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten", "eleven", "twelve"];
 const inWords = (n: number) => NUMBERS[n] ?? whole(n);
@@ -74,8 +75,28 @@ export function stepsOf(deployment: Deployment): { number: number; text: string 
   });
 }
 
+export const waitOf = (of: Wait): Wait => (of.wait_kind === undefined ? olderWait(of.why ?? "") : of);
+
+/* `why` of an app or a deployment without commands. The server names an awaited job without a verb. */
+export function whyText(of: Wait, id?: string): string {
+  const { wait_kind: kind, wait_app: app, why_lead: lead } = waitOf(of);
+  const why = withoutCommands(of.why ?? "");
+  const before = lead ?? `${app}: `;
+  return kind === "job" && (id === undefined || (app ?? id) === id) ? why.replace(before, `${before}waits for `) : why;
+}
+
 /* The numbers of the server's steps do not fit those of stepsOf(). */
-export const withoutStep = (why: string): string => withoutCommands(why).replace(/(^|; )(rolling back a release, )?step \d+ of \d+: /i, "$1");
+export function withoutStep(app: AppRow): string {
+  const { wait_app: other, why_lead: lead = "" } = waitOf(app);
+  return whyText(app, app.id).replace(lead, lead !== "" && (other ?? app.id) !== app.id ? `waits for ${other}` : "");
+}
+
+/* Further reasons why the instances and the deployment wait. The main reason is left out, and so are missing offers. */
+export function detailsOf({ id, why, deployment, tasks, waiting = [] }: AppPage): string[] {
+  const ofDeployment = deployment && waitOf(deployment).wait_kind !== "launch" ? deployment.why?.replace(`${id}: `, "") : undefined;
+  const untold = [ofDeployment, ...tasks.map((t) => t.why)].filter((reason) => reason && !why?.includes(reason));
+  return waiting.filter((text) => untold.some((reason) => text.endsWith(reason ?? ""))).slice(0, 5).map(withoutCommands);
+}
 
 /* What a rollback of the deployment does. New apps have no version to return to. */
 export function rollBackText(deployment: Deployment): { text: string; deletes: boolean } {
@@ -86,10 +107,6 @@ export function rollBackText(deployment: Deployment): { text: string; deletes: b
   return { text: hasOthers ? `${text} The other apps return to their previous versions.` : text, deletes: true };
 }
 
-/* The server's texts are often the end of a sentence that begins with the member: "must be a
- * number". */
-export const lacksSubject = (text: string): boolean => /^(must|is|has|may|should|cannot|needs) /.test(text);
-
 export function problemText({ path, text }: { path: string; text: string }): string {
   const member = path.slice(1).replace(/\//g, ".").replace(/\((\d+)\)/g, "[$1]");
   if (member === "") return sentence(text);
@@ -97,7 +114,10 @@ export function problemText({ path, text }: { path: string; text: string }): str
 }
 
 /* Cut a text of the cluster's status at the ids of apps. The ids are the parts with an odd index. */
-export const splitAtApps = (text: string): string[] => (/\bapps? (is|are) /.test(text) ? text.split(/(\/[a-z0-9](?:[a-z0-9./-]*[a-z0-9])?)/) : [text]);
+export function splitAtApps(text: string, ids?: string[]): string[] {
+  const parts = text.split(/(\/[a-z0-9](?:[a-z0-9./-]*[a-z0-9])?)/);
+  return (ids ? parts.every((part, n) => n % 2 === 0 || ids.includes(part)) : olderNamesApps(text)) ? parts : [text];
+}
 
 /* The problems of services and of the hosts that route traffic, each split like the result of splitAtApps(). */
 export function trafficProblems({ services, hosts }: ServiceList = { services: [], hosts: [] }): string[][] {
@@ -113,8 +133,9 @@ export function trafficProblems({ services, hosts }: ServiceList = { services: [
 
 /* Return why the app itself is not ready, without the words about the step of its
  * deployment. Returns "" if the app only waits for other apps. */
-export function ownReason(why: string): string {
-  return withoutCommands(why).replace(/(^|; )(rolling back a release, )?step \d+ of \d+: (waits for \S+$)?/, "");
+export function ownReason(app: AppRow): string {
+  const { why_lead: lead } = waitOf(app);
+  return lead ? whyText(app, app.id).replace(`; ${lead}`, "").replace(lead, "") : whyText(app, app.id);
 }
 
 /* What is known about the past of a check. While a check keeps passing, its agent sends no new reports, so last_success is out of date. For this reason,

@@ -18,7 +18,7 @@ import { VolumeTable } from "../../parts/volumes";
 import { Link } from "../../router";
 import { count, groupOf, nameOf, sentence, shortTask } from "../../text/format";
 import { failureText, phaseText } from "../../text/releases";
-import { withoutStep } from "../../text/sentences";
+import { detailsOf, waitOf, withoutStep } from "../../text/sentences";
 import { Actions, isSuspended } from "./actions";
 import { Addresses, isServed, ServiceProblems, useServices } from "./Addresses";
 import { Facts } from "./Facts";
@@ -35,15 +35,6 @@ const TITLES: Record<string, string> = {
   deploying: "A deployment is running.",
 };
 
-/* Return further reasons why the instances and the deployment wait. The main reason is
- * left out, because it is already shown. */
-function details(app: AppPage): string[] {
-  /* "the deployment: step 1 of 2", "cart.8f2c on host-1: connection refused" */
-  const reason = (text: string) => text.replace(/^(the deployment|\S+ on \S+): /, "");
-  const isNew = (text: string) => !/\d+ (instances? )?to launch/.test(text) && !(app.why ?? "").includes(reason(text));
-  return (app.waiting ?? []).filter(isNew).slice(0, 5);
-}
-
 function Why({ app }: { app: AppPage }) {
   const { deployment, release_failure: failure } = app;
   const phase = deployment ? phaseText(deployment, failure) : undefined;
@@ -53,14 +44,14 @@ function Why({ app }: { app: AppPage }) {
   if (deployment?.phase === "paused" && failure !== undefined) {
     return <Notice tone="bad" title={phase} action={buttons}><p><WithRuns text={sentence(failure.reason)} /></p><FailedInstance failure={failure} /></Notice>;
   }
-  const why = app.why ? sentence(withoutStep(app.why)) : "";
+  const why = app.why ? sentence(withoutStep(app)) : "";
   /* The reason for a failure is a whole sentence. Other reasons are shown below a fixed
    * title. */
   const isWhole = app.status === "failing" && why !== "" && phase === undefined;
   return (
     <Notice tone={app.status === "failing" || app.status === "unhealthy" ? "bad" : "busy"} title={isWhole ? <WithRuns text={why} /> : phase ?? title} action={buttons}>
       {!isWhole && why !== "" && <p><WithRuns text={why} /></p>}
-      {details(app).map((text) => <p key={text}><WithRuns text={sentence(withoutStep(text))} /></p>)}
+      {detailsOf(app).map((text) => <p key={text}><WithRuns text={sentence(text)} /></p>)}
     </Notice>
   );
 }
@@ -82,7 +73,7 @@ function Instances({ app, service }: { app: AppPage; service?: Service }) {
   const { versions } = useVersions(app);
   const tasks = isLong ? app.tasks : app.tasks.slice(0, FIRST_TASKS);
   if (app.tasks.length === 0) {
-    const awaitsJob = /\bthe jobs? /.test(app.why ?? "");
+    const awaitsJob = waitOf(app).wait_kind === "job" && (waitOf(app).wait_app ?? app.id) === app.id;
     return (
       <div className="card">
         <Empty title={isSuspended(app) ? "This app is suspended" : "No instance is running"}>

@@ -6,7 +6,7 @@ import { Age, Meter } from "../../parts/basics";
 import { AppStatusMark, Instances, wordOf } from "../../parts/instances";
 import { Link, toApp } from "../../router";
 import { count, nameOf, number, sentence, size, sizeOf } from "../../text/format";
-import { withoutCommands } from "../../text/releases";
+import { whyText } from "../../text/sentences";
 import { labelText, type Line } from "./filter";
 
 type AppEntry = Extract<Line, { app: AppRow }>;
@@ -21,8 +21,8 @@ export function heightOf(line: Line, isNarrow: boolean): number {
   return (isNarrow ? 62 : 44) + (why ? (isLong(why, isNarrow) ? 38 : 19) : 0);
 }
 
-function Why({ text, isNarrow }: { text?: string | null; isNarrow: boolean }) {
-  return text ? <div className={isLong(text, isNarrow) ? "why long" : "why"} title={text}>{sentence(withoutCommands(text))}</div> : null;
+function Why({ app, isNarrow }: { app: AppRow; isNarrow: boolean }) {
+  return app.why ? <div className={isLong(app.why, isNarrow) ? "why long" : "why"} title={app.why}>{sentence(whyText(app, app.id))}</div> : null;
 }
 
 const COLUMNS: [string, string, string][] = [
@@ -84,12 +84,12 @@ export const AppLine = memo(function AppLine({ line, index, height, onLabel }: A
         ))}
         <div className="narrow">
           <AppStatusMark status={app.status} />
-          <Why text={app.why} isNarrow />
+          <Why app={app} isNarrow />
         </div>
       </td>
       <td className="wide">
         <AppStatusMark status={app.status} />
-        <Why text={app.why} isNarrow={false} />
+        <Why app={app} isNarrow={false} />
       </td>
       <td><Instances app={app} /></td>
       <td className="wide">

@@ -1,0 +1,52 @@
+/* The one file that reads facts out of the server's English. A leader of 0.2.0 sends some facts only
+ * in sentences, so call these functions only if the member is missing. Its words never change. */
+import type { Wait } from "../data/types";
+
+export const olderHasCanaries = (why: string): boolean => / of \d+ canaries /.test(why);
+export const olderIsWait = (why: string): boolean => why.startsWith("waits for ");
+export const olderIsStoppedByUser = (reason: string): boolean => reason.startsWith("A user has stopped the run");
+export const olderNamesApps = (problem: string): boolean => /\bapps? (is|are) /.test(problem);
+
+/* The member waitKind of a job or a run. */
+export const olderJobWait = (waitsFor: string): string =>
+  waitsFor.startsWith("The job waits until") ? "schedule" : waitsFor.startsWith("The run waits for its task to start") ? "start" : /^The run waits for its task on \S+ to stop/.test(waitsFor) ? "stop" : "other";
+
+/* The members wait_kind, wait_app and why_lead of an app or a deployment. */
+export function olderWait(why: string): Wait {
+  const lead = /(?:^|; )((?:rolling back a release, )?step \d+ of \d+: (?:waits for (\S+)$)?)/.exec(why);
+  const kind = /(^|: )the job [a-z0-9.-]+(, wh|;|$)/.test(why) ? "job" : /\d+ to launch/.test(why) ? "launch" : "other";
+  return { wait_kind: kind, wait_app: lead?.[2] ?? /^(\/\S+): /.exec(why)?.[1], why_lead: lead?.[1] };
+}
+
+/* ---- Words that no member replaces. They decide only how a text looks. ---- */
+
+/* Marathon has no codes for these two mistakes, and scripts match its words. */
+export const isPatternFault = (text: string): boolean => text.startsWith("must fully match regular expression");
+export const isCommandFault = (text: string): boolean => text.startsWith("AppDefinition must either contain one of 'cmd' or 'args'");
+
+/* As in Marathon, a fault is often the end of a sentence that begins with the member: "must be a number". */
+export const lacksSubject = (text: string): boolean => /^(must|is|has|may|should|cannot|needs) /.test(text);
+
+export const withAutomaticRetry = (message: string): string => message.replace(/Try again\.$/, "The page retries automatically.");
+
+export interface Piece {
+  text: string;
+  job?: string;
+  run?: string;
+}
+
+const JOB = "([a-z0-9-]+(?:\\.[a-z0-9-]+)*)";
+const RUN = "(\\d{14}[A-Za-z0-9]{5})";
+/* The sentences of plugins/framework/apps/machine/releases/runs.c. */
+const NAMED = new RegExp(`run ${RUN} of the job ${JOB}|job ${JOB}, whose run ${RUN}|run of ${JOB}: run ${RUN}|job ${JOB}(?=, which | cannot start|\\.?$|;)`, "g");
+
+/* Cut a reason of a deployment where it names a job or a run. */
+export function splitAtRuns(text: string): Piece[] {
+  const pieces: Piece[] = [];
+  let at = 0;
+  for (const m of text.matchAll(NAMED)) {
+    pieces.push({ text: text.slice(at, m.index) }, { text: m[0], job: m[2] ?? m[3] ?? m[5] ?? m[7], run: m[1] ?? m[4] ?? m[6] });
+    at = (m.index ?? 0) + m[0].length;
+  }
+  return [...pieces, { text: text.slice(at) }];
+}
