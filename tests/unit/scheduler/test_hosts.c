@@ -644,6 +644,34 @@ static void a_move_that_cannot_finish_leaves_the_old_instance(void **state)
     }
 }
 
+static int
+list_full_role(void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg)
+{
+    if (type != MU_Q_ROLES) {
+        return list_agents(arg, type, key, cb, cb_arg);
+    }
+    struct mu_resources one = {0};
+    assert_int_equal(mu_resources_parse("cpus:1", "*", &one, NULL), 0);
+    cb(cb_arg, &(struct mu_role_row){
+                   .name = "*", .limit = &one, .allocated = &one, .reserved = &one});
+    mu_resources_release(&one);
+    return 1;
+}
+
+static void a_move_names_the_quota_that_holds_it_back(void **state)
+{
+    struct world w;
+    (void)state;
+    open_lopsided(&w, 1000000, 1000000);
+    w.cfg.query_master = list_full_role;
+    world_crash(&w);
+    world_advance(&w, MINUTE_MS);
+    w.offer_nothing = true;
+    assert_int_equal(rebalance(&w, false), 0);
+    assert_has(moves_of(&w), "than the quota allows (role *: limit 1, 2 in use)");
+    world_close(&w);
+}
+
 static void a_scheduler_apart_from_its_master_refuses_both(void **state)
 {
     struct world w;
@@ -717,6 +745,7 @@ int main(void)
         cmocka_unit_test(apps_with_data_on_their_host_never_move),
         cmocka_unit_test(moves_reach_their_hosts_within_the_strategy),
         cmocka_unit_test(a_move_that_cannot_finish_leaves_the_old_instance),
+        cmocka_unit_test(a_move_names_the_quota_that_holds_it_back),
         cmocka_unit_test(a_scheduler_apart_from_its_master_refuses_both),
         cmocka_unit_test(a_missing_port_is_explained),
     };

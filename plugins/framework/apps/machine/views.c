@@ -138,6 +138,8 @@ query_moves(const struct scheduler *s, uint64_t now_ms, mu_row_cb cb, void *arg)
             moves_explain(s, t, now_ms, &text)) {
             row.why = mu_buf_str(&text);
         }
+        const struct mu_named *named; /* moves are only for people who see everything */
+        mu_auto_free void *detail = holdups_reveal(s, &row.why, &named);
         cb(arg, &row);
     }
     return (int)s->rebalance.count;
