@@ -453,6 +453,21 @@ static void a_refused_rollback_becomes_a_pause(void **state)
     world_close(&w);
 }
 
+/* Everybody who may see /a reads the stored reason. */
+static void a_refused_rollback_does_not_name_the_app_in_its_way(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_old(&w);
+    deploy(&w, at_port_8000(make_app("/a", 3)));
+    world_advance(&w, 20000);
+    deploy(&w, version("/a", "new", 1));
+    deploy(&w, at_port_8000(make_app("/hidden", 0)));
+    end_one(&w, "new", MU_TASK_FAILED);
+    assert_has(story_of(&w, "/a").reason, "refused: Another app and /a both claim");
+    world_close(&w);
+}
+
 static void a_failure_waits_for_the_registry(void **state)
 {
     (void)state;
@@ -1145,6 +1160,7 @@ int main(void)
         cmocka_unit_test(all_apps_go_back_and_none_is_lost),
         cmocka_unit_test(a_renamed_app_gets_its_public_port_back),
         cmocka_unit_test(a_refused_rollback_becomes_a_pause),
+        cmocka_unit_test(a_refused_rollback_does_not_name_the_app_in_its_way),
         cmocka_unit_test(a_failure_waits_for_the_registry),
         cmocka_unit_test(scaling_is_no_release_but_a_restart_is),
         cmocka_unit_test(a_fix_replaces_a_waiting_release_and_inherits_its_way_back),

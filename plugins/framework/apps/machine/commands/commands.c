@@ -407,7 +407,8 @@ static void run_change(struct scheduler *s, struct queued_command *c)
         propose(s, p, &o);
     }
     if (o.status != 0 && c->is_automatic) {
-        release_refused(s, p, o.err.text);
+        /* The text is stored, and its readers may not see the other app. */
+        release_refused(s, p, o.other.without[0] != '\0' ? o.other.without : o.err.text);
     }
     /* A dry run changes nothing, so no event reports that it was refused. */
     o.refuses_tree = o.refuses_tree && !c->dry_run;
