@@ -78,15 +78,18 @@ static bool has_beginning(const char *text, const char *words)
 
 const char *plug_older_refusal(long status, const char *message)
 {
-    return has_beginning(message, "URI not found")       ? PLUG_NO_ROUTE
-           : has_beginning(message, "No agent")          ? PLUG_NO_AGENT
-           : has_beginning(message, "The task has no")   ? PLUG_NO_OUTPUT
-           : strcmp(message, "Object is not valid") == 0 ? PLUG_NOT_VALID
-           : strcmp(message, "Invalid JSON") == 0        ? PLUG_NOT_READABLE
-           : has_beginning(message, "Unknown member: ")  ? PLUG_UNKNOWN_MEMBER
-           : status == 409 && strstr(message, "delete the job with force=true") != NULL
-               ? PLUG_ACTIVE_RUNS
-               : "";
+    static const char *const rows[][2] = {
+        {"URI not found", PLUG_NO_ROUTE},    {"No agent", PLUG_NO_AGENT},
+        {"The task has no", PLUG_NO_OUTPUT}, {"Object is not valid", PLUG_NOT_VALID},
+        {"Invalid JSON", PLUG_NOT_READABLE}, {"Unknown member: ", PLUG_UNKNOWN_MEMBER},
+    };
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        if (has_beginning(message, rows[i][0])) {
+            return rows[i][1];
+        }
+    }
+    bool names_force = strstr(message, "delete the job with force=true") != NULL;
+    return status == 409 && names_force ? PLUG_ACTIVE_RUNS : "";
 }
 
 const char *plug_older_unknown_in(const char *fault)
