@@ -4,13 +4,15 @@ runs alone, and a master has several addresses.
 Run under with-zookeeper 3."""
 import json
 import os
+import re
 import shutil
 import time
 
 import cluster
 from cluster import check, request, wait
 from ha_cluster import NATIVE, HaCluster
-from ha_log_kit import REGISTRY, logged, metrics
+from ha_log_kit import REGISTRY, logged, metrics, wait_votes
+from store_kit import backup
 
 EMPTY = {"cmd": "true", "instances": 0, "cpus": 0.01, "mem": 8}
 WAIT_S = 10  # after this time, a client whose change cannot be stored gets an error
@@ -120,6 +122,39 @@ def an_elected_master_that_cannot_recover_reports_the_reason():
         check(c.app("a") is not None, "the acknowledged app exists after the restart")
 
 
+def the_leader_stays_although_the_log_of_plugins_has_lost_its_quorum():
+    """The same happens if two masters are replaced while a master of version 0.2.0 leads."""
+    with HaCluster(masters=3, docker="", agents=0, registry=REGISTRY) as c:
+        def restart_without_the_log(masters):
+            for m in c.masters:
+                m.stop()
+            for m in masters:
+                (c.dir / m.name / "replicated_log/plugins.log").unlink()
+            first.start()
+            wait(lambda: "elected" in health(first)[1], "the first master is elected")
+            for m in others:
+                m.start()
+            c.wait_ready()
+
+        def count_waits():
+            return len(re.findall("the log waits.* log=plugins", first.log.read_text()))
+
+        def has_waited():
+            check(not logged(first, "giving up the leadership"), "the leader stays")
+            return count_waits() > before + 1
+        first, *others = c.masters
+        for m in c.masters:
+            wait_votes(m)
+        before = count_waits()
+        restart_without_the_log(others)
+        wait(has_waited, "the leader repeats after half a minute what it waits for", 120)
+        check(any(p.startswith("registry of plugins: ") for p in c.get("/muster/status")["problems"]), "the status names the store")
+        c.accepted("POST", "/v2/apps", {**EMPTY, "id": "a"})
+        backup(first.port)
+        restart_without_the_log(c.masters)
+        wait_votes(first)
+
+
 def a_single_master_with_zookeeper_keeps_its_log_over_restarts():
     with HaCluster(masters=1, docker="", agents=0, registry=("replicated_log", 1)) as c:
         node = c.masters[0]
@@ -217,5 +252,6 @@ def each_value_of_a_log_line_is_a_field():
 
 if __name__ == "__main__":
     cluster.main(every_master_reports_the_state_of_its_replicas, answers_and_logs_explain_a_missing_quorum, an_elected_master_that_cannot_recover_reports_the_reason,
+                 the_leader_stays_although_the_log_of_plugins_has_lost_its_quorum,
                  a_single_master_with_zookeeper_keeps_its_log_over_restarts, two_masters_with_quorum_1_warn_of_separate_logs,
                  two_addresses_of_one_master_share_one_connection, a_log_that_cannot_be_opened_is_reported_once, each_value_of_a_log_line_is_a_field)

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/alloc.h"
 #include "common/list.h"
@@ -391,6 +392,11 @@ void rlog_log_check_quorum(struct rlog_log *log, size_t listed)
      * member. */
     size_t reachable = v.members->count > 0 ? v.reachable_members : v.reachable;
     bool is_cut_off = log->writer != NULL && reachable < v.quorum && listed >= v.quorum;
+    /* A leader can work without this log, and the other logs show whether it is cut off.
+     * This log alone loses members if masters are replaced under a leader of 0.2.0. */
+    if (is_cut_off && !log->writer->is_recovered && strcmp(log->name, "plugins") == 0) {
+        is_cut_off = false;
+    }
     log->cut_off_rounds = is_cut_off ? log->cut_off_rounds + 1 : 0;
     if (log->cut_off_rounds < CUT_OFF_ROUNDS || log->driver.is_closing) {
         return;
