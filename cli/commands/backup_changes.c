@@ -109,6 +109,22 @@ static void put_store(json_t *inventory,
     }
 }
 
+/* The entries of one plugin follow each other, because the keys are sorted. */
+static void put_plugins(json_t *inventory, struct backup_entries list)
+{
+    struct mu_registry_op e;
+    for (const char *first = list.data; backup_entries_take(&list, &e);) {
+        size_t len = strcspn(e.key, "/");
+        if (list.len == 0 || strncmp(list.data, e.key, len + 1) != 0) {
+            mu_auto_free char *name = mu_xstrndup(e.key, len);
+            json_auto_t *sum =
+                json_integer(mu_crc32c(0, first, (size_t)(list.data - first)));
+            put_thing(inventory, "state of the plugin", name, sum);
+            first = list.data;
+        }
+    }
+}
+
 static json_t *inventory_of(const struct backup_file *file, bool wants_master)
 {
     json_t *inventory = json_object();
@@ -119,11 +135,11 @@ static json_t *inventory_of(const struct backup_file *file, bool wants_master)
         if (strcmp(store.key, "jobs") == 0) {
             put_store(inventory, (struct backup_entries){store.value, store.value_len},
                       put_of_jobs);
+        } else if (strcmp(store.key, BACKUP_PLUGINS) == 0) {
+            put_plugins(inventory, (struct backup_entries){store.value, store.value_len});
         } else {
             json_auto_t *sum = json_integer(mu_crc32c(0, store.value, store.value_len));
-            bool is_shared = strcmp(store.key, BACKUP_PLUGINS) == 0;
-            put_thing(inventory, is_shared ? "state of the" : "state of the framework",
-                      store.key, sum);
+            put_thing(inventory, "state of the framework", store.key, sum);
         }
     }
     if (wants_master) {

@@ -1,5 +1,6 @@
 """The store of plugins in a real master: restarts, backups, damage, and the ways back. release_0_2.py has several masters."""
 import struct
+import subprocess
 
 import cluster
 from cluster import Cluster, check, request, wait
@@ -40,6 +41,13 @@ class Master(Cluster):
         check(status == 200, "the backup is restored", value)
         wait(lambda: self.master.log.read_text().count("backup restored store=plugins") > before, "the next leadership has restored the store")
 
+    def dry_run(self, file):
+        """The lines about plugins."""
+        (self.dir / "file").write_bytes(file)
+        done = subprocess.run([cluster.MUSTER, "backup", "restore", "--dry-run", self.dir / "file", f"--url=http://127.0.0.1:{self.port}"],
+                              capture_output=True, text=True, timeout=120, check=True)
+        return [line.strip() for line in (done.stdout + done.stderr).splitlines() if "state of the plugin" in line]
+
     def wait_problem(self, text):
         wait(lambda: text in "".join((self.status() or {}).get("problems", [])), f"the status says: {text}")
 
@@ -55,15 +63,15 @@ class Master(Cluster):
         return [d["actions"][0]["app"] for d in value["deployments"]] if status == 200 else []
 
 
-def with_note(file, old, new):
-    """A backup with another note. The store of plugins is the last one in the file, and has only the note."""
+def with_note(file, old, new, more=()):
+    """A backup with another note, and more keys behind it. The store of plugins is the last one in the file, and has only the note."""
     def entry(key, value):
         return key + b"\0" + struct.pack("<I", len(value)) + value
 
-    def store(text):
-        return entry(b"plugins", entry(b"extension_skeleton/note", text))
+    def store(text, keys=()):
+        return entry(b"plugins", entry(b"extension_skeleton/note", text) + b"".join(entry(key, b"1") for key in keys))
     check(file[:-4].endswith(store(old)), "the backup has the note, and no history")
-    file, crc = file[:-4].removesuffix(store(old)) + store(new), 0xffffffff
+    file, crc = file[:-4].removesuffix(store(old)) + store(new, more), 0xffffffff
     for byte in file:
         crc ^= byte
         for _ in range(8):
@@ -128,9 +136,14 @@ def damaged_entries_stop_only_their_plugin():
 def a_master_without_frameworks_has_the_store():
     with Master("--frameworks=") as c:
         loaded_note(c.port)
+        empty = backup(c.port)
         note(c.port, b"bare")
         file = backup(c.port)
+        check(c.dry_run(empty) == ["state of the plugin extension_skeleton disappears"], "a dry run names whose entries would be deleted")
+        more = with_note(file, b"bare", b"bare", (b"extension_z/a", b"extension_z/b"))
+        check(c.dry_run(more) == ["state of the plugin extension_z returns"], "it names only the plugins whose entries differ")
         note(c.port, b"later")
+        check(c.dry_run(file) == ["state of the plugin extension_skeleton goes back"], "it notices another value")
         c.restore(file)
         c.args.remove("--frameworks=")
         c.restart()
