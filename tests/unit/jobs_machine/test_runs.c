@@ -358,6 +358,20 @@ static void a_stop_is_repeated_until_the_task_has_ended(void **state)
     assert_int_equal(stop(w, "a", "nothing", false), MU_E_NOT_FOUND);
 }
 
+static void a_run_that_succeeds_was_not_stopped(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(put(w, job_named("a")), 0);
+    for (int is_too_late = 0; is_too_late < 2; is_too_late++) {
+        assert_int_equal(start(w, "a"), 0);
+        const struct mu_task_info *t = launch(w);
+        assert_int_equal(stop(w, "a", run_at(w, "a", 0).id, false), 0);
+        agent_says(w, t, is_too_late ? MU_TASK_FINISHED : MU_TASK_KILLED, "");
+        fail_over(w, 0);
+        assert_int_equal(run_at(w, "a", 0).is_stopped_by_user, !is_too_late);
+    }
+}
+
 static void the_task_of_a_forced_stop_or_deletion_is_killed_when_it_returns(void **state)
 {
     struct world *w = *state;
@@ -656,6 +670,7 @@ int main(void)
         WORLD_TEST(the_time_limit_ends_an_unreachable_run_without_a_retry),
         WORLD_TEST(the_time_limit_ends_no_run_whose_task_may_still_run),
         WORLD_TEST(a_stop_is_repeated_until_the_task_has_ended),
+        WORLD_TEST(a_run_that_succeeds_was_not_stopped),
         WORLD_TEST(the_task_of_a_forced_stop_or_deletion_is_killed_when_it_returns),
         WORLD_TEST(a_removed_framework_ends_its_runs_and_is_made_anew),
         WORLD_TEST(a_waiting_run_says_why_and_offers_are_wanted_only_then),

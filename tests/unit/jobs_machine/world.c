@@ -475,6 +475,7 @@ static void on_run(void *arg, const struct job_run_row *row)
     *r = (struct seen_run){.state = row->state,
                            .cause = row->cause,
                            .attempts = row->attempts,
+                           .is_stopped_by_user = row->is_stopped_by_user,
                            .missed_count = row->missed_count,
                            .exit_status =
                                t != NULL && t->has_exited ? t->exit_status : -1};

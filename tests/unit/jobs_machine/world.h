@@ -28,6 +28,7 @@ struct seen_run {
     uint32_t state, cause, attempts;
     uint64_t missed_count;
     int exit_status; /* of the last attempt; -1: none */
+    bool is_stopped_by_user;
 };
 
 struct world {

@@ -263,6 +263,7 @@ static void conclude(struct jobs_machine *m, struct jobs_run *r)
     mu_text_set(&l->refusal, NULL);
     l->ready_ms = jobs_later(m->now.mono_ms, jobs_run_retry_delay_ms(r));
     if (a->state == MU_TASK_FINISHED) {
+        r->rec.is_stopped_by_user = false;
         jobs_run_end(m, r, JOB_RUN_SUCCESS, NULL); /* also if a stop came too late */
     } else if (r->rec.reason != NULL) {
         jobs_run_end(m, r, JOB_RUN_FAILED, r->rec.reason);
