@@ -45,6 +45,7 @@ def measure(table, name, quick, environment=os.environ):
     """Run a section in a new process, under its wrapper if it has one. A wrapper gives it private servers and namespaces."""
     wrapper, excuse = WRAPPERS.get(name) or WRAPPERS.get(name.partition(".")[0], ([], "its program has failed"))
     command = [INTEGRATION / wrapper[0], *wrapper[1:]] if wrapper else []
+    environment = {"MUSTER_TEST_UNTUNED": "1", **environment}
     if name == "jobs":  # the tests' ZooKeeper has little memory and a slow compiler, which would distort a registry under load
         environment = {"MUSTER_TEST_ZK_JVMFLAGS": "-Xmx1g", **environment}
     if children.run([*command, sys.executable, __file__, INSIDE + name, *(["--quick"] if quick else [])], environment) != 0:

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A failover in a large cluster: three masters with the replicated log, ZooKeeper, and simulated agents with real connections.
 
-    tests/integration/with-zookeeper 3 tests/bench/large_failover.py BUILD_DIR [AGENTS [TASKS]]
+    MUSTER_TEST_UNTUNED=1 tests/integration/with-zookeeper 3 tests/bench/large_failover.py BUILD_DIR [AGENTS [TASKS]]
 
 The leader is killed. The benchmark records how long clients wait meanwhile, and how many elections take place before all tasks are back. It fails if the
 new leader launches or kills a task."""

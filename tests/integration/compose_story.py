@@ -76,7 +76,8 @@ def engine(agent, directory, images):
     with open(directory / "log", "w") as log:
         process = subprocess.Popen([*agent.prefix, "dockerd", "--data-root", directory / "data", "--exec-root", directory / "exec", "-H", f"unix://{socket}",
                                     "--pidfile", directory / "pid", "--cgroup-parent", f"/{directory.parent.name}-{directory.name}",
-                                    "--exec-opt", "native.cgroupdriver=cgroupfs", "--shutdown-timeout", "1"], stdout=log, stderr=log)
+                                    "--exec-opt", "native.cgroupdriver=cgroupfs", "--shutdown-timeout", "1"], stdout=log, stderr=log,
+                                   env={**os.environ, "GOGC": "400", "GOMAXPROCS": "1", "MALLOC_PERTURB_": "0"})  # as in with-dockerd
     try:
         wait(lambda: ask_engine(socket, "http://localhost/_ping"), "the engine answers", 120, every=0.2)
         for image in images:
