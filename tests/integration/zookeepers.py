@@ -18,9 +18,17 @@ import time
 
 PORT, PEER_PORT, ELECTION_PORT = 2180, 2880, 3880  # plus the server's number
 SERVER = "/usr/share/zookeeper/bin/zkServer.sh"
+MAIN = "org.apache.zookeeper.server.quorum.QuorumPeerMain"  # the class that this script starts, after a dozen other programs
 CONNECT_MS = 5000
-# Little memory, and little work for the compiler. MUSTER_TEST_ZK_JVMFLAGS overrides this.
+# Little memory, and little work for the compiler. MUSTER_TEST_ZK_JVMFLAGS overrides this and the tuning.
 JVM_FLAGS = "-Xmx192m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=10"
+# These flags save processor time, but would distort a benchmark.
+TUNING = "" if os.environ.get("MUSTER_TEST_UNTUNED") else " ".join([
+    "-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote",
+    "-Dzookeeper.forceSync=no",  # a killed server still loses nothing, because the kernel has its writes
+    "-Dzookeeper.digest.enabled=false",
+    "-Dzookeeper.nio.numWorkerThreads=0 -Dzookeeper.commitProcessor.numWorkerThreads=0",  # a request passes through fewer threads
+])
 JAVA, JAR = "/usr/bin/java", "/usr/share/java/zookeeper.jar"
 # Java archives classes only if the class path has no folder. Debian's has the folder of the settings, which these servers do not read.
 CLASS_FLAGS = f"-cp {JAR} -XX:-UsePerfData"
@@ -66,10 +74,10 @@ class ZooKeepers:
         if self.pid(n) is not None:
             return
         home = self.dir / str(n)
-        flags = [os.environ.get("MUSTER_TEST_ZK_JVMFLAGS", JVM_FLAGS), CLASS_FLAGS, class_flag or f"-XX:SharedArchiveFile={class_archive()}"]
-        environment = {**os.environ, "ZOO_LOG_DIR": str(home), "JMXDISABLE": "true", "JVMFLAGS": " ".join(flags)}
+        flags = [*os.environ.get("MUSTER_TEST_ZK_JVMFLAGS", f"{JVM_FLAGS} {TUNING}").split(), *CLASS_FLAGS.split(), class_flag or f"-XX:SharedArchiveFile={class_archive()}"]
+        environment = {**os.environ, "MALLOC_PERTURB_": "0"}  # Meson sets it for our code
         with open(home / "log", "ab") as log:
-            popen = subprocess.Popen([SERVER, "start-foreground", home / "zoo.cfg"], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+            popen = subprocess.Popen([JAVA, *flags, MAIN, home / "zoo.cfg"], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                                      env=environment, start_new_session=True)
         (home / "pid").write_text(f"{popen.pid}\n")
 
