@@ -50,7 +50,7 @@ class Master(contextlib.ExitStack):
 
 
 def many(item, count):
-    return ",".join([item] * count)
+    return item + f",{item}" * (count - 1)
 
 
 def numbered(item, count):
