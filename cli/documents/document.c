@@ -116,16 +116,6 @@ static int read_clean(const char *name,
     return status;
 }
 
-int cli_documents_read(const char *path,
-                       unsigned flags,
-                       struct cli_documents *out,
-                       struct mu_error *err)
-{
-    mu_auto_free char *text = NULL;
-    int status = cli_text_read(path, &text, err);
-    return status < 0 ? status : read_clean(cli_text_name(path), text, flags, out, err);
-}
-
 int cli_documents_parse(const char *name,
                         const char *data,
                         size_t len,

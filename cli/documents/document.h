@@ -20,14 +20,9 @@ enum cli_documents_flags {
     CLI_COMPOSE_TAGS = 1, /* accept !reset and !override */
 };
 
-/* Read the file `path`. "-" is standard input. The text of an error begins with the
- * file, and with "FILE:LINE:COLUMN: " if the fault has a place. Errors: errno codes,
- * MU_E_INVALID, MU_E_LIMIT. */
-MU_NODISCARD int cli_documents_read(const char *path,
-                                    unsigned flags,
-                                    struct cli_documents *out,
-                                    struct mu_error *err);
-/* The same for the bytes of a file. `name` is copied into the places. */
+/* Parse the bytes of the file `name`, which is copied into the places. The text of an
+ * error begins with the file, and with "FILE:LINE:COLUMN: " if the fault has a place.
+ * Errors: MU_E_INVALID, MU_E_LIMIT. */
 MU_NODISCARD int cli_documents_parse(const char *name,
                                      const char *data,
                                      size_t len,
@@ -36,9 +31,9 @@ MU_NODISCARD int cli_documents_parse(const char *name,
                                      struct mu_error *err);
 void cli_documents_release(struct cli_documents *d);
 
-/* Read a file for `app create` and `import`. Several documents become a list. Such a
- * file may be the export of a whole cluster, so JSON may be much larger here. As in
- * Marathon, it may also repeat a key. The caller owns *out. */
+/* Read a file for `app create` and `import`. "-" is standard input. Several documents
+ * become a list. Such a file may be the export of a whole cluster, so JSON may be much
+ * larger here. As in Marathon, it may also repeat a key. The caller owns *out. */
 MU_NODISCARD int
 cli_documents_read_json(const char *path, json_t **out, struct mu_error *err);
 

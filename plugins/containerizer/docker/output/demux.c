@@ -59,7 +59,6 @@ static void payload(struct dkr_demux *d, const char *data, size_t len)
 {
     uint64_t skip = d->seek[d->stream].skip;
 
-    d->message_read += len;
     if (d->is_dropped || len == 0) {
         return;
     }
@@ -82,7 +81,6 @@ static void begin_message(struct dkr_demux *d)
     const struct dkr_position *pos = &d->pos[d->stream];
 
     d->in_message = true;
-    d->message_read = 0;
     d->is_dropped = false;
     if (d->has_stamp && !d->has_begun) {
         /* The answer begins before the position, unless the engine has rotated that part

@@ -60,7 +60,6 @@ struct dkr_demux {
     size_t start_len;
     char stamp[DKR_STAMP_LEN + 1]; /* the time of the message */
     bool has_stamp, in_message, is_dropped;
-    uint64_t message_read; /* bytes of its payload so far */
     int stream;
     /* The bytes that are left in the frame. Without frames, the bytes that are left until
      * the engine cuts the message. */

@@ -81,7 +81,6 @@ struct dkr_logs {
     unsigned attempts, final_attempts;
     bool write_is_failing;
     unsigned write_failures; /* in a row; failures to open count, too */
-    struct mu_timer *job_timer;
     struct mu_timer *done_timer;
     mu_cb done_cb;
     void *done_arg;
@@ -253,7 +252,6 @@ static void on_work_done(void *arg)
     struct job *job = &logs->job;
 
     logs->is_busy = false;
-    logs->job_timer = NULL;
     if (job->type == JOB_OPEN && job->rc < 0) {
         logs->host->log(logs->host, MU_WARN,
                         "files for container output cannot be opened, trying again",
@@ -303,7 +301,7 @@ static void start_job(struct dkr_logs *logs, enum job_type type)
         /* The host cannot start a thread. Do the work here, but report the result in the
          * next loop iteration, as the thread would. */
         on_work(logs);
-        logs->job_timer = logs->host->timer_start(logs->host, 0, on_work_done, logs);
+        (void)logs->host->timer_start(logs->host, 0, on_work_done, logs);
     }
 }
 

@@ -315,11 +315,6 @@ export interface CheckResult {
   why?: string;
 }
 
-export interface TaskList {
-  tasks: TaskRow[];
-  count: number;
-}
-
 export interface Amounts {
   cpus?: number;
   mem?: number;
