@@ -6,17 +6,7 @@
 
 #include "agent/machine/effects.h"
 #include "agent/machine/journal.h"
-
-static bool is_same(const char *x, const char *y)
-{
-    return x == NULL || y == NULL ? x == y : strcmp(x, y) == 0;
-}
-
-static void replace(char **slot, const char *text)
-{
-    free(*slot);
-    *slot = text != NULL ? mu_xstrdup(text) : NULL;
-}
+#include "domain/texts.h"
 
 /* Only custom executors have a container. */
 static bool is_alive(const struct executor *e)
@@ -28,8 +18,8 @@ static void journal(struct agent *a, struct executor *e, enum when_durable next)
 {
     struct agent_record *r = agent_journal_add_addresses(a, e->container, next);
     r->executor = e->container_id;
-    replace(&r->executor_address, e->address);
-    replace(&r->scheduler_address, e->framework.driver);
+    mu_text_set(&r->executor_address, e->address);
+    mu_text_set(&r->scheduler_address, e->framework.driver);
     e->has_addresses = true;
 }
 
@@ -37,14 +27,14 @@ static void journal(struct agent *a, struct executor *e, enum when_durable next)
 
 void agent_address_set(struct agent *a, struct executor *e, const char *address)
 {
-    if (is_same(e->address, address)) {
+    if (texts_equal(e->address, address)) {
         return;
     }
     /* As in Mesos, an executor may change over to the v1 API. */
     if (address == NULL) {
         agent_address_dismiss(a, e);
     }
-    replace(&e->address, address);
+    mu_text_set(&e->address, address);
     e->awaits_journal = true;
     journal(a, e, DURABLE_ADDRESS);
 }
@@ -72,8 +62,8 @@ void agent_address_on_framework(struct agent *a, const struct mu_framework_info 
     mu_omap_foreach (entry, &a->executors) {
         struct executor *e = entry->value;
         if (is_alive(e) && strcmp(e->framework.id.s, f->id.s) == 0 &&
-            !is_same(e->framework.driver, f->driver)) {
-            replace(&e->framework.driver, f->driver);
+            !texts_equal(e->framework.driver, f->driver)) {
+            mu_text_set(&e->framework.driver, f->driver);
             journal(a, e, DURABLE_NOTHING);
         }
     }
@@ -111,7 +101,7 @@ void agent_addresses_report(const struct agent *a, struct mu_msg *m)
          * moment. */
         struct mu_framework_info *listed = find_listed(m, &e->framework.id);
         if (listed != NULL) {
-            replace(&listed->driver, e->framework.driver);
+            mu_text_set(&listed->driver, e->framework.driver);
         } else {
             mu_msg_add_framework(m, &e->framework);
         }
@@ -124,8 +114,8 @@ void agent_addresses_replay(struct agent *a, const struct agent_record *r)
 {
     struct executor *e = mu_omap_get(&a->executors, r->executor.s);
     if (e != NULL) {
-        replace(&e->address, r->executor_address);
-        replace(&e->framework.driver, r->scheduler_address);
+        mu_text_set(&e->address, r->executor_address);
+        mu_text_set(&e->framework.driver, r->scheduler_address);
         e->has_addresses = true;
     }
 }
