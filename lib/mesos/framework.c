@@ -76,11 +76,6 @@ void mesos_framework_read(const Mesos__V1__FrameworkInfo *m,
     *out = f;
 }
 
-static char *copy(const char *text)
-{
-    return text != NULL ? mu_xstrdup(text) : NULL;
-}
-
 static void write_capabilities(Mesos__V1__FrameworkInfo *m, uint32_t bits)
 {
     m->capabilities = mu_xcalloc(MU_COUNT_OF(capabilities), sizeof(*m->capabilities));
@@ -109,9 +104,9 @@ Mesos__V1__FrameworkInfo *mesos_framework_create(const struct mu_framework_info 
     if (f->role != NULL) {
         m->role = mu_xstrdup(f->role);
     }
-    m->hostname = copy(f->hostname);
-    m->principal = copy(f->principal);
-    m->webui_url = copy(f->webui_url);
+    m->hostname = mu_xstrdup(f->hostname);
+    m->principal = mu_xstrdup(f->principal);
+    m->webui_url = mu_xstrdup(f->webui_url);
     m->labels = mesos_labels_create(&f->labels);
     m->n_roles = f->roles.count;
     m->roles = mu_xcalloc(f->roles.count, sizeof(*m->roles));

@@ -8,6 +8,7 @@
 #include "base/base64.h"
 #include "base/check.h"
 #include "base/map.h"
+#include "domain/texts.h"
 #include "mesos/fields.h"
 #include "mesos/ids.h"
 #include "mesos/json_write.h"
@@ -291,11 +292,6 @@ static void put_statuses(struct mesos_task_encoder *e, const struct mu_task_row 
 
 /* ---- fields that similar tasks share ---- */
 
-static bool is_same_text(const char *a, const char *b)
-{
-    return a == b || (a != NULL && b != NULL && strcmp(a, b) == 0);
-}
-
 /* The descriptions of similar tasks point to the same memory (domain/task_patch.h), so it
  * is enough to compare the pointers. A difference without meaning costs only time. */
 static bool is_same_memory(const void *a, const void *b, size_t size)
@@ -309,10 +305,10 @@ static bool is_same_memory(const void *a, const void *b, size_t size)
 
 static bool has_same_settings(const struct mu_task_info *a, const struct mu_task_info *b)
 {
-    return IS_SAME_LIST(labels) && is_same_text(a->discovery_json, b->discovery_json) &&
+    return IS_SAME_LIST(labels) && texts_equal(a->discovery_json, b->discovery_json) &&
            IS_SAME(container) && IS_SAME(externals) && IS_SAME(has_terminal) &&
            IS_SAME(terminal_rows) && IS_SAME(terminal_columns) &&
-           is_same_text(a->command.user, b->command.user) && IS_SAME_LIST(checks) &&
+           texts_equal(a->command.user, b->command.user) && IS_SAME_LIST(checks) &&
            IS_SAME(has_kill_grace) && IS_SAME(kill_grace_ms) && IS_SAME(limits);
 }
 
@@ -368,7 +364,7 @@ static struct slot *slot_of(struct mesos_task_encoder *e, const char *name)
 static void
 update_slot(struct mesos_task_encoder *e, struct slot *s, const struct mu_task_row *row)
 {
-    if (s->info != NULL && is_same_text(s->role, row->role) &&
+    if (s->info != NULL && texts_equal(s->role, row->role) &&
         has_same_resources(s->info, row->info) && has_same_settings(s->info, row->info)) {
         return;
     }

@@ -161,13 +161,6 @@ static const char *value_fault(const Mesos__V1__Resource *m)
     return "Unsupported resource type";
 }
 
-/* True if inner is a role below outer: a/b is below a. */
-static bool is_below(const char *inner, const char *outer)
-{
-    size_t len = strlen(outer);
-    return strncmp(inner, outer, len) == 0 && inner[len] == '/';
-}
-
 static const char *reservation_fault(const Mesos__V1__Resource__ReservationInfo *r,
                                      const Mesos__V1__Resource__ReservationInfo *outer)
 {
@@ -189,7 +182,7 @@ static const char *reservation_fault(const Mesos__V1__Resource__ReservationInfo 
     if (r->type == MESOS__V1__RESOURCE__RESERVATION_INFO__TYPE__STATIC) {
         return "Invalid refined reservation: A refined reservation cannot be STATIC";
     }
-    return is_below(r->role, outer->role)
+    return mu_role_is_below(r->role, outer->role)
                ? NULL
                : "Invalid refined reservation: the role is not "
                  "below the role of the reservation before";
