@@ -15,21 +15,11 @@
 
 enum { NEXT_TIMES_MAX = 5 };
 
-static void write_text_or_null(struct mu_jw *w, const char *key, const char *text)
-{
-    mu_jw_key(w, key);
-    if (text != NULL) {
-        mu_jw_string(w, text);
-    } else {
-        mu_jw_null(w);
-    }
-}
-
 static void write_moment(struct mu_jw *w, const char *key, int64_t wall_ms)
 {
     char text[MU_TIME_TEXT];
     mu_time_format(wall_ms, text);
-    write_text_or_null(w, key, wall_ms != 0 ? text : NULL);
+    mu_jw_kv_string(w, key, wall_ms != 0 ? text : NULL);
 }
 
 static void write_sentence(struct mu_jw *w,
@@ -40,7 +30,7 @@ static void write_sentence(struct mu_jw *w,
 {
     mu_auto_free char *shown =
         text == NULL ? NULL : jap_visible_sentence(&rq->viewer, run, text);
-    write_text_or_null(w, key, shown);
+    mu_jw_kv_string(w, key, shown);
 }
 
 static void write_wait_kind(struct mu_jw *w, const char *waits_for, uint32_t wait)
@@ -74,14 +64,14 @@ static void write_attempt(struct mu_jw *w, const struct job_task_row *t)
 {
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "id", t->id);
-    write_text_or_null(w, "agentId", t->agent_id);
-    write_text_or_null(w, "host", t->host);
+    mu_jw_kv_string(w, "agentId", t->agent_id);
+    mu_jw_kv_string(w, "host", t->host);
     mu_jw_kv_string(w, "state", mu_task_state_name(t->state));
     write_moment(w, "launchedAt", t->launched_ms);
     write_moment(w, "startedAt", t->started_ms);
     write_moment(w, "finishedAt", t->finished_ms);
     write_exit_status(w, t);
-    write_text_or_null(w, "message", t->message);
+    mu_jw_kv_string(w, "message", t->message);
     mu_jw_object_end(w);
 }
 
@@ -95,7 +85,7 @@ void jap_write_run(struct mu_jw *w,
                                          [JOB_BY_RELEASE] = "release"};
     mu_jw_kv_string(w, "id", run->id);
     mu_jw_kv_string(w, "jobId", run->job_id);
-    write_text_or_null(w, "frameworkId", run->framework_id);
+    mu_jw_kv_string(w, "frameworkId", run->framework_id);
     mu_jw_kv_string(w, "status", own_run_states[run->state]);
     mu_jw_kv_string(w, "cause", causes[run->cause]);
     write_moment(w, "dueAt", run->due_ms);
@@ -244,7 +234,7 @@ void jap_write_job(struct mu_jw *w,
     write_moment(w, "version", job->version_ms);
     mu_jw_kv_bool(w, "once", job->is_once);
     jap_write_times(w, rq->api, job, next_count);
-    write_text_or_null(w, "waitsFor", jap_visible_wait(&rq->viewer, row));
+    mu_jw_kv_string(w, "waitsFor", jap_visible_wait(&rq->viewer, row));
     write_wait_kind(w, row->waits_for, row->wait);
     jap_write_runs(w, rq, "activeRuns", job->id, 0);
     mu_jw_key(w, "lastRun");

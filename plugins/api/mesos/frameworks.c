@@ -170,11 +170,7 @@ static void write_command(struct mu_jw *w, const struct mu_command *c)
     plug_kv_object(w, "command");
     mu_jw_kv_bool(w, "shell", c->shell);
     plug_kv_optional(w, "value", c->value);
-    plug_kv_array(w, "argv");
-    for (size_t i = 0; i < c->args.count; i++) {
-        mu_jw_string(w, c->args.v[i]);
-    }
-    mu_jw_array_end(w);
+    mso_write_strings(w, "argv", (const char *const *)c->args.v, c->args.count);
     plug_kv_array(w, "uris");
     for (size_t i = 0; i < c->uris.count; i++) {
         mu_jw_object_begin(w);

@@ -6,6 +6,7 @@
 #include "answers.h"
 #include "common/json_members.h"
 #include "leader.h"
+#include "objects.h"
 #include "resources.h"
 
 /* Add the unreserved resources in `more` to sum. */
@@ -64,11 +65,7 @@ static void write_role(void *arg, const void *row)
     mso_write_quantities(w, "allocated", r->allocated);
     mso_write_quantities(w, "offered", r->offered);
     mso_write_quantities(w, "reserved", r->reserved);
-    plug_kv_array(w, "frameworks");
-    for (size_t i = 0; i < r->framework_count; i++) {
-        mu_jw_string(w, r->frameworks[i]);
-    }
-    mu_jw_array_end(w);
+    mso_write_strings(w, "frameworks", r->frameworks, r->framework_count);
     mu_jw_object_end(w);
 }
 

@@ -151,11 +151,7 @@ static void write_agent(void *arg, const void *row)
     mu_jw_object_begin(w);
     mso_write_slave_members(w, row);
     write_counts(w, &a->tasks);
-    plug_kv_array(w, "framework_ids");
-    for (size_t i = 0; i < a->count; i++) {
-        mu_jw_string(w, a->frameworks[i]);
-    }
-    mu_jw_array_end(w);
+    mso_write_strings(w, "framework_ids", a->frameworks, a->count);
     mu_jw_object_end(w);
 }
 

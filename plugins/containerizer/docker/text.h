@@ -28,12 +28,4 @@ static inline char *dkr_cut(char **rest, const char *separators)
     return word;
 }
 
-/* Replace the string in *slot with a copy of s, and free the old string. */
-static inline void dkr_set(char **slot, const char *s)
-{
-    char *copy = plug_strdup(s);
-    free(*slot);
-    *slot = copy;
-}
-
 #endif

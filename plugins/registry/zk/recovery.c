@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "common/alloc.h"
+#include "common/list.h"
 #include "privacy.h"
 #include "reading.h"
 #include "series.h"
@@ -45,12 +46,6 @@ static void get_fence(struct mu_registry_store *s);
 
 /* ---- garbage ---- */
 
-static int by_text(const void *a, const void *b)
-{
-    const char *const *x = a, *const *y = b;
-    return strcmp(*x, *y);
-}
-
 /* Return true if the chunk, such as "<set>-3", belongs to one of these sets. */
 static bool is_used(const char *chunk, const char **sets, size_t count)
 {
@@ -59,7 +54,7 @@ static bool is_used(const char *chunk, const char **sets, size_t count)
         return false;
     }
     char *set = plug_copy(chunk, (size_t)(dash - chunk));
-    bool found = bsearch(&set, sets, count, sizeof(*sets), by_text) != NULL;
+    bool found = bsearch(&set, sets, count, sizeof(*sets), plug_compare_texts) != NULL;
     free(set);
     return found;
 }
@@ -93,7 +88,7 @@ static void zkr_garbage_delete(struct mu_registry_store *s, const struct zkr_rea
     for (size_t i = 0; i < count; i++) {
         sets[i] = r->items[i]->entry->ref.set;
     }
-    qsort(sets, count, sizeof(*sets), by_text);
+    qsort(sets, count, sizeof(*sets), plug_compare_texts);
     for (size_t i = 0; i < r->chunk_count; i++) {
         if (!is_used(r->chunks[i], sets, count)) {
             garbage[found++] = r->chunks[i];

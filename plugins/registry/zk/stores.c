@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "common/alloc.h"
+#include "common/list.h"
 #include "privacy.h"
 #include "recovery.h"
 #include "search.h"
@@ -128,11 +129,7 @@ static void end_store(struct mu_registry_store *s)
         return;
     }
     struct zkr *r = s->instance;
-    struct mu_registry_store **at = &r->stores;
-    while (*at != s) {
-        at = &(*at)->next;
-    }
-    *at = s->next;
+    PLUG_UNLINK(&r->stores, s);
     mu_cb cb = s->closed_cb;
     void *arg = s->closed_arg;
     mu_registry_done_cb recovered = s->wanted_cb;

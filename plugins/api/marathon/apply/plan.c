@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "common/alloc.h"
+#include "common/app_secrets.h"
 #include "common/list.h"
 #include "definitions/app_id.h"
 #include "definitions/changes/codec_differences.h"
@@ -31,12 +32,6 @@ static int find_given(struct mrt_plan *p, const struct plug_viewer *v)
     return rc;
 }
 
-static bool has_text(const struct mu_strings *sorted, const char *text)
-{
-    return sorted->count > 0 && bsearch(&text, sorted->v, sorted->count,
-                                        sizeof(*sorted->v), plug_compare_texts) != NULL;
-}
-
 static void sort_texts(struct mu_strings *texts)
 {
     if (texts->count > 0) {
@@ -47,11 +42,11 @@ static void sort_texts(struct mu_strings *texts)
 static bool is_in_named_group(const struct mrt_plan *p, const char *id)
 {
     char group[MU_APP_ID_MAX];
-    bool is = has_text(&p->named_groups, "/");
+    bool is = plug_texts_have(&p->named_groups, "/");
     (void)snprintf(group, sizeof(group), "%s", id);
     for (char *slash; !is && (slash = strrchr(group, '/')) != NULL;) {
         *slash = '\0';
-        is = has_text(&p->named_groups, group);
+        is = plug_texts_have(&p->named_groups, group);
     }
     return is;
 }
@@ -81,7 +76,7 @@ static int find_unlisted(struct mrt_plan *p,
         }
         add_parents(app->id, existing);
         if (mrt_batch_find(&p->batch, app->id) == NULL &&
-            !has_text(&p->batch.kept, app->id)) {
+            !plug_texts_have(&p->batch.kept, app->id)) {
             /* The deletion of an app may destroy its persistent volumes, and a line that
              * is missing from a file must not do that. */
             bool goes = p->prunes && app->disk_count == 0;
@@ -113,13 +108,13 @@ plan_groups(struct mrt_plan *p, const struct plug_viewer *v, struct mu_strings *
     sort_texts(&implied);
     for (size_t i = 0; i < p->batch.group_count; i++) {
         const struct mrt_batch_group *g = &p->batch.groups[i];
-        bool is_new = !has_text(existing, g->id);
-        if (is_new && !has_text(&implied, g->id)) {
+        bool is_new = !plug_texts_have(existing, g->id);
+        if (is_new && !plug_texts_have(&implied, g->id)) {
             mu_strings_add(&p->new_groups, g->id);
         }
         /* For a new group, false overrides --new_group_enforce_role. */
         if (g->has_enforce_role &&
-            (g->enforces_role != has_text(&enforcing, g->id) ||
+            (g->enforces_role != plug_texts_have(&enforcing, g->id) ||
              (is_new && plug_may(v, MU_ACTION_CHANGE_APPS, g->id)))) {
             mu_strings_add(g->enforces_role ? &p->enforcing : &p->lenient, g->id);
         }

@@ -25,15 +25,6 @@
  * the whole app. */
 enum { APPS_MAX = 5000, REPEATS_MAX = 100 };
 
-static void set_location(struct mrt_call *c, const char *path, const char *id)
-{
-    struct mu_buf text;
-    mu_buf_init(&text, 64 * 1024);
-    mrt_location(c->rq.m, c->rq.http, path, id, &text);
-    free(c->location);
-    c->location = mu_buf_take(&text);
-}
-
 static struct mu_command_request
 put_command(const struct mrt_call *c, const struct mu_app *const *apps, size_t count)
 {
@@ -111,7 +102,7 @@ void mrt_submit_new_app(struct mrt_call *c,
         cmd.create_only = true;
         cmd.force = force;
         c->status = 201;
-        set_location(c, "/v2/apps", app->id);
+        mrt_call_set_location(c, "/v2/apps", app->id);
         mrt_call_submit(c, &cmd, done);
     }
     mrt_problems_release(&problems);
@@ -212,7 +203,7 @@ static void submit_one(struct mrt_call *c, const struct mu_app *app, bool create
     struct mu_command_request cmd = put_command(c, apps, 1);
     if (created) {
         c->status = 201;
-        set_location(c, "/v2/apps", app->id);
+        mrt_call_set_location(c, "/v2/apps", app->id);
     }
     mrt_call_submit(c, &cmd, mrt_call_answer_result);
 }

@@ -10,6 +10,7 @@
 
 #include "common/json_members.h"
 #include "common/prometheus.h"
+#include "definitions/json/members.h"
 #include "events/callbacks.h"
 #include "marathon.h"
 #include "requests/answer.h"
@@ -208,11 +209,7 @@ static void write_subscriber(struct mu_jw *w, const struct mu_strings *endpoints
     }
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "type", "http_callback");
-    plug_kv_array(w, "http_endpoints");
-    for (size_t i = 0; i < endpoints->count; i++) {
-        mu_jw_string(w, endpoints->v[i]);
-    }
-    mu_jw_array_end(w);
+    mrt_strings_write(w, "http_endpoints", endpoints);
     mu_jw_object_end(w);
 }
 

@@ -23,15 +23,6 @@
  * is compared with all of these ids. */
 enum { IDS_MAX = 1000, BODY_MAX = 16 * 1024 * 1024 };
 
-static void set_location(struct mrt_call *c, const char *path, const char *id)
-{
-    struct mu_buf text;
-    mu_buf_init(&text, 64 * 1024);
-    mrt_location(c->rq.m, c->rq.http, path, id, &text);
-    free(c->location);
-    c->location = mu_buf_take(&text);
-}
-
 /* ---- create and replace ---- */
 
 static void answer_pod(struct mrt_call *c, const struct mu_command_result *r)
@@ -69,7 +60,7 @@ static void submit_pod(struct mrt_call *c, const struct mu_app *pod, bool create
     };
     if (create_only) {
         c->status = 201;
-        set_location(c, "/v2/pods", pod->id);
+        mrt_call_set_location(c, "/v2/pods", pod->id);
     }
     mrt_call_submit(c, &cmd, answer_pod);
 }
@@ -156,7 +147,7 @@ static void answer_deleted(struct mrt_call *c, const struct mu_command_result *r
         mrt_answer_with(c->rq.m, c->rq.x, 202, NULL, NULL, NULL, 0);
         return;
     }
-    set_location(c, "/v2/deployments/", r->deployment_id);
+    mrt_call_set_location(c, "/v2/deployments/", r->deployment_id);
     const struct mu_http_header extra[] = {{"Location", c->location},
                                            {"Marathon-Deployment-Id", r->deployment_id}};
     mrt_answer_with(c->rq.m, c->rq.x, 202, NULL, NULL, extra, 2);

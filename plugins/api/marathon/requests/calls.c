@@ -627,3 +627,12 @@ void mrt_calls_stop(struct mrt *m)
     }
     arm(m);
 }
+
+void mrt_call_set_location(struct mrt_call *c, const char *path, const char *id)
+{
+    struct mu_buf text;
+    mu_buf_init(&text, 64 * 1024);
+    mrt_location(c->rq.m, c->rq.http, path, id, &text);
+    free(c->location);
+    c->location = mu_buf_take(&text);
+}

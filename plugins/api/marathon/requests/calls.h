@@ -98,5 +98,7 @@ void mrt_call_answer_result(struct mrt_call *c, const struct mu_command_result *
 /* Stop: answer 503 to all calls that still wait. Submitted calls are answered when the
  * core answers. */
 void mrt_calls_stop(struct mrt *m);
+/* Set the header Location of the answer, as mrt_location() writes it. */
+void mrt_call_set_location(struct mrt_call *c, const char *path, const char *id);
 
 #endif

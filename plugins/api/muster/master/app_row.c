@@ -2,6 +2,7 @@
 #include "master/app_row.h"
 
 #include "common/json_members.h"
+#include "definitions/json/members.h"
 #include "requests/answers.h"
 
 #define WHY_MAX 16384
@@ -88,7 +89,7 @@ enum mst_status mst_write_app_members(struct mu_jw *w, const struct mst_app_fact
     mu_jw_kv_int(w, "unhealthy", row->unhealthy);
     mu_jw_kv_int(w, "staged", row->staged);
     write_resources(w, f->crowd);
-    mst_write_pairs(w, "labels", &app->labels);
+    mrt_pairs_write(w, "labels", &app->labels);
     plug_kv_optional(w, "image", app->image);
     write_command(w, app);
     if (app->pod != NULL) {

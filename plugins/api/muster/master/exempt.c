@@ -7,6 +7,7 @@
 #include "common/rights/job_rights.h"
 #include "common/rights/principal_view.h"
 #include "common/rights/user_rights.h"
+#include "definitions/json/members.h"
 
 enum { EXEMPT_NAMES_MAX = 10 }; /* in the sentence */
 
@@ -228,22 +229,12 @@ void mst_exempt_write_problem(const struct mst_exempt *e, struct mu_jw *w)
     mu_buf_release(&text);
 }
 
-static void
-write_exempt_ids(struct mu_jw *w, const char *key, const struct mu_strings *ids)
-{
-    plug_kv_array(w, key);
-    for (size_t i = 0; i < ids->count; i++) {
-        mu_jw_string(w, ids->v[i]);
-    }
-    mu_jw_array_end(w);
-}
-
 void mst_exempt_write(const struct mst_exempt *e, struct mu_jw *w)
 {
     if (e->apps.count + e->jobs.count > 0) {
         plug_kv_object(w, "exemptFromRunTasks");
-        write_exempt_ids(w, "apps", &e->apps);
-        write_exempt_ids(w, "jobs", &e->jobs);
+        mrt_strings_write(w, "apps", &e->apps);
+        mrt_strings_write(w, "jobs", &e->jobs);
         mu_jw_object_end(w);
     }
 }

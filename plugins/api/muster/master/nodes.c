@@ -5,6 +5,7 @@
 
 #include "common/json_members.h"
 #include "common/refusal.h"
+#include "definitions/json/members.h"
 #include "master/leader.h"
 #include "master/tasks.h"
 #include "requests/answers.h"
@@ -100,7 +101,7 @@ static void write_members(void *arg, const void *row)
     plug_kv_optional(w, "ip", a->ip);
     mu_jw_kv_int(w, "port", a->port);
     write_status(w, a, n);
-    mst_write_pairs(w, "attributes", a->attributes);
+    mrt_pairs_write(w, "attributes", a->attributes);
     mst_write_resources(w, "total", a->total);
     write_ports(w, a->total);
     /* The core calls reserved resources "used", as Mesos does. In this API, "used" means

@@ -180,15 +180,6 @@ void mst_write_resources(struct mu_jw *w, const char *key, const struct mu_resou
     mu_jw_object_end(w);
 }
 
-void mst_write_pairs(struct mu_jw *w, const char *key, const struct mu_pairs *pairs)
-{
-    plug_kv_object(w, key);
-    for (size_t i = 0; i < pairs->count; i++) {
-        mu_jw_kv_string(w, pairs->v[i].key, pairs->v[i].value);
-    }
-    mu_jw_object_end(w);
-}
-
 void mst_write_limits(struct mu_jw *w, const struct mu_task_info *info)
 {
     const struct mu_limits *l = &info->limits;

@@ -67,7 +67,5 @@ void mst_write_resources(struct mu_jw *w, const char *key, const struct mu_resou
  * resources that the task has reserved. Its app can set other limits. A member is missing
  * if there is no limit. */
 void mst_write_limits(struct mu_jw *w, const struct mu_task_info *info);
-/* Write an object with a member for each pair. */
-void mst_write_pairs(struct mu_jw *w, const char *key, const struct mu_pairs *pairs);
 
 #endif

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/list.h"
+
 /* The buffers remember an overflow, which traefik_config_finish() reports. */
 
 void traefik_config_init(struct traefik_config *c)
@@ -28,18 +30,13 @@ static const char *comma_after(const struct mu_buf *b)
     return b->len > 0 && b->data[b->len - 1] != '{' ? "," : "";
 }
 
-static int compare_servers(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 static void write_service(struct mu_buf *out,
                           const struct traefik_service *s,
                           struct mu_strings *servers)
 {
     /* Traefik builds all its routers anew if a byte of the answer differs. */
     if (servers->count > 1) {
-        qsort(servers->v, servers->count, sizeof(*servers->v), compare_servers);
+        qsort(servers->v, servers->count, sizeof(*servers->v), plug_compare_texts);
     }
     mu_buf_printf(out, "%s\"%s\":{\"loadBalancer\":{%s%s\"servers\":[", comma_after(out),
                   s->name, s->members != NULL ? s->members : "",

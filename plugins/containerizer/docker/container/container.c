@@ -30,7 +30,7 @@ struct dkr_container *dkr_container_create(struct dkr_instance *in,
     PLUG_DLIST_ADD(&in->containers, c);
     if (in->agent_label == NULL || !dkr_equal(in->agent_label, label)) {
         /* orphans.c finds this agent's containers by the label. */
-        dkr_set(&in->agent_label, label);
+        mu_text_set(&in->agent_label, label);
     }
     return c;
 }

@@ -163,7 +163,7 @@ void dkr_orphans_start(struct dkr_instance *in)
     /* The label's value is the agent's work_dir. It is usually taken from the specs of
      * the recovered containers, but the agent may have no containers. */
     if (in->agent_label == NULL && in->host->work_dir(in->host) != NULL) {
-        dkr_set(&in->agent_label, in->host->work_dir(in->host));
+        mu_text_set(&in->agent_label, in->host->work_dir(in->host));
     }
     dkr_orphans_sweep_soon(in);
 }

@@ -321,7 +321,7 @@ static void follow_containerd(struct look *l)
     char *root = dkr_decode_containerd_root(config);
     char *dir = plug_format("%s/" DKR_SNAPSHOTTERS ".%s", root, l->snapshotter);
     if (plug_disk_measure(dir, &disk) != -ENOENT) {
-        dkr_set(&l->dir, dir);
+        mu_text_set(&l->dir, dir);
     }
     free(dir);
     free(root);
@@ -353,7 +353,7 @@ static void take_measure(struct dkr_image_gc *gc, const struct look *l)
                   "free space of the docker engine's disk is not known",
                   "disk=%s error=%s", l->dir, mu_strerror(l->status));
     }
-    dkr_set(&gc->measured_dir, l->dir);
+    mu_text_set(&gc->measured_dir, l->dir);
     gc->was_short = is_short;
     gc->has_warned = gc->has_warned && is_short;
     if (may_remove && !gc->in->is_stopping) {

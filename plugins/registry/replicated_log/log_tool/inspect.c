@@ -14,6 +14,7 @@
 #include "../log_paths.h"
 #include "common/alloc.h"
 #include "common/json_members.h"
+#include "common/list.h"
 #include "dump.h"
 #include "survey.h"
 
@@ -67,13 +68,6 @@ static void release_names(struct names *n)
     free(n->v);
 }
 
-static int compare_names(const void *a, const void *b)
-{
-    const char *const *x = a;
-    const char *const *y = b;
-    return strcmp(*x, *y);
-}
-
 static int find_names(const char *work_dir, struct names *out, struct mu_error *err)
 {
     int rc = rlog_paths_names(work_dir, add_name, out, err);
@@ -89,7 +83,7 @@ static int find_names(const char *work_dir, struct names *out, struct mu_error *
     if (out->count == 0) {
         return mu_fail(err, -ENOENT, "no log in '%s/replicated_log'", work_dir);
     }
-    qsort(out->v, out->count, sizeof(*out->v), compare_names);
+    qsort(out->v, out->count, sizeof(*out->v), plug_compare_texts);
     return 0;
 }
 
