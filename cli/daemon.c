@@ -14,6 +14,7 @@
 #include "cli/connection/host_config.h"
 #include "cli/exit_status.h"
 #include "cli/help.h"
+#include "common/texts.h"
 #include "system/programs.h"
 
 #define HELP_MAX ((size_t)1024 * 1024)
@@ -96,12 +97,7 @@ static const char *suggest(const char *word)
 
 bool cli_daemon_has_command(const char *word)
 {
-    for (size_t i = 0; i < MU_COUNT_OF(commands); i++) {
-        if (strcmp(word, commands[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return plug_is_among(word, commands, MU_COUNT_OF(commands));
 }
 
 static int refuse(const char *word)

@@ -22,6 +22,7 @@
 #include "cli/output/definition_text.h"
 #include "cli/session.h"
 #include "common/app_of_task.h"
+#include "common/texts.h"
 #include "system/clock.h"
 
 #define MEGABYTE (1024.0 * 1024.0)
@@ -357,15 +358,6 @@ static void say_app(struct cli_session *s, const json_t *row)
     say_failed_release(s, json_object_get(row, "release_failure"));
 }
 
-static bool is_among(const char *name, const char *const *names, size_t count)
-{
-    size_t i = 0;
-    while (i < count && strcmp(names[i], name) != 0) {
-        i++;
-    }
-    return i < count;
-}
-
 static void say_member(struct cli_session *s, const json_t *definition, const char *name)
 {
     MU_AUTO_BUF(text, TEXT_MAX);
@@ -384,7 +376,7 @@ static void drop_idle_delays(json_t *checks)
     size_t i;
     json_t *one;
     json_array_foreach (checks, i, one) {
-        if (is_among(cli_text(one, "protocol"), protocols, MU_COUNT_OF(protocols)) &&
+        if (plug_is_among(cli_text(one, "protocol"), protocols, MU_COUNT_OF(protocols)) &&
             cli_integer(one, "delaySeconds") == DEFAULT_DELAY_SECONDS) {
             (void)json_object_del(one, "delaySeconds");
         }
@@ -440,8 +432,8 @@ static void say_definition(struct cli_session *s, json_t *definition)
         }
     }
     json_object_foreach (definition, name, unused) {
-        if (!is_among(name, shown, MU_COUNT_OF(shown)) &&
-            !is_among(name, first, MU_COUNT_OF(first))) {
+        if (!plug_is_among(name, shown, MU_COUNT_OF(shown)) &&
+            !plug_is_among(name, first, MU_COUNT_OF(first))) {
             say_member(s, definition, name);
         }
     }

@@ -14,6 +14,7 @@
 #include "cli/fields.h"
 #include "cli/output/amounts.h"
 #include "cli/session.h"
+#include "common/texts.h"
 
 struct facts {
     struct cli_session *s;
@@ -141,22 +142,12 @@ static bool depends_on(const json_t *app, const char *id)
     return false;
 }
 
-static bool is_deleted(const struct facts *f, const char *id)
-{
-    for (size_t i = 0; i < f->ids->count; i++) {
-        if (strcmp(f->ids->v[i], id) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void tell_dependents(struct facts *f, const json_t *apps, const char *id)
 {
     size_t i;
     json_t *other;
     json_array_foreach (apps, i, other) {
-        if (depends_on(other, id) && !is_deleted(f, cli_text(other, "id"))) {
+        if (depends_on(other, id) && !plug_is_listed(f->ids, cli_text(other, "id"))) {
             cli_hint(f->s, "%s depends on %s, and keeps running without it.",
                      cli_text(other, "id"), id);
             f->has_any = true;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "common/texts.h"
 
 enum { AGENTS_AT_ONCE = 16 };
 
@@ -36,11 +37,6 @@ static void add_size(struct mu_resources *sum, const struct mu_resource *r, char
     }
 }
 
-static bool is_same_key(const char *a, const char *b)
-{
-    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
-}
-
 static struct mu_resources *append_sum(struct plug_sum **v,
                                        size_t *count,
                                        size_t *cap,
@@ -58,8 +54,8 @@ static struct mu_resources *sum_of(struct plug_sums *s,
 {
     for (size_t i = 0; i < s->count; i++) {
         if (s->v[i].is_offered == key->is_offered &&
-            is_same_key(s->v[i].framework_id, key->framework_id) &&
-            is_same_key(s->v[i].role, key->role)) {
+            plug_same_text(s->v[i].framework_id, key->framework_id) &&
+            plug_same_text(s->v[i].role, key->role)) {
             return &s->v[i].resources;
         }
     }

@@ -3,23 +3,19 @@
 #include <ctype.h>
 
 #include "base/alloc.h"
-
-static bool same_text(const char *a, const char *b)
-{
-    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
-}
+#include "common/texts.h"
 
 /* ---- services ---- */
 
 static bool same_port(const struct svc_port *a, const struct svc_port *b)
 {
-    bool is_same = same_text(a->id, b->id) && a->is_http == b->is_http &&
+    bool is_same = plug_same_text(a->id, b->id) && a->is_http == b->is_http &&
                    a->is_sticky == b->is_sticky && a->is_tcp_inside == b->is_tcp_inside &&
                    a->door_count == b->door_count;
     for (size_t k = 0; is_same && k < a->door_count; k++) {
         const struct svc_door *x = &a->doors[k], *y = &b->doors[k];
         is_same = x->kind == y->kind && x->port == y->port &&
-                  same_text(x->host, y->host) && same_text(x->path, y->path) &&
+                  plug_same_text(x->host, y->host) && plug_same_text(x->path, y->path) &&
                   x->wants_https == y->wants_https &&
                   mu_strings_equal(&x->groups, &y->groups);
     }
@@ -28,7 +24,8 @@ static bool same_port(const struct svc_port *a, const struct svc_port *b)
 
 static bool same_service(const struct svc_service *a, const struct svc_service *b)
 {
-    bool is_same = same_text(a->name, b->name) && same_text(a->address, b->address) &&
+    bool is_same = plug_same_text(a->name, b->name) &&
+                   plug_same_text(a->address, b->address) &&
                    a->port_count == b->port_count;
     for (size_t k = 0; is_same && k < a->port_count; k++) {
         is_same = same_port(&a->ports[k], &b->ports[k]);
@@ -127,26 +124,28 @@ void svc_make_label(char out[SVC_LABEL_MAX + 1], const char *text, size_t len)
 
 static bool same_instance(const struct svc_instance *a, const struct svc_instance *b)
 {
-    bool is_same =
-        a->state == b->state && a->lacks_label == b->lacks_label &&
-        same_text(a->agent_id, b->agent_id) && same_text(a->agent_ip, b->agent_ip) &&
-        same_text(a->service, b->service) && same_text(a->task_id, b->task_id) &&
-        same_text(a->task_name, b->task_name) &&
-        same_text(a->discovery_name, b->discovery_name) &&
-        same_text(a->framework_name, b->framework_name) &&
-        same_text(a->container_ip, b->container_ip) &&
-        a->endpoint_count == b->endpoint_count && a->listed_count == b->listed_count &&
-        a->host_port_count == b->host_port_count;
+    bool is_same = a->state == b->state && a->lacks_label == b->lacks_label &&
+                   plug_same_text(a->agent_id, b->agent_id) &&
+                   plug_same_text(a->agent_ip, b->agent_ip) &&
+                   plug_same_text(a->service, b->service) &&
+                   plug_same_text(a->task_id, b->task_id) &&
+                   plug_same_text(a->task_name, b->task_name) &&
+                   plug_same_text(a->discovery_name, b->discovery_name) &&
+                   plug_same_text(a->framework_name, b->framework_name) &&
+                   plug_same_text(a->container_ip, b->container_ip) &&
+                   a->endpoint_count == b->endpoint_count &&
+                   a->listed_count == b->listed_count &&
+                   a->host_port_count == b->host_port_count;
     for (size_t k = 0; is_same && k < a->endpoint_count; k++) {
         const struct svc_endpoint *x = &a->endpoints[k], *y = &b->endpoints[k];
-        is_same = same_text(x->service, y->service) &&
-                  same_text(x->port_id, y->port_id) && same_text(x->ip, y->ip) &&
-                  x->port == y->port;
+        is_same = plug_same_text(x->service, y->service) &&
+                  plug_same_text(x->port_id, y->port_id) &&
+                  plug_same_text(x->ip, y->ip) && x->port == y->port;
     }
     for (size_t k = 0; is_same && k < a->listed_count; k++) {
         const struct svc_listed_port *x = &a->listed[k], *y = &b->listed[k];
-        is_same = same_text(x->name, y->name) && same_text(x->protocol, y->protocol) &&
-                  x->port == y->port;
+        is_same = plug_same_text(x->name, y->name) &&
+                  plug_same_text(x->protocol, y->protocol) && x->port == y->port;
     }
     for (size_t k = 0; is_same && k < a->host_port_count; k++) {
         is_same = a->host_ports[k] == b->host_ports[k];
@@ -225,7 +224,7 @@ void svc_table_put_node(struct svc_table *t, struct svc_node *n)
 {
     struct svc_node *before = mu_map_get(&t->nodes, n->id);
     if (before != NULL && before->kind == n->kind && before->port == n->port &&
-        same_text(before->name, n->name) && same_text(before->ip, n->ip)) {
+        plug_same_text(before->name, n->name) && plug_same_text(before->ip, n->ip)) {
         svc_node_destroy(n);
         return;
     }

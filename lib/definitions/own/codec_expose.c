@@ -7,6 +7,7 @@
 #include "common/app_ports.h"
 #include "common/json_members.h"
 #include "common/routes.h"
+#include "common/texts.h"
 #include "common/traffic/protocol.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
@@ -143,11 +144,6 @@ static const char *port_fault(const struct mu_app *app, const struct mu_exposed 
                                 "port \"hostPort\": 0.";
 }
 
-static bool same_text(const char *a, const char *b)
-{
-    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
-}
-
 static void check_earlier(const struct mrt_at *in,
                           const struct mu_app *app,
                           const struct mu_exposed *e)
@@ -157,10 +153,10 @@ static void check_earlier(const struct mrt_at *in,
     for (const struct mu_exposed *other = app->exposed; other < e; other++) {
         has_as |= e->as != 0 && e->as == other->as;
         has_public |= e->public_port != 0 && e->public_port == other->public_port;
-        has_route |= e->host != NULL && same_text(e->host, other->host) &&
-                     same_text(e->path, other->path);
+        has_route |= e->host != NULL && plug_same_text(e->host, other->host) &&
+                     plug_same_text(e->path, other->path);
         has_other_protocol |= e->protocol != NULL && other->protocol != NULL &&
-                              !same_text(e->protocol, other->protocol) &&
+                              !plug_same_text(e->protocol, other->protocol) &&
                               plug_exposed_port(app, e) == plug_exposed_port(app, other);
     }
     if (has_as) {
@@ -175,7 +171,7 @@ static void check_earlier(const struct mrt_at *in,
     /* A gateway has one protocol for a port. */
     struct plug_exposure all = plug_exposure_of(app, (size_t)plug_exposed_port(app, e));
     if (has_other_protocol ||
-        (same_text(e->protocol, "tcp") && all.has_host && all.has_public)) {
+        (plug_same_text(e->protocol, "tcp") && all.has_host && all.has_public)) {
         mrt_refuse(in, "protocol",
                    "must be the same in all entries of a port, and \"http\" if they have "
                    "both 'host' and 'public'");

@@ -8,6 +8,7 @@
 
 #include "common/older/words.h"
 #include "common/rights/job_rights.h"
+#include "common/texts.h"
 
 static bool may_change_path(const struct plug_viewer *v, const char *path)
 {
@@ -54,16 +55,6 @@ void jap_releases_release(struct jap_releases *r)
     MU_VEC_RELEASE(&r->apps);
 }
 
-static bool has_job_id(const struct mu_strings *ids, const char *id)
-{
-    for (size_t i = 0; i < ids->count; i++) {
-        if (strcmp(ids->v[i], id) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* A job with neither `like` nor an image runs like each app that names it. */
 static int check_releases(const struct plug_viewer *v,
                           const struct plug_job_row *job,
@@ -82,7 +73,7 @@ static int check_releases(const struct plug_viewer *v,
     int status = 0;
     for (size_t i = 0; i < r->apps.count && status == 0; i++) {
         const struct mu_app *app = r->apps.v[i];
-        if (!has_job_id(&app->jobs_before, job->id)) {
+        if (!plug_is_listed(&app->jobs_before, job->id)) {
             continue;
         }
         if (!may_change_path(v, app->id)) {
@@ -109,7 +100,7 @@ static int check_parents(const struct plug_viewer *v,
     for (size_t i = 0; i < job->dependencies.count; i++) {
         const char *parent = job->dependencies.v[i];
         if (!jap_may_see(v, parent) &&
-            (stored == NULL || !has_job_id(&stored->dependencies, parent))) {
+            (stored == NULL || !plug_is_listed(&stored->dependencies, parent))) {
             (void)mu_buf_printf(
                 out, "You may not see the job '%s', so '%s' cannot depend on it.", parent,
                 job->id);

@@ -7,6 +7,7 @@
 #include "common/app_ports.h"
 #include "common/list.h"
 #include "common/task_key.h"
+#include "common/texts.h"
 #include "doors.h"
 #include "instances.h"
 #include "traefik/codec_labels.h"
@@ -94,11 +95,6 @@ static void find_adopted(struct svl_catalog *c, struct svl_app *a)
 
 /* ---- definitions ---- */
 
-static bool is_same_name(const char *a, const char *b)
-{
-    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
-}
-
 /* Return true if tasks get the same endpoints under both definitions. Scaling an app then
  * does not visit its tasks. */
 static bool has_same_ports(const struct mu_app *a, const struct mu_app *b)
@@ -112,7 +108,7 @@ static bool has_same_ports(const struct mu_app *a, const struct mu_app *b)
     for (size_t i = 0; i < plug_port_count(a); i++) {
         struct plug_port p = plug_port_at(a, i);
         struct plug_port q = plug_port_at(b, i);
-        if (p.has_tcp != q.has_tcp || !is_same_name(p.name, q.name)) {
+        if (p.has_tcp != q.has_tcp || !plug_same_text(p.name, q.name)) {
             return false;
         }
     }

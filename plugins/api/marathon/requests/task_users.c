@@ -6,14 +6,10 @@
 #include "common/docker_options.h"
 #include "common/rights/job_rights.h"
 #include "common/rights/user_rights.h"
+#include "common/texts.h"
 #include "definitions/changes/codec_differences.h"
 
 /* ---- stored versions ---- */
-
-static bool is_same_text(const char *a, const char *b)
-{
-    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
-}
 
 /* Give `app` what the scheduler has chosen for `stored`. None of it brings new code. */
 static void complete_like(struct mu_app *app, const struct mu_app *stored)
@@ -46,8 +42,8 @@ static void on_stored_version(void *arg, const void *row)
 {
     struct version_search *s = arg;
     const struct mu_app *stored = ((const struct mu_app_row *)row)->app;
-    if (s->is_found || !is_same_text(stored->cmd, s->given->cmd) ||
-        !is_same_text(stored->image, s->given->image)) {
+    if (s->is_found || !plug_same_text(stored->cmd, s->given->cmd) ||
+        !plug_same_text(stored->image, s->given->image)) {
         return;
     }
     struct mu_app *app = mu_app_clone(s->given);
@@ -107,7 +103,7 @@ static void on_current_user(void *arg, const void *row)
     const struct mu_app *now = ((const struct mu_app_row *)row)->app;
     const struct mu_pairs *a = &now->parameters, *b = &s->given->parameters;
     s->is_found = now->container_type == MU_CONTAINER_DOCKER &&
-                  is_same_text(now->user, s->given->user) &&
+                  plug_same_text(now->user, s->given->user) &&
                   plug_option_user(a) == NULL && plug_option_user(b) == NULL;
 }
 

@@ -6,6 +6,7 @@
 #include <muster/time.h>
 
 #include "common/json_members.h"
+#include "common/texts.h"
 
 /* The ids of the pods among the apps of a deployment. */
 struct pods {
@@ -15,12 +16,7 @@ struct pods {
 
 static bool is_pod(const struct pods *pods, const char *id)
 {
-    for (size_t i = 0; i < pods->count; i++) {
-        if (strcmp(pods->v[i], id) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return plug_is_among(id, pods->v, pods->count);
 }
 
 static struct pods pods_of(const struct mu_deployment_row *d)

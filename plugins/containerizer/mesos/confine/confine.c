@@ -14,6 +14,7 @@
 #include "common/alloc.h"
 #include "common/codec_rlimits.h"
 #include "common/files.h"
+#include "common/texts.h"
 
 /* For comparison, the size of Docker's default profile is 20 KB. */
 #define PROFILE_MAX (1u << 20)
@@ -31,12 +32,7 @@ static bool is_built_in(const char *name)
         "linux/nnp",        "linux/seccomp", "linux/capabilities", "environment_secret",
         "volume/host_path", "network/cni",   "posix/rlimits",      "namespaces/ipc",
     };
-    for (size_t i = 0; i < PLUG_COUNT_OF(names); i++) {
-        if (strcmp(name, names[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return plug_is_among(name, names, PLUG_COUNT_OF(names));
 }
 
 static void

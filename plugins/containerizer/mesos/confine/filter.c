@@ -18,6 +18,7 @@
 #include "capabilities.h"
 #include "common/alloc.h"
 #include "common/files.h"
+#include "common/texts.h"
 
 static int
 find_action(const char *name, uint16_t errno_value, uint32_t *out, struct mu_error *err)
@@ -84,16 +85,6 @@ static const char *go_arch(void)
     return "";
 }
 
-static bool has_text(const struct mu_strings *list, const char *text)
-{
-    for (size_t i = 0; i < list->count; i++) {
-        if (strcmp(list->v[i], text) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Returns false if the name of the capability is unknown. */
 static bool has_capability(uint64_t capabilities, const char *name)
 {
@@ -119,8 +110,8 @@ static bool is_kernel_at_least(const char *version)
 static bool rule_counts(const struct nat_profile_rule *r, uint64_t capabilities)
 {
     const struct nat_profile_condition *in = &r->includes, *ex = &r->excludes;
-    if ((in->arches.count > 0 && !has_text(&in->arches, go_arch())) ||
-        has_text(&ex->arches, go_arch()) ||
+    if ((in->arches.count > 0 && !plug_is_listed(&in->arches, go_arch())) ||
+        plug_is_listed(&ex->arches, go_arch()) ||
         (in->min_kernel != NULL && !is_kernel_at_least(in->min_kernel)) ||
         (ex->min_kernel != NULL && is_kernel_at_least(ex->min_kernel))) {
         return false;

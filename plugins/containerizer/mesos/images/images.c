@@ -21,6 +21,7 @@
 #include "common/images/credentials.h"
 #include "common/jobs.h"
 #include "common/list.h"
+#include "common/texts.h"
 #include "instance.h"
 #include "name.h"
 #include "pull.h"
@@ -242,18 +243,13 @@ static void on_pulled(void *arg, int status, const char *text, const char *diges
     nat_collector_watch(s->collector);
 }
 
-static bool is_same_login(const char *a, const char *b)
-{
-    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
-}
-
 static void begin_pull(struct nat_image_wait *w, const char *login, const char *origin)
 {
     struct nat_images *s = w->s;
     struct shared_pull *p = s->pulls;
     assert(w->name.full != NULL); /* a wait without a name fails before it gets here */
     while (p != NULL &&
-           (strcmp(p->name, w->name.full) != 0 || !is_same_login(p->login, login) ||
+           (strcmp(p->name, w->name.full) != 0 || !plug_same_text(p->login, login) ||
             p->only_asks != w->only_resolves)) {
         p = p->next;
     }

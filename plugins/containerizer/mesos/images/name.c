@@ -5,6 +5,7 @@
 
 #include "common/alloc.h"
 #include "common/images/codec_credentials.h"
+#include "common/texts.h"
 
 #define HUB "docker.io"
 #define DIGEST "sha256:"
@@ -24,12 +25,7 @@ enum {
 static bool is_hub(const char *host)
 {
     static const char *const names[] = {HUB, "index.docker.io", "registry-1.docker.io"};
-    for (size_t i = 0; i < PLUG_COUNT_OF(names); i++) {
-        if (strcmp(host, names[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return plug_is_among(host, names, PLUG_COUNT_OF(names));
 }
 
 /* Docker speaks HTTP with registries on loopback, where nobody can eavesdrop. */

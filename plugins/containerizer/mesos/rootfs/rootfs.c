@@ -9,6 +9,7 @@
 #include "common/alloc.h"
 #include "common/files.h"
 #include "common/stop_plan.h"
+#include "common/texts.h"
 #include "helper/spec.h"
 #include "helper/state_dir.h"
 
@@ -48,12 +49,8 @@ static bool may_skip_program(const struct nat_image *image, const struct mu_comm
         !keeps_program_of_cmd(image->entrypoint, image->cmd)) {
         return false;
     }
-    for (size_t i = 0; i < PLUG_COUNT_OF(interpreters); i++) {
-        if (strcmp(file_name_of(image->cmd->v[0]), interpreters[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return plug_is_among(file_name_of(image->cmd->v[0]), interpreters,
+                         PLUG_COUNT_OF(interpreters));
 }
 
 int nat_rootfs_create(const struct nat_image *image,

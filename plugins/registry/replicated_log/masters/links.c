@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "common/texts.h"
 #include "incoming.h"
 #include "outgoing.h"
 
@@ -26,22 +27,12 @@ struct rlog_links *rlog_links_create(const struct rlog_links_config *cfg)
     return l;
 }
 
-static bool is_in(const char *address, const char *const *addresses, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (strcmp(address, addresses[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void rlog_links_set(struct rlog_links *l, const char *const *addresses, size_t count)
 {
     struct rlog_incoming *next;
     for (struct rlog_incoming *d = l->incoming; d != NULL; d = next) {
         next = d->next;
-        if (!d->is_gone && !is_in(d->address, addresses, count)) {
+        if (!d->is_gone && !plug_is_among(d->address, addresses, count)) {
             rlog_incoming_end(d);
         }
     }
