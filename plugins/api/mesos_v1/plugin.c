@@ -6,6 +6,7 @@
 #include <muster/locked/plugin.h>
 
 #include "base/alloc.h"
+#include "common/no_work.h"
 #include "mesos/scheduler_client_calls.h"
 #include "mesos/scheduler_client_events.h"
 #include "operator/agent/agent_api.h"
@@ -37,13 +38,6 @@ static void mv1_attach(void *instance, uint32_t roles, const struct mu_core *cor
     struct instance *i = instance;
     (void)roles;
     operator_common_init(&i->common, mu_locked_core_of(core));
-}
-
-static int mv1_start(void *instance, struct mu_error *err)
-{
-    (void)instance;
-    (void)err;
-    return 0;
 }
 
 static void mv1_stop(void *instance, mu_cb stopped_cb, void *arg)
@@ -146,7 +140,7 @@ MU_PLUGIN_DEFINE(api_mesos_v1) = {
     .summary = "Mesos' v1 APIs for schedulers, executors and operators",
     .ops = &mv1_ops,
     .create = mv1_create,
-    .start = mv1_start,
+    .start = plug_start_nothing,
     .stop = mv1_stop,
     .destroy = mv1_destroy,
 };

@@ -9,6 +9,7 @@
 #include "common/alloc.h"
 #include "common/hops.h"
 #include "common/json_members.h"
+#include "common/no_work.h"
 #include "common/secret_names.h"
 #include "jobs.h"
 
@@ -346,18 +347,12 @@ static struct change *begin_change(struct sec_routes *r,
     return NULL;
 }
 
-static void ignore_value(void *arg, const void *row)
-{
-    (void)arg;
-    (void)row;
-}
-
 /* The app scheduler does not know the jobs. Returns false after a refusal. */
 static bool check_no_job_uses(const struct change *c)
 {
     const struct sec_routes *r = c->routes;
     /* A job may name a file of --secrets_dir. Then there is nothing to delete. */
-    if (r->core->query(r->core, MU_Q_SECRETS, c->name.s, ignore_value, NULL) == 0) {
+    if (r->core->query(r->core, MU_Q_SECRETS, c->name.s, plug_ignore_row, NULL) == 0) {
         return true;
     }
     struct sec_job_users users;

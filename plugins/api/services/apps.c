@@ -6,6 +6,7 @@
 #include "common/app_of_task.h"
 #include "common/app_ports.h"
 #include "common/list.h"
+#include "common/no_work.h"
 #include "common/task_key.h"
 #include "common/texts.h"
 #include "doors.h"
@@ -32,12 +33,6 @@ void svl_apps_unsettle(struct svl_catalog *c, struct svl_app *a)
 
 /* ---- orphans ---- */
 
-static void ignore_row(void *arg, const void *row)
-{
-    (void)arg;
-    (void)row;
-}
-
 bool svl_apps_has_record(const struct svl_catalog *c,
                          const struct svl_app *a,
                          const char *task_id)
@@ -46,8 +41,9 @@ bool svl_apps_has_record(const struct svl_catalog *c,
     struct plug_task_key key;
     (void)plug_task_key(task_id, &key);
     bool is_pod = a->def != NULL && a->def->pod != NULL;
-    return (!is_pod && core->query(core, MU_Q_APP_TASKS, key.s, ignore_row, NULL) > 0) ||
-           core->query(core, MU_Q_POD_INSTANCES, key.s, ignore_row, NULL) > 0;
+    return (!is_pod &&
+            core->query(core, MU_Q_APP_TASKS, key.s, plug_ignore_row, NULL) > 0) ||
+           core->query(core, MU_Q_POD_INSTANCES, key.s, plug_ignore_row, NULL) > 0;
 }
 
 static void shun_orphans(struct svl_catalog *c, struct svl_app *a)

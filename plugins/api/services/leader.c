@@ -5,6 +5,7 @@
 
 #include "common/alloc.h"
 #include "common/leadership.h"
+#include "common/no_work.h"
 #include "instances.h"
 #include "kept.h"
 #include "nodes.h"
@@ -155,16 +156,10 @@ static void give_up_agents(struct svl_leader *l, struct mu_map *ids, int64_t aft
     }
 }
 
-static void ignore_agent(void *arg, const void *row)
-{
-    (void)arg;
-    (void)row;
-}
-
 static bool is_in_registry(const struct svl_leader *l, const char *agent_id)
 {
     return mu_map_get(&l->catalog.agents, agent_id) != NULL ||
-           l->core->query(l->core, MU_Q_UNREACHABLE_AGENTS, agent_id, ignore_agent,
+           l->core->query(l->core, MU_Q_UNREACHABLE_AGENTS, agent_id, plug_ignore_row,
                           NULL) > 0;
 }
 

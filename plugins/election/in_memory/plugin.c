@@ -18,6 +18,7 @@
 #include <errno.h>
 
 #include "common/member.h"
+#include "common/no_work.h"
 
 /* Higher epochs are not times. They come from the election zk. */
 #define CLOCK_EPOCH_MAX (UINT64_C(1) << 62)
@@ -199,13 +200,6 @@ static int eim_create(const struct mu_host *host,
     return 0;
 }
 
-static int eim_start(void *instance, struct mu_error *err)
-{
-    (void)instance;
-    (void)err;
-    return 0;
-}
-
 static void eim_stop(void *instance, mu_cb stopped_cb, void *arg)
 {
     struct eim *e = instance;
@@ -258,7 +252,7 @@ MU_PLUGIN_DEFINE(election_in_memory) = {
     .summary = "elects this process at once; for one machine and for tests",
     .ops = &eim_ops,
     .create = eim_create,
-    .start = eim_start,
+    .start = plug_start_nothing,
     .stop = eim_stop,
     .destroy = eim_destroy,
 };

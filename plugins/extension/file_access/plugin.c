@@ -3,6 +3,7 @@
 #include <muster/kind/extension.h>
 
 #include "base/alloc.h"
+#include "common/no_work.h"
 #include "files.h"
 
 static int access_create(const struct mu_host *host,
@@ -27,13 +28,6 @@ static void access_attach(void *instance, uint32_t roles, const struct mu_core *
     struct files *files = instance;
     (void)roles;
     files->core = core;
-}
-
-static int access_start(void *instance, struct mu_error *err)
-{
-    (void)instance;
-    (void)err;
-    return 0;
 }
 
 /* Requests belong to their callers, and the core waits for the workers. */
@@ -63,7 +57,7 @@ MU_PLUGIN_DEFINE(extension_file_access) = {
     .summary = "lets people read sandboxes and the log",
     .ops = &access_ops,
     .create = access_create,
-    .start = access_start,
+    .start = plug_start_nothing,
     .stop = access_stop,
     .destroy = free,
     .interfaces = access_offers,

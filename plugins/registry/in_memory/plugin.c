@@ -17,6 +17,7 @@
 
 #include "common/alloc.h"
 #include "common/list.h"
+#include "common/no_work.h"
 
 /* Small values often repeat the last part of their key, such as the id of a task. They
  * are stored without these bytes. */
@@ -456,13 +457,6 @@ static int rim_create(const struct mu_host *host,
     return 0;
 }
 
-static int rim_start(void *instance, struct mu_error *err)
-{
-    (void)instance;
-    (void)err;
-    return 0;
-}
-
 static void rim_stop(void *instance, mu_cb stopped_cb, void *arg)
 {
     struct rim *rim = instance;
@@ -514,7 +508,7 @@ MU_PLUGIN_DEFINE(registry_in_memory) = {
     .flags = rim_flags,
     .ops = &rim_ops,
     .create = rim_create,
-    .start = rim_start,
+    .start = plug_start_nothing,
     .stop = rim_stop,
     .destroy = rim_destroy,
 };

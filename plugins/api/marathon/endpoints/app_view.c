@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "common/no_work.h"
 #include "endpoints/lookup.h"
 #include "marathon.h"
 #include "requests/answer.h"
@@ -43,13 +44,6 @@ static void write_stats(void *arg, struct mu_jw *w, const struct mu_app *app)
     mrt_task_stats_write(w, &p->stats);
 }
 
-/* The caller needs only the number of rows. */
-static void ignore_row(void *arg, const void *row)
-{
-    (void)arg;
-    (void)row;
-}
-
 /* Return true if the app exists and the user may see it. An app may already be deleted
  * while its tasks are still ending. The tasks arrive sorted by app, so the result for the
  * last app is cached. */
@@ -57,7 +51,8 @@ static bool is_app_shown(struct mrt_pages *p, const char *app_id)
 {
     if (p->tasks_of == NULL || strcmp(p->tasks_of, app_id) != 0) {
         mu_text_set(&p->tasks_of, app_id);
-        p->is_app_shown = plug_view(&p->viewer, MU_Q_APPS, app_id, ignore_row, NULL) > 0;
+        p->is_app_shown =
+            plug_view(&p->viewer, MU_Q_APPS, app_id, plug_ignore_row, NULL) > 0;
     }
     return p->is_app_shown;
 }

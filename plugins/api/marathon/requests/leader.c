@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/job_view.h"
+#include "common/no_work.h"
 
 struct readiness {
     struct mrt *m;
@@ -63,19 +64,13 @@ int mrt_refresh_leadership(struct mrt *m)
     return x.recovered ? 0 : MU_E_UNAVAILABLE;
 }
 
-static void ignore_row(void *arg, const void *row)
-{
-    (void)arg;
-    (void)row;
-}
-
 int mrt_readiness_for(const struct mrt_request *rq, int code)
 {
     const struct mu_core *core = rq->m->core;
     struct readiness x = {rq->m, false};
     /* While the jobs are loaded, every id gives this answer. */
     if (rq->needs_jobs &&
-        core->query(core, PLUG_Q_JOB, "", ignore_row, NULL) == MU_E_UNAVAILABLE) {
+        core->query(core, PLUG_Q_JOB, "", plug_ignore_row, NULL) == MU_E_UNAVAILABLE) {
         return MU_E_UNAVAILABLE;
     }
     if (code == MU_E_UNAVAILABLE && rq->changes_one_app) {

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "common/alloc.h"
+#include "common/no_work.h"
 #include "requests/answers.h"
 #include "requests/task_names.h"
 
@@ -32,12 +33,6 @@ static void on_task(void *arg, const void *row)
             t->completed || mu_task_state_is_terminal((enum mu_task_state)t->state);
         s->is_allowed = plug_may_with_local_task(s->viewer, s->action, t);
     }
-}
-
-static void ignore_row(void *arg, const void *row)
-{
-    (void)arg;
-    (void)row;
 }
 
 bool mst_task_has_ended(struct mst *m, const char *task_id)
@@ -69,8 +64,8 @@ bool mst_sandbox_wanted(struct mst *m,
     /* Refuse an id that also belongs to a task that is hidden from the user. Otherwise
      * the user could reach the hidden task by starting a task with the same id. */
     bool is_shared =
-        !viewer.sees_all &&
-        m->core->query(m->core, MU_Q_LOCAL_TASKS, task_id, ignore_row, NULL) != visible;
+        !viewer.sees_all && m->core->query(m->core, MU_Q_LOCAL_TASKS, task_id,
+                                           plug_ignore_row, NULL) != visible;
     if (s.found.directory == NULL || is_shared) {
         free(s.found.directory);
         mst_refuse(m, x, 404,
@@ -113,7 +108,7 @@ char *mst_old_run_wanted(struct mst *m, struct mu_http_exchange *x)
     mst_viewer_init(m, req, &viewer);
     if (mu_http_query_get(req->query, "framework", 0, framework, sizeof(framework)) < 0 ||
         !is_file_name(framework) || !is_file_name(task_id) ||
-        m->core->query(m->core, MU_Q_LOCAL_TASKS, task_id, ignore_row, NULL) != 0 ||
+        m->core->query(m->core, MU_Q_LOCAL_TASKS, task_id, plug_ignore_row, NULL) != 0 ||
         !mst_may_read_old_run(&viewer, task_id)) {
         return NULL;
     }

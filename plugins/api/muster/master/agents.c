@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/no_work.h"
 #include "common/refusal.h"
 #include "common/task_place.h"
 #include "master/leader.h"
@@ -275,12 +276,6 @@ void mst_on_task_rest(void *arg,
 
 /* ---- nodes ---- */
 
-static void ignore_row(void *arg, const void *row)
-{
-    (void)arg;
-    (void)row;
-}
-
 void mst_on_node_rest(void *arg,
                       struct mu_http_exchange *x,
                       const struct mu_http_request *req)
@@ -292,7 +287,7 @@ void mst_on_node_rest(void *arg,
         return;
     }
     mst_viewer_init(m, req, &viewer);
-    if (plug_view(&viewer, MU_Q_AGENTS, id, ignore_row, NULL) <= 0) {
+    if (plug_view(&viewer, MU_Q_AGENTS, id, plug_ignore_row, NULL) <= 0) {
         mst_refuse_as(m, x, 404, PLUG_NO_AGENT,
                       "No agent with the id '%.64s' is registered.", id);
         return;

@@ -9,6 +9,7 @@
 #include "common/alloc.h"
 #include "common/images/pins.h"
 #include "common/json_members.h"
+#include "common/no_work.h"
 #include "definitions/changes/codec_differences.h"
 #include "master/leader.h"
 #include "releases/digests.h"
@@ -29,12 +30,6 @@ struct versions {
     const struct plug_viewer *viewer;
 };
 
-static void skip_version(void *arg, const void *row)
-{
-    (void)arg;
-    (void)row;
-}
-
 static void keep_version(void *arg, const void *row)
 {
     struct versions *all = arg;
@@ -50,10 +45,10 @@ static int
 read_versions(const struct plug_viewer *v, const char *id, struct versions *out)
 {
     uint32_t view = MU_Q_APP_VERSIONS;
-    int rc = plug_view(v, view, id, skip_version, NULL);
+    int rc = plug_view(v, view, id, plug_ignore_row, NULL);
     if (rc == MU_E_NOT_FOUND) {
         view = MU_Q_POD_VERSIONS;
-        rc = plug_view(v, view, id, skip_version, NULL);
+        rc = plug_view(v, view, id, plug_ignore_row, NULL);
     }
     if (rc <= 0) {
         return rc;

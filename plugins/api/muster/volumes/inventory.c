@@ -6,6 +6,7 @@
 
 #include "common/alloc.h"
 #include "common/app_of_task.h"
+#include "common/no_work.h"
 #include "common/retention.h"
 #include "master/scheduler_id.h"
 #include "requests/answers.h"
@@ -94,12 +95,6 @@ static bool note_home(struct reading *r, const char *home_id)
     return high > low;
 }
 
-static void ignore_row(void *arg, const void *row)
-{
-    (void)arg;
-    (void)row;
-}
-
 static void on_volume(void *arg, const void *data)
 {
     struct reading *r = arg;
@@ -112,7 +107,7 @@ static void on_volume(void *arg, const void *data)
     bool is_ours =
         row->framework_id != NULL && row->home_id != NULL &&
         (strcmp(row->framework_id, r->scheduler.s) == 0 ||
-         plug_view(r->viewer, MU_Q_ORPHANS, row->home_id, ignore_row, NULL) > 0) &&
+         plug_view(r->viewer, MU_Q_ORPHANS, row->home_id, plug_ignore_row, NULL) > 0) &&
         plug_app_of_task(row->home_id, &app);
     struct mst_volume *v = add(r->all, row->id, row->container_path);
     v->state = is_kept ? MST_KEPT : is_ours ? MST_UNKNOWN : MST_OTHER;

@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/vec.h"
+#include "common/no_work.h"
 #include "mesos/fields.h"
 #include "mesos/ids.h"
 #include "mesos/operator/operation_write.h"
@@ -121,12 +122,6 @@ struct operation_list {
     struct messages list;
 };
 
-static void on_visible(void *arg, const void *row)
-{
-    (void)arg; /* the caller needs only the number of rows */
-    (void)row;
-}
-
 static void add_operation(void *arg,
                           const struct mu_framework_id *framework,
                           const struct mu_operation *op,
@@ -137,7 +132,7 @@ static void add_operation(void *arg,
     /* The id of an operation may name the same app as its resources do. */
     if (plug_sees_resources(o->v, &op->resources) &&
         plug_sees_resources(o->v, &s->converted) &&
-        plug_view(o->v, MU_Q_FRAMEWORKS, framework->s, on_visible, NULL) > 0) {
+        plug_view(o->v, MU_Q_FRAMEWORKS, framework->s, plug_ignore_row, NULL) > 0) {
         MU_VEC_PUSH(&o->list, (void *)mesos_operation_row_create(framework, op, role, s));
     }
 }
