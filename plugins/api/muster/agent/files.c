@@ -32,8 +32,7 @@ struct file {
     bool is_list;
     /* the result */
     int fd;
-    int status; /* a negative errno code */
-    int64_t size;
+    int status;         /* a negative errno code */
     struct mu_buf list; /* the JSON listing; `sent` bytes are already sent */
     size_t sent;
 };
@@ -120,7 +119,6 @@ static int open_file(struct file *f)
         return S_ISDIR(st.st_mode) ? -EISDIR : -EINVAL;
     }
     f->fd = fd;
-    f->size = st.st_size;
     return 0;
 }
 
