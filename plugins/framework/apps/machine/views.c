@@ -139,7 +139,8 @@ query_moves(const struct scheduler *s, uint64_t now_ms, mu_row_cb cb, void *arg)
             row.why = mu_buf_str(&text);
         }
         const struct mu_named *named; /* moves are only for people who see everything */
-        mu_auto_free void *detail = holdups_reveal(s, &row.why, &named);
+        mu_auto_free void *detail __attribute__((unused)) =
+            holdups_reveal(s, &row.why, &named);
         cb(arg, &row);
     }
     return (int)s->rebalance.count;
@@ -461,7 +462,8 @@ static void show_task(const struct sched_task *t, const struct task_query *q)
         row.waiting_for = mu_buf_str(&text);
         row.wait = MU_WAIT_FIRST_CHECK;
     }
-    mu_auto_free void *detail = holdups_reveal(q->s, &row.waiting_for, &row.named);
+    mu_auto_free void *detail __attribute__((unused)) =
+        holdups_reveal(q->s, &row.waiting_for, &row.named);
     q->cb(q->arg, &row);
     home_row_release(&home);
     container_rows_release(&containers);
@@ -614,7 +616,8 @@ query_deployments(const struct scheduler *s, uint64_t now_ms, mu_row_cb cb, void
         /* The explanation is built anew for each query, because it contains times. */
         waiting_put_deployment(s, d, now_ms, &text, &row);
         row.waiting_for = mu_buf_str(&text);
-        mu_auto_free void *detail = holdups_reveal(s, &row.waiting_for, &row.named);
+        mu_auto_free void *detail __attribute__((unused)) =
+            holdups_reveal(s, &row.waiting_for, &row.named);
         cb(arg, &row);
         mu_buf_release(&text);
         rows++;
@@ -663,7 +666,8 @@ static void show_queue(const struct scheduler *s,
         row.rejects[i].declined = counts.declined[i];
         row.rejects[i].processed = counts.checked[i];
     }
-    mu_auto_free void *detail = holdups_reveal(s, &row.waiting_for, &row.named);
+    mu_auto_free void *detail __attribute__((unused)) =
+        holdups_reveal(s, &row.waiting_for, &row.named);
     cb(arg, &row);
 }
 
