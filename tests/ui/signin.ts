@@ -161,7 +161,7 @@ export const signInTests: [string, (w: { cluster: ClosedCluster; page: Page }) =
     for (const name of ["Scale", "Restart", "Edit"]) assert.ok(await page.getByRole("button", { name, exact: true }).isDisabled(), name);
     await page.getByRole("tab", { name: "Terminal" }).click();
     await page.getByRole("status").getByText("You may not do this").waitFor();
-    await page.getByRole("link", { name: /^clock\./ }).click();
+    await page.getByRole("link", { name: /^clock\./ }).first().click();
     await page.getByText("You may not change its app.").waitFor();
     assert.ok(await page.getByRole("button", { name: "Stop" }).isDisabled());
     await page.goBack();
