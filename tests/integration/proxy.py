@@ -527,6 +527,12 @@ def no_change_cuts_a_connection_to_a_database():
         check(all(map(echoes, pool)), "all connections live")
 
 
+def freeze(pid):
+    """One thread takes the signal, and the others still answer until that one has had a processor."""
+    os.kill(pid, signal.SIGSTOP)
+    wait(lambda: all("\nState:\tT" in path.read_text() for path in pathlib.Path(f"/proc/{pid}/task").glob("*/status")), "all threads have stopped", every=0.002)
+
+
 def a_stalled_old_worker_keeps_its_connections_and_holds_up_no_change():
     a, b = Server(), Server()
     db = service("/db", {"kind": "inner", "port": 7000}, is_http=False)
@@ -535,7 +541,7 @@ def a_stalled_old_worker_keeps_its_connections_and_holds_up_no_change():
         database, old, leaving = tunnel(INNER), p.worker(""), instance("/db", a, "leaving")
         p.reload("")
         p.start(db, instance("/db", a))
-        os.kill(old, signal.SIGSTOP)
+        freeze(old)
         try:
             p.send(leaving)
             wait(lambda: "does not answer" in p.problem(""), "the silence is reported")
@@ -607,7 +613,7 @@ def haproxy_outlives_the_agent_and_is_watched():
         check([ask(PLAIN, host).port for host in ("web.test", "web.test", "new.test", "gone.test")] == [b.server_port, b.server_port, a.server_port, 404], "the differences are mended")
         check(p.worker() == worker and echoes(websocket) and p.open_connections(leaving) == "1", "the same worker serves", p.said)
 
-        os.kill(worker, signal.SIGSTOP)
+        freeze(worker)
         p.send(instance("/new", a, "leaving"), instance("/new", b))
         wait(lambda: "does not answer" in p.problem(""), "a stopped HAProxy is noticed")
         check(not p.is_applied(), "nothing is confirmed meanwhile")
