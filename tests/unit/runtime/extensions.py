@@ -32,7 +32,7 @@ def master(names, *flags, **variables):
 def lives(names, *flags, **variables):
     """Start and stop a master. Return the events of the extensions, and the start of the api plugin."""
     with master(names, *flags, **variables) as m:
-        m.wait_for("skeleton ready")
+        m.wait_until_ready()
         assert m.end(signal.SIGTERM)[0] == 0 and "still open" not in m.seen, m.seen
         return [" ".join(words).strip() for words in re.findall(r"of=(\w+) when=(\w+) found=(\w+)|(skeleton ready)", m.seen)]
 

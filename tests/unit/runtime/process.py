@@ -47,6 +47,11 @@ class Muster:
             self.seen += piece
         return re.search(pattern, self.seen)
 
+    def wait_until_ready(self):
+        """Wait until the loop has turned too. Under ThreadSanitizer, a signal that comes just before its first turn can get lost."""
+        self.wait_for("skeleton ready")
+        self.wait_for("the registry has been read")
+
     def end(self, signal_number=None, seconds=60):
         if signal_number:
             self.process.send_signal(signal_number)
@@ -71,7 +76,7 @@ def master_serves_and_stops_cleanly_on_sigterm_and_sigint(muster):
     for number in (signal.SIGTERM, signal.SIGINT):
         with Muster(muster, *MASTER) as m:
             port = m.wait_for(r"for=master ip=127\.0\.0\.1 port=(\d+)\n").group(1)
-            m.wait_for("skeleton ready")
+            m.wait_until_ready()
             assert get(port)["greeting"] == "hello"
             code, _ = m.end(number)
             assert code == 0, m.seen
@@ -86,7 +91,7 @@ def flags_are_read_from_the_environment_and_from_files(muster):
                    MUSTER_LOG_FORMAT="json", MUSTER_LOGGING_LEVEL="DEBUG")
         with Muster(muster, *MASTER, env=env) as m:
             port = m.wait_for(r'"for":"master","ip":"127.0.0.1","port":(\d+)}\n').group(1)
-            m.wait_for("skeleton ready")
+            m.wait_until_ready()
             assert get(port)["greeting"] == "from a file"
             assert m.end(signal.SIGTERM)[0] == 0
             lines = [json.loads(line) for line in m.seen.splitlines()]
@@ -127,7 +132,7 @@ def serves_more_clients_than_the_usual_limit_of_descriptors(muster):
     try:
         with Muster(muster, *MASTER) as m:
             port = int(m.wait_for(r"for=master ip=127\.0\.0\.1 port=(\d+)\n").group(1))
-            m.wait_for("skeleton ready")
+            m.wait_until_ready()
             for _ in range(count):
                 clients.append(socket.create_connection(("127.0.0.1", port), timeout=60))
                 clients[-1].sendall(b"GET /skeleton/hello HTTP/1.1\r\nHost: x\r\n\r\n")
@@ -160,7 +165,7 @@ def wrong_flag_of_the_election_is_named_once(muster):
 def flags_of_mesos_work_or_are_reported_as_ignored_or_refused(muster):
     env = dict(os.environ, MESOS_CLUSTER="blue\r", MESOS_REGISTRY_FETCH_TIMEOUT="2mins", MARATHON_ZK="zk://nowhere/marathon")
     with Muster(muster, *MASTER, "--memory_profiling", "--logging_level=DEBUG", env=env) as m:
-        m.wait_for("skeleton ready")
+        m.wait_until_ready()
         assert m.end(signal.SIGTERM)[0] == 0, m.seen
         assert "name=cluster value=blue\n" in m.seen, m.seen
         assert "--memory_profiling has no effect" in m.seen, m.seen
@@ -190,7 +195,7 @@ def unfinished_stop_ends_with_the_second_signal(muster):
     """A connection with an unfinished request keeps the server running until the server's grace period ends."""
     with Muster(muster, *MASTER) as m:
         port = int(m.wait_for(r"for=master ip=127\.0\.0\.1 port=(\d+)\n").group(1))
-        m.wait_for("skeleton ready")
+        m.wait_until_ready()
         with socket.create_connection(("127.0.0.1", port), timeout=60) as client:
             client.sendall(b"POST /skeleton/hello HTTP/1.1\r\nHost: x\r\n"
                            b"Content-Length: 1000\r\n\r\nx")
@@ -204,7 +209,7 @@ def unfinished_stop_ends_with_the_second_signal(muster):
 
 def fatal_signal_is_reported_with_the_plugins(muster):
     with Muster(muster, *MASTER) as m:
-        m.wait_for("skeleton ready")
+        m.wait_until_ready()
         code, _ = m.end(signal.SIGSEGV)
         assert code == -signal.SIGSEGV, (code, m.seen)
         assert "killed by SIGSEGV" in m.seen and "api_skeleton" in m.seen, m.seen
@@ -214,7 +219,7 @@ def work_dir_is_created_and_version_and_help_are_printed(muster):
     with tempfile.TemporaryDirectory() as tmp:
         path = pathlib.Path(tmp, "a", "b")
         with Muster(muster, *MASTER, f"--work_dir={path}") as m:
-            m.wait_for("skeleton ready")
+            m.wait_until_ready()
             assert path.is_dir()
             assert m.end(signal.SIGTERM)[0] == 0
     with Muster(muster, "--version") as m:
@@ -256,7 +261,7 @@ def the_daemon_keeps_the_id_name_and_arguments_behind_a_symbolic_link(muster):
         link = pathlib.Path(tmp, "cluster")
         link.symlink_to(os.path.abspath(muster))
         with Muster(link, *MASTER) as m:
-            m.wait_for("skeleton ready")
+            m.wait_until_ready()
             proc = pathlib.Path(f"/proc/{m.process.pid}")
             assert (proc / "exe").resolve() == link.resolve().parent / "core/muster"
             assert (proc / "comm").read_text() == "cluster\n"
