@@ -109,6 +109,7 @@ struct fake {
     uint64_t now_ms;
     bool stopped;
     bool holds_timers; /* fake_ask() does not run the timers that are due at once */
+    uint64_t slice_ms; /* each slice of work takes this long */
     /* The state of the core. Tests may change it. */
     bool leads, recovered;
     const char *open_app; /* loaded before `recovered`; NULL: none */

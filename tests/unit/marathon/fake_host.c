@@ -95,7 +95,7 @@ void fake_advance(struct fake *f, uint64_t ms)
         first->cb(first->arg);
         free(first);
     }
-    f->now_ms = until;
+    f->now_ms = until > f->now_ms ? until : f->now_ms;
 }
 
 /* The master's port has the same handlers for the API, so the tests use only Marathon's
@@ -317,7 +317,8 @@ void fake_call_answer(struct fake *f,
 /* Each slice ends at once, so that tests cover every pause. */
 static bool has_time(const struct mu_host *h)
 {
-    (void)h;
+    struct fake *f = h->impl;
+    f->now_ms += f->slice_ms;
     return false;
 }
 

@@ -417,6 +417,31 @@ static void the_registry_is_not_blamed_for_a_stall_of_the_master(void **state)
     fake_close(f);
 }
 
+static void the_time_for_decoding_a_large_change_does_not_count(void **state)
+{
+    (void)state;
+    struct fake *f = fake_open(NULL);
+    struct mu_buf body;
+    mu_buf_init(&body, 1 << 16);
+    for (int i = 0; i < 100; i++) {
+        (void)mu_buf_printf(&body, "%s{\"id\":\"a%d\",\"cmd\":\"x\"}", i == 0 ? "[" : ",",
+                            i % 10);
+    }
+    (void)mu_buf_puts(&body, "]");
+    uint64_t began_ms = f->now_ms;
+    f->slice_ms = 300;
+    struct mu_http_exchange *x = fake_ask(f, "PUT", "/v2/apps", mu_buf_str(&body));
+    for (int i = 0; i < 1000 && f->commands == NULL && x->status == 0; i++) {
+        fake_advance(f, 0);
+    }
+    assert_int_equal(x->status, 0);
+    assert_true(f->now_ms - began_ms > 20000);
+    fake_advance(f, 10000);
+    assert_int_equal(x->status, 503); /* the registry's time does count */
+    mu_buf_release(&body);
+    fake_close(f);
+}
+
 static void a_list_may_change_one_app_100_times(void **state)
 {
     (void)state;
@@ -461,6 +486,7 @@ int main(void)
         cmocka_unit_test(
             the_plugin_finishes_its_stop_after_submitted_commands_are_answered),
         cmocka_unit_test(the_registry_is_not_blamed_for_a_stall_of_the_master),
+        cmocka_unit_test(the_time_for_decoding_a_large_change_does_not_count),
         cmocka_unit_test(a_list_may_change_one_app_100_times),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

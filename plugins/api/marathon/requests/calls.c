@@ -134,8 +134,9 @@ static void on_late(void *arg)
 }
 
 /* Set the timer for the oldest call whose client still waits. The calls are in the order
- * of arrival, so that call times out first. A timer that is already set may be for a
- * client that is gone. It then fires too early, and on_late() sets it again. */
+ * of arrival, so that call times out first, unless it has paused. A timer that is already
+ * set may be for a client that is gone. It then fires too early, and on_late() sets it
+ * again. */
 static void arm(struct mrt *m)
 {
     const struct mrt_call *c = m->calls;
@@ -213,6 +214,8 @@ bool mrt_call_pauses(struct mrt_call *c)
         return false;
     }
     c->has_paused = true;
+    /* The call works and does not wait, so its time for the registry begins again. */
+    c->began_ms = m->host->now_ms(m->host);
     m->resume = m->host->timer_start(m->host, 0, on_resume, m);
     return true;
 }
