@@ -82,7 +82,7 @@ def run_as_service(c, node, example, conf=""):
     (root / "etc/muster").mkdir(parents=True)
     (root / f"etc/muster/{role}.conf").write_text(conf)
     before = "".join(f'{name}() {{ command {name} "${{@/#\\/etc/{root}/etc}}"; }}\n' for name in ("tee", "sed")) + 'systemctl() { echo "$@"; }'
-    check(f"restart muster-{role}" in Page("several-masters.md").run(example, before, ZK=c.url), "the commands restart the service")
+    check(f"restart muster-{role}" in Page("own-zookeeper.md").run(example, before, ZK=c.url), "the commands restart the service")
     flags = subprocess.check_output(["env", f"MUSTER_CONFIG_ROOT={root}", "MUSTER_PROGRAM=echo", ROOT / "scripts/debian/start", role], text=True).split()
     node.args = without_cluster_flags(node) + [f for f in flags if f.startswith(CLUSTER_FLAGS)]
 
