@@ -65,6 +65,7 @@ cli_sources = files(
     'documents/yaml_reader.c',
     'fields.c',
     'help.c',
+    'host/systemctl.c',
     'jobs/changes.c',
     'jobs/foreign.c',
     'jobs/import.c',
