@@ -364,7 +364,8 @@ int cli_client_send(struct cli_client *c,
          * sent again, because 503 can also mean that the master may have applied the
          * change. */
         if (status < 0 || out->status != 503 || strcmp(method, "GET") != 0 ||
-            rt_clock_now_ms() >= until_ms) {
+            rt_clock_now_ms() >= until_ms ||
+            strcmp(out->refusal.s, PLUG_NEEDS_OPERATOR) == 0) {
             return status;
         }
         if (cli_interrupt_wait(c->interrupt, READY_PAUSE_MS)) {

@@ -14,6 +14,8 @@
 
 #include <uv.h>
 
+#include <muster/problems.h>
+
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/log_fields.h"
@@ -650,10 +652,26 @@ static const struct offer *find_offer(const struct rt_host *host, const char *na
     return NULL;
 }
 
+static void each_problem(void *instance, mu_problem_cb cb, void *arg)
+{
+    const struct rt_host *host = instance;
+    for (size_t i = 0; i < host->offers.count; i++) {
+        const struct offer *o = &host->offers.v[i];
+        if (strcmp(o->name, MU_PROBLEMS_INTERFACE) == 0) {
+            ((const struct mu_problem_calls *)o->table)->each(o->instance, cb, arg);
+        }
+    }
+}
+
 static const void *
 host_find_interface(const struct mu_host *h, const char *name, void **out_instance)
 {
+    static const struct mu_problem_calls of_all = {sizeof(of_all), each_problem};
     const struct offer *o = find_offer(view_of(h)->host, name);
+    if (o != NULL && strcmp(name, MU_PROBLEMS_INTERFACE) == 0) {
+        *out_instance = view_of(h)->host;
+        return &of_all;
+    }
     *out_instance = o != NULL ? o->instance : NULL;
     return o != NULL ? o->table : NULL;
 }
@@ -668,7 +686,7 @@ int rt_host_offer(const struct mu_host *by,
     const struct offer o = {name, v->plugin != NULL ? v->plugin : "the core", table,
                             instance};
     const struct offer *taken = find_offer(v->host, name);
-    if (taken != NULL) {
+    if (taken != NULL && strcmp(name, MU_PROBLEMS_INTERFACE) != 0) {
         return mu_fail(err, MU_E_EXISTS,
                        "%s and %s both offer the interface '%s'; switch one of them off",
                        taken->by, o.by, name);

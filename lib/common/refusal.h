@@ -13,5 +13,6 @@
 #define PLUG_NOT_READABLE "not-readable"
 #define PLUG_UNKNOWN_MEMBER "unknown-member" /* the message lists them behind a colon */
 #define PLUG_ACTIVE_RUNS "active-runs"
+#define PLUG_NEEDS_OPERATOR "needs-operator" /* waiting for a leader is of no use */
 
 #endif

@@ -1,6 +1,9 @@
 /* See leader.h. */
 #include "master/leader.h"
 
+#include <muster/problems.h>
+
+#include "common/refusal.h"
 #include "requests/answers.h"
 
 /* Most elections end within this time. */
@@ -15,15 +18,31 @@ static void take_reason(void *arg, const void *row)
     }
 }
 
+static void take_blocking(void *arg, const char *text, bool is_blocking)
+{
+    if (is_blocking) {
+        (void)mu_buf_printf(arg, " Problem: %s.", text);
+    }
+}
+
 static void refuse(void *arg, struct mu_http_exchange *x, int status, const char *text)
 {
     struct mst *m = arg;
-    struct mu_buf reason;
+    struct mu_buf reason, problems;
     mu_buf_init(&reason, 8192);
+    mu_buf_init(&problems, 8192);
     /* The registry may be the reason why no master is ready to lead. */
     (void)m->core->query(m->core, MU_Q_REGISTRY, NULL, take_reason, &reason);
-    mst_refuse(m, x, status, "The leading master cannot answer: %s%s.", text,
-               mu_buf_str(&reason));
+    void *instance;
+    const struct mu_problem_calls *plugins =
+        m->host->find_interface(m->host, MU_PROBLEMS_INTERFACE, &instance);
+    if (plugins != NULL) {
+        plugins->each(instance, take_blocking, &problems);
+    }
+    mst_refuse_as(m, x, status, problems.len > 0 ? PLUG_NEEDS_OPERATOR : NULL,
+                  "The leading master cannot answer: %s%s.%s", text, mu_buf_str(&reason),
+                  mu_buf_str(&problems));
+    mu_buf_release(&problems);
     mu_buf_release(&reason);
 }
 

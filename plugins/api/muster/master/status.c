@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include <muster/problems.h>
 #include <muster/store.h>
 
 #include "common/json_members.h"
@@ -130,6 +131,12 @@ static void on_registry(void *arg, const void *row)
 
 static void on_store_problem(void *arg, const char *text)
 {
+    problem(arg, "", text);
+}
+
+static void on_plugin_problem(void *arg, const char *text, bool is_blocking)
+{
+    (void)is_blocking; /* this master leads */
     problem(arg, "", text);
 }
 
@@ -307,10 +314,16 @@ static void read_summary(struct summary *s, const struct status_survey *metrics)
 {
     const struct plug_viewer *v = &s->viewer;
     mu_jw_array_begin(&s->w);
+    /* These come first, because they may be the cause of the others. */
+    void *instance;
+    const struct mu_problem_calls *plugins =
+        v->host->find_interface(v->host, MU_PROBLEMS_INTERFACE, &instance);
+    if (plugins != NULL) {
+        plugins->each(instance, on_plugin_problem, s);
+    }
     (void)plug_view(v, MU_Q_MASTER, NULL, on_master, s);
     (void)plug_view(v, MU_Q_MASTERS, NULL, on_member, s);
     (void)plug_view(v, MU_Q_REGISTRY, NULL, on_registry, s);
-    void *instance;
     const struct mu_store_calls *store =
         v->host->find_interface(v->host, MU_STORE_INTERFACE, &instance);
     if (store != NULL) {
