@@ -91,6 +91,16 @@ struct mu_registry_inspection {
                         void *record_arg,
                         struct mu_journal_report *out,
                         struct mu_error *err);
+    /* Since 0.10, only for salvage(). A random number that is not 0. */
+    uint64_t random;
+    /* Since 0.10, only for salvage(). Give a journal the second name `aside`, and then
+     * put a new journal with these records in its place. After a crash, `path` has the
+     * old journal or the new one. Errors: as for journal_read. */
+    int (*journal_replace)(const char *path,
+                           const char *aside,
+                           const struct mu_buf *records,
+                           size_t count,
+                           struct mu_error *err);
 };
 
 /* Since 0.9. A master whose registry is empty asks other registry plugins whether they
@@ -184,6 +194,10 @@ struct mu_registry_ops {
                 const char *after,
                 struct mu_registry_op *out,
                 struct mu_error *err);
+    /* Since 0.10, optional (NULL). For `muster log recover`: change the files of a
+     * stopped master, so that it can lead without the other masters. This works without
+     * an instance. what->question is 0. */
+    int (*salvage)(const struct mu_registry_inspection *what, struct mu_error *err);
 };
 
 /* A helper for registry plugins: check that all keys and values are within the limits.
