@@ -130,7 +130,11 @@ write_cert(X509 *cert, bool is_made, char **out, struct mu_error *err, const cha
     return 0;
 }
 
-int authority_create(const char *key_text, char **out_cert, struct mu_error *err)
+static int sign_self(const char *key_text,
+                     const char *subject,
+                     bool is_authority,
+                     char **out_cert,
+                     struct mu_error *err)
 {
     int status = start(err);
     if (status < 0) {
@@ -138,18 +142,34 @@ int authority_create(const char *key_text, char **out_cert, struct mu_error *err
     }
     EVP_PKEY *key = read_key(key_text, false);
     if (key == NULL) {
-        return fail(err, "the key of the authority");
+        return fail(err, is_authority ? "the key of the authority" : "the key");
     }
     X509 *cert = X509_new();
-    bool is_made =
-        fill(cert, key, "Muster cluster") &&
-        X509_set_issuer_name(cert, X509_get_subject_name(cert)) == 1 &&
-        add_extension(cert, cert, NID_basic_constraints, "critical,CA:TRUE,pathlen:0") &&
-        add_extension(cert, cert, NID_key_usage, "critical,keyCertSign,cRLSign") &&
-        add_extension(cert, cert, NID_subject_key_identifier, "hash") &&
-        X509_sign(cert, key, EVP_sha256()) > 0;
+    bool is_made = fill(cert, key, subject) &&
+                   X509_set_issuer_name(cert, X509_get_subject_name(cert)) == 1 &&
+                   add_extension(cert, cert, NID_basic_constraints,
+                                 is_authority ? "critical,CA:TRUE,pathlen:0"
+                                              : "critical,CA:FALSE") &&
+                   add_extension(cert, cert, NID_key_usage,
+                                 is_authority ? "critical,keyCertSign,cRLSign"
+                                              : "critical,digitalSignature") &&
+                   add_extension(cert, cert, NID_subject_key_identifier, "hash") &&
+                   X509_sign(cert, key, EVP_sha256()) > 0;
     EVP_PKEY_free(key);
-    return write_cert(cert, is_made, out_cert, err, "the authority's certificate");
+    return write_cert(cert, is_made, out_cert, err, "the self-signed certificate");
+}
+
+int authority_create(const char *key, char **out_cert, struct mu_error *err)
+{
+    return sign_self(key, "Muster cluster", true, out_cert, err);
+}
+
+int authority_sign_self(const char *key,
+                        const char *subject,
+                        char **out_cert,
+                        struct mu_error *err)
+{
+    return sign_self(key, subject, false, out_cert, err);
 }
 
 static bool is_address(const char *name)

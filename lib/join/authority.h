@@ -15,6 +15,11 @@ MU_NODISCARD int
 authority_make_key(char **out_key, char **out_public, struct mu_error *err);
 /* Create the self-signed certificate of a new authority from its private key. */
 MU_NODISCARD int authority_create(const char *key, char **out_cert, struct mu_error *err);
+/* Create a self-signed certificate that can sign no other. */
+MU_NODISCARD int authority_sign_self(const char *key,
+                                     const char *subject,
+                                     char **out_cert,
+                                     struct mu_error *err);
 
 /* Sign a certificate for a server that is also a client. public_key belongs to the host.
  * names are the host's names and IP addresses, by which other hosts reach it. The first

@@ -1,6 +1,8 @@
 join_sources = files(
     'authority.c',
     'join_tokens.c',
+    'roster.c',
+    'roster_dir.c',
     'secrets_key.c',
     'secure_dir.c',
 )
