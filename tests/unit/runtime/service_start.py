@@ -110,6 +110,19 @@ def main():
     except subprocess.CalledProcessError as refusal:
         assert "master.conf: cannot be read to its end" in refusal.stderr and refusal.stdout == "", refusal.stderr
 
+    settings = "etc/muster/secure/masters/settings"
+    roster = {settings: "id=2\nepoch=0\nseat=spare\naddress=fd00::2\nquorum=2\n"}
+    check("a master of a roster", flags(roster, "master"),
+          ["--zk=file:///etc/muster/secure/masters/zk", "--registry=replicated_log", "--quorum=2", "--advertise_ip=fd00::2"])
+    check("the agent beside it", flags(roster, "agent"), ["--master=127.0.0.1:5050"], ["--zk", "--quorum", "--advertise_ip"])
+    check("flags beside a roster", flags({**roster, "etc/muster/master.conf": "quorum=1\nip=10.0.0.1"}, "master", warning="overrides the flag 'quorum'"),
+          ["--quorum=2"], ["--advertise_ip"])
+    check("a path in a roster", flags({settings: "quorum=file:///x\naddress=/x\n"}, "master"), ["--quorum=", "--advertise_ip="])
+    try:
+        raise AssertionError(f"a removed master starts: {flags({settings: 'seat=removed'}, 'master')}")
+    except subprocess.CalledProcessError as refusal:
+        assert refusal.returncode == 78 and "was removed" in refusal.stderr, refusal.stderr
+
     wrong = subprocess.run(["bash", START], capture_output=True, text=True, check=False)
     assert wrong.returncode == 2 and "usage" in wrong.stderr
 
