@@ -237,7 +237,9 @@ static void format_settings(const struct roster *r,
                         r->quorum);
     /* Other servers without a vote are left out, or they could form a quorum together. */
     for (const struct roster_member *m = r->members; m < r->members + r->count; m++) {
-        if (m == self || m->seat == ROSTER_VOTING) {
+        /* A voter with this host's address is the one that this host replaces. */
+        if (m == self ||
+            (m->seat == ROSTER_VOTING && strcmp(m->address, self->address) != 0)) {
             mu_auto_free char *line = roster_format_server(m);
             (void)mu_buf_printf(out, "%s\n", line);
         }
