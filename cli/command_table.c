@@ -15,12 +15,14 @@
 #include "cli/commands/logs.h"
 #include "cli/commands/orphans.h"
 #include "cli/commands/rebalance.h"
+#include "cli/commands/secret_key.h"
 #include "cli/commands/secrets.h"
-#include "cli/commands/secure.h"
 #include "cli/commands/services.h"
 #include "cli/commands/transfer.h"
 #include "cli/commands/volumes.h"
 #include "cli/compose/compose.h"
+#include "cli/host/init.h"
+#include "cli/host/join.h"
 #include "cli/jobs/changes.h"
 #include "cli/jobs/runs.h"
 #include "cli/jobs/views.h"
@@ -664,10 +666,12 @@ static const struct cli_command table[] = {
     {.name = "init",
      .arguments = "[NAME...]",
      .summary = "make this host the first master of a secure cluster",
-     .text = "Writes certificates, credentials and flags. From then on, every request "
-             "needs a password. Each NAME is an additional host name or address by which "
-             "clients and other hosts reach this host.",
-     .options = CLI_BIT(CLI_DIR),
+     .text =
+         "Writes certificates, credentials and flags. From then on, every request "
+         "needs a password. Each NAME is an additional host name or address by which "
+         "clients and other hosts reach this host. With --start, the command can be run "
+         "again, and it also takes over a cluster with one master that runs already.",
+     .options = CLI_BIT(CLI_DIR) | CLI_BIT(CLI_START) | CLI_BIT(CLI_TIMEOUT),
      .most = CLI_ANY_NUMBER,
      .first = CLI_TEXT,
      .rest = CLI_TEXT,
@@ -677,7 +681,7 @@ static const struct cli_command table[] = {
      .arguments = "HOST",
      .summary = "invite a host to a secure cluster, as an agent",
      .text = "Prints the command to run on that host.",
-     .options = CLI_BIT(CLI_DIR),
+     .options = CLI_BIT(CLI_DIR) | CLI_BIT(CLI_ADDRESS),
      .least = 1,
      .most = 1,
      .first = CLI_TEXT,
@@ -686,7 +690,9 @@ static const struct cli_command table[] = {
     {.name = "agent join",
      .arguments = "URL TOKEN",
      .summary = "make this host an agent of a secure cluster",
-     .options = CLI_BIT(CLI_DIR),
+     .text = "In a cluster of 'muster init --start', this also starts the agent and "
+             "waits for it, unless --dir is given. Run it again if it was interrupted.",
+     .options = CLI_BIT(CLI_DIR) | CLI_BIT(CLI_TIMEOUT),
      .least = 2,
      .most = 2,
      .first = CLI_TEXT,
@@ -696,8 +702,10 @@ static const struct cli_command table[] = {
     {.name = "master token",
      .arguments = "HOST",
      .summary = "invite a host to a secure cluster, as a master",
-     .text = "Prints the command to run on that host.",
-     .options = CLI_BIT(CLI_DIR),
+     .text = "Prints the command to run on that host. In a cluster of 'muster init "
+             "--start', the first token starts ZooKeeper here, and restarts the master. "
+             "Tasks keep running.",
+     .options = CLI_BIT(CLI_DIR) | CLI_BIT(CLI_ADDRESS) | CLI_BIT(CLI_TIMEOUT),
      .least = 1,
      .most = 1,
      .first = CLI_TEXT,
@@ -706,7 +714,12 @@ static const struct cli_command table[] = {
     {.name = "master join",
      .arguments = "URL TOKEN",
      .summary = "make this host a master of a secure cluster",
-     .options = CLI_BIT(CLI_DIR),
+     .text =
+         "In a cluster of 'muster init --start', this also starts ZooKeeper, a master "
+         "and an agent, and waits for them. The host may be an agent of the cluster "
+         "already, or a master that was removed. Run it again if it was interrupted.",
+     .options = CLI_BIT(CLI_DIR) | CLI_BIT(CLI_ADDRESS) | CLI_BIT(CLI_REPLACE_HOST) |
+                CLI_BIT(CLI_TIMEOUT),
      .least = 2,
      .most = 2,
      .first = CLI_TEXT,

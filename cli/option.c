@@ -137,6 +137,15 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_NO_TTY] = {"no-tty", 'T', NULL, CLI_NOTHING, "Give the program no terminal."},
     [CLI_DIR] = {"dir", 0, "DIR", CLI_FILE,
                  "The folder with the configuration of this host. Default: /etc/muster."},
+    [CLI_START] = {"start", 0, NULL, CLI_NOTHING,
+                   "Also enable and start the services, and wait until they work. Later "
+                   "joins then do the same, and set up ZooKeeper for several masters."},
+    [CLI_ADDRESS] =
+        {"address", 0, "IP", CLI_TEXT,
+         "The address at which other hosts reach this one. Default: the master's flag "
+         "advertise_ip or ip, or else the address on the way to the other host."},
+    [CLI_REPLACE_HOST] = {"replace", 0, "HOST", CLI_TEXT,
+                          "Take the place of this master, which is lost."},
     [CLI_EXACT] =
         {"exact", 0, NULL, CLI_NOTHING,
          "Store every byte, also the end of a single line, and accept an empty value."},

@@ -49,11 +49,9 @@ static bool is_about_time(CURL *easy)
     return why == NOT_YET_VALID || why == HAS_EXPIRED;
 }
 
-/* Send a request. `ca` is the certificate of the authority that must have signed the
- * server's certificate. If `ca` is NULL, the server is not verified, and `body` is not
- * sent. */
-static int ask(const char *address,
-               const char *ca,
+/* Send a request. While the server's authority is not known, the server is not verified,
+ * and `body` is not sent. */
+static int ask(const struct cli_join_server *server,
                const char *body,
                json_t **out,
                struct mu_error *err)
@@ -61,7 +59,8 @@ static int ask(const char *address,
     char why[CURL_ERROR_SIZE] = "";
     struct mu_buf answer;
     long code = 0;
-    mu_auto_free char *full = mu_xasprintf("https://%s/muster/join", address);
+    mu_auto_free char *full = mu_xasprintf("https://%s/muster/join", server->address);
+    const char *ca = server->ca;
     CURL *easy = curl_easy_init();
     MU_ASSERT(easy != NULL);
     mu_buf_init(&answer, ANSWER_MAX);
@@ -70,6 +69,7 @@ static int ask(const char *address,
     CLI_SET_OPTION(easy, CURLOPT_URL, full);
     CLI_SET_OPTION(easy, CURLOPT_NOSIGNAL, 1L);
     CLI_SET_OPTION(easy, CURLOPT_PROXY, "");
+    CLI_SET_OPTION(easy, CURLOPT_INTERFACE, server->source);
     CLI_SET_OPTION(easy, CURLOPT_TIMEOUT, (long)TIMEOUT_S);
     CLI_SET_OPTION(easy, CURLOPT_ERRORBUFFER, why);
     CLI_SET_OPTION(easy, CURLOPT_WRITEFUNCTION, on_data);
@@ -120,13 +120,13 @@ static int ask(const char *address,
 
 /* Fetch the certificate of the cluster's authority. The server cannot be verified yet, so
  * the request carries no secret, and the answer must match the token's fingerprint. */
-static int find_authority(const char *address,
-                          const char *fingerprint,
-                          char **out_ca,
-                          struct mu_error *err)
+int cli_join_open(struct cli_join_server *server,
+                  const char *fingerprint,
+                  struct mu_error *err)
 {
     json_t *answer = NULL;
-    int status = ask(address, NULL, NULL, &answer, err);
+    int status = curl_library_start(err);
+    status = status < 0 ? status : ask(server, NULL, &answer, err);
     if (status < 0) {
         return status;
     }
@@ -137,35 +137,30 @@ static int find_authority(const char *address,
     mu_auto_free char *ca = NULL;
     if (sent == NULL || authority_first_cert(sent, &ca, NULL) < 0 ||
         authority_fingerprint(ca, actual, NULL) < 0 || strcmp(actual, fingerprint) != 0) {
-        status =
-            mu_fail(err, MU_E_INVALID,
-                    "%s does not belong to the cluster that issued the token", address);
+        status = mu_fail(err, MU_E_INVALID,
+                         "%s does not belong to the cluster that issued the token",
+                         server->address);
     } else {
-        *out_ca = mu_steal(&ca);
+        server->ca = mu_steal(&ca);
+        server->is_managed = json_is_true(json_object_get(answer, "managed"));
     }
     json_decref(answer);
     return status;
 }
 
-int cli_join_request(const char *address,
-                     const char *token,
-                     const char *fingerprint,
-                     const char *public_key,
-                     json_t **out_answer,
-                     struct mu_error *err)
+void cli_join_close(struct cli_join_server *server)
 {
-    mu_auto_free char *ca = NULL;
-    int status = curl_library_start(err);
-    if (status < 0) {
-        return status;
-    }
-    status = find_authority(address, fingerprint, &ca, err);
-    if (status == 0) {
-        json_t *request = json_pack("{s:s, s:s}", "token", token, "key", public_key);
-        mu_auto_free char *body = json_dumps(request, 0);
-        json_decref(request);
-        status = ask(address, ca, body, out_answer, err);
-    }
-    curl_global_cleanup();
-    return status;
+    free(server->address);
+    free(server->ca);
+}
+
+int cli_join_post(const struct cli_join_server *server,
+                  json_t *request,
+                  json_t **out_answer,
+                  struct mu_error *err)
+{
+    mu_auto_free char *body = json_dumps(request, 0);
+    json_decref(request);
+    MU_PRE(server->ca != NULL);
+    return ask(server, body, out_answer, err);
 }

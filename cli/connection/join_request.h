@@ -12,14 +12,25 @@
  * frees *out. */
 MU_NODISCARD int cli_join_address(const char *url, char **out, struct mu_error *err);
 
-/* Send the token and this host's public key to the master at `address`. `fingerprint`
- * identifies the cluster's certificate authority. The token is sent only to a server
- * whose certificate this authority has signed. The caller releases *out_answer. */
-MU_NODISCARD int cli_join_request(const char *address,
-                                  const char *token,
-                                  const char *fingerprint,
-                                  const char *public_key,
-                                  json_t **out_answer,
-                                  struct mu_error *err);
+/* A master that admits hosts. The caller sets the first two members. */
+struct cli_join_server {
+    char *address;      /* from cli_join_address() */
+    const char *source; /* this host's address for the requests; NULL: any */
+    char *ca;
+    bool is_managed; /* `muster init --start` has made the cluster */
+};
+
+/* Find the cluster's certificate authority, which `fingerprint` identifies. The caller
+ * closes the server in any case. */
+MU_NODISCARD int cli_join_open(struct cli_join_server *server,
+                               const char *fingerprint,
+                               struct mu_error *err);
+void cli_join_close(struct cli_join_server *server);
+/* Send a request with a token, and release it. The token is sent only to a server whose
+ * certificate the authority has signed. The caller releases *out_answer. */
+MU_NODISCARD int cli_join_post(const struct cli_join_server *server,
+                               json_t *request,
+                               json_t **out_answer,
+                               struct mu_error *err);
 
 #endif

@@ -258,6 +258,16 @@ int authority_issue(const char *ca_cert,
     return write_cert(cert, is_made, out_cert, err, "the host's certificate");
 }
 
+bool authority_has_name(const char *cert_text, const char *name)
+{
+    X509 *cert = start(NULL) == 0 ? read_cert(cert_text) : NULL;
+    bool has_name =
+        cert != NULL && (is_address(name) ? X509_check_ip_asc(cert, name, 0)
+                                          : X509_check_host(cert, name, 0, 0, NULL)) == 1;
+    X509_free(cert);
+    return has_name;
+}
+
 int authority_first_cert(const char *text, char **out_cert, struct mu_error *err)
 {
     int status = start(err);

@@ -36,6 +36,9 @@ MU_NODISCARD int authority_issue(const char *ca_cert,
 /* Returns whether a certificate can have this host name or IP address. */
 bool authority_is_name(const char *name);
 
+/* Returns whether the certificate is valid for this host name or IP address. */
+bool authority_has_name(const char *cert, const char *name);
+
 /* Copy the first certificate of `text`, without anything before or after it. The caller
  * frees *out_cert. */
 MU_NODISCARD int

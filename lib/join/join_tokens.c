@@ -83,15 +83,37 @@ const char *join_token_fingerprint(const char *text)
     return has_digits(fingerprint, FINGERPRINT_LEN, '\0') ? fingerprint : NULL;
 }
 
+int join_token_make_claim(char **out, struct mu_error *err)
+{
+    char claim[SECRET_LEN + 1];
+    int status = make_digits(claim, SECRET_LEN, err);
+    if (status == 0) {
+        *out = mu_xstrdup(claim);
+    }
+    return status;
+}
+
 int join_token_take(const char *dir,
                     const char *text,
                     int64_t now,
                     struct join_invitation *out,
                     struct mu_error *err)
 {
+    return join_token_claim(dir, text, NULL, false, now, out, err);
+}
+
+int join_token_claim(const char *dir,
+                     const char *text,
+                     const char *claim,
+                     bool is_check,
+                     int64_t now,
+                     struct join_invitation *out,
+                     struct mu_error *err)
+{
     static const char refusal[] = "the token is not valid: a token works once, within a "
                                   "day, and only with the master that issued it";
-    if (join_token_fingerprint(text) == NULL) {
+    if (join_token_fingerprint(text) == NULL ||
+        (claim != NULL && !has_digits(claim, SECRET_LEN, '\0'))) {
         return mu_fail(err, MU_E_NOT_FOUND, "%s", refusal);
     }
     int status = digest_start(err);
@@ -99,10 +121,16 @@ int join_token_take(const char *dir,
         return status;
     }
     char hidden[2 * DIGEST_SIZE + 1];
-    digest_text(text + ID_LEN + 1, hidden);
     mu_auto_free char *path = mu_xasprintf("%s/%.*s", dir, (int)ID_LEN, text);
+    mu_auto_free char *claimed = NULL;
+    if (claim != NULL) {
+        digest_text(claim, hidden);
+        claimed = mu_xasprintf("%s.%s", path, hidden);
+    }
+    digest_text(text + ID_LEN + 1, hidden);
+    const char *found = claimed != NULL && access(claimed, F_OK) == 0 ? claimed : path;
     char *record = NULL;
-    if (file_read_text(path, FILE_MAX, &record, NULL) < 0) {
+    if (file_read_text(found, FILE_MAX, &record, NULL) < 0) {
         return mu_fail(err, MU_E_NOT_FOUND, "%s", refusal);
     }
     /* The record is "DIGEST EXPIRY ROLE HOST". Only digests are compared, so the duration
@@ -114,8 +142,13 @@ int join_token_take(const char *dir,
     uint64_t expiry = 0;
     bool is_right = rest != NULL && strcmp(digest, hidden) == 0 &&
                     mu_parse_u64(expiry_text, &expiry, NULL) == 0;
-    /* Of several requests at a time, only one can delete the file. */
-    if (!is_right || unlink(path) < 0 || expiry <= (uint64_t)now) {
+    if (is_right && expiry <= (uint64_t)now) {
+        (void)unlink(found); /* the file is of no use, and does no harm */
+        is_right = false;
+    }
+    /* Of several requests at a time, only one can delete or rename the file. */
+    if (!is_right ||
+        (!is_check && (claimed != NULL ? rename(found, claimed) : unlink(found)) < 0)) {
         free(record);
         return mu_fail(err, MU_E_NOT_FOUND, "%s", refusal);
     }

@@ -4,7 +4,11 @@
  * A master keeps a small file for each token in the folder `dir`. The file contains only
  * a digest of the secret, so a copy of the file is not enough to join. Using a token
  * deletes its file. If two requests use a token at the same time, only one of them can
- * delete the file, and the other fails. The calls block briefly on file I/O. */
+ * delete the file, and the other fails. The calls block briefly on file I/O.
+ *
+ * A host may use its token with a claim, which is a random secret of that host. The file
+ * then gets the claim's digest into its name instead. So this host can ask again if it
+ * has lost the answer, and no other host can. */
 #ifndef MU_JOIN_JOIN_TOKENS_H
 #define MU_JOIN_JOIN_TOKENS_H
 
@@ -34,6 +38,17 @@ MU_NODISCARD int join_token_take(const char *dir,
                                  int64_t now,
                                  struct join_invitation *out,
                                  struct mu_error *err);
+/* Like join_token_take(), but the token goes on working with this claim until it
+ * expires. With is_check, the token stays as it is, and the claim may be NULL. */
+MU_NODISCARD int join_token_claim(const char *dir,
+                                  const char *text,
+                                  const char *claim,
+                                  bool is_check,
+                                  int64_t now,
+                                  struct join_invitation *out,
+                                  struct mu_error *err);
+/* The caller frees *out. */
+MU_NODISCARD int join_token_make_claim(char **out, struct mu_error *err);
 /* Return the fingerprint in a token, or NULL if the text is not a token. */
 const char *join_token_fingerprint(const char *text);
 

@@ -89,8 +89,7 @@ int secure_dir_check(const char *dir, struct mu_error *err)
 
 static int make_dir(const char *dir, struct mu_error *err)
 {
-    int status = secure_dir_check(dir, err);
-    status = status < 0 ? status : file_prepare_dir(dir, err);
+    int status = file_prepare_dir(dir, err);
     if (status == 0 && chmod(dir, 0755) < 0) {
         return mu_fail(err, -errno, "folder '%s': %s", dir, mu_strerror(-errno));
     }
@@ -265,7 +264,8 @@ int secure_dir_create(const char *dir,
     mu_auto_free char *key = NULL;
     mu_auto_free char *open_key = NULL;
     mu_auto_free char *cert = NULL;
-    int status = make_dir(dir, err);
+    int status = secure_dir_check(dir, err);
+    status = status < 0 ? status : make_dir(dir, err);
     status = status < 0 ? status : make_tokens_dir(dir, err);
     status = status < 0 ? status : secure_dir_provide_key(dir, err);
     status = status < 0 ? status : write_authority(dir, err);
@@ -295,6 +295,21 @@ static int read_credentials(const char *dir,
         /* MU_E_INVALID would blame the host that wants to join. */
         return mu_wrap(err, -EIO, "file '%s/%s'", dir, name);
     }
+    return status;
+}
+
+int secure_dir_member(const char *dir,
+                      char **out_name,
+                      char **out_secret,
+                      struct mu_error *err)
+{
+    struct credentials *one = NULL;
+    int status = read_credentials(dir, "member.json", &one, err);
+    if (status == 0) {
+        *out_name = mu_xstrdup(credentials_principal(one, 0));
+        *out_secret = mu_xstrdup(credentials_secret(one, 0));
+    }
+    credentials_destroy(one);
     return status;
 }
 
@@ -392,14 +407,31 @@ int secure_dir_import(const char *dir,
     return status < 0 ? status : write_one(dir, "host.pem", cert, MODE_PUBLIC, err);
 }
 
+char *secure_dir_find_password(const char *dir)
+{
+    struct credentials *all = NULL;
+    struct mu_error err;
+    char *password = NULL;
+    int status = read_credentials(dir, "credentials.json", &all, &err);
+    for (size_t i = 0; status == 0 && i < credentials_count(all); i++) {
+        if (password == NULL && strcmp(credentials_principal(all, i), "admin") == 0) {
+            password = mu_xstrdup(credentials_secret(all, i));
+        }
+    }
+    credentials_destroy(all);
+    return password;
+}
+
 int secure_dir_write_profile(const char *dir,
                              const char *config_dir,
                              const char *password,
                              struct mu_error *err)
 {
     mu_auto_free char *ca = mu_xasprintf("%s/ca.pem", dir);
-    json_t *file = json_pack("{s:s, s:s, s:s, s:s}", "url", "https://127.0.0.1:8080",
-                             "ca", ca, "user", "admin", "password", password);
+    mu_auto_free char *found = password == NULL ? secure_dir_find_password(dir) : NULL;
+    json_t *file =
+        json_pack("{s:s, s:s, s:s, s:s*}", "url", "https://127.0.0.1:8080", "ca", ca,
+                  "user", "admin", "password", password != NULL ? password : found);
     mu_auto_free char *text = json_dumps(file, JSON_INDENT(1));
     json_decref(file);
     return write_one(config_dir, "client.json", text, MODE_PRIVATE, err);

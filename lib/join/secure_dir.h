@@ -5,6 +5,7 @@
  *   host.pem, host.key   the certificate and the private key of this host
  *   ca.pem               the certificate of the cluster's authority
  *   member.json          the credential with which this host signs in to other hosts
+ *   joining              exists while a join is not complete (cli/host/join.c)
  *
  * Masters also have:
  *
@@ -23,6 +24,8 @@
 
 struct json_t;
 
+#define SECURE_DIR_JOINING "joining"
+
 /* Check that dir may be set up. Returns -EEXIST if it belongs to a secure cluster
  * already. */
 MU_NODISCARD int secure_dir_check(const char *dir, struct mu_error *err);
@@ -36,6 +39,11 @@ MU_NODISCARD int secure_dir_create(const char *dir,
 /* Read one file. The caller frees *out. */
 MU_NODISCARD int
 secure_dir_read(const char *dir, const char *name, char **out, struct mu_error *err);
+/* Read the name and the password of member.json. The caller frees both. */
+MU_NODISCARD int secure_dir_member(const char *dir,
+                                   char **out_name,
+                                   char **out_secret,
+                                   struct mu_error *err);
 /* Sign a certificate for another host, see authority_issue(). */
 MU_NODISCARD int secure_dir_sign(const char *dir,
                                  const char *public_key,
@@ -49,15 +57,20 @@ MU_NODISCARD int secure_dir_export(const char *dir,
                                    struct json_t **out_files,
                                    struct mu_error *err);
 /* Create the folder of a host that joins. `files` comes from secure_dir_export(). File
- * names that this version does not know are ignored. */
+ * names that this version does not know are ignored. The caller checks that the
+ * folder belongs to no other cluster. */
 MU_NODISCARD int secure_dir_import(const char *dir,
                                    const char *key,
                                    const char *cert,
                                    const struct json_t *files,
                                    struct mu_error *err);
 
+/* The password of "admin" in a master's folder. Returns NULL if there is no such user, or
+ * if the file cannot be read. The caller frees the password. */
+char *secure_dir_find_password(const char *dir);
 /* Write client.json into config_dir. The file tells the root user's `muster` commands how
- * to reach the master on this host (cli/connection/profile.h). */
+ * to reach the master on this host (cli/connection/profile.h). If password is NULL, it
+ * comes from the folder. */
 MU_NODISCARD int secure_dir_write_profile(const char *dir,
                                           const char *config_dir,
                                           const char *password,

@@ -116,6 +116,8 @@
     X(X509_VERIFY_PARAM_set1_ip_asc) \
     X(X509_VERIFY_PARAM_set_hostflags) \
     X(X509_add_ext) \
+    X(X509_check_host) \
+    X(X509_check_ip_asc) \
     X(X509_check_private_key) \
     X(X509_cmp_time) \
     X(X509_digest) \
@@ -248,6 +250,8 @@ MU_NODISCARD int openssl_library_start(struct mu_error *err);
 #define X509_VERIFY_PARAM_set1_ip_asc openssl_library.X509_VERIFY_PARAM_set1_ip_asc
 #define X509_VERIFY_PARAM_set_hostflags openssl_library.X509_VERIFY_PARAM_set_hostflags
 #define X509_add_ext openssl_library.X509_add_ext
+#define X509_check_host openssl_library.X509_check_host
+#define X509_check_ip_asc openssl_library.X509_check_ip_asc
 #define X509_check_private_key openssl_library.X509_check_private_key
 #define X509_cmp_time openssl_library.X509_cmp_time
 #define X509_digest openssl_library.X509_digest

@@ -26,21 +26,32 @@ static void take_unwell_agent(void *arg, const void *row)
     }
 }
 
+static void take_unregistered_agent(void *arg, const void *row)
+{
+    const struct mu_agent_row *agent = row;
+    if (!agent->active) {
+        (void)mu_buf_puts(arg, "the agent has not registered with a master");
+    }
+}
+
 /* Answer 200 if this process can serve clients: a leader that has read the registry, or
  * a standby that knows the leader. Otherwise answer 503 with the reason. An agent without
  * a master answers 200, because its tasks continue to run. An agent answers 503 if it
- * cannot accept new tasks. */
+ * cannot accept new tasks. With ?registered, it answers 503 while it has no master. */
 void mso_on_health(void *arg,
                    struct mu_http_exchange *x,
                    const struct mu_http_request *req)
 {
-    (void)req;
     const struct mso_route *r = arg;
     struct mu_buf unwell; /* empty if the process is healthy */
     mu_buf_init(&unwell, 8192);
     (void)r->mso->core->query(r->mso->core, r->is_agent ? MU_Q_LOCAL_AGENT : MU_Q_PROCESS,
                               NULL, r->is_agent ? take_unwell_agent : take_unwell,
                               &unwell);
+    if (unwell.len == 0 && r->is_agent && strcmp(req->query, "registered") == 0) {
+        (void)r->mso->core->query(r->mso->core, MU_Q_LOCAL_AGENT, NULL,
+                                  take_unregistered_agent, &unwell);
+    }
     if (unwell.len == 0) {
         /* As in Mesos, the body is empty. */
         r->mso->host->http_reply(x, 200, NULL, 0, NULL, 0);

@@ -8,6 +8,10 @@
  *   POST  The request is {"token", "key": the host's public key}. The answer is
  *         {"certificate", "files": {NAME: TEXT}, "master": the value for the agent's
  *         flag --master, "is_master"}.
+ *
+ * In a managed cluster (roster_dir.h), GET also answers "managed": true, and POST takes a
+ * "claim" (join_tokens.h). A POST with {"token", "check": true} leaves the token as it
+ * is. It gets {"host", "is_master", "address": the sender's, "roster" if there is one}.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -18,6 +22,7 @@
 
 #include "base/alloc.h"
 #include "join/join_tokens.h"
+#include "join/roster_dir.h"
 #include "join/secure_dir.h"
 
 #define PATH "/muster/join"
@@ -54,7 +59,9 @@ on_get(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
         refuse(s, x, 500, err.text);
         return;
     }
-    answer(s, x, 200, json_pack("{s:s}", "authority", cert));
+    answer(s, x, 200,
+           json_pack("{s:s, s:b}", "authority", cert, "managed",
+                     roster_dir_is_managed(s->dir)));
 }
 
 /* The address part of "10.0.0.1:4711" or "[::1]:4711". The caller frees it. */
@@ -63,6 +70,12 @@ static char *address_of(const char *peer)
     const char *colon = strrchr(peer, ':');
     size_t n = colon != NULL ? (size_t)(colon - peer) : strlen(peer);
     bool has_brackets = n >= 2 && peer[0] == '[' && peer[n - 1] == ']';
+    /* A master that listens on "::" sees an IPv4 address in this form. */
+    static const char mapped[] = "[::ffff:";
+    if (has_brackets && strncmp(peer, mapped, strlen(mapped)) == 0 &&
+        strchr(peer, '.') != NULL) {
+        return mu_xstrndup(peer + strlen(mapped), n - strlen(mapped) - 1);
+    }
     return has_brackets ? mu_xstrndup(peer + 1, n - 2) : mu_xstrndup(peer, n);
 }
 
@@ -82,11 +95,28 @@ static int sign(struct join_server *s,
     json_t *files = NULL;
     int status = secure_dir_sign(s->dir, key, names, MU_COUNT_OF(names), &cert, err);
     status = status < 0 ? status : secure_dir_export(s->dir, who->is_master, &files, err);
+    /* The ZooKeeper of a managed cluster is for masters only. Without a URL of ZooKeeper,
+     * the host uses the address at which it has reached this master. */
     if (status == 0) {
         *out = json_pack("{s:s, s:o, s:s, s:b}", "certificate", cert, "files", files,
-                         "master", s->master, "is_master", who->is_master);
+                         "master", roster_dir_is_managed(s->dir) ? "" : s->master,
+                         "is_master", who->is_master);
     }
     return status;
+}
+
+static json_t *
+describe(const struct join_server *s, const struct join_invitation *who, const char *peer)
+{
+    mu_auto_free char *address = address_of(peer);
+    struct mu_error err;
+    struct roster r = {0};
+    uint32_t self = 0;
+    json_t *roster =
+        roster_dir_read(s->dir, &r, &self, &err) == 0 ? roster_encode(&r) : NULL;
+    roster_release(&r);
+    return json_pack("{s:s, s:b, s:s, s:o*}", "host", who->host, "is_master",
+                     who->is_master, "address", address, "roster", roster);
 }
 
 static void
@@ -97,19 +127,37 @@ on_post(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     struct mu_error err;
     const char *token = NULL;
     const char *key = NULL;
+    const char *claim = NULL;
+    int is_check = 0;
     json_auto_t *body =
         json_loadb(req->body, req->body_len, JSON_REJECT_DUPLICATES, NULL);
-    if (body == NULL || json_unpack(body, "{s:s, s:s}", "token", &token, "key", &key)) {
+    if (body == NULL ||
+        json_unpack(body, "{s:s, s?s, s?s, s?b}", "token", &token, "key", &key, "claim",
+                    &claim, "check", &is_check) != 0 ||
+        (key == NULL && !is_check)) {
         refuse(s, x, 400, "the body must be JSON with the strings 'token' and 'key'");
         return;
     }
     struct join_invitation who = {0};
     json_t *reply = NULL;
-    int status = join_token_take(s->tokens, token, h->wall_ms(h) / 1000, &who, &err);
+    int64_t now = h->wall_ms(h) / 1000;
+    int status = join_token_claim(s->tokens, token, claim, true, now, &who, &err);
+    /* A command that sends no claim would set up a master that knows no other one. */
+    bool is_too_old = who.is_master && claim == NULL && roster_dir_is_managed(s->dir);
+    if (status == 0 && !is_check && !is_too_old) {
+        free(mu_steal(&who.host));
+        status = join_token_claim(s->tokens, token, claim, false, now, &who, &err);
+    }
     if (status < 0) {
         h->log(h, MU_WARN, "refused a host that wants to join", "peer=%s error=%s",
                req->peer, err.text);
         refuse(s, x, status == MU_E_NOT_FOUND ? 403 : 500, err.text);
+    } else if (is_check) {
+        answer(s, x, 200, describe(s, &who, req->peer));
+    } else if (is_too_old) {
+        refuse(s, x, 409,
+               "this host's Muster is too old to be a master of a cluster that 'muster "
+               "init --start' has made; upgrade it, and use the same token again");
     } else if ((status = sign(s, &who, req->peer, key, &reply, &err)) < 0) {
         h->log(h, MU_ERROR, "a host could not join", "host=%s peer=%s error=%s", who.host,
                req->peer, err.text);

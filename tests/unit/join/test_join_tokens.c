@@ -100,6 +100,37 @@ static void a_token_records_whether_it_invites_a_master_or_an_agent(void **state
     kit_close(k);
 }
 
+static int claim(struct kit *k, const char *secret, bool is_check, int64_t now)
+{
+    free(mu_steal(&k->got.host));
+    return join_token_claim(k->dir, k->token, secret, is_check, now, &k->got, &k->err);
+}
+
+static void a_claimed_token_works_only_with_that_claim(void **state)
+{
+    (void)state;
+    struct kit *k = kit_open();
+    mu_auto_free char *first = NULL;
+    mu_auto_free char *second = NULL;
+    assert_int_equal(join_token_make_claim(&first, &k->err), 0);
+    assert_int_equal(join_token_make_claim(&second, &k->err), 0);
+    assert_int_equal(claim(k, NULL, true, NOW), 0);
+    assert_int_equal(claim(k, second, true, NOW), 0);
+    assert_int_equal(claim(k, "short", false, NOW), MU_E_NOT_FOUND);
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(claim(k, first, false, NOW), 0);
+        assert_string_equal(k->got.host, "worker1");
+        assert_int_equal(claim(k, second, i == 0, NOW), MU_E_NOT_FOUND);
+        assert_int_equal(claim(k, NULL, i == 0, NOW), MU_E_NOT_FOUND);
+    }
+    char digit = k->token[20];
+    k->token[20] = digit == '0' ? '1' : '0';
+    assert_int_equal(claim(k, first, false, NOW), MU_E_NOT_FOUND);
+    k->token[20] = digit;
+    assert_int_equal(claim(k, first, false, NOW + JOIN_TOKEN_VALID_S), MU_E_NOT_FOUND);
+    kit_close(k);
+}
+
 static void a_token_expires_after_a_day(void **state)
 {
     (void)state;
@@ -147,6 +178,7 @@ int main(void)
         cmocka_unit_test(a_join_token_works_only_once),
         cmocka_unit_test(the_token_file_belongs_to_the_owner_of_the_folder),
         cmocka_unit_test(a_token_records_whether_it_invites_a_master_or_an_agent),
+        cmocka_unit_test(a_claimed_token_works_only_with_that_claim),
         cmocka_unit_test(a_token_expires_after_a_day),
         cmocka_unit_test(a_wrong_secret_does_not_use_up_the_token),
         cmocka_unit_test(malformed_tokens_are_refused),

@@ -1,0 +1,469 @@
+/* See init.h. */
+#include "cli/host/init.h"
+
+#include <errno.h>
+#include <ifaddrs.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <muster/task.h>
+
+#include "base/alloc.h"
+#include "cli/exit_status.h"
+#include "cli/host/local.h"
+#include "cli/host/systemctl.h"
+#include "cli/host/units.h"
+#include "cli/session.h"
+#include "join/authority.h"
+#include "join/join_tokens.h"
+#include "join/roster_dir.h"
+#include "join/secure_dir.h"
+#include "system/clock.h"
+
+enum { HOST_NAME_SIZE = 256 };
+
+static void add(struct mu_strings *out, const char *name)
+{
+    for (size_t i = 0; i < out->count; i++) {
+        if (strcmp(out->v[i], name) == 0) {
+            return;
+        }
+    }
+    mu_strings_add(out, name);
+}
+
+/* The full name comes first, because other hosts can use it everywhere. */
+static void add_own_names(struct mu_strings *out)
+{
+    char name[HOST_NAME_SIZE] = "";
+    if (gethostname(name, sizeof(name) - 1) < 0) {
+        return;
+    }
+    const struct addrinfo hints = {.ai_flags = AI_CANONNAME, .ai_family = AF_UNSPEC};
+    struct addrinfo *found = NULL;
+    if (getaddrinfo(name, NULL, &hints, &found) == 0) {
+        if (found->ai_canonname != NULL) {
+            add(out, found->ai_canonname);
+        }
+        freeaddrinfo(found);
+    }
+    add(out, name);
+}
+
+static void add_addresses(struct mu_strings *out)
+{
+    struct ifaddrs *all = NULL;
+    if (getifaddrs(&all) < 0) {
+        return;
+    }
+    for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
+        int family = i->ifa_addr != NULL ? i->ifa_addr->sa_family : AF_UNSPEC;
+        socklen_t size = family == AF_INET    ? sizeof(struct sockaddr_in)
+                         : family == AF_INET6 ? sizeof(struct sockaddr_in6)
+                                              : 0;
+        char text[NI_MAXHOST];
+        if (size != 0 &&
+            getnameinfo(i->ifa_addr, size, text, sizeof(text), NULL, 0, NI_NUMERICHOST) ==
+                0 &&
+            strchr(text, '%') == NULL) { /* fe80::1%eth0 */
+            add(out, text);
+        }
+    }
+    freeifaddrs(all);
+}
+
+/* The names and addresses by which other hosts may reach this host: append the host's
+ * short and full name, localhost, and the addresses of all interfaces. IPv6 link-local
+ * addresses are left out. The first name is the one to show to others. The caller
+ * releases *out. */
+static void host_names(struct mu_strings *out)
+{
+    add_own_names(out);
+    add(out, "localhost");
+    add(out, "127.0.0.1");
+    add(out, "::1");
+    add_addresses(out);
+}
+
+static bool is_in_certificate(const struct cli_local *h, const char *name)
+{
+    mu_auto_free char *cert = NULL;
+    return secure_dir_read(h->secure, "host.pem", &cert, NULL) == 0 &&
+           authority_has_name(cert, name);
+}
+
+/* ---- tokens ---- */
+
+static int make_token(const struct cli_local *h,
+                      const char *host,
+                      bool is_master,
+                      char out[JOIN_TOKEN_TEXT_SIZE],
+                      struct mu_error *err)
+{
+    char fingerprint[AUTHORITY_FINGERPRINT_SIZE];
+    mu_auto_free char *name = mu_xstrdup(host);
+    mu_auto_free char *tokens = mu_xasprintf("%s/tokens", h->secure);
+    mu_auto_free char *ca = NULL;
+    const struct join_invitation invitation = {.host = name, .is_master = is_master};
+    int status = secure_dir_read(h->secure, "ca.pem", &ca, err);
+    status = status < 0 ? status : authority_fingerprint(ca, fingerprint, err);
+    return status < 0 ? status
+                      : join_token_make(tokens, &invitation, fingerprint,
+                                        rt_clock_wall_ms() / 1000, out, err);
+}
+
+/* The address from which this host would send to `host`, or NULL. Nothing is sent. */
+static char *route_to(const char *host)
+{
+    const struct addrinfo hints = {.ai_family = AF_INET, .ai_socktype = SOCK_DGRAM};
+    struct addrinfo *to = NULL;
+    struct sockaddr_in own;
+    socklen_t size = sizeof(own);
+    char text[NI_MAXHOST];
+    if (getaddrinfo(host, "5050", &hints, &to) != 0) {
+        return NULL;
+    }
+    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    bool is_known = connect(fd, to->ai_addr, to->ai_addrlen) == 0 &&
+                    getsockname(fd, (struct sockaddr *)&own, &size) == 0 &&
+                    getnameinfo((struct sockaddr *)&own, size, text, sizeof(text), NULL,
+                                0, NI_NUMERICHOST) == 0 &&
+                    strncmp(text, "127.", 4) != 0;
+    (void)close(fd); /* nothing was written */
+    freeaddrinfo(to);
+    return is_known ? mu_xstrdup(text) : NULL;
+}
+
+/* The address at which `host` reaches the only master of a managed cluster. Fresh hosts
+ * cannot resolve each other's names, so this is never a name. */
+static char *choose_address(struct cli_local *h, const char *host)
+{
+    const char *chosen = cli_local_chosen_address(h);
+    char *address = chosen != NULL ? mu_xstrdup(chosen) : route_to(host);
+    if (address == NULL) {
+        /* The master has chosen the interface with the default route. */
+        json_auto_t *status = cli_units_ask(h, "/muster/status");
+        const json_t *master = json_array_get(json_object_get(status, "masters"), 0);
+        const char *ip = json_string_value(json_object_get(master, "ip"));
+        address = ip != NULL ? mu_xstrdup(ip) : NULL;
+    }
+    if (address == NULL) {
+        cli_local_lack(h, "The master does not answer. 'muster init --start' starts it.");
+    } else if (!is_in_certificate(h, address)) {
+        cli_local_lack(h,
+                       "The address %s is not in %s/host.pem. Name another one with "
+                       "--address, or sign a new certificate as docs/how-to/passwords.md "
+                       "shows.",
+                       address, h->secure);
+    }
+    return address;
+}
+
+/* With the quorum 2, the log accepts changes from one master until a third one joins. */
+static int make_roster(const struct cli_local *h,
+                       char *address,
+                       struct roster *r,
+                       struct mu_error *err)
+{
+    char name[HOST_NAME_SIZE] = "";
+    (void)gethostname(name, sizeof(name) - 1); /* without a name, the address serves */
+    struct roster_member self = {.seat = ROSTER_VOTING,
+                                 .port = cli_local_port(h, CLI_MASTER),
+                                 .host = authority_is_name(name) ? name : address,
+                                 .address = address};
+    *r = (struct roster){.epoch = 1, .serial = 1, .quorum = 2};
+    int status = roster_dir_set_password(h->secure, NULL, err);
+    status = status < 0 ? status
+                        : roster_dir_identity(h->secure, address, &self.certificate, err);
+    status = status < 0 ? status : roster_add(r, &self, &self.id, err);
+    free(self.certificate);
+    return status;
+}
+
+/* Make this master of a managed cluster ready for a new host, and find its address. */
+static int
+prepare(struct cli_local *h, const char *host, bool is_master, char **out_address)
+{
+    struct mu_error err;
+    __attribute__((cleanup(roster_release))) struct roster r = {0};
+    uint32_t id = 0;
+    int status = roster_dir_read(h->secure, &r, &id, &err);
+    if (status < 0 && status != -ENOENT) {
+        return cli_local_report(h->s, status, &err);
+    }
+    if (status == 0 && id == 0) {
+        cli_error(h->s, "This host was removed from the masters. Run this on a master.");
+        return CLI_FAILED;
+    }
+    const char *option = cli_value(&h->s->args, CLI_ADDRESS);
+    if (is_master) {
+        cli_local_check_services(h, CLI_MASTER);
+    } else {
+        cli_local_read_flags(h, CLI_MASTER);
+    }
+    *out_address =
+        id != 0 ? mu_xstrdup(roster_get(&r, id)->address) : choose_address(h, host);
+    if (id != 0 && option != NULL && strcmp(option, *out_address) != 0) {
+        cli_local_lack(h, "This master has the address %s for good. Leave out --address.",
+                       *out_address);
+    }
+    if (is_master && *out_address != NULL) {
+        cli_local_check_zookeeper(h, *out_address);
+    }
+    if (h->has_lacks || !is_master) {
+        return cli_local_verdict(h);
+    }
+    status = id == 0 ? make_roster(h, *out_address, &r, &err) : 0;
+    status = status < 0 ? status : roster_dir_install(h->secure, &r, &err);
+    if (status < 0) {
+        return cli_local_report(h->s, status, &err);
+    }
+    /* Each start of the master starts ZooKeeper too. So if ZooKeeper runs, the master has
+     * been started with the roster. */
+    bool is_moved = cli_local_runs("muster-zookeeper");
+    if (!is_moved) {
+        cli_hint(
+            h->s,
+            "Starting ZooKeeper on %s, and restarting the master. Tasks keep running.",
+            *out_address);
+    }
+    return cli_units_start(h, CLI_MASTER, !is_moved);
+}
+
+static int invite(struct cli_local *h, bool is_master)
+{
+    struct cli_session *s = h->s;
+    struct mu_error err;
+    char token[JOIN_TOKEN_TEXT_SIZE];
+    const char *host = s->args.words.v[0];
+    mu_auto_free char *address = NULL;
+    mu_auto_free char *ca = NULL;
+    if (!authority_is_name(host)) {
+        cli_error(s, "'%s' is not a host name or IP address.", host);
+        return CLI_USAGE;
+    }
+    if (secure_dir_read(h->secure, "ca.pem", &ca, &err) == -ENOENT) {
+        cli_error(s, "This host is not a master of a secure cluster: %s", err.text);
+        cli_hint(s, "'muster init' creates a secure cluster.");
+        return CLI_FAILED;
+    }
+    if (cli_local_has(h, SECURE_DIR_JOINING)) {
+        cli_error(s, "This host has not finished its own join. Run that command again.");
+        return CLI_FAILED;
+    }
+    if (roster_dir_is_managed(h->secure)) {
+        int result = prepare(h, host, is_master, &address);
+        if (result != CLI_DONE) {
+            return result;
+        }
+    } else {
+        struct mu_strings names = {0};
+        const char *option = cli_value(&s->args, CLI_ADDRESS);
+        host_names(&names);
+        address = mu_xstrdup(option != NULL ? option : names.v[0]);
+        mu_strings_release(&names);
+    }
+    int status = make_token(h, host, is_master, token, &err);
+    if (status < 0) {
+        return cli_local_report(s, status, &err);
+    }
+    mu_auto_free char *endpoint =
+        cli_local_endpoint(address, cli_local_port(h, CLI_MASTER));
+    mu_auto_free char *url = mu_xasprintf("https://%s", endpoint);
+    if (s->wants_json) {
+        cli_print_json(s, json_pack("{s:s, s:s}", "url", url, "token", token));
+    } else {
+        cli_say(s, "Run this on %s within a day. It works once:", host);
+        cli_say(s, "  muster %s join %s %s", is_master ? "master" : "agent", url, token);
+    }
+    return CLI_DONE;
+}
+
+int cli_agent_token(struct cli_session *s)
+{
+    CLI_LOCAL(h, s);
+    return invite(&h, false);
+}
+
+int cli_master_token(struct cli_session *s)
+{
+    CLI_LOCAL(h, s);
+    return invite(&h, true);
+}
+
+/* ---- the first host ---- */
+
+static int create(const struct cli_local *h, char **out_password, struct mu_error *err)
+{
+    static const char *const naming_flags[] = {"advertise_ip", "hostname"};
+    struct mu_strings names = {0};
+    host_names(&names);
+    for (size_t i = 0; i < h->s->args.words.count; i++) {
+        mu_strings_add(&names, h->s->args.words.v[i]);
+    }
+    for (size_t i = 0; i < MU_COUNT_OF(naming_flags); i++) {
+        add(&names, cli_local_flag(h, CLI_MASTER, naming_flags[i], "localhost"));
+        add(&names, cli_local_flag(h, CLI_AGENT, naming_flags[i], "localhost"));
+    }
+    /* The agent's default is wrong if the master listens somewhere else. */
+    mu_auto_free char *master = cli_local_endpoint(
+        cli_local_ip(h, CLI_MASTER, "127.0.0.1"), cli_local_port(h, CLI_MASTER));
+    bool is_usual = strcmp(master, "127.0.0.1:5050") == 0 &&
+                    strcmp(master, cli_local_flag(h, CLI_AGENT, "master", master)) == 0;
+    int status = secure_dir_check(h->secure, err);
+    /* Write the flags before the certificates and credentials. If the command is
+     * interrupted in between, the master refuses to start because these files are
+     * missing. In the opposite order, the master would start without any security. */
+    status = status < 0 ? status
+                        : secure_dir_configure(h->secure, h->config, true,
+                                               is_usual ? NULL : master, err);
+    status = status < 0 ? status
+                        : secure_dir_create(h->secure, (const char *const *)names.v,
+                                            names.count, out_password, err);
+    mu_strings_release(&names);
+    return status < 0
+               ? status
+               : secure_dir_write_profile(h->secure, h->config, *out_password, err);
+}
+
+static void say_password(struct cli_session *s, const char *password)
+{
+    cli_say(s, "%s", "");
+    cli_say(s, "  user      admin");
+    cli_say(s, "  password  %s", password);
+    cli_say(s, "%s", "");
+}
+
+static void say_next_steps(struct cli_session *s)
+{
+    cli_say(s, "To bring in another host, run here:");
+    cli_say(s, "  muster agent token HOST     (or: muster master token HOST)");
+    cli_say(s, "A backup's secrets need this cluster's key, so keep a copy of it:");
+    cli_say(s, "  muster secret key export FILE");
+}
+
+static void check_first_host(struct cli_local *h)
+{
+    const struct cli_arguments *args = &h->s->args;
+    bool is_secure = cli_local_has(h, "host.pem");
+    cli_local_check_services(h, CLI_MASTER);
+    if (!cli_local_runs("muster-master")) {
+        cli_local_check_agent(h);
+    }
+    if (cli_local_has(h, SECURE_DIR_JOINING) ||
+        (is_secure && !cli_local_has(h, "ca.key"))) {
+        cli_local_lack(h, "This host has joined a cluster. Run this on its master.");
+    }
+    /* An interrupted attempt has left flags that name the folder's files. */
+    if (!is_secure && cli_local_flag(h, CLI_MASTER, "secure_dir", NULL) == NULL &&
+        (cli_local_flag(h, CLI_MASTER, "ssl_cert_file", NULL) != NULL ||
+         cli_local_flag(h, CLI_MASTER, "credentials", NULL) != NULL)) {
+        cli_local_lack(h,
+                       "The master has your own certificate or credentials, and new ones "
+                       "would lock everybody out. To replace them, run 'muster init' "
+                       "without --start first.");
+    }
+    for (size_t i = 0; i < args->words.count; i++) {
+        if (!authority_is_name(args->words.v[i])) {
+            cli_local_lack(h, "'%s' is not a host name or IP address.", args->words.v[i]);
+        } else if (is_secure && !is_in_certificate(h, args->words.v[i])) {
+            cli_local_lack(h, "The host has a certificate already, without the name %s.",
+                           args->words.v[i]);
+        }
+    }
+}
+
+/* The agents of a cluster that had no passwords cannot come back by themselves. */
+static void name_absent_agents(const struct cli_local *h)
+{
+    json_auto_t *answer = cli_units_ask(h, "/muster/nodes");
+    const json_t *nodes = json_object_get(answer, "nodes");
+    bool is_first = true;
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        const char *host = NULL, *status = NULL;
+        if (json_unpack(json_array_get(nodes, i), "{s:s, s:s}", "hostname", &host,
+                        "status", &status) != 0 ||
+            strcmp(status, "away") != 0) {
+            continue;
+        }
+        if (is_first) {
+            cli_hint(
+                h->s,
+                "These agents are not connected. An agent from before 'muster init' "
+                "has no password, and must join. Its tasks keep running, but the "
+                "master replaces them after %s. Run this here now, and the printed "
+                "commands there:",
+                cli_local_flag(h, CLI_MASTER, "agent_reregister_timeout", "10 minutes"));
+        }
+        is_first = false;
+        cli_hint(h->s, "  muster agent token %s", host);
+    }
+}
+
+static int start_cluster(struct cli_local *h)
+{
+    struct cli_session *s = h->s;
+    struct mu_error err;
+    mu_auto_free char *password = NULL;
+    mu_auto_free char *profile = mu_xasprintf("%s/client.json", h->config);
+    check_first_host(h);
+    if (h->has_lacks) {
+        return cli_local_verdict(h);
+    }
+    int status = !cli_local_has(h, "host.pem") ? create(h, &password, &err)
+                 : access(profile, F_OK) < 0
+                     ? secure_dir_write_profile(h->secure, h->config, NULL, &err)
+                     : 0;
+    status = status < 0 ? status : roster_dir_set_managed(h->secure, &err);
+    if (status < 0) {
+        return cli_local_report(s, status, &err);
+    }
+    /* A master from before the certificates still runs without them. */
+    json_auto_t *answer = cli_units_ask(h, "/muster/join");
+    int result = cli_units_start(h, CLI_MASTER, answer == NULL);
+    result = result != CLI_DONE ? result : cli_units_start(h, CLI_AGENT, true);
+    if (result != CLI_DONE) {
+        return result;
+    }
+    if (s->wants_json) {
+        cli_print_json(s,
+                       json_pack("{s:s, s:s?}", "user", "admin", "password", password));
+    } else {
+        cli_say(
+            s,
+            "The master and the agent of a secure cluster run, and start at each boot.");
+        mu_auto_free char *place = mu_xasprintf("(see %s)", profile);
+        say_password(s, password != NULL ? password : place);
+        say_next_steps(s);
+    }
+    name_absent_agents(h);
+    return CLI_DONE;
+}
+
+int cli_init(struct cli_session *s)
+{
+    CLI_LOCAL(h, s);
+    struct mu_error err;
+    mu_auto_free char *password = NULL;
+    if (cli_has(&s->args, CLI_START)) {
+        return start_cluster(&h);
+    }
+    int status = create(&h, &password, &err);
+    if (status < 0) {
+        return cli_local_report(s, status, &err);
+    }
+    if (s->wants_json) {
+        cli_print_json(s, json_pack("{s:s, s:s}", "user", "admin", "password", password));
+        return CLI_DONE;
+    }
+    cli_say(s, "This host can be the first master of a secure cluster.");
+    say_password(s, password);
+    cli_local_say_how_to_start(&h, true, true);
+    cli_say(s, "%s", "");
+    say_next_steps(s);
+    return CLI_DONE;
+}

@@ -1,0 +1,359 @@
+/* See local.h. */
+#include "cli/host/local.h"
+
+#include <errno.h>
+#include <netdb.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/alloc.h"
+#include "base/parse.h"
+#include "cli/connection/client.h"
+#include "cli/exit_status.h"
+#include "cli/host/systemctl.h"
+#include "cli/session.h"
+#include "system/file.h"
+
+static const char *const roles[] = {"master", "agent"};
+
+static char *path_of(const char *name)
+{
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): the commands for users have one thread */
+    const char *root = getenv("MUSTER_CONFIG_ROOT"); /* for tests */
+    return mu_xasprintf("%s%s", root != NULL ? root : "", name);
+}
+
+void cli_local_init(struct cli_local *h, struct cli_session *s)
+{
+    const char *dir = cli_value(&s->args, CLI_DIR);
+    *h = (struct cli_local){
+        .s = s, .config = dir != NULL ? mu_xstrdup(dir) : path_of("/etc/muster")};
+    h->secure = mu_xasprintf("%s/secure", h->config);
+}
+
+void cli_local_release(struct cli_local *h)
+{
+    free(h->config);
+    free(h->secure);
+    json_decref(h->flags[CLI_MASTER]);
+    json_decref(h->flags[CLI_AGENT]);
+}
+
+bool cli_local_has(const struct cli_local *h, const char *name)
+{
+    mu_auto_free char *path = mu_xasprintf("%s/%s", h->secure, name);
+    return access(path, F_OK) == 0;
+}
+
+const char *cli_local_unit(enum cli_role role)
+{
+    return role == CLI_MASTER ? "muster-master" : "muster-agent";
+}
+
+bool cli_local_runs(const char *unit)
+{
+    mu_auto_free char *pid = NULL;
+    return cli_unit_property(unit, "MainPID", &pid, NULL) == 0 && strcmp(pid, "0") != 0;
+}
+
+/* ---- flags ---- */
+
+/* Flags have many sources. The package's script `start` knows them all, so ask it. */
+void cli_local_read_flags(struct cli_local *h, enum cli_role role)
+{
+    struct mu_error err;
+    mu_auto_free char *root = path_of("");
+    mu_auto_free char *variable = mu_xasprintf("MUSTER_CONFIG_ROOT=%s", root);
+    mu_auto_free char *start = path_of("/usr/lib/muster/start");
+    mu_auto_free char *text = NULL;
+    const char *const argv[] = {"env", "-i", variable, start, roles[role], "print", NULL};
+    if (cli_program_run(argv, &text, &err) < 0) {
+        cli_local_lack(h, "Muster's package cannot read the %s's flags: %s", roles[role],
+                       err.text);
+    }
+    h->flags[role] = json_object();
+    for (char *rest = text; rest != NULL;) {
+        char *value = strsep(&rest, "\n");
+        const char *name = strsep(&value, "=");
+        mu_auto_free char *in_file = NULL;
+        if (value != NULL && strncmp(value, "file://", 7) == 0 &&
+            file_read_text(value + 7, 4096, &in_file, NULL) == 0) {
+            value = in_file;
+        }
+        json_object_set_new(h->flags[role], name, json_string(value));
+    }
+}
+
+const char *cli_local_flag(const struct cli_local *h,
+                           enum cli_role role,
+                           const char *name,
+                           const char *otherwise)
+{
+    const char *value = json_string_value(json_object_get(h->flags[role], name));
+    return value != NULL && value[0] != '\0' ? value : otherwise;
+}
+
+static uint32_t
+port_of(const struct cli_local *h, enum cli_role role, const char *flag, uint32_t usual)
+{
+    uint64_t port = 0;
+    /* The service itself refuses a value that is no number. */
+    return mu_parse_u64(cli_local_flag(h, role, flag, ""), &port, NULL) == 0
+               ? (uint32_t)port
+               : usual;
+}
+
+uint32_t cli_local_port(const struct cli_local *h, enum cli_role role)
+{
+    return port_of(h, role, "port", role == CLI_MASTER ? 5050 : 5051);
+}
+
+const char *
+cli_local_ip(const struct cli_local *h, enum cli_role role, const char *otherwise)
+{
+    const char *ip = cli_local_flag(h, role, "ip", "::");
+    return strcmp(ip, "0.0.0.0") == 0 || strcmp(ip, "::") == 0 ? otherwise : ip;
+}
+
+const char *cli_local_chosen_address(const struct cli_local *h)
+{
+    const char *option = cli_value(&h->s->args, CLI_ADDRESS);
+    return option != NULL ? option
+                          : cli_local_flag(h, CLI_MASTER, "advertise_ip",
+                                           cli_local_ip(h, CLI_MASTER, NULL));
+}
+
+char *cli_local_endpoint(const char *host, uint32_t port)
+{
+    return mu_xasprintf(strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, port);
+}
+
+/* ---- checks ---- */
+
+void cli_local_lack(struct cli_local *h, const char *fmt, ...)
+{
+    char text[1024];
+    va_list values;
+    va_start(values, fmt);
+    (void)vsnprintf(text, sizeof(text), fmt, values); /* a long text may be cut */
+    va_end(values);
+    if (!h->has_lacks) {
+        cli_error(h->s, "This host is not ready:");
+    }
+    h->has_lacks = true;
+    cli_hint(h->s, "  - %s", text);
+}
+
+int cli_local_verdict(const struct cli_local *h)
+{
+    if (h->has_lacks) {
+        cli_hint(h->s, "Nothing was changed. Run the command again afterwards.");
+    }
+    return h->has_lacks ? CLI_FAILED : CLI_DONE;
+}
+
+/* Returns 0 if a server could listen there, or else an errno code. */
+static int try_port(const char *address, uint32_t port)
+{
+    const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV,
+                                   .ai_socktype = SOCK_STREAM};
+    struct addrinfo *a = NULL;
+    mu_auto_free char *service = mu_xasprintf("%u", port);
+    if (getaddrinfo(address, service, &hints, &a) != 0) {
+        return EINVAL;
+    }
+    const int on = 1;
+    int fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    int rc = fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) < 0 ||
+                     bind(fd, a->ai_addr, a->ai_addrlen) < 0
+                 ? errno
+                 : 0;
+    (void)close(fd); /* nothing was written */
+    freeaddrinfo(a);
+    return rc;
+}
+
+static void
+check_port(struct cli_local *h, const char *unit, const char *address, uint32_t port)
+{
+    if (try_port(address, port) == EADDRINUSE && !cli_local_runs(unit)) {
+        cli_local_lack(h,
+                       "Port %u is in use, and %s needs it. 'ss -ltnp sport = %u' names "
+                       "the program.",
+                       port, unit, port);
+    }
+}
+
+static void check_unit(struct cli_local *h, const char *unit)
+{
+    mu_auto_free char *state = NULL;
+    if (cli_unit_property(unit, "LoadState", &state, NULL) == 0 &&
+        strcmp(state, "loaded") != 0) {
+        cli_local_lack(h, "The unit %s is %s. %s", unit, state,
+                       strcmp(state, "masked") == 0 ? "Use 'systemctl unmask'."
+                                                    : "Install Muster's package.");
+    }
+}
+
+/* A drop-in of the unit can give flags too. */
+static bool has_own_zookeeper(const struct cli_local *h)
+{
+    mu_auto_free char *unit = NULL;
+    return cli_local_flag(h, CLI_MASTER, "zk", NULL) != NULL ||
+           (cli_unit_property("muster-master", "Environment,ExecStart", &unit, NULL) ==
+                0 &&
+            (strstr(unit, " --zk=") != NULL || strstr(unit, "MUSTER_ZK=") != NULL ||
+             strstr(unit, "MESOS_ZK=") != NULL));
+}
+
+void cli_local_check_services(struct cli_local *h, enum cli_role role)
+{
+    struct mu_error err;
+    mu_auto_free char *config = path_of("/etc/muster");
+    mu_auto_free char *state = NULL;
+    if (geteuid() != 0) {
+        cli_local_lack(h, "Only root can start services. Use sudo.");
+    }
+    if (strcmp(h->config, config) != 0) {
+        cli_local_lack(h, "The services read %s, so leave out --dir.", config);
+    }
+    if (cli_unit_property("muster-agent", "LoadState", &state, &err) < 0) {
+        cli_local_lack(h, "systemd does not answer: %s", err.text);
+    }
+    for (enum cli_role r = role; r <= CLI_AGENT; r++) {
+        check_unit(h, cli_local_unit(r));
+        cli_local_read_flags(h, r);
+        check_port(h, cli_local_unit(r), cli_local_ip(h, r, "0.0.0.0"),
+                   cli_local_port(h, r));
+    }
+    if (role == CLI_AGENT) {
+        return;
+    }
+    check_port(h, "muster-master", cli_local_ip(h, role, "0.0.0.0"),
+               port_of(h, role, "marathon_port", 8080));
+    if (has_own_zookeeper(h)) {
+        cli_local_lack(h,
+                       "The master is configured for your own ZooKeeper (the flag zk, "
+                       "%s/zk or /etc/mesos/zk), which may hold its cluster's state. "
+                       "Muster never moves such a master. Go on without --start: see "
+                       "/usr/share/doc/muster/docs/how-to/own-zookeeper.md.",
+                       h->config);
+    }
+}
+
+/* A master with TLS does not answer a plain request with 200. */
+static bool is_open_master(struct cli_session *s, const char *masters)
+{
+    struct cli_client *client = NULL;
+    struct cli_answer answer = {0};
+    struct mu_error err;
+    bool is_open = cli_client_create(masters, NULL, &s->interrupt, &client, &err) == 0 &&
+                   cli_client_peek(client, "/health", &answer, &err) == 0 &&
+                   answer.status == 200;
+    mu_buf_release(&answer.body);
+    cli_client_destroy(client);
+    return is_open;
+}
+
+void cli_local_check_agent(struct cli_local *h)
+{
+    const char *masters = cli_local_flag(h, CLI_AGENT, "master", "");
+    if (!cli_local_has(h, "host.pem") && cli_local_runs("muster-agent") &&
+        (strstr(masters, "zk://") != NULL || is_open_master(h->s, masters))) {
+        cli_local_lack(h,
+                       "The agent works for another cluster. Take it out there with "
+                       "'muster node remove', and stop it: systemctl stop muster-agent");
+    }
+}
+
+void cli_local_check_zookeeper(struct cli_local *h, const char *address)
+{
+    static const char unit[] = "muster-zookeeper";
+    static const char *const java[] = {"java", "-version", NULL};
+    static const char *const needed[][2] = {{"registry", "replicated_log"},
+                                            {"app_registry", "replicated_log"},
+                                            {"election", "zk"}};
+    mu_auto_free char *jar = path_of("/usr/share/java/zookeeper.jar");
+    if (access(jar, R_OK) < 0 || cli_program_run(java, NULL, NULL) < 0) {
+        cli_local_lack(h,
+                       "Several masters need ZooKeeper and Java: apt install zookeeper");
+    }
+    check_unit(h, unit);
+    check_port(h, unit, "127.0.0.1", 2181);
+    check_port(h, unit, address, 2888);
+    check_port(h, unit, address, 3888);
+    if (try_port(address, 0) != 0 || strncmp(address, "127.", 4) == 0 ||
+        address[strspn(address, "0.:")] == '\0' || strcmp(address, "::1") == 0) {
+        cli_local_lack(
+            h,
+            "%s is no address of this host that other hosts can reach. Name one "
+            "with --address.",
+            address);
+    }
+    const char *ip = cli_local_ip(h, CLI_MASTER, address);
+    const char *advertised = cli_local_flag(h, CLI_MASTER, "advertise_ip", ip);
+    if (strcmp(ip, address) != 0 || strcmp(advertised, address) != 0) {
+        cli_local_lack(
+            h, "The master's flag ip or advertise_ip names another address than %s.",
+            address);
+    }
+    for (size_t i = 0; i < MU_COUNT_OF(needed); i++) {
+        const char *value = cli_local_flag(h, CLI_MASTER, needed[i][0], needed[i][1]);
+        if (strcmp(value, needed[i][1]) != 0) {
+            cli_local_lack(h,
+                           "The master has %s=%s, but several masters need %s. 'muster "
+                           "backup' carries a cluster's state to another registry.",
+                           needed[i][0], value, needed[i][1]);
+        }
+    }
+}
+
+/* ---- texts ---- */
+
+/* The systemd services of the package read their flags from h->config. A user who
+ * starts the process by hand must pass the flags on the command line. */
+void cli_local_say_how_to_start(const struct cli_local *h,
+                                bool has_master,
+                                bool has_agent)
+{
+    struct cli_session *s = h->s;
+    bool has_both = has_master && has_agent;
+    const char *services = has_both     ? "muster-master muster-agent"
+                           : has_master ? "muster-master"
+                                        : "muster-agent";
+    cli_say(s, has_both ? "Start the master and the agent with the package's services:"
+                        : "Start it with the package's service:");
+    cli_say(s, "  systemctl enable %s", services);
+    cli_say(s, "  systemctl restart %s", services);
+    cli_say(s, "Or by hand:");
+    if (has_master) {
+        cli_say(
+            s, "  muster master --work_dir=DIR $(sed -n 's/^[a-z]/--&/p' %s/master.conf)",
+            h->config);
+    }
+    if (has_agent) {
+        /* The first host's agent.conf names no master. The service finds it by itself. */
+        cli_say(s,
+                "  muster agent --work_dir=%s $(sed -n 's/^[a-z]/--&/p' %s/agent.conf)",
+                has_both ? "DIR2 --master=127.0.0.1:5050" : "DIR", h->config);
+    }
+}
+
+int cli_local_report(struct cli_session *s, int status, const struct mu_error *err)
+{
+    cli_error(s, "%s", err->text);
+    if (status == -EACCES || status == -EPERM) {
+        cli_hint(s, "Run this as root, or choose another folder with --dir.");
+    }
+    if (status == -EEXIST) {
+        cli_hint(s, "'muster agent token HOST' invites another host to that cluster. To "
+                    "leave the cluster, "
+                    "stop the services and delete this folder. On a master, it holds the "
+                    "key of the secrets.");
+    }
+    return status == -EEXIST || status == MU_E_EXISTS ? CLI_CONFLICT : CLI_FAILED;
+}
