@@ -225,6 +225,8 @@ static int send_call(struct zkc *c, zhandle_t *zh)
         return zoo_async(zh, op->path, on_path, c);
     case ZKC_MULTI:
         return send_multi(c, zh);
+    case ZKC_RECONFIG:
+        return zoo_areconfig(zh, NULL, NULL, op->data, c->config_version, on_data, c);
     case ZKC_PING:
         break;
     }
@@ -333,6 +335,8 @@ const char *zks_error_text(int rc)
         return "ZooKeeper refuses the path or the data as invalid";
     case ZUNIMPLEMENTED:
         return "this version of ZooKeeper does not support the operation";
+    case ZKS_NO_NEW_QUORUM:
+        return "too few of the new ZooKeeper servers are connected";
     case ZKS_NEEDS_SASL:
         return "ZooKeeper requires SASL authentication, so give --zk_sasl";
     case ZKS_OVER_QUOTA:

@@ -17,6 +17,7 @@ enum zkc_kind {
     ZKC_MAKE_PRIVATE,
     ZKC_SYNC,
     ZKC_MULTI,
+    ZKC_RECONFIG,
     /* Asks whether the root exists, only to get an answer. */
     ZKC_PING,
 };
@@ -36,7 +37,8 @@ struct zkc {
     enum zkc_kind kind;
     struct zkc_op *ops; /* one, except in ZKC_MULTI and ZKC_PING */
     size_t count;
-    int flags; /* ZKC_CREATE */
+    int flags;              /* ZKC_CREATE */
+    int64_t config_version; /* ZKC_RECONFIG */
     bool is_watching;
     zks_answer_cb cb; /* NULL: nobody waits for the answer */
     void *arg;

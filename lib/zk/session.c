@@ -500,3 +500,13 @@ void zks_multi(
 {
     submit(s, zkc_create(ZKC_MULTI, ops, count, cb, arg));
 }
+
+void zks_reconfig(
+    struct zks *s, const char *servers, int64_t version, zks_answer_cb cb, void *arg)
+{
+    const struct zks_op op = {
+        .path = ZKS_CONFIG_PATH, .data = servers, .len = strlen(servers)};
+    struct zkc *c = zkc_create(ZKC_RECONFIG, &op, 1, cb, arg);
+    c->config_version = version;
+    submit(s, c);
+}

@@ -58,7 +58,12 @@ enum zks_change {
 };
 #endif
 /* Errors that not all versions of the library name. */
-enum { ZKS_NEEDS_SASL = -124, ZKS_OVER_QUOTA = -125, ZKS_THROTTLED = -127 };
+enum {
+    ZKS_NO_NEW_QUORUM = -13,
+    ZKS_NEEDS_SASL = -124,
+    ZKS_OVER_QUOTA = -125,
+    ZKS_THROTTLED = -127
+};
 
 /* Return true if the answer was lost, so that the operation may or may not have been
  * applied. */
@@ -155,6 +160,14 @@ void zks_make_private(struct zks *s, const char *path, zks_answer_cb cb, void *a
 /* Let the server catch up with the leading server. Later reads then return everything
  * that was written before this call. Without it, a server may return old data. */
 void zks_sync(struct zks *s, const char *path, zks_answer_cb cb, void *arg);
+
+/* The node with the ensemble's voting servers: a line "server.ID=..." for each, and a
+ * line "version=HEX". */
+#define ZKS_CONFIG_PATH "/zookeeper/config"
+/* Replace the voting servers, unless the configuration has another version. `servers` has
+ * their lines, with commas between them. The answer has the new configuration. */
+void zks_reconfig(
+    struct zks *s, const char *servers, int64_t version, zks_answer_cb cb, void *arg);
 
 enum zks_op_kind { ZKS_OP_CREATE = 1, ZKS_OP_DELETE, ZKS_OP_SET, ZKS_OP_CHECK };
 /* All strings and data are borrowed for the call. */
