@@ -420,7 +420,8 @@ static void create_machine(struct rlog_driver *d, uint32_t quorum)
     const struct paxos_config cfg = {.id = id == 0 ? 1 : id,
                                      .address = address == NULL ? "" : address,
                                      .quorum = quorum,
-                                     .seed = d->host->random(d->host)};
+                                     .seed = d->host->random(d->host),
+                                     .seats = plug_seats_find(d->host)};
     d->machine = paxos_create(&cfg);
 }
 

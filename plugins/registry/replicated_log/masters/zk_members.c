@@ -13,6 +13,7 @@
 
 #include "../map/map.h"
 #include "common/alloc.h"
+#include "common/seats.h"
 #include "zk/flags.h"
 #include "zk/session.h"
 
@@ -134,7 +135,8 @@ static void tell(struct rlog_membership *m)
     for (size_t i = 0; i < m->count; i++) {
         v[i] = m->addresses[i];
     }
-    uint32_t expected = 2 * m->cfg.quorum - 1;
+    const struct plug_seats *seats = plug_seats_find(m->host);
+    uint32_t expected = seats != NULL ? seats->count : 2 * m->cfg.quorum - 1;
     if (m->cfg.quorum == 1 && m->count > 1) {
         m->host->log(m->host, MU_ERROR,
                      "several masters have --quorum=1: each keeps a log of its own, and "

@@ -329,6 +329,8 @@ void paxos_explain(const struct paxos *p, struct mu_buf *out)
     } else if (p->co.state == PAXOS_FETCHING || p->fetch.active) {
         mu_buf_printf(out, "catching up with the other replicas, at position %" PRIu64,
                       p->committed);
+    } else if (p->seats != NULL) {
+        return; /* the owner of the seats says which masters are missing */
     } else if (p->quorum != p->members.quorum &&
                (p->co.state == PAXOS_LEADING || p->status == PAXOS_RECOVERING)) {
         members_explain(p, out);

@@ -157,8 +157,10 @@ struct paxos_coordinator {
 struct paxos {
     uint64_t id;
     char address[PAXOS_ADDRESS_MAX];
-    /* The value of --quorum. Votes are counted against members.quorum. */
+    /* The value of --quorum, or that of the seats. Votes are counted against
+     * members.quorum. */
     uint32_t quorum;
+    const struct plug_seats *seats; /* NULL: every master may vote */
     /* The error that stopped this replica. 0: none. */
     int failed;
 

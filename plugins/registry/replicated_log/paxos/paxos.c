@@ -297,6 +297,10 @@ void paxos_step(struct paxos *p, const struct paxos_event *ev, struct paxos_effe
 {
     p->fx = out;
     p->now_ms = ev->now_ms;
+    /* A master with --quorum=1 has no links to others, so it must restart to get them. */
+    if (p->seats != NULL && p->seats->quorum > 1 && p->quorum > 1) {
+        p->quorum = p->seats->quorum;
+    }
     /* After a failure this replica only answers the driver. It takes part in nothing
      * else, because it cannot store its promises and votes. */
     bool is_failed = p->failed != 0 && ev->type != PAXOS_EV_DURABLE;
@@ -345,6 +349,7 @@ struct paxos *paxos_create(const struct paxos_config *cfg)
     struct paxos *p = plug_alloc(sizeof(*p));
     p->id = cfg->id;
     p->quorum = cfg->quorum;
+    p->seats = cfg->seats;
     /* The seed must not be 0, because the generator could never leave that state. */
     p->random = cfg->seed | 1;
     p->is_new = true;

@@ -14,6 +14,7 @@
 #include <muster/kind/registry.h>
 
 #include "../map/store_state.h"
+#include "common/seats.h"
 #include "effects.h"
 #include "messages/wire.h"
 #include "replica/replay.h"
@@ -29,6 +30,9 @@ struct paxos_config {
     const char *address;
     uint32_t quorum; /* of 2*quorum-1 replicas */
     uint64_t seed;
+    /* NULL: every master may vote. The machine borrows the seats for its whole life, and
+     * they may change between two steps. */
+    const struct plug_seats *seats;
 };
 
 /* The comments name the members of struct paxos_event that the event uses. */

@@ -29,14 +29,40 @@ static const char *address_of(const struct paxos *p, const struct paxos_member *
     return peer == NULL ? m->address : peer->address;
 }
 
+static bool has_seat(const struct paxos *p, const struct paxos_member *m)
+{
+    return plug_seats_may_vote(p->seats, address_of(p, m));
+}
+
 /* ---- replacing one member ---- */
+
+/* Return a member that has lost its seat, and that the log can do without. 0: none. A
+ * disconnected one comes first. The leader never replaces its own replica. */
+static uint64_t find_unseated(const struct paxos *p)
+{
+    uint64_t found = 0;
+    uint32_t up = 0;
+    for (uint32_t i = 0; i < p->members.count; i++) {
+        const struct paxos_member *m = &p->members.v[i];
+        up += peers_is_up(p, m->id);
+        if (m->id != p->id && !has_seat(p, m)) {
+            found = m->id;
+            if (!peers_is_up(p, m->id)) {
+                return found;
+            }
+        }
+    }
+    /* The entry needs the votes of a quorum of the members that stay. */
+    return up > p->members.quorum ? found : 0;
+}
 
 /* Find the member that the replica `who` may replace, and store its id in *victim. If a
  * member has the same address as `who`, that member is the victim, and the result is true
  * if the victim is disconnected. Otherwise the victim is a member that has been
  * disconnected for PAXOS_AWAY_MS. In that case the result is true if there is exactly one
  * such member, or if the log has fewer than 2Q-1 members (Q is the quorum). *victim may
- * be set even if the result is false, because refuse() uses it. */
+ * be set even if the result is false, because refuse() uses it. If there are seats, the
+ * victim at another address is a member without a seat. */
 static bool find_victim(struct paxos *p, const struct paxos_member *who, uint64_t *victim)
 {
     uint32_t away = 0;
@@ -52,6 +78,10 @@ static bool find_victim(struct paxos *p, const struct paxos_member *who, uint64_
             away++;
             *victim = m->id;
         }
+    }
+    if (p->seats != NULL) {
+        *victim = find_unseated(p);
+        return *victim != 0;
     }
     return away == 1 || p->members.count < 2 * p->members.quorum - 1;
 }
@@ -77,7 +107,7 @@ bool members_replace(struct paxos *p,
                      struct paxos_members *next)
 {
     uint64_t victim;
-    if (paxos_members_find(&p->members, who->id) >= 0) {
+    if (paxos_members_find(&p->members, who->id) >= 0 || !has_seat(p, who)) {
         return false;
     }
     if (p->members.quorum == 1) {
@@ -109,6 +139,9 @@ bool members_replace(struct paxos *p,
 static bool is_ready(const struct paxos *p, uint64_t id)
 {
     const struct paxos_peer *peer = peers_get(p, id);
+    if (!has_seat(p, &(struct paxos_member){.id = id})) {
+        return false;
+    }
     if (id == p->id) {
         return true;
     }
@@ -133,14 +166,15 @@ static bool choose(const struct paxos *p, struct paxos_members *next)
     *next = (struct paxos_members){.log = p->members.log, .quorum = p->quorum};
     for (uint32_t i = 0; i < p->members.count; i++) {
         uint64_t id = p->members.v[i].id;
+        bool may_go = id != p->id && !has_seat(p, &p->members.v[i]);
         if (is_ready(p, id) && next->count < all) {
             add(p, next, id);
-        } else if (!is_away(p, id)) {
+        } else if (!may_go && !is_away(p, id)) {
             /* The member may become ready soon, or the operator has to stop it first. */
             return false;
         }
     }
-    if (next->count < all && paxos_members_find(next, p->id) < 0) {
+    if (next->count < all && is_ready(p, p->id) && paxos_members_find(next, p->id) < 0) {
         add(p, next, p->id);
     }
     for (size_t i = 0; i < p->peer_count && next->count < all; i++) {
@@ -155,7 +189,8 @@ static bool choose(const struct paxos *p, struct paxos_members *next)
 bool members_resize(struct paxos *p, struct paxos_members *next)
 {
     struct paxos_coordinator *co = &p->co;
-    if (p->quorum == p->members.quorum || p->quorum == 1) {
+    if (p->quorum == p->members.quorum || p->quorum == 1 ||
+        (p->seats != NULL && p->seats->voters < 2 * p->quorum - 1)) {
         return false;
     }
     if (co->size.asked_ms == 0 || p->now_ms - co->size.asked_ms >= PAXOS_RESEND_MS) {

@@ -62,7 +62,9 @@ bool rival_logs_allow_leading(struct paxos *p)
     if (with_other_log(p) != NULL) {
         return false;
     }
-    if (count_heard(p, &is_asked) >= 2 * p->quorum - 1 ||
+    /* A master without a seat has never begun a log. */
+    uint32_t all = p->seats != NULL ? p->seats->voters : 2 * p->quorum - 1;
+    if (count_heard(p, &is_asked) >= all ||
         (!is_asked && p->now_ms - p->co.since_ms >= PAXOS_AWAY_MS)) {
         return true; /* do not wait for masters that are silent for PAXOS_AWAY_MS */
     }

@@ -178,7 +178,8 @@ static void decide(struct paxos *p)
                   p->quorum);
         store_status(p, PAXOS_VOTING);
     } else if (p->status == PAXOS_EMPTY && p->is_named && c.blank == all &&
-               c.seen == all && c.other_quorum == 0 && p->known <= all) {
+               c.seen == all && c.other_quorum == 0 && p->known <= all &&
+               plug_seats_may_vote(p->seats, p->address)) {
         /* This set never changes again, because the others may already rely on it. If it
          * could change, two sets that share a replica might both begin a log. */
         collect(p, &p->members);
