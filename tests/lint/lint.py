@@ -106,6 +106,7 @@ ARROWS = {
 
     "plugins/extension/acl_review": "base credentials jansson.h",
     "plugins/extension/join_server": "base join jansson.h",
+    "plugins/extension/masters": "base common join zk",
     "plugins/extension/store": "locked base backup common",
 
     "plugins/framework/apps/machine": f"{PURE} launch jobs",

@@ -1,0 +1,244 @@
+/* See routes.h. */
+#include "routes.h"
+
+#include <stdlib.h>
+
+#include "base/alloc.h"
+#include "codec.h"
+#include "common/json_members.h"
+#include "driver.h"
+#include "join/roster_dir.h"
+#include "survey.h"
+
+enum { PATIENCE_MS = 10000, ANSWER_MAX = 64 * 1024 };
+
+#define NO_ROSTER                                                                        \
+    "Muster keeps no list of this cluster's masters: it begins one at the first "        \
+    "'muster master token' in a cluster of 'muster init --start'"
+
+struct masters_request {
+    struct masters_request *next;
+    struct mu_http_exchange *x;
+    uint64_t until_ms;
+};
+
+static void
+reply(struct masters *m, struct mu_http_exchange *x, int code, const char *json)
+{
+    static const struct mu_http_header headers[] = {{"Content-Type", "application/json"},
+                                                    {"Cache-Control", "no-store"}};
+    m->host->http_reply(x, code, headers, MU_COUNT_OF(headers), json, strlen(json));
+}
+
+static void refuse(void *arg, struct mu_http_exchange *x, int code, const char *why)
+{
+    struct mu_buf text;
+    struct mu_jw w;
+    mu_buf_init(&text, ANSWER_MAX);
+    mu_jw_init(&w, &text);
+    mu_jw_object_begin(&w);
+    mu_jw_kv_string(&w, "message", why);
+    mu_jw_object_end(&w);
+    reply(arg, x, code, mu_buf_str(&text));
+    mu_buf_release(&text);
+}
+
+/* ---- reading ---- */
+
+static void write_master(const struct membership_facts *f,
+                         size_t index,
+                         const struct masters_report *report,
+                         struct mu_jw *w)
+{
+    static const char *const states[] = {"joining", "spare", "voting", "away", "leaving"};
+    const struct roster_member *member = &f->roster->members[index];
+    mu_jw_object_begin(w);
+    plug_kv_uint(w, "id", member->id);
+    mu_jw_kv_string(w, "host", member->host);
+    mu_jw_kv_string(w, "address", member->address);
+    plug_kv_uint(w, "port", member->port);
+    mu_jw_kv_string(w, "state", states[membership_state(f, index)]);
+    mu_jw_kv_bool(w, "is_leader", f->leader >> index & 1);
+    mu_jw_kv_bool(w, "may_stop", membership_margin(f, 1u << index) >= 0);
+    if (report != NULL && report->version[0] != '\0') {
+        mu_jw_kv_string(w, "version", report->version);
+    }
+    mu_jw_object_end(w);
+}
+
+static void
+on_list(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    struct masters *m = arg;
+    struct membership_facts f = {0};
+    struct membership_step step = {0};
+    struct masters_report self;
+    struct mu_buf text;
+    struct mu_jw w;
+    int margin = 0;
+    uint32_t voters = m->roster.count > 0 ? m->seats.voters : 1;
+    (void)req;
+    if (m->roster.count > 0) {
+        survey_facts(m, &f, &self);
+        membership_next(&f, &step);
+        roster_release(&step.next);
+        margin = membership_margin(&f, 0);
+    }
+    const char *why = m->trouble[0] != '\0' ? m->trouble : step.text;
+    mu_buf_init(&text, ANSWER_MAX);
+    mu_jw_init(&w, &text);
+    mu_jw_object_begin(&w);
+    mu_jw_kv_bool(&w, "managed", m->dir != NULL && roster_dir_is_managed(m->dir));
+    plug_kv_uint(&w, "quorum", voters / 2 + 1);
+    plug_kv_uint(&w, "voters", voters);
+    mu_jw_kv_int(&w, "may_fail", margin > 0 ? margin : 0);
+    mu_jw_kv_bool(&w, "settled", why[0] == '\0');
+    mu_jw_kv_string(&w, "waiting_for", why[0] != '\0' ? why : NULL);
+    plug_kv_array(&w, "masters");
+    for (size_t i = 0; i < m->roster.count; i++) {
+        uint32_t id = m->roster.members[i].id;
+        write_master(&f, i, id == m->self ? &self : survey_report(m, id), &w);
+    }
+    mu_jw_array_end(&w);
+    mu_jw_object_end(&w);
+    reply(m, x, 200, mu_buf_str(&text));
+    mu_buf_release(&text);
+}
+
+/* The password and the trust of ZooKeeper are not for strangers, whatever the flags for
+ * authentication say. */
+static bool is_member_request(struct masters *m,
+                              struct mu_http_exchange *x,
+                              const struct mu_http_request *req)
+{
+    if (m->roster.count == 0) {
+        refuse(m, x, 404, NO_ROSTER);
+    } else if (req->principal == NULL && strcmp(req->method, "DELETE") != 0) {
+        refuse(m, x, 403, "sign in with the credential of the masters");
+    } else {
+        return true;
+    }
+    return false;
+}
+
+static void
+on_roster(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    struct masters *m = arg;
+    struct membership_facts f;
+    struct masters_report self;
+    if (is_member_request(m, x, req)) {
+        survey_facts(m, &f, &self);
+        mu_auto_free char *text = masters_encode_report(&self, &m->roster, m->password);
+        reply(m, x, 200, text);
+    }
+}
+
+/* ---- changing ---- */
+
+/* Return true if the request has its answer. */
+static bool try_change(struct masters *m, struct mu_http_exchange *x)
+{
+    const struct mu_http_request *req = m->host->http_request_of(x);
+    bool is_removal = strcmp(req->method, "DELETE") == 0;
+    struct membership_facts f;
+    struct masters_report admitted = {0};
+    struct roster next;
+    struct mu_error err;
+    survey_facts(m, &f, NULL);
+    int status = is_removal
+                     ? membership_remove(&f, req->params[0], &next, &err)
+                     : masters_decode_admission(req, &f, &next, &admitted.id, &err);
+    if (status > 0) {
+        driver_store(m, &next);
+    } else if (status < 0) {
+        refuse(m, x,
+               status == MU_E_INVALID     ? 400
+               : status == MU_E_NOT_FOUND ? 404
+                                          : 409,
+               err.text);
+    } else if (is_removal) {
+        on_list(m, x, req);
+    } else {
+        mu_auto_free char *text = masters_encode_report(&admitted, &m->roster, NULL);
+        reply(m, x, 200, text);
+    }
+    return status <= 0;
+}
+
+void routes_go_on(void *arg)
+{
+    struct masters *m = arg;
+    for (struct masters_request *r = m->requests; r != NULL; r = m->requests) {
+        const char *why =
+            m->stopped_cb != NULL ? "this master stops" : driver_hindrance(m);
+        if (why != NULL || !try_change(m, r->x)) {
+            if (m->stopped_cb == NULL && m->host->now_ms(m->host) < r->until_ms) {
+                return;
+            }
+            mu_auto_free char *text =
+                mu_xasprintf("%s. The change may still be made: repeat the request",
+                             m->trouble[0] != '\0' ? m->trouble
+                             : why != NULL         ? why
+                                                   : "the leader is busy");
+            refuse(m, r->x, 503, text);
+        }
+        m->requests = r->next;
+        free(r);
+    }
+}
+
+static void
+on_change(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    struct masters *m = arg;
+    if (m->stopped_cb != NULL) {
+        refuse(m, x, 503, "this master stops");
+    } else if (is_member_request(m, x, req) &&
+               plug_to_leader(&m->to_leader, x, on_change, m)) {
+        struct masters_request **end = &m->requests;
+        while (*end != NULL) {
+            end = &(*end)->next;
+        }
+        *end = MU_NEW(struct masters_request);
+        **end = (struct masters_request){NULL, x, m->host->now_ms(m->host) + PATIENCE_MS};
+        routes_go_on(m);
+    }
+}
+
+int routes_add(struct masters *m, struct mu_error *err)
+{
+    static const struct {
+        const char *method, *pattern;
+        enum mu_action action;
+        mu_http_handler_cb handler;
+    } routes[] = {
+        {"GET", MASTERS_PATH, MU_ACTION_READ, on_list},
+        {"DELETE", MASTERS_PATH "/{host}", MU_ACTION_CHANGE, on_change},
+        {"POST", MASTERS_PATH, MU_ACTION_REGISTER_MASTERS, on_change},
+        {"GET", MASTERS_PATH "/roster", MU_ACTION_REGISTER_MASTERS, on_roster},
+    };
+    int status = 0;
+    m->to_leader = (struct plug_to_leader){.host = m->host,
+                                           .core = m->core,
+                                           .wait_ms = PATIENCE_MS,
+                                           .refuse = refuse,
+                                           .arg = m};
+    for (size_t i = 0; status == 0 && i < MU_COUNT_OF(routes); i++) {
+        struct mu_http_route route = {.struct_size = sizeof(route),
+                                      .action = routes[i].action,
+                                      .listener = "master",
+                                      .method = routes[i].method,
+                                      .pattern = routes[i].pattern,
+                                      .handler = routes[i].handler,
+                                      .arg = m};
+        status = m->host->http_serve(m->host, &route, err);
+        /* The commands of people use Marathon's port. */
+        route.listener = "marathon";
+        if (status == 0 && (m->roles & MU_ROLE_SCHEDULER) != 0 &&
+            route.action != MU_ACTION_REGISTER_MASTERS) {
+            status = m->host->http_serve(m->host, &route, err);
+        }
+    }
+    return status;
+}
