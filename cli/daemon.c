@@ -27,7 +27,7 @@ static const char commands_text[] =
     "  agent     offers this host's resources and runs the tasks\n"
     "  scheduler only the app scheduler; like Marathon, it uses Muster or Mesos masters\n"
     "  log       shows and checks what a stopped master has stored: muster log status,\n"
-    "            muster log dump, muster log verify\n";
+    "            muster log dump, muster log verify; also muster log recover\n";
 
 static void put_overview(struct mu_buf *out)
 {

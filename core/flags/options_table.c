@@ -502,9 +502,8 @@ static const struct option option_table[] = {
                       "of a file in it."}},
 
     /* ---- log ---- */
-    {OPTIONS_LOG,
-     .flag = {"work_dir", MU_FLAG_STRING, MU_FLAG_REQUIRED, NULL, "DIR",
-              "The work_dir of a stopped master. Nothing in it is changed."}},
+    {OPTIONS_LOG, .flag = {"work_dir", MU_FLAG_STRING, MU_FLAG_REQUIRED, NULL, "DIR",
+                           "The work_dir of a stopped master. Only recover changes it."}},
     {OPTIONS_LOG,
      .flag = {"log", MU_FLAG_STRING, 0, NULL, "NAME",
               "Look at one log only: master (agents and roles) or apps. Default: all."}},

@@ -19,6 +19,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <sys/types.h>
@@ -689,6 +690,66 @@ void journal_file_close(struct journal_file *f)
     free(f->tmp_path);
     free(mu_steal(&f->place.dir));
     *f = (struct journal_file){.fd = -1};
+}
+
+static int replace(struct journal_file *f,
+                   const char *aside,
+                   const struct mu_buf *records,
+                   size_t count)
+{
+    /* A file of this name is left from an attempt that was interrupted. */
+    if ((unlink(aside) < 0 && errno != ENOENT) || link(f->path, aside) < 0) {
+        return last_errno();
+    }
+    size_t len = 0;
+    for (size_t i = 0; i < count; i++) {
+        len += JOURNAL_FRAME_BYTES + records[i].len;
+    }
+    mu_auto_free uint8_t *data = mu_xalloc(len);
+    for (size_t i = 0, at = 0; i < count; at += JOURNAL_FRAME_BYTES + records[i++].len) {
+        journal_frame_begin(JOURNAL_RECORD, (uint32_t)records[i].len, data + at);
+        memcpy(data + at + JOURNAL_FRAME_BYTES, records[i].data, records[i].len);
+    }
+    bool is_intact;
+    int rc = sync_directory_of(aside);
+    return rc < 0 ? rc : journal_file_rewrite(f, data, len, &is_intact);
+}
+
+static void skip_record(void *arg, const void *data, size_t len)
+{
+    (void)arg;
+    (void)data;
+    (void)len;
+}
+
+int journal_replace(const char *path,
+                    const char *aside,
+                    const struct mu_buf *records,
+                    size_t count,
+                    struct mu_error *err)
+{
+    struct stat st;
+    if (lstat(path, &st) < 0) {
+        return mu_fail(err, -errno, "stat '%s': %s", path, mu_strerror(-errno));
+    }
+    /* Root acts as the file's owner. So the master can open the new file, and root
+     * cannot be misled by links that the owner has made. Other users stay themselves. */
+    gid_t gid = (gid_t)setfsgid(st.st_gid);
+    uid_t uid = (uid_t)setfsuid(st.st_uid);
+    struct journal_file f;
+    int rc = journal_file_open(&f, path, skip_record, NULL, err);
+    if (rc == 0) {
+        rc = replace(&f, aside, records, count);
+        if (rc < 0) {
+            (void)mu_fail(err, rc, "replace '%s': %s", path, mu_strerror(rc));
+        } else {
+            journal_file_seal(&f);
+        }
+        journal_file_close(&f);
+    }
+    (void)setfsuid(uid); /* both return the id before, and no error */
+    (void)setfsgid(gid);
+    return rc;
 }
 
 /* ---- reading without a change ---- */

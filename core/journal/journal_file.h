@@ -10,6 +10,7 @@
 
 #include <sys/types.h>
 
+#include <muster/buf.h>
 #include <muster/journal.h>
 
 #include "journal/journal_format.h"
@@ -71,6 +72,13 @@ MU_NODISCARD int journal_file_rewrite(struct journal_file *f,
 void journal_file_seal(struct journal_file *f);
 /* f may be zeroed. */
 void journal_file_close(struct journal_file *f);
+
+/* Replace a journal that no process has open. See struct mu_registry_inspection. */
+MU_NODISCARD int journal_replace(const char *path,
+                                 const char *aside,
+                                 const struct mu_buf *records,
+                                 size_t count,
+                                 struct mu_error *err);
 
 /* ---- reading without a change ---- */
 

@@ -6,6 +6,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include <uv.h>
+
 #include <muster/plugin.h>
 
 #include "base/alloc.h"
@@ -14,19 +16,26 @@
 #include "journal/journal_file.h"
 #include "system/file.h"
 
+/* This action is not a question, because it changes the files. */
+enum { RECOVER = MU_REGISTRY_VERIFY + 1 };
+
 static const char *const actions[] = {
     [MU_REGISTRY_STATUS] = "status",
     [MU_REGISTRY_DUMP] = "dump",
     [MU_REGISTRY_VERIFY] = "verify",
+    [RECOVER] = "recover",
 };
 
 const char *log_tool_usage(void)
 {
-    return "Usage: muster log status|dump|verify --work_dir=DIR [--flag=value ...]\n\n"
-           "Inspects the logs of a stopped master, and changes nothing.\n"
+    return "Usage: muster log status|dump|verify|recover --work_dir=DIR [--flag=value "
+           "...]\n\n"
+           "Works on the logs of a stopped master. Only recover changes them.\n"
            "  status    what each log holds: members, positions, epoch, size\n"
            "  dump      every record, one per line: log, offset, number, kind, ...\n"
            "  verify    is each log intact? If not: where, why, and what to do\n"
+           "  recover   after a majority of the masters is lost for good: make new logs\n"
+           "            that this master keeps alone. The old files stay beside them\n"
            "Exit status: 0, or 1 when a log is damaged or cannot be read.\n";
 }
 
@@ -41,17 +50,16 @@ static uint32_t parse_action(const char *action, struct mu_buf *errors)
         }
     }
     if (action == NULL) {
-        (void)mu_buf_puts(
-            errors,
-            "muster log: give an action before the flags: status, dump or verify\n");
+        (void)mu_buf_puts(errors, "muster log: give an action before the flags: status, "
+                                  "dump, verify or recover\n");
         return 0;
     }
     const char *nearest = nearest_name(action, actions + MU_REGISTRY_STATUS,
                                        MU_COUNT_OF(actions) - MU_REGISTRY_STATUS);
     (void)mu_buf_printf(errors, "muster log: no action '%.40s'; ", action);
-    (void)mu_buf_printf(errors, nearest != NULL ? "did you mean '%s'?\n" : "%s\n",
-                        nearest != NULL ? nearest
-                                        : "the actions are status, dump and verify");
+    (void)mu_buf_printf(
+        errors, nearest != NULL ? "did you mean '%s'?\n" : "%s\n",
+        nearest != NULL ? nearest : "the actions are status, dump, verify and recover");
     return 0;
 }
 
@@ -89,9 +97,11 @@ check_bits(struct log_tool *t, const struct mu_flags *flags, struct mu_buf *erro
     t->bits |= is_json ? (uint32_t)MU_REGISTRY_JSON : 0;
     if (!is_json && strcmp(format, "text") != 0) {
         (void)mu_buf_printf(errors, "--format: '%s' is neither text nor json\n", format);
-    } else if (is_json && is_dump) {
-        (void)mu_buf_puts(errors, "--format=json is for status and verify; dump prints "
-                                  "lines of text\n");
+    } else if (is_json && (is_dump || t->question == RECOVER)) {
+        (void)mu_buf_printf(errors,
+                            "--format=json is for status and verify; %s prints "
+                            "lines of text\n",
+                            actions[t->question]);
     } else if (too_much != NULL && !is_dump) {
         (void)mu_buf_printf(errors, "--%s is for muster log dump only\n", too_much);
     } else {
@@ -131,6 +141,11 @@ int log_tool_bind(struct log_tool *t,
                        "be inspected; replicated_log does",
                        plugin->name);
     }
+    if (t->question == RECOVER &&
+        (!MU_HAS(struct mu_registry_ops, ops, salvage) || ops->salvage == NULL)) {
+        return mu_fail(err, MU_E_UNSUPPORTED,
+                       "muster log: registry %s cannot recover its log", plugin->name);
+    }
     t->ops = ops;
     return 0;
 }
@@ -164,18 +179,23 @@ int log_tool_run(const struct log_tool *t, struct mu_buf *errors)
     MU_PRE(t->ops != NULL);
     int printed = 0;
     mu_auto_free char *work_dir = file_absolute(t->work_dir);
-    const struct mu_registry_inspection what = {
+    bool recovers = t->question == RECOVER;
+    struct mu_registry_inspection what = {
         .struct_size = sizeof(what),
-        .question = t->question,
+        .question = recovers ? 0 : t->question,
         .bits = t->bits,
         .work_dir = work_dir,
         .store = t->store,
         .arg = &printed,
         .put = print_line,
         .journal_read = journal_read,
+        .journal_replace = recovers ? journal_replace : NULL,
     };
+    while (recovers && what.random == 0) {
+        MU_ASSERT(uv_random(NULL, NULL, &what.random, sizeof(what.random), 0, NULL) == 0);
+    }
     struct mu_error err = {.text = "no reason given"};
-    int rc = t->ops->inspect(&what, &err);
+    int rc = (recovers ? t->ops->salvage : t->ops->inspect)(&what, &err);
     if (rc < 0) {
         (void)mu_buf_printf(errors, "%s\n", err.text);
     }

@@ -1,6 +1,6 @@
 /* The command `muster log`. It asks a registry plugin about the contents of its files
  * while no master uses these files. The plugin knows the format. The core gives the
- * plugin a function to read journals, and prints the answer. Runs on the main thread
+ * plugin functions to read and replace journals, and prints the answer. Runs on the main thread
  * without a loop. */
 #ifndef MU_PROCESS_LOG_TOOL_H
 #define MU_PROCESS_LOG_TOOL_H

@@ -242,7 +242,7 @@ def wrong_usage_is_refused_with_a_hint():
     with tempfile.TemporaryDirectory() as name:
         work = pathlib.Path(name)
         for words, text in (
-                ((), "status, dump or verify"),
+                ((), "status, dump, verify or recover"),
                 (("stats", f"--work_dir={work}"), "did you mean 'status'?"),
                 (("verify",), "--work_dir is needed"),
                 (("verify", f"--work_dir={work}/none"), f"'{work}/none': No such file or directory"),

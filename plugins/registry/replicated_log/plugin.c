@@ -600,6 +600,7 @@ static const struct mu_registry_ops rlog_ops = {
     .explain_space = rlog_explain_space,
     .search = rlog_search,
     .next = rlog_store_next,
+    .salvage = rlog_salvage,
 };
 
 MU_PLUGIN_DEFINE(registry_replicated_log) = {

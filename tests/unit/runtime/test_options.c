@@ -517,11 +517,11 @@ static void muster_log_refuses_wrong_actions_and_flags(void **state)
     static const struct {
         const char *args[3], *text;
     } cases[] = {
-        {{NULL}, "give an action before the flags: status, dump or verify"},
+        {{NULL}, "give an action before the flags: status, dump, verify or recover"},
         {{"--work_dir=/tmp", "status"},
-         "give an action before the flags: status, dump or verify"},
+         "give an action before the flags: status, dump, verify or recover"},
         {{"verfy", "--work_dir=/tmp"}, "did you mean 'verify'?"},
-        {{"x", "--work_dir=/tmp"}, "the actions are status, dump and verify"},
+        {{"x", "--work_dir=/tmp"}, "the actions are status, dump, verify and recover"},
         {{"verify"}, "--work_dir is needed"},
         {{"verify", "--work_dir=/nonexistent"}, "'/nonexistent': No such file"},
         {{"verify", "--work_dir=/dev/null"}, "'/dev/null' is not a directory"},
@@ -529,6 +529,7 @@ static void muster_log_refuses_wrong_actions_and_flags(void **state)
         {{"verify", "--work_dir=/tmp", "--values"}, "--values is for muster log dump"},
         {{"verify", "--work_dir=/tmp", "--format=xml"}, "'xml' is neither text nor json"},
         {{"dump", "--work_dir=/tmp", "--format=json"}, "is for status and verify"},
+        {{"recover", "--work_dir=/tmp", "--format=json"}, "recover prints lines of text"},
         {{"verify", "--work_dir=/tmp", "apps"}, "unexpected argument 'apps'"},
         {{"verify", "--work_dir=/tmp", "--port=1"}, "unknown flag '--port'"},
         {{"dump", "--work_dir=/tmp", "--map"}, "no plugin 'registry_replicated_log.so'"},

@@ -12,6 +12,7 @@
 #include <muster/json_writer.h>
 
 #include "../log_paths.h"
+#include "../paxos/replica/salvage.h"
 #include "common/alloc.h"
 #include "common/json_members.h"
 #include "common/list.h"
@@ -496,6 +497,79 @@ int rlog_inspect(const struct mu_registry_inspection *what, struct mu_error *err
     release_names(&names);
     return rc < 0 ? rc : worst;
 }
+
+/* ---- muster log recover ---- */
+
+static int read_survivor(struct look *l, struct mu_error *err)
+{
+    int rc = l->what->journal_read(l->what->arg, l->path, on_record, l, &l->report, err);
+    struct paxos_view v;
+    paxos_view(l->survey.machine, &v);
+    bool has_copy = v.members->count > 0 && v.status != PAXOS_STARTING;
+    if (rc == 0 && (is_bad(l) || !has_copy)) {
+        rc =
+            mu_fail(err, MU_E_CORRUPT,
+                    "'%s' %s. Recover on another master, or move this file away to go on "
+                    "without its data",
+                    l->path, is_bad(l) ? "is damaged" : "has no copy of the log");
+    }
+    return rc;
+}
+
+static int replace_log(const struct look *l, struct mu_error *err)
+{
+    struct paxos_salvage s;
+    if (!paxos_salvage(l->survey.machine, l->what->random, &s)) {
+        say(l, "%s: unchanged, because this master keeps it alone already", l->name);
+        return 0;
+    }
+    char *aside = plug_format("%s.old-%016" PRIx64, l->path, l->survey.id);
+    int rc = l->what->journal_replace(l->path, aside, s.entries.v, s.entries.count, err);
+    if (rc == 0) {
+        say(l,
+            "%s: a new log with positions 1 to %" PRIu64 ", of which %" PRIu64
+            " were only accepted. The old file is %s",
+            l->name, s.position, s.taken, aside);
+    }
+    if (rc == 0 && s.left_out > 0) {
+        say(l,
+            "%s: %" PRIu64 " later values are left out, because this master missed one "
+            "before them",
+            l->name, s.left_out);
+    }
+    paxos_entries_release(&s.entries);
+    free(aside);
+    return rc;
+}
+
+int rlog_salvage(const struct mu_registry_inspection *what, struct mu_error *err)
+{
+    struct names names = {0};
+    int rc = find_names(what->work_dir, &names, err);
+    if (rc == 0 && what->store != NULL) {
+        rc = choose_name(&names, what->store, err);
+    }
+    /* The first round only checks, so that one bad file leaves all files as they are. */
+    for (size_t i = 0; rc == 0 && i < 2 * names.count; i++) {
+        struct look l = {.what = what, .name = names.v[i % names.count]};
+        l.path = rlog_paths_path(what->work_dir, l.name);
+        rlog_survey_init(&l.survey);
+        rc = read_survivor(&l, err);
+        if (rc == 0 && i >= names.count) {
+            rc = replace_log(&l, err);
+        }
+        rlog_survey_release(&l.survey);
+        free(l.path);
+    }
+    if (rc == 0) {
+        what->put(what->arg, "Changes that only other masters had are gone. Their logs "
+                             "must not be used again.");
+    }
+    release_names(&names);
+    return rc;
+}
+
+/* ---- the keys, for a master with another registry ---- */
 
 static void on_searched_record(void *arg, uint64_t offset, const void *data, size_t len)
 {

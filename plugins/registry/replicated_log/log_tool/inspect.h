@@ -1,5 +1,5 @@
-/* Implements `muster log`, which shows the log files of a stopped master. It only reads
- * the files. survey.h and dump.h do the work that needs no I/O. */
+/* Implements `muster log`, which shows the log files of a stopped master. Only
+ * rlog_salvage() changes them. survey.h and dump.h do the work that needs no I/O. */
 #ifndef RLOG_INSPECT_H
 #define RLOG_INSPECT_H
 
@@ -7,6 +7,7 @@
 
 /* See struct mu_registry_ops. */
 int rlog_inspect(const struct mu_registry_inspection *what, struct mu_error *err);
+int rlog_salvage(const struct mu_registry_inspection *what, struct mu_error *err);
 
 /* Lists the keys of a log in the work_dir, for a master that uses another registry. See
  * search() in <muster/kind/registry.h>. */
