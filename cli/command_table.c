@@ -26,6 +26,7 @@
 #include "cli/jobs/changes.h"
 #include "cli/jobs/runs.h"
 #include "cli/jobs/views.h"
+#include "cli/masters/list.h"
 
 #define DEFINES (CLI_BIT(CLI_ENV) | CLI_BIT(CLI_LABEL))
 #define RUNS                                                                             \
@@ -726,6 +727,25 @@ static const struct cli_command table[] = {
      .rest = CLI_TEXT,
      .is_local = true,
      .run = cli_master_join},
+    {.name = "master list",
+     .arguments = "",
+     .summary = "list the masters, and say how many may fail",
+     .text =
+         "In a cluster of 'muster init --start', a master is joining, spare (it has no "
+         "vote), voting, away or leaving, and the command needs no leader. In other "
+         "clusters, a master is running or away.",
+     .run = cli_master_list},
+    {.name = "master remove",
+     .arguments = "HOST",
+     .summary = "take a master out of the cluster, and wait until that is done",
+     .text = "HOST is a name or an address of 'muster master list', and may be dead. The "
+             "command refuses unless a quorum is left. A spare master takes the free "
+             "vote. The host's agent and its tasks stay.",
+     .options = CLI_BIT(CLI_TIMEOUT),
+     .least = 1,
+     .most = 1,
+     .first = CLI_NODE,
+     .run = cli_master_remove},
     {.name = "help",
      .arguments = "[COMMAND...]",
      .summary = "show the help of a command",

@@ -77,6 +77,7 @@ cli_sources = files(
     'jobs/requests.c',
     'jobs/runs.c',
     'jobs/views.c',
+    'masters/list.c',
     'move/census.c',
     'move/choice.c',
     'move/move.c',
