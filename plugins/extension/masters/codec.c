@@ -21,11 +21,10 @@ char *masters_encode_report(const struct masters_report *report,
         json_pack("{s:i, s:o}", "id", (int)report->id, "roster", roster_encode(r));
     if (password != NULL) {
         (void)json_object_update_new(
-            j,
-            json_pack("{s:s, s:I, s:I, s:b, s:b, s:s}", "password", password,
-                      "epoch", (json_int_t)report->epoch, "serial",
-                      (json_int_t)report->serial, "follows", report->follows, "votes",
-                      report->votes, "version", report->version));
+            j, json_pack("{s:s, s:I, s:I, s:b, s:b, s:s}", "password", password, "epoch",
+                         (json_int_t)report->epoch, "serial", (json_int_t)report->serial,
+                         "follows", report->follows, "votes", report->votes, "version",
+                         report->version));
     }
     return take_text(j);
 }
@@ -39,10 +38,10 @@ bool masters_decode_report(const char *text,
     json_int_t id, epoch, serial, roster_epoch, roster_serial;
     int follows, votes;
     const char *version;
-    if (json_unpack(j, "{s:I, s:I, s:I, s:b, s:b, s:s, s:{s:I, s:I}}", "id", &id,
-                    "epoch", &epoch, "serial", &serial, "follows", &follows, "votes",
-                    &votes, "version", &version,  "roster", "epoch",
-                    &roster_epoch, "serial", &roster_serial) < 0) {
+    if (json_unpack(j, "{s:I, s:I, s:I, s:b, s:b, s:s, s:{s:I, s:I}}", "id", &id, "epoch",
+                    &epoch, "serial", &serial, "follows", &follows, "votes", &votes,
+                    "version", &version, "roster", "epoch", &roster_epoch, "serial",
+                    &roster_serial) < 0) {
         return false;
     }
     *out = (struct masters_report){.id = (uint32_t)id,
@@ -103,6 +102,7 @@ int masters_decode_admission(const struct mu_http_request *req,
 
 bool masters_decode_log(const struct mu_registry_row *row,
                         const struct plug_seats *seats,
+                        master_set self,
                         struct membership_facts *f)
 {
     json_auto_t *j =
@@ -117,7 +117,8 @@ bool masters_decode_log(const struct mu_registry_row *row,
         return strcmp(row->plugin, "replicated_log") != 0;
     }
     struct membership_log *log = &f->logs[f->log_count++];
-    *log = (struct membership_log){.quorum = (uint32_t)quorum};
+    /* The row lists this master only if it is a member. */
+    *log = (struct membership_log){.quorum = (uint32_t)quorum, .connected = self};
     json_array_foreach (replicas, k, replica) {
         const char *address = "";
         int is_member = 0, is_up = 0;

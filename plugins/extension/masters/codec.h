@@ -32,6 +32,7 @@ MU_NODISCARD int masters_decode_admission(const struct mu_http_request *req,
  * true if this master votes in the log. */
 bool masters_decode_log(const struct mu_registry_row *row,
                         const struct plug_seats *seats,
+                        master_set self,
                         struct membership_facts *f);
 
 struct masters_config masters_decode_config(const char *text);

@@ -169,12 +169,14 @@ struct collection {
     const struct masters *m;
     struct membership_facts *facts;
     struct masters_report self;
+    master_set own_row;
 };
 
 static void on_log(void *arg, const void *row)
 {
     struct collection *c = arg;
-    c->self.votes = masters_decode_log(row, &c->m->seats, c->facts) && c->self.votes;
+    c->self.votes =
+        masters_decode_log(row, &c->m->seats, c->own_row, c->facts) && c->self.votes;
 }
 
 static void on_process(void *arg, const void *data)
@@ -212,14 +214,13 @@ void survey_facts(const struct masters *m,
                                     .is_up = true,
                                     .follows = m->config.is_known,
                                     .votes = true}};
-    master_set self = 0;
     *out = (struct membership_facts){.roster = r, .has_config = m->config.is_known};
     for (size_t i = 0; i < r->count; i++) {
         const struct roster_member *member = &r->members[i];
         const struct masters_report *report =
             member->id == m->self ? &c.self : survey_report(m, member->id);
         master_set bit = 1u << i;
-        self |= member->id == m->self ? bit : 0;
+        c.own_row |= member->id == m->self ? bit : 0;
         if (report != NULL && report->is_up) {
             out->up |= bit;
             out->current |=
@@ -239,7 +240,7 @@ void survey_facts(const struct masters *m,
     (void)m->core->query(m->core, MU_Q_REGISTRY, NULL, on_log, &c);
     (void)m->core->query(m->core, MU_Q_MASTER, NULL, on_master, &c);
     (void)m->core->query(m->core, MU_Q_PROCESS, NULL, on_process, &c);
-    out->votes &= c.self.votes ? ~0u : ~self;
+    out->votes &= c.self.votes ? ~0u : ~c.own_row;
     if (out_self != NULL) {
         *out_self = c.self;
     }
