@@ -19,6 +19,7 @@ agent_sources = files(
     'machine/replay.c',
     'machine/reservations.c',
     'machine/retirement.c',
+    'machine/shutdown.c',
     'machine/snapshot.c',
     'machine/task_end.c',
     'machine/task_list.c',

@@ -61,8 +61,8 @@ enum step {
 };
 
 /* SIGTERM and SIGINT stop the process. SIGHUP reopens the log file, SIGUSR1 retires the
- * agent. */
-static const int signal_numbers[] = {SIGTERM, SIGINT, SIGHUP, SIGUSR1};
+ * agent, and SIGUSR2 tells it that its host shuts down. */
+static const int signal_numbers[] = {SIGTERM, SIGINT, SIGHUP, SIGUSR1, SIGUSR2};
 
 struct process {
     struct runtime rt;
@@ -211,10 +211,13 @@ static void on_signal(uv_signal_t *handle, int number)
         on_hangup(p);
         return;
     }
-    if (number == SIGUSR1) {
-        if (!roles_retire(&p->rt)) {
+    if (number == SIGUSR1 || number == SIGUSR2) {
+        if (!roles_end_tasks(&p->rt, number == SIGUSR1)) {
             p->rt.host->log(p->rt.host, MU_WARN,
-                            "ignoring SIGUSR1, which only retires agents", NULL);
+                            number == SIGUSR1
+                                ? "ignoring SIGUSR1, which only retires agents"
+                                : "ignoring SIGUSR2, which only stops running agents",
+                            NULL);
         }
         return;
     }

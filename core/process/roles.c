@@ -189,7 +189,7 @@ int roles_start(struct runtime *rt, uint32_t roles, struct mu_error *err)
     return rc == 0 ? plugins_start(rt, MU_KIND_API, err) : rc;
 }
 
-bool roles_retire(struct runtime *rt)
+bool roles_end_tasks(struct runtime *rt, bool retires)
 {
     struct roles *r = rt->roles;
     /* Refuse if this process also runs a master. A retired agent ends its process, which
@@ -198,7 +198,7 @@ bool roles_retire(struct runtime *rt)
         return false;
     }
     if (!r->is_stopping) {
-        agent_driver_retire(r->drivers.agent);
+        agent_driver_end_tasks(r->drivers.agent, retires);
     }
     return true;
 }

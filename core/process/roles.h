@@ -79,9 +79,9 @@ struct runtime {
 
 /* After an error, roles_stop ends the parts that have already started. */
 MU_NODISCARD int roles_start(struct runtime *rt, uint32_t roles, struct mu_error *err);
-/* For SIGUSR1: remove this agent and all its tasks from the cluster, then end the
+/* For SIGUSR1 (the agent retires) and SIGUSR2: stop all tasks, then end the
  * process. Returns false if this process also runs a master, or runs no agent. */
-bool roles_retire(struct runtime *rt);
+bool roles_end_tasks(struct runtime *rt, bool retires);
 /* Call this once, after roles_start. cb runs from the loop when all roles have ended. */
 void roles_stop(struct runtime *rt, mu_cb cb, void *arg);
 /* Free what roles_start has created, even if it has failed or was not called. Then

@@ -69,7 +69,8 @@
  *   EXECUTOR_DATA  framework_id, executor_id, data
  *   EXECUTOR_EXITED  framework_id, executor_id, exit_status
  *   OPERATION_STATUS  framework_id, operation_statuses[0]
- *   PONG           abilities (0 from older agents). Also sent without a PING, if they change
+ *   PONG           abilities (0 from older agents). Also sent without a PING, if they change.
+ *                  latest_state MU_DRAINING: the agent's host shuts down
  *   UNREGISTER     agent_id
  * master -> agent
  *   REGISTERED     agent_id, heartbeat_ms = ping time-out, epoch of the leadership, abilities
@@ -81,7 +82,7 @@
  *   RUN_TASK       frameworks[0], tasks[0]. A task with an executor needs MU_CAN_EXECUTE
  *   KILL_TASK      framework_id, task_id, grace
  *   ACK_UPDATE     framework_id, task_id, uuid
- *   PING
+ *   PING           latest_state MU_DRAINING: the master will kill the tasks for that shutdown
  *   SHUTDOWN       text, epoch. The agent ends all its tasks and then exits
  * master -> agent, only if the agent has the ability in brackets (enum mu_ability)
  *   SET_CHECKS     [MU_CAN_CHECK] framework_id, task_id, checks

@@ -14,6 +14,7 @@
  * - muster_version, beside each `version` of a master or agent: common/mesos_release.h.
  *   Frameworks do not get it: some read JSON with a parser that refuses unknown members.
  * - DrainAgent.deadline: after this time, the master kills the tasks that are left.
+ * - DrainAgent.lease: the drain is not stored, and ends by itself after this time.
  * - ReactivateAgent.force: reactivate the agent even while it is still being drained.
  *
  * Any thread may call these functions. */

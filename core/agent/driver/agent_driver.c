@@ -994,9 +994,9 @@ void agent_driver_set_masters(struct agent_driver *r, const char *masters)
     r->masters = fixed_masters_create(r->host, r->link, masters);
 }
 
-void agent_driver_retire(struct agent_driver *r)
+void agent_driver_end_tasks(struct agent_driver *r, bool retires)
 {
-    struct agent_event ev = {.type = AGENT_EV_RETIRE};
+    struct agent_event ev = {.type = retires ? AGENT_EV_RETIRE : AGENT_EV_HOST_STOPS};
     step(r, &ev);
 }
 

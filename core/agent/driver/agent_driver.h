@@ -59,9 +59,9 @@ void agent_driver_set_master(struct agent_driver *r, const char *host_port);
 /* Use a fixed list of masters, "host:port,host:port,...". Call this only once, and do not
  * also call agent_driver_set_master(). See link/fixed_masters.h. */
 void agent_driver_set_masters(struct agent_driver *r, const char *masters);
-/* Take this agent out of the cluster. It stops its tasks, then cfg->shutdown is
- * called. */
-void agent_driver_retire(struct agent_driver *r);
+/* The agent stops its tasks, then cfg->shutdown is called. It leaves the cluster if it
+ * retires. Otherwise its host shuts down. */
+void agent_driver_end_tasks(struct agent_driver *r, bool retires);
 /* Stop this driver, after agent_driver_end_programs(). The containers keep running, so
  * that the next start can take them over. */
 void agent_driver_stop(struct agent_driver *r, mu_cb cb, void *arg);

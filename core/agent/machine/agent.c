@@ -19,6 +19,7 @@
 #include "agent/machine/replay.h"
 #include "agent/machine/reservations.h"
 #include "agent/machine/retirement.h"
+#include "agent/machine/shutdown.h"
 #include "agent/machine/structs.h"
 #include "agent/machine/task_end.h"
 #include "agent/machine/task_list.h"
@@ -48,7 +49,8 @@ struct agent *agent_create(const struct agent_config *cfg)
     mu_heap_init(&a->wakes);
     checks_plan_init(&a->plan, cfg->seed);
     a->master.register_at_ms = a->master.silence_at_ms = a->journal.heal_at_ms =
-        a->withdraw_at_ms = a->disk.measure_at_ms = a->retirement_at_ms = MU_NEVER_MS;
+        a->withdraw_at_ms = a->disk.measure_at_ms = a->retirement_at_ms =
+            a->shutdown.at_ms = MU_NEVER_MS;
     return a;
 }
 
@@ -70,6 +72,16 @@ void agent_destroy(struct agent *a)
     free(a->expelled_why);
     free(a->work_dir);
     free(a);
+}
+
+static void on_replay(struct agent *a, const struct agent_event *ev)
+{
+    MU_PRE(a->state == AGENT_REPLAYING);
+    if (ev->type == AGENT_EV_REPLAY) {
+        agent_replay(a, ev->record);
+    } else {
+        agent_recovery_begin(a);
+    }
 }
 
 static void on_journalled(struct agent *a, const struct agent_event *ev)
@@ -137,6 +149,7 @@ static void on_message(struct agent *a, const struct agent_event *ev)
     } else if (m->type == MU_MSG_PING) {
         /* A ping only tests the link, so the agent need not be registered. */
         agent_emit_send(a, MU_MSG_PONG)->abilities = a->info.abilities;
+        a->master.handles_shutdown |= m->latest_state == MU_DRAINING;
     } else if (!a->master.is_registered) {
         /* Until the agent is registered, the sender may be a master that was replaced:
          * see obey_or_reject() in registration.c. */
@@ -256,6 +269,7 @@ static void settle(struct agent *a)
         agent_reconnect(a);
     }
     agent_retirement_settle(a);
+    agent_shutdown_settle(a);
 }
 
 static void
@@ -276,12 +290,8 @@ void agent_step(struct agent *a, const struct agent_event *ev, struct agent_effe
     case AGENT_EV_TICK:
         break;
     case AGENT_EV_REPLAY:
-        MU_PRE(a->state == AGENT_REPLAYING);
-        agent_replay(a, ev->record);
-        break;
     case AGENT_EV_REPLAYED:
-        MU_PRE(a->state == AGENT_REPLAYING);
-        agent_recovery_begin(a);
+        on_replay(a, ev);
         break;
     case AGENT_EV_JOURNALLED:
         on_journalled(a, ev);
@@ -332,6 +342,9 @@ void agent_step(struct agent *a, const struct agent_event *ev, struct agent_effe
     case AGENT_EV_RETIRE:
         agent_retire(a);
         break;
+    case AGENT_EV_HOST_STOPS:
+        agent_shutdown_begin(a);
+        break;
     case AGENT_EV_VOLUMES:
     case AGENT_EV_ATTACHED:
     case AGENT_EV_DETACHED:
@@ -367,6 +380,6 @@ uint64_t agent_deadline_ms(const struct agent *a)
     at = earlier(at, earlier(agent_garbage_deadline_ms(a), checks_deadline_ms(&a->plan)));
     at = earlier(at, earlier(a->disk.measure_at_ms, a->withdraw_at_ms));
     at = earlier(at, earlier(a->retirement_at_ms, reservations_deadline_ms(a)));
-    at = earlier(at, attachments_deadline_ms(a));
+    at = earlier(at, earlier(a->shutdown.at_ms, attachments_deadline_ms(a)));
     return earlier(at, wake == NULL ? MU_NEVER_MS : wake->key);
 }

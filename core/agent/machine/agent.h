@@ -174,7 +174,8 @@ enum agent_event_type {
     /* An operator takes this agent out of the cluster. The effect SHUTDOWN follows when
      * no task is left. */
     AGENT_EV_RETIRE,
-    AGENT_EV_VOLUMES, /* operation, status, text: answers VOLUMES */
+    AGENT_EV_HOST_STOPS, /* the host shuts down: shutdown.h */
+    AGENT_EV_VOLUMES,    /* operation, status, text: answers VOLUMES */
     /* token, status, text: answers ATTACH. The status -EBUSY means that the volume is
      * attached to another host, and not to this host. After any other error, the member
      * `running` is true if the volume may be attached to this host. */
@@ -231,7 +232,7 @@ enum agent_effect_type {
     /* token: replace the journal with the records of agent_snapshot(), even if the
      * journal has failed. COMPACTED answers. */
     AGENT_FX_COMPACT,
-    AGENT_FX_SHUTDOWN, /* text: the master has ended this agent, or it has retired */
+    AGENT_FX_SHUTDOWN, /* text: why the agent's process must end */
     AGENT_FX_PROBE,    /* probe, containerizer: run this check once. PROBED answers. */
     AGENT_FX_UNPROBE,  /* token of a probe: stop it. No answer is needed. */
     /* container_id, containerizer: check the progress of the launch. SEEN answers if

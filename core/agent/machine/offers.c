@@ -7,6 +7,9 @@
 
 const char *agent_unwell(const struct agent *a)
 {
+    if (a->shutdown.phase != SHUTDOWN_NONE) {
+        return "the host is shutting down";
+    }
     if (a->journal.has_failed) {
         return a->journal.text;
     }
@@ -16,8 +19,10 @@ const char *agent_unwell(const struct agent *a)
 bool agent_offers_settle(struct agent *a)
 {
     const char *why = agent_unwell(a);
-    /* A retiring agent has registered without resources already. */
-    if ((why != NULL) == a->is_withdrawn || a->retirement != RETIREMENT_NONE) {
+    /* A retiring agent has registered without resources already. A leader that handles a
+     * shutdown makes no offers. */
+    if ((why != NULL) == a->is_withdrawn || a->retirement != RETIREMENT_NONE ||
+        a->master.handles_shutdown) {
         a->withdraw_at_ms = MU_NEVER_MS;
         return false;
     }

@@ -63,6 +63,7 @@ void agent_want_registration(struct agent *a)
 void agent_link_changed(struct agent *a, uint64_t link)
 {
     a->master.id = link;
+    a->master.was_told_shutdown = a->master.handles_shutdown = false;
     a->master.is_registered = false;
     a->master.register_at_ms = a->master.silence_at_ms = MU_NEVER_MS;
     agent_update_pause(a);

@@ -53,7 +53,7 @@ void agent_retire(struct agent *a)
     agent_reconnect(a);
 }
 
-static void kill_all(struct agent *a)
+void agent_kill_all(struct agent *a)
 {
     agent_executors_shut_down(a);
     mu_omap_foreach (e, &a->tasks) {
@@ -64,8 +64,7 @@ static void kill_all(struct agent *a)
     }
 }
 
-/* Are there containers, or volumes that the agent must detach before it ends? */
-static bool has_containers(const struct agent *a)
+bool agent_has_containers(const struct agent *a)
 {
     if (attachments_are_busy(a)) {
         return true;
@@ -106,7 +105,7 @@ void agent_on_shutdown(struct agent *a, const struct mu_msg *m)
             a->work_dir);
     }
     enter(a, RETIREMENT_EXPELLED, 0);
-    kill_all(a);
+    agent_kill_all(a);
 }
 
 /* Unregister. The master then reports all tasks of this agent id as lost, so the next
@@ -142,18 +141,18 @@ void agent_retirement_settle(struct agent *a)
                 struct task *t = e->value;
                 t->is_retired = !t->kill_asked && t->kind != KIND_EXECUTOR;
             }
-            kill_all(a);
+            agent_kill_all(a);
         }
         break;
     case RETIREMENT_STOPPING:
         if (a->tasks.count == 0 || is_late) {
             leave(a);
-        } else if (a->retirement_at_ms == MU_NEVER_MS && !has_containers(a)) {
+        } else if (a->retirement_at_ms == MU_NEVER_MS && !agent_has_containers(a)) {
             a->retirement_at_ms = a->now.mono_ms + ACKNOWLEDGE_MS;
         }
         break;
     case RETIREMENT_EXPELLED:
-        if (!has_containers(a)) {
+        if (!agent_has_containers(a)) {
             finish(a);
         }
         break;

@@ -27,5 +27,9 @@ void agent_retire(struct agent *a);
 void agent_on_shutdown(struct agent *a, const struct mu_msg *m);
 /* Start the next phase if the current one is over. Call this after each event. */
 void agent_retirement_settle(struct agent *a);
+/* Kill all tasks and executors, each with its own grace period. */
+void agent_kill_all(struct agent *a);
+/* Are there containers, or volumes that the agent must detach before it ends? */
+bool agent_has_containers(const struct agent *a);
 
 #endif

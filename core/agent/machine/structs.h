@@ -46,6 +46,20 @@ enum retirement {
     RETIREMENT_COUNT
 };
 
+/* shutdown.h describes the phases. */
+struct shutdown {
+    enum {
+        SHUTDOWN_NONE,
+        SHUTDOWN_ASKING,
+        SHUTDOWN_WARNING,
+        SHUTDOWN_STOPPING,
+        SHUTDOWN_REPORTING,
+        SHUTDOWN_OVER
+    } phase;
+    uint64_t at_ms;     /* the time limit of the phase; MU_NEVER_MS: none */
+    uint64_t latest_ms; /* the limit of ASKING while a leader handles the shutdown */
+};
+
 struct update {
     struct mu_task_status status;
     bool durable;
@@ -102,7 +116,8 @@ struct task {
     bool is_overdue;  /* the task was killed because of its max_completion_ms */
     bool is_prepared; /* KIND_MEMBER: its sandbox and volumes are ready */
     bool is_retired;  /* nobody had killed the task when the agent began to retire */
-    uint8_t end;      /* with wait_status: for the terminal update */
+    bool is_signal_delayed; /* it was killed in SHUTDOWN_WARNING */
+    uint8_t end;            /* with wait_status: for the terminal update */
     uint16_t wait_status;
     uint64_t grace_ms; /* from the kill to the removal of the container */
 
@@ -301,6 +316,7 @@ struct disk {
 struct master_link {
     uint64_t id; /* 0: there is no link */
     bool is_registered, was_registered;
+    bool was_told_shutdown, handles_shutdown; /* on this link: shutdown.h */
     unsigned attempts;
     uint64_t register_at_ms; /* MU_NEVER_MS: not planned */
     uint64_t silence_ms;     /* how long the master may be silent */
@@ -370,6 +386,7 @@ struct agent {
     uint32_t changed_lacks;  /* those that the master may not know */
 
     struct drain drain;
+    struct shutdown shutdown;
 
     /* retirement.c */
     enum retirement retirement;

@@ -40,7 +40,9 @@ static void end_killed(struct agent *a, struct task *t, const char *message)
         agent_update_add(a, t, MU_TASK_FAILED, "REASON_MAX_COMPLETION_TIME_REACHED",
                          "The task ran for longer than its max_completion_time");
     } else {
-        agent_update_add(a, t, MU_TASK_KILLED, NULL, message);
+        agent_update_add(a, t, MU_TASK_KILLED, NULL,
+                         a->shutdown.phase != SHUTDOWN_NONE ? "The host was shut down"
+                                                            : message);
     }
 }
 
@@ -125,6 +127,11 @@ void agent_task_on_destroyed(struct agent *a, const struct agent_event *ev)
 
 void agent_task_terminate(struct agent *a, struct task *t)
 {
+    t->is_signal_delayed = a->shutdown.phase == SHUTDOWN_WARNING;
+    if (t->is_signal_delayed) {
+        agent_probes_end(a, t);
+        return;
+    }
     uint64_t at = a->now.mono_ms + t->grace_ms;
     if (at < t->at_ms[TIMER_KILL]) { /* a second kill can only shorten the time */
         agent_timer_set(a, t, TIMER_KILL, at);

@@ -121,10 +121,12 @@ bool agent_task_can_take(struct agent *a,
     const char *why = refusal(a, m, extra, &err);
     if (why != NULL) {
         /* After REASON_INVALID_OFFERS, schedulers try again at once. So use this reason
-         * only if the agent retires. In that case the master rescinds the agent's offers,
-         * and the next try goes to another agent. */
+         * only if the agent retires or shuts down. Then the master rescinds the agent's
+         * offers, and the next try goes to another agent. */
         agent_task_refuse(a, m,
-                          a->retirement != RETIREMENT_NONE ? "REASON_INVALID_OFFERS"
+                          a->retirement != RETIREMENT_NONE ||
+                                  a->shutdown.phase != SHUTDOWN_NONE
+                              ? "REASON_INVALID_OFFERS"
                           : agent_unwell(a) != NULL ? "REASON_CONTAINER_LAUNCH_FAILED"
                                                     : "REASON_TASK_INVALID",
                           why);

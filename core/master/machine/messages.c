@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "master/machine/agents/agents.h"
+#include "master/machine/agents/drain.h"
 #include "master/machine/agents/registration.h"
 #include "master/machine/agents/removal.h"
 #include "master/machine/agents/reports.h"
@@ -100,6 +101,9 @@ static void from_agent(struct master *m, struct master_agent *a, const struct mu
     if (msg->type == MU_MSG_PONG) {
         if (msg->abilities != 0 && a->state == AGENT_ACTIVE) {
             master_agent_set_abilities(m, a, msg->abilities);
+        }
+        if (msg->latest_state == MU_DRAINING && a->state == AGENT_ACTIVE) {
+            master_drain_on_shutdown(m, a);
         }
         return;
     }

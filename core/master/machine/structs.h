@@ -127,11 +127,14 @@ struct master_agent {
      * in the registry. `drain_written` is in the latest write, which may be pending.
      * `drain_told` was sent to the agent's process. */
     struct master_drain drain, drain_written, drain_told;
-    struct master_timer drain_timer;      /* TIMER_DRAIN */
-    struct mu_list leaving;               /* in leadership.leaving.agents */
-    struct mu_unavailability unavailable; /* the maintenance of its machine */
-    struct mu_list inverse;               /* struct master_inverse.on_agent */
-    struct mu_list queued;                /* in leadership.unreachable_queue */
+    /* Two drains that are not stored: agents/drain.h. */
+    bool is_shutting_down, has_lease;
+    uint64_t lease_end_ms;                        /* monotonic */
+    struct master_timer drain_timer, lease_timer; /* TIMER_DRAIN */
+    struct mu_list leaving;                       /* in leadership.leaving.agents */
+    struct mu_unavailability unavailable;         /* the maintenance of its machine */
+    struct mu_list inverse;                       /* struct master_inverse.on_agent */
+    struct mu_list queued;                        /* in leadership.unreachable_queue */
     /* In leadership.old_records. An agent that returns stays in that list until it is
      * admitted again. */
     struct mu_list by_age;

@@ -9,6 +9,7 @@
 #include "common/task_key.h"
 #include "domain/operator/rows.h"
 #include "domain/resource_forms.h"
+#include "master/machine/agents/agents.h"
 #include "master/machine/agents/failover_progress.h"
 #include "master/machine/frameworks/former.h"
 #include "master/machine/frameworks/frameworks.h"
@@ -186,7 +187,8 @@ static const char *agent_waits_for(const struct master *m,
     case AGENT_READMITTING:
         return "the registry to admit it again";
     case AGENT_DISCONNECTED:
-        return "the agent to reconnect";
+        return a->is_shutting_down ? "its host to boot, after a planned stop"
+                                   : "the agent to reconnect";
     case AGENT_MARKING:
         return "the registry to mark it unreachable";
     case AGENT_REMOVING:
@@ -194,6 +196,10 @@ static const char *agent_waits_for(const struct master *m,
     case AGENT_MARKING_GONE:
         return "the registry to mark it gone";
     case AGENT_ACTIVE:
+        if (a->is_shutting_down || a->has_lease) {
+            return a->is_shutting_down ? "its host to shut down"
+                                       : "'muster node reboot' to reboot it";
+        }
         master_drain_explain(m, a, scratch, named);
         return scratch->len > 0 ? mu_buf_str(scratch) : a->trouble;
     case AGENT_UNREACHABLE:
@@ -233,7 +239,7 @@ static int agent_row(const struct sink *s, struct master_agent *a)
         .ip = a->info.ip,
         .version = a->info.version,
         .port = a->info.port,
-        .active = a->state == AGENT_ACTIVE && !a->drain.deactivated,
+        .active = master_agent_may_be_offered(a),
         .connected = a->state == AGENT_ACTIVE,
         .registered_ms = a->registered_ms,
         .reregistered_ms = a->reregistered_ms,
@@ -247,7 +253,8 @@ static int agent_row(const struct sink *s, struct master_agent *a)
         .waiting_for = waiting_for,
         .named = named.framework_id != NULL ? &named : NULL,
         .deactivated = a->drain.deactivated,
-        .drain = a->drain.state,
+        .drain = a->state == AGENT_ACTIVE && master_agent_is_draining(a) ? MU_DRAINING
+                                                                         : a->drain.state,
         .drain_has_grace = a->drain.has_grace,
         .drain_marks_gone = a->drain.mark_gone,
         .drain_grace_ms = a->drain.grace_ms,

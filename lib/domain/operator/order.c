@@ -27,6 +27,8 @@ void mu_order_copy(struct mu_order *dst, const struct mu_order *src)
                              .has_grace = src->has_grace,
                              .grace_ms = src->grace_ms,
                              .has_deadline = src->has_deadline,
+                             .has_lease = src->has_lease,
+                             .lease_ms = src->lease_ms,
                              .deadline_ms = src->deadline_ms};
     role_weights_copy(&dst->weights, &src->weights);
     role_quotas_copy(&dst->quotas, &src->quotas);

@@ -23,8 +23,8 @@ enum mu_order_type {
     /* agent_id, operation: RESERVE, UNRESERVE, CREATE or DESTROY with free resources of
      * the agent */
     MU_ORDER_OPERATION,
-    /* agent_id, grace, deadline, mark_gone: end the tasks of the agent, and give it no
-     * new tasks */
+    /* agent_id, grace, deadline, mark_gone, or a lease: end the tasks of the agent, and
+     * give it no new tasks */
     MU_ORDER_DRAIN,
     MU_ORDER_DEACTIVATE, /* agent_id: give the agent no more tasks */
     MU_ORDER_REACTIVATE, /* agent_id: undo DRAIN and DEACTIVATE */
@@ -39,9 +39,10 @@ struct mu_order {
     struct mu_framework_id framework_id;
     struct mu_agent_id agent_id;
     bool force, mark_gone;
-    bool has_grace, has_deadline;
+    bool has_grace, has_deadline, has_lease;
     uint64_t grace_ms;    /* the longest time between a task's SIGTERM and SIGKILL */
     uint64_t deadline_ms; /* the time that frameworks get to move their tasks */
+    uint64_t lease_ms;    /* the drain is not stored, and ends after this time */
     struct role_weights weights;
     struct role_quotas quotas;
     struct mu_operation operation;

@@ -329,8 +329,13 @@ static int read_drain(const Mesos__V1__Master__Call__DrainAgent *m,
     COPY_ID(out->agent_id, m->agent_id->value);
     out->has_grace = m->max_grace_period != NULL;
     out->has_deadline = m->deadline != NULL;
+    out->has_lease = m->lease != NULL;
+    if (out->has_lease && (out->has_grace || out->has_deadline || out->mark_gone)) {
+        return mu_fail(err, MU_E_INVALID, "A drain with a 'lease' has no other settings");
+    }
     int status =
         read_period(m->max_grace_period, "max_grace_period", &out->grace_ms, err);
+    status = status < 0 ? status : read_period(m->lease, "lease", &out->lease_ms, err);
     return status < 0 ? status
                       : read_period(m->deadline, "deadline", &out->deadline_ms, err);
 }

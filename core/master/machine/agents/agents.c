@@ -87,6 +87,7 @@ struct master_agent *master_agent_create(struct master *m,
     mu_list_init(&a->inverse);
     master_timer_init(&a->timer, a);
     master_timer_init(&a->drain_timer, a);
+    master_timer_init(&a->lease_timer, a);
     a->info.id = info->id;
     store_info(a, info);
     a->unavailable = master_machine_when(m->leadership, &a->info);
@@ -115,6 +116,7 @@ void master_agent_destroy(struct master *m, struct master_agent *a)
     master_link_forget(m, &a->peer);
     master_timer_stop(m, &a->timer);
     master_timer_stop(m, &a->drain_timer);
+    master_timer_stop(m, &a->lease_timer);
     mu_list_remove(&a->queued);
     mu_list_remove(&a->by_age);
     mu_list_remove(&a->leaving);

@@ -20,10 +20,15 @@ static inline bool master_agent_is_registered(const struct master_agent *a)
 {
     return a->state == AGENT_ACTIVE || a->state == AGENT_DISCONNECTED;
 }
+static inline bool master_agent_is_draining(const struct master_agent *a)
+{
+    return a->drain.state == MU_DRAINING || a->is_shutting_down || a->has_lease;
+}
 /* Returns whether the resources of agent a may be offered to frameworks. */
 static inline bool master_agent_may_be_offered(const struct master_agent *a)
 {
-    return a->state == AGENT_ACTIVE && !a->drain.deactivated;
+    return a->state == AGENT_ACTIVE && !a->drain.deactivated &&
+           !master_agent_is_draining(a);
 }
 /* Returns whether all tasks, executors and operations on agent a have ended and been
  * acknowledged. */

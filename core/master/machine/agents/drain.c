@@ -101,7 +101,28 @@ static void tell(struct master *m, struct master_agent *a)
 void master_drain_on_return(struct master *m, struct master_agent *a)
 {
     a->drain_told = (struct master_drain){0};
+    /* The reboot is over, or the agent and the lease's client will ask again. */
+    a->is_shutting_down = a->has_lease = false;
     tell(m, a);
+    master_leaving_mark(m, a);
+}
+
+void master_drain_on_shutdown(struct master *m, struct master_agent *a)
+{
+    master_log(m, MU_INFO, "a host shuts down, so the master stops its tasks: host=%s",
+               a->info.hostname);
+    a->is_shutting_down = true;
+    master_leaving_mark(m, a);
+    struct mu_msg msg;
+    mu_msg_init(&msg, MU_MSG_PING);
+    msg.latest_state = MU_DRAINING;
+    master_send(m, a->peer.link, &msg);
+}
+
+void master_drain_lease(struct master *m, struct master_agent *a, uint64_t lease_ms)
+{
+    a->has_lease = true;
+    a->lease_end_ms = m->now.mono_ms + lease_ms;
     master_leaving_mark(m, a);
 }
 
@@ -140,7 +161,7 @@ static void ask(struct master *m, struct master_agent *a, struct master_framewor
     /* A drain begins at once, but maintenance can be planned for next week. */
     const struct mu_unavailability now = {.is_set = true,
                                           .start_ns = a->drain.began_ms * NS_PER_MS};
-    bool is_draining = a->drain.state == MU_DRAINING;
+    bool is_draining = master_agent_is_draining(a);
     master_inverse_ask(m, f, a, is_draining ? &now : &a->unavailable)->is_wanted = true;
 }
 
@@ -175,7 +196,7 @@ static void end_late_task(struct master *m, struct master_task *t)
  * down its idle executors. For planned maintenance, only ask the frameworks to leave. */
 static void empty(struct master *m, struct master_agent *a)
 {
-    bool is_draining = a->drain.state == MU_DRAINING;
+    bool is_draining = master_agent_is_draining(a);
     bool is_late = watch_deadline(m, a);
     mu_list_each (struct master_task, t, &a->tasks, on_agent) {
         struct master_framework *f = master_scheduler_of(t->framework);
@@ -188,7 +209,7 @@ static void empty(struct master *m, struct master_agent *a)
         if (way == WAY_MOVES) {
             ask(m, a, f);
         }
-        if (way == WAY_KILL) {
+        if (way == WAY_KILL || a->is_shutting_down) {
             end_task(m, t);
         } else if (is_late) {
             end_late_task(m, t);
@@ -259,6 +280,11 @@ static void settle(struct master *m, struct master_agent *a)
         take_down(m, a);
         return;
     }
+    a->has_lease = a->has_lease && a->lease_end_ms > m->now.mono_ms;
+    if (a->has_lease) {
+        master_timer_set(m, &a->lease_timer, TIMER_DRAIN,
+                         a->lease_end_ms - m->now.mono_ms);
+    }
     settle_offers(m, a);
     master_report_host(m, a);
     /* Read mark_gone from drain_written, because a pending write may be reactivating the
@@ -272,7 +298,7 @@ static void settle(struct master *m, struct master_agent *a)
     }
     tell(m, a);
     master_timer_stop(m, &a->drain_timer); /* empty() sets it again */
-    if (a->drain.state != MU_DRAINING && !a->unavailable.is_set) {
+    if (!master_agent_is_draining(a) && !a->unavailable.is_set) {
         master_agent_end_inverse(m, a);
         return;
     }

@@ -9,7 +9,12 @@
  * operations have ended and been acknowledged.
  *
  * The registry keeps the drain settings in the record of the agent. So a drain continues
- * after a failover, and when an unreachable agent comes back. */
+ * after a failover, and when an unreachable agent comes back.
+ *
+ * Two kinds of drain are not stored, leave the stored settings alone, and end by
+ * themselves. An agent whose host shuts down is drained as after a deadline, until it
+ * registers again. A drain with a lease has no deadline, and ends unless its client
+ * renews the lease. */
 #ifndef MU_MASTER_MACHINE_AGENTS_DRAIN_H
 #define MU_MASTER_MACHINE_AGENTS_DRAIN_H
 
@@ -31,6 +36,10 @@ void master_drain_on_failed(struct master *m, struct master_agent *a);
 /* The agent has registered, so its process does not know yet whether it is draining. Call
  * this before you send the agent other messages about its tasks. */
 void master_drain_on_return(struct master *m, struct master_agent *a);
+/* The agent says that its host shuts down. */
+void master_drain_on_shutdown(struct master *m, struct master_agent *a);
+/* Begin a drain that ends after lease_ms, or set a new end. 0 ends it now. */
+void master_drain_lease(struct master *m, struct master_agent *a, uint64_t lease_ms);
 /* Part of each step: continue the drain or the maintenance of each agent that leaving.h
  * has marked. */
 void master_drains_settle(struct master *m);

@@ -17,8 +17,8 @@ static inline void master_leaving_mark(struct master *m, struct master_agent *a)
 static inline void master_leaving_mark_if_affected(struct master *m,
                                                    struct master_agent *a)
 {
-    if (a->drain.state != MU_DRAIN_NONE || a->unavailable.is_set ||
-        !mu_list_empty(&a->inverse)) {
+    if (a->drain.state != MU_DRAIN_NONE || a->is_shutting_down || a->has_lease ||
+        a->unavailable.is_set || !mu_list_empty(&a->inverse)) {
         master_leaving_mark(m, a);
     }
 }

@@ -91,7 +91,7 @@ void master_report_host(struct master *m, const struct master_agent *a)
     if (own_link(m) == 0 || !master_agent_is_registered(a)) {
         return;
     }
-    bool must_be_left = a->drain.state == MU_DRAINING || a->unavailable.is_set;
+    bool must_be_left = master_agent_is_draining(a) || a->unavailable.is_set;
     struct mu_msg msg;
     mu_msg_init(&msg, MU_MSG_HOST_STATE);
     mu_msg_add_offer(&msg, &(struct mu_offer){.agent_id = a->info.id,

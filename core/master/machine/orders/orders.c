@@ -84,6 +84,9 @@ static void master_order_drain(struct master *m, uint64_t token, const struct mu
         master_order_answer(m, token, MU_E_INVALID,
                             "Agent is part of a maintenance schedule, so it cannot be "
                             "drained on its own");
+    } else if (a != NULL && o->has_lease) {
+        master_drain_lease(m, a, o->lease_ms);
+        master_order_answer(m, token, 0, "%s", "");
     } else if (a != NULL) {
         const struct master_drain drain = {.deactivated = true,
                                            .state = MU_DRAINING,
