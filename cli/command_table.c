@@ -23,6 +23,7 @@
 #include "cli/compose/compose.h"
 #include "cli/host/init.h"
 #include "cli/host/join.h"
+#include "cli/host/reboot.h"
 #include "cli/jobs/changes.h"
 #include "cli/jobs/runs.h"
 #include "cli/jobs/views.h"
@@ -413,6 +414,25 @@ static const struct cli_command table[] = {
      .most = 1,
      .first = CLI_NODE,
      .run = cli_node_drain},
+    {.name = "node reboot",
+     .arguments = "HOST...",
+     .summary = "reboot hosts one after the other, without a failed request",
+     .text =
+         "Before each host, the command waits until all apps are healthy and the masters "
+         "keep a quorum without the host. "
+         "Then it moves the host's instances away, reboots the host, and waits for its "
+         "return. "
+         "Instances that cannot move, such as those with volumes, stop with their host. "
+         "The host on which the command runs comes last. An interrupted command leaves "
+         "no host drained.\n"
+         "\n"
+         "  muster node reboot host-01 host-02 host-03",
+     .options = CLI_BIT(CLI_DEADLINE) | CLI_BIT(CLI_FORCE) | CLI_BIT(CLI_TIMEOUT),
+     .least = 1,
+     .most = CLI_ANY_NUMBER,
+     .first = CLI_NODE,
+     .rest = CLI_NODE,
+     .run = cli_node_reboot},
     {.name = "node undrain",
      .arguments = "HOST",
      .summary = "let tasks start on a host again",

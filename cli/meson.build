@@ -68,6 +68,7 @@ cli_sources = files(
     'host/init.c',
     'host/join.c',
     'host/local.c',
+    'host/reboot.c',
     'host/systemctl.c',
     'host/units.c',
     'jobs/changes.c',

@@ -26,7 +26,8 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                      "drain continues, and the exit status is 6."},
     [CLI_FORCE] = {"force", 0, NULL, CLI_NOTHING,
                    "Cancel running deployments that are in the way of the change. For a "
-                   "drain: stop all tasks of the host now, as with --deadline=0s."},
+                   "drain: stop all tasks of the host now, as with --deadline=0s. For a "
+                   "reboot: do not wait for healthy apps."},
     [CLI_FORCE_RUNS] = {"force", 0, NULL, CLI_NOTHING,
                         "End the job's active runs, even if their hosts do not answer."},
     [CLI_YES] = {"yes", 'y', NULL, CLI_NOTHING, "Do not ask."},
@@ -157,8 +158,9 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                    "30s. A task with a shorter grace period keeps that period."},
     [CLI_DEADLINE] = {"deadline", 0, "TIME", CLI_DURATION,
                       "After this time, the master stops the tasks that are still on the "
-                      "host, whatever their apps demand. Default: the master's "
-                      "--drain_deadline, which is one hour."},
+                      "host, whatever their apps demand. Default: one hour, or for a "
+                      "drain the master's "
+                      "--drain_deadline."},
     [CLI_GONE] = {"gone", 0, NULL, CLI_NOTHING,
                   "The host will never come back. Forget its agent when the host has no "
                   "tasks left."},

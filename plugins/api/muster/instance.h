@@ -14,7 +14,7 @@ struct mst {
     const struct mu_host *host;
     const struct mu_core *core;
     uint32_t roles;
-    bool is_stopping;
+    bool is_stopping, allows_reboot;
     struct plug_jobs jobs;               /* work that delays the plugin's stop */
     struct plug_to_leader to_leader;     /* master/leader.c */
     struct plug_relays relays;           /* master/agents.c: requests for agents */

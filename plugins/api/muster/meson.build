@@ -4,6 +4,7 @@ muster_api_sources = muster_api_pure + files(
     'agent/exec.c',
     'agent/files.c',
     'agent/output.c',
+    'agent/reboot.c',
     'agent/sandbox.c',
     'agent/transfer.c',
     'agent/usage.c',
@@ -43,4 +44,4 @@ muster_api_sources = muster_api_pure + files(
     'volumes/list.c',
     'volumes/restore.c',
 )
-plugin_list += {'api_muster': {'sources': muster_api_sources, 'deps': [dep_common, dep_http_wire, dep_marathon_definitions, declare_dependency(include_directories: '.')]}}
+plugin_list += {'api_muster': {'sources': muster_api_sources, 'deps': [dep_common, dep_http_wire, dep_program_run, dep_marathon_definitions, declare_dependency(include_directories: '.')]}}

@@ -17,15 +17,22 @@
 #include "releases/last_output.h"
 #include "routes.h"
 
+static const struct mu_flag muster_flags[] = {
+    {"allow_reboot", MU_FLAG_BOOL, MU_FLAG_GLOBAL_NAME, "false", NULL,
+     "The agent runs 'systemctl reboot' when 'muster node reboot' asks for it. The "
+     "package's service sets this flag."},
+    {0},
+};
+
 static int muster_create(const struct mu_host *host,
                          const struct mu_flags *values,
                          void **out,
                          struct mu_error *err)
 {
-    (void)values;
     (void)err;
     struct mst *m = PLUG_NEW(struct mst);
     m->host = host;
+    m->allows_reboot = mu_flags_bool(values, "allow_reboot");
     m->jobs.host = host;
     *out = m;
     return 0;
@@ -87,6 +94,7 @@ MU_PLUGIN_DEFINE(api_muster) = {
     .version = MU_PLUGIN_VERSION,
     .summary = "Muster's own HTTP API: views, and the output, files and terminals of "
                "tasks",
+    .flags = muster_flags,
     .ops = &ops,
     .create = muster_create,
     .start = muster_start,

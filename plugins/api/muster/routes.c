@@ -6,6 +6,7 @@
 #include "agent/exec.h"
 #include "agent/files.h"
 #include "agent/output.h"
+#include "agent/reboot.h"
 #include "agent/usage.h"
 #include "backup/backup.h"
 #include "common/alloc.h"
@@ -47,6 +48,9 @@ static const struct endpoint of_master[] = {
     {"GET", "/muster/history", mst_on_history, MU_ACTION_VIEW_APPS},
     {"GET", "/muster/nodes", mst_on_nodes, MU_ACTION_READ},
     {"GET", "/muster/nodes/{id}", mst_on_node, MU_ACTION_READ},
+    {"POST", "/muster/nodes/{id}/vacate", mst_on_vacate, MU_ACTION_CHANGE},
+    {"GET", "/muster/nodes/{id}/reboot", mst_on_node_reboot, MU_ACTION_CHANGE},
+    {"POST", "/muster/nodes/{id}/reboot", mst_on_node_reboot, MU_ACTION_CHANGE},
     {"GET", "/muster/tasks", mst_on_tasks, MU_ACTION_VIEW_TASKS},
     {"GET", "/muster/tasks/{task}", mst_on_task, MU_ACTION_VIEW_TASKS},
     {"GET", "/muster/frameworks", mst_on_frameworks, MU_ACTION_VIEW_FRAMEWORKS},
@@ -95,6 +99,8 @@ static const struct endpoint of_agent[] = {
     {"GET", "/muster/tasks/{task}/exec", mst_on_exec, MU_ACTION_RUN_IN_CONTAINERS},
     {"GET", "/muster/tasks/{task}/usage", mst_on_task_usage, MU_ACTION_VIEW_TASKS},
     {"GET", "/muster/usage", mst_on_usage, MU_ACTION_READ},
+    {"GET", "/muster/reboot", mst_on_boot, MU_ACTION_READ},
+    {"POST", "/muster/reboot", mst_on_reboot, MU_ACTION_CHANGE},
     {"DELETE", "/muster/kept/{id}", mst_on_kept_delete, MU_ACTION_CHANGE_APPS},
 };
 

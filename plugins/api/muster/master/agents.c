@@ -276,6 +276,29 @@ void mst_on_task_rest(void *arg,
 
 /* ---- nodes ---- */
 
+/* Refuses the request if it names no registered agent. */
+static bool
+has_node(struct mst *m, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    struct plug_viewer viewer;
+    mst_viewer_init(m, req, &viewer);
+    if (plug_view(&viewer, MU_Q_AGENTS, req->params[0], plug_ignore_row, NULL) > 0) {
+        return true;
+    }
+    mst_refuse_as(m, x, 404, PLUG_NO_AGENT, "No agent with the id '%.64s' is registered.",
+                  req->params[0]);
+    return false;
+}
+
+void mst_on_node_reboot(void *arg,
+                        struct mu_http_exchange *x,
+                        const struct mu_http_request *req)
+{
+    if (mst_lead(arg, x, mst_on_node_reboot) && has_node(arg, x, req)) {
+        mst_pass_to_agent(arg, x, req->params[0], "/muster/reboot");
+    }
+}
+
 void mst_on_node_rest(void *arg,
                       struct mu_http_exchange *x,
                       const struct mu_http_request *req)
@@ -283,15 +306,10 @@ void mst_on_node_rest(void *arg,
     struct mst *m = arg;
     const char *id = req->params[0];
     struct plug_viewer viewer;
-    if (!mst_lead(m, x, mst_on_node_rest)) {
+    if (!mst_lead(m, x, mst_on_node_rest) || !has_node(m, x, req)) {
         return;
     }
     mst_viewer_init(m, req, &viewer);
-    if (plug_view(&viewer, MU_Q_AGENTS, id, plug_ignore_row, NULL) <= 0) {
-        mst_refuse_as(m, x, 404, PLUG_NO_AGENT,
-                      "No agent with the id '%.64s' is registered.", id);
-        return;
-    }
     struct rest path = rest_of(req, 4);
     switch (may_ask_agent(&viewer, id, path.s)) {
     case PLUG_UNKNOWN:

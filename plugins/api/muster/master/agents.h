@@ -20,5 +20,8 @@ void mst_on_task_rest(void *arg,
 void mst_on_node_rest(void *arg,
                       struct mu_http_exchange *x,
                       const struct mu_http_request *req);
+void mst_on_node_reboot(void *arg,
+                        struct mu_http_exchange *x,
+                        const struct mu_http_request *req);
 
 #endif

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/alloc.h"
+#include "common/json_members.h"
 #include "master/leader.h"
 #include "requests/answers.h"
 
@@ -44,6 +45,29 @@ void mst_on_operator(void *arg,
     if (mst_lead(m, x, mst_on_operator)) {
         mst_operate(m, x, req->principal, req->body, req->body_len);
     }
+}
+
+void mst_on_vacate(void *arg,
+                   struct mu_http_exchange *x,
+                   const struct mu_http_request *req)
+{
+    if (!mst_lead(arg, x, mst_on_vacate)) {
+        return;
+    }
+    struct mst_object call;
+    mst_object_begin(&call);
+    mu_jw_kv_string(&call.w, "type", "DRAIN_AGENT");
+    plug_kv_object(&call.w, "drain_agent");
+    plug_kv_object(&call.w, "agent_id");
+    mu_jw_kv_string(&call.w, "value", req->params[0]);
+    mu_jw_object_end(&call.w);
+    plug_kv_object(&call.w, "lease");
+    mu_jw_kv_int(&call.w, "seconds", 15);
+    for (int depth = 3; depth > 0; depth--) {
+        mu_jw_object_end(&call.w);
+    }
+    mst_operate(arg, x, req->principal, call.body.data, call.body.len);
+    mst_object_drop(&call);
 }
 
 void mst_operate(struct mst *m,

@@ -14,5 +14,9 @@ void mst_operate(struct mst *m,
                  const char *principal,
                  const char *json,
                  size_t len);
+/* Drain the agent of the path for 15 seconds, or go on with that. */
+void mst_on_vacate(void *arg,
+                   struct mu_http_exchange *x,
+                   const struct mu_http_request *req);
 
 #endif
