@@ -197,6 +197,7 @@ ha_runs = [ # name, script, arguments, beside an engine
     ['ha_health', 'ha_health', [], false],
     ['ha_scheduler', 'ha_scheduler', [], false],
     ['drain_under_load', 'drain_under_load', [], false],
+    ['reboots', 'reboots', [], false],
     ['residents', 'residents', [], false],
     ['ha_frameworks', 'ha_frameworks', [], false],
     ['ha_v0_drivers', 'ha_v0_drivers', [], false],

@@ -1,6 +1,8 @@
 """Masters, agents and plugins of commit 22b7807b (version 0.2.0) beside the current ones. Either version may lead, and no request fails.
 
 Run under with-zookeeper. MUSTER_TEST_OLD_BINARY names the old executable (tests/integration/released builds it)."""
+import signal
+
 import cluster
 import versions
 from cluster import check, wait
@@ -37,6 +39,12 @@ def no_request_fails_while_the_hosts_are_upgraded():
             for master in old, new:
                 c.elect(master)
                 c.wait_hosts()
+                check("too old" in c.muster("node", "reboot", c.agents[1].ip, status=1), "an old agent or leader cannot reboot a host")
+                if master is old:  # a planned stop, after which the host's proxies keep running here
+                    c.agents[2].popen.send_signal(signal.SIGUSR2)
+                    check(c.agents[2].popen.wait(120) == 0, "the agent stops its tasks without the leader's help")
+                    wait(lambda: len([t for t in c.running("shop/web") if t["host"] != c.agents[2].ip]) == 3, "the instance starts elsewhere")
+                    change(c, c.agents[2], cluster.MUSTER)
                 c.restart("/shop/web")
                 newest = {t["id"] for t in c.wait_running("shop/web", 3)}
                 wait(lambda: newest <= flows(), f"the instances that {master.name} has started get requests")
