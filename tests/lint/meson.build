@@ -13,7 +13,7 @@ test('rules_selftest', lint_python, suite: 'lint', timeout: 60, args: files('tes
 flake8 = find_program('flake8', required: false)
 if flake8.found()
     test('python', flake8, suite: 'lint', timeout: 120, workdir: test_source_root,
-        args: ['--max-line-length=190', 'scripts/batch-sources', 'tests', 'tests/integration/with-zookeeper'])
+        args: ['--max-line-length=190', 'scripts/batch-sources', 'tests', 'tests/integration/with-zookeeper', 'tests/package/boot'])
 endif
 mypy = find_program('mypy', required: false)
 if mypy.found()
@@ -25,7 +25,7 @@ if shellcheck.found()
     test('shell', shellcheck, suite: 'lint', timeout: 120, workdir: test_source_root,
         args: ['--severity=warning', '.ci/run', 'core/include/muster/locked/build-id.sh', 'plugins/api/ui/build-page.sh', 'tests/ui/run', 'scripts/bench', 'scripts/debian/preinst', 'scripts/debian/postinst', 'scripts/debian/prerm', 'scripts/debian/postrm', 'scripts/debian/start', 'scripts/debian/zookeeper',
             'tests/integration/systemctl', 'scripts/ha-demo', 'scripts/install-packages', 'scripts/package', 'scripts/quickstart',
-            'scripts/test', 'tests/integration/released', 'tests/integration/with-dockerd', 'tests/integration/with-own-network', 'tests/model/run_model.sh',
+            'scripts/test', 'tests/integration/released', 'tests/integration/with-dockerd', 'tests/integration/with-own-network', 'tests/model/run_model.sh', 'tests/package/inside',
             'tests/runner/timed'])
 endif
 tsc = find_program('tsc', required: false)

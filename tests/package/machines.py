@@ -137,10 +137,7 @@ class Machine:
 
     def create(self):
         """Boot with a new, empty disk. An earlier host of this name is lost."""
-        if self.folder.exists():
-            self.cut_power()
-            call("umount", self.root)
-            shutil.rmtree(self.folder)
+        self.destroy()
         for name in "root", "changes", "work":
             (self.folder / name).mkdir(parents=True)
         call("mount", "-t", "overlay", "-o", f"lowerdir={WORK}/base,upperdir={self.folder}/changes,workdir={self.folder}/work", "overlay", self.root)
@@ -152,6 +149,12 @@ class Machine:
         self.write("/etc/resolv.conf", "")
         self.write("/etc/network/interfaces", f"auto lo host0\niface lo inet loopback\niface host0 inet static\n address {self.address}/16\n gateway {VISITOR}\n")
         return self.power_on()
+
+    def destroy(self):
+        if self.folder.exists():
+            self.cut_power()
+            call("umount", self.root)
+            shutil.rmtree(self.folder)
 
     def path(self, path):
         return self.root / path.lstrip("/")
@@ -220,12 +223,7 @@ class Machine:
         return self.wait_for_boot(former)
 
     def cut_power(self):
-        """The cable goes first, so that the other hosts see no connection end. The disk keeps all writes, also those without fsync."""
-        init = self.init()
-        if init:
-            call("ip", "link", "set", f"vb-{self.name}", "down")
-            os.kill(init, signal.SIGKILL)
-        call("flock", "--timeout=60", self.folder / "power", "true")
+        cut_power(self)
 
     def journal(self, *options):
         """The log of all boots. The host may be off."""
@@ -234,6 +232,22 @@ class Machine:
 
 def boot(*names):
     return [Machine(name).create() for name in names]
+
+
+def cut_power(*hosts):
+    """The cables go first, so that no host sees a connection end. The disks keep all writes, also those without fsync."""
+    inits = {host.name: host.init() for host in hosts if host.init()}
+    for name in inits:
+        call("ip", "link", "set", f"vb-{name}", "down")
+    for init in inits.values():
+        os.kill(init, signal.SIGKILL)
+    for host in hosts:
+        call("flock", "--timeout=120", host.folder / "power", "true")
+
+
+def destroy_all():
+    for name in ADDRESSES:
+        Machine(name).destroy()
 
 
 @contextlib.contextmanager
