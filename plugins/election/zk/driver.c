@@ -8,6 +8,7 @@
 
 #include "codec.h"
 #include "common/member.h"
+#include "ensemble.h"
 #include "epochs.h"
 #include "machine.h"
 #include "marathon_leader.h"
@@ -40,12 +41,13 @@ struct zke {
     struct zks *session; /* NULL: not started, or closed */
     struct zke_machine *machine;
     struct zke_marathon *marathon; /* NULL: --zk_marathon_path is not given */
+    struct zke_ensemble *ensemble; /* NULL: nothing is checked */
     struct mu_buf info;            /* the data of this master's znode */
     struct call *calls, **calls_end;
     struct withdrawal *withdrawals;
     struct mu_timer *turn, *deadline;
     bool is_stopping, is_closing;
-    bool is_closing_two; /* the session of `marathon` is being closed, too */
+    unsigned closing_others; /* how many of `marathon` and `ensemble` are closing too */
     mu_cb stopped_cb;
     void *stopped_arg;
 };
@@ -327,8 +329,8 @@ static void step(struct zke *e, struct zke_event *ev)
 static void on_closed(void *arg)
 {
     struct zke *e = arg;
-    if (e->is_closing_two) {
-        e->is_closing_two = false; /* wait for the other session */
+    if (e->closing_others > 0) {
+        e->closing_others--; /* wait for the other sessions */
         return;
     }
     e->host->timer_cancel(e->host, e->deadline);
@@ -348,9 +350,24 @@ static void close_session(struct zke *e)
      * ends, another master can be elected. */
     struct zke_event ev = {.type = ZKE_EV_EXPIRED, .text = "the election is stopping"};
     step(e, &ev);
-    e->is_closing_two =
+    e->closing_others =
         e->marathon != NULL && zke_marathon_close(e->marathon, on_closed, e);
+    if (e->ensemble != NULL) {
+        e->closing_others++;
+        zke_ensemble_close(e->ensemble, on_closed, e);
+        e->ensemble = NULL;
+    }
     zks_close(s, on_closed, e);
+}
+
+/* Only a master that stands for election creates the path (session.h), and has a znode
+ * with which it can check the ensemble. */
+static void act_as_candidate(struct zke *e)
+{
+    zks_make_path(e->session);
+    if (e->ensemble == NULL) {
+        e->ensemble = zke_ensemble_open(e->host, &e->url, e->session, e->machine);
+    }
 }
 
 static void call_free(struct call *c)
@@ -379,9 +396,8 @@ static void on_turn(void *arg)
             if (e->marathon != NULL) {
                 zke_marathon_set_self(e->marathon, &c->self);
             }
-            /* Only a master that stands for election creates the path (session.h). */
             if (e->session != NULL) {
-                zks_make_path(e->session);
+                act_as_candidate(e);
             }
         }
         call_free(c);
@@ -752,6 +768,17 @@ static uint64_t zke_lease(void *instance)
     return zke_lease_ms(e->machine);
 }
 
+static void each_problem(void *instance, mu_problem_cb cb, void *arg)
+{
+    const struct zke *e = instance;
+    const char *text = e->ensemble != NULL ? zke_ensemble_problem(e->ensemble) : NULL;
+    if (text != NULL) {
+        cb(arg, text, true);
+    }
+}
+
+const struct mu_problem_calls zke_problems = {sizeof(zke_problems), each_problem};
+
 /* ---- life ---- */
 
 struct zke *
@@ -777,7 +804,7 @@ void zke_driver_start(struct zke *e)
 {
     e->session = zks_open(e->host, &e->url, e->timeout_ms, &session_events, e);
     if (zke_stands(e->machine)) { /* the core has called contend before start */
-        zks_make_path(e->session);
+        act_as_candidate(e);
     }
 }
 

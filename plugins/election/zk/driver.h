@@ -10,6 +10,7 @@
 #define ZKE_DRIVER_H
 
 #include <muster/kind/election.h>
+#include <muster/problems.h>
 
 #include "zk/session.h"
 
@@ -17,6 +18,7 @@ struct zke;
 
 /* The functions that the core calls. Their argument `instance` is a struct zke. */
 extern const struct mu_election_ops zke_ops;
+extern const struct mu_problem_calls zke_problems;
 
 /* Takes the ownership of url. */
 struct zke *

@@ -219,6 +219,11 @@ const char *zke_own_znode(const struct zke_machine *m)
     return m->elected ? m->own : NULL;
 }
 
+const char *zke_candidate_znode(const struct zke_machine *m)
+{
+    return m->candidacy == ZKE_IN ? m->own : NULL;
+}
+
 uint64_t zke_raised_offset(const struct zke_machine *m, uint64_t rival)
 {
     uint64_t offset = zke_offset_above(m->czxid, rival);

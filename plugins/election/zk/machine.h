@@ -147,6 +147,8 @@ const struct zke_action *zke_actions(const struct zke_machine *m, size_t *out_co
 uint64_t zke_deadline_ms(const struct zke_machine *m);  /* UINT64_MAX: none */
 uint64_t zke_lease_ms(const struct zke_machine *m);     /* 0: does not lead */
 const char *zke_own_znode(const struct zke_machine *m); /* NULL: does not lead */
+/* The same for a master that need not lead. NULL: it has no znode at the moment. */
+const char *zke_candidate_znode(const struct zke_machine *m);
 /* The offset that puts the epochs of later leaders above `rival`. Call this only while
  * this master leads. 0: the offset cannot or need not be raised. */
 uint64_t zke_raised_offset(const struct zke_machine *m, uint64_t rival);

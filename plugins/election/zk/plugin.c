@@ -58,6 +58,9 @@ static const struct mu_flag zke_flags[] = {
      "clients look for Marathon's leader."},
     {0}};
 
+static const struct mu_interface zke_interfaces[] = {
+    {MU_PROBLEMS_INTERFACE, &zke_problems}, {0}};
+
 MU_PLUGIN_DEFINE(election_zk) = {
     MU_PLUGIN_HEAD,
     .kind = MU_KIND_ELECTION,
@@ -70,4 +73,5 @@ MU_PLUGIN_DEFINE(election_zk) = {
     .start = zke_start,
     .stop = zke_stop,
     .destroy = zke_destroy,
+    .interfaces = zke_interfaces,
 };
