@@ -81,6 +81,8 @@ static const struct endpoint of_master[] = {
      MU_ACTION_RUN_IN_CONTAINERS},
     {"GET", "/muster/nodes/{id}/agent/state", mst_on_node_rest, MU_ACTION_READ},
     {"GET", "/muster/nodes/{id}/agent/muster/usage", mst_on_node_rest, MU_ACTION_READ},
+    {"GET", "/muster/nodes/{id}/agent/metrics/prometheus", mst_on_node_rest,
+     MU_ACTION_GET_ENDPOINTS},
     {"GET", "/muster/nodes/{id}/agent/files/{verb}", mst_on_node_rest,
      MU_ACTION_ACCESS_SANDBOXES},
     {"GET", "/muster/nodes/{id}/agent/muster/tasks/{task}/output", mst_on_node_rest,

@@ -553,6 +553,8 @@ static const struct {
     {"/muster/tasks/{task}/{rest...}", {"/muster/tasks/team-a_web" UUID "/exec"}},
     {"/muster/nodes/{id}/agent/state", {"/muster/nodes/S0/agent/state"}},
     {"/muster/nodes/{id}/agent/muster/usage", {"/muster/nodes/S0/agent/muster/usage"}},
+    {"/muster/nodes/{id}/agent/metrics/prometheus",
+     {"/muster/nodes/S0/agent/metrics/prometheus"}},
     {"/muster/nodes/{id}/agent/files/{verb}", {"/muster/nodes/S0/agent/files/read"}},
     /* tests/integration/jobs.py */
     {"/muster/nodes/{id}/agent/muster/tasks/{task}/output", {NULL}},
@@ -696,6 +698,7 @@ static void a_master_checks_permissions_before_it_forwards_to_an_agent(void **st
         {"ben", "/muster/nodes/S0/agent/muster/tasks/team-a_web" UUID "/exec", 403},
         {"ann", "/muster/nodes/S0/agent/state", 403},
         {"ann", "/muster/nodes/S0/agent/muster/usage", 403},
+        {"ann", "/muster/nodes/S0/agent/metrics/prometheus", 403},
         {"ann", "/muster/nodes/S0/agent/files/read?path=/x", 403},
         {"ann", "/muster/nodes/S0/agent/slave(1)/state", 403},
         {"ann", "/muster/nodes/S0/agent/health", 503},

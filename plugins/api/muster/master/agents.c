@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/no_work.h"
 #include "common/refusal.h"
 #include "common/task_place.h"
 #include "master/leader.h"
@@ -276,17 +275,43 @@ void mst_on_task_rest(void *arg,
 
 /* ---- nodes ---- */
 
-/* Refuses the request if it names no registered agent. */
-static bool
-has_node(struct mst *m, struct mu_http_exchange *x, const struct mu_http_request *req)
+struct node_search {
+    const char *host;
+    size_t count;
+    struct mu_agent_id id;
+};
+
+static void on_agent(void *arg, const void *row)
+{
+    struct node_search *s = arg;
+    const struct mu_agent_row *a = row;
+    if (s->host == NULL || strcmp(a->hostname, s->host) == 0) {
+        s->count++;
+        (void)snprintf(s->id.s, sizeof(s->id.s), "%s", a->id);
+    }
+}
+
+/* Refuses the request if it names no registered agent. It may name the agent's host,
+ * because an id in a file of settings, such as that of Prometheus, becomes outdated. */
+static bool find_node(struct mst *m,
+                      struct mu_http_exchange *x,
+                      const struct mu_http_request *req,
+                      struct mu_agent_id *out_id)
 {
     struct plug_viewer viewer;
+    struct node_search s = {0};
     mst_viewer_init(m, req, &viewer);
-    if (plug_view(&viewer, MU_Q_AGENTS, req->params[0], plug_ignore_row, NULL) > 0) {
+    if (plug_view(&viewer, MU_Q_AGENTS, req->params[0], on_agent, &s) <= 0) {
+        s.host = req->params[0];
+        (void)plug_view(&viewer, MU_Q_AGENTS, NULL, on_agent, &s);
+    }
+    if (s.count == 1) {
+        *out_id = s.id;
         return true;
     }
-    mst_refuse_as(m, x, 404, PLUG_NO_AGENT, "No agent with the id '%.64s' is registered.",
-                  req->params[0]);
+    mst_refuse_as(m, x, 404, PLUG_NO_AGENT,
+                  "No agent with the id '%.64s' is registered.%s", req->params[0],
+                  s.count > 1 ? " Several have this host name." : "");
     return false;
 }
 
@@ -294,8 +319,9 @@ void mst_on_node_reboot(void *arg,
                         struct mu_http_exchange *x,
                         const struct mu_http_request *req)
 {
-    if (mst_lead(arg, x, mst_on_node_reboot) && has_node(arg, x, req)) {
-        mst_pass_to_agent(arg, x, req->params[0], "/muster/reboot");
+    struct mu_agent_id id;
+    if (mst_lead(arg, x, mst_on_node_reboot) && find_node(arg, x, req, &id)) {
+        mst_pass_to_agent(arg, x, id.s, "/muster/reboot");
     }
 }
 
@@ -304,14 +330,14 @@ void mst_on_node_rest(void *arg,
                       const struct mu_http_request *req)
 {
     struct mst *m = arg;
-    const char *id = req->params[0];
+    struct mu_agent_id id;
     struct plug_viewer viewer;
-    if (!mst_lead(m, x, mst_on_node_rest) || !has_node(m, x, req)) {
+    if (!mst_lead(m, x, mst_on_node_rest) || !find_node(m, x, req, &id)) {
         return;
     }
     mst_viewer_init(m, req, &viewer);
     struct rest path = rest_of(req, 4);
-    switch (may_ask_agent(&viewer, id, path.s)) {
+    switch (may_ask_agent(&viewer, id.s, path.s)) {
     case PLUG_UNKNOWN:
         mst_refuse(m, x, 404, "No such task is known on this agent.");
         break;
@@ -322,7 +348,7 @@ void mst_on_node_rest(void *arg,
         break;
     case PLUG_ALLOWED:
         /* /muster/nodes/ID/agent/state becomes /state. */
-        mst_pass_to_agent(m, x, id, plug_relay_path_after(req->path, 4));
+        mst_pass_to_agent(m, x, id.s, plug_relay_path_after(req->path, 4));
         break;
     }
 }
