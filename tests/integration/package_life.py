@@ -9,6 +9,7 @@ from cluster import check
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 CONFIG, STATE = pathlib.Path("/etc/muster"), pathlib.Path("/var/lib/muster")
+ELECTION = pathlib.Path("/var/lib/muster-zookeeper")
 FILES = [CONFIG / "master.conf", CONFIG / "agent.conf"]
 START = "/usr/lib/muster/start"
 
@@ -31,7 +32,7 @@ def install():
 
 def start_afresh():
     dpkg("--purge", "muster")
-    for folder in CONFIG, STATE:
+    for folder in CONFIG, STATE, ELECTION:
         shutil.rmtree(folder, ignore_errors=True)
 
 
@@ -96,7 +97,8 @@ def no_upgrade_asks_about_the_flags_or_replaces_them():
 
 def a_purge_keeps_the_data_and_the_host_stays_secure():
     start_afresh()
-    install()
+    said = install()
+    check(said.index("muster init --start") < said.index("'join'") and "systemctl" not in said, "a new host is shown the secure ways", said)
     check(all(f.read_text() == (SOURCE / "scripts/debian" / f.name).read_text() for f in FILES), "a new host gets both files")
     said = dpkg("--purge", "muster")
     check(not CONFIG.exists() and "rm -rf" not in said, "nothing stays of a host that has no data", said)
@@ -106,13 +108,14 @@ def a_purge_keeps_the_data_and_the_host_stays_secure():
     volume = STATE / "agent/volumes/roles/db/data/table"
     volume.parent.mkdir(parents=True)
     volume.write_text("orders")
+    (ELECTION / "data").mkdir(parents=True)
     with FILES[1].open("a") as edited:
         edited.write('work_dir=/var/lib/other-disk\nexecutor_environment_variables={"DB_USER": "root", "DB_PASSWORD": "sesame"}\n'
                      'resources=[{"name": "disk", "type": "SCALAR", "scalar": {"value": 9}, "disk": {"source": {"type": "PATH", "path": {"root": "/mnt/big"}}}}]\n')
     before = contents()
     said = dpkg("--purge", "muster")
     check(contents() == before, "the purge keeps volumes, the CA and the key of the secrets", before.keys() - contents().keys())
-    for words in ("agent/volumes", "secure/ca.key", "secure/secrets.key", "/var/lib/other-disk", "/mnt/big", f"rm -rf --one-file-system {STATE} {CONFIG}\n"):
+    for words in ("agent/volumes", "secure/ca.key", "secure/secrets.key", "/var/lib/other-disk", "/mnt/big", f"rm -rf --one-file-system {STATE} {ELECTION} {CONFIG}\n"):
         check(words in said, f"the purge names {words}", said)
     check("sesame" not in said, "the purge prints no other flags", said)
     check("secure cluster" in install() and contents() == before, "a new installation goes on with them")
