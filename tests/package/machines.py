@@ -157,7 +157,8 @@ class Machine:
             shutil.rmtree(self.folder)
 
     def path(self, path):
-        return self.root / path.lstrip("/")
+        """Where this machine sees a file of the host. A relative path begins in root's home, as in commands."""
+        return self.root / (path.lstrip("/") if path.startswith("/") else f"root/{path}")
 
     def write(self, path, text):
         self.path(path).parent.mkdir(parents=True, exist_ok=True)
@@ -168,7 +169,7 @@ class Machine:
         shutil.copy(source, self.path(path))
 
     def install(self, package):
-        self.copy(package, "/root/muster.deb")
+        self.copy(package, "muster.deb")
         return self.run("apt install -y ./muster.deb")
 
     def init(self):
