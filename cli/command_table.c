@@ -28,6 +28,7 @@
 #include "cli/jobs/runs.h"
 #include "cli/jobs/views.h"
 #include "cli/masters/list.h"
+#include "cli/masters/recover.h"
 
 #define DEFINES (CLI_BIT(CLI_ENV) | CLI_BIT(CLI_LABEL))
 #define RUNS                                                                             \
@@ -766,6 +767,19 @@ static const struct cli_command table[] = {
      .most = 1,
      .first = CLI_NODE,
      .run = cli_master_remove},
+    {.name = "master recover",
+     .arguments = "",
+     .summary = "go on with this master alone, after a majority of the masters is lost",
+     .text =
+         "Run it as root on a master that is left. Tasks keep running, but changes that "
+         "only other masters had are gone. The command says what will happen, and "
+         "asks. It refuses if a lost master answers, or if a quorum is left. After an "
+         "interruption, run it again.\n"
+         "\n"
+         "  muster master recover --lose=host2,host3",
+     .options = CLI_BIT(CLI_LOSE) | CLI_BIT(CLI_YES) | CLI_BIT(CLI_TIMEOUT),
+     .is_local = true,
+     .run = cli_master_recover},
     {.name = "help",
      .arguments = "[COMMAND...]",
      .summary = "show the help of a command",

@@ -79,6 +79,7 @@ cli_sources = files(
     'jobs/runs.c',
     'jobs/views.c',
     'masters/list.c',
+    'masters/recover.c',
     'move/census.c',
     'move/choice.c',
     'move/move.c',

@@ -164,6 +164,7 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_GONE] = {"gone", 0, NULL, CLI_NOTHING,
                   "The host will never come back. Forget its agent when the host has no "
                   "tasks left."},
+    [CLI_LOSE] = {"lose", 0, "HOST,...", CLI_TEXT, "The masters that are lost for good."},
 };
 
 const struct cli_option_row *cli_option_row(enum cli_option option)

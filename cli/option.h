@@ -88,6 +88,7 @@ enum cli_option {
     CLI_GRACE,
     CLI_DEADLINE,
     CLI_GONE,
+    CLI_LOSE,
     CLI_OPTION_COUNT
 };
 
