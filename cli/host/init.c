@@ -2,7 +2,6 @@
 #include "cli/host/init.h"
 
 #include <errno.h>
-#include <ifaddrs.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <stdlib.h>
@@ -23,71 +22,6 @@
 #include "join/roster_dir.h"
 #include "join/secure_dir.h"
 #include "system/clock.h"
-
-enum { HOST_NAME_SIZE = 256 };
-
-static void add(struct mu_strings *out, const char *name)
-{
-    for (size_t i = 0; i < out->count; i++) {
-        if (strcmp(out->v[i], name) == 0) {
-            return;
-        }
-    }
-    mu_strings_add(out, name);
-}
-
-/* The full name comes first, because other hosts can use it everywhere. */
-static void add_own_names(struct mu_strings *out)
-{
-    char name[HOST_NAME_SIZE] = "";
-    if (gethostname(name, sizeof(name) - 1) < 0) {
-        return;
-    }
-    const struct addrinfo hints = {.ai_flags = AI_CANONNAME, .ai_family = AF_UNSPEC};
-    struct addrinfo *found = NULL;
-    if (getaddrinfo(name, NULL, &hints, &found) == 0) {
-        if (found->ai_canonname != NULL) {
-            add(out, found->ai_canonname);
-        }
-        freeaddrinfo(found);
-    }
-    add(out, name);
-}
-
-static void add_addresses(struct mu_strings *out)
-{
-    struct ifaddrs *all = NULL;
-    if (getifaddrs(&all) < 0) {
-        return;
-    }
-    for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
-        int family = i->ifa_addr != NULL ? i->ifa_addr->sa_family : AF_UNSPEC;
-        socklen_t size = family == AF_INET    ? sizeof(struct sockaddr_in)
-                         : family == AF_INET6 ? sizeof(struct sockaddr_in6)
-                                              : 0;
-        char text[NI_MAXHOST];
-        if (size != 0 &&
-            getnameinfo(i->ifa_addr, size, text, sizeof(text), NULL, 0, NI_NUMERICHOST) ==
-                0 &&
-            strchr(text, '%') == NULL) { /* fe80::1%eth0 */
-            add(out, text);
-        }
-    }
-    freeifaddrs(all);
-}
-
-/* The names and addresses by which other hosts may reach this host: append the host's
- * short and full name, localhost, and the addresses of all interfaces. IPv6 link-local
- * addresses are left out. The first name is the one to show to others. The caller
- * releases *out. */
-static void host_names(struct mu_strings *out)
-{
-    add_own_names(out);
-    add(out, "localhost");
-    add(out, "127.0.0.1");
-    add(out, "::1");
-    add_addresses(out);
-}
 
 static bool is_in_certificate(const struct cli_local *h, const char *name)
 {
@@ -169,7 +103,7 @@ static int make_roster(const struct cli_local *h,
                        struct roster *r,
                        struct mu_error *err)
 {
-    char name[HOST_NAME_SIZE] = "";
+    char name[NI_MAXHOST] = "";
     (void)gethostname(name, sizeof(name) - 1); /* without a name, the address serves */
     struct roster_member self = {.seat = ROSTER_VOTING,
                                  .port = cli_local_port(h, CLI_MASTER),
@@ -263,7 +197,7 @@ static int invite(struct cli_local *h, bool is_master)
     } else {
         struct mu_strings names = {0};
         const char *option = cli_value(&s->args, CLI_ADDRESS);
-        host_names(&names);
+        cli_local_names(h, &names);
         address = mu_xstrdup(option != NULL ? option : names.v[0]);
         mu_strings_release(&names);
     }
@@ -299,15 +233,10 @@ int cli_master_token(struct cli_session *s)
 
 static int create(const struct cli_local *h, char **out_password, struct mu_error *err)
 {
-    static const char *const naming_flags[] = {"advertise_ip", "hostname"};
     struct mu_strings names = {0};
-    host_names(&names);
+    cli_local_names(h, &names);
     for (size_t i = 0; i < h->s->args.words.count; i++) {
         mu_strings_add(&names, h->s->args.words.v[i]);
-    }
-    for (size_t i = 0; i < MU_COUNT_OF(naming_flags); i++) {
-        add(&names, cli_local_flag(h, CLI_MASTER, naming_flags[i], "localhost"));
-        add(&names, cli_local_flag(h, CLI_AGENT, naming_flags[i], "localhost"));
     }
     /* The agent's default is wrong if the master listens somewhere else. */
     mu_auto_free char *master = cli_local_endpoint(

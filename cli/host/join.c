@@ -17,6 +17,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include <muster/task.h>
+
 #include "base/alloc.h"
 #include "cli/commands/progress.h"
 #include "cli/connection/client.h"
@@ -93,6 +95,24 @@ static char *choose_masters(const struct join *j, const json_t *answer)
     return mu_xstrdup(mu_buf_str(&list));
 }
 
+/* The master has signed only one name and one address, but a host with several networks
+ * may advertise others. A new master has the authority's key, so it signs all of them. */
+static int sign_all_names(const struct join *j,
+                          const json_t *files,
+                          const char *public_key,
+                          char **out_cert,
+                          struct mu_error *err)
+{
+    struct mu_strings names = {0};
+    mu_strings_add(&names, j->host);
+    cli_local_names(j->h, &names);
+    int status =
+        authority_issue(text_of(files, "ca.pem"), text_of(files, "ca.key"), public_key,
+                        (const char *const *)names.v, names.count, out_cert, err);
+    mu_strings_release(&names);
+    return status;
+}
+
 /* Use the token, and store the answer. */
 static int use_token(struct join *j, struct mu_error *err)
 {
@@ -116,6 +136,13 @@ static int use_token(struct join *j, struct mu_error *err)
     }
     j->is_master = json_is_true(json_object_get(answer, "is_master"));
     mu_auto_free char *masters = choose_masters(j, answer);
+    mu_auto_free char *own_cert = NULL;
+    /* This fails on a host with very many addresses. The master's certificate then
+     * serves. */
+    if (j->is_master && j->offer != NULL &&
+        sign_all_names(j, files, public_key, &own_cert, err) == 0) {
+        cert = own_cert;
+    }
     /* Write the flags before the files, for the reason given in init.c. */
     status = secure_dir_configure(h->secure, h->config, j->is_master, masters, err);
     status = status < 0 ? status : secure_dir_import(h->secure, key, cert, files, err);
@@ -436,7 +463,8 @@ static void describe_masters(const struct join *j)
             voters == 1 ? "" : "s", may_fail);
     if (!json_is_true(json_object_get(j->masters, "settled"))) {
         cli_say(s, "See 'muster master list': %s", text_of(j->masters, "waiting_for"));
-    } else if (is_spare && voters < 5) {
+    }
+    if (is_spare && voters < 5) {
         cli_say(s, "A spare protects nothing yet. It gets a vote with the next master: "
                    "muster master token HOST");
     }

@@ -2,13 +2,17 @@
 #include "cli/host/local.h"
 
 #include <errno.h>
+#include <ifaddrs.h>
 #include <netdb.h>
+#include <netinet/in.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+#include <muster/task.h>
 
 #include "base/alloc.h"
 #include "base/parse.h"
@@ -132,6 +136,71 @@ char *cli_local_endpoint(const char *host, uint32_t port)
     return mu_xasprintf(strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, port);
 }
 
+/* ---- names ---- */
+
+static void add(struct mu_strings *out, const char *name)
+{
+    for (size_t i = 0; i < out->count; i++) {
+        if (strcmp(out->v[i], name) == 0) {
+            return;
+        }
+    }
+    mu_strings_add(out, name);
+}
+
+/* The full name comes first, because other hosts can use it everywhere. */
+static void add_own_names(struct mu_strings *out)
+{
+    char name[NI_MAXHOST] = "";
+    if (gethostname(name, sizeof(name) - 1) < 0) {
+        return;
+    }
+    const struct addrinfo hints = {.ai_flags = AI_CANONNAME, .ai_family = AF_UNSPEC};
+    struct addrinfo *found = NULL;
+    if (getaddrinfo(name, NULL, &hints, &found) == 0) {
+        if (found->ai_canonname != NULL) {
+            add(out, found->ai_canonname);
+        }
+        freeaddrinfo(found);
+    }
+    add(out, name);
+}
+
+static void add_addresses(struct mu_strings *out)
+{
+    struct ifaddrs *all = NULL;
+    if (getifaddrs(&all) < 0) {
+        return;
+    }
+    for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
+        int family = i->ifa_addr != NULL ? i->ifa_addr->sa_family : AF_UNSPEC;
+        socklen_t size = family == AF_INET    ? sizeof(struct sockaddr_in)
+                         : family == AF_INET6 ? sizeof(struct sockaddr_in6)
+                                              : 0;
+        char text[NI_MAXHOST];
+        if (size != 0 &&
+            getnameinfo(i->ifa_addr, size, text, sizeof(text), NULL, 0, NI_NUMERICHOST) ==
+                0 &&
+            strchr(text, '%') == NULL) { /* fe80::1%eth0 */
+            add(out, text);
+        }
+    }
+    freeifaddrs(all);
+}
+
+void cli_local_names(const struct cli_local *h, struct mu_strings *out)
+{
+    add_own_names(out);
+    add(out, "localhost");
+    add(out, "127.0.0.1");
+    add(out, "::1");
+    add_addresses(out);
+    for (enum cli_role role = CLI_MASTER; role <= CLI_AGENT; role++) {
+        add(out, cli_local_flag(h, role, "advertise_ip", "localhost"));
+        add(out, cli_local_flag(h, role, "hostname", "localhost"));
+    }
+}
+
 /* ---- checks ---- */
 
 void cli_local_lack(struct cli_local *h, const char *fmt, ...)
@@ -239,7 +308,7 @@ void cli_local_check_services(struct cli_local *h, enum cli_role role)
         cli_local_lack(h,
                        "The master is configured for your own ZooKeeper (the flag zk, "
                        "%s/zk or /etc/mesos/zk), which may hold its cluster's state. "
-                       "Muster never moves such a master. Go on without --start: see "
+                       "Muster never moves such a master to another one. See "
                        "/usr/share/doc/muster/docs/how-to/own-zookeeper.md.",
                        h->config);
     }

@@ -9,6 +9,7 @@
 #include <muster/error.h>
 
 struct cli_session;
+struct mu_strings;
 
 enum cli_role { CLI_MASTER, CLI_AGENT };
 
@@ -43,6 +44,10 @@ uint32_t cli_local_port(const struct cli_local *h, enum cli_role role);
 /* The address in the role's flag `ip`, or `otherwise` if it listens on all addresses. */
 const char *
 cli_local_ip(const struct cli_local *h, enum cli_role role, const char *otherwise);
+/* Append the names by which other hosts may reach this host: its short and full name,
+ * localhost, the addresses of all interfaces, and the names in its flags. IPv6 link-local
+ * addresses are left out. The first name is the one to show to others. */
+void cli_local_names(const struct cli_local *h, struct mu_strings *out);
 /* "HOST:PORT", with brackets around an IPv6 address. The caller frees it. */
 char *cli_local_endpoint(const char *host, uint32_t port);
 

@@ -140,10 +140,12 @@ test('networks', own_network, suite: 'integration', timeout: 300,
     depends: [muster, muster_container, all_plugins])
 
 # `muster init`, and what an untrusted client can do. The test runs in its own network, with the default ports.
-test('secure', own_network, suite: 'integration', timeout: 300,
-    args: [python.full_path(), meson.current_source_dir() / 'secure.py'],
-    env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],
-    depends: [muster, muster_container, all_plugins])
+foreach script : ['secure'] + ('election_zk' in plugin_targets ? ['managed_joins'] : [])
+    test(script, own_network, suite: 'integration', timeout: 600,
+        args: [python.full_path(), meson.current_source_dir() / script + '.py'],
+        env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],
+        depends: [muster, muster_container, all_plugins])
+endforeach
 
 if 'containerizer_docker' in plugin_targets
     foreach script : ['fetching_ahead', 'loading', 'moved_tags', 'private_registry', 'secret_files']

@@ -1,0 +1,171 @@
+"""`muster init --start`, the tokens and the joins, on hosts with a stand-in for systemd. Each command is also refused, interrupted and repeated."""
+import json
+import os
+import shutil
+import signal
+import subprocess
+import sys
+
+import fake_systemd
+from cluster import check, wait
+from howto import Page
+
+BOTH = ["muster-agent", "muster-master"]
+
+
+def files_of(host):
+    return {path: path.read_bytes() for path in host.config.rglob("*") if path.is_file()}
+
+
+def refused(host, command, *reasons, code=1):
+    """The command gives all reasons at once, and changes nothing."""
+    before = files_of(host), host.enabled()
+    text = host.run(command, code=code)
+    check(all(reason in text for reason in reasons), f"'{command}' is refused with {reasons}", text)
+    check((files_of(host), host.enabled()) == before, f"'{command}' has changed nothing")
+
+
+def interrupt(host, command, files=(), calls=()):
+    """Let the command end at the writing of each of these files, and kill it at each of these calls of systemctl."""
+    for name in files:
+        path = host.config / name
+        path.unlink(missing_ok=True)
+        path.mkdir(parents=True)
+        text = host.run(f"! {command}")
+        check(path.name in text, f"'{command}' fails at {name}", text)
+        path.rmdir()
+    for call in calls:
+        host.run(f"exec {command}", code=-signal.SIGKILL, KILL_AT=call)
+
+
+def invite(master, role, name):
+    """Return the command that the token prints."""
+    return master.run(f"muster {role} token {name}").splitlines()[-1].strip()
+
+
+def from_manual(page, beginning, join="URL TOKEN"):
+    """The page's command, with the URL and the token of a printed join."""
+    line = next(line for block in Page(page).blocks for line in block.splitlines() if line.startswith(beginning))
+    return line.partition("#")[0].strip().replace("URL TOKEN", " ".join(join.split()[-2:]))
+
+
+def work_of(master):
+    """What no command may change: the ids of the tasks, and of their agents."""
+    tasks = master.ask("task list")["tasks"]
+    return sorted((t["id"], t["node"], t["state"]) for t in tasks)
+
+
+def an_open_cluster_becomes_managed(h1, h2):
+    (h1.config / "zk").write_text("zk://10.78.0.9:2181/mesos\n")
+    (h1.root / "run/muster-agent.state").write_text("masked\n")
+    listen = "import socket, sys; s = socket.create_server(('', 8080)); print(flush=True); sys.stdin.read()"
+    with subprocess.Popen([*h1.prefix, sys.executable, "-c", listen], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as other:
+        other.stdout.readline()
+        refused(h1, "muster init --start a,b", "your own ZooKeeper", "muster-agent is masked", "Port 8080 is in use", "'a,b' is not a host name")
+    (h1.config / "zk").unlink()
+    (h1.root / "run/muster-agent.state").unlink()
+    (h1.root / "etc/default").mkdir()
+    (h1.root / "etc/default/mesos-master").write_text("MESOS_ZK=zk://10.78.0.9:2181/mesos\n")
+    refused(h1, f"muster init --start --dir={h1.root}/other", "your own ZooKeeper", "leave out --dir")
+    (h1.root / "etc/default/mesos-master").unlink()
+
+    h1.run("systemctl start muster-master; systemctl start muster-agent")
+    h2.run(f"echo master={h1.ip}:5050 >>{h2.config}/agent.conf; systemctl start muster-agent")
+    wait(lambda: h1.run("muster node list", code=None).count("active") == 2, "the open cluster has two agents")
+    app = {"id": "/nap", "cmd": "sleep 1000", "instances": 2, "constraints": [["hostname", "UNIQUE"]]}
+    (h1.root / "app.json").write_text(json.dumps(app))
+    h1.run(f"muster app create {h1.root}/app.json")
+    work = work_of(h1)
+    refused(h2, "muster init --start", "works for another cluster")
+
+    interrupt(h1, "muster init --start", ["secure/acls.json", "secure/managed"], ["restart muster-master", "restart muster-agent"])
+    text = h1.run(from_manual("first-cluster.md", "muster init --start"))
+    check("muster agent token host2" in text and "token host1" not in text, "init names the agent that must join", text)
+    check(h1.enabled() == BOTH, "init enables both services")
+    master = h1.pid("muster-master")
+    h1.run("muster init --start")
+    check(h1.pid("muster-master") == master, "a second init leaves the master alone")
+
+    join = invite(h1, "agent", "host2")
+    check(f"https://{h1.ip}:5050" in join and h1.pid("muster-zookeeper") == 0, "an agent's token has an address, and needs no ZooKeeper", join)
+    refused(h2, join.replace("agent", "master"), "The token is for 'muster agent join'")
+    interrupt(h2, join, ["secure/member.json"], ["enable muster-agent"])
+    h2.run(from_manual("first-cluster.md", "muster agent join", join))
+    check(h2.enabled() == ["muster-agent"], "the join enables the agent")
+    check([n["status"] for n in h1.ask("node list")["nodes"]] == ["active"] * 2, "the join ends when the agent has registered")
+    check(work_of(h1) == work, "no task has restarted")
+    refused(h2, "muster init --start", "has joined a cluster")
+    return work
+
+
+def the_first_token_starts_zookeeper(h1):
+    (h1.root / "usr/share/java").unlink()
+    refused(h1, "muster master token host2 --address=10.78.0.99", "apt install zookeeper", "not in", "no address of this host")
+    (h1.root / "usr/share/java").symlink_to("/usr/share/java")
+    interrupt(h1, "muster master token host2", ["secure/masters/trust.pem"], ["restart muster-master"])
+    join = invite(h1, "master", "host2")
+    master = h1.pid("muster-master")
+    check(h1.pid("muster-zookeeper") != 0 and "--zk=" in h1.run(f"cat /proc/{master}/cmdline"), "the master runs on ZooKeeper")
+    invite(h1, "master", "unused")
+    check(h1.pid("muster-master") == master, "a later token restarts nothing")
+    return join
+
+
+def an_agent_becomes_a_master(h1, h2, h3, join):
+    *_, url, token = join.split()
+    old_request = json.dumps({"token": token, "key": "KEY"})
+    check("too old" in h2.run(f"curl -s --cacert {h2.secure}/ca.pem -d '{old_request}' {url}/muster/join"), "a join of version 0.2.0 is refused")
+    interrupt(h2, join, ["secure/secrets.key", "secure/ca.key", "secure/masters/identity.pem", "secure/masters/trust.pem", "secure/managed"])
+    h2.run(f"{h2.root}/usr/lib/muster/start master", code=78)
+    refused(h3, join, "token is not valid")
+    interrupt(h2, join, calls=["start muster-master", "restart muster-agent"])
+    text = h2.run(from_manual("several-masters.md", "muster master join URL", join))
+    check("spare master" in text and "protects nothing yet" in text and "master list" not in text and h2.enabled() == BOTH, "the second master is a spare", text)
+
+
+def states(master):
+    return {m["host"]: m["state"] for m in master.ask("master list")["masters"]}
+
+
+def main():
+    with fake_systemd.site() as site:
+        h1, h2, h3 = (site.add(f"host{n}", n) for n in (1, 2, 3))
+        work = an_open_cluster_becomes_managed(h1, h2)
+        an_agent_becomes_a_master(h1, h2, h3, the_first_token_starts_zookeeper(h1))
+        join = invite(h2, "master", "host3")
+
+        stranger = site.add("stranger", 9)
+        stranger.run("muster init")
+        refused(stranger, join, "belongs to a secure cluster already", code=5)
+
+        h3.set_up("ip addr add 10.79.0.3/32 dev eth0")
+        text = h3.run(join)
+        h3.run(f"curl -sSf --cacert {h3.secure}/ca.pem https://10.79.0.3:5051/health")  # the certificate has all addresses
+        check("3 voting masters, and 1 may fail" in text, "the third master, invited by a standby, completes the cluster", text)
+        wait(lambda: work_of(h3) == work, "commands work on a joined master, and no task has restarted")
+
+        site.destroy(h3)
+        h3 = site.add("host3", 3)
+        join = invite(h1, "master", "host3")
+        refused(h3, join, "--replace=host3")
+        refused(h3, join + " --replace=host7", "host7 is no master")
+        if os.environ.get("TEST_SHORT"):
+            return
+        text = h3.run(from_manual("several-masters.md", "muster master join --replace", join))
+        check("3 voting masters, and 1 may fail" in text, "a rebuilt host takes its own place, with the same token", text)
+
+        h1.run("muster master remove host2 --yes")
+        wait(lambda: h2.pid("muster-master") == 0, "the removed master has ended")
+        refused(h2, "muster master token host4", "was removed")
+        join = invite(h3, "master", "host2")
+        interrupt(h2, join, calls=["stop muster-zookeeper", "start muster-master"])
+        h2.run(join)
+        check(states(h2) == dict.fromkeys(["host1", "host2", "host3"], "voting"), "a removed master joins again", states(h2))
+        check(list(h2.root.glob("master/replicated_log.old-*/*")) and list(h2.secure.glob("masters.old-*/identity.pem")), "its old files are kept")
+        wait(lambda: work_of(h2) == work, "no task has restarted")
+
+
+if __name__ == "__main__":
+    if not shutil.which("java") or not os.path.exists("/usr/share/java/zookeeper.jar"):
+        sys.exit(1 if "zookeeper" in os.environ.get("MU_REQUIRE", "") else 77)
+    main()
