@@ -28,6 +28,9 @@ endif
 muster_daemon = executable('muster', daemon_sources, include_directories: [inc_public, inc_core],
     c_args: ['-DMUSTER_PLUGINDIR="@0@"'.format(plugindir), '-DMUSTER_PLUGINDIR_FROM_DAEMON="@0@"'.format(ways['to_plugins'])],
     link_with: [mu_runtime, static_plugin_libs], dependencies: [dep_ltdl, dep_uv], install: true, install_dir: libexecdir)
+# The daemon reads this file when it starts (process/version.h). No program depends on it, so a new commit compiles and links nothing.
+custom_target('build_name', output: 'build-name', command: find_program('../scripts/build-name'), capture: true,
+    build_always_stale: true, build_by_default: true, install: true, install_dir: libexecdir)
 # Plugins of all versions look for muster-container beside the daemon.
 container_link = custom_target('container_link', output: 'muster-container', command: ['ln', '-sf', '../muster-container', '@OUTPUT@'], depends: muster_container)
 fetcher_link = custom_target('fetcher_link', output: 'muster-fetcher', command: ['ln', '-sf', '../muster-fetcher', '@OUTPUT@'], depends: muster_fetcher)

@@ -35,6 +35,14 @@ static void say_problems(struct cli_session *s, const json_t *problems)
     }
 }
 
+/* The version with its build, as the package has it. The caller frees the text. */
+static char *format_version(const json_t *process)
+{
+    const char *build = cli_text(process, "build");
+    return mu_xasprintf("%s%s%s", cli_text(process, "version"),
+                        build[0] != '\0' ? "+" : "", build);
+}
+
 /* Print one line for each master whose status is `wanted`. The leader has a line of its
  * own. */
 static void say_masters(struct cli_session *s,
@@ -44,8 +52,9 @@ static void say_masters(struct cli_session *s,
 {
     size_t i;
     json_t *one;
+    mu_auto_free char *usual = format_version(status);
     json_array_foreach (json_object_get(status, "masters"), i, one) {
-        const char *version = cli_text(one, "version");
+        mu_auto_free char *version = format_version(one);
         char age[CLI_AMOUNT_TEXT];
         /* A master of an older version reports no status to its leader, so it is not
          * listed. */
@@ -54,8 +63,7 @@ static void say_masters(struct cli_session *s,
         }
         cli_format_age(cli_text(one, "since"), rt_clock_wall_ms(), age);
         /* The versions differ only during an upgrade of the cluster. */
-        bool differs =
-            version[0] != '\0' && strcmp(version, cli_text(status, "version")) != 0;
+        bool differs = version[0] != '\0' && strcmp(version, usual) != 0;
         cli_say(s, "%-12s %s:%d%s%s%s%s", title, cli_text(one, "hostname"),
                 (int)cli_integer(one, "port"), age[0] != '\0' ? ", for " : "", age,
                 differs ? ", version " : "", differs ? version : "");
@@ -80,7 +88,8 @@ static void say_status(struct cli_session *s, const json_t *status)
     }
     say_masters(s, status, "standby", "Standby");
     say_masters(s, status, "away", "Away");
-    cli_say(s, "%-12s %s", "Version", cli_text(status, "version"));
+    mu_auto_free char *version = format_version(status);
+    cli_say(s, "%-12s %s", "Version", version);
     if (lost > 0) {
         cli_say(s, "%-12s %d, and %d unreachable", "Agents",
                 (int)cli_integer(agents, "active"), lost);
@@ -266,6 +275,8 @@ int cli_node_list(struct cli_session *s)
         {.title = "CPUS", .is_right = true},
         {.title = "MEMORY", .is_right = true},
         {.title = "IN USE", .is_right = true},
+        {.title = "VERSION"},
+        {.title = "BUILD", .can_shrink = true},
         {.title = "WHY", .can_shrink = true},
         {.title = "ATTRIBUTES", .can_shrink = true},
     };
@@ -296,6 +307,8 @@ int cli_node_list(struct cli_session *s)
         add_share(&t, node, "cpus", false);
         add_share(&t, node, "mem", true);
         add_use(&t, json_object_get(node, "used"));
+        cli_table_add(&t, CLI_PLAIN, cli_text(node, "version"));
+        cli_table_add(&t, CLI_PLAIN, cli_text(node, "build"));
         cli_table_add(&t, CLI_PLAIN, cli_text(node, "why"));
         mu_auto_free char *attributes = format_attributes(node);
         cli_table_add(&t, CLI_DIM, attributes);
@@ -342,11 +355,15 @@ static void say_resource(struct cli_session *s,
 
 static void say_node(struct cli_session *s, const json_t *node)
 {
-    static const char *const facts[][2] = {
-        {"Host", "hostname"},   {"Status", "status"},
-        {"Why", "why"},         {"Deadline", "drain_deadline"},
-        {"Agent", "id"},        {"Address", "ip"},
-        {"Version", "version"}, {"Registered", "registered"}};
+    static const char *const facts[][2] = {{"Host", "hostname"},
+                                           {"Status", "status"},
+                                           {"Why", "why"},
+                                           {"Deadline", "drain_deadline"},
+                                           {"Agent", "id"},
+                                           {"Address", "ip"},
+                                           {"Version", "version"},
+                                           {"Build", "build"},
+                                           {"Registered", "registered"}};
     for (size_t i = 0; i < MU_COUNT_OF(facts); i++) {
         if (cli_text(node, facts[i][1])[0] != '\0') {
             cli_say(s, "%-10s %s", facts[i][0], cli_text(node, facts[i][1]));

@@ -18,6 +18,7 @@
 #include "host/host.h"
 #include "process/executor_tokens.h"
 #include "process/plugin_life.h"
+#include "process/version.h"
 #include "system/file.h"
 
 /* If no leader is known, the agent keeps its last master. That master may still work
@@ -86,7 +87,7 @@ static int agent_info_fill(struct roles *r, struct mu_error *err)
     struct mu_agent_info *a = &r->agent_info;
     mu_text_set(&a->hostname, o->hostname);
     mu_text_set(&a->ip, o->advertise_ip);
-    mu_text_set(&a->version, MUSTER_VERSION);
+    mu_text_set(&a->version, version_with_build());
     /* --advertise_port is the port of the master if this process runs a master, as in
      * `muster local`. */
     bool is_mapped = o->advertise_port != 0 && r->drivers.master == NULL;

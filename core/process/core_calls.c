@@ -24,6 +24,7 @@
 #include "process/framework_role.h"
 #include "process/plugin_life.h"
 #include "process/roles.h"
+#include "process/version.h"
 #include "remote/remote_master.h"
 #include "store/registry_store.h"
 
@@ -82,7 +83,7 @@ query_process(const struct core_calls *calls, uint32_t type, mu_row_cb cb, void 
     warden_explain(calls->drivers->warden, &unwell);
     const struct mu_process_row row = {
         .roles = calls->roles,
-        .version = MUSTER_VERSION,
+        .version = version_with_build(),
         .hostname = calls->runtime->options->hostname,
         .ip = calls->runtime->options->advertise_ip,
         .start_ms = calls->runtime->start_wall_ms,

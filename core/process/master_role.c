@@ -14,6 +14,7 @@
 #include "process/agent_role.h"
 #include "process/backup_setup.h"
 #include "process/plugin_life.h"
+#include "process/version.h"
 #include "remote/remote_master.h"
 #include "system/clock.h"
 
@@ -77,7 +78,7 @@ static void make_self(struct roles *r, uint16_t port)
         .ip = o->advertise_ip,
         .port = o->advertise_port != 0 ? o->advertise_port : port,
         .app_port = rt->app_port,
-        .version = MUSTER_VERSION,
+        .version = version_with_build(),
     };
     char address[MEMBER_ADDRESS_MAX];
     member_address(&r->self, address);
@@ -103,7 +104,7 @@ void master_role_create(struct roles *r)
     struct master_config machine = {
         .hostname = o->hostname,
         .ip = o->advertise_ip,
-        .version = MUSTER_VERSION,
+        .version = version_with_build(),
         .port = r->self.port,
         .seed = r->host->random(r->host),
         .explain_registry = registry_explain_master,

@@ -14,6 +14,7 @@ runtime_sources += files(
     'roles.c',
     'startup.c',
     'startup_help.c',
+    'version.c',
 )
 # The text of muster(8), cut at the places where startup_help.c prints a list of flags.
 man_text = import('fs').read('muster.8.in').replace('\\', '\\\\').replace('"', '\\"').replace('\n', '\\n').split('@LIST@\\n')

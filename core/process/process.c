@@ -32,6 +32,7 @@
 #include "process/certificates.h"
 #include "process/framework_role.h"
 #include "process/startup.h"
+#include "process/version.h"
 #include "system/clock.h"
 #include "system/clock_watch.h"
 #include "system/crash.h"
@@ -442,7 +443,7 @@ static void announce(struct process *p, const struct startup *s)
     crash_set_plugins(mu_buf_str(&plugins));
     h->log(h, MU_INFO, "starting",
            "command=%s version=%s hostname=%s work_dir=%s plugins=%s",
-           options_command_name(s->command), MUSTER_VERSION, s->options.hostname,
+           options_command_name(s->command), version_with_build(), s->options.hostname,
            s->options.work_dir, mu_buf_str(&plugins));
     log_line_each(p, MU_WARN, "a flag is not applied as given, continuing",
                   mu_buf_str(&s->warnings));

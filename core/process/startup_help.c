@@ -14,6 +14,7 @@
 #include "loader/loader.h"
 #include "process/log_tool.h"
 #include "process/man_text.h"
+#include "process/version.h"
 
 static void put_usage(uint32_t command, struct mu_buf *out)
 {
@@ -168,7 +169,7 @@ static void put_version(struct mu_buf *out)
     (void)mu_buf_printf(out,
                         "muster %s\nplugin ABI %u.%u (descriptor %zu bytes, host table "
                         "%zu bytes)\nlibuv %s\n",
-                        MUSTER_VERSION, MU_ABI_MAJOR, MU_ABI_MINOR,
+                        version_with_build(), MU_ABI_MAJOR, MU_ABI_MINOR,
                         sizeof(struct mu_plugin), sizeof(struct mu_host),
                         uv_version_string());
 }

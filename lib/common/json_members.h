@@ -5,6 +5,8 @@
 
 #include <muster/json_writer.h>
 
+#include "common/mesos_release.h"
+
 /* Begin an object. The caller ends it with mu_jw_object_end(). */
 static inline void plug_kv_object(struct mu_jw *w, const char *key)
 {
@@ -37,6 +39,18 @@ static inline void plug_kv_optional(struct mu_jw *w, const char *key, const char
 static inline void plug_kv_nonempty(struct mu_jw *w, const char *key, const char *text)
 {
     plug_kv_optional(w, key, text != NULL && text[0] != '\0' ? text : NULL);
+}
+
+/* Write one of Muster's own versions, and its build if it has one. text may be NULL. */
+static inline void
+plug_kv_version(struct mu_jw *w, const char *key, const char *build_key, const char *text)
+{
+    if (text != NULL) {
+        size_t len = plug_release_len(text);
+        mu_jw_key(w, key);
+        mu_jw_string_len(w, text, len);
+        plug_kv_optional(w, build_key, text[len] != '\0' ? text + len + 1 : NULL);
+    }
 }
 
 #endif

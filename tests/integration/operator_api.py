@@ -1,10 +1,12 @@
 """Mesos' v1 operator API on a master, call by call as its documentation shows them, in JSON and protobuf."""
 import http.client
 import json
+import pathlib
+import subprocess
 import urllib.parse
 
 from access import basic, files, signed_in
-from cluster import Cluster, check, main, request, wait
+from cluster import MUSTER, Cluster, check, main, request, wait
 from v1_scheduler import Scheduler
 
 PROTOBUF = "application/x-protobuf"
@@ -112,6 +114,12 @@ def check_versions(c):
         places.update({f"{path} of the {who}": get(port, path) for path in ("/version", "/state")})
     for name, place in places.items():
         check((place["version"], place["muster_version"]) == ("1.11.0", own) and own != "1.11.0", f"{name} has the versions of Mesos and of Muster", place)
+    build = subprocess.run([MUSTER, "--version"], capture_output=True, text=True).stdout.split()[1].partition("+")[2]
+    stamp = pathlib.Path(MUSTER).parent / "core/build-name"
+    check(build == stamp.read_text().strip(), "--version has the name of the build", build)
+    shown = [place.get("muster_build", "") for name, place in places.items() if name.startswith("/")]
+    shown += [one.get("build", "") for one in (get(c.port, "/muster/status"), get(c.port, "/muster/nodes")["nodes"][0])]
+    check(set(shown) == {build}, "so have the answers of the master and the agent", shown)
     check(places["/state of the master"]["capabilities"] == [one["type"] for one in master["capabilities"]] == ["AGENT_UPDATE", "AGENT_DRAINING", "QUOTA_V2"],
           "/state and GET_MASTER name the master's capabilities", master)
 

@@ -263,6 +263,7 @@ mesos_agent_row_create(const struct mu_agent_row *row)
     m->deactivated = row->deactivated;
     m->version = copy(PLUG_MESOS_VERSION);
     m->muster_version = copy(row->version);
+    m->muster_version[plug_release_len(m->muster_version)] = '\0';
     m->pid = mu_xasprintf("slave(1)@%s:%u", row->ip != NULL ? row->ip : "", row->port);
     m->registered_time = mesos_time_create(row->registered_ms);
     if (row->reregistered_ms != 0) {

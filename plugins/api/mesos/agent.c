@@ -298,7 +298,7 @@ void mso_on_agent_state(void *arg,
     struct mso_object o;
     mso_viewer_init(r, req, &viewer);
     mso_object_begin(&o);
-    mso_write_build(&o.w);
+    mso_write_build(r->mso->core, &o.w);
     (void)plug_view(&viewer, MU_Q_LOCAL_AGENT, NULL, write_agent, &o.w);
     mso_write_flags(&viewer, &o.w);
     write_frameworks(&viewer, &o.w);

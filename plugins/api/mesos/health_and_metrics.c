@@ -69,7 +69,7 @@ void mso_on_version(void *arg,
     const struct mso_route *r = arg;
     struct mso_object o;
     mso_object_begin(&o);
-    mso_write_build(&o.w);
+    mso_write_build(r->mso->core, &o.w);
     mso_object_reply(&o, r->mso, x);
 }
 

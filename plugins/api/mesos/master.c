@@ -205,7 +205,7 @@ void mso_on_master_state(void *arg,
     struct mso_long *l = long_begin(r, x, req);
     const struct plug_viewer *v = long_viewer(l);
     struct mu_jw *w = long_writer(l);
-    mso_write_build(w);
+    mso_write_build(r->mso->core, w);
     (void)plug_view(v, MU_Q_MASTER, NULL, write_master, w);
     mso_write_flag(v, w, "cluster");
     mso_write_flag(v, w, "log_dir");

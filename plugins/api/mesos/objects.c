@@ -95,14 +95,19 @@ void mso_write_flags(const struct plug_viewer *v, struct mu_jw *w)
 void mso_write_version(struct mu_jw *w, const char *own)
 {
     mu_jw_kv_string(w, "version", PLUG_MESOS_VERSION);
-    mu_jw_kv_string(w, "muster_version", own);
+    plug_kv_version(w, "muster_version", "muster_build", own);
+}
+
+static void write_own_version(void *arg, const void *row)
+{
+    mso_write_version(arg, ((const struct mu_process_row *)row)->version);
 }
 
 /* Write the members of /version. The build time is left out, so that builds are
  * reproducible. */
-void mso_write_build(struct mu_jw *w)
+void mso_write_build(const struct mu_core *core, struct mu_jw *w)
 {
-    mso_write_version(w, MU_PLUGIN_VERSION);
+    (void)core->query(core, MU_Q_PROCESS, NULL, write_own_version, w); /* one row */
     mu_jw_kv_string(w, "build_date", "");
     mu_jw_key(w, "build_time");
     mu_jw_milli_double(w, 0);

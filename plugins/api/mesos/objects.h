@@ -14,7 +14,7 @@ void mso_write_flags(const struct plug_viewer *v, struct mu_jw *w);
 /* Write the value of one flag under its name. Nothing is written if the value is empty or
  * if the user may not see the flags. */
 void mso_write_flag(const struct plug_viewer *v, struct mu_jw *w, const char *name);
-void mso_write_build(struct mu_jw *w);
+void mso_write_build(const struct mu_core *core, struct mu_jw *w);
 /* Write the version of Mesos, and `own` as the version of Muster. */
 void mso_write_version(struct mu_jw *w, const char *own);
 

@@ -110,7 +110,7 @@ static void write_members(void *arg, const void *row)
     write_used(w, n);
     mst_write_resources(w, "offered", a->offered);
     mu_jw_kv_int(w, "tasks", n != NULL ? n->tasks : 0);
-    plug_kv_optional(w, "version", a->version);
+    plug_kv_version(w, "version", "build", a->version);
     mst_write_time(w, "registered", a->registered_ms);
 }
 

@@ -238,7 +238,7 @@ static void write_member(struct mu_jw *w, const struct mu_member *l)
     plug_kv_optional(w, "ip", l->ip);
     mu_jw_kv_int(w, "port", l->port);
     mu_jw_kv_int(w, "marathon_port", l->app_port);
-    plug_kv_optional(w, "version", l->version);
+    plug_kv_version(w, "version", "build", l->version);
 }
 
 static void write_listed(void *arg, const void *row)
@@ -301,7 +301,7 @@ static void write_registry(void *arg, const void *row)
 static void on_process(void *arg, const void *row)
 {
     const struct mu_process_row *r = row;
-    mu_jw_kv_string(arg, "version", r->version);
+    plug_kv_version(arg, "version", "build", r->version);
 }
 
 static void count_tasks(void *arg, const void *row)

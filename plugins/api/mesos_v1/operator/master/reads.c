@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/vec.h"
+#include "common/mesos_release.h"
 #include "common/no_work.h"
 #include "mesos/fields.h"
 #include "mesos/ids.h"
@@ -184,7 +185,8 @@ static void fill_master(void *arg, const void *data)
                                    .port = (uint16_t)row->port,
                                    .version = row->version};
     m->master_info = mesos_master_info_create(&self);
-    m->master_info->muster_version = mu_xstrdup(self.version);
+    m->master_info->muster_version =
+        mu_xstrndup(self.version, plug_release_len(self.version));
     m->has_start_time = m->has_elected_time = 1;
     m->start_time = (double)row->start_ms / 1000.0;
     m->elected_time = (double)row->elected_ms / 1000.0;
