@@ -989,9 +989,25 @@ void agent_driver_set_master(struct agent_driver *r, const char *host_port)
     link_client_set_master(r->link, host_port);
 }
 
+/* Masters change rarely, so the loop may wait for the disk. */
+static void store_masters(void *arg, const char *text)
+{
+    struct agent_driver *r = arg;
+    struct mu_error err;
+    mu_auto_free char *path = mu_xasprintf("%s/meta/masters", r->work_dir);
+    if (file_write_text(path, text, 0644, &err) < 0) {
+        r->host->log(r->host, MU_WARN, "the list of masters is not stored", "error=%s",
+                     err.text);
+    }
+}
+
 void agent_driver_set_masters(struct agent_driver *r, const char *masters)
 {
     r->masters = fixed_masters_create(r->host, r->link, masters);
+    mu_auto_free char *path = mu_xasprintf("%s/meta/masters", r->work_dir);
+    mu_auto_free char *text = NULL;
+    int rc = file_read_text(path, (size_t)128 * 1024, &text, NULL);
+    fixed_masters_learn(r->masters, rc == 0 ? text : NULL, store_masters, r);
 }
 
 void agent_driver_end_tasks(struct agent_driver *r, bool retires)

@@ -15,6 +15,7 @@ muster_api_sources = muster_api_pure + files(
     'master/apps.c',
     'master/changes.c',
     'master/cluster.c',
+    'master/directions.c',
     'master/exempt.c',
     'master/frameworks.c',
     'master/history.c',

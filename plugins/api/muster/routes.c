@@ -13,6 +13,7 @@
 #include "master/agents.h"
 #include "master/app.h"
 #include "master/apps.h"
+#include "master/directions.h"
 #include "master/frameworks.h"
 #include "master/history.h"
 #include "master/metrics.h"
@@ -37,6 +38,9 @@ struct endpoint {
 
 static const struct endpoint metrics_of_master = {
     "GET", "/metrics/prometheus", mst_on_master_metrics, MU_ACTION_GET_ENDPOINTS};
+
+static const struct endpoint directions = {"GET", "/muster/directions", mst_on_directions,
+                                           MU_ACTION_REGISTER_AGENTS};
 
 static const struct endpoint of_master[] = {
     {"GET", "/muster/status", mst_on_status, MU_ACTION_READ},
@@ -146,6 +150,7 @@ int mst_routes_add(struct mst *m, struct mu_error *err)
      * without a master has only the Marathon port. */
     if ((m->roles & MU_ROLE_MASTER) != 0) {
         rc = add_metrics_of_master(m, "master", err);
+        rc = rc < 0 ? rc : add_all(m, "master", &directions, 1, err);
         rc = rc < 0 ? rc : add_all(m, "master", of_master, PLUG_COUNT_OF(of_master), err);
     }
     if (rc == 0 && (m->roles & MU_ROLE_SCHEDULER) != 0) {
