@@ -12,6 +12,7 @@
 #include "cli/commands/events.h"
 #include "cli/commands/exec.h"
 #include "cli/commands/files.h"
+#include "cli/commands/login.h"
 #include "cli/commands/logs.h"
 #include "cli/commands/orphans.h"
 #include "cli/commands/rebalance.h"
@@ -685,6 +686,20 @@ static const struct cli_command table[] = {
      .first = CLI_SHELL,
      .has_program = true,
      .run = NULL},
+    {.name = "login",
+     .arguments = "URL [USER]",
+     .summary = "sign in to a secure cluster, for all later commands",
+     .text = "URL names any master. Shows the fingerprint of the cluster's CA, asks for "
+             "the password of USER (default: admin) or reads it from standard input, and "
+             "stores both with the addresses of all masters in ~/.config/muster. With "
+             "--ca=FILE, the command trusts that file.",
+     .options = CLI_BIT(CLI_CA_SHA256),
+     .least = 1,
+     .most = 2,
+     .first = CLI_TEXT,
+     .rest = CLI_TEXT,
+     .is_local = true,
+     .run = cli_login},
     {.name = "init",
      .arguments = "[NAME...]",
      .summary = "make this host the first master of a secure cluster",

@@ -9,7 +9,6 @@
 #include "base/nearest.h"
 #include "cli/command_table.h"
 #include "cli/completion.h"
-#include "cli/connection/client.h"
 #include "cli/connection/connect.h"
 #include "cli/daemon.h"
 #include "cli/exit_status.h"
@@ -232,7 +231,7 @@ static int run_command(struct cli_session *s, int argc, const char *const *argv)
         cli_connect(s, cli_value(&s->args, CLI_URL), cli_value(&s->args, CLI_CA));
     if (status == CLI_DONE) {
         status = s->command->run(s);
-        cli_client_destroy(s->client);
+        cli_disconnect(s, status);
     }
     return status;
 }

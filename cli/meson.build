@@ -18,6 +18,7 @@ cli_sources = files(
     'commands/exec.c',
     'commands/files.c',
     'commands/job_transfer.c',
+    'commands/login.c',
     'commands/logs.c',
     'commands/old_versions.c',
     'commands/orphans.c',

@@ -12,7 +12,7 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_URL] =
         {"url", 0, "URL", CLI_TEXT,
          "The master's address, or several separated by commas. Default: $MUSTER_URL, "
-         "then the file of 'muster init', then http://127.0.0.1:8080."},
+         "then the file of 'muster login' or 'muster init', then http://127.0.0.1:8080."},
     [CLI_CA] = {"ca", 0, "FILE", CLI_FILE,
                 "The authority that has signed the masters' certificates, as PEM. "
                 "Default: $MUSTER_CA."},
@@ -161,6 +161,9 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                       "host, whatever their apps demand. Default: one hour, or for a "
                       "drain the master's "
                       "--drain_deadline."},
+    [CLI_CA_SHA256] =
+        {"ca-sha256", 0, "HASH", CLI_TEXT,
+         "Trust the cluster's CA if it has this fingerprint, and do not ask."},
     [CLI_GONE] = {"gone", 0, NULL, CLI_NOTHING,
                   "The host will never come back. Forget its agent when the host has no "
                   "tasks left."},

@@ -89,6 +89,7 @@ enum cli_option {
     CLI_DEADLINE,
     CLI_GONE,
     CLI_LOSE,
+    CLI_CA_SHA256,
     CLI_OPTION_COUNT
 };
 

@@ -70,14 +70,13 @@ static ssize_t read_typed_line(struct cli_session *s, char line[TYPED_MAX])
     return s->interrupt.caught != 0 ? -1 : read(STDIN_FILENO, line, TYPED_MAX);
 }
 
-static int ask_for_value(struct cli_session *s,
-                         const char *name,
-                         const struct termios *before,
-                         struct mu_buf *out)
+int cli_secret_ask(struct cli_session *s,
+                   const char *prompt,
+                   const struct termios *before,
+                   struct mu_buf *out)
 {
     /* None of these may leave the terminal without its echo. */
     static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTSTP, 0};
-    mu_auto_free char *prompt = mu_xasprintf("The value of %s (not shown): ", name);
     char line[TYPED_MAX];
     struct termios quiet = *before;
     quiet.c_lflag = (quiet.c_lflag | ICANON) & ~(tcflag_t)ECHO;
@@ -115,7 +114,8 @@ static int read_value(struct cli_session *s, const char *name, struct mu_buf *ou
     const char *path = s->args.words.count > 1 ? s->args.words.v[1] : "-";
     struct termios terminal;
     if (strcmp(path, "-") == 0 && tcgetattr(STDIN_FILENO, &terminal) == 0) {
-        return ask_for_value(s, name, &terminal, out);
+        mu_auto_free char *prompt = mu_xasprintf("The value of %s (not shown): ", name);
+        return cli_secret_ask(s, prompt, &terminal, out);
     }
     int status = cli_read_input(path, out);
     if (status == -EFBIG) {

@@ -5,10 +5,18 @@
 
 struct cli_session;
 struct mu_buf;
+struct termios;
 
 int cli_secret_set(struct cli_session *s);
 int cli_secret_list(struct cli_session *s);
 int cli_secret_delete(struct cli_session *s);
+
+/* Read one line from the terminal, which has the settings `before`, without showing it.
+ * Returns the exit status. */
+int cli_secret_ask(struct cli_session *s,
+                   const char *prompt,
+                   const struct termios *before,
+                   struct mu_buf *out);
 
 /* If the value is a single line of text, remove what `echo` and editors add to it: the
  * line end, a byte-order mark, and UTF-16. All other values stay as they are. */

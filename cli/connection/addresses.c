@@ -82,6 +82,13 @@ add(const char *text, size_t len, struct cli_addresses *out, struct mu_error *er
     a.shown =
         mu_xasprintf("%s://%.*s%s%.*s", scheme, (int)(authority - secret), rest + secret,
                      port, (int)(rest_len - authority), rest + authority);
+    for (size_t i = 0; i < out->items.count; i++) {
+        if (strcmp(out->items.v[i].url, a.url) == 0) { /* do not wait for it twice */
+            free(a.url);
+            free(a.shown);
+            return 0;
+        }
+    }
     MU_VEC_PUSH(&out->items, a);
     return 0;
 }

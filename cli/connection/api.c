@@ -187,9 +187,9 @@ int cli_reply_explain(struct cli_session *s, const struct cli_reply *r)
                   cli_client_shown_url(s->client), r->status);
     }
     if (r->status == 401) {
-        cli_hint(s, "Write the name and the password into the address, as in "
-                    "MUSTER_URL=https://USER:PASSWORD@HOST:8080, or into "
-                    "~/.config/muster/client.json.");
+        cli_hint(s,
+                 "Sign in with 'muster login MASTER', or run the command as root on a "
+                 "master. A script can use MUSTER_URL=https://USER:PASSWORD@HOST:8080.");
     }
     print_details(s, json_object_get(r->json, "details"));
     /* A standby answers 502, 503 or 504 if it gets no answer from a leader. */

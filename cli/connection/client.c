@@ -2,6 +2,8 @@
 #include "cli/connection/client.h"
 
 #include <errno.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <string.h>
 #include <strings.h>
 
@@ -20,6 +22,8 @@ enum {
     /* A host that is down does not refuse connections: it stays silent. Without this
      * limit, TCP would try for minutes before the client could try the next address. */
     CONNECT_TIMEOUT_MS = 5000,
+    /* The same limit in a first round, if there are other addresses to try. */
+    SILENCE_MS = 1500,
     /* Longer than the longest wait of a master for its leader or its registry. */
     TIMEOUT_MS = 90000,
     /* How long to wait for a new leader, and how often to ask. */
@@ -34,6 +38,7 @@ struct cli_client {
     struct cli_refusal refusal; /* of the answer that is being read */
     struct cli_addresses addresses;
     size_t current; /* the address that answered last */
+    bool is_hasty;  /* SILENCE_MS counts */
     struct cli_interrupt *interrupt;
     CURL *easy;
     char *ca; /* CA file for the masters; NULL: the system's CAs */
@@ -115,6 +120,11 @@ void cli_client_set_patience(struct cli_client *c, long ms)
 const char *cli_client_shown_url(const struct cli_client *c)
 {
     return c->addresses.items.v[c->current].shown;
+}
+
+bool cli_client_has_moved(const struct cli_client *c)
+{
+    return c->current != 0;
 }
 
 void cli_client_prepare(const struct cli_client *c, CURL *easy, const char *path)
@@ -215,6 +225,34 @@ static int on_progress(
     return interrupt->caught != 0;
 }
 
+static int on_socket(void *arg, curl_socket_t fd, curlsocktype purpose)
+{
+    const int ms = SILENCE_MS;
+    (void)arg;
+    (void)purpose;
+    /* Without this option, the request only waits longer. */
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &ms, sizeof(ms));
+    return CURL_SOCKOPT_OK;
+}
+
+/* A host can also fall silent while a connection is open. A request that reads gives up
+ * when the host stops acknowledging. A change must not be given up once it is sent, so it
+ * gets a new connection, which shows that the host is up. */
+static void set_haste(struct cli_client *c, bool only_reads)
+{
+    if (c->is_hasty) {
+        CLI_SET_OPTION(c->easy, CURLOPT_CONNECTTIMEOUT_MS, (long)SILENCE_MS);
+    }
+    if (c->is_hasty && only_reads) {
+        CLI_SET_OPTION(c->easy, CURLOPT_SOCKOPTFUNCTION, on_socket);
+        CLI_SET_OPTION(c->easy, CURLOPT_TCP_KEEPIDLE, 1L);
+        CLI_SET_OPTION(c->easy, CURLOPT_TCP_KEEPINTVL, 1L);
+    } else if (c->addresses.items.count > 1) {
+        CLI_SET_OPTION(c->easy, CURLOPT_FRESH_CONNECT, 1L);
+        CLI_SET_OPTION(c->easy, CURLOPT_FORBID_REUSE, 1L);
+    }
+}
+
 static CURLcode send_request(struct cli_client *c,
                              const char *method,
                              const char *path,
@@ -223,6 +261,7 @@ static CURLcode send_request(struct cli_client *c,
 {
     curl_easy_reset(c->easy); /* the connection stays open */
     cli_client_prepare(c, c->easy, path);
+    set_haste(c, strcmp(method, "GET") == 0);
     CLI_SET_OPTION(c->easy, CURLOPT_HTTPHEADER,
                    body != NULL && body->is_binary ? c->binary_headers : c->headers);
     /* "" stands for all encodings that libcurl can decode. */
@@ -262,9 +301,17 @@ static bool is_unsent(struct cli_client *c, CURLcode code)
         code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE) {
         return true;
     }
-    curl_off_t connected_us = 0;
-    (void)curl_easy_getinfo(c->easy, CURLINFO_CONNECT_TIME_T, &connected_us);
-    return code == CURLE_OPERATION_TIMEDOUT && connected_us == 0;
+    long sent_bytes = 0;
+    (void)curl_easy_getinfo(c->easy, CURLINFO_REQUEST_SIZE, &sent_bytes);
+    return code == CURLE_OPERATION_TIMEDOUT && sent_bytes == 0;
+}
+
+static bool is_silence(struct cli_client *c, CURLcode code)
+{
+    long number = 0;
+    (void)curl_easy_getinfo(c->easy, CURLINFO_OS_ERRNO, &number);
+    return number == ETIMEDOUT ||
+           (code == CURLE_OPERATION_TIMEDOUT && is_unsent(c, code));
 }
 
 /* A reason for people: errno's text says more than libcurl's "Couldn't connect". */
@@ -272,7 +319,8 @@ static const char *reason(struct cli_client *c, CURLcode code)
 {
     if (code == CURLE_PEER_FAILED_VERIFICATION) {
         return c->ca == NULL
-                   ? "its certificate is not trusted: name the CA with --ca"
+                   ? "its certificate is not trusted: name the CA with --ca, or use "
+                     "'muster login'"
                    : "its certificate is not from this CA, or is for another name";
     }
     if (code == CURLE_SSL_CACERT_BADFILE) {
@@ -284,7 +332,8 @@ static const char *reason(struct cli_client *c, CURLcode code)
                                                        : curl_easy_strerror(code);
 }
 
-/* Try each address once. */
+/* Try each address once. If all fail and one was silent, the network may just be slow, so
+ * try them again with more patience. */
 static int call_once(struct cli_client *c,
                      const char *method,
                      const char *path,
@@ -299,7 +348,14 @@ static int call_once(struct cli_client *c,
     mu_buf_init(&failures, 4096);
     int status = MU_E_UNAVAILABLE;
     size_t count = c->addresses.items.count;
-    for (size_t tried = 0; tried < count && status == MU_E_UNAVAILABLE; tried++) {
+    bool was_silent = false;
+    for (size_t tried = 0;
+         tried < (was_silent ? 2 * count : count) && status == MU_E_UNAVAILABLE;
+         tried++) {
+        c->is_hasty = count > 1 && tried < count;
+        if (tried == count) {
+            mu_buf_clear(&failures);
+        }
         /* The previous address may have sent a part of its answer, so start with an empty
          * body. */
         mu_buf_release(&out->body);
@@ -313,8 +369,9 @@ static int call_once(struct cli_client *c,
             status = mu_fail(err, MU_E_UNKNOWN_OUTCOME, "%s: %s", cli_client_shown_url(c),
                              reason(c, code));
         } else {
-            (void)mu_buf_printf(&failures, "%s%s (%s)", tried == 0 ? "" : " or ",
+            (void)mu_buf_printf(&failures, "%s%s (%s)", failures.len == 0 ? "" : " or ",
                                 cli_client_shown_url(c), reason(c, code));
+            was_silent = was_silent || (c->is_hasty && is_silence(c, code));
             /* Later requests begin with the address that answered, and do not wait for
              * the dead one again. */
             c->current = (c->current + 1) % count;
@@ -371,5 +428,7 @@ int cli_client_send(struct cli_client *c,
         if (cli_interrupt_wait(c->interrupt, READY_PAUSE_MS)) {
             return mu_fail(err, -ECANCELED, "interrupted");
         }
+        /* This master may be cut off from the others. */
+        c->current = (c->current + 1) % c->addresses.items.count;
     }
 }

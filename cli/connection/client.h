@@ -93,6 +93,8 @@ int cli_client_peek(struct cli_client *c,
 
 /* The address that answered last, for messages. */
 const char *cli_client_shown_url(const struct cli_client *c);
+/* True if that is not the first address. */
+bool cli_client_has_moved(const struct cli_client *c);
 /* Point `easy` at `path` on the address that answered last. Also set all options that do
  * not depend on the request. Callers that read a stream use this function. */
 void cli_client_prepare(const struct cli_client *c, CURL *easy, const char *path);

@@ -9,16 +9,18 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "cli/command.h"
 #include "cli/connection/client.h"
 #include "cli/connection/host_config.h"
 #include "cli/connection/profile.h"
 #include "cli/exit_status.h"
+#include "cli/fields.h"
 #include "cli/session.h"
 
 /* 8080 is the default of --marathon_port. */
 static const char default_url[] = "http://127.0.0.1:8080";
-/* `muster init` writes this address into the host's client.json. */
-static const char secure_url[] = "https://127.0.0.1:8080";
+static const char from_profile[] = "client.json";
+static const char from_host[] = "this host's configuration";
 
 static bool is_default_port_closed(void)
 {
@@ -49,7 +51,7 @@ ask_host(struct cli_session *s, const char *usual, struct cli_profile *profile)
                  config.zk_error.text);
     }
     if (config.urls.len > 0 || config.zk_error.text[0] != '\0') {
-        s->url_source = "this host's configuration";
+        s->url_source = from_host;
         urls = mu_xasprintf("%s,%s", mu_buf_str(&config.urls), usual);
     }
     if (urls != NULL && profile->ca == NULL) {
@@ -67,15 +69,20 @@ int cli_connect(struct cli_session *s, const char *url, const char *ca)
     struct mu_error err;
     int status = cli_profile_read(&profile, &err);
     bool is_for_this_host = false;
+    mu_auto_free char *known = NULL;
     if (url != NULL) {
         s->url_source = "--url";
     } else if (from_environment != NULL && from_environment[0] != '\0') {
         url = from_environment;
         s->url_source = "MUSTER_URL";
     } else if (profile.url != NULL) {
-        url = profile.url;
-        s->url_source = "client.json";
-        is_for_this_host = !profile.is_of_user && strcmp(url, secure_url) == 0;
+        s->url_source = from_profile;
+        is_for_this_host =
+            !profile.is_of_user && strcmp(profile.url, CLI_OWN_MASTER_URL) == 0;
+        /* The known masters begin with the one that has answered last. */
+        const char *masters = profile.masters != NULL ? profile.masters : "";
+        url = known = is_for_this_host ? mu_xasprintf("%s,%s", profile.url, masters)
+                                       : mu_xasprintf("%s,%s", masters, profile.url);
     } else {
         url = default_url;
         is_for_this_host = true;
@@ -106,6 +113,65 @@ int cli_connect(struct cli_session *s, const char *url, const char *ca)
         return CLI_FAILED;
     }
     return CLI_DONE;
+}
+
+char *cli_list_masters(const struct cli_client *client, const json_t *status)
+{
+    const char *current = cli_client_shown_url(client);
+    MU_AUTO_BUF(list, (size_t)32 * 1024);
+    size_t i;
+    json_t *one;
+    (void)mu_buf_puts(&list, current);
+    json_array_foreach (json_object_get(status, "masters"), i, one) {
+        const char *ip = cli_text(one, "ip");
+        int port = (int)cli_integer(one, "marathon_port");
+        /* Every host's certificate is good for loopback addresses, also an agent's. */
+        bool is_elsewhere = (strncmp(ip, "127.", 4) == 0 || strcmp(ip, "::1") == 0) &&
+                            strncmp(current, "https://127.", 12) != 0;
+        if (ip[0] != '\0' && ip[strspn(ip, "0123456789abcdef.:")] == '\0' &&
+            !is_elsewhere) {
+            (void)mu_buf_printf(
+                &list, strchr(ip, ':') != NULL ? ",https://[%s]:%d" : ",https://%s:%d",
+                ip, port != 0 ? port : (int)cli_integer(one, "port"));
+        }
+    }
+    return mu_xstrdup(mu_buf_str(&list));
+}
+
+/* Only the profile's own CA shows that a list comes from the profile's cluster. */
+static void remember_masters(struct cli_session *s, const struct cli_profile *p)
+{
+    struct cli_answer answer = {0};
+    struct mu_error err;
+    bool is_due = cli_client_has_moved(s->client) || !cli_profile_has_fresh_masters(p) ||
+                  strcmp(s->command->name, "status") == 0;
+    if (!is_due || p->url == NULL || p->ca == NULL || p->has_other_ca ||
+        cli_has(&s->args, CLI_CA) || access(p->dir, W_OK) < 0 ||
+        strncmp(cli_client_shown_url(s->client), "https://", 8) != 0) {
+        return;
+    }
+    if (cli_client_peek(s->client, "/muster/status", &answer, &err) == 0 &&
+        answer.status == 200) {
+        json_auto_t *status = json_loads(mu_buf_str(&answer.body), 0, NULL);
+        mu_auto_free char *masters = cli_list_masters(s->client, status);
+        if (cli_profile_write_masters(p, masters, &err) < 0) {
+            cli_hint(s, "The list of masters is not stored: %s", err.text);
+        }
+    }
+    mu_buf_release(&answer.body);
+}
+
+void cli_disconnect(struct cli_session *s, int exit_status)
+{
+    struct cli_profile profile = {0};
+    struct mu_error err;
+    if (exit_status == CLI_DONE && s->interrupt.caught == 0 &&
+        (s->url_source == from_profile || s->url_source == from_host) &&
+        cli_profile_read(&profile, &err) == 0) {
+        remember_masters(s, &profile);
+    }
+    cli_profile_release(&profile);
+    cli_client_destroy(s->client);
 }
 
 /* ---- a second cluster ---- */

@@ -18,7 +18,7 @@
 
 enum { FILE_MAX = 64 * 1024 };
 
-static char *path_of(const char *name)
+char *cli_host_path(const char *name)
 {
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): the commands for users have one thread */
     const char *root = getenv("MUSTER_CONFIG_ROOT"); /* for tests */
@@ -36,8 +36,18 @@ static char *read_path(const char *path)
 
 static char *read_file(const char *name)
 {
-    mu_auto_free char *path = path_of(name);
+    mu_auto_free char *path = cli_host_path(name);
     return read_path(path);
+}
+
+char *cli_host_read_masters(const char *path, const char *given)
+{
+    mu_auto_free char *text = read_path(path);
+    const char *end = text != NULL ? strchr(text, '\n') : NULL;
+    size_t len = strlen(given);
+    return end != NULL && (size_t)(end - text) == len && strncmp(text, given, len) == 0
+               ? mu_xstrdup(end + 1)
+               : NULL;
 }
 
 /* If the line is "name=value", return the value without quotes and without a comment.
@@ -91,7 +101,7 @@ static char *or_file(char *value, const char *file)
  * describe another cluster. */
 static char *or_mesos_file(char *value, const char *file)
 {
-    mu_auto_free char *marker = path_of("/usr/lib/muster/beside-mesos");
+    mu_auto_free char *marker = cli_host_path("/usr/lib/muster/beside-mesos");
     return access(marker, F_OK) == 0 ? value : or_file(value, file);
 }
 
@@ -237,6 +247,16 @@ static void add_fixed_masters(const struct reading *r, const char *text)
     }
 }
 
+/* Add the masters that this host's agent has learned (core/link/fixed_masters.h). */
+static void add_learned_masters(const struct reading *r, const char *given)
+{
+    mu_auto_free char *dir = own_flag("agent", "work_dir");
+    mu_auto_free char *usual = cli_host_path("/var/lib/muster/agent");
+    mu_auto_free char *path = mu_xasprintf("%s/meta/masters", dir != NULL ? dir : usual);
+    mu_auto_free char *learned = cli_host_read_masters(path, given);
+    add_fixed_masters(r, learned != NULL ? learned : "");
+}
+
 static char *of_either_role(const char *name)
 {
     char *value = own_flag("master", name);
@@ -262,6 +282,7 @@ void cli_host_config_read(struct cli_host_config *out)
     *out = (struct cli_host_config){.ca = of_either_role("ssl_ca_file")};
     mu_buf_init(&out->urls, FILE_MAX);
     add_own_master(&r);
+    add_learned_masters(&r, masters != NULL ? masters : "127.0.0.1:5050");
     if (masters != NULL && strcasestr(masters, "zk://") == NULL) {
         add_fixed_masters(&r, masters);
     } else if (masters != NULL) {

@@ -18,6 +18,12 @@ struct cli_host_config {
 void cli_host_config_read(struct cli_host_config *out);
 void cli_host_config_release(struct cli_host_config *c);
 
+/* The path of one of this host's files, such as "/etc/muster". The caller frees it. */
+char *cli_host_path(const char *name);
+/* Read a file whose second line lists masters. Returns NULL unless its first line is
+ * `given`, the address at which that list was learned. The caller frees the list. */
+char *cli_host_read_masters(const char *path, const char *given);
+
 /* Find the daemon that belongs to this program. The caller frees the path. Returns NULL,
  * and fills `err`, if there is none. */
 char *cli_host_find_daemon(struct mu_error *err);

@@ -136,7 +136,8 @@ int cli_join_open(struct cli_join_server *server,
      * the string, so drop any that the server has appended. */
     mu_auto_free char *ca = NULL;
     if (sent == NULL || authority_first_cert(sent, &ca, NULL) < 0 ||
-        authority_fingerprint(ca, actual, NULL) < 0 || strcmp(actual, fingerprint) != 0) {
+        authority_fingerprint(ca, actual, NULL) < 0 ||
+        (fingerprint != NULL && strcmp(actual, fingerprint) != 0)) {
         status = mu_fail(err, MU_E_INVALID,
                          "%s does not belong to the cluster that issued the token",
                          server->address);

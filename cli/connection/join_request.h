@@ -20,8 +20,9 @@ struct cli_join_server {
     bool is_managed; /* `muster init --start` has made the cluster */
 };
 
-/* Find the cluster's certificate authority, which `fingerprint` identifies. The caller
- * closes the server in any case. */
+/* Find the cluster's certificate authority, which `fingerprint` identifies. If that is
+ * NULL, the caller must judge `ca` before it sends anything. The caller closes the server
+ * in any case. */
 MU_NODISCARD int cli_join_open(struct cli_join_server *server,
                                const char *fingerprint,
                                struct mu_error *err);

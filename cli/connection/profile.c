@@ -4,13 +4,18 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <jansson.h>
 
 #include "base/alloc.h"
+#include "cli/connection/host_config.h"
+#include "join/secure_dir.h"
+#include "system/clock.h"
 #include "system/file.h"
 
-enum { FILE_MAX = 64 * 1024 };
+enum { FILE_MAX = 64 * 1024, FRESH_S = 600 };
 
 static char *copy_member(const json_t *file, const char *name)
 {
@@ -19,9 +24,9 @@ static char *copy_member(const json_t *file, const char *name)
 }
 
 /* Returns whether the file exists and may be read. */
-static bool
-read_file(const char *path, struct cli_profile *out, int *status, struct mu_error *err)
+static bool read_file(struct cli_profile *out, int *status, struct mu_error *err)
 {
+    mu_auto_free char *path = mu_xasprintf("%s/client.json", out->dir);
     mu_auto_free char *text = NULL;
     *status = file_read_text(path, FILE_MAX, &text, err);
     /* Skip a file that is missing or unreadable, such as a file that only root may
@@ -49,28 +54,74 @@ read_file(const char *path, struct cli_profile *out, int *status, struct mu_erro
     return true;
 }
 
-int cli_profile_read(struct cli_profile *out, struct mu_error *err)
+/* A master that an older version has joined has no client.json. Root may read the
+ * password there anyway, and other users learn that they need one. */
+static void read_secure_dir(struct cli_profile *out)
+{
+    mu_auto_free char *dir = mu_xasprintf("%s/secure", out->dir);
+    mu_auto_free char *sign_of_master = mu_xasprintf("%s/ca.key", dir);
+    if (access(sign_of_master, F_OK) == 0) {
+        out->url = mu_xstrdup(CLI_OWN_MASTER_URL);
+        out->ca = mu_xasprintf("%s/ca.pem", dir);
+        out->user = mu_xstrdup("admin");
+        out->password = secure_dir_find_password(dir);
+    }
+}
+
+char *cli_profile_own_dir(void)
 {
     /* NOLINTBEGIN(concurrency-mt-unsafe): the commands for users have one thread */
     const char *home = getenv("HOME");
     const char *config = getenv("XDG_CONFIG_HOME");
-    const char *ca = getenv("MUSTER_CA");
     /* NOLINTEND(concurrency-mt-unsafe) */
-    *out = (struct cli_profile){0};
+    return config != NULL && config[0] != '\0'
+               ? mu_xasprintf("%s/muster", config)
+               : mu_xasprintf("%s/.config/muster", home != NULL ? home : "");
+}
+
+static char *path_of_masters(const struct cli_profile *p)
+{
+    return mu_xasprintf("%s/known-masters", p->dir);
+}
+
+int cli_profile_read(struct cli_profile *out, struct mu_error *err)
+{
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): the commands for users have one thread */
+    const char *ca = getenv("MUSTER_CA");
+    *out = (struct cli_profile){.dir = cli_profile_own_dir()};
     int status = 0;
-    mu_auto_free char *own =
-        config != NULL && config[0] != '\0'
-            ? mu_xasprintf("%s/muster/client.json", config)
-            : mu_xasprintf("%s/.config/muster/client.json", home != NULL ? home : "");
-    out->is_of_user = read_file(own, out, &status, err);
+    out->is_of_user = read_file(out, &status, err);
     if (!out->is_of_user) {
-        (void)read_file("/etc/muster/client.json", out, &status, err);
+        free(out->dir);
+        out->dir = cli_host_path("/etc/muster");
+        if (!read_file(out, &status, err)) {
+            read_secure_dir(out);
+        }
     }
+    mu_auto_free char *masters = path_of_masters(out);
+    out->masters = out->url != NULL ? cli_host_read_masters(masters, out->url) : NULL;
     if (ca != NULL && ca[0] != '\0') {
         free(out->ca);
         out->ca = mu_xstrdup(ca);
+        out->has_other_ca = true;
     }
     return status;
+}
+
+int cli_profile_write_masters(const struct cli_profile *p,
+                              const char *masters,
+                              struct mu_error *err)
+{
+    mu_auto_free char *path = path_of_masters(p);
+    mu_auto_free char *text = mu_xasprintf("%s\n%s\n", p->url, masters);
+    return file_write_text(path, text, 0600, err);
+}
+
+bool cli_profile_has_fresh_masters(const struct cli_profile *p)
+{
+    mu_auto_free char *path = path_of_masters(p);
+    struct stat st;
+    return stat(path, &st) == 0 && rt_clock_wall_ms() / 1000 - st.st_mtime < FRESH_S;
 }
 
 void cli_profile_release(struct cli_profile *p)
@@ -79,5 +130,7 @@ void cli_profile_release(struct cli_profile *p)
     free(p->ca);
     free(p->user);
     free(p->password);
+    free(p->masters);
+    free(p->dir);
     *p = (struct cli_profile){0};
 }

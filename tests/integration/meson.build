@@ -212,6 +212,7 @@ ha_runs = [ # name, script, arguments, beside an engine
     ['ha_access', 'ha_access', [], false],
     ['ha_tls', 'ha_tls', [], false],
     ['ha_secure', 'ha_secure', [], true],
+    ['ha_reach', 'ha_reach', [], false],
     ['ha_passwords', 'ha_passwords', [], false],
     ['without_root', 'without_root', [], false],
     ['ha_clock', 'ha_clock', [], false],
