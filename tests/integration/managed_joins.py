@@ -154,7 +154,7 @@ def main():
         text = h3.run(from_manual("several-masters.md", "muster master join --replace", join))
         check("3 voting masters, and 1 may fail" in text, "a rebuilt host takes its own place, with the same token", text)
 
-        h1.run("muster master remove host2 --yes")
+        h1.run("muster master remove host2")
         wait(lambda: h2.pid("muster-master") == 0, "the removed master has ended")
         refused(h2, "muster master token host4", "was removed")
         join = invite(h3, "master", "host2")
