@@ -94,6 +94,6 @@ int cli_unit_property(const char *unit,
 bool cli_unit_is_active(const char *unit)
 {
     mu_auto_free char *state = NULL;
-    return cli_unit_property(unit, "ActiveState", &state, NULL) == 0 &&
+    return cli_unit_property(unit, "ActiveState", &state, NULL) == 0 && state != NULL &&
            strcmp(state, "active") == 0;
 }
