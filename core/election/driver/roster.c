@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "common/member.h"
+#include "common/seats.h"
 #include "election/driver/member.h"
 
 struct seat {
@@ -134,13 +135,27 @@ static void on_members(void *arg, const struct mu_member *const *members, size_t
     }
 }
 
+static bool is_removed(const struct roster *r, const struct mu_member *m)
+{
+    const struct plug_seats *seats = plug_seats_find(r->host);
+    char address[MEMBER_ADDRESS_MAX];
+    member_address(m, address);
+    for (uint32_t i = 0; seats != NULL && i < seats->count; i++) {
+        if (strcmp(seats->v[i].address, address) == 0) {
+            return false;
+        }
+    }
+    return seats != NULL;
+}
+
 static void drop_forgotten(struct roster *r)
 {
     uint64_t now = r->host->now_ms(r->host);
     struct seat *next;
     for (struct seat *s = r->seats; s != NULL; s = next) {
         next = s->next;
-        if (s->is_away && now - s->away_at_ms >= ROSTER_AWAY_MAX_MS) {
+        if (s->is_away &&
+            (now - s->away_at_ms >= ROSTER_AWAY_MAX_MS || is_removed(r, &s->member))) {
             drop(r, s);
         }
     }

@@ -12,6 +12,7 @@
 #include <muster/store.h>
 
 #include "common/json_members.h"
+#include "common/seats.h"
 #include "master/exempt.h"
 #include "master/leader.h"
 #include "master/orphans.h"
@@ -185,7 +186,8 @@ static void on_member(void *arg, const void *row)
     const struct mu_host *host = s->viewer.host;
     int64_t away_ms = host->wall_ms(host) - r->away_ms;
     struct mu_buf text;
-    if (r->state != MU_MEMBER_AWAY) {
+    /* The owner of the seats names the masters that are away, and says what to do. */
+    if (r->state != MU_MEMBER_AWAY || plug_seats_find(host) != NULL) {
         return;
     }
     mu_buf_init(&text, 1024);
