@@ -68,11 +68,14 @@ int membership_margin(const struct membership_facts *f, master_set without)
     return margin;
 }
 
-/* A master that is leaving will not stay for the sake of the quorum. */
-static bool may_leave(const struct membership_facts *f, master_set who)
+/* A master that is leaving will not stay for the sake of the quorum. A master that is
+ * down may be what the others wait for, so it may go at no cost only if it has a
+ * successor. */
+static bool
+may_leave(const struct membership_facts *f, master_set who, bool has_successor)
 {
     master_set counts = (f->servers & f->follows) | in_any_log(f);
-    return (who & counts) == 0 ||
+    return (has_successor && (who & counts) == 0) ||
            membership_margin(f, who | membership_seated(f->roster, ROSTER_LEAVING)) >= 0;
 }
 
@@ -152,7 +155,7 @@ static bool retire_replaced(const struct membership_facts *f, struct roster *nex
     for (size_t i = 0; i < next->count; i++) {
         struct roster_member *old = roster_get(next, next->members[i].replaces);
         if ((successors & BIT(i)) && old != NULL && old->seat != ROSTER_LEAVING &&
-            may_leave(f, BIT(old - next->members))) {
+            may_leave(f, BIT(old - next->members), true)) {
             old->seat = ROSTER_LEAVING;
             return true;
         }
@@ -312,10 +315,12 @@ static master_set named(const struct roster *r, const char *name)
     return set;
 }
 
-static int
-check_leave(const struct membership_facts *f, master_set who, struct mu_error *err)
+static int check_leave(const struct membership_facts *f,
+                       master_set who,
+                       bool has_successor,
+                       struct mu_error *err)
 {
-    return may_leave(f, who)
+    return may_leave(f, who, has_successor)
                ? 0
                : mu_fail(err, MU_E_CONFLICT,
                          "the other masters have no quorum without %.64s: start or add "
@@ -338,7 +343,7 @@ static int replace(const struct membership_facts *f,
                    struct roster *next,
                    struct mu_error *err)
 {
-    int status = check_leave(f, old, err);
+    int status = check_leave(f, old, true, err);
     for (size_t i = 0; status >= 0 && i < f->roster->count; i++) {
         struct roster_member *m = &next->members[i];
         if ((old & BIT(i)) == 0 || m->id == self->replaces) {
@@ -438,7 +443,7 @@ int membership_remove(const struct membership_facts *f,
                        first_of(f->roster, who & (who - 1))->id);
     }
     who &= ~membership_seated(f->roster, ROSTER_LEAVING);
-    int status = check_leave(f, who, err);
+    int status = who != 0 ? check_leave(f, who, false, err) : 0;
     if (status < 0 || who == 0) {
         return status;
     }
