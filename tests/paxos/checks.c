@@ -244,6 +244,9 @@ void check_end(struct world *w)
         }
         led = led || w->nodes[k].led;
         voting += p->status == PAXOS_VOTING;
+        if (w->seated != 0 && p->status == PAXOS_VOTING && (w->seated >> k & 1) == 0) {
+            world_fail(w, "node %zu votes at the end of the run, but has no seat", k);
+        }
         committed = p->committed > committed ? p->committed : committed;
     }
     const struct paxos_members *members = faults_members(w);

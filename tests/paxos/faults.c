@@ -379,7 +379,11 @@ void faults_end(struct world *w)
             world_crash(w, k);
         }
     }
-    sizes_end(w);
+    if (w->seated != 0) {
+        seats_end(w);
+    } else {
+        sizes_end(w);
+    }
     for (size_t k = 0; k < w->count && !w->failed; k++) {
         bool is_spare = w->has_spare && (w->nodes[k].is_listed || has_begun(w));
         if (!w->nodes[k].up && (k < w->members || is_spare)) {

@@ -27,6 +27,7 @@ static const struct variant {
     {"--ensembles=no-patience", MISTAKE_NO_PATIENCE, "the leader still changes"},
 };
 static const struct variant *variant; /* NULL: the runs have no ensembles */
+static bool has_seats;
 
 /* ---- clients ---- */
 
@@ -126,15 +127,16 @@ static void run(struct world *w, uint64_t seed, bool trace)
     /* The first row is for logs that keep their size, and the second row is for logs that
      * change their size. */
     static const size_t sizes[][5] = {{1, 3, 3, 3, 5}, {1, 1, 1, 3, 5}};
-    bool resizes = seed % 5 == 0 && variant == NULL;
+    bool resizes = seed % 5 == 0 && variant == NULL && !has_seats;
     /* This first call only seeds the generator, which then chooses the size. */
     world_init(w, seed, 3, 0);
     size_t members = sizes[resizes][world_rand(w, 0, MU_COUNT_OF(sizes[0]) - 1)];
-    bool has_spare =
-        members > 1 && world_rand(w, 0, 1) == 0 && !resizes && variant == NULL;
+    bool has_spare = members > 1 && world_rand(w, 0, 1) == 0 && !resizes &&
+                     variant == NULL && !has_seats;
     bool from_the_start = world_rand(w, 0, 5) == 0;
     uint64_t keep = w->prng.s[0];
-    world_init(w, seed, members, resizes ? NODES_MAX - members : has_spare);
+    members = has_seats ? 3 : members;
+    world_init(w, seed, members, resizes || has_seats ? NODES_MAX - members : has_spare);
     w->has_spare = has_spare;
     w->trace = trace;
     mu_prng_seed(&w->prng, keep);
@@ -142,6 +144,9 @@ static void run(struct world *w, uint64_t seed, bool trace)
     if (variant != NULL) {
         w->mistake = variant->mistake;
         ensembles_begin(w);
+    }
+    if (has_seats) {
+        seats_begin(w);
     }
     for (size_t k = 0; k < members; k++) {
         world_start(w, k);
@@ -161,7 +166,7 @@ static void run(struct world *w, uint64_t seed, bool trace)
     if (!w->failed) {
         check_end(w);
     }
-    if (!w->failed && w->members > 1 && seed % 8 == 0 && variant == NULL) {
+    if (!w->failed && w->members > 1 && seed % 8 == 0 && variant == NULL && !has_seats) {
         size_t reigns = w->reigns.count, acked = w->acked;
         w->disasters++;
         faults_disaster(w);
@@ -175,7 +180,10 @@ static int fail_run(const struct world *w)
     printf("seed %" PRIu64 " FAILED at %.3f s after %" PRIu64
            " events: %s\nrepeat with: paxos_sim %s%s--seed %" PRIu64 " --trace\n",
            w->seed, (double)w->now_ms / 1000.0, w->events, w->failure,
-           variant != NULL ? variant->option : "", variant != NULL ? " " : "", w->seed);
+           variant != NULL ? variant->option
+           : has_seats     ? "--seats"
+                           : "",
+           variant != NULL || has_seats ? " " : "", w->seed);
     return 1;
 }
 
@@ -268,8 +276,9 @@ int main(int argc, char **argv)
     for (size_t i = 0; i < MU_COUNT_OF(variants) && argc > 1; i++) {
         variant = strcmp(argv[1], variants[i].option) == 0 ? &variants[i] : variant;
     }
-    argc -= variant != NULL;
-    argv += variant != NULL;
+    has_seats = argc > 1 && strcmp(argv[1], "--seats") == 0;
+    argc -= variant != NULL || has_seats;
+    argv += variant != NULL || has_seats;
     if (argc >= 3 && strcmp(argv[1], "--seeds") == 0 &&
         sscanf(argv[2], "%" SCNu64 "..%" SCNu64, &from, &to) == 2) {
         if (variant != NULL && variant->failure != NULL) {
@@ -292,7 +301,8 @@ int main(int argc, char **argv)
         world_release(&w);
         return rc;
     }
-    fprintf(stderr, "usage: paxos_sim [--ensembles[=MISTAKE]] --seed N [--trace] | "
-                    "--seeds A..B [--once | --hashes]\n");
+    fprintf(stderr,
+            "usage: paxos_sim [--ensembles[=MISTAKE] | --seats] --seed N [--trace] | "
+            "--seeds A..B [--once | --hashes]\n");
     return 2;
 }

@@ -408,6 +408,7 @@ void world_start(struct world *w, size_t k)
     const struct paxos_config cfg = {.id = n->id,
                                      .address = n->address,
                                      .quorum = n->quorum,
+                                     .seats = w->seated != 0 ? &n->seats : NULL,
                                      .seed = world_rand(w, 1, UINT64_MAX - 1)};
     n->p = paxos_create(&cfg);
     if (!replay(w, k)) {

@@ -7,6 +7,7 @@
  *   disk.c     disks
  *   faults.c   the faults
  *   sizes.c    operators who change the number of masters
+ *   seats.c    a plugin that moves the seats
  *   ensembles.c  ZooKeeper ensembles that are emptied or replaced
  *   main.c     clients, command line
  *   checks.c   the rules that must hold
@@ -75,6 +76,7 @@ struct node {
     uint32_t quorum;   /* the value of --quorum */
     uint64_t asked_at; /* the highest acknowledged position at its election */
     struct paxos *p;
+    struct plug_seats seats; /* as far as this master knows them */
     char address[40];
     struct disk disk; /* the data that is durable */
     MU_VEC(struct disk_op) queue;
@@ -137,6 +139,7 @@ struct world {
     size_t members;
     /* The last node is a spare: one master more than the log has members. */
     bool has_spare;
+    uint32_t seated; /* seats.c; bit k: node k shall vote. 0: the run has no seats */
     uint32_t quorum;
     struct node nodes[NODES_MAX];
     uint64_t cut_until[NODES_MAX][NODES_MAX];
@@ -204,6 +207,11 @@ void faults_disaster(struct world *w);
 /* sizes.c */
 void sizes_begin(struct world *w);
 void sizes_end(struct world *w);
+
+/* seats.c */
+/* Call this before the first node starts. */
+void seats_begin(struct world *w);
+void seats_end(struct world *w);
 
 /* ensembles.c */
 void ensembles_begin(struct world *w);
