@@ -23,6 +23,7 @@ enum {
     /* An instance that can move has a successor after this time. */
     QUIET_MS = 5000,
     REQUEST_MS = 5000,
+    RENEW_MS = 2000, /* each renewal of the drain is a line in the audit log */
     DEFAULT_DEADLINE_MS = 3600 * 1000
 };
 
@@ -43,7 +44,7 @@ struct reboot {
     json_t *apps_before;      /* the apps before the host's moves */
     size_t masters;           /* the most that a leader has listed */
     const char *warning;      /* what the host's reboot means for the masters */
-    uint64_t deadline_ms, began_ms, moved_ms;
+    uint64_t deadline_ms, began_ms, moved_ms, renewed_ms;
 };
 
 /* ---- polling ---- */
@@ -108,6 +109,17 @@ static int call_host(struct reboot *r, const char *method, const char *rest, jso
 {
     mu_auto_free char *path = mu_xasprintf("%s%s", r->host->path, rest);
     return call(r, method, path, false, out);
+}
+
+static int keep_draining(struct reboot *r)
+{
+    json_t *answer;
+    if (r->renewed_ms != 0 && rt_clock_now_ms() - r->renewed_ms < RENEW_MS) {
+        return CLI_DONE;
+    }
+    int status = call_host(r, "POST", "/vacate", &answer);
+    r->renewed_ms = status == CLI_DONE ? rt_clock_now_ms() : 0;
+    return status;
 }
 
 /* ---- the masters ---- */
@@ -207,6 +219,25 @@ static int look_at_apps(struct reboot *r)
     return status;
 }
 
+/* The host that has just come back must take the clients of the next one. */
+static int check_gateways(struct reboot *r)
+{
+    json_t *answer, *host;
+    size_t i;
+    int status = call(r, "GET", "/muster/services", true, &answer);
+    json_array_foreach (json_object_get(answer, "hosts"), i, host) {
+        /* The leader learns that a host is a gateway only when the host connects. */
+        bool may_be_gateway = json_is_true(json_object_get(host, "gateway")) ||
+                              !json_is_true(json_object_get(host, "connected"));
+        if (may_be_gateway && !json_is_true(json_object_get(host, "up_to_date")) &&
+            !cli_is(host, "host", r->host->name) && !cli_has(&r->s->args, CLI_FORCE)) {
+            return wait_for(r, "%s to apply the table of services (--force does not)",
+                            cli_text(host, "host"));
+        }
+    }
+    return status;
+}
+
 /* Will the task leave its host without the reboot? An app shows that by a successor. */
 static bool is_leaving(const struct reboot *r, const json_t *task, const json_t *apps)
 {
@@ -242,6 +273,8 @@ static int look_at_cluster(struct reboot *r)
 {
     int status = check_masters(r);
     status = status != CLI_DONE ? status : look_at_apps(r);
+    status = status != CLI_DONE ? status : check_gateways(r);
+    r->renewed_ms = 0;
     r->began_ms = r->moved_ms = rt_clock_now_ms();
     return status != CLI_DONE ? status : look_at_agent(r);
 }
@@ -250,7 +283,7 @@ static int look_at_moves(struct reboot *r)
 {
     json_t *node = NULL, *apps = NULL, *task;
     size_t i;
-    int status = call_host(r, "POST", "/vacate", &node);
+    int status = keep_draining(r);
     status = status != CLI_DONE ? status : call_host(r, "GET", "", &node);
     status = status != CLI_DONE ? status : call(r, "GET", "/muster/apps", false, &apps);
     status = status != CLI_DONE ? status : check_masters(r);
@@ -296,7 +329,7 @@ static int look_at_boot(struct reboot *r)
     if (status != CLI_DONE || !cli_is(answer, "boot_id", r->host->boot_id)) {
         return status;
     }
-    status = call_host(r, "POST", "/vacate", &answer);
+    status = keep_draining(r);
     if (status == CLI_DONE && !r->host->is_ordered) {
         status = call_host(r, "POST", "/reboot", &answer);
         r->host->is_ordered = status == CLI_DONE;

@@ -92,6 +92,7 @@ def hosts_reboot_under_load():
         c.await_order(own, command)
         check(command.result() == f"{second.ip} is back.\n{first.ip} is back.\n", "the command's own host comes last", command.result())
         check(c.hosts_of("db") == [first.ip], "the command has waited for the database")
+        wait(lambda: notes.read_text().count("start") == 3, "the database runs")
         for client in clients:
             client.over.set()
             client.join()
@@ -106,7 +107,6 @@ def hosts_reboot_under_load():
         c.wait_quiet()
         said = c.muster("node", "reboot", second.ip, status=1)
         check("'systemctl reboot' has failed" in said and f"To go on: muster node reboot {second.ip}" in said, "a failure is reported", said)
-        check(c.node(second)["status"] == "draining", "the drain has not ended yet")
         if not os.environ.get("TEST_SHORT"):
             wait(lambda: second.ip in c.hosts_of("everywhere") and c.node(second)["status"] == "active", "the drain ends by itself")
         c.accepted("POST", "/v2/apps", {**NATIVE, "id": "huge", "cpus": 100})
@@ -120,10 +120,11 @@ def hosts_reboot_under_load():
         check(request(second.port, "POST", "/muster/reboot", host=second.ip)[0] == 409, "the agent itself refuses")
         check(not any((a.folder / "order").exists() for a in c.agents), "no host was rebooted")
 
-        for master in c.masters:
-            master.kill()
-        c.shut_down(first)
-        check(notes.read_text() == "start\nstop\n" * 3, "tasks get their grace periods without a leader", notes.read_text())
+        if not os.environ.get("TEST_SHORT"):
+            for master in c.masters:
+                master.kill()
+            c.shut_down(first)
+            check(notes.read_text() == "start\nstop\n" * 3, "tasks get their grace periods without a leader", notes.read_text())
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-/* An agent that an operator takes out of the cluster. */
+/* An agent that an operator takes out of the cluster, or whose host shuts down. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -177,6 +177,67 @@ static void a_replaced_master_cannot_expel_an_agent(void **state)
     assert_int_equal(w.shutdowns, 0);
 }
 
+/* ---- the host shuts down ---- */
+
+static void shut_down(bool is_confirmed)
+{
+    world_event(&w, &(struct agent_event){.type = AGENT_EV_HOST_STOPS});
+    world_settle(&w);
+    assert_int_equal(world_last_sent(&w, MU_MSG_PONG)->latest_state, MU_DRAINING);
+    if (is_confirmed) {
+        struct mu_msg m;
+        mu_msg_init(&m, MU_MSG_PING);
+        m.latest_state = MU_DRAINING;
+        world_message(&w, &m);
+        world_settle(&w);
+    }
+}
+
+static void at_a_shutdown_the_leader_has_a_minute_to_end_the_traffic(void **state)
+{
+    (void)state;
+    shut_down(true);
+    world_pass(&w, 59000);
+    assert_int_equal(world_last_status(&w, "t")->state, MU_TASK_RUNNING);
+    assert_int_equal(w.shutdowns, 0);
+    world_pass(&w, 5000);
+    assert_int_equal(world_container(&w, "t")->terms, 1);
+    assert_int_equal(w.shutdowns, 1);
+    assert_int_equal(world_count_sent(&w, MU_MSG_UNREGISTER), 0);
+}
+
+static void a_shutdown_goes_on_when_the_leader_is_lost(void **state)
+{
+    (void)state;
+    shut_down(true);
+    w.has_master = false;
+    world_dial(&w);
+    world_pass(&w, 4000);
+    assert_int_equal(world_container(&w, "t")->terms, 0);
+    world_pass(&w, 5000);
+    assert_int_equal(world_container(&w, "t")->terms, 1);
+    assert_int_equal(w.shutdowns, 1);
+}
+
+static void an_older_leader_hears_of_a_kill_before_the_task_does(void **state)
+{
+    (void)state;
+    struct mu_task_info *t = world_task("web", SMALL);
+    world_run_tasks(&w, &t, 1, MU_CAP_TASK_KILLING_STATE);
+    mu_task_info_unref(t);
+    world_settle(&w);
+    shut_down(false);
+    world_pass(&w, 3000);
+    world_dial(&w);
+    world_pass(&w, 4000);
+    assert_int_equal(world_last_sent(&w, MU_MSG_REREGISTER)->agent->resources.count, 0);
+    assert_int_equal(world_last_status(&w, "web")->state, MU_TASK_KILLING);
+    assert_int_equal(world_container(&w, "web")->terms, 0);
+    world_pass(&w, 2000);
+    assert_int_equal(world_container(&w, "web")->terms, 1);
+    assert_int_equal(w.shutdowns, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -189,6 +250,9 @@ int main(void)
         T(frameworks_of_mesos_lose_the_tasks_of_a_retiring_agent),
         T(a_retiring_agent_refuses_a_new_task_with_reason_invalid_offers),
         T(an_agent_retires_without_a_master),
+        T(at_a_shutdown_the_leader_has_a_minute_to_end_the_traffic),
+        T(a_shutdown_goes_on_when_the_leader_is_lost),
+        T(an_older_leader_hears_of_a_kill_before_the_task_does),
         T(an_agent_retires_although_its_updates_are_not_acknowledged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

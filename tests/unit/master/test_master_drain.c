@@ -519,6 +519,27 @@ static void at_the_deadline_the_master_kills_the_tasks_that_have_not_moved(void 
     kit_destroy(&k);
 }
 
+static void a_drain_with_a_lease_kills_nothing_and_ends_by_itself(void **state)
+{
+    (void)state;
+    struct kit k;
+    start(&k);
+    struct scene s = moving_scene(&k);
+    struct mu_order o = {
+        .type = MU_ORDER_DRAIN, .agent_id = {S0}, .has_lease = true, .lease_ms = 5000};
+    for (int round = 0; round < 2; round++) {
+        assert_int_equal(kit_order(&k, &o), 0);
+        kit_wait(&k, 4999);
+        assert_true(view(&k).state == MU_DRAINING && !view(&k).active);
+    }
+    assert_int_equal(kit_count(&k, s.framework, MU_MSG_INVERSE_OFFERS), 1);
+    kit_wait(&k, 1);
+    assert_true(view(&k).state == MU_DRAIN_NONE && view(&k).active);
+    assert_int_equal(kit_count(&k, s.framework, MU_MSG_RESCIND_INVERSE), 1);
+    assert_int_equal(kit_count(&k, s.agent, MU_MSG_KILL_TASK), 0);
+    kit_destroy(&k);
+}
+
 static void an_overdue_drain_from_a_backup_kills_nothing(void **state)
 {
     (void)state;
@@ -628,6 +649,7 @@ int main(void)
             after_a_failover_a_drain_kills_no_task_until_its_framework_subscribes),
         cmocka_unit_test(at_the_deadline_the_master_kills_the_tasks_that_have_not_moved),
         cmocka_unit_test(a_cancelled_drain_has_no_deadline),
+        cmocka_unit_test(a_drain_with_a_lease_kills_nothing_and_ends_by_itself),
         cmocka_unit_test(an_overdue_drain_from_a_backup_kills_nothing),
         cmocka_unit_test(a_drain_shuts_down_an_executor_without_tasks_and_waits_for_it),
     };
