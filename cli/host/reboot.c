@@ -339,6 +339,22 @@ static int look_at_boot(struct reboot *r)
                : wait_for(r, "the host to stop its tasks and shut down");
 }
 
+/* After the last host: a script may stop another master as soon as the command ends. */
+static int look_at_end(struct reboot *r)
+{
+    json_t *roster, *listed = NULL;
+    int status = call(r, "GET", "/muster/masters", true, &roster);
+    status =
+        status != CLI_DONE ? status : call(r, "GET", "/muster/status", false, &listed);
+    if (cli_is(find_master(r, json_object_get(roster, "masters"), "host", "address"),
+               "state", "away") ||
+        cli_is(find_master(r, json_object_get(listed, "masters"), "hostname", "ip"),
+               "status", "away")) {
+        return wait_for(r, "its master. %s", cli_text(roster, "waiting_for"));
+    }
+    return status != CLI_DONE ? status : look_at_apps(r);
+}
+
 struct reboot_step {
     struct reboot *r;
     int (*look)(struct reboot *r);
@@ -465,7 +481,7 @@ int cli_node_reboot(struct cli_session *s)
             status = reboot_host(&r);
         }
         status =
-            status != CLI_DONE || r.host->is_own ? status : run_step(&r, look_at_apps);
+            status != CLI_DONE || r.host->is_own ? status : run_step(&r, look_at_end);
         report_reboots(&r, hosts, count, status);
         cli_interrupt_close(&s->interrupt);
     }
