@@ -56,7 +56,8 @@ static int check_task(const struct agent *a, const struct task *t, struct mu_err
             t->info->id.s);
     }
     if (t->kill_asked && t->phase == PHASE_RUNNING && t->kind != KIND_GUEST &&
-        t->at_ms[TIMER_KILL] == MU_NEVER_MS && a->state == AGENT_RUNNING) {
+        t->at_ms[TIMER_KILL] == MU_NEVER_MS && a->state == AGENT_RUNNING &&
+        !(t->is_signal_delayed && a->shutdown.phase == SHUTDOWN_WARNING)) {
         return mu_fail(err, MU_E_CORRUPT,
                        "task '%s': it is being killed, but has no timer for that",
                        t->info->id.s);

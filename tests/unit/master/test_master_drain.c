@@ -525,9 +525,11 @@ static void a_drain_with_a_lease_kills_nothing_and_ends_by_itself(void **state)
     struct kit k;
     start(&k);
     struct scene s = moving_scene(&k);
-    struct mu_order o = {
-        .type = MU_ORDER_DRAIN, .agent_id = {S0}, .has_lease = true, .lease_ms = 5000};
     for (int round = 0; round < 2; round++) {
+        struct mu_order o = {.type = MU_ORDER_DRAIN,
+                             .agent_id = {S0},
+                             .has_lease = true,
+                             .lease_ms = 5000};
         assert_int_equal(kit_order(&k, &o), 0);
         kit_wait(&k, 4999);
         assert_true(view(&k).state == MU_DRAINING && !view(&k).active);

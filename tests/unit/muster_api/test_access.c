@@ -541,6 +541,7 @@ static const struct {
     {"/muster/history", {NULL}},          /* the same */
     {"/muster/nodes", {"/muster/nodes"}},
     {"/muster/nodes/{id}", {"/muster/nodes/S0"}},
+    {"/muster/nodes/{id}/reboot", {"/muster/nodes/S0/reboot"}},
     {"/muster/tasks", {"/muster/tasks", "/muster/tasks?ended=true&node=S0"}},
     {"/muster/tasks/{task}", {"/muster/tasks/team-a_web" UUID}},
     {"/muster/frameworks", {"/muster/frameworks"}},
@@ -567,6 +568,7 @@ static const struct {
     {"/muster/tasks/{task}/exec", {NULL}},
     {"/muster/tasks/{task}/usage", {"/muster/tasks/team-a_web" UUID "/usage"}},
     {"/muster/usage", {"/muster/usage"}},
+    {"/muster/reboot", {"/muster/reboot"}},
 };
 
 static size_t mentions(struct world *w, const char *principal, const char *text)
