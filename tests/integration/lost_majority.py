@@ -2,9 +2,11 @@
 import json
 import os
 import pathlib
+import signal
 import subprocess
 
 import cluster
+import fake_systemd
 from cluster import check, wait
 from ha_cluster import HaCluster, wait_identities
 from ha_log_kit import REGISTRY, begin, wait_votes
@@ -73,5 +75,85 @@ def a_master_with_its_own_zookeeper_goes_on_alone():
             wait_identities(c, want, "steady")
 
 
+def states(host):
+    return {row["host"]: row["state"] for row in host.ask("master list")["masters"]}
+
+
+def tasks(host):
+    """The running tasks, or none while no master leads."""
+    text = host.run("muster task list --json 2>/dev/null || echo {}")
+    return sorted(task["id"] for task in json.loads(text).get("tasks", ()) if task["state"] == "running")
+
+
+def add_masters(master, *hosts):
+    for host in hosts:
+        host.run(master.run(f"muster master token {host.name}").splitlines()[-1])
+    wait(lambda: list(states(master).values()) == ["voting"] * 3, "three masters vote")
+
+
+def refused(host, options, reason, code=1):
+    before = host.pid("muster-master")
+    said = host.run(f"muster master recover {options}", code=code)
+    check(reason in said and host.pid("muster-master") == before, f"'{options}' is refused with '{reason}', and stops nothing", said)
+
+
+def lose(host):
+    host.run("systemctl stop muster-master; systemctl stop muster-zookeeper")
+
+
+def a_managed_cluster_recovers_and_grows_again():
+    """The agents of the lost masters keep running, so that their tasks can show that nothing restarts."""
+    with fake_systemd.site() as site:
+        h2, h1, h3 = site.add("host2", 2), site.add("host1", 1), site.add("host3", 3)
+        h2.run("muster init --start")
+        check(list(states(h2).values()) == ["running"] and "No master may fail" in h2.run("muster master list"), "a single master is listed")
+        check("only one master" in h2.run("muster master remove host2", code=1), "the only master stays")
+        add_masters(h2, h1, h3)
+        h1.run("""echo '{"id": "nap", "cmd": "sleep 1000", "instances": 3, "constraints": [["hostname", "UNIQUE"]]}' | muster app create -""")
+        want = tasks(h1)
+        check(len(want) == 3, "each host has a task", want)
+
+        refused(h1, "--yes", "Name the lost masters", 2)
+        refused(h1, "--yes --lose=host2,host9", "no master 'host9'", 4)
+        refused(h1, "--yes --lose=host1,host2", "is this host", 2)
+        lose(h3)
+        refused(h1, "--yes --lose=host2,host3", "host2 is not lost")
+        refused(h1, "--yes --lose=host3", "is a quorum")
+        h1.run("""echo '{"id": "last", "cmd": "true", "instances": 0}' | muster app create -""")
+        lose(h2)
+        wait(lambda: "No master leads" in h1.run("muster master list"), "the list needs no leader")
+        refused(h1, "--yes --lose=host2", "host3 does not answer either")
+        refused(h1, "--lose=host2,host3", "Use --yes")
+
+        command = PAGE.block("muster master recover").strip() + " --yes"
+        h1.run(f"exec {command}", code=-signal.SIGKILL, KILL_AT="stop muster-zookeeper")
+        (h1.secure / "masters/settings").unlink()
+        (h1.secure / "masters/settings").mkdir()
+        check("not complete" in h1.run(command, code=1), "the command ends in the middle of the new roster")
+        (h1.secure / "masters/settings").rmdir()
+        h1.run(f"exec {command}", code=-signal.SIGKILL, KILL_AT="start muster-master")
+        check("muster master token" in h1.run(command), "the command says how to get back to three")
+        master = h1.pid("muster-master")
+        h1.run(command + "; muster app show last")
+        check(h1.pid("muster-master") == master and states(h1) == {"host1": "voting"}, "another run changes nothing")
+        wait(lambda: tasks(h1) == want, "all agents have found the master, with their tasks")
+
+        h1.run("muster app delete last")
+        for host in h2, h3:
+            host.run("systemctl start muster-master")
+        for host in h2, h3:
+            wait(lambda: host.run("systemctl show --value -p ActiveState muster-master") == "inactive\n", f"{host.name} learns that it was removed")
+        refused(h2, "--yes --lose=host1,host3", "was removed")
+        add_masters(h1, h2, h3)
+
+        # The leader removes itself.
+        said = h1.run(Page("several-masters.md").block("muster master remove").replace("host3", "host1"))
+        check("1 master may fail" in said and "host1 is no longer a master" in said and "No master may fail" in said, "the list, and the removal", said)
+        check(states(h2) == {"host2": "voting", "host3": "voting"}, "two masters are left")
+        h2.run("muster master remove host1", code=4)
+        h2.run("muster app show last", code=4)
+        wait(lambda: tasks(h2) == want, "no task has restarted")
+
+
 if __name__ == "__main__":
-    cluster.main(a_master_with_its_own_zookeeper_goes_on_alone)
+    cluster.main(a_master_with_its_own_zookeeper_goes_on_alone, *([] if os.environ.get("TEST_SHORT") else [a_managed_cluster_recovers_and_grows_again]))
