@@ -7,35 +7,26 @@
 #include "base/alloc.h"
 #include "cli/commands/progress.h"
 #include "cli/connection/api.h"
-#include "cli/connection/profile.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/host/units.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
 
-long cli_master_peek(struct cli_session *s,
-                     const json_t *row,
-                     const char *path,
-                     json_t **out)
+json_t *cli_master_peek(const struct cli_local *h, const json_t *row, const char *path)
 {
-    const char *address = cli_text(row, "address");
-    mu_auto_free char *url =
-        mu_xasprintf(strchr(address, ':') != NULL ? "https://[%s]:%d" : "https://%s:%d",
-                     address, (int)cli_integer(row, "port"));
-    struct cli_profile profile;
+    uint32_t port = (uint32_t)cli_integer(row, "port");
+    mu_auto_free char *endpoint = cli_local_endpoint(cli_text(row, "address"), port);
     struct cli_client *client = NULL;
     struct cli_answer answer = {0};
     struct mu_error err;
-    int rc = cli_profile_read(&profile, &err);
-    rc = rc < 0 ? rc : cli_client_create(url, &profile, &s->interrupt, &client, &err);
-    rc = rc < 0 ? rc : cli_client_peek(client, path, &answer, &err);
-    *out = rc == 0 && answer.status == 200
-               ? json_loadb(mu_buf_str(&answer.body), answer.body.len, 0, NULL)
-               : NULL;
+    bool is_good = cli_units_connect(h, endpoint, &client, &err) == 0 &&
+                   cli_client_peek(client, path, &answer, &err) == 0 &&
+                   answer.status == 200;
+    json_t *body = is_good ? json_loads(mu_buf_str(&answer.body), 0, NULL) : NULL;
     mu_buf_release(&answer.body);
     cli_client_destroy(client);
-    cli_profile_release(&profile);
-    return rc == 0 ? answer.status : 0;
+    return body;
 }
 
 json_t *cli_master_find(const json_t *rows, const char *word)
@@ -188,14 +179,13 @@ static int look_at_removal(void *arg)
         return cli_reply_explain(r->s, &reply);
     }
     r->is_accepted = r->is_accepted || rc == 0;
-    /* The master that we ask may be the one that leaves. */
+    /* This host's own master, which has answered so far, may be the one that leaves. */
+    CLI_LOCAL(host, r->s);
     const json_t *rows = json_object_get(r->list, "masters");
-    for (size_t i = 0; rc < 0 && i < json_array_size(rows); i++) {
-        json_decref(body);
-        (void)cli_master_peek(r->s, json_array_get(rows, i), "/muster/masters", &body);
-        rc = body != NULL ? 0 : rc;
+    for (size_t i = 0; body == NULL && i < json_array_size(rows); i++) {
+        body = cli_master_peek(&host, json_array_get(rows, i), "/muster/masters");
     }
-    if (rc < 0) {
+    if (body == NULL) {
         return CLI_LOOK_NO_ANSWER;
     }
     json_decref(r->list);

@@ -5,18 +5,15 @@
 
 #include <jansson.h>
 
+struct cli_local;
 struct cli_session;
 
 int cli_master_list(struct cli_session *s);
 int cli_master_remove(struct cli_session *s);
 
-/* GET a path from the master of a row, which has "address" and "port", with the password
- * of client.json. Prints nothing. Returns the status of HTTP, or 0 if nothing answers.
- * The caller owns *out, which is NULL unless the status is 200. */
-long cli_master_peek(struct cli_session *s,
-                     const json_t *row,
-                     const char *path,
-                     json_t **out);
+/* GET a path from the master of a row, which has "address" and "port", with this host's
+ * credential. NULL: no good answer. The caller releases the result. */
+json_t *cli_master_peek(const struct cli_local *h, const json_t *row, const char *path);
 /* Return the row with this host name, address or id, or NULL. */
 json_t *cli_master_find(const json_t *rows, const char *word);
 

@@ -12,16 +12,14 @@
 #include "cli/connection/host_config.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
-#include "cli/host/local.h"
 #include "cli/host/systemctl.h"
+#include "cli/host/units.h"
 #include "cli/masters/list.h"
-#include "cli/output/status_line.h"
 #include "cli/session.h"
 #include "join/roster_dir.h"
 
 struct recovery {
     struct cli_session *s;
-    struct cli_status_line line;
     struct cli_local *host;
     struct roster roster;
     uint32_t self;
@@ -103,9 +101,11 @@ static bool is_ahead(const json_t *answer, const json_t *than)
 static int check_survivor(struct recovery *r, const json_t *row)
 {
     const char *host = cli_text(row, "host");
-    json_auto_t *list = NULL, *theirs = NULL, *ours = NULL;
-    (void)cli_master_peek(r->s, row, "/muster/masters", &list);
-    if (list == NULL || cli_master_peek(r->s, row, "/registry", &theirs) != 200) {
+    json_auto_t *list = cli_master_peek(r->host, row, "/muster/masters");
+    json_auto_t *theirs =
+        list != NULL ? cli_master_peek(r->host, row, "/registry") : NULL;
+    json_auto_t *ours = cli_units_ask(r->host, "/registry");
+    if (theirs == NULL) {
         cli_error(r->s, "%s does not answer either. Start it, or add it to --lose.",
                   host);
         return CLI_FAILED;
@@ -115,7 +115,7 @@ static int check_survivor(struct recovery *r, const json_t *row)
         cli_error(r->s, "%s has gone on without this host.", host);
         return CLI_FAILED;
     }
-    if (cli_master_peek(r->s, r->own, "/registry", &ours) != 200) {
+    if (ours == NULL) {
         cli_hint(r->s,
                  "This host's master does not answer, so %s may have later changes.",
                  host);
@@ -232,24 +232,12 @@ static int change_host(struct recovery *r)
     return CLI_DONE;
 }
 
-static bool leads(struct recovery *r)
+static int look_at_master(void *arg, struct mu_error *why)
 {
-    json_auto_t *answer = NULL;
-    return cli_master_peek(r->s, r->own, "/muster/status", &answer) == 200;
-}
-
-static int look_at_master(void *arg)
-{
-    struct recovery *r = arg;
-    json_auto_t *list = NULL;
-    if (leads(r)) {
-        return CLI_DONE;
-    }
-    (void)cli_master_peek(r->s, r->own, "/muster/masters", &list);
-    const char *why = cli_text(list, "waiting_for");
-    cli_status_line_show(&r->line,
-                         why[0] != '\0' ? why : "The master does not lead yet.");
-    return list != NULL ? CLI_LOOK_AGAIN : CLI_LOOK_NO_ANSWER;
+    const struct recovery *r = arg;
+    json_auto_t *status = cli_units_ask(r->host, "/muster/status");
+    (void)mu_fail(why, MU_E_UNAVAILABLE, "Waiting for this master to lead.");
+    return status != NULL ? CLI_DONE : CLI_LOOK_AGAIN;
 }
 
 static int recover(struct recovery *r)
@@ -265,22 +253,15 @@ static int recover(struct recovery *r)
         status = check_masters(r);
         status = status == CLI_DONE && !confirm(r) ? CLI_FAILED : status;
     }
-    if (status == CLI_DONE && !(is_alone(r) && leads(r))) {
+    if (status == CLI_DONE && !(is_alone(r) && look_at_master(r, NULL) == CLI_DONE)) {
         status = change_host(r);
     }
-    if (status != CLI_DONE) {
-        return status;
+    if (status == CLI_DONE) {
+        status = cli_units_wait(r->host, CLI_MASTER, look_at_master, r);
     }
-    cli_status_line_begin(&r->line, s, "The recovery");
-    status = cli_wait(&r->line, look_at_master, r);
-    cli_status_line_clear(&r->line);
-    cli_status_line_release(&r->line);
-    if (status != CLI_DONE) {
-        cli_error(s, "The master does not lead yet. 'muster status' and 'journalctl -u "
-                     "muster-master -u muster-zookeeper' say why.");
-    } else if (s->wants_json) {
+    if (status == CLI_DONE && s->wants_json) {
         cli_print_json(s, json_pack("{s:s}", "leader", cli_text(r->own, "host")));
-    } else {
+    } else if (status == CLI_DONE) {
         cli_say(s, "%s leads, and is the only master. No master may fail.",
                 cli_text(r->own, "host"));
         cli_say(s, "To get back to three, run this here for two hosts, new or old ones:");
