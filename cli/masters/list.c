@@ -72,10 +72,24 @@ static int add_candidates(struct cli_session *s, json_t *list)
     return result;
 }
 
+static bool has_leader(const json_t *list)
+{
+    size_t i;
+    json_t *row;
+    json_array_foreach (json_object_get(list, "masters"), i, row) {
+        if (json_is_true(json_object_get(row, "is_leader"))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void say_summary(struct cli_session *s, const json_t *list)
 {
     int may_fail = (int)cli_integer(list, "may_fail");
-    if (json_is_null(json_object_get(list, "may_fail"))) {
+    if (!has_leader(list)) {
+        cli_say(s, "No master leads.");
+    } else if (json_is_null(json_object_get(list, "may_fail"))) {
         cli_say(s, "How many masters may fail depends on your ZooKeeper and --quorum.");
     } else if (may_fail > 0) {
         cli_say(s, "%d master%s may fail.", may_fail, may_fail == 1 ? "" : "s");
@@ -90,8 +104,13 @@ static void say_summary(struct cli_session *s, const json_t *list)
 int cli_master_list(struct cli_session *s)
 {
     static const struct cli_column columns[] = {
-        {.title = "HOST"},   {.title = "ADDRESS"}, {.title = "STATE"},
-        {.title = "LEADER"}, {.title = "VERSION"}, {.title = "BUILD"},
+        {.title = "HOST"},
+        {.title = "ADDRESS"},
+        {.title = "STATE"},
+        {.title = "LEADER"},
+        {.title = "VERSION"},
+        {.title = "BUILD"},
+        {.title = "NOTE", .can_shrink = true},
     };
     struct cli_reply r;
     int status = cli_ask(s, "GET", "/muster/masters", NULL, &r);
@@ -114,14 +133,12 @@ int cli_master_list(struct cli_session *s)
     }
     struct cli_table t;
     cli_table_init(&t, columns, MU_COUNT_OF(columns));
-    bool has_leader = false;
     size_t i;
     json_t *row;
     json_array_foreach (json_object_get(list, "masters"), i, row) {
         const char *address = cli_text(row, "address");
         bool leads = json_is_true(json_object_get(row, "is_leader"));
         bool works = cli_is(row, "state", "voting") || cli_is(row, "state", "running");
-        has_leader = has_leader || leads;
         cli_table_add(&t, CLI_BOLD, cli_text(row, "host"));
         cli_table_addf(&t, CLI_PLAIN, strchr(address, ':') != NULL ? "[%s]:%d" : "%s:%d",
                        address, (int)cli_integer(row, "port"));
@@ -133,12 +150,15 @@ int cli_master_list(struct cli_session *s)
         cli_table_add(&t, CLI_PLAIN, leads ? "yes" : "");
         cli_table_add(&t, CLI_PLAIN, cli_text(row, "version"));
         cli_table_add(&t, CLI_DIM, cli_text(row, "build"));
+        /* After the loss of a majority, this tells the survivors from the lost ones. */
+        cli_table_add(&t, CLI_PLAIN,
+                      cli_is(row, "state", "away") &&
+                              json_is_true(json_object_get(row, "answers"))
+                          ? "answers, but cannot vote"
+                          : "");
     }
     cli_print_table(s, &t);
     cli_say(s, "%s", "");
-    if (!has_leader) {
-        cli_say(s, "No master leads.");
-    }
     say_summary(s, list);
     return CLI_DONE;
 }
@@ -190,7 +210,8 @@ static int look_at_removal(void *arg)
     }
     json_decref(r->list);
     r->list = json_incref(body);
-    if (cli_master_find(json_object_get(body, "masters"), r->id) == NULL) {
+    if (cli_master_find(json_object_get(body, "masters"), r->id) == NULL &&
+        has_leader(body)) {
         return CLI_DONE;
     }
     cli_status_line_show(&r->line, cli_text(body, "waiting_for"));

@@ -264,6 +264,8 @@ static int recover(struct recovery *r)
     } else if (status == CLI_DONE) {
         cli_say(s, "%s leads, and is the only master. No master may fail.",
                 cli_text(r->own, "host"));
+        cli_say(s,
+                "To replace the tasks of a dead host at once: muster node remove HOST");
         cli_say(s, "To get back to three, run this here for two hosts, new or old ones:");
         cli_say(s, "  muster master token HOST");
     }

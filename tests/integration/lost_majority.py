@@ -121,7 +121,7 @@ def a_managed_cluster_recovers_and_grows_again():
         refused(h1, "--yes --lose=host3", "is a quorum")
         h1.run("""echo '{"id": "last", "cmd": "true", "instances": 0}' | muster app create -""")
         lose(h2)
-        wait(lambda: "No master leads" in h1.run("muster master list"), "the list needs no leader")
+        wait(lambda: (lambda said: "No master leads" in said and said.count("answers, but") == 1)(h1.run("muster master list")), "the list names the survivor")
         refused(h1, "--yes --lose=host2", "host3 does not answer either")
         refused(h1, "--lose=host2,host3", "Use --yes")
 

@@ -58,10 +58,11 @@ static void write_master(const struct membership_facts *f,
     mu_jw_kv_string(w, "address", member->address);
     plug_kv_uint(w, "port", member->port);
     mu_jw_kv_string(w, "state", states[membership_state(f, index)]);
+    mu_jw_kv_bool(w, "answers", f->up >> index & 1);
     mu_jw_kv_bool(w, "is_leader", f->leader >> index & 1);
     mu_jw_kv_bool(w, "may_stop", membership_margin(f, 1u << index) >= 0);
     if (report != NULL && report->version[0] != '\0') {
-        mu_jw_kv_string(w, "version", report->version);
+        plug_kv_version(w, "version", "build", report->version);
     }
     mu_jw_object_end(w);
 }
