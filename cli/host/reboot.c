@@ -74,10 +74,11 @@ static int call(struct reboot *r,
     struct cli_answer answer = {0};
     struct mu_error err = {0};
     int rc = cli_client_call(r->s->client, method, path, NULL, &answer, &err);
-    const struct cli_reply reply = {
+    struct cli_reply reply = {
         answer.status,
         rc == 0 ? json_loadb(mu_buf_str(&answer.body), answer.body.len, 0, NULL) : NULL,
         answer.refusal};
+    cli_refusal_complete(&reply.refusal, reply.status, cli_text(reply.json, "message"));
     mu_buf_release(&answer.body);
     (void)json_array_append_new(r->answers, reply.json); /* NULL is left out */
     *out = rc == 0 && cli_reply_is_good(&reply) ? reply.json : NULL;
