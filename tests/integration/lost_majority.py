@@ -139,8 +139,12 @@ def a_managed_cluster_recovers_and_grows_again():
         wait(lambda: tasks(h1) == want, "all agents have found the master, with their tasks")
 
         h1.run("muster app delete last")
+        site.set_up(f"ip link set {h1.link} nomaster")
         for host in h2, h3:
             host.run("systemctl start muster-master")
+        wait(lambda: "/last" in h2.run("muster app list", code=None), "the old pair, which is cut off, leads the old cluster")
+        check(h2.ask("status")["agents"]["active"] == 0, "the agents do not obey the old pair")
+        site.set_up(f"ip link set {h1.link} master br0")
         for host in h2, h3:
             wait(lambda: host.run("systemctl show --value -p ActiveState muster-master") == "inactive\n", f"{host.name} learns that it was removed")
         refused(h2, "--yes --lose=host1,host3", "was removed")
