@@ -81,8 +81,9 @@ int cli_connect(struct cli_session *s, const char *url, const char *ca)
             !profile.is_of_user && strcmp(profile.url, CLI_OWN_MASTER_URL) == 0;
         /* The known masters begin with the one that has answered last. */
         const char *masters = profile.masters != NULL ? profile.masters : "";
-        url = known = is_for_this_host ? mu_xasprintf("%s,%s", profile.url, masters)
-                                       : mu_xasprintf("%s,%s", masters, profile.url);
+        known = is_for_this_host ? mu_xasprintf("%s,%s", profile.url, masters)
+                                 : mu_xasprintf("%s,%s", masters, profile.url);
+        url = known;
     } else {
         url = default_url;
         is_for_this_host = true;
@@ -124,15 +125,21 @@ char *cli_list_masters(const struct cli_client *client, const json_t *status)
     (void)mu_buf_puts(&list, current);
     json_array_foreach (json_object_get(status, "masters"), i, one) {
         const char *ip = cli_text(one, "ip");
-        int port = (int)cli_integer(one, "marathon_port");
+        /* A firewall may let only the user's kind of port through. */
+        int port = (int)cli_integer(one, "port");
+        int other = (int)cli_integer(one, "marathon_port");
+        port = other == 0 || strtol(strrchr(current, ':') + 1, NULL, 10) == port ? port
+                                                                                 : other;
+        mu_auto_free char *by_name =
+            mu_xasprintf("https://%s:%d", cli_text(one, "hostname"), port);
         /* Every host's certificate is good for loopback addresses, also an agent's. */
         bool is_elsewhere = (strncmp(ip, "127.", 4) == 0 || strcmp(ip, "::1") == 0) &&
                             strncmp(current, "https://127.", 12) != 0;
         if (ip[0] != '\0' && ip[strspn(ip, "0123456789abcdef.:")] == '\0' &&
-            !is_elsewhere) {
+            !is_elsewhere && strcmp(by_name, current) != 0) {
             (void)mu_buf_printf(
                 &list, strchr(ip, ':') != NULL ? ",https://[%s]:%d" : ",https://%s:%d",
-                ip, port != 0 ? port : (int)cli_integer(one, "port"));
+                ip, port);
         }
     }
     return mu_xstrdup(mu_buf_str(&list));

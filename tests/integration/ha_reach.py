@@ -81,6 +81,8 @@ def sign_in(laptop, m1):
     (laptop.dir / "password.txt").write_text(password + "\n")
     shown = PAGE.run("--ca-sha256", cwd=laptop.dir, MASTER=m1.net.ip, FINGERPRINT=digits, **laptop.variables)
     check("Leader" in shown and laptop.profile.with_suffix(".json.old").exists(), "the manual's login works, and keeps the former profile", shown)
+    known = set(laptop.profile.with_name("known-masters").read_text().split()[1].split(","))
+    check(len(known) == 3, "each master has one address, so a silent one costs one wait", known)
     laptop.run("login", url, pin, code=1, typed="guess")
     check(json.loads(laptop.profile.read_text())["password"] == password, "a wrong password leaves the profile as it is")
 
