@@ -158,7 +158,12 @@ static void on_answer(void *arg, int status, const char *text)
         learn(f, list);
     }
     f->is_named = is_new && !leads;
+    bool was_held = f->is_held;
     f->is_held = is_ours && leads && f->is_untried;
+    /* The link has moved on if this leader was silent or stood by in between. */
+    if (f->is_held && !was_held && !is_new) {
+        turn_to_leader(f);
+    }
     /* An older master has no such route. */
     bool is_idle = f->all.count == 1 || (status >= 400 && status < 500);
     uint64_t pause_ms = is_idle ? IDLE_MS : f->works ? WATCH_MS : SEARCH_MS;
