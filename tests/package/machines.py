@@ -22,7 +22,7 @@ import uuid
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/integration"))
-from cluster import check, wait  # noqa: E402
+from cluster import Failed, check, wait  # noqa: E402
 
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "muster-hosts")
 PACKAGES = """systemd systemd-sysv dbus ifupdown iproute2 procps curl ca-certificates
@@ -252,13 +252,13 @@ def destroy_all():
 
 
 @contextlib.contextmanager
-def journals_after_failure(lines=60):
+def journals_after_failure(lines=200):
     try:
         yield
     except Exception:
         for name in ADDRESSES:
-            if Machine(name).folder.exists():
-                print(f"==== the journal of {name}\n{Machine(name).journal(f'--lines={lines}')}", flush=True)
+            with contextlib.suppress(Failed):  # the host does not exist, or has never run Muster
+                print(f"==== the journal of {name}\n{Machine(name).journal('--unit=muster-*', f'--lines={lines}')}", flush=True)
         raise
 
 
