@@ -202,6 +202,17 @@ static void on_master(void *arg, const void *data)
     }
 }
 
+static void add_report(const struct masters_report *report,
+                       master_set bit,
+                       struct membership_facts *out)
+{
+    const struct roster *r = out->roster;
+    out->up |= bit;
+    out->current |= report->epoch == r->epoch && report->serial == r->serial ? bit : 0;
+    out->follows |= report->follows ? bit : 0;
+    out->votes |= report->votes ? bit : 0;
+}
+
 void survey_facts(const struct masters *m,
                   struct membership_facts *out,
                   struct masters_report *out_self)
@@ -222,11 +233,7 @@ void survey_facts(const struct masters *m,
         master_set bit = 1u << i;
         c.own_row |= member->id == m->self ? bit : 0;
         if (report != NULL && report->is_up) {
-            out->up |= bit;
-            out->current |=
-                report->epoch == r->epoch && report->serial == r->serial ? bit : 0;
-            out->follows |= report->follows ? bit : 0;
-            out->votes |= report->votes ? bit : 0;
+            add_report(report, bit, out);
         }
         for (uint32_t k = 0; k < m->config.count; k++) {
             out->servers |= m->config.ids[k] == member->id ? bit : 0;
