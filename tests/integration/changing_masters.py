@@ -154,6 +154,7 @@ def grow_and_heal(h1, h2, h3, h4):
 
 def a_removed_server_stays_out(host):
     """The host was off while it was replaced, so its files still say that it votes."""
+    (host.root / "run/muster-zookeeper.log").write_text("")
     host.run("systemctl start muster-zookeeper")
     wait(lambda: "SSL" in (host.root / "run/muster-zookeeper.log").read_text(), "the handshake of the removed server fails")
     check("not currently serving" in host.run("exec 3<>/dev/tcp/127.0.0.1/2181; echo srvr >&3; cat <&3"), "the removed server serves nobody")
@@ -163,7 +164,9 @@ def a_removed_server_stays_out(host):
 
 
 def five_and_back(h1, h3, h4, h5, h6):
+    h1.run(f"muster backup save {h1.root}/three.backup")
     join(h1, h5)
+    h1.run(f"muster backup restore --replace {h1.root}/three.backup")  # it must not bring the old list of masters back
     settles([h1, h3, h4], [h5])
     h4.run("systemctl stop muster-master")
     until = time.monotonic() + 12  # by itself, a log gives a seat away after ten seconds

@@ -443,6 +443,12 @@ static void tick(struct world *w)
         w->is_settled = w->is_settled && w->step.kind == MEMBERSHIP_SETTLED;
         w->step_servers = hosts_of(w, f.roster, w->step.servers);
         w->step_version = w->version;
+        host_foreach (h, w->step.kind == MEMBERSHIP_RECONFIG
+                             ? w->step_servers & running(w, false)
+                             : 0) {
+            require(w, (w->step_servers & ~hosts_of(w, &w->hosts[h].disk, ~0u)) == 0,
+                    "the new voters trust each other");
+        }
     }
     host_foreach (h, (BIT(w->count) - 1) & ~w->gone & ~w->unwanted) {
         w->is_settled = w->is_settled && w->hosts[h].disk.count > 0;
