@@ -17,6 +17,7 @@
 #include "cli/host/systemctl.h"
 #include "cli/host/units.h"
 #include "cli/session.h"
+#include "join/as_owner.h"
 #include "join/authority.h"
 #include "join/join_tokens.h"
 #include "join/roster_dir.h"
@@ -45,6 +46,7 @@ static int make_token(const struct cli_local *h,
     const struct join_invitation invitation = {.host = name, .is_master = is_master};
     int status = secure_dir_read(h->secure, "ca.pem", &ca, err);
     status = status < 0 ? status : authority_fingerprint(ca, fingerprint, err);
+    AS_OWNER_OF(h->secure);
     return status < 0 ? status
                       : join_token_make(tokens, &invitation, fingerprint,
                                         rt_clock_wall_ms() / 1000, out, err);

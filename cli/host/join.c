@@ -28,6 +28,7 @@
 #include "cli/host/systemctl.h"
 #include "cli/host/units.h"
 #include "cli/session.h"
+#include "join/as_owner.h"
 #include "join/authority.h"
 #include "join/join_tokens.h"
 #include "join/roster_dir.h"
@@ -228,13 +229,20 @@ static int take_roster(struct join *j, const json_t *answer, struct mu_error *er
     return status;
 }
 
-static int ask_for_offer(struct join *j, struct mu_error *err)
+/* Each of these files is missing on a new host. */
+static int read_own_files(struct join *j, struct mu_error *err)
 {
     uint32_t id = 0;
-    /* Each of these files is missing on a new host. */
+    AS_OWNER_OF(j->h->secure);
     (void)!secure_dir_read(j->h->secure, SECURE_DIR_JOINING, &j->claim, err);
-    (void)!roster_dir_identity(j->h->secure, NULL, &j->identity, err);
     (void)!roster_dir_read(j->h->secure, &j->roster, &id, err);
+    /* A master whose identity only cannot be read must not pass for a removed one. */
+    int status = roster_dir_identity(j->h->secure, NULL, &j->identity, err);
+    return status == -ENOENT || status == MU_E_INVALID ? 0 : status;
+}
+
+static int ask_for_offer(struct join *j, struct mu_error *err)
+{
     int status = cli_join_post(&j->server,
                                json_pack("{s:s, s:b, s:s*}", "token", j->token, "check",
                                          true, "claim", j->claim),
@@ -476,7 +484,8 @@ static int join_and_start(struct join *j)
     struct mu_error err;
     cli_local_check_services(h, j->is_master ? CLI_MASTER : CLI_AGENT);
     j->server.source = j->is_master ? cli_local_chosen_address(h) : NULL;
-    int status = ask_for_offer(j, &err);
+    int status = read_own_files(j, &err);
+    status = status < 0 ? status : ask_for_offer(j, &err);
     const struct roster_member *own = own_row(j);
     bool has_entered = j->claim == NULL && cli_local_has(h, "host.pem") &&
                        (!j->is_master || (own != NULL && own->seat != ROSTER_LEAVING &&

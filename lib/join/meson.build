@@ -1,4 +1,5 @@
 join_sources = files(
+    'as_owner.c',
     'authority.c',
     'join_tokens.c',
     'roster.c',

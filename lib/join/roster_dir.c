@@ -16,6 +16,7 @@
 #include <muster/buf.h>
 
 #include "base/alloc.h"
+#include "join/as_owner.h"
 #include "join/authority.h"
 #include "system/file.h"
 
@@ -29,6 +30,7 @@ enum {
 static int read_one(const char *dir, const char *name, char **out, struct mu_error *err)
 {
     mu_auto_free char *path = mu_xasprintf("%s/masters/%s", dir, name);
+    AS_OWNER_OF(dir);
     return file_read_text(path, FILE_MAX, out, err);
 }
 
@@ -56,18 +58,14 @@ static int write_one(const char *dir,
 static int lock(const char *dir, struct mu_error *err)
 {
     mu_auto_free char *folder = mu_xasprintf("%s/masters", dir);
-    mu_auto_free char *path = mu_xasprintf("%s/lock", folder);
     bool is_new = mkdir(folder, 0755) == 0;
     int folder_fd = open(folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     /* ZooKeeper's user reads trust.pem, whatever the umask is. */
     int status = folder_fd < 0 || (is_new && fchmod(folder_fd, 0755) < 0) ? -errno : 0;
-    status =
-        status == 0 && is_new ? file_take_owner_of_folder(folder_fd, folder) : status;
     int fd = status < 0 ? -1
                         : openat(folder_fd, "lock",
                                  O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, MODE_PRIVATE);
     status = status == 0 && (fd < 0 || flock(fd, LOCK_EX) < 0) ? -errno : status;
-    status = status < 0 ? status : file_take_owner_of_folder(fd, path);
     if (folder_fd >= 0) {
         (void)close(folder_fd); /* it was only read */
     }
@@ -136,6 +134,7 @@ int roster_dir_set_password(const char *dir, const char *password, struct mu_err
                        "ZooKeeper's password does not have %d hexadecimal digits",
                        (int)PASSWORD_LEN);
     }
+    AS_OWNER_OF(dir);
     int fd = lock(dir, err);
     return fd < 0 ? fd
            : password == NULL
@@ -170,6 +169,7 @@ int roster_dir_identity(const char *dir,
     mu_auto_free char *both = NULL;
     int status = 0;
     if (address != NULL) {
+        AS_OWNER_OF(dir);
         int fd = lock(dir, err);
         status = fd < 0 ? fd : unlock(fd, make_identity(dir, address, err));
     }
@@ -293,6 +293,7 @@ static int install(const char *dir, const struct roster *r, struct mu_error *err
 
 int roster_dir_install(const char *dir, const struct roster *r, struct mu_error *err)
 {
+    AS_OWNER_OF(dir);
     int fd = lock(dir, err);
     return fd < 0 ? fd : unlock(fd, install(dir, r, err));
 }

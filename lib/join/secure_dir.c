@@ -14,6 +14,7 @@
 
 #include "base/alloc.h"
 #include "credentials/credentials.h"
+#include "join/as_owner.h"
 #include "join/authority.h"
 #include "join/secrets_key.h"
 #include "system/file.h"
@@ -99,6 +100,7 @@ static int make_dir(const char *dir, struct mu_error *err)
 static int make_tokens_dir(const char *dir, struct mu_error *err)
 {
     mu_auto_free char *tokens = mu_xasprintf("%s/tokens", dir);
+    AS_OWNER_OF(dir);
     return mkdir(tokens, 0700) < 0 && errno != EEXIST
                ? mu_fail(err, -errno, "folder '%s': %s", tokens, mu_strerror(-errno))
                : 0;
@@ -304,6 +306,7 @@ int secure_dir_member(const char *dir,
                       struct mu_error *err)
 {
     struct credentials *one = NULL;
+    AS_OWNER_OF(dir);
     int status = read_credentials(dir, "member.json", &one, err);
     if (status == 0) {
         *out_name = mu_xstrdup(credentials_principal(one, 0));

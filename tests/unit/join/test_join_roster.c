@@ -150,6 +150,26 @@ static void the_password_and_the_identity_are_made_once(void **state)
     assert_string_equal(cert, k->r.members[0].certificate);
 }
 
+static int give_away(const char *path, const struct stat *st, int type, struct FTW *ftw)
+{
+    (void)st, (void)type, (void)ftw;
+    return geteuid() == 0 ? lchown(path, 12345, 12345) : 0;
+}
+
+static void a_link_leads_only_to_files_that_the_owner_may_read(void **state)
+{
+    struct kit *k = *state;
+    mu_auto_free char *link = mu_xasprintf("%s/masters/password", k->dirs[0]);
+    mu_auto_free char *target = mu_xasprintf("%s/masters/password", k->dirs[1]);
+    assert_int_equal(nftw(k->dirs[0], give_away, 8, FTW_PHYS), 0);
+    assert_int_equal(roster_dir_install(k->dirs[0], &k->r, &k->err), 0);
+    assert_int_equal(chmod(target, 0), 0);
+    assert_int_equal(unlink(link), 0);
+    assert_int_equal(symlink(target, link), 0);
+    assert_int_equal(roster_dir_install(k->dirs[0], &k->r, &k->err), -EACCES);
+    assert_int_equal(chmod(target, 0600), 0); /* the caller has its rights again */
+}
+
 static void a_wrong_value_is_refused(void **state)
 {
     static const char *const of_roster[] = {
@@ -190,6 +210,7 @@ int main(void)
         TEST(a_removed_master_is_not_trusted_and_its_id_stays_used),
         TEST(an_older_roster_only_completes_the_stored_one),
         TEST(the_password_and_the_identity_are_made_once),
+        TEST(a_link_leads_only_to_files_that_the_owner_may_read),
         TEST(a_wrong_value_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
