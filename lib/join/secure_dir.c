@@ -50,7 +50,6 @@ static const char *const denied_to_agents[][2] = {
     {"launch_nested_container_sessions_under_parent_with_user", "users"},
     {"view_flags", "flags"},
     {"get_endpoints", "paths"},
-    {"register_masters", "masters"},
 };
 
 /* A new user gets these rights only from a rule that names the user. A scheduler in a
@@ -58,6 +57,7 @@ static const char *const denied_to_agents[][2] = {
 static const char *const for_administrators[][2] = {
     {"access_mesos_logs", "logs"},
     {"use_secrets", "secrets"},
+    {"register_masters", "masters"},
 };
 
 /* ---- files ---- */

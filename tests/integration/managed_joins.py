@@ -108,6 +108,13 @@ def the_first_token_starts_zookeeper(h1):
     check(h1.pid("muster-zookeeper") != 0 and "--zk=" in h1.run(f"cat /proc/{master}/cmdline"), "the master runs on ZooKeeper")
     invite(h1, "master", "unused")
     check(h1.pid("muster-master") == master, "a later token restarts nothing")
+    users = json.loads((h1.secure / "credentials.json").read_text())
+    users["credentials"].append({"principal": "ann", "secret": "ann-secret"})
+    (h1.secure / "credentials.json").write_text(json.dumps(users))
+    as_ann = f"curl -s -o /dev/null -w %{{http_code}} --cacert {h1.secure}/ca.pem -u ann:ann-secret https://{h1.ip}:5050/muster/masters"
+    h1.run(f"kill -HUP {master}")
+    wait(lambda: h1.run(as_ann) == "200", "a new user may list the masters")
+    check(h1.run(as_ann + "/roster") == "403", "a new user does not get ZooKeeper's password")
     return join
 
 
