@@ -90,10 +90,3 @@ int cli_unit_property(const char *unit,
     const char *const argv[] = {"systemctl", "show", "--value", "-p", name, unit, NULL};
     return cli_program_run(argv, out_value, err);
 }
-
-bool cli_unit_is_active(const char *unit)
-{
-    mu_auto_free char *state = NULL;
-    return cli_unit_property(unit, "ActiveState", &state, NULL) == 0 && state != NULL &&
-           strcmp(state, "active") == 0;
-}

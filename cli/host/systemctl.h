@@ -19,7 +19,5 @@ MU_NODISCARD int cli_unit_property(const char *unit,
                                    const char *name,
                                    char **out_value,
                                    struct mu_error *err);
-/* False also if systemd cannot be asked. */
-bool cli_unit_is_active(const char *unit);
 
 #endif

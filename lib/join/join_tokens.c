@@ -93,15 +93,6 @@ int join_token_make_claim(char **out, struct mu_error *err)
     return status;
 }
 
-int join_token_take(const char *dir,
-                    const char *text,
-                    int64_t now,
-                    struct join_invitation *out,
-                    struct mu_error *err)
-{
-    return join_token_claim(dir, text, NULL, false, now, out, err);
-}
-
 int join_token_claim(const char *dir,
                      const char *text,
                      const char *claim,

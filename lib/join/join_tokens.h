@@ -32,14 +32,9 @@ MU_NODISCARD int join_token_make(const char *dir,
                                  char out[JOIN_TOKEN_TEXT_SIZE],
                                  struct mu_error *err);
 /* Check the token `text` and use it up. Only its ID and SECRET are compared. The caller
- * frees out->host. MU_E_NOT_FOUND: there is no such token, or it is used or too old. */
-MU_NODISCARD int join_token_take(const char *dir,
-                                 const char *text,
-                                 int64_t now,
-                                 struct join_invitation *out,
-                                 struct mu_error *err);
-/* Like join_token_take(), but the token goes on working with this claim until it
- * expires. With is_check, the token stays as it is, and the claim may be NULL. */
+ * frees out->host. MU_E_NOT_FOUND: there is no such token, or it is used or too old.
+ * With a claim, the token goes on working with that claim until it expires. With
+ * is_check, the token stays as it is. */
 MU_NODISCARD int join_token_claim(const char *dir,
                                   const char *text,
                                   const char *claim,

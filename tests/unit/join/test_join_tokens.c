@@ -47,7 +47,7 @@ static void kit_close(struct kit *k)
 
 static int take(struct kit *k, const char *token, int64_t now)
 {
-    return join_token_take(k->dir, token, now, &k->got, &k->err);
+    return join_token_claim(k->dir, token, NULL, false, now, &k->got, &k->err);
 }
 
 static void a_join_token_works_only_once(void **state)
