@@ -572,6 +572,9 @@ static void new_replica_may_use_the_former_address_of_a_member(void **state)
     (void)snprintf(k.nodes[1].address, sizeof(k.nodes[1].address), "10.0.0.9:5050");
     kit_start(&k, 1);
     kit_connect_all(&k);
+    struct paxos_health h;
+    paxos_health(k.nodes[0].p, &h);
+    assert_string_equal(h.v[1].address, "10.0.0.9:5050");
     kit_isolate(&k, 2);
     kit_start(&k, 3);
     kit_connect(&k, 3, 0);

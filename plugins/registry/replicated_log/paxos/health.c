@@ -47,7 +47,9 @@ add_member(const struct paxos *p, const struct paxos_member *m, struct paxos_hea
     out->v[out->count++] = (struct paxos_member_health){
         .id = m->id,
         /* The master's address may have changed since it became a member. */
-        .address = is_self ? p->address : m->address,
+        .address = is_self        ? p->address
+                   : peer != NULL ? peer->address
+                                  : m->address,
         .is_self = is_self,
         .is_member = true,
         .up = peers_is_up(p, m->id),
