@@ -2,6 +2,7 @@
 
 The test plays systemd: a stand-in for `systemctl` notes the order, and the test then signals the agent and starts it with another id of the boot."""
 import concurrent.futures
+import contextlib
 import os
 import signal
 import uuid
@@ -31,9 +32,21 @@ class Rebootable(ThreeHosts):
                 (folder / "boot").write_text(f"{uuid.uuid4()}\n")
                 agent.prefix += ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"', str(folder / "boot")]
 
-    def shut_down(self, agent):
+    def shut_down(self, agent, has_client=False):
         agent.popen.send_signal(signal.SIGUSR2)
         check(agent.popen.wait(120) == 0, "the agent ends by itself")
+        if has_client:
+            client = Client(agent.ip, 80, True)
+            client.start()
+            wait(lambda: client.seen, "the gateway outlives its agent")
+            client.failures.clear()
+            for pid in self.traffic_programs(agent):
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGUSR1)
+            wait(lambda: client.failures, "the gateway closes")
+            client.over.set()
+            client.join()
+            check(not any("an instance answers" in f[2] for f in client.failures), "a closing gateway hangs up without a 503", *client.failures[:3])
         cluster.kill(self.traffic_programs(agent))
 
     def boot(self, agent):
@@ -70,7 +83,7 @@ def hosts_reboot_under_load():
 
         # A reboot that nobody has announced. nginx cuts requests at its signal.
         wait(notes.exists, "the database runs")
-        c.shut_down(first)
+        c.shut_down(first, has_client=True)
         check(notes.read_text() == "start\nstop\n", "the database has had its grace period", notes.read_text())
         check("stops its tasks itself" not in first.log.read_text(), "the leader has stopped the tasks")
         wait(lambda: c.hosts_of("shop/web") == [second.ip] * 2, "the instance starts elsewhere")

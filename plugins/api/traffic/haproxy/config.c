@@ -235,6 +235,9 @@ static void write_relays(uint32_t role, struct mu_buf *out)
         "backend %s.next from tcp\n"
         "    mode http\n"
         "    option httpclose\n"
+        /* At a shutdown there is no current worker. Clients repeat a request when a
+         * kept-alive connection closes without an answer, but not after a 503. */
+        "    errorfile 503 /dev/null\n"
         "    http-response set-header connection close if !{ status 101 }\n"
         "    server next unix@%s.sock send-proxy-v2\n",
         name, name);

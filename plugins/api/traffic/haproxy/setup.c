@@ -351,7 +351,7 @@ void hap_setup_link_gateway(const struct hap_setup *s)
         mu_auto_free char *target =
             plug_format(HAP_GATEWAY_DIR "/%s.sock", hap_frontend_names[role]);
         (void)unlinkat(s->dir, "link.new", 0); /* usually there is none */
-        /* On a full disk, a client of an old worker gets 503 and connects anew. */
+        /* On a full disk, an old worker hangs up, and its client connects anew. */
         if (symlinkat(target, s->dir, "link.new") == 0) {
             (void)renameat(s->dir, "link.new", s->dir, strchr(target, '/') + 1);
         }
