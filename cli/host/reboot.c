@@ -143,6 +143,23 @@ static const char *warning_for(size_t masters)
                           : NULL;
 }
 
+/* A master counts until the very end of its host's shutdown, which can take minutes. An
+ * earlier run of this command may have begun one. */
+static int check_shutdowns(struct reboot *r)
+{
+    static const char planned[] = "waits for its host to ";
+    json_t *answer, *node;
+    size_t i;
+    int status = call(r, "GET", "/muster/nodes", false, &answer);
+    json_array_foreach (json_object_get(answer, "nodes"), i, node) {
+        if (strncmp(cli_text(node, "why"), planned, strlen(planned)) == 0 &&
+            !cli_is(node, "hostname", r->host->name)) {
+            return wait_for(r, "the planned stop of %s", cli_text(node, "hostname"));
+        }
+    }
+    return status;
+}
+
 /* Without a roster, only the leader's list of masters is known. */
 static int check_listed_masters(struct reboot *r)
 {
@@ -163,7 +180,7 @@ static int check_listed_masters(struct reboot *r)
                                   "not the servers of your ZooKeeper."
                                 : warning_for(r->masters);
     size_t needed = r->masters > 2 ? r->masters / 2 + 2 : r->masters;
-    return present >= needed ? CLI_DONE
+    return present >= needed ? check_shutdowns(r)
                              : wait_for(r, "a safe quorum: %zu of %zu masters are there",
                                         present, r->masters);
 }
@@ -179,7 +196,7 @@ static int check_masters(struct reboot *r)
     }
     const json_t *own = find_master(r, masters, "host", "address");
     if (own == NULL || json_is_true(json_object_get(own, "may_stop"))) {
-        return CLI_DONE;
+        return own == NULL ? CLI_DONE : check_shutdowns(r);
     }
     /* No wait can give so few masters a quorum without this one. */
     r->warning = warning_for(json_array_size(masters));
@@ -332,7 +349,9 @@ static int look_at_boot(struct reboot *r)
     }
     status = keep_draining(r);
     if (status == CLI_DONE && !r->host->is_ordered) {
-        status = call_host(r, "POST", "/reboot", &answer);
+        /* If this step has had to wait, the loss of a master is a likely cause. */
+        status = check_masters(r);
+        status = status != CLI_DONE ? status : call_host(r, "POST", "/reboot", &answer);
         r->host->is_ordered = status == CLI_DONE;
     }
     return status != CLI_DONE || r->host->is_own

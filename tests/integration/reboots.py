@@ -88,6 +88,8 @@ def hosts_reboot_under_load():
         check("stops its tasks itself" not in first.log.read_text(), "the leader has stopped the tasks")
         wait(lambda: c.hosts_of("shop/web") == [second.ip] * 2, "the instance starts elsewhere")
         wait(lambda: "planned stop" in c.node(first).get("why", ""), "the list of nodes says why the host is away")
+        said = c.muster("node", "reboot", own.ip, "--force", "--timeout=2s", status=6)
+        check(c.node(own)["status"] == "drained" and not (own.folder / "order").exists(), "a master's host waits for another host's planned stop", said)
         c.boot(first)
         wait(lambda: notes.read_text() == "start\nstop\nstart\n", "the database comes back with its host")
         check(c.app("db").get("lastTaskFailure") is None, "a planned stop is no failure")

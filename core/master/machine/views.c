@@ -187,6 +187,7 @@ static const char *agent_waits_for(const struct master *m,
     case AGENT_READMITTING:
         return "the registry to admit it again";
     case AGENT_DISCONNECTED:
+        /* `muster node reboot` knows a planned stop by "its host to", here and below. */
         return a->is_shutting_down ? "its host to boot, after a planned stop"
                                    : "the agent to reconnect";
     case AGENT_MARKING:
