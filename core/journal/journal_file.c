@@ -19,7 +19,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <sys/types.h>
@@ -728,14 +727,6 @@ int journal_replace(const char *path,
                     size_t count,
                     struct mu_error *err)
 {
-    struct stat st;
-    if (lstat(path, &st) < 0) {
-        return mu_fail(err, -errno, "stat '%s': %s", path, mu_strerror(-errno));
-    }
-    /* Root acts as the file's owner. So the master can open the new file, and root
-     * cannot be misled by links that the owner has made. Other users stay themselves. */
-    gid_t gid = (gid_t)setfsgid(st.st_gid);
-    uid_t uid = (uid_t)setfsuid(st.st_uid);
     struct journal_file f;
     int rc = journal_file_open(&f, path, skip_record, NULL, err);
     if (rc == 0) {
@@ -747,8 +738,6 @@ int journal_replace(const char *path,
         }
         journal_file_close(&f);
     }
-    (void)setfsuid(uid); /* both return the id before, and no error */
-    (void)setfsgid(gid);
     return rc;
 }
 

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/fsuid.h>
 #include <sys/stat.h>
 
 #include <uv.h>
@@ -174,6 +175,24 @@ static int finish_printing(int status, struct mu_buf *errors)
     return status;
 }
 
+/* Root acts as the owner of the work_dir. So the master can open the new files, and root
+ * cannot be misled by links that the owner has made. Other users stay themselves. */
+static int salvage(const struct log_tool *t,
+                   const struct mu_registry_inspection *what,
+                   struct mu_error *err)
+{
+    struct stat st;
+    if (stat(what->work_dir, &st) < 0) {
+        return mu_fail(err, -errno, "'%s': %s", what->work_dir, mu_strerror(-errno));
+    }
+    gid_t gid = (gid_t)setfsgid(st.st_gid);
+    uid_t uid = (uid_t)setfsuid(st.st_uid);
+    int rc = t->ops->salvage(what, err);
+    (void)setfsuid(uid); /* both return the id before, and no error */
+    (void)setfsgid(gid);
+    return rc;
+}
+
 int log_tool_run(const struct log_tool *t, struct mu_buf *errors)
 {
     MU_PRE(t->ops != NULL);
@@ -195,7 +214,7 @@ int log_tool_run(const struct log_tool *t, struct mu_buf *errors)
         MU_ASSERT(uv_random(NULL, NULL, &what.random, sizeof(what.random), 0, NULL) == 0);
     }
     struct mu_error err = {.text = "no reason given"};
-    int rc = (recovers ? t->ops->salvage : t->ops->inspect)(&what, &err);
+    int rc = recovers ? salvage(t, &what, &err) : t->ops->inspect(&what, &err);
     if (rc < 0) {
         (void)mu_buf_printf(errors, "%s\n", err.text);
     }

@@ -30,6 +30,8 @@ def recover_the_logs(work):
 
     # The master has a user of its own, and an earlier run has ended after the first log.
     work.parent.chmod(0o755)
+    os.chown(work, NOBODY, -1)
+    check("Permission denied" in muster_log("recover", f"--work_dir={work}", code=1)[1], "root changes no file that the owner of the work_dir could not")
     subprocess.run(["chown", "-R", str(NOBODY), work], check=True)
     muster_log("recover", "--log=apps", f"--work_dir={work}")
     said = PAGE.run("muster log recover", f'systemctl() {{ :; }}\nmuster() {{ command muster "${{@/\\/var\\/lib\\/muster\\/master/{work}}}"; }}')
