@@ -161,5 +161,17 @@ def a_managed_cluster_recovers_and_grows_again():
         wait(lambda: tasks(h2) == want, "no task has restarted")
 
 
+def a_master_outlives_its_files():
+    with fake_systemd.site() as site:
+        host = site.add("host1", 1)
+        host.run("muster init --start; muster master token host2")
+        settings = host.secure / "masters/settings"
+
+        # The host has lost its power between two files of a new list.
+        settings.write_text(settings.read_text().replace("quorum=2", "quorum=1"))
+        host.run("systemctl restart muster-master")
+        wait(lambda: "--quorum=2" in host.run("cat /proc/$(systemctl show --value -p MainPID muster-master)/cmdline", code=None), "the master gets the list's quorum")
+
+
 if __name__ == "__main__":
-    cluster.main(a_master_with_its_own_zookeeper_goes_on_alone, *([] if os.environ.get("TEST_SHORT") else [a_managed_cluster_recovers_and_grows_again]))
+    cluster.main(a_master_with_its_own_zookeeper_goes_on_alone, *([] if os.environ.get("TEST_SHORT") else [a_managed_cluster_recovers_and_grows_again, a_master_outlives_its_files]))

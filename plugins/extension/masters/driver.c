@@ -266,7 +266,7 @@ static void act(struct masters *m)
     h->gauge_set(h, "masters/settled", step.kind == MEMBERSHIP_SETTLED);
     if (m->is_installed && roster_get(&m->roster, m->self) == NULL) {
         end_process(m, "it was removed from the masters");
-    } else if (m->is_installed && m->first_quorum == 1 && m->roster.quorum > 1) {
+    } else if (m->is_installed && m->has_no_links && m->roster.quorum > 1) {
         end_process(m, "it needs a larger --quorum, because another master joins");
     } else if (m->has_surveyed_as_leader && !m->is_stored && m->storing.count == 0) {
         struct roster same;
@@ -326,7 +326,6 @@ int driver_start(struct masters *m, struct mu_error *err)
     }
     int status = m->store->open(offerer, m->host, &user, &m->part, err);
     if (status == 0) {
-        m->first_quorum = m->roster.quorum;
         survey_open(m, on_surveyed);
         m->timer = m->host->timer_start(m->host, 0, on_timer, m);
     }

@@ -69,8 +69,8 @@ struct masters {
         struct mu_error error;
     } install;
     uint32_t disk_epoch, disk_serial;
-    uint32_t first_quorum; /* the roster's quorum at the start of the process */
-    uint64_t changed_ms;   /* when `roster` last changed */
+    bool has_no_links;                 /* the logs were opened with --quorum=1 */
+    uint64_t changed_ms;               /* when `roster` last changed */
     char trouble[MEMBERSHIP_TEXT_MAX]; /* why the last step has failed; "": it has not */
     struct mu_timer *timer;
     mu_cb changed_cb; /* a waiting request may be able to go on */

@@ -49,11 +49,12 @@ static void each_problem(void *instance, mu_problem_cb cb, void *arg)
 
 /* ---- life ---- */
 
-/* The core declares and describes both flags. */
+/* The core declares and describes these flags. */
 static const struct mu_flag masters_flags[] = {
     {"secure_dir", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME | MU_FLAG_HIDDEN, NULL, NULL, ""},
     {"zk", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME | MU_FLAG_HIDDEN | MU_FLAG_SECRET, NULL,
      NULL, ""},
+    {"quorum", MU_FLAG_INT, MU_FLAG_GLOBAL_NAME | MU_FLAG_HIDDEN, "1", NULL, ""},
     {0},
 };
 
@@ -109,6 +110,7 @@ static int masters_create(const struct mu_host *host,
     m->host = host;
     m->dir = dir != NULL && dir[0] != '\0' ? dir : NULL;
     m->changed_cb = routes_go_on;
+    m->has_no_links = mu_flags_int(values, "quorum") == 1;
     int status = m->dir != NULL ? read_roster(m, mu_flags_string(values, "zk"), err) : 0;
     if (status < 0) {
         masters_destroy(m);
