@@ -172,6 +172,21 @@ def a_master_outlives_its_files():
         host.run("systemctl restart muster-master")
         wait(lambda: "--quorum=2" in host.run("cat /proc/$(systemctl show --value -p MainPID muster-master)/cmdline", code=None), "the master gets the list's quorum")
 
+        # The store has a later list, in which another server has this master's id.
+        lose(host)
+        roster = host.secure / "masters/roster.json"
+        roster.write_text(json.dumps({**json.loads(roster.read_text()), "serial": 9}))
+        host.run("systemctl start muster-master")
+        wait(lambda: "serial=9" in (host.root / "run/muster-master.log").read_text(), "the list is stored")
+        lose(host)
+        certificate = host.run(f"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=other -keyout {host.root}/key 2>/dev/null")
+        (host.secure / "masters/identity.pem").write_text((host.root / "key").read_text() + certificate)
+        first = json.loads(roster.read_text())
+        roster.write_text(json.dumps({**first, "serial": 1, "members": [{**first["members"][0], "certificate": certificate}]}))
+        host.run("systemctl start muster-master")
+        wait(lambda: "lacks the leader" in host.run("muster status", code=None), "the stored list is reported")
+        check("seat=voting" in settings.read_text(), "the master has not removed itself", settings.read_text())
+
 
 if __name__ == "__main__":
     cluster.main(a_master_with_its_own_zookeeper_goes_on_alone, *([] if os.environ.get("TEST_SHORT") else [a_managed_cluster_recovers_and_grows_again, a_master_outlives_its_files]))

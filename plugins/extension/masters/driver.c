@@ -31,6 +31,14 @@ static void note_trouble(struct masters *m, const char *what, const char *why)
 
 /* ---- the roster on the disk ---- */
 
+/* The id is not enough. A new list begins at 1 again, and `muster master recover` may go
+ * on from a list that has not seen the last admissions. */
+static bool has_self(const struct masters *m, const struct roster *r)
+{
+    const struct roster_member *row = roster_get(r, m->self);
+    return row != NULL && strcmp(row->certificate, m->certificate) == 0;
+}
+
 void driver_adopt(struct masters *m, struct roster *r)
 {
     if (r->count == 0 || (m->roster.count > 0 && !roster_is_newer(r, &m->roster))) {
@@ -151,7 +159,7 @@ static void on_loaded(void *arg, bool is_restored)
     }
     /* A master that was removed learns that from its peers. If they do not say so, the
      * stored roster is that of an ensemble whose files were deleted. */
-    if (roster_is_newer(&stored, &m->roster) && roster_get(&stored, m->self) == NULL) {
+    if (roster_is_newer(&stored, &m->roster) && !has_self(m, &stored)) {
         roster_release(&stored);
         m->store->report_damage(m->part, "its list of masters lacks the leader");
         return;
@@ -264,7 +272,7 @@ static void act(struct masters *m)
     h->gauge_set(h, "masters/voters", m->seats.voters);
     h->gauge_set(h, "masters/may_fail", margin > 0 ? margin : 0);
     h->gauge_set(h, "masters/settled", step.kind == MEMBERSHIP_SETTLED);
-    if (m->is_installed && roster_get(&m->roster, m->self) == NULL) {
+    if (m->is_installed && !has_self(m, &m->roster)) {
         end_process(m, "it was removed from the masters");
     } else if (m->is_installed && m->has_no_links && m->roster.quorum > 1) {
         end_process(m, "it needs a larger --quorum, because another master joins");

@@ -43,6 +43,7 @@ struct masters {
     const char *dir; /* NULL: the cluster is not secure */
     char *password;
     uint32_t self;
+    char *certificate;    /* of the row `self` */
     struct roster roster; /* the newest one that is known. No members: there is none */
     struct plug_seats seats;
 

@@ -66,6 +66,7 @@ static void masters_destroy(void *instance)
     roster_release(&m->install.roster);
     zks_url_release(&m->url);
     free(m->password);
+    free(m->certificate);
     free(m);
 }
 
@@ -88,6 +89,7 @@ static int read_roster(struct masters *m, const char *zk, struct mu_error *err)
         status == 0 ? mu_xasprintf("muster:%s", m->password) : NULL;
     if (status == 0 && zk != NULL && zks_url_parse(zk, &m->url, NULL) == 0 &&
         m->url.auth != NULL && strcmp(m->url.auth, login) == 0) {
+        m->certificate = mu_xstrdup(roster_get(&r, m->self)->certificate);
         driver_adopt(m, &r);
     } else if (status == 0) {
         /* Never change the voters of somebody else's ZooKeeper. */
