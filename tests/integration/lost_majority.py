@@ -187,6 +187,14 @@ def a_master_outlives_its_files():
         wait(lambda: "lacks the leader" in host.run("muster status", code=None), "the stored list is reported")
         check("seat=voting" in settings.read_text(), "the master has not removed itself", settings.read_text())
 
+        # All is lost but /etc/muster and a backup (docs/how-to/backup.md).
+        host.run(f"""echo '{{"id": "kept", "cmd": "true", "instances": 0}}' | muster app create -; muster backup save {host.root}/saved""")
+        lose(host)
+        host.run(f"rm -r {host.root}/master {host.secure}/masters; echo empty_registry=restore >>{host.config}/master.conf; systemctl start muster-master")
+        wait(lambda: host.run(f"muster backup restore --yes {host.root}/saved >/dev/null 2>&1; echo $?", code=None) == "0\n", "the backup is restored")
+        host.run("muster master token host2; muster app show kept")
+        wait(lambda: states(host) == {"host1": "voting"}, "the master has begun a new list")
+
 
 if __name__ == "__main__":
     cluster.main(a_master_with_its_own_zookeeper_goes_on_alone, *([] if os.environ.get("TEST_SHORT") else [a_managed_cluster_recovers_and_grows_again, a_master_outlives_its_files]))
