@@ -151,6 +151,7 @@ void cli_addresses_sign_in(struct cli_addresses *a,
         if (strncmp(item->url, https, n) == 0 && strcmp(item->url, item->shown) == 0) {
             free(item->url);
             item->url = mu_xasprintf("%s%s:%s@%s", https, name, secret, item->shown + n);
+            item->is_signed_in = true;
         }
     }
 }

@@ -13,6 +13,7 @@ struct cli_address {
     char *shown; /* the URL without the user and the password */
     /* The host is this machine, so no proxy can reach it. */
     bool is_loopback;
+    bool is_signed_in; /* `url` has the password of cli_addresses_sign_in() */
 };
 
 struct cli_addresses {

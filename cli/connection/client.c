@@ -140,6 +140,10 @@ void cli_client_prepare(const struct cli_client *c, CURL *easy, const char *path
     if (c->ca != NULL) {
         CLI_SET_OPTION(easy, CURLOPT_CAINFO, c->ca);
     }
+    /* Otherwise libcurl also trusts the public authorities of the system. */
+    if (a->is_signed_in) {
+        CLI_SET_OPTION(easy, CURLOPT_CAPATH, NULL);
+    }
 /* By default, libcurl would also follow a redirect to FTP. The older options are
  * deprecated since 7.85.0, and the newer ones do not exist before. */
 #if LIBCURL_VERSION_NUM >= 0x075500

@@ -73,6 +73,12 @@ def sign_in(laptop, m1):
                                     ([url, "--ca-sha256="], password, None, "--ca-sha256"), ([url, pin], "guess", 1, "refuses"), ([url, pin], "", 2, "empty"),
                                     ([url, "nobody", pin], password, 1, "refuses"), ([url.replace("https", "http"), pin], password, 2, "MUSTER_URL")):
         check(text in laptop.run("login", *args, code=code, typed=typed) and not laptop.profile.exists(), f"login {args} stores no profile")
+    # Here the master's CA is one of the system's, and the user has named another one.
+    public = '''set -e; mount -t tmpfs none /etc/ssl/certs; cp "$1" /etc/ssl/certs; openssl rehash /etc/ssl/certs
+        openssl req -x509 -newkey ed25519 -nodes -subj /CN=other -keyout other.key -out other.pem; "$2" login "$3" --ca=other.pem'''
+    done = subprocess.run(["unshare", "--mount", "sh", "-c", public, "sh", m1.config / "secure/ca.pem", cluster.MUSTER, url],
+                          input=password, capture_output=True, text=True, timeout=120, env=laptop.env, cwd=laptop.dir)
+    check("not from this CA" in done.stderr, "the password goes to no server of a public CA", done.stdout, done.stderr)
     code, screen = sign_in_on_a_terminal(laptop, url, ("[y/N]", "n"))
     check(code == 1 and digits in screen and "password" not in screen, "a user who says no is not asked for the password", code, screen)
     code, screen = sign_in_on_a_terminal(laptop, url, ("[y/N]", "y"), ("not shown", password))
