@@ -8,6 +8,7 @@
 
 #include "base/alloc.h"
 #include "base/host_calls.h"
+#include "base/parse.h"
 #include "common/texts.h"
 #include "link/link_client.h"
 #include "link/link_http.h"
@@ -17,6 +18,7 @@
 #define NEXT_MS 2000u
 /* The pauses between two questions, and the wait for an answer. */
 enum { SEARCH_MS = 500, WATCH_MS = 1000, IDLE_MS = 3000, SILENCE_MS = 1500 };
+#define PAUSE_MAX_MS 15000u
 
 struct fixed_masters {
     const struct mu_host *host;
@@ -29,6 +31,7 @@ struct fixed_masters {
     struct mu_timer *next, *pause;
     struct link_http *question; /* NULL: the list never changes */
     char *asked;
+    size_t misses;   /* questions since the last answer that was worth staying for */
     char leader[64]; /* the id of the leader that the link has, or has had last */
     bool works;      /* a master has spoken on the current link */
     bool is_fresh;   /* `leader` may not be that master yet */
@@ -135,12 +138,28 @@ static void turn_to_leader(struct fixed_masters *f)
     link_client_set_master(f->link, f->asked);
 }
 
+/* Another master means another TLS handshake. So each round without success lengthens the
+ * pause, or thousands of agents would keep a master too busy to answer in time. */
+static uint64_t pause_after(const struct fixed_masters *f, int status, uint64_t wished_ms)
+{
+    /* An older master has no such route. */
+    bool is_idle = f->all.count == 1 || (status >= 400 && status < 500);
+    uint64_t rounds = f->misses / f->all.count;
+    uint64_t ms = (is_idle ? IDLE_MS : f->works ? WATCH_MS : SEARCH_MS) * (rounds + 1);
+    if (status == -ETIMEDOUT && !is_idle && rounds == 0) {
+        return 0;
+    }
+    /* An agent without a leader cannot wait for its turn. */
+    ms = wished_ms > ms && (f->works || f->is_held) ? wished_ms : ms;
+    return ms < PAUSE_MAX_MS ? ms : PAUSE_MAX_MS;
+}
+
 static void on_answer(void *arg, int status, const char *text)
 {
     struct fixed_masters *f = arg;
-    char id[sizeof(f->leader)], where[300], list[1025];
+    char id[sizeof(f->leader)], where[300], list[1025], wish[8] = "";
     bool is_good = status == 200 && strchr(text, '\n') != NULL &&
-                   sscanf(text, "%63s %299s %1024s", id, where, list) == 3;
+                   sscanf(text, "%63s %299s %1024s %7s", id, where, list, wish) >= 3;
     bool leads = is_good && strcmp(where, "here") == 0;
     bool was_named = f->is_named;
     /* A master that the cluster has lost may come back with a leader of its own. */
@@ -164,14 +183,17 @@ static void on_answer(void *arg, int status, const char *text)
     if (f->is_held && !was_held && !is_new) {
         turn_to_leader(f);
     }
-    /* An older master has no such route. */
-    bool is_idle = f->all.count == 1 || (status >= 400 && status < 500);
-    uint64_t pause_ms = is_idle ? IDLE_MS : f->works ? WATCH_MS : SEARCH_MS;
+    /* A standby has more time for questions than the leader. */
+    bool stays =
+        f->is_held || (is_ours && !f->is_untried && (!leads || f->all.count == 1));
+    f->misses = f->is_held || (stays && f->works) ? 0 : f->misses + 1;
+    uint64_t ms;
+    uint64_t pause_ms =
+        pause_after(f, status, mu_parse_u64(wish, &ms, NULL) < 0 ? 0 : ms);
     if (f->is_named) {
         ask(f, where, was_named ? pause_ms : 0);
-    } else { /* a standby has more time for questions than the leader */
-        ask(f, f->is_held || (is_ours && f->works && !leads) ? f->asked : NULL,
-            status == -ETIMEDOUT && !is_idle ? 0 : pause_ms);
+    } else {
+        ask(f, stays ? f->asked : NULL, pause_ms);
     }
 }
 
@@ -203,6 +225,10 @@ bool fixed_masters_are_several(const struct fixed_masters *f)
 void fixed_masters_link_down(struct fixed_masters *f)
 {
     if (f != NULL) {
+        if (f->pause != NULL && (f->works || f->is_held)) { /* the pause may be long */
+            f->misses = 0;
+            ask(f, f->asked, f->host->random(f->host) % SEARCH_MS);
+        }
         f->works = f->is_fresh = false;
     }
     /* The link client retries within NEXT_MS. The first failure starts the timer, and
@@ -221,7 +247,10 @@ void fixed_masters_link_works(struct fixed_masters *f)
     f->works = f->is_fresh = true;
     f->is_untried = f->is_held = f->is_named = false;
     if (f->question != NULL) {
-        link_http_close(f->question);
+        if (link_http_is_busy(f->question)) { /* its answer may be outdated */
+            link_http_close(f->question);
+        }
+        f->misses = 0;
         ask(f, link_client_master(f->link), 0);
     }
 }

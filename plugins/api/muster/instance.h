@@ -23,6 +23,7 @@ struct mst {
     struct mst_last_output *last_output; /* releases/last_output.c; may be NULL */
     struct plug_pieces *long_answers;    /* answers being sent in pieces */
     struct mst_upload *upload;           /* backup/backup.c; NULL: none */
+    uint64_t last_turn_ms;               /* master/directions.c */
     /* master/survey.c */
     struct mst_survey *surveys;    /* in the order of their turns */
     struct mu_timer *survey_timer; /* NULL: no turn is due */

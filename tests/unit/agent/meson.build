@@ -8,3 +8,6 @@ endforeach
 test('agent_check_rules', executable('unit_checks', 'test_checks.c', include_directories: test_inc, c_args: test_args,
         link_with: [mu_checks, mu_base], dependencies: dep_cmocka),
     suite: 'unit', timeout: 60)
+test('agent_fixed_masters', executable('unit_fixed_masters', 'test_fixed_masters.c', include_directories: test_inc, c_args: test_args,
+        link_with: [mu_runtime, mu_base], dependencies: [dep_cmocka, dep_llhttp]),
+    suite: 'unit', timeout: 60)

@@ -8,6 +8,18 @@
 #include "instance.h"
 #include "requests/answers.h"
 
+/* A master hands out one turn every TURN_MS, and none further ahead than AHEAD_MS. */
+enum { TURN_MS = 5, AHEAD_MS = 15000 };
+
+static unsigned take_turn(struct mst *m)
+{
+    uint64_t now_ms = m->host->now_ms(m->host);
+    uint64_t ms = TURN_MS + (m->last_turn_ms > now_ms ? m->last_turn_ms - now_ms : 0);
+    ms = ms < AHEAD_MS ? ms : AHEAD_MS;
+    m->last_turn_ms = now_ms + ms;
+    return (unsigned)ms;
+}
+
 static void put_address(struct mu_buf *out, const struct mu_member *m)
 {
     const char *host = m->ip != NULL && m->ip[0] != '\0' ? m->ip : m->hostname;
@@ -45,7 +57,8 @@ void mst_on_directions(void *arg,
     (void)m->core->query(m->core, MU_Q_MASTER, NULL, put_leader, &line);
     if (line.len > 0 &&
         m->core->query(m->core, MU_Q_MASTERS, NULL, put_master, &line) > 0) {
-        line.data[line.len - 1] = '\n';
+        line.data[line.len - 1] = ' ';
+        (void)mu_buf_printf(&line, "%u\n", take_turn(m));
         m->host->http_reply(x, 200, &type, 1, line.data, line.len);
     } else {
         mst_refuse(m, x, 503, "No leader elected");
