@@ -128,8 +128,8 @@ char *cli_list_masters(const struct cli_client *client, const json_t *status)
         /* A firewall may let only the user's kind of port through. */
         int port = (int)cli_integer(one, "port");
         int other = (int)cli_integer(one, "marathon_port");
-        port = other == 0 || strtol(strrchr(current, ':') + 1, NULL, 10) == port ? port
-                                                                                 : other;
+        mu_auto_free char *ending = mu_xasprintf(":%d", port);
+        port = other == 0 || strcmp(strrchr(current, ':'), ending) == 0 ? port : other;
         mu_auto_free char *by_name =
             mu_xasprintf("https://%s:%d", cli_text(one, "hostname"), port);
         /* Every host's certificate is good for loopback addresses, also an agent's. */
