@@ -147,12 +147,11 @@ static const char *warning_for(size_t masters)
  * earlier run of this command may have begun one. */
 static int check_shutdowns(struct reboot *r)
 {
-    static const char planned[] = "waits for its host to ";
     json_t *answer, *node;
     size_t i;
     int status = call(r, "GET", "/muster/nodes", false, &answer);
     json_array_foreach (json_object_get(answer, "nodes"), i, node) {
-        if (strncmp(cli_text(node, "why"), planned, strlen(planned)) == 0 &&
+        if (json_is_true(json_object_get(node, "planned_stop")) &&
             !cli_is(node, "hostname", r->host->name)) {
             return wait_for(r, "the planned stop of %s", cli_text(node, "hostname"));
         }

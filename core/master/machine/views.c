@@ -187,7 +187,6 @@ static const char *agent_waits_for(const struct master *m,
     case AGENT_READMITTING:
         return "the registry to admit it again";
     case AGENT_DISCONNECTED:
-        /* `muster node reboot` knows a planned stop by "its host to", here and below. */
         return a->is_shutting_down ? "its host to boot, after a planned stop"
                                    : "the agent to reconnect";
     case AGENT_MARKING:
@@ -252,6 +251,10 @@ static int agent_row(const struct sink *s, struct master_agent *a)
         .offered_detailed = &a->offered,
         .attributes = &a->info.attributes,
         .waiting_for = waiting_for,
+        /* The only such reason that a master learns. */
+        .unwell = a->is_shutting_down && master_agent_is_registered(a)
+                      ? "the host is shutting down"
+                      : NULL,
         .named = named.framework_id != NULL ? &named : NULL,
         .deactivated = a->drain.deactivated,
         .drain = a->state == AGENT_ACTIVE && master_agent_is_draining(a) ? MU_DRAINING

@@ -46,6 +46,9 @@ write_status(struct mu_jw *w, const struct mu_agent_row *a, const struct mst_nod
         mst_write_time(w, "drained_since", a->drain_began_ms);
         mst_write_time(w, "drain_deadline", a->drain_deadline_ms);
     }
+    if (a->unwell != NULL) {
+        mu_jw_kv_bool(w, "planned_stop", true);
+    }
     mst_write_time(w, "unreachable_since", a->unreachable_ms);
     if (a->waiting_for == NULL) {
         return;
