@@ -516,8 +516,8 @@ struct mu_agent_row {
     /* LOCAL_AGENT only: "host:port" of the master that the agent is connected to or tries
      * to reach. NULL if the agent knows no master. */
     const char *master;
-    /* LOCAL_AGENT only: why the agent accepts no new tasks. NULL if the agent accepts new
-     * tasks. */
+    /* Why the agent accepts no new tasks, or NULL. LOCAL_AGENT has every reason. Since
+     * 0.10, a master's rows have one: the agent's host is shutting down. */
     const char *unwell;
     /* Since 0.5: the resources of `total`, `used` and `offered`, with the details of
      * reservations and volumes (see struct mu_resource). In LOCAL_AGENT since 0.9. */
