@@ -1,7 +1,7 @@
 /* The command `muster log`. It asks a registry plugin about the contents of its files
  * while no master uses these files. The plugin knows the format. The core gives the
- * plugin functions to read and replace journals, and prints the answer. Runs on the main thread
- * without a loop. */
+ * plugin functions to read and replace journals, and prints the answer. Runs on the main
+ * thread without a loop. */
 #ifndef MU_PROCESS_LOG_TOOL_H
 #define MU_PROCESS_LOG_TOOL_H
 
