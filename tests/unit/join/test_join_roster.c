@@ -184,8 +184,8 @@ static void a_wrong_value_is_refused(void **state)
         "{\"host\": \"a\\nquorum=1\"}",
         "{\"address\": \"m1\"}",
         "{\"address\": \"10.0.0.1\\nserver.9=x\"}",
-        "{\"certificate\": \"-----BEGIN CERTIFICATE-----\\nAAAA\\n-----END "
-        "CERTIFICATE-----\"}"};
+        ("{\"certificate\": \"-----BEGIN CERTIFICATE-----\\nAAAA\\n-----END "
+         "CERTIFICATE-----\"}")};
     struct kit *k = *state;
     struct roster out;
     for (size_t i = 0; i < MU_COUNT_OF(of_roster) + MU_COUNT_OF(of_member); i++) {
