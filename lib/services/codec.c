@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "common/json_members.h"
+#include "services/reach.h"
 
 static const char *const line_types[] = {
     [SVC_LINE_PING] = "ping",
@@ -25,18 +26,25 @@ static const char *const line_types[] = {
     [SVC_LINE_PROBLEM] = "problem",
     [SVC_LINE_ASK] = "ask",
     [SVC_LINE_TOLD] = "told",
+    [SVC_LINE_PROBE] = "probe",
+    [SVC_LINE_PATH] = "path",
 };
+static const char *const path_states[] = {[SVC_PATH_UNKNOWN] = "unknown",
+                                          [SVC_PATH_GOOD] = "good",
+                                          [SVC_PATH_NO_HANDSHAKE] = "no_handshake",
+                                          [SVC_PATH_NO_ANSWER] = "no_answer",
+                                          [SVC_PATH_TOO_NARROW] = "too_narrow"};
 static const char *const door_kinds[] = {
     [SVC_INNER] = "inner", [SVC_PUBLIC] = "public", [SVC_ROUTE] = "route"};
 static const char *const instance_states[] = {[SVC_UNKNOWN] = "unknown",
                                               [SVC_UP] = "up",
                                               [SVC_DOWN] = "down",
                                               [SVC_LEAVING] = "leaving"};
-static const char *const node_kinds[] = {[SVC_LEADER] = "leader",
-                                         [SVC_MASTER] = "master",
-                                         [SVC_AGENT] = "agent",
-                                         [SVC_FRAMEWORK] = "framework",
-                                         [SVC_KEPT] = "kept"};
+static const char *const node_kinds[] = {
+    [SVC_LEADER] = "leader", [SVC_MASTER] = "master",
+    [SVC_AGENT] = "agent",   [SVC_FRAMEWORK] = "framework",
+    [SVC_KEPT] = "kept",     [SVC_RANGE] = "range",
+    [SVC_PEER] = "peer"};
 
 /* ---- the rules for values ---- */
 
@@ -77,6 +85,12 @@ bool svc_is_path(const char *text)
     size_t len =
         strspn(text, LOWER_AND_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZ-._~/%+,=:@!*()&");
     return text[0] == '/' && text[len] == '\0' && len <= SVC_TEXT_MAX;
+}
+
+bool svc_is_key(const char *text)
+{
+    return strspn(text, LOWER_AND_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZ+/") == 43 &&
+           strchr("AEIMQUYcgkosw048", text[42]) != NULL && strcmp(text + 43, "=") == 0;
 }
 
 bool svc_is_ip(const char *text)
@@ -126,6 +140,17 @@ static void put_flag(struct mu_jw *w, const char *key, bool is_set)
 static size_t capped(size_t count)
 {
     return count < SVC_LIST_MAX ? count : SVC_LIST_MAX;
+}
+
+static void put_texts(struct mu_jw *w, const char *key, const struct mu_strings *texts)
+{
+    if (texts->count > 0) {
+        plug_kv_array(w, key);
+        for (size_t k = 0; k < capped(texts->count); k++) {
+            mu_jw_string(w, texts->v[k]);
+        }
+        mu_jw_array_end(w);
+    }
 }
 
 static void begin_line(struct mu_jw *w,
@@ -224,6 +249,20 @@ static const json_t *get_list(const json_t *o, const char *key, const char **bad
     return is_usable ? v : NULL;
 }
 
+static void copy_texts(const json_t *o,
+                       const char *key,
+                       bool (*is_good)(const char *),
+                       struct mu_strings *out,
+                       const char **bad)
+{
+    const json_t *list = get_list(o, key, bad);
+    for (size_t k = 0; k < json_array_size(list); k++) {
+        const char *text = json_string_value(json_array_get(list, k));
+        require(bad, key, text != NULL && is_good(text));
+        mu_strings_add(out, text != NULL ? text : "");
+    }
+}
+
 /* A word of a later version gives `unknown`. */
 static uint32_t get_word(const json_t *o,
                          const char *key,
@@ -252,13 +291,7 @@ static void encode_door(struct mu_jw *w, const struct svc_door *d)
     plug_kv_optional(w, "host", d->host);
     plug_kv_optional(w, "path", d->path);
     put_flag(w, "https", d->wants_https);
-    if (d->groups.count > 0) {
-        plug_kv_array(w, "groups");
-        for (size_t k = 0; k < capped(d->groups.count); k++) {
-            mu_jw_string(w, d->groups.v[k]);
-        }
-        mu_jw_array_end(w);
-    }
+    put_texts(w, "groups", &d->groups);
     mu_jw_object_end(w);
 }
 
@@ -275,11 +308,32 @@ static void decode_door(const json_t *o, struct svc_port *p, const char **bad)
     d->host = copy_text(o, "host", svc_is_host, bad);
     d->path = copy_text(o, "path", svc_is_path, bad);
     d->wants_https = get_flag(o, "https", bad);
-    const json_t *groups = get_list(o, "groups", bad);
-    for (size_t k = 0; k < json_array_size(groups); k++) {
-        const char *group = json_string_value(json_array_get(groups, k));
-        require(bad, "groups", group != NULL && svc_is_id(group));
-        mu_strings_add(&d->groups, group != NULL ? group : "");
+    copy_texts(o, "groups", svc_is_id, &d->groups, bad);
+}
+
+static void encode_udp_ports(struct mu_jw *w, const struct svc_service *s)
+{
+    if (s->udp_port_count > 0) {
+        plug_kv_array(w, "udp");
+        for (size_t k = 0; k < capped(s->udp_port_count); k++) {
+            mu_jw_object_begin(w);
+            mu_jw_kv_string(w, "id", s->udp_ports[k].id);
+            put_number(w, "port", s->udp_ports[k].port);
+            mu_jw_object_end(w);
+        }
+        mu_jw_array_end(w);
+    }
+}
+
+static void decode_udp_ports(const json_t *o, struct svc_service *s, const char **bad)
+{
+    const json_t *list = get_list(o, "udp", bad);
+    s->udp_port_count = json_array_size(list);
+    s->udp_ports = mu_xcalloc(s->udp_port_count, sizeof(*s->udp_ports));
+    for (size_t k = 0; k < s->udp_port_count; k++) {
+        s->udp_ports[k].id = need_text(json_array_get(list, k), "id", svc_is_id, bad);
+        s->udp_ports[k].port = get_port(json_array_get(list, k), "port", bad);
+        require(bad, "port", s->udp_ports[k].port != 0);
     }
 }
 
@@ -289,6 +343,11 @@ void svc_encode_service(struct mu_buf *out, const struct svc_service *s, uint64_
     begin_line(&w, out, SVC_LINE_SERVICE, number, s->id);
     plug_kv_optional(&w, "name", s->name);
     plug_kv_optional(&w, "address", s->address);
+    plug_kv_optional(&w, "member", s->member);
+    put_flag(&w, "closed", s->is_closed);
+    put_texts(&w, "reachable_from", &s->reachable_from);
+    put_texts(&w, "aliases", &s->aliases);
+    encode_udp_ports(&w, s);
     plug_kv_array(&w, "ports");
     for (size_t k = 0; k < capped(s->port_count); k++) {
         const struct svc_port *p = &s->ports[k];
@@ -314,6 +373,11 @@ static struct svc_service *decode_service(const json_t *o, const char **bad)
     s->id = need_text(o, "id", svc_is_id, bad);
     s->name = copy_text(o, "name", svc_is_name, bad);
     s->address = copy_text(o, "address", svc_is_virtual_ip, bad);
+    s->member = copy_text(o, "member", svc_is_member, bad);
+    s->is_closed = get_flag(o, "closed", bad);
+    copy_texts(o, "reachable_from", svc_is_id, &s->reachable_from, bad);
+    copy_texts(o, "aliases", svc_is_name, &s->aliases, bad);
+    decode_udp_ports(o, s, bad);
     const json_t *ports = get_list(o, "ports", bad);
     s->port_count = json_array_size(ports);
     s->ports = mu_xcalloc(s->port_count, sizeof(*s->ports));
@@ -338,9 +402,16 @@ static struct svc_service *decode_service(const json_t *o, const char **bad)
 
 /* ---- instances ---- */
 
+/* An older host has no route to the private network, and would send such traffic to its
+ * default gateway, in plain text. It skips the second name. */
+static const char *endpoints_key(const struct svc_instance *i)
+{
+    return i->member == NULL ? "endpoints" : "private_endpoints";
+}
+
 static void encode_ports(struct mu_jw *w, const struct svc_instance *i)
 {
-    plug_kv_array(w, "endpoints");
+    plug_kv_array(w, endpoints_key(i));
     for (size_t k = 0; k < capped(i->endpoint_count); k++) {
         mu_jw_object_begin(w);
         mu_jw_kv_string(w, "service", i->endpoints[k].service);
@@ -368,7 +439,7 @@ static void encode_ports(struct mu_jw *w, const struct svc_instance *i)
 
 static void decode_ports(const json_t *o, struct svc_instance *i, const char **bad)
 {
-    const json_t *list = get_list(o, "endpoints", bad);
+    const json_t *list = get_list(o, endpoints_key(i), bad);
     i->endpoint_count = json_array_size(list);
     i->endpoints = mu_xcalloc(i->endpoint_count, sizeof(*i->endpoints));
     for (size_t k = 0; k < i->endpoint_count; k++) {
@@ -415,6 +486,11 @@ void svc_encode_instance(struct mu_buf *out,
     put_free_text(&w, "framework_name", i->framework_name);
     put_flag(&w, "no_label", i->lacks_label);
     plug_kv_optional(&w, "container_ip", i->container_ip);
+    plug_kv_optional(&w, "member", i->member);
+    put_flag(&w, "running", i->is_running);
+    if (i->has_number) {
+        plug_kv_uint(&w, "number", i->number);
+    }
     encode_ports(&w, i);
     end_line(&w);
 }
@@ -434,11 +510,62 @@ static struct svc_instance *decode_instance(const json_t *o, const char **bad)
     i->framework_name = copy_text(o, "framework_name", is_free_text, bad);
     i->lacks_label = get_flag(o, "no_label", bad);
     i->container_ip = copy_text(o, "container_ip", svc_is_ip, bad);
+    i->member = copy_text(o, "member", svc_is_member, bad);
+    require(bad, "container_ip",
+            i->member == NULL ||
+                (i->container_ip != NULL && svc_is_virtual_ip(i->container_ip)));
+    i->is_running = get_flag(o, "running", bad);
+    i->has_number = get_member(o, "number") != NULL;
+    i->number = (uint32_t)as_number(get_member(o, "number"), "number", UINT32_MAX, bad);
     decode_ports(o, i, bad);
     return i;
 }
 
 /* ---- nodes ---- */
+
+static void encode_peer(struct mu_jw *w, const struct svc_node *n)
+{
+    plug_kv_optional(w, "key", n->key);
+    put_number(w, "mtu", n->mtu);
+    put_free_text(w, "obstacle", n->obstacle);
+    put_free_text(w, "tunnel_obstacle", n->tunnel_obstacle);
+    put_number(w, "wanted_blocks", n->wanted_blocks);
+    put_flag(w, "no_module", n->lacks_module);
+    plug_kv_array(w, "blocks");
+    for (size_t k = 0; k < n->block_count && k < SVC_BLOCKS_MAX; k++) {
+        char text[INET_ADDRSTRLEN];
+        const struct in_addr first = {htonl(n->blocks[k].first)};
+        mu_jw_object_begin(w);
+        mu_jw_kv_string(w, "first", inet_ntop(AF_INET, &first, text, sizeof(text)));
+        put_number(w, "since", (uint64_t)n->blocks[k].since_ms);
+        mu_jw_object_end(w);
+    }
+    mu_jw_array_end(w);
+}
+
+static void decode_peer(const json_t *o, struct svc_node *n, const char **bad)
+{
+    require(bad, "id",
+            n->id != NULL &&
+                strncmp(n->id, SVC_PEER_PREFIX, strlen(SVC_PEER_PREFIX)) == 0);
+    n->key = copy_text(o, "key", svc_is_key, bad);
+    n->mtu = get_port(o, "mtu", bad);
+    n->obstacle = copy_text(o, "obstacle", is_free_text, bad);
+    n->tunnel_obstacle = copy_text(o, "tunnel_obstacle", is_free_text, bad);
+    n->wanted_blocks = get_port(o, "wanted_blocks", bad);
+    n->lacks_module = get_flag(o, "no_module", bad);
+    const json_t *list = get_list(o, "blocks", bad);
+    n->block_count = json_array_size(list);
+    n->blocks = mu_xcalloc(n->block_count, sizeof(*n->blocks));
+    require(bad, "blocks", n->block_count <= SVC_BLOCKS_MAX);
+    for (size_t k = 0; k < n->block_count; k++) {
+        const json_t *item = json_array_get(list, k);
+        const char *first = get_text(item, "first", svc_is_virtual_ip, bad);
+        n->blocks[k].first = first != NULL ? ntohl(inet_addr(first)) : 0;
+        n->blocks[k].since_ms = (int64_t)get_number(item, "since", bad);
+        require(bad, "first", first != NULL && n->blocks[k].first << SVC_BLOCK_BITS == 0);
+    }
+}
 
 void svc_encode_node(struct mu_buf *out, const struct svc_node *n, uint64_t number)
 {
@@ -448,6 +575,10 @@ void svc_encode_node(struct mu_buf *out, const struct svc_node *n, uint64_t numb
     put_free_text(&w, "name", n->name);
     plug_kv_optional(&w, "ip", n->ip);
     put_number(&w, "port", n->port);
+    put_number(&w, "bits", n->prefix_bits);
+    if (n->kind == SVC_PEER) {
+        encode_peer(&w, n);
+    }
     end_line(&w);
 }
 
@@ -459,6 +590,13 @@ static struct svc_node *decode_node(const json_t *o, const char **bad)
     n->name = copy_text(o, "name", is_free_text, bad);
     n->ip = copy_text(o, "ip", svc_is_ip, bad);
     n->port = get_port(o, "port", bad);
+    if (n->kind == SVC_RANGE) {
+        n->prefix_bits = get_port(o, "bits", bad);
+        require(bad, "ip", n->ip != NULL && svc_is_virtual_ip(n->ip));
+        require(bad, "bits", n->prefix_bits >= 8 && n->prefix_bits < SVC_BLOCK_BITS);
+    } else if (n->kind == SVC_PEER) {
+        decode_peer(o, n, bad);
+    }
     return n;
 }
 
@@ -478,6 +616,12 @@ void svc_encode_line(struct mu_buf *out, const struct svc_line *line)
     put_number(&w, "http_port", line->http_port);
     put_number(&w, "https_port", line->https_port);
     put_number(&w, "open", line->open);
+    put_number(&w, "probe", line->probe);
+    if (line->type == SVC_LINE_PATH) {
+        mu_jw_kv_string(&w, "path", path_states[line->path]);
+        put_number(&w, "mtu", line->mtu);
+        put_number(&w, "round_trip_us", line->round_trip_us);
+    }
     end_line(&w);
 }
 
@@ -493,6 +637,13 @@ static void decode_plain(const json_t *o, struct svc_line *line, const char **ba
     line->http_port = get_port(o, "http_port", bad);
     line->https_port = get_port(o, "https_port", bad);
     line->open = get_number(o, "open", bad);
+    line->probe = get_number(o, "probe", bad);
+    if (get_member(o, "path") != NULL) {
+        line->path = get_word(o, "path", path_states, MU_COUNT_OF(path_states),
+                              SVC_PATH_UNKNOWN, bad);
+        line->mtu = get_port(o, "mtu", bad);
+        line->round_trip_us = get_number(o, "round_trip_us", bad);
+    }
 }
 
 static void drop_entries(struct svc_line *line)
@@ -522,7 +673,8 @@ int svc_decode_line(const char *text,
         require(&bad, "id",
                 out->id != NULL || type == SVC_LINE_PING || type == SVC_LINE_BEGIN ||
                     type == SVC_LINE_END || type == SVC_LINE_APPLIED ||
-                    type == SVC_LINE_ASK || type == SVC_LINE_TOLD);
+                    type == SVC_LINE_ASK || type == SVC_LINE_TOLD ||
+                    type == SVC_LINE_PROBE);
     }
     if (type == SVC_LINE_SERVICE) {
         out->service = decode_service(o, &bad);

@@ -56,7 +56,22 @@ enum svc_line_type {
     /* From the leader to a host that `remembers`, just before END. The host answers with
      * entries that the snapshot lacks (svc_copy_tell()), and then with TOLD. */
     SVC_LINE_ASK, /* wants_all */
-    SVC_LINE_TOLD
+    SVC_LINE_TOLD,
+
+    /* The private network. A host reports about itself with an SVC_LINE_NODE of the kind
+     * SVC_PEER, after its hello and after each change. */
+    SVC_LINE_PROBE, /* from the leader; probe: try all peers, and answer with this */
+    /* From a host; id: the peer's agent; path, mtu, round_trip_us; probe (0: the host has
+     * noticed a change by itself). A new connection starts with all paths unknown. */
+    SVC_LINE_PATH
+};
+
+enum svc_path {
+    SVC_PATH_UNKNOWN = 0,
+    SVC_PATH_GOOD,
+    SVC_PATH_NO_HANDSHAKE,
+    SVC_PATH_NO_ANSWER, /* to a small packet, in spite of a handshake */
+    SVC_PATH_TOO_NARROW /* only packets of up to `mtu` bytes get an answer */
 };
 
 struct svc_line {
@@ -72,6 +87,9 @@ struct svc_line {
     const char *gateway_ip;
     uint16_t http_port, https_port;
     uint64_t open;
+    uint64_t probe, round_trip_us;
+    uint32_t path; /* enum svc_path */
+    uint16_t mtu;
     /* Only the decoder fills these. Set one to NULL if you take its entry. */
     struct svc_service *service;
     struct svc_instance *instance;
@@ -103,6 +121,7 @@ bool svc_is_id(const char *text);   /* not empty, and without control characters
 bool svc_is_name(const char *text); /* a DNS name of a-z, 0-9, '-' and '_'; no last dot */
 bool svc_is_host(const char *text); /* of a route: such a name, or "*." and a name */
 bool svc_is_path(const char *text); /* '/', then letters, digits and -._~/%+,=:@!*()& */
+bool svc_is_key(const char *text);  /* of WireGuard: 32 bytes in Base64 */
 bool svc_is_ip(const char *text);   /* numeric IPv4 or IPv6 */
 /* IPv4, and neither in 0/8, 127/8 or 169.254/16, nor multicast or above. */
 bool svc_is_virtual_ip(const char *text);

@@ -24,9 +24,16 @@ static bool same_port(const struct svc_port *a, const struct svc_port *b)
 
 static bool same_service(const struct svc_service *a, const struct svc_service *b)
 {
-    bool is_same = plug_same_text(a->name, b->name) &&
-                   plug_same_text(a->address, b->address) &&
-                   a->port_count == b->port_count;
+    bool is_same =
+        plug_same_text(a->name, b->name) && plug_same_text(a->address, b->address) &&
+        a->port_count == b->port_count && a->udp_port_count == b->udp_port_count &&
+        mu_strings_equal(&a->aliases, &b->aliases) &&
+        plug_same_text(a->member, b->member) && a->is_closed == b->is_closed &&
+        mu_strings_equal(&a->reachable_from, &b->reachable_from);
+    for (size_t k = 0; is_same && k < a->udp_port_count; k++) {
+        is_same = plug_same_text(a->udp_ports[k].id, b->udp_ports[k].id) &&
+                  a->udp_ports[k].port == b->udp_ports[k].port;
+    }
     for (size_t k = 0; is_same && k < a->port_count; k++) {
         is_same = same_port(&a->ports[k], &b->ports[k]);
     }
@@ -39,6 +46,16 @@ struct svc_service *svc_service_clone(const struct svc_service *s)
     c->id = mu_xstrdup(s->id);
     c->name = mu_xstrdup(s->name);
     c->address = mu_xstrdup(s->address);
+    c->member = mu_xstrdup(s->member);
+    c->is_closed = s->is_closed;
+    mu_strings_copy(&c->aliases, &s->aliases);
+    mu_strings_copy(&c->reachable_from, &s->reachable_from);
+    c->udp_port_count = s->udp_port_count;
+    c->udp_ports = mu_xcalloc(s->udp_port_count, sizeof(*c->udp_ports));
+    for (size_t k = 0; k < s->udp_port_count; k++) {
+        c->udp_ports[k].id = mu_xstrdup(s->udp_ports[k].id);
+        c->udp_ports[k].port = s->udp_ports[k].port;
+    }
     c->port_count = s->port_count;
     c->ports = mu_xcalloc(s->port_count, sizeof(*c->ports));
     for (size_t k = 0; k < s->port_count; k++) {
@@ -73,6 +90,13 @@ void svc_service_destroy(struct svc_service *s)
         free(p->doors);
         free(p->id);
     }
+    for (size_t k = 0; k < s->udp_port_count; k++) {
+        free(s->udp_ports[k].id);
+    }
+    free(s->udp_ports);
+    mu_strings_release(&s->aliases);
+    mu_strings_release(&s->reachable_from);
+    free(s->member);
     free(s->ports);
     free(s->id);
     free(s->name);
@@ -133,7 +157,9 @@ static bool same_instance(const struct svc_instance *a, const struct svc_instanc
                    plug_same_text(a->discovery_name, b->discovery_name) &&
                    plug_same_text(a->framework_name, b->framework_name) &&
                    plug_same_text(a->container_ip, b->container_ip) &&
-                   a->endpoint_count == b->endpoint_count &&
+                   plug_same_text(a->member, b->member) &&
+                   a->is_running == b->is_running && a->has_number == b->has_number &&
+                   a->number == b->number && a->endpoint_count == b->endpoint_count &&
                    a->listed_count == b->listed_count &&
                    a->host_port_count == b->host_port_count;
     for (size_t k = 0; is_same && k < a->endpoint_count; k++) {
@@ -179,6 +205,7 @@ void svc_instance_destroy(struct svc_instance *i)
     free(i->discovery_name);
     free(i->framework_name);
     free(i->container_ip);
+    free(i->member);
     free(i);
 }
 
@@ -210,9 +237,44 @@ void svc_table_remove_instance(struct svc_table *t, const char *id)
 
 /* ---- nodes ---- */
 
+static bool same_peer(const struct svc_node *a, const struct svc_node *b)
+{
+    bool is_same = plug_same_text(a->key, b->key) && a->mtu == b->mtu &&
+                   plug_same_text(a->obstacle, b->obstacle) &&
+                   plug_same_text(a->tunnel_obstacle, b->tunnel_obstacle) &&
+                   a->wanted_blocks == b->wanted_blocks &&
+                   a->lacks_module == b->lacks_module && a->block_count == b->block_count;
+    for (size_t k = 0; is_same && k < a->block_count; k++) {
+        is_same = a->blocks[k].first == b->blocks[k].first &&
+                  a->blocks[k].since_ms == b->blocks[k].since_ms;
+    }
+    return is_same;
+}
+
+struct svc_node *svc_node_clone(const struct svc_node *n)
+{
+    struct svc_node *c = MU_NEW(struct svc_node);
+    *c = *n;
+    c->id = mu_xstrdup(n->id);
+    c->name = mu_xstrdup(n->name);
+    c->ip = mu_xstrdup(n->ip);
+    c->key = mu_xstrdup(n->key);
+    c->obstacle = mu_xstrdup(n->obstacle);
+    c->tunnel_obstacle = mu_xstrdup(n->tunnel_obstacle);
+    c->blocks = mu_xcalloc(n->block_count, sizeof(*c->blocks));
+    for (size_t k = 0; k < n->block_count; k++) {
+        c->blocks[k] = n->blocks[k];
+    }
+    return c;
+}
+
 void svc_node_destroy(struct svc_node *n)
 {
     if (n != NULL) {
+        free(n->key);
+        free(n->obstacle);
+        free(n->tunnel_obstacle);
+        free(n->blocks);
         free(n->id);
         free(n->name);
         free(n->ip);
@@ -224,6 +286,7 @@ void svc_table_put_node(struct svc_table *t, struct svc_node *n)
 {
     struct svc_node *before = mu_map_get(&t->nodes, n->id);
     if (before != NULL && before->kind == n->kind && before->port == n->port &&
+        before->prefix_bits == n->prefix_bits && same_peer(before, n) &&
         plug_same_text(before->name, n->name) && plug_same_text(before->ip, n->ip)) {
         svc_node_destroy(n);
         return;

@@ -15,6 +15,17 @@
 #define SVC_DOMAIN "muster"
 #define SVC_VIP_PREFIX "vip:" /* of the ids of services from VIP labels */
 
+#define SVC_PEER_PREFIX "peer:" /* before the agent's id, in the id of an SVC_PEER */
+#define SVC_RANGE_ID "range"
+/* Of the ids of UDP ports. So no TCP port has their endpoints, also on an older host. */
+#define SVC_UDP_PREFIX "udp/"
+
+enum {
+    SVC_MEMBER_MAX = 4096, /* the length of a member: see reach.h */
+    SVC_BLOCK_BITS = 24,
+    SVC_BLOCKS_MAX = 64 /* of one host */
+};
+
 /* One way in which clients reach a port of a service. */
 enum svc_door_kind {
     SVC_INNER = 1, /* `port` at the service's address, on every host with names */
@@ -42,6 +53,10 @@ static inline bool svc_is_http_inside(const struct svc_port *p)
 {
     return p->is_http && !p->is_tcp_inside;
 }
+struct svc_udp_port {
+    char *id;      /* begins with SVC_UDP_PREFIX */
+    uint16_t port; /* at the service's address */
+};
 /* An app, a pod, or all ports that have the same VIP label. It exists without instances
  * too. Each host gives a service with a name an address of its own choice. */
 struct svc_service {
@@ -52,6 +67,14 @@ struct svc_service {
     char *address;
     struct svc_port *ports;
     size_t port_count;
+    struct svc_udp_port *udp_ports;
+    size_t udp_port_count;
+    /* Further names, in lower case, for the tasks of the service's own group. */
+    struct mu_strings aliases;
+    /* Only in the private network. reach.h says what these mean. */
+    char *member;
+    bool is_closed;
+    struct mu_strings reachable_from;
 };
 
 enum svc_state {
@@ -90,17 +113,50 @@ struct svc_instance {
     size_t listed_count;
     uint16_t *host_ports;
     size_t host_port_count;
+    /* Set if container_ip is an address of the private network. The endpoints are then
+     * there too, and a host without that network must not use them. */
+    char *member;
+    bool is_running; /* healthy or not, on an agent that answers, and not to be ended */
+    bool has_number; /* of an instance with volumes */
+    uint32_t number;
+};
+
+/* Addresses of the private network that belong to one host. */
+struct svc_block {
+    uint32_t first;   /* in host byte order */
+    int64_t since_ms; /* the leader's wall-clock time when the host got it */
 };
 
 /* A master, an agent or a scheduler, for Mesos-DNS' names. SVC_KEPT is a port that a
- * gateway on the host with this address must leave alone, and `name` says for whom. */
-enum svc_node_kind { SVC_LEADER = 1, SVC_MASTER, SVC_AGENT, SVC_FRAMEWORK, SVC_KEPT };
+ * gateway on the host with this address must leave alone, and `name` says for whom.
+ * SVC_RANGE is the private network's range, in `ip` and prefix_bits. SVC_PEER is a host
+ * in that network: its host name, and the address and port of its tunnel. */
+enum svc_node_kind {
+    SVC_LEADER = 1,
+    SVC_MASTER,
+    SVC_AGENT,
+    SVC_FRAMEWORK,
+    SVC_KEPT,
+    SVC_RANGE,
+    SVC_PEER
+};
 struct svc_node {
     char *id; /* unique among all kinds */
     uint32_t kind;
     char *name; /* of a framework */
     char *ip;
     uint16_t port;
+    uint16_t prefix_bits;
+    /* The rest is for SVC_PEER. */
+    char *key; /* public, in Base64; NULL: the host has no tunnel */
+    uint16_t mtu;
+    struct svc_block *blocks;
+    size_t block_count;
+    /* Only in a host's report about itself. obstacle is a phrase that says why no task
+     * can join the network there, and tunnel_obstacle why the host has no tunnel. */
+    char *obstacle, *tunnel_obstacle;
+    uint16_t wanted_blocks; /* in all */
+    bool lacks_module;      /* it runs wireguard-go */
 };
 
 /* Each callback tells of one change. `before` is NULL for a new entry, and `after` for a
@@ -141,6 +197,7 @@ enum { SVC_LABEL_MAX = 63 };
 void svc_make_label(char out[SVC_LABEL_MAX + 1], const char *text, size_t len);
 
 struct svc_service *svc_service_clone(const struct svc_service *s);
+struct svc_node *svc_node_clone(const struct svc_node *n);
 void svc_service_destroy(struct svc_service *s);
 void svc_instance_destroy(struct svc_instance *i);
 void svc_node_destroy(struct svc_node *n);

@@ -23,7 +23,8 @@
  *   0.9  kept volumes, backups and recovery after disasters; locked plugins, and the
  *        kind framework; a CA and a client certificate for HTTP requests; traffic.h
  *   0.10 the digests of images; the kind extension; named interfaces; the store of
- *        plugins; codes beside the sentences of rows; salvage() of registries
+ *        plugins; codes beside the sentences of rows; salvage() of registries;
+ *        network.h
  */
 #ifndef MU_ABI_H
 #define MU_ABI_H

@@ -270,6 +270,13 @@ struct mu_app {
      * MU_DIGEST_PENDING. A value of image_warnings is a sentence for users. It says why
      * the image has no digest, or one that may be out of date. */
     struct mu_pairs image_digests, image_warnings;
+    /* Since 0.10. is_private: the app is in the private network (network.h). It is false
+     * for an app that an older version has stored with a network of that name. */
+    bool is_private, has_reachable_from;
+    /* Absolute ids of groups and apps, and further names of the app. A change of these
+     * two restarts no instance. */
+    struct mu_strings reachable_from, aliases;
+    struct mu_pairs segments; /* name -> "open" or "internal" */
 };
 /* The tag is not resolved yet, so no task of this version starts. Afterwards the
  * scheduler replaces the definition with a copy that has the same version_ms. */

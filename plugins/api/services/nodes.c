@@ -47,7 +47,11 @@ static void set_node(struct svl_catalog *c,
         return;
     }
     struct svc_node *n = PLUG_NEW(struct svc_node);
-    *n = (struct svc_node){id, kind, plug_strdup(name), plug_strdup(ip), (uint16_t)port};
+    *n = (struct svc_node){.id = id,
+                           .kind = kind,
+                           .name = plug_strdup(name),
+                           .ip = plug_strdup(ip),
+                           .port = (uint16_t)port};
     count_own_ip(c, n, true);
     count_own_ip(c, old, false);
     svc_table_put_node(&c->table, n);

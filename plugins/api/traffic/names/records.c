@@ -290,6 +290,8 @@ void records_of_node(const struct records_sink *to, const struct svc_node *n)
         }
         break;
     case SVC_KEPT:
+    case SVC_RANGE:
+    case SVC_PEER:
         break;
     }
 }

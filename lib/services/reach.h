@@ -1,0 +1,37 @@
+/* Who may reach whom in the private network. The leader explains these rules, and the
+ * hosts turn them into those of nftables and into answers of the name server.
+ *
+ * A `member` is the value of the label MU_LABEL_MEMBER (<muster/network.h>), such as
+ * "/shop/db internal back". Tasks with the same member have the same rights. No I/O. */
+#ifndef MU_SERVICES_REACH_H
+#define MU_SERVICES_REACH_H
+
+#include "services/table.h"
+
+enum svc_access { SVC_NO_PORT, SVC_KNOWN_PORTS, SVC_ALL_PORTS };
+
+enum svc_rule {
+    SVC_RULE_OWN_GROUP,     /* all ports */
+    SVC_RULE_OTHER_SEGMENT, /* none: the own group, but no common segment */
+    SVC_RULE_NO_WAY_OUT,    /* none: all segments of the source are internal */
+    SVC_RULE_LISTED,        /* all ports: reachableFrom names the source */
+    SVC_RULE_NOT_LISTED,    /* none */
+    SVC_RULE_OPEN           /* the known ports, as of any service */
+};
+
+bool svc_is_member(const char *text);
+bool svc_member_is_internal(const char *member);
+/* The length of the id with which the member begins. */
+size_t svc_member_id_len(const char *member);
+/* Whether `from` is in the own group of the app `to`: in the app's parent, or below it.
+ * An app directly below "/" is a group of its own. Each may be an id or a member. */
+bool svc_is_in_group_of(const char *from, const char *to);
+
+/* from: NULL for a container outside the private network. to: NULL for a service outside
+ * it. service: that of `to`, or NULL if it has none, like a job's run. Hosts, and tasks
+ * in their networks, reach everything, and have no rule here. */
+enum svc_rule
+svc_rule_between(const char *from, const char *to, const struct svc_service *service);
+enum svc_access svc_access_of(enum svc_rule rule);
+
+#endif
