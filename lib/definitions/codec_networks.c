@@ -7,6 +7,7 @@
 
 #include <muster/json_writer.h>
 
+#include "common/app_network.h"
 #include "common/json_members.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
@@ -187,6 +188,11 @@ void mrt_networks_decode(struct mrt_net *n, const json_t *body)
         mu_strings_release(&n->app->network_names);
     }
     check_mode(n);
+    /* This is only a wish. The app scheduler knows whether the cluster has a private
+     * network, and what the name means in a stored definition that the body replaces. */
+    bool is_ordinary =
+        n->base != NULL && !n->base->is_private && plug_names_private_network(n->base);
+    n->app->is_private = !is_ordinary && plug_names_private_network(n->app);
 }
 
 void mrt_networks_write(struct mu_jw *w, const struct mu_app *app)

@@ -40,6 +40,7 @@ definitions_sources = files(
     'own/codec_expose.c',
     'own/codec_files.c',
     'own/codec_own.c',
+    'own/codec_reach.c',
     'own/codec_release.c',
     'volumes/codec_disks.c',
     'volumes/codec_external.c',

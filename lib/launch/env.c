@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <muster/network.h>
 #include <muster/time.h>
 
 #include "base/alloc.h"
@@ -176,6 +177,13 @@ static void add_place_variables(const struct task_place *place, struct mu_pairs 
     }
 }
 
+static void add_instance_number(const struct task_place *place, struct mu_pairs *out)
+{
+    if (place->has_number) {
+        set_number(out, MU_LABEL_NUMBER, place->number);
+    }
+}
+
 void env_build(const struct task_place *place, struct mu_pairs *out)
 {
     const struct mu_app *app = place->app;
@@ -194,6 +202,7 @@ void env_build(const struct task_place *place, struct mu_pairs *out)
     mu_pairs_add(out, "MARATHON_APP_ENFORCE_GROUP_ROLE",
                  place->enforces_role ? "TRUE" : "FALSE");
     add_labels(&app->labels, out);
+    add_instance_number(place, out);
     add_place_variables(place, out);
     /* The last variable of a name wins, so the app's own variables come last. */
     add_all(out, &app->env);
@@ -286,5 +295,6 @@ void env_build_container(const struct task_place *place,
     set_number(out, "MARATHON_CONTAINER_RESOURCE_GPUS", c->gpus);
     add_labels(labels, out);
     add_endpoints(place, out);
+    add_instance_number(place, out);
     texts_pairs_merge(out);
 }

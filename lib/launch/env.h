@@ -17,6 +17,10 @@ struct task_place { /* where a task will run */
     const uint16_t *host_ports; /* one per port definition or mapping; 0: no host port */
     size_t port_count;
     bool enforces_role; /* of the app's top-level group */
+    /* The id that the task has in the private network. NULL: that of the app. */
+    const char *member_id;
+    bool has_number; /* the instance has persistent volumes */
+    uint32_t number;
 };
 
 /* Add the variables that describe ports: PORT, PORTS, PORT0.., PORT_<requested>,

@@ -12,8 +12,10 @@
 #include <muster/json_writer.h>
 
 #include "base/alloc.h"
+#include "base/decimal.h"
 #include "base/map.h"
 #include "base/vec.h"
+#include "common/app_network.h"
 #include "common/app_secrets.h"
 #include "common/images/pins.h"
 #include "common/linux_info.h"
@@ -374,6 +376,29 @@ static void build_secret_versions(const struct mu_app *app, struct mu_task_info 
     mu_strings_release(&used);
 }
 
+void task_labels_build(const struct task_place *place, struct mu_pairs *out)
+{
+    const struct mu_app *app = place->app;
+    /* With these labels, a user could take the rights or the name of another instance. */
+    for (size_t i = 0; i < app->labels.count; i++) {
+        const struct mu_pair *l = &app->labels.v[i];
+        if (!plug_is_network_label(l->key)) {
+            mu_pairs_add(out, l->key, l->value);
+        }
+    }
+    if (app->is_private) {
+        MU_AUTO_BUF(member, SIZE_MAX / 2); /* the decoder limits the segments */
+        plug_member_format(place->member_id != NULL ? place->member_id : app->id,
+                           &app->segments, &member);
+        mu_pairs_add(out, MU_LABEL_MEMBER, mu_buf_str(&member));
+    }
+    if (place->has_number) {
+        char number[MU_DECIMAL_TEXT];
+        (void)mu_u64_format(place->number, number);
+        mu_pairs_add(out, MU_LABEL_NUMBER, number);
+    }
+}
+
 struct mu_task_info *task_info_begin(const struct task_place *place,
                                      struct mu_resources *resources)
 {
@@ -386,7 +411,7 @@ struct mu_task_info *task_info_begin(const struct task_place *place,
     t->resources = *resources;
     mu_resources_init(resources);
     build_container(place, &t->container);
-    mu_pairs_copy(&t->labels, &place->app->labels);
+    task_labels_build(place, &t->labels);
     t->has_kill_grace = place->app->has_kill_grace;
     t->kill_grace_ms = place->app->kill_grace_ms;
     t->discovery_json = build_discovery(place, t->name);

@@ -16,6 +16,9 @@ void task_checks_build(const struct task_place *place, struct mu_checks *out);
 
 /* Set the network of the container c: the mode, the name, and the port mappings. */
 void task_network_build(const struct task_place *place, struct mu_container_info *c);
+/* Fill the empty list `out` with the app's labels, and with those that only a scheduler
+ * may set (<muster/network.h>). */
+void task_labels_build(const struct task_place *place, struct mu_pairs *out);
 /* Create the description of the task, without its command. The contents of `resources`
  * move into the description. */
 struct mu_task_info *task_info_begin(const struct task_place *place,

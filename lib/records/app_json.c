@@ -297,6 +297,32 @@ static void list_encode(struct mu_jw *w, const char *key, const struct mu_pairs 
     }
 }
 
+/* Older versions do not write `private`, so their network of that name stays an ordinary
+ * one. */
+static void reach_encode(struct mu_jw *w, const struct mu_app *a)
+{
+    mu_jw_opt_true(w, "private", a->is_private);
+    list_encode(w, "segments", &a->segments);
+    /* An empty list is not the same as no list. */
+    if (a->has_reachable_from) {
+        mu_jw_key(w, "reachable_from");
+        mu_strings_encode(w, &a->reachable_from);
+    }
+    if (a->aliases.count > 0) {
+        mu_jw_key(w, "aliases");
+        mu_strings_encode(w, &a->aliases);
+    }
+}
+
+static void reach_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app *a)
+{
+    a->is_private = mu_jr_bool(r, o, "private");
+    mu_pairs_decode(r, o, "segments", &a->segments);
+    a->has_reachable_from = mu_jv_get(o, "reachable_from") != NULL;
+    mu_strings_decode(r, o, "reachable_from", &a->reachable_from);
+    mu_strings_decode(r, o, "aliases", &a->aliases);
+}
+
 /* An old master that does not support pods would mistake a pod for an app without a
  * command. An old master that does not support persistent or external volumes would run
  * an app without its data. Such masters skip a record that has no `id`. So a pod stores
@@ -348,6 +374,7 @@ void app_encode_members(struct mu_jw *w, const struct mu_app *a)
     list_encode(w, "protocols", &a->endpoint_protocols);
     mu_jw_opt_text(w, "volume_order", a->volume_order);
     exposed_encode(w, a);
+    reach_encode(w, a);
     files_encode(w, "files", &a->files);
     release_policy_encode(w, a);
     mu_jw_opt_true(w, "every_host", a->every_host);
@@ -416,6 +443,7 @@ struct mu_app *app_decode(struct mu_jr *r, const struct mu_jv *o)
     mu_pairs_decode(r, o, "protocols", &a->endpoint_protocols);
     a->volume_order = mu_jr_strdup(r, o, "volume_order");
     exposed_decode(r, o, a);
+    reach_decode(r, o, a);
     files_decode(r, o, "files", &a->files);
     release_policy_decode(r, o, a);
     a->every_host = mu_jr_bool(r, o, "every_host");

@@ -139,9 +139,10 @@ static const char *port_fault(const struct mu_app *app, const struct mu_exposed 
     if (!port.has_tcp) {
         return "names a port that has only UDP, but services carry only TCP.";
     }
-    return port.has_host_port ? NULL
-                              : "names a port that other hosts cannot reach. Give that "
-                                "port \"hostPort\": 0.";
+    return port.has_host_port || app->is_private
+               ? NULL
+               : "names a port that other hosts cannot reach. Give that "
+                 "port \"hostPort\": 0.";
 }
 
 static void check_earlier(const struct mrt_at *in,

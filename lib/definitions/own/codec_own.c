@@ -7,6 +7,7 @@
 #include "definitions/own/codec_every_host.h"
 #include "definitions/own/codec_expose.h"
 #include "definitions/own/codec_files.h"
+#include "definitions/own/codec_reach.h"
 #include "definitions/own/codec_release.h"
 
 static const struct own_member {
@@ -21,6 +22,12 @@ static const struct own_member {
     {"everyHost", mrt_every_host_decode, mrt_every_host_keep, mrt_every_host_settle,
      mrt_every_host_write},
     {"files", mrt_files_decode, mrt_files_keep, mrt_files_settle, mrt_files_write},
+    {"reachableFrom", mrt_reachable_decode, mrt_reachable_keep, mrt_reachable_settle,
+     mrt_reachable_write},
+    {"segments", mrt_segments_decode, mrt_segments_keep, mrt_segments_settle,
+     mrt_segments_write},
+    {"aliases", mrt_aliases_decode, mrt_aliases_keep, mrt_aliases_settle,
+     mrt_aliases_write},
     /* It comes last, because its check reads other members. */
     {"release", mrt_release_decode, mrt_release_keep, mrt_release_settle,
      mrt_release_write},

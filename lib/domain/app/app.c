@@ -339,7 +339,8 @@ static bool same_demand(const struct mu_app *a, const struct mu_app *b)
 
 static bool same_network(const struct mu_app *a, const struct mu_app *b)
 {
-    return a->network_mode == b->network_mode &&
+    return a->network_mode == b->network_mode && a->is_private == b->is_private &&
+           mu_pairs_equal(&a->segments, &b->segments) &&
            mu_strings_equal(&a->network_names, &b->network_names) && same_ports(a, b) &&
            a->require_ports == b->require_ports && same_mappings(a, b) &&
            mu_pairs_equal(&a->endpoint_protocols, &b->endpoint_protocols);
@@ -413,5 +414,8 @@ bool app_same_scheduling(const struct mu_app *a, const struct mu_app *b)
 
 bool mu_app_same_config(const struct mu_app *a, const struct mu_app *b)
 {
-    return app_same_scheduling(a, b) && app_same_exposed(a, b);
+    return app_same_scheduling(a, b) && app_same_exposed(a, b) &&
+           a->has_reachable_from == b->has_reachable_from &&
+           mu_strings_equal(&a->reachable_from, &b->reachable_from) &&
+           mu_strings_equal(&a->aliases, &b->aliases);
 }

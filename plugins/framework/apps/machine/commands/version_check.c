@@ -90,6 +90,17 @@ static bool uses_every_host(const struct mu_app *a)
     return a->every_host;
 }
 
+/* The other members of the network need this one. */
+static bool uses_private_network(const struct mu_app *a)
+{
+    return a->is_private;
+}
+
+static bool uses_aliases(const struct mu_app *a)
+{
+    return a->aliases.count > 0;
+}
+
 static const struct {
     bool (*is_used)(const struct mu_app *a);
     const char *since, *name, *path;
@@ -108,6 +119,8 @@ static const struct {
     {uses_release, "0.2.0", "definitions with 'release'", "/release"},
     {uses_jobs_before, "0.2.0", "releases with 'before'", "/release/before"},
     {uses_every_host, "0.2.0", "definitions with 'everyHost'", "/everyHost"},
+    {uses_private_network, "0.3.0", "definitions in the private network", "/networks"},
+    {uses_aliases, "0.3.0", "definitions with 'aliases'", "/aliases"},
 };
 
 int version_check(const struct scheduler *s,

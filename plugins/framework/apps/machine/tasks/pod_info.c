@@ -100,7 +100,7 @@ static struct mu_executor_info *create_executor(const struct task_place *place,
     take_scalar(pool, "cpus", pod->executor_cpus_milli, &e->resources);
     take_scalar(pool, "mem", pod->executor_mem_milli, &e->resources);
     take_scalar(pool, "disk", pod->executor_disk_milli, &e->resources);
-    mu_pairs_copy(&e->labels, &place->app->labels);
+    task_labels_build(place, &e->labels);
     plug_linux_info_select(&place->app->parameters, NULL, &e->container.parameters);
     if (e->container.parameters.count > 0) {
         e->container.type = MU_CONTAINER_MESOS;
@@ -201,6 +201,8 @@ static struct mu_task_info *create_task(const struct task_place *place,
         .id = pod->id,
         .network_mode = pod->network_mode,
         .network_names = pod->network_names,
+        .is_private = pod->is_private,
+        .segments = pod->segments,
         .ports = is_mapped || !has_endpoints ? NULL : pod->ports + first_endpoint,
         .port_count = is_mapped ? 0 : c->endpoint_count,
         .mappings = is_mapped && has_endpoints ? pod->mappings + first_endpoint : NULL,
