@@ -73,11 +73,11 @@ class ThreeHosts(HaCluster):
         super().__exit__(*how)
 
     def traffic_programs(self, agent):
-        """The pids of HAProxy and the name server, which outlive this agent."""
+        """The pids of HAProxy, the name server and the tunnel, which outlive this agent."""
         found = []
         for entry in cluster.paths("/proc", "[0-9]*"):
             with contextlib.suppress(OSError):
-                if (entry / "comm").read_text().strip() in ("haproxy", "muster-names") and (entry / "cwd").readlink().is_relative_to(self.dir / agent.name):
+                if (entry / "comm").read_text().strip() in ("haproxy", "muster-names", "wireguard-go") and (entry / "cwd").readlink().is_relative_to(self.dir / agent.name):
                     found.append(int(entry.name))
         return found
 
