@@ -47,6 +47,11 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_PROFILE] =
         {"profile", 0, "NAME", CLI_TEXT,
          "For a Compose file: include the services of this profile. Can be repeated."},
+    [CLI_NETWORK] = {"network", 0, "FORM", CLI_TEXT,
+                     "For a Compose file: 'private' puts the project into the private "
+                     "network, and 'bridge' onto Docker's default bridge. Default: a "
+                     "project keeps its form, and a new one is private if all agents "
+                     "have that network. 'muster convert' takes 'bridge'."},
     [CLI_INSTANCES] = {"instances", 'n', "N", CLI_COUNT,
                        "How many instances to run. Default: 1."},
     [CLI_CPUS] = {"cpus", 0, "N", CLI_NUMBER, "CPU cores of each task. Default: 0.1."},

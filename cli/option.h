@@ -44,6 +44,7 @@ enum cli_option {
     CLI_JOB_NAME,
     CLI_ENV_FILE,
     CLI_PROFILE,
+    CLI_NETWORK,
     CLI_INSTANCES,
     CLI_CPUS,
     CLI_MEM,

@@ -11,6 +11,7 @@ struct cmp_port {
     unsigned number; /* in the container */
     bool is_udp, is_http;
     unsigned published; /* 0: it is not */
+    bool is_on_host;    /* the file asks for a port of the task's own host */
 };
 
 struct cmp_app {
@@ -27,6 +28,7 @@ struct cmp_app {
     bool is_job;                  /* see jobs.h */
     const struct cmp_app *lender; /* the job uses the volumes of this app; NULL: none */
     bool is_database;             /* by the name of its image */
+    bool is_private;              /* see networks.h */
     bool has_persistent_volume;
     bool must_stop_first; /* two instances on one host would share data or a port */
 };
@@ -39,6 +41,7 @@ struct cmp_apps {
     const char *domain;  /* "shop.muster" */
     struct cmp_app *v;
     size_t count;
+    bool is_private; /* the project's form */
     bool reads_secrets;
     json_t *secrets; /* see struct cmp_result */
 };

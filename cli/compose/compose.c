@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "cli/compose/choice.h"
 #include "cli/compose/translate.h"
 #include "cli/exit_status.h"
 #include "cli/output/yaml_text.h"
@@ -83,11 +84,19 @@ static int read_stack(struct cli_session *s,
                       bool reads_secrets,
                       struct cli_stack *out)
 {
+    const char *form = cli_value(&s->args, CLI_NETWORK);
+    if (form != NULL && strcmp(form, "private") != 0 && strcmp(form, "bridge") != 0) {
+        cli_error(s, "--network is 'private' or 'bridge', not '%s'.", form);
+        return CLI_USAGE;
+    }
     mu_auto_free char *folder = getcwd(NULL, 0);
     const struct cmp_world world = {NULL, read_local_path, find_local_path,
                                     (const char *const *)environ,
                                     folder != NULL ? folder : "/"};
-    struct cmp_request request = {.name = cli_value(&s->args, CLI_NAME)};
+    struct cmp_choice choice = {.s = s, .status = CLI_DONE};
+    struct cmp_request request = {.name = cli_value(&s->args, CLI_NAME),
+                                  .choose_form = cmp_choose_form,
+                                  .arg = &choice};
     for (size_t i = 0; i < count; i++) {
         MU_VEC_PUSH(&request.paths, paths[i]);
     }
@@ -103,18 +112,23 @@ static int read_stack(struct cli_session *s,
     const char *message;
     const json_t *nothing;
     cmp_translate(&world, &request, reads_secrets, &result);
+    if (choice.status != CLI_DONE) {
+        (void)json_object_clear(result.warnings); /* they may be of the wrong form */
+    }
     json_object_foreach (result.warnings, message, nothing) {
         cli_hint(s, "Warning: %s", message);
     }
     json_object_foreach (result.errors, message, nothing) {
         cli_error(s, "%s", message);
     }
-    int status = result.group != NULL ? CLI_DONE : CLI_FAILED;
+    int status = result.group != NULL ? choice.status : CLI_FAILED;
     if (status == CLI_DONE) {
+        cmp_choice_explain(&choice, result.group);
         *out = (struct cli_stack){mu_steal(&result.group), mu_steal(&result.secrets),
                                   mu_steal(&result.places), mu_steal(&result.inactive)};
     }
     cmp_result_release(&result);
+    free(choice.reason);
     MU_VEC_RELEASE(&request.paths);
     MU_VEC_RELEASE(&request.env_files);
     MU_VEC_RELEASE(&request.profiles);

@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "base/alloc.h"
+#include "cli/compose/networks.h"
 #include "cli/compose/values.h"
 
 enum {
@@ -64,12 +65,6 @@ static const struct known_image *known_image_of(const struct cmp_app *a)
     return NULL;
 }
 
-static bool is_on_bridge(const struct cmp_app *a)
-{
-    return !cmp_is(a->service, "network_mode", "host") &&
-           !cmp_is(a->service, "network_mode", "none");
-}
-
 static void add_app_port(struct cmp_app *a, struct cmp_port port)
 {
     for (size_t i = 0; i < a->ports.count; i++) {
@@ -79,6 +74,7 @@ static void add_app_port(struct cmp_app *a, struct cmp_port port)
              old->published == port.published)) {
             old->published = port.published != 0 ? port.published : old->published;
             old->is_http |= port.is_http;
+            old->is_on_host |= port.is_on_host;
             return;
         }
     }
@@ -90,10 +86,11 @@ static void add_app_port(struct cmp_app *a, struct cmp_port port)
 
 /* ---- the ports that a file declares ---- */
 
-/* The number at which the port is to be reached from outside, or 0. */
+/* The number at which the port is to be reached from outside, or 0. Sets `is_on_host`. */
 static unsigned published_number(struct cmp_run *r,
+                                 const struct cmp_app *a,
                                  const struct cmp_node *entry,
-                                 const struct cmp_port *port)
+                                 struct cmp_port *port)
 {
     const char *text = cmp_text(entry, "published", ""),
                *ip = cmp_text(entry, "host_ip", "");
@@ -102,12 +99,14 @@ static unsigned published_number(struct cmp_run *r,
         cmp_error(r, entry, "'published' must be a port or a range of ports.");
     }
     if (ip[0] != '\0' && strcmp(ip, "0.0.0.0") != 0 && strcmp(ip, "::") != 0) {
-        cmp_warn(r, entry,
-                 "Port %u is bound to %s, so it gets no public port. Like every port, it "
-                 "has a random port on its host, which the host's network can reach.",
-                 port->number, ip);
+        cmp_warn(r, entry, "Port %u is bound to %s, so it gets no public port. %s",
+                 port->number, ip,
+                 a->is_private ? "The cluster's hosts reach it at the task's own address."
+                               : "Like every port, it has a random port on its host, "
+                                 "which the host's network can reach.");
         return 0;
     }
+    port->is_on_host = port->is_udp || range.first == 0;
     if (range.first == 0) {
         return 0;
     }
@@ -149,12 +148,13 @@ static void read_declared_ports(struct cmp_apps *all, struct cmp_app *a)
             cmp_error(all->r, entry, "A port needs a 'target' from 1 to 65535.");
             continue;
         }
-        struct cmp_port port = {(unsigned)number, cmp_is(entry, "protocol", "udp"),
-                                cmp_is(entry, "app_protocol", "http"), 0};
+        struct cmp_port port = {.number = (unsigned)number,
+                                .is_udp = cmp_is(entry, "protocol", "udp"),
+                                .is_http = cmp_is(entry, "app_protocol", "http")};
         if (!port.is_http && cmp_get(entry, "app_protocol") != NULL) {
             cmp_warn(all->r, entry, "'app_protocol' has no effect unless it is 'http'.");
         }
-        port.published = published_number(all->r, entry, &port);
+        port.published = published_number(all->r, a, entry, &port);
         add_app_port(a, port);
     }
     CMP_EACH(entry, cmp_get(a->service, "expose"))
@@ -168,13 +168,14 @@ static void read_declared_ports(struct cmp_apps *all, struct cmp_app *a)
              strcmp(entry->text + len, "/tcp") != 0)) {
             cmp_error(all->r, entry, "'%s' is no port. Write 5432 or 8000-8009.",
                       entry->text);
-        } else if (is_udp) {
-            cmp_warn(all->r, entry, "'%s' has no effect, because names carry only TCP.",
+        } else if (is_udp && !a->is_private) {
+            cmp_warn(all->r, entry, "'%s' has no effect outside the private network.",
                      entry->text);
-        } else {
+        } else if (!a->is_private || range.last - range.first < APP_PORTS_MAX) {
+            /* The private network carries a longer range without knowing it. */
             for (unsigned n = range.first;
                  n <= range.last && a->ports.count <= APP_PORTS_MAX; n++) {
-                add_app_port(a, (struct cmp_port){.number = n});
+                add_app_port(a, (struct cmp_port){.number = n, .is_udp = is_udp});
             }
         }
     }
@@ -208,6 +209,12 @@ static void add_alias(struct cmp_apps *all,
                                  : "16 further names are the limit",
                  a->service->key);
         return;
+    }
+    if (!a->is_private && strchr(name, '.') != NULL) {
+        cmp_warn(all->r, at,
+                 "Outside the private network, a name with dots such as '%s' may not "
+                 "lead to this service. Use '%s'.",
+                 alias, a->service->key);
     }
     cmp_json_set(names, name, json_integer(a - all->v));
     cmp_put_text(all->r, a->aliases, name, "");
@@ -372,7 +379,7 @@ static void search_service(struct mention_search *m)
     /* A name leads only to healthy instances, so a check through the service's own name
      * could never succeed. A container's host name leads to the container itself. */
     if (m->has_found_itself && cmp_get(service, "hostname") == NULL &&
-        is_on_bridge(m->caller)) {
+        cmp_has_address(m->caller)) {
         cmp_app_parameter(m->caller, "hostname", service->key);
     }
 }
@@ -385,7 +392,7 @@ void cmp_ports_find(struct cmp_apps *all)
     }
     for (size_t i = 0; i < all->count; i++) {
         read_aliases(all, names, &all->v[i]);
-        if (is_on_bridge(&all->v[i]) && !all->v[i].is_job) {
+        if (cmp_has_address(&all->v[i]) && !all->v[i].is_job) {
             read_declared_ports(all, &all->v[i]);
         }
     }
@@ -411,12 +418,15 @@ static json_t *port_mapping(struct cmp_apps *all,
                             const char *name)
 {
     json_t *mapping =
-        json_pack("{sssisi}", "name", name, "containerPort", (int)port->number,
-                  "hostPort", port->is_udp ? (int)port->published : 0);
+        json_pack("{sssi}", "name", name, "containerPort", (int)port->number);
+    if (!a->is_private || port->is_on_host) {
+        cmp_json_set(mapping, "hostPort",
+                     json_integer(port->is_udp ? port->published : 0));
+    }
     if (port->is_udp) {
         cmp_json_set(mapping, "protocol", json_string("udp"));
         a->must_stop_first |= port->published != 0;
-    } else if (a->aliases->count > 0) {
+    } else if (a->aliases->count > 0 && !a->is_private) {
         json_t *labels = json_object();
         CMP_EACH(alias, a->aliases)
         {
@@ -430,10 +440,13 @@ static json_t *port_mapping(struct cmp_apps *all,
     return mapping;
 }
 
-static void write_bridge_ports(struct cmp_apps *all, struct cmp_app *a)
+static void write_mapped_ports(struct cmp_apps *all, struct cmp_app *a)
 {
     if (a->ports.count > 0) {
         qsort(a->ports.v, a->ports.count, sizeof(*a->ports.v), compare_app_ports);
+    } else if (a->is_private) {
+        /* Without the member, the app would get Marathon's default port. */
+        cmp_json_set(a->container, "portMappings", json_array());
     }
     for (size_t i = 0; i < a->ports.count; i++) {
         const struct cmp_port *port = &a->ports.v[i];
@@ -466,18 +479,6 @@ static void write_bridge_ports(struct cmp_apps *all, struct cmp_app *a)
 
 void cmp_ports_write(struct cmp_apps *all, struct cmp_app *a)
 {
-    const struct cmp_node *mode = cmp_get(a->service, "network_mode");
-    if (mode != NULL && is_on_bridge(a) && strcmp(mode->text, "bridge") != 0 &&
-        strcmp(mode->text, "default") != 0) {
-        cmp_error(all->r, mode,
-                  "Muster cannot do 'network_mode: %s'. Remove it, and let the services "
-                  "use each other's names, or write a pod.",
-                  mode->text);
-    }
-    cmp_json_add(
-        a->json, "networks",
-        json_pack("{ss}", "mode",
-                  is_on_bridge(a) || mode == NULL ? "container/bridge" : mode->text));
     if (a->is_job) {
         return;
     }
@@ -485,26 +486,32 @@ void cmp_ports_write(struct cmp_apps *all, struct cmp_app *a)
         cmp_error(all->r, a->service,
                   "'%s' has more than %d ports. Use fewer, or 'network_mode: host'.",
                   a->service->key, APP_PORTS_MAX);
-    } else if (is_on_bridge(a)) {
-        write_bridge_ports(all, a);
+    } else if (cmp_has_address(a)) {
+        write_mapped_ports(all, a);
     } else if (cmp_is(a->service, "network_mode", "host")) {
         cmp_json_set(a->json, "portDefinitions", json_array());
         a->must_stop_first = true;
     }
-    for (int i = 0; i < 2 && !is_on_bridge(a); i++) {
+    for (int i = 0; i < 2 && !cmp_has_address(a); i++) {
         const struct cmp_node *ports = cmp_get(a->service, i == 0 ? "ports" : "expose");
         if (ports != NULL) {
             cmp_warn(all->r, ports, "'%s' has no effect with this 'network_mode'.",
                      ports->key);
         }
     }
-    if (a->named_at != NULL && json_object_get(a->json, "expose") == NULL) {
+    if (a->is_private) {
+        CMP_EACH(alias, a->aliases)
+        {
+            cmp_json_add(a->json, "aliases", json_string(alias->key));
+        }
+    } else if (a->named_at != NULL && json_object_get(a->json, "expose") == NULL) {
         cmp_warn(
             all->r, a->named_at,
             "The name '%s' leads nowhere, because no port of that service is known. If "
             "others connect to it, %s.",
             a->service->key,
-            is_on_bridge(a) ? "give it 'expose: [PORT]'" : "remove its 'network_mode'");
+            cmp_has_address(a) ? "give it 'expose: [PORT]'"
+                               : "remove its 'network_mode'");
     }
 }
 

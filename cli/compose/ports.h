@@ -1,8 +1,9 @@
 /* How services reach each other, and how users reach them.
  *
- * In Compose, a service's name leads to all ports of its container. In Muster it leads
- * only to the ports of the app, and most files do not declare those. So this module also
- * takes ports from the values of other services, and from a list of well-known images. */
+ * In Compose, a service's name leads to all ports of its container. In Muster, only the
+ * ports of the app are balanced and withdrawn, and outside the private network a name
+ * leads to no others. Most files do not declare them. So this module also takes ports
+ * from the values of other services, and from a list of well-known images. */
 #ifndef MU_CLI_COMPOSE_PORTS_H
 #define MU_CLI_COMPOSE_PORTS_H
 
@@ -11,7 +12,7 @@
 /* Find the ports and further names of all apps, and set their `calls`. The apps must
  * have their files. */
 void cmp_ports_find(struct cmp_apps *all);
-/* Write the network, the port mappings and `expose`. */
+/* Write the port mappings, `expose` and the further names. */
 void cmp_ports_write(struct cmp_apps *all, struct cmp_app *a);
 /* The index of the mapping that is open once a well-known database is ready, or -1 if
  * the service is no such database, or may have settings that change that port. */

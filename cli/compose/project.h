@@ -6,11 +6,16 @@
 #include "base/vec.h"
 #include "cli/compose/variables.h"
 
+struct cmp_apps;
+
 /* The vectors borrow their texts. */
 struct cmp_request {
     MU_VEC(const char *) paths; /* none: the usual names in the current folder */
     MU_VEC(const char *) env_files, profiles;
     const char *name; /* NULL: as Compose chooses it */
+    /* Return true for the private form (networks.h). The apps have their ids. */
+    bool (*choose_form)(void *arg, const struct cmp_apps *all);
+    void *arg;
 };
 
 struct cmp_project {

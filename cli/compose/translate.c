@@ -9,6 +9,7 @@
 #include "cli/compose/forms.h"
 #include "cli/compose/jobs.h"
 #include "cli/compose/mounts.h"
+#include "cli/compose/networks.h"
 #include "cli/compose/ports.h"
 #include "cli/compose/values.h"
 
@@ -338,15 +339,7 @@ static void begin_app(struct cmp_apps *all, const struct cmp_node *service)
 static void finish_app(struct cmp_apps *all, size_t index)
 {
     struct cmp_app *a = &all->v[index];
-    CMP_EACH(network, cmp_get(a->service, "networks"))
-    {
-        if (strcmp(network->key, "default") != 0 &&
-            cmp_member(cmp_get(all->root, "networks"), network->key) == NULL) {
-            cmp_error(all->r, network,
-                      "'%s' is not among the top-level 'networks'. Declare it there.",
-                      network->key);
-        }
-    }
+    cmp_networks_write(all, a);
     cmp_ports_write(all, a);
     if (!a->is_job) {
         write_health(all->r, a);
@@ -370,6 +363,7 @@ static void finish_app(struct cmp_apps *all, size_t index)
     } else if (own != NULL) {
         a->json = cmp_json_merge(a->json, own);
     }
+    cmp_networks_label(all, a);
 }
 
 /* The name may be a path, such as team/shop. */
@@ -399,7 +393,9 @@ static bool name_group(struct cmp_apps *all, const char *name)
     }
 }
 
-static void translate_services(struct cmp_apps *all, struct cmp_result *out)
+static void translate_services(struct cmp_apps *all,
+                               const struct cmp_request *request,
+                               struct cmp_result *out)
 {
     CMP_EACH(service, cmp_get(all->root, "services"))
     {
@@ -407,6 +403,7 @@ static void translate_services(struct cmp_apps *all, struct cmp_result *out)
     }
     /* Without this, a service with a bad name would be reported as missing, too. */
     if (all->count == cmp_get(all->root, "services")->count) {
+        cmp_networks_begin(all, request->choose_form(request->arg, all));
         for (size_t i = 0; i < all->count; i++) {
             cmp_mounts_write(all, &all->v[i]);
         }
@@ -432,7 +429,9 @@ static void translate_services(struct cmp_apps *all, struct cmp_result *out)
     }
 }
 
-static void translate_project(struct cmp_apps *all, struct cmp_result *out)
+static void translate_project(struct cmp_apps *all,
+                              const struct cmp_request *request,
+                              struct cmp_result *out)
 {
     const struct cmp_node *services = cmp_get(all->root, "services");
     if (services->count > CMP_SERVICES_MAX) {
@@ -443,7 +442,7 @@ static void translate_project(struct cmp_apps *all, struct cmp_result *out)
     cmp_forms_judge(all->r, all->root);
 
     all->v = mu_arena_calloc(&all->r->arena, services->count, sizeof(*all->v));
-    translate_services(all, out);
+    translate_services(all, request, out);
 }
 
 void cmp_translate(const struct cmp_world *world,
@@ -459,7 +458,7 @@ void cmp_translate(const struct cmp_world *world,
         .r = &r, .reads_secrets = reads_secrets, .secrets = out->secrets};
     if (cmp_project_read(&r, request, &project) && name_group(&all, project.name)) {
         all.root = project.root;
-        translate_project(&all, out);
+        translate_project(&all, request, out);
         CMP_EACH(service, project.inactive)
         {
             const char *name = cmp_id_part(&r, service->text);

@@ -1,5 +1,5 @@
 /* Translates a Compose project into a group of apps. It reads files only through the
- * struct cmp_world, and the same input always gives the same result. */
+ * struct cmp_world, and the same input and form always give the same result. */
 #ifndef MU_CLI_COMPOSE_TRANSLATE_H
 #define MU_CLI_COMPOSE_TRANSLATE_H
 

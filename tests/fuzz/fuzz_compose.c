@@ -44,6 +44,13 @@ static unsigned find_part(void *arg, const char *path, struct mu_buf *out)
                : S_IFREG | (strlen(path) % 2 == 0 ? 0755 : 0644);
 }
 
+static bool choose_form(void *arg, const struct cmp_apps *all)
+{
+    const struct input *in = arg;
+    (void)all;
+    return in->size % 2 == 0;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -53,7 +60,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct input in = {(const char *)data, size};
     const struct cmp_world world = {&in, read_part, find_part, environment, "/shop"};
     const char *path = "compose.yaml";
-    const struct cmp_request request = {.paths = {&path, 1, 1}};
+    const struct cmp_request request = {
+        .paths = {&path, 1, 1}, .choose_form = choose_form, .arg = &in};
     struct cmp_result result;
     cmp_translate(&world, &request, true, &result);
     MU_ASSERT((result.group == NULL) == (json_object_size(result.errors) > 0));

@@ -1,0 +1,216 @@
+/* See choice.h. */
+#include "cli/compose/choice.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+#include "cli/commands/progress.h"
+#include "cli/compose/networks.h"
+#include "cli/connection/addresses.h"
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+#include "cli/output/status_line.h"
+#include "cli/session.h"
+#include "system/clock.h"
+
+enum { REPORTS_PATIENCE_MS = 15 * 1000, OPEN_PORTS_TEXT_MAX = 4 * 1024 * 1024 };
+
+enum stored_form { STORED_NONE, STORED_BRIDGE, STORED_PRIVATE };
+
+struct form_question {
+    struct cli_status_line line;
+    const char *path;
+    struct cli_reply *reply;
+};
+
+static int look_for_form_answer(void *arg)
+{
+    struct form_question *q = arg;
+    cli_reply_release(q->reply);
+    int status = cli_ask(q->line.s, "GET", q->path, NULL, q->reply);
+    if (status == CLI_DONE && q->reply->status >= 502 && q->reply->status <= 504) {
+        return CLI_LOOK_NO_ANSWER;
+    }
+    /* The form is chosen for good, so wait for agents that have only just registered. */
+    if (json_is_true(json_object_get(q->reply->json, "is_pending")) &&
+        rt_clock_now_ms() - q->line.began_ms < REPORTS_PATIENCE_MS) {
+        cli_status_line_show(&q->line, "Waiting for the hosts to report their network");
+        return CLI_LOOK_AGAIN;
+    }
+    return status;
+}
+
+/* GET a path, and wait for a leader. The caller releases `out` in any case. */
+static void ask_about_form(struct cmp_choice *c, const char *path, struct cli_reply *out)
+{
+    struct form_question q = {.path = path, .reply = out};
+    *out = (struct cli_reply){0};
+    if (c->status != CLI_DONE) {
+        return;
+    }
+    cli_status_line_begin(&q.line, c->s, "The change");
+    c->status = cli_wait(&q.line, look_for_form_answer, &q);
+    cli_status_line_clear(&q.line);
+    cli_status_line_release(&q.line);
+    if (c->status != CLI_DONE && out->status != 0) {
+        cli_error(c->s, "No leader has answered in time. %s",
+                  cli_text(out->json, "message"));
+        cli_hint(c->s, "Nothing is changed.");
+    }
+}
+
+/* `task` is the app itself, or the `run` of a job. */
+static enum stored_form
+form_of(const struct cmp_apps *all, const json_t *definition, const json_t *task)
+{
+    const json_t *labels = json_object_get(definition, "labels");
+    const json_t *network = json_array_get(json_object_get(task, "networks"), 0);
+    /* The group may also have apps that are not from Compose. */
+    bool is_of_project = cli_is(labels, "MUSTER_PORT_VARIABLES", "false");
+    for (size_t i = 0; i < all->count; i++) {
+        is_of_project = is_of_project || cli_is(definition, "id", all->v[i].id);
+    }
+    return json_object_get(labels, CMP_LABEL_PRIVATE) != NULL ? STORED_PRIVATE
+           : is_of_project && cmp_begins(cli_text(network, "mode"), "container")
+               ? STORED_BRIDGE
+               : STORED_NONE;
+}
+
+static enum stored_form read_stored_form(struct cmp_choice *c, const struct cmp_apps *all)
+{
+    struct cli_reply r;
+    mu_auto_free char *encoded = cli_encode_app(all->group);
+    mu_auto_free char *path = mu_xasprintf("/v2/groups%s?embed=group.apps", encoded);
+    ask_about_form(c, path, &r);
+    if (c->status == CLI_DONE && !cli_reply_is_good(&r) && r.status != 404 &&
+        !cli_has(&c->s->args, CLI_NETWORK)) {
+        c->status = cli_reply_explain(c->s, &r);
+    }
+    size_t index;
+    const json_t *app, *apps = json_object_get(r.json, "apps");
+    enum stored_form form = STORED_NONE;
+    json_array_foreach (apps, index, app) {
+        enum stored_form own = form_of(all, app, app);
+        form = own > form ? own : form;
+    }
+    /* The jobs count only beside apps without addresses. A move that was rolled back
+     * leaves them in the new form. */
+    for (size_t i = 0; i < all->count && form == STORED_NONE && json_array_size(apps) > 0;
+         i++) {
+        if (all->v[i].is_job) {
+            struct cli_reply job;
+            mu_auto_free char *job_path = mu_xasprintf("/muster/jobs/%s", all->v[i].id);
+            ask_about_form(c, job_path, &job);
+            form = form_of(all, job.json, json_object_get(job.json, "run"));
+            cli_reply_release(&job);
+        }
+    }
+    cli_reply_release(&r);
+    return form;
+}
+
+/* Return why not all agents can run tasks of the network, or NULL. The caller frees it.
+ * *out_is_absent: no agent will ever run them. */
+static char *find_network_obstacle(struct cmp_choice *c, bool *out_is_absent)
+{
+    struct cli_reply r;
+    ask_about_form(c, "/muster/network", &r);
+    size_t index;
+    const json_t *host;
+    const char *text = NULL;
+    json_array_foreach (json_object_get(r.json, "hosts"), index, host) {
+        text = text != NULL ? text : json_string_value(json_object_get(host, "obstacle"));
+    }
+    if (text == NULL) {
+        text = json_string_value(json_array_get(json_object_get(r.json, "problems"), 0));
+    }
+    *out_is_absent = r.status == 404 || json_is_false(json_object_get(r.json, "enabled"));
+    char *why = json_is_true(json_object_get(r.json, "is_ready")) ? NULL
+                : r.status == 404 ? mu_xstrdup("these masters have no private network.")
+                : *out_is_absent  ? mu_xstrdup("the masters have --no-private_network.")
+                : !cli_reply_is_good(&r)
+                    ? mu_xasprintf("GET /muster/network is answered with %ld.", r.status)
+                    : mu_xasprintf("not every agent has that network. %s",
+                                   text != NULL ? text : "See 'muster network'.");
+    cli_reply_release(&r);
+    return why;
+}
+
+static void check_move(struct cmp_choice *c, const char *group, enum stored_form stored)
+{
+    struct cli_session *s = c->s;
+    bool is_absent = false;
+    mu_auto_free char *why = find_network_obstacle(c, &is_absent);
+    if (why == NULL || c->status != CLI_DONE) {
+        return;
+    }
+    /* An instance with a volume stops first, and might not come back. */
+    bool is_risky = stored == STORED_BRIDGE && strcmp(s->command->name, "apply") == 0 &&
+                    !cli_has(&s->args, CLI_FORCE);
+    if (!is_absent && !is_risky) {
+        cli_hint(s, "Warning: The tasks of %s may have to wait, because %s", group, why);
+        return;
+    }
+    cli_error(s, "%s cannot move into the private network, because %s", group, why);
+    cli_hint(s, "Nothing is changed.%s",
+             is_absent ? "" : " If the other hosts can run all services, add --force.");
+    c->status = CLI_FAILED;
+}
+
+bool cmp_choose_form(void *arg, const struct cmp_apps *all)
+{
+    struct cmp_choice *c = arg;
+    const char *wanted = cli_value(&c->s->args, CLI_NETWORK);
+    bool is_absent = false;
+    if (wanted != NULL && (c->s->command->is_local || strcmp(wanted, "bridge") == 0)) {
+        return strcmp(wanted, "private") == 0;
+    }
+    if (c->s->command->is_local) {
+        c->reason = mu_xstrdup("'muster convert' asks no cluster.");
+        return false;
+    }
+    enum stored_form stored = read_stored_form(c, all);
+    if (stored == STORED_PRIVATE) {
+        return true;
+    }
+    if (wanted != NULL) {
+        check_move(c, all->group, stored);
+        return true;
+    }
+    c->reason = stored == STORED_BRIDGE ? mu_xstrdup("it was first applied without it.")
+                                        : find_network_obstacle(c, &is_absent);
+    return c->reason == NULL;
+}
+
+void cmp_choice_explain(const struct cmp_choice *c, const json_t *group)
+{
+    MU_AUTO_BUF(ports, OPEN_PORTS_TEXT_MAX);
+    size_t i, k;
+    const json_t *app, *mapping;
+    bool has_bridge = json_object_get(group, "jobs") != NULL;
+    json_array_foreach (json_object_get(group, "apps"), i, app) {
+        const json_t *container = json_object_get(app, "container");
+        has_bridge = has_bridge || cli_find(json_object_get(app, "networks"), "mode",
+                                            "container/bridge") != NULL;
+        json_array_foreach (json_object_get(container, "portMappings"), k, mapping) {
+            (void)mu_buf_printf(&ports, "%s%s:%d%s", ports.len > 0 ? ", " : "",
+                                strrchr(cli_text(app, "id"), '/') + 1,
+                                (int)cli_integer(mapping, "containerPort"),
+                                cli_is(mapping, "protocol", "udp") ? "/udp" : "");
+        }
+    }
+    if (c->reason == NULL || !has_bridge) {
+        return;
+    }
+    cli_hint(c->s, "Warning: %s is outside the private network, because %s",
+             cli_text(group, "id"), c->reason);
+    if (ports.len > 0) {
+        cli_hint(c->s, "  Other machines can reach these at ports of their hosts: %s",
+                 mu_buf_str(&ports));
+    }
+    cli_hint(c->s, "  %s",
+             c->s->command->is_local
+                 ? "For a project in the private network, add --network=private."
+                 : "'muster apply --network=private' moves it, and restarts its "
+                   "services.");
+}

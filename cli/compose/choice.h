@@ -1,0 +1,23 @@
+/* Chooses the form of a project (networks.h) from --network, from the apps that the
+ * masters have stored, and from the state of the private network. */
+#ifndef MU_CLI_COMPOSE_CHOICE_H
+#define MU_CLI_COMPOSE_CHOICE_H
+
+#include "cli/compose/apps.h"
+
+struct cli_session;
+
+struct cmp_choice {
+    struct cli_session *s;
+    int status; /* the exit status. Errors are printed */
+    /* Why the project has the bridge form, as the end of a sentence. NULL if it has the
+     * other one, or if the user has asked for it. The caller frees it. */
+    char *reason;
+};
+
+/* Return true for the private form. `arg` is a struct cmp_choice. */
+bool cmp_choose_form(void *arg, const struct cmp_apps *all);
+/* Warn of the bridge form, and name the ports of `group` that it opens. */
+void cmp_choice_explain(const struct cmp_choice *c, const json_t *group);
+
+#endif
