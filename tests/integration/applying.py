@@ -233,7 +233,7 @@ def a_compose_project_loses_no_service_and_no_secret(c):
     r.write("large.yaml", "{id: /large, cmd: x, mem: 1000000, files: [{path: p, secret: stack/p}]}")
     r.run("diff -f compose.yaml -f large.yaml", 7, "would find room (memory: ")
     r.run("apply -f compose.yaml --profile x --detach", 0)  # no host has Docker, so the deployment stays
-    check(r.run("diff -f compose.yaml -f secret.yaml --prune", 0) == "Nothing to change.\n", "a service whose profile is off is not pruned")
+    check(r.run("diff -f compose.yaml -f secret.yaml --prune", 0).endswith("\nNothing to change.\n"), "a service whose profile is off is not pruned")
     r.write("p", "two")
     r.run("apply -f compose.yaml", 5, "--force")
     r.run("apply -f compose.yaml --force --expect=1-1", 5, "since the diff")
