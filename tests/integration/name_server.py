@@ -41,8 +41,9 @@ def result(answer):
     return socket.inet_ntoa(answer[-4:]) if answer[7] else answer[3] & 15
 
 
-def send(name):
+def send(name, source="127.0.0.1"):
     s = socket.socket(type=socket.SOCK_DGRAM)
+    s.bind((source, 0))
     s.settimeout(60)
     s.connect((OWN, 53))
     s.send(query(name))
@@ -56,8 +57,8 @@ def receive(s):
     return result(answer)
 
 
-def ask(name):
-    return receive(send(name))
+def ask(name, source="127.0.0.1"):
+    return receive(send(name, source))
 
 
 @contextlib.contextmanager
@@ -124,6 +125,9 @@ class Names(contextlib.ExitStack):
         self.feed.sendall("".join(json.dumps(line) + "\n" for line in [{"type": "begin"}, *TABLE, {"type": "end"}]).encode())
         wait(lambda: ask("db.shop.muster") == "198.18.0.7", "the table is loaded")
 
+    def tell(self, *tasks, complete=True):
+        self.feed.sendall(json.dumps({"type": "askers", "tasks": tasks, "complete": complete}, separators=(",", ":")).encode() + b"\n")
+
     def run(self, *command):
         """Run a command as a task of /shop would."""
         (self.dir / "task.conf").write_text(f"nameserver {OWN}\nsearch shop.muster muster\n")
@@ -178,6 +182,26 @@ def a_query_waits_for_the_first_table():
         check(receive(early) == "198.18.0.7" or time.monotonic() - n.started > 2, "the query gets the address")
 
 
+def the_address_of_a_query_tells_its_task():
+    task = {"address": "127.0.7.1", "app": "/shop/web", "instance": "w"}
+    with upstream("127.0.0.2", lambda q: "192.0.2.1") as seen, Names("127.0.0.2") as n:
+        n.load()
+        began = time.monotonic()
+        early = send("db", "127.0.7.1")
+        check(ask("db") == "192.0.2.1", "the host has no bare names, and does not wait")
+        n.tell(task, complete=False)
+        check(receive(early) == "198.18.0.7" or time.monotonic() - began > 2, "the first query of a task waits until the agent has named it")
+        with socket.create_connection((OWN, 53), 60, ("127.0.7.1", 0)) as s, s.makefile("rb") as file:
+            s.sendall(framed(query("db")))
+            check(result(read_framed(file)) == "198.18.0.7", "TCP has bare names too")
+        check(ask("db", "127.0.7.2") == "192.0.2.1", "a stranger gets its answer in the end")
+        n.tell({**task, "app": "/lab/web", "member": "/lab/web internal back"})
+        n.feed.close()
+        wait(lambda: ask("db", "127.0.7.1") == NXDOMAIN, "the address belongs to another group")
+        seen.clear()
+        check(ask("example.org", "127.0.7.1") == NXDOMAIN and not seen, "nothing is forwarded for an internal task")
+
+
 def a_new_program_takes_over_without_losing_a_query():
     may_reply = threading.Event()
     with upstream("127.0.0.2", lambda q: may_reply.wait(60) and "192.0.2.1") as seen, Names("127.0.0.2") as n:
@@ -201,4 +225,4 @@ if __name__ == "__main__":
         print("skipped: this test needs a network namespace of its own")
         sys.exit(77)
     cluster.main(real_clients_find_services_and_other_names, other_names_go_to_the_first_server_that_works, a_query_waits_for_the_first_table,
-                 a_new_program_takes_over_without_losing_a_query)
+                 the_address_of_a_query_tells_its_task, a_new_program_takes_over_without_losing_a_query)

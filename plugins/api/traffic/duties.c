@@ -315,8 +315,9 @@ open_names(struct trf_duties *d, const struct trf_claim *claim, struct mu_error 
         return rc;
     }
     d->is_network_well = rc == 0;
-    t->names = trf_names_open(d->host, program, d->dir, trf_server_address(claim->range),
-                              &trf_table_names_events, t);
+    t->names =
+        trf_names_open(d->host, d->core, program, d->dir,
+                       trf_server_address(claim->range), &trf_table_names_events, t);
     return 0;
 }
 
@@ -422,6 +423,7 @@ void trf_duties_resolver(const struct trf_duties *d,
         (t->copy.is_complete || !trf_feed_is_refused(t->feed))) {
         mu_buf_puts(out_server, trf_ip_format(trf_server_address(d->claim.range)).s);
         write_search_list(task, out_search);
+        trf_names_expect_task(t->names);
         warn_of_long_search(d->host, task->id.s, mu_buf_str(out_search));
     }
 }

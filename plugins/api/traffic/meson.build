@@ -1,5 +1,5 @@
 # The folder names/ is a program of its own, which the top-level meson.build builds.
-traffic_sources = files('addresses.c', 'claims.c', 'duties.c', 'feed.c', 'local_table.c', 'name_server.c', 'netlink.c', 'network.c', 'plugin.c',
+traffic_sources = files('addresses.c', 'claims.c', 'codec_askers.c', 'duties.c', 'feed.c', 'local_table.c', 'name_server.c', 'netlink.c', 'network.c', 'plugin.c',
     'program.c', 'store.c')
 subdir('haproxy')
 plugin_list += {'api_traffic': {'sources': traffic_sources + traffic_haproxy_sources,

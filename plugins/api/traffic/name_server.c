@@ -6,6 +6,7 @@
 #include <uv.h>
 
 #include "addresses.h"
+#include "codec_askers.h"
 #include "common/alloc.h"
 #include "common/files.h"
 #include "network.h"
@@ -18,6 +19,9 @@ enum {
     /* An older server runs on while the one that should replace it fails to start. */
     IDLE_REDIAL_MS = 1000,
     PATIENCE_MS = 5000, /* for the greeting of a process */
+    /* The core tells no plugin when a task gets its address, so we look. */
+    STARTING_LOOK_MS = 20,
+    IDLE_LOOK_MS = 1000,
     BACKLOG_MAX = 16 * 1024 * 1024
 };
 
@@ -28,6 +32,7 @@ struct names_connection {
     struct trf_names *owner;
     bool is_greeted, has_table;
     size_t snapshot_bytes;
+    char *askers; /* the last such line that it has got */
     char input[256];
 };
 struct names_write {
@@ -37,12 +42,14 @@ struct names_write {
 
 struct trf_names {
     const struct mu_host *host;
+    const struct mu_core *core;
     const struct trf_names_events *events;
     void *arg;
     int dir_fd;
     struct trf_program *program;
     struct names_connection *connection;
-    struct mu_timer *dial_timer, *patience_timer;
+    struct mu_timer *dial_timer, *patience_timer, *look_timer;
+    struct mu_map seen_tasks;
     unsigned failures; /* processes in a row that have ended without a greeting */
     bool has_process, was_greeted;
 
@@ -58,6 +65,7 @@ static void on_part_closed(void *arg)
         mu_cb cb = n->closed_cb;
         void *cb_arg = n->closed_arg;
         plug_close(n->dir_fd);
+        mu_map_release(&n->seen_tasks);
         free(n);
         cb(cb_arg);
     }
@@ -67,6 +75,7 @@ static void on_connection_closed(uv_handle_t *handle)
 {
     struct names_connection *c = handle->data;
     struct trf_names *n = c->owner;
+    free(c->askers);
     free(c);
     on_part_closed(n);
 }
@@ -74,6 +83,7 @@ static void on_connection_closed(uv_handle_t *handle)
 static void disconnect(struct trf_names *n)
 {
     n->host->timer_cancel(n->host, mu_steal(&n->dial_timer));
+    n->host->timer_cancel(n->host, mu_steal(&n->look_timer));
     if (n->connection != NULL) {
         uv_close((uv_handle_t *)&mu_steal(&n->connection)->pipe, on_connection_closed);
     }
@@ -142,6 +152,29 @@ void trf_names_send(struct trf_names *n, const struct mu_buf *lines)
     write_lines(n, &all);
 }
 
+static void on_look(void *arg)
+{
+    struct trf_names *n = arg;
+    struct names_connection *c = n->connection;
+    MU_AUTO_BUF(line, SIZE_MAX / 2);
+    bool is_complete = trf_askers_encode(n->core, &n->seen_tasks, &line);
+    n->look_timer = n->host->timer_start(
+        n->host, is_complete ? IDLE_LOOK_MS : STARTING_LOOK_MS, on_look, n);
+    if (c->askers == NULL || strcmp(c->askers, mu_buf_str(&line)) != 0) {
+        free(c->askers);
+        c->askers = plug_strdup(mu_buf_str(&line));
+        write_lines(n, &line);
+    }
+}
+
+void trf_names_expect_task(struct trf_names *n)
+{
+    if (n->look_timer != NULL) {
+        n->host->timer_cancel(n->host, n->look_timer);
+        n->look_timer = n->host->timer_start(n->host, 0, on_look, n);
+    }
+}
+
 static void on_names_alloc(uv_handle_t *handle, size_t wanted, uv_buf_t *out)
 {
     struct names_connection *c = handle->data;
@@ -161,6 +194,7 @@ static void on_names_read(uv_stream_t *stream, ssize_t len, const uv_buf_t *buff
         n->failures = 0;
         n->host->timer_cancel(n->host, mu_steal(&n->patience_timer));
         n->events->problem(n->arg, NULL);
+        on_look(n);
         trf_names_send(n, &(struct mu_buf){0});
     }
 }
@@ -216,6 +250,7 @@ static void on_names_ended(void *arg, const char *why)
 }
 
 struct trf_names *trf_names_open(const struct mu_host *host,
+                                 const struct mu_core *core,
                                  const char *program,
                                  const char *dir,
                                  uint32_t address,
@@ -226,6 +261,7 @@ struct trf_names *trf_names_open(const struct mu_host *host,
                                                              .ended = on_names_ended};
     struct trf_names *n = PLUG_NEW(struct trf_names);
     n->host = host;
+    n->core = core;
     n->events = events;
     n->arg = arg;
     n->dir_fd = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC); /* or no dial succeeds */

@@ -56,6 +56,9 @@ static void apply(struct zone *z, const char *quoted)
     for (char *c = text; (c = strchr(c, '\'')) != NULL;) {
         *c = '"';
     }
+    if (askers_decode(&z->askers, text, strlen(text))) {
+        return;
+    }
     struct svc_line line;
     assert_int_equal(svc_decode_line(text, strlen(text), &line, NULL), 0);
     svc_copy_apply(&z->copy, &line);
@@ -115,10 +118,15 @@ static ldns_pkt *answer_to(struct zone *z, const struct query *q)
 }
 
 /* `want` is the sorted data of the records, or the code of an answer without any. */
-static void expect(struct zone *z, const char *name, const char *type, const char *want)
+static void expect_for(struct zone *z,
+                       const char *from,
+                       const char *name,
+                       const char *type,
+                       const char *want)
 {
     MU_AUTO_BUF(got, 4096);
     struct query q = read_query(name, type, 0, false);
+    (void)snprintf(q.from, sizeof(q.from), "%s", from);
     ldns_pkt *pkt = answer_to(z, &q);
     ldns_rr_list_sort(ldns_pkt_answer(pkt));
     for (size_t k = 0; k < ldns_pkt_ancount(pkt); k++) {
@@ -136,8 +144,13 @@ static void expect(struct zone *z, const char *name, const char *type, const cha
     }
     ldns_pkt_free(pkt);
     if (strcmp(got.data, want) != 0) {
-        fail_msg("%s %s: '%s', and not '%s'", name, type, got.data, want);
+        fail_msg("%s %s for '%s': '%s', and not '%s'", name, type, from, got.data, want);
     }
+}
+
+static void expect(struct zone *z, const char *name, const char *type, const char *want)
+{
+    expect_for(z, "", name, type, want);
 }
 
 static void each_name_has_its_records(void **state)
@@ -271,6 +284,166 @@ static void the_loser_of_a_label_keeps_only_its_dotted_name(void **state)
     mu_map_foreach (e, &z->records) {
         assert_null(strstr(e->key, "a-b"));
     }
+}
+
+#define API "10.56.1.2"    /* of /lab/api */
+#define DB "10.56.1.3"     /* of /lab/db, in an internal segment */
+#define WEB "10.56.1.4"    /* of /lab/web, which shares no segment with /lab/db */
+#define DEEP "172.17.0.2"  /* of /lab/eu/x */
+#define RUN "172.17.0.3"   /* of the job /ops/fix, like /lab/api */
+#define OTHER "172.17.0.4" /* of /solo */
+#define NOBODY "172.17.0.9"
+#define OUTSIDE "SERVFAIL" /* our own answer to a name that is forwarded */
+#define LAB_DB(id, ip, rest)                                                             \
+    "{'type':'instance','id':'" id                                                       \
+    "','service':'/lab/db','agent_ip':'10.0.0.1','container_ip':'" ip "',"               \
+    "'member':'/lab/db internal "                                                        \
+    "back','private_endpoints':[{'service':'/lab/db','port_id':'udp/my_dns','ip':'" ip   \
+    "','port':53}]," rest "}"
+
+static void load_lab(struct zone *z)
+{
+    static const char *const lines[] = {
+        "{'type':'askers','complete':true,'tasks':["
+        "{'address':'" API
+        "','app':'/lab/api','instance':'a','member':'/lab/api open back front'},"
+        "{'address':'" DB
+        "','app':'/lab/db','instance':'d0','member':'/lab/db internal back'},"
+        "{'address':'" WEB
+        "','app':'/lab/web','instance':'w','member':'/lab/web open front'},"
+        "{'address':'" DEEP "','app':'/lab/eu/x','instance':'x'},"
+        "{'address':'" RUN "','app':'/ops/fix','like':'/lab/api','instance':'r'},"
+        "{'address':'" OTHER "','app':'/solo','instance':'s'},"
+        "{'app':'/shop/cron','instance':'c'}]}",
+        "{'type':'node','id':'range','kind':'range','ip':'10.56.0.0','bits':13}",
+        LAB_DB("d0", DB, "'state':'down','running':true,'number':0"),
+        "{'type':'service','id':'/lab/db','name':'db.lab.muster','address':'198.18.1.1',"
+        "'member':'/lab/db internal back','aliases':['db.example.org','my_store','web']}",
+        "{'type':'service','id':'/lab/"
+        "web','name':'web.lab.muster','address':'198.18.1.2',"
+        "'member':'/lab/web open front','aliases':['my-store','my_store']}",
+        "{'type':'service','id':'/lab/eu/"
+        "web','name':'web.eu.lab.muster','address':'198.18.1.3'}",
+        "{'type':'service','id':'/"
+        "solo','name':'solo.muster','address':'198.18.1.4','aliases':['me.org']}",
+        LAB_DB("d1", "10.56.2.2", "'state':'down','running':true,'number':1"),
+        LAB_DB("d2", "10.56.2.3", "'state':'down','number':2"),
+        "{'type':'instance','id':'d3','state':'down','service':'/lab/"
+        "db','agent_ip':'10.0.0.1','host_ports':[1],'number':3}",
+    };
+    for (size_t k = 0; k < MU_COUNT_OF(lines); k++) {
+        apply(z, lines[k]);
+    }
+}
+
+static void the_answer_depends_on_the_asker(void **state)
+{
+    static const char *const rows[][4] = {
+        {API, "db", "A", "198.18.1.1"},
+        {API, "DB", "AAAA", "NOERROR"},
+        {API, "idle", "A", "198.18.0.8"},
+        {API, "old_db", "A", "198.18.0.11"},
+        {API, "nothing", "A", OUTSIDE},
+        {API, "db.shop", "A", OUTSIDE},
+        {API, "web.eu", "A", OUTSIDE},
+        {API, ".", "NS", OUTSIDE},
+        {API,
+         LONG "." LONG "." LONG
+              ".a123456789b123456789c123456789d123456789e123456789f123456789g",
+         "A", OUTSIDE},
+        {DEEP, "web", "A", "198.18.1.3"},
+        {DEEP, "db", "A", "198.18.1.1"},
+        {RUN, "db", "A", "198.18.1.1"},
+        {OTHER, "db", "A", OUTSIDE},
+        {NOBODY, "idle", "A", OUTSIDE},
+        {"", "idle", "A", OUTSIDE},
+
+        {API, "db.example.org", "A", "198.18.1.1"},
+        {API, "db.example.org", "AAAA", "NOERROR"},
+        {API, "db.example.org", "SRV", "NOERROR"},
+        {API, "example.org", "A", OUTSIDE},
+        {DEEP, "db.example.org", "A", "198.18.1.1"},
+        {RUN, "db.example.org", "A", "198.18.1.1"},
+        {OTHER, "db.example.org", "A", OUTSIDE},
+        {OTHER, "me.org", "A", "198.18.1.4"},
+        {API, "me.org", "A", OUTSIDE},
+        {"", "me.org.muster", "A", "NXDOMAIN"},
+        {"", "db.example.org.lab.muster", "A", "198.18.1.1"},
+        {API, "my_store", "A", "198.18.1.1 198.18.1.2"},
+        {API, "web", "A", "198.18.1.2"},
+
+        {WEB, "db", "A", OUTSIDE},
+        {WEB, "db.lab.muster", "A", "NXDOMAIN"},
+        {WEB, "tasks.db.lab.muster", "A", "NXDOMAIN"},
+        {WEB, "db.example.org", "A", OUTSIDE},
+        {WEB, "my-store", "A", "198.18.1.2"},
+        {DB, "example.org", "A", "NXDOMAIN"},
+        {DB, "no.mesos", "A", "NXDOMAIN"},
+
+        {DB, "tasks.db", "A", DB " 10.56.2.2"},
+        {API, "tasks.db.lab.muster", "A", DB " 10.56.2.2"},
+        {API, "_my_dns._udp.db", "SRV",
+         "53 ip-10-56-1-3.tasks.db.lab.muster. 53 ip-10-56-2-2.tasks.db.lab.muster."},
+        {API, "_my_dns._tcp.db.lab.muster", "SRV", "NXDOMAIN"},
+        {API, "ip-10-56-2-2.tasks.db.lab.muster", "A", "10.56.2.2"},
+        {OTHER, "tasks.db.lab.muster", "A", "NXDOMAIN"},
+        {"", "tasks.db.lab.muster", "A", "NXDOMAIN"},
+        {API, "1.db", "A", "10.56.2.2"},
+        {"", "2.db.lab.muster", "A", "10.56.2.3"},
+        {"", "3.db.lab.muster", "A", "NXDOMAIN"},
+    };
+    struct zone *z = *state;
+    load_lab(z);
+    for (size_t k = 0; k < MU_COUNT_OF(rows); k++) {
+        expect_for(z, rows[k][0], rows[k][1], rows[k][2], rows[k][3]);
+    }
+    apply(
+        z,
+        "{'type':'askers','complete':true,'tasks':[{'app':'/lab/cron','instance':'c'}]}");
+    expect(z, "tasks.db.lab.muster", "A", DB " 10.56.2.2");
+}
+
+static void peers_and_numbers_follow_the_instances(void **state)
+{
+    struct zone *z = *state;
+    load_lab(z);
+    apply(z, LAB_DB("d1", "10.56.2.2", "'state':'up','running':true,'number':1"));
+    expect_for(z, API, "tasks.db", "A", "10.56.2.2");
+    expect_for(z, DB, "tasks.db", "A", DB " 10.56.2.2");
+    apply(z, LAB_DB("d1", "10.56.2.2", "'state':'leaving','number':1"));
+    apply(z, LAB_DB("new", "10.56.2.9", "'state':'down','running':true,'number':1"));
+    expect_for(z, API, "1.db", "A", "10.56.2.9");
+    apply(z, "{'type':'service','id':'/lab/db/"
+             "1','name':'1.db.lab.muster','address':'198.18.1.9'}");
+    expect_for(z, API, "1.db", "A", "198.18.1.9");
+    apply(z, "{'type':'begin'}");
+    apply(z, "{'type':'end'}");
+    assert_int_equal(z->records.count + z->apps.count + z->aliases.count, 1); /* ns1 */
+}
+
+static enum query_way way_for(const struct zone *z, const char *from, const char *name)
+{
+    struct query q = read_query(name, "A", 0, false);
+    (void)snprintf(q.from, sizeof(q.from), "%s", from);
+    return answers_choose_way(z, &q);
+}
+
+static void a_new_task_waits_until_it_is_known(void **state)
+{
+    struct zone *z = *state;
+    load_lab(z);
+    assert_int_equal(way_for(z, NOBODY, "db"), QUERY_FOREIGN);
+    apply(z, "{'type':'instance_gone','id':'d0'}");
+    assert_int_equal(way_for(z, DB, "0.db"), QUERY_EARLY);
+    assert_int_equal(way_for(z, DB, "example.org"), QUERY_OURS);
+    apply(z, "{'type':'askers','tasks':[]}");
+    assert_int_equal(way_for(z, "", "db"), QUERY_FOREIGN);
+    assert_int_equal(way_for(z, NOBODY, "db"), QUERY_EARLY);
+    assert_int_equal(way_for(z, DB, "db"), QUERY_EARLY);
+    askers_give_up(&z->askers, NOBODY);
+    askers_give_up(&z->askers, DB);
+    assert_int_equal(way_for(z, NOBODY, "db"), QUERY_FOREIGN);
+    assert_int_equal(way_for(z, DB, "db"), QUERY_OURS);
 }
 
 static void only_a_loaded_zone_denies_names(void **state)
@@ -438,6 +611,9 @@ int main(void)
         WITH_ZONE(records_follow_the_table),
         WITH_ZONE(the_loser_of_a_label_keeps_only_its_dotted_name),
         WITH_ZONE(a_name_below_tasks_has_one_owner),
+        WITH_ZONE(the_answer_depends_on_the_asker),
+        WITH_ZONE(peers_and_numbers_follow_the_instances),
+        WITH_ZONE(a_new_task_waits_until_it_is_known),
         WITH_ZONE(only_a_loaded_zone_denies_names),
         WITH_ZONE(a_long_answer_is_cut_and_shuffled),
         WITH_ZONE(a_query_may_be_cut_or_damaged_at_every_byte),

@@ -1,15 +1,19 @@
 #include "answers.h"
 
+#include <arpa/inet.h>
 #include <ctype.h>
 #include <stdio.h>
 
 #include <ldns/ldns.h>
 
+#include "lookup.h"
 #include "records.h"
+#include "services/reach.h"
 
 #define TTL_SECONDS 5
 #define DENIAL_TTL_SECONDS 1 /* a client that waits for a new app sees it at once */
-#define UDP_ROOM 1232        /* no fragments on any network */
+#define FLEETING_TTL_SECONDS 1
+#define UDP_ROOM 1232 /* no fragments on any network */
 #define RCODE_BADVERS 16
 #define RECORD_FIELDS 10 /* bytes between a record's name and its data */
 #define OPT_BYTES 11
@@ -37,20 +41,6 @@ static void read_name(const uint8_t *wire, char *out)
     out[n] = '\0';
 }
 
-static const char *domain_of(const char *name)
-{
-    static const char *const domains[] = {SVC_DOMAIN, NAMES_MESOS, NAMES_DCOS};
-    size_t len = strlen(name);
-    for (size_t k = 0; k < MU_COUNT_OF(domains); k++) {
-        size_t n = strlen(domains[k]);
-        if (len >= n && strcmp(name + len - n, domains[k]) == 0 &&
-            (len == n || name[len - n - 1] == '.')) {
-            return domains[k];
-        }
-    }
-    return NULL;
-}
-
 /* Returns the query's refusal. */
 static uint16_t
 read_question(struct query *q, const ldns_pkt *pkt, const uint8_t *data, size_t len)
@@ -69,7 +59,7 @@ read_question(struct query *q, const ldns_pkt *pkt, const uint8_t *data, size_t 
     memcpy(q->question, data + LDNS_HEADER_SIZE, size);
     q->question_len = size;
     read_name(q->question, q->name);
-    q->domain = domain_of(q->name);
+    q->domain = records_domain_of(q->name);
     q->type = (uint16_t)ldns_rr_get_type(rr);
     q->has_edns = ldns_pkt_edns(pkt);
     if (q->has_edns && ldns_pkt_edns_version(pkt) != 0) {
@@ -108,18 +98,26 @@ bool answers_read_query(const uint8_t *data, size_t len, bool is_tcp, struct que
     return true;
 }
 
-/* Returns NULL for a name that has only names below it, such as that of a group. RFC 8020
- * would have it exist. But musl ends its search at a name that exists, so the group "git"
- * would hide the host "git" of a later search domain. */
-static struct zone_name *name_with_records(const struct zone *z, const char *name)
+static bool is_internal(const struct zone *z, const struct query *q)
 {
-    struct zone_name *n = zone_get(z, name);
-    for (size_t k = 0; n != NULL && k < ZONE_TYPES; k++) {
-        if (n->sets[k].count > 0) {
-            return n;
-        }
-    }
-    return NULL;
+    const struct asker *a = mu_map_get(&z->askers.by_address, q->from);
+    return a != NULL && a->member != NULL && svc_member_is_internal(a->member);
+}
+
+/* Whether other servers have no say about the name. */
+static bool
+is_decided(const struct zone *z, const struct query *q, const struct lookup *found)
+{
+    return found->count > 0 || is_internal(z, q);
+}
+
+static bool is_private_address(const struct zone *z, const char *address)
+{
+    const struct svc_node *n = mu_map_get(&z->copy.table.nodes, SVC_RANGE_ID);
+    struct in_addr first, at;
+    return n != NULL && n->kind == SVC_RANGE && inet_pton(AF_INET, n->ip, &first) == 1 &&
+           inet_pton(AF_INET, address, &at) == 1 &&
+           ntohl(first.s_addr ^ at.s_addr) >> (32 - n->prefix_bits) == 0;
 }
 
 enum query_way answers_choose_way(const struct zone *z, const struct query *q)
@@ -127,16 +125,34 @@ enum query_way answers_choose_way(const struct zone *z, const struct query *q)
     if (q->refusal != 0) {
         return QUERY_OURS;
     }
-    if (q->domain == NULL) {
-        return QUERY_FOREIGN;
+    const struct asker *a = mu_map_get(&z->askers.by_address, q->from);
+    bool may_wait = !q->has_waited && (a == NULL || !a->has_waited);
+    bool is_known = a != NULL && a->app != NULL;
+    if (!is_known && q->from[0] != '\0' && !z->askers.is_complete) {
+        if (may_wait) {
+            return QUERY_EARLY;
+        }
+        /* The task may be internal, so it gets SERVFAIL for outside names. */
+        if (is_private_address(z, q->from)) {
+            return QUERY_OURS;
+        }
     }
     if (!z->copy.is_complete) {
-        return QUERY_TOO_SOON;
+        return q->domain != NULL || is_internal(z, q) ? QUERY_TOO_SOON
+               : is_known && may_wait                 ? QUERY_EARLY
+                                                      : QUERY_FOREIGN;
     }
-    if (strcmp(q->domain, SVC_DOMAIN) == 0) {
+    struct lookup found;
+    lookup_name(z, q->name, q->from, &found);
+    if (found.is_early && may_wait) {
+        return QUERY_EARLY;
+    }
+    if (is_decided(z, q, &found)) {
         return QUERY_OURS;
     }
-    return name_with_records(z, q->name) != NULL ? QUERY_OURS : QUERY_SHARED;
+    return q->domain == NULL                    ? QUERY_FOREIGN
+           : strcmp(q->domain, SVC_DOMAIN) == 0 ? QUERY_OURS
+                                                : QUERY_SHARED;
 }
 
 /* An answer that is being written. ldns does not keep a limit, so `used` counts. */
@@ -145,6 +161,7 @@ struct answer {
     const struct query *q;
     ldns_pkt *pkt;
     size_t used;
+    uint32_t ttl;
 };
 
 static ldns_rdf *asked_name(const struct query *q)
@@ -197,7 +214,7 @@ static ldns_rr *to_record(const struct answer *a,
                                          LDNS_RR_TYPE_SRV};
     static const ldns_rdf_type values[] = {LDNS_RDF_TYPE_A, LDNS_RDF_TYPE_AAAA,
                                            LDNS_RDF_TYPE_DNAME};
-    ldns_rr *rr = new_record(a, owner, types[type], TTL_SECONDS);
+    ldns_rr *rr = new_record(a, owner, types[type], a->ttl);
     if (type == ZONE_SRV) {
         add_field(rr, ldns_native2rdf_int16(LDNS_RDF_TYPE_INT16, 0)); /* priority */
         add_field(rr, ldns_native2rdf_int16(LDNS_RDF_TYPE_INT16, 1)); /* weight */
@@ -252,45 +269,20 @@ static void push_soa(struct answer *a, ldns_pkt_section section)
     for (size_t k = 0; k < MU_COUNT_OF(numbers); k++) {
         add_field(rr, ldns_native2rdf_int32(LDNS_RDF_TYPE_INT32, numbers[k]));
     }
-    (void)push_record(a, section, rr); /* it fits beside the longest question */
-}
-
-/* An app's id has no '_', but names from Compose files often have. So '_' inside a part
- * of a name also stands for '-'. An alias counts if no app has the name. */
-static struct zone_name *find_asked_name(struct zone *z, const struct query *q)
-{
-    struct zone_name *n = name_with_records(z, q->name);
-    char name[sizeof(q->name) + sizeof(NAMES_ALIAS_END)];
-    bool is_of_tasks = strncmp(q->name, NAMES_TASKS, strlen(NAMES_TASKS)) == 0;
-    if ((n != NULL && !is_of_tasks) || strcmp(q->domain, SVC_DOMAIN) != 0) {
-        return n;
-    }
-    size_t len = strlen(q->name);
-    memcpy(name, q->name, len + 1);
-    for (size_t k = 1; k < len; k++) {
-        if (name[k] == '_' && name[k - 1] != '.') {
-            name[k] = '-';
-        }
-    }
-    n = name_with_records(z, name);
-    if (is_of_tasks) {
-        bool is_taken = name_with_records(z, name + strlen(NAMES_TASKS)) != NULL;
-        memcpy(name + len, NAMES_WINNER_END, sizeof(NAMES_WINNER_END));
-        struct zone_name *winner = name_with_records(z, name);
-        if (winner != NULL || is_taken) {
-            return winner != NULL ? winner : n;
-        }
-    }
-    memcpy(name + len, NAMES_ALIAS_END, sizeof(NAMES_ALIAS_END));
-    return n != NULL ? n : name_with_records(z, name);
+    (void)push_record(a, section, rr); /* a denial is valid without it too */
 }
 
 /* Returns the response code. */
 static uint16_t push_from_zone(struct answer *a)
 {
     const struct query *q = a->q;
-    struct zone_name *n = find_asked_name(a->zone, q);
-    bool is_apex = strcmp(q->name, q->domain) == 0;
+    struct lookup found;
+    lookup_name(a->zone, q->name, q->from, &found);
+    if (q->domain == NULL && !is_decided(a->zone, q, &found)) {
+        return LDNS_RCODE_SERVFAIL;
+    }
+    a->ttl = found.is_fleeting ? FLEETING_TTL_SECONDS : TTL_SECONDS;
+    bool is_apex = q->domain != NULL && strcmp(q->name, q->domain) == 0;
     ldns_pkt_set_aa(a->pkt, true);
     if (is_apex && q->type == LDNS_RR_TYPE_SOA) {
         push_soa(a, LDNS_SECTION_ANSWER);
@@ -301,10 +293,14 @@ static uint16_t push_from_zone(struct answer *a)
     }
     static const uint16_t asked[] = {LDNS_RR_TYPE_A, LDNS_RR_TYPE_AAAA, LDNS_RR_TYPE_SRV};
     /* ANY gets one set (RFC 8482). */
-    for (enum zone_type type = ZONE_A; n != NULL && type < ZONE_TYPES; type++) {
+    for (enum zone_type type = ZONE_A; type < ZONE_TYPES; type++) {
         if (q->type == asked[type] ||
             (q->type == LDNS_RR_TYPE_ANY && ldns_pkt_ancount(a->pkt) == 0)) {
-            push_set(a, &n->sets[type], type);
+            size_t first =
+                found.count > 1 ? mu_prng_below(&a->zone->prng, found.count) : 0;
+            for (size_t k = 0; k < found.count; k++) {
+                push_set(a, &found.names[(first + k) % found.count]->sets[type], type);
+            }
         }
     }
     if (ldns_pkt_ancount(a->pkt) == 0 && !ldns_pkt_tc(a->pkt)) {
@@ -312,15 +308,16 @@ static uint16_t push_from_zone(struct answer *a)
     }
     /* Mesos-DNS gives an empty list for a service without tasks, and its clients tell
      * that from a failure. */
-    bool is_empty_list =
-        q->type == LDNS_RR_TYPE_SRV && strcmp(q->domain, NAMES_MESOS) == 0;
-    return n != NULL || is_apex || is_empty_list ? LDNS_RCODE_NOERROR
-                                                 : LDNS_RCODE_NXDOMAIN;
+    bool is_empty_list = q->type == LDNS_RR_TYPE_SRV && q->domain != NULL &&
+                         strcmp(q->domain, NAMES_MESOS) == 0;
+    return found.count > 0 || is_apex || is_empty_list ? LDNS_RCODE_NOERROR
+                                                       : LDNS_RCODE_NXDOMAIN;
 }
 
 static struct answer begin_answer(struct zone *z, const struct query *q)
 {
-    struct answer a = {z, q, needed(ldns_pkt_new()), LDNS_HEADER_SIZE + q->question_len};
+    struct answer a = {z, q, needed(ldns_pkt_new()), LDNS_HEADER_SIZE + q->question_len,
+                       TTL_SECONDS};
     ldns_pkt_set_id(a.pkt, LDNS_ID_WIRE(q->header));
     ldns_pkt_set_opcode(a.pkt, (ldns_pkt_opcode)LDNS_OPCODE_WIRE(q->header));
     ldns_pkt_set_rd(a.pkt, LDNS_RD_WIRE(q->header));
@@ -359,8 +356,7 @@ void answers_write(struct zone *z, const struct query *q, struct mu_buf *out)
     struct answer a = begin_answer(z, q);
     uint16_t code = q->refusal;
     if (code == 0) {
-        code = q->domain != NULL && z->copy.is_complete ? push_from_zone(&a)
-                                                        : LDNS_RCODE_SERVFAIL;
+        code = z->copy.is_complete ? push_from_zone(&a) : LDNS_RCODE_SERVFAIL;
     }
     end_answer(&a, code, out);
 }

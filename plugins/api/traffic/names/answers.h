@@ -17,13 +17,17 @@ struct query {
     const char *domain;     /* the one of our domains that holds the name, or NULL */
     uint16_t type, refusal; /* refusal: a response code other than 0 */
     bool has_edns;
-    size_t room; /* the largest answer that the client takes */
+    /* The server sets these two after reading. */
+    char from[16];   /* the asker's IPv4 address; "": the host itself */
+    bool has_waited; /* so it is not QUERY_EARLY again */
+    size_t room;     /* the largest answer that the client takes */
 };
 
 enum query_way {
     QUERY_OURS,     /* answers_write() knows the answer */
     QUERY_TOO_SOON, /* the same, but the answer is SERVFAIL until the zone is loaded */
-    QUERY_FOREIGN,  /* the host's name servers answer */
+    QUERY_EARLY, /* the asker's task has just started: wait for the agent or the table */
+    QUERY_FOREIGN, /* the host's name servers answer */
     /* An unknown name of Mesos-DNS or DC/OS. The cluster may still run the real server,
      * so the host's name servers are asked before answers_write() denies the name. */
     QUERY_SHARED
@@ -32,7 +36,7 @@ enum query_way {
 /* Returns false if the message deserves no answer at all. */
 bool answers_read_query(const uint8_t *data, size_t len, bool is_tcp, struct query *out);
 enum query_way answers_choose_way(const struct zone *z, const struct query *q);
-/* Append our answer. For a foreign name, it is SERVFAIL. */
+/* Append our answer. For a name that only others know, it is SERVFAIL. */
 void answers_write(struct zone *z, const struct query *q, struct mu_buf *out);
 
 enum reply_worth {

@@ -73,6 +73,9 @@ static bool on_line(void *arg, const char *text, size_t len)
         }
         f->has_sent = true;
     }
+    if (askers_decode(&s->zone->askers, text, len)) {
+        return true;
+    }
     struct svc_line line;
     struct mu_error err;
     if (svc_decode_line(text, len, &line, &err) != 0) {
@@ -94,6 +97,7 @@ static void on_feed(void *arg, struct peer *p)
         return;
     }
     mu_buf_clear(&p->in);
+    server_release_early(f->owner->server);
     if (!is_open) {
         close_feed(f);
     }

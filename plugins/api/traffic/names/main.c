@@ -155,8 +155,10 @@ static int run_program(struct names_program *p, char **argv, struct mu_error *er
     }
     uv_update_time(&p->loop);
     zone_init(&p->zone, o.address, seed);
-    p->server = (struct server){
-        .zone = &p->zone, .forwarder = &p->forwarder, .predecessor = predecessor};
+    p->server = (struct server){.zone = &p->zone,
+                                .forwarder = &p->forwarder,
+                                .address = o.address,
+                                .predecessor = predecessor};
     server_open(&p->server, &p->loop, fds[LISTENER_UDP], fds[LISTENER_TCP]);
     p->control =
         (struct control){.server = &p->server, .replaced = on_replaced, .arg = p};

@@ -10,8 +10,7 @@
 
 #include <muster/abi.h>
 
-/* Longer than any valid name, so a name that was cut to this size is not valid. */
-#define NAME_ROOM 320
+#include "base/alloc.h"
 
 /* Turn the name into lower case. Returns whether DNS can carry it. */
 static bool settle_name(char *name)
@@ -29,11 +28,11 @@ static bool settle_name(char *name)
     return label > 0 && strlen(name) <= NAMES_MAX;
 }
 
-static MU_PRINTF(2, 3) bool format_name(char out[NAME_ROOM], const char *fmt, ...)
+static MU_PRINTF(2, 3) bool format_name(char out[NAMES_ROOM], const char *fmt, ...)
 {
     va_list ap;
     va_start(ap, fmt);
-    (void)vsnprintf(out, NAME_ROOM, fmt, ap); /* see NAME_ROOM */
+    (void)vsnprintf(out, NAMES_ROOM, fmt, ap); /* see NAMES_ROOM */
     va_end(ap);
     return settle_name(out);
 }
@@ -42,18 +41,56 @@ static MU_PRINTF(2, 3) bool format_name(char out[NAME_ROOM], const char *fmt, ..
 static MU_PRINTF(4, 5) void put_record(
     const struct records_sink *to, const char *value, uint16_t port, const char *fmt, ...)
 {
-    char name[NAME_ROOM];
+    char name[NAMES_ROOM];
     va_list ap;
     va_start(ap, fmt);
-    (void)vsnprintf(name, sizeof(name), fmt, ap); /* see NAME_ROOM */
+    (void)vsnprintf(name, sizeof(name), fmt, ap); /* see NAMES_ROOM */
     va_end(ap);
     if (value != NULL && settle_name(name)) {
         to->put(to->arg, name, value, port);
     }
 }
 
+const char *records_domain_of(const char *name)
+{
+    static const char *const domains[] = {SVC_DOMAIN, NAMES_MESOS, NAMES_DCOS};
+    size_t len = strlen(name);
+    for (size_t k = 0; k < MU_COUNT_OF(domains); k++) {
+        size_t n = strlen(domains[k]);
+        if (len >= n && strcmp(name + len - n, domains[k]) == 0 &&
+            (len == n || name[len - n - 1] == '.')) {
+            return domains[k];
+        }
+    }
+    return NULL;
+}
+
+void records_unify(char *name)
+{
+    for (size_t k = 1; name[0] != '\0' && name[k] != '\0'; k++) {
+        if (name[k] == '_' && name[k - 1] != '.') {
+            name[k] = '-';
+        }
+    }
+}
+
+bool records_name_in_group(char out[NAMES_ROOM],
+                           const char *name,
+                           const char *id,
+                           size_t len)
+{
+    size_t n = (size_t)snprintf(out, NAMES_ROOM, "%s", name);
+    for (const char *slash; n < NAMES_MAX && (slash = memrchr(id, '/', len)) != NULL;) {
+        n += (size_t)snprintf(out + n, NAMES_ROOM - n, ".%.*s",
+                              (int)(id + len - slash - 1), slash + 1);
+        len = (size_t)(slash - id);
+    }
+    return n < NAMES_MAX && snprintf(out + n, NAMES_ROOM - n, "." SVC_DOMAIN) > 0 &&
+           settle_name(out);
+}
+
 /* A framework's name keeps its dots. */
-static void make_labels(char out[NAME_ROOM], const char *text)
+static void make_labels(char out[NAMES_ROOM], const char *text)
 {
     size_t n = 0;
     out[0] = '\0';
@@ -62,8 +99,8 @@ static void make_labels(char out[NAME_ROOM], const char *text)
         size_t len = strcspn(text, ".");
         svc_make_label(label, text, len);
         if (label[0] != '\0') {
-            n +=
-                (size_t)snprintf(out + n, NAME_ROOM - n, "%s%s", n > 0 ? "." : "", label);
+            n += (size_t)snprintf(out + n, NAMES_ROOM - n, "%s%s", n > 0 ? "." : "",
+                                  label);
         }
         text += len + (text[len] == '.');
     }
@@ -107,9 +144,21 @@ void records_of_service(const struct records_sink *to, const struct svc_service 
     }
 }
 
-void records_of_member(const struct records_sink *to,
-                       const struct svc_instance *i,
-                       const char *name)
+/* The address at which the peers of an instance reach it, or NULL if it has none yet. */
+static const char *peer_ip(const struct svc_instance *i, const struct svc_service *s)
+{
+    if (i->member != NULL) {
+        return i->container_ip;
+    }
+    bool is_known = i->is_running || i->state == SVC_UP || i->container_ip != NULL ||
+                    (i->host_port_count > 0 && s->member == NULL);
+    return is_known ? reachable_ip(i) : NULL;
+}
+
+static void put_lists(const struct records_sink *to,
+                      const struct svc_instance *i,
+                      const struct svc_service *s,
+                      const char *end)
 {
     bool is_listed = false;
     for (size_t k = 0; k < i->endpoint_count; k++) {
@@ -118,20 +167,40 @@ void records_of_member(const struct records_sink *to,
             continue;
         }
         is_listed = true;
-        put_record(to, e->ip, 0, "tasks.%s", name);
+        put_record(to, e->ip, 0, "tasks.%s%s", s->name, end);
         /* An SRV record needs a name as its target. */
-        char label[SVC_LABEL_MAX + 1], target[NAME_ROOM];
+        char label[SVC_LABEL_MAX + 1], target[NAMES_ROOM];
         (void)snprintf(label, sizeof(label), "ip-%s", e->ip);
         for (char *c = label; (c = strpbrk(c, ".:")) != NULL; c++) {
             *c = '-';
         }
-        if (e->port != 0 && format_name(target, "%s.tasks.%s", label, name)) {
+        bool is_udp = strncmp(e->port_id, SVC_UDP_PREFIX, strlen(SVC_UDP_PREFIX)) == 0;
+        if (e->port != 0 && format_name(target, "%s.tasks.%s", label, s->name)) {
             put_record(to, e->ip, 0, "%s", target);
-            put_record(to, target, e->port, "_%s._tcp.%s", e->port_id, name);
+            put_record(to, target, e->port, "_%s._%s.%s%s",
+                       e->port_id + (is_udp ? strlen(SVC_UDP_PREFIX) : 0),
+                       is_udp ? "udp" : "tcp", s->name, end);
         }
     }
     if (!is_listed) {
-        put_record(to, reachable_ip(i), 0, "tasks.%s", name);
+        put_record(to, peer_ip(i, s), 0, "tasks.%s%s", s->name, end);
+    }
+}
+
+void records_of_member(const struct records_sink *to,
+                       const struct svc_instance *i,
+                       const struct svc_service *s)
+{
+    bool runs = i->is_running || i->state == SVC_UP;
+    if (i->state == SVC_UP) {
+        put_lists(to, i, s, "");
+    }
+    if (runs) {
+        put_lists(to, i, s, NAMES_RUNNING_END);
+    }
+    if (i->has_number) {
+        put_record(to, peer_ip(i, s), 0, "%u.%s%s", i->number, s->name,
+                   runs ? NAMES_RUNNING_END : NAMES_IDLE_END);
     }
 }
 
@@ -140,7 +209,7 @@ struct task_naming {
     const struct records_sink *to;
     const struct svc_instance *i;
     const char *name, *framework;
-    char own[NAME_ROOM]; /* NAME-HASH-AGENT.FRAMEWORK */
+    char own[NAMES_ROOM]; /* NAME-HASH-AGENT.FRAMEWORK */
 };
 
 static bool is_host_port(const struct svc_instance *i, uint16_t port)
@@ -155,7 +224,7 @@ static bool is_host_port(const struct svc_instance *i, uint16_t port)
 
 static void put_listed_port(const struct task_naming *t, const struct svc_listed_port *p)
 {
-    char target[NAME_ROOM], port_name[SVC_LABEL_MAX + 1], protocol[SVC_LABEL_MAX + 1];
+    char target[NAMES_ROOM], port_name[SVC_LABEL_MAX + 1], protocol[SVC_LABEL_MAX + 1];
     /* The task's own name has the agent's address if any port is mapped. A port that is
      * not mapped must not be paired with that address. */
     bool is_inside = t->i->container_ip != NULL && t->i->host_port_count > 0 &&
@@ -200,7 +269,7 @@ static void put_host_port(const struct task_naming *t, const char *target, uint1
 static void put_task(struct task_naming *t, const char *name)
 {
     const struct svc_instance *i = t->i;
-    char hash[6], agent[SVC_LABEL_MAX + 1], target[NAME_ROOM];
+    char hash[6], agent[SVC_LABEL_MAX + 1], target[NAMES_ROOM];
     t->name = name;
     put_record(t->to, reachable_ip(i), 0, "%s.%s." NAMES_MESOS, name, t->framework);
     put_record(t->to, i->agent_ip, 0, "%s.%s.slave." NAMES_MESOS, name, t->framework);
@@ -235,7 +304,7 @@ void records_of_task(const struct records_sink *to, const struct svc_instance *i
         i->agent_id == NULL) {
         return;
     }
-    char label[SVC_LABEL_MAX + 1], framework[NAME_ROOM];
+    char label[SVC_LABEL_MAX + 1], framework[NAMES_ROOM];
     svc_make_label(label, name, strlen(name));
     make_labels(framework, i->framework_name);
     if (label[0] == '\0') {
@@ -261,7 +330,7 @@ static void put_host(const struct records_sink *to,
                      const char *host,
                      const char *service)
 {
-    char target[NAME_ROOM];
+    char target[NAMES_ROOM];
     if (n->ip != NULL && format_name(target, "%s." NAMES_MESOS, host)) {
         put_record(to, n->ip, 0, "%s", target);
         put_record(to, n->port != 0 ? target : NULL, n->port, "%s." NAMES_MESOS, service);
@@ -270,7 +339,7 @@ static void put_host(const struct records_sink *to,
 
 void records_of_node(const struct records_sink *to, const struct svc_node *n)
 {
-    char framework[NAME_ROOM], service[NAME_ROOM];
+    char framework[NAMES_ROOM], service[NAMES_ROOM];
     switch ((enum svc_node_kind)n->kind) {
     case SVC_LEADER:
         put_host(to, n, "leader", "_leader._tcp");

@@ -1,5 +1,6 @@
 #include "server.h"
 
+#include <arpa/inet.h>
 #include <unistd.h>
 
 /* The agent sends the table at once if it has one. Later, a query gets SERVFAIL without
@@ -7,6 +8,9 @@
  * name of its search list. */
 #define HOLD_MS 2000
 #define PREDECESSOR_MS 10000
+/* A new task waits this long until it is known. musl asks again after 2.5 seconds. */
+#define EARLY_MS 2000
+#define EARLY_TICK_MS 100
 #define HELD_MAX 4096
 #define IDLE_MS 10000
 #define DATAGRAMS_AT_ONCE 64
@@ -15,6 +19,7 @@ struct client {
     struct mu_list link; /* the one that was answered longest ago comes first */
     struct server *server;
     struct peer *peer;
+    struct sockaddr_storage from;
     uint64_t idle_since_ms;
     bool is_waiting; /* a request points to it */
 };
@@ -25,6 +30,7 @@ struct request {
     struct client *client; /* NULL: UDP */
     struct sockaddr_storage from;
     socklen_t from_len;
+    uint64_t wait_until_ms; /* 0: it has not been early */
     struct query q;
     size_t len;
     uint8_t message[];
@@ -66,6 +72,32 @@ static void on_forwarded(void *arg, const uint8_t *reply, size_t len)
     }
 }
 
+static void on_early_timer(uv_timer_t *timer)
+{
+    server_release_early(timer->data);
+}
+
+static bool defer(struct request *r);
+
+static bool hold_early(struct request *r)
+{
+    struct server *s = r->server;
+    uint64_t now_ms = uv_now(s->timer.loop);
+    if (r->wait_until_ms == 0) {
+        r->wait_until_ms = now_ms + EARLY_MS;
+    }
+    if (now_ms >= r->wait_until_ms || s->early_count >= HELD_MAX || s->is_closing) {
+        askers_give_up(&s->zone->askers, r->q.from);
+        r->q.has_waited = true;
+        return defer(r);
+    }
+    if (s->early_count++ == 0) {
+        uv_timer_start(&s->early_timer, on_early_timer, EARLY_TICK_MS, 0);
+    }
+    mu_list_append(&s->early, &r->link);
+    return true;
+}
+
 /* Returns false if the request is the caller's to answer. */
 static bool defer(struct request *r)
 {
@@ -80,6 +112,8 @@ static bool defer(struct request *r)
         mu_list_append(&s->held, &r->link);
         s->held_count++;
         return true;
+    case QUERY_EARLY:
+        return hold_early(r);
     case QUERY_FOREIGN:
     case QUERY_SHARED:
         return forward_start(s->forwarder, &r->q, r->message, r->len, r->client != NULL,
@@ -89,12 +123,20 @@ static bool defer(struct request *r)
 }
 
 /* NULL: the message gets no answer. */
-static struct request *
-read_request(struct server *s, struct client *c, const uint8_t *message, size_t len)
+static struct request *read_request(struct server *s,
+                                    struct client *c,
+                                    const struct sockaddr_storage *from,
+                                    const uint8_t *message,
+                                    size_t len)
 {
     struct query q;
     if (!answers_read_query(message, len, c != NULL, &q)) {
         return NULL;
+    }
+    const struct in_addr *ip = &((const struct sockaddr_in *)from)->sin_addr;
+    if (from->ss_family != AF_INET || ip->s_addr == htonl(INADDR_LOOPBACK) ||
+        strcmp(inet_ntop(AF_INET, ip, q.from, sizeof(q.from)), s->address) == 0) {
+        q.from[0] = '\0';
     }
     struct request *r = mu_xalloc(sizeof(*r) + len);
     *r = (struct request){.server = s, .client = c, .q = q, .len = len};
@@ -113,7 +155,7 @@ static void on_datagram(void *arg, struct peer *p)
         if (n < 0) {
             return;
         }
-        struct request *r = read_request(arg, NULL, message, (size_t)n);
+        struct request *r = read_request(arg, NULL, &from, message, (size_t)n);
         if (r != NULL) {
             r->from = from;
             r->from_len = from_len;
@@ -143,7 +185,7 @@ static void serve_client(struct client *c)
     size_t len = 0;
     while (!is_busy(c) && !c->peer->is_broken &&
            (message = peer_get_message(c->peer, &len)) != NULL) {
-        struct request *r = read_request(c->server, c, message, len);
+        struct request *r = read_request(c->server, c, &c->from, message, len);
         mu_buf_consume(&c->peer->in, len + 2);
         c->is_waiting = r != NULL;
         if (r == NULL) {
@@ -171,7 +213,10 @@ static void on_client(void *arg, struct peer *p)
 static void on_connection(void *arg, struct peer *p)
 {
     struct server *s = arg;
-    int fd = accept4(p->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    struct sockaddr_storage from = {0};
+    socklen_t from_len = sizeof(from);
+    int fd =
+        accept4(p->fd, (struct sockaddr *)&from, &from_len, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd < 0) {
         return;
     }
@@ -190,6 +235,7 @@ static void on_connection(void *arg, struct peer *p)
     }
     struct client *c = MU_NEW(struct client);
     c->server = s;
+    c->from = from;
     c->peer = peer_open(s->timer.loop, fd, on_client, c);
     c->idle_since_ms = uv_now(s->timer.loop);
     mu_list_append(&s->clients, &c->link);
@@ -216,6 +262,22 @@ void server_release_held(struct server *s)
     }
 }
 
+void server_release_early(struct server *s)
+{
+    struct mu_list waiting;
+    mu_list_init(&waiting);
+    for (struct mu_list *node; (node = mu_list_pop(&s->early)) != NULL;) {
+        mu_list_append(&waiting, node);
+    }
+    s->early_count = 0;
+    for (struct mu_list *node; (node = mu_list_pop(&waiting)) != NULL;) {
+        struct request *r = mu_list_entry(node, struct request, link);
+        if (!defer(r)) {
+            on_forwarded(r, NULL, 0);
+        }
+    }
+}
+
 static void on_server_tick(uv_timer_t *timer)
 {
     struct server *s = timer->data;
@@ -233,6 +295,7 @@ static void on_server_tick(uv_timer_t *timer)
 void server_open(struct server *s, uv_loop_t *loop, int udp_fd, int tcp_fd)
 {
     mu_list_init(&s->held);
+    mu_list_init(&s->early);
     mu_list_init(&s->clients);
     mu_buf_init(&s->answer, NAMES_MESSAGE_MAX + 1);
     s->udp = peer_open(loop, udp_fd, on_datagram, s);
@@ -241,7 +304,8 @@ void server_open(struct server *s, uv_loop_t *loop, int udp_fd, int tcp_fd)
     peer_pause(s->tcp, s->predecessor >= 0);
     s->hold_until_ms = uv_now(loop) + (s->predecessor >= 0 ? PREDECESSOR_MS : HOLD_MS);
     uv_timer_init(loop, &s->timer);
-    s->timer.data = s;
+    uv_timer_init(loop, &s->early_timer);
+    s->timer.data = s->early_timer.data = s;
     uv_timer_start(&s->timer, on_server_tick, HOLD_MS, HOLD_MS);
 }
 
@@ -254,17 +318,20 @@ void server_retire(struct server *s)
 
 bool server_is_idle(const struct server *s)
 {
-    return s->held_count + s->client_count + s->forwarder->count == 0;
+    return s->held_count + s->early_count + s->client_count + s->forwarder->count == 0;
 }
 
 void server_close(struct server *s)
 {
+    s->is_closing = true;
     server_release_held(s);
+    server_release_early(s);
     mu_list_each_safe (struct client, c, &s->clients, link) {
         close_client(c);
     }
     peer_close(s->udp);
     peer_close(s->tcp);
     uv_close((uv_handle_t *)&s->timer, NULL);
+    uv_close((uv_handle_t *)&s->early_timer, NULL);
     mu_buf_release(&s->answer);
 }

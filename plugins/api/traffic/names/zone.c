@@ -114,12 +114,14 @@ put_instance(struct zone *z, const struct records_sink *to, const struct svc_ins
     const struct svc_service *s =
         i->service != NULL ? mu_map_get(&z->copy.table.services, i->service) : NULL;
     if (s != NULL && s->name != NULL) {
-        records_of_member(to, i, s->name);
+        records_of_member(to, i, s);
     }
-    records_of_task(to, i);
+    if (i->state == SVC_UP) {
+        records_of_task(to, i);
+    }
 }
 
-/* `members` leads from a service's id to the ids of its instances that are up, because a
+/* `members` leads from a service's id to the ids of its instances, because a
  * service may come after its instances, or go before them. */
 static void join_service(struct zone *z, const struct svc_instance *i)
 {
@@ -147,13 +149,13 @@ static void on_instance(void *arg,
                         const struct svc_instance *after)
 {
     struct zone *z = arg;
-    if (before != NULL && before->state == SVC_UP) {
+    if (before != NULL) {
         put_instance(z, &(struct records_sink){drop_record, z}, before);
         if (before->service != NULL) {
             leave_service(z, before);
         }
     }
-    if (after != NULL && after->state == SVC_UP) {
+    if (after != NULL) {
         put_instance(z, &(struct records_sink){add_record, z}, after);
         if (after->service != NULL) {
             join_service(z, after);
@@ -173,9 +175,59 @@ static void put_service(struct zone *z,
     const struct mu_map *ids = mu_map_get(&z->members, s->id);
     if (with_members && ids != NULL) {
         mu_map_foreach (e, ids) {
-            records_of_member(to, mu_map_get(&z->copy.table.instances, e->key), s->name);
+            records_of_member(to, mu_map_get(&z->copy.table.instances, e->key), s);
         }
     }
+}
+
+static void
+note_owner(struct mu_map *map, const char *name, const struct svc_service *s, bool is_new)
+{
+    struct zone_owners *owners = mu_map_get(map, name);
+    if (owners == NULL) {
+        owners = MU_NEW(struct zone_owners);
+        mu_map_add(map, name, owners);
+    }
+    size_t at = 0;
+    while (at < owners->count && owners->v[at] != s) {
+        at++;
+    }
+    if (is_new && at == owners->count) {
+        MU_VEC_PUSH(owners, s);
+    } else if (!is_new && at < owners->count) {
+        MU_VEC_REMOVE(owners, at);
+    }
+    if (owners->count == 0) {
+        MU_VEC_RELEASE(owners);
+        free(mu_map_remove(map, name));
+    }
+}
+
+/* An alias lies in the domain of the app's own group (reach.h). */
+static void note_names(struct zone *z, const struct svc_service *s, bool is_new)
+{
+    const char *slash = s != NULL && s->id[0] == '/' ? strrchr(s->id, '/') : NULL;
+    if (slash == NULL || s->name == NULL) {
+        return;
+    }
+    note_owner(&z->apps, s->name, s, is_new);
+    size_t group_len = slash != s->id ? (size_t)(slash - s->id) : strlen(s->id);
+    for (size_t k = 0; k < s->aliases.count; k++) {
+        char name[NAMES_ROOM];
+        if (records_name_in_group(name, s->aliases.v[k], s->id, group_len)) {
+            records_unify(name);
+            note_owner(&z->aliases, name, s, is_new);
+        }
+    }
+}
+
+static void release_owners(struct mu_map *map)
+{
+    mu_map_foreach (e, map) {
+        MU_VEC_RELEASE((struct zone_owners *)e->value);
+        free(e->value);
+    }
+    mu_map_release(map);
 }
 
 static void
@@ -183,7 +235,10 @@ on_service(void *arg, const struct svc_service *before, const struct svc_service
 {
     struct zone *z = arg;
     bool keeps_name = before != NULL && after != NULL && before->name != NULL &&
-                      after->name != NULL && strcmp(before->name, after->name) == 0;
+                      after->name != NULL && strcmp(before->name, after->name) == 0 &&
+                      (before->member == NULL) == (after->member == NULL);
+    note_names(z, before, false);
+    note_names(z, after, true);
     put_service(z, &(struct records_sink){drop_record, z}, before, !keeps_name);
     put_service(z, &(struct records_sink){add_record, z}, after, !keeps_name);
 }
@@ -239,6 +294,8 @@ void zone_init(struct zone *z, const char *address, uint64_t seed)
     mu_map_init(&z->names, mu_prng_next(&z->prng));
     mu_map_init(&z->records, mu_prng_next(&z->prng));
     mu_map_init(&z->members, mu_prng_next(&z->prng));
+    mu_map_init(&z->apps, mu_prng_next(&z->prng));
+    mu_map_init(&z->aliases, mu_prng_next(&z->prng));
     add_record(z, "ns1." NAMES_MESOS, address, 0);
     use_name(z, SVC_DOMAIN);
     use_name(z, NAMES_DCOS);
@@ -263,5 +320,8 @@ void zone_release(struct zone *z)
     mu_map_release(&z->names);
     mu_map_release(&z->records);
     mu_map_release(&z->members);
+    release_owners(&z->apps);
+    release_owners(&z->aliases);
+    askers_release(&z->askers);
     svc_copy_release(&z->copy);
 }

@@ -3,6 +3,7 @@
 #ifndef MU_NAMES_ZONE_H
 #define MU_NAMES_ZONE_H
 
+#include "askers.h"
 #include "base/prng.h"
 #include "base/vec.h"
 #include "services/copy.h"
@@ -25,9 +26,18 @@ struct zone_name {
     size_t users;
 };
 
+/* The services that have one name. Never empty. */
+struct zone_owners {
+    const struct svc_service **v;
+    size_t count, cap;
+};
+
 struct zone {
+    struct askers askers; /* the owner passes the agent's lines to it */
     struct svc_copy copy; /* the owner applies lines to it */
     struct mu_map names, records, members;
+    /* From a whole name after records_unify() to a struct zone_owners. */
+    struct mu_map apps, aliases;
     MU_VEC(char *) masters; /* the addresses of master0, master1, ... */
     struct mu_prng prng;
 };
