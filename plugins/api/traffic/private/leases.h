@@ -31,7 +31,8 @@ void prv_leases_start(struct prv_leases *l,
                       uint32_t name_server,
                       const struct prv_leases_events *events,
                       void *arg);
-/* `place` is copied. Its addresses are the host's, and their routes are set. */
+/* `place` is copied. Its addresses are the host's, and their routes are set. NULL: the
+ * host has given its blocks up. */
 void prv_leases_set_place(struct prv_leases *l, const struct prv_place *place);
 /* New leases wait for this phrase. NULL: they need not wait. May precede the start. */
 void prv_leases_set_obstacle(struct prv_leases *l, const char *text);
