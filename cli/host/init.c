@@ -371,6 +371,7 @@ static int start_cluster(struct cli_local *h)
         say_password(s, password != NULL ? password : place);
         say_next_steps(s);
     }
+    cli_local_describe_network(h, true);
     name_absent_agents(h);
     return CLI_DONE;
 }
@@ -396,5 +397,6 @@ int cli_init(struct cli_session *s)
     cli_local_say_how_to_start(&h, true, true);
     cli_say(s, "%s", "");
     say_next_steps(s);
+    cli_local_describe_network(&h, true);
     return CLI_DONE;
 }

@@ -201,6 +201,7 @@ static int join_by_hand(struct join *j)
                 j->h->config);
     }
     cli_local_say_how_to_start(j->h, j->is_master, !j->is_master);
+    cli_local_describe_network(j->h, false);
     return CLI_DONE;
 }
 
@@ -517,6 +518,7 @@ static int join_and_start(struct join *j)
     } else {
         cli_say(h->s, "This host is an agent of the cluster, and starts at each boot.");
     }
+    cli_local_describe_network(h, false);
     return CLI_DONE;
 }
 

@@ -383,6 +383,59 @@ void cli_local_check_zookeeper(struct cli_local *h, const char *address)
 
 /* ---- texts ---- */
 
+static bool is_installed(const char *program, const char *word)
+{
+    return cli_program_run((const char *const[]){program, word, NULL}, NULL, NULL) !=
+           -ENOENT;
+}
+
+static void warn_of_missing_programs(const struct cli_local *h)
+{
+    static const char *const module[] = {"modprobe", "--dry-run", "wireguard", NULL};
+    bool has_module = access("/sys/module/wireguard", F_OK) == 0 ||
+                      cli_program_run(module, NULL, NULL) == 0;
+    bool has_plugins =
+        cli_local_flag(h, CLI_AGENT, "network_cni_plugins_dir", NULL) != NULL ||
+        access("/usr/lib/cni/ptp", X_OK) == 0 || access("/opt/cni/bin/ptp", X_OK) == 0;
+    mu_auto_free char *packages = mu_xasprintf(
+        "%s%s%s%s", is_installed("ip", "-Version") ? "" : " iproute2",
+        is_installed("wg", "--version") ? "" : " wireguard-tools",
+        has_module || is_installed("wireguard-go", "--version") ? "" : " wireguard-go",
+        has_plugins ? "" : " containernetworking-plugins");
+    if (packages[0] != '\0') {
+        cli_hint(h->s,
+                 "Warning: The private network needs more on this host: apt install%s",
+                 packages);
+    }
+    if (!has_module && access("/dev/net/tun", F_OK) < 0) {
+        cli_hint(h->s, "Warning: The private network needs the kernel's module "
+                       "wireguard, or /dev/net/tun.");
+    }
+}
+
+void cli_local_describe_network(const struct cli_local *h, bool is_first_host)
+{
+    for (enum cli_role role = CLI_MASTER; role <= CLI_AGENT; role++) {
+        if (strcmp(cli_local_flag(h, role, "private_network", ""), "false") == 0) {
+            return;
+        }
+    }
+    if (!h->s->wants_json) {
+        cli_say(h->s,
+                "For the private network, open UDP port %u between all hosts. 'muster "
+                "network check' tries it.",
+                port_of(h, CLI_AGENT, "private_port", 61820));
+    }
+    if (!h->s->wants_json && is_first_host) {
+        cli_say(h->s,
+                "Its tasks get addresses of %s. If your own network has those, set "
+                "private_range in %s/master.conf.",
+                cli_local_flag(h, CLI_MASTER, "private_range", "10.56.0.0/13"),
+                h->config);
+    }
+    warn_of_missing_programs(h);
+}
+
 /* The systemd services of the package read their flags from h->config. A user who
  * starts the process by hand must pass the flags on the command line. */
 void cli_local_say_how_to_start(const struct cli_local *h,

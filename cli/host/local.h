@@ -68,6 +68,9 @@ int cli_local_verdict(const struct cli_local *h);
 
 /* Print the error of a step with files. Returns the exit status. */
 int cli_local_report(struct cli_session *s, int status, const struct mu_error *err);
+/* Say which port the private network needs, and what this host lacks for it. Nothing of
+ * that stops a join, because the other networks work without it. */
+void cli_local_describe_network(const struct cli_local *h, bool is_first_host);
 /* Print the commands that start the services. */
 void cli_local_say_how_to_start(const struct cli_local *h,
                                 bool has_master,
