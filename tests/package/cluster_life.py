@@ -27,6 +27,10 @@ DB = {"id": "/db", "cmd": "exec redis-server --port $PORT0 --dir data --save 864
       "portDefinitions": [{"name": "redis"}], "expose": [{"as": 6379}], "constraints": [["hostname", "CLUSTER", "host2"]],
       "healthChecks": [{"protocol": "TCP", "intervalSeconds": 2, "timeoutSeconds": 2}],
       "container": {"type": "MESOS", "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 100}}]}}
+# The gateways reach its instances on other hosts through the tunnel.
+PRIVATE = {**{key: value for key, value in WEB.items() if key != "portDefinitions"}, "id": "/private", "networks": [{"mode": "container", "name": "muster"}],
+           "cmd": "echo 'Hello from port 8000' > index.html; exec python3 -m http.server 8000", "expose": [{"as": 80, "host": "private.example.org"}],
+           "container": {"type": "MESOS", "portMappings": [{"containerPort": 8000, "name": "http"}]}}
 PACKAGE = "/run/muster.deb"
 
 
@@ -104,7 +108,7 @@ def wait_until_whole(host, masters):
     """All masters vote, all apps are healthy, and the status names no problem."""
     def unmet():
         apps = (ask(host, "app list") or {}).get("apps", [])
-        if voters(host) != sorted(map(str, masters)) or {app["id"]: app["healthy"] for app in apps} != {"/web": 3, "/db": 1}:
+        if voters(host) != sorted(map(str, masters)) or {"/private": 3, **{app["id"]: app["healthy"] for app in apps}} != {"/web": 3, "/db": 1, "/private": 3}:
             return True
         return (ask(host, "status") or {}).get("problems") != []
     try:
@@ -113,8 +117,8 @@ def wait_until_whole(host, masters):
         raise cluster.Failed(f"{failure}\n{host.attempt('set +e; muster status; muster master list; muster node list; muster app list')[1]}") from None
 
 
-def start_apps(host):
-    for app in WEB, DB:
+def start_apps(host, *more):
+    for app in WEB, DB, *more:
         host.run("cat > app.json; muster app create app.json", text=json.dumps(app))
 
 
@@ -139,40 +143,42 @@ def same_tasks(hosts):
     check(after == before, "no task has restarted", before, after)
 
 
-def request(host, method="GET"):
+def request(host, method="GET", is_private=False):
     """What is wrong with the answer of the host's gateway, or None. Raises OSError or HTTPException if there is no answer."""
-    with contextlib.closing(http.client.HTTPConnection(host.address, 9000, timeout=60)) as connection:
+    with contextlib.closing(http.client.HTTPConnection(host.address, 80 if is_private else 9000, timeout=60)) as connection:
         connection.connect()
         # Otherwise the client would wait for its whole time limit if the host goes down in the middle of a request.
         connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
         for option in socket.TCP_KEEPIDLE, socket.TCP_KEEPINTVL:
             connection.sock.setsockopt(socket.IPPROTO_TCP, option, 2)
-        connection.request(method, "/")
+        connection.request(method, "/", headers={"Host": "private.example.org"} if is_private else {})
         answer = connection.getresponse()
         body = answer.read()
     # A gateway never repeats a POST, so it shows faults that a GET hides. Python's server answers it with 501.
     return None if {"GET": b"Hello from port", "POST": b"Unsupported method"}[method] in body else f"{answer.status} {body[:100]}"
 
 
-def serves(host):
+def serves(host, has_private=False):
     with contextlib.suppress(OSError, http.client.HTTPException):
-        return request(host) is None
+        return request(host) is None and not (has_private and request(host, is_private=True))
 
 
 class Client(threading.Thread):
     """Requests to one gateway. A bad answer is always a failure. A missing answer is one unless the gateway's next answer comes after a new boot."""
 
-    def __init__(self, host):
+    def __init__(self, host, has_private):
         super().__init__(daemon=True)
+        self.has_private = has_private
         self.host, self.answers, self.failures, self.unanswered, self.is_ending = host, 0, [], [], False
 
     def run(self):
         boot = self.host.init()
         while not self.is_ending:
             method, boot_before = ("GET", "POST")[self.answers % 2], self.host.init()
-            what = f"{time.strftime('%T')} {method} at {self.host}"
+            is_private = self.has_private and self.answers % 4 >= 2
+            what = f"{time.strftime('%T')} {method} at {self.host}{' for /private' if is_private else ''}"
             try:
-                fault = request(self.host, method)
+                fault = request(self.host, method, is_private)
             except (OSError, http.client.HTTPException) as error:
                 self.unanswered.append(f"{what}: {error!r}")
                 time.sleep(0.1)
@@ -186,14 +192,14 @@ class Client(threading.Thread):
 
 
 @contextlib.contextmanager
-def no_request_fails(hosts, during):
+def no_request_fails(hosts, during, has_private=False):
     """Yields a function that counts the answers so far."""
     def wait_for_answers():
         goals = [client.answers + 10 for client in clients]
         wait(lambda: all(client.answers >= goal for client, goal in zip(clients, goals)), "all gateways answer", 120)
 
-    wait(lambda: all(map(serves, hosts)), "all gateways serve the app")
-    clients = [Client(host) for host in hosts]
+    wait(lambda: all(serves(host, has_private) for host in hosts), "all gateways serve the app")
+    clients = [Client(host, has_private) for host in hosts]
     try:
         for client in clients:
             client.start()
@@ -230,7 +236,7 @@ def type_the_readme(hosts):
 
 def reboot_each(hosts, laptop):
     boots = [host.init() for host in hosts]
-    with no_request_fails(hosts, "the reboots") as count_answers:
+    with no_request_fails(hosts, "the reboots", has_private=True) as count_answers:
         first = leader(laptop)
         with step(f"a plain reboot of the leader, {first}"):
             first.reboot()
@@ -261,7 +267,7 @@ def three_hosts_survive_reboots_a_power_cut_and_a_lost_master():
         hosts = host1, host2, host3 = new_hosts("host1", "host2", "host3")
         password = type_the_readme(hosts)
     with step("apps, and commands on each master and on a laptop"):
-        start_apps(host3)
+        start_apps(host3, PRIVATE)
         laptop, = machines.boot("laptop")
         laptop.install(PACKAGE)
         laptop.write("password.txt", password)
@@ -283,7 +289,7 @@ def three_hosts_survive_reboots_a_power_cut_and_a_lost_master():
         machines.cut_power(*hosts)
         for host in hosts:
             host.power_on(waits=False)
-        wait(lambda: all(map(serves, hosts)), "all gateways serve the app", 240, every=0.5)
+        wait(lambda: all(serves(host, True) for host in hosts), "all gateways serve both apps", 240, every=0.5)
         wait_until_whole(laptop, hosts)
         check("kept-at-a-reboot" in redis(laptop, "get word"), "the database has its data")
 
@@ -378,7 +384,9 @@ def try_firewall(rules, reload):
     kinds = {"plain": {"portDefinitions": [{"name": "http"}]},
              "docker": {"networks": [{"mode": "container/bridge"}], "container": {"type": "DOCKER", "docker": {"image": "busybox"}, **ports}},
              "native": {"networks": [{"mode": "container", "name": "web"}],
-                        "container": {"type": "MESOS", "portMappings": [{"containerPort": 8000, "hostPort": 0, "name": "http"}]}}}
+                        "container": {"type": "MESOS", "portMappings": [{"containerPort": 8000, "hostPort": 0, "name": "http"}]}},
+             "private": {"networks": PRIVATE["networks"], "container": {"type": "MESOS", **ports}},
+             "private-docker": {"networks": PRIVATE["networks"], "container": {"type": "DOCKER", "docker": {"image": "busybox"}, **ports}}}
     for name, members in kinds.items():
         # Each request passes the gateway, this app, the name server and the way to a service on the other host.
         command = f"""mkdir cgi-bin; printf '#!/bin/sh\\necho; echo; busybox wget -qO- http://web/' > cgi-bin/ask; chmod +x cgi-bin/ask
@@ -397,7 +405,7 @@ def try_firewall(rules, reload):
             host2.reboot()
         for host, name in itertools.product(hosts, kinds):
             wait(lambda: answers(host, name), f"after {event}, the app {name} answers through the gateway of {host}", 120, every=0.5)
-        task_ports = [task["ports"][0] for name in kinds for task in ask(host1, f"task list {name}")["tasks"]]
+        task_ports = [port for name in kinds for task in ask(host1, f"task list {name}")["tasks"] for port in task.get("ports", [])]
         check(len(task_ports) == 3, "three tasks have ports", task_ports)
         opened = [(host, port) for host, port in [(host1, 5050), (host1, 8080), *((host2, port) for port in (5051, *task_ports))] if is_open(host, port)]
         check(not opened, f"after {event}, a visitor reaches only the gateways", opened)
