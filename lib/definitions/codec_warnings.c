@@ -7,6 +7,7 @@
 #include <jansson.h>
 
 #include "common/app_executor.h"
+#include "common/app_network.h"
 #include "common/docker_options.h"
 
 /* Marathon writes this delay into every health check, so it says nothing about what the
@@ -148,6 +149,18 @@ static void warn_of_checks(const struct sink *s, const struct mu_checks *checks)
     }
 }
 
+static void warn_of_labels(const struct sink *s, const struct mu_pairs *labels)
+{
+    for (size_t i = 0; i < labels->count; i++) {
+        if (plug_is_network_label(labels->v[i].key)) {
+            char key[48];
+            (void)snprintf(key, sizeof(key), "labels.%s", labels->v[i].key);
+            warn_if(s, true, key,
+                    "does not reach the tasks, because only Muster sets it.");
+        }
+    }
+}
+
 void mrt_warnings(const struct mu_app *app, mrt_warning_cb cb, void *arg)
 {
     const struct sink s = {.cb = cb, .arg = arg};
@@ -156,6 +169,7 @@ void mrt_warnings(const struct mu_app *app, mrt_warning_cb cb, void *arg)
         &s, app->may_run_unconfined, "container.linuxInfo",
         "is not enforced on agents that cannot do that, because an older version has "
         "stored this definition. Change the definition to have it enforced everywhere.");
+    warn_of_labels(&s, &app->labels);
     if (app->pod == NULL) {
         warn_of_gpus(&s, "gpus", app->gpus);
         warn_of_uris(&s, "fetch", &app->fetch);
@@ -168,6 +182,7 @@ void mrt_warnings(const struct mu_app *app, mrt_warning_cb cb, void *arg)
         const struct mu_pod_container *c = &app->pod->containers[i];
         const struct sink in = inside(&s, "containers", i);
         warn_of_kept(&in, c->extra_json, false);
+        warn_of_labels(&in, &c->labels);
         warn_of_gpus(&in, "resources.gpus", c->gpus);
         warn_of_uris(&in, "artifacts", &c->command.uris);
     }

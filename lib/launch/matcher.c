@@ -362,6 +362,16 @@ bool match_kind(const struct mu_app *app,
     return false;
 }
 
+bool match_network(const struct match_request *in, struct match_result *out)
+{
+    MU_AUTO_BUF(text, 8192);
+    if (!launch_network_bars(in->network, in->app, in->agent_id, &text)) {
+        return true;
+    }
+    refuse(out, MATCH_CONSTRAINT, mu_buf_str(&text));
+    return false;
+}
+
 bool match_master(const struct mu_app *app, uint32_t lacks, struct match_result *out)
 {
     bool drops_files = (lacks & MU_CAN_FILES) != 0 && has_files(app);
@@ -434,7 +444,7 @@ void match_offer(const struct match_request *in,
     } else {
         out->matched = match_kind(in->app, in->abilities, in->place.host, out) &&
                        match_abilities(in, out) && match_constraints(in, out) &&
-                       match_scalars(in, &roles, out) &&
+                       match_network(in, out) && match_scalars(in, &roles, out) &&
                        match_ports(in, &roles, prng, out);
     }
     mu_strings_release(&roles);
@@ -487,6 +497,7 @@ void match_put_key(const struct mu_app *app, struct mu_buf *out)
                                                  : " texts");
     (void)mu_buf_puts(out, app->secret_versions.count > 0 ? " stored" : "");
     (void)mu_buf_puts(out, plug_app_has_executor(app) ? " executor" : "");
+    (void)mu_buf_puts(out, app->is_private ? " private" : "");
     (void)mu_buf_puts(out, plug_images_are_pending(app) ? " pending" : "");
     ports_put_key(app, out);
     if (app->has_accepted_roles) {

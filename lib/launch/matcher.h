@@ -11,7 +11,10 @@
 #include <muster/buf.h>
 
 #include "launch/constraints.h"
+#include "launch/network.h"
 #include "launch/ports.h"
+
+enum { MATCH_TEXT_MAX = 400 };
 
 /* Why an offer was refused. The queue's summary lists the reasons in this order. */
 enum match_reason {
@@ -38,11 +41,15 @@ struct match_request {
     struct constraint_place place;   /* the agent that the offer is about */
     uint32_t abilities;              /* of that agent, enum mu_ability */
     const char *version;             /* of that agent; NULL: not known */
+    /* Only for an app of the private network. */
+    const char *agent_id;
+    const struct launch_network *network;
 };
 struct match_result {
     bool matched;
     enum match_reason reason; /* if not matched */
-    char text[160];       /* if not matched: what the app wants and what the offer has */
+    /* If not matched: what the app wants and what the offer has. */
+    char text[MATCH_TEXT_MAX];
     uint16_t missed_port; /* if not matched: a fixed port that the offer lacks; 0: none */
     uint32_t missed_ability;       /* if not matched: enum mu_ability; 0: none */
     struct mu_resources resources; /* if matched: what the instance takes */
@@ -60,6 +67,9 @@ bool match_kind(const struct mu_app *app,
                 uint32_t abilities,
                 const char *host,
                 struct match_result *out);
+/* Can the agent put the app's tasks into their network now? Otherwise like match_kind().
+ * match_host() leaves this out, because the answer may change at any time. */
+bool match_network(const struct match_request *in, struct match_result *out);
 /* Does a master that lacks these abilities pass the app's tasks on whole? If not, this
  * sets out->reason and out->text. */
 bool match_master(const struct mu_app *app, uint32_t lacks, struct match_result *out);

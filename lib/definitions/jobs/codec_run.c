@@ -18,6 +18,7 @@
 #include "definitions/json/members.h"
 #include "definitions/network_forms.h"
 #include "definitions/own/codec_files.h"
+#include "definitions/own/codec_reach.h"
 #include "domain/pattern.h"
 
 enum {
@@ -325,6 +326,7 @@ settle_run(const struct mrt_at *at, const json_t *run, const struct mu_app *task
     mrt_variables_settle(at, "env", &task->env, &task->secret_env, &task->secrets);
     mrt_secret_volumes_settle(at, "volumes", task);
     mrt_files_settle(at, task, false);
+    mrt_segments_settle(at, task, false);
     /* A member that was refused may have been the user of a secret. */
     if (!mrt_problems_any(at->problems)) {
         refuse_unused_secrets(at, task);
@@ -348,6 +350,7 @@ void mrt_run_decode(const struct mrt_at *at,
     read_run_image(&n, run);
     read_run_volumes(&n, run);
     read_run_networks(&n, run);
+    mrt_segments_decode(at, run, task);
     read_run_placement(at, run, task);
     mrt_files_decode(at, run, task);
     task->max_launch_delay_ms = RUN_MAX_DELAY_MS;
@@ -472,6 +475,7 @@ void mrt_run_write(struct mu_jw *w, const struct job *job)
     } else {
         mrt_networks_write(w, task);
     }
+    mrt_segments_write(w, task);
     mrt_files_write(w, task);
     if (job->time_limit_ms != 0) {
         write_span(w, "timeLimitSeconds", job->time_limit_ms);
@@ -506,6 +510,10 @@ static void on_task_warning(void *arg, const struct mrt_warning *w)
         warn_of_run(arg, true, "run.ucr.privileged",
                     "only uncovers /proc and /sys. Use 'docker' for a container with all "
                     "rights.");
+        return;
+    }
+    if (strncmp(w->member, "labels.", strlen("labels.")) == 0) {
+        warn_of_run(arg, true, w->member, w->why);
         return;
     }
     if (strncmp(w->member, fetch, strlen(fetch)) == 0) {

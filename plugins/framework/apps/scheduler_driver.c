@@ -26,6 +26,7 @@
 #include "common/job_view.h"
 #include "common/task_key.h"
 #include "jobs/calls.h"
+#include "launch/network.h"
 #include "machine/commands/forecast.h"
 #include "records/scheduler_json.h"
 #include "remote_checks.h"
@@ -75,6 +76,7 @@ struct scheduler_driver {
     const struct mu_host *host;
     struct scheduler *machine;
     struct task_loader loader;
+    struct launch_network network;
     struct remote_checks *checks;     /* NULL: this process has run no check */
     struct job_watch *job_watch;      /* from the first leadership on; NULL: none */
     struct scheduler_effects effects; /* empty between two steps */
@@ -362,6 +364,27 @@ static void watch_jobs(struct scheduler_driver *r, bool is_on)
     } else if (calls != NULL) {
         calls->unwatch(r->job_watch);
         r->job_watch = NULL;
+    }
+}
+
+/* ---- the private network ---- */
+
+static void on_network_changed(void *arg, const char *agent_id)
+{
+    (void)agent_id; /* the master offers all agents again */
+    (void)queue(arg, SCHED_EV_NETWORK_CHANGED);
+}
+
+static void watch_network(struct scheduler_driver *r, bool is_on)
+{
+    struct launch_network *n = &r->network;
+    if (r->core->has_remote_master) {
+        n->why_off = "this app scheduler runs apart from the master";
+    } else if (is_on) {
+        launch_network_find(n, r->host, &r->core->api(r->core)->core);
+    }
+    if (n->hosts != NULL) {
+        n->hosts->watch(n->instance, is_on ? on_network_changed : NULL, r);
     }
 }
 
@@ -734,6 +757,7 @@ void scheduler_driver_attach(struct scheduler_driver *r,
     cfg.query_master = query_master;
     cfg.find_jobs = find_jobs;
     cfg.explain_arg = r;
+    cfg.network = &r->network;
     r->core = core;
     r->host = core->host;
     r->loader = (struct task_loader){.core = core, .loaded = on_tasks_loaded, .arg = r};
@@ -745,6 +769,7 @@ void scheduler_driver_lead(void *instance, uint64_t epoch)
     struct scheduler_driver *r = instance;
     r->leading = true;
     watch_jobs(r, true);
+    watch_network(r, true);
     task_loader_reset(&r->loader, true);
     struct scheduler_event ev = {.type = SCHED_EV_START, .epoch = epoch};
     /* The machine first loads the apps of the last leader, and then subscribes with the
@@ -759,6 +784,7 @@ void scheduler_driver_follow(void *instance)
         return;
     }
     r->leading = false;
+    watch_network(r, false);
     task_loader_reset(&r->loader, false);
     struct scheduler_event ev = {.type = SCHED_EV_STOP};
     step(r, &ev);

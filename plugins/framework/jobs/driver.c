@@ -13,6 +13,7 @@
 #include "base/log_fields.h"
 #include "base/map.h"
 #include "base/vec.h"
+#include "launch/network.h"
 #include "records/job_json.h"
 #include "resolve.h"
 
@@ -44,6 +45,7 @@ struct jobs_driver {
     const struct mu_host *host;
     struct jobs_machine *machine; /* NULL: not started */
     struct cron_zones *zones;
+    struct launch_network network;
     struct resolve_cache cache; /* empty between two steps */
     MU_VEC(struct link_input) inputs;
     struct jobs_effects effects; /* not carried out yet */
@@ -247,10 +249,30 @@ void jobs_driver_receive(void *instance, struct mu_msg *msg)
     turn_later(d);
 }
 
+static void on_network_changed(void *arg, const char *agent_id)
+{
+    struct jobs_driver *d = arg;
+    (void)agent_id; /* the master offers all agents again */
+    MU_VEC_PUSH(&d->inputs, ((struct link_input){.type = JOBS_EV_NETWORK_CHANGED}));
+    turn_later(d);
+}
+
+static void watch_network(struct jobs_driver *d, bool is_on)
+{
+    struct launch_network *n = &d->network;
+    if (is_on) {
+        launch_network_find(n, d->host, &d->core->api(d->core)->core);
+    }
+    if (n->hosts != NULL) {
+        n->hosts->watch(n->instance, is_on ? on_network_changed : NULL, d);
+    }
+}
+
 void jobs_driver_lead(void *instance, uint64_t epoch)
 {
     struct jobs_driver *d = instance;
     d->is_leading = true;
+    watch_network(d, true);
     d->is_store_newer = d->is_store_damaged = false;
     step_machine(d, (struct jobs_event){.type = JOBS_EV_START, .epoch = epoch});
 }
@@ -260,6 +282,7 @@ void jobs_driver_follow(void *instance)
     struct jobs_driver *d = instance;
     d->is_leading = d->is_store_lost = false;
     d->reign++;
+    watch_network(d, false);
     drop_inputs(d);
     step_machine(d, (struct jobs_event){.type = JOBS_EV_STOP});
 }
@@ -417,7 +440,8 @@ void jobs_driver_start(struct jobs_driver *d, struct jobs_config *cfg)
                                          .stored_size = look_up_size,
                                          .has_older_master = look_for_older_master,
                                          .explain_store = explain_store,
-                                         .query_master = look_up_master};
+                                         .query_master = look_up_master,
+                                         .network = &d->network};
     d->machine = jobs_machine_create(cfg);
 }
 

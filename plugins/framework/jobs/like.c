@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/map.h"
+#include "common/app_network.h"
 #include "common/docker_options.h"
 #include "common/images/pins.h"
 #include "jobs/job.h"
@@ -137,6 +138,26 @@ static void merge_memory(struct mu_app *task, const struct mu_app *app)
     if (limit_milli == MU_UNLIMITED || limit_milli > task->mem_milli) {
         task->limits.mem_milli = limit_milli;
     }
+}
+
+bool like_join_network(struct mu_app *task, const struct mu_app *app)
+{
+    if (app->is_private && task->network_mode == MU_APP_NET_HOST &&
+        plug_network_option(&task->parameters) == NULL) {
+        task->is_private = true;
+        task->network_mode = MU_APP_NET_CONTAINER;
+        mu_strings_copy(&task->network_names, &app->network_names);
+        /* Only a container can have a network of its own. */
+        if (!task->has_container) {
+            task->has_container = true;
+            task->container_type = MU_CONTAINER_MESOS;
+        }
+    }
+    bool are_both = app->is_private && task->is_private;
+    if (are_both && task->segments.count == 0) {
+        mu_pairs_copy(&task->segments, &app->segments);
+    }
+    return are_both;
 }
 
 void like_merge(struct mu_app *task, const struct mu_app *app, bool has_volumes)

@@ -115,6 +115,7 @@ static bool apply_like(struct resolution *r)
         return false;
     }
     like_merge(change_task(r), r->model, r->job->has_like_volumes);
+    r->out->is_member_of_like = like_join_network(r->changed, r->model);
     r->out->like = mu_xstrdup(r->model->id);
     return true;
 }

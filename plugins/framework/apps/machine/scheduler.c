@@ -532,6 +532,10 @@ static void dispatch(struct scheduler *s, const struct scheduler_event *ev)
             runs_on_change(s, ev->text);
         }
         return;
+    case SCHED_EV_NETWORK_CHANGED:
+        s->demand.new_work = s->demand.new_work || s->demand.awaits_network;
+        s->demand.awaits_network = false;
+        return;
     case SCHED_EV_JOB_ANSWERED:
         runs_on_answer(s, ev->token, ev->status, reason_of(ev));
         return;

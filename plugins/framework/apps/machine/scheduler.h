@@ -23,6 +23,7 @@
 
 struct job_calls;
 struct job_command;
+struct launch_network;
 struct scheduler;
 
 struct scheduler_config {
@@ -76,6 +77,8 @@ struct scheduler_config {
      * machine only reads their views, during a step or a query. May be NULL. */
     const struct job_calls *(*find_jobs)(void *arg, void **out_instance);
     void *explain_arg; /* for all three functions */
+    /* The driver owns it, and fills it before SCHED_EV_START. May be NULL. */
+    const struct launch_network *network;
 };
 
 /* The records in the registry. Keys: "framework", "apps/<id>" (current),
@@ -210,6 +213,8 @@ struct scheduler_home_record {
     struct mu_resources resources;
     uint16_t *ports;
     size_t port_count;
+    bool has_number;
+    uint32_t number;  /* see homes/numbers.h */
     bool has_data;    /* a task may have written data there */
     bool is_given_up; /* its volumes must be destroyed */
     bool is_kept;     /* no instance is wanted there, but the data is kept */
@@ -291,6 +296,8 @@ enum scheduler_event_type {
     /* text: the id of an app, which need not exist. All records were read, except those
      * of the tasks of other apps. See scheduler_task_prefix() and store/load.h. */
     SCHED_EV_APP_LOADED,
+    /* A host may have become able to run tasks of the private network. */
+    SCHED_EV_NETWORK_CHANGED,
 };
 /* The token of the commands that the scheduler gives itself. A driver never chooses it,
  * and ignores their replies. */

@@ -319,6 +319,10 @@ void waiting_put_launch(const struct scheduler *s,
                            awaited_home(s, a)->host, &unfit)) {
         (void)mu_buf_printf(out, "%s; this host has the volumes of the instance",
                             unfit.text);
+    } else if (awaited_home(s, a) != NULL &&
+               launch_network_bars(s->cfg.network, a->launch.def,
+                                   awaited_home(s, a)->agent_id.s, out)) {
+        (void)mu_buf_puts(out, "; this host has the volumes of the instance");
     } else if (awaited_home(s, a) != NULL) {
         /* The host may be drained, unreachable or full. Only the master knows which. */
         (void)mu_buf_printf(

@@ -416,6 +416,9 @@ static void home_encode(struct mu_jw *w, const struct scheduler_home_record *h)
     mu_jw_key(w, "res");
     mu_resources_encode(w, &h->resources);
     host_ports_encode(w, h->ports, h->port_count);
+    if (h->has_number) {
+        mu_jw_kv_int(w, "number", h->number);
+    }
     if (!h->keeps_data && h->restore.count == 0) {
         home_state_encode(w, h);
         mu_jw_object_end(w);
@@ -448,6 +451,8 @@ static struct scheduler_home_record *home_decode(struct mu_jr *r, const struct m
     mu_pairs_decode(r, o, "attrs", &h->attributes);
     mu_resources_decode(r, o, "res", &h->resources);
     h->ports = host_ports_decode(r, o, &h->port_count);
+    h->has_number = mu_jv_get(o, "number") != NULL;
+    h->number = (uint32_t)mu_jr_uint(r, o, "number", UINT32_MAX);
     const struct mu_jv *retained = mu_jr_object(r, o, "retained");
     o = retained != NULL ? retained : o;
     h->app_id = mu_jr_strdup(r, o, "app");

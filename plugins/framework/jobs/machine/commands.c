@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "launch/network.h"
 #include "machine/attempts.h"
 #include "machine/dependencies.h"
 #include "machine/effects.h"
@@ -99,6 +100,26 @@ static bool check_schedule(struct request *q, const struct job *job)
     return true;
 }
 
+static bool check_network(struct request *q, const struct job *job)
+{
+    const struct jobs_lookups *l = &q->m->cfg.lookups;
+    const struct jobs_entry *e = mu_omap_get(&q->m->entries, job->id);
+    const struct mu_app *old = e != NULL ? e->def->task : NULL;
+    const char *member;
+    struct mu_error err;
+    q->path = "/run/networks";
+    if (launch_network_check(l->network, old, job->task, &member, &err) < 0) {
+        return refuse(q, MU_E_INVALID, "%s", err.text);
+    }
+    bool joins = launch_network_admits(l->network, old, job->task) &&
+                 (old == NULL || !old->is_private);
+    return !joins || l->has_older_master == NULL ||
+           !l->has_older_master(l->arg, "0.3.0") ||
+           refuse(q, MU_E_INVALID,
+                  "A master is too old to keep jobs in the private network. Upgrade all "
+                  "masters to version 0.3.0 or later first.");
+}
+
 /* lib/definitions/jobs checks the members. This checks what the machine relies on. */
 static bool check_job(struct request *q, const struct job *job, size_t *total_bytes)
 {
@@ -118,7 +139,7 @@ static bool check_job(struct request *q, const struct job *job, size_t *total_by
                       "for a job. Fetch large files as artifacts.",
                       job->id, size / 1024, JOBS_DEFINITION_MAX_BYTES / 1024);
     }
-    return check_schedule(q, job);
+    return check_network(q, job) && check_schedule(q, job);
 }
 
 static bool check_parent(struct request *q, const char *id, struct mu_map *named)
@@ -268,6 +289,14 @@ put_one(struct jobs_machine *m, const struct job *job, bool is_once, int64_t ver
 {
     struct jobs_entry *e = mu_omap_get(&m->entries, job->id);
     struct job *def = job_clone(job);
+    if (job->task->is_private &&
+        !launch_network_admits(m->cfg.lookups.network, e != NULL ? e->def->task : NULL,
+                               job->task)) {
+        struct mu_app *task = mu_app_clone(job->task);
+        task->is_private = false;
+        mu_app_unref(def->task);
+        def->task = task;
+    }
     def->is_once = is_once;
     def->version_ms = version_ms;
     if (e == NULL || !job_same(e->def, def)) {

@@ -161,6 +161,13 @@ static void handle_event(struct jobs_machine *m, const struct jobs_event *ev)
     case JOBS_EV_MESSAGE:
         jobs_link_receive(m, ev->msg);
         break;
+    case JOBS_EV_NETWORK_CHANGED:
+        mu_omap_foreach (e, &m->roles) {
+            struct jobs_role *role = e->value;
+            role->has_news = role->has_news || role->awaits_network;
+            role->awaits_network = false;
+        }
+        break;
     case JOBS_EV_COMMAND:
         jobs_command_take(m, ev->command, ev->token);
         break;

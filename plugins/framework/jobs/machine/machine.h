@@ -21,6 +21,8 @@ struct jobs_machine;
 
 /* ---- what the driver supplies ---- */
 
+struct launch_network;
+
 /* What the next attempt of a run executes. The machine passes a zeroed struct, and owns
  * what the lookup puts there. Strings come from malloc. */
 struct jobs_launch {
@@ -31,8 +33,9 @@ struct jobs_launch {
     struct mu_agent_id agent_id;
     char *host;
     struct mu_pairs volumes;
-    char *like;      /* the app that the run is like; NULL: none */
-    char *waits_for; /* a sentence */
+    char *like;             /* the app that the run is like; NULL: none */
+    bool is_member_of_like; /* it has that app's id in the private network */
+    char *waits_for;        /* a sentence */
 };
 
 /* The machine calls these during steps and views. They must not call the machine. */
@@ -58,6 +61,8 @@ struct jobs_lookups {
     void (*explain_store)(void *arg, struct mu_buf *out);
     int (*query_master)(
         void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg);
+    /* The driver fills it before JOBS_EV_START. May be NULL. */
+    const struct launch_network *network;
 };
 
 struct jobs_config {
@@ -179,7 +184,9 @@ enum jobs_event_type {
     JOBS_EV_DISCONNECTED,
     JOBS_EV_MESSAGE, /* msg */
     /* command, token: exactly one JOBS_FX_REPLY follows, in this step or a later one. */
-    JOBS_EV_COMMAND
+    JOBS_EV_COMMAND,
+    /* A host may have become able to run tasks of the private network. */
+    JOBS_EV_NETWORK_CHANGED
 };
 struct jobs_event { /* borrows all that it points to */
     uint32_t type;  /* enum jobs_event_type */

@@ -115,6 +115,7 @@ static const struct mu_task_info *build_task(const struct jobs_machine *m,
         .bridge_name = m->cfg.bridge_name,
         .host_ports = match->ports.host,
         .port_count = match->ports.count,
+        .member_id = l->launch.is_member_of_like ? l->launch.like : NULL,
     };
     struct mu_task_info *t = task_info_build(&place, &match->resources);
     add_run_variables(r, &t->command.env);
@@ -176,12 +177,15 @@ static bool fits(struct jobs_machine *m,
         .place = {o->host, &o->offer->attributes},
         .abilities = o->offer->abilities,
         .version = o->offer->version,
+        .agent_id = o->offer->agent_id.s,
+        .network = m->cfg.lookups.network,
     };
     if (match_master(request.app, m->master_lacks, out)) {
         match_offer(&request, &m->prng, out);
     }
     if (!out->matched) {
         (void)snprintf(n->refusal, sizeof(n->refusal), "%s", out->text);
+        n->role->awaits_network = n->role->awaits_network || request.app->is_private;
     }
     return out->matched;
 }

@@ -88,10 +88,11 @@ struct jobs_need {
     struct jobs_role *role;
     struct mu_list in_role, in_emptied;
     struct mu_list runs; /* struct jobs_live, oldest first */
-    char refusal[200];   /* why the latest offer did not fit; "": there was none */
+    char refusal[400];   /* why the latest offer did not fit; "": there was none */
 };
 
 struct jobs_role {
+    bool awaits_network; /* a run of the private network has refused an offer */
     const char *name;
     struct mu_list needs;
     bool is_suppressed;

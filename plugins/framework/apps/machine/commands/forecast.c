@@ -172,6 +172,8 @@ static int try_host(struct forecast *f, struct forecast_app *a, struct forecast_
         .place = {h->agent.hostname, &h->agent.attributes},
         .abilities = h->agent.abilities,
         .version = h->agent.version,
+        .agent_id = h->agent.agent_id.s,
+        .network = f->s->cfg.network,
     };
     f->tries += 1 + a->def->constraint_count * (1 + a->placed.count / 16);
     /* Each instance cuts a range of free ports in two, which slows the next comparison.

@@ -9,6 +9,7 @@
 #include "common/app_secrets.h"
 #include "domain/app/app.h"
 #include "domain/pattern.h"
+#include "launch/network.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/digests.h"
 #include "machine/apps/service_ports.h"
@@ -138,15 +139,17 @@ static int check_exposed(const struct scheduler *s,
                          const struct mu_app *app,
                          struct outcome *o)
 {
-    if (!s->cfg.has_remote_master || app->exposed_count == 0 ||
-        (old != NULL && app_same_exposed(old, app))) {
+    bool has_new_expose =
+        app->exposed_count > 0 && (old == NULL || !app_same_exposed(old, app));
+    if (!s->cfg.has_remote_master || (!has_new_expose && app->aliases.count == 0)) {
         return 0;
     }
-    o->path = "/expose";
+    o->path = has_new_expose ? "/expose" : "/aliases";
     return mu_fail(
         &o->err, MU_E_INVALID,
-        "'expose' has no effect here, because this app scheduler runs apart from the "
-        "master. Leave it out, or send the app to the scheduler inside 'muster master'.");
+        "'%s' has no effect here, because this app scheduler runs apart from the "
+        "master. Leave it out, or send the app to the scheduler inside 'muster master'.",
+        o->path + 1);
 }
 
 /* Turn the `instances` of an app with `everyHost` into the stored 0 or 1. A definition
@@ -233,7 +236,8 @@ static int put_app(struct scheduler *s,
     int rc = check_constraints(given, o);
     rc = rc == 0 ? pod_check(given, &o->path, &o->err) : rc;
     rc = rc == 0 ? check_role(s, given, o) : rc;
-    rc = rc == 0 ? version_check_app(s, old, given, o) : rc;
+    rc = rc == 0 ? launch_network_check(s->cfg.network, old, given, &o->path, &o->err)
+                 : rc;
     rc = rc == 0 ? check_exposed(s, old, given, o) : rc;
     rc = rc == 0 ? check_volumes(s, old, given, o) : rc;
     rc = rc == 0 ? check_runners(s, old, given, o) : rc;
@@ -244,9 +248,11 @@ static int put_app(struct scheduler *s,
     }
     struct mu_app *app = mu_app_clone(given);
     app_pod_collect_checks(app);
+    app->is_private = launch_network_admits(s->cfg.network, old, given);
+    rc = version_check_app(s, old, app, o);
     /* Choose the service ports before the comparison. Otherwise an app that lets Muster
      * choose its ports would look changed in every request. */
-    rc = service_ports_assign(s, app, old, ports, &o->err);
+    rc = rc == 0 ? service_ports_assign(s, app, old, ports, &o->err) : rc;
     o->limit = rc == MU_E_LIMIT ? MU_LIMIT_SERVICE_PORTS : MU_LIMIT_OTHER;
     rc = rc == 0 ? role_settle_app(s, p, old, app, o) : rc;
     rc = rc == 0 ? secrets_settle_app(s, old, app, o) : rc;

@@ -6,8 +6,8 @@
 #include "base/alloc.h"
 #include "base/vec.h"
 #include "domain/texts.h"
-#include "domain/uuid.h"
 #include "machine/emit.h"
+#include "machine/homes/numbers.h"
 #include "machine/homes/settle.h"
 #include "machine/machine.h"
 #include "machine/store/commits.h"
@@ -98,6 +98,57 @@ static int replace(const struct scheduler *s,
                : 0;
 }
 
+struct kept_search {
+    const char *id;
+    uint32_t number;
+};
+
+static void on_kept_volume(void *arg, const void *row)
+{
+    struct kept_search *k = arg;
+    const struct mu_volume_row *v = row;
+    if (v->role == NULL && v->home_id != NULL && strcmp(v->id, k->id) == 0) {
+        k->number = numbers_of_id(v->home_id);
+    }
+}
+
+/* The new home gets the number that its data had. If that is not known, it gets the
+ * number of the home that it replaces, or else a free one at its first launch. */
+static int choose_id(struct scheduler *s,
+                     const struct proposal *p,
+                     const struct mu_app *app,
+                     struct mu_error *err)
+{
+    struct scheduler_home_record *r = p->restored.home;
+    struct kept_search kept = {r->restore.v[0].value, HOME_NO_NUMBER};
+    if (s->cfg.query_master != NULL) {
+        (void)s->cfg.query_master(s->cfg.explain_arg, MU_Q_VOLUMES, r->agent_id.s,
+                                  on_kept_volume, &kept);
+    }
+    const struct sched_home *replaced =
+        p->given_up.count > 0 ? home_get(s, p->given_up.v[0]) : NULL;
+    for (const struct sched_home *h = homes_first(s, app->id);
+         h != NULL && kept.number != HOME_NO_NUMBER; h = homes_next(s, h)) {
+        if (h == replaced || h->state == HOME_GIVEN_UP || h->number != kept.number) {
+            continue;
+        }
+        /* There, the number is a name, which the data of a database may contain. */
+        if (app->is_private) {
+            return mu_fail(err, MU_E_CONFLICT,
+                           "The kept volume %s belongs to instance %u of %s, which has "
+                           "another volume on %s. Name that one with --instead-of, or "
+                           "delete it first.",
+                           kept.id, (unsigned)kept.number, app->id, h->host);
+        }
+        kept.number = HOME_NO_NUMBER;
+    }
+    numbers_draw_id(s,
+                    kept.number == HOME_NO_NUMBER && replaced != NULL ? replaced->number
+                                                                      : kept.number,
+                    &r->id);
+    return 0;
+}
+
 void restore_propose(struct scheduler *s, struct proposal *p, struct outcome *o)
 {
     const struct mu_strings *ids = &p->command->ids;
@@ -113,12 +164,12 @@ void restore_propose(struct scheduler *s, struct proposal *p, struct outcome *o)
     }
     struct scheduler_home_record *r = MU_NEW(struct scheduler_home_record);
     p->restored = (struct scheduler_record){.kind = SCHED_REC_HOME, .home = r};
-    mu_uuid_draw(&s->prng, &r->id);
     r->app_id = mu_xstrdup(app->id);
     r->host = mu_xstrdup(ids->v[AT_HOST]);
     int rc = MU_ID_SET(&r->agent_id, "agent id", ids->v[AT_AGENT], &o->err);
     rc = rc < 0 ? rc : read_volumes(s, app, ids, r, &o->err);
-    o->status = rc < 0 ? rc : replace(s, p, app, &o->err);
+    rc = rc < 0 ? rc : replace(s, p, app, &o->err);
+    o->status = rc < 0 ? rc : choose_id(s, p, app, &o->err);
 }
 
 void restore_record(const struct scheduler *s,
@@ -130,6 +181,7 @@ void restore_record(const struct scheduler *s,
     store_record_ended_homes(s, r->app_id, out);
     /* This home borrows from r, and only serves to copy the record. */
     const struct sched_home h = {.id = r->id,
+                                 .number = numbers_of_id(r->id.s),
                                  .app_id = r->app_id,
                                  .agent_id = r->agent_id,
                                  .host = r->host,

@@ -11,6 +11,7 @@
 #include "common/images/pins.h"
 #include "domain/app/app.h"
 #include "launch/constraints.h"
+#include "launch/network.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/goals.h"
 #include "machine/emit.h"
@@ -72,7 +73,9 @@ static bool can_run_on(const struct scheduler *s,
             return false;
         }
     }
-    return slots_can_run(s, h, def);
+    MU_AUTO_BUF(unused, 0);
+    return slots_can_run(s, h, def) &&
+           !launch_network_bars(s->cfg.network, def, h->all.agent_id.s, &unused);
 }
 
 bool ahead_can_use(const struct scheduler *s,

@@ -87,6 +87,7 @@ static void select_task(struct selection *sel, struct sched_task *t, bool listed
         .id = t->id,
         .listed = listed,
         .rank = rank_of(t),
+        .home_number = t->home != NULL && t->def->is_private ? t->home->number : 0,
         .started_ms = t->started_ms,
         .staged_ms = t->staged_ms,
         .host = t->host->name,

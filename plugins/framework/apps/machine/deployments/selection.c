@@ -47,6 +47,9 @@ compare(const struct selection_item *x, const struct selection_item *y, bool old
     if (x->rank != y->rank) {
         return x->rank < y->rank ? -1 : 1;
     }
+    if (x->home_number != y->home_number) {
+        return x->home_number > y->home_number ? -1 : 1;
+    }
     int age = compare_age(x, y);
     if (age != 0) {
         return oldest_first ? age : -age;

@@ -4,7 +4,8 @@
  * GROUP_BY constraint stays evenly distributed. If several instances are equally
  * suitable, the instance with the lowest rank is killed first. If the ranks are equal,
  * the app's killSelection decides whether the youngest or the oldest instance is killed
- * first. */
+ * first. In the private network, instances with volumes go from the highest number down
+ * instead, so that the names of the others have no gap. */
 #ifndef MU_APPS_MACHINE_DEPLOYMENTS_SELECTION_H
 #define MU_APPS_MACHINE_DEPLOYMENTS_SELECTION_H
 
@@ -13,8 +14,9 @@
 struct selection_item {
     void *task; /* opaque; belongs to the caller */
     const char *id;
-    bool listed;   /* a user named it */
-    uint32_t rank; /* the lowest is killed first */
+    bool listed;          /* a user named it */
+    uint32_t rank;        /* the lowest is killed first */
+    uint32_t home_number; /* 0 for other instances */
     /* Wall-clock times. started_ms is 0 if the task never started. */
     int64_t started_ms, staged_ms;
     const char *host;

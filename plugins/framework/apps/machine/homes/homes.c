@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/sm.h"
 #include "machine/apps/apps.h"
+#include "machine/homes/numbers.h"
 #include "machine/machine.h"
 #include "machine/states.h"
 #include "machine/tasks/tasks.h"
@@ -59,6 +60,7 @@ home_add(struct scheduler *s, const char *app_id, const struct mu_uuid *id)
 {
     struct sched_home *h = MU_NEW(struct sched_home);
     h->id = *id;
+    h->number = numbers_of_id(id->s);
     h->app_id = mu_xstrdup(app_id);
     h->key = make_key(app_id, id->s);
     h->is_wanted = true;
@@ -111,6 +113,7 @@ void homes_load(struct scheduler *s, const struct scheduler_home_record *r)
         return; /* the registry is damaged */
     }
     struct sched_home *h = home_add(s, r->app_id, &r->id);
+    h->number = r->has_number ? r->number : h->number;
     h->agent_id = r->agent_id;
     h->host = mu_xstrdup(r->host != NULL ? r->host : "");
     mu_pairs_copy(&h->attributes, &r->attributes);

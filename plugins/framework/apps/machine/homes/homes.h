@@ -43,10 +43,12 @@ struct home_resize {
     bool bars_older;
 };
 #define HOME_BAR "muster_new_ports"
+#define HOME_NO_NUMBER UINT32_MAX
 
 struct sched_home {
     char *key; /* "<id of the app> <id>", so an app's homes sort together */
     struct mu_uuid id;
+    uint32_t number; /* see numbers.h */
     char *app_id;
     struct mu_agent_id agent_id;
     char *host;

@@ -209,18 +209,25 @@ static void set_wanted(struct scheduler *s, struct sched_home *h, bool wanted)
     store_home(s, h);
 }
 
-/* Give instances to idle homes, until the app has `count` homes with instances. */
+/* Give instances to idle homes, until the app has `count` homes with instances. The
+ * lowest numbers come first. */
 static void
 want_idle(struct scheduler *s, const char *app_id, uint32_t count, bool only_restores)
 {
-    uint32_t wanted = count_wanted(s, app_id);
-    for (struct sched_home *h = homes_first(s, app_id); h != NULL && wanted < count;
-         h = homes_next(s, h)) {
-        if (!h->is_wanted && h->state != HOME_GIVEN_UP &&
-            (!only_restores || h->restore.count > 0)) {
-            set_wanted(s, h, true);
-            wanted++;
+    for (uint32_t wanted = count_wanted(s, app_id); wanted < count; wanted++) {
+        struct sched_home *lowest = NULL;
+        for (struct sched_home *h = homes_first(s, app_id); h != NULL;
+             h = homes_next(s, h)) {
+            if (!h->is_wanted && h->state != HOME_GIVEN_UP &&
+                (!only_restores || h->restore.count > 0) &&
+                (lowest == NULL || h->number < lowest->number)) {
+                lowest = h;
+            }
         }
+        if (lowest == NULL) {
+            return;
+        }
+        set_wanted(s, lowest, true);
     }
 }
 

@@ -12,6 +12,7 @@ struct demand {
     /* Set when an app may be able to use offers that were declined. demand_settle() then
      * sends REVIVE. */
     bool new_work;
+    bool awaits_network; /* an app of the private network has refused an offer */
     uint64_t revives;    /* REVIVEs sent */
     uint64_t revived_ms; /* monotonic time of the last REVIVE */
     uint64_t declines;   /* offers declined since the last REVIVE */

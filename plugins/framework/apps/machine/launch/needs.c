@@ -128,7 +128,8 @@ void needs_leave(struct scheduler *s, struct launch_entry *e)
         return;
     }
     if (was_refused(e)) {
-        (void)snprintf(e->refusal, sizeof(e->refusal), "%s", n->refusal);
+        (void)snprintf(e->refusal, sizeof(e->refusal), "%.*s",
+                       (int)sizeof(e->refusal) - 1, n->refusal);
     }
     struct offer_counts counts;
     /* needs_counts() adds the counts of e->need, so call it before e->need is cleared. */

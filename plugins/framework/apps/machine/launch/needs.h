@@ -27,8 +27,8 @@ struct need {
     /* The number of needs_hold() calls without a matching needs_release(). A need that is
      * held is not freed, even if it has no apps. */
     uint32_t holders;
-    struct offer_counts counts; /* offers that were refused for this need */
-    char refusal[160];          /* text of the latest refusal */
+    struct offer_counts counts;   /* offers that were refused for this need */
+    char refusal[MATCH_TEXT_MAX]; /* text of the latest refusal */
     /* The fixed port that the latest refusal has missed (0: none), and on which agent. */
     uint16_t missed_port;
     struct mu_agent_id refused_agent;

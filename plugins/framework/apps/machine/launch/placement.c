@@ -23,6 +23,7 @@
 #include "machine/apps/wanted.h"
 #include "machine/deployments/ahead.h"
 #include "machine/homes/homes.h"
+#include "machine/homes/numbers.h"
 #include "machine/homes/resize.h"
 #include "machine/launch/launches.h"
 #include "machine/launch/needs.h"
@@ -229,7 +230,7 @@ static const struct mu_task_info *describe_task(struct launch_model *model,
                                                 struct mu_resources *resources)
 {
     bool is_like = model->def == place->app && model->info->executor == NULL &&
-                   model->enforces_role == place->enforces_role &&
+                   !place->has_number && model->enforces_role == place->enforces_role &&
                    strcmp(model->info->framework_id.s, place->framework_id.s) == 0;
     const struct mu_task_info *info =
         is_like ? task_info_build_like(model->info, place, resources) : NULL;
@@ -299,6 +300,7 @@ static void place_instance(struct round *r,
     advance_task_time(s, home);
     struct sched_task *t = make_task(s, a, resize_launch_def(a, home), o);
     if (home != NULL) {
+        numbers_settle(s, home);
         home->last_staged_ms = t->staged_ms;
         t->home = home;
         home->task = t;
@@ -318,6 +320,8 @@ static void place_instance(struct round *r,
         .host_ports = m->ports.host,
         .port_count = m->ports.count,
         .enforces_role = roles_is_enforced(s, a->id),
+        .has_number = home != NULL,
+        .number = home != NULL ? home->number : 0,
     };
     /* All tasks that use the same offer are launched together, because ACCEPT uses up the
      * offer. */
@@ -367,6 +371,20 @@ static void refuse_pending(struct scheduler *s,
     }
 }
 
+static void note_refusal(struct scheduler *s,
+                         struct need *n,
+                         const struct sched_offer *o,
+                         const struct match_result *m)
+{
+    s->demand.awaits_network =
+        s->demand.awaits_network || next_in_line(n)->def->is_private;
+    if (m->text[0] != '\0') {
+        (void)snprintf(n->refusal, sizeof(n->refusal), "%s", m->text);
+        n->missed_port = m->missed_port;
+        n->refused_agent = o->offer.agent_id;
+    }
+}
+
 /* Try to place an instance of the first app in the need's list. Returns true on
  * success. */
 static bool try_place(struct round *r, size_t offer, size_t candidate)
@@ -386,6 +404,8 @@ static bool try_place(struct round *r, size_t offer, size_t candidate)
         .place = {o->offer.hostname, &o->offer.attributes},
         .abilities = o->offer.abilities,
         .version = o->offer.version,
+        .agent_id = o->offer.agent_id.s,
+        .network = r->s->cfg.network,
     };
     struct match_result m = {0};
     struct sched_home *home = NULL;
@@ -440,11 +460,7 @@ static bool try_place(struct round *r, size_t offer, size_t candidate)
          * placed. */
         cell->blocked = m.reason != MATCH_CONSTRAINT || e->def->constraint_count == 0;
         cell->reason = (uint8_t)(m.reason + 1);
-        if (m.text[0] != '\0') {
-            (void)snprintf(c->need->refusal, sizeof(c->need->refusal), "%s", m.text);
-            c->need->missed_port = m.missed_port;
-            c->need->refused_agent = o->offer.agent_id;
-        }
+        note_refusal(r->s, c->need, o, &m);
     }
     match_result_release(&m);
     return matched;

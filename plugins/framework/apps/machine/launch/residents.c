@@ -10,10 +10,10 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/vec.h"
-#include "domain/uuid.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/goals.h"
 #include "machine/homes/homes.h"
+#include "machine/homes/numbers.h"
 #include "machine/homes/resize.h"
 #include "machine/homes/resources.h"
 #include "machine/homes/restore.h"
@@ -103,7 +103,7 @@ static enum resident_answer make_new(struct scheduler *s,
         return RESIDENT_REFUSED;
     }
     struct mu_uuid id;
-    mu_uuid_draw(&s->prng, &id);
+    numbers_draw_id(s, numbers_find_free(s, a->id), &id);
     const struct home_owner owner = {role, s->cfg.principal, s->framework_id.s, id.s,
                                      NULL};
     struct home_match m;
@@ -141,7 +141,8 @@ enum resident_answer resident_match(struct scheduler *s,
 {
     *out = (struct match_result){0};
     note_abilities(s, a, o, in->abilities);
-    if (!match_kind(in->app, in->abilities, in->place.host, out)) {
+    if (!match_kind(in->app, in->abilities, in->place.host, out) ||
+        !match_network(in, out)) {
         return RESIDENT_REFUSED;
     }
     const struct sched_home *waiting = NULL;

@@ -225,6 +225,8 @@ static bool fits_into(struct balancer *p,
         .free = free,
         .place = place_of(h->host),
         .abilities = h->host->all->abilities,
+        .agent_id = h->host->all->agent_id.s,
+        .network = p->b->network,
     };
     struct match_result m;
     match_offer(&in, &p->prng, &m);

@@ -10,6 +10,7 @@
 #include <muster/app.h>
 
 #include "domain/message.h"
+#include "launch/network.h"
 
 /* The most moves in one plan. */
 #define BALANCE_MOVES_MAX 500u
@@ -31,6 +32,7 @@ struct balance_instance {
 
 struct balance {
     const char *role; /* of the framework */
+    const struct launch_network *network;
     struct balance_host *hosts;
     size_t host_count;
     struct balance_instance *instances;

@@ -143,6 +143,7 @@ int rebalance_begin(struct scheduler *s,
     mu_auto_free struct balance *b = MU_NEW(struct balance);
     struct gathered g = {.s = s, .b = b};
     b->role = s->cfg.role;
+    b->network = s->cfg.network;
     b->hosts = mu_xcalloc(s->hosts.all.count + 1, sizeof(*b->hosts));
     rc = s->cfg.query_master(s->cfg.explain_arg, MU_Q_AGENTS, NULL, gather_host, &g);
     mu_omap_foreach (e, &s->with_tasks) {

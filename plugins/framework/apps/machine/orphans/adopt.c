@@ -14,6 +14,7 @@
 #include "machine/deployments/resolving.h"
 #include "machine/emit.h"
 #include "machine/health/results.h"
+#include "machine/homes/numbers.h"
 #include "machine/homes/restore.h"
 #include "machine/machine.h"
 #include "machine/orphans/delete.h"
@@ -196,6 +197,9 @@ static void move_in(struct scheduler *s, struct sched_task *t, const struct orph
         /* Since its record was saved, h may have been resized, or have got kept data. */
         mu_resources_copy(&h->resources, &o->resources);
         take_ports(h, o, t->def);
+    }
+    if (h->number == HOME_NO_NUMBER && o->parts.count > 0) {
+        h->number = numbers_of_task(o->parts.v[0].info);
     }
     if (t->state == MU_TASK_RUNNING) {
         restore_end(s, h);

@@ -15,6 +15,7 @@
 #include "domain/task.h"
 #include "domain/texts.h"
 #include "launch/task_info.h"
+#include "machine/homes/numbers.h"
 #include "machine/machine.h"
 #include "machine/roles.h"
 #include "machine/tasks/executor_info.h"
@@ -370,6 +371,7 @@ bool likeness_runs(const struct scheduler_config *cfg,
     if (o->parts.count == 0 || !likeness_pick_ports(o, def, &ports)) {
         return false;
     }
+    uint32_t number = numbers_of_task(o->parts.v[0].info);
     struct task_place place = {
         .app = def,
         .host = orphan_host_name(o->host),
@@ -377,6 +379,8 @@ bool likeness_runs(const struct scheduler_config *cfg,
         .bridge_name = cfg->bridge_name,
         .host_ports = ports.host,
         .port_count = ports.count,
+        .has_number = number != HOME_NO_NUMBER,
+        .number = number,
     };
     (void)snprintf(place.task_id.s, sizeof(place.task_id.s), "%s", o->id);
     struct mu_operation wanted = {0};

@@ -184,6 +184,8 @@ void record_home(struct record_list *l, const struct sched_home *h)
     }
     r->port_count = h->port_count;
     r->ports = mu_xmemdup(h->ports, h->port_count * sizeof(*h->ports));
+    r->has_number = h->number != HOME_NO_NUMBER;
+    r->number = r->has_number ? h->number : 0;
     r->has_data = h->has_data;
     r->is_given_up = h->state == HOME_GIVEN_UP;
     r->is_kept = !h->is_wanted;
