@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <endian.h>
 #include <errno.h>
+#include <linux/genetlink.h>
 #include <linux/inet_diag.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_conntrack_common.h>
@@ -143,6 +144,30 @@ static int dump_routes(kernel_answer_cb cb, void *arg)
     return ask_kernel(NETLINK_ROUTE, &r, cb, arg);
 }
 
+struct route_walk {
+    void (*cb)(void *arg, const struct trf_route *route);
+    void *arg;
+};
+
+static void on_walked_route(void *arg, struct kernel_bytes payload)
+{
+    const struct route_walk *w = arg;
+    struct rtmsg m;
+    struct kernel_bytes all = take_fixed(payload, &m, sizeof(m));
+    w->cb(w->arg,
+          &(struct trf_route){.to = {ntohl(find_u32(all, RTA_DST)), m.rtm_dst_len},
+                              .link = find_u32(all, RTA_OIF),
+                              .source = ntohl(find_u32(all, RTA_PREFSRC)),
+                              .table = m.rtm_table,
+                              .type = m.rtm_type,
+                              .protocol = m.rtm_protocol});
+}
+
+int trf_routes_each(void (*cb)(void *arg, const struct trf_route *route), void *arg)
+{
+    return dump_routes(on_walked_route, &(struct route_walk){cb, arg});
+}
+
 struct route_search {
     struct trf_range range;
     struct trf_routes found;
@@ -210,6 +235,14 @@ bool trf_address_is_local(uint32_t address)
     bool is_local = false;
     (void)ask_kernel(NETLINK_ROUTE, &r, on_chosen_route, &is_local); /* no route: false */
     return is_local;
+}
+
+bool trf_has_family(const char *name)
+{
+    const struct genlmsghdr m = {.cmd = CTRL_CMD_GETFAMILY, .version = 1};
+    struct kernel_request r = new_request(GENL_ID_CTRL, NLM_F_ACK, &m, sizeof(m));
+    add_attribute(&r, CTRL_ATTR_FAMILY_NAME, name, strlen(name) + 1);
+    return ask_kernel(NETLINK_GENERIC, &r, NULL, NULL) == 0;
 }
 
 /* ---- bridges ---- */

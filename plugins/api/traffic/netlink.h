@@ -21,10 +21,19 @@ struct trf_routes {
     struct trf_range colliding; /* somebody else's route that overlaps the range */
 };
 
+struct trf_route {
+    struct trf_range to; /* the default route has no bits */
+    uint32_t link, source;
+    uint8_t table, type, protocol; /* as in <linux/rtnetlink.h> */
+};
+
+int trf_routes_each(void (*cb)(void *arg, const struct trf_route *route), void *arg);
 int trf_routes_read(struct trf_range range, struct trf_routes *out);
 /* Add or delete the route that makes all addresses of the range local. */
 int trf_route_change(struct trf_range range, bool is_wanted);
 bool trf_address_is_local(uint32_t address);
+/* Whether the kernel has this family of generic netlink. It may load a module for it. */
+bool trf_has_family(const char *name);
 /* Append "INDEX, " for each bridge that leads to other machines: it has a default route,
  * or a port that is no veth. */
 int trf_outer_bridges(struct mu_buf *out);

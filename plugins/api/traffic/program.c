@@ -5,8 +5,10 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <poll.h>
 #include <signal.h>
 #include <spawn.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -28,6 +30,8 @@ enum {
     STEADY_MS = 10000, /* a process that lives this long resets the pauses */
     GRACE_MS = 2000,
     LOOK_MS = 100, /* without a pidfd */
+    RUN_LIMIT_MS = 10000,
+    RUN_BYTES_PER_MS = 100, /* a long script for nft gets more time */
     RECORD_BYTES = 128
 };
 
@@ -98,7 +102,18 @@ char *trf_program_find(const char *name)
     return NULL;
 }
 
-int trf_program_spawn(const char *const *argv, const char *dir, int in_fd, int out_fd)
+bool trf_program_exists(const char *name)
+{
+    mu_auto_free char *path = trf_program_find(name);
+    return path != NULL;
+}
+
+static int spawn_program(const char *path,
+                         const char *const *argv,
+                         const char *dir,
+                         int in_fd,
+                         int out_fd,
+                         int errors_fd)
 {
     /* The agent's own variables may hold secrets. The sanitizers' settings do not. */
     const char *envp[4] = {"PATH=" SYSTEM_PATH};
@@ -128,14 +143,79 @@ int trf_program_spawn(const char *const *argv, const char *dir, int in_fd, int o
                         : posix_spawn_file_actions_addopen(&actions, 0, "/dev/null",
                                                            O_RDONLY, 0);
     rc = rc != 0 ? rc : posix_spawn_file_actions_adddup2(&actions, out_fd, 1);
-    rc = rc != 0 ? rc : posix_spawn_file_actions_adddup2(&actions, out_fd, 2);
+    rc = rc != 0 ? rc : posix_spawn_file_actions_adddup2(&actions, errors_fd, 2);
     rc = rc != 0 ? rc : posix_spawn_file_actions_addclosefrom_np(&actions, 3);
     rc = rc != 0 ? rc : posix_spawn_file_actions_addchdir_np(&actions, dir);
     pid_t pid = 0;
-    rc = rc != 0 ? rc : posix_spawn(&pid, argv[0], &actions, &attributes, args, env);
+    rc = rc != 0 ? rc : posix_spawn(&pid, path, &actions, &attributes, args, env);
     (void)posix_spawn_file_actions_destroy(&actions);
     (void)posix_spawnattr_destroy(&attributes);
     return rc != 0 ? -rc : pid;
+}
+
+int trf_program_spawn(const char *const *argv, const char *dir, int in_fd, int out_fd)
+{
+    return spawn_program(argv[0], argv, dir, in_fd, out_fd, out_fd);
+}
+
+/* A kernel without pidfds sets no limit. */
+static int wait_for_program(pid_t pid, int limit_ms, int *out_status)
+{
+    struct pollfd end = {.fd = (int)syscall(SYS_pidfd_open, pid, 0), .events = POLLIN};
+    bool is_late = end.fd >= 0 && TEMP_FAILURE_RETRY(poll(&end, 1, limit_ms)) == 0;
+    plug_close(end.fd);
+    if (is_late) {
+        (void)kill(pid, SIGKILL); /* it may just have ended */
+    }
+    return TEMP_FAILURE_RETRY(waitpid(pid, out_status, 0)) < 0 ? -errno
+           : is_late                                           ? -ETIMEDOUT
+                                                               : 0;
+}
+
+int trf_program_run(const char *const *argv,
+                    const char *input,
+                    struct mu_buf *out,
+                    struct mu_error *err)
+{
+    mu_auto_free char *path = trf_program_find(argv[0]);
+    if (path == NULL) {
+        return mu_fail(err, MU_E_NOT_FOUND,
+                       "the program %s is missing. Install the package %s", argv[0],
+                       strcmp(argv[0], "ip") == 0    ? "iproute2"
+                       : strcmp(argv[0], "nft") == 0 ? "nftables"
+                                                     : "that has it");
+    }
+    int fds[3], rc = 0, status = 0;
+    for (size_t i = 0; i < PLUG_COUNT_OF(fds); i++) {
+        fds[i] = memfd_create(argv[0], MFD_CLOEXEC);
+        rc = fds[i] < 0 ? -errno : rc;
+    }
+    size_t len = input != NULL ? strlen(input) : 0;
+    rc = rc < 0 ? rc : plug_write_all(fds[0], input, len);
+    (void)lseek(fds[0], 0, SEEK_SET); /* cannot fail for a file in memory */
+    int pid = rc < 0 ? rc : spawn_program(path, argv, "/", fds[0], fds[1], fds[2]);
+    rc = pid < 0 ? pid
+                 : wait_for_program(pid, RUN_LIMIT_MS + (int)(len / RUN_BYTES_PER_MS),
+                                    &status);
+    char text[4096] = "";
+    if (rc < 0) {
+        mu_fail(err, rc, "%s cannot be run: %s. Check this host", argv[0],
+                mu_strerror(rc));
+    } else if (status != 0) {
+        bool has_said = pread(fds[2], text, 160, 0) > 0;
+        rc = mu_fail(err, MU_E_UNAVAILABLE, "%s says '%.*s'. Check this host's kernel",
+                     argv[0], has_said ? (int)strcspn(text, "\n") : 0, text);
+    }
+    ssize_t got;
+    for (off_t at = 0;
+         rc == 0 && out != NULL && (got = pread(fds[1], text, sizeof(text), at)) > 0;
+         at += got) {
+        (void)mu_buf_append(out, text, (size_t)got); /* the buffer remembers a failure */
+    }
+    for (size_t i = 0; i < PLUG_COUNT_OF(fds); i++) {
+        plug_close(fds[i]);
+    }
+    return rc;
 }
 
 /* Returns 0 if the process has ended, even if nobody has collected it. */

@@ -8,6 +8,7 @@
 #ifndef TRF_PROGRAM_H
 #define TRF_PROGRAM_H
 
+#include <muster/buf.h>
 #include <muster/host.h>
 
 struct trf_program;
@@ -63,8 +64,17 @@ void trf_program_close(struct trf_program *p, bool must_end, mu_cb cb, void *arg
 /* Look for a program beside the daemon, in PATH and in the sbin directories. The caller
  * frees the path. NULL: it is not installed. */
 char *trf_program_find(const char *name);
+bool trf_program_exists(const char *name);
 /* Start a process in a session of its own, with in_fd (-1: nothing) as its input and
  * out_fd as both outputs. Returns its pid, or a negative errno. Any thread. */
 int trf_program_spawn(const char *const *argv, const char *dir, int in_fd, int out_fd);
+/* Run the program with the name argv[0] on this input, and wait for its end. Its output
+ * is appended to `out`, unless that is NULL. The error is a phrase with a remedy:
+ * MU_E_NOT_FOUND, MU_E_UNAVAILABLE (it has failed), -ETIMEDOUT (it was killed), or
+ * another errno. Any thread. */
+int trf_program_run(const char *const *argv,
+                    const char *input,
+                    struct mu_buf *out,
+                    struct mu_error *err);
 
 #endif
