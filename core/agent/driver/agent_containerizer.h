@@ -3,6 +3,7 @@
 #define MU_AGENT_DRIVER_AGENT_CONTAINERIZER_H
 
 #include <muster/locked/agent_parts.h>
+#include <muster/network.h>
 
 /* Choose the first containerizer that can run the container. Returns NULL if none can,
  * and err contains the reason. */
@@ -17,6 +18,14 @@ agent_containerizer_choose(const struct agent_containerizer *list,
                   "none of the agent's containerizers runs this kind of container");
     for (size_t i = 0; i < count; i++) {
         int can = list[i].ops->can_run(list[i].instance, spec, err);
+        /* A plugin from before ABI 0.10 could run such a task in the open. */
+        if (can > 0 && !MU_HAS(struct mu_containerizer_ops, list[i].ops, resolve) &&
+            mu_pairs_get(&spec->task->labels, MU_LABEL_MEMBER) != NULL) {
+            (void)mu_fail(err, MU_E_UNSUPPORTED,
+                          "the containerizer '%s' is older than the private network",
+                          list[i].name);
+            continue;
+        }
         /* The first match wins, because operators list their preferred containerizer
          * first. */
         if (can > 0) {

@@ -17,6 +17,7 @@ dkr_pure_sources = files(
 )
 dkr_codec_sources = files(
     'engine/codec_answers.c',
+    'engine/codec_private.c',
     'engine/codec_requests.c',
     'engine/codec_user.c',
     'exec/codec_exec.c',
@@ -31,6 +32,7 @@ dkr_driver_sources = dkr_log_files + files(
     'container/groups.c',
     'container/orphans.c',
     'container/owner.c',
+    'container/private.c',
     'container/usage.c',
     'containerizer.c',
     'engine/engine.c',

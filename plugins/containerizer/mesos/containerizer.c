@@ -353,7 +353,7 @@ static int containerizer_progress(void *instance,
     if (c == NULL) {
         return nat_ahead_progress(instance, id, out_mark, text);
     }
-    return c->image_wait == NULL ? -ESRCH
+    return c->image_wait == NULL ? nat_container_network_progress(c, out_mark, text)
                                  : nat_images_progress(c->image_wait, out_mark, text);
 }
 

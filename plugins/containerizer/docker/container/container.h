@@ -39,6 +39,7 @@ struct dkr_container {
     /* A user's network whose driver is not known yet, and both bodies without the task's
      * name server, which only a bridge can reach. */
     char *network, *nameless_body, *nameless_bounded_body;
+    struct dkr_private *private_net; /* NULL: it is not in the private network */
     struct dkr_submounts *submounts; /* the search that is under way */
     bool has_covers;                 /* the bodies have the result of that search */
     bool has_plain_log;              /* it was created from create_body */

@@ -10,6 +10,7 @@
 #include "common/images/credentials.h"
 #include "common/jobs.h"
 #include "common/os/task_dns.h"
+#include "common/os/task_network.h"
 #include "container.h"
 #include "engine/codec_answers.h"
 #include "engine/codec_requests.h"
@@ -21,6 +22,7 @@
 #include "machine.h"
 #include "output/logs.h"
 #include "owner.h"
+#include "private.h"
 #include "settings/spec.h"
 #include "signals/pid_signal.h"
 #include "text.h"
@@ -53,6 +55,7 @@ static void let_go(struct dkr_container *c, bool is_removed)
     /* From here on, dkr_container_find() does not return the container. So the agent can
      * launch another container with the same id while the files are being closed. */
     c->is_gone = true;
+    dkr_private_close(c, is_removed);
     plug_jobs_begin(&c->in->jobs);
     dkr_logs_close(c->logs, is_removed, on_logs_closed, c);
     c->logs = NULL;
@@ -83,6 +86,9 @@ static void deliver(struct dkr_container *c)
             run(c, &(struct dkr_event){.type = order[i].type,
                                        .was_launched = c->known_launched});
         }
+    }
+    if (c->machine.is_destroying) {
+        dkr_private_abandon(c);
     }
 }
 
@@ -146,6 +152,7 @@ static void cancel_call(struct dkr_container *c)
     dkr_engine_cancel(c->call);
     c->call = NULL;
     c->is_waiting_for_log = false;
+    dkr_private_cancel(c);
     dkr_owner_cancel(c);
     dkr_submounts_cancel(c);
     plug_credentials_cancel(c->credentials_search);
@@ -235,7 +242,7 @@ static void apply(struct dkr_container *c, const struct dkr_effect *fx)
         have_image(c, fx->force);
         break;
     case DKR_FX_CREATE:
-        create_container(c);
+        dkr_private_prepare(c, create_container);
         break;
     case DKR_FX_INSPECT_NAME:
     case DKR_FX_INSPECT:
@@ -286,7 +293,7 @@ static void apply(struct dkr_container *c, const struct dkr_effect *fx)
         /* The end counts as a use of the image. Otherwise the image of a long-running
          * task would look unused, and would be removed first. */
         dkr_image_gc_on_used(c->in->image_gc, c->image);
-        dkr_report_exited(c, fx->exit);
+        dkr_private_report_exited(c, fx->exit);
         break;
     case DKR_FX_DESTROYED:
         dkr_report_destroyed(c, fx->status, fx->text);
@@ -335,6 +342,7 @@ static struct dkr_spec_options spec_options(const struct dkr_instance *in)
 /* On success the caller releases *out and frees *out_body. */
 static int build(const struct dkr_instance *in,
                  const struct mu_container_spec *spec,
+                 bool is_private,
                  struct dkr_spec *out,
                  char **out_body,
                  struct mu_error *err)
@@ -345,6 +353,10 @@ static int build(const struct dkr_instance *in,
     if (task->name_server != NULL) {
         plug_task_dns(task->name_server, task->search_domains, &dns);
         options.task_dns = &dns;
+    }
+    if (is_private) {
+        options.network = DKR_PRIVATE_NETWORK;
+        options.dns = NULL; /* no other server knows the names of this network */
     }
     int rc = dkr_spec_build(spec, &options, out, err);
     plug_dns_release(&dns);
@@ -366,7 +378,7 @@ int dkr_container_check_spec(const struct dkr_instance *in,
 {
     struct dkr_spec built;
     char *body = NULL;
-    int rc = build(in, spec, &built, &body, err);
+    int rc = build(in, spec, false, &built, &body, err);
     if (rc == 0) {
         free(body);
         dkr_spec_release(&built);
@@ -403,6 +415,19 @@ static void build_nameless(struct dkr_container *c,
     dkr_spec_release(&built);
 }
 
+/* The other bodies stay, in case the host has a network of its own with that name. */
+static void build_private(struct dkr_container *c, const struct mu_container_spec *spec)
+{
+    struct dkr_spec built;
+    char *body = NULL;
+    dkr_private_open(c);
+    /* These settings differ from the others only in constants, so they are valid. */
+    if (c->private_net != NULL && build(c->in, spec, true, &built, &body, NULL) == 0) {
+        dkr_private_take_bodies(c, &built.fields, body, encode_bounded(c->in, &built));
+        dkr_spec_release(&built);
+    }
+}
+
 int dkr_container_launch(struct dkr_instance *in,
                          const struct mu_container_spec *spec,
                          mu_launched_cb cb,
@@ -415,7 +440,7 @@ int dkr_container_launch(struct dkr_instance *in,
     if (dkr_container_find(in, spec->id.s) != NULL) {
         return mu_fail(err, -EEXIST, "container '%s' exists already", spec->id.s);
     }
-    int rc = build(in, spec, &built, &body, err);
+    int rc = build(in, spec, false, &built, &body, err);
     if (rc < 0) {
         return rc;
     }
@@ -434,6 +459,7 @@ int dkr_container_launch(struct dkr_instance *in,
     c->bounded_body = encode_bounded(in, &built);
     build_nameless(c, spec,
                    dkr_fields_find(&built.fields, "HostConfig.NetworkMode")->text);
+    build_private(c, spec);
     c->launched_cb = cb;
     c->launched_arg = arg;
     dkr_spec_release(&built);
@@ -460,6 +486,7 @@ void dkr_container_recover(struct dkr_instance *in,
     }
     c->known_launched = known->launched;
     c->may_have_other_name = true;
+    dkr_private_open(c);
     post(c, POSTED_RECOVER);
 }
 
@@ -467,9 +494,13 @@ int dkr_container_progress(const struct dkr_container *c,
                            uint64_t *out_mark,
                            struct mu_buf *text)
 {
-    /* Only a pull reports its progress. The other steps of a launch are short. */
-    return c->image_wait == NULL ? -ESRCH
-                                 : dkr_images_progress(c->image_wait, out_mark, text);
+    if (c->image_wait != NULL) {
+        return dkr_images_progress(c->image_wait, out_mark, text);
+    }
+    /* The other steps of a launch are short, unless the private network is not ready. */
+    return c->private_net != NULL
+               ? plug_network_progress(c->in->host, c->id.s, out_mark, text)
+               : -ESRCH;
 }
 
 void dkr_container_destroy(struct dkr_container *c, mu_status_cb cb, void *arg)

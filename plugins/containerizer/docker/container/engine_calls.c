@@ -8,6 +8,7 @@
 #include "engine/codec_answers.h"
 #include "engine/engine.h"
 #include "machine.h"
+#include "private.h"
 #include "text.h"
 
 enum {
@@ -107,6 +108,7 @@ static void on_reply(void *arg, const struct dkr_reply *reply)
                 .is_running = inspect.is_running,
                 .was_started = inspect.was_started,
                 .oom = inspect.oom,
+                .is_private = inspect.is_private,
                 .pid = inspect.pid,
                 .exit_code = inspect.exit_code,
                 .stop_signal = inspect.stop_signal,
@@ -121,7 +123,9 @@ static void on_reply(void *arg, const struct dkr_reply *reply)
     if (c->call_type == DKR_FX_CREATE && c->bounded_body != NULL) {
         end_log_wait(c->in); /* no inspection follows */
     }
-    c->handle(c, &ev);
+    if (!dkr_private_on_answer(c, &ev)) {
+        c->handle(c, &ev);
+    }
 }
 
 static void on_waited(void *arg, const struct dkr_reply *reply)

@@ -454,7 +454,7 @@ look_answer(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effect
         fail(m, out, MU_E_PLUGIN, "the container vanished right after its start");
     } else if (++m->attempts < LAUNCH_ATTEMPTS) {
         dkr_fx_back_off(m, out, m->attempts);
-    } else if (m->is_start_unsure) {
+    } else if (m->is_start_unsure || ev->is_unconnected) {
         fail(m, out, MU_E_UNAVAILABLE, ev->text);
     } else {
         /* The engine has confirmed the start, so the launch has succeeded. DKR_EXAMINE

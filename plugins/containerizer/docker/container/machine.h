@@ -41,7 +41,7 @@ enum dkr_event_type {
 /* The engine's answer to an inspect of the container. */
 struct dkr_found {
     const char *id;
-    bool is_ours, is_running, was_started, oom;
+    bool is_ours, is_running, was_started, oom, is_private;
     int64_t pid, exit_code;
     int stop_signal; /* 0: none is named, so use SIGTERM */
     const char *error, *ip;
@@ -54,6 +54,8 @@ struct dkr_event {
     int http_status; /* DKR_REFUSED */
     /* The reason of every outcome except DKR_OK. */
     const char *text;
+    /* With DKR_UNKNOWN: the container runs, but could not join the private network. */
+    bool is_unconnected;
     const char *id;                /* in the answer to create */
     const struct dkr_found *found; /* in the answer to inspect */
     int64_t code;                  /* DKR_EV_WAITED */

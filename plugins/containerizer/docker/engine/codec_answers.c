@@ -222,6 +222,13 @@ int dkr_decode_inspect(const char *body,
     copy_text(made.error, sizeof(made.error), json_object_get(state, "Error"));
     one_line(made.error);
     decode_ip(root, made.ip, sizeof(made.ip));
+    json_t *networks =
+        json_object_get(json_object_get(root, "NetworkSettings"), "Networks");
+    json_t *endpoint = json_object_get(networks, DKR_PRIVATE_NETWORK);
+    made.is_private = endpoint != NULL;
+    if (made.is_private) { /* somebody may have added other networks */
+        copy_text(made.ip, sizeof(made.ip), json_object_get(endpoint, "IPAddress"));
+    }
     *out = made;
     return 0;
 }

@@ -58,7 +58,7 @@ struct dkr_engine {
     void *arg;
 
     enum engine_state state;
-    unsigned api_version;
+    unsigned api_version, newest_version;
     char trouble[DKR_TEXT_SIZE];
     struct dkr_call *calls;
     struct mu_http_call *probe;
@@ -449,6 +449,7 @@ static int choose_version(struct dkr_engine *e, const struct dkr_version *v)
             "engine=%s api=%u.%u", v->engine, chosen / 100, chosen % 100);
     }
     e->api_version = chosen;
+    e->newest_version = v->newest;
     return 0;
 }
 
@@ -564,6 +565,11 @@ void dkr_engine_stop(struct dkr_engine *e, mu_cb stopped_cb, void *arg)
 const char *dkr_engine_trouble(const struct dkr_engine *e)
 {
     return e->state == ENGINE_AWAY ? e->trouble : NULL;
+}
+
+unsigned dkr_engine_newest_version(const struct dkr_engine *e)
+{
+    return e->newest_version;
 }
 
 unsigned dkr_engine_api_version(const struct dkr_engine *e)

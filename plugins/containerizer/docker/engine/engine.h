@@ -69,6 +69,8 @@ const char *dkr_engine_trouble(const struct dkr_engine *e);
 /* Return the API version in use: 141 means 1.41. Until the engine has reported its
  * versions, this is the newest version that we support. */
 unsigned dkr_engine_api_version(const struct dkr_engine *e);
+/* The newest API version of the engine itself. 0: not known yet. */
+unsigned dkr_engine_newest_version(const struct dkr_engine *e);
 
 /* Append text percent-encoded, for a value in a path or query. */
 void dkr_url_encode(struct mu_buf *out, const char *text);

@@ -7,7 +7,9 @@
 #include <muster/buf.h>
 
 #include "common/alloc.h"
+#include "common/app_network.h"
 #include "common/codec_dns.h"
+#include "common/os/task_network.h"
 #include "params.h"
 #include "params_special.h"
 #include "text.h"
@@ -63,6 +65,18 @@ char *dkr_image_with_tag(const char *image)
     return tagged;
 }
 
+static int check_member(const struct build *b, struct mu_error *err)
+{
+    const char *option = plug_task_member(b->task) != NULL
+                             ? plug_network_option(&b->container->parameters)
+                             : NULL;
+    return option != NULL
+               ? mu_fail(err, MU_E_INVALID,
+                         "the parameter '%s' is not possible in the private network",
+                         option)
+               : plug_check_member(b->task, b->container, err);
+}
+
 static int find_network(struct build *b, struct mu_error *err)
 {
     /* The user's --network parameter wins over the task's network mode. */
@@ -88,7 +102,8 @@ static int find_network(struct build *b, struct mu_error *err)
         b->network = "none";
         return 0;
     case MU_NETWORK_USER:
-        b->network = b->container->network_name;
+        b->network = b->options->network != NULL ? b->options->network
+                                                 : b->container->network_name;
         if (b->network == NULL || *b->network == '\0') {
             return mu_fail(err, MU_E_INVALID, "network mode USER without a network name");
         }
@@ -451,9 +466,15 @@ static int build_all(struct build *b, struct dkr_spec *out, struct mu_error *err
 {
     struct dkr_params_target target = {.fields = b->fields,
                                        .api_version = b->options->api_version};
-    int rc = find_network(b, err);
-    if (rc < 0) {
+    int rc = check_member(b, err);
+    if (rc < 0 || (rc = find_network(b, err)) < 0) {
         return rc;
+    }
+    if (b->options->network == NULL && dkr_equal(b->network, DKR_PRIVATE_NETWORK)) {
+        return mu_fail(
+            err, MU_E_INVALID,
+            "the network '" DKR_PRIVATE_NETWORK
+            "' passes nothing. The private network is called '" MU_PRIVATE_NETWORK "'");
     }
     dkr_fields_string(b->fields, "Image", NULL, b->image);
     if ((rc = build_env(b, err)) < 0 || (rc = build_command(b, err)) < 0 ||

@@ -16,6 +16,8 @@
 #define DKR_LABEL_CONTAINER "muster.container_id"
 #define DKR_LABEL_TASK "muster.task_id"
 #define DKR_LABEL_FRAMEWORK "muster.framework_id"
+/* The containers of the private network start in this network of the engine. */
+#define DKR_PRIVATE_NETWORK "muster-private"
 /* The two values of --docker_name_prefix. */
 #define DKR_MESOS_PREFIX "mesos-"
 #define DKR_OWN_PREFIX "muster-"
@@ -26,6 +28,7 @@ struct dkr_spec_options {
     const char *dns;               /* --default_container_dns; NULL: none */
     /* From the task's name_server (common/os/task_dns.h). NULL: it has none. */
     const struct plug_dns *task_dns;
+    const char *network; /* replaces the task's network; NULL: nothing does */
     /* Make cpus a hard limit, too, not only a weight. */
     bool enable_cfs;
     bool has_own_prefix;         /* DKR_OWN_PREFIX */

@@ -7,6 +7,7 @@
 
 #include "common/alloc.h"
 #include "common/jobs.h"
+#include "common/os/task_network.h"
 #include "machine.h"
 #include "network/networks.h"
 #include "network/resolvers.h"
@@ -37,6 +38,10 @@ int nat_container_check_network(const struct nat_instance *n,
                                 struct mu_error *err)
 {
     const struct mu_container_info *info = info_of(task);
+    int rc = plug_check_member(task, info, err);
+    if (rc < 0) {
+        return rc;
+    }
     if (!has_network(info)) {
         return info->ports.count == 0
                    ? 0
@@ -130,10 +135,23 @@ void nat_container_connect(struct nat_container *c, void (*then)(struct nat_cont
         .ports = &info->ports,
         .hostname = info->hostname,
         .resolvers = resolvers,
+        .private_task = plug_task_member(c->task) != NULL ? c->task : NULL,
     };
     c->connected = then;
     nat_network_join(c->n->networks, &ask, on_joined, c);
     free(resolvers);
+}
+
+int nat_container_network_progress(const struct nat_container *c,
+                                   uint64_t *out_mark,
+                                   struct mu_buf *text)
+{
+    if (c->connected == NULL) {
+        return -ESRCH;
+    }
+    struct mu_container_id key;
+    key_of(c, &key);
+    return nat_network_progress(c->n->networks, key.s, out_mark, text);
 }
 
 /* ---- the end ---- */

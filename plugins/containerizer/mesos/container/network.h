@@ -18,6 +18,11 @@ void nat_container_connect(struct nat_container *c,
  * NAT_EV_FAILED follows. Returns false, and does nothing, if the container is not waiting
  * for its network. */
 bool nat_container_stop_connecting(struct nat_container *c);
+/* `progress` of <muster/kind/containerizer.h>, while the container waits for its network.
+ */
+int nat_container_network_progress(const struct nat_container *c,
+                                   uint64_t *out_mark,
+                                   struct mu_buf *text);
 /* No process of the container is left, so it does not need its network any more. Leave
  * the network, and call the callback `then` afterwards, possibly inside this call. */
 void nat_container_disconnect(struct nat_container *c,

@@ -169,6 +169,26 @@ int nat_record_make(const char *text,
     return rc == 0 ? 1 : mu_wrap(err, rc, "'%s'", file);
 }
 
+struct nat_record *nat_record_make_private(const struct mu_network_lease *lease,
+                                           const struct mu_port_mappings *ports)
+{
+    /* ptp wants the gateway inside the prefix of the address. */
+    json_t *address = json_sprintf("%s%s", lease->address, strchr(lease->range, '/'));
+    json_t *ptp = json_pack("{s:s, s:s, s:i, s:{s:s, s:[{s:o, s:s}], s:[{s:s}]}}",
+                            "cniVersion", "0.4.0", "type", "ptp", "mtu", (int)lease->mtu,
+                            "ipam", "type", "static", "addresses", "address", address,
+                            "gateway", lease->gateway, "routes", "dst", "0.0.0.0/0");
+    struct nat_record *r = PLUG_NEW(struct nat_record);
+    r->root = json_pack("{s:s, s:s, s:[o]}", "network", MU_PRIVATE_NETWORK, "file",
+                        "the private network", "plugins",
+                        plugin_input(ptp, ptp, MU_PRIVATE_NETWORK, ports));
+    json_decref(ptp);
+    if (ports->count > 0) {
+        nat_record_add_portmap(r, ports);
+    }
+    return r;
+}
+
 /* ---- ports of the host ---- */
 
 bool nat_record_forwards_ports(const struct nat_record *r)

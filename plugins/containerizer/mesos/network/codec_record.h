@@ -10,7 +10,7 @@
 
 #include <muster/buf.h>
 #include <muster/error.h>
-#include <muster/task.h>
+#include <muster/network.h>
 
 /* An address as text, without its prefix length. */
 #define NAT_ADDRESS_SIZE 46
@@ -27,6 +27,10 @@ int nat_record_make(const char *text,
                     const struct mu_port_mappings *ports,
                     struct nat_record **out,
                     struct mu_error *err);
+
+/* The record of a container in the private network, without a path. */
+struct nat_record *nat_record_make_private(const struct mu_network_lease *lease,
+                                           const struct mu_port_mappings *ports);
 
 /* Mesos' own plugin. It runs its `delegate`, and then forwards ports as portmap does. */
 #define NAT_MESOS_PORT_MAPPER "mesos-cni-port-mapper"

@@ -127,6 +127,40 @@ static int search(const char *dir,
                                     dir, damage.text);
 }
 
+static int search_dir(const char *dir,
+                      const char *name,
+                      const struct mu_port_mappings *ports,
+                      struct nat_record **out,
+                      struct mu_error *err)
+{
+    struct mu_strings files = {0};
+    int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int64_t count = fd < 0 ? -errno : plug_read_names(fd, FILES_MAX, &files);
+    plug_close(fd);
+    int rc = count < 0
+                 ? mu_fail(err, (int)count, "read '%s': %s", dir, mu_strerror((int)count))
+                 : search(dir, &files, name, ports, out, err);
+    mu_strings_release(&files);
+    return rc;
+}
+
+bool nat_config_exists(const char *dir, const char *name)
+{
+    struct nat_record *found = NULL;
+    struct mu_error ignored;
+    int rc = search_dir(dir, name, &(struct mu_port_mappings){0}, &found, &ignored);
+    nat_record_free(found);
+    return rc > 0;
+}
+
+const char *nat_plugin_lacking(const char *path, bool has_host_ports)
+{
+    return !has_plugin(path, "ptp")                         ? "ptp"
+           : !has_plugin(path, "static")                    ? "static"
+           : has_host_ports && !has_plugin(path, "portmap") ? "portmap"
+                                                            : NULL;
+}
+
 int nat_config_find(const char *dir,
                     const char *path,
                     const char *name,
@@ -134,15 +168,8 @@ int nat_config_find(const char *dir,
                     struct nat_record **out,
                     struct mu_error *err)
 {
-    struct mu_strings files = {0};
     struct nat_record *found = NULL;
-    int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    int64_t count = fd < 0 ? -errno : plug_read_names(fd, FILES_MAX, &files);
-    plug_close(fd);
-    int rc = count < 0
-                 ? mu_fail(err, (int)count, "read '%s': %s", dir, mu_strerror((int)count))
-                 : search(dir, &files, name, ports, &found, err);
-    mu_strings_release(&files);
+    int rc = search_dir(dir, name, ports, &found, err);
     if (rc == 0) {
         return mu_fail(
             err, MU_E_NOT_FOUND,

@@ -14,6 +14,10 @@ int nat_config_find(const char *dir,
                     const struct mu_port_mappings *ports,
                     struct nat_record **out,
                     struct mu_error *err);
+/* Return true if a file in `dir` describes this network. */
+bool nat_config_exists(const char *dir, const char *name);
+/* Return the first plugin that the private network needs and `path` lacks, or NULL. */
+const char *nat_plugin_lacking(const char *path, bool has_host_ports);
 /* Find the program of a plugin. The caller frees the result. NULL: it is missing. */
 char *nat_plugin_find(const char *path, const char *type);
 

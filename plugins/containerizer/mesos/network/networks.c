@@ -12,18 +12,26 @@
 #include "common/alloc.h"
 #include "common/jobs.h"
 #include "common/list.h"
+#include "common/os/task_network.h"
 #include "common/sandbox_file.h"
 #include "config_dir.h"
 #include "directory.h"
 #include "resolvers.h"
 #include "tool.h"
 
-enum { RETRY_MS = 60000, NETWORKS_MAX = 100000, RESOLVERS_MAX = 64 * 1024 };
+enum {
+    RETRY_MS = 60000,
+    LOOK_AGAIN_MS = 1000,
+    NETWORKS_MAX = 100000,
+    RESOLVERS_MAX = 64 * 1024
+};
 
 enum state {
-    IS_PREPARING, /* a worker reads the configuration and creates the directory */
-    IS_ADDING,    /* the plugins create the network, one after the other */
-    IS_FINISHING, /* a worker writes the files for /etc and the record */
+    IS_PREPARING,  /* a worker reads the configuration and creates the directory */
+    IS_WAITING,    /* the private network: for a missing plugin, or for the address */
+    IS_ADDING,     /* the plugins create the network, one after the other */
+    IS_CONNECTING, /* the private network takes the link over */
+    IS_FINISHING,  /* a worker writes the files for /etc and the record */
     IS_UP,
     IS_DELETING, /* the plugins remove the network, in the opposite order */
     IS_REMOVING, /* a worker removes the directory */
@@ -33,8 +41,10 @@ enum state {
 };
 
 static const unsigned moves[STATES] = {
-    [IS_PREPARING] = 1u << IS_ADDING | 1u << IS_REMOVING,
-    [IS_ADDING] = 1u << IS_FINISHING | 1u << IS_DELETING,
+    [IS_PREPARING] = 1u << IS_WAITING | 1u << IS_ADDING | 1u << IS_REMOVING,
+    [IS_WAITING] = 1u << IS_PREPARING | 1u << IS_REMOVING,
+    [IS_ADDING] = 1u << IS_CONNECTING | 1u << IS_FINISHING | 1u << IS_DELETING,
+    [IS_CONNECTING] = 1u << IS_FINISHING | 1u << IS_DELETING,
     [IS_FINISHING] = 1u << IS_UP | 1u << IS_DELETING,
     [IS_UP] = 1u << IS_DELETING | 1u << IS_REMOVING,
     [IS_DELETING] = 1u << IS_REMOVING | 1u << IS_STUCK,
@@ -181,6 +191,11 @@ struct nat_network {
     struct nat_record *record; /* NULL: no plugin has run */
     char address[NAT_ADDRESS_SIZE];
     bool has_resolver;
+    /* NULL unless this is the private network. The worker in IS_PREPARING sets the next
+     * two members. */
+    struct mu_task_info *private_task;
+    bool has_own_config;
+    const char *found_lacking, *lacking; /* a plugin; the second is for the loop */
     size_t members;
     struct waiter *joins, *leaves;
     size_t plugin; /* index of the running plugin */
@@ -199,6 +214,8 @@ struct nat_networks {
     struct nat_instance *n;
     struct nat_network *list;
     char *root;
+    const struct mu_network_calls *private_calls; /* NULL: not used yet, or missing */
+    void *private_instance;
 };
 
 static void step(struct nat_network *w);
@@ -217,6 +234,7 @@ static void network_free(struct nat_network *w)
 {
     nat_record_free(w->record);
     mu_port_mappings_release(&w->ports);
+    mu_task_info_unref(w->private_task);
     free(w->key);
     free(w->dir);
     free(w->name);
@@ -257,9 +275,19 @@ static void prepare(void *arg)
 {
     struct nat_network *w = arg;
     const struct mu_flags *flags = w->s->n->values;
-    w->job_code = nat_config_find(mu_flags_string(flags, "network_cni_config_dir"),
-                                  mu_flags_string(flags, "network_cni_plugins_dir"),
-                                  w->name, &w->ports, &w->record, &w->job_err);
+    const char *config = mu_flags_string(flags, "network_cni_config_dir");
+    const char *path = mu_flags_string(flags, "network_cni_plugins_dir");
+    w->job_code = 0;
+    if (w->private_task == NULL) {
+        w->job_code =
+            nat_config_find(config, path, w->name, &w->ports, &w->record, &w->job_err);
+    } else if (w->record == NULL) { /* this job runs again when the address is known */
+        w->has_own_config = nat_config_exists(config, w->name);
+        w->found_lacking = nat_plugin_lacking(path, w->ports.count > 0);
+        return;
+    } else {
+        nat_record_set_path(w->record, path);
+    }
     if (w->job_code == 0) {
         w->job_code = nat_net_dir_make(w->dir, w->record, &w->job_err);
     }
@@ -272,6 +300,11 @@ static void finish(void *arg)
     struct mu_buf text;
     mu_buf_init(&text, RESOLVERS_MAX);
     const char *of_task = nat_record_is_host_bridge(w->record) ? w->resolvers : NULL;
+    if (w->private_task != NULL) {
+        flag = NULL; /* no other server knows the names of this network */
+        of_task = w->resolvers != NULL ? w->resolvers
+                                       : "nameserver " PLUG_LOOPBACK_RESOLVER "\n";
+    }
     w->has_resolver = nat_record_resolvers(w->record, &text) ||
                       nat_resolvers_write(flag, w->name, of_task, &text);
     w->job_code = nat_net_dir_finish(w->dir, w->record, w->hostname, mu_buf_str(&text),
@@ -404,10 +437,100 @@ static void get_stuck(struct nat_network *w)
     answer_leaves(w);
 }
 
+/* ---- the private network ---- */
+
+static void on_private_answer(void *arg, int status, const char *text)
+{
+    struct nat_network *w = arg;
+    w->job_code = status < 0 ? mu_fail(&w->job_err, status, "%s", text) : 0;
+    on_job_done(w);
+}
+
+static void
+on_leased(void *arg, int status, const char *text, const struct mu_network_lease *lease)
+{
+    struct nat_network *w = arg;
+    if (status == 0) {
+        w->record = nat_record_make_private(lease, &w->ports);
+    }
+    on_private_answer(w, status, text);
+}
+
+static void on_look_again(void *arg)
+{
+    struct nat_network *w = arg;
+    w->timer = NULL;
+    on_private_answer(w, 0, "");
+}
+
+static void stop_waiting(struct nat_network *w)
+{
+    w->s->n->host->timer_cancel(w->s->n->host, mu_steal(&w->timer));
+    if (w->s->private_calls != NULL) {
+        w->s->private_calls->cancel(w->s->private_instance, w);
+    }
+}
+
+static void on_waited(struct nat_network *w)
+{
+    if (w->code < 0 || !is_wanted(w)) {
+        begin_remove(w);
+    } else {
+        move_to(w, IS_PREPARING);
+        begin_job(w, prepare);
+    }
+}
+
+static void begin_waiting(struct nat_network *w)
+{
+    struct nat_networks *s = w->s;
+    const struct mu_host *h = s->n->host;
+    s->private_calls = h->find_interface(h, MU_NETWORK_INTERFACE, &s->private_instance);
+    w->lacking = w->has_own_config ? NULL : w->found_lacking;
+    move_to(w, IS_WAITING);
+    if (w->has_own_config) {
+        w->code = plug_yield_to_own_network(h, w->private_task, "CNI", &w->err);
+        mu_task_info_unref(mu_steal(&w->private_task));
+        on_waited(w);
+    } else if (s->private_calls == NULL) {
+        w->code = mu_fail(&w->err, MU_E_UNSUPPORTED, PLUG_LACKS_NETWORK);
+        on_waited(w);
+    } else if (w->lacking != NULL) {
+        w->timer = h->timer_start(h, LOOK_AGAIN_MS, on_look_again, w);
+    } else {
+        s->private_calls->lease(s->private_instance, w->key, w->private_task, on_leased,
+                                w);
+    }
+}
+
+int nat_network_progress(const struct nat_networks *s,
+                         const char *key,
+                         uint64_t *out_mark,
+                         struct mu_buf *text)
+{
+    const struct nat_network *w = find(s, key);
+    if (w != NULL && w->lacking != NULL) {
+        (void)mu_buf_printf(text,
+                            "waiting for the CNI plugin '%s', which is not in '%s'. "
+                            "Install the package containernetworking-plugins",
+                            w->lacking,
+                            mu_flags_string(s->n->values, "network_cni_plugins_dir"));
+        *out_mark = plug_mark_of(text);
+        return 0;
+    }
+    return plug_network_progress(s->n->host, key, out_mark, text);
+}
+
+/* ---- all kinds of networks ---- */
+
 static void on_prepared(struct nat_network *w)
 {
     if (w->code < 0 || !is_wanted(w)) {
         begin_remove(w); /* no plugin has run */
+        return;
+    }
+    if (w->record == NULL) {
+        begin_waiting(w);
         return;
     }
     move_to(w, IS_ADDING);
@@ -422,6 +545,11 @@ static void on_added(struct nat_network *w)
     } else if (w->plugin + 1 < nat_record_count(w->record)) {
         w->plugin++;
         run_plugin(w);
+    } else if (w->private_task != NULL && w->state == IS_ADDING) {
+        mu_auto_free char *ns = plug_format("%s/ns", w->dir);
+        move_to(w, IS_CONNECTING);
+        w->s->private_calls->connect(w->s->private_instance, w->key, ns,
+                                     on_private_answer, w);
     } else {
         move_to(w, IS_FINISHING);
         begin_job(w, finish);
@@ -438,7 +566,8 @@ static void warn_of_gaps(const struct nat_network *w)
                "--default_container_dns",
                "network=%s container=%s", w->name, w->key);
     }
-    if (w->resolvers != NULL && !nat_record_is_host_bridge(w->record)) {
+    if (w->resolvers != NULL && w->private_task == NULL &&
+        !nat_record_is_host_bridge(w->record)) {
         h->log(h, MU_WARN,
                "a container cannot find services by name, because its network is no "
                "bridge with this host as its gateway",
@@ -520,7 +649,11 @@ static void step(struct nat_network *w)
     case IS_PREPARING:
         on_prepared(w);
         break;
+    case IS_WAITING:
+        on_waited(w);
+        break;
     case IS_ADDING:
+    case IS_CONNECTING:
         on_added(w);
         break;
     case IS_FINISHING:
@@ -569,6 +702,8 @@ void nat_network_join(struct nat_networks *s,
         w->hostname = plug_strdup(ask->hostname != NULL ? ask->hostname : ask->key);
         w->resolvers = plug_strdup(ask->resolvers);
         mu_port_mappings_copy(&w->ports, ask->ports);
+        w->private_task =
+            ask->private_task != NULL ? mu_task_info_ref(ask->private_task) : NULL;
     }
     if (is_new) {
         begin_job(w, prepare);
@@ -608,6 +743,9 @@ bool nat_network_cancel(struct nat_networks *s, const void *join_arg, mu_cb cb, 
             begin_delete(w);
         } else if (w->state == IS_ADDING) {
             plugin_cancel(w->call);
+        } else if (w->state == IS_WAITING || w->state == IS_CONNECTING) {
+            stop_waiting(w);
+            on_private_answer(w, 0, "");
         }
         return true;
     }
@@ -652,8 +790,7 @@ void nat_networks_stop(struct nat_networks *s)
         return;
     }
     for (struct nat_network *w = s->list; w != NULL; w = w->next) {
-        s->n->host->timer_cancel(s->n->host, w->timer);
-        w->timer = NULL;
+        stop_waiting(w);
     }
 }
 

@@ -35,6 +35,8 @@ struct nat_network_ask {
     const struct mu_port_mappings *ports;
     const char *hostname;  /* NULL: the key */
     const char *resolvers; /* from nat_resolvers_of_task() */
+    /* Set if the task belongs into the private network. */
+    const struct mu_task_info *private_task;
 };
 
 /* On success, the network exists and the container is a member. On failure, `network` is
@@ -64,6 +66,11 @@ bool nat_network_cancel(struct nat_networks *s,
                         const void *join_arg,
                         mu_cb cb,
                         void *arg);
+/* `progress` of <muster/kind/containerizer.h>, for the network with this key. */
+int nat_network_progress(const struct nat_networks *s,
+                         const char *key,
+                         uint64_t *out_mark,
+                         struct mu_buf *text);
 /* One container has ended. Returns false if other containers still use the network.
  * Otherwise, cb is called when the removal of the network has succeeded or failed. A
  * failed removal is retried later. cb never runs inside this call, and may be NULL. */
