@@ -14,6 +14,7 @@
 #include "cli/commands/files.h"
 #include "cli/commands/login.h"
 #include "cli/commands/logs.h"
+#include "cli/commands/network.h"
 #include "cli/commands/orphans.h"
 #include "cli/commands/rebalance.h"
 #include "cli/commands/secret_key.h"
@@ -477,6 +478,32 @@ static const struct cli_command table[] = {
      .most = 1,
      .first = CLI_APP,
      .run = cli_service_list},
+    {.name = "network show",
+     .arguments = "",
+     .summary = "show the hosts of the private network, and what is wrong",
+     .text = "'muster network' does the same.",
+     .run = cli_network_show},
+    {.name = "network check",
+     .arguments = "",
+     .summary = "try the tunnel between each pair of hosts",
+     .text = "Each host sends a small and a full packet to each other host. This takes "
+             "up to 10 seconds. The exit status is 7 if a pair fails or cannot be tried.",
+     .run = cli_network_check},
+    {.name = "network why",
+     .arguments = "FROM TO[:PORT[/udp]]",
+     .summary = "say whether one app may reach another, and which rule decides",
+     .text = "FROM is an app, or 'host' for the programs of the cluster's hosts, or "
+             "'outside' for other machines. The command reads the rules, and sends no "
+             "packet. The exit status is 7 if the rules deny it.\n"
+             "\n"
+             "  muster network why /shop/api /shop/db\n"
+             "  muster network why /backoffice/report /shop/db:5432\n"
+             "  muster network why outside /shop/dns:53/udp",
+     .least = 2,
+     .most = 2,
+     .first = CLI_APP,
+     .rest = CLI_APP,
+     .run = cli_network_why},
     {.name = "secret set",
      .arguments = "NAME [FILE|-]",
      .summary = "store a secret, and release it to the apps that use it",

@@ -76,7 +76,7 @@ static const char *suggest(const char *word)
     }
     /* Groups have no rows of their own in the table. */
     static const char *const groups[] = {"app",     "task",   "node", "deployment",
-                                         "service", "secret", "job"};
+                                         "service", "secret", "job",  "network"};
     MU_VEC(const char *) names = {0};
     for (size_t i = 0; i < MU_COUNT_OF(commands); i++) {
         MU_VEC_PUSH(&names, commands[i]);

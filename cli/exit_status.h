@@ -10,7 +10,7 @@ enum cli_exit_status {
     CLI_NOT_FOUND = 4,   /* no such app, task, node or deployment */
     CLI_CONFLICT = 5,    /* the app exists, or a deployment blocks the change */
     CLI_TIMED_OUT = 6,   /* --timeout is over */
-    CLI_DIFFERENT = 7,   /* `muster diff` has found changes */
+    CLI_DIFFERENT = 7,   /* `diff` or `network` has found changes, a fault or a denial */
     /* `muster task exec` and `job run` exit with the status of the program that they run.
      * So their own errors need a distinct status. `docker exec` and `env` also use 125.
      */

@@ -3,6 +3,9 @@
 
 #include <string.h>
 
+#include <muster/buf.h>
+
+#include "base/alloc.h"
 #include "common/older/words.h"
 
 const char *cli_text(const json_t *object, const char *name)
@@ -50,4 +53,14 @@ const char *cli_why_kind(const json_t *task)
 {
     const char *kind = cli_text(task, "why_kind");
     return kind[0] != '\0' ? kind : plug_older_why_kind(cli_text(task, "why"));
+}
+
+char *cli_joined(const json_t *array)
+{
+    MU_AUTO_BUF(text, SIZE_MAX / 2);
+    for (size_t i = 0; i < json_array_size(array); i++) {
+        const char *one = json_string_value(json_array_get(array, i));
+        (void)mu_buf_printf(&text, "%s%s", i > 0 ? ", " : "", one != NULL ? one : "");
+    }
+    return mu_buf_take(&text);
 }

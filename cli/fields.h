@@ -15,6 +15,8 @@ int64_t cli_integer(const json_t *object, const char *name);
 double cli_number(const json_t *object, const char *name);
 /* The item of the array whose member `name` equals `text`, or NULL. */
 json_t *cli_find(const json_t *array, const char *name, const char *text);
+/* The texts of the array, with commas between them. The caller frees the result. */
+char *cli_joined(const json_t *array);
 /* True if the absolute id is that of the group, or of something in the group. */
 bool cli_is_below(const char *id, const char *group);
 /* The kind of a task's member `why`: "wait", "check" and so on. */

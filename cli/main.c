@@ -80,6 +80,7 @@ static bool find_synonym(const char *group, const char *word, char meant[NAME_MA
         {" ls ps ", "list", ""},
         {" status inspect info describe get ", "show", ""},
         {" status inspect info describe get show ", "list", ""},
+        {" ls list ", "show", ""},
         {" stop suspend pause down kill ", "scale", " APP 0"},
         {" start resume up ", "scale", " APP 1"},
         {" rm remove del destroy ", "delete", ""},
@@ -125,8 +126,8 @@ static int refuse_word(struct cli_session *s, const char *group, const char *wor
         cli_error(s, "There is no command 'muster %s %s'. Did you mean 'muster %s %s'?",
                   group, word, group, nearest);
     } else {
-        cli_error(s, "There is no command 'muster %s %s'. 'muster %s' lists them.", group,
-                  word, group);
+        cli_error(s, "There is no command 'muster %s %s'. 'muster help %s' lists them.",
+                  group, word, group);
     }
     return CLI_USAGE;
 }
@@ -143,8 +144,14 @@ static int find_command(
         s->command = cli_command_find(word);
         return at + 1;
     }
-    /* A group without a command prints the commands of the group. */
     const char *second = at + 1 < argc ? argv[at + 1] : "";
+    /* A cluster has one network, so its group alone shows it. `muster help` has at 0. */
+    if (at > 0 && strcmp(word, "network") == 0 && strcmp(second, "--help") != 0 &&
+        strcmp(second, "-h") != 0 && (second[0] == '\0' || second[0] == '-')) {
+        s->command = cli_command_find("network show");
+        return at + 1;
+    }
+    /* A group without a command prints the commands of the group. */
     if (second[0] == '\0' || second[0] == '-' || strcmp(second, "help") == 0) {
         print_group(s, word);
         return argc;

@@ -20,6 +20,7 @@ cli_sources = files(
     'commands/job_transfer.c',
     'commands/login.c',
     'commands/logs.c',
+    'commands/network.c',
     'commands/old_versions.c',
     'commands/orphans.c',
     'commands/progress.c',

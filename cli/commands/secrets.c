@@ -138,22 +138,11 @@ static const char *flag_text(const struct cli_session *s, enum cli_option option
     return cli_has(&s->args, option) ? "true" : "false";
 }
 
-/* The caller frees the result. */
-static char *join_app_ids(const json_t *ids)
-{
-    MU_AUTO_BUF(text, SIZE_MAX / 2);
-    for (size_t i = 0; i < json_array_size(ids); i++) {
-        const char *id = json_string_value(json_array_get(ids, i));
-        (void)mu_buf_printf(&text, "%s%s", i > 0 ? ", " : "", id != NULL ? id : "");
-    }
-    return mu_buf_take(&text);
-}
-
 static void say_what_is_set(struct cli_session *s, const json_t *answer)
 {
     const char *name = cli_text(answer, "name");
     const char *be = cli_has(&s->args, CLI_DRY_RUN) ? "would be" : "is";
-    mu_auto_free char *apps = join_app_ids(json_object_get(answer, "apps"));
+    mu_auto_free char *apps = cli_joined(json_object_get(answer, "apps"));
     if (json_is_true(json_object_get(answer, "changed"))) {
         cli_say(s, "The secret %s %s stored.", name, be);
     } else {
@@ -214,9 +203,9 @@ static void print_secrets(struct cli_session *s, const json_t *secrets)
     cli_table_init(&t, columns, MU_COUNT_OF(columns));
     json_array_foreach (secrets, i, secret) {
         char age[CLI_AMOUNT_TEXT];
-        mu_auto_free char *apps = join_app_ids(json_object_get(secret, "apps"));
+        mu_auto_free char *apps = cli_joined(json_object_get(secret, "apps"));
         const json_t *job_ids = json_object_get(secret, "jobs");
-        mu_auto_free char *jobs = join_app_ids(job_ids);
+        mu_auto_free char *jobs = cli_joined(job_ids);
         size_t count = json_array_size(job_ids);
         mu_auto_free char *users =
             mu_xasprintf("%s%s%s%s", apps, apps[0] != '\0' && count > 0 ? "; " : "",
@@ -224,7 +213,7 @@ static void print_secrets(struct cli_session *s, const json_t *secrets)
                          : count == 1 ? "job "
                                       : "",
                          jobs);
-        mu_auto_free char *outdated = join_app_ids(json_object_get(secret, "outdated"));
+        mu_auto_free char *outdated = cli_joined(json_object_get(secret, "outdated"));
         cli_table_add(&t, CLI_PLAIN, cli_text(secret, "name"));
         cli_table_add(&t, CLI_PLAIN,
                       cli_format_age(cli_text(secret, "set"), rt_clock_wall_ms(), age));

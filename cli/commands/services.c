@@ -93,7 +93,7 @@ static json_t *problems_of_answer(const json_t *answer)
     return out;
 }
 
-static void say_titled(struct cli_session *s, const char *title, const json_t *texts)
+void cli_say_titled(struct cli_session *s, const char *title, const json_t *texts)
 {
     for (size_t i = 0; i < json_array_size(texts); i++) {
         cli_say(s, "%-10s %s", i == 0 ? title : "",
@@ -190,7 +190,7 @@ void cli_say_services(struct cli_session *s, const json_t *services)
         }
     }
     list_service_problems(services, problems);
-    say_titled(s, "Problems", problems);
+    cli_say_titled(s, "Problems", problems);
     json_decref(problems);
 }
 
@@ -248,7 +248,7 @@ static void say_list(struct cli_session *s, const json_t *answer, const char *id
     json_t *problems = problems_of_answer(answer);
     if (json_array_size(problems) > 0) {
         cli_say(s, "%s", "");
-        say_titled(s, "Problems", problems);
+        cli_say_titled(s, "Problems", problems);
     }
     json_decref(problems);
     if (cli_integer(answer, "host_count") == 0) {

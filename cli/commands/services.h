@@ -18,5 +18,7 @@ void cli_say_services(struct cli_session *s, const json_t *services);
 void cli_add_service_problems(struct cli_session *s, json_t *problems);
 /* After a change, name the hosts that route traffic and have not got it. */
 void cli_warn_of_hosts_behind(struct cli_session *s);
+/* Print a list of sentences, with the title before the first. */
+void cli_say_titled(struct cli_session *s, const char *title, const json_t *texts);
 
 #endif

@@ -44,13 +44,14 @@ def tasks_of_every_kind_reach_the_database_by_name(c):
             do sleep 0.2; done; exec sleep 1000"""
     bridge, docker = {"networks": [{"mode": "container/bridge"}]}, {"container": {"type": "DOCKER", "docker": {"image": "busybox"}}}
     far = {"constraints": [["number", "IS", "n2"]]}
-    kinds = {"/shop/native": ("db 6379", far), "/shop/native-bridge": ("db 6379", {**far, **bridge, "container": {"type": "MESOS"}}),
-             "/shop/docker": ("db 6379", docker), "/shop/docker-bridge": ("db 6379", {**docker, **bridge}),
+    # The last dot switches the search list off.
+    kinds = {"/shop/native": ("db 6379", far), "/shop/native-bridge": ("db. 6379", {**far, **bridge, "container": {"type": "MESOS"}}),
+             "/shop/docker": ("db 6379", docker), "/shop/docker-bridge": ("db. 6379", {**docker, **bridge}),
              "/elsewhere": ("db.shop.muster 6379", {}), "/old": ("store.marathon.l4lb.thisdcos.directory 7000", {})}
     for app_id, (name, members) in kinds.items():
         c.accepted("POST", "/v2/apps", {**SMALL, "id": app_id, "cmd": command(app_id, name), **members})
     c.accepted("POST", "/v2/pods", {"id": "/shop/pod", **bridge, "containers": [
-        {"name": "one", "resources": {"cpus": 0.1, "mem": 32}, "exec": {"command": {"shell": command("/shop/pod", "db 6379")}}}]})
+        {"name": "one", "resources": {"cpus": 0.1, "mem": 32}, "exec": {"command": {"shell": command("/shop/pod", "db. 6379")}}}]})
     # A run finds the names of its own group, and those of the app that it is like.
     runs = {"shop.run": {**bridge}, "migrate": {"like": "/shop/docker"}, "shop.boxed": {**bridge, "docker": {"image": "busybox"}}}
     for job, members in runs.items():
