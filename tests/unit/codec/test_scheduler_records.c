@@ -286,6 +286,21 @@ static void only_rights_from_an_older_version_may_go_unenforced(void **state)
     }
 }
 
+static void only_a_record_that_says_so_is_in_the_private_network(void **state)
+{
+    (void)state;
+    struct mu_app *a = read_twice("{\"id\":\"/a\",\"nets\":[\"muster\"]}");
+    assert_false(a->is_private || a->has_reachable_from);
+    mu_app_unref(a);
+    a = read_twice("{\"id\":\"/a\",\"nets\":[\"muster\"],\"private\":true,"
+                   "\"segments\":[[\"b\",\"internal\"]],\"reachable_from\":[],"
+                   "\"aliases\":[\"x.y\"]}");
+    assert_true(a->is_private && a->has_reachable_from);
+    assert_string_equal(mu_pairs_get(&a->segments, "b"), "internal");
+    assert_string_equal(a->aliases.v[0], "x.y");
+    mu_app_unref(a);
+}
+
 static void the_extra_member_has_the_form_of_marathons_api_for_older_masters(void **state)
 {
     (void)state;
@@ -340,6 +355,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_rights_from_an_older_version_may_go_unenforced),
+        cmocka_unit_test(only_a_record_that_says_so_is_in_the_private_network),
         cmocka_unit_test(scheduler_records_read_back_the_same),
         cmocka_unit_test(
             the_record_of_an_app_with_volumes_has_no_id_so_older_masters_skip_it),

@@ -108,6 +108,8 @@ static void each_member_is_written_and_reads_back_the_same(void **state)
          "[{'attribute':'rack','operator':'IS','value':'2'}]"},
         {CMD("'files':[{'path':'./f','text':'t'}],'timeLimitSeconds':1.5"),
          "'files':[{'path':'f','text':'t'}],'timeLimitSeconds':1.5"},
+        {CMD("'networks':[{'name':'muster'}],'segments':['b','a']"),
+         "'segments':['a','b']"},
         {CMD("'resourceLimits':{'mem':'unlimited'}"),
          "'resourceLimits':{'mem':'unlimited'}"},
         {CMD("'restart':{'retries':2,'delaySeconds':3,'activeDeadlineSeconds':4},'"
@@ -188,6 +190,7 @@ static void a_wrong_member_is_named_by_its_path_in_the_job(void **state)
         {CMD("'artifacts':[{'url':'/a','uri':'/a'}]"), "/run/artifacts(0)/url"},
         {CMD("'networks':[{'mode':'container'}]"), "/run/networks"},
         {CMD("'ipAddress':{}"), "/run/ipAddress"},
+        {CMD("'segments':['a']"), "/run/segments"},
         {CMD("'files':[{'path':'../a','text':''}]"), "/run/files(0)/path"},
         {RULE("'attribute':'a','operator':'UNIQUE'"),
          "/run/placement/constraints(0)/operator"},

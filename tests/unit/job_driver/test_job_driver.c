@@ -7,6 +7,8 @@
 #include <cmocka.h>
 #include <string.h>
 
+#include <muster/network.h>
+
 #include "base/alloc.h"
 #include "launch/task_info.h"
 #include "records/job_json.h"
@@ -351,6 +353,47 @@ static void damaged_and_newer_records_are_told_apart(void **state)
                      MU_E_UNSUPPORTED);
 }
 
+static void a_run_joins_its_apps_private_network_unless_it_has_chosen(void **state)
+{
+    static const struct {
+        bool is_app_private;
+        uint32_t mode;
+        const char *segment, *parameter;
+        bool is_private, is_member_of_like;
+        const char *first_segment;
+    } rows[] = {
+        {true, MU_APP_NET_HOST, NULL, NULL, true, true, "back"},
+        {true, MU_APP_NET_CONTAINER, "own", NULL, true, true, "own"},
+        {true, MU_APP_NET_BRIDGE, NULL, NULL, false, false, ""},
+        {true, MU_APP_NET_HOST, NULL, "net", false, false, ""},
+        {false, MU_APP_NET_HOST, NULL, NULL, false, false, ""},
+        {false, MU_APP_NET_CONTAINER, NULL, NULL, true, false, ""},
+    };
+    struct site *s = *state;
+    mu_text_set(&s->job->like, s->app->id);
+    mu_strings_add(&s->app->network_names, MU_PRIVATE_NETWORK);
+    mu_pairs_add(&s->app->segments, "back", "internal");
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        s->app->is_private = rows[i].is_app_private;
+        s->task->network_mode = rows[i].mode;
+        s->task->is_private = rows[i].mode == MU_APP_NET_CONTAINER;
+        mu_pairs_release(&s->task->segments);
+        mu_pairs_release(&s->task->parameters);
+        if (rows[i].segment != NULL) {
+            mu_pairs_add(&s->task->segments, rows[i].segment, "open");
+        }
+        if (rows[i].parameter != NULL) {
+            mu_pairs_add(&s->task->parameters, rows[i].parameter, "host");
+        }
+        const struct mu_app *t = resolve(s, NULL);
+        assert_int_equal(t->is_private, rows[i].is_private);
+        assert_int_equal(t->network_mode == MU_APP_NET_CONTAINER, rows[i].is_private);
+        assert_int_equal(s->launch.is_member_of_like, rows[i].is_member_of_like);
+        assert_string_equal(t->segments.count > 0 ? t->segments.v[0].key : "",
+                            rows[i].first_segment);
+    }
+}
+
 #define AT_SITE(test) cmocka_unit_test_setup_teardown(test, open_site, close_site)
 
 int main(void)
@@ -362,6 +405,7 @@ int main(void)
         AT_SITE(a_run_borrows_the_volumes_of_the_first_wanted_home),
         AT_SITE(a_run_has_the_role_that_its_group_enforces),
         AT_SITE(a_run_waits_for_a_missing_or_huge_app),
+        AT_SITE(a_run_joins_its_apps_private_network_unless_it_has_chosen),
         cmocka_unit_test(records_of_format_1_keep_each_member),
         AT_SITE(definitions_and_launches_are_stored_whole),
         cmocka_unit_test(damaged_and_newer_records_are_told_apart),

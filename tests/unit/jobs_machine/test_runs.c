@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "common/app_of_task.h"
+#include "launch/network.h"
 
 static void start_new(struct world *w, struct job *job)
 {
@@ -31,6 +32,52 @@ static int start_once(struct world *w, const char *id, const char *run_id)
                                                  .run_id = run_id});
     job_unref(jobs[0]);
     return status;
+}
+
+static struct job *private_job(const char *id)
+{
+    struct job *job = job_named(id);
+    struct mu_app *task = mu_app_clone(job->task);
+    task->is_private = true;
+    task->network_mode = MU_APP_NET_CONTAINER;
+    mu_strings_add(&task->network_names, MU_PRIVATE_NETWORK);
+    mu_app_unref(job->task);
+    job->task = task;
+    return job;
+}
+
+static bool network_obstacle(void *instance, const char *agent_id, struct mu_buf *text)
+{
+    (void)agent_id;
+    return instance != NULL && mu_buf_puts(text, instance) == 0;
+}
+
+static void a_private_run_waits_for_a_host_with_the_network(void **state)
+{
+    static const struct mu_network_host_calls calls = {.obstacle = network_obstacle};
+    static char why[] = "h1 lacks nft.";
+    static struct launch_network network = {.hosts = &calls, .instance = why};
+    struct world *w = *state;
+    w->cfg.lookups.network = &network;
+    fail_over(w, 0);
+    w->has_older_master = true;
+    assert_int_equal(put(w, private_job("shop.a")), MU_E_INVALID);
+    w->has_older_master = false;
+    start_new(w, private_job("shop.a"));
+    assert_int_equal(offer(w, 1), 0);
+    assert_has(run_at(w, "shop.a", 0).waits_for, "did not: h1 lacks nft.");
+    size_t revives = w->sent[MU_MSG_REVIVE];
+    network.instance = NULL;
+    step(w, (struct jobs_event){.type = JOBS_EV_NETWORK_CHANGED});
+    assert_int_equal(w->sent[MU_MSG_REVIVE], revives + 1);
+    assert_string_equal(mu_pairs_get(&launch(w)->labels, MU_LABEL_MEMBER),
+                        "/shop/a open");
+    /* A job that was stored without the network keeps its ordinary one. */
+    network.why_off = "it is off";
+    assert_int_equal(put(w, private_job("b")), 0);
+    network.why_off = NULL;
+    start_new(w, private_job("b"));
+    assert_null(mu_pairs_get(&launch(w)->labels, MU_LABEL_MEMBER));
 }
 
 static void without_jobs_it_costs_nothing(void **state)
@@ -677,6 +724,7 @@ int main(void)
         WORLD_TEST(a_run_takes_only_offers_of_its_role_and_of_its_volumes_host),
         WORLD_TEST(a_waiting_run_notices_that_its_secret_is_stored_now),
         WORLD_TEST(release_secrets_and_version_of_a_run_survive_a_failover),
+        WORLD_TEST(a_private_run_waits_for_a_host_with_the_network),
         WORLD_TEST(history_and_active_runs_are_bounded),
         WORLD_TEST(a_release_finds_its_run_behind_many_others),
         WORLD_TEST(jobs_for_one_run_start_once_and_go_away),

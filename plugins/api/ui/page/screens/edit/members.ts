@@ -90,14 +90,14 @@ export function restored(old: Definition, present: Definition, hasOtherSecrets =
 /* Return the definition of a new app that is a copy of this app. A service port can
  * belong to only one app. So the service ports are reset, and the server assigns free
  * ports. With requirePorts, `port` is a host port that the program may need, so it is
- * kept. A public port or a host belongs to one app too, so the copy lacks them. */
+ * kept. A public port, a host or an alias belongs to one app too, so the copy lacks them. */
 export function cloned(definition: Definition): Definition {
   const copy = { ...definition, id: `${String(definition.id ?? "").replace(/^\//, "")}-copy` };
   const change = (at: Definition, path: string, free: (port: Definition) => Definition) => {
     const ports = member(at, path);
     return Array.isArray(ports) ? withMember(at, path, (ports as Definition[]).map(free)) : at;
   };
-  const unclaimed = change(copy, "expose", (entry) => ["public", "host", "path"].reduce((rest, key) => withMember(rest, key, undefined), entry));
+  const unclaimed = change(withMember(copy, "aliases", undefined), "expose", (entry) => ["public", "host", "path"].reduce((rest, key) => withMember(rest, key, undefined), entry));
   const next = change(unclaimed, "container.portMappings", (port) => withMember(port, "servicePort", undefined));
   return definition.requirePorts === true ? next : change(next, "portDefinitions", (port) => withMember(port, "port", 0));
 }
