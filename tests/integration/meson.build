@@ -63,6 +63,11 @@ if dep_cmocka.found() and 'api_traffic' in plugin_parts
         link_with: plugin_parts['api_traffic'], dependencies: [test_dep, dep_services, dep_common])
     test('proxy', own_network, args: [python.full_path(), meson.current_source_dir() / 'proxy.py'], suite: 'integration', timeout: 300,
         env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'], depends: proxy_driver)
+    # The rules of the private network, with real packets.
+    filter_driver = executable('filter_driver', 'filter_driver.c', include_directories: include_directories('../../plugins/api/traffic'),
+        link_with: plugin_parts['api_traffic'], dependencies: [test_dep, dep_services, dep_common])
+    test('network_filter', own_network, args: [python.full_path(), meson.current_source_dir() / 'network_filter.py'], suite: 'integration', timeout: 300,
+        env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'], depends: filter_driver)
 endif
 
 # The first run compiles the client, which takes minutes on a busy machine.

@@ -1,6 +1,7 @@
 # The folder names/ is a program of its own, which the top-level meson.build builds.
 traffic_sources = files('addresses.c', 'claims.c', 'codec_askers.c', 'duties.c', 'feed.c', 'local_table.c', 'name_server.c', 'netlink.c', 'network.c', 'plugin.c',
     'program.c', 'store.c')
+traffic_sources += files('private/chains.c', 'private/filter.c', 'private/forwarding.c', 'private/rules.c')
 subdir('haproxy')
 plugin_list += {'api_traffic': {'sources': traffic_sources + traffic_haproxy_sources,
     'deps': [dep_services, dep_common, dep_images, dep_http_wire, dep_uv, dep_ssl.partial_dependency(compile_args: true, includes: true),

@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <endian.h>
 #include <errno.h>
+#include <linux/fib_rules.h>
 #include <linux/genetlink.h>
 #include <linux/inet_diag.h>
 #include <linux/netfilter.h>
@@ -290,6 +291,74 @@ int trf_outer_bridges(struct mu_buf *out)
     return rc;
 }
 
+static void on_any_link(void *arg, struct kernel_bytes payload)
+{
+    struct ifinfomsg m;
+    struct kernel_bytes kind =
+        find_attribute(find_attribute(take_fixed(payload, &m, sizeof(m)), IFLA_LINKINFO),
+                       IFLA_INFO_KIND);
+    *(bool *)arg |=
+        kind.len == sizeof("bridge") && memcmp(kind.data, "bridge", kind.len) == 0;
+}
+
+bool trf_has_bridge(void)
+{
+    const struct ifinfomsg m = {0};
+    const struct kernel_request r = new_request(RTM_GETLINK, NLM_F_DUMP, &m, sizeof(m));
+    bool has_bridge = false;
+    return ask_kernel(NETLINK_ROUTE, &r, on_any_link, &has_bridge) < 0 || has_bridge;
+}
+
+/* ---- routing rules ---- */
+
+static void on_routing_rule(void *arg, struct kernel_bytes payload)
+{
+    struct fib_rule_hdr m;
+    struct kernel_bytes all = take_fixed(payload, &m, sizeof(m));
+    uint8_t protocol;
+    (void)take_fixed(find_attribute(all, FRA_PROTOCOL), &protocol, sizeof(protocol));
+    uint32_t bit = find_u32(all, FRA_PRIORITY) - TRF_FIRST_ROUTING_RULE;
+    if (protocol == OUR_PROTOCOL && bit < 32) {
+        *(uint32_t *)arg |= 1u << bit;
+    }
+}
+
+uint32_t trf_routing_rules_read(void)
+{
+    const struct fib_rule_hdr m = {.family = AF_INET};
+    const struct kernel_request r = new_request(RTM_GETRULE, NLM_F_DUMP, &m, sizeof(m));
+    uint32_t present = 0;
+    (void)ask_kernel(NETLINK_ROUTE, &r, on_routing_rule, &present); /* then it has none */
+    return present;
+}
+
+int trf_routing_rule_change(const struct trf_routing_rule *rule, bool is_wanted)
+{
+    const struct fib_rule_hdr m = {.family = AF_INET,
+                                   .src_len = (uint8_t)rule->from.prefix_bits,
+                                   .dst_len = (uint8_t)rule->to.prefix_bits,
+                                   .action = rule->action};
+    struct kernel_request r =
+        is_wanted ? new_request(RTM_NEWRULE, NLM_F_ACK | NLM_F_CREATE, &m, sizeof(m))
+                  : new_request(RTM_DELRULE, NLM_F_ACK, &m, sizeof(m));
+    const struct {
+        uint16_t type;
+        uint32_t value;
+    } numbers[] = {{FRA_PRIORITY, rule->priority},     {FRA_GOTO, rule->go_to},
+                   {FRA_FWMARK, rule->mark},           {FRA_FWMASK, rule->mark},
+                   {FRA_SRC, htonl(rule->from.first)}, {FRA_DST, htonl(rule->to.first)}};
+    for (size_t i = 0; i < PLUG_COUNT_OF(numbers); i++) {
+        if (numbers[i].value != 0) {
+            add_attribute(&r, numbers[i].type, &numbers[i].value, sizeof(uint32_t));
+        }
+    }
+    if (rule->is_from_host) {
+        add_attribute(&r, FRA_IIFNAME, "lo", sizeof("lo"));
+    }
+    add_attribute(&r, FRA_PROTOCOL, &(uint8_t){OUR_PROTOCOL}, sizeof(uint8_t));
+    return ask_kernel(NETLINK_ROUTE, &r, NULL, NULL);
+}
+
 /* ---- rules ---- */
 
 static void on_rule(void *arg, struct kernel_bytes payload)
@@ -380,6 +449,7 @@ static void on_flow(void *arg, struct kernel_bytes payload)
     const struct trf_flow flow = {
         .is_udp = protocol == IPPROTO_UDP,
         .is_answered = (ntohl(find_u32(all, CTA_STATUS)) & IPS_SEEN_REPLY) != 0,
+        .source = address_in(there, CTA_IP_V4_SRC),
         .address = address_in(there, CTA_IP_V4_DST),
         .translated_address = address_in(back, CTA_IP_V4_SRC),
         .port = ntohs(port),

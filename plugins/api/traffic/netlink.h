@@ -37,15 +37,32 @@ bool trf_has_family(const char *name);
 /* Append "INDEX, " for each bridge that leads to other machines: it has a default route,
  * or a port that is no veth. */
 int trf_outer_bridges(struct mu_buf *out);
+bool trf_has_bridge(void);
 /* The number of rules in this nftables table of the family ip. 0 if it does not exist. */
 int trf_rules_count(const char *table);
 /* The packets that the counter has seen with which this chain begins. 0 after an error.
  */
 uint64_t trf_packets_count(const char *table, const char *chain);
 
+/* A rule of `ip rule`. Ours have the priorities from this one on, before those of VPNs.
+ */
+enum { TRF_FIRST_ROUTING_RULE = 60 };
+struct trf_routing_rule {
+    uint32_t priority;
+    uint8_t action; /* FR_ACT_... */
+    uint32_t go_to, mark;
+    bool is_from_host;
+    struct trf_range from, to;
+};
+/* Bit N is set if our rule with the priority TRF_FIRST_ROUTING_RULE + N exists. */
+uint32_t trf_routing_rules_read(void);
+/* To delete a rule, its priority is enough. */
+int trf_routing_rule_change(const struct trf_routing_rule *rule, bool is_wanted);
+
 /* A flow that the kernel's connection tracking knows. */
 struct trf_flow {
     bool is_udp, is_answered;
+    uint32_t source;
     uint32_t address, translated_address; /* where its client sends, and who gets that */
     uint16_t port, translated_port;
 };

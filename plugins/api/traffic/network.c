@@ -1,15 +1,11 @@
 #include "network.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <sys/mman.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include "addresses.h"
 #include "common/alloc.h"
-#include "common/files.h"
 #include "common/jobs.h"
+#include "private/layout.h"
 #include "program.h"
 
 #define RULES_TABLE "muster"
@@ -46,6 +42,7 @@ struct trf_network {
     size_t door_count;
     unsigned checks;
     bool must_look_closely, has_repaired, is_walled;
+    bool has_private_network;
     bool has_new_rules; /* older flows may have missed them */
     int flows_status;
     char *script; /* the one that is in effect */
@@ -58,29 +55,8 @@ struct trf_network {
 
 static int run_nft(const char *script, struct mu_error *err)
 {
-    mu_auto_free char *nft = trf_program_find("nft");
-    if (nft == NULL) {
-        return mu_fail(err, MU_E_NOT_FOUND,
-                       "the program nft is missing. Install the package nftables");
-    }
-    const char *const argv[] = {nft, "-f", "-", NULL};
-    int in = memfd_create("rules", MFD_CLOEXEC), out = memfd_create("nft", MFD_CLOEXEC);
-    int rc = in < 0 || out < 0 ? -errno : plug_write_all(in, script, strlen(script));
-    (void)lseek(in, 0, SEEK_SET); /* cannot fail for a file in memory */
-    int pid = rc < 0 ? rc : trf_program_spawn(argv, "/", in, out), status = 0;
-    rc = pid < 0 ? pid : TEMP_FAILURE_RETRY(waitpid(pid, &status, 0)) < 0 ? -errno : 0;
-    if (rc < 0) {
-        mu_fail(err, rc, "nft cannot be run: %s. Check this host", mu_strerror(rc));
-    } else if (status != 0) {
-        char said[200] = "";
-        ssize_t len = pread(out, said, sizeof(said) - 1, 0);
-        rc = mu_fail(err, MU_E_UNAVAILABLE,
-                     "nft says '%.*s'. Use a kernel with nftables and NAT",
-                     len > 0 ? (int)strcspn(said, "\n") : 0, said);
-    }
-    plug_close(in);
-    plug_close(out);
-    return rc;
+    return trf_program_run((const char *const[]){"nft", "-f", "-", NULL}, script, NULL,
+                           err);
 }
 
 static void
@@ -127,8 +103,17 @@ write_rules(const struct trf_network *n, const char *outer, struct mu_buf *out)
      * address for one of their published ports. */
     mu_buf_puts(out,
                 "chain output { type nat hook output priority -110; jump services; }\n"
-                "chain prerouting { type nat hook prerouting priority -110;\n"
-                "meta iifkind \"bridge\" iif != @outer jump services; }\n");
+                "chain prerouting { type nat hook prerouting priority -110;\n");
+    /* After a reload of the firewall, this table may be back before the one that knows
+     * which services are closed. */
+    if (n->has_private_network) {
+        mu_buf_printf(out, "ip daddr %s ip daddr != %s meta mark & %d == 0 drop\n",
+                      range.s, server.s, TRF_JUDGED_MARK);
+    }
+    mu_buf_printf(out,
+                  "iifname \"" PRV_LINK_PREFIX "*\" meta mark & %d != 0 jump services\n"
+                  "meta iifkind \"bridge\" iif != @outer jump services; }\n",
+                  TRF_JUDGED_MARK);
     /* Without the last rule, the range would be one more way to all servers of the host.
      */
     mu_buf_printf(out,
@@ -185,6 +170,7 @@ static int put_in_place(struct trf_network *n, struct mu_error *err)
     }
     n->has_repaired =
         n->script != NULL && (rule_count != n->rule_count || !routes.has_ours);
+    n->has_private_network = trf_routing_rules_read() != 0;
     MU_AUTO_BUF(script, SCRIPT_MAX);
     write_rules(n, mu_buf_str(&outer), &script);
     /* The rules come first, because the route alone opens the host's servers. */
@@ -237,6 +223,7 @@ static void check_network(void *arg)
     /* A count of 0 after nft has succeeded means a flush in that very moment. */
     if (is_due || (n->status == 0 &&
                    (n->rule_count == 0 || trf_rules_count(RULES_TABLE) != n->rule_count ||
+                    n->has_private_network != (trf_routing_rules_read() != 0) ||
                     !trf_address_is_local(trf_server_address(n->range))))) {
         if (n->rule_count == 0) {
             n->rule_count = -1;

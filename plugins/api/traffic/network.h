@@ -2,8 +2,8 @@
  *
  * A local route makes the whole range this host's. The nftables table "ip muster" sends
  * the traffic on to two private ports, so that ports 53 and 80 stay free. Only this host
- * and the containers on its bridges get through. A worker looks every second whether
- * route and rules are still there, and puts them back. Loop thread only. */
+ * and its containers get through. A worker looks every second whether route and rules
+ * are still there, and puts them back. Loop thread only. */
 #ifndef TRF_NETWORK_H
 #define TRF_NETWORK_H
 
@@ -14,6 +14,9 @@
 
 /* Above the ports that the kernel gives to clients, and that agents offer by default. */
 enum { TRF_DNS_PORT = 61053, TRF_PROXY_PORT = 61080 };
+/* The private network's rules set this bit in the mark of the packets that may pass. On a
+ * host with that network, no container reaches HAProxy without it. */
+enum { TRF_JUDGED_MARK = 0x1000000 };
 
 struct trf_network;
 /* text is a sentence, or NULL when route and rules are in place again. is_walled: a

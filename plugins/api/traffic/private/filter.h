@@ -24,7 +24,7 @@ struct prv_filter *prv_filter_create(const struct mu_host *host,
                                      void *arg);
 /* The table, the place and the leases are complete. Replace an earlier agent's rules. */
 void prv_filter_start(struct prv_filter *f);
-/* `place` is copied. Without this call, the filter only leads UDP ports. */
+/* `place` is copied. Without one, or with NULL, the filter only leads UDP ports. */
 void prv_filter_set_place(struct prv_filter *f, const struct prv_place *place);
 /* A task of this host has this address. member NULL: it has ended, and its flows go. */
 void prv_filter_set_lease(struct prv_filter *f, uint32_t address, const char *member);

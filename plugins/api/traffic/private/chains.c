@@ -1,0 +1,250 @@
+#include "private/chains.h"
+
+#include "addresses.h"
+#include "common/alloc.h"
+#include "network.h"
+#include "private/layout.h"
+
+/* The first packet of a flow has this mark if its source may reach all ports. */
+enum { ALL_PORTS_MARK = TRF_JUDGED_MARK << 1 };
+
+#define TASK "\"" PRV_LINK_PREFIX "*\""
+#define TUNNEL "\"" PRV_TUNNEL "*\""
+#define INNER_BRIDGE "meta iifkind \"bridge\" iif != @outer"
+#define TCP_OR_UDP "meta l4proto { tcp, udp }"
+#define IS_KNOWN "ip daddr . meta l4proto . th dport @known"
+#define LED_UDP "meta l4proto udp ct status dnat ct original ip daddr $SERVICES"
+
+static const struct {
+    const char *kind, *name, *type;
+} sets[PRV_SET_COUNT] = {
+    [PRV_MEMBERS] = {"map", "members", "ipv4_addr : mark"},
+    [PRV_POLICIES] = {"map", "policies", "mark : classid"},
+    [PRV_INTERNAL] = {"set", "internal", "mark"},
+    [PRV_FRIENDS] = {"set", "friends", "mark . classid"},
+    [PRV_BARRED] = {"set", "barred", "mark . classid"},
+    [PRV_PUBLIC] = {"set", "public", "classid"},
+    [PRV_OPEN] = {"set", "open", "classid"},
+    [PRV_KNOWN] = {"set", "known", "ipv4_addr . inet_proto . inet_service"},
+    [PRV_HAIRPINS] = {"set", "hairpins", "ipv4_addr . ipv4_addr"},
+    [PRV_SERVICES] = {"set", "services", "ipv4_addr"},
+    [PRV_FALLBACK] = {"set", "fallback", "ipv4_addr"},
+    [PRV_ANY] = {"map", "any_port", "ipv4_addr : ipv4_addr"},
+    [PRV_UDP] = {"map", "udp_ports",
+                 "ipv4_addr . inet_service : ipv4_addr . inet_service"},
+    [PRV_UDP_NEAR] = {"map", "udp_near",
+                      "ipv4_addr . inet_service : ipv4_addr . inet_service"}};
+
+/* clang-format off */
+/* NOLINTBEGIN(bugprone-suspicious-missing-comma): each line is joined from macros */
+
+/* A host leaves out each line that names a range or an address which it lacks. */
+static const char *const translation[] = {
+    "chain refuse {",
+    "  meta l4proto tcp reject with tcp reset",
+    "  reject; }",
+
+    /* These come before the table of network.c, which gives all other TCP to HAProxy. */
+    "chain lead_in { type nat hook prerouting priority -115;",
+    "  iifname " TASK " ip daddr 127.0.0.11 " TCP_OR_UDP " dnat to $SERVER : $DNS_PORT",
+    "  ip daddr $SERVICES iifname " TASK " goto lead_container",
+    "  ip daddr $SERVICES " INNER_BRIDGE " goto lead_container",
+    "}",
+    "chain lead_out { type nat hook output priority -115;",
+    "  ip daddr $SERVICES " TCP_OR_UDP " goto lead",
+    "}",
+    "chain lead_container {",
+    "  dnat ip to ip daddr . udp dport map @udp_near",
+    "  " TCP_OR_UDP " goto lead; }",
+    "chain lead {",
+    "  dnat ip to ip daddr . udp dport map @udp_ports",
+    "  ip daddr != @services accept",
+    "  meta mark & $ALL_PORTS != 0 ip daddr @fallback dnat to ip daddr map @any_port",
+    "  meta l4proto tcp " IS_KNOWN " accept",
+    "  " IS_KNOWN " goto refuse",
+    "  dnat to ip daddr map @any_port",
+    "  goto refuse; }",
+    /* Only a flow that nobody has translated gets here. */
+    "chain unled { type nat hook prerouting priority -105;",
+    "  ip daddr $SERVICES meta l4proto udp iifname " TASK " reject",
+    "  ip daddr $SERVICES meta l4proto udp " INNER_BRIDGE " reject",
+    "}",
+
+    /* A server on this host answers from the address that is nearest to its client. That
+     * must be the address at which it was asked. */
+    "chain to_host { type nat hook input priority 90;",
+    "  " LED_UDP " udp dport != $DNS_PORT snat to ip daddr",
+    "}",
+    /* This comes before Docker and CNI, which would choose any address of this host. */
+    "chain way_out { type nat hook postrouting priority 90;",
+    "  ct direction reply accept",
+    "  oif \"lo\" " LED_UDP " udp dport != $DNS_PORT snat to ip daddr",
+    "  oif \"lo\" accept",
+    "  oifname " TUNNEL " ip saddr != $RANGE snat to $HOST",
+    "  oifname " TUNNEL " ip saddr $GATEWAY snat to $HOST",
+    "  ip daddr $RANGE ip saddr $SERVICES snat to $HOST",
+    "  ip saddr . ip daddr @hairpins snat to $HOST",
+    "  ip daddr $RANGE accept",
+    "  ip saddr $RANGE masquerade",
+    "  " LED_UDP " masquerade",
+    "}",
+    NULL};
+
+static const char *const filtering[] = {
+    /* A forged packet must not touch a tracked flow, so this comes before the tracking.
+     * Answers from outside still have the host's own address here. */
+    "chain sources { type filter hook prerouting priority -310;",
+    "  iifname " TASK " ip saddr $RANGE fib saddr . iif oif != 0 accept",
+    "  iifname " TUNNEL " ip saddr $RANGE ip daddr $RANGE fib saddr . iif oif != 0 accept",
+    "  iif \"lo\" accept",
+    "  iifname " TASK " drop",
+    "  iifname " TUNNEL " drop",
+    "  iifname \"" PRV_WAITING_BRIDGE "\" drop",
+    "  ip saddr $RANGE drop",
+    "  ip saddr $SERVICES drop",
+    "  ip daddr $RANGE " INNER_BRIDGE " accept",
+    "  ip daddr $RANGE drop; }",
+
+    /* The kernel confirms a flow when its first packet has passed all rules. That packet
+     * is judged by the destination that its sender wrote. No rule can join two lookups, so
+     * the flow's mark and the packet's priority hold their results. Both are still 0
+     * here, and `pass` clears them. */
+    "chain admit { type filter hook prerouting priority -190;",
+    "  ct status confirmed accept",
+    "  iifname " TASK " goto from_task",
+    "  iifname " TUNNEL " goto from_tunnel",
+    "  ip daddr $RANGE " INNER_BRIDGE " goto from_bridge",
+    "  ip daddr $SERVICES " INNER_BRIDGE " goto from_bridge",
+    "}",
+    /* The kernel takes a forgotten connection up again with any packet but FIN and RST.
+     * Other invalid packets are late copies, and a reset would end a sound connection. */
+    "chain to_member {",
+    "  ct state invalid tcp flags & fin != 0 reject with tcp reset",
+    "  ct state invalid,untracked drop",
+    "  ct mark set ip daddr map @members",
+    "  ct mark != 0 goto judge; }",
+    "chain from_task {",
+    "  jump to_member",
+    "  ip daddr 127.0.0.11 goto pass",
+    "  ip daddr 127.0.0.0/8 drop",
+    "  ip daddr $SERVER " TCP_OR_UDP " th dport 53 goto pass",
+    "  ip daddr $RANGE fib daddr type != local goto unknown",
+    "  ct mark set ip saddr map @members",
+    "  ct mark 0 drop",
+    "  ct mark @internal goto refuse",
+    "  goto pass; }",
+    "chain from_tunnel {",
+    "  jump to_member",
+    "  ip saddr & 0.0.0.255 == 0.0.0.1 goto pass",
+    "  goto unknown; }",
+    "chain from_bridge {",
+    "  jump to_member",
+    "  ip daddr $RANGE goto unknown",
+    "  goto pass; }",
+    /* The table may know the address when the sender tries again. */
+    "chain unknown {",
+    "  ip daddr & 0.0.0.255 == 0.0.0.1 goto refuse",
+    "  tcp flags & syn == 0 goto refuse",
+    "  drop; }",
+    /* This is svc_rule_between(). The sending host has judged a source in the tunnel that
+     * is no known member: a host, a container on its bridges, or a new task. */
+    "chain judge {",
+    "  meta priority set ct mark map @policies",
+    "  ct mark set 0",
+    "  ct mark set ip saddr map @members",
+    "  ct mark 0 iifname " TUNNEL " goto pass",
+    "  ct mark 0 iifname " TASK " drop",
+    "  ct mark . meta priority @friends goto pass_all",
+    "  ct mark . meta priority @barred goto refuse",
+    "  ct mark @internal goto refuse",
+    "  ct mark != 0 meta priority @public goto pass_all",
+    "  meta priority != @open goto refuse",
+    "  " IS_KNOWN " goto pass",
+    "  ip daddr $SERVICES icmp type echo-request goto pass",
+    "  goto refuse; }",
+    "chain pass_all { meta mark set meta mark | $ALL_PORTS goto pass; }",
+    "chain pass {",
+    "  ct mark set 0 meta priority set 0:0 meta mark set meta mark | $JUDGED accept; }",
+    /* After all translation, only answers and host ports have come into the range without
+     * a verdict. The routing rules of filter.c ask for this mark. */
+    "chain approve { type filter hook prerouting priority -90;",
+    "  ip saddr $RANGE meta mark set meta mark | $JUDGED accept",
+    "  ip daddr $RANGE meta mark set meta mark | $JUDGED; }",
+
+    "chain forward { type filter hook forward priority -1000;",
+    "  meta mark & $JUDGED == 0 goto foreign",
+    "  iifname " TUNNEL " oifname " TUNNEL " drop",
+    "  tcp flags & syn != 0 tcp option maxseg size set rt mtu",
+    "  ct state new ip saddr $RANGE ip daddr $RANGE jump arrived; }",
+    /* See PRV_BE_NO_ROUTER. Containers, VPNs and frames within a bridge still pass. */
+    "chain foreign {",
+    "  ct state established,related accept",
+    "  ct status dnat accept",
+    "  meta iifkind { \"bridge\", \"veth\", \"tun\", \"wireguard\" } iif != @outer accept",
+    "  meta iifkind \"bridge\" fib daddr . iif oif != 0 accept; }",
+    /* No rule of ours can overrule a firewall. So count before and behind all of them. */
+    "chain forwarded { type filter hook forward priority 1000;",
+    "  ct state new ip saddr $RANGE ip daddr $RANGE jump passed; }",
+    "chain arrived { counter; }",
+    "chain passed { counter; }",
+    /* Nothing leaves in plain text, even if somebody has removed the range's routes. */
+    "chain leaks { type filter hook postrouting priority 0;",
+    "  ip daddr $RANGE oifname != " TASK " oifname != " TUNNEL " oif != \"lo\" drop; }",
+    "}",
+
+    "table ip6 " PRV_TABLE " { chain sources { type filter hook prerouting priority -310;",
+    "  iifname " TASK " drop",
+    "  iifname \"" PRV_WAITING_BRIDGE "\" drop; }",
+    "}",
+    /* Proxy ARP asks the routing rules whether it would forward. */
+    "table arp " PRV_TABLE " { chain approve { type filter hook input priority 0;",
+    "  iifname " TASK " meta mark set meta mark | $JUDGED; }",
+    NULL};
+
+/* NOLINTEND(bugprone-suspicious-missing-comma) */
+/* clang-format on */
+
+const char *prv_set_name(enum prv_set set)
+{
+    return sets[set].name;
+}
+
+static void
+write_lines(struct mu_buf *out, const char *const *lines, bool has_names, bool has_place)
+{
+    for (const char *const *at = lines; *at != NULL; at++) {
+        bool needs_names = strstr(*at, "$SERV") != NULL;
+        bool needs_place = strstr(*at, "$RANGE") != NULL || strstr(*at, "$HOST") != NULL;
+        if ((has_names || !needs_names) && (has_place || !needs_place)) {
+            mu_buf_printf(out, "%s\n", *at);
+        }
+    }
+}
+
+void prv_chains_write(struct mu_buf *out,
+                      struct trf_range service_range,
+                      struct trf_range range,
+                      uint32_t host_address)
+{
+    bool has_names = service_range.prefix_bits != 0, has_place = range.prefix_bits != 0;
+    mu_buf_printf(out,
+                  "define SERVICES = %s\ndefine SERVER = %s\ndefine DNS_PORT = %d\n"
+                  "define RANGE = %s\ndefine GATEWAY = %s\ndefine HOST = %s\n"
+                  "define JUDGED = %#x\ndefine ALL_PORTS = %#x\n" PRV_DELETE_TABLES
+                  "table ip " PRV_TABLE " {\nset outer { type iface_index; }\n",
+                  trf_range_format(service_range).s,
+                  trf_ip_format(trf_server_address(service_range)).s, TRF_DNS_PORT,
+                  trf_range_format(range).s,
+                  trf_ip_format(prv_gateway(&(struct prv_place){.range = range})).s,
+                  trf_ip_format(host_address).s, (unsigned)TRF_JUDGED_MARK,
+                  (unsigned)ALL_PORTS_MARK);
+    for (size_t i = 0; i < PRV_SET_COUNT; i++) {
+        mu_buf_printf(out, "%s %s { type %s; }\n", sets[i].kind, sets[i].name,
+                      sets[i].type);
+    }
+    write_lines(out, translation, has_names, has_place);
+    if (has_place) {
+        write_lines(out, filtering, has_names, has_place);
+    }
+    mu_buf_puts(out, "}\n");
+}

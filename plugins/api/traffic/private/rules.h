@@ -1,0 +1,57 @@
+/* Turns the table, this host's place and its leases into scripts for nft.
+ *
+ * The chains are fixed, and chains.c has them. This module keeps the elements of their
+ * sets, and knows which have changed since the last script. The cost of a change does not
+ * depend on the number of instances. No I/O. */
+#ifndef PRV_RULES_H
+#define PRV_RULES_H
+
+#include "private/layout.h"
+
+/* HAProxy lets a connection wait this long for a service's next instance. */
+enum { PRV_GAP_MS = 10000 };
+
+struct prv_rules;
+
+struct prv_rules_options {
+    const struct svc_table *table;  /* outlives the rules */
+    struct trf_range service_range; /* no bits: the host has no names */
+    struct trf_range range;         /* no bits: the host has no place */
+    uint32_t host_address;
+    bool (*is_local)(uint32_t address);
+};
+
+/* A script, and the tracked flows that must go when it is in effect. */
+struct prv_change {
+    char *script; /* empty: nothing has changed */
+    bool is_whole;
+    struct trf_range service_range;
+    struct mu_map ended;   /* the addresses that have lost their task */
+    struct mu_map targets; /* "SERVICE" or "SERVICE . PORT" -> where it leads, or "" */
+};
+
+/* Reads the table. Each later change of it must be passed on. */
+struct prv_rules *prv_rules_create(const struct prv_rules_options *options);
+void prv_rules_destroy(struct prv_rules *r);
+void prv_rules_service(struct prv_rules *r, const char *id);
+void prv_rules_instance(struct prv_rules *r,
+                        const struct svc_instance *before,
+                        const struct svc_instance *after);
+/* member NULL: the lease has ended. */
+void prv_rules_lease(struct prv_rules *r, uint32_t address, const char *member);
+/* False: the host has no place, and no service has a UDP port. */
+bool prv_rules_are_needed(struct prv_rules *r, uint64_t now_ms);
+/* Write a script that replaces the whole table, or one with the changes since the last
+ * call. Time alone can cause changes. `out` is zeroed, or has a change that the kernel
+ * has refused, whose ended addresses then stay. */
+void prv_rules_take(struct prv_rules *r,
+                    uint64_t now_ms,
+                    bool is_whole,
+                    struct prv_change *out);
+
+/* Any thread may call these on a change that it owns. */
+bool prv_change_ends_flows(const struct prv_change *c);
+bool prv_change_ends_flow(const struct prv_change *c, const struct trf_flow *flow);
+void prv_change_release(struct prv_change *c);
+
+#endif
