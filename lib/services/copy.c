@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "common/texts.h"
 
 /* The maps of ids are sets. Their values only have to differ from NULL. */
 
@@ -21,6 +22,8 @@ static void forget_old(struct svc_copy *c)
     mu_map_release(&c->old_services);
     mu_map_release(&c->old_nodes);
     mu_map_release(&c->awaited);
+    mu_buf_release(&c->outgrown);
+    mu_buf_init(&c->outgrown, 4 * (size_t)SVC_LINE_MAX);
 }
 
 static void begin_snapshot(struct svc_copy *c)
@@ -87,13 +90,20 @@ static void sweep_services(struct svc_copy *c)
     mu_map_release(&used);
 }
 
+static bool is_outdated(const struct svc_copy *c, const struct svc_node *n)
+{
+    if (n->kind == SVC_PEER) { /* the key of a removed host must not wait for others */
+        return mu_map_get(&c->awaited, n->id + strlen(SVC_PEER_PREFIX)) == NULL;
+    }
+    return n->kind == SVC_LEADER || n->kind == SVC_MASTER || n->kind == SVC_RANGE;
+}
+
 /* Frameworks return after the agents do, and their nodes with them. */
 static void sweep_nodes(struct svc_copy *c)
 {
     mu_map_foreach_safe (e, &c->old_nodes) {
         const struct svc_node *n = mu_map_get(&c->table.nodes, e->key);
-        if (c->awaited.count == 0 || n == NULL || n->kind == SVC_LEADER ||
-            n->kind == SVC_MASTER) {
+        if (c->awaited.count == 0 || n == NULL || is_outdated(c, n)) {
             svc_table_remove_node(&c->table, e->key);
             mu_map_remove(&c->old_nodes, e->key);
         }
@@ -119,6 +129,10 @@ static void settle_agent(struct svc_copy *c, const char *agent_id)
         return;
     }
     sweep_agent(c, agent_id);
+    mu_auto_free char *peer = mu_xasprintf(SVC_PEER_PREFIX "%s", agent_id);
+    if (mu_map_remove(&c->old_nodes, peer) != NULL) {
+        svc_table_remove_node(&c->table, peer);
+    }
     if (c->awaited.count == 0) {
         sweep_services(c);
         sweep_nodes(c);
@@ -163,6 +177,42 @@ static void keep_old_ports(const struct svc_copy *c, struct svc_service *s)
     svc_service_destroy(all);
 }
 
+static size_t common_blocks(const struct svc_node *a, const struct svc_node *b)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < a->block_count; i++) {
+        for (size_t k = 0; k < b->block_count; k++) {
+            count += a->blocks[i].first == b->blocks[k].first;
+        }
+    }
+    return count;
+}
+
+/* No block and no key has two peers, also while the copy has peers of an earlier leader.
+ */
+static void make_way_for_peer(struct svc_copy *c, const struct svc_node *n)
+{
+    const struct svc_node *stored = mu_map_get(&c->table.nodes, n->id);
+    size_t common = stored != NULL ? common_blocks(stored, n) : 0;
+    /* A restored registry lacks the blocks that were given after its backup. */
+    if (c->is_receiving && stored != NULL && common < stored->block_count &&
+        c->outgrown.len < SVC_LINE_MAX) {
+        svc_encode_node(&c->outgrown, stored, SVC_TOLD_NODE);
+    }
+    if (stored != NULL && common == n->block_count &&
+        plug_same_text(stored->key, n->key)) {
+        return;
+    }
+    mu_map_foreach_safe (e, &c->old_nodes) {
+        const struct svc_node *old = mu_map_get(&c->table.nodes, e->key);
+        if (old != NULL && (common_blocks(old, n) > 0 ||
+                            (n->key != NULL && plug_same_text(old->key, n->key)))) {
+            svc_table_remove_node(&c->table, e->key);
+            mu_map_remove(&c->old_nodes, e->key);
+        }
+    }
+}
+
 void svc_copy_init(struct svc_copy *c, const struct svc_table_events *events, void *arg)
 {
     *c = (struct svc_copy){.table = {.events = events, .arg = arg, .is_copy = true}};
@@ -198,6 +248,9 @@ void svc_copy_apply(struct svc_copy *c, struct svc_line *line)
         break;
     case SVC_LINE_NODE:
         mu_map_remove(&c->old_nodes, line->node->id);
+        if (line->node->kind == SVC_PEER) {
+            make_way_for_peer(c, line->node);
+        }
         svc_table_put_node(&c->table, mu_steal(&line->node));
         break;
     case SVC_LINE_SERVICE_GONE:
@@ -245,6 +298,14 @@ void svc_copy_tell(const struct svc_copy *c, bool wants_all, struct mu_buf *out)
             svc_encode_service(out, s, 0);
         }
     }
+    end = out->len + SVC_LINE_MAX;
+    mu_map_foreach (e, &c->old_nodes) {
+        const struct svc_node *n = mu_map_get(&c->table.nodes, e->key);
+        if (n != NULL && n->kind == SVC_PEER && out->len < end) {
+            svc_encode_node(out, n, SVC_TOLD_NODE);
+        }
+    }
+    mu_buf_puts(out, mu_buf_str(&c->outgrown));
     svc_encode_line(out, &(struct svc_line){.type = SVC_LINE_TOLD});
 }
 

@@ -17,6 +17,7 @@ struct mu_job_row { /* valid during the callback */
     const struct mu_app *task;
     uint64_t active_count; /* runs that have not ended */
     bool is_once;          /* `muster job run` has made the job for one run */
+    const char *like;      /* the id of that app; NULL: none */
 };
 typedef void (*mu_job_cb)(void *arg, const struct mu_job_row *row);
 

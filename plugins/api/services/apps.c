@@ -95,7 +95,9 @@ static void find_adopted(struct svl_catalog *c, struct svl_app *a)
  * does not visit its tasks. */
 static bool has_same_ports(const struct mu_app *a, const struct mu_app *b)
 {
-    if (a == NULL || plug_port_count(a) != plug_port_count(b)) {
+    if (a == NULL || plug_port_count(a) != plug_port_count(b) ||
+        a->is_private != b->is_private ||
+        a->has_reachable_from != b->has_reachable_from) {
         return false;
     }
     if (a->pod != NULL || b->pod != NULL) {
@@ -104,7 +106,8 @@ static bool has_same_ports(const struct mu_app *a, const struct mu_app *b)
     for (size_t i = 0; i < plug_port_count(a); i++) {
         struct plug_port p = plug_port_at(a, i);
         struct plug_port q = plug_port_at(b, i);
-        if (p.has_tcp != q.has_tcp || !plug_same_text(p.name, q.name)) {
+        if (p.has_tcp != q.has_tcp || svl_port_has_udp(a, i) != svl_port_has_udp(b, i) ||
+            !plug_same_text(p.name, q.name)) {
             return false;
         }
     }
@@ -214,12 +217,19 @@ struct app_vip_reader {
     struct svl_catalog *c;
     struct svl_app *a;
     enum svl_vote vote;
+    bool is_excluded;
 };
 
 static void on_app_vip(void *arg, const struct plug_vip *label)
 {
     const struct app_vip_reader *r = arg;
-    if (svl_vips_use(r->c, &r->a->vips, label, r->vote) == NULL) {
+    if (r->is_excluded) {
+        svl_problem(
+            &r->a->problems,
+            "Its VIP labels have no effect, because a VIP is open to everybody, and "
+            "the app is closed or in segments. Remove the labels, and use its name "
+            "or aliases.");
+    } else if (svl_vips_use(r->c, &r->a->vips, label, r->vote) == NULL) {
         svl_problem(&r->a->problems, "Only the first %d VIP labels are served.",
                     SVL_PORTS_MAX);
     }
@@ -236,7 +246,8 @@ read_app_vips(struct svl_catalog *c, struct svl_app *a, const struct svc_service
         const struct svc_port *p =
             svl_port_id(a->def, i, &id) ? svl_port_get(s, id.s) : NULL;
         struct app_vip_reader r = {
-            c, a, p != NULL && svc_is_http_inside(p) ? SVL_FOR_HTTP : SVL_FOR_TCP};
+            c, a, p != NULL && svc_is_http_inside(p) ? SVL_FOR_HTTP : SVL_FOR_TCP,
+            svl_vips_exclude(s->member, s)};
         plug_vips_read(a->def, i, c->scheduler_name, on_app_vip, &r, &found);
     }
     for (size_t i = 0; i < found.count; i++) {
@@ -246,8 +257,15 @@ read_app_vips(struct svl_catalog *c, struct svl_app *a, const struct svc_service
     svl_vips_drop(c, &old);
 }
 
+static void count_private(struct svl_catalog *c, struct svl_app *a, bool is_private)
+{
+    c->private_count = c->private_count - a->is_private + is_private;
+    a->is_private = is_private;
+}
+
 static void end_service(struct svl_catalog *c, struct svl_app *a)
 {
+    count_private(c, a, false);
     svl_claims_enter(c, a, NULL);
     svl_vips_drop(c, &a->vips);
     svc_table_remove_service(&c->table, a->id);
@@ -323,6 +341,8 @@ static void publish_app(struct svl_catalog *c, struct svl_app *a)
     mu_strings_release(&a->problems);
     struct svc_service *s = wanted_service(a, &a->problems);
     if (s != NULL) {
+        count_private(c, a, s->member != NULL);
+        s->is_closed = s->is_closed || (s->member != NULL && c->isolates_groups);
         svl_claims_apply(a, s);
         spare_masters(c, a, s);
         if (a->def != NULL) {

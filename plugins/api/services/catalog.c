@@ -1,7 +1,10 @@
 /* See catalog.h. */
 #include "catalog.h"
 
+#include <muster/network.h>
+
 #include "apps.h"
+#include "base/parse.h"
 #include "common/alloc.h"
 #include "common/leadership.h"
 #include "counts.h"
@@ -9,6 +12,7 @@
 #include "kept.h"
 #include "nodes.h"
 #include "services/codec.h"
+#include "services/reach.h"
 
 /* ---- tasks ---- */
 
@@ -29,6 +33,18 @@ static void read_host_ports(struct svl_task *t, const struct mu_resources *all)
     }
 }
 
+static void read_network_labels(struct svl_task *t, const struct mu_pairs *labels)
+{
+    const char *member = mu_pairs_get(labels, MU_LABEL_MEMBER);
+    const char *text = mu_pairs_get(labels, MU_LABEL_NUMBER);
+    uint64_t number = 0;
+    t->member = member != NULL && svc_is_member(member) ? plug_strdup(member) : NULL;
+    t->has_number =
+        text != NULL && mu_parse_u64(text, &number, NULL) == 0 && number <= UINT32_MAX;
+    t->number = t->has_number ? (uint32_t)number : 0;
+    t->agent->member_count += t->member != NULL;
+}
+
 static struct svl_task *
 create_task(struct svl_catalog *c, const char *id, const struct mu_task_info *info)
 {
@@ -37,12 +53,15 @@ create_task(struct svl_catalog *c, const char *id, const struct mu_task_info *in
     t->task_id = t->id + strlen(info->framework_id.s) + 1;
     t->agent = svl_agent_make(c, info->agent_id.s);
     t->agent->task_count++;
+    mu_list_init(&t->on_agent);
+    mu_list_append(&t->agent->tasks, &t->on_agent);
     t->framework = svl_framework_make(c, info->framework_id.s);
     t->framework->task_count++;
     t->name = plug_strdup(info->name);
     mu_list_init(&t->served);
     svl_discovery_read(info, &t->discovery);
     read_host_ports(t, &info->resources);
+    read_network_labels(t, &info->labels);
     return t;
 }
 
@@ -50,6 +69,8 @@ static void destroy_task(struct svl_catalog *c, struct svl_task *t)
 {
     svl_instance_withdraw(c, t);
     svl_apps_leave(c, t);
+    mu_list_remove(&t->on_agent);
+    t->agent->member_count -= t->member != NULL;
     t->agent->task_count--;
     svl_agent_tidy(c, t->agent);
     t->framework->task_count--;
@@ -58,6 +79,7 @@ static void destroy_task(struct svl_catalog *c, struct svl_task *t)
     free(t->host_ports);
     free(t->name);
     free(t->ip);
+    free(t->member);
     free(mu_map_remove(&c->tasks, t->id));
 }
 
@@ -88,6 +110,8 @@ svl_catalog_task(struct svl_catalog *c, const char *id, const struct mu_task_eve
     if (svl_is_usable_ip(ev->ip)) {
         mu_text_set(&t->ip, ev->ip);
     }
+    /* No event says that a task runs. But it then has an address, or awaits a check. */
+    t->has_run = t->has_run || t->ip != NULL || ev->fitness != MU_UNFIT;
     svl_apps_settle(c);
     svl_instance_publish(c, t);
     return t;
@@ -95,12 +119,12 @@ svl_catalog_task(struct svl_catalog *c, const char *id, const struct mu_task_eve
 
 /* ---- agents and frameworks ---- */
 
-/* Their addresses and names hardly ever change, so they have no lists of their tasks. */
-static void publish_tasks_of(struct svl_catalog *c, const void *owner)
+/* A framework hardly ever changes, so it has no list of its tasks. */
+static void publish_tasks_of(struct svl_catalog *c, const struct svl_framework *f)
 {
     mu_map_foreach (e, &c->tasks) {
         struct svl_task *t = e->value;
-        if (t->agent == owner || t->framework == owner) {
+        if (t->framework == f) {
             svl_apps_join(c, t);
             svl_apps_settle(c);
             svl_instance_publish(c, t);
@@ -111,11 +135,24 @@ static void publish_tasks_of(struct svl_catalog *c, const void *owner)
 void svl_catalog_agent(struct svl_catalog *c, const char *id)
 {
     struct svl_agent *a = svl_agent_make(c, id);
-    if (svl_agent_read(c, a) && a->task_count > 0) {
-        publish_tasks_of(c, a);
+    bool was_listed = a->is_listed;
+    if (svl_agent_read(c, a) || a->is_listed != was_listed) {
+        mu_list_each (struct svl_task, t, &a->tasks, on_agent) {
+            svl_instance_publish(c, t);
+        }
     }
     c->agent_changed(c->arg, a);
     svl_agent_tidy(c, a);
+}
+
+void svl_catalog_publish_members(struct svl_catalog *c, const char *agent_id)
+{
+    const struct svl_agent *a = mu_map_get(&c->agents, agent_id);
+    if (a != NULL && a->member_count > 0) {
+        mu_list_each (struct svl_task, t, &a->tasks, on_agent) {
+            svl_instance_publish(c, t);
+        }
+    }
 }
 
 void svl_catalog_agent_seen(struct svl_catalog *c, const char *id, const char *ip)

@@ -28,6 +28,8 @@ struct svl_task *
 svl_catalog_task(struct svl_catalog *c, const char *id, const struct mu_task_event *ev);
 void svl_catalog_task_ended(struct svl_catalog *c, struct svl_task *t);
 void svl_catalog_agent(struct svl_catalog *c, const char *id);
+/* The result of `place` may have changed for the agent's tasks. */
+void svl_catalog_publish_members(struct svl_catalog *c, const char *agent_id);
 void svl_catalog_framework(struct svl_catalog *c, const char *id);
 /* The agent's feed comes from this address. It serves if the agent advertises none. */
 void svl_catalog_agent_seen(struct svl_catalog *c, const char *id, const char *ip);

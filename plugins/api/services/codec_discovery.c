@@ -10,6 +10,20 @@
 
 enum { VIPS_OF_PORT_MAX = 16 };
 
+/* A pod may spell the protocol in any case. The rules do not see the VIP labels of its
+ * UDP ports, so this must agree with the pod's decoder. */
+bool svl_is_udp_only(const struct svl_task_port *p)
+{
+    return p->protocol != NULL && strcasecmp(p->protocol, "udp") == 0;
+}
+
+bool svl_has_udp(const struct svl_task_port *p)
+{
+    return svl_is_udp_only(p) ||
+           (p->protocol != NULL &&
+            (strcmp(p->protocol, "udp,tcp") == 0 || strcmp(p->protocol, "tcp,udp") == 0));
+}
+
 static const char *text_in(const json_t *object, const char *key)
 {
     const char *text = json_string_value(json_object_get(object, key));
@@ -22,34 +36,42 @@ static const json_t *list_in(const json_t *object, const char *key)
     return json_object_get(json_object_get(object, key), key);
 }
 
-static uint16_t mapped_port(const struct mu_container_info *c, uint16_t number)
+/* Find the mapping of the task or of its executor that has p's number on one side. */
+static const struct mu_port_mapping *
+find_mapping(const struct mu_task_info *info, const struct svl_task_port *p, bool on_host)
 {
-    for (size_t i = 0; i < c->ports.count; i++) {
-        const struct mu_port_mapping *m = &c->ports.v[i];
-        if (m->container_port == number && strcmp(m->protocol, "udp") != 0) {
-            return m->host_port;
+    const struct mu_port_mappings *lists[] = {
+        &info->container.ports,
+        info->executor != NULL ? &info->executor->container.ports : NULL};
+    for (size_t k = 0; k < PLUG_COUNT_OF(lists) && lists[k] != NULL; k++) {
+        for (size_t i = 0; i < lists[k]->count; i++) {
+            const struct mu_port_mapping *m = &lists[k]->v[i];
+            if ((on_host ? m->host_port : m->container_port) == p->number &&
+                (strcmp(m->protocol, "udp") == 0) == svl_is_udp_only(p)) {
+                return m;
+            }
         }
     }
-    return 0;
+    return NULL;
 }
 
 /* Marathon says in a label whose port it is. Other frameworks may not. */
-static uint16_t
-host_port_of(const struct mu_task_info *info, uint16_t number, const char *scope)
+static uint16_t host_port_of(const struct mu_task_info *info,
+                             const struct svl_task_port *p,
+                             const char *scope)
 {
+    uint16_t number = p->number;
     if (scope != NULL && strcmp(scope, "host") == 0) {
         return number;
     }
     if (scope == NULL && mu_resources_has_port(&info->resources, number)) {
         return number;
     }
-    uint16_t mapped = mapped_port(&info->container, number);
+    const struct mu_port_mapping *m = find_mapping(info, p, false);
+    uint16_t mapped = m != NULL ? m->host_port : 0;
     bool has_own_network =
         info->container.network > MU_NETWORK_HOST ||
         (info->executor != NULL && info->executor->container.network > MU_NETWORK_HOST);
-    if (mapped == 0 && info->executor != NULL) {
-        mapped = mapped_port(&info->executor->container, number);
-    }
     return mapped == 0 && scope == NULL && !has_own_network ? number : mapped;
 }
 
@@ -85,7 +107,11 @@ read_port(const struct mu_task_info *info, const json_t *port, struct svl_discov
             mu_pairs_add(&p->vip_labels, key, value);
         }
     }
-    p->host_port = host_port_of(info, p->number, scope);
+    p->host_port = host_port_of(info, p, scope);
+    const struct mu_port_mapping *m =
+        p->host_port == p->number ? find_mapping(info, p, true) : NULL;
+    p->container_port =
+        m != NULL && m->container_port != 0 ? m->container_port : p->number;
 }
 
 void svl_discovery_read(const struct mu_task_info *info, struct svl_discovery *out)

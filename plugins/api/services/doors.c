@@ -2,6 +2,7 @@
 #include "doors.h"
 
 #include "common/alloc.h"
+#include "common/app_network.h"
 #include "common/app_ports.h"
 #include "common/traffic/labels.h"
 #include "common/traffic/protocol.h"
@@ -75,6 +76,14 @@ bool svl_port_id(const struct mu_app *app, size_t index, struct svl_port_id *out
         }
     }
     return p.has_tcp && index < SVL_PORTS_MAX;
+}
+
+bool svl_port_has_udp(const struct mu_app *app, size_t index)
+{
+    const char *protocol = app->network_mode == MU_APP_NET_HOST
+                               ? app->ports[index].protocol
+                               : app->mappings[index].protocol;
+    return protocol != NULL && strstr(protocol, "udp") != NULL && index < SVL_PORTS_MAX;
 }
 
 struct svc_port *svl_port_get(const struct svc_service *s, const char *id)
@@ -166,14 +175,39 @@ static void add_exposed(struct draft *d, const struct mu_exposed *e)
     }
 }
 
-static void add_default_door(struct draft *d, size_t index)
+/* 0: the port has no fixed number. */
+static uint16_t default_number(const struct mu_app *app, size_t index)
 {
-    struct plug_port own = plug_port_at(d->app, index);
+    struct plug_port own = plug_port_at(app, index);
     uint16_t port = own.container_port != 0 ? own.container_port : own.service_port;
     /* A pod has no service ports, but it may ask for a fixed port of the host. */
-    if (port == 0 && d->app->pod != NULL && d->app->network_mode == MU_APP_NET_HOST) {
-        port = d->app->ports[index].port;
+    if (port == 0 && app->pod != NULL && app->network_mode == MU_APP_NET_HOST) {
+        port = app->ports[index].port;
     }
+    return port;
+}
+
+static void add_udp_port(struct draft *d, struct svc_service *s, size_t index)
+{
+    struct svl_port_id id;
+    (void)svl_port_id(d->app, index, &id); /* a UDP port has an id too */
+    uint16_t port = default_number(d->app, index);
+    for (size_t i = 0; i < s->udp_port_count; i++) {
+        if (s->udp_ports[i].port == port) {
+            return;
+        }
+    }
+    if (port != 0) {
+        s->udp_ports =
+            mu_xrealloc_array(s->udp_ports, s->udp_port_count + 1, sizeof(*s->udp_ports));
+        s->udp_ports[s->udp_port_count++] =
+            (struct svc_udp_port){plug_format(SVC_UDP_PREFIX "%s", id.s), port};
+    }
+}
+
+static void add_default_door(struct draft *d, size_t index)
+{
+    uint16_t port = default_number(d->app, index);
     struct svc_port *p = d->ports[index];
     if (port != 0) {
         add_door(d, p, &(struct svc_door){.kind = SVC_INNER, .port = port});
@@ -264,6 +298,18 @@ static void read_labels(struct draft *d, size_t port_count)
     mu_strings_release(&found);
 }
 
+static void add_membership(const struct mu_app *app, struct svc_service *s)
+{
+    mu_strings_copy(&s->aliases, &app->aliases);
+    if (app->is_private) {
+        MU_AUTO_BUF(member, SVC_MEMBER_MAX);
+        plug_member_format(app->id, &app->segments, &member);
+        s->member = mu_buf_take(&member);
+        s->is_closed = app->has_reachable_from;
+        mu_strings_copy(&s->reachable_from, &app->reachable_from);
+    }
+}
+
 struct svc_service *svl_service_of(const struct mu_app *app, struct mu_strings *problems)
 {
     struct svc_service *s = PLUG_NEW(struct svc_service);
@@ -292,7 +338,11 @@ struct svc_service *svl_service_of(const struct mu_app *app, struct mu_strings *
         if (d.ports[i] != NULL && !d.has_inner[i]) {
             add_default_door(&d, i);
         }
+        if (svl_port_has_udp(app, i)) {
+            add_udp_port(&d, s, i);
+        }
     }
+    add_membership(app, s);
     read_labels(&d, count);
     mu_map_release(&d.taken);
     return s;

@@ -23,6 +23,8 @@ struct svc_service *svl_service_of(const struct mu_app *app, struct mu_strings *
 char *svl_dotted_name(const char *id);
 /* Write the id of the app's port. Returns false if the service lacks that port. */
 bool svl_port_id(const struct mu_app *app, size_t index, struct svl_port_id *out);
+/* Whether the app's port takes UDP. Its id is then also in `udp_ports`, with a prefix. */
+bool svl_port_has_udp(const struct mu_app *app, size_t index);
 /* Return the service's port with this id, or NULL. */
 struct svc_port *svl_port_get(const struct svc_service *s, const char *id);
 void svl_door_remove(struct svc_port *p, size_t index);

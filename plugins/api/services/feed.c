@@ -3,6 +3,7 @@
 
 #include "common/alloc.h"
 #include "common/list.h"
+#include "services/copy.h"
 
 enum {
     PIECE_BYTES = 64 * 1024,
@@ -73,7 +74,7 @@ struct svl_feed {
 
     struct feed_link *links; /* the newest first */
     size_t link_count, snapshot_count, reader_count;
-    size_t awaited_count, full_asks;
+    size_t awaited_count, full_asks, untold_count;
     bool are_answers_short; /* the last one to SVC_LINE_ASK was */
     struct mu_map peers;
     struct link_queue waiting, ready; /* for a snapshot, and for a write */
@@ -132,6 +133,19 @@ static void move_cursor(struct feed_link *l, struct stored *to)
     }
 }
 
+static void log_line(struct svl_feed *f)
+{
+    if (f->reader_count > 0) {
+        (void)mu_buf_append(&f->log, f->line.data, f->line.len);
+    }
+    mu_buf_clear(&f->line);
+    if (!f->has_batch) {
+        f->has_batch = true;
+        f->change = ++f->number;
+        f->events->has_work(f->arg);
+    }
+}
+
 /* f->line has the new line of the entry, or the line that removes the entry. */
 static void record(struct svl_feed *f, char kind, const char *id, bool is_gone)
 {
@@ -156,15 +170,7 @@ static void record(struct svl_feed *f, char kind, const char *id, bool is_gone)
     s->text = is_gone ? NULL : plug_copy(f->line.data, s->len);
     f->stored_bytes += s->len;
     drop_if_unused(f, s);
-    if (f->reader_count > 0) {
-        (void)mu_buf_append(&f->log, f->line.data, f->line.len);
-    }
-    mu_buf_clear(&f->line);
-    if (!f->has_batch) {
-        f->has_batch = true;
-        f->change = ++f->number;
-        f->events->has_work(f->arg);
-    }
+    log_line(f);
 }
 
 static void record_gone(struct svl_feed *f, char kind, uint32_t type, const char *id)
@@ -226,6 +232,12 @@ void svl_feed_await(struct svl_feed *f, const char *agent_id, bool is_awaited)
     record(f, 'a', agent_id, false);
 }
 
+void svl_feed_announce(struct svl_feed *f, const struct svc_line *line)
+{
+    svc_encode_line(&f->line, line);
+    log_line(f);
+}
+
 uint64_t svl_feed_change(const struct svl_feed *f)
 {
     return f->change;
@@ -262,6 +274,7 @@ static void end_link(struct feed_link *l)
     PLUG_DLIST_REMOVE(&f->links, l);
     f->link_count--;
     f->reader_count -= is_reader(l);
+    f->untold_count -= l->must_ask || l->is_asked;
     end_turn(l);
     move_cursor(l, NULL);
     l->state = LINK_CUT;
@@ -560,6 +573,7 @@ static void take_hello(struct feed_link *l, const struct svc_line *line)
     p->behind_since_ms = feed_now(f);
     (void)mu_map_add(&f->peers, p->agent_id, l);
     l->must_ask = line->remembers;
+    f->untold_count += l->must_ask;
     l->state = LINK_WAITING;
     enqueue(&f->waiting, l);
     f->events->joined(f->arg, p);
@@ -594,7 +608,10 @@ static void take_answer(struct feed_link *l, const struct svc_line *line)
         f->events->told_instance(f->arg, line->instance);
     } else if (line->type == SVC_LINE_SERVICE) {
         f->events->told_service(f->arg, line->service);
+    } else if (line->type == SVC_LINE_NODE) {
+        f->events->told_node(f->arg, line->node);
     } else if (line->type == SVC_LINE_TOLD) {
+        f->untold_count--;
         l->is_asked = false;
         f->are_answers_short = l->told_bytes < PIECE_BYTES;
         enqueue(&f->ready, l);
@@ -619,6 +636,9 @@ static const char *take_line(struct feed_link *l, const struct svc_line *line)
         l->feed->events->connections(l->feed->arg, &l->peer, line->id, line->open);
     } else if (line->type == SVC_LINE_PROBLEM) {
         take_problem(&l->peer, line);
+    } else if (line->type == SVC_LINE_PATH ||
+               (line->type == SVC_LINE_NODE && line->number != SVC_TOLD_NODE)) {
+        l->feed->events->network(l->feed->arg, &l->peer, line);
     } else if (l->is_asked) {
         take_answer(l, line);
     }
@@ -707,6 +727,11 @@ void svl_feed_accept(struct svl_feed *f, struct mu_http_exchange *x)
 size_t svl_feed_link_count(const struct svl_feed *f)
 {
     return f->link_count;
+}
+
+size_t svl_feed_untold_count(const struct svl_feed *f)
+{
+    return f->untold_count;
 }
 
 const struct mu_map *svl_feed_peers(const struct svl_feed *f)

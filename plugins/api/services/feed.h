@@ -46,6 +46,9 @@ struct svl_feed_events {
      * svl_feed_await(). The host gets their changes before its snapshot ends. */
     void (*told_instance)(void *arg, const struct svc_instance *i);
     void (*told_service)(void *arg, const struct svc_service *s);
+    void (*told_node)(void *arg, const struct svc_node *n);
+    /* A line about the private network: a host's own node, or a path. */
+    void (*network)(void *arg, const struct svl_peer *p, const struct svc_line *line);
 };
 
 struct svl_feed;
@@ -61,6 +64,8 @@ bool svl_feed_destroy_some(struct svl_feed *f);
 extern const struct svc_table_events svl_feed_table_events;
 /* The agent has not returned to this leader yet, or the wait for it is over. */
 void svl_feed_await(struct svl_feed *f, const char *agent_id, bool is_awaited);
+/* Send a line to the hosts that get changes at the moment. */
+void svl_feed_announce(struct svl_feed *f, const struct svc_line *line);
 /* The table may replace what the hosts have. Until then they get only pings. */
 void svl_feed_open(struct svl_feed *f);
 /* The number that a host confirms when it has applied all changes so far. */
@@ -74,6 +79,8 @@ void svl_feed_send(struct svl_feed *f);
 void svl_feed_tick(struct svl_feed *f, size_t links_max);
 
 size_t svl_feed_link_count(const struct svl_feed *f);
+/* The hosts that have a table, and have not told yet what it has. */
+size_t svl_feed_untold_count(const struct svl_feed *f);
 /* An agent's id -> struct svl_peer. */
 const struct mu_map *svl_feed_peers(const struct svl_feed *f);
 

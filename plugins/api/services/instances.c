@@ -1,8 +1,6 @@
 /* See instances.h. */
 #include "instances.h"
 
-#include <strings.h>
-
 #include <muster/traffic.h>
 
 #include "common/alloc.h"
@@ -22,13 +20,6 @@ struct vip_reader {
     size_t port;
     struct mu_strings problems;
 };
-
-/* A pod may spell the protocol in any case. The rules do not see the VIP labels of its
- * UDP ports, so this must agree with the pod's decoder. */
-static bool is_udp_port(const struct svl_task_port *p)
-{
-    return p->protocol != NULL && strcasecmp(p->protocol, "udp") == 0;
-}
 
 static void on_task_vip(void *arg, const struct plug_vip *label)
 {
@@ -61,17 +52,29 @@ static void on_task_vip(void *arg, const struct plug_vip *label)
     }
 }
 
+static const struct svc_service *service_of_task(const struct svl_catalog *c,
+                                                 const struct svl_task *t)
+{
+    const struct svc_service *s =
+        t->app != NULL ? mu_map_get(&c->table.services, t->app->id) : NULL;
+    return s == NULL && t->app != NULL ? t->app->kept : s;
+}
+
 static void read_task_vips(struct svl_catalog *c, struct svl_task *t)
 {
     struct svl_framework *f = t->framework;
     struct vip_reader r = {.c = c, .t = t};
+    if (svl_vips_exclude(t->member, service_of_task(c, t))) {
+        return;
+    }
     for (; r.port < t->discovery.port_count && f->name != NULL; r.port++) {
         const struct svl_task_port *p = &t->discovery.ports[r.port];
         if (p->vip_labels.count == 0) {
             continue;
         }
         /* The reader takes an app, so it gets one that has only this port. */
-        struct mu_port_definition port = {.protocol = is_udp_port(p) ? p->protocol : NULL,
+        struct mu_port_definition port = {.protocol =
+                                              svl_is_udp_only(p) ? p->protocol : NULL,
                                           .name = p->name,
                                           .labels = p->vip_labels};
         const struct mu_app app = {
@@ -152,8 +155,11 @@ static void add_endpoint(struct svc_instance *i,
                          const char *service,
                          const char *port_id)
 {
-    const char *ip = p->host_port != 0 ? t->agent->ip : t->ip;
-    if (ip == NULL || is_udp_port(p)) {
+    /* Traffic to a host port would pass beside the tunnel and the rules. */
+    bool uses_host = p->host_port != 0 && i->member == NULL;
+    const char *ip = uses_host ? t->agent->ip : t->ip;
+    bool wants_udp = strncmp(port_id, SVC_UDP_PREFIX, strlen(SVC_UDP_PREFIX)) == 0;
+    if (ip == NULL || (wants_udp ? !svl_has_udp(p) : svl_is_udp_only(p))) {
         return;
     }
     for (size_t k = 0; k < i->endpoint_count; k++) {
@@ -168,7 +174,7 @@ static void add_endpoint(struct svc_instance *i,
         (struct svc_endpoint){.service = plug_strdup(service),
                               .port_id = plug_strdup(port_id),
                               .ip = plug_strdup(ip),
-                              .port = p->host_port != 0 ? p->host_port : p->number};
+                              .port = uses_host ? p->host_port : p->container_port};
 }
 
 /* Return the id that svl_port_id() gave the port when the task's app was defined. */
@@ -186,6 +192,16 @@ static const char *former_port_id(const struct svl_task *t,
     return room->s;
 }
 
+static void add_udp_endpoint(struct svc_instance *i,
+                             const struct svl_task *t,
+                             const struct svl_task_port *p,
+                             const char *id)
+{
+    char port_id[sizeof(SVC_UDP_PREFIX) + sizeof(struct svl_port_id)];
+    (void)snprintf(port_id, sizeof(port_id), SVC_UDP_PREFIX "%s", id);
+    add_endpoint(i, t, p, t->app->id, port_id);
+}
+
 static void add_endpoints(struct svc_instance *i, const struct svl_task *t)
 {
     const struct mu_app *def = t->app != NULL ? t->app->def : NULL;
@@ -195,11 +211,15 @@ static void add_endpoints(struct svc_instance *i, const struct svl_task *t)
         /* A host gets these endpoints before it tells of their service (kept.h). */
         if (def == NULL && p->index < SVL_PORTS_MAX) {
             add_endpoint(i, t, p, t->app->id, former_port_id(t, p, &id));
+            add_udp_endpoint(i, t, p, former_port_id(t, p, &id));
             continue;
         }
         int index = p->index < SVL_PORTS_MAX ? current_index(t, p) : -1;
         if (index >= 0 && svl_port_id(def, (size_t)index, &id)) {
             add_endpoint(i, t, p, def->id, id.s);
+        }
+        if (index >= 0 && svl_port_has_udp(def, (size_t)index)) {
+            add_udp_endpoint(i, t, p, id.s);
         }
     }
     for (size_t k = 0; k < t->vips.count; k++) {
@@ -316,14 +336,26 @@ static void put_entry(struct svl_catalog *c, struct svl_task *t)
     i->agent_id = plug_strdup(t->agent->id);
     i->agent_ip = plug_strdup(t->agent->ip);
     i->service = t->app != NULL ? plug_strdup(t->app->id) : NULL;
-    add_endpoints(i, t);
+    enum svl_place place = t->member == NULL ? SVL_OUTSIDE
+                           : t->ip == NULL   ? SVL_ASTRAY
+                                             : c->place(c->arg, t->agent, t->ip);
+    i->member = place == SVL_INSIDE ? plug_strdup(t->member) : NULL;
+    i->has_number = t->has_number;
+    i->number = t->number;
+    i->is_running = t->has_run && t->agent->is_listed && t->fitness != MU_DOOMED &&
+                    place != SVL_ASTRAY;
     add_listing(i, t);
+    if (place == SVL_ASTRAY) {
+        free(mu_steal(&i->container_ip));
+    } else {
+        add_endpoints(i, t);
+    }
     /* Before the apps are loaded, any port may turn out to be an endpoint. */
     bool is_served =
         i->endpoint_count > 0 || (!c->has_apps && t->discovery.port_count > 0);
     t->is_leaving =
         t->fitness == MU_DOOMED && (t->is_leaving || (t->was_fit && is_served));
-    i->state = state_of_task(t);
+    i->state = place == SVL_ASTRAY && !t->is_leaving ? SVC_DOWN : state_of_task(t);
     count_instance(c, i, true);
     count_instance(c, mu_map_get(&c->table.instances, t->id), false);
     svc_table_put_instance(&c->table, i);
@@ -356,6 +388,10 @@ struct svc_instance *svl_instance_bare(const struct svc_instance *from)
                                .agent_id = plug_strdup(from->agent_id),
                                .service = plug_strdup(from->service),
                                .state = SVC_DOWN};
+    if (from->member != NULL) { /* it may still open connections */
+        i->member = plug_strdup(from->member);
+        i->container_ip = plug_strdup(from->container_ip);
+    }
     return i;
 }
 

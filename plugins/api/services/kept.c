@@ -6,6 +6,7 @@
 #include "common/app_of_task.h"
 #include "doors.h"
 #include "instances.h"
+#include "services/reach.h"
 
 /* ---- instances ---- */
 
@@ -84,6 +85,8 @@ static bool is_possible(const struct svc_service *s)
     bool is =
         s->name == NULL || (plain->name != NULL && strcmp(plain->name, s->name) == 0);
     svc_service_destroy(plain);
+    is = is && (s->member == NULL || (svc_member_id_len(s->member) == strlen(s->id) &&
+                                      strncmp(s->member, s->id, strlen(s->id)) == 0));
     size_t doors = 0, segments = 0;
     for (size_t i = 0; i < s->port_count; i++) {
         for (size_t k = 0; k < s->ports[i].door_count; k++, doors++) {
@@ -113,6 +116,7 @@ void svl_kept_service(struct svl_catalog *c, const struct svc_service *s)
     for (const struct svl_task *t = a->tasks; t != NULL; t = t->next) {
         a->is_confirmed = a->is_confirmed || t->fitness != MU_DOOMED;
     }
+    a->has_new_ports = a->has_new_ports || s->member != NULL; /* see svl_vips_exclude() */
     a->kept_ms = c->host->wall_ms(c->host);
     free(mu_steal(&a->kept->address)); /* each host chooses its own */
     svl_apps_unsettle(c, a);

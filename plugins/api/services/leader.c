@@ -187,9 +187,32 @@ static void on_told_service(void *arg, const struct svc_service *s)
     svl_kept_service(&((struct svl_leader *)arg)->catalog, s);
 }
 
+static void on_told_node(void *arg, const struct svc_node *n)
+{
+    struct svl_leader *l = arg;
+    const char *id = prl_network_told(&l->network, n);
+    if (id != NULL && mu_map_get(&l->awaited, id) == NULL &&
+        leads_less_than(l, TOLD_MS)) {
+        (void)mu_map_put(&l->told, id, l);
+        set_awaited(l, id, true);
+    }
+}
+
+static void
+on_network_line(void *arg, const struct svl_peer *p, const struct svc_line *line)
+{
+    prl_network_heard(&((struct svl_leader *)arg)->network, p, line);
+}
+
+static enum svl_place place_of_task(void *arg, const struct svl_agent *a, const char *ip)
+{
+    return prl_network_place(&((const struct svl_leader *)arg)->network, a, ip);
+}
+
 static void on_agent_changed(void *arg, const struct svl_agent *a)
 {
     struct svl_leader *l = arg;
+    prl_network_agent(&l->network, a->id);
     if (a->is_listed) {
         (void)mu_map_remove(&l->strangers, a->id);
         (void)mu_map_remove(&l->told, a->id);
@@ -212,6 +235,7 @@ static void on_peer_joined(void *arg, const struct svl_peer *p)
 {
     struct svl_leader *l = arg;
     (void)mu_map_remove(&l->expected, p->agent_id);
+    prl_network_joined(&l->network, p->agent_id);
     svcw_host_connected(l->withdrawal, p->agent_id, name_of_agent(l, p->agent_id),
                         leader_now(l));
     note_hosts(l);
@@ -222,6 +246,7 @@ static void on_peer_left(void *arg, const struct svl_peer *p)
 {
     struct svl_leader *l = arg;
     const struct svl_agent *a = mu_map_get(&l->catalog.agents, p->agent_id);
+    prl_network_left(&l->network, p->agent_id);
     if (should_have_feed(l, a)) {
         review_agent(l, a); /* its proxy outlives the agent, and still sends traffic */
     } else {
@@ -383,10 +408,10 @@ static void take_old_tasks(struct svl_leader *l, bool wants_all)
 {
     l->is_replaying = true;
     do {
-        l->has_tasks = !l->core->report_tasks(l->core, &l->watcher, &l->place);
-    } while (!l->has_tasks && (wants_all || l->host->has_time(l->host)));
+        l->catalog.has_tasks = !l->core->report_tasks(l->core, &l->watcher, &l->place);
+    } while (!l->catalog.has_tasks && (wants_all || l->host->has_time(l->host)));
     l->is_replaying = false;
-    if (!l->has_tasks) {
+    if (!l->catalog.has_tasks) {
         step_soon(l);
     }
 }
@@ -485,6 +510,7 @@ static void fall_asleep(struct svl_leader *l)
     l->reader = NULL;
     l->views_read = 0;
     retire_table(l);
+    prl_network_close(&l->network);
     svcw_destroy(l->withdrawal);
     traefik_release(&l->traefik);
     mu_map_release(&l->expected);
@@ -498,7 +524,7 @@ static void fall_asleep(struct svl_leader *l)
     cancel_timer(l, &l->tick);
     l->feed = NULL;
     l->withdrawal = NULL;
-    l->is_watching = l->has_tasks = l->is_open = l->knows_hosts = l->must_restart = false;
+    l->is_watching = l->is_open = l->knows_hosts = l->must_restart = false;
     set_gauges(l);
 }
 
@@ -525,8 +551,10 @@ static void on_tick(void *arg)
     give_up_agents(l, &l->strangers, STRANGERS_MS);
     give_up_agents(l, &l->told, TOLD_MS);
     svl_feed_tick(l->feed, links_max(l));
+    prl_network_tick(&l->network);
+    prl_askers_tell(&l->askers, &l->network, true);
     set_gauges(l);
-    if (svl_feed_link_count(l->feed) + l->expected.count > 0) {
+    if (svl_feed_link_count(l->feed) + l->expected.count + l->askers.refused.count > 0) {
         l->needed_ms = leader_now(l);
     } else if (leader_now(l) - l->needed_ms >= IDLE_MS) {
         let_all_go(l);
@@ -543,7 +571,9 @@ static void wake_up(struct svl_leader *l)
                                                        .applied = on_peer_applied,
                                                        .connections = on_peer_connections,
                                                        .told_instance = on_told_instance,
-                                                       .told_service = on_told_service};
+                                                       .told_service = on_told_service,
+                                                       .told_node = on_told_node,
+                                                       .network = on_network_line};
     static const struct svcw_outputs outputs = {on_let_go, on_waits_for};
     static const char *const counters[] = {
         "services/withdrawals/drained",     "services/withdrawals/timed_out",
@@ -565,9 +595,12 @@ static void wake_up(struct svl_leader *l)
                              .table = {.events = &svl_feed_table_events, .arg = l->feed},
                              .agent_changed = on_agent_changed,
                              .change = latest_change,
+                             .place = place_of_task,
+                             .isolates_groups = l->network.isolates_groups,
                              .arg = l};
     l->traefik.catalog = &l->catalog;
     l->traefik.awaited = &l->awaited;
+    prl_network_open(&l->network, l->feed);
     svl_catalog_open(&l->catalog);
     l->watcher.task = on_task_event;
     l->tick = l->host->timer_start(l->host, TICK_MS, on_tick, l);
@@ -608,10 +641,12 @@ static void catch_up(struct svl_leader *l, bool is_asked)
             return;
         }
     }
-    if (!l->has_tasks) {
+    prl_network_settle(&l->network);
+    if (!l->catalog.has_tasks) {
         take_old_tasks(l, wants_all);
     }
-    if (l->catalog.has_apps && l->has_tasks && !l->is_open &&
+    if (l->catalog.has_apps && l->catalog.has_tasks && !l->is_open &&
+        prl_network_is_known(&l->network) &&
         await_strangers(l, wants_all ? SVL_ASKED_TASKS_MAX : TURN_TASKS)) {
         l->is_open = l->traefik.is_open = true;
         set_gauges(l);
@@ -637,6 +672,7 @@ static void on_step(void *arg)
     catch_up(l, false);
     begin_withdrawals(l);
     svl_feed_send(l->feed);
+    prl_askers_tell(&l->askers, &l->network, false);
     uint64_t now = leader_now(l);
     uint64_t due_ms = svcw_settle(l->withdrawal, now);
     uint64_t traefik_ms = traefik_settle(&l->traefik, on_waits_for, l);
@@ -701,6 +737,12 @@ static void on_framework_event(void *arg, const char *id)
 
 int svl_leader_attach(struct svl_leader *l)
 {
+    l->network.host = l->host;
+    l->network.catalog = &l->catalog;
+    l->network.expected = &l->expected;
+    l->network.awaited = &l->awaited;
+    l->network.has_work = step_soon;
+    l->network.arg = l;
     l->watcher = (struct mu_task_watcher){.struct_size = sizeof(l->watcher),
                                           .arg = l,
                                           .leading = on_leading,
@@ -712,6 +754,8 @@ int svl_leader_attach(struct svl_leader *l)
 void svl_leader_stop(struct svl_leader *l)
 {
     fall_asleep(l);
+    prl_network_stop(&l->network);
+    prl_askers_release(&l->askers);
     cancel_timer(l, &l->sweep);
     while (l->retired != NULL) {
         sweep_step(l);
@@ -733,6 +777,15 @@ bool svl_leader_is_worth_waking(const struct svl_leader *l)
 {
     return (l->feed != NULL && svl_feed_link_count(l->feed) + l->expected.count > 0) ||
            has_at_most_tasks(l, SVL_ASKED_TASKS_MAX);
+}
+
+bool svl_leader_obstacle(struct svl_leader *l, const char *agent_id, struct mu_buf *text)
+{
+    /* After a failover, an agent that routes no traffic may be the first to return. */
+    if (l->feed == NULL && l->network.is_enabled && prl_network_is_stored(&l->network)) {
+        wake_up(l);
+    }
+    return l->feed != NULL && prl_askers_ask(&l->askers, &l->network, agent_id, text);
 }
 
 const char *svl_leader_feed(struct svl_leader *l, struct mu_http_exchange *x)

@@ -8,6 +8,7 @@
 
 #include "catalog.h"
 #include "feed.h"
+#include "private/obstacles.h"
 #include "traefik/provider.h"
 
 /* With at most this many tasks, a request makes the whole table before it is answered. */
@@ -19,6 +20,8 @@ struct svl_leader {
     const struct mu_core *core;
     uint64_t drain_ms; /* --drain_connections_timeout */
 
+    struct prl_network network; /* the owner sets its flags */
+    struct prl_askers askers;
     struct mu_task_watcher watcher;
     struct mu_watch *watch; /* of the app scheduler */
     struct mu_timer *step, *due, *tick, *sweep;
@@ -42,8 +45,7 @@ struct svl_leader {
     struct mu_map doomed;    /* id -> struct svl_task, held since the last step */
     struct mu_map held;      /* id -> struct svl_task whose kill waits */
     bool is_watching;        /* the app scheduler */
-    bool has_tasks;          /* the core has reported all of them */
-    bool is_replaying;       /* it does so at the moment, and holds no kill for that */
+    bool is_replaying;       /* the core reports old tasks, and holds no kill for that */
     bool is_open;            /* the table is complete, except for the awaited agents */
     bool knows_hosts;        /* this cluster has hosts that route traffic */
     bool must_restart;
@@ -59,6 +61,8 @@ bool svl_leader_wake(struct svl_leader *l);
 /* Return false if no host needs the table, and the cluster is too large to make or keep
  * one only because somebody looks at an app. */
 bool svl_leader_is_worth_waking(const struct svl_leader *l);
+/* As `obstacle` of <muster/network.h>. */
+bool svl_leader_obstacle(struct svl_leader *l, const char *agent_id, struct mu_buf *text);
 /* Answer a request for the feed. This master must lead. Returns NULL, or a sentence with
  * which the caller refuses the request. */
 const char *svl_leader_feed(struct svl_leader *l, struct mu_http_exchange *x);

@@ -77,13 +77,14 @@ static void on_agent_row(void *arg, const void *data)
     r->port = row->port;
     (void)replace_text(&a->hostname, row->hostname);
     a->routes_traffic = row->routes_traffic;
+    a->is_connected = row->connected;
     a->is_awaited = row->registered_ms == 0 && !row->connected;
 }
 
 bool svl_agent_read(struct svl_catalog *c, struct svl_agent *a)
 {
     struct agent_reader r = {.a = a};
-    a->is_awaited = a->routes_traffic = false;
+    a->is_awaited = a->routes_traffic = a->is_connected = false;
     a->is_listed = c->core->query(c->core, MU_Q_AGENTS, a->id, on_agent_row, &r) > 0;
     set_node(c, plug_format("agent:%s", a->id), SVC_AGENT, NULL,
              a->is_listed ? a->ip : NULL, r.port);
@@ -96,6 +97,7 @@ struct svl_agent *svl_agent_make(struct svl_catalog *c, const char *id)
     if (a == NULL) {
         a = PLUG_NEW(struct svl_agent);
         a->id = mu_map_add(&c->agents, id, a);
+        mu_list_init(&a->tasks);
         (void)svl_agent_read(c, a);
     }
     return a;

@@ -2,16 +2,34 @@
  * lists its parts. */
 #include <strings.h>
 
+#include <muster/network.h>
 #include <muster/plugin.h>
+#include <muster/problems.h>
 
 #include "common/alloc.h"
 #include "common/list.h"
 #include "common/to_leader.h"
 #include "leader.h"
+#include "private/answers.h"
+#include "private/why.h"
 #include "report.h"
 #include "traefik/config.h"
 
-enum { SERVICES_LEADER_WAIT_MS = 10 * 1000 };
+enum {
+    SERVICES_LEADER_WAIT_MS = 10 * 1000,
+    CHECK_MS = 10 * 1000,
+    CHECK_POLL_MS = 50,
+    NETWORK_BODY_MAX = 64 * 1024 * 1024
+};
+
+/* A request that waits for the hosts' answers to a probe. */
+struct check_request {
+    struct check_request *next;
+    struct services *s;
+    struct mu_http_exchange *x;
+    struct mu_timer *timer;
+    uint64_t table, end_ms;
+};
 
 /* A request of Traefik whose answer is being made. Its status is known only at the end.
  */
@@ -31,6 +49,7 @@ struct services {
     struct plug_to_leader to_leader;
     struct plug_pieces *answers;
     struct traefik_request *polls;
+    struct check_request *checks;
 };
 
 static const char stopping_text[] = "This master is stopping. Try again.";
@@ -40,6 +59,15 @@ static const struct mu_flag services_flags[] = {
      "How long the kill of a task waits for its connections through names and gateways "
      "to end, up to 10mins. The last instance of a service waits at most 5secs. With "
      "0secs, no kill waits."},
+    {"private_network", MU_FLAG_BOOL, MU_FLAG_GLOBAL_NAME, "true", NULL,
+     "Take part in the private network, which is named muster in definitions."},
+    {"private_range", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, "10.56.0.0/13", "RANGE",
+     "The addresses of the private network. Each host gets blocks of 256. No network "
+     "that "
+     "the hosts use may overlap it. It changes only while none of its tasks runs."},
+    {"isolate_groups", MU_FLAG_BOOL, MU_FLAG_GLOBAL_NAME, "false", NULL,
+     "Close each app of the private network to other groups, unless its reachableFrom "
+     "names them."},
     {0},
 };
 
@@ -153,6 +181,154 @@ on_traefik(void *arg, struct mu_http_exchange *x, const struct mu_http_request *
     continue_poll(r);
 }
 
+/* ---- the private network ---- */
+
+/* Returns false if it has answered the request, or passed it on. */
+static bool
+has_table(struct services *s, struct mu_http_exchange *x, mu_http_handler_cb again)
+{
+    if (!plug_to_leader(&s->to_leader, x, again, s)) {
+        return false;
+    }
+    bool may_wake = svl_leader_is_worth_waking(&s->leader);
+    if (!s->is_stopping && (may_wake ? svl_leader_wake(&s->leader) : s->leader.is_open)) {
+        return true;
+    }
+    svl_refuse(s->leader.host, x, may_wake ? 503 : 404,
+               may_wake ? "The leader has not loaded the apps and tasks. Try again."
+                        : "This cluster has no private network. Start the agents with "
+                          "--services.");
+    return false;
+}
+
+/* Without `write`, the answer is that of `why`. */
+static void answer_network(const struct services *s,
+                           struct mu_http_exchange *x,
+                           void (*write)(const struct prl_network *, struct mu_jw *))
+{
+    static const struct mu_http_header headers[] = {{"Content-Type", "application/json"}};
+    const struct svl_leader *l = &s->leader;
+    MU_AUTO_BUF(body, NETWORK_BODY_MAX);
+    struct mu_jw w;
+    int status = 200;
+    mu_jw_init(&w, &body);
+    mu_jw_object_begin(&w);
+    if (write != NULL) {
+        write(&l->network, &w);
+    } else {
+        const struct mu_http_request *req = l->host->http_request_of(x);
+        struct plug_viewer viewer;
+        plug_viewer_init(&viewer, l->host, l->core, req);
+        status = prl_write_why(&l->catalog, &viewer, req->query, &w);
+    }
+    mu_jw_object_end(&w);
+    l->host->http_reply(x, status, headers, 1, body.data, body.len);
+}
+
+static void
+on_network(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    struct services *s = arg;
+    char view[8];
+    int len = mu_http_query_get(req->query, "view", 0, view, sizeof(view));
+    if (len == MU_E_NOT_FOUND) {
+        if (has_table(s, x, on_network)) {
+            answer_network(s, x, prl_write_network);
+        }
+    } else if (len <= 0 || strcmp(view, "advice") != 0) {
+        svl_refuse(s->leader.host, x, 400, "The parameter view must be advice.");
+    } else if (plug_to_leader(&s->to_leader, x, on_network, s)) {
+        answer_network(s, x, prl_write_advice);
+    }
+}
+
+static void
+on_why(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    (void)req;
+    if (has_table(arg, x, on_why)) {
+        answer_network(arg, x, NULL);
+    }
+}
+
+static void end_check(void *arg)
+{
+    struct check_request *r = arg;
+    r->s->leader.host->timer_cancel(r->s->leader.host, r->timer);
+    PLUG_UNLINK(&r->s->checks, r);
+    free(r);
+}
+
+static void continue_check(void *arg)
+{
+    struct check_request *r = arg;
+    const struct svl_leader *l = &r->s->leader;
+    bool is_lost = l->feed == NULL || l->tables != r->table;
+    r->timer = NULL;
+    if (!is_lost && !prl_check_is_done(&l->network) &&
+        l->host->now_ms(l->host) < r->end_ms) {
+        r->timer = l->host->timer_start(l->host, CHECK_POLL_MS, continue_check, r);
+        return;
+    }
+    l->host->http_on_close(r->x, NULL, NULL);
+    if (is_lost) {
+        svl_refuse(l->host, r->x, 503, "This master has ceased to lead. Try again.");
+    } else {
+        answer_network(r->s, r->x, prl_write_check);
+    }
+    end_check(r);
+}
+
+static void
+on_check(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    struct services *s = arg;
+    const struct mu_host *host = s->leader.host;
+    (void)req;
+    if (!has_table(s, x, on_check)) {
+        return;
+    }
+    struct check_request *r = PLUG_NEW(struct check_request);
+    *r = (struct check_request){
+        s->checks, s, x, NULL, s->leader.tables, host->now_ms(host) + CHECK_MS};
+    /* Requests that overlap share one probe, so that they cannot flood the hosts. */
+    if (s->checks != NULL && s->checks->table == r->table) {
+        r->end_ms = s->checks->end_ms;
+    } else {
+        prl_check_begin(&s->leader.network);
+    }
+    s->checks = r;
+    host->http_on_close(x, end_check, r);
+    continue_check(r);
+}
+
+static bool on_obstacle(void *instance, const char *agent_id, struct mu_buf *text)
+{
+    struct services *s = instance;
+    return !s->is_stopping && svl_leader_obstacle(&s->leader, agent_id, text);
+}
+
+static void
+on_watch(void *instance, void (*cb)(void *arg, const char *agent_id), void *arg)
+{
+    struct services *s = instance;
+    if (!s->is_stopping) {
+        prl_askers_watch(&s->leader.askers, (struct prl_watch){cb, arg});
+    }
+}
+
+static void each_problem(void *instance, mu_problem_cb cb, void *arg)
+{
+    struct mu_strings texts = {0};
+    prl_problems(&((const struct services *)instance)->leader.network, &texts);
+    for (size_t i = 0; i < texts.count; i++) {
+        cb(arg, texts.v[i], false);
+    }
+    mu_strings_release(&texts);
+}
+
+/* ---- the feed ---- */
+
 static void find_recovered(void *arg, const void *row)
 {
     *(bool *)arg = ((const struct mu_master_row *)row)->recovered;
@@ -193,7 +369,16 @@ static int services_create(const struct mu_host *host,
         return mu_fail(err, MU_E_INVALID,
                        "--drain_connections_timeout: must be at most 10mins");
     }
+    struct prl_range range;
+    const char *range_text = mu_flags_string(values, "private_range");
+    if (prl_parse_range(range_text != NULL ? range_text : "", &range, err) < 0) {
+        return mu_wrap(err, MU_E_INVALID, "--private_range");
+    }
     struct services *s = PLUG_NEW(struct services);
+    s->leader.network =
+        (struct prl_network){.is_enabled = mu_flags_bool(values, "private_network"),
+                             .isolates_groups = mu_flags_bool(values, "isolate_groups"),
+                             .flag_range = range};
     s->leader.host = host;
     s->leader.drain_ms = drain_ms;
     *out_instance = s;
@@ -216,18 +401,15 @@ static void services_attach(void *instance, uint32_t roles, const struct mu_core
 static int services_start(void *instance, struct mu_error *err)
 {
     static const struct {
-        const char *listener, *pattern;
+        const char *method, *pattern;
         mu_http_handler_cb handler;
-        enum mu_action action;
-        uint32_t role;
     } routes[] = {
-        {"master", SVC_FEED_PATH, on_feed, MU_ACTION_REGISTER_AGENTS, MU_ROLE_MASTER},
-        {"master", "/muster/services", on_services, MU_ACTION_VIEW_APPS, MU_ROLE_MASTER},
-        {"master", "/muster/traefik", on_traefik, MU_ACTION_VIEW_APPS, MU_ROLE_MASTER},
-        {"marathon", "/muster/traefik", on_traefik, MU_ACTION_VIEW_APPS,
-         MU_ROLE_SCHEDULER},
-        {"marathon", "/muster/services", on_services, MU_ACTION_VIEW_APPS,
-         MU_ROLE_SCHEDULER},
+        {"GET", SVC_FEED_PATH, on_feed},
+        {"GET", "/muster/services", on_services},
+        {"GET", "/muster/traefik", on_traefik},
+        {"GET", "/muster/network", on_network},
+        {"GET", "/muster/network/why", on_why},
+        {"POST", "/muster/network/check", on_check},
     };
     struct services *s = instance;
     if (!s->is_watching) {
@@ -236,18 +418,25 @@ static int services_start(void *instance, struct mu_error *err)
     }
     int rc = 0;
     for (size_t i = 0; i < PLUG_COUNT_OF(routes) && rc == 0; i++) {
-        const struct mu_http_route route = {.struct_size = sizeof(route),
-                                            .action = routes[i].action,
-                                            .listener = routes[i].listener,
-                                            .method = "GET",
-                                            .pattern = routes[i].pattern,
-                                            .handler = routes[i].handler,
-                                            .arg = s};
-        if ((s->roles & routes[i].role) != 0) {
+        bool is_feed = routes[i].handler == on_feed;
+        struct mu_http_route route = {.struct_size = sizeof(route),
+                                      .action = is_feed ? MU_ACTION_REGISTER_AGENTS
+                                                        : MU_ACTION_VIEW_APPS,
+                                      .listener = "master",
+                                      .method = routes[i].method,
+                                      .pattern = routes[i].pattern,
+                                      .handler = routes[i].handler,
+                                      .arg = s};
+        if ((s->roles & MU_ROLE_MASTER) != 0) {
+            rc = s->leader.host->http_serve(s->leader.host, &route, err);
+        }
+        route.listener = "marathon";
+        if (rc == 0 && !is_feed && (s->roles & MU_ROLE_SCHEDULER) != 0) {
             rc = s->leader.host->http_serve(s->leader.host, &route, err);
         }
     }
-    return rc;
+    /* This comes last, because `stop` is not called if `start` fails. */
+    return rc < 0 ? rc : prl_network_start(&s->leader.network, err);
 }
 
 static void services_stop(void *instance, mu_cb stopped_cb, void *arg)
@@ -260,16 +449,30 @@ static void services_stop(void *instance, mu_cb stopped_cb, void *arg)
         answer_poll(s->polls, stopping_text);
     }
     svl_leader_stop(&s->leader);
+    while (s->checks != NULL) {
+        s->leader.host->timer_cancel(s->leader.host, s->checks->timer);
+        continue_check(s->checks);
+    }
     (void)s->leader.host->timer_start(s->leader.host, 0, stopped_cb, arg);
 }
 
 static void services_destroy(void *instance)
 {
+    prl_askers_release(&((struct services *)instance)->leader.askers);
     free(instance);
 }
 
 static const struct mu_api_ops services_ops = {.struct_size = sizeof(services_ops),
                                                .attach = services_attach};
+
+static const struct mu_network_host_calls host_calls = {sizeof(host_calls), on_obstacle,
+                                                        on_watch};
+static const struct mu_problem_calls problem_calls = {sizeof(problem_calls),
+                                                      each_problem};
+static const struct mu_interface services_interfaces[] = {
+    {MU_NETWORK_HOSTS_INTERFACE, &host_calls},
+    {MU_PROBLEMS_INTERFACE, &problem_calls},
+    {0}};
 
 MU_PLUGIN_DEFINE(api_services) = {
     MU_PLUGIN_HEAD,
@@ -283,4 +486,5 @@ MU_PLUGIN_DEFINE(api_services) = {
     .start = services_start,
     .stop = services_stop,
     .destroy = services_destroy,
+    .interfaces = services_interfaces,
 };

@@ -364,7 +364,37 @@ write_addresses(struct report *r, const struct svc_service *s, const char *name)
             }
         }
     }
+    for (size_t i = 0; s != NULL && name != NULL && i < s->udp_port_count; i++) {
+        mu_jw_object_begin(&r->w);
+        mu_jw_kv_string(&r->w, "kind", "inner");
+        mu_jw_kv_string(&r->w, "port", s->udp_ports[i].id);
+        mu_jw_kv_string(&r->w, "protocol", "udp");
+        mu_jw_kv_bool(&r->w, "served", r->has_names);
+        write_made(&r->w, "text", plug_format("%s:%u/udp", name, s->udp_ports[i].port));
+        mu_jw_object_end(&r->w);
+    }
     mu_jw_array_end(&r->w);
+}
+
+static void write_texts(struct mu_jw *w, const char *key, const struct mu_strings *texts)
+{
+    plug_kv_array(w, key);
+    for (size_t i = 0; i < texts->count; i++) {
+        mu_jw_string(w, texts->v[i]);
+    }
+    mu_jw_array_end(w);
+}
+
+static void write_membership(struct mu_jw *w, const struct svc_service *s)
+{
+    if (s != NULL && s->aliases.count > 0) {
+        write_texts(w, "aliases", &s->aliases);
+    }
+    if (s != NULL && s->member != NULL) {
+        mu_jw_kv_bool(w, "private", true);
+        mu_jw_kv_bool(w, "closed", s->is_closed);
+        write_texts(w, "reachable_from", &s->reachable_from);
+    }
 }
 
 /* ---- instances ---- */
@@ -417,6 +447,11 @@ static const char *why_idle(struct listing *l, const struct svl_task *t, size_t 
     }
     if (t->fitness != MU_FIT) {
         return why_unfit(l, t);
+    }
+    const struct svl_catalog *c = &l->r->leader->catalog;
+    if (t->member != NULL && t->ip != NULL &&
+        c->place(c->arg, t->agent, t->ip) == SVL_ASTRAY) {
+        return "Its host is not in the private network. 'muster network' says why.";
     }
     return endpoints > 0 || !l->has_ports ? NULL
            : t->discovery.port_count == 0 ? "It has no port."
@@ -615,7 +650,7 @@ static void write_service(struct report *r,
     struct listing *l = &r->listing;
     l->r = r;
     l->service = id;
-    l->has_ports = s != NULL && s->port_count > 0;
+    l->has_ports = s != NULL && s->port_count + s->udp_port_count > 0;
     l->up = l->others = 0;
     struct mu_jw *w = &r->w;
     mu_jw_object_begin(w);
@@ -633,6 +668,7 @@ static void write_service(struct report *r,
     mu_auto_free char *name = typed_name(r, s);
     plug_kv_optional(w, "name", name);
     write_addresses(r, s, name);
+    write_membership(w, s);
     plug_kv_array(w, "instances");
     if (v == NULL) {
         write_tasks(l, a->tasks);

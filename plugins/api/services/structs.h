@@ -17,8 +17,9 @@ struct svl_agent {
     char *seen_ip;   /* see svl_catalog_agent_seen() */
     bool is_listed;  /* MU_Q_AGENTS has it. Otherwise it stays only for its tasks */
     bool is_awaited; /* it has not returned to this leader yet */
-    bool routes_traffic;
-    size_t task_count;
+    bool routes_traffic, is_connected;
+    size_t task_count, member_count; /* all tasks, and those with a member */
+    struct mu_list tasks;            /* svl_task.on_agent */
 };
 
 struct svl_framework {
@@ -66,6 +67,7 @@ struct svl_app {
     const struct mu_app *def;
     bool is_deleted;    /* it stays while it has tasks, with its last definition */
     bool has_new_ports; /* its tasks must be published again */
+    bool is_private;    /* it counts in private_count */
     uint32_t mesos_names;
     struct svl_task *tasks;
     struct mu_map bids; /* a claim's text -> struct svl_bid of claims.c */
@@ -89,11 +91,15 @@ struct svl_task {
     const char *id;      /* of the instance */
     const char *task_id; /* the end of the id */
     struct svl_agent *agent;
+    struct mu_list on_agent;
     struct svl_framework *framework;
     struct svl_app *app;          /* NULL: the task of another framework */
     struct svl_task *next, *prev; /* of the app */
     uint64_t joined;              /* a number that decreases along `next` */
     char *name, *ip;
+    char *member; /* from its label, as is the number */
+    uint32_t number;
+    bool has_number, has_run;
     struct svl_discovery discovery;
     uint16_t *host_ports;
     size_t host_port_count;
@@ -113,6 +119,13 @@ struct svl_task {
     uint64_t served_since;
 };
 
+/* Where the address of a task with a member lies. */
+enum svl_place {
+    SVL_OUTSIDE, /* in a host's own network of the same name */
+    SVL_INSIDE,
+    SVL_ASTRAY /* in a block that does not lead to its host */
+};
+
 struct svl_catalog {
     const struct mu_host *host;
     const struct mu_core *core;
@@ -120,10 +133,14 @@ struct svl_catalog {
     /* An agent has appeared, changed or gone. `a` is valid during the call. */
     void (*agent_changed)(void *arg, const struct svl_agent *a);
     uint64_t (*change)(void *arg); /* the number of the table's latest change */
+    enum svl_place (*place)(void *arg, const struct svl_agent *a, const char *ip);
+    bool isolates_groups;
     void *arg;
 
     struct mu_reader *agent_reader; /* NULL: all agents have been read */
-    bool has_apps; /* the scheduler has loaded them, or this master has no scheduler */
+    bool has_apps;  /* the scheduler has loaded them, or this master has no scheduler */
+    bool has_tasks; /* the core has reported all of them; belongs to the owner */
+    size_t private_count; /* services in the private network */
     char *scheduler_id, *scheduler_name;
     uint32_t master_port, marathon_port; /* of this process; 0: none */
     struct mu_map agents, frameworks, tasks, apps, vips;

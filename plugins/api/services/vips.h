@@ -9,6 +9,9 @@
 #include "common/traffic/labels.h"
 #include "structs.h"
 
+/* A VIP is open to everybody. So the tasks of such a member of the private network have
+ * no part in one. `s` is the service of their app, or NULL if that is not known. */
+bool svl_vips_exclude(const char *member, const struct svc_service *s);
 /* Add a use to the list. Returns NULL if the list is full. */
 struct svl_vip_use *svl_vips_use(struct svl_catalog *c,
                                  struct svl_vip_uses *uses,

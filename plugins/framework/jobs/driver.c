@@ -639,7 +639,8 @@ static void show_public_row(void *arg, const struct job_row *row)
                                                  .path = path,
                                                  .task = row->job->task,
                                                  .active_count = row->active_count,
-                                                 .is_once = row->job->is_once});
+                                                 .is_once = row->job->is_once,
+                                                 .like = row->job->like});
 }
 
 static int call_each(void *instance, mu_job_cb cb, void *arg)
