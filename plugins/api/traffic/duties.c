@@ -13,6 +13,7 @@
 #include "common/os/tree.h"
 #include "local_table.h"
 #include "names/protocol.h"
+#include "private/private.h"
 #include "program.h"
 
 enum { RETIRING_CHECK_MS = 1000, SEARCH_GROUPS_MAX = 4 };
@@ -29,6 +30,8 @@ struct trf_duties {
     bool is_network_well, is_walled;
     struct mu_timer *retiring_timer;
     struct trf_table table;
+    struct prv_network *private_network;
+    struct mu_error names_error; /* why the names have not started */
 
     /* The parts that are closing, and what happens when the last is closed. */
     size_t closing_count;
@@ -146,9 +149,13 @@ static void close_names(struct trf_duties *d, bool must_end)
     }
 }
 
-static void close_hap_and_store(struct trf_duties *d, bool must_end)
+static void close_the_rest(struct trf_duties *d, bool must_end)
 {
     struct trf_table *t = &d->table;
+    if (d->private_network != NULL) {
+        d->closing_count++;
+        prv_network_close(mu_steal(&d->private_network), must_end, on_duty_closed, d);
+    }
     if (t->hap != NULL) {
         d->closing_count++;
         hap_close(mu_steal(&t->hap), must_end, on_duty_closed, d);
@@ -164,7 +171,7 @@ static void end_unwanted(struct trf_duties *d)
 {
     close_names(d, true);
     if (!d->settings.wants_gateway && !d->settings.wants_names && d->dir != NULL) {
-        close_hap_and_store(d, true);
+        close_the_rest(d, true);
         d->must_remove_dir = true;
     }
 }
@@ -186,7 +193,7 @@ void trf_duties_close(struct trf_duties *d, mu_cb closed_cb, void *arg)
     /* The tasks' resolv.conf names our server, so without it they would find no name. */
     bool must_end = d->settings.is_local && tasks == 0;
     close_names(d, must_end);
-    close_hap_and_store(d, must_end);
+    close_the_rest(d, must_end);
     d->closing_count++;
     (void)d->host->timer_start(d->host, 0, on_duty_closed, d); /* never cancelled */
 }
@@ -326,6 +333,7 @@ static void start_names(struct trf_duties *d, const struct trf_claim *claim)
     struct mu_error err;
     if (claim->range.prefix_bits != 0 && open_names(d, claim, &err) < 0) {
         close_names(d, true);
+        d->names_error = err;
         if (d->settings.wants_names) {
             complain(d, "names",
                      "Tasks on this host get no names of services, because %s. Then "
@@ -532,6 +540,46 @@ static void start_hap(struct trf_duties *d)
     }
 }
 
+/* ---- the private network ---- */
+
+const char *trf_duties_refusal(const struct trf_settings *settings)
+{
+    if (!settings->wants_private) {
+        return "its agent has --no-private_network. Start the agent without that flag";
+    }
+    return settings->wants_names
+               ? NULL
+               : "its agent lacks --services. Start the agent with that flag";
+}
+
+static void start_private(struct trf_duties *d, struct prv_leases *leases)
+{
+    const struct trf_settings *s = &d->settings;
+    bool has_names = d->table.names != NULL;
+    mu_auto_free char *refusal = plug_strdup(trf_duties_refusal(s));
+    if (refusal == NULL && !has_names) {
+        refusal = plug_format("it serves no names: %s. Then start the agent again",
+                              d->dir != NULL
+                                  ? d->names_error.text
+                                  : "its directory cannot be made. Check --work_dir");
+    } else if (refusal == NULL && !trf_program_exists("haproxy")) {
+        refusal = plug_strdup("the program haproxy is missing. Install the package "
+                              "haproxy, and start the agent again");
+    }
+    /* An agent without both flags still removes what it has had. */
+    bool takes_part =
+        geteuid() == 0 && (has_names || s->wants_gateway || !s->wants_names);
+    const struct prv_options options = {
+        .dir = takes_part ? d->dir : NULL,
+        .refusal = refusal,
+        .is_leaving = !s->wants_private || (!s->wants_names && !s->wants_gateway),
+        .owns_leftovers = d->is_network_ours || d->had_strays,
+        .port = s->private_port,
+        .service_range = has_names ? d->claim.range : (struct trf_range){0},
+        .leases = leases};
+    d->private_network = prv_network_open(&d->table, d->core, &options);
+}
+
 /* ---- the start ---- */
 
 /* HAProxy gives up root, and still has to reach its own directory. */
@@ -564,6 +612,7 @@ static void make_dir(struct trf_duties *d)
 
 struct trf_duties *trf_duties_open(const struct mu_host *host,
                                    const struct mu_core *core,
+                                   struct prv_leases *leases,
                                    const struct trf_settings *settings)
 {
     struct trf_duties *d = PLUG_NEW(struct trf_duties);
@@ -576,6 +625,7 @@ struct trf_duties *trf_duties_open(const struct mu_host *host,
     if (d->dir == NULL) {
         t->addresses.range = settings->range;
         trf_table_load(t, NULL, false);
+        start_private(d, leases);
     } else {
         d->claim = trf_claim_read(d->dir);
         const struct trf_claim claim = wanted_claim(d);
@@ -583,6 +633,7 @@ struct trf_duties *trf_duties_open(const struct mu_host *host,
         trf_table_load(t, d->dir,
                        trf_program_runs(d->dir, TRF_NAMES_FILES) || hap_runs(d->hap_dir));
         start_names(d, &claim);
+        start_private(d, leases);
         start_hap(d);
     }
     if (t->names == NULL && !settings->wants_names && !settings->wants_gateway) {

@@ -7,25 +7,31 @@
 #include <muster/kind/api.h>
 
 #include "netlink.h"
+#include "private/leases.h"
 
 /* The flags. The strings must live as long as the duties. */
 struct trf_settings {
-    bool wants_names, wants_gateway;
+    bool wants_names, wants_gateway, wants_private;
     /* `muster local` shares its host with other programs. So its stop ends ours too,
      * unless tasks need them. It takes the ports for host names only when it needs them.
      */
     bool is_local;
     struct trf_range range;
     const char *gateway_ip, *groups, *certificates_dir;
-    uint16_t http_port, https_port;
+    uint16_t http_port, https_port, private_port;
 };
 
 struct trf_duties;
 
 /* False if the flags ask for nothing, and no earlier agent has left anything. */
 bool trf_duties_exist(const struct mu_host *host, const struct trf_settings *settings);
+/* Return a phrase that says why the flags allow no task of the private network, or NULL.
+ */
+const char *trf_duties_refusal(const struct trf_settings *settings);
+/* trf_duties_close() stops the leases. */
 struct trf_duties *trf_duties_open(const struct mu_host *host,
                                    const struct mu_core *core,
+                                   struct prv_leases *leases,
                                    const struct trf_settings *settings);
 /* As `resolver` of struct mu_traffic_host. */
 void trf_duties_resolver(const struct trf_duties *d,

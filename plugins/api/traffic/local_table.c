@@ -119,6 +119,48 @@ on_service(void *arg, const struct svc_service *before, const struct svc_service
     if (t->hap != NULL) {
         hap_service_changed(t->hap, before, after, inner_address(t, after));
     }
+    if (t->follower != NULL) {
+        t->follower->changes.service(t->follower_arg, before, after);
+    }
+}
+
+/* Return the instance as HAProxy may know it. The result may point to `room`. */
+static const struct svc_instance *for_hap(const struct svc_instance *i,
+                                          struct trf_range private_range,
+                                          struct svc_instance *room)
+{
+    if (i == NULL || i->member == NULL ||
+        (private_range.prefix_bits != 0 && i->container_ip != NULL &&
+         trf_range_has(private_range, trf_ip_parse(i->container_ip)))) {
+        return i;
+    }
+    *room = *i;
+    room->endpoint_count = 0;
+    return room;
+}
+
+static void tell_hap_instance(const struct trf_table *t,
+                              struct trf_range range_before,
+                              const struct svc_instance *before,
+                              const struct svc_instance *after)
+{
+    struct svc_instance room[2];
+    hap_instance_changed(t->hap, for_hap(before, range_before, &room[0]),
+                         for_hap(after, t->private_range, &room[1]));
+}
+
+void trf_table_set_private_range(struct trf_table *t, struct trf_range range)
+{
+    const struct trf_range before = t->private_range;
+    t->private_range = range;
+    if (t->hap == NULL || memcmp(&before, &range, sizeof(range)) == 0) {
+        return;
+    }
+    mu_map_foreach (e, &t->copy.table.instances) {
+        if (((const struct svc_instance *)e->value)->member != NULL) {
+            tell_hap_instance(t, before, e->value, e->value);
+        }
+    }
 }
 
 static void on_instance(void *arg,
@@ -136,7 +178,10 @@ static void on_instance(void *arg,
         (void)mu_map_remove(&t->busy, before->id);
     }
     if (t->hap != NULL) {
-        hap_instance_changed(t->hap, before, after);
+        tell_hap_instance(t, t->private_range, before, after);
+    }
+    if (t->follower != NULL) {
+        t->follower->changes.instance(t->follower_arg, before, after);
     }
 }
 
@@ -159,6 +204,9 @@ on_node(void *arg, const struct svc_node *before, const struct svc_node *after)
         svc_encode_node(&t->changes, after, 0);
     } else if (before != NULL) {
         note_gone(t, SVC_LINE_NODE_GONE, before->id);
+    }
+    if (t->follower != NULL) {
+        t->follower->changes.node(t->follower_arg, before, after);
     }
 }
 
@@ -322,7 +370,7 @@ void trf_table_tell_hap(struct trf_table *t)
         hap_service_changed(t->hap, NULL, e->value, inner_address(t, e->value));
     }
     mu_map_foreach (e, &t->copy.table.instances) {
-        hap_instance_changed(t->hap, NULL, e->value);
+        tell_hap_instance(t, t->private_range, NULL, e->value);
     }
     begin_hap(t);
 }
@@ -346,6 +394,9 @@ static void on_opened(void *arg, const char *agent_id)
     }
     t->mark_base = t->last_mark;
     t->has_snapshot_ended = false;
+    if (t->follower != NULL) {
+        t->follower->opened(t->follower_arg, agent_id);
+    }
 }
 
 static void on_line(void *arg, struct svc_line *line)
@@ -368,6 +419,9 @@ static void on_line(void *arg, struct svc_line *line)
         if (t->hap != NULL) {
             hap_report_again(t->hap);
         }
+    }
+    if (t->follower != NULL) {
+        t->follower->line(t->follower_arg, line);
     }
 }
 

@@ -14,6 +14,13 @@
 #include "services/copy.h"
 #include "store.h"
 
+/* The private network hears of the changes after the load, and of the feed. */
+struct trf_table_follower {
+    struct svc_table_events changes;
+    void (*opened)(void *arg, const char *agent_id);      /* the hello is sent */
+    void (*line)(void *arg, const struct svc_line *line); /* it is applied */
+};
+
 struct trf_table {
     /* The owner sets, opens and closes these. Each pointer may be NULL. */
     const struct mu_host *host;
@@ -23,9 +30,12 @@ struct trf_table {
     struct trf_names *names;
     struct hap *hap;
     struct trf_feed *feed;
+    const struct trf_table_follower *follower;
+    void *follower_arg;
     struct svc_line hello; /* without the id */
 
     struct svc_copy copy;
+    struct trf_range private_range;
     /* The programs run, and may know more than the stored table. They are left alone
      * until the leader's table has come. */
     bool is_behind;
@@ -48,6 +58,9 @@ void trf_table_load(struct trf_table *t, const char *dir, bool do_programs_run);
 /* Pass the table on to the network, or to HAProxy, after setting that member. */
 void trf_table_tell_network(struct trf_table *t);
 void trf_table_tell_hap(struct trf_table *t);
+/* HAProxy gets the endpoints of the private network only in this range, whose packets
+ * cannot leave the host in plain text. At first there is none. */
+void trf_table_set_private_range(struct trf_table *t, struct trf_range range);
 /* Return for whom the leader keeps this port of this host, or NULL. */
 const char *trf_table_keeper(const struct trf_table *t, uint16_t port);
 /* Log a problem, and report it to this leader and each later one. service_id NULL: it is

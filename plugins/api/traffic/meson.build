@@ -2,6 +2,7 @@
 traffic_sources = files('addresses.c', 'claims.c', 'codec_askers.c', 'duties.c', 'feed.c', 'local_table.c', 'name_server.c', 'netlink.c', 'network.c', 'plugin.c',
     'program.c', 'store.c')
 traffic_sources += files('private/chains.c', 'private/filter.c', 'private/forwarding.c', 'private/rules.c')
+traffic_sources += files('private/leases.c', 'private/links.c', 'private/paths.c', 'private/plan.c', 'private/private.c', 'private/routes.c', 'private/tunnel.c')
 subdir('haproxy')
 plugin_list += {'api_traffic': {'sources': traffic_sources + traffic_haproxy_sources,
     'deps': [dep_services, dep_common, dep_images, dep_http_wire, dep_uv, dep_ssl.partial_dependency(compile_args: true, includes: true),

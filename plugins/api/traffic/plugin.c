@@ -19,6 +19,7 @@ struct traffic {
     bool has_duties;
     int route_status;
     struct trf_duties *duties;
+    struct prv_leases *leases;
 };
 
 static const struct mu_flag traffic_flags[] = {
@@ -45,6 +46,12 @@ static const struct mu_flag traffic_flags[] = {
     {"gateway_groups", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "GROUP,...",
      "Also serve the apps whose label HAPROXY_GROUP names one of these groups, as "
      "marathon-lb does. * stands for all groups."},
+    /* The masters' plugin has this flag too. */
+    {"private_network", MU_FLAG_BOOL, MU_FLAG_GLOBAL_NAME, "true", NULL,
+     "Take part in the cluster's private network. It changes nothing on a host until an "
+     "app uses it."},
+    {"private_port", MU_FLAG_INT, MU_FLAG_GLOBAL_NAME, "61820", "PORT",
+     "The UDP port of this host's WireGuard tunnel. The other hosts must reach it."},
     {0},
 };
 
@@ -82,6 +89,13 @@ read_settings(const struct mu_flags *flags, struct trf_settings *s, struct mu_er
     if (rc < 0) {
         return mu_wrap(err, rc, "--service_range");
     }
+    int64_t private_port = mu_flags_int(flags, "private_port");
+    if (private_port < 1 || private_port > UINT16_MAX) {
+        return mu_fail(err, MU_E_INVALID,
+                       "--private_port must be a port from 1 to 65535");
+    }
+    s->private_port = (uint16_t)private_port;
+    s->wants_private = mu_flags_bool(flags, "private_network");
     rc = read_port(flags, "gateway_http_port", &s->http_port, err);
     rc = rc < 0 ? rc : read_port(flags, "gateway_https_port", &s->https_port, err);
     if (rc == 0 && s->http_port != 0 && s->http_port == s->https_port) {
@@ -105,6 +119,7 @@ static int traffic_create(const struct mu_host *host,
     t->host = host;
     t->flags = values;
     t->settings = settings;
+    t->leases = prv_leases_create(host);
     *out_instance = t;
     return 0;
 }
@@ -138,6 +153,7 @@ static void traffic_attach(void *instance, uint32_t roles, const struct mu_core 
     if (s->gateway_ip == NULL) {
         s->gateway_ip = is_local ? "127.0.0.1" : "0.0.0.0";
     }
+    prv_leases_set_obstacle(t->leases, trf_duties_refusal(s));
     t->has_duties = (roles & MU_ROLE_AGENT) != 0 && trf_duties_exist(t->host, s);
     if (t->has_duties) {
         t->traffic_host = (struct mu_traffic_host){
@@ -152,6 +168,7 @@ static void warn_of_idle_flags(const struct traffic *t)
         bool is_of_gateway = strncmp(f->name, "gateway_", 8) == 0;
         bool has_effect =
             is_of_gateway ? t->settings.wants_gateway : t->settings.wants_names;
+        has_effect |= t->settings.wants_gateway && strcmp(f->name, "private_port") == 0;
         if (f->type != MU_FLAG_BOOL && !has_effect &&
             mu_flags_is_set(t->flags, f->name)) {
             t->host->log(t->host, MU_WARN, "a flag has no effect without another",
@@ -182,7 +199,7 @@ static int traffic_start(void *instance, struct mu_error *err)
     t->certificates_dir = cwd != NULL ? plug_format("%s/%s", cwd, dir) : plug_strdup(dir);
     s->certificates_dir = t->certificates_dir;
     if (t->has_duties) {
-        t->duties = trf_duties_open(t->host, t->core, s);
+        t->duties = trf_duties_open(t->host, t->core, t->leases, s);
     }
     return 0;
 }
@@ -193,16 +210,63 @@ static void traffic_stop(void *instance, mu_cb stopped_cb, void *arg)
     if (t->duties != NULL) {
         trf_duties_close(mu_steal(&t->duties), stopped_cb, arg);
     } else {
-        (void)t->host->timer_start(t->host, 0, stopped_cb, arg); /* never cancelled */
+        prv_leases_stop(t->leases, stopped_cb, arg);
     }
 }
 
 static void traffic_destroy(void *instance)
 {
     struct traffic *t = instance;
+    prv_leases_destroy(t->leases);
     free(t->certificates_dir);
     free(t);
 }
+
+/* ---- the interface "network" ---- */
+
+static struct prv_leases *leases_of(void *instance)
+{
+    return ((struct traffic *)instance)->leases;
+}
+
+static void network_lease(void *instance,
+                          const char *key,
+                          const struct mu_task_info *task,
+                          mu_lease_cb cb,
+                          void *arg)
+{
+    prv_leases_calls.lease(leases_of(instance), key, task, cb, arg);
+}
+
+static void network_connect(void *instance,
+                            const char *key,
+                            const char *namespace_path,
+                            mu_connected_cb cb,
+                            void *arg)
+{
+    prv_leases_calls.connect(leases_of(instance), key, namespace_path, cb, arg);
+}
+
+static void network_cancel(void *instance, const void *arg)
+{
+    prv_leases_calls.cancel(leases_of(instance), arg);
+}
+
+static bool network_waits_for(void *instance, const char *key, struct mu_buf *text)
+{
+    return prv_leases_calls.waits_for(leases_of(instance), key, text);
+}
+
+static const struct mu_network_calls network_calls = {
+    .struct_size = sizeof(network_calls),
+    .lease = network_lease,
+    .connect = network_connect,
+    .cancel = network_cancel,
+    .waits_for = network_waits_for,
+};
+
+static const struct mu_interface traffic_interfaces[] = {
+    {MU_NETWORK_INTERFACE, &network_calls}, {0}};
 
 static const struct mu_api_ops traffic_ops = {
     .struct_size = sizeof(struct mu_api_ops),
@@ -221,4 +285,5 @@ MU_PLUGIN_DEFINE(api_traffic) = {
     .start = traffic_start,
     .stop = traffic_stop,
     .destroy = traffic_destroy,
+    .interfaces = traffic_interfaces,
 };

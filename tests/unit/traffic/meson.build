@@ -2,4 +2,6 @@
 if dep_cmocka.found()
     test('traffic_table', executable('test_traffic_table', 'test_table.c', link_with: plugin_parts['api_traffic'], dependencies: [test_dep, dep_services],
         link_args: '-Wl,--wrap=trf_feed_send'), suite: 'unit', timeout: 120)
+    test('traffic_plan', executable('test_traffic_plan', 'test_plan.c', link_with: plugin_parts['api_traffic'], dependencies: [test_dep, dep_services],
+        include_directories: include_directories('../../../plugins/api/traffic')), suite: 'unit', timeout: 120)
 endif

@@ -40,18 +40,21 @@ bool prv_link_exists(uint32_t address)
     return access(path, F_OK) == 0 || errno != ENOENT;
 }
 
+uint32_t prv_link_address(const char *name)
+{
+    uint32_t address = 0;
+    for (const char *d = name + strnlen(name, strlen(PRV_LINK_PREFIX)); *d != '\0'; d++) {
+        address = address << 4 | (uint32_t)(*d - (*d > '9' ? 'a' - 10 : '0'));
+    }
+    return strcmp(name, name_of(address).s) == 0 ? address : 0;
+}
+
 void prv_links_each(void (*cb)(void *arg, uint32_t address), void *arg)
 {
     DIR *dir = opendir(LINK_SETTINGS);
     for (const struct dirent *e; dir != NULL && (e = readdir(dir)) != NULL;) {
-        const char *digits = e->d_name + strnlen(e->d_name, strlen(PRV_LINK_PREFIX));
-        uint32_t address = 0;
-        for (; *digits != '\0'; digits++) {
-            address =
-                address << 4 | (uint32_t)(*digits - (*digits > '9' ? 'a' - 10 : '0'));
-        }
-        if (strcmp(e->d_name, name_of(address).s) == 0) {
-            cb(arg, address);
+        if (prv_link_address(e->d_name) != 0) {
+            cb(arg, prv_link_address(e->d_name));
         }
     }
     if (dir != NULL) {

@@ -19,6 +19,8 @@ int prv_link_connect(const struct prv_link *link,
                      const char *namespace_path,
                      struct mu_error *err);
 bool prv_link_exists(uint32_t address);
+/* 0: this is not the name of a task's link. */
+uint32_t prv_link_address(const char *name);
 /* Call cb with the address of each task's link on this host. */
 void prv_links_each(void (*cb)(void *arg, uint32_t address), void *arg);
 

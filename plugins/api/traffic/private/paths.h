@@ -1,0 +1,38 @@
+/* Tries the path through the tunnel to each peer, with a small and a full ICMP echo.
+ *
+ * A round begins every few seconds, or for the leader's probe. It repeats unanswered
+ * packets, and searches for the largest size that passes. The leader learns of a bad path
+ * after three such rounds, and of a good one at once. Loop thread only. */
+#ifndef PRV_PATHS_H
+#define PRV_PATHS_H
+
+#include <muster/host.h>
+
+#include "private/tunnel.h"
+#include "services/codec.h"
+
+struct prv_paths;
+
+struct prv_paths_events {
+    void (*send)(void *arg, const struct svc_line *line);
+    /* A peer does not answer. Call prv_paths_take_sessions() soon. */
+    void (*wants_sessions)(void *arg);
+};
+
+struct prv_paths *prv_paths_create(const struct mu_host *host,
+                                   const struct prv_paths_events *events,
+                                   void *arg);
+void prv_paths_follow(struct prv_paths *p, const struct prv_plan *plan, uint32_t mtu);
+/* `id` is that of a peer's node. */
+bool prv_paths_has(const struct prv_paths *p, const char *id);
+bool prv_paths_is_silent(const struct prv_paths *p, const char *id);
+void prv_paths_take_sessions(struct prv_paths *p,
+                             const struct prv_plan *plan,
+                             const struct prv_session *sessions);
+/* Send a line with this number for each peer, within four seconds. */
+void prv_paths_probe(struct prv_paths *p, uint64_t probe);
+/* Send all that is known, for a new leader. */
+void prv_paths_report_again(struct prv_paths *p);
+void prv_paths_close(struct prv_paths *p, mu_cb closed_cb, void *arg);
+
+#endif
