@@ -137,7 +137,8 @@ static const char *port_fault(const struct mu_app *app, const struct mu_exposed 
     }
     struct plug_port port = plug_port_at(app, (size_t)index);
     if (!port.has_tcp) {
-        return "names a port that has only UDP, but services carry only TCP.";
+        return "names a port that has only UDP. Such a port needs no entry, and keeps "
+               "its own number.";
     }
     return port.has_host_port || app->is_private
                ? NULL
