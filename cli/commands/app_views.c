@@ -425,6 +425,11 @@ static void say_definition(struct cli_session *s, json_t *definition)
     json_t *unused;
     drop_idle_delays(json_object_get(definition, "healthChecks"));
     shorten_files(json_object_get(definition, "files"));
+    /* Other empty lists mean nothing, and are left out. */
+    json_t *reachable = json_object_get(definition, "reachableFrom");
+    if (json_is_array(reachable) && json_array_size(reachable) == 0) {
+        (void)json_array_append_new(reachable, json_string("(only its own group)"));
+    }
     for (size_t i = 0; i < MU_COUNT_OF(first); i++) {
         say_member(s, definition, first[i]);
         if (strcmp(first[i], "portDefinitions") == 0) {

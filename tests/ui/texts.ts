@@ -84,6 +84,7 @@ export const texts: [string, () => void][] = [
     assert.equal(inBrief(differences({ ...after, cmd: "a" }, before)), "It removes env.B, sets the image to a:1, and makes 1 more change.");
     assert.deepEqual(differences({ checks: [{ path: "/a", n: 1 }] }, { checks: [{ path: "/b", n: 1 }] }), [{ member: "checks[0].path", before: "/a", after: "/b" }]);
     assert.deepEqual(differences(before, before), []);
+    assert.deepEqual(differences({}, { reachableFrom: [] }), [{ member: "reachableFrom", before: "nothing", after: "only its own group" }]);
     assert.deepEqual(differences({ mem: 32 }, { mem: 64 }), [{ member: "mem", before: "32 MB", after: "64 MB" }]);
     const pod = (user: string) => ({ containers: [{ name: "web", resources: {}, user }, { name: "log", resources: {} }] });
     assert.deepEqual(differences(pod("a"), pod("b")), [{ member: "containers.web.user", before: "a", after: "b" }]);

@@ -119,6 +119,11 @@ struct comparison {
 static void
 compare_values(const struct comparison *c, const char *path, json_t *a, json_t *b)
 {
+    /* An empty list closes the app, and no list leaves it open. */
+    if (strcmp(path, "reachableFrom") == 0 && a != b && !json_equal(a, b)) {
+        c->cb(c->arg, path, a, b);
+        return;
+    }
     if (json_equal(a, b) || (is_nothing(a) && is_nothing(b))) {
         return;
     }

@@ -1,7 +1,7 @@
 /* A definition as lines that people read. Only default values are left out. A member that this
  * file does not know is shown with its name and value. */
 import type { Definition } from "../data/types";
-import { base64Size, isEmpty, isObject, withoutComputed } from "./differences";
+import { base64Size, isEmpty, isObject, withoutComputed, withReach } from "./differences";
 import { count, size } from "./format";
 
 type Json = unknown;
@@ -89,7 +89,7 @@ const each = (list: Json, line: (item: Members) => string) => listOf(list).map((
 /* The labels are not among the facts, because the screen shows them as links. */
 export function factsOf(definition: Definition): Fact[] {
   const { cmd, args, instances, cpus, mem, disk, gpus, env, environment, secrets, container, containers, networks, portDefinitions, requirePorts, expose, healthChecks, constraints, fetch, dependencies, upgradeStrategy, volumes, scaling, scheduling, files, release, everyHost, ...rest } =
-    withoutComputed({ ...definition, labels: undefined });
+    withoutComputed(withReach({ ...definition, labels: undefined }));
   const { docker, portMappings, volumes: mounted, type, ...ofContainer } = objectOf(container);
   const { image, ...ofDocker } = objectOf(docker);
   const { instances: ofScale, ...ofScaling } = objectOf(scaling);

@@ -95,8 +95,11 @@ export const withoutComputed = (d: Definition): Definition => Object.fromEntries
 
 export const RELEASE_DEFAULTS = { canary: 0, promote: "auto", watchSeconds: 30, deadlineSeconds: 600, onFailure: "rollback" };
 
+/* An empty `reachableFrom` closes the app, so it must not look like a missing one. */
+export const withReach = (d: Definition): Definition => (Array.isArray(d.reachableFrom) && isEmpty(d.reachableFrom) ? { ...d, reachableFrom: "only its own group" } : d);
+
 /* Even an empty `release` has an effect. */
-const comparable = (d: Definition): Definition => withoutComputed(isObject(d.release) ? { ...d, release: { ...RELEASE_DEFAULTS, ...d.release } } : d);
+const comparable = (d: Definition): Definition => withoutComputed(withReach(isObject(d.release) ? { ...d, release: { ...RELEASE_DEFAULTS, ...d.release } } : d));
 
 export function differences(before: Definition, after: Definition): Difference[] {
   const out: Difference[] = [];
