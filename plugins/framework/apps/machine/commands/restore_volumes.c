@@ -136,9 +136,9 @@ static int choose_id(struct scheduler *s,
         if (app->is_private) {
             return mu_fail(err, MU_E_CONFLICT,
                            "The kept volume %s belongs to instance %u of %s, which has "
-                           "another volume on %s. Name that one with --instead-of, or "
-                           "delete it first.",
-                           kept.id, (unsigned)kept.number, app->id, h->host);
+                           "another volume on %s. Its id ends in %s. Name that one with "
+                           "--instead-of, or delete it first.",
+                           kept.id, (unsigned)kept.number, app->id, h->host, h->id.s);
         }
         kept.number = HOME_NO_NUMBER;
     }
