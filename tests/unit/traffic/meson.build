@@ -5,3 +5,8 @@ if dep_cmocka.found()
     test('traffic_plan', executable('test_traffic_plan', 'test_plan.c', link_with: plugin_parts['api_traffic'], dependencies: [test_dep, dep_services],
         include_directories: include_directories('../../../plugins/api/traffic')), suite: 'unit', timeout: 120)
 endif
+if dep_cmocka.found()
+    traffic_dir = '../../../plugins/api/traffic'
+    test('traffic_leases', executable('test_traffic_leases', 'test_leases.c', traffic_dir / 'private/leases.c', traffic_dir / 'addresses.c',
+        include_directories: include_directories(traffic_dir), dependencies: [test_dep, dep_services, dep_common]), suite: 'unit', timeout: 120)
+endif
