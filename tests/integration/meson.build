@@ -153,7 +153,7 @@ foreach script : ['secure'] + ('election_zk' in plugin_targets ? ['changing_mast
 endforeach
 
 if 'containerizer_docker' in plugin_targets
-    foreach script : ['fetching_ahead', 'loading', 'moved_tags', 'private_registry', 'secret_files']
+    foreach script : ['fetching_ahead', 'loading', 'moved_tags', 'private_links', 'private_registry', 'secret_files']
         test(script, find_program('with-dockerd'),
             args: [python.full_path(), meson.current_source_dir() / script + '.py'], suite: 'integration', timeout: 300, priority: script in long_tests ? 1 : 0,
             env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],

@@ -257,6 +257,22 @@ static void a_start_that_never_gets_an_answer_fails_the_launch(void **state)
     expect(&s, DKR_REMOVE, DKR_FX_REMOVE);
 }
 
+static void a_container_that_cannot_be_connected_fails_the_launch(void **state)
+{
+    struct story s;
+    struct dkr_event unconnected = no_answer(DKR_UNKNOWN);
+    (void)state;
+    unconnected.is_unconnected = true;
+    begin(&s);
+    step(&s, yes(NULL));
+    step(&s, yes(NULL));
+    for (step(&s, unconnected); s.c.state == DKR_LOOK; step(&s, unconnected)) {
+        step(&s, plain(DKR_EV_TIMER));
+    }
+    expect(&s, DKR_REMOVE, DKR_FX_REMOVE);
+    assert_true(s.c.owes_launched && s.c.fail_status < 0);
+}
+
 static void a_create_under_way_is_not_cancelled_by_destroy(void **state)
 {
     struct story s;
@@ -575,6 +591,7 @@ int main(void)
         cmocka_unit_test(
             a_start_without_an_answer_is_not_repeated_if_the_container_has_run),
         cmocka_unit_test(a_start_that_never_gets_an_answer_fails_the_launch),
+        cmocka_unit_test(a_container_that_cannot_be_connected_fails_the_launch),
         cmocka_unit_test(a_create_under_way_is_not_cancelled_by_destroy),
         cmocka_unit_test(an_unreachable_engine_fails_the_launch_after_some_tries),
         cmocka_unit_test(a_failed_wait_request_does_not_count_as_an_exit),

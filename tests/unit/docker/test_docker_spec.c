@@ -3,6 +3,7 @@
 #include "docker_kit.h"
 
 #include "base/alloc.h"
+#include "engine/codec_private.h"
 
 /* The parts of the body that every container has. The expected bodies are sorted by
  * key. */
@@ -448,6 +449,75 @@ static void the_limits_of_a_task_become_the_hard_limits_of_the_container(void **
     }
 }
 
+static void a_member_of_the_private_network_is_in_no_other(void **state)
+{
+    struct docker_task *t = *state;
+    static const struct {
+        const char *member, *network, *parameter, *words;
+    } cases[] = {
+        {"/a open", "muster", "dns", "\"NetworkMode\":\"muster\""},
+        {"/a open", "muster", "network", "'network' is not possible"},
+        {"/a open", "other", "dns", "must be in the network 'muster'"},
+        {NULL, "muster-private", "dns", "passes nothing"},
+    };
+    t->task->container.network = MU_NETWORK_USER;
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        mu_pairs_release(&t->task->labels);
+        mu_pairs_release(&t->task->container.parameters);
+        if (cases[i].member != NULL) {
+            mu_pairs_set(&t->task->labels, MU_LABEL_MEMBER, cases[i].member);
+        }
+        mu_pairs_set(&t->task->container.parameters, cases[i].parameter, "10.0.0.1");
+        set_text(&t->task->container.network_name, cases[i].network);
+        mu_auto_free char *body = docker_task_body(t, &docker_options);
+        assert_non_null(strstr(body, cases[i].words));
+    }
+}
+
+static void a_task_keeps_its_own_resolv_conf_in_the_private_network(void **state)
+{
+    struct docker_task *t = *state;
+    mu_auto_free char *plain = docker_task_body(t, &docker_options);
+    add_volume(t, "/etc/resolv.conf", "/own", true);
+    mu_auto_free char *own = docker_task_body(t, &docker_options);
+    dkr_encode_private_place(&plain, "10.56.1.2", "/ours");
+    dkr_encode_private_place(&plain, "10.56.1.2", "/again");
+    dkr_encode_private_place(&own, "10.56.1.2", "/ours");
+    assert_true(strstr(plain, "/ours") != NULL && strstr(plain, "/again") == NULL);
+    assert_true(strstr(own, "10.56.1.2") != NULL && strstr(own, "/ours") == NULL);
+}
+
+static void the_engines_private_network_is_compared_with_the_lease(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *range;
+        uint32_t mtu;
+        unsigned version;
+        enum dkr_network_verdict verdict;
+    } cases[] = {
+        {"10.56.0.0/13", 1420, 147, DKR_NETWORK_FITS},
+        {"10.56.0.0/13", 1370, 141, DKR_NETWORK_FITS},
+        {"10.56.0.0/14", 1420, 141, DKR_NETWORK_OUTDATED},
+        {"10.56.0.0/13", 1420, 148, DKR_NETWORK_OUTDATED},
+    };
+    struct mu_network_lease lease = {
+        .mtu = 1420, .gateway = "10.56.0.1", .range = "10.56.0.0/13"};
+    mu_auto_free char *made = dkr_encode_private_network(&lease, 141);
+    mu_auto_free char *is = mu_xasprintf("{\"Id\":\"abc\",%s", made + 1);
+    char id[DKR_ENGINE_ID_SIZE];
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        lease.range = cases[i].range;
+        lease.mtu = cases[i].mtu;
+        mu_auto_free char *wanted = dkr_encode_private_network(&lease, cases[i].version);
+        assert_int_equal(dkr_decode_private_network(is, strlen(is), wanted, id),
+                         cases[i].verdict);
+    }
+    const char *other = "{\"Id\":\"abc\"}";
+    assert_int_equal(dkr_decode_private_network(other, strlen(other), made, id),
+                     DKR_NETWORK_FOREIGN);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -473,6 +543,9 @@ int main(void)
         TEST(mesos_sandbox_is_the_path_inside_the_container),
         TEST(texts_that_are_not_utf8_are_refused),
         TEST(a_container_needs_an_image),
+        TEST(a_member_of_the_private_network_is_in_no_other),
+        TEST(a_task_keeps_its_own_resolv_conf_in_the_private_network),
+        TEST(the_engines_private_network_is_compared_with_the_lease),
         TEST(the_tty_parameter_sets_has_tty),
         TEST(an_update_request_contains_only_the_limits),
         TEST(the_limits_of_a_task_become_the_hard_limits_of_the_container),

@@ -360,6 +360,8 @@ static int take_veth(struct veth *v, const char **out_step)
     /* A task that was connected before may have changed its routes on purpose. */
     if (rc == 0 && v->kind != VETH_OURS && (rc = prepare_inside(v)) == 0) {
         *out_step = "rename the container's link";
+        /* The first packets need the route too. prepare_outside() reports an error. */
+        (void)set_route(v, false, (struct trf_range){v->link->address, 32}, 0);
         rc = rename_link(v);
     }
     if (rc == 0) {
