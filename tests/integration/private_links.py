@@ -49,7 +49,8 @@ def missing_plugins_make_the_launch_wait(c):
     for name in "web", "dropped":
         c.accepted("POST", "/v2/apps", app(name, False, f"echo hello >ok; busybox httpd -p 8080; {SLEEP}", [{"containerPort": 8080, "hostPort": 0}]))
     wait(lambda: str(c.get("/v2/queue?embed=waitingFor")).count("waiting for the CNI plugin 'ptp'") >= 2, "both launches name the plugin")
-    remove(c, "dropped")
+    c.accepted("DELETE", "/v2/apps/shop/dropped?force=true")
+    wait(lambda: len(c.get("/v2/deployments")) == 1, "a task that waits can be killed")
     (c.dir / "cni").symlink_to("/usr/lib/cni")
     task, = c.wait_running("shop/web", 1)
     check(link_of(task) in run("ip", "link"), "the task's address is that of its link", task)

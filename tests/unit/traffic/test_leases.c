@@ -132,7 +132,7 @@ static void start(void)
 {
     static const struct mu_core core = {.query = query};
     static const struct prv_leases_events events = {on_wants_blocks};
-    prv_leases_start(w.l, &core, w.th->work_dir, NULL, 0, &events, NULL);
+    prv_leases_start(w.l, &core, w.th->work_dir, NULL, &events, NULL);
 }
 
 static void stop(void)

@@ -539,12 +539,10 @@ void prv_leases_start(struct prv_leases *l,
                       const struct mu_core *core,
                       const char *dir,
                       struct prv_filter *filter,
-                      uint32_t name_server,
                       const struct prv_leases_events *events,
                       void *arg)
 {
     struct mu_strings names = {0};
-    (void)name_server;
     l->core = core;
     l->filter = filter;
     l->events = events;
@@ -594,8 +592,9 @@ void prv_leases_destroy(struct prv_leases *l)
     if (l == NULL) {
         return;
     }
-    while (l->calls != NULL) {
-        remove_call(l->calls);
+    for (struct lease_call *c = l->calls, *next; c != NULL; c = next) {
+        next = c->next;
+        remove_call(c);
     }
     mu_map_foreach (e, &l->by_address) {
         forget_holder(e->value);

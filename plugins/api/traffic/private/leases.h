@@ -22,13 +22,11 @@ struct prv_leases_events {
 struct prv_leases *prv_leases_create(const struct mu_host *host);
 /* The instance of these calls is the struct prv_leases. */
 extern const struct mu_network_calls prv_leases_calls;
-/* Read the leases in `dir`, and pass them to the filter. Blocks. name_server is where
- * queries to 127.0.0.11 go. */
+/* Read the leases in `dir`, and pass them to the filter. Blocks. */
 void prv_leases_start(struct prv_leases *l,
                       const struct mu_core *core,
                       const char *dir,
                       struct prv_filter *filter,
-                      uint32_t name_server,
                       const struct prv_leases_events *events,
                       void *arg);
 /* `place` is copied. Its addresses are the host's, and their routes are set. NULL: the

@@ -169,8 +169,10 @@ static int open_inside(struct veth *v)
     int rc = own < 0 || setns(v->namespace_fd, CLONE_NEWNET) < 0 ? -errno : 0;
     if (rc == 0) {
         v->inside = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
+        /* The name server's answers arrive from DOCKER_RESOLVER. */
         rc =
             v->inside < 0 ? -errno : set_value("ipv4/conf", "all", "route_localnet", '1');
+        rc = rc < 0 ? rc : set_value("ipv4/conf", "all", "accept_local", '1');
         /* Packets that wait for ARP shall survive rename_link(). Linux 5.16 brought this
          * setting. */
         (void)set_value("ipv4/conf", "all", "arp_evict_nocarrier", '0');
@@ -253,6 +255,20 @@ set_route(const struct veth *v, bool is_inside, struct trf_range to, uint32_t ga
     return talk(is_inside ? v->inside : v->outside, &r, NULL, NULL);
 }
 
+/* Docker's resolver may hold queries that came earlier. It can answer them only while its
+ * address belongs to a link. */
+static int keep_resolver_address(const struct veth *v)
+{
+    const struct ifaddrmsg m = {.ifa_family = AF_INET,
+                                .ifa_prefixlen = 32,
+                                .ifa_scope = RT_SCOPE_HOST,
+                                .ifa_index = 1}; /* lo */
+    struct link_request r =
+        request_of(RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, &m, sizeof(m));
+    put_u32(&r, IFA_LOCAL, htonl(DOCKER_RESOLVER));
+    return talk(v->inside, &r, NULL, NULL);
+}
+
 static int prepare_inside(const struct veth *v)
 {
     const struct prv_link *l = v->link;
@@ -264,6 +280,7 @@ static int prepare_inside(const struct veth *v)
     /* All namespaces share one table of 1,024 neighbours. So a task gets only one. */
     rc = rc < 0 ? rc : set_route(v, true, (struct trf_range){l->gateway, 32}, 0);
     rc = rc < 0 ? rc : set_route(v, true, l->range, l->gateway);
+    rc = rc < 0 || v->kind != VETH_WAITING ? rc : keep_resolver_address(v);
     /* Queries to this address leave the namespace, and the host's rules lead them to the
      * name server. So they pass by Docker's resolver, and need no rules in here. */
     return rc < 0

@@ -358,8 +358,7 @@ static void settle_ownership(struct prv_network *n)
     if (n->is_owner) {
         n->filter = prv_filter_create(n->host, &n->table->copy.table, o->service_range,
                                       on_filter_problem, n);
-        prv_leases_start(o->leases, n->core, n->dir, n->filter,
-                         trf_server_address(o->service_range), &events, n);
+        prv_leases_start(o->leases, n->core, n->dir, n->filter, &events, n);
     }
 }
 
