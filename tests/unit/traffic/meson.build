@@ -4,6 +4,8 @@ if dep_cmocka.found()
         link_args: '-Wl,--wrap=trf_feed_send'), suite: 'unit', timeout: 120)
     test('traffic_plan', executable('test_traffic_plan', 'test_plan.c', link_with: plugin_parts['api_traffic'], dependencies: [test_dep, dep_services],
         include_directories: include_directories('../../../plugins/api/traffic')), suite: 'unit', timeout: 120)
+    test('traffic_rules', executable('test_traffic_rules', 'test_rules.c', include_directories: include_directories('../../../plugins/api/traffic'),
+        link_with: plugin_parts['api_traffic'], dependencies: [test_dep, dep_services, dep_common]), suite: 'unit', timeout: 120)
 endif
 if dep_cmocka.found()
     traffic_dir = '../../../plugins/api/traffic'

@@ -50,8 +50,9 @@ static const char *const translation[] = {
     "  ip daddr $SERVICES iifname " TASK " goto lead_container",
     "  ip daddr $SERVICES " INNER_BRIDGE " goto lead_container",
     "}",
+    /* A refusal comes by here too, because its client has the service's address. */
     "chain lead_out { type nat hook output priority -115;",
-    "  ip daddr $SERVICES " TCP_OR_UDP " goto lead",
+    "  ip daddr $SERVICES ct direction original " TCP_OR_UDP " goto lead",
     "}",
     "chain lead_container {",
     "  dnat ip to ip daddr . udp dport map @udp_near",
