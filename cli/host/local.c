@@ -420,17 +420,19 @@ void cli_local_describe_network(const struct cli_local *h, bool is_first_host)
             return;
         }
     }
+    /* Without the package, the flags are unknown. */
+    const char *unless = h->flags[CLI_AGENT] == NULL ? " (the default)" : "";
     if (!h->s->wants_json) {
         cli_say(h->s,
-                "For the private network, open UDP port %u between all hosts. 'muster "
+                "For the private network, open UDP port %u%s between all hosts. 'muster "
                 "network check' tries it.",
-                port_of(h, CLI_AGENT, "private_port", 61820));
+                port_of(h, CLI_AGENT, "private_port", 61820), unless);
     }
     if (!h->s->wants_json && is_first_host) {
         cli_say(h->s,
-                "Its tasks get addresses of %s. If your own network has those, set "
+                "Its tasks get addresses of %s%s. If your own network has those, set "
                 "private_range in %s/master.conf.",
-                cli_local_flag(h, CLI_MASTER, "private_range", "10.56.0.0/13"),
+                cli_local_flag(h, CLI_MASTER, "private_range", "10.56.0.0/13"), unless,
                 h->config);
     }
     warn_of_missing_programs(h);
