@@ -118,7 +118,7 @@ def set_up(reader):
     reader.before = reader.block("git init").splitlines()[0]
     reader.shell(reader.block("git init"))
     reader.cwd /= "shop"
-    (reader.cwd / "web.py").write_text(reader.block("import os"))
+    (reader.cwd / "web.py").write_text(reader.block("import socket"))
     (reader.cwd / "shop.yaml").write_text(reader.block("id: /shop"))
 
 
