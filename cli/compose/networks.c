@@ -74,7 +74,9 @@ static void write_segments(struct cmp_apps *all, struct cmp_app *a)
                  "internal. Remove them if nobody outside shall connect.",
                  a->service->key);
     }
-    if (json_array_size(segments) == 1 && open != NULL && strcmp(open, "default") == 0) {
+    /* Without the member, a job would get the segments of the app that it runs like. */
+    if (a->lender == NULL && json_array_size(segments) == 1 && open != NULL &&
+        strcmp(open, "default") == 0) {
         (void)json_object_del(a->json, "segments");
     }
 }

@@ -132,6 +132,69 @@ def services_become_apps():
         check(not re.search("open sesame|not for the definition|the process", json.dumps(apps) + said), "no secret is printed", name)
 
 
+PRIVATE = [{"mode": "container", "name": "muster"}]
+NETWORKS = """
+services:
+  proxy: {image: nginx, ports: ["8000:80"], networks: [Front, shared]}
+  api: {image: a, networks: {Front: , back: {aliases: [api.internal]}}, depends_on: {migrate: {condition: service_completed_successfully}}}
+  migrate: {image: a, networks: [back]}
+  db: {image: a, networks: [back], expose: [8125/udp, 10000-20000], x-muster: {reachableFrom: [/ops], labels: null}}
+  plain: {image: a, networks: [default]}
+  other: {image: a, x-muster: {networks: !override [{mode: container/bridge}]}}
+networks: {Front: , back: {internal: true}, shared: {external: true}}
+"""
+BACK = {"name": "back", "internal": True}
+PRIVATE_RESULTS = {
+    "networks": {"proxy.segments": ["front", "shared"], "api.segments": ["front", BACK], "migrate.run.segments": [BACK], "migrate.run.networks": PRIVATE,
+                 "plain.segments": None, "plain.container.portMappings": [], "api.aliases": ["api.internal"], "db.reachableFrom": ["/ops"],
+                 "db.labels": {"MUSTER_COMPOSE_PRIVATE": "true"}, "db.container.portMappings": [{"name": "udp-8125", "containerPort": 8125, "protocol": "udp"}],
+                 "other.networks": [{"mode": "container/bridge"}]},
+    "blog": {"blog-db.networks": PRIVATE, "blog-db.aliases": ["blog-database"], "blog-db.container.portMappings.0": {"name": "tcp-3306", "containerPort": 3306}},
+    "names": {"search.expose": [{"port": "tcp-7701", "as": 7701}], "search.aliases": ["finder"], "store.aliases": ["database"]},
+    "ports": {"host.networks": [{"mode": "host"}], "host.labels": {"MUSTER_PORT_VARIABLES": "false"}, "closed.networks": [{"mode": "none"}]},
+}
+
+
+def services_join_the_private_network():
+    with tempfile.TemporaryDirectory() as scratch:
+        pathlib.Path(scratch, "compose.yaml").write_text(NETWORKS)
+        for name, results in PRIVATE_RESULTS.items():
+            apps, said = convert(scratch if name == "networks" else ROOT / "tests/compose" / name, "--network=private", f"--name={name}")
+            for path, wanted in results.items():
+                check(at(apps, path) == wanted, f"{name}: {path}", at(apps, path), wanted)
+            check("leads nowhere" not in said and "outside the private" not in said and ("*.external" in said) == (name == "networks"), "the warnings", said)
+        opened = {m["name"]: m["hostPort"] for m in at(apps, "many.container.portMappings") if "hostPort" in m}
+        check(opened == {"tcp-3000": 0, "tcp-3001": 0, "tcp-3002": 0, "udp-53": 0, "udp-54": 31053}, "only ports that no gateway carries are on the host", opened)
+        pathlib.Path(scratch, "compose.yaml").write_text(NETWORKS.replace(", 10000-20000", ""))
+        said = convert(scratch, "--name=shop")[1]
+        check("'api.internal' may not lead" in said and "add --network=private" in said, "convert says that it writes the bridge form", said)
+        muster(scratch, "convert", "--network=overlay", code=2)
+
+
+def a_project_keeps_its_form():
+    """The agent has neither Docker nor the private network, so nothing starts."""
+    with tempfile.TemporaryDirectory() as scratch, Cluster(docker="") as c:
+        def run(line, code=0, name="db"):
+            pathlib.Path(scratch, "compose.yaml").write_text(f"services: {{{name}: {{image: redis, scale: 0}}}}")
+            return muster(scratch, *line.split(), "-f", "compose.yaml", "--name=shop", f"--url=127.0.0.1:{c.api}", code=code).stderr
+
+        def is_private(name):
+            return c.get(f"/v2/apps/shop/{name}")["app"]["networks"][0].get("name") == "muster"
+
+        said = run("apply")
+        check("not every agent has" in said and "db:6379" in said and not is_private("db"), "the first apply says why it opens a port", said)
+        said = run("diff")
+        check("first applied without" in said and "db:6379" in said and "--network=private" in said, "the next one names the port and the flag", said)
+        check("cannot move" in run("apply --network=private", 1) and not is_private("db"), "a project does not move to where it cannot run")
+        run("diff --network=private", 7)
+        run("apply --network=private --force")
+        check(is_private("db") and run("diff") == "", "the flag is needed once")
+        run("apply --prune", name="renamed")
+        check(is_private("renamed"), "a private project does not fall back")
+        run("apply --network=bridge", name="renamed")
+        check(not is_private("renamed") and "first applied without" in run("diff", name="renamed"), "the flag also leads back")
+
+
 def service(text):
     return "services:\n  a:\n    image: a\n    " + text
 
@@ -170,6 +233,7 @@ REFUSED = [  # compose.yaml, the message
     (service("deploy: {mode: replicated-job}"), "unless another service waits for this one"),
     (service("depends_on: [b]\n  b: {image: b, links: [a]}"), "Break that circle"),
     (service("network_mode: service:b"), "cannot do 'network_mode: service:b'"),
+    (service("networks: [lost]"), "not among the top-level 'networks'"),
     (service("extends: a"), "forms a circle"),
     ("include: [compose.yaml]", "must not form a circle"),
     ("services: {a_b: {image: a}, A-b: {image: a}}", "would both be the app 'a-b'"),
@@ -241,13 +305,14 @@ def a_master_takes_each_project_and_its_conversion_alike():
             for project in PROJECTS:
                 arguments = arguments_of(project) if project.name == "stages" else ["-f", "compose.yaml", *arguments_of(project)]
                 arguments += ["-f", "compose.override.yaml"] if project.name == "override" else []
-                (folder / "converted.yaml").write_text(muster(project, "convert", *arguments).stdout)
-                muster(project, "apply", url, "--detach", *arguments)
-                muster(folder, "diff", url, "-f", "converted.yaml")
+                for form in [], ["--network=private"]:
+                    (folder / "converted.yaml").write_text(muster(project, "convert", *form, *arguments).stdout)
+                    muster(project, "apply", url, "--detach", "--force", *form, *arguments)
+                    muster(folder, "diff", url, "-f", "converted.yaml")
                 c.accepted("DELETE", f"/v2/groups/{json.loads((project / 'answer.json').read_text())['name']}?force=true")
             page.run("muster convert", cwd=folder)
             muster(folder, "diff", url, "-f", "own.yaml", "--name", "own", code=7)
-            said = muster(folder, "apply", url, "--detach", "--force", "-f", "compose.yaml", "--name", "shop")
+            said = muster(folder, "apply", url, "--detach", "--force", "--network=private", "-f", "compose.yaml", "--name", "shop")
             muster(folder, "diff", url, "-f", "shop.yaml")
             (folder / "password.txt").write_text("hidden too")
             changed = muster(folder, "diff", url, "-f", "compose.yaml", "--name", "shop", code=7)
@@ -266,5 +331,6 @@ def the_reference_lists_the_table_of_keys():
 
 
 if __name__ == "__main__":
-    cluster.main(projects_are_read_as_compose_reads_them, services_become_apps, faults_are_refused_with_the_way_out, files_of_windows_give_the_same_apps,
+    cluster.main(projects_are_read_as_compose_reads_them, services_become_apps, services_join_the_private_network, a_project_keeps_its_form,
+                 faults_are_refused_with_the_way_out, files_of_windows_give_the_same_apps,
                  compose_variables_choose_the_files, a_master_takes_each_project_and_its_conversion_alike, the_reference_lists_the_table_of_keys)

@@ -4,6 +4,7 @@ import os
 import pathlib
 import subprocess
 import tempfile
+import threading
 
 import cluster
 from both_servers import POSTGRES, postgres_image
@@ -34,6 +35,7 @@ services:
             psql -XAtq -h db -U postgres -c "insert into seen values ('$$page')" && last=$$page
         done
     secrets: [password]
+    networks: [default, back]
     depends_on: {migrate: {condition: service_completed_successfully}, web: {condition: service_started}}
     stop_grace_period: 1s
     deploy: {placement: {constraints: [node.labels.number == n2]}}
@@ -44,6 +46,7 @@ services:
     restart: "no"
     secrets: [password]
     configs: [{source: schema, target: /schema.sql}]
+    networks: [back]
     depends_on: {db: {condition: service_healthy}}
     deploy: {placement: {constraints: [node.labels.number != n0]}}
   db:
@@ -52,8 +55,11 @@ services:
     environment: {POSTGRES_PASSWORD_FILE: /run/secrets/password}
     secrets: [password]
     volumes: ["data:/var/lib/postgresql/data"]
+    networks: [back]
     healthcheck: {test: psql -XAtq -U postgres -c 'select 1', interval: 3s, timeout: 60s, start_period: 5m}
     deploy: {placement: {constraints: [node.labels.number == n1]}}
+networks:
+  back: {internal: true}
 volumes:
   data:
 configs:
@@ -61,6 +67,30 @@ configs:
   schema: {content: "create table seen (page text);"}
 secrets:
   password: {file: ./password.txt}
+"""
+# Each request passes `front`, and reaches `back` by an alias. Only the first instance of `store` writes its file.
+OLDER = """
+x-all: &all {image: busybox, stop_grace_period: 1s, deploy: {update_config: {monitor: 1s}}}
+x-check: &check {test: [CMD, wget, -qO-, "http://127.0.0.1/"], interval: 1s, timeout: 60s, start_period: 5m}
+services:
+  front:
+    <<: *all
+    command:
+      - sh
+      - -c
+      - |
+        mkdir -p /srv/cgi-bin; cd /srv; echo > index.html
+        printf '#!/bin/sh\\necho; wget -qO- http://inner/' > cgi-bin/ask; chmod +x cgi-bin/ask; exec httpd -f
+    ports: ["8001:80"]
+    healthcheck: *check
+  back: {<<: *all, container_name: inner, command: [sh, -c, "mkdir -p /srv; echo back > /srv/index.html; exec httpd -f -h /srv"], healthcheck: *check}
+  store:
+    <<: *all
+    command: [sh, -c, "test -e /data/index.html || echo $$MESOS_TASK_ID > /data/index.html; exec httpd -f -h /data"]
+    ports: ["8002:80"]
+    volumes: ["kept:/data"]
+volumes:
+  kept: {x-muster: {size: 10m}}
 """
 
 
@@ -94,7 +124,7 @@ def engine(agent, directory, images):
 
 def ask_database(c, statement, password=PASSWORD):
     task = c.tasks("shop/db")[0]
-    return subprocess.run([f"{POSTGRES}/bin/psql", "-XAtqw", "-h", task["host"], "-p", str(task["ports"][0]), "-U", "postgres", "-c", statement],
+    return subprocess.run([f"{POSTGRES}/bin/psql", "-XAtqw", "-h", task["ipAddresses"][0]["ipAddress"], "-U", "postgres", "-c", statement],
                           capture_output=True, text=True, timeout=60, env={**os.environ, "PGPASSWORD": password}).stdout.strip()
 
 
@@ -110,6 +140,28 @@ def release(c, git, page, connections):
     check(ask_database(c, "show max_connections") == str(connections), "the database has the value of .env")
 
 
+def an_older_project_moves(c, git):
+    (git / "older.yaml").write_text(OLDER)
+    words = "-f", str(git / "older.yaml"), "--name", "older"
+    c.muster("apply", *words, "--network=bridge")
+    c.muster("diff", *words)
+    first, answers, is_over = c.tasks("older/store")[0]["id"], [], threading.Event()
+    c.wait_hosts()
+
+    def ask(ip):
+        while not is_over.wait(0.1):
+            answers.append(subprocess.run(["curl", "-sS", "--noproxy", "*", "-m", "60", f"http://{ip}:8001/cgi-bin/ask"], capture_output=True, text=True))
+    client = threading.Thread(target=ask, args=(c.agents[1].ip,), daemon=True)
+    client.start()
+    c.muster("apply", *words, "--network=private")
+    is_over.set()
+    client.join()
+    check({answer.stdout for answer in answers} == {"back\n"}, "no request fails", *[answer for answer in answers if answer.stdout != "back\n"][:5])
+    c.muster("diff", *words)
+    check(not any(task.get("ports") for name in ("front", "back", "store") for task in c.tasks(f"older/{name}")), "no task has a host port")
+    check(request(8002, "GET", "/", host=c.agents[2].ip)[2].strip() == first, "the volume has its data")
+
+
 def compose():
     with tempfile.TemporaryDirectory(prefix="muster-compose-") as name, contextlib.ExitStack() as stack:
         git = pathlib.Path(name)
@@ -122,8 +174,10 @@ def compose():
         for agent in c.agents[1:]:
             stack.enter_context(engine(agent, git / agent.name, images))
         with c:
+            an_older_project_moves(c, git)
             release(c, git, "spring", 20)
             check({t["host"] for t in c.tasks("shop/web")} == {agent.ip for agent in c.agents}, "the web service runs on each host")
+            check(not any(task.get("ports") for task in c.tasks("shop/db") + c.tasks("shop/web")), "the new project is private")
             check(ask_database(c, "select 1", "wrong") == "", "the database has got its password")
             database, worker = c.tasks("shop/db")[0]["id"], c.tasks("shop/worker")[0]["id"]
             release(c, git, "summer", 30)
