@@ -492,13 +492,14 @@ static const struct cli_command table[] = {
     {.name = "network why",
      .arguments = "FROM TO[:PORT[/udp]]",
      .summary = "say whether one app may reach another, and which rule decides",
-     .text = "FROM is an app, or 'host' for the programs of the cluster's hosts, or "
-             "'outside' for other machines. The command reads the rules, and sends no "
-             "packet. The exit status is 7 if the rules deny it.\n"
-             "\n"
-             "  muster network why /shop/api /shop/db\n"
-             "  muster network why /backoffice/report /shop/db:5432\n"
-             "  muster network why outside /shop/dns:53/udp",
+     .text =
+         "FROM is an app or a job, or 'host' for the programs of the cluster's hosts, or "
+         "'outside' for other machines. The command reads the rules, and sends no "
+         "packet. The exit status is 7 if the rules deny it.\n"
+         "\n"
+         "  muster network why /shop/api /shop/db\n"
+         "  muster network why /backoffice/report /shop/db:5432\n"
+         "  muster network why outside /shop/dns:53/udp",
      .least = 2,
      .most = 2,
      .first = CLI_APP,

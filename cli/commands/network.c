@@ -42,6 +42,40 @@ static void say_section(struct cli_session *s, const char *title, const json_t *
     }
 }
 
+/* Several hosts or pairs may have the same sentence. */
+static void add_sentence(json_t *texts, json_t *text)
+{
+    bool is_new = json_is_string(text);
+    for (size_t k = 0; is_new && k < json_array_size(texts); k++) {
+        is_new = !json_equal(json_array_get(texts, k), text);
+    }
+    if (is_new) {
+        (void)json_array_append(texts, text);
+    }
+}
+
+static int compare_by_hosts(const void *a, const void *b)
+{
+    static const char *const keys[] = {"hostname", "from", "to"};
+    int order = 0;
+    for (size_t k = 0; order == 0 && k < MU_COUNT_OF(keys); k++) {
+        order = strverscmp(cli_text(*(json_t *const *)a, keys[k]),
+                           cli_text(*(json_t *const *)b, keys[k]));
+    }
+    return order;
+}
+
+/* The caller frees the list, which ends with NULL and borrows the rows. */
+static json_t **sorted_by_hosts(const json_t *rows)
+{
+    json_t **all = mu_xcalloc(json_array_size(rows) + 1, sizeof(json_t *));
+    for (size_t k = 0; k < json_array_size(rows); k++) {
+        all[k] = json_array_get(rows, k);
+    }
+    qsort(all, json_array_size(rows), sizeof(json_t *), compare_by_hosts);
+    return all;
+}
+
 static void add_mtu(struct cli_table *t, const json_t *row)
 {
     int mtu = (int)cli_integer(row, "mtu");
@@ -87,21 +121,13 @@ static void say_network(struct cli_session *s, const json_t *answer)
                 ? "closed to each other, unless an app has reachableFrom"
                 : "reach each other's known ports, unless an app has reachableFrom");
     struct cli_table t;
-    size_t i;
-    json_t *host;
+    mu_auto_free json_t **hosts = sorted_by_hosts(json_object_get(answer, "hosts"));
     json_auto_t *problems = json_array();
     (void)json_array_extend(problems, json_object_get(answer, "problems"));
     cli_table_init(&t, columns, MU_COUNT_OF(columns));
-    json_array_foreach (json_object_get(answer, "hosts"), i, host) {
-        json_t *obstacle = json_object_get(host, "obstacle");
-        bool is_new = json_is_string(obstacle);
-        for (size_t k = 0; is_new && k < json_array_size(problems); k++) {
-            is_new = !json_equal(json_array_get(problems, k), obstacle);
-        }
-        if (is_new) {
-            (void)json_array_append(problems, obstacle);
-        }
-        add_network_host(&t, host);
+    for (json_t **host = hosts; *host != NULL; host++) {
+        add_network_host(&t, *host);
+        add_sentence(problems, json_object_get(*host, "obstacle"));
     }
     if (t.cells.count > 0) {
         cli_say(s, "%s", "");
@@ -155,17 +181,14 @@ int cli_network_check(struct cli_session *s)
     json_auto_t *answer = NULL, *problems = json_array();
     int status = ask_network(s, "POST", "/muster/network/check", &answer);
     struct cli_table t;
-    size_t i;
-    json_t *pair;
-    cli_table_init(&t, columns, MU_COUNT_OF(columns));
-    json_array_foreach (json_object_get(answer, "pairs"), i, pair) {
-        add_pair(&t, pair);
-        status = cli_is(pair, "state", "good") ? status : CLI_DIFFERENT;
-        if (cli_text(pair, "text")[0] != '\0') {
-            (void)json_array_append(problems, json_object_get(pair, "text"));
-        }
-    }
+    mu_auto_free json_t **pairs = sorted_by_hosts(json_object_get(answer, "pairs"));
     (void)json_array_extend(problems, json_object_get(answer, "problems"));
+    cli_table_init(&t, columns, MU_COUNT_OF(columns));
+    for (json_t **pair = pairs; *pair != NULL; pair++) {
+        add_pair(&t, *pair);
+        add_sentence(problems, json_object_get(*pair, "text"));
+        status = cli_is(*pair, "state", "good") ? status : CLI_DIFFERENT;
+    }
     if (answer == NULL || s->wants_json) {
         cli_table_release(&t);
         return status;
@@ -174,8 +197,10 @@ int cli_network_check(struct cli_session *s)
         cli_print_table(s, &t);
     } else {
         cli_table_release(&t);
-        cli_say(s, "No pair of hosts has a fault. Hosts have tunnels only while the "
-                   "network is in use.");
+        cli_say(s, "%s",
+                json_is_false(json_object_get(answer, "is_in_use"))
+                    ? "No app uses the private network, so the hosts have no tunnels yet."
+                    : "No pair of hosts has a fault. One host alone needs no tunnel.");
     }
     say_section(s, "Problems", problems);
     return status;

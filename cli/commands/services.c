@@ -43,6 +43,51 @@ static const char *address_reach(const json_t *address)
     return is_served(address) ? "from outside" : "no gateway serves it";
 }
 
+/* The caller frees the result. */
+static char *group_reach(const json_t *service)
+{
+    const json_t *others = json_object_get(service, "reachable_from");
+    mu_auto_free char *list = cli_joined(others);
+    for (size_t i = 0; i < json_array_size(others); i++) {
+        const char *group = json_string_value(json_array_get(others, i));
+        if (group != NULL && strcmp(group, "/") == 0) {
+            return mu_xstrdup("from every group");
+        }
+    }
+    return mu_xasprintf("only from its group%s%s", list[0] != '\0' ? " and " : "", list);
+}
+
+static void
+add_way(json_t *ways, const char *port, const char *text, const char *reach, bool is_open)
+{
+    (void)json_array_append_new(ways,
+                                json_pack("{s:s, s:s, s:s, s:b}", "port", port, "text",
+                                          text, "reach", reach, "served", is_open));
+}
+
+/* The lines about the ways to a service. The caller owns them. */
+static json_t *ways_to(const json_t *service)
+{
+    json_t *ways = json_array(), *one;
+    size_t i;
+    mu_auto_free char *groups = group_reach(service);
+    bool is_closed = json_is_true(json_object_get(service, "closed"));
+    json_array_foreach (json_object_get(service, "addresses"), i, one) {
+        const char *port = cli_text(one, "port");
+        bool is_limited = is_closed && is_served(one) && cli_is(one, "kind", "inner");
+        add_way(ways, port + (strncmp(port, "udp/", 4) == 0 ? 4 : 0), address_text(one),
+                is_limited ? groups : address_reach(one), is_served(one));
+    }
+    if (json_is_true(json_object_get(service, "private"))) {
+        mu_auto_free char *any = mu_xasprintf("%s:*", cli_text(service, "name"));
+        add_way(ways, "any", any, groups, true);
+    }
+    json_array_foreach (json_object_get(service, "aliases"), i, one) {
+        add_way(ways, "", json_string_value(one), "as an alias in its group", true);
+    }
+    return ways;
+}
+
 static bool has_served_address(const json_t *service)
 {
     const json_t *addresses = json_object_get(service, "addresses");
@@ -183,9 +228,10 @@ void cli_say_services(struct cli_session *s, const json_t *services)
     size_t i, k;
     json_t *service, *address, *problems = json_array();
     json_array_foreach (services, i, service) {
-        json_array_foreach (json_object_get(service, "addresses"), k, address) {
-            cli_say(s, "%-10s %s (%s)", title, address_text(address),
-                    address_reach(address));
+        json_auto_t *ways = ways_to(service);
+        json_array_foreach (ways, k, address) {
+            cli_say(s, "%-10s %s (%s)", title, cli_text(address, "text"),
+                    cli_text(address, "reach"));
             title = "";
         }
     }
@@ -207,7 +253,8 @@ static void add_service(struct cli_table *t, const json_t *service)
                                    : mu_xstrdup(cli_text(service, "id"));
     size_t i;
     json_t *address;
-    json_array_foreach (json_object_get(service, "addresses"), i, address) {
+    json_auto_t *ways = ways_to(service);
+    json_array_foreach (ways, i, address) {
         cli_table_add(t, CLI_BOLD, i == 0 ? title : "");
         if (i == 0) {
             cli_table_addf(t,
@@ -219,9 +266,9 @@ static void add_service(struct cli_table *t, const json_t *service)
             cli_table_add(t, CLI_PLAIN, "");
         }
         cli_table_add(t, CLI_PLAIN, cli_text(address, "port"));
-        cli_table_add(t, CLI_PLAIN, address_text(address));
+        cli_table_add(t, CLI_PLAIN, cli_text(address, "text"));
         cli_table_add(t, is_served(address) ? CLI_DIM : CLI_YELLOW,
-                      address_reach(address));
+                      cli_text(address, "reach"));
     }
 }
 
@@ -242,7 +289,7 @@ static void say_list(struct cli_session *s, const json_t *answer, const char *id
         cli_print_table(s, &t);
     } else {
         cli_table_release(&t);
-        cli_say(s, "No app%s%s has an address. An app needs a TCP port for one.",
+        cli_say(s, "No app%s%s has an address. An app needs a port for one.",
                 id != NULL ? " in " : "", id != NULL ? id : "");
     }
     json_t *problems = problems_of_answer(answer);

@@ -78,7 +78,9 @@ def names_list_only_healthy_instances(c):
         for name in "_http._tcp.web.shop.muster", "_web-shop._tcp.marathon.mesos":
             ports = sorted(int(record.split()[2]) for record in dig(agent, name, "SRV"))
             check(ports == sorted(t["ports"][0] for t in web), f"{name} has the instances' ports", ports)
-        check(dig(agent, "sick.muster") and not dig(agent, "tasks.sick.muster") and not dig(agent, "sick.marathon.mesos"), "an unhealthy instance has no name")
+        check(dig(agent, "sick.muster") and not dig(agent, "sick.marathon.mesos"), "an unhealthy instance has no name")
+        peers = [agent.ip] if agent.ip == c.tasks("sick")[0]["host"] else []
+        wait(lambda: dig(agent, "tasks.sick.muster") == peers, "only the host of its group lists it")
     check(on_host(c.agents[2], "curl", "-s", f"http://{dig(c.agents[2], 'blog.muster')[0]}:8080/") == "blog\n", "a container's port is reached from another host")
     check(c.service("/sick")["up"] == 0, "an unhealthy instance gets no traffic")
     c.accepted("DELETE", "/v2/apps/sick?force=true")
