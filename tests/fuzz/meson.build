@@ -19,6 +19,7 @@ if get_option('fuzz')
         'json': '',
         'marathon': 'api_marathon',
         'mesos': '',
+        'names': '',
         'native': 'containerizer_mesos',
         'paxos': 'registry_replicated_log',
         'recordio': '',
@@ -35,7 +36,7 @@ if get_option('fuzz')
         if fs.is_dir('corpus' / name)
             fuzz_dirs += meson.current_source_dir() / 'corpus' / name
         endif
-        test('fuzz_' + name, executable('fuzz_' + name, 'fuzz_' + name + '.c', link_with: [plugin == '' ? [] : plugin_parts[plugin], name in ['compose', 'yaml'] ? mu_cli : [], name == 'cron' ? mu_cron : [], mu_mesos, mu_runtime, mu_codec, mu_base], kwargs: fuzz_kwargs),
+        test('fuzz_' + name, executable('fuzz_' + name, 'fuzz_' + name + '.c', link_with: [plugin == '' ? [] : plugin_parts[plugin], name in ['compose', 'yaml'] ? mu_cli : [], name == 'cron' ? mu_cron : [], mu_mesos, mu_runtime, mu_codec, mu_base], kwargs: fuzz_kwargs + (name == 'names' ? {'dependencies': dep_names} : {})),
             args: ['-max_total_time=10', '-error_exitcode=1', '-timeout=10', '-print_final_stats=1', '-artifact_prefix=' + fuzz_dir / 'crash-', fuzz_dirs],
             suite: 'fuzz', timeout: 120)
     endforeach
