@@ -207,7 +207,7 @@ def pins_and_numbers_of_hosts_are_no_change(c):
     r = Repository(c, "pins")
     r.write("a.yaml", f"{{id: /s/a, cmd: exec sleep 1000, {SMALL}, everyHost: true, instances: 3, env: {{P: {{secret: p}}}}, secrets: {{p: {{source: s/p}}}}}}")
     r.run("diff -f a.yaml", 7, "The secret s/p is not stored.")
-    r.run("diff -f -", 7, "reachableFrom: []", stdin=f"{{id: b, cmd: x, {SMALL}, networks: [{{name: muster}}], reachableFrom: []}}")
+    r.run("diff -f -", 7, "reachableFrom: []", stdin="id: b\ncmd: x\nnetworks: [{name: muster}]\nreachableFrom: []")
     r.write("b.yaml", f"{{id: /s/b, cmd: x, {SMALL}, files: [{{path: p, secret: s/p}}]}}")
     r.run("apply -f b.yaml --timeout=5s", 1, "Nothing is changed, because /s/b needs the secret s/p.")
     r.run("diff -f -", 1, "env.P.secret: This must be a name in 'secrets'", stdin="id: b\ncmd: x\nenv: {P: {secret: s/p}}")
