@@ -255,7 +255,7 @@ if 'election_zk' in plugin_targets and 'registry_zk' in plugin_targets
         suite: 'integration', timeout: 600, priority: 1, env: ha_env, depends: [muster, muster_container, all_plugins])
     test('shop_story', zookeeper, args: ['1', python.full_path(), meson.current_source_dir() / 'shop_story.py'],
         suite: 'integration', timeout: 600, priority: 1, env: ha_env, depends: [muster, muster_container, all_plugins])
-    foreach story : ['release_story', 'compose_story']
+    foreach story : ['release_story', 'compose_story', 'private_story']
         test(story, find_program('with-dockerd'), args: [zookeeper, '1', python.full_path(), meson.current_source_dir() / story + '.py'],
             suite: 'integration', timeout: 600, priority: 1, env: ha_env, depends: [muster, muster_container, all_plugins])
     endforeach

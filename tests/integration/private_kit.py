@@ -81,13 +81,13 @@ class Servers(threading.Thread):
         self.selector, self.arrivals, self.is_over = selectors.EpollSelector(), {}, False
         self.start()
 
-    def add(self, place, ports=KNOWN_PORTS | OTHER_PORTS, name=None):
+    def add(self, place, ports=KNOWN_PORTS | OTHER_PORTS, ip="0.0.0.0"):
         for kind, port in ports:
             s = place.socket(kind)
-            s.bind(("0.0.0.0", port))
+            s.bind((ip, port))
             if kind == TCP:
                 s.listen(256)
-            self.selector.register(s, selectors.EVENT_READ, (name or place.name, kind == TCP))
+            self.selector.register(s, selectors.EVENT_READ, (place.name, kind == TCP))
 
     def run(self):
         while not self.is_over:
@@ -197,6 +197,10 @@ class PrivateHosts(ThreeHosts):
     def __init__(self, flags=(), agent_flags=()):
         super().__init__(flags, agent_flags)
         self.outsider = hosts.Host(9)
+        # The hosts' link is a bridge of the first host. With a network card it counts as outside. That host must not filter what the others send each other.
+        hosts.run("ip", "tuntap", "add", "card", "mode", "tap")
+        hosts.run("ip", "link", "set", "card", "master", "mubr0")
+        hosts.run("sysctl", "-e", "net.bridge.bridge-nf-call-iptables=0")
         self.stranger, self.servers = place_of_host(self.outsider), Servers()
         self.stranger.name = "a stranger"
 
