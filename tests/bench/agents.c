@@ -25,6 +25,7 @@
 
 #include <uv.h>
 
+#include <muster/network.h>
 #include <muster/resources.h>
 
 #include "base/alloc.h"
@@ -50,6 +51,7 @@ struct fake_agent {
     struct mu_timer *turn;   /* when it expires, the agent tries the next master */
     struct mu_timer *spread; /* when it expires, the agent reports on `offered` */
     uint64_t offered;
+    unsigned addresses; /* how many it has tried to give out */
     MU_VEC(struct mu_task_record) tasks;
     MU_VEC(struct mu_framework_info) frameworks;
 };
@@ -174,6 +176,20 @@ static void report(struct fake_agent *a, uint64_t link, struct mu_task_record *r
     mu_msg_release(&m);
 }
 
+/* A task of the private network gets a free address of 100.65.N.0/24, where N ends the
+ * agent's address. network.py reports that block to the leader. */
+static void give_address(struct fake_agent *a, struct mu_task_status *status)
+{
+    for (bool is_taken = true; is_taken;) {
+        (void)snprintf(status->ip, sizeof(status->ip), "100.65%s.%u",
+                       strrchr(a->info.ip, '.'), 2 + a->addresses++ % 253);
+        is_taken = false;
+        for (size_t i = 0; i < a->tasks.count && a->tasks.count < 253; i++) {
+            is_taken |= strcmp(a->tasks.v[i].status.ip, status->ip) == 0;
+        }
+    }
+}
+
 static void run_task(struct fake_agent *a, uint64_t link, const struct mu_msg *run)
 {
     struct mu_task_record r = {.info = mu_task_info_ref(run->tasks[0]),
@@ -182,6 +198,9 @@ static void run_task(struct fake_agent *a, uint64_t link, const struct mu_msg *r
                                        .framework_id = run->frameworks[0].id,
                                        .agent_id = a->info.id,
                                        .source = MU_SOURCE_EXECUTOR};
+    if (mu_pairs_get(&r.info->labels, MU_LABEL_MEMBER) != NULL) {
+        give_address(a, &r.status);
+    }
     report(a, link, &r);
     a->w->tasks++;
     if (a->w->is_forgetful) {

@@ -16,10 +16,11 @@ import children  # noqa: E402  these need the changed sys.path
 import meter  # noqa: E402
 import ratios  # noqa: E402
 
-SECTIONS = ("journal", "log", "native", "allocator", "checks", "engine", "failover", "services", "jobs", "ui", "views", "routes", "large_changes", "request_growth", "nomad")
+SECTIONS = ("journal", "log", "native", "allocator", "checks", "engine", "failover", "services", "network", "jobs", "ui", "views", "routes", "large_changes", "request_growth", "nomad")
 # These run only if they are named. "scale" includes the next three, and repeats rows of SECTIONS.
 LARGE = {"scale": "scale", "many_tasks": "scale.many_tasks", "more_agents": "scale.more_agents", "large_failover": "large_failover",
          "million_failover": "large_failover.with_a_million"}
+SECOND_PARTS = {"services": ["large_table"], "network": ["network.one_change"]}  # they need another wrapper
 WRAPPERS = {  # sections that need a server: the wrapper that starts the server, and the message to print if the wrapper fails
     "engine": (["with-dockerd"], "no Docker engine can be started here (needs root and docker.io)"),
     "failover": (["with-zookeeper", "3"], "no ZooKeeper servers can be started here (needs root and zookeeper)"),
@@ -27,8 +28,9 @@ WRAPPERS = {  # sections that need a server: the wrapper that starts the server,
     "jobs": (["with-zookeeper", "1"], "no ZooKeeper server can be started here (needs root and zookeeper)"),
     "large_table": (["with-own-network"], "no network can be made here (needs root)"),  # a part of "services"
 }
+WRAPPERS["network"] = (["with-dockerd", INTEGRATION / "with-zookeeper", "1"], "no hosts can be made here (needs root, docker.io and zookeeper)")
 WRAPPERS["large_failover"] = WRAPPERS["failover"]
-WRAPPERS["nomad"] = WRAPPERS["scale.many_tasks"] = WRAPPERS["large_table"]
+WRAPPERS["nomad"] = WRAPPERS["network.one_change"] = WRAPPERS["scale.many_tasks"] = WRAPPERS["large_table"]
 INSIDE, BESIDE = "--inside=", "--beside="
 
 
@@ -84,7 +86,7 @@ def main(arguments):
           + (" (the machine is busy: compare the ratios, not the rates)" if five > 1 else ""), flush=True)
     table, pairs = meter.Table(), []
     for section in wanted:
-        for name in [LARGE.get(section, section), *(["large_table"] if section == "services" else [])]:
+        for name in [LARGE.get(section, section), *SECOND_PARTS.get(section, [])]:
             if other:
                 pairs.append(measure_both(table, name, quick, other))
             else:

@@ -29,9 +29,9 @@ def service(name, instances=10, **expose):
 
 
 class World(growth.World):
-    def __init__(self, directory):
+    def __init__(self, directory, *flags):
         super().__init__(1, directory)
-        self.master.args = [word for word in self.master.args if "ping_timeout" not in word]
+        self.master.args = [*(word for word in self.master.args if "ping_timeout" not in word), *flags]
         self.dir, self.agent_port = pathlib.Path(directory), cluster.free_ports(1)[0]
         self.agent = cluster.Process(["agent", "--ip=127.0.0.1", f"--port={self.agent_port}", f"--master=127.0.0.1:{self.port}", f"--work_dir={directory}/agent",
                                       "--containerizers=mesos", f"--cgroups_root={self.dir.name}", "--resources=cpus:1;mem:1", "--services", "--gateway"],
