@@ -12,12 +12,12 @@ struct cli_session;
 enum { CLI_ANY_NUMBER = UINT8_MAX };
 
 struct cli_command {
-    const char *name;      /* with its group: "app create" */
-    const char *arguments; /* for the help, such as "FILE|-"; "": none */
-    const char *summary;   /* one line without a full stop */
-    const char *text;      /* details and examples for the help, or NULL */
-    uint64_t options;      /* CLI_BIT() of each option, without CLI_COMMON */
-    uint8_t least, most;   /* how many arguments it takes */
+    const char *name;       /* with its group: "app create" */
+    const char *arguments;  /* for the help, such as "FILE|-"; "": none */
+    const char *summary;    /* one line without a full stop */
+    const char *text;       /* details and examples for the help, or NULL */
+    cli_option_set options; /* CLI_BIT() of each option, without CLI_COMMON */
+    uint8_t least, most;    /* how many arguments it takes */
     /* The kind of the first argument, and the kind of all further arguments. */
     enum cli_kind first, rest;
     /* The options of muster end at the first argument, because all later arguments belong

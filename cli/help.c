@@ -104,7 +104,7 @@ void cli_help_command(const struct cli_command *command, struct mu_buf *out)
     /* The command's own options come first. */
     for (unsigned common = 0; common < 2; common++) {
         for (enum cli_option o = 0; o < CLI_OPTION_COUNT; o++) {
-            uint64_t set = common == 0 ? command->options : CLI_COMMON;
+            cli_option_set set = common == 0 ? command->options : CLI_COMMON;
             if ((set & CLI_BIT(o)) != 0) {
                 put_option(cli_option_row(o), out);
             }

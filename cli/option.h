@@ -94,7 +94,8 @@ enum cli_option {
     CLI_OPTION_COUNT
 };
 
-#define CLI_BIT(option) (UINT64_C(1) << (option))
+__extension__ typedef unsigned __int128 cli_option_set;
+#define CLI_BIT(option) ((cli_option_set)1 << (option))
 /* Every command has these options. */
 #define CLI_COMMON                                                                       \
     (CLI_BIT(CLI_URL) | CLI_BIT(CLI_CA) | CLI_BIT(CLI_JSON) | CLI_BIT(CLI_HELP))

@@ -277,6 +277,16 @@ struct mu_app {
      * two restarts no instance. */
     struct mu_strings reachable_from, aliases;
     struct mu_pairs segments; /* name -> "open" or "internal" */
+    /* Since 0.10. Persistent volumes of other apps, on whose host this app runs. The key
+     * is a name in the sandbox. The value is the other app's id, a blank, and the
+     * container path of its volume. */
+    struct mu_pairs borrows;
+    /* Public ports of `exposed` that only the gateways' loopback has, as "8000/tcp". */
+    struct mu_strings loopback_ports;
+    bool holds_only;    /* its instance has volumes, and no task */
+    bool fills_volumes; /* an empty volume gets the image's files at its path */
+    bool may_finish;    /* an instance whose command ends with 0 is not started again */
+    bool may_end_at_start; /* only the deadline of a release judges such ends */
 };
 /* The tag is not resolved yet, so no task of this version starts. Afterwards the
  * scheduler replaces the definition with a copy that has the same version_ms. */

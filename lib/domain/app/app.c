@@ -150,6 +150,8 @@ void mu_app_unref(const struct mu_app *a)
     mu_pairs_release(&own->image_warnings);
     mu_strings_release(&own->reachable_from);
     mu_strings_release(&own->aliases);
+    mu_strings_release(&own->loopback_ports);
+    mu_pairs_release(&own->borrows);
     mu_pairs_release(&own->segments);
     free(own);
 }
@@ -214,7 +216,8 @@ static struct mu_app *clone_plain(const struct mu_app *src)
     a->exposed_count = 0;
     a->files = (struct mu_files){0};
     a->secret_versions = a->image_digests = a->image_warnings = (struct mu_pairs){0};
-    a->segments = (struct mu_pairs){0};
+    a->segments = a->borrows = (struct mu_pairs){0};
+    a->loopback_ports = (struct mu_strings){0};
     a->jobs_before = a->reachable_from = a->aliases = (struct mu_strings){0};
     return a;
 }
@@ -257,6 +260,8 @@ struct mu_app *mu_app_clone(const struct mu_app *src)
     mu_pairs_copy(&a->image_warnings, &src->image_warnings);
     mu_strings_copy(&a->reachable_from, &src->reachable_from);
     mu_strings_copy(&a->aliases, &src->aliases);
+    mu_strings_copy(&a->loopback_ports, &src->loopback_ports);
+    mu_pairs_copy(&a->borrows, &src->borrows);
     mu_pairs_copy(&a->segments, &src->segments);
     return a;
 }
