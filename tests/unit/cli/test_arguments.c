@@ -132,7 +132,7 @@ static void option_letters_are_unique_in_each_command(void **state)
 {
     (void)state;
     for (const struct cli_command *c = cli_command_table(); c->name != NULL; c++) {
-        uint64_t options = c->options | CLI_COMMON;
+        cli_option_set options = c->options | CLI_COMMON;
         for (enum cli_option a = 0; a < CLI_OPTION_COUNT; a++) {
             for (enum cli_option b = a + 1; b < CLI_OPTION_COUNT; b++) {
                 char letter = cli_option_row(a)->letter;
