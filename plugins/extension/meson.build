@@ -2,6 +2,7 @@
 subdir('acl_review')
 subdir('fetcher')
 subdir('file_access')
+subdir('images')
 subdir('join_server')
 subdir('masters')
 subdir('skeleton')

@@ -105,6 +105,7 @@ ARROWS = {
     "plugins/api/ui": "common wslay/ openssl/",
 
     "plugins/extension/acl_review": "base credentials jansson.h",
+    "plugins/extension/images": "base common uv.h openssl/",
     "plugins/extension/join_server": "base join jansson.h",
     "plugins/extension/masters": "base common join zk",
     "plugins/extension/store": "locked base backup common",

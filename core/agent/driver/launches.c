@@ -12,6 +12,7 @@
 #include "agent/driver/secrets.h"
 #include "base/alloc.h"
 #include "base/map.h"
+#include "common/images/pushed.h"
 #include "domain/resource_forms.h"
 #include "domain/task.h"
 
@@ -43,6 +44,8 @@ struct launch {
     bool asks_for_digest;
     const char *digest; /* borrowed from the containerizer's callback */
     void *prepared_arg;
+    const struct plug_pushed_calls *images; /* serves the task's image; NULL: nobody */
+    void *images_instance;
     int status;
     struct mu_error err;
 };
@@ -97,6 +100,9 @@ static struct secret_places places_of(const struct launch *one)
 
 static void launch_free(struct launch *one)
 {
+    if (one->images != NULL && !one->of->has_lost_plugins) {
+        one->images->release(one->images_instance, one->task->container.image);
+    }
     mu_task_info_unref(one->task);
     mu_pairs_release(&one->env);
     mu_pairs_release(&one->values);
@@ -110,6 +116,13 @@ static void on_launched(void *arg,
                         const struct mu_container_status *container)
 {
     struct launch *one = arg;
+    /* The engine knows only that its pull has failed. */
+    const char *cause =
+        status < 0 && one->images != NULL && !one->of->has_lost_plugins
+            ? one->images->trouble(one->images_instance, one->task->container.image)
+            : NULL;
+    mu_auto_free char *both = cause != NULL ? mu_xasprintf("%s: %s", cause, text) : NULL;
+    text = both != NULL ? both : text;
     struct agent_event ev = {.type = AGENT_EV_LAUNCHED,
                              .container_id = &one->id,
                              .status = status,
@@ -296,6 +309,10 @@ static void begin_launch(struct launches *l,
     if (l->traffic != NULL && prepared == NULL) {
         add_name_server(l->traffic, one);
     }
+    if (plug_image_is_pushed(one->task->container.image) && !l->has_lost_plugins &&
+        (one->images = plug_pushed_find(l->host, &one->images_instance)) != NULL) {
+        one->images->hold(one->images_instance, one->task->container.image);
+    }
     if (by == NULL) {
         one->status = mu_fail(&one->err, MU_E_UNSUPPORTED,
                               "its containerizer is not among --containerizers");
@@ -319,6 +336,7 @@ void launches_begin(struct launches *l,
                     const struct agent_effect *fx)
 {
     bool needs_plugin = l->traffic != NULL || fx->task->secret_versions.count > 0;
+    needs_plugin = needs_plugin || plug_image_is_pushed(fx->task->container.image);
     if (!l->has_lost_plugins || !needs_plugin) {
         const struct mu_container_spec what = launches_spec(fx);
         begin_launch(l, by, &what, false, NULL, NULL);

@@ -170,7 +170,7 @@ static bool may_have_job(const struct jap_request *rq,
 {
     MU_AUTO_BUF(why, REFUSAL_MAX);
     struct jap_releases releases = {0};
-    int status = jap_job_refusal(&rq->viewer, job, stored, &releases, &why);
+    int status = jap_job_refusal(&rq->viewer, job, stored, false, &releases, &why);
     jap_releases_release(&releases);
     if (status == 403 && rq->id == NULL) {
         jap_audit(rq, "refuse", job->id, NULL);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/older/words.h"
+#include "common/rights/image_rights.h"
 #include "common/rights/job_rights.h"
 #include "common/texts.h"
 
@@ -131,6 +132,7 @@ check_own_user(const struct plug_viewer *v, const struct job *job, struct mu_buf
 int jap_job_refusal(const struct plug_viewer *v,
                     const struct job *job,
                     const struct job *stored,
+                    bool is_dry_run,
                     struct jap_releases *releases,
                     struct mu_buf *out)
 {
@@ -139,7 +141,13 @@ int jap_job_refusal(const struct plug_viewer *v,
     const struct plug_job_row old_row = {
         .id = old->id, .like = old->like, .task = old->task};
     const struct plug_job_row *had = stored != NULL ? &old_row : NULL;
+    char path[JOB_ID_MAX + 2];
+    job_path(job->id, path);
     int rc = jap_change_refusal(v, job->id, out);
+    rc = rc != 0
+             ? rc
+             : plug_images_refusal(v->host, path, job->task,
+                                   stored != NULL ? stored->task : NULL, is_dry_run, out);
     rc = rc != 0 ? rc : check_parents(v, job, stored, out);
     rc = rc != 0 ? rc : plug_job_refusal(v, &row, had, NULL, out);
     if (rc != 0 || plug_is_administrator(v) ||

@@ -27,6 +27,7 @@ int jap_change_refusal(const struct plug_viewer *v, const char *id, struct mu_bu
 int jap_job_refusal(const struct plug_viewer *v,
                     const struct job *job,
                     const struct job *stored,
+                    bool is_dry_run,
                     struct jap_releases *releases,
                     struct mu_buf *out);
 

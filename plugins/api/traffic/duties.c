@@ -9,6 +9,7 @@
 #include "common/alloc.h"
 #include "common/app_of_task.h"
 #include "common/files.h"
+#include "common/images/pushed.h"
 #include "common/os/task_dns.h"
 #include "common/os/tree.h"
 #include "local_table.h"
@@ -464,7 +465,7 @@ static void find_own_port(void *arg, const void *data)
     const struct mu_process_row *row = data;
     if (s->port == row->master_port || s->port == row->marathon_port) {
         s->keeper = "a master";
-    } else if (s->port == row->agent_port) {
+    } else if (s->port == row->agent_port || s->port == PLUG_PUSHED_PORT) {
         s->keeper = "the agent";
     }
 }

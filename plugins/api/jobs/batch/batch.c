@@ -142,8 +142,8 @@ static int check_batch_rights(struct jap_batch *b)
     for (size_t i = 0; i < b->items.count; i++) {
         const struct jap_item *item = &b->items.v[i];
         mu_buf_clear(&why);
-        int status = item->given != NULL
-                         ? jap_job_refusal(v, item->given, item->stored, &releases, &why)
+        int status = item->given != NULL ? jap_job_refusal(v, item->given, item->stored,
+                                                           b->is_dry, &releases, &why)
                      : item->fate == JAP_DELETED ? jap_change_refusal(v, item->id, &why)
                                                  : 0;
         /* One line is enough, so that refusals cannot fill the log. */

@@ -193,7 +193,7 @@ static void check_rights(struct mrt_call *c, struct mrt_batch *b)
     for (size_t i = 0; i < b->app_count && !plug_is_administrator(&c->rq.viewer); i++) {
         const struct mu_app *app = b->apps[i].app;
         const struct mu_command_request cmd = {
-            .type = MU_CMD_APPS_PUT, .apps = &app, .app_count = 1};
+            .type = MU_CMD_APPS_PUT, .apps = &app, .app_count = 1, .dry_run = true};
         mu_buf_clear(&why);
         int status = mrt_refusal(&c->rq.viewer, &cmd, &why);
         /* 503 is no fault of the file. mrt_call_submit() answers with it. */

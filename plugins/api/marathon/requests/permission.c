@@ -10,6 +10,7 @@
 #include "common/alloc.h"
 #include "common/app_of_task.h"
 #include "common/app_secrets.h"
+#include "common/rights/image_rights.h"
 #include "common/rights/job_rights.h"
 #include "definitions/app_id.h"
 #include "requests/claim_rights.h"
@@ -381,6 +382,32 @@ static int check_objects(const struct plug_viewer *v,
     return 403;
 }
 
+static void keep_stored(void *arg, const void *row)
+{
+    *(const struct mu_app **)arg = mu_app_ref(((const struct mu_app_row *)row)->app);
+}
+
+static int check_images(const struct plug_viewer *v,
+                        const struct mu_command_request *cmd,
+                        struct mu_buf *out)
+{
+    int status = 0;
+    for (size_t i = 0; status == 0 && i < cmd->app_count; i++) {
+        const struct mu_app *app = cmd->apps[i], *had = NULL;
+        int rc = 0;
+        if (app->pod != NULL || plug_image_is_pushed(app->image)) {
+            rc = v->core->query(v->core, app->pod != NULL ? MU_Q_PODS : MU_Q_APPS,
+                                app->id, keep_stored, &had);
+        }
+        /* Without the apps, the command is passed on to the leader, or waits. */
+        status = rc < 0
+                     ? 0
+                     : plug_images_refusal(v->host, app->id, app, had, cmd->dry_run, out);
+        mu_app_unref(had);
+    }
+    return status;
+}
+
 int mrt_refusal(const struct plug_viewer *v,
                 const struct mu_command_request *cmd,
                 struct mu_buf *out_text)
@@ -391,6 +418,7 @@ int mrt_refusal(const struct plug_viewer *v,
     rc = rc == 0 && defines_apps
              ? mrt_users_refusal(v, cmd->apps, cmd->app_count, out_text)
              : rc;
+    rc = rc == 0 && defines_apps ? check_images(v, cmd, out_text) : rc;
     rc = rc == 0 && defines_apps ? check_jobs(v, cmd, out_text) : rc;
     rc = rc == 0 && defines_apps ? check_roles(v, cmd, out_text) : rc;
     rc = rc == 0 && defines_apps

@@ -1,0 +1,232 @@
+/* See codec.h. */
+#include "codec.h"
+
+#include <jansson.h>
+
+#include "common/alloc.h"
+#include "common/images/pins.h"
+#include "common/images/pushed.h"
+#include "common/json_members.h"
+#include "common/texts.h"
+
+#define OCI "application/vnd.oci.image."
+#define DOCKER "application/vnd.docker."
+
+void img_image_release(struct img_image *image)
+{
+    free(mu_steal(&image->blobs));
+    image->count = 0;
+}
+
+bool img_parse_digest(const char *text, char out_hex[IMG_HEX + 1])
+{
+    if (!plug_is_digest(text)) {
+        return false;
+    }
+    memcpy(out_hex, text + strlen(IMG_SHA), IMG_HEX + 1);
+    return true;
+}
+
+/* The grammar of the OCI distribution specification, "Pulling manifests". */
+bool img_is_repository(const char *text)
+{
+    if (text == NULL || strlen(text) > IMG_REPOSITORY_MAX) {
+        return false;
+    }
+    for (;;) {
+        size_t word = strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789");
+        text += word;
+        if (word == 0 || *text == '\0') {
+            return word > 0;
+        }
+        text += *text == '-'                   ? strspn(text, "-")
+                : strncmp(text, "__", 2) == 0  ? 2
+                : strchr("._/", *text) != NULL ? 1
+                                               : 0;
+    }
+}
+
+bool img_parse_name(const char *name, struct img_image *out)
+{
+    if (!plug_image_is_pushed(name)) {
+        return false;
+    }
+    name += sizeof(PLUG_PUSHED_HOST);
+    size_t len = strcspn(name, "@");
+    if (len > IMG_REPOSITORY_MAX || name[len] != '@') {
+        return false;
+    }
+    memcpy(out->repository, name, len);
+    out->repository[len] = '\0';
+    return img_is_repository(out->repository) &&
+           img_parse_digest(name + len + 1, out->manifest);
+}
+
+char *img_format_name(const struct img_image *image)
+{
+    return plug_format(PLUG_PUSHED_HOST "/%s@" IMG_SHA "%s", image->repository,
+                       image->manifest);
+}
+
+size_t img_group_len(const char *repository)
+{
+    const char *slash = strrchr(repository, '/');
+    return slash != NULL ? (size_t)(slash - repository) + 1 : 0;
+}
+
+bool img_same_group(const char *a, const char *b)
+{
+    return img_group_len(a) == img_group_len(b) && strncmp(a, b, img_group_len(a)) == 0;
+}
+
+static const char *text_of(const json_t *object, const char *key)
+{
+    return json_string_value(json_object_get(object, key));
+}
+
+static int add_blob(struct img_image *image, const json_t *from, struct mu_error *err)
+{
+    json_int_t size = json_integer_value(json_object_get(from, "size"));
+    struct img_blob blob = {.size = (uint64_t)size};
+    if (!img_parse_digest(text_of(from, "digest"), blob.hex) || size <= 0 ||
+        blob.size > IMG_SIZE_MAX) {
+        return mu_fail(err, MU_E_INVALID,
+                       "each blob needs a 'digest' with sha256, and a 'size' above 0");
+    }
+    for (size_t i = 0; i < image->count; i++) {
+        if (strcmp(image->blobs[i].hex, blob.hex) == 0) { /* layers may repeat */
+            return image->blobs[i].size == blob.size
+                       ? 0
+                       : mu_fail(err, MU_E_INVALID, "the blob %s has two sizes",
+                                 blob.hex);
+        }
+    }
+    if (image->count == IMG_BLOBS_MAX) {
+        return mu_fail(err, MU_E_INVALID, "it has more than %d blobs", IMG_BLOBS_MAX);
+    }
+    image->blobs = plug_realloc(image->blobs, (image->count + 1) * sizeof(blob));
+    image->blobs[image->count++] = blob;
+    return 0;
+}
+
+static int
+add_part(struct img_image *image, const json_t *part, bool is_layer, struct mu_error *err)
+{
+    static const char *const configs[] = {OCI "config.v1+json",
+                                          DOCKER "container.image.v1+json"};
+    static const char *const layers[] = {
+        OCI "layer.v1.tar", OCI "layer.v1.tar+gzip", OCI "layer.v1.tar+zstd",
+        DOCKER "image.rootfs.diff.tar", DOCKER "image.rootfs.diff.tar.gzip"};
+    const char *type = text_of(part, "mediaType");
+    if (type == NULL ||
+        !(is_layer ? plug_is_among(type, layers, PLUG_COUNT_OF(layers))
+                   : plug_is_among(type, configs, PLUG_COUNT_OF(configs)))) {
+        return mu_fail(err, MU_E_INVALID, "its %s has the unknown media type '%.100s'",
+                       is_layer ? "layer" : "config", type != NULL ? type : "");
+    }
+    /* Engines are written in Go, which matches the names of members in any case, and with
+     * Unicode's folding. So only a list of known names keeps "urls" out. */
+    static const char *const known[] = {"mediaType", "digest", "size", "annotations"};
+    size_t known_count = 0;
+    for (size_t i = 0; i < PLUG_COUNT_OF(known); i++) {
+        known_count += json_object_get(part, known[i]) != NULL;
+    }
+    return known_count == json_object_size(part)
+               ? add_blob(image, part, err)
+               : mu_fail(err, MU_E_INVALID,
+                         "a blob has 'urls' or another unknown member");
+}
+
+int img_decode_manifest(const char *text,
+                        size_t len,
+                        struct img_image *image,
+                        struct mu_error *err)
+{
+    static const char *const types[] = {OCI "manifest.v1+json",
+                                        DOCKER "distribution.manifest.v2+json"};
+    json_t *root = len <= IMG_MANIFEST_MAX
+                       ? json_loadb(text, len, JSON_REJECT_DUPLICATES, NULL)
+                       : NULL;
+    const json_t *layers = json_object_get(root, "layers");
+    const char *type = text_of(root, "mediaType");
+    size_t members = 3U + (json_object_get(root, "annotations") != NULL) + (type != NULL);
+    int rc = 0;
+    if (json_integer_value(json_object_get(root, "schemaVersion")) != 2 ||
+        !json_is_array(layers) || json_object_size(root) != members ||
+        (type != NULL && !plug_is_among(type, types, PLUG_COUNT_OF(types)))) {
+        rc = mu_fail(err, MU_E_INVALID,
+                     "it is no manifest of one image, in OCI's or Docker's format");
+    }
+    img_image_release(image);
+    image->media_type = types[plug_same_text(type, types[1])];
+    image->blobs = PLUG_NEW(struct img_blob);
+    image->blobs[image->count++].size = len;
+    memcpy(image->blobs[0].hex, image->manifest, sizeof(image->manifest));
+    rc = rc < 0 ? rc : add_part(image, json_object_get(root, "config"), false, err);
+    for (size_t i = 0; rc == 0 && i < json_array_size(layers); i++) {
+        rc = add_part(image, json_array_get(layers, i), true, err);
+    }
+    if (rc < 0) {
+        img_image_release(image);
+    }
+    json_decref(root);
+    return rc;
+}
+
+int img_decode(const char *text, size_t len, struct img_image *out, struct mu_error *err)
+{
+    json_t *root = len <= IMG_MANIFEST_MAX ? json_loadb(text, len, 0, NULL) : NULL;
+    const char *repository = text_of(root, "repository");
+    const char *manifest = text_of(root, "manifest");
+    const char *id = text_of(root, "image_id");
+    const json_t *blobs = json_object_get(root, "blobs");
+    int rc = 0;
+    *out = (struct img_image){.pushed_ms =
+                                  json_integer_value(json_object_get(root, "pushed_ms"))};
+    if (!img_is_repository(repository)) {
+        rc = mu_fail(err, MU_E_INVALID,
+                     "it needs a 'repository' such as \"shop/web\", of at most %d "
+                     "lower-case letters, digits and separators",
+                     IMG_REPOSITORY_MAX);
+    } else if (manifest != NULL && !img_parse_digest(manifest, out->manifest)) {
+        rc = mu_fail(err, MU_E_INVALID, "'manifest' is no digest with sha256");
+    } else if (id != NULL && strlen(id) >= sizeof(out->id)) {
+        rc = mu_fail(err, MU_E_INVALID, "'image_id' is longer than a digest");
+    } else if (manifest == NULL && !json_is_array(blobs)) {
+        rc = mu_fail(err, MU_E_INVALID, "it has neither 'manifest' nor 'blobs'");
+    } else {
+        (void)snprintf(out->repository, sizeof(out->repository), "%s", repository);
+        (void)snprintf(out->id, sizeof(out->id), "%s", id != NULL ? id : "");
+    }
+    for (size_t i = 0; rc == 0 && i < json_array_size(blobs); i++) {
+        rc = add_blob(out, json_array_get(blobs, i), err);
+    }
+    json_decref(root);
+    return rc;
+}
+
+void img_write_digest(struct mu_jw *w, const char *key, const char *hex)
+{
+    mu_auto_free char *digest = plug_format(IMG_SHA "%s", hex);
+    mu_jw_kv_string(w, key, digest);
+}
+
+void img_encode(const struct img_image *image, struct mu_buf *out)
+{
+    struct mu_jw w;
+    mu_jw_init(&w, out);
+    mu_jw_object_begin(&w);
+    mu_jw_kv_string(&w, "repository", image->repository);
+    img_write_digest(&w, "manifest", image->manifest);
+    mu_jw_kv_string(&w, "image_id", image->id);
+    mu_jw_kv_int(&w, "pushed_ms", image->pushed_ms);
+    plug_kv_array(&w, "blobs");
+    for (size_t i = 0; i < image->count; i++) {
+        mu_jw_object_begin(&w);
+        img_write_digest(&w, "digest", image->blobs[i].hex);
+        plug_kv_uint(&w, "size", image->blobs[i].size);
+        mu_jw_object_end(&w);
+    }
+    mu_jw_array_end(&w);
+    mu_jw_object_end(&w);
+}

@@ -1,0 +1,220 @@
+/* The extension `images`: pushed images on masters and agents. See README.md. */
+#include <muster/kind/extension.h>
+
+#include "common/alloc.h"
+#include "common/images/pushed.h"
+#include "registry.h"
+#include "routes.h"
+
+enum { HURRY_MS = 100, STEP_MS = 2000, TIDY_MS = 60 * 1000, STOP_POLL_MS = 5 };
+
+struct images {
+    struct img_env env;
+    uint32_t roles;
+    struct img_shelf shelf;
+    struct img_copies copies;
+    struct img_records records;
+    struct img_routes routes;
+    struct img_registry registry;
+    struct mu_timer *timer;
+    uint64_t tidied_ms;
+    mu_cb stopped_cb;
+    void *stopped_arg;
+};
+
+static const struct mu_flag images_flags[] = {
+    {"size", MU_FLAG_BYTES, 0, "20GB", NULL,
+     "For masters: the limit for all pushed images together."},
+    {"disk_reserve", MU_FLAG_BYTES, 0, "2GB", NULL,
+     "For masters: pushed images leave this much of the disk of --work_dir free."},
+    {"keep", MU_FLAG_DURATION, 0, "1days", NULL,
+     "For masters: how long a pushed image stays without a user. Its files stay as long "
+     "again."},
+    {0},
+};
+
+/* ---- interfaces ---- */
+
+static void hold_image(void *instance, const char *image)
+{
+    img_registry_hold(&((struct images *)instance)->registry, image);
+}
+
+static void release_image(void *instance, const char *image)
+{
+    img_registry_let_go(&((struct images *)instance)->registry, image);
+}
+
+static const char *trouble_of_image(void *instance, const char *image)
+{
+    return img_registry_trouble(&((struct images *)instance)->registry, image);
+}
+
+static int refusal_of_image(void *instance,
+                            const char *path,
+                            const char *image,
+                            bool is_dry_run,
+                            struct mu_buf *out)
+{
+    struct images *m = instance;
+    return plug_image_is_pushed(image) && m->records.store != NULL
+               ? img_records_refusal(&m->records, path, image, is_dry_run, out)
+               : 0;
+}
+
+static const char *only_copy(void *instance, const char *address)
+{
+    return img_records_only_copy(&((struct images *)instance)->records, address);
+}
+
+static void each_problem(void *instance, mu_problem_cb cb, void *arg)
+{
+    img_records_problems(&((struct images *)instance)->records, cb, arg);
+}
+
+/* ---- life ---- */
+
+static void on_tidy_scan(void *arg, int status, struct mu_slice why)
+{
+    (void)status, (void)why; /* a push or a copy reports a disk that fails */
+    img_records_tidy(&((struct images *)arg)->records);
+}
+
+static void on_step(void *arg);
+
+static void step_now(void *arg)
+{
+    struct images *m = arg;
+    const struct mu_host *host = m->env.host;
+    uint64_t tidy_ms = m->env.keep_ms / 4 < TIDY_MS ? m->env.keep_ms / 4 : TIDY_MS;
+    uint64_t step_ms = tidy_ms < STEP_MS ? tidy_ms : STEP_MS;
+    bool has_images =
+        m->shelf.files.count + m->copies.wanted.count > 0 || m->records.hold_ms != 0;
+    if (m->tidied_ms == 0 ||
+        (has_images && host->now_ms(host) - m->tidied_ms >= tidy_ms)) {
+        m->tidied_ms = host->now_ms(host);
+        img_shelf_scan(&m->shelf, on_tidy_scan, m);
+    }
+    img_copies_step(&m->copies);
+    step_ms = img_records_step(&m->records) ? HURRY_MS : step_ms;
+    host->timer_cancel(host, m->timer);
+    m->timer = host->timer_start(host, step_ms, on_step, m);
+}
+
+static void on_step(void *arg)
+{
+    ((struct images *)arg)->timer = NULL;
+    step_now(arg);
+}
+
+static int images_create(const struct mu_host *host,
+                         const struct mu_flags *values,
+                         void **out_instance,
+                         struct mu_error *err)
+{
+    uint64_t keep_ms = mu_flags_duration_ms(values, "keep");
+    if (keep_ms < 1000 || keep_ms > UINT64_C(3650) * 24 * 3600 * 1000) {
+        return mu_fail(err, MU_E_INVALID, "--images_keep must be from 1secs to 3650days");
+    }
+    struct images *m = PLUG_NEW(struct images);
+    m->env.host = host;
+    m->env.size_bytes = mu_flags_bytes(values, "size");
+    m->env.reserve_bytes = mu_flags_bytes(values, "disk_reserve");
+    m->env.keep_ms = keep_ms;
+    m->copies = (struct img_copies){.env = &m->env, .shelf = &m->shelf};
+    m->records = (struct img_records){.env = &m->env, .copies = &m->copies};
+    m->routes = (struct img_routes){.env = &m->env,
+                                    .records = &m->records,
+                                    .shelf = &m->shelf,
+                                    .waits_cb = step_now,
+                                    .arg = m};
+    m->registry.env = &m->env;
+    mu_list_init(&m->env.calls);
+    mu_list_init(&m->records.changes);
+    mu_list_init(&m->registry.pulls);
+    *out_instance = m;
+    return 0;
+}
+
+static void images_attach(void *instance, uint32_t roles, const struct mu_core *core)
+{
+    struct images *m = instance;
+    m->roles = roles;
+    m->env.core = core;
+}
+
+static int images_start(void *instance, struct mu_error *err)
+{
+    struct images *m = instance;
+    if ((m->roles & MU_ROLE_MASTER) == 0) {
+        return 0;
+    }
+    img_shelf_init(&m->shelf, &m->env);
+    int rc = img_routes_add(&m->routes, m->roles, err);
+    rc = rc < 0 ? rc : img_copies_serve(&m->copies, err);
+    rc = rc < 0 ? rc : img_records_open(&m->records, err);
+    if (rc == 0) {
+        step_now(m);
+    }
+    return rc;
+}
+
+static void on_stop_poll(void *arg)
+{
+    struct images *m = arg;
+    if (m->env.busy == 0) {
+        m->stopped_cb(m->stopped_arg);
+    } else {
+        (void)m->env.host->timer_start(m->env.host, STOP_POLL_MS, on_stop_poll, m);
+    }
+}
+
+static void images_stop(void *instance, mu_cb stopped_cb, void *arg)
+{
+    struct images *m = instance;
+    m->env.is_stopping = true;
+    m->stopped_cb = stopped_cb;
+    m->stopped_arg = arg;
+    m->env.host->timer_cancel(m->env.host, mu_steal(&m->timer));
+    if ((m->roles & MU_ROLE_MASTER) != 0) {
+        plug_to_leader_stop(&m->routes.to_leader);
+        img_records_close(&m->records);
+    }
+    img_registry_stop(&m->registry);
+    img_calls_cancel(&m->env);
+    (void)m->env.host->timer_start(m->env.host, 0, on_stop_poll, m);
+}
+
+static void images_destroy(void *instance)
+{
+    struct images *m = instance;
+    img_registry_release(&m->registry);
+    img_copies_release(&m->copies);
+    img_shelf_release(&m->shelf);
+    free(m);
+}
+
+static const struct mu_api_ops images_ops = {sizeof(images_ops), images_attach};
+static const struct plug_pushed_calls pushed_calls = {
+    sizeof(pushed_calls), hold_image,       release_image,
+    trouble_of_image,     refusal_of_image, only_copy};
+static const struct mu_problem_calls problem_calls = {sizeof(problem_calls),
+                                                      each_problem};
+static const struct mu_interface images_offers[] = {
+    {PLUG_PUSHED_INTERFACE, &pushed_calls}, {MU_PROBLEMS_INTERFACE, &problem_calls}, {0}};
+
+MU_PLUGIN_DEFINE(extension_images) = {
+    MU_PLUGIN_HEAD,
+    .kind = MU_KIND_EXTENSION,
+    .name = "images",
+    .version = MU_PLUGIN_VERSION,
+    .summary = "keeps pushed images on the masters, and serves them on agents",
+    .flags = images_flags,
+    .ops = &images_ops,
+    .create = images_create,
+    .start = images_start,
+    .stop = images_stop,
+    .destroy = images_destroy,
+    .interfaces = images_offers,
+    .roles = MU_ROLE_MASTER | MU_ROLE_AGENT,
+};

@@ -1,0 +1,559 @@
+/* See records.h. The key of a record is the image's name. */
+#include "records.h"
+
+#include <inttypes.h>
+
+#include <muster/jobs.h>
+
+#include "common/alloc.h"
+#include "common/images/pins.h"
+#include "common/images/pushed.h"
+#include "common/texts.h"
+
+#define HOLD_KEY "~hold"
+enum {
+    RECORDS_BYTES_MAX = 4 * 1024 * 1024,
+    HOLD_KEEPS = 7, /* a restore holds all for this many times --images_keep */
+    STALL_MS = 60 * 1000,
+    EXPIRIES_MAX = 32, /* in one round */
+    PROBLEMS_MAX = 5,
+};
+
+/* A push that waits for copies or for its commit, or a removal. */
+struct change {
+    struct mu_list link;
+    struct img_records *r;
+    char *name;
+    struct img_image image; /* count 0: a removal */
+    uint64_t began_ms;
+    bool is_committing;
+    img_change_cb cb; /* may be NULL */
+    void *arg;
+};
+
+static uint64_t now_in(const struct img_records *r)
+{
+    return r->env->host->now_ms(r->env->host);
+}
+
+static int64_t wall_in(const struct img_records *r)
+{
+    return r->env->host->wall_ms(r->env->host);
+}
+
+static bool may_remove(const struct img_records *r)
+{
+    return r->hold_ms != 0 && wall_in(r) >= r->hold_ms;
+}
+
+static void publish(struct img_records *r)
+{
+    if (!r->is_loaded) {
+        return;
+    }
+    img_wanted_begin(r->copies);
+    /* People wait for these, so they are fetched first. */
+    mu_list_each (struct change, c, &r->changes, link) {
+        img_wanted_add(r->copies, &c->image);
+    }
+    mu_map_foreach (e, &r->by_name) {
+        img_wanted_add(r->copies, &((struct img_record *)e->value)->image);
+    }
+    img_wanted_end(r->copies, may_remove(r));
+}
+
+static void free_record(struct img_record *record)
+{
+    if (record != NULL) {
+        img_image_release(&record->image);
+        mu_strings_release(&record->users);
+        free(record);
+    }
+}
+
+static void put_record(struct img_records *r, const char *name, struct img_image *image)
+{
+    struct img_record *record = PLUG_NEW(struct img_record);
+    record->image = *image;
+    *image = (struct img_image){0};
+    free_record(mu_map_put(&r->by_name, name, record));
+}
+
+/* ---- the hold ---- */
+
+static void on_hold_stored(void *arg, int status, const char *text)
+{
+    const struct img_records *r = arg;
+    if (status < 0) {
+        r->env->host->log(r->env->host, MU_WARN,
+                          "the time for which all images are kept was not stored",
+                          "reason=%s", text);
+    }
+}
+
+static void hold(struct img_records *r, bool is_long)
+{
+    char text[24];
+    struct mu_error err;
+    r->hold_ms = wall_in(r) + (is_long ? HOLD_KEEPS * (int64_t)r->env->keep_ms : 0);
+    int len = snprintf(text, sizeof(text), "%" PRId64, r->hold_ms);
+    const struct mu_registry_op op = {HOLD_KEY, text, (size_t)len};
+    if (r->store->commit(r->part, &op, 1, on_hold_stored, r, &err) < 0) {
+        on_hold_stored(r, err.code, err.text);
+    }
+}
+
+/* Such blobs beside an empty registry mean that the registry was lost. */
+static bool has_unknown_blobs(const struct img_records *r)
+{
+    mu_map_foreach (e, &r->copies->shelf->files) {
+        if (e->key[IMG_HEX] == '\0' && mu_map_get(&r->copies->wanted, e->key) == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- changes ---- */
+
+static void end_change(struct change *c, int status, const char *text)
+{
+    mu_list_remove(&c->link);
+    if (c->cb != NULL) {
+        c->cb(c->arg, status, text);
+    }
+    img_image_release(&c->image);
+    free(c->name);
+    free(c);
+}
+
+static void on_committed(void *arg, int status, const char *text)
+{
+    struct change *c = arg;
+    struct img_records *r = c->r;
+    struct img_record *old = mu_map_get(&r->by_name, c->name);
+    if (status == 0) {
+        r->env->host->log(r->env->host, MU_INFO,
+                          c->image.count > 0 ? "image stored" : "image removed",
+                          "name=%s", c->name);
+    }
+    if (status == 0 && c->image.count > 0) {
+        /* The record takes the place of the receipts. */
+        for (size_t i = 0; i < c->image.count; i++) {
+            char receipt[IMG_FILE_NAME_SIZE];
+            img_shelf_name(c->image.blobs[i].hex, c->image.repository, "", receipt);
+            img_shelf_remove(r->copies->shelf, receipt);
+        }
+        put_record(r, c->name, &c->image);
+    } else if (status == 0) {
+        free_record(mu_map_remove(&r->by_name, c->name));
+    } else if (old != NULL && c->image.count == 0) {
+        old->is_leaving = false;
+    }
+    mu_auto_free char *why =
+        status == 0 ? NULL
+        : status == MU_E_LIMIT
+            ? plug_strdup("The masters cannot list more images. Free "
+                          "some with 'muster image delete'.")
+            : plug_format("The change may not be stored: %s. Try again.", text);
+    end_change(c, status == 0 ? 200 : status == MU_E_LIMIT ? 413 : 503, why);
+}
+
+static void commit(struct change *c)
+{
+    struct img_records *r = c->r;
+    struct mu_error err;
+    struct mu_buf value;
+    mu_buf_init(&value, IMG_MANIFEST_MAX);
+    if (c->image.count > 0) {
+        c->image.pushed_ms = wall_in(r);
+        img_encode(&c->image, &value);
+    }
+    if (r->hold_ms == 0) {
+        hold(r, has_unknown_blobs(r));
+    }
+    const struct mu_registry_op op = {c->name, value.data, value.len};
+    c->is_committing = true;
+    if (r->store->commit(r->part, &op, 1, on_committed, c, &err) < 0) {
+        on_committed(c, err.code, err.text);
+    }
+    mu_buf_release(&value);
+}
+
+static struct change *
+begin_change(struct img_records *r, char *name, img_change_cb cb, void *arg)
+{
+    struct change *c = PLUG_NEW(struct change);
+    *c = (struct change){
+        .r = r, .name = name, .began_ms = now_in(r), .cb = cb, .arg = arg};
+    mu_list_append(&r->changes, &c->link);
+    return c;
+}
+
+void img_records_add(struct img_records *r,
+                     struct img_image *image,
+                     img_change_cb cb,
+                     void *arg)
+{
+    begin_change(r, img_format_name(image), cb, arg)->image = *image;
+    *image = (struct img_image){0};
+    publish(r);
+}
+
+void img_records_remove(struct img_records *r,
+                        const char *name,
+                        img_change_cb cb,
+                        void *arg)
+{
+    ((struct img_record *)mu_map_get(&r->by_name, name))->is_leaving = true;
+    commit(begin_change(r, plug_strdup(name), cb, arg));
+}
+
+bool img_records_step(struct img_records *r)
+{
+    const struct img_copies *copies = r->copies;
+    bool any_waits = false;
+    mu_list_each_safe (struct change, c, &r->changes, link) {
+        if (c->is_committing) {
+            continue;
+        }
+        size_t count = img_copies_count(copies, &c->image);
+        if (count >= copies->majority) {
+            commit(c);
+        } else if (now_in(r) - c->began_ms > STALL_MS &&
+                   now_in(r) - copies->progress_ms > STALL_MS) {
+            struct mu_buf why;
+            mu_buf_init(&why, 1024);
+            (void)mu_buf_printf(&why, "The image is on %zu of %zu masters, and needs %zu",
+                                count, copies->masters, copies->majority);
+            img_copies_explain(copies, &c->image, &why);
+            (void)mu_buf_putc(&why, '.');
+            end_change(c, 409, mu_buf_str(&why));
+            mu_buf_release(&why);
+        } else {
+            any_waits = true;
+        }
+    }
+    return any_waits;
+}
+
+void img_records_each_waiting(const struct img_records *r,
+                              void (*cb)(void *arg, const struct img_image *image),
+                              void *arg)
+{
+    mu_list_each (struct change, c, &r->changes, link) {
+        if (mu_map_get(&r->by_name, c->name) == NULL && c->image.count > 0) {
+            cb(arg, &c->image);
+        }
+    }
+}
+
+void img_records_of_group(const struct img_records *r,
+                          const char *repository,
+                          struct mu_map *out)
+{
+    mu_map_foreach (e, &r->by_name) {
+        struct img_image *image = &((struct img_record *)e->value)->image;
+        size_t count = img_same_group(image->repository, repository) ? image->count : 0;
+        for (size_t i = 0; i < count; i++) {
+            (void)mu_map_put(out, image->blobs[i].hex, e->value);
+        }
+    }
+}
+
+/* ---- users ---- */
+
+struct walk {
+    struct img_records *r;
+    struct mu_map groups;     /* those with images */
+    struct mu_strings ids[2]; /* their apps, and their pods */
+    struct mu_strings deploying;
+    struct mu_strings unknown; /* users of images without a record */
+    bool runs;
+};
+
+static void note_user(struct walk *w, const char *path, const struct mu_app *app)
+{
+    for (size_t i = 0; app != NULL && i < plug_image_count(app); i++) {
+        const char *name = plug_image_at(app, i).name;
+        struct img_record *record =
+            plug_image_is_pushed(name) ? mu_map_get(&w->r->by_name, name) : NULL;
+        if (record != NULL && !plug_is_listed(&record->users, path)) {
+            mu_strings_add(&record->users, path);
+        }
+        if (record != NULL) {
+            record->runs = record->runs || w->runs;
+        } else if (img_parse_name(name, &(struct img_image){0})) {
+            mu_strings_add(&w->unknown, path);
+        }
+    }
+}
+
+static void note_app(void *arg, const void *data)
+{
+    struct walk *w = arg;
+    const struct mu_app_row *row = data;
+    const char *id = row->app->id;
+    note_user(w, id, row->app);
+    if (mu_map_get_len(&w->groups, id + 1, img_group_len(id + 1)) != NULL) {
+        mu_strings_add(&w->ids[row->app->pod != NULL], id);
+        if (row->deployment_count > 0) {
+            mu_strings_add(&w->deploying, id);
+        }
+    }
+}
+
+static void note_version(void *arg, const void *data)
+{
+    const struct mu_app *app = ((const struct mu_app_row *)data)->app;
+    note_user(arg, app->id, app);
+}
+
+static void note_task(void *arg, const void *data)
+{
+    const struct mu_app_task_row *row = data;
+    note_user(arg, row->app_id, mu_task_state_is_terminal(row->state) ? NULL : row->app);
+}
+
+static void note_job(void *arg, const struct mu_job_row *row)
+{
+    note_user(arg, row->path, !row->is_once || row->active_count > 0 ? row->task : NULL);
+}
+
+static void walk_release(struct walk *w)
+{
+    mu_map_release(&w->groups);
+    mu_strings_release(&w->ids[0]);
+    mu_strings_release(&w->ids[1]);
+    mu_strings_release(&w->deploying);
+    mu_strings_release(&w->unknown);
+}
+
+/* Find the users among the present definitions. */
+static int walk_definitions(struct img_records *r, struct walk *w)
+{
+    const struct mu_core *core = r->env->core;
+    void *instance;
+    const struct mu_jobs_interface *jobs =
+        r->env->host->find_interface(r->env->host, "jobs", &instance);
+    *w = (struct walk){.r = r, .runs = true};
+    mu_map_foreach (e, &r->by_name) {
+        struct img_record *record = e->value;
+        const char *repository = record->image.repository;
+        mu_auto_free char *group = plug_copy(repository, img_group_len(repository));
+        (void)mu_map_put(&w->groups, group, record);
+        mu_strings_release(&record->users);
+        record->runs = false;
+    }
+    int rc = core->query(core, MU_Q_APPS, NULL, note_app, w);
+    rc = rc < 0 ? rc : core->query(core, MU_Q_PODS, NULL, note_app, w);
+    return rc < 0 || jobs == NULL ? rc : jobs->each(instance, note_job, w);
+}
+
+int img_find_users(struct img_records *r)
+{
+    static const uint32_t tasks[] = {MU_Q_APP_TASKS, MU_Q_POD_INSTANCES};
+    static const uint32_t versions[] = {MU_Q_APP_VERSIONS, MU_Q_POD_VERSIONS};
+    const struct mu_core *core = r->env->core;
+    struct walk w;
+    int rc = walk_definitions(r, &w);
+    for (size_t k = 0; k < 2; k++) {
+        for (size_t i = 0; rc >= 0 && i < w.ids[k].count; i++) {
+            const char *id = w.ids[k].v[i];
+            w.runs = true;
+            rc = core->query(core, tasks[k], id, note_task, &w);
+            /* A deployment may go back to an earlier version by itself. */
+            w.runs = plug_is_listed(&w.deploying, id);
+            rc = rc < 0 ? rc : core->query(core, versions[k], id, note_version, &w);
+        }
+    }
+    walk_release(&w);
+    return rc < 0 ? rc : 0;
+}
+
+static void skip_row(void *arg, const void *data)
+{
+    (void)arg, (void)data;
+}
+
+void img_records_tidy(struct img_records *r)
+{
+    const struct mu_core *core = r->env->core;
+    /* Orphans are tasks whose definitions were lost, so their images are not known. */
+    bool can_judge = r->is_loaded && r->by_name.count > 0 && may_remove(r) &&
+                     core->query(core, MU_Q_ORPHANS, NULL, skip_row, NULL) == 0 &&
+                     img_find_users(r) == 0;
+    size_t left = can_judge ? EXPIRIES_MAX : 0;
+    for (struct mu_map_entry *e = r->by_name.first; e != NULL && left > 0; e = e->next) {
+        const struct img_record *record = e->value;
+        if (record->users.count == 0 && !record->is_leaving &&
+            wall_in(r) - record->image.pushed_ms > (int64_t)r->env->keep_ms &&
+            (record->asked_ms == 0 || now_in(r) - record->asked_ms > r->env->keep_ms)) {
+            img_records_remove(r, e->key, NULL, NULL);
+            left--;
+        }
+    }
+    publish(r);
+}
+
+void img_records_problems(struct img_records *r, mu_problem_cb cb, void *arg)
+{
+    if (!r->is_loaded || r->hold_ms == 0 || !img_copies_are_known(r->copies)) {
+        return;
+    }
+    struct walk w;
+    struct mu_buf text;
+    size_t left = walk_definitions(r, &w) < 0 ? 0 : PROBLEMS_MAX;
+    mu_buf_init(&text, 4096);
+    for (size_t i = 0; i < w.unknown.count && left > 0; i++, left--) {
+        mu_auto_free char *line =
+            plug_format("the masters do not have the image of %s: push it again, for "
+                        "example with 'muster apply'",
+                        w.unknown.v[i]);
+        cb(arg, line, false);
+    }
+    for (struct mu_map_entry *e = r->by_name.first; e != NULL && left > 0; e = e->next) {
+        const struct img_record *record = e->value;
+        size_t count = record->runs ? img_copies_count(r->copies, &record->image) : 0;
+        if (!record->runs || count >= r->copies->masters) {
+            continue;
+        }
+        mu_buf_clear(&text);
+        (void)mu_buf_printf(&text, "the image of %s is on %zu of %zu masters",
+                            record->users.v[0], count, r->copies->masters);
+        img_copies_explain(r->copies, &record->image, &text);
+        if (!img_copies_suffice(r->copies, &record->image)) {
+            (void)mu_buf_puts(&text, ". Push it again, for example with 'muster apply'");
+        }
+        cb(arg, mu_buf_str(&text), false);
+        left--;
+    }
+    mu_buf_release(&text);
+    walk_release(&w);
+}
+
+int img_records_refusal(struct img_records *r,
+                        const char *path,
+                        const char *image,
+                        bool is_dry_run,
+                        struct mu_buf *out)
+{
+    struct img_image parsed;
+    struct img_record *record = mu_map_get(&r->by_name, image);
+    if (!img_parse_name(image, &parsed)) {
+        (void)mu_buf_printf(
+            out,
+            "The image '%s' of '%s' must have the form " PLUG_PUSHED_HOST
+            "/REPOSITORY@sha256:DIGEST, as 'muster image push' prints it.",
+            image, path);
+        return 422;
+    }
+    /* This comes first, so that the answer tells nothing about other groups' images. */
+    if (!img_same_group(parsed.repository, path + 1)) {
+        (void)mu_buf_printf(out,
+                            "'%s' cannot use the image '%s', which belongs to another "
+                            "group. Push the image for '%s'.",
+                            path, image, path);
+        return 403;
+    }
+    if (is_dry_run) {
+        return 0;
+    }
+    if (!r->is_loaded) {
+        (void)mu_buf_puts(out,
+                          "The leader has not loaded the list of images. Try again.");
+        return 503;
+    }
+    if (record == NULL || record->is_leaving) {
+        (void)mu_buf_printf(out,
+                            "The masters do not have the image '%s' of '%s'. It was "
+                            "removed, or never pushed. Push it again.",
+                            image, path);
+        return 422;
+    }
+    if (img_copies_are_known(r->copies) &&
+        !img_copies_suffice(r->copies, &record->image)) {
+        (void)mu_buf_printf(out,
+                            "No master that answers has the files of the image '%s' of "
+                            "'%s'. Push it again.",
+                            image, path);
+        return 422;
+    }
+    record->asked_ms = now_in(r);
+    return 0;
+}
+
+const char *img_records_only_copy(const struct img_records *r, const char *address)
+{
+    mu_map_foreach (e, &r->by_name) {
+        if (img_copies_need(r->copies, &((struct img_record *)e->value)->image,
+                            address)) {
+            return e->key;
+        }
+    }
+    return NULL;
+}
+
+/* ---- the store ---- */
+
+static void load_entry(void *arg, const char *key, const void *value, size_t len)
+{
+    struct img_records *r = arg;
+    struct img_image image = {0};
+    if (strcmp(key, HOLD_KEY) == 0) {
+        r->hold_ms = (int64_t)img_scan(&(const char *){value});
+    } else if (!plug_image_is_pushed(key)) {
+        return; /* of a newer version */
+    } else if (img_decode(value, len, &image, NULL) == 0 && image.count > 0) {
+        put_record(r, key, &image);
+    } else {
+        r->is_loaded = false;
+    }
+    img_image_release(&image);
+}
+
+static void on_store_loaded(void *arg, bool is_restored)
+{
+    struct img_records *r = arg;
+    r->is_loaded = true;
+    if (r->store->list(r->part, "", load_entry, r, NULL) < 0) {
+        r->is_loaded = false; /* `lost` follows */
+    } else if (!r->is_loaded) {
+        r->store->report_damage(r->part, "the record of an image cannot be read");
+    } else if (r->hold_ms != 0 ? is_restored : r->by_name.count > 0) {
+        hold(r, true); /* no backup has the hold */
+    }
+    publish(r);
+}
+
+static void on_store_lost(void *arg)
+{
+    struct img_records *r = arg;
+    r->is_loaded = r->copies->leads = r->copies->may_sweep = false;
+    r->hold_ms = 0;
+    mu_list_each_safe (struct change, c, &r->changes, link) {
+        end_change(c, 503, "This master does not lead any more. Try again.");
+    }
+    mu_map_foreach (e, &r->by_name) {
+        free_record(e->value);
+    }
+    mu_map_release(&r->by_name);
+}
+
+int img_records_open(struct img_records *r, struct mu_error *err)
+{
+    const struct mu_host *host = r->env->host;
+    const struct mu_store_user user = {sizeof(user), RECORDS_BYTES_MAX, on_store_loaded,
+                                       on_store_lost, r};
+    void *instance;
+    r->store = host->find_interface(host, MU_STORE_INTERFACE, &instance);
+    return r->store != NULL ? r->store->open(instance, host, &user, &r->part, err) : 0;
+}
+
+void img_records_close(struct img_records *r)
+{
+    if (r->store != NULL) {
+        r->store->close(mu_steal(&r->part));
+        on_store_lost(r);
+    }
+}

@@ -1,0 +1,70 @@
+/* The leader's records of images: their way into the store, their users, and their end.
+ * Loop thread. */
+#ifndef IMAGES_RECORDS_H
+#define IMAGES_RECORDS_H
+
+#include <muster/problems.h>
+#include <muster/store.h>
+
+#include "copies.h"
+
+struct img_record {
+    struct img_image image;
+    bool is_leaving; /* its removal is being stored */
+    /* When a push or a definition has last asked for it; 0: not under this leader. */
+    uint64_t asked_ms;
+    /* img_find_users() sets these two. A stored version is a user, but does not run. */
+    struct mu_strings users;
+    bool runs;
+};
+
+struct img_records {
+    struct img_env *env;
+    struct img_copies *copies;
+    const struct mu_store_calls *store;
+    struct mu_store *part;
+    bool is_loaded;
+    struct mu_map by_name; /* struct img_record */
+    struct mu_list changes;
+    /* Nothing is removed before this wall-clock time. 0: the registry is empty. */
+    int64_t hold_ms;
+};
+
+/* status is an HTTP status. text is a sentence, or NULL for 200. */
+typedef void (*img_change_cb)(void *arg, int status, const char *text);
+
+int img_records_open(struct img_records *r, struct mu_error *err);
+void img_records_close(struct img_records *r);
+/* Record the image as soon as a majority has it. Takes the image's memory. */
+void img_records_add(struct img_records *r,
+                     struct img_image *image,
+                     img_change_cb cb,
+                     void *arg);
+void img_records_remove(struct img_records *r,
+                        const char *name,
+                        img_change_cb cb,
+                        void *arg);
+/* Call this often. Returns true while pushes wait for copies. */
+bool img_records_step(struct img_records *r);
+/* Call this now and then: old records go, and all masters compare their files. */
+void img_records_tidy(struct img_records *r);
+/* Call cb for each image that waits for its majority. */
+void img_records_each_waiting(const struct img_records *r,
+                              void (*cb)(void *arg, const struct img_image *image),
+                              void *arg);
+/* Map each blob that the repository's group has pushed to one of its records. */
+void img_records_of_group(const struct img_records *r,
+                          const char *repository,
+                          struct mu_map *out);
+/* Returns a negative code if the apps or jobs cannot be read now. */
+int img_find_users(struct img_records *r);
+void img_records_problems(struct img_records *r, mu_problem_cb cb, void *arg);
+/* See common/images/pushed.h. */
+int img_records_refusal(struct img_records *r,
+                        const char *path,
+                        const char *image,
+                        bool is_dry_run,
+                        struct mu_buf *out);
+const char *img_records_only_copy(const struct img_records *r, const char *address);
+
+#endif

@@ -1,0 +1,546 @@
+/* See routes.h. */
+#include "routes.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <sys/utsname.h>
+
+#include <muster/time.h>
+
+#include "common/alloc.h"
+#include "common/json_members.h"
+
+enum {
+    UPLOAD_PIECE_MAX = 4 * 1024 * 1024,
+    LEADER_WAIT_MS = 10 * 1000,
+    ANSWER_MS = 3600 * 1000, /* the leader itself gives up a push that stalls */
+    MIB = 1024 * 1024,
+};
+
+/* A request that waits for the disk or for the store. */
+struct request {
+    struct img_routes *r;
+    struct mu_http_exchange *x;
+    struct img_image image;
+    struct img_blob blob; /* of a PUT */
+    char *name;
+};
+
+static struct request *begin_request(struct img_routes *r, struct mu_http_exchange *x)
+{
+    struct request *q = PLUG_NEW(struct request);
+    *q = (struct request){.r = r, .x = x};
+    return q;
+}
+
+static void end_request(struct request *q)
+{
+    img_image_release(&q->image);
+    free(q->name);
+    free(q);
+}
+
+static void begin_json(struct mu_buf *json, struct mu_jw *w)
+{
+    mu_buf_init(json, IMG_TEXT_MAX);
+    mu_jw_init(w, json);
+    mu_jw_object_begin(w);
+}
+
+/* ---- who may ask ---- */
+
+static void
+refuse_passage(void *arg, struct mu_http_exchange *x, int status, const char *text)
+{
+    img_refuse(((struct img_routes *)arg)->env, x, status, "%s", text);
+}
+
+/* The functions of this part answer the request if they return false. */
+static bool has_records(struct img_routes *r, struct mu_http_exchange *x)
+{
+    struct mu_error err;
+    if (r->records->store == NULL) {
+        img_refuse(r->env, x, 409,
+                   "Images need the store: remove --no-store from the masters.");
+    } else if (!r->records->is_loaded || r->env->is_stopping) {
+        img_refuse(r->env, x, 503,
+                   "The leader has not loaded the list of images. Try again.");
+    } else if (strcmp(r->env->host->http_request_of(x)->method, "GET") != 0 &&
+               img_shelf_load_hash(&err) < 0) {
+        img_refuse(r->env, x, 409, "The leader cannot keep images: %s.", err.text);
+    } else {
+        return true;
+    }
+    return false;
+}
+
+static bool
+is_for_me(struct img_routes *r, struct mu_http_exchange *x, mu_http_handler_cb again)
+{
+    return plug_to_leader(&r->to_leader, x, again, r) && has_records(r, x);
+}
+
+static bool is_allowed(const struct img_env *env,
+                       struct mu_http_exchange *x,
+                       enum mu_action action,
+                       const char *repository)
+{
+    mu_auto_free char *app = plug_format("/%s", repository);
+    return env->host->may(env->host, env->host->http_request_of(x)->principal, action,
+                          app);
+}
+
+static bool
+may_change(struct img_routes *r, struct mu_http_exchange *x, const char *repository)
+{
+    bool may = is_allowed(r->env, x, MU_ACTION_CHANGE_APPS, repository);
+    if (!may) {
+        img_refuse(r->env, x, 403, "You may not change the app '/%s', nor its images.",
+                   repository);
+    }
+    return may;
+}
+
+/* Return the request with its decoded body, or NULL. */
+static struct request *
+take_post(struct img_routes *r, struct mu_http_exchange *x, mu_http_handler_cb again)
+{
+    const struct mu_http_request *req = r->env->host->http_request_of(x);
+    struct mu_error err;
+    if (!is_for_me(r, x, again)) {
+        return NULL;
+    }
+    struct request *q = begin_request(r, x);
+    if (img_decode(req->body, req->body_len, &q->image, &err) < 0) {
+        img_refuse(r->env, x, 400, "The request is not valid: %s.", err.text);
+    } else if (may_change(r, x, q->image.repository)) {
+        return q;
+    }
+    end_request(q);
+    return NULL;
+}
+
+static void refuse_disk(const struct request *q, int status, const char *why)
+{
+    img_refuse(q->r->env, q->x,
+               status == -ECANCELED ? 503
+               : status == -ENOSPC  ? 413
+                                    : 409,
+               "The leader %s cannot store the image: %s.",
+               q->r->env->host->master_address(q->r->env->host), why);
+}
+
+/* --images_size counts the blobs of records, and uploads that have no record yet. */
+static bool has_room(const struct request *q, uint64_t more_bytes)
+{
+    const struct mu_map *files = &q->r->shelf->files,
+                        *wanted = &q->r->records->copies->wanted;
+    uint64_t used = 0;
+    mu_map_foreach (e, wanted) {
+        used += ((const struct img_blob *)e->value)->size;
+    }
+    mu_map_foreach (e, files) {
+        const struct img_file *f = e->value;
+        if (e->key[IMG_HEX] != '\0' && mu_map_get_len(wanted, e->key, IMG_HEX) == NULL) {
+            f = strstr(e->key, ".part") != NULL ? f
+                                                : mu_map_get_len(files, e->key, IMG_HEX);
+            used += f != NULL ? f->size : 0;
+        }
+    }
+    if (more_bytes == 0 || used + more_bytes <= q->r->env->size_bytes) {
+        return true;
+    }
+    img_refuse(q->r->env, q->x, 413,
+               "The image needs %" PRIu64 " MiB more, but images use %" PRIu64
+               " of %" PRIu64 " MiB. Free some with 'muster image delete', or raise "
+               "--images_size of the masters.",
+               (more_bytes + MIB - 1) / MIB, used / MIB, q->r->env->size_bytes / MIB);
+    return false;
+}
+
+/* ---- pushing ---- */
+
+/* A digest is no secret, so a group must have sent a blob itself. */
+static bool
+has_sent(const struct request *q, const struct mu_map *recorded, const struct img_blob *b)
+{
+    const struct mu_host *host = q->r->env->host;
+    char name[IMG_FILE_NAME_SIZE];
+    img_shelf_name(b->hex, q->image.repository, "", name);
+    struct img_file *receipt = mu_map_get(&q->r->shelf->files, name);
+    struct img_file *file = mu_map_get(&q->r->shelf->files, b->hex);
+    if (!img_shelf_has(q->r->shelf, b) ||
+        (receipt == NULL && mu_map_get(recorded, b->hex) == NULL)) {
+        return false;
+    }
+    /* The push relies on the blob, so neither it nor its record may go now. */
+    file->needed_ms = host->now_ms(host);
+    struct img_record *record = mu_map_get(recorded, b->hex);
+    if (receipt != NULL) {
+        receipt->needed_ms = file->needed_ms;
+    } else {
+        record->asked_ms = file->needed_ms;
+    }
+    return true;
+}
+
+static void answer_missing(struct request *q)
+{
+    const struct img_shelf *shelf = q->r->shelf;
+    struct mu_map recorded = {0};
+    struct mu_buf json;
+    struct mu_jw w;
+    uint64_t to_send = 0, to_count = 0;
+    img_records_of_group(q->r->records, q->image.repository, &recorded);
+    begin_json(&json, &w);
+    plug_kv_array(&w, "missing");
+    for (size_t i = 0; i < q->image.count; i++) {
+        const struct img_blob *b = &q->image.blobs[i];
+        if (!has_sent(q, &recorded, b)) {
+            uint64_t offset = img_shelf_offset(shelf, b, q->image.repository);
+            mu_jw_object_begin(&w);
+            img_write_digest(&w, "digest", b->hex);
+            plug_kv_uint(&w, "offset", offset);
+            mu_jw_object_end(&w);
+            to_send += b->size - offset;
+            to_count += mu_map_get(&recorded, b->hex) == NULL ? b->size - offset : 0;
+        }
+    }
+    mu_jw_array_end(&w);
+    mu_jw_object_end(&w);
+    if (to_send > 0 && shelf->free_bytes < q->r->env->reserve_bytes + to_send) {
+        refuse_disk(q, -ENOSPC, IMG_NO_ROOM);
+    } else if (has_room(q, to_count)) {
+        img_reply(q->r->env, q->x, 200, &json);
+    }
+    mu_buf_release(&json);
+    mu_map_release(&recorded);
+}
+
+static void on_scanned(void *arg, int status, struct mu_slice why)
+{
+    struct request *q = arg;
+    if (status < 0) {
+        refuse_disk(q, status, why.data);
+    } else if (has_records(q->r, q->x)) {
+        answer_missing(q);
+    }
+    end_request(q);
+}
+
+static void
+on_missing(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    struct request *q = take_post(arg, x, on_missing);
+    (void)req;
+    if (q != NULL) {
+        img_shelf_scan(q->r->shelf, on_scanned, q);
+    }
+}
+
+static void on_uploaded(void *arg, int status, struct mu_slice why)
+{
+    struct request *q = arg;
+    struct mu_map recorded = {0};
+    struct mu_buf json;
+    struct mu_jw w;
+    uint64_t offset = img_shelf_offset(q->r->shelf, &q->blob, q->image.repository);
+    /* Another push of the group may have finished the blob meanwhile. */
+    if (status == MU_E_CONFLICT) {
+        img_records_of_group(q->r->records, q->image.repository, &recorded);
+    }
+    bool is_whole =
+        (status == 0 || status == MU_E_CONFLICT) && has_sent(q, &recorded, &q->blob);
+    if (status == 0 || is_whole) {
+        begin_json(&json, &w);
+        plug_kv_uint(&w, "offset", is_whole ? q->blob.size : offset);
+        mu_jw_object_end(&w);
+        img_reply(q->r->env, q->x, 200, &json);
+    } else if (status == MU_E_CONFLICT) {
+        img_refuse(q->r->env, q->x, 409,
+                   "The leader has only %" PRIu64 " bytes of this blob. Push again.",
+                   offset);
+    } else if (status == MU_E_CORRUPT) {
+        img_refuse(q->r->env, q->x, 400,
+                   "The bytes do not have the digest " IMG_SHA "%s, and were dropped.",
+                   q->blob.hex);
+    } else {
+        refuse_disk(q, status, why.data);
+    }
+    mu_map_release(&recorded);
+    end_request(q);
+}
+
+static void
+on_upload(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    struct img_routes *r = arg;
+    if (!is_for_me(r, x, on_upload)) {
+        return;
+    }
+    struct request *q = begin_request(r, x);
+    char *repository = q->image.repository;
+    struct img_blob *b = &q->blob;
+    uint64_t offset;
+    if (!img_parse_digest(req->params[0], b->hex) ||
+        mu_http_query_get(req->query, "repository", 0, repository,
+                          sizeof(q->image.repository)) < 0 ||
+        !img_is_repository(repository) || !img_query_number(req, "offset", &offset) ||
+        !img_query_number(req, "size", &b->size) || b->size > IMG_SIZE_MAX) {
+        img_refuse(
+            r->env, x, 400,
+            "The path must end with sha256:DIGEST?repository=NAME&offset=N&size=N.");
+    } else if (req->body_len == 0 || req->body_len > UPLOAD_PIECE_MAX ||
+               offset + req->body_len > b->size) {
+        img_refuse(r->env, x, req->body_len > UPLOAD_PIECE_MAX ? 413 : 400,
+                   "A piece has 1 byte to 4 MiB, and must end within the blob's size.");
+    } else if (may_change(r, x, repository)) {
+        const struct img_blob *known = mu_map_get(&r->records->copies->wanted, b->hex);
+        uint64_t had = img_shelf_offset(r->shelf, b, repository);
+        if (has_room(q, known != NULL && known->size == b->size ? 0 : b->size - had)) {
+            img_shelf_write(r->shelf, b, repository, offset,
+                            (struct mu_slice){req->body, req->body_len}, on_uploaded, q);
+            return;
+        }
+    }
+    end_request(q);
+}
+
+static void on_changed(void *arg, int status, const char *text)
+{
+    struct request *q = arg;
+    struct mu_buf json;
+    struct mu_jw w;
+    begin_json(&json, &w);
+    mu_jw_kv_string(&w, status == 200 ? "name" : "message",
+                    status == 200 ? q->name : text);
+    mu_jw_object_end(&w);
+    img_reply(q->r->env, q->x, status, &json);
+    end_request(q);
+}
+
+static void refuse_unsent(const struct request *q, const char *hex)
+{
+    img_refuse(q->r->env, q->x, 409,
+               "The leader has not got the blob " IMG_SHA "%s for this group, or with "
+               "another size. Push again.",
+               hex);
+}
+
+static void on_manifest_read(void *arg, int status, struct mu_slice text)
+{
+    struct request *q = arg;
+    struct img_routes *r = q->r;
+    struct mu_map recorded = {0};
+    struct mu_error err;
+    if (!has_records(r, q->x)) {
+        end_request(q);
+        return;
+    }
+    img_records_of_group(r->records, q->image.repository, &recorded);
+    const struct img_file *file = mu_map_get(&r->shelf->files, q->image.manifest);
+    struct img_blob manifest = {.size = file != NULL ? file->size : 0};
+    memcpy(manifest.hex, q->image.manifest, sizeof(manifest.hex));
+    const char *unsent =
+        status < 0 || !has_sent(q, &recorded, &manifest) ? manifest.hex : NULL;
+    status =
+        unsent != NULL ? 0 : img_decode_manifest(text.data, text.len, &q->image, &err);
+    for (size_t i = 0; unsent == NULL && i < q->image.count; i++) {
+        unsent =
+            has_sent(q, &recorded, &q->image.blobs[i]) ? NULL : q->image.blobs[i].hex;
+    }
+    mu_map_release(&recorded);
+    if (status < 0) {
+        img_refuse(r->env, q->x, 400, "The manifest is refused: %s.", err.text);
+    } else if (unsent != NULL) {
+        refuse_unsent(q, unsent);
+    } else {
+        q->name = img_format_name(&q->image);
+        img_records_add(r->records, &q->image, on_changed, q);
+        r->waits_cb(r->arg);
+        return;
+    }
+    end_request(q);
+}
+
+static void
+on_push(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    struct request *q = take_post(arg, x, on_push);
+    (void)req;
+    if (q != NULL && q->image.manifest[0] == '\0') {
+        img_refuse(q->r->env, x, 400, "The request is not valid: it has no 'manifest'.");
+        end_request(q);
+    } else if (q != NULL) {
+        img_shelf_read(q->r->shelf, q->image.manifest, 0, on_manifest_read, q);
+    }
+}
+
+/* ---- listing and deleting ---- */
+
+struct listing {
+    struct img_routes *r;
+    struct mu_http_exchange *x;
+    struct mu_jw w;
+    char repository[IMG_REPOSITORY_MAX + 2]; /* "": all */
+    const struct img_record *record;         /* NULL: the image waits for its majority */
+};
+
+static void list_image(void *arg, const struct img_image *image)
+{
+    struct listing *l = arg;
+    const struct img_env *env = l->r->env;
+    const struct img_copies *copies = l->r->records->copies;
+    if ((l->repository[0] != '\0' && strcmp(l->repository, image->repository) != 0) ||
+        !is_allowed(env, l->x, MU_ACTION_VIEW_APPS, image->repository)) {
+        return;
+    }
+    mu_auto_free char *name = img_format_name(image);
+    char pushed[MU_TIME_TEXT];
+    size_t count = img_copies_count(copies, image);
+    uint64_t size = 0;
+    for (size_t i = 0; i < image->count; i++) {
+        size += image->blobs[i].size;
+    }
+    mu_time_format(l->record != NULL ? image->pushed_ms : env->host->wall_ms(env->host),
+                   pushed);
+    mu_jw_object_begin(&l->w);
+    mu_jw_kv_string(&l->w, "name", name);
+    mu_jw_kv_string(&l->w, "repository", image->repository);
+    img_write_digest(&l->w, "digest", image->manifest);
+    mu_jw_kv_string(&l->w, "image_id", image->id);
+    plug_kv_uint(&l->w, "size", size);
+    mu_jw_kv_string(&l->w, "pushed", pushed);
+    plug_kv_uint(&l->w, "copies", count);
+    plug_kv_uint(&l->w, "masters", copies->masters);
+    mu_jw_kv_string(&l->w, "state",
+                    l->record == NULL                    ? "uploading"
+                    : !img_copies_suffice(copies, image) ? "missing"
+                    : count < copies->masters            ? "stored"
+                                                         : "complete");
+    plug_kv_array(&l->w, "used_by");
+    for (size_t i = 0; l->record != NULL && i < l->record->users.count; i++) {
+        if (is_allowed(env, l->x, MU_ACTION_VIEW_APPS, l->record->users.v[i] + 1)) {
+            mu_jw_string(&l->w, l->record->users.v[i]);
+        }
+    }
+    mu_jw_array_end(&l->w);
+    mu_jw_kv_bool(&l->w, "runs", l->record != NULL && l->record->runs);
+    mu_jw_object_end(&l->w);
+}
+
+static void write_platforms(struct mu_jw *w)
+{
+    struct utsname u = {0};
+    (void)uname(&u); /* fails only for a bad pointer */
+    mu_auto_free char *platform =
+        plug_format("linux/%s", strcmp(u.machine, "x86_64") == 0    ? "amd64"
+                                : strcmp(u.machine, "aarch64") == 0 ? "arm64"
+                                                                    : u.machine);
+    plug_kv_array(w, "platforms");
+    mu_jw_string(w, platform);
+    mu_jw_array_end(w);
+}
+
+static void
+on_list(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    struct listing l = {.r = arg, .x = x};
+    struct mu_buf json;
+    if (!is_for_me(l.r, x, on_list)) {
+        return;
+    }
+    int len = mu_http_query_get(req->query, "repository", 0, l.repository,
+                                sizeof(l.repository));
+    if (len != MU_E_NOT_FOUND && (len < 0 || !img_is_repository(l.repository))) {
+        img_refuse(l.r->env, x, 400, "'repository' must be a name such as shop/web.");
+        return;
+    }
+    (void)img_find_users(l.r->records); /* without the apps, the list names no users */
+    begin_json(&json, &l.w);
+    plug_kv_array(&l.w, "images");
+    img_records_each_waiting(l.r->records, list_image, &l);
+    mu_map_foreach (e, &l.r->records->by_name) {
+        l.record = e->value;
+        list_image(&l, &l.record->image);
+    }
+    mu_jw_array_end(&l.w);
+    write_platforms(&l.w);
+    mu_jw_object_end(&l.w);
+    img_reply(l.r->env, x, 200, &json);
+}
+
+static void
+on_delete(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    struct img_routes *r = arg;
+    struct img_image parsed;
+    char name[MU_STORE_KEY_MAX + 1];
+    if (!is_for_me(r, x, on_delete)) {
+        return;
+    }
+    if (mu_http_query_get(req->query, "name", 0, name, sizeof(name)) < 0 ||
+        !img_parse_name(name, &parsed)) {
+        img_refuse(r->env, x, 400,
+                   "Give the image's whole name, as 'muster image list' shows it.");
+        return;
+    }
+    if (!may_change(r, x, parsed.repository)) {
+        return;
+    }
+    const struct img_record *record = mu_map_get(&r->records->by_name, name);
+    int rc = record != NULL ? img_find_users(r->records) : 0;
+    if (record == NULL || record->is_leaving) {
+        img_refuse(r->env, x, 404, "The masters have no image '%s'.", name);
+    } else if (rc < 0 && rc != MU_E_UNSUPPORTED) {
+        img_refuse(r->env, x, 503,
+                   "The leader has not loaded the apps and jobs. Try again.");
+    } else if (record->runs) {
+        const char *user = record->users.v[0];
+        img_refuse(
+            r->env, x, 409, "The image is in use by %s. Change or remove that first.",
+            is_allowed(r->env, x, MU_ACTION_VIEW_APPS, user + 1) ? user : "another app");
+    } else {
+        struct request *q = begin_request(r, x);
+        q->name = plug_strdup(name);
+        img_records_remove(r->records, name, on_changed, q);
+    }
+}
+
+int img_routes_add(struct img_routes *r, uint32_t roles, struct mu_error *err)
+{
+    static const struct {
+        const char *method, *pattern;
+        enum mu_action action;
+        mu_http_handler_cb handler;
+    } routes[] = {
+        {"GET", IMG_PATH, MU_ACTION_VIEW_APPS, on_list},
+        {"POST", IMG_PATH "/missing", MU_ACTION_CHANGE_APPS, on_missing},
+        {"PUT", IMG_PATH "/blobs/{digest}", MU_ACTION_CHANGE_APPS, on_upload},
+        {"POST", IMG_PATH, MU_ACTION_CHANGE_APPS, on_push},
+        {"DELETE", IMG_PATH, MU_ACTION_CHANGE_APPS, on_delete},
+    };
+    const struct mu_host *host = r->env->host;
+    int rc = 0;
+    r->to_leader = (struct plug_to_leader){.host = host,
+                                           .core = r->env->core,
+                                           .wait_ms = LEADER_WAIT_MS,
+                                           .refuse = refuse_passage,
+                                           .arg = r,
+                                           .relays.answer_ms = ANSWER_MS};
+    for (size_t i = 0; rc == 0 && i < PLUG_COUNT_OF(routes); i++) {
+        struct mu_http_route route = {.struct_size = sizeof(route),
+                                      .action = routes[i].action,
+                                      .listener = "master",
+                                      .method = routes[i].method,
+                                      .pattern = routes[i].pattern,
+                                      .handler = routes[i].handler,
+                                      .arg = r};
+        rc = host->http_serve(host, &route, err);
+        route.listener = "marathon";
+        if (rc == 0 && (roles & MU_ROLE_SCHEDULER) != 0) {
+            rc = host->http_serve(host, &route, err);
+        }
+    }
+    return rc;
+}
