@@ -113,7 +113,7 @@ want_route(struct survey *s, struct trf_range to, const char *name, uint32_t lin
     if (old == NULL || old->link != link || old->source != source) {
         mu_buf_printf(&s->script, "route replace %s dev %s src %s proto %d\n", text.s,
                       name, trf_ip_format(source).s,
-                      to.prefix_bits == 32 ? RTPROT_BOOT : ROUTE_PROTOCOL);
+                      to.prefix_bits == 32 ? RTPROT_STATIC : ROUTE_PROTOCOL);
     }
 }
 
