@@ -172,6 +172,7 @@ static void end_unwanted(struct trf_duties *d)
     close_names(d, true);
     if (!d->settings.wants_gateway && !d->settings.wants_names && d->dir != NULL) {
         close_the_rest(d, true);
+        trf_table_report_absence(&d->table, trf_duties_refusal(&d->settings));
         d->must_remove_dir = true;
     }
 }

@@ -377,6 +377,24 @@ void trf_table_tell_hap(struct trf_table *t)
 
 /* ---- the feed ---- */
 
+static void send_absence(const struct trf_table *t)
+{
+    if (t->absence != NULL && t->peer_id != NULL && t->feed != NULL) {
+        MU_AUTO_BUF(line, LINES_MAX);
+        svc_encode_node(&line,
+                        &(struct svc_node){
+                            .id = t->peer_id, .kind = SVC_PEER, .obstacle = t->absence},
+                        0);
+        trf_feed_send_lines(t->feed, &line);
+    }
+}
+
+void trf_table_report_absence(struct trf_table *t, const char *why)
+{
+    mu_text_set(&t->absence, why);
+    send_absence(t);
+}
+
 static void on_opened(void *arg, const char *agent_id)
 {
     struct trf_table *t = arg;
@@ -394,8 +412,11 @@ static void on_opened(void *arg, const char *agent_id)
     }
     t->mark_base = t->last_mark;
     t->has_snapshot_ended = false;
+    free(t->peer_id);
+    t->peer_id = plug_format(SVC_PEER_PREFIX "%s", agent_id);
+    send_absence(t);
     if (t->follower != NULL) {
-        t->follower->opened(t->follower_arg, agent_id);
+        t->follower->opened(t->follower_arg, t->peer_id);
     }
 }
 
@@ -462,6 +483,8 @@ void trf_table_release(struct trf_table *t)
     mu_map_release(&t->problems);
     mu_map_release(&t->busy);
     mu_map_release(&t->kept);
+    free(t->peer_id);
+    free(t->absence);
     mu_buf_release(&t->changes);
     svc_copy_release(&t->copy);
     trf_addresses_release(&t->addresses);

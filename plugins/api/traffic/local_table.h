@@ -17,7 +17,7 @@
 /* The private network hears of the changes after the load, and of the feed. */
 struct trf_table_follower {
     struct svc_table_events changes;
-    void (*opened)(void *arg, const char *agent_id);      /* the hello is sent */
+    void (*opened)(void *arg, const char *peer_id);       /* the hello is sent */
     void (*line)(void *arg, const struct svc_line *line); /* it is applied */
 };
 
@@ -36,6 +36,7 @@ struct trf_table {
 
     struct svc_copy copy;
     struct trf_range private_range;
+    char *peer_id, *absence; /* see trf_table_report_absence() */
     /* The programs run, and may know more than the stored table. They are left alone
      * until the leader's table has come. */
     bool is_behind;
@@ -61,6 +62,9 @@ void trf_table_tell_hap(struct trf_table *t);
 /* HAProxy gets the endpoints of the private network only in this range, whose packets
  * cannot leave the host in plain text. At first there is none. */
 void trf_table_set_private_range(struct trf_table *t, struct trf_range range);
+/* Tell this leader and each later one that the host has left the private network, so that
+ * its peers drop it. `why` is a phrase. */
+void trf_table_report_absence(struct trf_table *t, const char *why);
 /* Return for whom the leader keeps this port of this host, or NULL. */
 const char *trf_table_keeper(const struct trf_table *t, uint16_t port);
 /* Log a problem, and report it to this leader and each later one. service_id NULL: it is

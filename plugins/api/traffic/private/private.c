@@ -580,10 +580,9 @@ on_node_changed(void *arg, const struct svc_node *before, const struct svc_node 
     }
 }
 
-static void on_feed_opened(void *arg, const char *agent_id)
+static void on_feed_opened(void *arg, const char *id)
 {
     struct prv_network *n = arg;
-    mu_auto_free char *id = plug_format(SVC_PEER_PREFIX "%s", agent_id);
     if (n->own_id == NULL || strcmp(n->own_id, id) != 0) {
         /* The key of a removed agent stays revoked, also if its host returns. */
         n->must_forget_key |= n->own_id != NULL && n->dir != NULL;
