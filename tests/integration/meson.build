@@ -253,6 +253,8 @@ if 'election_zk' in plugin_targets and 'registry_zk' in plugin_targets
         suite: 'integration', timeout: 600, priority: 1, env: ha_env, depends: [muster, muster_container, all_plugins])
     test('services_story', find_program('with-dockerd'), args: [zookeeper, '1', python.full_path(), meson.current_source_dir() / 'services_story.py'],
         suite: 'integration', timeout: 600, priority: 1, env: ha_env, depends: [muster, muster_container, all_plugins])
+    test('private_tunnel', zookeeper, args: ['1', python.full_path(), meson.current_source_dir() / 'private_tunnel.py'],
+        suite: 'integration', timeout: 600, env: ha_env, depends: [muster, muster_container, all_plugins])
     test('shop_story', zookeeper, args: ['1', python.full_path(), meson.current_source_dir() / 'shop_story.py'],
         suite: 'integration', timeout: 600, priority: 1, env: ha_env, depends: [muster, muster_container, all_plugins])
     foreach story : ['release_story', 'compose_story', 'private_story']

@@ -228,7 +228,10 @@ static void update_report(struct prv_network *n)
     mu_auto_free char *obstacle = find_obstacle(n);
     note_obstacle(n, "tasks", &r->obstacle, obstacle);
     const struct outcome *o = &c->of_tunnel;
-    bool is_certain = o->status == MU_E_NOT_FOUND || o->status == -EADDRINUSE;
+    /* A tunnel that has just been deleted keeps its port for a moment. */
+    bool is_certain =
+        o->status == MU_E_NOT_FOUND ||
+        (o->status == -EADDRINUSE && n->held.count == 0 && n->withdrawn_ms == 0);
     note_obstacle(n, "tunnel", &r->tunnel_obstacle,
                   is_certain || has_lasted(n, o) ? o->error.text : NULL);
     bool has_key = c->wants_key && c->tunnel.public_key[0] != '\0';
@@ -492,7 +495,8 @@ static void on_check_done(void *arg)
         n->watch = is_awake ? prv_routes_watch() : -1;
     }
     must_retry = must_retry && is_awake;
-    n->inspect_ms = must_retry ? 0 : n->inspect_ms;
+    n->inspect_ms =
+        must_retry || (c->has_sessions && c->tunnel.is_unfinished) ? 0 : n->inspect_ms;
     plan_tick(n, n->has_news || n->wants_sessions ? 0
                  : must_retry                     ? RETRY_MS
                  : is_awake                       ? TICK_MS

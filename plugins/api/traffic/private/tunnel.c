@@ -172,7 +172,8 @@ static void add_pair(struct mu_strings *args, const char *name, const char *valu
 }
 
 /* `shown` is NULL for a new peer. */
-static void set_peer(const struct svc_node *peer,
+static void set_peer(struct prv_tunnel *t,
+                     const struct svc_node *peer,
                      const struct dump_line *shown,
                      bool is_silent,
                      struct mu_strings *args)
@@ -200,7 +201,13 @@ static void set_peer(const struct svc_node *peer,
         return;
     }
     add_pair(args, "peer", peer->key);
-    add_pair(args, "persistent-keepalive", KEEPALIVE_S);
+    /* The keep-alive starts the handshake, and two that cross cost five seconds. Both
+     * hosts learn of each other at once, so one of them waits for its next call. */
+    if (shown == NULL && strcmp(t->public_key, peer->key) < 0) {
+        t->is_unfinished = true;
+    } else {
+        add_pair(args, "persistent-keepalive", KEEPALIVE_S);
+    }
     if (needs_endpoint) {
         add_pair(args, "endpoint", endpoint);
     }
@@ -209,7 +216,8 @@ static void set_peer(const struct svc_node *peer,
     }
 }
 
-static void set_peers(char *dump,
+static void set_peers(struct prv_tunnel *t,
+                      char *dump,
                       const struct prv_plan *plan,
                       struct prv_session *sessions,
                       struct mu_strings *args)
@@ -221,7 +229,7 @@ static void set_peers(char *dump,
     }
     for (size_t i = 0; i < plan->peer_count; i++) {
         mu_auto_free struct dump_line *line = mu_map_remove(&shown, plan->peers[i]->key);
-        set_peer(plan->peers[i], line, sessions[i].is_silent, args);
+        set_peer(t, plan->peers[i], line, sessions[i].is_silent, args);
         if (line != NULL) {
             sessions[i].handshake_s = (int64_t)plug_scan_u64(&line->column[HANDSHAKE]);
             sessions[i].received_bytes = plug_scan_u64(&line->column[RECEIVED]);
@@ -237,7 +245,7 @@ static void set_peers(char *dump,
     mu_map_release(&shown);
 }
 
-static int configure(const struct prv_tunnel *t,
+static int configure(struct prv_tunnel *t,
                      const struct prv_plan *plan,
                      struct prv_session *sessions,
                      struct mu_error *err)
@@ -259,7 +267,8 @@ static int configure(const struct prv_tunnel *t,
     if (strcmp(own.column[OWN_PORT], port) != 0 && (port_rc = check_port(t, err)) == 0) {
         add_pair(&args, "listen-port", port);
     }
-    set_peers(rest, plan, sessions, &args);
+    t->is_unfinished = false;
+    set_peers(t, rest, plan, sessions, &args);
     mu_auto_free const char **argv = plug_alloc_array(args.count + 4, sizeof(*argv));
     argv[0] = "wg";
     argv[1] = "set";
@@ -282,7 +291,7 @@ int prv_tunnel_apply(struct prv_tunnel *t,
     uint32_t link = if_nametoindex(t->name);
     if (plan->peer_count == 0 && (link == 0 || !plan->keeps_old_peers)) {
         const char *const argv[] = {"ip", "link", "delete", t->name, NULL};
-        t->needs_program = t->is_userspace = false;
+        t->needs_program = t->is_userspace = t->is_unfinished = false;
         t->configured_link = 0;
         int rc = link != 0 ? trf_program_run(argv, "", NULL, err) : 0;
         return if_nametoindex(t->name) != 0 ? rc : 0; /* it also goes with its program */
@@ -296,7 +305,7 @@ int prv_tunnel_apply(struct prv_tunnel *t,
     }
     link = if_nametoindex(t->name);
     rc = configure(t, plan, sessions, err);
-    t->configured_link = rc == 0 ? link : 0;
+    t->configured_link = rc == 0 && !t->is_unfinished ? link : 0;
     mu_auto_free char *socket_path = plug_format("/var/run/wireguard/%s.sock", t->name);
     t->is_userspace = access(socket_path, F_OK) == 0;
     return rc < 0 ? rc : 1;

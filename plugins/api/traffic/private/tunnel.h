@@ -29,6 +29,7 @@ struct prv_tunnel {
     bool has_module;                                          /* the kernel has said so */
     bool needs_program; /* the caller has to run PRV_USERSPACE with the link's name */
     bool is_userspace;
+    bool is_unfinished;       /* the caller has to apply the plan again soon */
     uint32_t configured_link; /* the index of the link whose peers are set; 0: none */
 };
 

@@ -1,0 +1,112 @@
+"""What an agent does to its host for the private network: addresses, routes and the tunnel, their repair, and what is left of them. Run under with-zookeeper 1."""
+import pathlib
+
+import cluster
+from cluster import check, wait
+from private_kit import RANGE, TUNNEL_PORT, UDP, PrivateHosts, Try, app, check_tries, place_of_host
+from services_kit import on_host
+
+
+def host_of(c, agent):
+    return next((host for host in c.get("/muster/network")["hosts"] if host["hostname"] == agent.ip), {})
+
+
+def traces(agent):
+    return on_host(agent, "sh", "-c", f"ip route show root {RANGE}; ip -br address show to {RANGE}; ip -br link | grep muster-wg")
+
+
+def tunnel(agent):
+    return on_host(agent, "sh", "-c", "ip -br link | grep -o '^muster-wg[0-9a-f]*'").strip()
+
+
+def peers(agent, what="endpoints"):
+    return dict(line.split("\t") for line in on_host(agent, "wg", "show", tunnel(agent), what).splitlines())
+
+
+def key_of(agent):
+    return on_host(agent, "wg", "show", tunnel(agent), "public-key").strip()
+
+
+def reaches(c, agent, task):
+    check_tries(c.servers, [Try(place_of_host(agent.host), task.name, task.ip, UDP, 7101, True)])
+
+
+def it_sleeps_and_names_its_obstacles(c):
+    third = c.agents[2]
+    wait(lambda: c.get("/muster/network")["is_ready"], "all hosts have reported")
+    check(not any(map(traces, c.agents)), "no host has changed its kernel")
+    third.host.run("ip", "route", "add", "10.57.0.0/16", "dev", "eth0")
+    with place_of_host(c.agents[0].host).socket(UDP) as other:
+        other.bind(("0.0.0.0", TUNNEL_PORT))
+        wait(lambda: "10.57.0.0/16" in str(host_of(c, third)["obstacle"]), "an overlap is named")
+        wait(lambda: f"UDP port {TUNNEL_PORT}" in str(c.get("/muster/network")), "a taken port is named")
+    third.host.run("ip", "route", "del", "10.57.0.0/16")
+    third.host.run("ip", "link", "set", "eth0", "mtu", "1400")
+
+
+def it_wakes_and_repairs(c):
+    first, second, third = c.agents
+    c.accepted("POST", "/v2/apps", app("/db", 1))
+    task = c.place("/db")
+    c.servers.add(task)
+    for agent in first, third:
+        reaches(c, agent, task)
+    wait(lambda: all(" mtu 1320 " in on_host(agent, "ip", "link", "show", tunnel(agent)) for agent in c.agents), "all take the smallest MTU")
+    path = c.dir / second.name / "traffic/private/key"
+    check(path.stat().st_mode & 0o777 == 0o600, "only root reads the key")
+    check(not any(path.read_text() in pathlib.Path(node.log).read_text() for node in c.nodes), "no log has the key")
+    before = traces(second)
+    second.host.run("sh", "-ec", f"ip link set {tunnel(second)} down; ip address flush dev lo to {RANGE}; ip route flush root {RANGE}")
+    wait(lambda: traces(second) == before, "addresses and routes come back, also the task's")
+    second.host.run("ip", "link", "del", tunnel(second))
+    reaches(c, third, task)
+    return task
+
+
+def a_restart_disturbs_no_session(c, task):
+    second = c.agents[1]
+    wait(lambda: "0" not in peers(second, "latest-handshakes").values(), "both peers have a session")
+    second.kill()
+    link, sent = on_host(second, "ip", "link", "show", tunnel(second)), peers_sent(second)
+    second.start()
+    wait(lambda: pathlib.Path(second.log).read_text().count("place in the private network") > 1 and host_of(c, second).get("tunnel"), "the agent is back")
+    c.wait_hosts()
+    reaches(c, c.agents[2], task)
+    check(on_host(second, "ip", "link", "show", tunnel(second)) == link, "the link is the same")
+    check(all(now >= sent[key] for key, now in peers_sent(second).items()), "no peer was made anew")
+
+
+def peers_sent(agent):
+    return {key: int(sent) for key, _, sent in map(str.split, on_host(agent, "wg", "show", tunnel(agent), "transfer").splitlines())}
+
+
+def a_narrow_path_is_measured(c):
+    c.agents[2].host.run("iptables", "-w", "-I", "INPUT", "-s", c.agents[1].ip, "-m", "length", "--length", "1261:65535", "-j", "DROP")
+    pairs = c.accepted("POST", "/muster/network/check")["pairs"]
+    bad = [pair for pair in pairs if pair["state"] != "good"]
+    check(len(pairs) == 6 and [(pair["state"], pair["mtu"]) for pair in bad] == [("too_narrow", 1200)] * 2, "the check finds the size that passes", pairs)
+    c.agents[2].host.heal()
+
+
+def a_host_leaves(c):
+    second, third = c.agents[1:]
+    key = key_of(third)
+    third.stop()
+    third.args.append("--no-private_network")
+    third.start()
+    wait(lambda: not traces(third), "nothing is left on the host")
+    wait(lambda: key not in peers(second), "the others drop its key")
+    check("--no-private_network" in host_of(c, third)["obstacle"], "the leader knows why", host_of(c, third))
+
+
+def three_hosts():
+    with PrivateHosts() as c:
+        it_sleeps_and_names_its_obstacles(c)
+        task = it_wakes_and_repairs(c)
+        a_restart_disturbs_no_session(c, task)
+        a_narrow_path_is_measured(c)
+        a_host_leaves(c)
+
+
+if __name__ == "__main__":
+    cluster.main(three_hosts)
