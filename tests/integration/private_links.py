@@ -5,7 +5,7 @@ import subprocess
 
 import cluster
 from cluster import Cluster, check, docker, wait
-from private_kit import PRIVATE, TCP, place_of_task
+from private_kit import PRIVATE, TCP, UDP, place_of_task
 
 SLEEP = "exec sleep 100000"
 # The command has no second attempt, so its first packets must arrive.
@@ -85,6 +85,18 @@ def the_next_agent_connects_a_waiting_container(c):
     check(task["id"] in [t["id"] for t in c.wait_running("shop/docker", 3)], "the task runs on")
 
 
+def early_and_late_sockets_get_names(c):
+    """A socket from before the container was connected has a source of the loopback."""
+    place = place_of_task("docker", c.running("shop/docker")[0]["id"])
+    for source in "127.0.0.1", "0.0.0.0":
+        with place.socket(UDP) as s:
+            s.settimeout(60)
+            s.bind((source, 0))
+            s.connect(("127.0.0.11", 53))
+            s.send(b"\0\1\1\0\0\1\0\0\0\0\0\0\3web\0\0\1\0\1")
+            check(s.recv(512)[7] == 1 and s.getsockname()[0] == source.replace("0.0.0.0", place.ip), f"a socket of {source} gets an address")
+
+
 def a_pruned_network_returns(c):
     remove(c, "docker", "native")
     wait(lambda: "muster-private" in (docker("POST", "/networks/prune")[1]["NetworksDeleted"] or []), "the network is unused")
@@ -104,16 +116,16 @@ def networks_of_the_host_win(c):
 
 def nothing_is_left(c):
     remove(c, "web", "again", "own-docker", "own-native")
-    wait(lambda: not any(f.read_text() for f in (c.dir / "work").glob("**/traffic/leases/*")), "all leases end")
-    wait(lambda: not list((c.dir / "work").glob("**/resolvers/*")) and " mu-" not in run("ip", "link"), "no file and no link is left")
+    wait(lambda: {f.read_text() for f in (c.dir / "work/traffic/private/leases").iterdir()} == {""}, "all leases end")
+    wait(lambda: not list((c.dir / "work/resolvers").iterdir()) and " mu-" not in run("ip", "link"), "no file and no link is left")
 
 
 def tasks_join_and_leave():
     c = Cluster(["--services"])
     c.processes[0].args += [f"--network_cni_plugins_dir={c.dir}/cni", f"--network_cni_config_dir={c.dir}/net.d"]
     with c:
-        for step in (missing_plugins_make_the_launch_wait, first_packets_arrive, the_next_agent_connects_a_waiting_container, a_pruned_network_returns,
-                     networks_of_the_host_win, nothing_is_left):
+        for step in (missing_plugins_make_the_launch_wait, first_packets_arrive, the_next_agent_connects_a_waiting_container,
+                     early_and_late_sockets_get_names, a_pruned_network_returns, networks_of_the_host_win, nothing_is_left):
             step(c)
             print(step.__name__, flush=True)
 

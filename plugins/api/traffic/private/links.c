@@ -5,6 +5,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/fib_rules.h>
 #include <linux/net_namespace.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
@@ -18,7 +19,13 @@
 /* Unlike /sys, this directory shows the links of the calling thread's namespace. */
 #define LINK_SETTINGS "/proc/sys/net/ipv4/conf"
 
-enum { DOCKER_RESOLVER = 0x7f00000b, ANSWER_WORDS = 16 * 1024, CARRIER_WAIT_MS = 1500 };
+enum {
+    DOCKER_RESOLVER = 0x7f00000b,
+    EARLY_TABLE = 111,
+    LOOPBACK_INDEX = 1,
+    ANSWER_WORDS = 16 * 1024,
+    CARRIER_WAIT_MS = 1500
+};
 
 /* udev replaces a random hardware address at some moment, but not one that was set. */
 static const unsigned char host_mac[] = {0xee, 0xee, 0xee, 0xee, 0xee, 0xee};
@@ -233,59 +240,105 @@ static int find_veth(struct veth *v)
     return rc == 0 && v->kind == VETH_NONE ? -ENODEV : rc;
 }
 
-/* gateway 0: the destination is on the link. */
-static int
-set_route(const struct veth *v, bool is_inside, struct trf_range to, uint32_t gateway)
+struct link_route {
+    struct trf_range to;
+    uint32_t gateway; /* 0: the destination is on the link */
+    uint8_t table, type;
+    int32_t index; /* 0: none */
+    uint32_t source;
+};
+
+static int set_route(int fd, struct link_route route)
 {
     const struct rtmsg m = {.rtm_family = AF_INET,
-                            .rtm_dst_len = (unsigned char)to.prefix_bits,
-                            .rtm_table = to.first == DOCKER_RESOLVER ? RT_TABLE_LOCAL
-                                                                     : RT_TABLE_MAIN,
+                            .rtm_dst_len = (unsigned char)route.to.prefix_bits,
+                            .rtm_table = route.table,
                             .rtm_protocol = RTPROT_STATIC,
-                            .rtm_scope = gateway != 0 ? RT_SCOPE_UNIVERSE : RT_SCOPE_LINK,
-                            .rtm_type = RTN_UNICAST};
+                            .rtm_scope = route.type == RTN_LOCAL ? RT_SCOPE_HOST
+                                         : route.gateway == 0    ? RT_SCOPE_LINK
+                                                                 : RT_SCOPE_UNIVERSE,
+                            .rtm_type = route.type};
     struct link_request r =
         request_of(RTM_NEWROUTE, NLM_F_CREATE | NLM_F_REPLACE, &m, sizeof(m));
-    put_u32(&r, RTA_DST, htonl(to.first));
-    put_u32(&r, RTA_OIF, (uint32_t)(is_inside ? v->inner_index : v->index));
-    put_u32(&r, RTA_PREFSRC, htonl(is_inside ? v->link->address : v->link->host_address));
-    if (gateway != 0) {
-        put_u32(&r, RTA_GATEWAY, htonl(gateway));
+    put_u32(&r, RTA_DST, htonl(route.to.first));
+    put_u32(&r, RTA_OIF, (uint32_t)route.index);
+    put_u32(&r, RTA_PREFSRC, htonl(route.source));
+    if (route.gateway != 0) {
+        put_u32(&r, RTA_GATEWAY, htonl(route.gateway));
     }
-    return talk(is_inside ? v->inside : v->outside, &r, NULL, NULL);
+    return talk(fd, &r, NULL, NULL);
 }
 
-/* Docker's resolver may hold queries that came earlier. It can answer them only while its
- * address belongs to a link. */
-static int keep_resolver_address(const struct veth *v)
+static int route_to_task(const struct veth *v)
 {
-    const struct ifaddrmsg m = {.ifa_family = AF_INET,
-                                .ifa_prefixlen = 32,
-                                .ifa_scope = RT_SCOPE_HOST,
-                                .ifa_index = 1}; /* lo */
-    struct link_request r =
-        request_of(RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, &m, sizeof(m));
-    put_u32(&r, IFA_LOCAL, htonl(DOCKER_RESOLVER));
-    return talk(v->inside, &r, NULL, NULL);
+    return set_route(v->outside, (struct link_route){{v->link->address, 32},
+                                                     0,
+                                                     RT_TABLE_MAIN,
+                                                     RTN_UNICAST,
+                                                     v->index,
+                                                     v->link->host_address});
+}
+
+static int
+route_inside(const struct veth *v, struct trf_range to, uint32_t gateway, uint8_t table)
+{
+    return set_route(v->inside, (struct link_route){to, gateway, table, RTN_UNICAST,
+                                                    v->inner_index, v->link->address});
+}
+
+/* A Docker container runs already. Its sockets for DOCKER_RESOLVER have a source of the
+ * loopback, which cannot leave, and servers such as HAProxy keep them for ever. So these
+ * sockets stay with Docker's resolver, which asks the name server in turn. The resolver
+ * can answer only while its address belongs to a link. */
+static int route_beside_resolver(const struct veth *v, struct trf_range resolver)
+{
+    const struct fib_rule_hdr rule = {.family = AF_INET,
+                                      .dst_len = 32,
+                                      .src_len = 8,
+                                      .table = EARLY_TABLE,
+                                      .action = FR_ACT_TO_TBL};
+    const struct ifaddrmsg address = {.ifa_family = AF_INET,
+                                      .ifa_prefixlen = 32,
+                                      .ifa_scope = RT_SCOPE_HOST,
+                                      .ifa_index = LOOPBACK_INDEX};
+    struct link_request early =
+        request_of(RTM_NEWRULE, NLM_F_CREATE, &rule, sizeof(rule));
+    struct link_request keep =
+        request_of(RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, &address, sizeof(address));
+    put_u32(&early, FRA_SRC, htonl(DOCKER_RESOLVER & IN_CLASSA_NET));
+    put_u32(&early, FRA_DST, htonl(DOCKER_RESOLVER));
+    put_u32(&keep, IFA_LOCAL, htonl(DOCKER_RESOLVER));
+    int rc = set_route(v->inside, (struct link_route){resolver, 0, EARLY_TABLE, RTN_LOCAL,
+                                                      LOOPBACK_INDEX, 0});
+    rc = rc < 0 ? rc : talk(v->inside, &early, NULL, NULL);
+    rc = rc < 0 ? rc : talk(v->inside, &keep, NULL, NULL);
+    rc = rc < 0 ? rc : route_inside(v, resolver, v->link->gateway, RT_TABLE_MAIN);
+    return rc < 0 ? rc
+                  : set_route(v->inside, (struct link_route){resolver, 0, RT_TABLE_LOCAL,
+                                                             RTN_THROW, 0, 0});
 }
 
 static int prepare_inside(const struct veth *v)
 {
     const struct prv_link *l = v->link;
+    const struct trf_range resolver = {DOCKER_RESOLVER, 32};
     const struct ifinfomsg m = {.ifi_index = v->inner_index};
     struct link_request r = request_of(RTM_SETLINK, 0, &m, sizeof(m));
     /* Docker's network keeps the MTU with which it was made. */
     put_u32(&r, IFLA_MTU, l->mtu);
     int rc = talk(v->inside, &r, NULL, NULL);
     /* All namespaces share one table of 1,024 neighbours. So a task gets only one. */
-    rc = rc < 0 ? rc : set_route(v, true, (struct trf_range){l->gateway, 32}, 0);
-    rc = rc < 0 ? rc : set_route(v, true, l->range, l->gateway);
-    rc = rc < 0 || v->kind != VETH_WAITING ? rc : keep_resolver_address(v);
+    rc = rc < 0 ? rc
+                : route_inside(v, (struct trf_range){l->gateway, 32}, 0, RT_TABLE_MAIN);
+    rc = rc < 0 ? rc : route_inside(v, l->range, l->gateway, RT_TABLE_MAIN);
+    if (rc < 0) {
+        return rc;
+    }
     /* Queries to this address leave the namespace, and the host's rules lead them to the
-     * name server. So they pass by Docker's resolver, and need no rules in here. */
-    return rc < 0
-               ? rc
-               : set_route(v, true, (struct trf_range){DOCKER_RESOLVER, 32}, l->gateway);
+     * name server. So they pass by Docker's resolver, and need no nftables in here. */
+    return v->kind == VETH_WAITING
+               ? route_beside_resolver(v, resolver)
+               : route_inside(v, resolver, l->gateway, RT_TABLE_LOCAL);
 }
 
 static void on_inner_link(void *arg, const struct nlmsghdr *h)
@@ -329,7 +382,7 @@ static int prepare_outside(const struct veth *v)
     rc = rc < 0 ? rc : set_value("ipv4/conf", name, "forwarding", '1');
     rc = rc < 0 ? rc : set_value("ipv4/neigh", name, "proxy_delay", '0');
     rc = rc < 0 ? rc : set_value("ipv4/conf", name, "proxy_arp", '1');
-    return rc < 0 ? rc : set_route(v, false, (struct trf_range){v->link->address, 32}, 0);
+    return rc < 0 ? rc : route_to_task(v);
 }
 
 struct neighbours {
@@ -378,7 +431,7 @@ static int take_veth(struct veth *v, const char **out_step)
     if (rc == 0 && v->kind != VETH_OURS && (rc = prepare_inside(v)) == 0) {
         *out_step = "rename the container's link";
         /* The first packets need the route too. prepare_outside() reports an error. */
-        (void)set_route(v, false, (struct trf_range){v->link->address, 32}, 0);
+        (void)route_to_task(v);
         rc = rename_link(v);
     }
     if (rc == 0) {

@@ -88,6 +88,8 @@ void dkr_encode_private_place(char **body, const char *address, const char *reso
                         json_pack("{s:{s:{s:{s:s}}}}", "EndpointsConfig",
                                   DKR_PRIVATE_NETWORK, "IPAMConfig", "IPv4Address",
                                   address));
+    /* With the option ndots, the engine's resolver would not pass bare names on. */
+    json_object_del(host_config, "DnsOptions");
     /* The list exists, because it has the sandbox. */
     if (!has_resolvers(host_config)) {
         json_array_append_new(json_object_get(host_config, "Mounts"),
