@@ -177,23 +177,12 @@ static void keep_old_ports(const struct svc_copy *c, struct svc_service *s)
     svc_service_destroy(all);
 }
 
-static size_t common_blocks(const struct svc_node *a, const struct svc_node *b)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < a->block_count; i++) {
-        for (size_t k = 0; k < b->block_count; k++) {
-            count += a->blocks[i].first == b->blocks[k].first;
-        }
-    }
-    return count;
-}
-
 /* No block and no key has two peers, also while the copy has peers of an earlier leader.
  */
 static void make_way_for_peer(struct svc_copy *c, const struct svc_node *n)
 {
     const struct svc_node *stored = mu_map_get(&c->table.nodes, n->id);
-    size_t common = stored != NULL ? common_blocks(stored, n) : 0;
+    size_t common = stored != NULL ? svc_node_common_blocks(stored, n) : 0;
     /* A restored registry lacks the blocks that were given after its backup. */
     if (c->is_receiving && stored != NULL && common < stored->block_count &&
         c->outgrown.len < SVC_LINE_MAX) {
@@ -205,7 +194,7 @@ static void make_way_for_peer(struct svc_copy *c, const struct svc_node *n)
     }
     mu_map_foreach_safe (e, &c->old_nodes) {
         const struct svc_node *old = mu_map_get(&c->table.nodes, e->key);
-        if (old != NULL && (common_blocks(old, n) > 0 ||
+        if (old != NULL && (svc_node_common_blocks(old, n) > 0 ||
                             (n->key != NULL && plug_same_text(old->key, n->key)))) {
             svc_table_remove_node(&c->table, e->key);
             mu_map_remove(&c->old_nodes, e->key);

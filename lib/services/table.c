@@ -268,6 +268,17 @@ struct svc_node *svc_node_clone(const struct svc_node *n)
     return c;
 }
 
+size_t svc_node_common_blocks(const struct svc_node *a, const struct svc_node *b)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < a->block_count; i++) {
+        for (size_t k = 0; k < b->block_count; k++) {
+            count += a->blocks[i].first == b->blocks[k].first;
+        }
+    }
+    return count;
+}
+
 void svc_node_destroy(struct svc_node *n)
 {
     if (n != NULL) {

@@ -198,6 +198,7 @@ void svc_make_label(char out[SVC_LABEL_MAX + 1], const char *text, size_t len);
 
 struct svc_service *svc_service_clone(const struct svc_service *s);
 struct svc_node *svc_node_clone(const struct svc_node *n);
+size_t svc_node_common_blocks(const struct svc_node *a, const struct svc_node *b);
 void svc_service_destroy(struct svc_service *s);
 void svc_instance_destroy(struct svc_instance *i);
 void svc_node_destroy(struct svc_node *n);

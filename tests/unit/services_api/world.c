@@ -7,6 +7,8 @@
 #include <cmocka.h>
 #include <jansson.h>
 
+#include <muster/network.h>
+
 #include "common/alloc.h"
 #include "common/task_key.h"
 #include "definitions/codec_app.h"
@@ -143,7 +145,134 @@ static bool fake_has_time(const struct mu_host *h)
     return w.empty_parts == 0 && !w.is_busy;
 }
 
-static const struct mu_host fake_host = {.struct_size = sizeof(fake_host),
+/* ---- the store ---- */
+
+static int store_open(void *instance,
+                      const struct mu_host *host,
+                      const struct mu_store_user *user,
+                      struct mu_store **out,
+                      struct mu_error *err)
+{
+    (void)instance, (void)host, (void)err;
+    w.store.user = *user;
+    *out = &w.store;
+    return 0;
+}
+
+static void store_close(struct mu_store *s)
+{
+    world_store_answer(MU_E_UNKNOWN_OUTCOME, false);
+    s->user = (struct mu_store_user){0};
+}
+
+static int
+store_get(struct mu_store *s, const char *key, struct mu_slice *out, struct mu_error *err)
+{
+    const char *text = mu_map_get(&s->entries, key);
+    if (s->is_damaged || !s->is_loaded) {
+        return mu_fail(err, s->is_damaged ? MU_E_CORRUPT : MU_E_UNAVAILABLE, "no store");
+    }
+    *out = (struct mu_slice){text, text != NULL ? strlen(text) : 0};
+    return text != NULL;
+}
+
+static int store_list(struct mu_store *s,
+                      const char *prefix,
+                      mu_registry_entry_cb cb,
+                      void *arg,
+                      struct mu_error *err)
+{
+    (void)err;
+    mu_map_foreach (e, &s->entries) {
+        if (strncmp(e->key, prefix, strlen(prefix)) == 0) {
+            cb(arg, e->key, e->value, strlen(e->value));
+        }
+    }
+    return 0;
+}
+
+static int store_commit(struct mu_store *s,
+                        const struct mu_registry_op *ops,
+                        size_t count,
+                        mu_registry_done_cb cb,
+                        void *arg,
+                        struct mu_error *err)
+{
+    (void)err;
+    assert_true(s->is_loaded && !s->is_damaged && s->done == NULL);
+    for (size_t i = 0; i < count; i++) {
+        mu_pairs_add(&s->commit, ops[i].key, ops[i].value != NULL ? ops[i].value : "");
+    }
+    s->done = cb;
+    s->arg = arg;
+    return 0;
+}
+
+static void store_damage(struct mu_store *s, const char *why)
+{
+    (void)why;
+    s->is_damaged = true;
+}
+
+static const void *fake_find(const struct mu_host *h, const char *name, void **out)
+{
+    static const struct mu_store_calls calls = {sizeof(calls), store_open, store_close,
+                                                store_get,     store_list, store_commit,
+                                                store_damage,  NULL};
+    (void)h;
+    *out = NULL;
+    return strcmp(name, MU_STORE_INTERFACE) == 0 ? &calls : NULL;
+}
+
+void world_store_answer(int status, bool is_stored)
+{
+    struct mu_store *s = &w.store;
+    for (size_t i = 0; is_stored && i < s->commit.count; i++) {
+        free(mu_map_remove(&s->entries, s->commit.v[i].key));
+        if (s->commit.v[i].value[0] != '\0') {
+            (void)mu_map_add(&s->entries, s->commit.v[i].key,
+                             plug_strdup(s->commit.v[i].value));
+        }
+    }
+    mu_pairs_release(&s->commit);
+    mu_registry_done_cb done = s->done;
+    s->done = NULL;
+    if (done != NULL) {
+        done(s->arg, status, status != 0 ? "the disk is full" : NULL);
+    }
+}
+
+void world_store_copy(struct mu_map *to, const struct mu_map *from)
+{
+    mu_map_foreach (e, to) {
+        free(e->value);
+    }
+    mu_map_release(to);
+    for (struct mu_map_entry *e = from != NULL ? from->first : NULL; e != NULL;
+         e = e->next) {
+        (void)mu_map_add(to, e->key, plug_strdup(e->value));
+    }
+}
+
+void world_store_load(bool is_restored)
+{
+    if (!w.store.is_loaded) {
+        w.store.is_loaded = true;
+        w.store.user.loaded(w.store.user.arg, is_restored);
+    }
+}
+
+void world_network(const char *range)
+{
+    struct prl_network *n = &w.leader.network;
+    struct mu_error err;
+    n->is_enabled = true;
+    assert_int_equal(prl_parse_range(range, &n->flag_range, &err), 0);
+    assert_int_equal(n->part == NULL ? prl_network_start(n, &err) : 0, 0);
+}
+
+static const struct mu_host fake_host = {.find_interface = fake_find,
+                                         .struct_size = sizeof(fake_host),
                                          .log = fake_log,
                                          .now_ms = fake_now,
                                          .wall_ms = fake_wall,
@@ -165,6 +294,7 @@ static const struct mu_host fake_host = {.struct_size = sizeof(fake_host),
 struct fake_task {
     struct mu_task_info *info;
     uint32_t fitness;
+    const char *ip;
 };
 static mu_event_cb event_cb;
 
@@ -182,6 +312,7 @@ static int rows_of_agents(const char *key, mu_row_cb cb, void *arg)
                &(struct mu_agent_row){.id = id,
                                       .hostname = name,
                                       .ip = ip,
+                                      .version = w.version,
                                       .connected = is_back,
                                       .registered_ms = is_back,
                                       .routes_traffic = w.agents[n] == AGENT_ROUTING});
@@ -236,7 +367,7 @@ static int fake_query(
     case MU_Q_AGENTS:
         return rows_of_agents(key, cb, arg);
     case MU_Q_UNREACHABLE_AGENTS:
-        return key != NULL && w.unreachable != NULL && strcmp(key, w.unreachable) == 0;
+        return key != NULL && w.unreachable != NULL && strstr(w.unreachable, key) != NULL;
     case MU_Q_FRAMEWORKS:
         if (key != NULL && strcmp(key, "OLD") == 0) {
             cb(arg, &(struct mu_framework_row){
@@ -315,7 +446,7 @@ static void fake_unwatch(struct mu_watch *watch)
 static bool tell_task(const struct fake_task *t)
 {
     const struct mu_task_watcher *watcher = &w.leader.watcher;
-    const struct mu_task_event ev = {sizeof(ev), t->fitness, t->info, "172.17.0.2"};
+    const struct mu_task_event ev = {sizeof(ev), t->fitness, t->info, t->ip};
     return watcher->task != NULL && watcher->task(watcher->arg, &ev);
 }
 
@@ -445,7 +576,13 @@ bool world_task(
 {
     forget_task(id);
     struct fake_task *t = PLUG_NEW(struct fake_task);
-    *t = (struct fake_task){mu_task_info_create(), fitness};
+    *t = (struct fake_task){mu_task_info_create(), fitness,
+                            w.ip != NULL ? w.ip : "172.17.0.2"};
+    if (w.member != NULL) {
+        mu_pairs_add(&t->info->labels, MU_LABEL_MEMBER, w.member);
+        mu_pairs_add(&t->info->labels, MU_LABEL_NUMBER, "7");
+        (void)mu_port_mappings_add(&t->info->container.ports, 31000, 80, "tcp");
+    }
     (void)snprintf(t->info->id.s, MU_ID_MAX, "%s", id);
     (void)snprintf(t->info->framework_id.s, MU_ID_MAX, "%s", framework);
     (void)snprintf(t->info->agent_id.s, sizeof(t->info->agent_id.s), "a%d", agent);
@@ -558,6 +695,9 @@ void world_turn(void)
         t->cb = NULL;
         fired.cb(fired.arg);
     }
+    if (!w.store.is_slow) {
+        world_store_answer(0, true);
+    }
     for (int n = 0; n < WORLD_HOSTS; n++) {
         serve_host(&w.hosts[n]);
     }
@@ -584,6 +724,11 @@ static void forget_tasks(void)
 void world_fail_over(void)
 {
     w.leader.watcher.leading(&w.leader, false);
+    world_store_answer(MU_E_UNKNOWN_OUTCOME, false);
+    if (w.store.is_loaded) {
+        w.store.is_loaded = w.store.is_damaged = false;
+        w.store.user.lost(w.store.user.arg);
+    }
     forget_tasks();
     for (int n = 0; n < WORLD_AGENTS; n++) {
         w.agents[n] = w.agents[n] != AGENT_ABSENT ? AGENT_AWAITED : AGENT_ABSENT;
@@ -616,6 +761,7 @@ int world_teardown(void **state)
     forget_tasks();
     mu_map_release(&w.tasks);
     world_delete(NULL);
+    world_store_copy(&w.store.entries, NULL);
     mu_buf_release(&w.said);
     mu_buf_release(&w.text);
     for (int n = 0; n < WORLD_HOSTS; n++) {

@@ -7,7 +7,7 @@
 #include "leader.h"
 #include "services/copy.h"
 
-enum { WORLD_AGENTS = 4, WORLD_HOSTS = 67, WORLD_VERSIONS = 64 };
+enum { WORLD_AGENTS = 10, WORLD_HOSTS = 67, WORLD_VERSIONS = 64 };
 
 enum world_agent { AGENT_ABSENT, AGENT_AWAITED, AGENT_PLAIN, AGENT_ROUTING };
 
@@ -23,7 +23,21 @@ struct mu_stream {
     struct svc_copy copy;
 };
 
+/* The part of the plugin in a fake store. */
+struct mu_store {
+    struct mu_store_user user;
+    struct mu_map entries;  /* key -> text */
+    struct mu_pairs commit; /* that is under way; "" deletes */
+    mu_registry_done_cb done;
+    void *arg;
+    bool is_loaded, is_damaged;
+    bool is_slow; /* only world_store_answer() ends a commit */
+};
+
 struct world {
+    struct mu_store store;
+    const char *member, *ip; /* of the next tasks; NULL: none, and Docker's first */
+    const char *version;     /* of the agents */
     struct svl_leader leader;
     void (*between_steps)(void); /* runs once, where a long answer could pause */
     struct mu_stream hosts[WORLD_HOSTS];
@@ -31,7 +45,7 @@ struct world {
     bool is_loading;         /* the app scheduler */
     bool is_unsubscribed;    /* the app scheduler */
     const char *orphans;     /* the ids of the tasks of which it has no record */
-    const char *unreachable; /* the id of such an agent */
+    const char *unreachable; /* the ids of such agents */
     const char *stranger;    /* the agent of a task in its view */
     int empty_agent_parts;   /* that the reader of agents gets before its rows */
     bool is_busy;            /* each slice has one step */
@@ -56,6 +70,14 @@ void world_run(uint64_t ms);
 void world_turn(void);
 /* Another master leads. It knows no tasks, and awaits all agents. */
 void world_fail_over(void);
+
+/* Switch the private network on. The store is not loaded yet. */
+void world_network(const char *range);
+void world_store_load(bool is_restored);
+/* End the commit that is under way, if there is one. */
+void world_store_answer(int status, bool is_stored);
+/* Replace the entries of `to`. from NULL: with none. */
+void world_store_copy(struct mu_map *to, const struct mu_map *from);
 
 void world_agent(int n, enum world_agent state);
 /* The app scheduler adopts tasks of the app. */

@@ -7,6 +7,7 @@
 #include "../nodes.h"
 #include "common/alloc.h"
 #include "common/no_work.h"
+#include "common/texts.h"
 
 /* The keys in the store. That of a holder is the id of its node. */
 #define RANGE_KEY "range"
@@ -76,19 +77,30 @@ review_holder(struct prl_network *n, struct prl_holder *h, enum prl_state absent
     if (h->state == PRL_TOLD && (is_known || now - h->since_ms >= PRL_TOLD_MS)) {
         prl_blocks_move(&n->blocks, h, is_known ? PRL_PEERED : PRL_REMOVED, now);
     } else if (h->state != PRL_TOLD && !is_known) {
-        prl_blocks_move(&n->blocks, h, absent, now);
+        /* From PRL_TOLD, a barred host would become a peer. */
+        prl_blocks_move(&n->blocks, h, h->state == PRL_PEERED ? absent : PRL_REMOVED,
+                        now);
     }
 }
 
 /* ---- the table ---- */
 
+/* Whether another peer may have got the key or a block of the table's node. */
+static bool has_shrunk(const struct svc_node *old, const struct svc_node *now)
+{
+    return now == NULL || svc_node_common_blocks(old, now) < old->block_count ||
+           (old->key != NULL && !plug_same_text(old->key, now->key));
+}
+
 static void publish_peers(struct prl_network *n)
 {
     mu_map_foreach (e, &n->blocks.changed) {
+        const struct svc_node *old = prl_network_peer(n, e->key);
         struct svc_node *peer = prl_blocks_peer(&n->blocks, e->key);
-        if (peer == NULL && mu_map_remove(&n->peers, e->key) != NULL) {
+        if (old != NULL && has_shrunk(old, peer)) {
+            (void)mu_map_remove(&n->peers, e->key);
             mu_auto_free char *id = plug_format(SVC_PEER_PREFIX "%s", e->key);
-            n->host->log(n->host, MU_INFO, "a host has left the private network",
+            n->host->log(n->host, MU_INFO, "removing a peer of the private network",
                          "agent=%s", e->key);
             svc_table_remove_node(&n->catalog->table, id);
         }
