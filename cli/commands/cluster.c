@@ -26,12 +26,12 @@
 
 /* ---- muster status ---- */
 
-static void say_problems(struct cli_session *s, const json_t *problems)
+static void say_remarks(struct cli_session *s, const char *title, const json_t *texts)
 {
     size_t i;
     json_t *text;
-    json_array_foreach (problems, i, text) {
-        cli_say(s, "%-12s %s", i == 0 ? "Problems" : "", json_string_value(text));
+    json_array_foreach (texts, i, text) {
+        cli_say(s, "%-12s %s", i == 0 ? title : "", json_string_value(text));
     }
 }
 
@@ -102,7 +102,8 @@ static void say_status(struct cli_session *s, const json_t *status)
     if (deployments > 0) {
         cli_say(s, "%-12s %d running", "Deployments", deployments);
     }
-    say_problems(s, json_object_get(status, "problems"));
+    say_remarks(s, "Problems", json_object_get(status, "problems"));
+    say_remarks(s, "Advice", json_object_get(status, "advice"));
 }
 
 /* Add the leader, which Marathon's API names as "host:port". Without a leader, the member
@@ -177,6 +178,7 @@ int cli_status(struct cli_session *s)
     if (json_is_object(json_object_get(answer, "leader"))) {
         cli_add_service_problems(s, json_object_get(answer, "problems"));
         cli_add_job_problems(s, json_object_get(answer, "problems"));
+        cli_add_advice(s, answer);
     }
     if (s->wants_json) {
         cli_print_json(s, answer);

@@ -161,16 +161,30 @@ void cli_add_service_problems(struct cli_session *s, json_t *problems)
     json_decref(answer);
 }
 
-void cli_warn_of_hosts_behind(struct cli_session *s)
+/* The command has its result, so a master that does not answer this is no error. */
+static json_t *peek_at(struct cli_session *s, const char *path)
 {
-    /* The change is done, so a master that does not answer this is no error. */
     struct cli_answer answer = {0};
     struct mu_error err;
-    int rc = cli_client_peek(s->client, "/muster/services?view=behind", &answer, &err);
-    json_auto_t *json =
-        rc == 0 && answer.status == 200
-            ? json_loadb(mu_buf_str(&answer.body), answer.body.len, 0, NULL)
-            : NULL;
+    int rc = cli_client_peek(s->client, path, &answer, &err);
+    json_t *json = rc == 0 && answer.status == 200
+                       ? json_loadb(mu_buf_str(&answer.body), answer.body.len, 0, NULL)
+                       : NULL;
+    mu_buf_release(&answer.body);
+    return json;
+}
+
+void cli_add_advice(struct cli_session *s, json_t *status)
+{
+    json_auto_t *json = peek_at(s, "/muster/network?view=advice");
+    if (json_array_size(json_object_get(json, "advice")) > 0) {
+        (void)json_object_set(status, "advice", json_object_get(json, "advice"));
+    }
+}
+
+void cli_warn_of_hosts_behind(struct cli_session *s)
+{
+    json_auto_t *json = peek_at(s, "/muster/services?view=behind");
     size_t i;
     json_t *host;
     json_array_foreach (json_object_get(json, "behind"), i, host) {
@@ -179,7 +193,6 @@ void cli_warn_of_hosts_behind(struct cli_session *s)
                  "its clients may reach no instance until it reaches a master again.",
                  json_is_string(host) ? json_string_value(host) : "");
     }
-    mu_buf_release(&answer.body);
 }
 
 /* ---- one app ---- */

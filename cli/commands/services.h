@@ -16,6 +16,9 @@ void cli_add_services(struct cli_session *s, json_t *row);
 void cli_say_services(struct cli_session *s, const json_t *services);
 /* Append a sentence for each problem of a service or of a host that routes traffic. */
 void cli_add_service_problems(struct cli_session *s, json_t *problems);
+/* Add the member `advice` to a cluster's status: sentences about facts that are no
+ * faults. */
+void cli_add_advice(struct cli_session *s, json_t *status);
 /* After a change, name the hosts that route traffic and have not got it. */
 void cli_warn_of_hosts_behind(struct cli_session *s);
 /* Print a list of sentences, with the title before the first. */

@@ -10,7 +10,7 @@ from cluster import Cluster, check, connect, main, request, wait
 class Host:
     """Follows the feed, and confirms every change. It reports `connections` for each instance that leaves."""
 
-    def __init__(self, port):
+    def __init__(self, port, **hello):
         self.table, self.lines, self.connections = {}, [], 0
         self.lock = threading.Lock()
         self.socket = connect(port)
@@ -20,7 +20,7 @@ class Host:
         while self.reader.readline().strip():
             pass
         if self.status == 101:
-            self.say(type="hello", id="gate", gateway=True, http_port=80)
+            self.say(type="hello", **(hello or {"id": "gate", "gateway": True, "http_port": 80}))
             threading.Thread(target=self.follow, daemon=True).start()
 
     def say(self, **line):
@@ -48,10 +48,10 @@ class Host:
         return sorted((door["kind"], door.get("port")) for port in self.table.get(service, {}).get("ports", []) for door in port["doors"])
 
 
-def join(c):
+def join(c, **hello):
     def attempt():
         with contextlib.suppress(OSError, IndexError):
-            host = Host(c.port)
+            host = Host(c.port, **hello)
             return host if host.status == 101 else None
     host = wait(attempt, "the leader takes the host")
     wait(lambda: any(line["type"] == "end" for line in host.lines), "the host has a snapshot")
@@ -128,5 +128,37 @@ def the_table_follows_definitions_kills_and_a_new_leader():
         host.socket.shutdown(socket.SHUT_RDWR)
 
 
+def blocks_are_stored_until_their_host_is_removed():
+    with Cluster(two_processes=True, docker="", flags=["--private_range=10.99.0.0/23", "--isolate_groups"]) as c:
+        agent_id = request(c.port, "GET", "/state")[2]["slaves"][0]["id"]
+        peer = f"peer:{agent_id}"
+        host = join(c, id=agent_id, names=True)
+        host.say(type="node", kind="peer", id=peer, port=61820, mtu=1420, key="A" * 43 + "=")
+        wait(lambda: c.get("/muster/network")["is_ready"], "the host is ready")
+        check(host.table["range"]["ip"] == "10.99.0.0" and peer not in host.table, "the network sleeps", host.table)
+        private = {"cmd": "true", "networks": [{"mode": "container", "name": "muster"}], "container": {"type": "MESOS"}}
+        c.accepted("POST", "/v2/apps", {"id": "/shop/db", "instances": 0, **private})
+        blocks = wait(lambda: host.table.get(peer), "the host gets a block")["blocks"]
+        check(request(c.port, "POST", "/muster/network/check")[2]["pairs"] == [], "one host has no pairs")
+
+        own = {"cmd": "true", "cpus": 0.1, "mem": 32, "disk": 0, "networks": private["networks"]}
+        c.accepted("POST", "/v1/jobs", {"id": "ops.backup", "run": own})
+        c.accepted("POST", "/v1/jobs", {"id": "ops.migrate", "run": {"cmd": "true", "like": "/shop/db"}})
+        for source, target, rule in (("ops.backup", "/shop/db", "not_listed"), ("/ops/migrate", "/shop/db", "own_group"), ("/shop/db", "ops.backup", "not_listed")):
+            answer = c.get(f"/muster/network/why?from={source}&to={target}")
+            check(answer["rule"] == rule, f"the rule from {source} to {target} is {rule}", answer)
+
+        master, agent = c.processes
+        agent.kill()
+        master.kill()
+        master.start()
+        host = join(c)
+        check(host.table[peer]["blocks"] == blocks, "the next leader has the block without its host", host.table)
+        status = request(c.port, "POST", "/api/v1", {"type": "MARK_AGENT_GONE", "mark_agent_gone": {"agent_id": {"value": agent_id}}})[0]
+        check(status == 200, "the host is removed", status)
+        wait(lambda: peer not in host.table, "its key is revoked")
+        host.socket.shutdown(socket.SHUT_RDWR)
+
+
 if __name__ == "__main__":
-    main(the_table_follows_definitions_kills_and_a_new_leader)
+    main(the_table_follows_definitions_kills_and_a_new_leader, blocks_are_stored_until_their_host_is_removed)

@@ -237,6 +237,18 @@ static void only_a_removed_host_gives_its_block_up(void **state)
     assert_has(obstacle(5), "host4 has had its addresses");
 }
 
+static void a_host_that_switches_the_network_off_is_no_peer(void **state)
+{
+    (void)state;
+    start("10.56.0.0/13", 2);
+    world_put("{'id':'/a'," NET PORTS("") "}");
+    world_say(2, "{'type':'node','kind':'peer','id':'peer:a2','obstacle':'it is off'}");
+    run(2000);
+    assert_null(peer_in(COPY, 2));
+    assert_string_equal(problems(),
+                        "the host host2 lacks the private network, because it is off;");
+}
+
 static void a_key_has_one_host(void **state)
 {
     (void)state;
@@ -433,7 +445,7 @@ static void a_closed_port_blocks_only_its_own_host(void **state)
     prl_check_begin(NETWORK);
     for (int n = 1; n <= 2; n++) {
         assert_false(prl_check_is_done(NETWORK));
-        say_path(n, 3, "no_handshake", 1);
+        say_path(n, 3, "no_answer", 1); /* it still hears host3 */
         say_path(3, n, "no_handshake", 1);
         say_path(n, 3 - n, n == 1 ? "too_narrow" : "good", 1);
     }
@@ -442,6 +454,7 @@ static void a_closed_port_blocks_only_its_own_host(void **state)
     assert_has(problems(),
                "host3 has no handshake with host1 and host2. Open UDP port 61820");
     assert_has(problems(), "network interfaces to 1380");
+    assert_null(strstr(problems(), "no answer"));
     assert_has(obstacle(3), "no handshake with any other host");
     assert_string_equal(obstacle(1), "");
     leave(2, AGENT_ROUTING);
@@ -656,8 +669,10 @@ static void no_address_ever_has_two_peered_owners(void **state)
 {
     static const struct svc_table_events events = {.node = on_node};
     const char *text = getenv("MUSTER_SEEDS");
-    uint64_t seeds = text != NULL ? strtoull(text, NULL, 10) : 150;
-    for (uint64_t seed = 1; seed <= seeds; seed++) {
+    uint64_t seeds = text != NULL ? strtoull(text, NULL, 10) : 100;
+    for (uint64_t i = 1; i <= seeds + 1; i++) {
+        /* In 328, a late store moves a block between two peers. */
+        uint64_t seed = i <= seeds ? i : 328;
         sim = (struct simulation){.seed = seed, .has_disasters = seed % 3 != 0};
         memset(sim.unreachable, ' ', sizeof(sim.unreachable) - 1);
         mu_prng_seed(&sim.random, seed);
@@ -689,6 +704,7 @@ int main(void)
         WORLD_TEST(the_network_sleeps_until_needed_and_stores_blocks_first),
         WORLD_TEST(a_report_speaks_only_for_its_own_agent),
         WORLD_TEST(only_a_removed_host_gives_its_block_up),
+        WORLD_TEST(a_host_that_switches_the_network_off_is_no_peer),
         WORLD_TEST(a_key_has_one_host),
         WORLD_TEST(a_lost_registry_takes_no_block_and_no_peer),
         WORLD_TEST(of_two_owners_the_older_stays),

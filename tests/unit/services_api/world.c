@@ -742,6 +742,7 @@ int world_setup(void **state)
     memset(&w, 0, sizeof(w));
     w.leader =
         (struct svl_leader){.host = &fake_host, .core = &fake_core, .drain_ms = 30000};
+    w.leader.network.flag_range = (struct prl_range){0x0a380000, 13};
     w.agents[1] = w.agents[2] = AGENT_PLAIN;
     w.now_ms = 1000000;
     event_cb = NULL;

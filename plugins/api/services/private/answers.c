@@ -134,6 +134,8 @@ static bool explain_end(const struct prl_network *n, const char *id, struct mu_b
     } else if (host->report->tunnel_obstacle != NULL) {
         (void)mu_buf_printf(text, "%s has no tunnel, because %s", prl_network_name(n, id),
                             host->report->tunnel_obstacle);
+    } else if (prl_is_hindered(n, id, host->report)) {
+        (void)prl_obstacle_of(n, id, text);
     }
     return text->len > 0;
 }
@@ -164,7 +166,7 @@ static void write_pair(const struct prl_network *n,
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "from", prl_network_name(n, from));
     mu_jw_kv_string(w, "to", prl_network_name(n, to));
-    mu_jw_kv_string(w, "state", states[path->state]);
+    mu_jw_kv_string(w, "state", states[prl_path_state(n, from, to, path)]);
     mu_jw_kv_milli(w, "round_trip_ms", (int64_t)path->round_trip_us);
     plug_kv_uint(w, "mtu", path->mtu);
     mu_jw_kv_string(w, "text", text.data);

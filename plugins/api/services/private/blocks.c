@@ -290,6 +290,14 @@ void prl_blocks_report(struct prl_blocks *b,
                        int64_t now_ms)
 {
     struct prl_holder *h = mu_map_get(&b->holders, agent_of(report));
+    /* A gateway has an obstacle too, but it has a key, and needs an address. */
+    if (report->obstacle != NULL && report->key == NULL &&
+        report->block_count + report->wanted_blocks == 0) {
+        if (h != NULL) {
+            prl_blocks_move(b, h, PRL_REMOVED, now_ms);
+        }
+        return;
+    }
     h = h != NULL ? h : make_holder(b, agent_of(report), PRL_PEERED, 0);
     remove_former_selves(b, h, report, now_ms);
     if (loses(b, h, report)) {
@@ -299,9 +307,7 @@ void prl_blocks_report(struct prl_blocks *b,
     prl_blocks_move(b, h, PRL_PEERED, now_ms);
     describe(b, h, report);
     take_claims(b, h, report);
-    /* A gateway needs an address too, but not a host that takes no part. */
-    bool takes_part = report->obstacle == NULL || report->key != NULL;
-    h->wanted = report->wanted_blocks > 0 ? report->wanted_blocks : takes_part;
+    h->wanted = report->wanted_blocks > 0 ? report->wanted_blocks : 1;
     (void)mu_map_put(&b->needy, h->id, b);
 }
 

@@ -19,12 +19,20 @@ static const struct svc_node *report_of(const struct prl_network *n, const char 
     return host != NULL ? host->report : NULL;
 }
 
+bool prl_is_hindered(const struct prl_network *n,
+                     const char *id,
+                     const struct svc_node *report)
+{
+    const struct svl_peer *p = mu_map_get(svl_feed_peers(n->feed), id);
+    return report->obstacle != NULL && p != NULL && p->has_names;
+}
+
 /* Only such a peer says something about the other end of a path. */
 static bool should_answer(const struct prl_network *n, const char *id)
 {
     const struct svc_node *report = report_of(n, id);
     return report != NULL && report->key != NULL && report->tunnel_obstacle == NULL &&
-           mu_map_get(&n->peers, id) != NULL;
+           !prl_is_hindered(n, id, report) && mu_map_get(&n->peers, id) != NULL;
 }
 
 /* ---- one host ---- */
@@ -214,6 +222,19 @@ static const char *const path_faults[] = {
     [SVC_PATH_NO_ANSWER] = "gets no answer through the tunnel from",
     [SVC_PATH_TOO_NARROW] = "loses large packets on the way to"};
 
+uint32_t prl_path_state(const struct prl_network *n,
+                        const char *from,
+                        const char *to,
+                        const struct prl_path *path)
+{
+    const struct prl_host *other = mu_map_get(&n->hosts, to);
+    const struct prl_path *back = other != NULL ? mu_map_get(&other->paths, from) : NULL;
+    return path->state == SVC_PATH_NO_ANSWER && back != NULL &&
+                   back->state == SVC_PATH_NO_HANDSHAKE
+               ? SVC_PATH_NO_HANDSHAKE
+               : path->state;
+}
+
 static void put_remedy(const struct prl_network *n,
                        const char *from,
                        const char *to,
@@ -221,12 +242,13 @@ static void put_remedy(const struct prl_network *n,
                        struct mu_buf *text)
 {
     const struct svc_node *a = prl_network_peer(n, from), *b = prl_network_peer(n, to);
-    if (path->state == SVC_PATH_NO_HANDSHAKE) {
+    uint32_t state = prl_path_state(n, from, to, path);
+    if (state == SVC_PATH_NO_HANDSHAKE) {
         (void)mu_buf_printf(text, ". Open UDP port %u of %s", a->port,
                             prl_network_name(n, from));
         (void)mu_buf_printf(text, " and UDP port %u of %s in the firewalls between them",
                             b->port, prl_network_name(n, to));
-    } else if (path->state == SVC_PATH_NO_ANSWER) {
+    } else if (state == SVC_PATH_NO_ANSWER) {
         (void)mu_buf_puts(text, ". Let the hosts' firewalls accept packets on the "
                                 "interface muster-wg+");
     } else {
@@ -245,7 +267,8 @@ void prl_path_explain(const struct prl_network *n,
                       struct mu_buf *text)
 {
     (void)mu_buf_printf(text, "%s %s %s", prl_network_name(n, from),
-                        path_faults[path->state], prl_network_name(n, to));
+                        path_faults[prl_path_state(n, from, to, path)],
+                        prl_network_name(n, to));
     put_remedy(n, from, to, path, text);
 }
 
@@ -281,13 +304,6 @@ static void put_names(const struct prl_network *n,
     }
 }
 
-static bool
-has_fault(const struct prl_network *n, const struct mu_map_entry *path, uint32_t state)
-{
-    return ((const struct prl_path *)path->value)->state == state &&
-           should_answer(n, path->key);
-}
-
 /* The host with the most faulty paths is most likely their cause. */
 static void
 add_path_problem(const struct prl_network *n, uint32_t state, struct mu_strings *out)
@@ -299,7 +315,8 @@ add_path_problem(const struct prl_network *n, uint32_t state, struct mu_strings 
         const struct prl_host *host = e->value;
         struct group own = {0};
         mu_map_foreach (p, &host->paths) {
-            if (has_fault(n, p, state) && should_answer(n, host->id)) {
+            if (prl_path_state(n, host->id, p->key, p->value) == state &&
+                should_answer(n, p->key) && should_answer(n, host->id)) {
                 group_add(&own, p->key);
             }
         }
@@ -336,11 +353,13 @@ static enum prl_obstacle problem_of(const struct prl_network *n, const char *id)
     if (report == NULL) {
         return PRL_NO_OBSTACLE;
     }
-    if (report->obstacle != NULL && (report->key == NULL || report->mtu == 0)) {
-        return PRL_OWN;
-    }
-    if (report->tunnel_obstacle != NULL && has_company(n, id)) {
+    if (!prl_is_hindered(n, id, report) && report->tunnel_obstacle != NULL &&
+        has_company(n, id)) {
         return PRL_NO_TUNNEL;
+    }
+    if (prl_is_hindered(n, id, report) ||
+        (report->obstacle != NULL && report->key == NULL)) {
+        return PRL_OWN;
     }
     obstacle = lack_of_room(n, mu_map_get(&n->hosts, id));
     return obstacle != PRL_NOT_YET ? obstacle : PRL_NO_OBSTACLE;

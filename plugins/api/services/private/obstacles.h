@@ -25,7 +25,17 @@ enum prl_obstacle {
 /* Append a sentence without its full stop, unless the result is PRL_NO_OBSTACLE. */
 enum prl_obstacle
 prl_obstacle_of(const struct prl_network *n, const char *agent_id, struct mu_buf *text);
-/* The same for a fault of the path between two peers. */
+/* Whether the report's obstacle is a fault. That of a gateway without names is none. */
+bool prl_is_hindered(const struct prl_network *n,
+                     const char *id,
+                     const struct svc_node *report);
+/* If only one direction is closed, the host at the open end still has handshakes, and
+ * gets no answer. So both directions decide. Returns an enum svc_path. */
+uint32_t prl_path_state(const struct prl_network *n,
+                        const char *from,
+                        const char *to,
+                        const struct prl_path *path);
+/* Append such a sentence for a fault of the path between two peers. */
 void prl_path_explain(const struct prl_network *n,
                       const char *from,
                       const char *to,
