@@ -89,6 +89,7 @@ def early_and_late_sockets_get_names(c):
     """A socket from before the container was connected has a source of the loopback."""
     place = place_of_task("docker", c.running("shop/docker")[0]["id"])
     for source in "127.0.0.1", "0.0.0.0":
+        run("ip", "neigh", "flush", "to", place.ip)  # the answer makes the host ask for the task
         with place.socket(UDP) as s:
             s.settimeout(60)
             s.bind((source, 0))

@@ -380,6 +380,9 @@ static int prepare_outside(const struct veth *v)
     int rc = set_value("ipv6/conf", name, "disable_ipv6", '1');
     rc = rc == -ENOENT ? 0 : rc; /* a kernel without IPv6 */
     rc = rc < 0 ? rc : set_value("ipv4/conf", name, "forwarding", '1');
+    /* Otherwise the host asks for the task in the name of DOCKER_RESOLVER when a name
+     * server's answer waits, and then ignores the task's reply. */
+    rc = rc < 0 ? rc : set_value("ipv4/conf", name, "arp_announce", '2');
     rc = rc < 0 ? rc : set_value("ipv4/neigh", name, "proxy_delay", '0');
     rc = rc < 0 ? rc : set_value("ipv4/conf", name, "proxy_arp", '1');
     return rc < 0 ? rc : route_to_task(v);
