@@ -453,6 +453,7 @@ def commands_read_members_and_only_without_them_the_words_of_0_2():
             ("app create -", "cannot read the definition", refusal(400, "not-readable", "Invalid JSON")),
             ("app create -", "every member:\n  x\n", refusal(400, "unknown-member", "Unknown member: x")),
             (f"task logs {task}", "needs a newer master", refusal(404, "no-route", "URI not found: /muster")),
+            ("network", "has no private network", refusal(404, "no-route", "URI not found: /muster/network")),
             ("job delete j", "with --force", refusal(409, "active-runs", "The job 'j' has active runs. Wait for them, stop them, or delete the job with force=true.")),
             ("diff -f -", "Write container:", member(422, fault, "unknownIn", "apps", "errors", "Muster's apps have no such member.")),
             ("apply -f - --detach", "needs the secret p", member(200, misfit, "misfitKind", "secrets_dir", "misfit", "the agent on h has no --secrets_dir")),
