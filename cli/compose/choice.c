@@ -101,7 +101,8 @@ static enum stored_form read_stored_form(struct cmp_choice *c, const struct cmp_
             struct cli_reply job;
             mu_auto_free char *job_path = mu_xasprintf("/muster/jobs/%s", all->v[i].id);
             ask_about_form(c, job_path, &job);
-            form = form_of(all, job.json, json_object_get(job.json, "run"));
+            const json_t *stored = json_object_get(job.json, "definition");
+            form = form_of(all, stored, json_object_get(stored, "run"));
             cli_reply_release(&job);
         }
     }

@@ -194,6 +194,11 @@ def a_project_keeps_its_form():
         run("apply --network=bridge", name="renamed")
         check(not is_private("renamed") and "first applied without" in run("diff", name="renamed"), "the flag also leads back")
 
+        pathlib.Path(scratch, "job.yaml").write_text(awaited("restart: 'no'").replace("image: a", "image: a\n    scale: 0\n    network_mode: host"))
+        words = "-f", "job.yaml", "--name=job", f"--url=127.0.0.1:{c.api}"
+        muster(scratch, "apply", "--detach", *words)
+        check("first applied without" in muster(scratch, "diff", *words).stderr, "a job keeps the form if no app has one")
+
 
 def service(text):
     return "services:\n  a:\n    image: a\n    " + text

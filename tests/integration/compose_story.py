@@ -1,4 +1,6 @@
-"""A Compose file with a web service, a worker, a migration and PostgreSQL on three hosts, each with a Docker engine. Run under with-dockerd and with-zookeeper 1."""
+"""A Compose file with a web service, a worker, a migration and PostgreSQL on three hosts, each with a Docker engine.
+
+Before it, a smaller project moves from Docker's bridge into the private network, under requests. Run under with-dockerd and with-zookeeper 1."""
 import contextlib
 import os
 import pathlib
