@@ -115,7 +115,8 @@ RESULTS = {
 WARNINGS = {
     "shop": [], "blog": ["1:1: 'version'", "6:13: Masters listen on port 8080"], "names": ["7:7: The name 'mailer' leads nowhere"], "proxy": ["13:5: 'build'"],
     "migration": ["on the host of 'db'", "'ports' has no effect, because 'load_data' runs as a job"],
-    "catalog": ["*.driver", "*.attachable", "32:13: 'networks.*.external'", "30:1: 'networks'"], "monitoring": ["4:5: Muster does not fill in", "21:23: 'node.role'"], "secrets": ["6:52: 'secrets.uid'"],
+    "catalog": ["*.driver", "*.attachable", "32:13: 'networks.*.external'", "30:1: 'networks'"],
+    "monitoring": ["4:5: Muster does not fill in", "21:23: 'node.role'"], "secrets": ["6:52: 'secrets.uid'"],
     "ports": ["'ports.name'", "only 7000", "10:9: Port 5432 is bound to 127.0.0.1", "bound to ::1", "53/udp", "'mode: host'"],
     "storage": ["selinux", "the volume 'old'", "its own '/srv/uploads'", "has no name"], "voting": ["update_config.delay", "max_attempts", "on-failure"],
 }
