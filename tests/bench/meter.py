@@ -52,8 +52,8 @@ def middle(values):
 class Events:
     """Marathon's event stream, read by a thread of its own: records when each task was first seen running."""
 
-    def __init__(self, port):
-        self.connection = http.client.HTTPConnection("127.0.0.1", port, timeout=120)
+    def __init__(self, port, host="127.0.0.1"):
+        self.connection = http.client.HTTPConnection(host, port, timeout=120)
         self.connection.request("GET", "/v2/events", headers={"Accept": "text/event-stream"})
         self.socket = self.connection.sock
         self.answer = self.connection.getresponse()

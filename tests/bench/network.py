@@ -71,7 +71,7 @@ def tunnel_by_hand(c):
 
 
 def start_times(table, c, quick):
-    with meter.Events(c.leader().api) as events:
+    with meter.Events(c.leader().api, c.leader().ip) as events:
         for kind, is_docker in ("Docker", True), ("native", False):
             times = {"private": [], "bridge": []}
             for n in range(3 if quick else 15):
