@@ -455,6 +455,7 @@ static void a_closed_port_blocks_only_its_own_host(void **state)
                "host3 has no handshake with host1 and host2. Open UDP port 61820");
     assert_has(problems(), "network interfaces to 1380");
     assert_null(strstr(problems(), "no answer"));
+    assert_null(strstr(body_of(prl_write_check), "host3 has no")); /* one for each pair */
     assert_has(obstacle(3), "no handshake with any other host");
     assert_string_equal(obstacle(1), "");
     leave(2, AGENT_ROUTING);
@@ -484,6 +485,10 @@ static void why_names_the_rule_and_the_way_out(void **state)
         {"from=/host&to=/shop/db", "host", "/host runs in its host", 200},
         {"from=host&to=/shop/db", "host", "\"text\":\"Hosts reach", 200},
         {"from=outside&to=/shop/web", "outside", "\"allowed\":false", 200},
+        {"from=outside&to=/third&port=80", "gateways", "\"allowed\":true", 200},
+        {"from=outside&to=/third&port=81", "its hosts", "\"allowed\":true", 200},
+        {"from=outside&to=/third&port=81&protocol=udp", "neither", "\"allowed\":false",
+         200},
         {"from=host&to=/hidden", "", "no app, pod or job /hidden", 404},
         {"from=host&to=/other&port=65536", "", "1 to 65535", 400},
         {"from=host&to=/other&protocol=sctp", "", "tcp or udp", 400},
@@ -495,7 +500,8 @@ static void why_names_the_rule_and_the_way_out(void **state)
     world_put("{'id':'/shop/back','segments':[{'name':'b','internal':true}]," NET PORTS(
         "") "}");
     world_put("{'id':'/other'," NET PORTS("") "}");
-    world_put("{'id':'/third'," NET PORTS("") "}");
+    world_put("{'id':'/third','expose':[{'port':0,'public':8000}]," NET PORTS(
+        "{'containerPort':80},{'containerPort':81,'hostPort':0}") "}");
     world_put("{'id':'/bridge','networks':[{'mode':'container/bridge'}]," PORTS("") "}");
     world_put("{'id':'/host'}");
     world_put("{'id':'/hidden'}");

@@ -190,5 +190,5 @@ void prl_write_check(const struct prl_network *n, struct mu_jw *w)
     }
     mu_jw_array_end(w);
     mu_jw_kv_bool(w, "is_in_use", n->is_in_use);
-    write_sentences(n, w, "problems", prl_problems);
+    write_sentences(n, w, "problems", prl_host_problems);
 }

@@ -222,13 +222,19 @@ static const char *const path_faults[] = {
     [SVC_PATH_NO_ANSWER] = "gets no answer through the tunnel from",
     [SVC_PATH_TOO_NARROW] = "loses large packets on the way to"};
 
+static const struct prl_path *
+path_between(const struct prl_network *n, const char *from, const char *to)
+{
+    const struct prl_host *host = mu_map_get(&n->hosts, from);
+    return host != NULL ? mu_map_get(&host->paths, to) : NULL;
+}
+
 uint32_t prl_path_state(const struct prl_network *n,
                         const char *from,
                         const char *to,
                         const struct prl_path *path)
 {
-    const struct prl_host *other = mu_map_get(&n->hosts, to);
-    const struct prl_path *back = other != NULL ? mu_map_get(&other->paths, from) : NULL;
+    const struct prl_path *back = path_between(n, to, from);
     return path->state == SVC_PATH_NO_ANSWER && back != NULL &&
                    back->state == SVC_PATH_NO_HANDSHAKE
                ? SVC_PATH_NO_HANDSHAKE
@@ -243,14 +249,16 @@ static void put_remedy(const struct prl_network *n,
 {
     const struct svc_node *a = prl_network_peer(n, from), *b = prl_network_peer(n, to);
     uint32_t state = prl_path_state(n, from, to, path);
-    if (state == SVC_PATH_NO_HANDSHAKE) {
+    /* A handshake stays valid for minutes after the port has been closed. */
+    if (state != SVC_PATH_TOO_NARROW) {
         (void)mu_buf_printf(text, ". Open UDP port %u of %s", a->port,
                             prl_network_name(n, from));
         (void)mu_buf_printf(text, " and UDP port %u of %s in the firewalls between them",
                             b->port, prl_network_name(n, to));
-    } else if (state == SVC_PATH_NO_ANSWER) {
-        (void)mu_buf_puts(text, ". Let the hosts' firewalls accept packets on the "
-                                "interface muster-wg+");
+        (void)mu_buf_puts(text, state == SVC_PATH_NO_ANSWER
+                                    ? ". If they are open, let the hosts' firewalls "
+                                      "accept packets on the interface muster-wg+"
+                                    : "");
     } else {
         (void)mu_buf_printf(
             text,
@@ -266,6 +274,15 @@ void prl_path_explain(const struct prl_network *n,
                       const struct prl_path *path,
                       struct mu_buf *text)
 {
+    /* Both directions of one fault get the same sentence, which clients show once. */
+    const struct prl_path *back = path_between(n, to, from);
+    if (back != NULL && strcmp(prl_network_name(n, from), prl_network_name(n, to)) > 0 &&
+        prl_path_state(n, to, from, back) == prl_path_state(n, from, to, path)) {
+        const char *first = to;
+        to = from;
+        from = first;
+        path = back;
+    }
     (void)mu_buf_printf(text, "%s %s %s", prl_network_name(n, from),
                         path_faults[prl_path_state(n, from, to, path)],
                         prl_network_name(n, to));
@@ -390,7 +407,7 @@ static void add_host_problems(const struct prl_network *n, struct mu_strings *ou
     }
 }
 
-void prl_problems(const struct prl_network *n, struct mu_strings *out)
+void prl_host_problems(const struct prl_network *n, struct mu_strings *out)
 {
     if (n->feed == NULL || !n->is_enabled) {
         return;
@@ -404,6 +421,11 @@ void prl_problems(const struct prl_network *n, struct mu_strings *out)
         mu_strings_add(out, text);
     }
     add_host_problems(n, out);
+}
+
+void prl_problems(const struct prl_network *n, struct mu_strings *out)
+{
+    prl_host_problems(n, out);
     for (uint32_t state = SVC_PATH_NO_HANDSHAKE; state <= SVC_PATH_TOO_NARROW; state++) {
         add_path_problem(n, state, out);
     }

@@ -43,6 +43,8 @@ void prl_path_explain(const struct prl_network *n,
                       struct mu_buf *text);
 /* Add a few sentences, in the form of <muster/problems.h>. */
 void prl_problems(const struct prl_network *n, struct mu_strings *out);
+/* The same without the paths. */
+void prl_host_problems(const struct prl_network *n, struct mu_strings *out);
 /* The same for facts that are no faults. */
 void prl_advice(const struct prl_network *n, struct mu_strings *out);
 

@@ -3,9 +3,11 @@
 
 #include <muster/jobs.h>
 
+#include "../doors.h"
 #include "base/parse.h"
 #include "common/alloc.h"
 #include "common/app_network.h"
+#include "common/app_ports.h"
 #include "common/json_members.h"
 #include "services/codec.h"
 #include "services/reach.h"
@@ -105,6 +107,7 @@ static void list_known_ports(const struct party *p, struct mu_strings *out)
 struct verdict {
     enum svc_access access;
     const char *rule;
+    bool is_published; /* from outside: the port has a gateway or a host port */
 };
 
 static void put_segments(const struct party *p, struct mu_buf *text)
@@ -205,7 +208,55 @@ static struct verdict judge_tasks(const struct question *q, struct mu_buf *text)
         explain_open(q, text);
         break;
     }
-    return (struct verdict){svc_access_of(rule), words[rule]};
+    return (struct verdict){svc_access_of(rule), words[rule], false};
+}
+
+/* The question may have the port's number inside or outside. */
+static bool is_exposed(const struct question *q)
+{
+    const struct svc_service *s = q->to.is_job || q->is_udp ? NULL : q->to.service;
+    bool is = false;
+    for (size_t i = 0; s != NULL && i < s->port_count && !is; i++) {
+        bool is_asked = q->port == 0, has_way_in = false;
+        for (size_t k = 0; k < s->ports[i].door_count; k++) {
+            is_asked |= s->ports[i].doors[k].port == q->port;
+            has_way_in |= s->ports[i].doors[k].kind != SVC_INNER;
+        }
+        is = is_asked && has_way_in;
+    }
+    return is;
+}
+
+static bool has_host_port(const struct question *q)
+{
+    const struct mu_app *def = q->to.def;
+    bool has = def->network_mode == MU_APP_NET_HOST;
+    for (size_t i = 0; i < def->mapping_count && !q->to.is_job; i++) {
+        const struct mu_app_port_mapping *m = &def->mappings[i];
+        bool fits = (m->host_port == q->port || m->container_port == q->port) &&
+                    (q->is_udp ? svl_port_has_udp(def, i) : plug_port_at(def, i).has_tcp);
+        has |= m->has_host_port && (q->port == 0 || fits);
+    }
+    return has;
+}
+
+static struct verdict judge_outside(const struct question *q, struct mu_buf *text)
+{
+    const char *way = is_exposed(q)      ? "through the gateways"
+                      : has_host_port(q) ? "at ports of its hosts"
+                                         : NULL;
+    if (way != NULL) {
+        (void)mu_buf_printf(
+            text, "Machines outside the cluster reach %s %s, as its definition asks.",
+            q->to.id, way);
+    } else {
+        (void)mu_buf_printf(
+            text,
+            "Machines outside the cluster reach only host ports and gateways, and %s has "
+            "neither%s. Give a port \"public\" or \"host\" in expose, or a hostPort.",
+            q->to.id, q->port != 0 ? " for this port" : "");
+    }
+    return (struct verdict){SVC_NO_PORT, "outside", way != NULL};
 }
 
 static struct verdict judge(const struct question *q, struct mu_buf *text)
@@ -213,13 +264,7 @@ static struct verdict judge(const struct question *q, struct mu_buf *text)
     const struct party *from = &q->from, *to = &q->to;
     bool is_private = to->member.len > 0;
     if (q->is_outside) {
-        (void)mu_buf_printf(
-            text,
-            "Machines outside the cluster reach %s only at its host ports, "
-            "and through gateways. Give a port \"public\" or \"host\" in "
-            "expose.",
-            to->id);
-        return (struct verdict){SVC_NO_PORT, "outside"};
+        return judge_outside(q, text);
     }
     for (int i = q->is_host; i < 2; i++) {
         const struct party *p = i == 0 ? from : to;
@@ -230,7 +275,7 @@ static struct verdict judge(const struct question *q, struct mu_buf *text)
         if (p->def->network_mode == MU_APP_NET_NONE) {
             (void)mu_buf_printf(text, "%s has no network. Give it one in networks.",
                                 p->id);
-            return (struct verdict){SVC_NO_PORT, "no_network"};
+            return (struct verdict){SVC_NO_PORT, "no_network", false};
         }
     }
     if (!q->is_host && from->def->network_mode != MU_APP_NET_HOST) {
@@ -245,7 +290,7 @@ static struct verdict judge(const struct question *q, struct mu_buf *text)
         explain_open(q, text);
     }
     return (struct verdict){is_private ? SVC_ALL_PORTS : SVC_KNOWN_PORTS,
-                            is_private ? "host" : "open"};
+                            is_private ? "host" : "open", false};
 }
 
 static void write_verdict(const struct question *q, struct mu_jw *w)
@@ -280,7 +325,8 @@ static void write_verdict(const struct question *q, struct mu_jw *w)
         (void)mu_buf_puts(&text, q->to.is_job ? "" : ".");
     }
     mu_jw_kv_bool(w, "allowed",
-                  v.access == SVC_ALL_PORTS || (v.access == SVC_KNOWN_PORTS && is_known));
+                  v.is_published || v.access == SVC_ALL_PORTS ||
+                      (v.access == SVC_KNOWN_PORTS && is_known));
     mu_jw_kv_string(w, "access", words[v.access]);
     mu_jw_kv_string(w, "rule", v.rule);
     mu_jw_kv_string(w, "text", mu_buf_str(&text));
