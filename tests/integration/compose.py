@@ -115,7 +115,8 @@ RESULTS = {
 WARNINGS = {
     "shop": [], "blog": ["1:1: 'version'", "6:13: Masters listen on port 8080"], "names": ["7:7: The name 'mailer' leads nowhere"], "proxy": ["13:5: 'build'"],
     "migration": ["on the host of 'db'", "'ports' has no effect, because 'load_data' runs as a job"],
-    "catalog": ["*.driver", "*.attachable", "32:13: 'networks.*.external'", "30:1: 'networks'"], "monitoring": ["4:5: Muster does not fill in", "21:23: 'node.role'"], "secrets": ["6:52: 'secrets.uid'"],
+    "catalog": ["*.driver", "*.attachable", "32:13: 'networks.*.external'", "30:1: 'networks'"],
+    "monitoring": ["4:5: Muster does not fill in", "21:23: 'node.role'"], "secrets": ["6:52: 'secrets.uid'"],
     "ports": ["'ports.name'", "only 7000", "10:9: Port 5432 is bound to 127.0.0.1", "bound to ::1", "53/udp", "'mode: host'"],
     "storage": ["selinux", "the volume 'old'", "its own '/srv/uploads'", "has no name"], "voting": ["update_config.delay", "max_attempts", "on-failure"],
 }
@@ -193,6 +194,11 @@ def a_project_keeps_its_form():
         check(is_private("renamed"), "a private project does not fall back")
         run("apply --network=bridge", name="renamed")
         check(not is_private("renamed") and "first applied without" in run("diff", name="renamed"), "the flag also leads back")
+
+        pathlib.Path(scratch, "job.yaml").write_text(awaited("restart: 'no'").replace("image: a", "image: a\n    scale: 0\n    network_mode: host"))
+        words = "-f", "job.yaml", "--name=job", f"--url=127.0.0.1:{c.api}"
+        muster(scratch, "apply", "--detach", *words)
+        check("first applied without" in muster(scratch, "diff", *words).stderr, "a job keeps the form if no app has one")
 
 
 def service(text):

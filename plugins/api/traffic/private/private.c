@@ -228,7 +228,10 @@ static void update_report(struct prv_network *n)
     mu_auto_free char *obstacle = find_obstacle(n);
     note_obstacle(n, "tasks", &r->obstacle, obstacle);
     const struct outcome *o = &c->of_tunnel;
-    bool is_certain = o->status == MU_E_NOT_FOUND || o->status == -EADDRINUSE;
+    /* A tunnel that has just been deleted keeps its port for a moment. */
+    bool is_certain =
+        o->status == MU_E_NOT_FOUND ||
+        (o->status == -EADDRINUSE && n->held.count == 0 && n->withdrawn_ms == 0);
     note_obstacle(n, "tunnel", &r->tunnel_obstacle,
                   is_certain || has_lasted(n, o) ? o->error.text : NULL);
     bool has_key = c->wants_key && c->tunnel.public_key[0] != '\0';
@@ -492,7 +495,8 @@ static void on_check_done(void *arg)
         n->watch = is_awake ? prv_routes_watch() : -1;
     }
     must_retry = must_retry && is_awake;
-    n->inspect_ms = must_retry ? 0 : n->inspect_ms;
+    n->inspect_ms =
+        must_retry || (c->has_sessions && c->tunnel.is_unfinished) ? 0 : n->inspect_ms;
     plan_tick(n, n->has_news || n->wants_sessions ? 0
                  : must_retry                     ? RETRY_MS
                  : is_awake                       ? TICK_MS
@@ -580,10 +584,9 @@ on_node_changed(void *arg, const struct svc_node *before, const struct svc_node 
     }
 }
 
-static void on_feed_opened(void *arg, const char *agent_id)
+static void on_feed_opened(void *arg, const char *id)
 {
     struct prv_network *n = arg;
-    mu_auto_free char *id = plug_format(SVC_PEER_PREFIX "%s", agent_id);
     if (n->own_id == NULL || strcmp(n->own_id, id) != 0) {
         /* The key of a removed agent stays revoked, also if its host returns. */
         n->must_forget_key |= n->own_id != NULL && n->dir != NULL;
