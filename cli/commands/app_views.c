@@ -126,6 +126,11 @@ static char *describe_program(const json_t *row)
                         cmd);
 }
 
+static bool holds_only(const json_t *row)
+{
+    return json_is_true(json_object_get(row, "holdsOnly"));
+}
+
 /* Add the row of an app. The last column shows why the app is in its state, because
  * people look for that first. If there is no problem, the column shows the app's program,
  * by which people recognise the app. */
@@ -137,8 +142,12 @@ static void add_app(struct cli_table *t, const json_t *row)
     int unhealthy = (int)cli_integer(row, "unhealthy");
     cli_table_add(t, CLI_BOLD, cli_text(row, "id"));
     cli_table_add(t, colour_of(status), status);
-    cli_table_addf(t, CLI_PLAIN, "%d/%d", (int)cli_integer(row, "running"),
-                   (int)cli_integer(row, "instances"));
+    if (holds_only(row)) {
+        cli_table_add(t, CLI_DIM, "volumes");
+    } else {
+        cli_table_addf(t, CLI_PLAIN, "%d/%d", (int)cli_integer(row, "running"),
+                       (int)cli_integer(row, "instances"));
+    }
     cli_table_add(t, CLI_PLAIN, cli_format_cpus(cli_number(row, "cpus"), amount));
     cli_table_add(t, CLI_PLAIN, cli_format_bytes(cli_number(row, "mem"), amount));
     if (why[0] != '\0') {
@@ -324,7 +333,9 @@ static void say_app(struct cli_session *s, const json_t *row)
     cli_say(s, "%-10s %s", "Status", cli_text(row, "status"));
     say_why(s, row);
     /* Without health checks, the number of healthy instances is unknown. */
-    if (json_is_true(json_object_get(row, "has_checks"))) {
+    if (holds_only(row)) {
+        cli_say(s, "%-10s none, because the app only holds volumes", "Instances");
+    } else if (json_is_true(json_object_get(row, "has_checks"))) {
         cli_say(s, "%-10s %d of %d running, %d healthy, %d unhealthy", "Instances",
                 (int)cli_integer(row, "running"), (int)cli_integer(row, "instances"),
                 (int)cli_integer(row, "healthy"), (int)cli_integer(row, "unhealthy"));
@@ -496,7 +507,9 @@ int cli_app_why(struct cli_session *s)
     } else {
         int running = (int)cli_integer(row, "running");
         int wanted = (int)cli_integer(row, "instances");
-        if (running > wanted) {
+        if (holds_only(row)) {
+            cli_say(s, "%s is %s.", id, state);
+        } else if (running > wanted) {
             cli_say(s, "%s is %s. It runs %d instead of %d instances.", id, state,
                     running, wanted);
         } else {

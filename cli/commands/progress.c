@@ -242,13 +242,16 @@ static int report_end(struct follow *f, const json_t *app)
     int running = (int)cli_integer(app, "tasksRunning");
     int wanted = (int)cli_integer(app, "instances");
     const char *plural = running == 1 ? "" : "s";
-    bool is_whole = running >= wanted;
+    bool holds_only = json_is_true(json_object_get(app, "holdsOnly"));
+    bool is_whole = running >= wanted || holds_only;
     if (f->s->wants_json) {
         print_result(f, is_whole ? "done" : "incomplete");
     } else if (f->goal == CLI_APP_GONE) {
         cli_say(f->s, "%s is deleted.", f->app);
     } else if (wanted == 0) {
         cli_say(f->s, "%s is suspended: it has no instances.", f->app);
+    } else if (holds_only) {
+        cli_say(f->s, "%s holds its volumes.", f->app);
     } else if (is_whole) {
         cli_say(f->s, "%s runs: %d instance%s.", f->app, running, plural);
     }

@@ -26,6 +26,8 @@ static void add_state(struct cli_table *t, const json_t *row)
         {"used", "by ", "task", CLI_GREEN},
         {"waiting", "its instance is not running", "", CLI_YELLOW},
         {"creating", "", "", CLI_YELLOW},
+        {"held", "for the apps that borrow it", "", CLI_DIM},
+        {"dropped", "the app does not name it any more", "", CLI_DIM},
         {"idle", "the app was scaled down", "", CLI_DIM},
         {"restoring", "from ", "from", CLI_YELLOW},
         {"releasing", "waits for its task or a job's run to end, or for its host", "",
@@ -224,7 +226,9 @@ int cli_volume_restore(struct cli_session *s)
         cli_app_id(s->args.words.count > 1 ? s->args.words.v[1] : cli_text(row, "app"));
     mu_auto_free char *app = cli_encode(id);
     mu_auto_free char *replace = cli_encode(instead != NULL ? instead : "");
-    mu_auto_free char *rest = mu_xasprintf("/restore?app=%s&replace=%s&", app, replace);
+    mu_auto_free char *rest =
+        mu_xasprintf("/restore?app=%s&replace=%s&%s", app, replace,
+                     cli_is(row, "id", s->args.words.v[0]) ? "" : "any=true&");
     struct cli_reply r;
     status = send_about(s, "POST", cli_text(row, "id"), row, rest, &r);
     if (status == CLI_DONE && s->wants_json) {

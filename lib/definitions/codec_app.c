@@ -29,6 +29,7 @@
 #include "definitions/json/members.h"
 #include "definitions/json/problems.h"
 #include "definitions/network_forms.h"
+#include "definitions/own/codec_lending.h"
 #include "definitions/volumes/codec_disks.h"
 #include "definitions/volumes/codec_external.h"
 
@@ -96,6 +97,12 @@ static void decode_network(const struct mrt_at *at,
     mrt_container_decode(&n, body);
     mrt_networks_decode(&n, body);
     mrt_ports_decode(&n, body);
+    /* An app without a task does not get the default port. */
+    if (app->holds_only && json_array_size(mrt_get(at, body, "ports")) == 0 &&
+        json_array_size(mrt_get(at, body, "portDefinitions")) == 0 &&
+        json_array_size(n.mappings) == 0) {
+        mu_app_clear_ports(app);
+    }
 }
 
 /* The program of an app: the members `cmd`, `args`, `user` and `executor`. */
@@ -130,8 +137,8 @@ static void command_settle(const struct mrt_at *at, const struct mu_app *app)
     bool has_cmd = app->cmd != NULL, has_args = app->has_args && app->args.count > 0;
     /* Without a command, the image's own command runs. So an app needs `cmd` or `args`
      * only if it has no image. */
-    if ((has_cmd && has_args) ||
-        (!has_cmd && !has_args && !(app->has_container && app->image != NULL))) {
+    if ((has_cmd && has_args) || (!has_cmd && !has_args && !app->holds_only &&
+                                  !(app->has_container && app->image != NULL))) {
         mrt_problem_add(at->problems, MRT_MODEL, at->path,
                         "AppDefinition must either contain one of 'cmd' or 'args', "
                         "and/or a 'container'.");
@@ -282,6 +289,7 @@ struct mu_app *mrt_app_decode(const struct mrt_at *at,
         return app;
     }
     mrt_id_decode(at, body, source, app);
+    mrt_holder_foresee(at, body, source, app);
     command_decode(at, body, app);
     mrt_labels_decode(at, body, app);
     mrt_resources_decode(at, body, app);

@@ -347,7 +347,8 @@ void mrt_container_decode(struct mrt_net *n, const json_t *body)
         mrt_refuse(&in, "linuxInfo", "is only for containers of the type MESOS");
     }
     mrt_volumes_decode(n, &in, c);
-    if (app->container_type == MU_CONTAINER_DOCKER && app->image == NULL) {
+    if (app->container_type == MU_CONTAINER_DOCKER && app->image == NULL &&
+        !app->holds_only) {
         mrt_refuse(n->at, "container/docker/image", "must not be empty");
     }
 }

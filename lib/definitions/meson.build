@@ -39,6 +39,7 @@ definitions_sources = files(
     'own/codec_every_host.c',
     'own/codec_expose.c',
     'own/codec_files.c',
+    'own/codec_lending.c',
     'own/codec_own.c',
     'own/codec_reach.c',
     'own/codec_release.c',

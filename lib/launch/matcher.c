@@ -362,6 +362,21 @@ bool match_kind(const struct mu_app *app,
     return false;
 }
 
+bool match_borrowing(const struct match_request *in, struct match_result *out)
+{
+    /* An agent from before 0.3.0 would not let the task's user write to the volumes. */
+    bool can = in->app->borrows.count == 0 ||
+               ((in->abilities & MU_CAN_LEND) != 0 &&
+                (in->version == NULL || strverscmp(in->version, "0.3.0") >= 0));
+    if (!can) {
+        out->reason = MATCH_CONSTRAINT;
+        (void)snprintf(out->text, sizeof(out->text),
+                       "borrowed volumes: the agent on %.60s needs an upgrade",
+                       in->place.host);
+    }
+    return can;
+}
+
 bool match_network(const struct match_request *in, struct match_result *out)
 {
     MU_AUTO_BUF(text, 8192);
@@ -444,7 +459,8 @@ void match_offer(const struct match_request *in,
     } else {
         out->matched = match_kind(in->app, in->abilities, in->place.host, out) &&
                        match_abilities(in, out) && match_constraints(in, out) &&
-                       match_network(in, out) && match_scalars(in, &roles, out) &&
+                       match_borrowing(in, out) && match_network(in, out) &&
+                       match_scalars(in, &roles, out) &&
                        match_ports(in, &roles, prng, out);
     }
     mu_strings_release(&roles);
@@ -477,7 +493,7 @@ void match_put_key(const struct mu_app *app, struct mu_buf *out)
 {
     /* If an app has constraints or persistent volumes, a match also depends on where its
      * other instances or its reserved volumes are. So the app gets a key of its own. */
-    if (app->constraint_count > 0 || app->disk_count > 0) {
+    if (app->constraint_count > 0 || app->disk_count > 0 || app->borrows.count > 0) {
         (void)mu_buf_puts(out, app->id);
         return;
     }

@@ -15,6 +15,7 @@
 #include "base/decimal.h"
 #include "base/map.h"
 #include "base/vec.h"
+#include "common/app_borrows.h"
 #include "common/app_network.h"
 #include "common/app_secrets.h"
 #include "common/images/pins.h"
@@ -391,6 +392,9 @@ void task_labels_build(const struct task_place *place, struct mu_pairs *out)
         plug_member_format(place->member_id != NULL ? place->member_id : app->id,
                            &app->segments, &member);
         mu_pairs_add(out, MU_LABEL_MEMBER, mu_buf_str(&member));
+    }
+    if (app->borrows.count > 0 && mu_pairs_get(out, PLUG_LABEL_SHARES) == NULL) {
+        mu_pairs_add(out, PLUG_LABEL_SHARES, "true");
     }
     if (place->has_number) {
         char number[MU_DECIMAL_TEXT];

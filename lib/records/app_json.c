@@ -326,13 +326,15 @@ static void reach_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app *
 /* An old master that does not support pods would mistake a pod for an app without a
  * command. An old master that does not support persistent or external volumes would run
  * an app without its data. Such masters skip a record that has no `id`. So a pod stores
- * its id as `pod_id`, and an app with such volumes stores its id as `tied_id`. */
-static const char *const id_members[] = {"id", "pod_id", "tied_id"};
+ * its id as `pod_id`, and an app with such volumes stores its id as `tied_id`. For the
+ * same reason, an app that borrows volumes or only holds them has `lending_id`. */
+static const char *const id_members[] = {"id", "pod_id", "tied_id", "lending_id"};
 
 static const char *id_member_of(const struct mu_app *a)
 {
     bool has_volumes = a->disk_count > 0 || a->externals.count > 0;
-    return id_members[a->pod != NULL ? 1 : has_volumes ? 2 : 0];
+    bool lends = a->holds_only || a->borrows.count > 0;
+    return id_members[a->pod != NULL ? 1 : lends ? 3 : has_volumes ? 2 : 0];
 }
 
 void app_encode_members(struct mu_jw *w, const struct mu_app *a)
@@ -377,6 +379,9 @@ void app_encode_members(struct mu_jw *w, const struct mu_app *a)
     reach_encode(w, a);
     files_encode(w, "files", &a->files);
     release_policy_encode(w, a);
+    list_encode(w, "borrows", &a->borrows);
+    mu_jw_opt_true(w, "holds_only", a->holds_only);
+    mu_jw_opt_true(w, "fills_volumes", a->fills_volumes);
     mu_jw_opt_true(w, "every_host", a->every_host);
     list_encode(w, "secret_versions", &a->secret_versions);
     list_encode(w, "image_digests", &a->image_digests);
@@ -446,6 +451,9 @@ struct mu_app *app_decode(struct mu_jr *r, const struct mu_jv *o)
     reach_decode(r, o, a);
     files_decode(r, o, "files", &a->files);
     release_policy_decode(r, o, a);
+    mu_pairs_decode(r, o, "borrows", &a->borrows);
+    a->holds_only = mu_jr_bool(r, o, "holds_only");
+    a->fills_volumes = mu_jr_bool(r, o, "fills_volumes");
     a->every_host = mu_jr_bool(r, o, "every_host");
     mu_pairs_decode(r, o, "secret_versions", &a->secret_versions);
     mu_pairs_decode(r, o, "image_digests", &a->image_digests);

@@ -104,6 +104,11 @@ test('pods_api', own_network, args: [python.full_path(), meson.current_source_di
     env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],
     depends: [muster, muster_container, all_plugins])
 
+test('lent_volumes', find_program('with-own-network'), suite: 'integration', timeout: 300,
+    args: [python.full_path(), meson.current_source_dir() / 'lent_volumes.py'],
+    env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],
+    depends: [muster, muster_container, all_plugins])
+
 # The kept data of deleted apps. The small disks of the test disappear with its namespaces.
 test('kept_volumes', find_program('with-own-network'), suite: 'integration', timeout: 300,
     args: [python.full_path(), meson.current_source_dir() / 'kept_volumes.py'],

@@ -12,6 +12,7 @@
 #include "agent/driver/secrets.h"
 #include "base/alloc.h"
 #include "base/map.h"
+#include "common/app_borrows.h"
 #include "common/images/pushed.h"
 #include "domain/resource_forms.h"
 #include "domain/task.h"
@@ -437,11 +438,15 @@ static void complete_task(const struct agent_driver_config *cfg,
 {
     choose_user(cfg, msg, &t->command);
     volumes_add_to_container(work_dir, &t->resources, &t->container.volumes);
-    /* These do not become own_volumes, so their owners and modes stay. The machine fails
-     * a task that borrows a missing volume. */
+    /* Without the label, these do not become own_volumes, so their owners and modes stay.
+     * The machine fails a task that borrows a missing volume. */
     struct mu_resources borrowed = {0};
     if (resources_borrowed(t, reserved, &borrowed, NULL) == 0) {
         volumes_add_to_container(work_dir, &borrowed, &t->container.volumes);
+        if (mu_pairs_get(&t->labels, PLUG_LABEL_SHARES) != NULL) {
+            volumes_directories(work_dir, &borrowed, &t->own_volumes);
+            volumes_directories(work_dir, &borrowed, &t->shared_volumes);
+        }
     }
     mu_resources_release(&borrowed);
     mount_points_add(work_dir, &t->externals, &t->container.volumes);

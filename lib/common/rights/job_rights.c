@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "common/app_borrows.h"
 #include "common/app_secrets.h"
 #include "common/rights/user_rights.h"
 #include "common/traffic/labels.h"
@@ -227,6 +228,24 @@ static int find_like_app(const struct plug_viewer *v,
     return 0;
 }
 
+int plug_borrow_refusal(const struct plug_viewer *v,
+                        const struct mu_app *app,
+                        struct mu_buf *out)
+{
+    for (size_t i = 0; i < app->borrows.count; i++) {
+        const struct plug_borrow b = plug_borrow_at(app, i);
+        if (!plug_may(v, MU_ACTION_VIEW_APPS, b.lender) ||
+            !plug_may(v, MU_ACTION_CHANGE_APPS, b.lender)) {
+            (void)mu_buf_printf(
+                out,
+                "You may not change the app '%s', so you may not use its volume '%s'.",
+                b.lender, b.volume);
+            return 403;
+        }
+    }
+    return 0;
+}
+
 /* A run gets the app's user and secrets. So the person needs what it would take to change
  * the app's command. */
 int plug_job_refusal(const struct plug_viewer *v,
@@ -243,6 +262,8 @@ int plug_job_refusal(const struct plug_viewer *v,
              ? rc
              : check_job_secrets(v, job, job->task, had != NULL ? had->task : NULL, out);
     rc = rc != 0 || like == NULL ? rc : check_job_secrets(v, job, like, like, out);
+    rc = rc != 0 ? rc : plug_borrow_refusal(v, job->task, out);
+    rc = rc != 0 || like == NULL ? rc : plug_borrow_refusal(v, like, out);
     mu_app_unref(like);
     return rc;
 }

@@ -25,5 +25,10 @@ int plug_job_versions_refusal(const struct plug_viewer *v,
                               const struct plug_job_row *job,
                               const struct plug_job_row *had,
                               struct mu_buf *out);
+/* A task can change all data in the volumes that it borrows. So each change of its app or
+ * job needs the right to change the lenders. Returns 0, or 403 with a text in `out`. */
+int plug_borrow_refusal(const struct plug_viewer *v,
+                        const struct mu_app *app,
+                        struct mu_buf *out);
 
 #endif

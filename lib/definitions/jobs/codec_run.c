@@ -18,6 +18,7 @@
 #include "definitions/json/members.h"
 #include "definitions/network_forms.h"
 #include "definitions/own/codec_files.h"
+#include "definitions/own/codec_lending.h"
 #include "definitions/own/codec_reach.h"
 #include "domain/pattern.h"
 
@@ -150,7 +151,7 @@ static void read_run_volumes(struct mrt_net *n, const json_t *run)
         if (json_is_object(json_object_get(e.o, key))) {
             mrt_refuse(&e.at, key,
                        "is only for apps. A job gets the persistent volumes of an app "
-                       "with 'like' and 'likeVolumes'.");
+                       "with 'borrows', or with 'like' and 'likeVolumes'.");
             is_readable = false;
         }
     }
@@ -327,6 +328,7 @@ settle_run(const struct mrt_at *at, const json_t *run, const struct mu_app *task
     mrt_secret_volumes_settle(at, "volumes", task);
     mrt_files_settle(at, task, false);
     mrt_segments_settle(at, task, false);
+    mrt_borrows_settle(at, task, false);
     /* A member that was refused may have been the user of a secret. */
     if (!mrt_problems_any(at->problems)) {
         refuse_unused_secrets(at, task);
@@ -351,6 +353,7 @@ void mrt_run_decode(const struct mrt_at *at,
     read_run_volumes(&n, run);
     read_run_networks(&n, run);
     mrt_segments_decode(at, run, task);
+    mrt_borrows_decode(at, run, task);
     read_run_placement(at, run, task);
     mrt_files_decode(at, run, task);
     task->max_launch_delay_ms = RUN_MAX_DELAY_MS;
@@ -476,6 +479,7 @@ void mrt_run_write(struct mu_jw *w, const struct job *job)
         mrt_networks_write(w, task);
     }
     mrt_segments_write(w, task);
+    mrt_borrows_write(w, task);
     mrt_files_write(w, task);
     if (job->time_limit_ms != 0) {
         write_span(w, "timeLimitSeconds", job->time_limit_ms);

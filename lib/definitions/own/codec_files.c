@@ -220,6 +220,9 @@ static void list_mount_points(const struct mu_app *app, struct mu_strings *out)
     for (size_t i = 0; i < app->disk_count; i++) {
         add_mount_point(out, app->disks[i].container_path);
     }
+    for (size_t i = 0; i < app->borrows.count; i++) {
+        add_mount_point(out, app->borrows.v[i].key);
+    }
     for (size_t i = 0; i < app->externals.count; i++) {
         add_mount_point(out, app->externals.v[i].container_path);
     }

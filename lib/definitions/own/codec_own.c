@@ -7,6 +7,7 @@
 #include "definitions/own/codec_every_host.h"
 #include "definitions/own/codec_expose.h"
 #include "definitions/own/codec_files.h"
+#include "definitions/own/codec_lending.h"
 #include "definitions/own/codec_reach.h"
 #include "definitions/own/codec_release.h"
 
@@ -21,6 +22,9 @@ static const struct own_member {
     {"expose", mrt_expose_decode, mrt_expose_keep, mrt_expose_settle, mrt_expose_write},
     {"everyHost", mrt_every_host_decode, mrt_every_host_keep, mrt_every_host_settle,
      mrt_every_host_write},
+    {"borrows", mrt_borrows_decode, mrt_borrows_keep, mrt_borrows_settle,
+     mrt_borrows_write},
+    {"fillVolumes", mrt_fill_decode, mrt_fill_keep, mrt_fill_settle, mrt_fill_write},
     {"files", mrt_files_decode, mrt_files_keep, mrt_files_settle, mrt_files_write},
     {"reachableFrom", mrt_reachable_decode, mrt_reachable_keep, mrt_reachable_settle,
      mrt_reachable_write},
@@ -28,9 +32,11 @@ static const struct own_member {
      mrt_segments_write},
     {"aliases", mrt_aliases_decode, mrt_aliases_keep, mrt_aliases_settle,
      mrt_aliases_write},
-    /* It comes last, because its check reads other members. */
+    /* These come last, because their checks read other members. */
     {"release", mrt_release_decode, mrt_release_keep, mrt_release_settle,
      mrt_release_write},
+    {"holdsOnly", mrt_holder_decode, mrt_holder_keep, mrt_holder_settle,
+     mrt_holder_write},
 };
 
 void mrt_own_decode(const struct mrt_at *at,

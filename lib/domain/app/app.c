@@ -362,6 +362,8 @@ static bool same_container(const struct mu_app *a, const struct mu_app *b)
            mu_volumes_equal(&a->volumes, &b->volumes) && app_same_disks(a, b) &&
            mu_external_volumes_equal(&a->externals, &b->externals) &&
            texts_pairs_same_order(&a->secret_volumes, &b->secret_volumes) &&
+           mu_pairs_equal(&a->borrows, &b->borrows) && a->holds_only == b->holds_only &&
+           a->fills_volumes == b->fills_volumes &&
            mu_pairs_equal(&a->pull_secrets, &b->pull_secrets);
 }
 

@@ -79,6 +79,11 @@ static void merge_paths(struct mu_app *task, const struct mu_app *app, bool has_
         }
     }
     mu_map_release(&own);
+    for (size_t i = 0; has_volumes && i < app->borrows.count; i++) {
+        if (mu_pairs_get(&task->borrows, app->borrows.v[i].key) == NULL) {
+            mu_pairs_add(&task->borrows, app->borrows.v[i].key, app->borrows.v[i].value);
+        }
+    }
 }
 
 /* These parameters of Docker say how the image's programs start. Others, such as `name`

@@ -7,6 +7,7 @@
 #include <muster/kind/registry.h>
 
 #include "base/alloc.h"
+#include "common/app_borrows.h"
 #include "common/app_secrets.h"
 #include "common/images/pins.h"
 #include "common/secret_names.h"
@@ -22,6 +23,9 @@ struct resolution {
     struct mu_app *changed;     /* NULL: the run executes the job's own task */
     char *home_id;              /* of the best home so far */
     bool is_home_wanted;
+    struct plug_borrow borrow; /* the entry that is being looked up */
+    uint32_t lender_homes;
+    bool are_apart; /* the volumes are on several agents */
 };
 
 static struct mu_app *change_task(struct resolution *r)
@@ -86,19 +90,39 @@ static void on_home(void *arg, const void *row)
     mu_text_set(&r->out->host, h->host);
     mu_pairs_release(&r->out->volumes);
     for (size_t i = 0; i < h->volume_count; i++) {
-        mu_pairs_add(&r->out->volumes, h->volumes[i].container_path,
-                     h->volumes[i].persistence_id);
+        /* The app may have dropped the volume. */
+        if (plug_disk_at(r->model, h->volumes[i].container_path) != NULL &&
+            mu_pairs_get(&r->job->task->borrows, h->volumes[i].container_path) == NULL) {
+            mu_pairs_add(&r->out->volumes, h->volumes[i].container_path,
+                         h->volumes[i].persistence_id);
+        }
     }
 }
 
 static bool find_home(struct resolution *r)
 {
-    if (look_up(r, MU_Q_HOMES, r->model->id, on_home) && r->home_id == NULL) {
+    if (r->model->disk_count == 0 && r->model->borrows.count > 0) {
+        return true; /* like_merge() passes on what the app borrows */
+    }
+    if (look_up(r, MU_Q_HOMES, r->model->id, on_home) &&
+        (r->home_id == NULL || r->model->disk_count == 0)) {
         r->out->waits_for = mu_xasprintf(
             r->model->disk_count == 0
                 ? "The run waits for the volumes of %s, which has no persistent volume."
                 : "The run waits until an instance of %s has its volumes.",
             r->model->id);
+    }
+    /* The run would write to its sandbox instead of the missing volume. */
+    for (size_t i = 0; i < r->model->disk_count && r->out->waits_for == NULL; i++) {
+        const char *path = r->model->disks[i].container_path;
+        if (mu_pairs_get(&r->out->volumes, path) == NULL &&
+            mu_pairs_get(&r->job->task->borrows, path) == NULL) {
+            r->out->waits_for = mu_xasprintf("The run waits until an instance of %s has "
+                                             "added the volume '%s'. The jobs "
+                                             "of a release run before that, so add the "
+                                             "volume in a release of its own.",
+                                             r->model->id, path);
+        }
     }
     return r->out->waits_for == NULL;
 }
@@ -134,6 +158,51 @@ static void pin_own_image(struct resolution *r, const struct mu_app *release)
             r->changed->force_pull = false;
         }
     }
+}
+
+/* ---- borrows ---- */
+
+static void on_lender_home(void *arg, const void *row)
+{
+    struct resolution *r = arg;
+    const struct mu_home_row *h = row;
+    bool may_lend = h->is_made && (h->restore == NULL || h->restore->count == 0);
+    r->lender_homes++;
+    for (size_t i = 0; may_lend && i < h->volume_count; i++) {
+        if (strcmp(h->volumes[i].container_path, r->borrow.volume) != 0) {
+            continue;
+        }
+        mu_pairs_add(&r->out->volumes, r->borrow.path, h->volumes[i].persistence_id);
+        if (MU_ID_EMPTY(r->out->agent_id)) {
+            (void)snprintf(r->out->agent_id.s, sizeof(r->out->agent_id.s), "%s",
+                           h->agent_id);
+            mu_text_set(&r->out->host, h->host);
+        }
+        r->are_apart = r->are_apart || strcmp(r->out->agent_id.s, h->agent_id) != 0;
+    }
+}
+
+static bool find_borrowed(struct resolution *r)
+{
+    const struct mu_app *task = r->changed != NULL ? r->changed : r->job->task;
+    for (size_t i = 0; i < task->borrows.count && r->out->waits_for == NULL; i++) {
+        r->borrow = plug_borrow_at(task, i);
+        r->lender_homes = 0;
+        if (!look_up(r, MU_Q_HOMES, r->borrow.lender, on_lender_home)) {
+            break;
+        }
+        const char *why =
+            r->lender_homes > 1 ? "has the volumes of several instances"
+            : mu_pairs_get(&r->out->volumes, r->borrow.path) == NULL ? "does not have it"
+            : r->are_apart ? "is on another host than the run's other volumes"
+                           : NULL;
+        if (why != NULL) {
+            r->out->waits_for =
+                mu_xasprintf("The run waits for the volume '%s' of %s, which %s.",
+                             r->borrow.volume, r->borrow.lender, why);
+        }
+    }
+    return r->out->waits_for == NULL;
 }
 
 /* ---- secrets ---- */
@@ -231,8 +300,8 @@ void resolve_launch(const struct mu_core *core,
 {
     struct resolution r = {.core = core, .cache = cache, .job = job, .out = out};
     pin_own_image(&r, release);
-    if (find_model(&r, release) && apply_like(&r) && pin_secrets(&r, release) &&
-        find_role(&r) && fits_record(&r)) {
+    if (find_model(&r, release) && apply_like(&r) && find_borrowed(&r) &&
+        pin_secrets(&r, release) && find_role(&r) && fits_record(&r)) {
         out->app = mu_app_ref(r.changed != NULL ? r.changed : job->task);
     }
     mu_app_unref(r.changed);

@@ -140,6 +140,17 @@ static int check_secrets(const struct plug_viewer *v,
     return rc;
 }
 
+static int check_lenders(const struct plug_viewer *v,
+                         const struct mu_command_request *cmd,
+                         struct mu_buf *out)
+{
+    int rc = 0;
+    for (size_t i = 0; i < cmd->app_count && rc == 0; i++) {
+        rc = plug_borrow_refusal(v, cmd->apps[i], out);
+    }
+    return rc;
+}
+
 /* ---- roles ---- */
 
 struct role_search {
@@ -427,5 +438,6 @@ int mrt_refusal(const struct plug_viewer *v,
     if (rc == 0 && cmd->type == MU_CMD_DEPLOYMENT_STOP && !cmd->force) {
         return mrt_undo_claims_refusal(v, cmd->ids[0], out_text);
     }
+    rc = rc == 0 && defines_apps ? check_lenders(v, cmd, out_text) : rc;
     return rc == 0 && defines_apps ? check_secrets(v, cmd, out_text) : rc;
 }

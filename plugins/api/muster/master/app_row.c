@@ -83,7 +83,11 @@ enum mst_status mst_write_app_members(struct mu_jw *w, const struct mst_app_fact
     bool was_scaled = app->last_scaling_ms > app->last_config_ms;
     mu_jw_kv_string(w, "id", app->id);
     enum mst_status status = write_verdict(w, f);
-    mu_jw_kv_int(w, "instances", app->instances);
+    /* Clients compare this number with the tasks that run. */
+    mu_jw_kv_int(w, "instances", app->holds_only ? 0 : app->instances);
+    if (app->holds_only) {
+        mu_jw_kv_bool(w, "holdsOnly", true);
+    }
     mu_jw_kv_int(w, "running", row->running);
     mu_jw_kv_int(w, "healthy", row->healthy);
     mu_jw_kv_int(w, "unhealthy", row->unhealthy);

@@ -264,7 +264,9 @@ static void on_staying(void *arg, const void *row)
         return;
     }
     /* Prefer an app with volumes, because the others move away by themselves. */
-    bool has_volumes = t->app != NULL && t->app->disk_count + t->app->externals.count > 0;
+    bool has_volumes =
+        t->app != NULL &&
+        t->app->disk_count + t->app->borrows.count + t->app->externals.count > 0;
     if (n->staying_app == NULL || has_volumes) {
         n->staying_app = keep(c, t->app_id);
         n->staying_why = keep(c, t->waiting_for);

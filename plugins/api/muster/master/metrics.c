@@ -107,7 +107,7 @@ static void on_app(void *arg, const void *data)
     struct row *row = add_row(rows, app->app->id);
     /* Leave out usage that was not measured. A zero would look like an idle app. */
     row->count = crowd != NULL && crowd->is_measured ? APP_GAUGES : APP_MEASURED;
-    row->values[APP_INSTANCES] = app->app->instances;
+    row->values[APP_INSTANCES] = app->app->holds_only ? 0 : app->app->instances;
     row->values[APP_RUNNING] = app->running;
     row->values[APP_STAGED] = app->staged;
     row->values[APP_HEALTHY] = app->healthy;

@@ -336,6 +336,10 @@ enum mst_status mst_app_verdict(const struct mst_app_facts *f, struct mu_buf *wh
                             row->app->id + 1);
         return MST_FAILING;
     }
+    if (row->app->holds_only) {
+        (void)mu_buf_puts(why, "it only holds volumes, and has no task");
+        return MST_RUNNING;
+    }
     if (row->running < row->app->instances) {
         why_starting(f, why);
         return MST_DEPLOYING;

@@ -11,7 +11,17 @@
 #include "master/operator.h"
 #include "volumes/inventory.h"
 
-/* The volumes of an app's instance can only go together. */
+/* id names an instance, or one dropped volume. */
+static void submit_wipe(struct mst *m, struct mu_http_exchange *x, const char *id)
+{
+    struct mu_command_request cmd = {
+        .type = MU_CMD_TASKS_KILL, .ids = &id, .id_count = 1, .wipe = true};
+    struct mst_object o;
+    mst_object_begin(&o);
+    mst_submit(m, x, &cmd, &o);
+}
+
+/* The volumes that an app names can only go together. */
 static void wipe(struct mst *m,
                  struct mu_http_exchange *x,
                  const struct mst_inventory *all,
@@ -28,12 +38,7 @@ static void wipe(struct mst *m,
             return;
         }
     }
-    const char *ids[] = {v->home_id};
-    struct mu_command_request cmd = {
-        .type = MU_CMD_TASKS_KILL, .ids = ids, .id_count = 1, .wipe = true};
-    struct mst_object o;
-    mst_object_begin(&o);
-    mst_submit(m, x, &cmd, &o);
+    submit_wipe(m, x, v->home_id);
 }
 
 static void ask_agent(struct mst *m,
@@ -108,9 +113,11 @@ void mst_on_volume_delete(void *arg,
                    "The volume is already being released on %s. If its data is kept, you "
                    "can delete that afterwards.",
                    v->host);
+    } else if (v->state == MST_DROPPED && strcmp(req->params[0], v->id) == 0) {
+        submit_wipe(m, x, v->id);
     } else if (v->is_used) {
         mst_refuse(m, x, 409, "A task uses the volume. %s",
-                   v->task_id != NULL
+                   v->state < MST_KEPT
                        ? "Scale the app down first, or use 'muster task kill --wipe'."
                        : "Stop the task first.");
     } else if (v->state < MST_KEPT) {

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "common/app_borrows.h"
 #include "common/app_of_task.h"
 #include "common/no_work.h"
 #include "common/retention.h"
@@ -36,14 +37,23 @@ static void release(struct mst_volume *v)
     }
 }
 
-static enum mst_volume_state state_of(const struct mu_home_row *h)
+static void take_app(void *arg, const void *row)
 {
-    return h->is_given_up          ? MST_RELEASING
-           : h->restore->count > 0 ? MST_RESTORING
-           : h->task_id != NULL    ? MST_USED
-           : !h->is_wanted         ? MST_IDLE
-           : !h->is_made           ? MST_CREATING
-                                   : MST_AWAITED;
+    *(struct mu_app **)arg = mu_app_ref(((const struct mu_app_row *)row)->app);
+}
+
+/* app is NULL while the app is being deleted. */
+static enum mst_volume_state
+state_of(const struct mu_home_row *h, const struct mu_app *app, const char *path)
+{
+    return h->is_given_up                                   ? MST_RELEASING
+           : h->restore->count > 0                          ? MST_RESTORING
+           : app != NULL && plug_disk_at(app, path) == NULL ? MST_DROPPED
+           : h->task_id != NULL                             ? MST_USED
+           : !h->is_wanted                                  ? MST_IDLE
+           : !h->is_made                                    ? MST_CREATING
+           : app != NULL && app->holds_only                 ? MST_HELD
+                                                            : MST_AWAITED;
 }
 
 static void on_home(void *arg, const void *row)
@@ -53,21 +63,27 @@ static void on_home(void *arg, const void *row)
     /* A home that waits for room has no volumes yet, so it shows those that it will get.
      */
     bool is_wish = h->volume_count == 0 && !h->is_given_up;
+    struct mu_app *app = NULL;
+    if (plug_view(r->viewer, MU_Q_APPS, h->app_id, take_app, &app) <= 0) {
+        (void)plug_view(r->viewer, MU_Q_PODS, h->app_id, take_app, &app);
+    }
     for (size_t i = 0; i < (is_wish ? h->restore->count : h->volume_count); i++) {
         struct mst_volume *v = is_wish ? add(r->all, h->id, h->restore->v[i].key)
                                        : add(r->all, h->volumes[i].persistence_id,
                                              h->volumes[i].container_path);
-        v->state = state_of(h);
+        v->state = state_of(h, app, v->path);
+        v->is_idle = !h->is_wanted && h->task_id == NULL && h->restore->count == 0;
         v->size_milli = is_wish ? 0 : h->volumes[i].size_milli;
         v->app_id = plug_strdup(h->app_id);
         v->agent_id = plug_strdup(h->agent_id);
         v->host = plug_strdup(h->host);
-        v->task_id = plug_strdup(h->task_id);
+        v->task_id = v->state != MST_DROPPED ? plug_strdup(h->task_id) : NULL;
         v->home_id = plug_strdup(h->id);
         v->from_id =
             h->is_given_up ? NULL : plug_strdup(mu_pairs_get(h->restore, v->path));
         v->is_used = h->task_id != NULL;
     }
+    mu_app_unref(app);
 }
 
 static int by_home(const void *a, const void *b)

@@ -6,13 +6,15 @@
 #include "instance.h"
 #include "requests/answers.h"
 
-/* docs/reference/muster-api.md explains the states. The first six belong to homes of
+/* docs/reference/muster-api.md explains the states. The first eight belong to homes of
  * apps. */
 enum mst_volume_state {
     MST_USED,
     MST_AWAITED,
     MST_CREATING,
     MST_IDLE,
+    MST_HELD,
+    MST_DROPPED,
     MST_RESTORING,
     MST_RELEASING,
     MST_KEPT,
@@ -30,6 +32,7 @@ struct mst_volume { /* owns its strings; NULL: it has none */
     uint32_t disk; /* with disk_root: from MST_KEPT on */
     int64_t size_milli, kept_ms, until_ms;
     bool is_used;
+    bool is_idle;    /* its app wants no instance there */
     bool is_present; /* MST_RELEASING: the agent still has it */
 };
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "common/app_borrows.h"
 #include "common/json_members.h"
 #include "common/retention.h"
 #include "master/leader.h"
@@ -31,17 +32,21 @@ static void write_retention(struct mu_jw *w,
 struct writer {
     struct mu_jw *w;
     const struct plug_viewer *viewer;
+    const struct mu_app *app; /* NULL in the list of all volumes */
 };
 
 /* A "home" is the agent that an instance is bound to, together with the instance's
  * volumes on that agent. The state "waiting" also covers an instance whose host is away.
  * The member `waiting` of the app gives the reason. */
-static const char *state_of(const struct mu_home_row *h)
+static const char *
+state_of(const struct mu_home_row *h, const struct mu_app *app, const char *path)
 {
-    return h->task_id != NULL ? "used"
-           : !h->is_wanted    ? "kept"
-           : !h->is_made      ? "creating"
-                              : "waiting";
+    return plug_disk_at(app, path) == NULL ? "dropped"
+           : h->task_id != NULL            ? "used"
+           : !h->is_wanted                 ? "kept"
+           : !h->is_made                   ? "creating"
+           : app->holds_only               ? "held"
+                                           : "waiting";
 }
 
 static void on_home(void *arg, const void *row)
@@ -53,7 +58,7 @@ static void on_home(void *arg, const void *row)
         mu_jw_object_begin(w);
         mu_jw_kv_string(w, "path", h->volumes[i].container_path);
         mst_write_bytes(w, "size", h->volumes[i].size_milli);
-        mu_jw_kv_string(w, "state", state_of(h));
+        mu_jw_kv_string(w, "state", state_of(h, wr->app, h->volumes[i].container_path));
         plug_kv_optional(w, "task", h->task_id);
         mu_jw_kv_string(w, "node", h->agent_id);
         mu_jw_kv_string(w, "host", h->host);
@@ -72,7 +77,7 @@ void mst_write_volumes(struct mu_jw *w,
     }
     plug_kv_array(w, "volumes");
     (void)plug_view(viewer, MU_Q_HOMES, app->id, on_home,
-                    &(struct writer){.w = w, .viewer = viewer});
+                    &(struct writer){.w = w, .viewer = viewer, .app = app});
     mu_jw_array_end(w);
 }
 
@@ -81,9 +86,12 @@ void mst_write_volumes(struct mu_jw *w,
 static void write_volume(const struct writer *wr, const struct mst_volume *v)
 {
     static const char *const states[] = {
-        [MST_USED] = "used", [MST_AWAITED] = "waiting",     [MST_CREATING] = "creating",
-        [MST_IDLE] = "idle", [MST_RESTORING] = "restoring", [MST_RELEASING] = "releasing",
-        [MST_KEPT] = "kept", [MST_UNKNOWN] = "unknown",     [MST_OTHER] = "other"};
+        [MST_USED] = "used",           [MST_AWAITED] = "waiting",
+        [MST_CREATING] = "creating",   [MST_IDLE] = "idle",
+        [MST_RESTORING] = "restoring", [MST_RELEASING] = "releasing",
+        [MST_HELD] = "held",           [MST_DROPPED] = "dropped",
+        [MST_KEPT] = "kept",           [MST_UNKNOWN] = "unknown",
+        [MST_OTHER] = "other"};
     struct mu_jw *w = wr->w;
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "id", v->id);
@@ -148,7 +156,7 @@ static enum mst_progress answer(struct mst_survey *s)
         return MST_ANSWERED;
     }
     struct mst_object o;
-    struct writer wr = {&o.w, &s->cluster.viewer};
+    struct writer wr = {&o.w, &s->cluster.viewer, NULL};
     mst_object_begin(&o);
     plug_kv_array(&o.w, "volumes");
     for (size_t i = 0; i < all.count; i++) {

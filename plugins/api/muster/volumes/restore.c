@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "common/app_borrows.h"
 #include "common/json_members.h"
 #include "common/retention.h"
 #include "master/leader.h"
@@ -20,12 +21,14 @@ struct restore {
     const struct mst_volume *replaced; /* a volume of that instance; NULL: none */
 };
 
+/* A volume of the same instance that the app does not name stays kept. */
 static bool goes_along(const struct restore *r, const struct mst_volume *v)
 {
     const struct mst_volume *k = r->kept;
-    return v == k ||
-           (v->state == MST_KEPT && v->home_id != NULL && k->home_id != NULL &&
-            strcmp(v->home_id, k->home_id) == 0 && strcmp(v->agent_id, k->agent_id) == 0);
+    return v == k || (v->state == MST_KEPT && v->home_id != NULL && k->home_id != NULL &&
+                      strcmp(v->home_id, k->home_id) == 0 &&
+                      strcmp(v->agent_id, k->agent_id) == 0 &&
+                      plug_disk_at(r->app, v->path) != NULL);
 }
 
 static void take_app(void *arg, const void *row)
@@ -58,6 +61,22 @@ static bool find_app(struct restore *r, const struct plug_viewer *viewer)
             id, r->kept->path, (long long)(r->kept->size_milli + 999) / 1000);
     }
     return r->app != NULL;
+}
+
+/* With `any`, the user means the instance. The volume that stands for it may be one that
+ * the app has dropped. */
+static bool choose_kept(struct restore *r)
+{
+    char any[MST_TEXT_MAX];
+    if (!mst_get_text(r->m, r->x, "any", any)) {
+        return false;
+    }
+    for (size_t i = 0; i < r->all.count && strcmp(any, "true") == 0 &&
+                       plug_disk_at(r->app, r->kept->path) == NULL;
+         i++) {
+        r->kept = goes_along(r, &r->all.v[i]) ? &r->all.v[i] : r->kept;
+    }
+    return true;
 }
 
 static bool check_fit(const struct restore *r, const struct mst_volume *v)
@@ -116,7 +135,7 @@ static bool choose_replaced(struct restore *r)
             continue;
         }
         r->replaced = mst_volume_has_name(v, named) ? v : r->replaced;
-        if (is_suspended ? v->state != MST_RESTORING : v->state != MST_IDLE) {
+        if (is_suspended ? v->state != MST_RESTORING : !v->is_idle) {
             count_in(&any, &r->all, v);
             if (strcmp(v->agent_id, r->kept->agent_id) == 0) {
                 count_in(&near, &r->all, v);
@@ -127,7 +146,7 @@ static bool choose_replaced(struct restore *r)
         mst_refuse(r->m, r->x, 404, "%.1024s has no volume '%.256s'.", r->app->id, named);
         return false;
     }
-    if (r->replaced != NULL && r->replaced->state == MST_IDLE && !is_suspended &&
+    if (r->replaced != NULL && r->replaced->is_idle && !is_suspended &&
         any.count >= r->app->instances) {
         mst_refuse(
             r->m, r->x, 409,
@@ -224,7 +243,8 @@ void mst_on_volume_restore(void *arg,
                    "The volume %s is not a kept volume, so there is nothing to restore.",
                    r.kept->id);
     }
-    bool is_good = r.kept != NULL && r.kept->state == MST_KEPT && find_app(&r, &viewer);
+    bool is_good = r.kept != NULL && r.kept->state == MST_KEPT && find_app(&r, &viewer) &&
+                   choose_kept(&r);
     for (size_t i = 0; is_good && i < r.all.count; i++) {
         is_good = !goes_along(&r, &r.all.v[i]) || check_fit(&r, &r.all.v[i]);
     }

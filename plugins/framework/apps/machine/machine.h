@@ -80,9 +80,10 @@ struct scheduler {
     struct holdups *holdups; /* what queries remember of the master's views */
 
     /* Apps: apps/apps.c and apps/definition.c. */
-    struct mu_omap apps;     /* id -> struct sched_app */
-    struct mu_omap tree;     /* id -> const struct mu_app *: the current definitions */
-    int64_t last_version_ms; /* the newest version given to an app or deployment */
+    struct mu_omap apps;      /* id -> struct sched_app */
+    struct mu_omap tree;      /* id -> const struct mu_app *: the current definitions */
+    struct mu_omap borrowers; /* the ids of those that borrow volumes; no values */
+    int64_t last_version_ms;  /* the newest version given to an app or deployment */
     struct service_ports ports;
     struct mu_omap claims;     /* apps/claims.h */
     struct mu_list dirty_apps; /* struct sched_app */

@@ -236,6 +236,7 @@ void scheduler_destroy(struct scheduler *s)
     mu_omap_release(&s->queue.waiting);
     mu_omap_release(&s->needs);
     mu_omap_release(&s->tree);
+    mu_omap_release(&s->borrowers);
     mu_omap_release(&s->claims);
     mu_omap_release(&s->leaving.agents);
     mu_omap_release(&s->homes.all);

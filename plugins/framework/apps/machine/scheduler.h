@@ -220,6 +220,8 @@ struct scheduler_home_record {
     bool is_kept;     /* no instance is wanted there, but the data is kept */
     bool keeps_data;  /* with is_given_up: the agent keeps the data for a while */
     struct mu_pairs restore, restore_roots; /* as in struct sched_home */
+    struct mu_strings added, doomed;        /* likewise */
+    bool is_hidden;                         /* likewise */
 };
 /* One value of a stored secret: see secrets/values.h. */
 struct scheduler_secret_record {

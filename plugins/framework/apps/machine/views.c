@@ -59,8 +59,9 @@ explain_hold(const struct mu_app *def, const struct moves_plan *p, struct mu_buf
         " %s up, and minimumHealthCapacity asks for %" PRIu32
         ". Set a lower minimumHealthCapacity, or drain the host with --force",
         def->id,
-        def->disk_count > 0 ? "persistent volumes on this host and cannot move"
-                            : "an external volume and must stop before it moves",
+        def->disk_count > 0      ? "persistent volumes on this host and cannot move"
+        : def->borrows.count > 0 ? "borrowed volumes on this host and cannot move"
+                                 : "an external volume and must stop before it moves",
         p->up, p->up == 1 ? "instance is" : "instances are", p->min_up);
 }
 
@@ -104,7 +105,8 @@ static bool moves_explain(const struct scheduler *s,
         (void)mu_buf_puts(out, "the connection to a master");
     } else if (slots_are_wanted(g.def)) {
         (void)mu_buf_puts(out, "the other tasks of its host to end");
-    } else if (p.is_held && (g.def->disk_count > 0 || g.mode != GOAL_RESTART)) {
+    } else if (p.is_held &&
+               (g.def->disk_count + g.def->borrows.count > 0 || g.mode != GOAL_RESTART)) {
         /* A restart cannot replace an instance with persistent volumes, because the new
          * task would need the same host. */
         explain_hold(g.def, &p, out);

@@ -15,6 +15,7 @@
 #include "machine/health/replacements.h"
 #include "machine/holdups.h"
 #include "machine/homes/homes.h"
+#include "machine/homes/lending.h"
 #include "machine/homes/missing.h"
 #include "machine/homes/resize.h"
 #include "machine/homes/restore.h"
@@ -279,7 +280,30 @@ static bool put_own_hold(const struct scheduler *s,
                          struct mu_buf *out)
 {
     return orphans_put_wait(s, a->launch.def, now_ms, out) ||
+           (a->launch.def->borrows.count > 0 &&
+            lending_find(s, a->launch.def, NULL, out) == NULL) ||
            (plug_images_are_pending(a->launch.def) && resolving_put_waiting(s, a, out));
+}
+
+/* Returns true if the app must go to the host of another app's volumes, and then says why
+ * it is not there yet. */
+static bool
+put_tie(const struct scheduler *s, const struct sched_app *a, struct mu_buf *out)
+{
+    const struct mu_app *def = a->launch.def;
+    const struct sched_home *h = def->borrows.count > 0 ? lending_find(s, def, NULL, NULL)
+                                 : def->disk_count > 0  ? lending_anchor(s, a->id)
+                                                        : NULL;
+    const char *refusal = needs_refusal(&a->launch);
+    if (h != NULL) {
+        (void)mu_buf_printf(out, "the app must be on %s, which has the volumes of %s: %s",
+                            h->host, h->app_id,
+                            refusal[0] != '\0'
+                                ? refusal
+                                : "there is no offer of this host ('muster node list' "
+                                  "shows whether it has room and takes tasks)");
+    }
+    return h != NULL;
 }
 
 void waiting_put_launch(const struct scheduler *s,
@@ -330,7 +354,8 @@ void waiting_put_launch(const struct scheduler *s,
             "the instance waits for an offer of %s, which has its volumes "
             "('muster node list' shows whether this host takes tasks)",
             awaited_home(s, a)->host);
-    } else if (may_name_others(s) && holdups_put_quota(s, a->launch.def, now_ms, out)) {
+    } else if ((may_name_others(s) && holdups_put_quota(s, a->launch.def, now_ms, out)) ||
+               put_tie(s, a, out)) {
         return;
     } else if (slots_find_vacant(a) != NULL) {
         put_vacancy(s, a, out);
@@ -373,6 +398,15 @@ void waiting_put_app(const struct scheduler *s,
         put_pending(s, a, out);
         return;
     }
+    if (a->def != NULL && a->def->holds_only) {
+        (void)mu_buf_printf(out, "%s: its volumes are not ready: ", a->id);
+        if (a->launch.want > 0) {
+            waiting_put_launch(s, a, now_ms, out);
+        } else {
+            (void)mu_buf_puts(out, "the registry is storing them");
+        }
+        return;
+    }
     struct goal g;
     goal_of(a, &g);
     uint32_t ending = tally_both(&a->tally, CLASS_KILLING);
@@ -385,6 +419,10 @@ void waiting_put_app(const struct scheduler *s,
     if (g.mode == GOAL_RESTART && old > 0) {
         (void)mu_buf_printf(out, ", %" PRIu32 " old left", old);
         resize_put_waiting(s, a->id, out);
+        if (a->launch.want == 0 && lending_must_wait(s, g.def)) {
+            (void)mu_buf_puts(out, ", and ");
+            (void)lending_find(s, g.def, NULL, out);
+        }
         ahead_put_waiting(s, a, now_ms, out);
     }
     if (ending > 0) {

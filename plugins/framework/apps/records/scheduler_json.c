@@ -419,7 +419,13 @@ static void home_encode(struct mu_jw *w, const struct scheduler_home_record *h)
     if (h->has_number) {
         mu_jw_kv_int(w, "number", h->number);
     }
-    if (!h->keeps_data && h->restore.count == 0) {
+    if (h->added.count + h->doomed.count > 0) {
+        mu_jw_key(w, "added");
+        mu_strings_encode(w, &h->added);
+        mu_jw_key(w, "doomed");
+        mu_strings_encode(w, &h->doomed);
+    }
+    if (!h->keeps_data && h->restore.count == 0 && !h->is_hidden) {
         home_state_encode(w, h);
         mu_jw_object_end(w);
         return;
@@ -430,7 +436,7 @@ static void home_encode(struct mu_jw *w, const struct scheduler_home_record *h)
     mu_jw_kv_string(w, "app", "-");
     mu_jw_kv_bool(w, "made", true);
     mu_jw_kv_bool(w, "kept", true);
-    mu_jw_key(w, "retained");
+    mu_jw_key(w, h->is_hidden ? "hidden" : "retained");
     mu_jw_object_begin(w);
     home_state_encode(w, h);
     mu_jw_opt_true(w, "keeps_data", h->keeps_data);
@@ -453,7 +459,11 @@ static struct scheduler_home_record *home_decode(struct mu_jr *r, const struct m
     h->ports = host_ports_decode(r, o, &h->port_count);
     h->has_number = mu_jv_get(o, "number") != NULL;
     h->number = (uint32_t)mu_jr_uint(r, o, "number", UINT32_MAX);
-    const struct mu_jv *retained = mu_jr_object(r, o, "retained");
+    mu_strings_decode(r, o, "added", &h->added);
+    mu_strings_decode(r, o, "doomed", &h->doomed);
+    h->is_hidden = mu_jv_get(o, "hidden") != NULL;
+    const struct mu_jv *retained =
+        mu_jr_object(r, o, h->is_hidden ? "hidden" : "retained");
     o = retained != NULL ? retained : o;
     h->app_id = mu_jr_strdup(r, o, "app");
     h->keeps_data = mu_jr_bool(r, o, "keeps_data");

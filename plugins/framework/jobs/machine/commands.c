@@ -111,6 +111,14 @@ static bool check_network(struct request *q, const struct job *job)
     if (launch_network_check(l->network, old, job->task, &member, &err) < 0) {
         return refuse(q, MU_E_INVALID, "%s", err.text);
     }
+    if (job->task->borrows.count > 0 && (old == NULL || old->borrows.count == 0) &&
+        l->has_older_master != NULL && l->has_older_master(l->arg, "0.3.0")) {
+        q->path = "/run/borrows";
+        return refuse(
+            q, MU_E_INVALID,
+            "A master is too old to keep jobs with 'borrows'. Upgrade all masters "
+            "to version 0.3.0 or later first.");
+    }
     bool joins = launch_network_admits(l->network, old, job->task) &&
                  (old == NULL || !old->is_private);
     return !joins || l->has_older_master == NULL ||

@@ -50,6 +50,7 @@ export interface AppRow extends Wait {
   id: string;
   status: AppStatus;
   instances: number;
+  holdsOnly?: boolean;
   running: number;
   healthy: number;
   unhealthy: number;

@@ -26,7 +26,7 @@ export function AppStatusMark({ status }: { status: AppStatus }) {
 
 export function Instances({ app }: { app: AppRow }) {
   const total = Math.max(app.instances, app.running + app.staged);
-  const words = app.running === app.instances ? String(app.instances) : `${app.running} of ${app.instances}`;
+  const words = app.holdsOnly === true ? "only volumes" : app.running === app.instances ? String(app.instances) : `${app.running} of ${app.instances}`;
   return (
     <span className="instances">
       {total > 0 && total <= MAX_CELLS && (

@@ -13,6 +13,8 @@ const WORDS: Record<string, [Tone, string, string]> = {
   creating: ["busy", "Being created", ""],
   restoring: ["busy", "Being restored", ""],
   releasing: ["busy", "Being given up", "It waits for its host, or for the end of its task and of the runs of jobs that borrow it."],
+  held: ["off", "Held", "Its app holds it for the apps that borrow it."],
+  dropped: ["off", "Dropped", "Its app does not name it any more. A rollback brings it back."],
   idle: ["off", "Idle", "Its app was scaled down."],
   kept: ["off", "Kept", ""],
   other: ["off", "Not of an app", "A framework or an operator has created it."],
@@ -88,7 +90,7 @@ export function VolumeTable({ volumes, without }: { volumes: Volume[]; without?:
                 <div className="beside">
                   <div className="grow"><State volume={v} /></div>
                   {v.state === "kept" && v.app !== undefined && <button type="button" onClick={() => setQuestion([Restore, v])}>Restore</button>}
-                  {(v.state === "kept" || v.state === "idle") && <button type="button" onClick={() => setQuestion([Destroy, v])}>Destroy</button>}
+                  {(v.state === "kept" || v.state === "idle" || v.state === "dropped") && <button type="button" onClick={() => setQuestion([Destroy, v])}>Destroy</button>}
                 </div>
               </td>
               {without !== "app" && <td className="wide">{app(v)}</td>}

@@ -50,6 +50,7 @@ struct sched_app {
     uint64_t kills_resume_ms; /* see kills_have_room() */
     struct sched_timer walk_timer;
     struct sched_timer release_timer;
+    int64_t held_version_ms; /* with holdsOnly: the version that its home satisfies */
     bool is_held_back; /* a release keeps the old version running: releases/hold.h */
 };
 

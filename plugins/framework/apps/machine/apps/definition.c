@@ -17,6 +17,11 @@ void app_define(struct scheduler *s, struct sched_app *a, const struct mu_app *d
     roles_note_app(s, before);
     roles_note_app(s, def);
     claims_replace(s, before, def);
+    if (def != NULL && def->borrows.count > 0) {
+        mu_omap_put(&s->borrowers, a->id, s);
+    } else {
+        (void)mu_omap_remove(&s->borrowers, a->id);
+    }
     if (before != NULL) {
         service_ports_count(s, before, s->ports.uses, -1);
         (void)mu_omap_remove(&s->tree, a->id);

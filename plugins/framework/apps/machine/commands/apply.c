@@ -16,6 +16,7 @@
 #include "machine/deployments/steps.h"
 #include "machine/emit.h"
 #include "machine/homes/settle.h"
+#include "machine/homes/single.h"
 #include "machine/launch/queue.h"
 #include "machine/machine.h"
 #include "machine/secrets/setting.h"
@@ -148,6 +149,9 @@ void proposal_apply(struct scheduler *s, struct proposal *p)
             (p->wipes ? home_wipe : home_give_up)(s, h);
             app_mark_dirty(s, app_make(s, h->app_id));
         }
+    }
+    if (p->doomed_home != NULL && home_get(s, p->doomed_home) != NULL) {
+        single_doom(s, home_get(s, p->doomed_home), p->doomed_path);
     }
     if (p->restored.home != NULL) {
         restore_apply(s, p);

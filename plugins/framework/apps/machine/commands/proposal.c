@@ -43,6 +43,8 @@ void proposal_free(struct proposal *p)
     MU_VEC_RELEASE(&p->cancelled);
     MU_VEC_RELEASE(&p->kills);
     mu_strings_release(&p->given_up);
+    free(p->doomed_home);
+    free(p->doomed_path);
     scheduler_record_release(&p->restored);
     record_list_release(&p->secrets);
     app_versions_release(&p->results);

@@ -81,6 +81,7 @@ struct proposal {
     } kills;                          /* tasks to kill without a deployment */
     struct mu_strings given_up;       /* keys of the homes whose volumes are removed */
     bool wipes;                       /* the data of these homes is not kept */
+    char *doomed_home, *doomed_path;  /* a dropped volume that goes; NULL: none */
     struct scheduler_record restored; /* the new home of a restore; zeroed: none */
     struct record_list secrets;       /* values that are stored or removed */
     struct {

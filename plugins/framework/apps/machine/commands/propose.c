@@ -15,10 +15,12 @@
 #include "domain/uuid.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/digests.h"
+#include "machine/commands/borrow_check.h"
 #include "machine/commands/marks.h"
 #include "machine/commands/proposal.h"
 #include "machine/commands/put_apps.h"
 #include "machine/commands/release_commands.h"
+#include "machine/commands/resident_check.h"
 #include "machine/commands/restore_volumes.h"
 #include "machine/commands/role_check.h"
 #include "machine/commands/tree_check.h"
@@ -197,9 +199,12 @@ static const struct sched_home *find_home(const struct scheduler *s, const char 
     return found;
 }
 
-static void propose_kill(struct scheduler *s, struct proposal *p)
+static void propose_kill(struct scheduler *s, struct proposal *p, struct outcome *o)
 {
     p->wipes = p->command->wipe;
+    if (p->wipes && p->command->ids.count == 1 && resident_propose_deletion(s, p, o)) {
+        return;
+    }
     for (size_t i = 0; i < p->command->ids.count; i++) {
         const struct sched_task *t = task_get(s, p->command->ids.v[i]);
         if (p->command->wipe) {
@@ -215,6 +220,7 @@ static void propose_kill(struct scheduler *s, struct proposal *p)
             MU_VEC_PUSH(&p->kills, task_id_of(t));
         }
     }
+    o->status = borrow_check_given_up(s, p, o);
 }
 
 /* The command may name many tasks of the app. `scaled` has the new definitions so far. */
@@ -440,6 +446,7 @@ static void finish_tree_change(struct scheduler *s, struct proposal *p, struct o
      * conflicts. */
     int rc = tree_check(s, d->changes, d->change_count, &o->app_id, &o->path, &o->other,
                         &o->err);
+    rc = rc == 0 ? borrow_check_changes(s, p, o) : rc;
     if (rc != 0) {
         o->status = rc;
         return;
@@ -510,7 +517,7 @@ void propose(struct scheduler *s, struct proposal *p, struct outcome *o)
         break;
     case MU_CMD_TASKS_KILL:
         if (kills) {
-            propose_kill(s, p);
+            propose_kill(s, p, o);
         } else {
             propose_kill_and_scale(s, p, o);
         }

@@ -110,10 +110,9 @@ static int check_volumes(const struct scheduler *s,
     const struct sched_app *a = app_get(s, given->id);
     bool is_leaving = old == NULL && a != NULL && a->deployment != NULL;
     if (!is_leaving) {
-        return resident_check(s, old, given, &o->path, &o->err);
+        return resident_check(s, old, given, o);
     }
-    int rc = resident_check(s, a->deployment->changes[a->change].from, given, &o->path,
-                            &o->err);
+    int rc = resident_check(s, a->deployment->changes[a->change].from, given, o);
     return rc == 0 ? 0
                    : mu_wrap(&o->err, rc, "app '%s' is still being deleted", given->id);
 }

@@ -6,13 +6,21 @@
 
 #include <string.h>
 
+#include "base/alloc.h"
 #include "base/decimal.h"
+#include "common/app_borrows.h"
 #include "domain/app/app.h"
 #include "machine/apps/apps.h"
+#include "machine/commands/borrow_check.h"
+#include "machine/commands/version_check.h"
 #include "machine/deployments/deployments.h"
 #include "machine/homes/fit.h"
 #include "machine/homes/homes.h"
 #include "machine/homes/resources.h"
+#include "machine/homes/rows.h"
+#include "machine/homes/single.h"
+#include "machine/machine.h"
+#include "machine/tasks/tasks.h"
 
 #define REFUSED "Persistent volumes can not be changed in this way: "
 
@@ -56,22 +64,12 @@ check_paths(const struct mu_app *app, const char **out_path, struct mu_error *er
     return 0;
 }
 
-static const struct mu_persistent_volume *disk_at(const struct mu_app *app,
-                                                  const char *path)
-{
-    for (size_t i = 0; i < app->disk_count; i++) {
-        if (strcmp(app->disks[i].container_path, path) == 0) {
-            return &app->disks[i];
-        }
-    }
-    return NULL;
-}
-
 /* Can the existing volume r be the volume v? `before` is its old definition, or NULL. */
 static int check_volume(const struct mu_resource *r,
                         const char *host,
                         const struct mu_persistent_volume *before,
                         const struct mu_persistent_volume *v,
+                        bool is_rollback,
                         struct mu_error *err)
 {
     char size[32];
@@ -84,7 +82,7 @@ static int check_volume(const struct mu_resource *r,
                        v->container_path, host);
     }
     /* A cancelled deployment can leave a volume larger than its definition. */
-    if (before != NULL && v->size_milli < before->size_milli &&
+    if (!is_rollback && before != NULL && v->size_milli < before->size_milli &&
         v->size_milli < r->scalar_milli) {
         return mu_fail(err, MU_E_INVALID,
                        REFUSED
@@ -102,65 +100,163 @@ static int check_volume(const struct mu_resource *r,
     return 0;
 }
 
+/* With is_rollback, a volume may be larger than `app` says. It keeps its size. */
 static int check_home(const struct sched_home *h,
                       const struct mu_app *old,
                       const struct mu_app *app,
+                      bool is_rollback,
                       struct mu_error *err)
 {
-    for (size_t i = 0; i < old->disk_count; i++) {
-        const char *path = old->disks[i].container_path;
-        bool exists =
-            h->restore.count > 0 || home_find_volume(&h->resources, path) != NULL;
-        if (exists && disk_at(app, path) == NULL) {
+    for (size_t i = 0; i < h->restore.count; i++) {
+        if (plug_disk_at(app, h->restore.v[i].key) == NULL) {
             return mu_fail(err, MU_E_INVALID,
-                           REFUSED "the volume '%s' has data on %.60s, so it cannot be "
-                                   "removed or renamed.",
-                           path, h->host);
+                           REFUSED "the volume '%s' is being restored on %.60s, so it "
+                                   "cannot be removed or renamed now.",
+                           h->restore.v[i].key, h->host);
         }
     }
-    /* A home that waits for a restore has no volumes yet. */
-    bool has_volumes = !mu_resources_empty(&h->resources);
     int rc = 0;
-    for (size_t i = 0; i < app->disk_count && has_volumes && rc == 0; i++) {
+    for (size_t i = 0; i < app->disk_count && rc == 0; i++) {
         const struct mu_persistent_volume *v = &app->disks[i];
         const struct mu_resource *r = home_find_volume(&h->resources, v->container_path);
-        rc = r != NULL ? check_volume(r, h->host, disk_at(old, v->container_path), v, err)
-                       : mu_fail(err, MU_E_INVALID,
-                                 REFUSED "the instance on %.60s has data already, so it "
-                                         "cannot get the additional volume '%s'.",
-                                 h->host, v->container_path);
+        if (single_is_doomed(h, v->container_path)) {
+            rc = mu_fail(err, MU_E_INVALID,
+                         REFUSED "the volume '%s' is still being deleted on %.60s. Try "
+                                 "again when it is gone, or choose another name.",
+                         v->container_path, h->host);
+        } else if (r != NULL) {
+            rc = check_volume(r, h->host, plug_disk_at(old, v->container_path), v,
+                              is_rollback, err);
+        }
     }
     return rc;
 }
 
-/* A user must be able to cancel a deployment that has grown some volumes already. These
- * volumes keep their size and their data (homes/fit.h). */
-static bool is_rollback(const struct scheduler *s, const struct mu_app *app)
+/* The app's definition before its running deployment, or NULL. */
+static const struct mu_app *previous_def(const struct scheduler *s, const char *id)
 {
-    const struct sched_app *a = app_get(s, app->id);
-    const struct mu_app *from = a != NULL && a->deployment != NULL
-                                    ? a->deployment->changes[a->change].from
-                                    : NULL;
-    return from != NULL && app_same_disks(from, app);
+    const struct sched_app *a = app_get(s, id);
+    return a != NULL && a->deployment != NULL ? a->deployment->changes[a->change].from
+                                              : NULL;
+}
+
+static bool has_same_names(const struct mu_app *old, const struct mu_app *app)
+{
+    bool same = old->disk_count == app->disk_count;
+    for (size_t i = 0; same && i < app->disk_count; i++) {
+        same = plug_disk_at(old, app->disks[i].container_path) != NULL;
+    }
+    return same;
+}
+
+static int check_homes(const struct scheduler *s,
+                       const struct mu_app *old,
+                       const struct mu_app *app,
+                       struct outcome *o)
+{
+    /* A user must be able to cancel a deployment that has grown some volumes already.
+     * These volumes keep their size and their data (homes/fit.h). */
+    const struct mu_app *from = previous_def(s, app->id);
+    if (app_same_disks(old, app) || (from != NULL && app_same_disks(from, app))) {
+        return 0;
+    }
+    /* Only a stored version arrives with a time. */
+    bool is_rollback = app->version_ms != 0 && app->version_ms != old->version_ms;
+    int rc = 0;
+    for (const struct sched_home *h = homes_first(s, app->id); h != NULL && rc == 0;
+         h = homes_next(s, h)) {
+        if (h->state == HOME_GIVEN_UP || !home_may_have_data(h)) {
+            continue;
+        }
+        rc = check_home(h, old, app, is_rollback, &o->err);
+        if (rc == 0 && !has_same_names(old, app)) {
+            rc = version_check(s, "0.3.0", "apps with data that add or drop a volume",
+                               o->path, o);
+        }
+    }
+    return rc;
 }
 
 int resident_check(const struct scheduler *s,
                    const struct mu_app *old,
                    const struct mu_app *app,
-                   const char **out_path,
-                   struct mu_error *err)
+                   struct outcome *o)
 {
-    int rc = check_paths(app, out_path, err);
-    if (rc == 0 && old != NULL && !app_same_disks(old, app) && !is_rollback(s, app)) {
-        for (const struct sched_home *h = homes_first(s, app->id); h != NULL && rc == 0;
-             h = homes_next(s, h)) {
-            if (h->state != HOME_GIVEN_UP && home_may_have_data(h)) {
-                rc = check_home(h, old, app, err);
-            }
-        }
+    int rc = check_paths(app, &o->path, &o->err);
+    if (rc == 0 && old != NULL && old->holds_only != app->holds_only) {
+        o->path = "/holdsOnly";
+        return mu_fail(&o->err, MU_E_INVALID,
+                       "'holdsOnly' of an existing app cannot change. An ordinary app "
+                       "keeps and lends its volumes with 0 instances too.");
     }
+    if (rc == 0 && home_must_hide(app) && s->cfg.has_remote_master) {
+        o->path = app->holds_only ? "/holdsOnly" : "/borrows";
+        return mu_fail(
+            &o->err, MU_E_INVALID,
+            "'%s' cannot work here, because this app scheduler runs apart from "
+            "the master.",
+            o->path + 1);
+    }
+    rc = rc == 0 && old != NULL ? check_homes(s, old, app, o) : rc;
     if (rc == 0) {
-        *out_path = NULL;
+        o->path = NULL;
     }
     return rc;
+}
+
+/* ---- the deletion of a dropped volume ---- */
+
+static int propose_deletion(const struct scheduler *s,
+                            const struct sched_home *h,
+                            const char *path,
+                            size_t volume_count,
+                            struct proposal *p,
+                            struct outcome *o)
+{
+    const struct mu_app *def = app_definition(s, h->app_id);
+    /* A task of an older master mounts dropped volumes too, but the master does not offer
+     * those, so they are not destroyed. */
+    if (def == NULL || plug_disk_at(def, path) != NULL ||
+        plug_disk_at(previous_def(s, h->app_id), path) != NULL ||
+        (h->task != NULL &&
+         (volume_count == 1 || plug_disk_at(h->task->def, path) != NULL))) {
+        return mu_fail(&o->err, MU_E_CONFLICT,
+                       "%.100s may still need the volume '%s'. Wait until its deployment "
+                       "is over.",
+                       h->app_id, path);
+    }
+    int rc = borrow_check_unused(s, h->app_id, path, o);
+    if (rc == 0 && volume_count == 1) {
+        mu_strings_add(&p->given_up, h->key);
+    } else if (rc == 0) {
+        p->doomed_home = mu_xstrdup(h->key);
+        p->doomed_path = mu_xstrdup(path);
+    }
+    return rc;
+}
+
+bool resident_propose_deletion(const struct scheduler *s,
+                               struct proposal *p,
+                               struct outcome *o)
+{
+    const char *id = p->command->ids.v[0];
+    /* No id of a task or a home has this character. */
+    if (strchr(id, '#') == NULL) {
+        return false;
+    }
+    o->status = mu_fail(&o->err, MU_E_NOT_FOUND, "No app has the volume '%.200s'.", id);
+    mu_omap_foreach (e, &s->homes.all) {
+        const struct sched_home *h = e->value;
+        struct home_row r;
+        home_row_make(h, &r);
+        for (size_t i = 0; h->state != HOME_GIVEN_UP && i < r.row.volume_count; i++) {
+            if (o->status == MU_E_NOT_FOUND &&
+                strcmp(r.volumes[i].persistence_id, id) == 0) {
+                o->status = propose_deletion(s, h, r.volumes[i].container_path,
+                                             r.row.volume_count, p, o);
+            }
+        }
+        home_row_release(&r);
+    }
+    return true;
 }

@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/vec.h"
 #include "domain/texts.h"
+#include "machine/commands/borrow_check.h"
 #include "machine/emit.h"
 #include "machine/homes/numbers.h"
 #include "machine/homes/settle.h"
@@ -169,6 +170,7 @@ void restore_propose(struct scheduler *s, struct proposal *p, struct outcome *o)
     int rc = MU_ID_SET(&r->agent_id, "agent id", ids->v[AT_AGENT], &o->err);
     rc = rc < 0 ? rc : read_volumes(s, app, ids, r, &o->err);
     rc = rc < 0 ? rc : replace(s, p, app, &o->err);
+    rc = rc < 0 ? rc : borrow_check_given_up(s, p, o);
     o->status = rc < 0 ? rc : choose_id(s, p, app, &o->err);
 }
 

@@ -101,6 +101,16 @@ static bool uses_aliases(const struct mu_app *a)
     return a->aliases.count > 0;
 }
 
+static bool uses_lending(const struct mu_app *a)
+{
+    return a->holds_only || a->borrows.count > 0;
+}
+
+static bool uses_filling(const struct mu_app *a)
+{
+    return a->fills_volumes;
+}
+
 static const struct {
     bool (*is_used)(const struct mu_app *a);
     const char *since, *name, *path;
@@ -120,6 +130,8 @@ static const struct {
     {uses_jobs_before, "0.2.0", "releases with 'before'", "/release/before"},
     {uses_every_host, "0.2.0", "definitions with 'everyHost'", "/everyHost"},
     {uses_private_network, "0.3.0", "definitions in the private network", "/networks"},
+    {uses_lending, "0.3.0", "definitions with 'holdsOnly' or 'borrows'", "/"},
+    {uses_filling, "0.3.0", "definitions with 'fillVolumes'", "/fillVolumes"},
     {uses_aliases, "0.3.0", "definitions with 'aliases'", "/aliases"},
 };
 

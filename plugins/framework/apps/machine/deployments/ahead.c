@@ -110,7 +110,7 @@ static const struct known_host *find_other_host(struct scheduler *s,
 /* An instance with volumes, or of everyHost, has no choice of its host. */
 static bool is_bound(const struct mu_app *def)
 {
-    return def->disk_count > 0 || def->every_host;
+    return def->disk_count > 0 || def->borrows.count > 0 || def->every_host;
 }
 
 static bool must_move(const struct scheduler *s,

@@ -22,6 +22,8 @@
 #include "machine/deployments/selection.h"
 #include "machine/health/announce.h"
 #include "machine/health/replacements.h"
+#include "machine/homes/holders.h"
+#include "machine/homes/lending.h"
 #include "machine/homes/missing.h"
 #include "machine/homes/resize.h"
 #include "machine/homes/settle.h"
@@ -384,7 +386,10 @@ static void
 converge_restart(struct scheduler *s, struct sched_app *a, const struct goal *g)
 {
     kill_victims(s, a);
-    restart_kills(s, a, g);
+    /* Without the borrowed volumes, no successor could start. */
+    if (!lending_must_wait(s, g->def)) {
+        restart_kills(s, a, g);
+    }
     struct rolling_limits l;
     limits_of(a, g, &l);
     uint32_t of_new = missing(g->count, tally_present(&a->tally, 0));
@@ -438,16 +443,21 @@ void converge_app(struct scheduler *s, struct sched_app *a)
     goal_of(a, &g);
     a->is_held_back = g.is_held_back;
     resize_settle(s, a, &g);
-    if (!every_host_settle(s, a, &g)) {
+    bool holds_only = g.def != NULL && g.def->holds_only;
+    if (!holds_only && !every_host_settle(s, a, &g)) {
         pursue_goal(s, a, &g);
     }
     if (g.def != NULL && g.def->disk_count > 0 && g.mode != GOAL_STOP) {
+        lending_settle(s, g.def);
         missing_settle(s, a->id, g.count);
         homes_settle(s, a, g.count);
     } else if (g.def != NULL && g.def->disk_count == 0 && homes_first(s, a->id) != NULL) {
-        /* A user has cancelled the deployment that added the volumes. They keep their
-         * data, as after scaling down. */
+        /* The app has dropped its volumes. They keep their data, as after scaling down.
+         */
         homes_settle(s, a, 0);
+    }
+    if (holds_only) {
+        holders_settle(s, a, &g);
     }
     /* Replace unhealthy instances only now, because the code above may have killed some
      * of them already. */

@@ -71,6 +71,10 @@ static void find_goal(const struct sched_app *a, struct goal *out)
 {
     *out = (struct goal){.mode = GOAL_KEEP, .def = a->def};
     out->count = a->def != NULL ? a->def->instances : 0;
+    /* A holder does not wait for its step, because borrowers of earlier steps need it. */
+    if (a->def != NULL && a->def->holds_only) {
+        return;
+    }
     if (before_is_stalled(a)) {
         hold_version(a, a->def, out);
         out->is_held_back = true;
@@ -167,6 +171,9 @@ bool goal_has_its_instances(const struct sched_app *a)
 {
     struct goal g;
     goal_of(a, &g);
+    if (a->def != NULL && a->def->holds_only) {
+        return a->held_version_ms == a->def->version_ms;
+    }
     if (slots_are_wanted(g.def) && (g.mode == GOAL_SCALE || g.mode == GOAL_RESTART)) {
         return a->slots.done_ms == a->deployment->version_ms;
     }

@@ -10,8 +10,10 @@
 #include "base/check.h"
 #include "base/decimal.h"
 #include "base/vec.h"
+#include "common/app_borrows.h"
 #include "domain/reservation.h"
 #include "launch/ports.h"
+#include "machine/homes/resources.h"
 
 void home_operations_add(struct home_operations *ops,
                          uint32_t type,
@@ -85,6 +87,21 @@ const struct mu_resource *home_find_volume(const struct mu_resources *r, const c
         }
     }
     return found;
+}
+
+void home_select_mounted(const struct mu_resources *from,
+                         const struct mu_app *def,
+                         struct mu_resources *out)
+{
+    for (size_t i = 0; i < from->count; i++) {
+        const struct mu_resources one = {.v = &from->v[i], .count = 1, .cap = 1};
+        struct resource_details d = details_of(one.v->role);
+        if (d.volume_id == NULL || plug_disk_at(def, d.container_path) != NULL) {
+            int rc = mu_resources_add(out, &one, NULL);
+            MU_ASSERT(rc == 0); /* the parts of one list do not overflow */
+        }
+        resource_details_release(&d);
+    }
 }
 
 bool home_volume_has_place(const struct mu_resource *r,
@@ -256,15 +273,77 @@ static void fit_ports(struct fitting *f, const struct kind *k)
 
 /* ---- volumes ---- */
 
+/* Return the role of the new volume v on `disk`. Its reservation and the form of its id
+ * are those of the home's volume `sibling`. */
+static char *role_of_new(const struct mu_resource *sibling,
+                         const struct mu_resource *disk,
+                         const struct mu_persistent_volume *v)
+{
+    struct resource_details d = details_of(sibling->role), place = details_of(disk->role);
+    const char *end = strrchr(d.volume_id, '#');
+    mu_auto_free char *id =
+        mu_xasprintf("%.*s#%s%s", (int)strcspn(d.volume_id, "#"), d.volume_id,
+                     v->container_path, end != NULL ? end : "");
+    mu_text_set(&d.volume_id, id);
+    mu_text_set(&d.container_path, v->container_path);
+    mu_text_set(&d.root, place.root);
+    d.source = place.source;
+    char *role = resource_details_format(&d);
+    resource_details_release(&d);
+    resource_details_release(&place);
+    return role;
+}
+
+static void add_volume(struct fitting *f, const struct mu_persistent_volume *v)
+{
+    /* An earlier offer may have reserved the disk already. So first look at what the home
+     * has to spare, as if it were free. */
+    struct mu_resources pool = {0}, volume = {0};
+    for (size_t i = 0; i < f->out->spare.count; i++) {
+        const struct mu_resource *r = &f->out->spare.v[i];
+        if (strcmp(r->name, "disk") == 0 && !reservation_is_volume(r->role)) {
+            struct kind k = kind_beside(r, true);
+            add(&pool, "disk", k.free, r->scalar_milli);
+            kind_release(&k);
+        }
+    }
+    const struct mu_resource *disk = home_choose_disk(v, NULL, &pool);
+    if (disk == NULL) {
+        int rc = mu_resources_add(&pool, &f->free, NULL);
+        MU_ASSERT(rc == 0);
+        disk = home_choose_disk(v, NULL, &pool);
+    }
+    if (disk == NULL) {
+        (void)snprintf(f->out->why, sizeof(f->out->why),
+                       "the new volume '%.80s' needs %lld MB, and the host has no such "
+                       "disk free",
+                       v->container_path, (long long)((v->size_milli + 999) / 1000));
+    } else {
+        int64_t size = v->disk == MU_DISK_MOUNT ? disk->scalar_milli : v->size_milli;
+        mu_auto_free char *role =
+            role_of_new(home_find_volume(f->in->own, NULL), disk, v);
+        add(&volume, "disk", role, size);
+        struct kind k = kind_beside(&volume.v[0], true);
+        take(f, "disk", &k, size, "MB of disk");
+        home_operations_add(&f->out->grows, MU_OPERATION_CREATE, &volume, 0);
+        kind_release(&k);
+    }
+    mu_resources_release(&volume);
+    mu_resources_release(&pool);
+}
+
 static void fit_volume(struct fitting *f, const struct mu_persistent_volume *v)
 {
     const struct mu_resource *r = home_find_volume(f->in->own, v->container_path);
-    if (r != NULL && r->scalar_milli >= v->size_milli) {
+    if (r == NULL) {
+        add_volume(f, v);
+        return;
+    }
+    if (r->scalar_milli >= v->size_milli) {
         return;
     }
     const char *obstacle =
-        r == NULL                            ? "is not among the volumes of the instance"
-        : strstr(r->role, " mount=") != NULL ? "has a whole disk, so it cannot grow"
+        strstr(r->role, " mount=") != NULL ? "has a whole disk, so it cannot grow"
         : !f->in->can_grow ? "cannot grow, because the agent has an older version"
                            : NULL;
     if (obstacle != NULL) {

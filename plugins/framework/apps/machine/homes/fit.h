@@ -2,7 +2,8 @@
  * says what the home must gain and can give back. Pure.
  *
  * A volume is never left out and never shrinks. A volume that is larger than the
- * definition says keeps its size. */
+ * definition says keeps its size, and one that the definition does not name stays in the
+ * home. */
 #ifndef MU_APPS_MACHINE_HOMES_FIT_H
 #define MU_APPS_MACHINE_HOMES_FIT_H
 
@@ -36,7 +37,8 @@ struct home_fit {
     char why[HOME_WHY_SIZE];      /* why the app does not fit; empty: it fits */
     struct mu_resources taken;    /* the part of `free` that the home needs */
     struct mu_resources addition; /* the same resources after their reservation */
-    struct home_operations grows; /* they need `addition`, and volumes without a task */
+    /* GROW and CREATE. They need `addition`, and volumes without a task. */
+    struct home_operations grows;
     /* If nothing must be added or grown: the resources of the next task, and the rest of
      * `own`. */
     struct mu_resources use, spare;
@@ -52,6 +54,11 @@ void home_fit_release(struct home_fit *f);
  * stands for any volume. */
 const struct mu_resource *home_find_volume(const struct mu_resources *r,
                                            const char *path);
+/* Copy all of `from` to the empty list `out`, except the volumes that def does not name.
+ */
+void home_select_mounted(const struct mu_resources *from,
+                         const struct mu_app *def,
+                         struct mu_resources *out);
 /* Is the volume r on a disk of the type that v asks for? */
 bool home_volume_has_place(const struct mu_resource *r,
                            const struct mu_persistent_volume *v);

@@ -80,6 +80,11 @@ bool home_may_have_data(const struct sched_home *h)
     return h->has_data || h->task != NULL || h->restore.count > 0;
 }
 
+bool home_must_hide(const struct mu_app *def)
+{
+    return def != NULL && (def->holds_only || def->borrows.count > 0);
+}
+
 bool home_is_worth_keeping(const struct sched_home *h)
 {
     /* A restored record does not know of the tasks that ran after it was saved. */
@@ -95,6 +100,9 @@ void home_free(struct scheduler *s, struct sched_home *h)
     (void)mu_omap_remove(&s->homes.all, h->key);
     s->roles.is_stale = true;
     (void)mu_omap_remove(&s->homes.resizing, h->key);
+    (void)mu_omap_remove(&s->homes.probed, h->key);
+    mu_strings_release(&h->added);
+    mu_strings_release(&h->doomed);
     free(h->resize.why);
     free(h->key);
     free(h->app_id);
@@ -130,6 +138,12 @@ void homes_load(struct scheduler *s, const struct scheduler_home_record *r)
     h->is_wanted = !r->is_kept && !r->is_given_up;
     h->has_data = h->is_data_stored = r->has_data;
     h->is_loaded = true;
+    h->is_hidden = r->is_hidden;
+    mu_strings_copy(&h->added, &r->added);
+    mu_strings_copy(&h->doomed, &r->doomed);
+    if (h->is_hidden || h->added.count > 0) {
+        mu_omap_put(&s->homes.probed, h->key, h);
+    }
     h->may_clear = r->is_given_up;
     h->keeps_data = r->keeps_data;
     mu_pairs_copy(&h->restore, &r->restore);
@@ -176,6 +190,7 @@ void homes_clear(struct scheduler *s)
     }
     mu_omap_release(&s->homes.resizing);
     mu_omap_release(&s->homes.unreported);
+    mu_omap_release(&s->homes.probed);
     s->homes.polled_ms = 0;
     timer_set(s, &s->homes.timer, MU_NEVER_MS);
 }

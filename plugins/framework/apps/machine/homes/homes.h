@@ -39,7 +39,8 @@ struct home_resize {
     uint64_t fell_back_ms;
     /* The app has another number of ports than the home. A master of an older version
      * would read past the end of one of the two lists. So the home's record gets the
-     * resource HOME_BAR, which no agent offers, and such a master starts no task here. */
+     * resource HOME_BAR, which no agent offers, and such a master starts no task here.
+     * The same holds while the home lacks a volume of the app. */
     bool bars_older;
 };
 #define HOME_BAR "muster_new_ports"
@@ -94,6 +95,14 @@ struct sched_home {
     bool is_agent_unknown;
     uint32_t abilities; /* of the agent, in the last offer that the app looked at */
     struct home_resize resize;
+    /* Its app only holds volumes, or borrows some. An older master cannot read that app,
+     * and might take it for deleted. So the record hides the home from such a master. */
+    bool is_hidden;
+    /* See single.h. Container paths of the volumes that were added and may not exist, and
+     * of those that a user has deleted. */
+    struct mu_strings added, doomed;
+    uint32_t dooms, stored_dooms; /* deletions so far; those that the registry has */
+    uint64_t destroyed_ms;        /* monotonic time of the last attempt; 0: none */
 };
 
 struct homes {
@@ -101,6 +110,7 @@ struct homes {
     struct mu_omap resizing; /* the homes that wait for an offer, see resize.h */
     /* "<agent id> <key>" of the loaded homes whose agent has not reported: missing.h */
     struct mu_omap unreported;
+    struct mu_omap probed; /* the homes that single_on_report() looks at */
     size_t given_up;
     bool may_restore;         /* false: no home is being restored */
     struct sched_timer timer; /* see homes_on_timer() */
@@ -125,6 +135,8 @@ home_add(struct scheduler *s, const char *app_id, const struct mu_uuid *id);
 void home_move(struct scheduler *s, struct sched_home *h, enum home_state to);
 /* Return true if the volumes of h may hold something that a user would miss. */
 bool home_may_have_data(const struct sched_home *h);
+/* See is_hidden. def may be NULL. */
+bool home_must_hide(const struct mu_app *def);
 /* Must the agent keep the data when h is given up without a wipe? */
 bool home_is_worth_keeping(const struct sched_home *h);
 void homes_load(struct scheduler *s, const struct scheduler_home_record *r);

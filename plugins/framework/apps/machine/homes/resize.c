@@ -15,6 +15,7 @@
 #include "machine/emit.h"
 #include "machine/homes/resources.h"
 #include "machine/homes/settle.h"
+#include "machine/homes/single.h"
 #include "machine/machine.h"
 #include "machine/roles.h"
 #include "machine/store/batch.h"
@@ -88,13 +89,39 @@ static bool has_other_volumes(const struct sched_home *h, const struct mu_app *d
     return same != count;
 }
 
+bool resize_is_done(const struct sched_home *h, const struct mu_app *def)
+{
+    struct home_fit f;
+    fit_home(h, def, &h->resources, NULL, &f);
+    bool is_done = home_fit_is_ready(&f);
+    home_fit_release(&f);
+    return is_done;
+}
+
+/* The app has dropped its last volume, so its tasks run outside the home. They may need
+ * the CPUs, the memory and the ports that the home reserves. */
+static void keep_only_volumes(struct scheduler *s, struct sched_home *h)
+{
+    struct mu_resources volumes = {0};
+    for (size_t i = 0; i < h->resources.count; i++) {
+        const struct mu_resources one = {.v = &h->resources.v[i], .count = 1, .cap = 1};
+        int rc = reservation_is_volume(one.v->role)
+                     ? mu_resources_add(&volumes, &one, NULL)
+                     : 0;
+        MU_ASSERT(rc == 0); /* the parts of one list do not overflow */
+    }
+    if (volumes.count != h->resources.count) {
+        mu_resources_copy(&h->resources, &volumes);
+        store_home(s, h);
+    }
+    mu_resources_release(&volumes);
+    watch(s, h);
+}
+
 static void judge(struct scheduler *s, struct sched_home *h, const struct mu_app *def)
 {
     const struct sched_task *t = h->task;
-    struct home_fit f;
-    fit_home(h, def, &h->resources, NULL, &f);
-    bool lacks = def->disk_count > 0 && !home_fit_is_ready(&f);
-    home_fit_release(&f);
+    bool lacks = def->disk_count > 0 && !resize_is_done(h, def);
     h->resize.must_wait = h->resize.is_replacing && lacks;
     h->resize.asks = 0;
     set_why(s, h, NULL);
@@ -102,6 +129,9 @@ static void judge(struct scheduler *s, struct sched_home *h, const struct mu_app
         /* A new home can be on any host. */
         home_give_up(s, h);
         return;
+    }
+    if (def->disk_count == 0 && t == NULL) {
+        keep_only_volumes(s, h);
     }
     bool is_current = t != NULL && !t->is_old;
     if (is_current && lacks) {
@@ -113,12 +143,24 @@ static void judge(struct scheduler *s, struct sched_home *h, const struct mu_app
     /* The app has returned to the configuration of this task. An earlier leader may have
      * reserved an addition for the configuration in between. */
     bool has_returned = is_current && def->last_config_ms > t->version_ms;
-    if (h->resize.must_wait || has_returned) {
+    if (h->resize.must_wait || has_returned || h->doomed.count > 0) {
         watch(s, h);
     }
     /* The scheduler may have declined the offers that it needs now. */
     s->demand.new_work =
         s->demand.new_work || mu_omap_get(&s->homes.resizing, h->key) != NULL;
+}
+
+/* Would an older master start a task of def, which may be NULL, with wrong resources? */
+static bool misleads_older(const struct sched_home *h, const struct mu_app *def)
+{
+    bool does =
+        def != NULL && (ports_defined(def) != h->port_count || def->disk_count == 0);
+    for (size_t i = 0; def != NULL && i < def->disk_count; i++) {
+        does =
+            does || home_find_volume(&h->resources, def->disks[i].container_path) == NULL;
+    }
+    return does;
 }
 
 /* See bars_older in homes.h. A user can also cancel the running deployment while an older
@@ -127,9 +169,10 @@ static void
 bar_older(struct scheduler *s, const struct sched_app *a, struct sched_home *h)
 {
     const struct mu_app *from = previous_def(a);
-    bool bars = (a->def != NULL && ports_defined(a->def) != h->port_count) ||
-                (from != NULL && ports_defined(from) != h->port_count);
-    if (bars != h->resize.bars_older) {
+    bool bars = misleads_older(h, a->def) || misleads_older(h, from);
+    bool hides = home_must_hide(a->def) || home_must_hide(from);
+    if (bars != h->resize.bars_older || hides != h->is_hidden) {
+        h->is_hidden = hides;
         h->resize.bars_older = bars;
         store_home(s, h);
     }
@@ -205,12 +248,8 @@ static void collect(const struct mu_resources *offered,
                     const struct sched_home *h,
                     struct mu_resources *out)
 {
-    for (size_t i = 0; i < offered->count; i++) {
-        const struct mu_resources one = {.v = &offered->v[i], .count = 1, .cap = 1};
-        if (home_is_in(&one, h->id.s)) {
-            add(out, &one);
-        }
-    }
+    home_collect(offered, h->id.s, out);
+    single_hide_doomed(h, out);
 }
 
 /* The containers of a pod can finish one by one. The master offers their resources, but
@@ -249,9 +288,10 @@ static bool ask(struct scheduler *s,
         return false;
     }
     if (r->asks >= ASKS_MAX && s->now.mono_ms - r->asked_ms < ASK_PAUSE_MS) {
-        set_why(s, h,
-                "the master does not reserve the resources or grow the volumes. Its log "
-                "says why, in a line with 'operation dropped'");
+        set_why(
+            s, h,
+            "the master does not reserve the resources or change the volumes. Its log "
+            "says why, in a line with 'operation dropped'");
         return false;
     }
     r->asks++;
@@ -320,8 +360,18 @@ static void give_back(struct scheduler *s,
 static void
 look_at(struct scheduler *s, struct sched_home *h, const struct resize_offer *o)
 {
-    struct mu_resources offered = {0};
-    collect(o->free, h, &offered);
+    struct mu_resources all = {0}, offered = {0};
+    single_use_offer(s, h, o);
+    collect(o->free, h, &all);
+    /* The master offers the dropped volumes also while a task runs. */
+    if (h->task != NULL) {
+        home_select_mounted(&all, h->task->def, &offered);
+    } else {
+        mu_resources_copy(&offered, &all);
+    }
+    mu_resources_release(&all);
+    const struct sched_app *a = app_get(s, h->app_id);
+    bool is_idle = !h->is_wanted || (a->def->holds_only && a->launch.want == 0);
     /* An offer with the volumes of a task says nothing about an addition. Either the task
      * has not started yet, or the update about its end is still on its way. */
     bool is_held = home_find_volume(&offered, NULL) == NULL;
@@ -331,8 +381,8 @@ look_at(struct scheduler *s, struct sched_home *h, const struct resize_offer *o)
     }
     if (has_task && is_held && h->resize.must_wait) {
         prepare_replacement(s, h, &offered, o);
-    } else if (has_task ? is_held && !h->resize.is_replacing
-                        : !is_held && !h->is_wanted) {
+    } else if (h->doomed.count == 0 &&
+               (has_task ? is_held && !h->resize.is_replacing : !is_held && is_idle)) {
         give_back(s, h, &offered, o);
     }
     mu_resources_release(&offered);
@@ -376,6 +426,7 @@ static void settle_on(struct scheduler *s,
                       struct home_fit *f,
                       const struct resize_offer *o)
 {
+    single_note_added(s, h, def, &f->use);
     mu_resources_copy(&h->resources, &f->use);
     free(h->ports);
     h->ports = mu_steal(&f->ports);
@@ -402,7 +453,7 @@ static bool fall_back(struct scheduler *s,
     bool is_early = h->resize.fell_back_ms != 0 &&
                     s->now.mono_ms - h->resize.fell_back_ms < ASK_PAUSE_MS;
     if (g.mode != GOAL_RESTART || def == NULL || def->disk_count == 0 || is_early ||
-        plug_images_are_pending(def)) {
+        plug_images_are_pending(def) || !mu_pairs_equal(&def->borrows, &g.def->borrows)) {
         return false;
     }
     struct home_fit f;
@@ -441,7 +492,7 @@ enum resize_answer resize_for_launch(struct scheduler *s,
         answer = RESIZE_ASKED;
         subtract(o->free, &own);
         for (size_t i = 0; i < f.grows.count; i++) {
-            home_operations_add(o->ops, MU_OPERATION_GROW, &f.grows.v[i].resources,
+            home_operations_add(o->ops, f.grows.v[i].type, &f.grows.v[i].resources,
                                 f.grows.v[i].resize_milli);
         }
     }

@@ -103,9 +103,9 @@ static void add_as(struct mu_resources *to,
 }
 
 /* Take the smallest disk that fits, so that large disks stay free for other volumes. */
-static const struct mu_resource *choose_disk(const struct mu_persistent_volume *v,
-                                             const char *root,
-                                             const struct mu_resources *free)
+const struct mu_resource *home_choose_disk(const struct mu_persistent_volume *v,
+                                           const char *root,
+                                           const struct mu_resources *free)
 {
     const struct mu_resource *best = NULL;
     for (size_t i = 0; i < free->count; i++) {
@@ -145,7 +145,7 @@ static bool add_volumes(const struct match_request *in,
         const struct mu_persistent_volume *v = &in->app->disks[i];
         const char *root =
             owner->roots != NULL ? mu_pairs_get(owner->roots, v->container_path) : NULL;
-        const struct mu_resource *disk = choose_disk(v, root, &rest);
+        const struct mu_resource *disk = home_choose_disk(v, root, &rest);
         fits = disk != NULL;
         if (!fits) {
             refuse_disk(v, in, &out->result);
@@ -215,6 +215,18 @@ bool home_volume_is_in(const struct mu_resources *offered, const char *home_id)
         found = found || (belongs_to(r, home_id) && reservation_is_volume(r->role));
     }
     return found;
+}
+
+void home_collect(const struct mu_resources *offered,
+                  const char *home_id,
+                  struct mu_resources *out)
+{
+    for (size_t i = 0; i < offered->count; i++) {
+        const struct mu_resource *r = &offered->v[i];
+        if (belongs_to(r, home_id)) {
+            add_as(out, r, r->role, r->scalar_milli);
+        }
+    }
 }
 
 /* Split the resources of a home. out_volumes gets the volumes. out_reserved gets all

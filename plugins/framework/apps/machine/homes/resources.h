@@ -34,10 +34,20 @@ void home_match_offer(const struct match_request *in,
                       struct home_match *out);
 void home_match_release(struct home_match *m);
 
+/* Return the unreserved disk that suits v best, or NULL. If root is not NULL, only that
+ * disk fits. */
+const struct mu_resource *home_choose_disk(const struct mu_persistent_volume *v,
+                                           const char *root,
+                                           const struct mu_resources *free);
+
 /* Returns true if the offered resources contain a part of the home with this id. */
 bool home_is_in(const struct mu_resources *offered, const char *home_id);
 /* The same, but only the volumes of the home count. */
 bool home_volume_is_in(const struct mu_resources *offered, const char *home_id);
+/* Add to `out` the parts of the offer that are reserved for the home. */
+void home_collect(const struct mu_resources *offered,
+                  const char *home_id,
+                  struct mu_resources *out);
 /* Add to m the RESERVE and CREATE operations that turn unreserved resources into
  * `reserved`. restore: as in struct mu_operation. */
 void home_add_making(struct mu_msg *m,

@@ -39,7 +39,9 @@ void home_row_make(const struct sched_home *h, struct home_row *out)
         .host = h->host,
         .task_id = h->task != NULL ? h->task->id : NULL,
         .is_wanted = h->is_wanted,
-        .is_made = h->state == HOME_MADE,
+        /* Others may write to a home that is made, so the next leader must keep it. */
+        .is_made = h->state == HOME_MADE &&
+                   (h->task != NULL || h->has_data == h->is_data_stored),
         .volumes = out->volumes,
         .is_given_up = h->state == HOME_GIVEN_UP,
         .keeps_data = h->keeps_data,

@@ -22,7 +22,9 @@
 #include "machine/apps/apps.h"
 #include "machine/apps/wanted.h"
 #include "machine/deployments/ahead.h"
+#include "machine/homes/holders.h"
 #include "machine/homes/homes.h"
+#include "machine/homes/lending.h"
 #include "machine/homes/numbers.h"
 #include "machine/homes/resize.h"
 #include "machine/launch/launches.h"
@@ -225,19 +227,27 @@ static bool is_grouped(const struct mu_app *app)
 /* A task description (mu_task_info) consists of dozens of small allocations, and the
  * instances of an app differ in few of them. So derive it from an earlier description of
  * the app if possible. The caller owns one reference to the result. */
-static const struct mu_task_info *describe_task(struct launch_model *model,
+static const struct mu_task_info *describe_task(const struct scheduler *s,
+                                                struct launch_model *model,
                                                 const struct task_place *place,
                                                 struct mu_resources *resources)
 {
     bool is_like = model->def == place->app && model->info->executor == NULL &&
-                   !place->has_number && model->enforces_role == place->enforces_role &&
+                   !place->has_number && place->app->borrows.count == 0 &&
+                   model->enforces_role == place->enforces_role &&
                    strcmp(model->info->framework_id.s, place->framework_id.s) == 0;
     const struct mu_task_info *info =
         is_like ? task_info_build_like(model->info, place, resources) : NULL;
     if (info != NULL) {
         return info;
     }
-    info = app_task_build(place, resources);
+    struct mu_task_info *built = app_task_build(place, resources);
+    if (place->app->borrows.count > 0) {
+        const struct sched_home *site =
+            lending_find(s, place->app, &built->borrowed_volumes, NULL);
+        MU_ASSERT(site != NULL); /* try_place() has found the volumes */
+    }
+    info = built;
     MU_AUTO_BUF(patch, TASK_PATCH_MAX);
     /* Thousands of launches may wait for the registry, so they share memory even now. */
     if (is_like && task_patch_make(model->info, info, &patch)) {
@@ -251,7 +261,8 @@ static const struct mu_task_info *describe_task(struct launch_model *model,
     return info;
 }
 
-static struct mu_operation describe(struct launch_entry *e,
+static struct mu_operation describe(const struct scheduler *s,
+                                    struct launch_entry *e,
                                     const struct task_place *place,
                                     struct mu_resources *resources)
 {
@@ -260,7 +271,7 @@ static struct mu_operation describe(struct launch_entry *e,
         out.type = MU_OPERATION_LAUNCH_GROUP;
         pod_info_build(place, resources, &out);
     } else {
-        const struct mu_task_info *info = describe_task(&e->model, place, resources);
+        const struct mu_task_info *info = describe_task(s, &e->model, place, resources);
         mu_operation_add_task(&out, info);
         mu_task_info_unref(info);
     }
@@ -330,7 +341,7 @@ static void place_instance(struct round *r,
         o->launch->offer_id = o->offer.id;
     }
     struct launch_item item = {.id = task_id_of(t),
-                               .operation = describe(e, &place, &m->resources)};
+                               .operation = describe(s, e, &place, &m->resources)};
     MU_VEC_PUSH(&o->launch->items, item);
     /* For a resident app, try_place() counts the homes instead of the tasks. */
     if (counts_places(t->def) && home == NULL) {
@@ -385,6 +396,21 @@ static void note_refusal(struct scheduler *s,
     }
 }
 
+/* Is this the agent that has the volumes which the app borrows? If it is another one, m
+ * gets no text, so that users still see why the right agent was refused. */
+static bool match_lenders(const struct scheduler *s,
+                          const struct match_request *in,
+                          struct match_result *m)
+{
+    if (in->app->borrows.count == 0) {
+        return true;
+    }
+    const struct sched_home *site = lending_find(s, in->app, NULL, NULL);
+    m->reason = MATCH_RESERVATION;
+    return site != NULL && strcmp(site->agent_id.s, in->agent_id) == 0 &&
+           match_borrowing(in, m);
+}
+
 /* Try to place an instance of the first app in the need's list. Returns true on
  * success. */
 static bool try_place(struct round *r, size_t offer, size_t candidate)
@@ -410,8 +436,8 @@ static bool try_place(struct round *r, size_t offer, size_t candidate)
     struct match_result m = {0};
     struct sched_home *home = NULL;
     enum resident_answer answer = RESIDENT_REFUSED;
-    if (!match_master(e->def, r->s->master_lacks, &m)) {
-        /* No offer of this master is of use. m has the reason. */
+    if (!match_master(e->def, r->s->master_lacks, &m) || !match_lenders(r->s, &in, &m)) {
+        /* m has the reason. */
     } else if (plug_images_are_pending(e->def)) {
         refuse_pending(r->s, &in, &m);
     } else if (e->def->disk_count > 0) {
@@ -442,6 +468,8 @@ static bool try_place(struct round *r, size_t offer, size_t candidate)
         if (is_grouped(e->def)) {
             queue_places_changed(r->s, a);
         }
+    } else if (matched && e->def->holds_only) {
+        holders_found(r->s, a, home);
     } else if (matched && e->only_checks_room) {
         moves_found_room(r->s, a);
     } else if (matched) {

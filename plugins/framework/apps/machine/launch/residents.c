@@ -12,7 +12,9 @@
 #include "base/vec.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/goals.h"
+#include "machine/homes/holders.h"
 #include "machine/homes/homes.h"
+#include "machine/homes/lending.h"
 #include "machine/homes/numbers.h"
 #include "machine/homes/resize.h"
 #include "machine/homes/resources.h"
@@ -28,9 +30,10 @@ static bool is_empty(const struct sched_home *h)
 }
 
 /* The offer contains h, which proves that h exists. The instance uses all of
- * h->resources. */
+ * h->resources, except the volumes that def has dropped. */
 static void take_home(struct scheduler *s,
                       struct sched_home *h,
+                      const struct mu_app *def,
                       const struct sched_offer *o,
                       struct match_result *out)
 {
@@ -43,7 +46,7 @@ static void take_home(struct scheduler *s,
     h->agent_id = o->offer.agent_id;
     mu_text_set(&h->host, o->offer.hostname);
     out->matched = true;
-    mu_resources_copy(&out->resources, &h->resources);
+    home_select_mounted(&h->resources, def, &out->resources);
     out->ports.count = h->port_count;
     out->ports.host = mu_xcalloc(h->port_count + 1, sizeof(*out->ports.host));
     memcpy(out->ports.host, h->ports, h->port_count * sizeof(*h->ports));
@@ -102,6 +105,11 @@ static enum resident_answer make_new(struct scheduler *s,
         out->reason = MATCH_ROLE;
         return RESIDENT_REFUSED;
     }
+    const struct sched_home *anchor = lending_anchor(s, a->id);
+    if (anchor != NULL && strcmp(anchor->agent_id.s, o->offer.agent_id.s) != 0) {
+        out->reason = MATCH_RESERVATION;
+        return RESIDENT_REFUSED;
+    }
     struct mu_uuid id;
     numbers_draw_id(s, numbers_find_free(s, a->id), &id);
     const struct home_owner owner = {role, s->cfg.principal, s->framework_id.s, id.s,
@@ -110,7 +118,9 @@ static enum resident_answer make_new(struct scheduler *s,
     home_match_offer(in, &owner, &s->prng, &m);
     bool matched = m.result.matched;
     if (matched) {
-        make_home(home_add(s, a->id, &id), o, &m);
+        struct sched_home *h = home_add(s, a->id, &id);
+        h->is_hidden = home_must_hide(in->app);
+        make_home(h, o, &m);
     } else {
         out->reason = m.result.reason;
         out->missed_port = m.result.missed_port;
@@ -152,11 +162,12 @@ enum resident_answer resident_match(struct scheduler *s,
         wanted += h->is_wanted;
         if (restore_needs_room(h)) {
             restored = restore_fits(s, h, &o->offer) ? h : restored;
-        } else if (is_empty(h) && h->state != HOME_PLANNED && !h->is_being_given_up) {
+        } else if (is_empty(h) && h->state != HOME_PLANNED && !h->is_being_given_up &&
+                   !(in->app->holds_only && holders_await_data(s, h))) {
             const struct resize_offer r = {&o->offer, &o->free, &o->changes};
             enum resize_answer answer = resize_for_launch(s, h, in->app, &r);
             if (answer == RESIZE_READY) {
-                take_home(s, h, o, out);
+                take_home(s, h, resize_launch_def(a, h), o, out);
                 *out_home = h;
                 return RESIDENT_READY;
             }

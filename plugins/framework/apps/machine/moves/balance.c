@@ -82,8 +82,9 @@ bool balance_may_move(const struct mu_app *def)
 {
     struct rolling_limits l;
     rolling_limits(def->instances, &def->upgrade, false, 0, &l);
-    return !def->every_host && def->disk_count == 0 && def->externals.count == 0 &&
-           !writes_to_host(def) && l.min_healthy < l.max_capacity;
+    return !def->every_host && def->disk_count == 0 && def->borrows.count == 0 &&
+           def->externals.count == 0 && !writes_to_host(def) &&
+           l.min_healthy < l.max_capacity;
 }
 
 /* ---- loads ---- */

@@ -102,7 +102,7 @@ void moves_plan(const struct tally *t,
     }
     out->leaving = leaving;
     out->up = tally_both(t, CLASS_UP);
-    if (def->disk_count > 0) {
+    if (def->disk_count > 0 || def->borrows.count > 0) {
         plan_stay(t, def, count, out);
         return;
     }

@@ -10,8 +10,9 @@
  *   enough other instances that are up, and an offer that would fit the replacement. So
  *   no instance is killed that cannot be replaced.
  *
- * The instances of an app with persistent volumes cannot move. They are killed as far as
- * the strategy allows, and start again when their agents accept tasks again.
+ * The instances of an app with own or borrowed persistent volumes cannot move. They are
+ * killed as far as the strategy allows, and start again when their agents accept tasks
+ * again.
  *
  * An instance is called idle if it serves no users: it is starting, not healthy, not
  * ready, or unreachable. An idle instance is killed as soon as its replacement runs. */

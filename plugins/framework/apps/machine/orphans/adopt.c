@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/vec.h"
 #include "common/images/pins.h"
+#include "domain/reservation.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/wanted.h"
 #include "machine/deployments/deployments.h"
@@ -58,6 +60,9 @@ refusal(const struct scheduler *s, const struct orphan *o, const struct goal *g)
     }
     if (o->is_home && !orphan_has_volumes(o)) {
         return "It has no volumes, and only reserves resources.";
+    }
+    if (!o->is_home && g->def->holds_only) {
+        return "Its app only holds volumes.";
     }
     if (!likeness_has_volumes_of(o, g->def)) {
         return "Its app is defined with other persistent volumes.";
@@ -188,6 +193,19 @@ void orphans_note_if_outdated(struct scheduler *s, const struct sched_task *t)
     }
 }
 
+/* A task lacks the volumes that its app has dropped. */
+static void add_dropped(struct sched_home *h, const struct mu_resources *all)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        const struct mu_resources one = {.v = &all->v[i], .count = 1, .cap = 1};
+        if (reservation_is_volume(one.v->role) &&
+            mu_resources_find(&h->resources, one.v->name, one.v->role) == NULL) {
+            int rc = mu_resources_add(&h->resources, &one, NULL);
+            MU_ASSERT(rc == 0); /* the home has no such resource yet */
+        }
+    }
+}
+
 static void move_in(struct scheduler *s, struct sched_task *t, const struct orphan *o)
 {
     struct sched_home *h = home_find(s, o->app_id, &o->home_id);
@@ -197,6 +215,9 @@ static void move_in(struct scheduler *s, struct sched_task *t, const struct orph
         /* Since its record was saved, h may have been resized, or have got kept data. */
         mu_resources_copy(&h->resources, &o->resources);
         take_ports(h, o, t->def);
+    }
+    if (orphan_home_of(s, o) != NULL) {
+        add_dropped(h, &orphan_home_of(s, o)->resources);
     }
     if (h->number == HOME_NO_NUMBER && o->parts.count > 0) {
         h->number = numbers_of_task(o->parts.v[0].info);

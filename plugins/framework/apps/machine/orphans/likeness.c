@@ -179,7 +179,8 @@ bool likeness_has_volumes_of(const struct orphan *o, const struct mu_app *def)
         }
         resource_details_release(&d);
     }
-    return volumes == def->disk_count && named == volumes;
+    /* A home also has the volumes that its app has dropped. */
+    return named == def->disk_count && (named == volumes || (o->is_home && named > 0));
 }
 
 /* ---- descriptions ---- */
@@ -267,7 +268,7 @@ static bool same_container(const struct mu_container_info *a,
 /* Is this the path of a persistent or an external volume? */
 static bool is_mounted_by_agent(const struct mu_app *def, const char *path)
 {
-    bool is = false;
+    bool is = mu_pairs_get(&def->borrows, path) != NULL;
     /* The persistent volumes of a pod are volumes of its executor. */
     for (size_t i = 0; def->pod == NULL && i < def->disk_count; i++) {
         is = is || texts_equal(def->disks[i].container_path, path);

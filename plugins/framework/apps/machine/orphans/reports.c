@@ -11,6 +11,7 @@
 #include "machine/homes/missing.h"
 #include "machine/homes/resources.h"
 #include "machine/homes/settle.h"
+#include "machine/homes/single.h"
 #include "machine/machine.h"
 #include "machine/orphans/delete.h"
 #include "machine/orphans/ended.h"
@@ -286,6 +287,7 @@ static void on_report(struct scheduler *s, const struct mu_msg *m)
     take_homes(s, h, &agent->resources, m);
     end_report(s, h, true);
     missing_on_report(s, agent);
+    single_on_report(s, agent);
 }
 
 void orphans_on_message(struct scheduler *s, const struct mu_msg *m)

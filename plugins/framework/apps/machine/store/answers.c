@@ -13,6 +13,7 @@
 #include "machine/deployments/steps.h"
 #include "machine/emit.h"
 #include "machine/homes/homes.h"
+#include "machine/homes/lending.h"
 #include "machine/launch/launches.h"
 #include "machine/machine.h"
 #include "machine/orphans/orphans.h"
@@ -30,8 +31,13 @@
 static void home_stored(struct scheduler *s, const struct store_item *i)
 {
     struct sched_home *h = home_get(s, i->app_id);
-    if (i->has_data && h != NULL) {
+    if (i->has_data && h != NULL && !h->is_data_stored) {
         h->is_data_stored = true;
+        lending_wake(s, h);
+    }
+    if (h != NULL && i->dooms > h->stored_dooms) {
+        h->stored_dooms = i->dooms;
+        s->demand.new_work = true;
     }
     if (i->gives_up && h != NULL && !h->may_clear) {
         h->may_clear = true;

@@ -76,6 +76,7 @@ void store_home(struct scheduler *s, const struct sched_home *h)
     i->app_id = mu_xstrdup(h->key);
     i->uuid = h->id;
     i->has_data = h->has_data;
+    i->dooms = h->dooms;
     i->gives_up = h->state == HOME_GIVEN_UP;
 }
 

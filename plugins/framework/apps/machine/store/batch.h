@@ -33,6 +33,7 @@ struct store_item {
     bool removes;              /* TASK: the commit deletes the record */
     bool kill;                 /* TASK: send KILL when the commit is durable */
     bool gives_up;             /* HOME: the commit allows destroying the volumes */
+    uint32_t dooms;            /* HOME: as in struct sched_home */
     bool has_data;             /* HOME: the commit stores that the home has data */
     bool acknowledge;          /* TASK: acknowledge `uuid` after the commit */
     struct mu_agent_id agent_id;

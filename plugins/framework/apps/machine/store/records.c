@@ -190,6 +190,9 @@ void record_home(struct record_list *l, const struct sched_home *h)
     r->is_given_up = h->state == HOME_GIVEN_UP;
     r->is_kept = !h->is_wanted;
     r->keeps_data = h->keeps_data;
+    r->is_hidden = h->is_hidden;
+    mu_strings_copy(&r->added, &h->added);
+    mu_strings_copy(&r->doomed, &h->doomed);
     mu_pairs_copy(&r->restore, &h->restore);
     mu_pairs_copy(&r->restore_roots, &h->restore_roots);
     add(l, SCHED_REC_HOME, false)->home = r;
@@ -267,6 +270,8 @@ static void home_release(struct scheduler_home_record *h)
     mu_pairs_release(&h->attributes);
     mu_pairs_release(&h->restore);
     mu_pairs_release(&h->restore_roots);
+    mu_strings_release(&h->added);
+    mu_strings_release(&h->doomed);
     mu_resources_release(&h->resources);
     free(h);
 }

@@ -25,6 +25,7 @@
 #include "machine/health/results.h"
 #include "machine/homes/restore.h"
 #include "machine/homes/settle.h"
+#include "machine/homes/single.h"
 #include "machine/launch/queue.h"
 #include "machine/machine.h"
 #include "machine/orphans/delete.h"
@@ -248,6 +249,7 @@ static void on_move(struct scheduler *s,
     if (state == MU_TASK_RUNNING) {
         task_uses_home(s, t);
         restore_end(s, t->home);
+        single_confirm(s, t->home, t->def);
     }
     if (state == MU_TASK_RUNNING && t->rare != NULL) {
         mu_text_set(&t->rare->doing, NULL);

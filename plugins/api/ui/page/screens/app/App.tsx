@@ -72,6 +72,9 @@ function Instances({ app, service }: { app: AppPage; service?: Service }) {
   const [isLong, setLong] = useState(false);
   const { versions } = useVersions(app);
   const tasks = isLong ? app.tasks : app.tasks.slice(0, FIRST_TASKS);
+  if (app.holdsOnly === true) {
+    return <div className="card"><Empty title="This app only holds volumes"><p>It has no task. Other apps borrow its volumes.</p></Empty></div>;
+  }
   if (app.tasks.length === 0) {
     const awaitsJob = waitOf(app).wait_kind === "job" && (waitOf(app).wait_app ?? app.id) === app.id;
     return (
