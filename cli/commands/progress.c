@@ -75,7 +75,7 @@ static int read_app(struct follow *f, json_t **out)
 {
     struct cli_reply r;
     mu_auto_free char *encoded = cli_encode_app(f->app);
-    mu_auto_free char *path = mu_xasprintf("/v2/apps%s", encoded);
+    mu_auto_free char *path = mu_xasprintf("/v2/apps%s?embed=app.muster", encoded);
     int status = cli_ask(f->s, "GET", path, NULL, &r);
     bool is_missing = status == CLI_DONE && r.status == 404;
     *out = json_incref(json_object_get(r.json, "app"));

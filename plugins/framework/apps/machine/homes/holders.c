@@ -6,7 +6,9 @@
 #include "machine/apps/apps.h"
 #include "machine/deployments/goals.h"
 #include "machine/homes/resize.h"
+#include "machine/homes/resources.h"
 #include "machine/homes/restore.h"
+#include "machine/homes/settle.h"
 #include "machine/launch/queue.h"
 #include "machine/machine.h"
 #include "machine/store/batch.h"
@@ -41,12 +43,17 @@ static void on_volume(void *arg, const void *row)
     }
 }
 
-bool holders_await_data(const struct scheduler *s, const struct sched_home *h)
+bool holders_await_data(struct scheduler *s,
+                        struct sched_home *h,
+                        const struct mu_offer *o)
 {
     struct kept_search kept = {&h->restore, false};
     if (h->restore.count > 0 && s->cfg.query_master != NULL) {
         (void)s->cfg.query_master(s->cfg.explain_arg, MU_Q_VOLUMES, h->agent_id.s,
                                   on_volume, &kept);
+    }
+    if (kept.is_found && home_volume_is_in(&o->resources, h->id.s)) {
+        home_hurry(s, h);
     }
     return kept.is_found;
 }

@@ -18,7 +18,9 @@ void holders_settle(struct scheduler *s, struct sched_app *a, const struct goal 
 /* The master offers a restored volume before its agent has moved the data. Another app
  * learns from its task that this has worked. A holder waits until the data is not listed
  * as kept any more. */
-bool holders_await_data(const struct scheduler *s, const struct sched_home *h);
+bool holders_await_data(struct scheduler *s,
+                        struct sched_home *h,
+                        const struct mu_offer *o);
 /* An offer has shown the complete home of the queued holder. */
 void holders_found(struct scheduler *s, struct sched_app *a, struct sched_home *h);
 

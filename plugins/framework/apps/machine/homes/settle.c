@@ -22,6 +22,7 @@
  * scheduler then gives up the home and makes a new one. Marathon has the same timeout
  * (--task_reservation_timeout). */
 #define MAKING_TIMEOUT_MS 20000u
+#define HURRY_MS 500u
 /* If a home is still missing from its agent's offers this long after the last request,
  * the home may be gone: see on_missing(). An offer can lack an existing home for a
  * moment, while the master waits for the agent.
@@ -77,6 +78,13 @@ void home_asked(struct scheduler *s, struct sched_home *h)
     home_move(s, h, HOME_ASKED);
     h->is_overdue = false;
     h->asked_ms = s->now.mono_ms;
+    homes_set_timer(s);
+}
+
+void home_hurry(struct scheduler *s, struct sched_home *h)
+{
+    uint64_t ago_ms = MAKING_TIMEOUT_MS - HURRY_MS;
+    h->asked_ms = s->now.mono_ms > ago_ms ? s->now.mono_ms - ago_ms : 0;
     homes_set_timer(s);
 }
 

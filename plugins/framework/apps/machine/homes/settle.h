@@ -31,6 +31,8 @@ void homes_set_timer(struct scheduler *s);
 void homes_on_timer(struct scheduler *s);
 /* The master was asked to make the home. */
 void home_asked(struct scheduler *s, struct sched_home *h);
+/* The timer of the home, which is being restored, asks for offers again in a moment. */
+void home_hurry(struct scheduler *s, struct sched_home *h);
 /* If the offer contains parts of homes that were given up, accept it to destroy these
  * parts. Returns true if the offer was used. */
 bool homes_clear_offer(struct scheduler *s, const struct mu_offer *o);

@@ -163,7 +163,7 @@ enum resident_answer resident_match(struct scheduler *s,
         if (restore_needs_room(h)) {
             restored = restore_fits(s, h, &o->offer) ? h : restored;
         } else if (is_empty(h) && h->state != HOME_PLANNED && !h->is_being_given_up &&
-                   !(in->app->holds_only && holders_await_data(s, h))) {
+                   !(in->app->holds_only && holders_await_data(s, h, &o->offer))) {
             const struct resize_offer r = {&o->offer, &o->free, &o->changes};
             enum resize_answer answer = resize_for_launch(s, h, in->app, &r);
             if (answer == RESIZE_READY) {
