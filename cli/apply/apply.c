@@ -15,6 +15,7 @@
 #include "base/base64.h"
 #include "cli/apply/diff_text.h"
 #include "cli/apply/faults.h"
+#include "cli/apply/losses.h"
 #include "cli/apply/sources.h"
 #include "cli/command.h"
 #include "cli/commands/progress.h"
@@ -663,6 +664,7 @@ int cli_diff(struct cli_session *s)
             cli_say(s, "Nothing to change.");
         }
         print_unlisted(&a);
+        (void)cli_losses_check(s, &a.sources.stack, a.diff); /* a diff only warns */
     }
     status = status == CLI_DONE && has_changes(&a) ? CLI_DIFFERENT : status;
     end_applying(&a);
@@ -687,6 +689,111 @@ static int check_secrets_exist(const struct applying *a)
     return CLI_DONE;
 }
 
+/* ---- the holders of a Compose project's volumes ---- */
+
+/* Return the holder as it is before the release: it drops no volume yet. */
+static json_t *early_holder(const json_t *storage, const json_t *final)
+{
+    const char *id = cli_text(final, "id");
+    const json_t *stored =
+        cli_find(json_object_get(json_object_get(storage, "stored"), "apps"), "id", id);
+    json_t *volume, *holder = json_deep_copy(final);
+    json_t *volumes = json_object_get(json_object_get(holder, "container"), "volumes");
+    json_t *host = json_object_get(json_object_get(storage, "hosts"), id);
+    size_t i;
+    json_array_foreach (json_object_get(json_object_get(stored, "container"), "volumes"),
+                        i, volume) {
+        if (cli_find(volumes, "containerPath", cli_text(volume, "containerPath")) ==
+            NULL) {
+            (void)json_array_append(volumes, volume);
+        }
+    }
+    if (host != NULL) {
+        json_t *rules = json_pack("[[ssO]]", "hostname", "CLUSTER", host);
+        (void)json_array_extend(rules,
+                                json_object_get(holder, "constraints")); /* optional */
+        (void)json_object_set_new(holder, "constraints", rules);
+    }
+    return holder;
+}
+
+/* The holders have new versions, so the release needs a new token. */
+static int renew_dry_run(struct applying *a, const json_t *holders)
+{
+    size_t i;
+    const json_t *app;
+    int status = ask_to_apply(a, true, NULL);
+    json_array_foreach (json_object_get(a->reply.json, "apps"), i, app) {
+        const char *id = cli_text(app, "id");
+        const json_t *before = cli_find(json_object_get(a->diff, "apps"), "id", id);
+        if (status == CLI_DONE && cli_find(holders, "id", id) == NULL &&
+            strcmp(cli_text(before, "version"), cli_text(app, "version")) != 0) {
+            cli_error(a->s, "Somebody has changed %s in the meantime.", id);
+            cli_hint(a->s, STALE_HINT);
+            status = CLI_CONFLICT;
+        }
+    }
+    if (status == CLI_DONE) {
+        (void)json_object_set(a->diff, "token", json_object_get(a->reply.json, "token"));
+        free(mu_steal(&a->token));
+    }
+    return status;
+}
+
+/* A holder needs its home before the release if it gets files, or if it must go to the
+ * host of a service. The others are a part of the release. */
+static int make_holders(struct applying *a)
+{
+    struct cli_session *s = a->s;
+    const json_t *app, *storage = a->sources.stack.storage;
+    json_auto_t *holders = json_array();
+    size_t i;
+    json_array_foreach (json_object_get(a->sources.stack.group, "apps"), i, app) {
+        const char *id = cli_text(app, "id");
+        const json_t *change = cli_find(json_object_get(a->diff, "apps"), "id", id);
+        if (json_is_true(json_object_get(app, "holdsOnly")) &&
+            (!cli_is(change, "action", "none") ||
+             json_object_get(change, "deployment") != NULL) &&
+            (cli_find(json_object_get(storage, "folders"), "app", id) != NULL ||
+             json_object_get(json_object_get(storage, "hosts"), id) != NULL)) {
+            (void)json_array_append_new(holders, early_holder(storage, app));
+        }
+    }
+    if (json_array_size(holders) == 0) {
+        return CLI_DONE;
+    }
+    json_auto_t *request = json_pack("{s:O}", "definitions", holders);
+    int status = post_change(
+        a, cli_has(&s->args, CLI_FORCE) ? "/muster/apply?force=true" : "/muster/apply",
+        request, false);
+    if (status != CLI_DONE || !cli_reply_is_good(&a->reply)) {
+        return status != CLI_DONE ? status
+                                  : cli_follow_change(s, &a->reply, CLI_OTHER_GOAL, NULL);
+    }
+    /* The next steps need the homes, also with --detach. Standard output is for the
+     * result of the release. */
+    const struct cli_session before = *s;
+    json_auto_t *deployments = deployments_of(a->reply.json);
+    s->out = s->err;
+    s->wants_json = false;
+    s->args.values = (__typeof__(s->args.values)){0};
+    for (i = 0; i < before.args.values.count; i++) {
+        if (before.args.values.v[i].option != CLI_DETACH) {
+            MU_VEC_PUSH(&s->args.values, before.args.values.v[i]);
+        }
+    }
+    status = follow_all(s, deployments, false);
+    s->out = before.out;
+    s->wants_json = before.wants_json;
+    MU_VEC_RELEASE(&s->args.values);
+    s->args = before.args;
+    if (status != CLI_DONE) {
+        cli_hint(s, "No service is changed, because the volumes are not ready. It is "
+                    "safe to repeat the command.");
+    }
+    return status != CLI_DONE ? status : renew_dry_run(a, holders);
+}
+
 int cli_apply(struct cli_session *s)
 {
     struct applying a = {.s = s};
@@ -699,6 +806,9 @@ int cli_apply(struct cli_session *s)
     }
     if (status == CLI_DONE && has_changes(&a)) {
         status = cli_has(&s->args, CLI_FORCE) ? CLI_DONE : check_secrets_exist(&a);
+        status =
+            status != CLI_DONE ? status : cli_losses_check(s, &a.sources.stack, a.diff);
+        status = status != CLI_DONE ? status : make_holders(&a);
         status = status != CLI_DONE ? status : send_change(&a);
     }
     status = status != CLI_DONE ? status : finish_applying(&a);

@@ -15,7 +15,7 @@ struct cmp_port {
 };
 
 struct cmp_app {
-    const struct cmp_node *service;
+    struct cmp_node *service;
     const char *name; /* the service's name, as the last part of an id */
     const char *id;
     /* The definition, which owns the others. Empty lists are removed at the end. */
@@ -29,9 +29,12 @@ struct cmp_app {
     const struct cmp_app *lender; /* the job uses the volumes of this app; NULL: none */
     bool is_database;             /* by the name of its image */
     bool is_private;              /* see networks.h */
+    const json_t *image_facts;    /* NULL: unknown */
     bool has_persistent_volume;
     bool must_stop_first; /* two instances on one host would share data or a port */
 };
+
+struct cmp_store;
 
 struct cmp_apps {
     struct cmp_run *r;
@@ -43,7 +46,14 @@ struct cmp_apps {
     size_t count;
     bool is_private; /* the project's form */
     bool reads_secrets;
-    json_t *secrets; /* see struct cmp_result */
+    json_t *secrets;                 /* see struct cmp_result */
+    const char *folder;              /* the project's */
+    const struct cmp_node *inactive; /* see struct cmp_project */
+    /* What the masters have: the project's "apps" with their tasks, and the rows of its
+     * "volumes". NULL: no cluster was asked. */
+    const json_t *stored;
+    json_t *storage;          /* see volumes.h */
+    struct cmp_store *stores; /* see stores.h */
 };
 
 /* The app of the service with this name, or NULL. */

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "cli/commands/progress.h"
+#include "cli/compose/holders.h"
 #include "cli/compose/networks.h"
 #include "cli/connection/addresses.h"
 #include "cli/exit_status.h"
@@ -59,19 +60,26 @@ static void ask_about_form(struct cmp_choice *c, const char *path, struct cli_re
     }
 }
 
+/* The group may also have apps that are not from Compose. */
+static bool is_of_project(const struct cmp_apps *all, const json_t *definition)
+{
+    bool is =
+        cli_is(json_object_get(definition, "labels"), "MUSTER_PORT_VARIABLES", "false");
+    for (size_t i = 0; i < all->count; i++) {
+        is = is || cli_is(definition, "id", all->v[i].id);
+    }
+    return is;
+}
+
 /* `task` is the app itself, or the `run` of a job. */
 static enum stored_form
 form_of(const struct cmp_apps *all, const json_t *definition, const json_t *task)
 {
     const json_t *labels = json_object_get(definition, "labels");
     const json_t *network = json_array_get(json_object_get(task, "networks"), 0);
-    /* The group may also have apps that are not from Compose. */
-    bool is_of_project = cli_is(labels, "MUSTER_PORT_VARIABLES", "false");
-    for (size_t i = 0; i < all->count; i++) {
-        is_of_project = is_of_project || cli_is(definition, "id", all->v[i].id);
-    }
     return json_object_get(labels, CMP_LABEL_PRIVATE) != NULL ? STORED_PRIVATE
-           : is_of_project && cmp_begins(cli_text(network, "mode"), "container")
+           : is_of_project(all, definition) &&
+                   cmp_begins(cli_text(network, "mode"), "container")
                ? STORED_BRIDGE
                : STORED_NONE;
 }
@@ -106,8 +114,51 @@ static enum stored_form read_stored_form(struct cmp_choice *c, const struct cmp_
             cli_reply_release(&job);
         }
     }
+    /* The volumes of a project without any address must keep their form too. */
+    json_array_foreach (apps, index, app) {
+        form = form == STORED_NONE && is_of_project(all, app) ? STORED_BRIDGE : form;
+    }
     cli_reply_release(&r);
     return form;
+}
+
+/* Only the private form cannot do without the list. The caller releases it. */
+static json_t *ask_for_list(struct cmp_choice *c,
+                            const struct cmp_apps *all,
+                            const char *path,
+                            const char *member)
+{
+    struct cli_reply r;
+    ask_about_form(c, path, &r);
+    if (c->status == CLI_DONE && all->is_private && !cli_reply_is_good(&r) &&
+        r.status != 404) {
+        c->status = cli_reply_explain(c->s, &r);
+    }
+    json_t *list = json_incref(json_object_get(r.json, member));
+    cli_reply_release(&r);
+    return list;
+}
+
+json_t *cmp_read_stored(void *arg, const struct cmp_apps *all)
+{
+    mu_auto_free char *group = cli_encode_app(all->group);
+    mu_auto_free char *apps_path = mu_xasprintf(
+        "/v2/groups%s?embed=group.apps&embed=group.apps.tasks&embed=group.apps.muster",
+        group);
+    mu_auto_free char *volumes_path = mu_xasprintf("/muster/volumes?app=%s", group);
+    json_auto_t *apps = ask_for_list(arg, all, apps_path, "apps");
+    json_t *app, *own = json_array();
+    size_t i;
+    json_array_foreach (apps, i, app) {
+        if (is_of_project(all, app) ||
+            json_object_get(json_object_get(app, "labels"), CMP_LABEL_HOLDER) != NULL) {
+            (void)json_array_append(own, app);
+        }
+    }
+    return json_pack("{soso*sb}", "apps", own, "volumes",
+                     all->is_private ? ask_for_list(arg, all, volumes_path, "volumes")
+                                     : NULL,
+                     "isPrivate", all->is_private);
 }
 
 /* Return why not all agents can run tasks of the network, or NULL. The caller frees it.

@@ -17,6 +17,8 @@ struct cmp_choice {
 
 /* Return true for the private form. `arg` is a struct cmp_choice. */
 bool cmp_choose_form(void *arg, const struct cmp_apps *all);
+/* See `read_stored` of struct cmp_request. */
+json_t *cmp_read_stored(void *arg, const struct cmp_apps *all);
 /* Warn of the bridge form, and name the ports of `group` that it opens. */
 void cmp_choice_explain(const struct cmp_choice *c, const json_t *group);
 

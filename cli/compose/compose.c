@@ -90,12 +90,17 @@ static int read_stack(struct cli_session *s,
         return CLI_USAGE;
     }
     mu_auto_free char *folder = getcwd(NULL, 0);
-    const struct cmp_world world = {NULL, read_local_path, find_local_path,
+    const struct cmp_world world = {NULL,
+                                    read_local_path,
+                                    find_local_path,
                                     (const char *const *)environ,
-                                    folder != NULL ? folder : "/"};
+                                    folder != NULL ? folder : "/",
+                                    NULL};
     struct cmp_choice choice = {.s = s, .status = CLI_DONE};
     struct cmp_request request = {.name = cli_value(&s->args, CLI_NAME),
                                   .choose_form = cmp_choose_form,
+                                  .read_stored =
+                                      s->command->is_local ? NULL : cmp_read_stored,
                                   .arg = &choice};
     for (size_t i = 0; i < count; i++) {
         MU_VEC_PUSH(&request.paths, paths[i]);
@@ -123,9 +128,14 @@ static int read_stack(struct cli_session *s,
     }
     int status = result.group != NULL ? choice.status : CLI_FAILED;
     if (status == CLI_DONE) {
+        size_t i;
+        json_array_foreach (json_object_get(result.storage, "notes"), i, nothing) {
+            cli_hint(s, "Note: %s", json_string_value(nothing));
+        }
         cmp_choice_explain(&choice, result.group);
         *out = (struct cli_stack){mu_steal(&result.group), mu_steal(&result.secrets),
-                                  mu_steal(&result.places), mu_steal(&result.inactive)};
+                                  mu_steal(&result.places), mu_steal(&result.inactive),
+                                  mu_steal(&result.storage)};
     }
     cmp_result_release(&result);
     free(choice.reason);
@@ -149,6 +159,7 @@ void cli_stack_release(struct cli_stack *stack)
     json_decref(stack->secrets);
     json_decref(stack->places);
     json_decref(stack->inactive);
+    json_decref(stack->storage);
     *stack = (struct cli_stack){0};
 }
 

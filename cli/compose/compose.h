@@ -15,6 +15,7 @@ struct cli_stack {
     json_t *secrets;  /* name -> value in Base64. These must be stored, and never shown */
     json_t *places;   /* an app's id -> "FILE:LINE:COLUMN" of its service */
     json_t *inactive; /* the ids of the services whose profiles are off */
+    json_t *storage;  /* see volumes.h */
 };
 
 /* Whether the document of a file is Compose's, and not a definition. */

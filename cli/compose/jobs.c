@@ -108,6 +108,8 @@ void cmp_job_write(struct cmp_apps *all, struct cmp_app *a)
                                        "files",
                                        "networks",
                                        "segments",
+                                       "borrows",
+                                       "fillVolumes",
                                        "taskKillGracePeriodSeconds"};
     json_t *run = json_pack("{sO}", "docker", a->docker), *rules = json_object();
     warn_of_service_keys(all->r, a);

@@ -16,8 +16,6 @@ static const char no_drivers[] =
     "Store the value with 'muster secret set', and write 'external: true'.";
 static const char only_local[] = "It is for work on one's own machine.";
 static const char no_hooks[] = "Run that command from the service's entrypoint.";
-static const char no_sharing[] =
-    "Services may run on different hosts. Give each its own 'volumes'.";
 static const char no_owners[] = "The file belongs to the container's user.";
 static const char no_gpus[] =
     "Add the Docker parameter 'gpus' in 'x-muster', and a constraint for those hosts.";
@@ -201,7 +199,7 @@ const struct cmp_key cmp_keys[] = {
     {S "volumes.tmpfs.mode", CMP_MODE, CMP_TAKEN, NULL},
     {S "volumes.image", CMP_ANY, CMP_REFUSED,
      "Copy those files into the service's own image."},
-    {S "volumes_from", CMP_TEXTS, CMP_REFUSED, no_sharing},
+    {S "volumes_from", CMP_TEXTS, CMP_TAKEN, NULL},
     {S "secrets", CMP_ENTRIES, CMP_TAKEN, NULL},
     {S "secrets.source", CMP_TEXT, CMP_TAKEN, NULL},
     {S "secrets.target", CMP_TEXT, CMP_TAKEN, NULL},

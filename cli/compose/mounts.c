@@ -10,6 +10,7 @@
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "base/utf8.h"
+#include "cli/compose/stores.h"
 #include "cli/compose/values.h"
 
 enum {
@@ -38,6 +39,14 @@ static json_t *base64_json(const char *data, size_t len)
     return json_string(mu_buf_str(&text));
 }
 
+/* The end of a refusal that only the bridge form needs. */
+static const char *way_out(const struct mounting *m)
+{
+    return m->all->is_private || cmp_is_global(m->a)
+               ? ""
+               : " With --network=private, the file works as it is.";
+}
+
 /* ---- files ---- */
 
 static struct cmp_node *add_sent_file(struct mounting *m,
@@ -61,8 +70,8 @@ static bool is_sending_too_much(struct mounting *m, const struct cmp_node *at)
     }
     cmp_error(m->r, at,
               "The files of '%s' are more than the 256 files and 512 KiB that a "
-              "definition can hold. Put them into the image.",
-              m->a->service->key);
+              "definition can hold. Put them into the image.%s",
+              m->a->service->key, way_out(m));
     return true;
 }
 
@@ -109,12 +118,6 @@ static const char *real_path_of(struct cmp_run *r, const char *path, unsigned *o
                           : cmp_absolute(r, path);
 }
 
-static bool lies_in_folder(const char *path, const char *folder)
-{
-    size_t len = strlen(folder);
-    return cmp_begins(path, folder) && (path[len] == '/' || path[len] == '\0');
-}
-
 /* A file that holds a secret must not get into the definition, also not with its folder.
  */
 static bool may_be_sent(struct mounting *m, const struct cmp_node *at, const char *path)
@@ -157,7 +160,7 @@ static bool check_sent_path(struct mounting *m,
         return true; /* the reading names the cause */
     }
     /* A container would see only the link, and not the user's file behind it. */
-    if (!lies_in_folder(real, m->sent_root)) {
+    if (!cmp_lies_in(real, m->sent_root)) {
         cmp_error(m->r, entry,
                   "'%s' is a link that leads out of the mounted folder. Remove it, or "
                   "mount its target.",
@@ -197,8 +200,8 @@ static bool send_path(struct mounting *m,
     if (status < 0) {
         cmp_error(
             m->r, entry,
-            "'%s' cannot be read: %s. For data, use a named volume, such as data:%s.",
-            path, mu_strerror(status), cmp_text(entry, "target", ""));
+            "'%s' cannot be read: %s. For data, use a named volume, such as data:%s.%s",
+            path, mu_strerror(status), cmp_text(entry, "target", ""), way_out(m));
         return false;
     }
     if (depth == 0 && is_folder &&
@@ -207,15 +210,18 @@ static bool send_path(struct mounting *m,
             m->r, entry,
             "The folder '%s' is on this machine, and the service runs on another. For "
             "data, use a named volume, such as data:%s. To send its files along, add "
-            "':ro'.",
-            path, target);
+            "':ro'.%s",
+            path, target, way_out(m));
         return false;
     }
     if (depth == 0 && !is_read_only) {
         cmp_warn(m->r, entry,
                  "The service gets a copy of '%s' that it cannot change. If that is "
-                 "enough, add ':ro'.",
-                 path);
+                 "enough, add ':ro'.%s",
+                 path,
+                 m->all->is_private && !cmp_is_global(m->a)
+                     ? " If not, make it 'both' in 'x-muster.mounts'."
+                     : "");
     }
     if (!is_folder) {
         bool is_program = (mode & S_IXUSR) != 0;
@@ -231,6 +237,26 @@ static bool send_path(struct mounting *m,
         }
         if (!send_path(m, entry, mu_arena_printf(&m->r->arena, "%s/%s", path, name),
                        mu_arena_printf(&m->r->arena, "%s/%s", target, name), depth + 1)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool send_mount(struct mounting *m,
+                       const struct cmp_node *entry,
+                       const char *path,
+                       const char *target)
+{
+    unsigned mode;
+    if (cmp_get(entry, "copies") == NULL) {
+        return send_path(m, entry, path, target, 0);
+    }
+    m->sent_root = real_path_of(m->r, path, &mode);
+    CMP_EACH(file, cmp_get(entry, "copies"))
+    {
+        if (!send_path(m, entry, mu_arena_printf(&m->r->arena, "%s/%s", path, file->text),
+                       mu_arena_printf(&m->r->arena, "%s/%s", target, file->text), 1)) {
             return false;
         }
     }
@@ -359,7 +385,7 @@ mount_host_path(struct mounting *m, const struct cmp_node *entry, const char *ta
     if (source[0] == '\0') {
         cmp_error(m->r, entry, "A bind mount needs a 'source'.");
     } else if (source[0] != '/') {
-        if (send_path(m, entry, cmp_path(m->r, entry->folder, source), target, 0) &&
+        if (send_mount(m, entry, cmp_path(m->r, entry->folder, source), target) &&
             source[0] == '~') {
             cmp_warn(m->r, entry,
                      "'%s' is copied from this machine, and everybody who may see the "
@@ -369,7 +395,7 @@ mount_host_path(struct mounting *m, const struct cmp_node *entry, const char *ta
     } else {
         add_mount(m, entry, target, source);
         /* This is mostly ${PWD}/NAME. */
-        if (lies_in_folder(source, m->r->world->folder)) {
+        if (cmp_lies_in(source, m->r->world->folder)) {
             cmp_warn(m->r, entry,
                      "'%s' means a path of the host that runs the service. To send your "
                      "files along, write a relative path.",
@@ -388,7 +414,7 @@ mount_host_path(struct mounting *m, const struct cmp_node *entry, const char *ta
             return;
         }
         m->a->must_stop_first = true;
-        if (!is_placed(m->a)) {
+        if (!is_placed(m->a) && !m->all->is_private) {
             cmp_warn(
                 m->r, entry,
                 "Each host has its own '%s', and the service may move to another host. "
@@ -500,8 +526,8 @@ static void mount_persistent(struct mounting *m,
             m->r, entry,
             "'%s' and '%s' both use the volume '%s', but may run on different hosts. "
             "Give each its own volume, put this one on NFS with 'driver_opts', or "
-            "mount an absolute path and choose one host in 'deploy.placement'.",
-            other->service->key, m->a->service->key, volume->key);
+            "mount an absolute path and choose one host in 'deploy.placement'.%s",
+            other->service->key, m->a->service->key, volume->key, way_out(m));
     }
     if (cmp_number(m->a->service, "deploy.replicas",
                    cmp_number(m->a->service, "scale", 1)) > 1) {
@@ -563,18 +589,21 @@ static void borrow_volume(struct mounting *m, const struct cmp_node *entry)
               "'%s' runs as a job, which can use the volume '%s' only if one service in "
               "its 'depends_on' has it at the same path. "
               "Otherwise put the volume on NFS with 'driver_opts', or do this work in "
-              "the entrypoint of the service that has it.",
-              m->a->service->key, source);
+              "the entrypoint of the service that has it.%s",
+              m->a->service->key, source, way_out(m));
 }
 
 static void
 mount_volume(struct mounting *m, const struct cmp_node *entry, const char *target)
 {
     if (cmp_text(entry, "source", "")[0] == '\0') {
-        cmp_warn(m->r, entry,
-                 "This volume has no name, so its data ends with each task. To keep it, "
-                 "write data:%s.",
-                 target);
+        if (cmp_wish(entry) == NULL && !m->a->is_job) {
+            cmp_warn(
+                m->r, entry,
+                "This volume has no name, so its data ends with each task. To keep it, "
+                "write data:%s.%s",
+                target, way_out(m));
+        }
         mount_engine_volume(m, entry, target, NULL);
         return;
     }
@@ -591,6 +620,14 @@ mount_volume(struct mounting *m, const struct cmp_node *entry, const char *targe
             "Docker keeps the volume '%s', and makes an empty one on a host that lacks "
             "it. Choose the host in 'deploy.placement', or remove 'external'.",
             volume->key);
+    }
+    for (struct cmp_store *s = m->all->stores; s != NULL; s = s->next) {
+        if (strcmp(s->shown, volume->key) == 0) {
+            cmp_warn(m->r, entry,
+                     "A global service gets its own volume '%s' on each host, and does "
+                     "not see the files of the other services.",
+                     volume->key);
+        }
     }
     /* An app for every host has no instances that could own persistent volumes. */
     if (has_driver || is_external || cmp_is(m->a->service, "deploy.mode", "global")) {
@@ -612,6 +649,8 @@ static void mount_entry(struct mounting *m, const struct cmp_node *entry)
         cmp_error(m->r, entry,
                   "A volume needs a 'type', and an absolute path as its 'target', as in "
                   "data:/var/lib/data.");
+    } else if (cmp_get(entry, "store") != NULL) {
+        add_mount(m, entry, target, cmp_text(entry, "store", ""));
     } else if (cmp_is(entry, "type", "bind")) {
         mount_host_path(m, entry, target);
     } else if (cmp_is(entry, "type", "volume")) {

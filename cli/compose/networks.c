@@ -112,9 +112,12 @@ void cmp_networks_write(struct cmp_apps *all, struct cmp_app *a)
 
 void cmp_networks_label(const struct cmp_apps *all, struct cmp_app *a)
 {
-    /* A service without an address is the same in both forms, so a move leaves it alone.
-     */
-    if (!all->is_private || !cmp_has_address(a)) {
+    /* A move leaves a service without an address alone, if another one has the label. */
+    bool has_other = false;
+    for (size_t i = 0; i < all->count; i++) {
+        has_other |= cmp_has_address(&all->v[i]) && !all->v[i].is_job;
+    }
+    if (!all->is_private || (!cmp_has_address(a) && has_other)) {
         return;
     }
     if (json_object_get(a->json, "labels") == NULL) {

@@ -502,6 +502,7 @@ bool cmp_project_read(struct cmp_run *r,
     {
         read_documents(r, NULL, path->text, f.folder, documents);
     }
+    out->folder = f.folder;
     out->name = choose_name(&f, request->name, documents);
     cmp_put_text(r, process.map, "COMPOSE_PROJECT_NAME", out->name);
     out->root = merge_documents(&f, documents);

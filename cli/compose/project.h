@@ -15,6 +15,8 @@ struct cmp_request {
     const char *name; /* NULL: as Compose chooses it */
     /* Return true for the private form (networks.h). The apps have their ids. */
     bool (*choose_form)(void *arg, const struct cmp_apps *all);
+    /* Return a new reference to `stored` of struct cmp_apps. The function may be NULL. */
+    json_t *(*read_stored)(void *arg, const struct cmp_apps *all);
     void *arg;
 };
 
@@ -23,7 +25,7 @@ struct cmp_project {
      * config has its `value`. */
     struct cmp_node *root;
     struct cmp_node *inactive; /* a list: the names of services whose profiles are off */
-    const char *name;
+    const char *name, *folder;
 };
 
 /* Returns false if there are errors. */

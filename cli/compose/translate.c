@@ -7,11 +7,13 @@
 #include "base/alloc.h"
 #include "cli/compose/deploy.h"
 #include "cli/compose/forms.h"
+#include "cli/compose/holders.h"
 #include "cli/compose/jobs.h"
 #include "cli/compose/mounts.h"
 #include "cli/compose/networks.h"
 #include "cli/compose/ports.h"
 #include "cli/compose/values.h"
+#include "cli/compose/volumes.h"
 
 /* ---- the container ---- */
 
@@ -298,7 +300,7 @@ static void drop_if_empty(json_t *object, const char *key)
     }
 }
 
-static void begin_app(struct cmp_apps *all, const struct cmp_node *service)
+static void begin_app(struct cmp_apps *all, struct cmp_node *service)
 {
     const char *name = cmp_id_part(all->r, service->key);
     if (name == NULL || strcmp(name, "restart") == 0 || strcmp(name, "tasks") == 0 ||
@@ -404,6 +406,11 @@ static void translate_services(struct cmp_apps *all,
     /* Without this, a service with a bad name would be reported as missing, too. */
     if (all->count == cmp_get(all->root, "services")->count) {
         cmp_networks_begin(all, request->choose_form(request->arg, all));
+        if (request->read_stored != NULL) {
+            cmp_json_set(all->storage, "stored", request->read_stored(request->arg, all));
+            all->stored = json_object_get(all->storage, "stored");
+        }
+        cmp_volumes_plan(all);
         for (size_t i = 0; i < all->count; i++) {
             cmp_mounts_write(all, &all->v[i]);
         }
@@ -427,6 +434,7 @@ static void translate_services(struct cmp_apps *all,
         cmp_json_add(out->group, a->is_job ? "jobs" : "apps", a->json);
         MU_VEC_RELEASE(&a->ports);
     }
+    cmp_holders_write(all, out->group);
 }
 
 static void translate_project(struct cmp_apps *all,
@@ -450,14 +458,18 @@ void cmp_translate(const struct cmp_world *world,
                    bool reads_secrets,
                    struct cmp_result *out)
 {
-    *out = (struct cmp_result){NULL,         json_object(), json_object(),
-                               json_array(), json_object(), json_object()};
+    *out = (struct cmp_result){NULL,          json_object(), json_object(), json_array(),
+                               json_object(), json_object(), json_object()};
     struct cmp_run r = {.world = world, .errors = out->errors, .warnings = out->warnings};
     struct cmp_project project;
-    struct cmp_apps all = {
-        .r = &r, .reads_secrets = reads_secrets, .secrets = out->secrets};
+    struct cmp_apps all = {.r = &r,
+                           .reads_secrets = reads_secrets,
+                           .secrets = out->secrets,
+                           .storage = out->storage};
     if (cmp_project_read(&r, request, &project) && name_group(&all, project.name)) {
         all.root = project.root;
+        all.folder = project.folder;
+        all.inactive = project.inactive;
         translate_project(&all, request, out);
         CMP_EACH(service, project.inactive)
         {
@@ -481,6 +493,7 @@ void cmp_result_release(struct cmp_result *result)
     json_decref(result->secrets);
     json_decref(result->places);
     json_decref(result->inactive);
+    json_decref(result->storage);
     json_decref(result->errors);
     json_decref(result->warnings);
     *result = (struct cmp_result){0};

@@ -12,6 +12,7 @@ struct cmp_result {
     json_t *secrets;
     json_t *places;            /* an app's id -> "FILE:LINE:COLUMN" of its service */
     json_t *inactive;          /* the ids of the services whose profiles are off */
+    json_t *storage;           /* see volumes.h */
     json_t *errors, *warnings; /* the keys are the messages */
 };
 

@@ -1,0 +1,484 @@
+/* See holders.h. */
+#include "cli/compose/holders.h"
+
+#include <math.h>
+#include <string.h>
+
+#include <muster/network.h>
+
+#include "cli/compose/stores.h"
+#include "cli/compose/values.h"
+#include "cli/fields.h"
+
+#define EACH_STORE(store, all)                                                           \
+    for (struct cmp_store *store = (all)->stores; (store) != NULL;                       \
+         (store) = (store)->next)
+
+/* The services that must run on one host. */
+struct tied_set {
+    bool has[CMP_SERVICES_MAX];
+    const char *host, *because; /* NULL: none is known yet */
+    const char *holder;
+};
+
+static json_t *stored_app(const struct cmp_apps *all, const char *id)
+{
+    return cli_find(json_object_get(all->stored, "apps"), "id", id);
+}
+
+static bool is_holder(const json_t *app)
+{
+    return json_is_true(json_object_get(app, "holdsOnly"));
+}
+
+static struct cmp_app *service_with_id(const struct cmp_apps *all, const char *id)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        if (strcmp(all->v[i].id, id) == 0) {
+            return &all->v[i];
+        }
+    }
+    return NULL;
+}
+
+static bool is_inactive(const struct cmp_apps *all, const char *id)
+{
+    CMP_EACH(service, all->inactive)
+    {
+        const char *name = cmp_id_part(all->r, service->text);
+        if (name != NULL && strcmp(name, strrchr(id, '/') + 1) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether the app's service has left the file. */
+static bool is_retired(const struct cmp_apps *all, const char *id)
+{
+    const json_t *app = stored_app(all, id);
+    return app != NULL && !is_holder(app) && service_with_id(all, id) == NULL &&
+           !is_inactive(all, id);
+}
+
+/* The only service that uses the store, if it can have a volume. */
+static struct cmp_app *only_user(const struct cmp_apps *all,
+                                 const struct cmp_store *store)
+{
+    struct cmp_app *only = NULL;
+    for (size_t i = 0; i < all->count; i++) {
+        if (store->users[i] && (only != NULL || all->v[i].is_job)) {
+            return NULL;
+        }
+        only = store->users[i] ? &all->v[i] : only;
+    }
+    return only;
+}
+
+static bool is_private_to(const struct cmp_apps *all, const struct cmp_store *store)
+{
+    const struct cmp_app *only = only_user(all, store);
+    return only != NULL && store->owner != NULL && strcmp(store->owner, only->id) == 0;
+}
+
+static bool has_home(const struct cmp_apps *all, const char *id)
+{
+    size_t i;
+    const json_t *row;
+    json_array_foreach (json_object_get(all->stored, "volumes"), i, row) {
+        if (cmp_is_home_of(row, id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- owners ---- */
+
+static void warn_of_kept_data(struct cmp_apps *all, const struct cmp_store *store)
+{
+    size_t i;
+    const json_t *row;
+    json_array_foreach (json_object_get(all->stored, "volumes"), i, row) {
+        if (cli_is(row, "state", "kept") && cli_is(row, "path", store->name)) {
+            cmp_warn(all->r, store->at,
+                     "'%s' starts empty, but %s keeps its data from the deleted app %s. "
+                     "'muster volume restore' brings it back.",
+                     store->shown, cli_text(row, "host"), cli_text(row, "app"));
+        }
+    }
+}
+
+/* Leaves `owner` NULL if the store goes to a holder. */
+static void choose_owner(struct cmp_apps *all, struct cmp_store *store)
+{
+    const json_t *keeper = cmp_store_keeper(all, store->name, store->users);
+    const struct cmp_app *only = only_user(all, store);
+    if (store->is_pin && !is_holder(keeper)) {
+        /* A pin has no data, so it may change its app. Only a holder can be sent to the
+         * host of a service that runs without a home. */
+        bool can_own =
+            only != NULL && cmp_replicas(only) <= 1 &&
+            (keeper == NULL || cli_is(keeper, "id", only->id)) &&
+            (has_home(all, only->id) ||
+             json_array_size(json_object_get(stored_app(all, only->id), "tasks")) == 0);
+        store->owner = can_own ? only->id : NULL;
+        return;
+    }
+    if (keeper == NULL) {
+        warn_of_kept_data(all, store);
+    }
+    store->owner = keeper != NULL                         ? cli_text(keeper, "id")
+                   : only != NULL && !store->needs_holder ? only->id
+                                                          : NULL;
+    const struct cmp_app *owner =
+        store->owner != NULL ? service_with_id(all, store->owner) : NULL;
+    if (owner == NULL || (cmp_replicas(owner) <= 1 && !cmp_is_global(owner))) {
+        return;
+    }
+    if (owner != only || store->needs_holder) {
+        cmp_error(all->r, store->at,
+                  "'%s' belongs to the instances of '%s', so it can be shared only while "
+                  "that service has one. Mount a volume with a new name, and bring the "
+                  "data over with 'muster volume copy'.",
+                  store->shown, owner->service->key);
+    } else if (cmp_text(store->at, "source", "")[0] != '\0') {
+        cmp_warn(all->r, store->at,
+                 "Each instance of '%s' gets its own volume '%s'. They share no files, "
+                 "unless a new volume has 'x-muster: {mounts: {%s: {shared: true}}}'.",
+                 owner->service->key, store->shown, cmp_text(store->at, "target", ""));
+    }
+}
+
+static bool
+is_in_set(const struct cmp_apps *all, const struct cmp_store *store, const bool *set)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        if (set[i] && (store->users[i] || (store->owner != NULL &&
+                                           strcmp(store->owner, all->v[i].id) == 0))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void grow_set(const struct cmp_apps *all, bool *set)
+{
+    for (bool has_grown = true; has_grown;) {
+        has_grown = false;
+        EACH_STORE(store, all)
+        {
+            bool is_in = is_in_set(all, store, set);
+            for (size_t i = 0; is_in && i < all->count; i++) {
+                bool joins = store->users[i] || (store->owner != NULL &&
+                                                 strcmp(store->owner, all->v[i].id) == 0);
+                has_grown |= joins && !set[i];
+                set[i] |= joins;
+            }
+        }
+    }
+}
+
+static void
+meet_host(struct cmp_apps *all, struct tied_set *set, const char *host, const char *id)
+{
+    if (set->host == NULL) {
+        set->host = host;
+        set->because = id;
+    } else if (strcmp(set->host, host) != 0) {
+        cmp_error(
+            all->r, NULL,
+            "The file ties services to one host, but %s has its data on %s, and %s "
+            "on %s. Save one side with 'muster volume copy', delete it with 'muster "
+            "app delete', apply the file, and copy the data back. If all hosts "
+            "share an absolute path, make it 'anywhere' in 'x-muster.mounts'.",
+            set->because, set->host, id, host);
+    }
+}
+
+static void meet_homes(struct cmp_apps *all, struct tied_set *set, const char *id)
+{
+    size_t i;
+    const json_t *row;
+    json_array_foreach (json_object_get(all->stored, "volumes"), i, row) {
+        if (cmp_is_home_of(row, id) && cli_text(row, "host")[0] != '\0') {
+            meet_host(all, set, cli_text(row, "host"), id);
+        }
+    }
+}
+
+/* The data of an absolute path lies where its services run today. */
+static void
+meet_pin(struct cmp_apps *all, struct tied_set *set, const struct cmp_store *store)
+{
+    const json_t *task, *keeper = cmp_store_keeper(all, store->name, store->users);
+    if (keeper != NULL) {
+        meet_homes(all, set, cli_text(keeper, "id"));
+    }
+    for (size_t i = 0, k; i < all->count; i++) {
+        const json_t *app = store->users[i] ? stored_app(all, all->v[i].id) : NULL;
+        json_array_foreach (json_object_get(app, "tasks"), k, task) {
+            meet_host(all, set, cli_text(task, "host"), all->v[i].id);
+        }
+    }
+}
+
+static const char *name_new_holder(struct cmp_apps *all)
+{
+    for (unsigned n = 1;; n++) {
+        const char *id =
+            n == 1 ? mu_arena_printf(&all->r->arena, "%s/volumes", all->group)
+                   : mu_arena_printf(&all->r->arena, "%s/volumes-%u", all->group, n);
+        bool is_taken = stored_app(all, id) != NULL || service_with_id(all, id) != NULL ||
+                        is_inactive(all, id);
+        EACH_STORE(store, all)
+        {
+            is_taken |= store->owner != NULL && strcmp(store->owner, id) == 0;
+        }
+        if (!is_taken) {
+            return id;
+        }
+    }
+}
+
+static void settle_set(struct cmp_apps *all, struct tied_set *set)
+{
+    bool is_tied = false;
+    EACH_STORE(store, all)
+    {
+        if (!is_in_set(all, store, set->has) || is_private_to(all, store)) {
+            continue;
+        }
+        is_tied = true;
+        if (store->owner != NULL) {
+            meet_homes(all, set, store->owner);
+            if (set->holder == NULL && is_holder(stored_app(all, store->owner))) {
+                set->holder = store->owner;
+            }
+        } else if (store->is_pin) {
+            meet_pin(all, set, store);
+        }
+    }
+    for (size_t i = 0; is_tied && i < all->count; i++) {
+        if (set->has[i]) {
+            meet_homes(all, set, all->v[i].id);
+        }
+    }
+    EACH_STORE(store, all)
+    {
+        if (store->owner != NULL || !is_in_set(all, store, set->has)) {
+            continue;
+        }
+        set->holder = set->holder != NULL ? set->holder : name_new_holder(all);
+        store->owner = set->holder;
+        if (set->host != NULL && !has_home(all, set->holder)) {
+            cmp_json_set(json_object_get(all->storage, "hosts"), set->holder,
+                         json_string(set->host));
+        }
+    }
+}
+
+/* ---- the definitions ---- */
+
+static void put_volume(struct cmp_apps *all, json_t *app, const struct cmp_store *store)
+{
+    const json_t *stored = json_object_get(
+        cmp_stored_volume(stored_app(all, store->owner), store->name), "persistent");
+    /* A volume can grow, but it cannot shrink. */
+    double usual_mb = fmax(store->usual_mb, cli_number(stored, "size"));
+    double mb = ceil(cmp_number(store->settings, "size", usual_mb * 1048576) / 1048576);
+    if (mb < 2) {
+        cmp_error(all->r, store->settings,
+                  "This 'size' is too small. Give it a unit, as in 500m or 10g.");
+    }
+    json_t *persistent =
+        store->settings != NULL ? cmp_json_merge(NULL, store->settings) : json_object();
+    cmp_json_set(persistent, "size", cmp_json_number(mb));
+    cmp_json_add(json_object_get(app, "container"), "volumes",
+                 json_pack("{ssssso}", "containerPath", store->name, "mode", "RW",
+                           "persistent", persistent));
+    CMP_EACH(label, store->labels)
+    {
+        cmp_json_set(json_object_get(app, "labels"), label->key,
+                     json_string(label->text));
+    }
+}
+
+static void write_users(struct cmp_apps *all, const struct cmp_store *store)
+{
+    for (struct cmp_app *a = all->v; a < all->v + all->count; a++) {
+        if (strcmp(a->id, store->owner) == 0) {
+            put_volume(all, a->json, store);
+            a->has_persistent_volume = true;
+        } else if (store->users[a - all->v]) {
+            cmp_json_add(a->json, "borrows",
+                         json_pack("{ssssss}", "containerPath", store->name, "app",
+                                   store->owner, "volume", store->name));
+            /* A renamed database must stop before its successor opens the files. */
+            if (!a->is_job && is_retired(all, store->owner) &&
+                cli_find(json_object_get(a->json, "borrows"), "app", store->owner) ==
+                    cli_find(json_object_get(a->json, "borrows"), "volume",
+                             store->name)) {
+                cmp_json_add(a->json, "dependencies", json_string(store->owner));
+            }
+        }
+        if (store->users[a - all->v] && store->folder != NULL) {
+            cmp_json_set(store->folder, "app", json_string(store->owner));
+            cmp_json_add(store->folder, "services", json_string(a->id));
+        }
+    }
+}
+
+void cmp_holders_plan(struct cmp_apps *all)
+{
+    bool is_settled[CMP_SERVICES_MAX] = {0};
+    cmp_json_set(all->storage, "hosts", json_object());
+    EACH_STORE(store, all)
+    {
+        choose_owner(all, store);
+    }
+    for (size_t i = 0; i < all->count; i++) {
+        struct tied_set set = {0};
+        if (is_settled[i]) {
+            continue;
+        }
+        set.has[i] = true;
+        grow_set(all, set.has);
+        settle_set(all, &set);
+        for (size_t k = 0; k < all->count; k++) {
+            is_settled[k] |= set.has[k];
+        }
+    }
+    EACH_STORE(store, all)
+    {
+        if (store->owner != NULL) {
+            write_users(all, store);
+        }
+    }
+}
+
+/* The holder must be on a host that each of its services accepts. */
+static void put_needs(json_t *holder, const struct cmp_app *a)
+{
+    size_t i, k;
+    json_t *rule, *known;
+    const json_t *run = json_object_get(a->json, "run");
+    if (a->is_private) {
+        cmp_json_set(
+            holder, "networks",
+            json_pack("[{ssss}]", "mode", "container", "name", MU_PRIVATE_NETWORK));
+    }
+    json_array_foreach (
+        json_object_get(a->is_job ? json_object_get(run, "placement") : a->json,
+                        "constraints"),
+        i, rule) {
+        json_auto_t *list =
+            a->is_job ? json_pack("[sss]", cli_text(rule, "attribute"),
+                                  cli_text(rule, "operator"), cli_text(rule, "value"))
+                      : json_incref(rule);
+        const char *op = json_string_value(json_array_get(list, 1));
+        bool is_new = op != NULL && json_array_size(list) == 3 &&
+                      (strstr(op, "LIKE") != NULL || strcmp(op, "IS") == 0 ||
+                       strcmp(op, "CLUSTER") == 0);
+        json_array_foreach (json_object_get(holder, "constraints"), k, known) {
+            is_new = is_new && !json_equal(known, list);
+        }
+        if (is_new) {
+            cmp_json_add(holder, "constraints", json_incref(list));
+        }
+    }
+}
+
+/* Whether an app that this file does not define borrows the volume. */
+static bool
+is_lent_to_others(const struct cmp_apps *all, const char *id, const char *name)
+{
+    size_t i;
+    const json_t *app;
+    json_array_foreach (json_object_get(all->stored, "apps"), i, app) {
+        if (service_with_id(all, cli_text(app, "id")) == NULL &&
+            cli_is(cli_find(json_object_get(app, "borrows"), "volume", name), "app",
+                   id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A retired app has neither ports nor names, which its successor may have taken. */
+static json_t *begin_lender(struct cmp_apps *all, const char *id)
+{
+    const json_t *stored = stored_app(all, id);
+    json_t *app = json_pack("{sss{ss}s{ss}}", "id", id, "container", "type", "DOCKER",
+                            "labels", CMP_LABEL_HOLDER, "true");
+    const char *label;
+    json_t *value;
+    json_object_foreach (json_object_get(stored, "labels"), label, value) {
+        if (cmp_begins(label, CMP_LABEL_PATH)) {
+            cmp_json_set(json_object_get(app, "labels"), label, json_incref(value));
+        }
+    }
+    if (!is_retired(all, id)) {
+        cmp_json_set(app, "holdsOnly", json_true());
+        return app;
+    }
+    const json_t *docker =
+        json_object_get(json_object_get(stored, "container"), "docker");
+    cmp_json_set(json_object_get(app, "container"), "docker",
+                 json_pack("{ss}", "image", cli_text(docker, "image")));
+    cmp_json_set(app, "instances", json_integer(0));
+    (void)json_object_set(app, "cpus", json_object_get(stored, "cpus"));
+    (void)json_object_set(app, "mem", json_object_get(stored, "mem"));
+    cmp_json_set(app, "portDefinitions", json_array());
+    if (json_object_get(json_object_get(stored, "labels"), CMP_LABEL_HOLDER) == NULL) {
+        cmp_note(all, json_sprintf("%s has left the file. It stops, and stays with 0 "
+                                   "instances, because other services use its volumes.",
+                                   id));
+    }
+    return app;
+}
+
+static json_t *write_lender(struct cmp_apps *all, const char *id)
+{
+    json_t *app = begin_lender(all, id), *volume;
+    bool is_old = is_retired(all, id), set[CMP_SERVICES_MAX] = {0};
+    size_t i;
+    EACH_STORE(store, all)
+    {
+        if (store->owner != NULL && strcmp(store->owner, id) == 0) {
+            put_volume(all, app, store);
+            for (i = 0; i < all->count; i++) {
+                set[i] |= store->users[i];
+            }
+        }
+    }
+    for (i = 0; i < all->count && !is_old; i++) {
+        if (set[i]) {
+            put_needs(app, &all->v[i]);
+        }
+    }
+    json_array_foreach (
+        json_object_get(json_object_get(stored_app(all, id), "container"), "volumes"), i,
+        volume) {
+        const char *name = cli_text(volume, "containerPath");
+        if (json_object_get(volume, "persistent") != NULL &&
+            cmp_stored_volume(app, name) == NULL &&
+            (is_old || is_lent_to_others(all, id, name))) {
+            cmp_json_add(json_object_get(app, "container"), "volumes",
+                         json_incref(volume));
+        }
+    }
+    return app;
+}
+
+void cmp_holders_write(struct cmp_apps *all, json_t *group)
+{
+    EACH_STORE(store, all)
+    {
+        const char *id = store->owner;
+        if (id != NULL && cli_find(json_object_get(group, "apps"), "id", id) == NULL &&
+            (is_holder(stored_app(all, id)) || !is_inactive(all, id))) {
+            cmp_json_add(group, "apps", write_lender(all, id));
+        }
+    }
+}

@@ -1,0 +1,19 @@
+/* Decides which app has each store (stores.h), and writes the persistent volumes and the
+ * `borrows` of the services.
+ *
+ * A volume stays with the app that has it, and other services borrow it. A new volume of
+ * one service is that service's own. Other new volumes go to a holder: an app without a
+ * task, one for each set of services that their volumes tie to one host. */
+#ifndef MU_CLI_COMPOSE_HOLDERS_H
+#define MU_CLI_COMPOSE_HOLDERS_H
+
+#include "cli/compose/apps.h"
+
+#define CMP_LABEL_HOLDER "MUSTER_COMPOSE_HOLDER"
+
+void cmp_holders_plan(struct cmp_apps *all);
+/* Add the holders to the group, and the apps that stay for their volumes. The services
+ * must be finished. */
+void cmp_holders_write(struct cmp_apps *all, json_t *group);
+
+#endif

@@ -1,0 +1,146 @@
+/* See stores.h. */
+#include "cli/compose/stores.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#include "base/hash.h"
+#include "cli/compose/values.h"
+#include "cli/fields.h"
+
+enum { STORE_USUAL_MB = 1024, STORE_WORDS_MAX = 40 };
+
+struct cmp_store *cmp_store_get(struct cmp_apps *all,
+                                const char *name,
+                                const char *shown,
+                                const struct cmp_node *at)
+{
+    struct cmp_store **link = &all->stores;
+    while (*link != NULL && strcmp((*link)->name, name) < 0) {
+        link = &(*link)->next;
+    }
+    if (*link == NULL || strcmp((*link)->name, name) != 0) {
+        struct cmp_store *store = MU_ARENA_NEW(&all->r->arena, struct cmp_store);
+        *store = (struct cmp_store){.name = name,
+                                    .shown = shown,
+                                    .at = at,
+                                    .usual_mb = STORE_USUAL_MB,
+                                    .labels = cmp_new(all->r, CLI_NODE_MAP, at),
+                                    .next = *link};
+        *link = store;
+    }
+    return *link;
+}
+
+const char *cmp_store_name(struct cmp_run *r, const char *kind, const char *text)
+{
+    char words[STORE_WORDS_MAX + 2];
+    size_t len = 0;
+    const char *whole = mu_arena_printf(&r->arena, "%s:%s", kind, text);
+    for (const char *c = whole; *c != '\0' && len < STORE_WORDS_MAX; c++) {
+        if ((unsigned char)*c < 128 && isalnum((unsigned char)*c)) {
+            words[len++] = *c;
+        } else if (len > 0 && words[len - 1] != '-') {
+            words[len++] = '-';
+        }
+    }
+    len -= len > 0 && words[len - 1] == '-';
+    return mu_arena_printf(&r->arena, "%.*s-%08x", (int)len, words,
+                           mu_crc32c(0, whole, strlen(whole)));
+}
+
+const struct cmp_node *cmp_wish(const struct cmp_node *entry)
+{
+    return cmp_member(entry, "wish");
+}
+
+void cmp_store_mount(struct cmp_apps *all,
+                     struct cmp_store *store,
+                     struct cmp_app *a,
+                     struct cmp_node *entry,
+                     const char *below)
+{
+    store->users[a - all->v] = true;
+    store->needs_holder |= cmp_is(cmp_wish(entry), "shared", "true");
+    if (cmp_get(cmp_wish(entry), "size") != NULL) {
+        struct cmp_node *settings = store->settings != NULL
+                                        ? cmp_copy(all->r, store->settings)
+                                        : cmp_new(all->r, CLI_NODE_MAP, entry);
+        cmp_put_text(all->r, settings, "size", cmp_text(cmp_wish(entry), "size", ""));
+        store->settings = settings;
+    }
+    cmp_put_text(all->r, entry, "store",
+                 below == NULL
+                     ? store->name
+                     : mu_arena_printf(&all->r->arena, "%s/%s", store->name, below));
+    /* Two versions of a database must never run on the same files. */
+    a->must_stop_first |= !cmp_is(entry, "read_only", "true");
+}
+
+json_t *cmp_stored_volume(const json_t *app, const char *path)
+{
+    return cli_find(json_object_get(json_object_get(app, "container"), "volumes"),
+                    "containerPath", path);
+}
+
+bool cmp_is_home_of(const json_t *row, const char *id)
+{
+    return cli_is(row, "app", id) && !cli_is(row, "state", "kept") &&
+           !cli_is(row, "state", "releasing") && !cli_is(row, "state", "unknown");
+}
+
+const json_t *
+cmp_store_keeper(const struct cmp_apps *all, const char *name, const bool *users)
+{
+    size_t i, k;
+    const json_t *app, *row, *best = NULL;
+    int best_rank = 0;
+    json_array_foreach (json_object_get(all->stored, "apps"), i, app) {
+        const char *id = cli_text(app, "id");
+        bool has_data = false, is_used = false;
+        json_array_foreach (json_object_get(all->stored, "volumes"), k, row) {
+            has_data |= cmp_is_home_of(row, id) && cli_is(row, "path", name);
+        }
+        for (k = 0; users != NULL && k < all->count; k++) {
+            const json_t *user =
+                cli_find(json_object_get(all->stored, "apps"), "id", all->v[k].id);
+            const json_t *loan =
+                cli_find(json_object_get(user, "borrows"), "volume", name);
+            is_used |= users[k] && (user == app || cli_is(loan, "app", id));
+        }
+        /* An app that has never had an instance has nothing to lend. */
+        bool is_declared =
+            json_object_get(cmp_stored_volume(app, name), "persistent") != NULL &&
+            (has_data || cli_integer(app, "instances") > 0);
+        int rank = is_declared ? 3 + is_used : has_data ? 1 + is_used : 0;
+        if (rank > best_rank) {
+            best = app;
+            best_rank = rank;
+        }
+    }
+    return best;
+}
+
+bool cmp_is_global(const struct cmp_app *a)
+{
+    return cmp_is(a->service, "deploy.mode", "global");
+}
+
+double cmp_replicas(const struct cmp_app *a)
+{
+    return cmp_number(
+        a->service, "x-muster.instances",
+        cmp_number(a->service, "deploy.replicas", cmp_number(a->service, "scale", 1)));
+}
+
+bool cmp_lies_in(const char *path, const char *folder)
+{
+    size_t len = strlen(folder);
+    return cmp_begins(path, folder) && (path[len] == '/' || path[len] == '\0') &&
+           !cmp_begins(path + len, "/../");
+}
+
+void cmp_note(struct cmp_apps *all, json_t *text)
+{
+    cmp_json_add(all->storage, "notes", text);
+}

@@ -1,0 +1,398 @@
+/* See volumes.h. */
+#include "cli/compose/volumes.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+#include "cli/compose/holders.h"
+#include "cli/compose/paths.h"
+#include "cli/compose/stores.h"
+#include "cli/compose/values.h"
+#include "cli/fields.h"
+
+enum { PIN_MB = 2 };
+
+/* ---- the entries of a service ---- */
+
+static struct cmp_node *entries_of(struct cmp_run *r, const struct cmp_app *a)
+{
+    if (cmp_get(a->service, "volumes") == NULL) {
+        cmp_put(a->service, "volumes", cmp_new(r, CLI_NODE_LIST, a->service));
+    }
+    return cmp_get(a->service, "volumes");
+}
+
+static bool is_same_target(struct cmp_run *r, const char *one, const char *other)
+{
+    return one[0] == '/' && other[0] == '/' &&
+           strcmp(cmp_absolute(r, one), cmp_absolute(r, other)) == 0;
+}
+
+static struct cmp_node *
+entry_at(struct cmp_run *r, const struct cmp_app *a, const char *target)
+{
+    CMP_EACH(entry, cmp_get(a->service, "volumes"))
+    {
+        if (!cmp_is_full(r) && is_same_target(r, cmp_text(entry, "target", ""), target)) {
+            return entry;
+        }
+    }
+    return NULL;
+}
+
+static bool has_tmpfs_at(struct cmp_run *r, const struct cmp_app *a, const char *target)
+{
+    CMP_EACH(n, cmp_get(a->service, "tmpfs"))
+    {
+        const char *path = mu_arena_memdup(&r->arena, n->text, strcspn(n->text, ":"));
+        if (!cmp_is_full(r) && is_same_target(r, path, target)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_unnamed(const struct cmp_node *entry)
+{
+    return cmp_is(entry, "type", "volume") && cmp_text(entry, "source", "")[0] == '\0';
+}
+
+static const char *unnamed_name(struct cmp_run *r, const char *service, const char *path)
+{
+    return cmp_store_name(r, "at",
+                          mu_arena_printf(&r->arena, "%s:%s", service,
+                                          path[0] == '/' ? cmp_absolute(r, path) : path));
+}
+
+static void add_image_volume(struct cmp_run *r, struct cmp_app *a, const char *path)
+{
+    if (path != NULL && path[0] == '/' && entry_at(r, a, path) == NULL &&
+        !has_tmpfs_at(r, a, path)) {
+        struct cmp_node *entry = cmp_new(r, CLI_NODE_MAP, a->service);
+        cmp_put_text(r, entry, "type", "volume");
+        cmp_put_text(r, entry, "target", cmp_absolute(r, path));
+        cmp_put_text(r, entry, "of_image", "true");
+        cmp_append(entries_of(r, a), entry);
+    }
+}
+
+static void add_image_volumes(struct cmp_apps *all, struct cmp_app *a)
+{
+    size_t i;
+    const json_t *v, *app = cli_find(json_object_get(all->stored, "apps"), "id", a->id);
+    json_array_foreach (json_object_get(a->image_facts, "volumes"), i, v) {
+        add_image_volume(all->r, a, json_string_value(v));
+    }
+    /* While nobody can tell what the image declares, the service keeps what it has. */
+    json_array_foreach (json_object_get(json_object_get(app, "container"), "volumes"), i,
+                        v) {
+        const char *path = cli_text(v, "containerPath");
+        if (a->image_facts == NULL &&
+            cli_is(v, "hostPath", unnamed_name(all->r, a->name, path))) {
+            add_image_volume(all->r, a, path);
+        }
+    }
+}
+
+/* Return the wish as a map with checked members. */
+static struct cmp_node *read_wish(struct cmp_run *r, struct cmp_node *given)
+{
+    struct cmp_node *wish = cmp_new(r, CLI_NODE_MAP, given);
+    int64_t bytes;
+    if (given->kind != CLI_NODE_MAP) {
+        cmp_put_text(r, wish, "kind", given->text);
+        return wish;
+    }
+    CMP_EACH(n, given)
+    {
+        if (strcmp(n->key, "size") == 0 && cmp_parse_bytes(n->text, &bytes)) {
+            cmp_put_text(r, wish, "size",
+                         mu_arena_printf(&r->arena, "%lld", (long long)bytes));
+        } else if (strcmp(n->key, "kind") == 0 ||
+                   (strcmp(n->key, "shared") == 0 && strcmp(n->text, "true") == 0)) {
+            cmp_put_text(r, wish, n->key, n->text);
+        } else {
+            cmp_error(r, n, "A mount takes 'kind', 'size: 5g' and 'shared: true'.");
+        }
+    }
+    return wish;
+}
+
+static void apply_wish(struct cmp_apps *all, struct cmp_app *a, struct cmp_node *given)
+{
+    struct cmp_node *wish = read_wish(all->r, given),
+                    *entry = entry_at(all->r, a, given->key);
+    const char *kind = cmp_text(wish, "kind", NULL);
+    bool is_bind = cmp_is(entry, "type", "bind"),
+         is_absolute = is_bind && cmp_text(entry, "source", "")[0] == '/';
+    if (cmp_is(wish, "kind", "temporary") && given->key[0] == '/' &&
+        (entry == NULL || is_unnamed(entry))) {
+        cmp_json_add(json_object_get(all->storage, "temporary"), a->id,
+                     json_string(cmp_absolute(all->r, given->key)));
+    } else if (!all->is_private || cmp_is_global(a)) {
+        cmp_error(all->r, given, "%s",
+                  all->is_private
+                      ? "A global service takes only 'temporary' here."
+                      : "This needs the private form. Add --network=private.");
+    } else if (entry == NULL) {
+        /* Without the image's facts, it may be a VOLUME. */
+        (a->image_facts != NULL ? cmp_error : cmp_warn)(
+            all->r, given, "'%s' has no known volume at '%s'. Write the 'target' of one.",
+            a->service->key, given->key);
+    } else if (is_absolute ? !cmp_is(wish, "kind", "anywhere") || wish->count > 1
+                           : kind != NULL && (!is_bind || (strcmp(kind, "files") != 0 &&
+                                                           strcmp(kind, "data") != 0 &&
+                                                           strcmp(kind, "both") != 0))) {
+        cmp_error(all->r, given,
+                  "A relative path can be 'files', 'data' or 'both', an absolute one "
+                  "'anywhere', and a volume without a name 'temporary'.");
+    }
+    if (entry != NULL) {
+        cmp_put(entry, "wish", wish);
+    }
+}
+
+static void prepare_entries(struct cmp_apps *all, struct cmp_app *a)
+{
+    struct cmp_node *own = cmp_get(a->service, "x-muster"),
+                    *wishes = cmp_member(own, "mounts");
+    if (all->is_private && !cmp_is_global(a)) {
+        add_image_volumes(all, a);
+    }
+    if (wishes != NULL) {
+        cmp_remove(own, wishes); /* it is no member of the app */
+        if (wishes->kind != CLI_NODE_MAP) {
+            cmp_error(all->r, wishes, "'mounts' must be a map, as in {/data: data}.");
+            return;
+        }
+    }
+    CMP_EACH(given, wishes)
+    {
+        apply_wish(all, a, given);
+    }
+    CMP_EACH(entry, cmp_get(a->service, "volumes"))
+    {
+        cmp_put_text(all->r, entry, "of", a->name);
+    }
+}
+
+/* `volumes_from`. An entry of the service itself hides one with the same target. */
+/* NOLINTNEXTLINE(misc-no-recursion): each service is visited once */
+static void inherit_entries(struct cmp_apps *all, struct cmp_app *a, bool *seen)
+{
+    if (seen[a - all->v]) {
+        return;
+    }
+    seen[a - all->v] = true;
+    CMP_EACH(from, cmp_get(a->service, "volumes_from"))
+    {
+        const char *mode = from->text + strcspn(from->text, ":");
+        struct cmp_app *other =
+            cmp_app_find(all, mu_arena_memdup(&all->r->arena, from->text,
+                                              (size_t)(mode - from->text)));
+        if (!all->is_private) {
+            cmp_error(all->r, from,
+                      "Muster cannot do 'volumes_from' outside the private network. Add "
+                      "--network=private.");
+            continue;
+        }
+        if (other == NULL || cmp_is_global(a) || cmp_is_global(other) ||
+            (mode[0] != '\0' && strcmp(mode, ":ro") != 0 && strcmp(mode, ":rw") != 0)) {
+            cmp_error(all->r, from,
+                      "'volumes_from' takes SERVICE or SERVICE:ro of this project, and "
+                      "neither service may be global. Name the volumes in 'volumes'.");
+            continue;
+        }
+        a->needs[other - all->v] = true;
+        inherit_entries(all, other, seen);
+        CMP_EACH(entry, cmp_get(other->service, "volumes"))
+        {
+            const char *target = cmp_text(entry, "target", "");
+            struct cmp_node *own = entry_at(all->r, a, target);
+            if (other == a || cmp_is_full(all->r) || cmp_is(entry, "type", "tmpfs") ||
+                (own != NULL && !cmp_is(own, "of_image", "true")) ||
+                has_tmpfs_at(all->r, a, target)) {
+                continue;
+            }
+            if (own != NULL) {
+                cmp_remove(entries_of(all->r, a), own);
+            }
+            cmp_put_text(all->r, entry, "is_lent", "true");
+            own = cmp_copy(all->r, entry);
+            if (strcmp(mode, ":ro") == 0) {
+                cmp_put_text(all->r, own, "read_only", "true");
+            }
+            cmp_append(entries_of(all->r, a), own);
+        }
+    }
+}
+
+/* ---- volumes ---- */
+
+static struct cmp_store *
+unnamed_store(struct cmp_apps *all, struct cmp_app *a, const struct cmp_node *entry)
+{
+    const char *target = cmp_text(entry, "target", "");
+    if (cmp_is(cmp_wish(entry), "kind", "temporary") ||
+        (a->is_job && !cmp_is(entry, "is_lent", "true"))) {
+        return NULL;
+    }
+    const char *name = unnamed_name(all->r, cmp_text(entry, "of", ""), target);
+    if (cmp_store_keeper(all, name, NULL) == NULL && cmp_is(entry, "of", a->name)) {
+        cmp_note(all, json_sprintf(
+                          "%s of '%s' becomes the persistent volume %s%s. %sIf it holds "
+                          "nothing to keep, write 'x-muster: {mounts: {%s: temporary}}'.",
+                          target, a->service->key, name,
+                          cmp_is(entry, "of_image", "true")
+                              ? ", because the image declares a VOLUME"
+                              : "",
+                          cmp_replicas(a) > 1 ? "Each instance then stays on its host, "
+                                                "and stops before its successor starts. "
+                                              : "",
+                          target));
+    }
+    return cmp_store_get(all, name, target, entry);
+}
+
+/* Returns NULL for the volumes that Docker keeps. mounts.c reports undeclared ones. */
+static struct cmp_store *named_store(struct cmp_apps *all, const struct cmp_node *entry)
+{
+    const struct cmp_node *volume =
+        cmp_member(cmp_get(all->root, "volumes"), cmp_text(entry, "source", ""));
+    if (volume == NULL || cmp_is(volume, "external", "true") ||
+        strcmp(cmp_text(volume, "driver", "local"), "local") != 0 ||
+        cmp_first(cmp_get(volume, "driver_opts")) != NULL) {
+        return NULL;
+    }
+    if (cmp_get(volume, "name") != NULL) {
+        cmp_warn(all->r, cmp_get(volume, "name"),
+                 "'name' has no effect. To use a volume that Docker has on the host, add "
+                 "'external: true'.");
+    }
+    /* The volume is a directory in the sandbox, beside the task's output. */
+    bool is_taken =
+        cmp_begins(volume->key, "stdout") || cmp_begins(volume->key, "stderr");
+    const char *name =
+        mu_arena_printf(&all->r->arena, "%s%s", is_taken ? "volume-" : "", volume->key);
+    struct cmp_store *store = cmp_store_get(all, name, volume->key, entry);
+    if (store->settings == NULL) {
+        store->settings = cmp_get(volume, "x-muster");
+    }
+    if (cmp_store_keeper(all, name, NULL) == NULL) {
+        const char *usual =
+            mu_arena_printf(&all->r->arena, "%s_%s", all->project, volume->key);
+        cmp_json_set(json_object_get(all->storage, "fresh"),
+                     cmp_text(volume, "name", usual), json_string(name));
+    }
+    return store;
+}
+
+static void plan_volume(struct cmp_apps *all, struct cmp_app *a, struct cmp_node *entry)
+{
+    struct cmp_store *store =
+        is_unnamed(entry) ? unnamed_store(all, a, entry) : named_store(all, entry);
+    const char *below = cmp_text(entry, "volume.subpath", NULL);
+    if (store == NULL) {
+        return;
+    }
+    if (below != NULL &&
+        strstr(mu_arena_printf(&all->r->arena, "/%s/", below), "/../") != NULL) {
+        cmp_error(all->r, entry,
+                  "A 'subpath' must stay inside its volume. Write it without '..'.");
+    }
+    /* Only a mount of the volume's own name gets the image's files. */
+    if (below == NULL && cmp_is(entry, "volume.nocopy", "true")) {
+        below = ".";
+    }
+    if (below == NULL && all->r->world->scan != NULL) {
+        cmp_json_set(a->json, "fillVolumes", json_true());
+    }
+    cmp_store_mount(all, store, a, entry, below);
+}
+
+/* ---- absolute paths ---- */
+
+/* The entry's path if it can hold data that only one host has, or NULL. */
+static const char *host_path_of(struct cmp_run *r, const struct cmp_node *entry)
+{
+    static const char *const of_system[] = {
+        "/dev",           "/proc",         "/sys",         "/run",          "/var/run",
+        "/etc/localtime", "/etc/timezone", "/lib/modules", "/tmp/.X11-unix"};
+    const char *source = cmp_text(entry, "source", "");
+    if (!cmp_is(entry, "type", "bind") || source[0] != '/' || cmp_is_full(r) ||
+        strstr(source, ".sock") != NULL || cmp_is(cmp_wish(entry), "kind", "anywhere")) {
+        return NULL;
+    }
+    source = cmp_absolute(r, source);
+    for (size_t i = 0; i < MU_COUNT_OF(of_system); i++) {
+        if (cmp_lies_in(source, of_system[i])) {
+            return NULL;
+        }
+    }
+    return source;
+}
+
+static void plan_pin(struct cmp_apps *all, struct cmp_app *a, struct cmp_node *entry)
+{
+    const char *path = host_path_of(all->r, entry);
+    if (path == NULL || cmp_is(entry, "read_only", "true")) {
+        return;
+    }
+    struct cmp_store *store =
+        cmp_store_get(all, cmp_store_name(all->r, "host", path), path, entry);
+    if (store->is_pin) {
+        return;
+    }
+    store->is_pin = true;
+    store->usual_mb = PIN_MB;
+    for (size_t i = 0; i < all->count; i++) {
+        CMP_EACH(other, cmp_get(all->v[i].service, "volumes"))
+        {
+            const char *seen = host_path_of(all->r, other);
+            store->users[i] |= seen != NULL && !cmp_is_global(&all->v[i]) &&
+                               (cmp_lies_in(seen, path) || cmp_lies_in(path, seen));
+        }
+    }
+    if (cmp_store_keeper(all, store->name, NULL) == NULL) {
+        cmp_note(all,
+                 json_sprintf("'%s' writes to %s, so it stays on one host. If all "
+                              "hosts share that path, write 'x-muster: {mounts: {%s: "
+                              "anywhere}}'.",
+                              a->service->key, path, cmp_text(entry, "target", "")));
+    }
+}
+
+void cmp_volumes_plan(struct cmp_apps *all)
+{
+    bool seen[CMP_SERVICES_MAX] = {0};
+    cmp_json_set(all->storage, "temporary", json_object());
+    cmp_json_set(all->storage, "fresh", json_object());
+    for (size_t i = 0; i < all->count; i++) {
+        prepare_entries(all, &all->v[i]);
+    }
+    for (size_t i = 0; i < all->count; i++) {
+        inherit_entries(all, &all->v[i], seen);
+    }
+    if (!all->is_private) {
+        return;
+    }
+    for (struct cmp_app *a = all->v; a < all->v + all->count; a++) {
+        CMP_EACH(entry, cmp_is_global(a) ? NULL : cmp_get(a->service, "volumes"))
+        {
+            if (cmp_is(entry, "type", "volume") && !cmp_is_full(all->r)) {
+                plan_volume(all, a, entry);
+            }
+            plan_pin(all, a, entry);
+        }
+    }
+    if (all->r->world->scan != NULL) {
+        cmp_paths_plan(all);
+    }
+    cmp_holders_plan(all);
+    if (all->stored == NULL) {
+        cmp_note(all, json_string("Without a cluster, this is the translation of a first "
+                                  "'muster apply'. It lacks the volumes that images "
+                                  "declare, and only 'muster apply' of the Compose file "
+                                  "brings a folder's files into a volume."));
+    }
+}

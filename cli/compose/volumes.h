@@ -1,0 +1,21 @@
+/* Plans the volumes of a project. Only the private form gets stores (stores.h).
+ *
+ * The plan marks the entries of each service's `volumes`, and mounts.c then writes them:
+ * "store" is the path in the sandbox, and "copies" lists the files of a folder.
+ *
+ * `muster apply` gets these members of all->storage. Each may be absent:
+ *   "folders"    [{"app", "volume", "folder": a local path, "only": the one file of it,
+ *                "skip": [paths below it], "sendsIgnored", "readOnly", "services": [id]}]
+ *   "hosts"      the id of a new holder -> the host on which its home must be made
+ *   "temporary"  an app's id -> the paths whose data may end with a task
+ *   "fresh"      the name that Docker Compose gives a volume -> the new volume's name
+ *   "notes"      sentences that name the choices */
+#ifndef MU_CLI_COMPOSE_VOLUMES_H
+#define MU_CLI_COMPOSE_VOLUMES_H
+
+#include "cli/compose/apps.h"
+
+/* Call this before cmp_mounts_write(). The apps must have their `image_facts`. */
+void cmp_volumes_plan(struct cmp_apps *all);
+
+#endif

@@ -1,0 +1,218 @@
+"""The volumes of a Compose project through several releases. A stand-in for the master stores the definitions, and gives each app a home."""
+import contextlib
+import http.server
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import threading
+
+import cluster
+from cluster import check
+
+MUSTER = os.path.abspath(cluster.MUSTER)
+
+
+class Master(http.server.BaseHTTPRequestHandler):
+    def log_message(self, *_):
+        pass
+
+    def answer(self):
+        p, path = self.server.project, self.path.split("?")[0]
+        body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "{}")
+        if path == "/muster/apply":
+            p.sent = {app["id"].split("/")[-1]: app for app in body["definitions"][0].get("apps", [])}
+        elif path == "/muster/jobs":
+            p.jobs = body["jobs"]
+        changes = [{"id": app["id"], "action": "update", "replaces": [{"id": "t", "host": "one"}]} for name, app in p.sent.items() if app != p.apps.get(name)]
+        stored = [{"instances": 1, **app, "tasks": [{"id": f"{name}.1", "host": p.hosts.get(name, "one")}] * app.get("instances", 0)} for name, app in p.apps.items()]
+        answer = {"/v2/groups/shop": {"apps": stored}, "/muster/volumes": {"volumes": p.rows}, "/muster/network": {"is_ready": True},
+                  "/muster/image-facts": {"volumes": ["/var/db"] if body.get("image", "").startswith("db") else []},
+                  "/muster/apply": {"apps": changes, "changed": bool(changes)}}.get(path, {})
+        data = json.dumps(answer).encode()
+        self.send_response(200)
+        self.send_header("Content-Length", str(len(data)))
+        self.end_headers()
+        self.wfile.write(data)
+
+    do_GET = do_POST = answer
+
+
+class Project:
+    def __init__(self, folder, port):
+        self.folder, self.port = folder, port
+        self.apps, self.sent, self.jobs, self.rows, self.hosts, self.said = {}, {}, [], [], {}, ""
+
+    def put(self, name, text="text"):
+        (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.folder / name).write_text(text)
+
+    def run(self, line, **services):
+        """Each service is the list of its volumes, or a map with further keys."""
+        full = {name: {"image": "app", **({"volumes": s} if isinstance(s, list) else s)} for name, s in services.items()}
+        self.put("compose.yaml", json.dumps({"services": full, "volumes": {"v": None, "w": None}}))
+        done = subprocess.run([MUSTER, *line.split(), "-f", self.folder / "compose.yaml", "--name=shop", f"--url=127.0.0.1:{self.port}"], text=True, timeout=60,
+                              env={"PATH": str(self.folder.parent / "bin")}, stdin=subprocess.DEVNULL, capture_output=True, check=False)
+        self.said = done.stderr
+        return done.returncode
+
+    def release(self, line="diff", **services):
+        """Store the translation. The same file must then change nothing."""
+        check(self.run(line, **services) in (0, 7), "the file is taken", self.said)
+        said = self.said
+        self.apps.update(self.sent)
+        for name, app in self.sent.items():
+            for volume in app["container"].get("volumes", []):
+                row = {"app": app["id"], "path": volume["containerPath"], "state": "used", "host": self.hosts.get(name, "one")}
+                self.rows += [row] if "persistent" in volume and row not in self.rows else []
+        check(self.run(line, **services) == 0 and "Note:" not in self.said, "a second apply changes nothing", self.apps, self.sent, self.said)
+        return said
+
+    def refuses(self, words, line="diff", **services):
+        check(self.run(line, **services) == 1 and words in self.said, f"the refusal says: {words}", self.said)
+
+    def place(self, name, target):
+        """(the app that has the data, the path in its home), or None"""
+        app = self.apps[name]
+        source = next((v["hostPath"] for v in app["container"].get("volumes", []) if v["containerPath"] == target), None)
+        lender = next((b["app"] for b in app.get("borrows", []) if source and b["containerPath"] == source.split("/")[0]), app["id"])
+        return source and (lender.split("/")[-1], source)
+
+    def homes(self):
+        return {name for name, app in self.sent.items() if any("persistent" in v for v in app["container"].get("volumes", []))}
+
+
+@contextlib.contextmanager
+def project():
+    with tempfile.TemporaryDirectory() as scratch, http.server.ThreadingHTTPServer(("127.0.0.1", 0), Master) as server:
+        p = server.project = Project(pathlib.Path(scratch, "shop"), server.server_port)
+        p.put("../bin/docker", '#!/bin/sh\n[ "$1" = volume ] && echo shop_w\n')
+        (p.folder / "../bin/docker").chmod(0o755)
+        (p.folder / "../bin/git").symlink_to(shutil.which("git"))
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        try:
+            yield p
+        finally:
+            server.shutdown()
+
+
+def wish(volumes, mounts, **more):
+    return {"volumes": volumes, "x-muster": {"mounts": mounts}, **more}
+
+
+def volumes_without_a_name_are_persistent():
+    with project() as p:
+        said = p.release(a=["/x", "/y/"], db={"image": "db"}, many={"image": "db", "scale": 2}, ram={"image": "db", "tmpfs": ["/var/db:size=1m"]},
+                         free=wish([], {"/var/db": "temporary"}, image="db"), each={"image": "db", "deploy": {"mode": "global"}}, bare=["v:/v:nocopy"])
+        check(p.homes() == {"a", "db", "many", "bare"} and "Each instance then stays" in said, "the services with volumes", p.homes(), said)
+        check(p.apps["db"]["fillVolumes"] and "fillVolumes" not in p.apps["bare"], "only nocopy does without the image's files")
+        check(p.place("db", "/var/db") == ("db", "NAME1"), "stored data depends on this name", p.place("db", "/var/db"))
+        before = p.place("a", "/y")
+        p.release(a=["/new", "/y", "/x"])
+        check(p.place("a", "/y") == before, "another order finds the same data")
+        check(f"no longer gets the volume {before[1]}" in p.release(a=["w:/y"]), "a volume that gets a name says where its data is")
+
+
+def shared_volumes_stay_where_they_are():
+    with project() as p:
+        p.release(a=["v:/v"], b={"volumes": ["w:/w"], "deploy": {"placement": {"constraints": ["node.labels.disk == ssd"]}}}, c=["w:/w:ro"])
+        check([p.place("a", "/v"), p.place("c", "/w")] == [("a", "v"), ("volumes", "w")], "only a shared volume gets a holder")
+        check(p.apps["volumes"]["constraints"] == [["disk", "LIKE", "ssd"]], "the holder has the constraints")
+        check(p.apps["b"]["upgradeStrategy"]["maximumOverCapacity"] == 0 and "upgradeStrategy" not in p.apps["c"], "a writer stops first")
+        p.release(a=["v:/v"], b=["v:/v"], c=["w:/w"])
+        check([p.place("b", "/v"), p.place("c", "/w")] == [("a", "v"), ("volumes", "w")], "no volume moves")
+        p.refuses("only while that service has one", a={"volumes": ["v:/v"], "scale": 2}, b=["v:/v"])
+        p.release(a=[], b=[], c=[])
+        p.release(a=[], b=["v:/v"], c=["w:/w"])
+        check([p.place("b", "/v"), p.place("c", "/w")] == [("a", "v"), ("volumes", "w")], "a dropped volume comes back")
+        p.release(a={"profiles": ["off"]}, b=["v:/v"])
+        check("a" not in p.sent, "a service whose profile is off stays as it is")
+        check("has left the file" in p.release(renamed=["v:/v"]) and p.place("renamed", "/v") == ("a", "v"), "a renamed service keeps its data")
+        check(p.apps["a"]["instances"] == 0 and p.apps["renamed"]["dependencies"] == ["/shop/a"], "the old one stops first")
+    with project() as p:
+        p.hosts["b"] = "two"
+        p.release(a=["v:/v"], b=["w:/w"])
+        p.refuses("muster volume copy", a=["v:/v", "w:/w"], b=["w:/w"])
+
+
+def volumes_from_and_jobs_share():
+    with project() as p:
+        p.release(db={"image": "db", "volumes": ["v:/v"]}, copy={"volumes_from": ["db:ro"], "depends_on": {"job": {"condition": "service_completed_successfully"}}},
+                  job=[{"type": "volume", "source": "v", "target": "/j", "volume": {"subpath": "in"}}])
+        check(all(p.place("copy", path) == p.place("db", path) and p.place("db", path)[0] == "volumes" for path in ("/v", "/var/db")), "both see the same")
+        run = p.jobs[0].get("job", p.jobs[0])["run"]
+        check(run["borrows"][0]["app"] == "/shop/volumes" and run["volumes"][0]["hostPath"] == "v/in", "the job borrows", run)
+        p.refuses("takes SERVICE", a={"volumes_from": ["container:x"]})
+
+
+def absolute_paths_keep_their_host():
+    with project() as p:
+        p.release(a=["/srv/a:/a"], b=["/srv/b:/b"], c=["/srv/b/in:/b:ro"], reads=["/srv/r:/r:ro", "/run/docker.sock:/s", "/etc/localtime:/t"],
+                  free=wish(["/nfs:/n"], {"/n": "anywhere"}), each={"volumes": ["/srv/e:/e"], "deploy": {"mode": "global"}})
+        check(p.homes() == {"a", "volumes"} and {name for name, app in p.apps.items() if "borrows" in app} == {"b", "c"}, "the services that stay", p.apps)
+    with project() as p:
+        p.hosts["b"] = "two"
+        p.release("diff --network=bridge", a=["/srv:/a", "v:/v"], b=["/srv:/b"])
+        p.refuses("on two", "diff --network=private", a=["/srv:/a", "v:/v"], b=["/srv:/b"])
+        p.release("diff --network=private", a=["v:/v"], b=["/srv:/b"])
+        check(p.place("a", "/v") == ("a", "v") and p.apps["b"]["borrows"], "a move keeps the home, and a holder keeps the host")
+
+
+def folders_keep_their_kind():
+    with project() as p:
+        for name in ("conf/a", "conf/secret.local", "site/a", "site/sub/b", "dist/a", "pg/base", "one.conf", *(f"large/{i}" for i in range(300))):
+            p.put(name)
+        p.put("acme.json", "")
+        p.put(".gitignore", "*.local\ndist\npg\n")
+        subprocess.run(["git", "init", "-q", p.folder], check=True)
+        file = dict(small=["./conf:/c:ro", "./dist:/d:ro", "./one.conf:/one"], large=["./large:/l:ro"], web=["./site:/s", "./acme.json:/acme"],
+                    sub=["./site/sub:/s"], db=["./pg:/pg", "./none:/none"])
+        said = p.release(**file)
+        check([f["path"] for f in p.apps["small"]["files"]] == ["/c/a", "/d/a", "/one"] and p.homes() == {"db", "volumes", "volumes-2"}, "copies", p.apps)
+        check(all(words in said for words in ("./site is 'both'", "./none is 'data'", "./large is 'files'", "/pg starts empty")), "the choices are named", said)
+        check(p.place("sub", "/s")[1] == p.place("web", "/s")[1][:-1] + "sub" and p.place("web", "/acme")[1].endswith("/acme.json"), "the paths")
+        check(p.place("db", "/none") == ("db", "dir-none-54c5521d/."), "stored data depends on this name", p.place("db", "/none"))
+        before = dict(p.apps)
+        p.put("none/local.db")
+        p.put("site/a", "changed")
+        p.release(**file)
+        check({name for name in before if before[name] != p.apps[name]} == {"web"}, "only changed files restart a service, and data stays data")
+        sub, pg = p.place("sub", "/s"), p.place("db", "/pg")
+        p.release(sub=["./site/sub:/s"], db=["./pg:/pg"], all=[".:/all"])
+        check((p.place("sub", "/s"), p.place("db", "/pg"), p.place("all", "/all/pg")) == (sub, pg, pg), "a folder around them moves no data")
+        check("./pg is 'both'" in p.release(db=wish(["./pg:/pg"], {"/pg": "both"})) and p.place("db", "/pg") == pg, "x-muster changes the kind")
+    with project() as p:
+        p.put("conf/a")
+        p.put("../outside/a")
+        p.release(a=["./conf:/c:ro", "../outside:/o:ro"])
+        shutil.rmtree(p.folder / "conf")
+        p.refuses("missing or empty", a=["./conf:/c:ro"])
+        (p.folder / "link").symlink_to("../outside")
+        for mount in "./link:/l", "./link:/l:ro", "./link/a:/a:ro":
+            p.refuses("through a link", a=[mount])
+        for mounts, words in ({"/x": "date"}, "can be 'files'"), ({"/y": "data"}, "no known volume"), ({"/x": {"sise": 1}}, "A mount takes"), ([], "must be a map"):
+            p.refuses(words, a=wish(["./x:/x"], mounts))
+
+
+def apply_stops_before_a_loss():
+    with project() as p:
+        p.release("diff --network=bridge", a=["/x"], db={"image": "db"}, safe={"image": "db", "volumes": ["v:/var/db"]})
+        for line in "apply", "apply --network=private":
+            p.refuses("data of /shop/a in /x", line, a={"volumes": ["/x"], "image": "new"})
+            p.refuses("label=MESOS_TASK_ID=db.1", line, db={"image": "db2"})
+        check(p.run("apply --force", db={"image": "db2"}) == 0 and "destroys" in p.said, "--force goes on", p.said)
+        check(p.run("apply", db=wish([], {"/var/db": "temporary"}, image="db2"), safe={"image": "db2", "volumes": ["v:/var/db"]}) == 0, "nothing is lost", p.said)
+    with project() as p:
+        check(p.run("apply", a=["v:/v", "w:/w"]) == 0 and "shop_w" in p.said and "shop_v" not in p.said, "Docker's volume of this project is named", p.said)
+        p.release(a=["v:/v"], b=["v:/v"])
+        p.refuses("would lose their data", "apply --network=bridge", a=["v:/v"])
+    with project() as p:
+        p.release("diff --network=bridge", a={"network_mode": "host", "volumes": ["/x"]})
+        check(p.run("diff", a={"network_mode": "host", "volumes": ["/x"]}) == 0, "a project without addresses keeps its form", p.said)
+
+
+if __name__ == "__main__":
+    cluster.main(volumes_without_a_name_are_persistent, shared_volumes_stay_where_they_are, volumes_from_and_jobs_share, absolute_paths_keep_their_host,
+                 folders_keep_their_kind, apply_stops_before_a_loss)
