@@ -59,6 +59,7 @@ uint32_t prv_link_address(const char *name)
 void prv_links_each(void (*cb)(void *arg, uint32_t address), void *arg)
 {
     DIR *dir = opendir(LINK_SETTINGS);
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread has this stream */
     for (const struct dirent *e; dir != NULL && (e = readdir(dir)) != NULL;) {
         if (prv_link_address(e->d_name) != 0) {
             cb(arg, prv_link_address(e->d_name));
