@@ -71,12 +71,15 @@ def tunnel_by_hand(c):
 
 
 def start_times(table, c, quick):
+    cluster.check(cluster.docker("POST", "/networks/create", {"Name": "own"})[0] == 201, "the engine makes a network, as for Compose")
+    own = {"networks": [{"mode": "container", "name": "own"}]}
     with meter.Events(c.leader().api, c.leader().ip) as events:
-        for kind, is_docker in ("Docker", True), ("native", False):
+        for row, (what, is_docker, baseline) in enumerate((("Docker, beside a network of the engine", True, own), ("Docker, beside its default bridge", True, BRIDGE),
+                                                           ("native, beside a bridge of CNI", False, BRIDGE))):
             times = {"private": [], "bridge": []}
             for n in range(3 if quick else 15):
                 for form, found in times.items():
-                    definition = app(f"/start/{kind.lower()}-{form}-{n}", 0, is_docker, **(BRIDGE if form == "bridge" else {}))
+                    definition = app(f"/start/{form}-{row}-{n}", 0, is_docker, **(baseline if form == "bridge" else {}))
                     definition["container"]["portMappings"] = []
                     began = time.monotonic()
                     c.accepted("POST", "/v2/apps", definition)
@@ -85,7 +88,7 @@ def start_times(table, c, quick):
                     c.wait_quiet()
                     time.sleep(0.3)  # the host removes the container
             extra = statistics.median(times["private"]) - statistics.median(times["bridge"])
-            table.row(f"extra time to start a {kind} task", f"{1000 * extra:+.0f} ms", "< 50 ms", f"{meter.middle(times['private'])}; on a bridge: {meter.middle(times['bridge'])}")
+            table.row(f"extra time of a start: {what}", f"{1000 * extra:+.0f} ms", "< 50 ms", f"{meter.middle(times['private'])}; there: {meter.middle(times['bridge'])}")
 
 
 def run(table, quick):
