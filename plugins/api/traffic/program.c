@@ -30,8 +30,10 @@ enum {
     STEADY_MS = 10000, /* a process that lives this long resets the pauses */
     GRACE_MS = 2000,
     LOOK_MS = 100, /* without a pidfd */
-    RUN_LIMIT_MS = 10000,
-    RUN_BYTES_PER_MS = 100, /* a long script for nft gets more time */
+    /* wg waits for ever for a wireguard-go that hangs. nft and ip may load modules on a
+     * host that is busy with its boot, or have a long script. */
+    WG_LIMIT_MS = 10000,
+    RUN_LIMIT_MS = 120000,
     RECORD_BYTES = 128
 };
 
@@ -194,9 +196,10 @@ int trf_program_run(const char *const *argv,
     rc = rc < 0 ? rc : plug_write_all(fds[0], input, len);
     (void)lseek(fds[0], 0, SEEK_SET); /* cannot fail for a file in memory */
     int pid = rc < 0 ? rc : spawn_program(path, argv, "/", fds[0], fds[1], fds[2]);
-    rc = pid < 0 ? pid
-                 : wait_for_program(pid, RUN_LIMIT_MS + (int)(len / RUN_BYTES_PER_MS),
-                                    &status);
+    rc = pid < 0
+             ? pid
+             : wait_for_program(
+                   pid, strcmp(argv[0], "wg") == 0 ? WG_LIMIT_MS : RUN_LIMIT_MS, &status);
     char text[4096] = "";
     if (rc < 0) {
         mu_fail(err, rc, "%s cannot be run: %s. Check this host", argv[0],

@@ -147,9 +147,6 @@ static char *find_obstacle(const struct prv_network *n)
     const struct check *c = &n->check;
     struct trf_range overlap = c->routes.overlap, services = n->options.service_range;
     struct trf_ip range = trf_range_format(n->held.range);
-    if (n->refusal != NULL) {
-        return plug_strdup(n->refusal);
-    }
     if (n->has_rival) {
         return plug_format("another agent (pid %d) has the network in its network "
                            "namespace. Give one of them --no-private_network",
@@ -213,7 +210,7 @@ static void note_obstacle(const struct prv_network *n,
                           const char *text)
 {
     /* A network that nobody uses is nobody's problem. */
-    if (text != NULL && n->held.count > 0 && n->refusal == NULL &&
+    if (text != NULL && n->held.count > 0 && text != n->refusal &&
         (*old == NULL || strcmp(*old, text) != 0)) {
         n->host->log(n->host, MU_WARN, "the private network has an obstacle",
                      "about=%s text=%s", about, text);
@@ -225,25 +222,28 @@ static void update_report(struct prv_network *n)
 {
     const struct check *c = &n->check;
     struct svc_node *r = &n->report;
-    mu_auto_free char *obstacle = find_obstacle(n);
+    mu_auto_free char *found = find_obstacle(n);
+    const char *obstacle = n->refusal != NULL ? n->refusal : found;
     note_obstacle(n, "tasks", &r->obstacle, obstacle);
     const struct outcome *o = &c->of_tunnel;
     /* A tunnel that has just been deleted keeps its port for a moment. */
     bool is_certain =
         o->status == MU_E_NOT_FOUND ||
         (o->status == -EADDRINUSE && n->held.count == 0 && n->withdrawn_ms == 0);
-    note_obstacle(n, "tunnel", &r->tunnel_obstacle,
-                  is_certain || has_lasted(n, o) ? o->error.text : NULL);
+    const char *of_tunnel = is_certain || has_lasted(n, o) ? o->error.text : NULL;
+    /* A gateway without names runs no tasks anyway, but it needs the network too. */
+    bool is_hidden = n->refusal != NULL && found != NULL && !n->options.is_leaving;
+    note_obstacle(n, "tunnel", &r->tunnel_obstacle, is_hidden ? found : of_tunnel);
     bool has_key = c->wants_key && c->tunnel.public_key[0] != '\0';
     mu_text_set(&r->key, has_key ? c->tunnel.public_key : NULL);
     r->mtu = (uint16_t)c->own_mtu;
     r->lacks_module = c->tunnel.is_userspace;
     send_report(n);
     if (obstacle == NULL && n->held.range.prefix_bits == 0) {
-        obstacle = plug_strdup("the leader has no private network. Upgrade the masters, "
-                               "and start them without --no-private_network");
+        obstacle = "the leader has no private network. Upgrade the masters, and start "
+                   "them without --no-private_network";
     } else if (obstacle == NULL && !n->has_filter_started) {
-        obstacle = plug_strdup("it waits for the leader's table of services");
+        obstacle = "it waits for the leader's table of services";
     }
     prv_leases_set_obstacle(n->options.leases, obstacle);
 }
