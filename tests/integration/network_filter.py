@@ -10,6 +10,7 @@ import pathlib
 import select
 import shutil
 import socket
+import struct
 import subprocess
 import sys
 import threading
@@ -273,6 +274,10 @@ def each_source_reaches_what_it_may():
                     s.bind((source, 0))
                     for target in w.vault, w.db:
                         s.sendto(b"forged", (target.address, KNOWN))
+        # A datagram in two fragments, of which only the last comes from its true source.
+        for sender, place, part in (w.other, 0x2000, struct.pack("!4H", 4711, KNOWN, 14, 0)), (w.web, 1, b"forged"):
+            with sender.entered(), socket.socket(type=socket.SOCK_RAW, proto=socket.IPPROTO_RAW) as s:
+                s.sendto(struct.pack("!2B3H2BH", 0x45, 0, 0, 4711, place, 64, 17, 0) + socket.inet_aton(w.web.address) + socket.inet_aton(w.db.address) + part, (w.db.address, 0))
         expect((a, "udp", w.vault.address, KNOWN, "vault"), (a, "udp", w.db.address, KNOWN, "db"))
         check(b"forged" not in w.vault.heard + w.db.heard, "no forged source passes")
 
@@ -327,6 +332,11 @@ def a_firewall_opens_nothing_and_is_named():
         wait(lambda: w.web.ask("tcp", DB, OTHER, 0.2) == "db", "all rules come back")
         a.run("nft", "delete element ip muster-private members { %s }" % w.front.address)
         a.send({"type": "instance_gone", "id": "front"})  # nft refuses this change
+
+        # wg-quick has the first rule, and routers with two uplinks have the second.
+        a.run("nft", "table ip vpn { chain marks { type filter hook prerouting priority -150; meta mark set ct mark; ct state new ct mark set 7; }; }")
+        expect((w.web, "tcp udp", SERVER, 53, "names"), (w.web, "tcp", DB, KNOWN, "proxy"), (w.box, "tcp", PLAIN, KNOWN, "proxy"), (w.web, "tcp udp", OUTSIDE, OTHER, "outside"),
+               (w.box, "tcp udp", VAULT, KNOWN, REFUSED))
 
         a.run("nft", "table inet wall { chain forward { type filter hook forward priority 0; policy drop; }; }")
         wait(lambda: w.web.ask("udp", w.db.address, OTHER, 0.1) and a.read(0) and "firewall drops" in a.problem, "a firewall is reported")

@@ -93,8 +93,9 @@ static const char *const translation[] = {
 
 static const char *const filtering[] = {
     /* A forged packet must not touch a tracked flow, so this comes before the tracking.
-     * Answers from outside still have the host's own address here. */
-    "chain sources { type filter hook prerouting priority -310;",
+     * It also comes before the kernel joins fragments, whatever their links. Answers from
+     * outside still have the host's own address here. */
+    "chain sources { type filter hook prerouting priority -410;",
     "  iifname " TASK " ip saddr $RANGE fib saddr . iif oif != 0 accept",
     "  iifname " TUNNEL " ip saddr $RANGE ip daddr $RANGE fib saddr . iif oif != 0 accept",
     "  iif \"lo\" accept",
@@ -108,9 +109,9 @@ static const char *const filtering[] = {
 
     /* The kernel confirms a flow when its first packet has passed all rules. That packet
      * is judged by the destination that its sender wrote. No rule can join two lookups, so
-     * the flow's mark and the packet's priority hold their results. Both are still 0
-     * here, and `pass` clears them. */
-    "chain admit { type filter hook prerouting priority -190;",
+     * the flow's mark and the packet's priority hold their results, and `pass` clears
+     * them. Other programs, such as wg-quick, overwrite marks at the priority -150. */
+    "chain admit { type filter hook prerouting priority -120;",
     "  ct status confirmed accept",
     "  iifname " TASK " goto from_task",
     "  iifname " TUNNEL " goto from_tunnel",
@@ -122,6 +123,7 @@ static const char *const filtering[] = {
     "chain to_member {",
     "  ct state invalid tcp flags & fin != 0 reject with tcp reset",
     "  ct state invalid,untracked drop",
+    "  ct mark set 0",
     "  ct mark set ip daddr map @members",
     "  ct mark != 0 goto judge; }",
     "chain from_task {",
