@@ -21,8 +21,13 @@ struct holdings {
     size_t count, cap;
 };
 
+/* A group or an app. Only a member within it and a policy that names it can be a pair. */
+struct scope {
+    struct mu_map members, policies;
+};
+
 struct policy {
-    const char *key;
+    const char *key; /* its first word is the group */
     size_t users;
     struct trf_ip id;
     char *member; /* any that has this policy */
@@ -63,7 +68,7 @@ struct address {
 struct prv_rules {
     struct prv_rules_options o;
     struct mu_map sets[PRV_SET_COUNT], touched[PRV_SET_COUNT]; /* key -> element */
-    struct mu_map policies, members, apps, addresses;
+    struct mu_map policies, members, scopes, apps, addresses;
     struct mu_map changed_apps, changed_addresses, apps_in_gap, ended;
     uint32_t last_number;
     bool has_seen_udp;
@@ -149,6 +154,54 @@ set_pair(struct prv_rules *r, const struct member *m, const struct policy *p, bo
     }
 }
 
+/* Let either a member or a policy enter or leave a scope, and set its pairs there. */
+static void set_in_scope(struct prv_rules *r,
+                         const char *id,
+                         size_t id_len,
+                         struct member *m,
+                         struct policy *p,
+                         bool exists)
+{
+    mu_auto_free char *key = plug_copy(id, id_len);
+    struct scope *s = mu_map_get(&r->scopes, key);
+    if (s == NULL) {
+        s = PLUG_NEW(struct scope);
+        mu_map_put(&r->scopes, key, s);
+    }
+    struct mu_map *own = m != NULL ? &s->members : &s->policies;
+    mu_map_foreach (e, m != NULL ? &s->policies : &s->members) {
+        set_pair(r, m != NULL ? m : e->value, m != NULL ? e->value : p, exists);
+    }
+    if (exists) {
+        mu_map_put(own, m != NULL ? m->text : p->key, m != NULL ? (void *)m : p);
+    } else {
+        (void)mu_map_remove(own, m != NULL ? m->text : p->key);
+    }
+    if (s->members.count + s->policies.count == 0) {
+        mu_map_release(&s->members);
+        mu_map_release(&s->policies);
+        free(mu_map_remove(&r->scopes, key));
+    }
+}
+
+static void set_member_pairs(struct prv_rules *r, struct member *m, bool exists)
+{
+    for (size_t len = svc_member_id_len(m->text); len > 0; len--) {
+        if (m->text[len] == '/' || m->text[len] == ' ') {
+            set_in_scope(r, m->text, len, m, NULL, exists);
+        }
+    }
+}
+
+static void set_policy_pairs(struct prv_rules *r, struct policy *p, bool exists)
+{
+    set_in_scope(r, p->key, strcspn(p->key, " "), NULL, p, exists);
+    for (size_t i = 0; i < p->service.reachable_from.count; i++) {
+        const char *listed = p->service.reachable_from.v[i];
+        set_in_scope(r, listed, strlen(listed), NULL, p, exists);
+    }
+}
+
 static struct policy *ref_policy(struct prv_rules *r, const struct member *m)
 {
     /* A member without a service is reached like a closed service that lists nobody. */
@@ -180,9 +233,7 @@ static struct policy *ref_policy(struct prv_rules *r, const struct member *m)
         if (p->is_public) {
             hold(r, &p->holdings, PRV_PUBLIC, "", "%s", p->id.s);
         }
-        mu_map_foreach (e, &r->members) {
-            set_pair(r, e->value, p, true);
-        }
+        set_policy_pairs(r, p, true);
     }
     p->users++;
     return p;
@@ -193,9 +244,7 @@ static void unref_policy(struct prv_rules *r, struct policy *p)
     if (p == NULL || --p->users > 0) {
         return;
     }
-    mu_map_foreach (e, &r->members) {
-        set_pair(r, e->value, p, false);
-    }
+    set_policy_pairs(r, p, false);
     drop_holdings(r, &p->holdings);
     (void)mu_map_remove(&r->policies, p->key);
     mu_strings_release(&p->service.reachable_from);
@@ -227,9 +276,7 @@ static void set_member(struct prv_rules *r, struct member **at, const char *text
         (void)snprintf(m->id.s, sizeof(m->id.s), "%u", ++r->last_number);
         m->app = touch_app(r, id);
         mu_map_put(&m->app->members, text, m);
-        mu_map_foreach (e, &r->policies) {
-            set_pair(r, m, e->value, true);
-        }
+        set_member_pairs(r, m, true);
     }
     *at = m;
     if (m != NULL) {
@@ -237,9 +284,7 @@ static void set_member(struct prv_rules *r, struct member **at, const char *text
     }
     if (old != NULL && --old->users == 0) {
         unref_policy(r, old->policy);
-        mu_map_foreach (e, &r->policies) {
-            set_pair(r, old, e->value, false);
-        }
+        set_member_pairs(r, old, false);
         drop_holdings(r, &old->holdings);
         (void)mu_map_remove(&touch_app(r, old->app->id)->members, old->text);
         (void)mu_map_remove(&r->members, old->text);
@@ -675,10 +720,15 @@ void prv_rules_destroy(struct prv_rules *r)
     if (r == NULL) {
         return;
     }
-    /* An empty map of members spares the search for each policy's pairs. */
-    struct mu_map members = r->members;
-    r->members = (struct mu_map){0};
-    mu_map_foreach (e, &members) {
+    /* Without scopes, no policy looks for its pairs among the freed members. */
+    mu_map_foreach (e, &r->scopes) {
+        struct scope *s = e->value;
+        mu_map_release(&s->members);
+        mu_map_release(&s->policies);
+        free(s);
+    }
+    mu_map_release(&r->scopes);
+    mu_map_foreach (e, &r->members) {
         struct member *m = e->value;
         unref_policy(r, m->policy);
         free(m->holdings.v);
@@ -705,9 +755,9 @@ void prv_rules_destroy(struct prv_rules *r)
         mu_map_release(&r->sets[set]);
         mu_map_release(&r->touched[set]);
     }
-    struct mu_map *maps[] = {&members,        &r->policies,         &r->apps,
-                             &r->addresses,   &r->changed_apps,     &r->ended,
-                             &r->apps_in_gap, &r->changed_addresses};
+    struct mu_map *maps[] = {&r->members, &r->scopes,      &r->policies,
+                             &r->apps,    &r->addresses,   &r->changed_apps,
+                             &r->ended,   &r->apps_in_gap, &r->changed_addresses};
     for (size_t i = 0; i < PLUG_COUNT_OF(maps); i++) {
         mu_map_release(maps[i]);
     }
