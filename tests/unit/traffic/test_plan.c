@@ -176,12 +176,28 @@ static void a_peer_has_a_key_and_a_block_of_its_own(void **state)
     }
 }
 
+static void a_master_in_the_range_is_noticed_before_the_first_block(void **state)
+{
+    (void)state;
+    struct svc_table table = {0};
+    struct svc_node *master = peer("master:1", "", KEY("B"), "10.56.2.0");
+    master->kind = SVC_MASTER;
+    svc_table_put_node(&table, master);
+    const struct prv_holdings h = holdings("");
+    struct prv_plan plan = {0};
+    prv_plan_make(&plan, &h, &(struct prv_circumstances){.table = &table});
+    assert_int_equal(plan.master_in_range, block_of('2'));
+    prv_plan_release(&plan);
+    svc_table_release(&table);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_blocks_follow_the_table_and_the_leases),
         cmocka_unit_test(the_blocks_are_read_as_they_were_stored),
         cmocka_unit_test(a_peer_has_a_key_and_a_block_of_its_own),
+        cmocka_unit_test(a_master_in_the_range_is_noticed_before_the_first_block),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -177,6 +177,10 @@ void prv_plan_make(struct prv_plan *plan,
     }
     mu_map_foreach (e, &c->table->nodes) {
         const struct svc_node *n = e->value;
+        if ((n->kind == SVC_LEADER || n->kind == SVC_MASTER) && n->ip != NULL &&
+            h->range.prefix_bits != 0 && trf_range_has(h->range, trf_ip_parse(n->ip))) {
+            plan->master_in_range = trf_ip_parse(n->ip);
+        }
         if (h->count == 0 || n->key == NULL || mu_map_get(&keys, n->key) != NULL) {
             continue;
         }

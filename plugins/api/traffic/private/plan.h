@@ -44,6 +44,7 @@ struct prv_plan {
     size_t peer_count;
     /* The leader does not know this host, so its table may lack other hosts too. */
     bool keeps_old_peers;
+    uint32_t master_in_range; /* the network would cut this host off from it; 0: none */
 };
 
 void prv_plan_make(struct prv_plan *plan,

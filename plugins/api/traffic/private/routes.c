@@ -175,6 +175,10 @@ int prv_routes_apply(struct prv_routes *r,
 {
     struct survey s = {.held = &plan->held};
     mu_buf_init(&s.script, SCRIPT_MAX);
+    /* Only the default route may lead to a master. */
+    if (plan->master_in_range != 0) {
+        s.single_overlap = (struct trf_range){plan->master_in_range, 32};
+    }
     int rc = trf_routes_each(on_surveyed_route, &s);
     rc = rc == 0 && may_change && getifaddrs(&s.links) < 0 ? -errno : rc;
     if (rc < 0) {
