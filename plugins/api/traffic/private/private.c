@@ -375,7 +375,13 @@ static void settle_place(struct prv_network *n)
     const struct check *c = &n->check;
     bool is_guarded = c->routes.guarded.prefix_bits != 0;
     const struct prv_holdings held = is_guarded ? n->held : (struct prv_holdings){0};
-    trf_table_set_private_range(n->table, c->routes.guarded);
+    /* If the kernel has never taken the rules, HAProxy would lead any container to a
+     * closed service. Later, network.c drops what they have not judged. */
+    bool is_open = n->filter_problem != NULL &&
+                   n->options.service_range.prefix_bits != 0 &&
+                   trf_routing_rules_read() == 0;
+    trf_table_set_private_range(n->table,
+                                is_open ? (struct trf_range){0} : c->routes.guarded);
     if (!n->is_owner) {
         return;
     }
