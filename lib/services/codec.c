@@ -418,6 +418,7 @@ static void encode_ports(struct mu_jw *w, const struct svc_instance *i)
         mu_jw_kv_string(w, "port_id", i->endpoints[k].port_id);
         mu_jw_kv_string(w, "ip", i->endpoints[k].ip);
         put_number(w, "port", i->endpoints[k].port);
+        put_number(w, "container_port", i->endpoints[k].container_port);
         mu_jw_object_end(w);
     }
     mu_jw_array_end(w);
@@ -450,6 +451,7 @@ static void decode_ports(const json_t *o, struct svc_instance *i, const char **b
         e->ip = need_text(item, "ip", svc_is_ip, bad);
         e->port = get_port(item, "port", bad);
         require(bad, "port", e->port != 0);
+        e->container_port = get_port(item, "container_port", bad);
     }
     list = get_list(o, "listed", bad);
     i->listed_count = json_array_size(list);

@@ -166,7 +166,8 @@ static bool same_instance(const struct svc_instance *a, const struct svc_instanc
         const struct svc_endpoint *x = &a->endpoints[k], *y = &b->endpoints[k];
         is_same = plug_same_text(x->service, y->service) &&
                   plug_same_text(x->port_id, y->port_id) &&
-                  plug_same_text(x->ip, y->ip) && x->port == y->port;
+                  plug_same_text(x->ip, y->ip) && x->port == y->port &&
+                  x->container_port == y->container_port;
     }
     for (size_t k = 0; is_same && k < a->listed_count; k++) {
         const struct svc_listed_port *x = &a->listed[k], *y = &b->listed[k];

@@ -90,6 +90,7 @@ struct svc_endpoint {
     char *service, *port_id;
     char *ip;
     uint16_t port;
+    uint16_t container_port; /* behind a host's UDP port; 0: it is the same as `port` */
 };
 /* A port of a task's DiscoveryInfo, for the SRV records of Mesos-DNS. */
 struct svc_listed_port {

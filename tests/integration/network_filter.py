@@ -189,8 +189,9 @@ def instance(t, state="up", running=True):
             "private_endpoints": [{"service": app, "port_id": port, "ip": t.address, "port": KNOWN} for port in ("0", "udp/0")]}
 
 
-def plain_instance(app, ip, port, **more):
-    return {"type": "instance", "id": app, "state": "up", "service": app, "endpoints": [{"service": app, "port_id": "udp/0", "ip": ip, "port": port}], **more}
+def plain_instance(app, ip, port, container_ip=None, **more):
+    return {"type": "instance", "id": app, "state": "up", "service": app, "endpoints": [{"service": app, "port_id": "udp/0", "ip": ip, "port": port, **more}],
+            **({"container_ip": container_ip} if container_ip else {})}
 
 
 WEB, DB, VAULT, PLAIN = (f"198.18.1.{n}" for n in range(1, 5))
@@ -359,8 +360,10 @@ def udp_ports_need_no_place():
     h.start(service("/shop/db", DB, far.member), instance(far))
     check("muster-private" not in h.run("nft", "list tables"), "the kernel is left alone")
     h.send(service("/plain", PLAIN))
-    for where, answer in ((OUTSIDE, OTHER, None), "outside"), ((h.public, OTHER, h.public), h.name), (("127.0.0.1", OTHER, None), h.name), ((h.public, 31000, box2.address), "box2"):
-        h.send(plain_instance("/plain", *where[:2], **({"container_ip": where[2]} if where[2] else {})))
+    box2.serve("", 31001, "same port")
+    for where, more, answer in (((OUTSIDE, OTHER), {}, "outside"), ((h.public, OTHER, h.public), {}, h.name), (("127.0.0.1", OTHER), {}, h.name),
+                                ((h.public, 31000, box2.address), {"container_port": OTHER}, "box2"), ((h.public, 31001, box2.address), {}, "same port")):
+        h.send(plain_instance("/plain", *where, **more))
         expect(*((asker, "udp", ip, KNOWN, wanted) for asker in (h, box) for ip, wanted in ((PLAIN, answer), (DB, REFUSED))))
     check("proto 109" not in h.run("ip", "rule"), "there are no routing rules")
     h.stop()

@@ -168,13 +168,15 @@ static void add_endpoint(struct svc_instance *i,
             return;
         }
     }
+    bool is_mapped = wants_udp && uses_host && p->container_port != p->host_port;
     i->endpoints =
         mu_xrealloc_array(i->endpoints, i->endpoint_count + 1, sizeof(*i->endpoints));
     i->endpoints[i->endpoint_count++] =
         (struct svc_endpoint){.service = plug_strdup(service),
                               .port_id = plug_strdup(port_id),
                               .ip = plug_strdup(ip),
-                              .port = uses_host ? p->host_port : p->container_port};
+                              .port = uses_host ? p->host_port : p->container_port,
+                              .container_port = is_mapped ? p->container_port : 0};
 }
 
 /* Return the id that svl_port_id() gave the port when the task's app was defined. */

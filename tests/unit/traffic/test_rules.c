@@ -161,7 +161,7 @@ static void put_instance(struct world *w,
     i->is_running = state != SVC_LEAVING;
     i->endpoints = MU_NEW(struct svc_endpoint);
     i->endpoints[i->endpoint_count++] = (struct svc_endpoint){
-        mu_xstrdup(apps[app]), mu_xstrdup("udp/0"), mu_xstrdup(i->container_ip), 53};
+        mu_xstrdup(apps[app]), mu_xstrdup("udp/0"), mu_xstrdup(i->container_ip), 53, 0};
     svc_table_put_instance(&w->table, i);
 }
 

@@ -423,9 +423,9 @@ static void lead_udp_port(struct prv_rules *r,
      * the host port to the container. */
     bool is_mapped_here =
         inside != 0 && inside != ip && r->o.is_local(ip) && !r->o.is_local(inside);
-    mu_auto_free char *target =
-        plug_format("%s . %u", trf_ip_format(is_mapped_here ? inside : ip).s,
-                    is_mapped_here ? port->port : e->port);
+    mu_auto_free char *target = plug_format(
+        "%s . %u", trf_ip_format(is_mapped_here ? inside : ip).s,
+        is_mapped_here && e->container_port != 0 ? e->container_port : e->port);
     hold(r, &a->holdings, PRV_UDP, target, "%s . %u", service_ip, port->port);
     if (!is_mapped_here && ip >> 24 == 127) {
         mu_auto_free char *near = plug_format(
