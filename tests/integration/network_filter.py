@@ -239,7 +239,8 @@ def each_source_reaches_what_it_may():
     both = "tcp udp"
     with world() as w:
         a, b = w.a, w.b
-        a.run("nft", f"table ip ports {{ chain in {{ type nat hook prerouting priority -100; fib daddr type local th dport 31000 meta l4proto {{ tcp, udp }} dnat to {w.vault.address}:81; }}; }}")
+        a.run("nft", "table ip ports { chain in { type nat hook prerouting priority -100; "
+              f"fib daddr type local th dport 31000 meta l4proto {{ tcp, udp }} dnat to {w.vault.address}:81; }}; }}")
         w.web.setting("conf/all/route_localnet", "1")
         w.web.ip("route del local 127.0.0.0/8 dev lo table local", f"route add 127.0.0.11 via 10.56.0.1 src {w.web.address}")
         expect((w.web, both, w.db.address, OTHER, "db"), (w.web, both, DB, OTHER, "db"), (w.web, "tcp", DB, KNOWN, "proxy"), (w.web, "udp", DB, KNOWN, "db"),
@@ -331,6 +332,7 @@ def a_firewall_opens_nothing_and_is_named():
         a.run("iptables", "-P", "FORWARD", "DROP")
         a.ip("rule del priority 61")
         wait(lambda: w.web.ask("tcp", DB, OTHER, 0.2) == "db", "all rules come back")
+        expect((w.web, "tcp udp", w.box.address, OTHER, SILENCE), (w.box, "tcp udp", w.web.address, KNOWN, "web"))  # Docker's policy protects its containers
         a.run("nft", "delete element ip muster-private members { %s }" % w.front.address)
         a.send({"type": "instance_gone", "id": "front"})  # nft refuses this change
 

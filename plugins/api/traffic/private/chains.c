@@ -178,6 +178,9 @@ static const char *const filtering[] = {
     "  meta mark & $JUDGED == 0 goto foreign",
     "  iifname " TUNNEL " oifname " TUNNEL " drop",
     "  tcp flags & syn != 0 tcp option maxseg size set rt mtu",
+    /* Our rule in iptables must not open the unpublished ports of Docker's networks. */
+    "  ct state new ct status & dnat == 0 meta oifkind \"bridge\" oif != @outer"
+    "    meta mark set meta mark ^ $JUDGED",
     "  ct state new ip saddr $RANGE ip daddr $RANGE jump arrived; }",
     /* See PRV_BE_NO_ROUTER. Containers, VPNs and frames within a bridge still pass. */
     "chain foreign {",
