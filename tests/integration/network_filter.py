@@ -10,6 +10,7 @@ import pathlib
 import select
 import shutil
 import socket
+import struct
 import subprocess
 import sys
 import threading
@@ -188,8 +189,9 @@ def instance(t, state="up", running=True):
             "private_endpoints": [{"service": app, "port_id": port, "ip": t.address, "port": KNOWN} for port in ("0", "udp/0")]}
 
 
-def plain_instance(app, ip, port, **more):
-    return {"type": "instance", "id": app, "state": "up", "service": app, "endpoints": [{"service": app, "port_id": "udp/0", "ip": ip, "port": port}], **more}
+def plain_instance(app, ip, port, container_ip=None, **more):
+    return {"type": "instance", "id": app, "state": "up", "service": app, "endpoints": [{"service": app, "port_id": "udp/0", "ip": ip, "port": port, **more}],
+            **({"container_ip": container_ip} if container_ip else {})}
 
 
 WEB, DB, VAULT, PLAIN = (f"198.18.1.{n}" for n in range(1, 5))
@@ -237,7 +239,8 @@ def each_source_reaches_what_it_may():
     both = "tcp udp"
     with world() as w:
         a, b = w.a, w.b
-        a.run("nft", f"table ip ports {{ chain in {{ type nat hook prerouting priority -100; fib daddr type local th dport 31000 meta l4proto {{ tcp, udp }} dnat to {w.vault.address}:81; }}; }}")
+        a.run("nft", "table ip ports { chain in { type nat hook prerouting priority -100; "
+              f"fib daddr type local th dport 31000 meta l4proto {{ tcp, udp }} dnat to {w.vault.address}:81; }}; }}")
         w.web.setting("conf/all/route_localnet", "1")
         w.web.ip("route del local 127.0.0.0/8 dev lo table local", f"route add 127.0.0.11 via 10.56.0.1 src {w.web.address}")
         expect((w.web, both, w.db.address, OTHER, "db"), (w.web, both, DB, OTHER, "db"), (w.web, "tcp", DB, KNOWN, "proxy"), (w.web, "udp", DB, KNOWN, "db"),
@@ -273,6 +276,10 @@ def each_source_reaches_what_it_may():
                     s.bind((source, 0))
                     for target in w.vault, w.db:
                         s.sendto(b"forged", (target.address, KNOWN))
+        # A datagram in two fragments, of which only the last comes from its true source.
+        for sender, place, part in (w.other, 0x2000, struct.pack("!4H", 4711, KNOWN, 14, 0)), (w.web, 1, b"forged"):
+            with sender.entered(), socket.socket(type=socket.SOCK_RAW, proto=socket.IPPROTO_RAW) as s:
+                s.sendto(struct.pack("!2B3H2BH", 0x45, 0, 0, 4711, place, 64, 17, 0) + socket.inet_aton(w.web.address) + socket.inet_aton(w.db.address) + part, (w.db.address, 0))
         expect((a, "udp", w.vault.address, KNOWN, "vault"), (a, "udp", w.db.address, KNOWN, "db"))
         check(b"forged" not in w.vault.heard + w.db.heard, "no forged source passes")
 
@@ -325,8 +332,14 @@ def a_firewall_opens_nothing_and_is_named():
         a.run("iptables", "-P", "FORWARD", "DROP")
         a.ip("rule del priority 61")
         wait(lambda: w.web.ask("tcp", DB, OTHER, 0.2) == "db", "all rules come back")
+        expect((w.web, "tcp udp", w.box.address, OTHER, SILENCE), (w.box, "tcp udp", w.web.address, KNOWN, "web"))  # Docker's policy protects its containers
         a.run("nft", "delete element ip muster-private members { %s }" % w.front.address)
         a.send({"type": "instance_gone", "id": "front"})  # nft refuses this change
+
+        # wg-quick has the first rule, and routers with two uplinks have the second.
+        a.run("nft", "table ip vpn { chain marks { type filter hook prerouting priority -150; meta mark set ct mark; ct state new ct mark set 7; }; }")
+        expect((w.web, "tcp udp", SERVER, 53, "names"), (w.web, "tcp", DB, KNOWN, "proxy"), (w.box, "tcp", PLAIN, KNOWN, "proxy"), (w.web, "tcp udp", OUTSIDE, OTHER, "outside"),
+               (w.box, "tcp udp", VAULT, KNOWN, REFUSED))
 
         a.run("nft", "table inet wall { chain forward { type filter hook forward priority 0; policy drop; }; }")
         wait(lambda: w.web.ask("udp", w.db.address, OTHER, 0.1) and a.read(0) and "firewall drops" in a.problem, "a firewall is reported")
@@ -349,8 +362,10 @@ def udp_ports_need_no_place():
     h.start(service("/shop/db", DB, far.member), instance(far))
     check("muster-private" not in h.run("nft", "list tables"), "the kernel is left alone")
     h.send(service("/plain", PLAIN))
-    for where, answer in ((OUTSIDE, OTHER, None), "outside"), ((h.public, OTHER, h.public), h.name), (("127.0.0.1", OTHER, None), h.name), ((h.public, 31000, box2.address), "box2"):
-        h.send(plain_instance("/plain", *where[:2], **({"container_ip": where[2]} if where[2] else {})))
+    box2.serve("", 31001, "same port")
+    for where, more, answer in (((OUTSIDE, OTHER), {}, "outside"), ((h.public, OTHER, h.public), {}, h.name), (("127.0.0.1", OTHER), {}, h.name),
+                                ((h.public, 31000, box2.address), {"container_port": OTHER}, "box2"), ((h.public, 31001, box2.address), {}, "same port")):
+        h.send(plain_instance("/plain", *where, **more))
         expect(*((asker, "udp", ip, KNOWN, wanted) for asker in (h, box) for ip, wanted in ((PLAIN, answer), (DB, REFUSED))))
     check("proto 109" not in h.run("ip", "rule"), "there are no routing rules")
     h.stop()
