@@ -7,7 +7,9 @@ import shutil
 import sys
 import time
 
+import cluster
 import fake_systemd
+import ha_images
 from cluster import check, wait
 
 # Open a session of ZooKeeper's protocol without a login, create the node argv[1], and print the error.
@@ -33,9 +35,9 @@ def call(host, method, path, body=None, login="member.json", port=5050):
         who = json.loads((host.secure / login).read_text())["credentials"][0]
         options += f" -u {who['principal']}:{who['secret']}"
     if body is not None:
-        (host.root / "body").write_text(json.dumps(body))
-        options += f" -H Content-Type:application/json -d @{host.root}/body"
-    text, _, status = host.run(f"curl -s -m 30 -w '\\n%{{http_code}}' {options} https://localhost:{port}{path}", code=None).rpartition("\n")
+        (host.root / "body").write_bytes(body if isinstance(body, bytes) else json.dumps(body).encode())
+        options += f" -H Content-Type:application/json --data-binary @{host.root}/body"
+    text, _, status = host.run(f"curl -s -m 30 -w '\\n%{{http_code}}' {options} 'https://localhost:{port}{path}'", code=None).rpartition("\n")
     return int(status), json.loads(text) if text.startswith("{") else text
 
 
@@ -126,11 +128,27 @@ def the_routes_refuse(h1, h2):
         check(int(h1.run(f"{sys.executable} {h1.root}/create.py {path}")) == NO_RIGHT, f"a user without the password cannot create {path}")
 
 
+def the_only_copy_of_an_image_stays(h1, h2):
+    """Both masters get an image. A folder in the place of its manifest keeps host1 from fetching that again."""
+    def ask(method, path, body=None):
+        status, answer = call(h1, method, path, body)
+        return status, {}, answer
+    image = ha_images.Image("shop/web", b"x").push(ask)
+    wait(lambda: ask("GET", "/muster/images")[2]["images"][0]["copies"] == 2, "the spare has the image")
+    (blob,) = cluster.files_below(h1.root, ha_images.digest(image.manifest)[7:])
+    blob.unlink()
+    blob.mkdir()
+    check(image.missing(ask), "the leader has lost the manifest")
+    ha_images.expect(ask("DELETE", "/muster/masters/host2"), 409, "only copy of an image")
+    ha_images.expect(ask("DELETE", f"/muster/images?name={image.name}"), 200)
+
+
 def grow_and_heal(h1, h2, h3, h4):
     join(h1, h2)
     settles([h1], [h2])
     has_problems(h1, "host2 is a spare")
     the_routes_refuse(h1, h2)
+    the_only_copy_of_an_image_stays(h1, h2)
 
     h1.run("systemctl stop muster-master")
     wait(lambda: "nothing can be written" in str(call(h2, "GET", "/registry")), "the spare has no quorum")

@@ -5,16 +5,19 @@ import io
 import json
 import os
 import platform
+import pathlib
 import shutil
 import socket
 import tarfile
+import tempfile
 
 import cluster
-from cluster import Cluster, check, main, wait
+import secure
+from cluster import Cluster, check, main, request, wait
+from ha_passwords import MASTERS, Site
 
 OCI = "application/vnd.oci.image."
 PIECE = 4 << 20
-RESERVE = "--images_disk_reserve=1MB"
 
 
 def digest(data):
@@ -133,20 +136,163 @@ def groups(c, web):
         expect(c.ask("POST", path, body), 403, "another group")
 
 
+def the_agent_serves_little(c, web, gate):
+    """The gate holds skopeo back, so that the agent goes on listening."""
+    def get(path, **headers):
+        return request(5052, "GET", path, headers={"Host": "localhost:5052", **headers})
+    other = Image("shop/web", b"other").push(c.ask)
+    check(port_is_free(), "the agent listens only when it must")
+    with socket.create_server(("127.0.0.1", 5052)):
+        c.accepted("POST", "/v2/apps", web.app("/shop/mesos"))
+        wait(lambda: "the port for pushed images is not free" in c.processes[0].log.read_text(), "the agent says that its port is taken")
+    wait(lambda: not port_is_free(), "the agent takes the free port")
+    expect(get(f"/v2/shop/web/blobs/{digest(web.layers[1])}", Range=f"bytes={len(web.layers[1]) - 5}-"), 206)
+    for path in ("shop/web/manifests/latest", "shop/web/tags/list", "_catalog", f"blog/web/manifests/{digest(web.manifest)}",
+                 f"shop/web/manifests/{digest(other.manifest)}", f"shop/web/blobs/{digest(other.layers[1])}"):
+        expect(get("/v2/" + path), 404)
+    expect(get(f"/v2/shop/web/manifests/{digest(web.manifest)}", Host="127.0.0.1:5052"), 404)
+    expect(request(5052, "POST", "/v2/shop/web/blobs/uploads/"), 405)
+    gate.touch()
+    c.wait_running("shop/mesos", 1)
+    expect(c.ask("DELETE", f"/muster/images?name={other.name}"), 200)
+
+
+def retention(c, web):
+    old, unused = (Image("shop/web", data).push(c.ask) for data in (b"old", b"unused"))
+    idle = c.accepted("POST", "/v2/apps", {**old.app("/shop/idle"), "instances": 0})
+    c.accepted("PUT", "/v2/apps/shop/idle", {"container": web.app("")["container"]})
+    c.wait_quiet()
+    c.processes[0].stop()
+    c.processes[0].args.append("--images_keep=1secs")
+    c.processes[0].start()
+    c.wait_ready()
+    wait(lambda: not file_of(c.dir / "work", unused.manifest).exists(), "an image without users goes")
+    check([i["name"] for i in c.get("/muster/images")["images"] if i["state"] == "complete"] in ([web.name, old.name], [old.name, web.name]),
+          "an app and a stored version keep their images", c.get("/muster/images"))
+    expect(c.ask("DELETE", f"/muster/images?name={web.name}"), 409, "in use by /shop/")
+    expect(c.ask("DELETE", f"/muster/images?name={old.name}"), 200)
+    expect(c.ask("PUT", "/v2/apps/shop/idle", {"version": idle["version"]}), 422, "It was removed")
+    file_of(c.dir / "work", web.layers[1]).unlink()
+    wait(lambda: "is in use, and on 0 of 1 masters" in str(c.get("/muster/status")["problems"]), "the status names a lost image")
+    c.accepted("PUT", "/v2/apps/shop/mesos", {"instances": 2})
+    c.wait_running("shop/mesos", 2)
+    web.push(c.ask)
+    check(listed(c, web)["state"] == "complete", "a push brings it back")
+
+
 def one_master():
-    with Cluster(flags=["--images_size=30MB", RESERVE]) as c:
+    c = Cluster(flags=["--images_size=30MB"])
+    (c.dir / "skopeo").write_text(f'#!/bin/sh\nuntil [ -e {c.dir}/gate ]; do sleep 0.05; done\nexec {shutil.which("skopeo")} "$@"\n')
+    (c.dir / "skopeo").chmod(0o755)
+    c.processes[0].prefix = ("env", f"PATH={c.dir}:{os.environ['PATH']}")
+    with c:
         web = Image("shop/web", os.urandom(PIECE + 100000))
         uploads(c, web)
         groups(c, web)
-        check(port_is_free(), "the agent listens only when it must")
-        kinds = ["MESOS", *(["DOCKER"] if cluster.DOCKER_SOCKET else [])]
-        for kind in kinds:
-            c.accepted("POST", "/v2/apps", web.app(f"/shop/{kind.lower()}", kind))
-            c.wait_running(f"shop/{kind.lower()}", 1)
+        the_agent_serves_little(c, web, c.dir / "gate")
+        if cluster.DOCKER_SOCKET:
+            c.accepted("POST", "/v2/apps", web.app("/shop/docker", "DOCKER"))
+            c.wait_running("shop/docker", 1)
         c.wait_quiet()
-        check(port_is_free() and "/shop/mesos" in listed(c, web)["used_by"], "the image runs", listed(c, web))
-        expect(c.ask("DELETE", f"/muster/images?name={web.name}"), 409, "in use by /shop/")
+        check(port_is_free(), "the agent has given up the port")
+        retention(c, web)
+
+
+class Masters(Site):
+    """Three masters with TLS and passwords. The user `blog` may change only /blog."""
+
+    def __init__(self, root):
+        super().__init__(root)
+        self.hosts["m1"].configure("init")
+        admin = json.loads((root / "m1/config/client.json").read_text())
+        self.user, self.through = (admin["user"], admin["password"]), "m1"
+        users, rules = (root / "m1/config/secure" / name for name in ("credentials.json", "acls.json"))
+        users.write_text(json.dumps({"credentials": [*json.loads(users.read_text())["credentials"], {"principal": "blog", "secret": "secret"}]}))
+        acls, blog = json.loads(rules.read_text()), {"principals": {"values": ["blog"]}}
+        for action in "change_apps", "view_apps":
+            acls[action] = [{**blog, "apps": {"values": ["/blog/%"]}}, {"principals": {"values": ["blog"]}, "apps": {"type": "NONE"}}, *acls.get(action, [])]
+        rules.write_text(json.dumps(acls))
+
+    def ask(self, method, path, body=None, user=None, port=3):
+        try:
+            status, text = secure.ask(self.ports[port + MASTERS.index(self.through)], path, self.ca, user or self.user, method,
+                                      json.dumps(body) if isinstance(body, dict) else body)
+        except OSError:
+            return 0, {}, None
+        return status, {}, json.loads(text) if text.startswith("{") else text
+
+    def get(self, path):
+        return wait(lambda: (lambda answer: answer[0] == 200 and answer[2])(self.ask("GET", path)), f"GET {path}")
+
+    def work_dir(self, name):
+        return self.root / name / "master"
+
+    def leader(self):
+        port = int(self.get("/v2/leader")["leader"].rsplit(":", 1)[1])
+        return MASTERS[self.ports.index(port) - 3]
+
+
+def copies(s):
+    s.start("m1")
+    wait(lambda: s.ask("GET", "/ping")[0], "the first master answers")
+    for name in "m2", "m3":
+        s.join("master", name)
+        s.start(name)
+    s.join("agent", "a1")
+    s.get("/muster/images")
+    first = s.leader()
+    s.through, away = (name for name in MASTERS if name != first)
+    web = Image("shop/web", os.urandom(PIECE + 100000))
+
+    def as_blog(*request):
+        return s.ask(*request, user=("blog", "secret"))
+    for answer in web.ask_missing(as_blog), web.put(as_blog, web.manifest, 0), web.record(as_blog), as_blog("DELETE", f"/muster/images?name={web.name}"):
+        expect(answer, 403)
+    for path in "agents/blobs/" + "0" * 64 + "?offset=0", "masters/blobs/" + "0" * 64 + "?offset=0":
+        expect(s.ask("GET", "/muster/images/" + path, user=("blog", "wrong"), port=0), 401)
+    expect(s.ask("GET", "/muster/images/agents/blobs/" + "0" * 64 + "?offset=0", user=("blog", "secret"), port=0), 403)
+    blog = Image("blog/web", b"blog").push(as_blog)
+    wait(lambda: listed(s, blog)["copies"] == 3, "all masters have a pushed image")
+
+    expect(web.put(s.ask, web.layers[1], 0), 200)
+    s.processes[first].kill()
+    check([i["name"] for i in s.get("/muster/images")["images"]] == [blog.name], "a leader that dies in a push leaves no image")
+    web.push(s.ask)
+    check(has_files(s.work_dir(s.through), web) and has_files(s.work_dir(away), web), "a majority has the image when its push ends")
+    check([i["name"] for i in as_blog("GET", "/muster/images")[2]["images"]] == [blog.name], "a person sees only the own images")
+    wait(lambda: s.ask("POST", "/v2/apps", web.app("/shop/web"))[0] == 201, "the app is accepted")
+    check((listed(s, web)["state"], listed(s, web)["masters"]) == ("stored", 3), "a copy is missing", listed(s, web))
+    wait(lambda: f"{digest(web.manifest)[:19]} is in use, and on 2 of 3 masters" in str(s.get("/muster/status")["problems"]), "the status says so")
+
+    # The late agent asks the leader first, which has lost a layer.
+    leader = s.leader()
+    file_of(s.work_dir(leader), web.layers[1]).unlink()
+    damaged = file_of(s.work_dir(first), web.layers[0])
+    damaged.write_bytes(web.layers[0][::-1])
+    s.start("a1")
+    wait(lambda: s.get("/v2/apps/shop/web")["app"]["tasksRunning"] == 1, "an agent that comes later runs the image")
+    s.start(first)
+    wait(lambda: has_files(s.work_dir(first), web), "a master that was away fetches the image")
+    wait(lambda: s.count(first, "is damaged") and has_files(s.work_dir(first), web), "it replaces a damaged blob")
+    check(damaged.read_bytes() == web.layers[0], "with the right bytes")
+
+
+def three_masters():
+    root = pathlib.Path(tempfile.mkdtemp(prefix="muster-ha-images-"))
+    site = Masters(root)
+    try:
+        copies(site)
+    except BaseException:
+        secure.print_logs(root)
+        raise
+    finally:
+        for p in reversed(site.processes.values()):
+            p.stop()
+        cluster.kill(cluster.processes_with(str(root)))
+        cluster.remove_cgroups(root.name)
+        shutil.rmtree(root, ignore_errors=True)
 
 
 if __name__ == "__main__":
-    main(one_master)
+    os.environ["MUSTER_IMAGES_DISK_RESERVE"] = "1MB"
+    main(one_master, three_masters)

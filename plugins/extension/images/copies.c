@@ -8,7 +8,7 @@
 
 #define HAVE_PATH IMG_PATH "/masters/have"
 #define WANTED_PATH IMG_PATH "/masters/wanted"
-enum { RECHECK_MS = 5000 };
+enum { RECHECK_MS = 5000, MISSES_MAX = 32 };
 
 struct peer {
     struct img_copies *of;
@@ -176,6 +176,11 @@ static void on_piece(void *arg, const char *from, const struct mu_http_answer *a
     if (answer->status != 200) {
         fail_fetch(c, answer->status == 404 ? "no master that answers has the blob"
                                             : img_failure(answer));
+        /* Lost blobs must not hold up the others. */
+        if (answer->status == 404 && ++c->misses < MISSES_MAX &&
+            c->misses < c->wanted.count) {
+            fetch_piece(c);
+        }
     } else if (answer->body_len == 0 || offset + answer->body_len > c->fetching.size) {
         fail_fetch(c, "the other master's blob has another size");
     } else {
@@ -320,7 +325,7 @@ on_have(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     struct mu_buf text;
     uint64_t serial;
     if (img_query_number(req, "serial", &serial) && serial != c->serial && !c->leads &&
-        !c->is_asking) {
+        !c->is_asking && !c->env->is_stopping) {
         struct roll r;
         roll_call(c, false, &r);
         c->is_asking = true;
@@ -365,6 +370,8 @@ on_have_answer(void *arg, const char *from, const struct mu_http_answer *answer)
     rest += *rest == ' ';
     (void)snprintf(p->trouble.text, sizeof(p->trouble.text), "%.*s",
                    (int)strcspn(rest, "\n"), rest);
+    p->trouble.code = p->trouble.text[0] != '\0' ? MU_E_UNAVAILABLE : 0;
+    p->has_answered = p->serial != 0; /* without a list, it names none of its blobs */
     read_blobs(answer->body, &p->blobs);
     p->is_behind = p->blobs.count < p->of->wanted.count;
 }
@@ -420,12 +427,13 @@ void img_copies_step(struct img_copies *c)
     if (c->leads) {
         survey(c);
     }
+    c->misses = 0;
     if (c->fetching.size == 0) {
         fetch_piece(c);
     }
     mu_map_foreach (e, &c->wanted) {
         const struct img_file *f = mu_map_get(&c->shelf->files, e->key);
-        if (f != NULL &&
+        if (f != NULL && !c->shelf->is_checking &&
             (f->checked_ms == 0 || now_of(c) - f->checked_ms > c->env->keep_ms)) {
             img_shelf_check(c->shelf, e->key);
             break;
@@ -560,6 +568,10 @@ on_read(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     if (strlen(hex) != IMG_HEX || strspn(hex, "0123456789abcdef") != IMG_HEX ||
         !img_query_number(req, "offset", &offset) || offset > IMG_SIZE_MAX) {
         img_refuse(c->env, x, 400, "This route serves only masters and agents.");
+        return;
+    }
+    if (c->env->is_stopping) {
+        img_refuse(c->env, x, 503, "This master is stopping.");
         return;
     }
     /* The reader refuses a damaged blob. Its next try must get another master's copy. */

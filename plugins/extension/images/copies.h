@@ -23,7 +23,8 @@ struct img_copies {
     /* This master fetches one piece at a time. */
     struct img_blob fetching; /* size 0: none */
     char *piece;
-    size_t turn; /* selects the master that is asked first */
+    size_t turn;     /* selects the master that is asked first */
+    unsigned misses; /* blobs that nobody had, since the last step */
     uint64_t fetched_pieces;
     struct mu_error trouble; /* of the last fetch; code 0: none */
 };

@@ -96,7 +96,10 @@ static void step_now(void *arg)
         img_shelf_scan(&m->shelf, on_tidy_scan, m);
     }
     img_copies_step(&m->copies);
-    step_ms = img_records_step(&m->records) ? HURRY_MS : step_ms;
+    if (img_records_step(&m->records) ||
+        (m->copies.leads && !img_copies_are_known(&m->copies))) {
+        step_ms = HURRY_MS;
+    }
     host->timer_cancel(host, m->timer);
     m->timer = host->timer_start(host, step_ms, on_step, m);
 }

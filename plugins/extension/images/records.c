@@ -147,6 +147,9 @@ static void on_committed(void *arg, int status, const char *text)
         put_record(r, c->name, &c->image);
     } else if (status == 0) {
         free_record(mu_map_remove(&r->by_name, c->name));
+        if (c->cb != NULL) {
+            publish(r); /* the person may push into the free room at once */
+        }
     } else if (old != NULL && c->image.count == 0) {
         old->is_leaving = false;
     }
@@ -268,7 +271,7 @@ struct walk {
     struct mu_map groups;     /* those with images */
     struct mu_strings ids[2]; /* their apps, and their pods */
     struct mu_strings deploying;
-    struct mu_strings unknown; /* users of images without a record */
+    struct mu_strings unknown; /* digests of images without a record */
     bool runs;
 };
 
@@ -276,6 +279,7 @@ static void note_user(struct walk *w, const char *path, const struct mu_app *app
 {
     for (size_t i = 0; app != NULL && i < plug_image_count(app); i++) {
         const char *name = plug_image_at(app, i).name;
+        struct img_image parsed;
         struct img_record *record =
             plug_image_is_pushed(name) ? mu_map_get(&w->r->by_name, name) : NULL;
         if (record != NULL && !plug_is_listed(&record->users, path)) {
@@ -283,8 +287,9 @@ static void note_user(struct walk *w, const char *path, const struct mu_app *app
         }
         if (record != NULL) {
             record->runs = record->runs || w->runs;
-        } else if (img_parse_name(name, &(struct img_image){0})) {
-            mu_strings_add(&w->unknown, path);
+        } else if (img_parse_name(name, &parsed) && w->unknown.count < PROBLEMS_MAX &&
+                   !plug_is_listed(&w->unknown, parsed.manifest)) {
+            mu_strings_add(&w->unknown, parsed.manifest);
         }
     }
 }
@@ -396,6 +401,7 @@ void img_records_tidy(struct img_records *r)
     publish(r);
 }
 
+/* The sentences name no app, because their readers may not see all apps. */
 void img_records_problems(struct img_records *r, mu_problem_cb cb, void *arg)
 {
     if (!r->is_loaded || r->hold_ms == 0 || !img_copies_are_known(r->copies)) {
@@ -406,10 +412,10 @@ void img_records_problems(struct img_records *r, mu_problem_cb cb, void *arg)
     size_t left = walk_definitions(r, &w) < 0 ? 0 : PROBLEMS_MAX;
     mu_buf_init(&text, 4096);
     for (size_t i = 0; i < w.unknown.count && left > 0; i++, left--) {
-        mu_auto_free char *line =
-            plug_format("the masters do not have the image of %s: push it again, for "
-                        "example with 'muster apply'",
-                        w.unknown.v[i]);
+        mu_auto_free char *line = plug_format(
+            "the image " IMG_SHA "%.12s is in use, but the masters do not have it: push "
+                                 "it again, for example with 'muster apply'",
+            w.unknown.v[i]);
         cb(arg, line, false);
     }
     for (struct mu_map_entry *e = r->by_name.first; e != NULL && left > 0; e = e->next) {
@@ -419,8 +425,9 @@ void img_records_problems(struct img_records *r, mu_problem_cb cb, void *arg)
             continue;
         }
         mu_buf_clear(&text);
-        (void)mu_buf_printf(&text, "the image of %s is on %zu of %zu masters",
-                            record->users.v[0], count, r->copies->masters);
+        (void)mu_buf_printf(
+            &text, "the image " IMG_SHA "%.12s is in use, and on %zu of %zu masters",
+            record->image.manifest, count, r->copies->masters);
         img_copies_explain(r->copies, &record->image, &text);
         if (!img_copies_suffice(r->copies, &record->image)) {
             (void)mu_buf_puts(&text, ". Push it again, for example with 'muster apply'");

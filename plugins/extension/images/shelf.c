@@ -268,6 +268,7 @@ static void note_scan(struct job *j)
         const struct img_file *old = mu_map_get(&s->files, e->key);
         f->needed_ms = old != NULL ? old->needed_ms : now_ms;
         f->checked_ms = old != NULL && old->size == f->size ? old->checked_ms : 0;
+        f->awaits_check = old != NULL && old->awaits_check;
     }
     release_files(&s->files);
     s->files = j->found;
@@ -423,11 +424,21 @@ static void note_check(struct job *j)
                   "file=%s/%s reason=%s", j->s->dir, j->name, mu_strerror(j->status));
         img_shelf_remove(j->s, j->name);
     }
+    mu_map_foreach (e, &j->s->files) {
+        if (((const struct img_file *)e->value)->awaits_check &&
+            !j->s->env->is_stopping) {
+            img_shelf_check(j->s, e->key);
+            break;
+        }
+    }
 }
 
 void img_shelf_check(struct img_shelf *s, const char *hex)
 {
     struct img_file *f = mu_map_get(&s->files, hex);
+    if (f != NULL) {
+        f->awaits_check = s->is_checking;
+    }
     if (f != NULL && !s->is_checking && img_shelf_load_hash(NULL) == 0) {
         s->is_checking = true;
         f->checked_ms = s->env->host->now_ms(s->env->host);

@@ -20,6 +20,7 @@ struct img_file {
     uint64_t size;
     uint64_t needed_ms;  /* when a record or a push last named it, or it was found */
     uint64_t checked_ms; /* when it was hashed; 0: not by this process */
+    bool awaits_check;
 };
 
 struct img_shelf {
@@ -65,7 +66,7 @@ void img_shelf_write(struct img_shelf *s,
 void img_shelf_read(
     struct img_shelf *s, const char *hex, uint64_t offset, img_done_cb cb, void *arg);
 void img_shelf_remove(struct img_shelf *s, const char *name);
-/* Hash the blob, and remove it if it is damaged. Does nothing during another check. */
+/* Hash the blob, and remove it if it is damaged. Checks run one after the other. */
 void img_shelf_check(struct img_shelf *s, const char *hex);
 
 #endif
