@@ -12,16 +12,21 @@
  *   to destroy the volumes by itself.
  * - In the end the scheduler knows the owner of each volume and of each reservation, and
  *   each instance that has a volume runs.
+ * - In some runs, users add and drop the volume "extra", and delete it when it is
+ * dropped. Only that deletion destroys it alone, and a task mounts it only if its app
+ * names it.
  * - Users also change the size of these apps. In the end each task has the size of its
  *   definition, and its home has no other reservation.
  */
 #include "sim.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "domain/reservation.h"
 #include "domain/resource_forms.h"
+#include "machine/homes/fit.h"
 #include "records/scheduler_json.h"
 
 bool sim_has_residents(const struct sim *s)
@@ -79,8 +84,52 @@ static void choose_size(struct sim *s, struct mu_app *app)
     }
 }
 
+/* The seed decides, so that the random numbers of other runs stay the same. */
+static bool has_extra_volumes(const struct sim *s)
+{
+    return s->seed % 3 == 2 && !s->crowded;
+}
+
+static void add_or_drop_volume(struct sim *s, struct mu_app *app)
+{
+    if (app->disk_count > s->seed % 2 + 1) {
+        free(app->disks[--app->disk_count].container_path);
+    } else {
+        *mu_app_add_disk(app) =
+            (struct mu_persistent_volume){.container_path = mu_xstrdup("extra"),
+                                          .disk = MU_DISK_ROOT,
+                                          .size_milli = 5000};
+    }
+}
+
+static void take_extra(void *arg, const void *data)
+{
+    const struct mu_home_row *row = data;
+    for (size_t i = 0; i < row->volume_count; i++) {
+        if (strcmp(row->volumes[i].container_path, "extra") == 0) {
+            (void)snprintf(arg, MU_ID_MAX, "%s", row->volumes[i].persistence_id);
+        }
+    }
+}
+
+bool sim_choose_dropped(struct sim *s, size_t k, const struct mu_app *app, char *out_id)
+{
+    out_id[0] = '\0';
+    if (has_extra_volumes(s) && app->disk_count == s->seed % 2 + 1) {
+        (void)scheduler_query(s->masters[k].scheduler, &s->now, MU_Q_HOMES, app->id,
+                              take_extra, out_id);
+    }
+    if (out_id[0] != '\0') {
+        mu_omap_put(&s->wiped, out_id, s);
+    }
+    return out_id[0] != '\0';
+}
+
 void sim_resize_resident(struct sim *s, struct mu_app *app)
 {
+    if (has_extra_volumes(s) && app->pod == NULL) {
+        add_or_drop_volume(s, app);
+    }
     choose_size(s, app);
     if (app->pod == NULL) {
         return;
@@ -266,6 +315,9 @@ void sim_check_destroyed(struct sim *s,
                          const struct sim_volume *v,
                          bool keeps)
 {
+    if (mu_omap_get(&s->wiped, volume_id) != NULL) {
+        return; /* a user has deleted this one volume */
+    }
     if (v->has_data && !keeps && mu_omap_get(&s->wiped, home_of(volume_id)) == NULL) {
         sim_fail(s, "the data of volume %s is not kept, but no user has wiped it",
                  volume_id);
@@ -297,7 +349,7 @@ static void check_use(struct sim *s, size_t i, const struct container *c, const 
     }
     struct scheduler_record rec;
     if (!v->has_data && read_record(s, "homes", home_of(id), &rec)) {
-        if (rec.home->restore.count > 0) {
+        if (rec.home->restore.count > 0 && strstr(id, "#extra#") == NULL) {
             sim_fail(s, "task %s starts with an empty volume instead of the kept one",
                      c->task.s);
         }
@@ -335,7 +387,7 @@ void sim_check_volumes(struct sim *s, size_t i, const struct container *c)
         struct resource_details d = {0};
         if (resource_details_parse(c->needs.v[k].role, &d, NULL) == 0 &&
             d.volume_id != NULL) {
-            volumes++;
+            volumes += strcmp(d.container_path, "extra") != 0;
             check_use(s, i, c, d.volume_id);
         }
         resource_details_release(&d);
@@ -420,6 +472,14 @@ static void compare_sizes(void *arg, const void *data)
     struct mu_resources reserved = {0}, used = {0};
     of_home(agent->total_detailed, z->task->home->uuid, &reserved);
     of_home(agent->used_detailed, z->task->home->uuid, &used);
+    bool names_extra = app->disk_count > z->s->seed % 2 + 1;
+    if (app->pod == NULL && names_extra != (home_find_volume(&used, "extra") != NULL)) {
+        sim_fail(z->s, "task %s has other volumes than its definition", z->task->id);
+    }
+    struct mu_resources mounted = {0};
+    home_select_mounted(&reserved, app, &mounted);
+    mu_resources_copy(&reserved, &mounted);
+    mu_resources_release(&mounted);
     int64_t disk_milli = app->disk_milli;
     for (size_t i = 0; i < app->disk_count; i++) {
         disk_milli += app->disks[i].size_milli;

@@ -578,6 +578,9 @@ void sim_disk_release(struct agent_node *n);
 /* residents.c */
 bool sim_has_residents(const struct sim *s);
 bool sim_is_resident(const char *app_id);
+/* Find a volume that the app has dropped, in the view of master k, and allow its
+ * destruction. out_id has MU_ID_MAX bytes. */
+bool sim_choose_dropped(struct sim *s, size_t k, const struct mu_app *app, char *out_id);
 /* Give the app persistent volumes. */
 void sim_make_resident(struct sim *s, struct mu_app *app);
 /* Give the app other resources, ports and volume sizes. */

@@ -319,13 +319,15 @@ static void take_home(void *arg, const void *data)
 
 /* Kill a task without scaling the app. The scheduler must replace the task. An instance
  * with volumes may also be wiped, or be replaced by one with kept data. */
-static void kill_one(struct sim *s, struct app_truth *t)
+static void kill_one(struct sim *s, struct app_truth *t, const struct mu_app *app)
 {
     struct victim v = {{0}, {0}};
     const struct scheduler *scheduler = s->masters[t->asked].scheduler;
     bool wipe = sim_is_resident(t->id) && sim_rand(s, 0, 1) == 0;
     bool restores = false;
-    if (wipe) {
+    if (sim_is_resident(t->id) && sim_choose_dropped(s, t->asked, app, v.id)) {
+        wipe = true;
+    } else if (wipe) {
         (void)scheduler_query(scheduler, &s->now, MU_Q_HOMES, t->id, take_home, &v);
         /* On a crowded host, a restore could wait for room for ever. */
         mu_auto_free char *home = mu_xasprintf(".%s", v.home);
@@ -411,7 +413,7 @@ static void change(struct sim *s, struct app_truth *t, struct mu_app *app)
     } else if (roll < 12) {
         stop_or_tune(s, t, app);
     } else {
-        kill_one(s, t);
+        kill_one(s, t, app);
     }
 }
 
