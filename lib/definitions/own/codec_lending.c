@@ -24,6 +24,12 @@ static bool is_on(const struct mrt_at *at, const json_t *body, const char *key)
     return mrt_read_bool(at, body, key, &value) && value;
 }
 
+bool mrt_is_lending_member(const char *key)
+{
+    return strcmp(key, "holdsOnly") == 0 || strcmp(key, "borrows") == 0 ||
+           strcmp(key, "fillVolumes") == 0;
+}
+
 /* ---- holdsOnly ---- */
 
 void mrt_holder_foresee(const struct mrt_at *at,
@@ -59,7 +65,7 @@ void mrt_holder_settle(const struct mrt_at *at, const struct mu_app *app, bool i
     if (!app->holds_only) {
         return;
     }
-    if (app->pod != NULL || app->disk_count == 0) {
+    if (app->disk_count == 0) {
         mrt_refuse(at, "holdsOnly", "needs an app with a persistent volume");
         return;
     }
@@ -190,8 +196,7 @@ void mrt_borrows_settle(const struct mrt_at *at, const struct mu_app *app, bool 
 {
     const char *hint =
         is_kept ? " The stored definition has 'borrows'. Send null to remove it." : "";
-    const char *obstacle = app->pod != NULL             ? "a pod"
-                           : app->every_host            ? "an app with 'everyHost'"
+    const char *obstacle = app->every_host              ? "an app with 'everyHost'"
                            : plug_app_has_executor(app) ? "an app with an 'executor'"
                                                         : NULL;
     char path[MRT_PATH_MAX];
@@ -241,7 +246,7 @@ void mrt_fill_keep(struct mu_app *app, const struct mu_app *stored)
 
 void mrt_fill_settle(const struct mrt_at *at, const struct mu_app *app, bool is_kept)
 {
-    if (app->fills_volumes && (app->pod != NULL || app->image == NULL)) {
+    if (app->fills_volumes && app->image == NULL) {
         mrt_refuse(at, "fillVolumes",
                    is_kept ? "needs an app with an image. The stored definition has this "
                              "member. Send false to remove it."

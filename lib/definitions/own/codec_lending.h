@@ -10,6 +10,8 @@ struct json_t;
 struct mrt_app_source;
 struct mrt_at;
 
+/* Is this one of the three members? Pods have none of them. */
+bool mrt_is_lending_member(const char *key);
 /* The defaults and rules of other members depend on `holdsOnly`. So call this as soon as
  * the app has its id. */
 void mrt_holder_foresee(const struct mrt_at *at,

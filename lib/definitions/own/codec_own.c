@@ -50,6 +50,13 @@ void mrt_own_decode(const struct mrt_at *at,
     for (size_t i = 0; i < MU_COUNT_OF(own_members); i++) {
         const struct own_member *m = &own_members[i];
         bool is_named = json_object_get(body, m->key) != NULL;
+        if (app->pod != NULL && mrt_is_lending_member(m->key)) {
+            /* A warning would not do, because the pod would run without its data. */
+            if (is_named) {
+                mrt_refuse(at, m->key, "is only for apps");
+            }
+            continue;
+        }
         MRT_ALLOW(at, body, m->key); /* so that a misspelled name gets a suggestion */
         if (is_named) {
             m->decode(at, body, app);

@@ -218,6 +218,7 @@ static void a_run_borrows_the_volumes_of_the_first_wanted_home(void **state)
     struct site *s = *state;
     s->job->like = mu_xstrdup("/shop/web");
     s->job->has_like_volumes = true;
+    mu_app_add_disk(s->app)->container_path = mu_xstrdup("data");
     s->homes = homes;
     s->home_count = 1;
     assert_null(resolve(s, NULL));
@@ -227,6 +228,25 @@ static void a_run_borrows_the_volumes_of_the_first_wanted_home(void **state)
     assert_string_equal(mu_pairs_get(&s->launch.volumes, "data"), "volume-1");
     assert_int_equal(got->volumes.count, 1);
     assert_string_equal(got->volumes.v[0].container_path, "/var/lib/data");
+}
+
+static void a_run_waits_for_the_one_home_of_its_lender(void **state)
+{
+    static const struct mu_local_volume volume = {"data", "volume-1", 1};
+    struct mu_home_row homes[2] = {
+        {.id = "a", .agent_id = "A", .host = "a", .volumes = &volume, .volume_count = 1}};
+    struct site *s = *state;
+    mu_pairs_add(&s->task->borrows, "mine", "/shop/web data");
+    s->homes = homes;
+    s->home_count = 1;
+    assert_null(resolve(s, NULL));
+    homes[0].is_made = true;
+    assert_non_null(resolve(s, NULL));
+    assert_string_equal(s->launch.agent_id.s, "A");
+    assert_string_equal(mu_pairs_get(&s->launch.volumes, "mine"), "volume-1");
+    homes[1] = homes[0];
+    s->home_count = 2;
+    assert_null(resolve(s, NULL));
 }
 
 static void a_run_has_the_role_that_its_group_enforces(void **state)
@@ -403,6 +423,7 @@ int main(void)
         AT_SITE(the_run_of_a_release_gets_the_new_version),
         AT_SITE(a_run_gets_the_memory_of_its_app_unless_the_job_names_some),
         AT_SITE(a_run_borrows_the_volumes_of_the_first_wanted_home),
+        AT_SITE(a_run_waits_for_the_one_home_of_its_lender),
         AT_SITE(a_run_has_the_role_that_its_group_enforces),
         AT_SITE(a_run_waits_for_a_missing_or_huge_app),
         AT_SITE(a_run_joins_its_apps_private_network_unless_it_has_chosen),

@@ -2,6 +2,8 @@
  * lending.h in plugins/framework/apps/machine/homes). */
 #include "residents_kit.h"
 
+#include "machine/homes/fit.h"
+
 /* Give the app one volume for each letter of `paths`. */
 static struct mu_app *with(struct mu_app *a, const char *paths, int64_t size_mb)
 {
@@ -65,13 +67,11 @@ static void assert_mounts(struct world *w, const char *paths)
 {
     assert_int_equal(fake_count(w, "/db", true, NULL), 1);
     const struct mu_resources *r = &fake_task(w, fake_nth(w, "/db", 0))->info->resources;
-    char got[8] = "", name[] = "#?#";
+    char got[8] = "", name[] = "?";
     size_t n = 0;
-    for (name[1] = 'a'; name[1] <= 'c'; name[1]++) {
-        for (size_t i = 0; i < r->count; i++) {
-            if (strstr(r->v[i].role, name) != NULL) {
-                got[n++] = name[1];
-            }
+    for (name[0] = 'a'; name[0] <= 'c'; name[0]++) {
+        if (home_find_volume(r, name) != NULL) {
+            got[n++] = name[0];
         }
     }
     assert_string_equal(got, paths);
@@ -144,6 +144,13 @@ static void assert_waits(struct world *w, const char *id, const char *words)
     }
 }
 
+static void
+assert_refused(struct world *w, uint64_t command, int status, const char *words)
+{
+    assert_int_equal(world_reply(w, command)->status, status);
+    assert_non_null(strstr(world_reply(w, command)->text, words));
+}
+
 /* ---- single volumes ---- */
 
 static void releases_add_and_drop_volumes_despite_a_crash_at_any_commit(void **state)
@@ -198,8 +205,8 @@ static void only_a_dropped_volume_is_deleted_alone(void **state)
         struct world w;
         world_open(&w);
         deploy(&w, db("ab"));
-        assert_refused_with(&w, delete_volume(&w, "/db", "b"), MU_E_CONFLICT,
-                            "may still need");
+        assert_refused(&w, delete_volume(&w, "/db", "b"), MU_E_CONFLICT,
+                       "may still need");
         deploy(&w, db("a"));
         /* The first commit only confirms the leadership. */
         w.crash_at = crash > 0 ? w.durable + 1 + crash : 0;
@@ -228,7 +235,7 @@ static void a_name_is_not_free_while_its_volume_is_being_deleted(void **state)
     deploy(&w, db("a"));
     w.offer_nothing = true;
     assert_ok(&w, delete_volume(&w, "/db", "b"));
-    assert_refused_with(&w, put(&w, db("ab")), MU_E_INVALID, "still being deleted");
+    assert_refused(&w, put(&w, db("ab")), MU_E_INVALID, "still being deleted");
     world_close(&w);
 }
 
@@ -352,18 +359,16 @@ static void changes_that_would_break_a_loan_are_refused(void **state)
         {holder("/db", "ab"), "cannot change"},
     };
     for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
-        assert_refused_with(&w, put(&w, cases[i].app), MU_E_INVALID, cases[i].why);
+        assert_refused(&w, put(&w, cases[i].app), MU_E_INVALID, cases[i].why);
     }
-    assert_refused_with(&w, delete_volume(&w, "/db", NULL), MU_E_CONFLICT,
-                        "/web borrows");
+    assert_refused(&w, delete_volume(&w, "/db", NULL), MU_E_CONFLICT, "/web borrows");
     uint64_t c = world_ids(&w, MU_CMD_APP_DELETE, "/db", true, false);
     world_run(&w);
-    assert_refused_with(&w, c, MU_E_INVALID, "/web borrows");
+    assert_refused(&w, c, MU_E_INVALID, "/web borrows");
     /* A user can still return to the version that borrows. */
     w.offer_nothing = true;
     assert_ok(&w, put(&w, make_app("/web", 1)));
-    assert_refused_with(&w, delete_volume(&w, "/db", NULL), MU_E_CONFLICT,
-                        "/web borrows");
+    assert_refused(&w, delete_volume(&w, "/db", NULL), MU_E_CONFLICT, "/web borrows");
     assert_int_equal(w.volumes_destroyed + w.volumes_kept, 0);
     world_close(&w);
 }
@@ -378,7 +383,7 @@ static void a_borrower_says_what_it_waits_for(void **state)
     assert_waits(&w, "/web", "until it is scaled to 1");
     deploy(&w, on(&w, 0, db("a")));
     assert_ok(&w, put(&w, on(&w, 1, borrow(make_app("/far", 1), "/db a"))));
-    assert_waits(&w, "/far", "which has the volumes of /db: constraint");
+    assert_waits(&w, "/far", "which has the volumes of /db: h0 does not meet");
 
     const char *task = fake_nth(&w, "/web", 0);
     size_t launched = w.launched;

@@ -325,24 +325,20 @@ static struct mu_app *with_other_volumes(int how)
     return a;
 }
 
-static void a_volume_with_data_cannot_shrink_or_go(void **state)
+static void a_volume_with_data_cannot_shrink_or_move(void **state)
 {
     (void)state;
-    static const char *const texts[] = {"cannot shrink.", "cannot be removed or renamed.",
-                                        "additional volume 'log'.",
-                                        "cannot move to another disk."};
+    static const char *const texts[] = {
+        [0] = "cannot shrink.", [3] = "cannot move to another disk."};
     struct world w;
     free(open_with(&w, 1, small));
     change(&w, sized(0, small));
-    for (int how = 0; how < 4; how++) {
+    for (int how = 0; how < 4; how += 3) {
         uint64_t c = world_put(&w, with_other_volumes(how));
         world_run(&w);
         assert_int_equal(world_reply(&w, c)->status, MU_E_INVALID);
         assert_non_null(strstr(world_reply(&w, c)->text, texts[how]));
     }
-    uint64_t c = world_put(&w, make_app("/db", 1));
-    world_run(&w);
-    assert_int_equal(world_reply(&w, c)->status, MU_E_INVALID);
     world_close(&w);
 }
 
@@ -381,7 +377,7 @@ int main(void)
         cmocka_unit_test(an_idle_home_gets_the_new_size_when_it_is_used_again),
         cmocka_unit_test(an_older_master_cannot_use_a_home_with_another_number_of_ports),
         cmocka_unit_test(a_master_that_drops_the_reservation_is_not_asked_all_the_time),
-        cmocka_unit_test(a_volume_with_data_cannot_shrink_or_go),
+        cmocka_unit_test(a_volume_with_data_cannot_shrink_or_move),
         cmocka_unit_test(an_app_without_data_changes_freely),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
