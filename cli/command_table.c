@@ -26,6 +26,7 @@
 #include "cli/host/init.h"
 #include "cli/host/join.h"
 #include "cli/host/reboot.h"
+#include "cli/images/commands.h"
 #include "cli/jobs/changes.h"
 #include "cli/jobs/runs.h"
 #include "cli/jobs/views.h"
@@ -41,7 +42,7 @@
 #define APPLIES                                                                          \
     (CLI_BIT(CLI_SOURCE) | CLI_BIT(CLI_PRUNE) | CLI_BIT(CLI_OWN_GROUP) |                 \
      CLI_BIT(CLI_NAME) | CLI_BIT(CLI_ENV_FILE) | CLI_BIT(CLI_PROFILE) |                  \
-     CLI_BIT(CLI_NETWORK))
+     CLI_BIT(CLI_NETWORK) | CLI_BIT(CLI_BUILD) | CLI_BIT(CLI_NO_BUILD))
 #define LOGS (CLI_BIT(CLI_FOLLOW) | CLI_BIT(CLI_TAIL) | CLI_BIT(CLI_ONE_STREAM))
 #define DEFINES_JOB                                                                      \
     (DEFINES | CLI_BIT(CLI_JOB_NAME) | CLI_BIT(CLI_CPUS) | CLI_BIT(CLI_MEM) |            \
@@ -92,7 +93,8 @@ static const struct cli_command table[] = {
      .text =
          "It shows each member that changes, which instances would restart, and "
          "whether the new ones would fit. Values that look like passwords are hidden. "
-         "The exit status is 0 if nothing would change, and 7 otherwise.\n"
+         "It builds images, but pushes none. The exit status is 0 if nothing would "
+         "change, and 7 otherwise.\n"
          "\n"
          "  muster diff -f deploy/",
      .options = APPLIES | CLI_BIT(CLI_TIMEOUT),
@@ -581,6 +583,35 @@ static const struct cli_command table[] = {
      .most = 1,
      .first = CLI_TEXT,
      .run = cli_volume_delete},
+    {.name = "image push",
+     .arguments = "IMAGE [APP]",
+     .summary = "send an image of this machine to the masters, and print its name",
+     .text = "Docker or Podman must have IMAGE. Only the layers that the masters lack "
+             "are sent. The apps and jobs in the group of APP may use the image. By "
+             "default, APP is the image's own name, in the root group.\n"
+             "\n"
+             "  muster image push web:dev shop/web",
+     .options = CLI_BIT(CLI_TIMEOUT),
+     .least = 1,
+     .most = 2,
+     .first = CLI_TEXT,
+     .rest = CLI_APP,
+     .run = cli_image_push},
+    {.name = "image list",
+     .arguments = "[APP|GROUP]",
+     .summary = "list the images that the masters keep, and the apps that use them",
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_image_list},
+    {.name = "image delete",
+     .arguments = "NAME@DIGEST",
+     .summary = "delete an image of the masters that nothing runs",
+     .text = "The start of the digest is enough. A rollback to a version with this image "
+             "is then refused.",
+     .least = 1,
+     .most = 1,
+     .first = CLI_PUSHED,
+     .run = cli_image_delete},
     {.name = "orphan list",
      .arguments = "",
      .summary = "list the tasks and volumes that the registry has never known",

@@ -427,6 +427,8 @@ static void complete_names(struct cli_session *s,
         add_all(c, json_object_get(answer, "nodes"), "hostname");
     } else if (kind == CLI_SECRET && cli_get(s, "/muster/secrets", &answer) == CLI_DONE) {
         add_all(c, json_object_get(answer, "secrets"), "name");
+    } else if (kind == CLI_PUSHED && cli_get(s, "/muster/images", &answer) == CLI_DONE) {
+        add_all(c, json_object_get(answer, "images"), "name");
     } else if (kind == CLI_JOB && cli_get(s, "/muster/jobs", &answer) == CLI_DONE) {
         add_all(c, json_object_get(answer, "jobs"), "id");
     } else if (kind == CLI_DEPLOYMENT &&

@@ -75,8 +75,9 @@ static const char *suggest(const char *word)
         }
     }
     /* Groups have no rows of their own in the table. */
-    static const char *const groups[] = {"app",     "task",   "node", "deployment",
-                                         "service", "secret", "job",  "network"};
+    static const char *const groups[] = {"app",        "task",    "node",
+                                         "deployment", "service", "secret",
+                                         "job",        "network", "image"};
     MU_VEC(const char *) names = {0};
     for (size_t i = 0; i < MU_COUNT_OF(commands); i++) {
         MU_VEC_PUSH(&names, commands[i]);

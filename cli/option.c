@@ -97,6 +97,12 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_SUSPENDED] = {"suspended", 0, NULL, CLI_NOTHING,
                        "Create the apps without instances. 'muster app scale' starts "
                        "them."},
+    [CLI_BUILD] = {"build", 0, NULL, CLI_NOTHING,
+                   "For a Compose file: also build the services that have both 'build' "
+                   "and 'image', and push them to the masters."},
+    [CLI_NO_BUILD] = {"no-build", 0, NULL, CLI_NOTHING,
+                      "Build and push nothing, and keep the pushed images that the apps "
+                      "and jobs have."},
     [CLI_PRUNE] =
         {"prune", 0, NULL, CLI_NOTHING,
          "Delete the apps, pods and jobs that the files lack, in the groups that "

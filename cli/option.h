@@ -20,6 +20,7 @@ enum cli_kind {
     CLI_DEPLOYMENT,
     CLI_SECRET,
     CLI_JOB,
+    CLI_PUSHED,   /* an image of the masters */
     CLI_PROGRAM,  /* a command to run; behind `--`, all words are its own */
     CLI_KEY_VERB, /* create, export or import */
     CLI_STREAM,   /* stdout or stderr */
@@ -45,6 +46,8 @@ enum cli_option {
     CLI_ENV_FILE,
     CLI_PROFILE,
     CLI_NETWORK,
+    CLI_BUILD,
+    CLI_NO_BUILD,
     CLI_INSTANCES,
     CLI_CPUS,
     CLI_MEM,

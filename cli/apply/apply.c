@@ -323,6 +323,10 @@ static int begin_applying(struct applying *a)
         cli_error(a->s, "muster %s needs -f FILE or -f FOLDER.", a->s->command->name);
         return CLI_USAGE;
     }
+    if (cli_has(&a->s->args, CLI_BUILD) && cli_has(&a->s->args, CLI_NO_BUILD)) {
+        cli_error(a->s, "Give --build or --no-build, not both.");
+        return CLI_USAGE;
+    }
     int status = cli_sources_read(a->s, &a->sources);
     if (status != CLI_DONE) {
         return status;
@@ -794,6 +798,14 @@ static int make_holders(struct applying *a)
     return status != CLI_DONE ? status : renew_dry_run(a, holders);
 }
 
+/* Also without a change, because the masters may have lost an image. */
+static int push_images(struct applying *a)
+{
+    int status = json_array_size(a->sources.images.unsent) > 0 ? check_before_storing(a)
+                                                               : CLI_DONE;
+    return status != CLI_DONE ? status : cli_images_push(a->s, &a->sources.images);
+}
+
 int cli_apply(struct cli_session *s)
 {
     struct applying a = {.s = s};
@@ -808,7 +820,10 @@ int cli_apply(struct cli_session *s)
         status = cli_has(&s->args, CLI_FORCE) ? CLI_DONE : check_secrets_exist(&a);
         status =
             status != CLI_DONE ? status : cli_losses_check(s, &a.sources.stack, a.diff);
-        status = status != CLI_DONE ? status : make_holders(&a);
+    }
+    status = status != CLI_DONE ? status : push_images(&a);
+    if (status == CLI_DONE && has_changes(&a)) {
+        status = make_holders(&a);
         status = status != CLI_DONE ? status : send_change(&a);
     }
     status = status != CLI_DONE ? status : finish_applying(&a);

@@ -15,6 +15,7 @@
 #include "cli/collection.h"
 #include "cli/documents/document.h"
 #include "cli/exit_status.h"
+#include "cli/images/members.h"
 #include "cli/session.h"
 #include "cli/user_files.h"
 
@@ -36,6 +37,7 @@ struct gathering {
     struct cli_session *s;
     struct cli_sources *out;
     const struct cli_source_file *file; /* whose definitions are being visited */
+    json_t *wishes;                     /* see members.h */
     size_t included_bytes;
     bool has_failed;
 };
@@ -350,6 +352,9 @@ static void add_definition(struct gathering *g, const struct cli_node *node)
     }
     json_t *json = cli_node_json(node);
     visit_from(g, node, json, include_file);
+    if (!cli_members_find(g->s, g->file->path, json, g->wishes)) {
+        g->has_failed = true;
+    }
     cli_job_list_take(&g->out->jobs, json, node);
     if (!cli_is_job(json)) {
         (void)json_array_append(g->out->definitions, json);
@@ -372,7 +377,7 @@ static int add_stack(struct gathering *g, const char *const *paths, size_t count
         }
         return CLI_DONE;
     }
-    int status = cli_compose_read(g->s, paths, count, &g->out->stack);
+    int status = cli_compose_read(g->s, paths, count, &g->out->images, &g->out->stack);
     if (status == CLI_DONE) {
         cli_job_list_take(&g->out->jobs, g->out->stack.group, NULL);
         (void)json_array_append(g->out->definitions, g->out->stack.group);
@@ -383,7 +388,8 @@ static int add_stack(struct gathering *g, const char *const *paths, size_t count
 
 int cli_sources_read(struct cli_session *s, struct cli_sources *out)
 {
-    struct gathering g = {.s = s, .out = out};
+    json_auto_t *wishes = json_array();
+    struct gathering g = {.s = s, .out = out, .wishes = wishes};
     MU_VEC(const char *) stack = {0};
     *out = (struct cli_sources){.definitions = json_array()};
     cli_job_list_init(&out->jobs);
@@ -410,6 +416,7 @@ int cli_sources_read(struct cli_session *s, struct cli_sources *out)
     }
     int status = g.has_failed ? CLI_FAILED : add_stack(&g, stack.v, stack.count);
     MU_VEC_RELEASE(&stack);
+    status = status != CLI_DONE ? status : cli_members_fill(s, &out->images, wishes);
     /* Files that have only jobs say nothing about any app. */
     if (json_array_size(out->definitions) == 0 && out->jobs.nodes.count > 0) {
         (void)json_array_append_new(out->definitions, json_pack("{s:[]}", "groups"));
@@ -429,5 +436,6 @@ void cli_sources_release(struct cli_sources *all)
     MU_VEC_RELEASE(&all->nodes);
     cli_job_list_release(&all->jobs);
     cli_stack_release(&all->stack);
+    cli_images_release(&all->images);
     json_decref(all->definitions);
 }

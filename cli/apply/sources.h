@@ -8,6 +8,7 @@
 #include "base/vec.h"
 #include "cli/apply/job_list.h"
 #include "cli/compose/compose.h"
+#include "cli/images/images.h"
 
 struct cli_node;
 struct cli_session;
@@ -19,6 +20,7 @@ struct cli_sources { /* zeroed: none */
     MU_VEC(const struct cli_node *) nodes;
     struct cli_job_list jobs;
     struct cli_stack stack; /* zeroed: no Compose file */
+    struct cli_images images;
     MU_VEC(struct cli_source_file *) files;
 };
 

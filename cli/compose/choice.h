@@ -5,10 +5,12 @@
 
 #include "cli/compose/apps.h"
 
+struct cli_images;
 struct cli_session;
 
 struct cmp_choice {
     struct cli_session *s;
+    struct cli_images *images;
     int status; /* the exit status. Errors are printed */
     /* Why the project has the bridge form, as the end of a sentence. NULL if it has the
      * other one, or if the user has asked for it. The caller frees it. */

@@ -11,6 +11,7 @@
 #include "cli/compose/choice.h"
 #include "cli/compose/translate.h"
 #include "cli/exit_status.h"
+#include "cli/images/images.h"
 #include "cli/output/yaml_text.h"
 #include "cli/session.h"
 #include "cli/user_files.h"
@@ -78,10 +79,21 @@ bool cli_is_compose(const json_t *document)
            !has_any_key(document, members, MU_COUNT_OF(members));
 }
 
+static json_t *get_built_image(void *arg, const json_t *wish)
+{
+    struct cmp_choice *c = arg;
+    json_t *image = NULL;
+    if (c->status == CLI_DONE) {
+        c->status = cli_images_get(c->s, c->images, wish, &image);
+    }
+    return image;
+}
+
+/* `images` is NULL for `muster convert`, which builds nothing and reads no secrets. */
 static int read_stack(struct cli_session *s,
                       const char *const *paths,
                       size_t count,
-                      bool reads_secrets,
+                      struct cli_images *images,
                       struct cli_stack *out)
 {
     const char *form = cli_value(&s->args, CLI_NETWORK);
@@ -96,12 +108,14 @@ static int read_stack(struct cli_session *s,
                                     (const char *const *)environ,
                                     folder != NULL ? folder : "/",
                                     NULL};
-    struct cmp_choice choice = {.s = s, .status = CLI_DONE};
-    struct cmp_request request = {.name = cli_value(&s->args, CLI_NAME),
-                                  .choose_form = cmp_choose_form,
-                                  .read_stored =
-                                      s->command->is_local ? NULL : cmp_read_stored,
-                                  .arg = &choice};
+    struct cmp_choice choice = {.s = s, .images = images, .status = CLI_DONE};
+    struct cmp_request request = {
+        .name = cli_value(&s->args, CLI_NAME),
+        .choose_form = cmp_choose_form,
+        .read_stored = s->command->is_local ? NULL : cmp_read_stored,
+        .get_image = images != NULL ? get_built_image : NULL,
+        .builds_all = cli_has(&s->args, CLI_BUILD) || cli_has(&s->args, CLI_NO_BUILD),
+        .arg = &choice};
     for (size_t i = 0; i < count; i++) {
         MU_VEC_PUSH(&request.paths, paths[i]);
     }
@@ -116,7 +130,7 @@ static int read_stack(struct cli_session *s,
     struct cmp_result result;
     const char *message;
     const json_t *nothing;
-    cmp_translate(&world, &request, reads_secrets, &result);
+    cmp_translate(&world, &request, images != NULL, &result);
     if (choice.status != CLI_DONE) {
         (void)json_object_clear(result.warnings); /* they may be of the wrong form */
     }
@@ -148,9 +162,10 @@ static int read_stack(struct cli_session *s,
 int cli_compose_read(struct cli_session *s,
                      const char *const *paths,
                      size_t count,
+                     struct cli_images *images,
                      struct cli_stack *out)
 {
-    return read_stack(s, paths, count, true, out);
+    return read_stack(s, paths, count, images, out);
 }
 
 void cli_stack_release(struct cli_stack *stack)
@@ -172,7 +187,7 @@ int cli_convert(struct cli_session *s)
         }
     }
     struct cli_stack stack;
-    int status = read_stack(s, paths.v, paths.count, false, &stack);
+    int status = read_stack(s, paths.v, paths.count, NULL, &stack);
     MU_VEC_RELEASE(&paths);
     if (status != CLI_DONE) {
         return status;

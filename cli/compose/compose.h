@@ -8,6 +8,7 @@
 
 #include <jansson.h>
 
+struct cli_images;
 struct cli_session;
 
 struct cli_stack {
@@ -21,11 +22,13 @@ struct cli_stack {
 /* Whether the document of a file is Compose's, and not a definition. */
 bool cli_is_compose(const json_t *document);
 /* Read the files as one project, with the session's --name, --env-file, --profile
- * and --network. It asks the masters for the project's form. Prints warnings and errors,
- * and returns the exit status. On success, the caller releases `out`. */
+ * and --network. It asks the masters for the project's form, and builds into `images`.
+ * Prints warnings and errors, and returns the exit status. On success, the caller
+ * releases `out`. */
 int cli_compose_read(struct cli_session *s,
                      const char *const *paths,
                      size_t count,
+                     struct cli_images *images,
                      struct cli_stack *out);
 void cli_stack_release(struct cli_stack *stack);
 

@@ -149,6 +149,8 @@ long_form(struct cmp_run *r, const struct cmp_key *row, const struct cmp_node *n
 {
     static const char *const only_members[][2] = {
         {"include", "path"},
+        {CMP_SERVICE "build", "context"},
+        {CMP_SERVICE "build.secrets", "source"},
         {CMP_SERVICE "env_file", "path"},
         {CMP_SERVICE "extends", "service"},
         {CMP_SERVICE "secrets", "source"},

@@ -14,6 +14,8 @@ static const char no_shared_networks[] =
 static const char no_labels[] = "Only services have labels.";
 static const char no_drivers[] =
     "Store the value with 'muster secret set', and write 'external: true'.";
+static const char own_build[] =
+    "If the build needs it, build the image yourself, and use 'muster image push'.";
 static const char only_local[] = "It is for work on one's own machine.";
 static const char no_hooks[] = "Run that command from the service's entrypoint.";
 static const char no_owners[] = "The file belongs to the container's user.";
@@ -90,8 +92,41 @@ const struct cmp_key cmp_keys[] = {
     {S "pull_policy", CMP_TEXT, CMP_TAKEN, NULL},
     {S "pull_refresh_after", CMP_TEXT, CMP_WARNED,
      "Each release and each restart asks the registry."},
-    {S "build", CMP_ANY, CMP_WARNED,
-     "Hosts pull the 'image', so build and push it first."},
+    {S "build", CMP_MAP, CMP_TAKEN, NULL},
+    {S "build.context", CMP_TEXT, CMP_TAKEN, NULL},
+    {S "build.dockerfile", CMP_TEXT, CMP_TAKEN, NULL},
+    {S "build.dockerfile_inline", CMP_TEXT, CMP_TAKEN, NULL},
+    {S "build.args", CMP_PAIRS, CMP_TAKEN, NULL},
+    {S "build.target", CMP_TEXT, CMP_TAKEN, NULL},
+    {S "build.additional_contexts", CMP_PAIRS, CMP_TAKEN, NULL},
+    {S "build.cache_from", CMP_TEXTS, CMP_TAKEN, NULL},
+    {S "build.cache_to", CMP_TEXTS, CMP_TAKEN, NULL},
+    {S "build.extra_hosts", CMP_HOSTS, CMP_TAKEN, NULL},
+    {S "build.labels", CMP_PAIRS, CMP_TAKEN, NULL},
+    {S "build.network", CMP_TEXT, CMP_TAKEN, NULL},
+    {S "build.no_cache", CMP_FLAG, CMP_TAKEN, NULL},
+    {S "build.no_cache_filter", CMP_TEXTS, CMP_TAKEN, NULL},
+    {S "build.pull", CMP_FLAG, CMP_TAKEN, NULL},
+    {S "build.shm_size", CMP_BYTES, CMP_TAKEN, NULL},
+    {S "build.ssh", CMP_PAIRS, CMP_TAKEN, NULL},
+    {S "build.tags", CMP_TEXTS, CMP_TAKEN, NULL},
+    {S "build.secrets", CMP_ENTRIES, CMP_TAKEN, NULL},
+    {S "build.secrets.source", CMP_TEXT, CMP_TAKEN, NULL},
+    {S "build.secrets.target", CMP_TEXT, CMP_TAKEN, NULL},
+    {S "build.secrets.uid", CMP_ANY, CMP_WARNED,
+     "Set it at the mount in the Dockerfile."},
+    {S "build.secrets.gid", CMP_ANY, CMP_WARNED,
+     "Set it at the mount in the Dockerfile."},
+    {S "build.secrets.mode", CMP_ANY, CMP_WARNED,
+     "Set it at the mount in the Dockerfile."},
+    {S "build.platforms", CMP_ANY, CMP_WARNED,
+     "The image is built for the cluster's platform."},
+    {S "build.entitlements", CMP_ANY, CMP_WARNED, own_build},
+    {S "build.isolation", CMP_ANY, CMP_WARNED, own_build},
+    {S "build.privileged", CMP_FLAG, CMP_WARNED, own_build},
+    {S "build.provenance", CMP_ANY, CMP_WARNED, own_build},
+    {S "build.sbom", CMP_ANY, CMP_WARNED, own_build},
+    {S "build.ulimits", CMP_ANY, CMP_WARNED, own_build},
     {S "develop", CMP_ANY, CMP_WARNED, only_local},
     {S "attach", CMP_FLAG, CMP_WARNED, "'muster logs' shows the output."},
     {S "platform", CMP_TEXT, CMP_WARNED,

@@ -200,12 +200,14 @@ static void take_from_scope(struct file_set *f, struct cmp_node *root)
 {
     CMP_EACH(service, cmp_get(root, "services"))
     {
-        CMP_EACH(variable, cmp_get(service, "environment"))
-        {
-            const char *value = cmp_variable(&f->scope, variable->key);
-            if (variable->kind == CLI_NODE_NULL && value != NULL) {
-                variable->kind = CLI_NODE_SCALAR;
-                variable->text = value;
+        for (int i = 0; i < 2; i++) {
+            CMP_EACH(variable, cmp_get(service, i == 0 ? "environment" : "build.args"))
+            {
+                const char *value = cmp_variable(&f->scope, variable->key);
+                if (variable->kind == CLI_NODE_NULL && value != NULL) {
+                    variable->kind = CLI_NODE_SCALAR;
+                    variable->text = value;
+                }
             }
         }
     }

@@ -17,6 +17,10 @@ struct cmp_request {
     bool (*choose_form)(void *arg, const struct cmp_apps *all);
     /* Return a new reference to `stored` of struct cmp_apps. The function may be NULL. */
     json_t *(*read_stored)(void *arg, const struct cmp_apps *all);
+    /* Return a new answer of cli_images_get(), or NULL after a failure. Its facts outlive
+     * the translation. The function is NULL if nothing may be built. */
+    json_t *(*get_image)(void *arg, const json_t *wish);
+    bool builds_all; /* also the services that have an `image` */
     void *arg;
 };
 

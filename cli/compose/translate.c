@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "cli/compose/builds.h"
 #include "cli/compose/deploy.h"
 #include "cli/compose/forms.h"
 #include "cli/compose/holders.h"
@@ -92,14 +93,9 @@ static void write_parameters(struct cmp_apps *all, struct cmp_app *a)
 static void write_image(struct cmp_run *r, struct cmp_app *a)
 {
     const char *image = cmp_text(a->service, "image", "");
-    const struct cmp_node *build = cmp_get(a->service, "build"),
-                          *policy = cmp_get(a->service, "pull_policy");
-    if (image[0] == '\0') {
-        cmp_error(r, build != NULL ? build : a->service, "'%s' needs an 'image'.%s",
-                  a->service->key,
-                  build != NULL ? " Muster builds none: add 'image: REGISTRY/NAME:TAG', "
-                                  "and run 'docker compose build --push'."
-                                : "");
+    const struct cmp_node *policy = cmp_get(a->service, "pull_policy");
+    if (image[0] == '\0' && cmp_get(a->service, "build") == NULL) {
+        cmp_error(r, a->service, "'%s' needs an 'image' or 'build'.", a->service->key);
     }
     cmp_json_set(a->docker, "image", json_string(image));
     if (cmp_is(a->service, "pull_policy", "always")) {
@@ -406,6 +402,7 @@ static void translate_services(struct cmp_apps *all,
     /* Without this, a service with a bad name would be reported as missing, too. */
     if (all->count == cmp_get(all->root, "services")->count) {
         cmp_networks_begin(all, request->choose_form(request->arg, all));
+        cmp_builds_write(all, request);
         if (request->read_stored != NULL) {
             cmp_json_set(all->storage, "stored", request->read_stored(request->arg, all));
             all->stored = json_object_get(all->storage, "stored");

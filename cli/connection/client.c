@@ -117,6 +117,12 @@ void cli_client_set_patience(struct cli_client *c, long ms)
     c->ready_ms = ms;
 }
 
+void cli_client_reset_patience(struct cli_client *c)
+{
+    c->timeout_ms = TIMEOUT_MS;
+    c->ready_ms = READY_MS;
+}
+
 const char *cli_client_shown_url(const struct cli_client *c)
 {
     return c->addresses.items.v[c->current].shown;

@@ -83,6 +83,7 @@ const char *cli_client_next_warning(struct cli_client *c);
 /* Limit later requests, and their wait for a leader, to this time. By default, a request
  * may take 90 seconds. */
 void cli_client_set_patience(struct cli_client *c, long ms);
+void cli_client_reset_patience(struct cli_client *c);
 
 /* Like cli_client_call() with GET, for something that the command can do without. It
  * waits only a few seconds for an answer, and not for a leader. */

@@ -86,7 +86,7 @@ void cli_status_line_show(struct cli_status_line *l, const char *text)
         (void)mu_buf_printf(&b, "%3u s  ", (unsigned)seconds);
     }
     each_line(text, append, &b);
-    if (seconds > 2) {
+    if (seconds > 2 && l->goes_on != NULL) {
         (void)mu_buf_printf(&b, "\n       Ctrl-C stops waiting. %s continues.",
                             l->goes_on);
     }

@@ -9,7 +9,7 @@ struct cli_session;
 
 struct cli_status_line {
     struct cli_session *s;
-    const char *goes_on; /* the thing that Ctrl-C does not stop: "The deployment" */
+    const char *goes_on; /* what Ctrl-C does not stop: "The deployment", or NULL */
     uint64_t began_ms, printed_ms;
     char *printed; /* the last text that went to a file or pipe */
 };

@@ -86,7 +86,7 @@ ARROWS = {
     "core/process": f"locked {PURE} store system tls credentials join access http journal host flags loader election/driver master/driver master/backup "
                     "agent/driver remote uv.h",
 
-    "cli": "base common system join backup definitions/json curl/ jansson.h yaml.h",
+    "cli": "base common system credentials join backup definitions/json curl/ jansson.h yaml.h",
 
     # Plugins on the stable ABI use only libraries that hold none of the core's types. A plugin that is not named here may include `common`.
     "plugins/election/zk": "common zk",

@@ -1,0 +1,228 @@
+/* See builds.h. */
+#include "cli/compose/builds.h"
+
+#include <limits.h>
+#include <string.h>
+
+#include "base/alloc.h"
+
+static bool is_remote_context(const char *text)
+{
+    return strstr(text, "://") != NULL || cmp_begins(text, "git@");
+}
+
+/* The file may name a path outside its folder, but a link must not lead there. */
+static const char *build_path(struct cmp_run *r,
+                              const struct cmp_node *at,
+                              const char *from,
+                              const char *text)
+{
+    MU_AUTO_BUF(real, PATH_MAX);
+    MU_AUTO_BUF(home, PATH_MAX);
+    const char *path = cmp_absolute(r, cmp_path(r, from, text));
+    const char *folder = cmp_absolute(r, at->folder);
+    if (r->world->find(r->world->arg, path, &real) != 0 &&
+        r->world->find(r->world->arg, folder, &home) != 0 && home.len > 1 &&
+        cmp_begins(path, mu_arena_printf(&r->arena, "%s/", folder)) &&
+        !cmp_begins(mu_arena_printf(&r->arena, "%s/", mu_buf_str(&real)),
+                    mu_arena_printf(&r->arena, "%s/", mu_buf_str(&home)))) {
+        cmp_error(r, at,
+                  "'%s' leaves the project by a link. If you mean %s, write that path.",
+                  text, mu_buf_str(&real));
+    }
+    return path;
+}
+
+static void add_build_options(json_t *order, const struct cmp_node *build)
+{
+    static const char *const rows[][2] = {
+        {"args", "build-arg"},    {"labels", "label"},
+        {"target", "target"},     {"network", "network"},
+        {"no_cache", "no-cache"}, {"no_cache_filter", "no-cache-filter"},
+        {"pull", "pull"},         {"cache_from", "cache-from"},
+        {"cache_to", "cache-to"}, {"extra_hosts", "add-host"},
+        {"shm_size", "shm-size"}, {"tags", "tag"},
+    };
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        struct cmp_node *n = cmp_get(build, rows[i][0]);
+        if (n != NULL && n->kind == CLI_NODE_SCALAR && n->text[0] != '\0') {
+            cmp_json_add(order, "options", json_sprintf("--%s=%s", rows[i][1], n->text));
+        } else if (n != NULL && n->kind == CLI_NODE_MAP) {
+            cmp_sort(n, "");
+        }
+        CMP_EACH(child, n)
+        {
+            /* An argument without a value keeps the default of the Dockerfile. */
+            if (child->kind == CLI_NODE_SCALAR || i > 0) {
+                cmp_json_add(order, "options",
+                             json_sprintf("--%s=%s%s%s", rows[i][1],
+                                          child->key != NULL ? child->key : "",
+                                          child->key != NULL ? "=" : "", child->text));
+            }
+        }
+    }
+}
+
+/* The options that give the builder something of this machine beside the context. */
+static void
+add_build_sources(struct cmp_apps *all, json_t *order, const struct cmp_node *build)
+{
+    struct cmp_run *r = all->r;
+    CMP_EACH(n, cmp_get(build, "additional_contexts"))
+    {
+        if (cmp_begins(n->text, "service:")) {
+            cmp_error(r, n,
+                      "A build cannot use another service as a context. Make both "
+                      "stages of one Dockerfile, and choose them with 'target'.");
+        }
+        cmp_json_add(order, "options",
+                     json_sprintf("--build-context=%s=%s", n->key,
+                                  is_remote_context(n->text)
+                                      ? n->text
+                                      : build_path(r, n, n->folder, n->text)));
+    }
+    CMP_EACH(n, cmp_get(build, "ssh"))
+    {
+        bool has_key = n->text[0] != '\0';
+        cmp_json_add(order, "options",
+                     json_sprintf("--ssh=%s%s%s", n->key, has_key ? "=" : "",
+                                  has_key ? build_path(r, n, n->folder, n->text) : ""));
+    }
+    CMP_EACH(n, cmp_get(build, "secrets"))
+    {
+        const char *name = cmp_text(n, "source", "");
+        const struct cmp_node *secret = cmp_member(cmp_get(all->root, "secrets"), name);
+        const struct cmp_node *file = cmp_get(secret, "file");
+        const char *id = cmp_text(n, "target", name);
+        const char *from = file != NULL ? build_path(r, file, file->folder, file->text)
+                                        : cmp_text(secret, "environment", "");
+        /* The option's value is a line of CSV. */
+        if (from[0] == '\0' || strpbrk(from, ",\"") != NULL ||
+            strpbrk(id, ",\"") != NULL) {
+            cmp_error(r, n,
+                      "The build needs a secret '%s' with 'file' or 'environment', and "
+                      "without commas or quotes in its names.",
+                      name);
+        }
+        cmp_json_add(
+            order, "options",
+            json_sprintf("--secret=id=%s,%s=%s", id, file != NULL ? "src" : "env", from));
+    }
+}
+
+/* Return an order of cli/images/builder.h. */
+static json_t *order_of_build(struct cmp_apps *all, const struct cmp_node *build)
+{
+    struct cmp_run *r = all->r;
+    const struct cmp_node *at = cmp_get(build, "context"),
+                          *file = cmp_get(build, "dockerfile");
+    const char *context = at != NULL ? at->text : ".";
+    const char *text = cmp_text(build, "dockerfile_inline", NULL);
+    bool is_remote = is_remote_context(context);
+    at = at != NULL ? at : build;
+    context = is_remote ? context : build_path(r, at, at->folder, context);
+    json_t *order = json_pack("{s:o, s:s*, s:[]}", "context",
+                              json_string_nocheck(context), "inline", text, "options");
+    if (file != NULL && text != NULL) {
+        cmp_error(r, file, "Write 'dockerfile' or 'dockerfile_inline', not both.");
+    } else if (text == NULL && (file != NULL || !is_remote)) {
+        const char *name = file != NULL ? file->text : "Dockerfile";
+        name = is_remote ? name : build_path(r, at, context, name);
+        if (file != NULL) {
+            cmp_json_add(order, "options", json_sprintf("--file=%s", name));
+        }
+    }
+    add_build_options(order, build);
+    add_build_sources(all, order, build);
+    return order;
+}
+
+/* The name that Compose gives the image of a service with `build`. */
+static const char *
+built_name(const struct cmp_apps *all, const struct cmp_app *a, char join)
+{
+    char *name =
+        mu_arena_printf(&all->r->arena, "%s%c%s", all->project, join, a->service->key);
+    for (char *at = name; *at != '\0'; at++) {
+        *at = *at >= 'A' && *at <= 'Z' ? (char)(*at - 'A' + 'a') : *at;
+    }
+    const char *image = cmp_text(a->service, "image", "");
+    return image[0] != '\0' ? image : name;
+}
+
+static bool is_same_tag(const char *a, const char *b)
+{
+    size_t len = strlen(a) < strlen(b) ? strlen(a) : strlen(b);
+    return strncmp(a, b, len) == 0 &&
+           (a[len] == b[len] || strcmp(a + len, ":latest") == 0 ||
+            strcmp(b + len, ":latest") == 0);
+}
+
+static bool is_built(const struct cmp_app *a, bool builds_all)
+{
+    return cmp_get(a->service, "build") != NULL &&
+           (builds_all || cmp_text(a->service, "image", "")[0] == '\0');
+}
+
+/* Return the service whose build makes the image of `a`, or NULL. */
+static const struct cmp_app *
+find_maker(const struct cmp_apps *all, const struct cmp_app *a, bool builds_all)
+{
+    const char *image = cmp_text(a->service, "image", "");
+    for (size_t i = 0; i < all->count && !is_built(a, builds_all); i++) {
+        const struct cmp_app *other = &all->v[i];
+        if (is_built(other, builds_all) &&
+            (is_same_tag(image, built_name(all, other, '-')) ||
+             is_same_tag(image, built_name(all, other, '_')))) {
+            return other;
+        }
+    }
+    return is_built(a, builds_all) ? a : NULL;
+}
+
+static void leave_unbuilt(struct cmp_apps *all, struct cmp_app *a, const char *tag)
+{
+    cmp_json_set(
+        a->docker, "image",
+        json_sprintf("local:%s%s", tag, strchr(tag, ':') != NULL ? "" : ":latest"));
+    cmp_warn(
+        all->r, a->service,
+        "'muster convert' builds nothing, so it knows neither the digest of '%s' nor "
+        "its VOLUME, HEALTHCHECK and ports. The definition names the image of "
+        "'docker compose build'.",
+        a->service->key);
+}
+
+void cmp_builds_write(struct cmp_apps *all, const struct cmp_request *request)
+{
+    json_auto_t *wishes = json_object();
+    for (size_t i = 0; i < all->count; i++) {
+        struct cmp_app *a = &all->v[i];
+        const struct cmp_app *maker = find_maker(all, a, request->builds_all);
+        if (maker == NULL && cmp_get(a->service, "build") != NULL) {
+            cmp_warn(
+                all->r, cmp_get(a->service, "build"),
+                "'build' has no effect beside 'image', which the hosts pull. To build "
+                "and push it, add --build.");
+        } else if (maker != NULL && request->get_image == NULL) {
+            leave_unbuilt(all, a, built_name(all, maker, '-'));
+        } else if (maker != NULL) {
+            const char *given = cmp_text(maker->service, "image", "");
+            cmp_json_set(wishes, a->id,
+                         json_pack("{s:s++, s:b, s:o, s:s, s:s*}", "path", all->group,
+                                   "/", a->name, "isJob", a->is_job, "build",
+                                   order_of_build(all, cmp_get(maker->service, "build")),
+                                   "tag", built_name(all, maker, '-'), "otherwise",
+                                   given[0] != '\0' ? given : NULL));
+        }
+    }
+    for (size_t i = 0; i < all->count && !cmp_has_failed(all->r); i++) {
+        struct cmp_app *a = &all->v[i];
+        const json_t *wish = json_object_get(wishes, a->id);
+        json_auto_t *image = wish != NULL ? request->get_image(request->arg, wish) : NULL;
+        if (image != NULL) {
+            (void)json_object_set(a->docker, "image", json_object_get(image, "name"));
+            a->image_facts = json_object_get(image, "facts");
+        }
+    }
+}

@@ -1,0 +1,164 @@
+/* See archive.h. */
+#include "cli/images/archive.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/alloc.h"
+#include "cli/fields.h"
+#include "credentials/digest.h"
+
+#define OCI_TYPE "application/vnd.oci.image."
+#define OCI_BLOBS "blobs/sha256/"
+
+enum { TAR_BLOCK = 512, ARCHIVE_TEXT_MAX = 16 * 1024 * 1024 };
+
+/* POSIX, "ustar Interchange Format". The names in an image's archive are short. */
+struct tar_head {
+    char name[100], owners[24], size[12], times[20], type, link[100], rest[255];
+};
+
+static json_int_t tar_number(const char text[12])
+{
+    char octal[13] = {0};
+    uint64_t size = 0;
+    memcpy(octal, text, 12);
+    /* From 8 GiB on, the size is binary. */
+    for (size_t i = 6; i < 12; i++) {
+        size = size << 8 | (unsigned char)text[i];
+    }
+    return (unsigned char)text[0] == 0x80 ? (json_int_t)size : strtoll(octal, NULL, 8);
+}
+
+/* Return name -> {"at", "size", "link"}. */
+static json_t *index_archive(int fd, off_t end)
+{
+    json_t *files = json_object();
+    struct tar_head h;
+    for (off_t at = 0; pread(fd, &h, sizeof(h), at) == TAR_BLOCK && h.name[0] != '\0';) {
+        json_int_t size = tar_number(h.size);
+        mu_auto_free char *name = mu_xstrndup(h.name, sizeof(h.name));
+        mu_auto_free char *link = mu_xstrndup(h.link, sizeof(h.link));
+        at += TAR_BLOCK;
+        if (size < 0 || size > end - at) {
+            break;
+        }
+        /* A layer that occurs twice is a link into the folder beside its own. */
+        (void)json_object_set_new(files, name,
+                                  json_pack("{s:I, s:I, s:s}", "at", (json_int_t)at,
+                                            "size", size, "link",
+                                            link + strspn(link, "./")));
+        at += (size + TAR_BLOCK - 1) / TAR_BLOCK * TAR_BLOCK;
+    }
+    return files;
+}
+
+static const json_t *archive_file(const json_t *files, const char *name)
+{
+    const json_t *file = name != NULL ? json_object_get(files, name) : NULL;
+    return cli_is(file, "link", "") ? file
+                                    : json_object_get(files, cli_text(file, "link"));
+}
+
+/* Return NULL if the file is missing. The caller frees the text. */
+static char *archive_text(int fd, const json_t *file)
+{
+    int64_t size = cli_integer(file, "size");
+    mu_auto_free char *text =
+        size > 0 && size <= ARCHIVE_TEXT_MAX ? mu_xcalloc((size_t)size + 1, 1) : NULL;
+    return text != NULL && pread(fd, text, (size_t)size, cli_integer(file, "at")) == size
+               ? mu_steal(&text)
+               : NULL;
+}
+
+static char *digest_of_text(const char *text)
+{
+    struct digest d;
+    char hex[2 * DIGEST_SIZE + 1];
+    digest_of(text, strlen(text), &d);
+    for (size_t i = 0; i < DIGEST_SIZE; i++) {
+        (void)snprintf(hex + 2 * i, 3, "%02x", d.bytes[i]);
+    }
+    return mu_xasprintf("sha256:%s", hex);
+}
+
+/* Return the blob's descriptor for the manifest. */
+static json_t *
+list_blob(json_t *blobs, const char *type, const char *digest, const json_t *file)
+{
+    json_int_t size = cli_integer(file, "size"), at = cli_integer(file, "at");
+    if (cli_find(blobs, "digest", digest) == NULL) {
+        (void)json_array_append_new(blobs, json_pack("{s:s, s:I, s:I}", "digest", digest,
+                                                     "size", size, "at", at));
+    }
+    return json_pack("{s:s, s:s, s:I}", "mediaType", type, "digest", digest, "size",
+                     size);
+}
+
+/* An engine with containerd's store saves compressed layers, named by their digests. */
+static json_t *list_layer(
+    int fd, json_t *blobs, const char *name, const json_t *file, const char *diff_id)
+{
+    char magic[4] = {0};
+    if (cli_integer(file, "size") == 0 || diff_id == NULL ||
+        pread(fd, magic, sizeof(magic), cli_integer(file, "at")) < 0) {
+        return NULL;
+    }
+    const char *type = memcmp(magic, "\x1f\x8b", 2) == 0 ? OCI_TYPE "layer.v1.tar+gzip"
+                       : memcmp(magic, "\x28\xb5\x2f\xfd", 4) == 0
+                           ? OCI_TYPE "layer.v1.tar+zstd"
+                           : OCI_TYPE "layer.v1.tar";
+    mu_auto_free char *digest = strncmp(name, OCI_BLOBS, strlen(OCI_BLOBS)) == 0
+                                    ? mu_xasprintf("sha256:%s", name + strlen(OCI_BLOBS))
+                                    : mu_xstrdup(diff_id);
+    return list_blob(blobs, type, digest, file);
+}
+
+int cli_archive_read(int fd, json_t **out, struct mu_error *err)
+{
+    int rc = digest_start(err);
+    if (rc < 0) {
+        return rc;
+    }
+    off_t end = lseek(fd, 0, SEEK_END);
+    json_auto_t *files = index_archive(fd, end), *blobs = json_array();
+    mu_auto_free char *list_text = archive_text(fd, archive_file(files, "manifest.json"));
+    json_auto_t *list = list_text != NULL ? json_loads(list_text, 0, NULL) : NULL;
+    const json_t *name, *image = json_array_get(list, 0);
+    const json_t *config_file = archive_file(files, cli_text(image, "Config"));
+    mu_auto_free char *config_text = archive_text(fd, config_file);
+    json_auto_t *config =
+        config_text != NULL ? json_loads(config_text, JSON_ALLOW_NUL, NULL) : NULL;
+    if (config == NULL) {
+        return mu_fail(err, MU_E_CORRUPT, "its archive lacks the configuration");
+    }
+    const json_t *ids = json_object_get(json_object_get(config, "rootfs"), "diff_ids");
+    json_auto_t *layers = json_array();
+    size_t i;
+    json_array_foreach (json_object_get(image, "Layers"), i, name) {
+        const char *text = json_string_value(name);
+        json_t *layer = list_layer(fd, blobs, text, archive_file(files, text),
+                                   json_string_value(json_array_get(ids, i)));
+        (void)json_array_append_new(layers, layer); /* NULL shows in the count */
+    }
+    if (json_array_size(layers) != json_array_size(ids)) {
+        return mu_fail(err, MU_E_CORRUPT, "its archive lacks a layer");
+    }
+    mu_auto_free char *config_digest = digest_of_text(config_text);
+    json_auto_t *manifest =
+        json_pack("{s:i, s:s, s:o, s:O}", "schemaVersion", 2, "mediaType",
+                  OCI_TYPE "manifest.v1+json", "config",
+                  list_blob(blobs, OCI_TYPE "config.v1+json", config_digest, config_file),
+                  "layers", layers);
+    mu_auto_free char *text = json_dumps(manifest, JSON_COMPACT | JSON_SORT_KEYS);
+    mu_auto_free char *digest = digest_of_text(text);
+    if (pwrite(fd, text, strlen(text), end) != (ssize_t)strlen(text)) {
+        return mu_fail(err, -ENOSPC, "the temporary folder is full");
+    }
+    (void)json_array_append_new(blobs, json_pack("{s:s, s:I, s:I}", "digest", digest,
+                                                 "size", (json_int_t)strlen(text), "at",
+                                                 (json_int_t)end));
+    *out = mu_steal(&blobs);
+    return 0;
+}

@@ -1,0 +1,18 @@
+/* An image as the blobs of a registry, within the archive of `docker save`.
+ *
+ * The layers stay as they are. The image's configuration has the digest of each one, so
+ * nothing is compressed or hashed here, and an image always gets the same manifest. The
+ * masters check all digests. */
+#ifndef MU_CLI_IMAGES_ARCHIVE_H
+#define MU_CLI_IMAGES_ARCHIVE_H
+
+#include <jansson.h>
+
+#include <muster/error.h>
+
+/* Find the blobs in the archive, and append their manifest to the file. *out gets a list
+ * of {"digest", "size", "at": the offset in the file}, without repetitions. The manifest
+ * is the last one. The caller owns the list. */
+MU_NODISCARD int cli_archive_read(int fd, json_t **out, struct mu_error *err);
+
+#endif

@@ -1,0 +1,203 @@
+/* See builder.h. */
+#include "cli/images/builder.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <spawn.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/alloc.h"
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+#include "cli/output/status_line.h"
+#include "cli/session.h"
+
+enum { BUILDER_LINES = 20, BUILDER_LINE_SIZE = 320, BUILDER_POLL_MS = 500 };
+
+struct builder_run {
+    const char *doing;   /* "Building shop-web" */
+    const json_t *words; /* the arguments */
+    const char *input;
+    int out_fd; /* -1: standard output counts as messages */
+    /* A ring of the last messages. The line `count` is not complete. */
+    char lines[BUILDER_LINES + 1][BUILDER_LINE_SIZE];
+    size_t count;
+};
+
+static char *builder_line(struct builder_run *r, size_t number)
+{
+    return r->lines[number % MU_COUNT_OF(r->lines)];
+}
+
+static void note_messages(struct builder_run *r, const char *bytes, size_t len)
+{
+    for (size_t i = 0; i < len; i++) {
+        char *line = builder_line(r, r->count);
+        size_t used = strlen(line);
+        bool ends = bytes[i] == '\n' || bytes[i] == '\r';
+        if (ends && used > 0) {
+            builder_line(r, ++r->count)[0] = '\0';
+        } else if (!ends && used + 1 < BUILDER_LINE_SIZE) {
+            line[used] = bytes[i];
+            line[used + 1] = '\0';
+        }
+    }
+}
+
+static void follow_builder(struct cli_session *s, struct builder_run *r, int fd)
+{
+    struct cli_status_line line;
+    char bytes[4096];
+    cli_status_line_begin(&line, s, NULL);
+    for (ssize_t len = 1; len != 0;) {
+        if (poll(&(struct pollfd){fd, POLLIN, 0}, 1, BUILDER_POLL_MS) > 0) {
+            len = read(fd, bytes, sizeof(bytes));
+            note_messages(r, bytes, len > 0 ? (size_t)len : 0);
+        }
+        mu_auto_free char *text =
+            r->count > 0 ? mu_xasprintf("%s: %s", r->doing, builder_line(r, r->count - 1))
+                         : mu_xstrdup(r->doing);
+        cli_status_line_show(&line, text);
+    }
+    note_messages(r, "\n", 1);
+    cli_status_line_clear(&line);
+    cli_status_line_release(&line);
+}
+
+/* Returns an errno code, as posix_spawn() does. */
+static int
+spawn_builder(const struct builder_run *r, const char *program, int messages, pid_t *out)
+{
+    MU_VEC(const char *) argv = {0};
+    posix_spawn_file_actions_t files;
+    size_t len = r->input != NULL ? strlen(r->input) : 0;
+    int input = memfd_create("input", MFD_CLOEXEC);
+    int rc = input < 0 || (len > 0 && pwrite(input, r->input, len, 0) < 0) ? errno : 0;
+    MU_VEC_PUSH(&argv, program);
+    for (size_t i = 0; i < json_array_size(r->words); i++) {
+        MU_VEC_PUSH(&argv, json_string_value(json_array_get(r->words, i)));
+    }
+    MU_VEC_PUSH(&argv, NULL);
+    (void)posix_spawn_file_actions_init(&files); /* glibc: always 0 */
+    const int from[] = {input, r->out_fd >= 0 ? r->out_fd : messages, messages};
+    for (int i = 0; rc == 0 && i < 3; i++) {
+        rc = posix_spawn_file_actions_adddup2(&files, from[i], i);
+    }
+    char *const *words;
+    memcpy((void *)&words, (const void *)&argv.v, sizeof(words)); /* drops the const */
+    rc = rc != 0 ? rc : posix_spawnp(out, program, &files, NULL, words, environ);
+    (void)posix_spawn_file_actions_destroy(&files);
+    (void)close(input); /* it was only in memory */
+    MU_VEC_RELEASE(&argv);
+    return rc;
+}
+
+static int run_builder(struct cli_session *s, struct builder_run *r)
+{
+    const char *program = "docker";
+    int ends[2] = {-1, -1}, status = -1;
+    pid_t pid = -1;
+    /* Attestations have the time of the build, so each build would have a new id.
+     * Podman's own format would drop the image's HEALTHCHECK. */
+    (void)setenv("BUILDX_NO_DEFAULT_ATTESTATIONS", "1", 0);
+    (void)setenv("BUILDAH_FORMAT", "docker", 0);
+    int rc =
+        pipe2(ends, O_CLOEXEC) < 0 ? errno : spawn_builder(r, program, ends[1], &pid);
+    if (rc == ENOENT) {
+        program = "podman";
+        rc = spawn_builder(r, program, ends[1], &pid);
+    }
+    (void)close(ends[1]); /* this process wrote nothing */
+    if (rc == 0) {
+        follow_builder(s, r, ends[0]);
+        (void)waitpid(pid, &status, 0); /* a failure leaves -1 */
+    }
+    (void)close(ends[0]);
+    if (rc == ENOENT) {
+        cli_error(s, "%s needs 'docker' or 'podman' on this machine.", r->doing);
+        cli_hint(s, "Install the package docker.io or podman.");
+    } else if (rc != 0) {
+        cli_error(s, "Cannot run '%s': %s", program, mu_strerror(-rc));
+    } else if (status != 0) {
+        cli_error(s, "%s has failed. The last lines of '%s %s':", r->doing, program,
+                  json_string_value(json_array_get(r->words, 0)));
+        for (size_t i = r->count > BUILDER_LINES ? r->count - BUILDER_LINES : 0;
+             i < r->count; i++) {
+            cli_hint(s, "  %s", builder_line(r, i));
+        }
+    }
+    return status == 0 ? CLI_DONE : CLI_FAILED;
+}
+
+int cli_builder_build(struct cli_session *s,
+                      const json_t *order,
+                      const char *platform,
+                      const char *tag)
+{
+    mu_auto_free char *doing = mu_xasprintf("Building %s", tag);
+    json_auto_t *words = json_pack("[sssss]", "build", "--platform", platform, "-t", tag);
+    struct builder_run r = {.doing = doing,
+                            .words = words,
+                            .input = json_string_value(json_object_get(order, "inline")),
+                            .out_fd = -1};
+    json_auto_t *end = json_pack("[ss]", "--", cli_text(order, "context"));
+    (void)json_array_extend(words, json_object_get(order, "options"));
+    if (r.input != NULL) {
+        (void)json_array_append_new(words, json_string("--file=-"));
+    }
+    (void)json_array_extend(words, end);
+    return run_builder(s, &r);
+}
+
+static json_t *keys_of_config(json_t *config, const char *member)
+{
+    const char *key;
+    json_t *unused, *keys = json_array();
+    json_object_foreach (json_object_get(config, member), key, unused) {
+        (void)json_array_append_new(keys, json_string(key));
+    }
+    return keys;
+}
+
+int cli_builder_inspect(struct cli_session *s, const char *image, json_t **out)
+{
+    mu_auto_free char *doing = mu_xasprintf("Reading the image %s", image);
+    json_auto_t *words =
+        json_pack("[ssso]", "image", "inspect", "--", json_string_nocheck(image));
+    struct builder_run r = {
+        .doing = doing, .words = words, .out_fd = memfd_create("answer", MFD_CLOEXEC)};
+    int status = run_builder(s, &r);
+    json_auto_t *answer =
+        lseek(r.out_fd, 0, SEEK_SET) == 0 ? json_loadfd(r.out_fd, 0, NULL) : NULL;
+    (void)close(r.out_fd); /* it was only in memory */
+    json_t *one = json_array_get(answer, 0), *config = json_object_get(one, "Config");
+    const char *id = cli_text(one, "Id");
+    if (status != CLI_DONE) {
+        return status;
+    }
+    if (id[0] == '\0') {
+        cli_error(s, "The answer of 'image inspect %s' has no id.", image);
+        return CLI_FAILED;
+    }
+    /* Podman has the check beside the configuration, and an id without its algorithm. */
+    json_t *check = json_object_get(config, "Healthcheck");
+    *out = json_pack("{s:s+, s:s++, s:{s:o, s:O?, s:o, s:s}}", "id",
+                     strchr(id, ':') != NULL ? "" : "sha256:", id, "platform",
+                     cli_text(one, "Os"), "/", cli_text(one, "Architecture"), "facts",
+                     "volumes", keys_of_config(config, "Volumes"), "healthcheck",
+                     check != NULL ? check : json_object_get(one, "Healthcheck"),
+                     "exposed_ports", keys_of_config(config, "ExposedPorts"), "user",
+                     cli_text(config, "User"));
+    return CLI_DONE;
+}
+
+int cli_builder_save(struct cli_session *s, const char *id, int fd)
+{
+    json_auto_t *words = json_pack("[sss]", "save", "--", id);
+    return run_builder(s, &(struct builder_run){
+                              .doing = "Saving the image", .words = words, .out_fd = fd});
+}

@@ -1,0 +1,234 @@
+/* See images.h. */
+#include "cli/images/images.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/alloc.h"
+#include "cli/connection/addresses.h"
+#include "cli/connection/api.h"
+#include "cli/definition.h"
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+#include "cli/images/archive.h"
+#include "cli/images/builder.h"
+#include "cli/images/upload.h"
+#include "cli/output/amounts.h"
+#include "cli/session.h"
+#include "common/images/pushed.h"
+
+int cli_images_list(struct cli_session *s, json_t **out)
+{
+    struct cli_reply r;
+    int status = cli_ask(s, "GET", "/muster/images", NULL, &r);
+    if (status == CLI_DONE && cli_reply_has_no_route(&r)) {
+        cli_error(s, "%s keeps no images.", cli_client_shown_url(s->client));
+        cli_hint(s, "It is an older master, or has --no-images. Upgrade it, or name an "
+                    "image of a registry.");
+        status = CLI_FAILED;
+    } else if (status == CLI_DONE && !cli_reply_is_good(&r)) {
+        status = cli_reply_explain(s, &r);
+    } else if (status == CLI_DONE) {
+        *out = json_incref(r.json);
+    }
+    cli_reply_release(&r);
+    return status;
+}
+
+static const json_t *member_at(const json_t *json, const char *first, const char *second)
+{
+    return json_object_get(json_object_get(json, first), second);
+}
+
+static int keep_stored_image(struct cli_session *s, const json_t *wish, json_t **out)
+{
+    struct cli_reply r;
+    const char *id = cli_text(wish, "path"), *container = cli_text(wish, "container");
+    bool is_job = json_is_true(json_object_get(wish, "isJob"));
+    mu_auto_free char *plain = is_job ? cli_job_id(id) : mu_xstrdup(id);
+    mu_auto_free char *encoded = cli_encode_app(plain);
+    mu_auto_free char *path = mu_xasprintf("%s%s",
+                                           is_job                 ? "/muster/jobs/"
+                                           : container[0] != '\0' ? "/v2/pods"
+                                                                  : "/v2/apps",
+                                           encoded);
+    int status = cli_ask(s, "GET", path, NULL, &r);
+    const json_t *run = is_job ? member_at(r.json, "definition", "run")
+                               : member_at(r.json, "app", "container");
+    const json_t *part =
+        cli_find(json_object_get(r.json, "containers"), "name", container);
+    const json_t *found[] = {member_at(run, "docker", "image"),
+                             json_object_get(member_at(run, "ucr", "image"), "id"),
+                             member_at(part, "image", "id")};
+    const json_t *name = json_object_get(wish, "otherwise");
+    for (size_t i = 0; i < MU_COUNT_OF(found); i++) {
+        name = plug_image_is_pushed(json_string_value(found[i])) ? found[i] : name;
+    }
+    if (status == CLI_DONE && !cli_reply_is_good(&r) && r.status != 404) {
+        status = cli_reply_explain(s, &r);
+    } else if (status == CLI_DONE && name == NULL) {
+        cli_error(s, "%s has no pushed image yet. Leave out --no-build.", id);
+        status = CLI_FAILED;
+    } else if (status == CLI_DONE) {
+        *out = json_pack("{s:O}", "name", name);
+    }
+    cli_reply_release(&r);
+    return status;
+}
+
+/* *out is an answer of cli_builder_inspect() in all->local. Wishes with the same source
+ * get the same one. */
+static int find_local_image(struct cli_session *s,
+                            struct cli_images *all,
+                            const json_t *wish,
+                            json_t **out)
+{
+    const json_t *order = json_object_get(wish, "build");
+    const json_t *platforms = json_object_get(all->cluster, "platforms");
+    const char *tag = cli_text(wish, order != NULL ? "tag" : "local");
+    const char *platform = json_string_value(json_array_get(platforms, 0));
+    mu_auto_free char *key =
+        order != NULL ? json_dumps(order, JSON_SORT_KEYS) : mu_xstrdup(tag);
+    *out = json_object_get(all->local, key);
+    if (*out != NULL) {
+        return CLI_DONE;
+    }
+    int status =
+        order != NULL
+            ? cli_builder_build(s, order, platform != NULL ? platform : "linux", tag)
+            : CLI_DONE;
+    status = status != CLI_DONE ? status : cli_builder_inspect(s, tag, out);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    (void)json_object_set_new_nocheck(all->local, key, *out);
+    for (size_t i = 0; i < json_array_size(platforms); i++) {
+        if (json_equal(json_array_get(platforms, i), json_object_get(*out, "platform"))) {
+            return CLI_DONE;
+        }
+    }
+    mu_auto_free char *known = cli_joined(platforms);
+    cli_error(s, "The image %s is for %s, but the cluster runs %s. Build it for that.",
+              tag, cli_text(*out, "platform"), known);
+    return CLI_FAILED;
+}
+
+/* The file has no name, so it goes with the process. /tmp is often in memory. */
+static int save_local_image(struct cli_session *s, json_t *local)
+{
+    struct mu_error err;
+    json_t *blobs;
+    const char *folder = getenv("TMPDIR");
+    folder = folder != NULL && folder[0] != '\0' ? folder : "/var/tmp";
+    mu_auto_free char *path = mu_xasprintf("%s/muster-image-XXXXXX", folder);
+    int fd = mkostemp(path, O_CLOEXEC);
+    if (fd < 0) {
+        cli_error(s, "Cannot save the image in %s: %s. Set TMPDIR to another folder.",
+                  folder, mu_strerror(-errno));
+        return CLI_FAILED;
+    }
+    (void)unlink(path); /* this process has just made it */
+    (void)json_object_set_new(local, "fd", json_integer(fd));
+    int status = cli_builder_save(s, cli_text(local, "id"), fd);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    if (cli_archive_read(fd, &blobs, &err) < 0) {
+        cli_error(s, "Cannot read the image %s: %s.", cli_text(local, "id"), err.text);
+        return CLI_FAILED;
+    }
+    (void)json_object_set_new(local, "blobs", blobs);
+    return CLI_DONE;
+}
+
+/* Return the name of the repository's image with this member, if the masters have it. */
+static const char *find_kept_image(const struct cli_images *all,
+                                   const char *repository,
+                                   const char *member,
+                                   const char *value)
+{
+    size_t i;
+    const json_t *image;
+    const char *name = NULL;
+    json_array_foreach (json_object_get(all->cluster, "images"), i, image) {
+        if (cli_is(image, "repository", repository) && cli_is(image, member, value) &&
+            (cli_is(image, "state", "stored") || cli_is(image, "state", "complete")) &&
+            (name == NULL || json_is_true(json_object_get(image, "runs")))) {
+            name = cli_text(image, "name");
+        }
+    }
+    return name;
+}
+
+int cli_images_get(struct cli_session *s,
+                   struct cli_images *all,
+                   const json_t *wish,
+                   json_t **out)
+{
+    const char *repository = cli_text(wish, "path") + 1;
+    json_t *local = NULL;
+    if (cli_has(&s->args, CLI_NO_BUILD)) {
+        return keep_stored_image(s, wish, out);
+    }
+    if (all->local == NULL) {
+        all->local = json_object();
+        all->unsent = json_array();
+    }
+    int status = all->cluster != NULL ? CLI_DONE : cli_images_list(s, &all->cluster);
+    status = status != CLI_DONE ? status : find_local_image(s, all, wish, &local);
+    const char *kept =
+        find_kept_image(all, repository, "image_id", cli_text(local, "id"));
+    if (status == CLI_DONE && kept == NULL && json_object_get(local, "blobs") == NULL) {
+        status = save_local_image(s, local);
+    }
+    if (status != CLI_DONE) {
+        return status;
+    }
+    const json_t *blobs = json_object_get(local, "blobs");
+    const char *digest =
+        cli_text(json_array_get(blobs, json_array_size(blobs) - 1), "digest");
+    json_t *name = kept != NULL
+                       ? json_string(kept)
+                       : json_sprintf(PLUG_PUSHED_HOST "/%s@%s", repository, digest);
+    if (kept == NULL && find_kept_image(all, repository, "digest", digest) == NULL) {
+        json_t *unsent = json_copy(local);
+        (void)json_object_set_new(unsent, "repository", json_string(repository));
+        (void)json_array_append_new(all->unsent, unsent);
+    }
+    *out =
+        json_pack("{s:o, s:O}", "name", name, "facts", json_object_get(local, "facts"));
+    return CLI_DONE;
+}
+
+int cli_images_push(struct cli_session *s, struct cli_images *all)
+{
+    size_t i;
+    const json_t *image;
+    json_array_foreach (all->unsent, i, image) {
+        char sent[CLI_AMOUNT_TEXT];
+        int64_t before = all->sent_bytes;
+        int status = cli_upload_image(s, image, &all->sent_bytes);
+        if (status != CLI_DONE) {
+            return status;
+        }
+        cli_hint(s, "Pushed the image of %s (%s sent).", cli_text(image, "repository"),
+                 cli_format_bytes((double)(all->sent_bytes - before), sent));
+    }
+    return CLI_DONE;
+}
+
+void cli_images_release(struct cli_images *all)
+{
+    const char *key;
+    json_t *local;
+    json_object_foreach (all->local, key, local) {
+        if (json_object_get(local, "fd") != NULL) {
+            (void)close((int)cli_integer(local, "fd")); /* nobody needs its bytes */
+        }
+    }
+    json_decref(all->cluster);
+    json_decref(all->local);
+    json_decref(all->unsent);
+}

@@ -1,0 +1,43 @@
+/* The images that one command takes from the user's machine.
+ *
+ * An image gets its name before it is pushed, because the name has the digest of its
+ * manifest. So the masters can check all definitions first, and `muster diff` sends no
+ * image. The functions print their errors, and return the exit status. */
+#ifndef MU_CLI_IMAGES_IMAGES_H
+#define MU_CLI_IMAGES_IMAGES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include <jansson.h>
+
+struct cli_session;
+
+struct cli_images {  /* zeroed: none */
+    json_t *cluster; /* the answer of GET /muster/images */
+    json_t *local;   /* the builds and saved images so far */
+    json_t *unsent;  /* a list, for upload.h */
+    int64_t sent_bytes;
+};
+
+/* `wish` has the "path" of an app, pod or job, and one of these:
+ *   "build": an order of builder.h, with a "tag" beside it
+ *   "local": the name of a local image
+ * With --no-build, the answer is the pushed image of the stored definition. For that, a
+ * wish may have "isJob", the name of a pod's "container", and an image to use
+ * "otherwise".
+ *
+ * *out gets the "name" for the definition, and the "facts" of a local image. The caller
+ * owns it. */
+int cli_images_get(struct cli_session *s,
+                   struct cli_images *all,
+                   const json_t *wish,
+                   json_t **out);
+/* Send the images that the masters lack. */
+int cli_images_push(struct cli_session *s, struct cli_images *all);
+void cli_images_release(struct cli_images *all);
+
+/* GET /muster/images, and wait for a leader. */
+int cli_images_list(struct cli_session *s, json_t **out);
+
+#endif
