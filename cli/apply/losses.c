@@ -10,6 +10,7 @@
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/host/systemctl.h"
 #include "cli/session.h"
 
 static const json_t *docker_of(const json_t *app)
@@ -92,10 +93,11 @@ static void explain_loss(struct cli_session *s, const json_t *app, const char *p
             "docker create --name keep-%s --volumes-from $c $(docker inspect -f "
             "'{{.Image}}' $c) true",
             cli_text(task, "host"), id, id);
-        cli_hint(s,
-                 "  After the release, this writes it out: docker cp 'keep-%s:%s/.' - > "
-                 "data.tar",
-                 id, path);
+        cli_hint(
+            s,
+            "  After the release, this writes it out for 'muster volume copy': mkdir "
+            "saved && docker cp 'keep-%s:%s/.' - | sudo tar x --numeric-owner -C saved",
+            id, path);
     }
     cli_hint(s,
              "  If it holds nothing to keep, give the service 'x-muster: {mounts: {%s: "
@@ -136,6 +138,28 @@ static bool explain_unmounted(struct cli_session *s,
     return has_any && leaves;
 }
 
+/* Somebody who moves from Compose has data in the volumes of the local engine. */
+static void warn_of_docker_volumes(struct cli_session *s, const json_t *fresh)
+{
+    static const char *const argv[] = {"timeout", "5",  "docker", "volume",
+                                       "ls",      "-q", NULL};
+    mu_auto_free char *names = NULL;
+    struct mu_error err;
+    /* Most machines that fail here have no Docker, and so no such volumes. */
+    if (json_object_size(fresh) == 0 || cli_program_run(argv, &names, &err) < 0) {
+        return;
+    }
+    for (char *rest = names, *name; (name = strsep(&rest, "\n")) != NULL;) {
+        if (json_object_get(fresh, name) != NULL) {
+            cli_hint(
+                s,
+                "Warning: The volume %s starts without the data of Docker's volume %s on "
+                "this machine. 'muster volume copy --replace' brings files in.",
+                cli_text(fresh, name), name);
+        }
+    }
+}
+
 int cli_losses_check(struct cli_session *s,
                      const struct cli_stack *stack,
                      const json_t *diff)
@@ -143,6 +167,7 @@ int cli_losses_check(struct cli_session *s,
     const json_t *old, *stored = json_object_get(stack->storage, "stored");
     size_t i;
     bool loses = false;
+    warn_of_docker_volumes(s, json_object_get(stack->storage, "fresh"));
     json_array_foreach (json_object_get(stored, "apps"), i, old) {
         const char *path, *id = cli_text(old, "id");
         const json_t *is_unnamed,

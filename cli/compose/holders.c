@@ -81,12 +81,13 @@ static bool is_private_to(const struct cmp_apps *all, const struct cmp_store *st
     return only != NULL && store->owner != NULL && strcmp(store->owner, only->id) == 0;
 }
 
+/* A home that has only dropped volumes does not tell where the app runs. */
 static bool has_home(const struct cmp_apps *all, const char *id)
 {
     size_t i;
     const json_t *row;
     json_array_foreach (json_object_get(all->stored, "volumes"), i, row) {
-        if (cmp_is_home_of(row, id)) {
+        if (cmp_is_home_of(row, id) && !cli_is(row, "state", "dropped")) {
             return true;
         }
     }
@@ -260,7 +261,7 @@ static void settle_set(struct cmp_apps *all, struct tied_set *set)
         }
     }
     for (size_t i = 0; is_tied && i < all->count; i++) {
-        if (set->has[i]) {
+        if (set->has[i] && has_home(all, all->v[i].id)) {
             meet_homes(all, set, all->v[i].id);
         }
     }

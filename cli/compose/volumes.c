@@ -390,9 +390,10 @@ void cmp_volumes_plan(struct cmp_apps *all)
     }
     cmp_holders_plan(all);
     if (all->stored == NULL) {
-        cmp_note(all, json_string("Without a cluster, this is the translation of a first "
-                                  "'muster apply'. It lacks the volumes that images "
-                                  "declare, and only 'muster apply' of the Compose file "
-                                  "brings a folder's files into a volume."));
+        cmp_note(all,
+                 json_string("This is the translation of a first 'muster apply', without "
+                             "the volumes that images declare, and it brings no folder's "
+                             "files into a volume. A project that runs may have its data "
+                             "in other volumes: take its apps from 'muster export'."));
     }
 }

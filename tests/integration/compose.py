@@ -16,8 +16,8 @@ MUSTER = os.path.abspath(cluster.MUSTER)
 
 
 def muster(folder, *arguments, code=0):
-    done = subprocess.run([MUSTER, *arguments], cwd=folder, env={"FROM_PROCESS": "the process"}, stdin=subprocess.DEVNULL, capture_output=True,
-                          encoding="utf-8", timeout=60, check=False)
+    done = subprocess.run([MUSTER, *arguments], cwd=folder, env={"FROM_PROCESS": "the process", "DOCKER_HOST": f"unix://{folder}/no.sock"},
+                          stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", timeout=60, check=False)
     check(done.returncode == code, f"muster {' '.join(arguments)} in {folder} ends with {code}", done.returncode, done.stdout, done.stderr)
     return done
 
@@ -315,7 +315,7 @@ def a_master_takes_each_project_and_its_conversion_alike():
                     (folder / "converted.yaml").write_text(muster(project, "convert", *form, *arguments).stdout)
                     muster(project, "apply", url, "--detach", "--force", *form, *arguments)
                     muster(folder, "diff", url, "-f", "converted.yaml")
-                c.accepted("DELETE", f"/v2/groups/{json.loads((project / 'answer.json').read_text())['name']}?force=true")
+                    c.accepted("DELETE", f"/v2/groups/{json.loads((project / 'answer.json').read_text())['name']}?force=true")
             page.run("muster convert", cwd=folder)
             muster(folder, "diff", url, "-f", "own.yaml", "--name", "own", code=7)
             said = muster(folder, "apply", url, "--detach", "--force", "--network=private", "-f", "compose.yaml", "--name", "shop")

@@ -90,7 +90,8 @@ def project():
         p = server.project = Project(pathlib.Path(scratch, "shop"), server.server_port)
         p.put("../bin/docker", '#!/bin/sh\n[ "$1" = volume ] && echo shop_w\n')
         (p.folder / "../bin/docker").chmod(0o755)
-        (p.folder / "../bin/git").symlink_to(shutil.which("git"))
+        for program in "git", "timeout":
+            (p.folder / "../bin" / program).symlink_to(shutil.which(program))
         threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
         try:
             yield p
