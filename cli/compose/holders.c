@@ -110,6 +110,23 @@ static void warn_of_kept_data(struct cmp_apps *all, const struct cmp_store *stor
     }
 }
 
+/* A renamed database would run beside its old self, on the same files. */
+static void warn_of_old_borrowers(struct cmp_apps *all, const struct cmp_store *store)
+{
+    size_t i;
+    const json_t *app;
+    json_array_foreach (json_object_get(all->stored, "apps"), i, app) {
+        const char *id = cli_text(app, "id");
+        if (!store->is_pin && is_retired(all, id) && cli_integer(app, "instances") > 0 &&
+            cli_find(json_object_get(app, "borrows"), "volume", store->name) != NULL) {
+            cmp_warn(all->r, store->at,
+                     "%s has left the file, but still uses '%s'. If it was renamed, stop "
+                     "it first: muster app scale %s 0",
+                     id, store->shown, id + 1);
+        }
+    }
+}
+
 /* Leaves `owner` NULL if the store goes to a holder. */
 static void choose_owner(struct cmp_apps *all, struct cmp_store *store)
 {
@@ -337,6 +354,7 @@ void cmp_holders_plan(struct cmp_apps *all)
     EACH_STORE(store, all)
     {
         choose_owner(all, store);
+        warn_of_old_borrowers(all, store);
     }
     for (size_t i = 0; i < all->count; i++) {
         struct tied_set set = {0};
@@ -428,6 +446,7 @@ static json_t *begin_lender(struct cmp_apps *all, const char *id)
     cmp_json_set(json_object_get(app, "container"), "docker",
                  json_pack("{ss}", "image", cli_text(docker, "image")));
     cmp_json_set(app, "instances", json_integer(0));
+    (void)json_object_set(app, "role", json_object_get(stored, "role"));
     (void)json_object_set(app, "cpus", json_object_get(stored, "cpus"));
     (void)json_object_set(app, "mem", json_object_get(stored, "mem"));
     cmp_json_set(app, "portDefinitions", json_array());

@@ -130,7 +130,8 @@ def shared_volumes_stay_where_they_are():
         check([p.place("b", "/v"), p.place("c", "/w")] == [("a", "v"), ("volumes", "w")], "a dropped volume comes back")
         p.release(a={"profiles": ["off"]}, b=["v:/v"])
         check("a" not in p.sent, "a service whose profile is off stays as it is")
-        check("has left the file" in p.release(renamed=["v:/v"]) and p.place("renamed", "/v") == ("a", "v"), "a renamed service keeps its data")
+        check("/shop/b has left the file, but still uses 'v'" in p.release(a=[], c=["v:/v"]), "an old borrower is named")
+        check("/shop/a has left the file" in p.release(renamed=["v:/v"]) and p.place("renamed", "/v") == ("a", "v"), "a renamed service keeps its data")
         check(p.apps["a"]["instances"] == 0 and p.apps["renamed"]["dependencies"] == ["/shop/a"], "the old one stops first")
     with project() as p:
         p.hosts["b"] = "two"
