@@ -159,6 +159,10 @@ def a_restore_needs_the_right_to_both_apps_and_one_instance_to_replace():
         c.accepted("POST", "/v2/apps", app("/team-a/db", "new", instances=2))
         c.wait_running("team-a/db", 2)
         first = volumes(c, "used")[0]
+        borrower = {"cmd": "true", "borrows": [{"containerPath": "data", "app": "/team-b/db", "volume": "data"}]}
+        for path, body in ("/v2/apps", {"id": "/team-a/x", **borrower}), ("/v1/jobs", {"id": "team-a.x", "run": borrower}):
+            status, text = team.ask("ann", "POST", path, body)
+            check(status == 403 and "may not use its volume" in text, f"{path}: borrowing needs the right to change the lender", status, text)
         listed = team.ask("ann", "GET", "/muster/volumes")[1]
         check(own in listed and other not in listed, "Ann sees only the kept volume of her team", listed)
         for name, method, path, port, wanted in (

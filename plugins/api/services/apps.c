@@ -134,7 +134,17 @@ static void define_app(struct svl_catalog *c, const struct mu_app *def, bool is_
 
 static void on_definition(void *arg, const void *row)
 {
-    define_app(arg, ((const struct mu_app_row *)row)->app, false);
+    struct svl_catalog *c = arg;
+    const struct mu_app *def = ((const struct mu_app_row *)row)->app;
+    if (!def->holds_only) {
+        define_app(c, def, false);
+        return;
+    }
+    /* A holder is no service. A deleted app may have had its id. */
+    const struct svl_app *a = mu_map_get(&c->apps, def->id);
+    if (a != NULL && a->def != NULL) {
+        define_app(c, a->def, true);
+    }
 }
 
 static void on_task_of_deleted(void *arg, const void *row)

@@ -291,6 +291,38 @@ static void a_holder_gets_one_home_despite_a_crash_at_any_commit(void **state)
     }
 }
 
+/* The first agent registers again without this volume, which the master has offered. */
+static void lose_volume(struct world *w, const char *path)
+{
+    struct mu_resources *total = &w->agents[0].total, one = {0};
+    const struct mu_resource *r = home_find_volume(total, path);
+    assert_int_equal(
+        mu_resources_add_scalar(&one, "disk", r->role, r->scalar_milli, NULL), 0);
+    assert_int_equal(mu_resources_subtract(total, &one, NULL), 0);
+    mu_resources_release(&one);
+    fake_report(w, 0);
+    world_advance(w, MINUTE_MS);
+}
+
+static void a_holder_creates_only_an_added_volume_again(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    deploy(&w, on(&w, 0, holder("/h", "a")));
+    deploy(&w, on(&w, 0, holder("/h", "ab")));
+    lose_volume(&w, "b");
+    assert_int_equal(count_volumes(&w), 2);
+    lose_volume(&w, "a");
+    lose_volume(&w, "b");
+    assert_ok(&w, put(&w, borrow(make_app("/web", 1), "/h a")));
+    assert_waits(&w, "/h", "waits for a decision");
+    assert_waits(&w, "/web", "does not have its volumes any more");
+    assert_ok(&w, delete_volume(&w, "/h", NULL));
+    assert_int_equal(fake_count(&w, "/web", true, NULL), 1);
+    world_close(&w);
+}
+
 static void borrowers_and_their_homes_go_to_the_lender(void **state)
 {
     (void)state;
@@ -411,6 +443,7 @@ int main(void)
         cmocka_unit_test(a_name_is_not_free_while_its_volume_is_being_deleted),
         cmocka_unit_test(a_lost_registry_gets_the_dropped_volumes_back),
         cmocka_unit_test(a_holder_gets_one_home_despite_a_crash_at_any_commit),
+        cmocka_unit_test(a_holder_creates_only_an_added_volume_again),
         cmocka_unit_test(borrowers_and_their_homes_go_to_the_lender),
         cmocka_unit_test(a_new_holder_goes_to_the_data_of_its_borrower),
         cmocka_unit_test(changes_that_would_break_a_loan_are_refused),

@@ -6,6 +6,7 @@
 #include "common/alloc.h"
 #include "common/app_borrows.h"
 #include "common/json_members.h"
+#include "common/no_work.h"
 #include "common/retention.h"
 #include "master/leader.h"
 #include "master/survey.h"
@@ -72,7 +73,9 @@ void mst_write_volumes(struct mu_jw *w,
                        const struct plug_viewer *viewer,
                        const struct mu_app *app)
 {
-    if (app->disk_count == 0) {
+    /* The app may have dropped all its volumes. */
+    if (app->disk_count == 0 &&
+        plug_view(viewer, MU_Q_HOMES, app->id, plug_ignore_row, NULL) <= 0) {
         return;
     }
     plug_kv_array(w, "volumes");
