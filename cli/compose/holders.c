@@ -10,9 +10,11 @@
 #include "cli/compose/values.h"
 #include "cli/fields.h"
 
+/* NOLINTBEGIN(bugprone-macro-parentheses): `store` is being declared */
 #define EACH_STORE(store, all)                                                           \
     for (struct cmp_store *store = (all)->stores; (store) != NULL;                       \
          (store) = (store)->next)
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 /* The services that must run on one host. */
 struct tied_set {

@@ -238,18 +238,26 @@ static bool looks_like_data(struct path_plan *p, const struct local_path *path)
             strlen(mu_buf_str(&bytes)) != bytes.len);
 }
 
+/* Returns PATH_OPEN if the path's content decides. */
+static enum path_kind given_kind(const struct local_path *path, enum path_kind stored)
+{
+    if (path->wished != PATH_OPEN || stored >= PATH_BOTH) {
+        return path->wished != PATH_OPEN ? path->wished : stored;
+    }
+    if (!path->is_written) {
+        return PATH_FILES;
+    }
+    /* A volume that comes back without its label may hold anything. */
+    return path->has_volume && stored == PATH_OPEN ? PATH_DATA : PATH_OPEN;
+}
+
 static void choose_kind(struct path_plan *p, struct local_path *path)
 {
     enum path_kind stored = (enum path_kind)cli_integer(p->stored, path->key);
     for (struct local_path *in = path + 1; in < p->paths.v + p->paths.count; in++) {
         path->is_written |= cmp_lies_in(in->key, path->key) && in->kind >= PATH_BOTH;
     }
-    /* A volume that comes back without its label may hold anything. */
-    path->kind = path->wished != PATH_OPEN                 ? path->wished
-                 : stored >= PATH_BOTH                     ? stored
-                 : !path->is_written                       ? PATH_FILES
-                 : path->has_volume && stored == PATH_OPEN ? PATH_DATA
-                                                           : PATH_OPEN;
+    path->kind = given_kind(path, stored);
     if (path->kind == PATH_DATA && (stored == PATH_DATA || path->is_file)) {
         if (path->is_file && !path->has_volume) {
             cmp_error(p->r, path->at,

@@ -44,6 +44,16 @@ static unsigned find_part(void *arg, const char *path, struct mu_buf *out)
                : S_IFREG | (strlen(path) % 2 == 0 ? 0755 : 0644);
 }
 
+/* A folder is empty, small or large, by the length of its path. */
+static json_t *scan_part(void *arg, const json_t *folder)
+{
+    size_t len = json_string_length(json_object_get(folder, "folder"));
+    (void)arg;
+    return len % 3 == 0
+               ? json_object()
+               : json_pack("{s[s]si}", "files", "a", "bytes", len % 3 == 1 ? 1 : 1 << 20);
+}
+
 static bool choose_form(void *arg, const struct cmp_apps *all)
 {
     const struct input *in = arg;
@@ -59,7 +69,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                               NULL};
     struct input in = {(const char *)data, size};
     const struct cmp_world world = {&in,         read_part, find_part,
-                                    environment, "/shop",   NULL};
+                                    environment, "/shop",   scan_part};
     const char *path = "compose.yaml";
     const struct cmp_request request = {
         .paths = {&path, 1, 1}, .choose_form = choose_form, .arg = &in};
