@@ -38,6 +38,7 @@ cli_sources = files(
     'compose/choice.c',
     'compose/compose.c',
     'compose/deploy.c',
+    'compose/facts.c',
     'compose/forms.c',
     'compose/holders.c',
     'compose/jobs.c',

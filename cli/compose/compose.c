@@ -9,6 +9,7 @@
 
 #include "base/alloc.h"
 #include "cli/compose/choice.h"
+#include "cli/compose/facts.h"
 #include "cli/compose/translate.h"
 #include "cli/exit_status.h"
 #include "cli/images/images.h"
@@ -115,6 +116,7 @@ static int read_stack(struct cli_session *s,
         .read_stored = s->command->is_local ? NULL : cmp_read_stored,
         .get_image = images != NULL ? get_built_image : NULL,
         .builds_all = cli_has(&s->args, CLI_BUILD) || cli_has(&s->args, CLI_NO_BUILD),
+        .read_facts = s->command->is_local ? NULL : cmp_read_facts,
         .arg = &choice};
     for (size_t i = 0; i < count; i++) {
         MU_VEC_PUSH(&request.paths, paths[i]);

@@ -21,6 +21,8 @@ struct cmp_request {
      * the translation. The function is NULL if nothing may be built. */
     json_t *(*get_image)(void *arg, const json_t *wish);
     bool builds_all; /* also the services that have an `image` */
+    /* Set `image_facts` of the apps that lack them. The function may be NULL. */
+    void (*read_facts)(void *arg, struct cmp_apps *all);
     void *arg;
 };
 

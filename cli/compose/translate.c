@@ -407,6 +407,9 @@ static void translate_services(struct cmp_apps *all,
             cmp_json_set(all->storage, "stored", request->read_stored(request->arg, all));
             all->stored = json_object_get(all->storage, "stored");
         }
+        if (request->read_facts != NULL) {
+            request->read_facts(request->arg, all);
+        }
         cmp_volumes_plan(all);
         for (size_t i = 0; i < all->count; i++) {
             cmp_mounts_write(all, &all->v[i]);

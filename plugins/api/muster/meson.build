@@ -8,6 +8,7 @@ muster_api_sources = muster_api_pure + files(
     'agent/sandbox.c',
     'agent/transfer.c',
     'agent/usage.c',
+    'images/codec_facts.c',
     'backup/backup.c',
     'master/agents.c',
     'master/app.c',

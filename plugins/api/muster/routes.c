@@ -10,6 +10,7 @@
 #include "agent/usage.h"
 #include "backup/backup.h"
 #include "common/alloc.h"
+#include "images/codec_facts.h"
 #include "master/agents.h"
 #include "master/app.h"
 #include "master/apps.h"
@@ -71,6 +72,7 @@ static const struct endpoint of_master[] = {
     {"DELETE", "/muster/orphans/{id}", mst_on_orphan_delete, MU_ACTION_CHANGE_APPS},
     {"GET", "/muster/rebalance", mst_on_moves, MU_ACTION_VIEW_APPS},
     {"POST", "/muster/rebalance", mst_on_rebalance, MU_ACTION_CHANGE_APPS},
+    {"POST", "/muster/image-facts", mst_on_image_facts, MU_ACTION_CHANGE_APPS},
     {"POST", "/muster/operator", mst_on_operator, MU_ACTION_OPERATE},
     /* The master passes the following requests on to an agent. A path that matches only
      * {rest...} may start a program, so it needs the permission to run programs in
@@ -107,6 +109,7 @@ static const struct endpoint of_agent[] = {
     {"GET", "/muster/usage", mst_on_usage, MU_ACTION_READ},
     {"GET", "/muster/reboot", mst_on_boot, MU_ACTION_READ},
     {"POST", "/muster/reboot", mst_on_reboot, MU_ACTION_CHANGE},
+    {"POST", "/muster/image-facts", mst_on_local_image_facts, MU_ACTION_CHANGE_APPS},
     {"DELETE", "/muster/kept/{id}", mst_on_kept_delete, MU_ACTION_CHANGE_APPS},
 };
 

@@ -34,7 +34,8 @@ struct dkr_instance {
     uint64_t next_ping_ms; /* UINT64_MAX while a ping is under way */
     struct dkr_images *images;
     struct dkr_image_gc *image_gc;
-    struct dkr_ahead *aheads; /* images/ahead.c */
+    struct dkr_ahead *aheads;       /* images/ahead.c */
+    struct dkr_question *questions; /* images/facts.c */
 
     const struct mu_containerizer_events *events;
     void *events_arg;

@@ -41,6 +41,7 @@ dkr_driver_sources = dkr_log_files + files(
     'exec/terminal.c',
     'exec/tree.c',
     'images/ahead.c',
+    'images/facts.c',
     'images/image_gc.c',
     'images/pulls.c',
     'output/logs.c',

@@ -18,6 +18,7 @@
 #include "common/codec_rlimits.h"
 #include "common/containerizer_flags.h"
 #include "common/images/credentials.h"
+#include "common/images/facts.h"
 #include "common/jobs.h"
 #include "container/container.h"
 #include "container/driver.h"
@@ -27,6 +28,7 @@
 #include "engine/engine.h"
 #include "exec/driver.h"
 #include "images/ahead.h"
+#include "images/facts.h"
 #include "images/image_gc.h"
 #include "images/pulls.h"
 #include "signals/stop.h"
@@ -206,6 +208,7 @@ static void dkr_stop(void *instance, mu_cb stopped_cb, void *arg)
     dkr_orphans_stop(in);
     dkr_image_gc_stop(in->image_gc);
     dkr_ahead_cancel(in, NULL);
+    dkr_facts_stop(in);
     dkr_stops_end(in);
     dkr_containers_stop(in);
     dkr_report_recovery_over(in, -ECANCELED, "stopping");
@@ -233,6 +236,10 @@ static void dkr_destroy(void *instance)
     }
 }
 
+static const struct plug_facts_calls facts_calls = {sizeof(facts_calls), dkr_facts_ask};
+static const struct mu_interface dkr_offers[] = {{PLUG_FACTS_INTERFACE, &facts_calls},
+                                                 {0}};
+
 MU_PLUGIN_DEFINE(containerizer_docker) = {
     MU_PLUGIN_HEAD,
     .kind = MU_KIND_CONTAINERIZER,
@@ -245,4 +252,5 @@ MU_PLUGIN_DEFINE(containerizer_docker) = {
     .start = dkr_start,
     .stop = dkr_stop,
     .destroy = dkr_destroy,
+    .interfaces = dkr_offers,
 };

@@ -246,3 +246,28 @@ int dkr_decode_pulled(const char *text,
     }
     return 0;
 }
+
+static json_t *keys_of(json_t *object)
+{
+    json_t *list = json_array(), *nothing;
+    const char *key;
+    json_object_foreach (object, key, nothing) {
+        (void)json_array_append_new(list, json_string(key));
+    }
+    return list;
+}
+
+char *dkr_recode_facts(const char *text, size_t len)
+{
+    json_auto_t *root = load(text, len, JSON_OBJECT, "the image", NULL);
+    json_t *config = json_object_get(root, "Config");
+    /* Podman has the check beside the configuration. */
+    json_t *check = json_object_get(config, "Healthcheck");
+    check = check != NULL ? check : json_object_get(root, "Healthcheck");
+    json_auto_t *facts =
+        json_pack("{sosO?soss}", "volumes", keys_of(json_object_get(config, "Volumes")),
+                  "healthcheck", check, "exposed_ports",
+                  keys_of(json_object_get(config, "ExposedPorts")), "user",
+                  text_of(config, "User"));
+    return root != NULL ? json_dumps(facts, JSON_COMPACT) : NULL;
+}

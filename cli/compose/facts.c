@@ -1,0 +1,176 @@
+/* See facts.h. */
+#include "cli/compose/facts.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+#include "cli/commands/progress.h"
+#include "cli/compose/choice.h"
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+#include "cli/output/status_line.h"
+#include "cli/session.h"
+#include "common/refusal.h"
+#include "system/clock.h"
+
+/* A search asks the first hosts for their copy, and then lets one host pull. If that
+ * fails, the image may have been loaded on one of the other hosts. */
+enum search_stage { ASK_FIRST, ASK_TO_PULL, ASK_REST, ASKED_ALL };
+/* After a failover, the agents need some time to return. */
+enum { FIRST_HOSTS = 8, FACTS_PATIENCE_MS = 10 * 1000 };
+
+struct image_search {
+    const char *app, *image;
+    enum search_stage stage;
+    int host;
+    uint64_t stuck_ms; /* since when no agent answers; 0: one does */
+    const json_t *facts;
+    const char *why; /* there are no facts */
+    bool is_refused; /* `why` is from a pull */
+};
+
+struct image_searches {
+    struct cli_status_line line;
+    struct cmp_apps *all;
+    struct image_search *v;
+    size_t count;
+};
+
+static void
+note_no_facts(struct cmp_run *r, struct image_search *q, const struct cli_reply *reply)
+{
+    bool is_past_end = strcmp(reply->refusal.s, PLUG_NO_AGENT) == 0;
+    if (!q->is_refused && (q->why == NULL || !is_past_end)) {
+        q->why = mu_arena_strdup(&r->arena, cli_text(reply->json, "message"));
+        q->is_refused = reply->status == 422;
+    }
+    q->host++;
+    if (is_past_end || reply->status == 422 ||
+        (q->stage == ASK_FIRST && q->host == FIRST_HOSTS)) {
+        q->stage++;
+        q->host = q->stage == ASK_REST ? FIRST_HOSTS : 0;
+    }
+}
+
+/* Ask until the search is over or must wait. Returns what cli_wait() expects. */
+static int
+pursue_search(struct image_searches *w, struct image_search *q, const char **doing)
+{
+    struct cmp_run *r = w->all->r;
+    int status = CLI_DONE;
+    while (status == CLI_DONE && q->stage != ASKED_ALL) {
+        struct cli_reply reply;
+        json_auto_t *body = json_pack("{sssssbsi}", "app", q->app, "image", q->image,
+                                      "pull", q->stage == ASK_TO_PULL, "host", q->host);
+        status = cli_ask(w->line.s, "POST", "/muster/image-facts", body, &reply);
+        bool is_stuck = (reply.status >= 502 && reply.status <= 504) ||
+                        (q->host == 0 && strcmp(reply.refusal.s, PLUG_NO_AGENT) == 0);
+        uint64_t now_ms = rt_clock_now_ms();
+        q->stuck_ms = !is_stuck ? 0 : q->stuck_ms != 0 ? q->stuck_ms : now_ms;
+        if (status != CLI_DONE) {
+            /* cli_ask() has printed the error. */
+        } else if (reply.status == 202 ||
+                   (is_stuck && now_ms - q->stuck_ms < FACTS_PATIENCE_MS)) {
+            if (*doing == NULL) {
+                *doing = mu_arena_printf(&r->arena, "%s. %s", q->image,
+                                         cli_text(reply.json, "message"));
+            }
+            status = CLI_LOOK_AGAIN;
+        } else if (cli_reply_is_good(&reply)) {
+            q->facts = reply.json;
+            q->stage = ASKED_ALL;
+            cmp_json_add(w->all->storage, "facts", json_incref(reply.json));
+        } else if (reply.status == 400 || reply.status == 401 || reply.status == 403 ||
+                   cli_reply_has_no_route(&reply)) {
+            q->why = mu_arena_strdup(&r->arena, cli_text(reply.json, "message"));
+            q->stage = ASKED_ALL;
+        } else {
+            note_no_facts(r, q, &reply);
+        }
+        cli_reply_release(&reply);
+    }
+    return status;
+}
+
+static int look_for_facts(void *arg)
+{
+    struct image_searches *w = arg;
+    const char *doing = NULL;
+    bool is_pulling = false;
+    for (size_t i = 0; i < w->count; i++) {
+        const char *own = NULL;
+        int status = pursue_search(w, &w->v[i], &own);
+        if (status != CLI_DONE && status != CLI_LOOK_AGAIN) {
+            return status;
+        }
+        if (own != NULL && !is_pulling) {
+            doing = own;
+            is_pulling = w->v[i].stage == ASK_TO_PULL || w->v[i].stuck_ms != 0;
+        }
+    }
+    /* A look at a host's own copy is too short to be worth a line. */
+    if (is_pulling || (doing != NULL && rt_clock_now_ms() - w->line.began_ms > 3000)) {
+        mu_auto_free char *text = mu_xasprintf("Waiting for the image %s", doing);
+        cli_status_line_show(&w->line, text);
+    }
+    return doing != NULL ? CLI_LOOK_AGAIN : CLI_DONE;
+}
+
+static void report_unknown_image(struct cli_session *s,
+                                 struct cmp_apps *all,
+                                 const struct cmp_app *a,
+                                 const struct image_search *q)
+{
+    const json_t *app = cli_find(json_object_get(all->stored, "apps"), "id", a->id);
+    bool is_same = cli_is(json_object_get(json_object_get(app, "container"), "docker"),
+                          "image", q->image);
+    /* A database could begin to write outside a persistent volume. The search cannot use
+     * a pullConfig, so such a service would never pass. */
+    bool stops = !is_same && strcmp(s->command->name, "apply") == 0 &&
+                 !cli_has(&s->args, CLI_FORCE) &&
+                 cmp_get(a->service, "x-muster.container.docker.pullConfig") == NULL;
+    (stops ? cmp_error : cmp_warn)(
+        all->r, a->service,
+        "No host can tell the volumes, ports and check of '%s'. %s %s", q->image, q->why,
+        stops         ? "Mend that, or add --force to go on without them."
+        : app != NULL ? "The service keeps those that it has."
+                      : "Only those in the file count.");
+}
+
+void cmp_read_facts(void *arg, struct cmp_apps *all)
+{
+    struct cmp_choice *c = arg;
+    struct image_searches w = {
+        .all = all, .v = mu_arena_calloc(&all->r->arena, all->count, sizeof(*w.v))};
+    struct image_search *of_app[CMP_SERVICES_MAX] = {0};
+    if (!all->is_private || c->status != CLI_DONE || cmp_has_failed(all->r)) {
+        return;
+    }
+    for (size_t i = 0; i < all->count; i++) {
+        const struct cmp_app *a = &all->v[i];
+        const char *image = cmp_text(a->service, "x-muster.container.docker.image",
+                                     cli_text(a->docker, "image"));
+        if (a->image_facts != NULL || image[0] == '\0') {
+            continue;
+        }
+        struct image_search *q = w.v;
+        while (q < w.v + w.count && strcmp(q->image, image) != 0) {
+            q++;
+        }
+        if (q == w.v + w.count) {
+            w.v[w.count++] = (struct image_search){.app = a->id, .image = image};
+        }
+        of_app[i] = q;
+    }
+    cli_status_line_begin(&w.line, c->s, "The search for the images");
+    c->status = cli_wait(&w.line, look_for_facts, &w);
+    cli_status_line_clear(&w.line);
+    cli_status_line_release(&w.line);
+    for (size_t i = 0; i < all->count && c->status == CLI_DONE; i++) {
+        if (of_app[i] != NULL && of_app[i]->facts != NULL) {
+            all->v[i].image_facts = of_app[i]->facts;
+        } else if (of_app[i] != NULL) {
+            report_unknown_image(c->s, all, &all->v[i], of_app[i]);
+        }
+    }
+}

@@ -1,0 +1,11 @@
+/* Asks the cluster what the images of a private project declare, and sets `image_facts`
+ * of its apps. */
+#ifndef MU_CLI_COMPOSE_FACTS_H
+#define MU_CLI_COMPOSE_FACTS_H
+
+#include "cli/compose/apps.h"
+
+/* See `read_facts` of struct cmp_request. `arg` is a struct cmp_choice. */
+void cmp_read_facts(void *arg, struct cmp_apps *all);
+
+#endif

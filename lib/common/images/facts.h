@@ -1,0 +1,22 @@
+/* The interface "image_facts" of the Docker containerizer: what an image declares.
+ * Loop thread only. */
+#ifndef PLUG_IMAGES_FACTS_H
+#define PLUG_IMAGES_FACTS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include <muster/buf.h>
+
+#define PLUG_FACTS_INTERFACE "image_facts"
+
+struct plug_facts_calls {
+    uint32_t struct_size;
+    /* Returns 0 with the answer of POST /muster/image-facts in `out`, or an error with a
+     * phrase there: -EAGAIN (repeat the call; work that nobody asks for ends),
+     * MU_E_NOT_FOUND (only without `may_pull`), MU_E_INVALID (the pull has failed),
+     * MU_E_UNAVAILABLE. */
+    int (*ask)(void *instance, const char *image, bool may_pull, struct mu_buf *out);
+};
+
+#endif

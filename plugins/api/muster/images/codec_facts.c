@@ -1,0 +1,138 @@
+/* See codec_facts.h. */
+#include "images/codec_facts.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <jansson.h>
+
+#include "common/images/facts.h"
+#include "common/images/pushed.h"
+#include "common/refusal.h"
+#include "definitions/app_id.h"
+#include "master/agents.h"
+#include "master/leader.h"
+#include "requests/answers.h"
+
+enum { FACTS_IMAGE_MAX = 1024, FACTS_ANSWER_MAX = 1024 * 1024 };
+
+struct facts_wish {
+    char app[MU_APP_ID_MAX];
+    const char *image;
+    int may_pull, host;
+};
+
+/* Return the body, which owns out->image. NULL: the request is refused. */
+static json_t *
+read_facts_wish(struct mst *m, struct mu_http_exchange *x, struct facts_wish *out)
+{
+    const struct mu_http_request *req = m->host->http_request_of(x);
+    json_auto_t *body =
+        json_loadb(req->body, req->body_len, JSON_REJECT_DUPLICATES, NULL);
+    const char *app;
+    struct plug_viewer viewer;
+    mst_viewer_init(m, req, &viewer);
+    *out = (struct facts_wish){0};
+    if (json_unpack(body, "{sssss?bs?i}", "app", &app, "image", &out->image, "pull",
+                    &out->may_pull, "host", &out->host) < 0 ||
+        mrt_app_id_normalise(app, NULL, out->app, sizeof(out->app)) < 0 ||
+        out->host < 0 || out->image[0] == '\0' || strlen(out->image) > FACTS_IMAGE_MAX ||
+        strstr(out->image, "..") != NULL) {
+        mst_refuse(m, x, 400,
+                   "The body needs the id of an 'app' and the name of an 'image'. 'pull' "
+                   "is true or false, and 'host' a number from 0.");
+        return NULL;
+    }
+    if (!plug_may(&viewer, MU_ACTION_CHANGE_APPS, out->app)) {
+        mst_refuse(m, x, 403, "You may not change %s: --acls does not allow it.",
+                   out->app);
+        return NULL;
+    }
+    return json_incref(body);
+}
+
+static void add_usable_agent(void *arg, const void *row)
+{
+    const struct mu_agent_row *a = row;
+    if (a->connected && a->active) {
+        mu_strings_add(arg, a->id);
+    }
+}
+
+static int compare_agent_ids(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+void mst_on_image_facts(void *arg,
+                        struct mu_http_exchange *x,
+                        const struct mu_http_request *req)
+{
+    struct mst *m = arg;
+    struct facts_wish wish;
+    (void)req;
+    json_auto_t *body =
+        mst_lead(m, x, mst_on_image_facts) ? read_facts_wish(m, x, &wish) : NULL;
+    if (body == NULL) {
+        return;
+    }
+    void *instance;
+    const struct plug_pushed_calls *pushed =
+        plug_image_is_pushed(wish.image) ? plug_pushed_find(m->host, &instance) : NULL;
+    struct mu_strings agents = {0};
+    struct mu_buf why;
+    mu_buf_init(&why, FACTS_ANSWER_MAX);
+    int status =
+        pushed != NULL ? pushed->refusal(instance, wish.app, wish.image, true, &why) : 0;
+    (void)m->core->query(m->core, MU_Q_AGENTS, NULL, add_usable_agent, &agents);
+    if (status != 0) {
+        mst_refuse(m, x, status, "%s", mu_buf_str(&why));
+    } else if ((size_t)wish.host >= agents.count) {
+        mst_refuse_as(m, x, 404, PLUG_NO_AGENT, "%zu agents are connected.",
+                      agents.count);
+    } else {
+        /* Hosts may have different images under one tag. With a fixed order, the same
+         * host answers each time. */
+        qsort((void *)agents.v, agents.count, sizeof(*agents.v), compare_agent_ids);
+        mst_pass_to_agent(m, x, agents.v[wish.host], NULL);
+    }
+    mu_strings_release(&agents);
+    mu_buf_release(&why);
+}
+
+void mst_on_local_image_facts(void *arg,
+                              struct mu_http_exchange *x,
+                              const struct mu_http_request *req)
+{
+    static const struct mu_http_header type = {"Content-Type", "application/json"};
+    struct mst *m = arg;
+    struct facts_wish wish;
+    (void)req;
+    json_auto_t *body = read_facts_wish(m, x, &wish);
+    if (body == NULL) {
+        return;
+    }
+    void *instance;
+    const struct plug_facts_calls *docker =
+        m->host->find_interface(m->host, PLUG_FACTS_INTERFACE, &instance);
+    if (docker == NULL) {
+        mst_refuse(m, x, 501, "The agent runs no Docker containers.");
+        return;
+    }
+    struct mu_buf text;
+    mu_buf_init(&text, FACTS_ANSWER_MAX);
+    int rc = docker->ask(instance, wish.image, wish.may_pull != 0, &text);
+    if (rc == 0 && mu_buf_ok(&text)) {
+        m->host->http_reply(x, 200, &type, 1, text.data, text.len);
+    } else {
+        mst_refuse(m, x,
+                   rc == -EAGAIN          ? 202
+                   : rc == MU_E_NOT_FOUND ? 404
+                   : rc == MU_E_INVALID   ? 422
+                                          : 501,
+                   "The agent %s %.2000s.",
+                   rc == -EAGAIN ? "is" : "says:", mu_buf_str(&text));
+    }
+    mu_buf_release(&text);
+}

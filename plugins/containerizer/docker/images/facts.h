@@ -1,0 +1,11 @@
+/* Implements common/images/facts.h. The callers poll, so a long pull keeps no request
+ * open, and survives a change of the leading master. Loop thread. */
+#ifndef DKR_IMAGES_FACTS_H
+#define DKR_IMAGES_FACTS_H
+
+#include "instance.h"
+
+int dkr_facts_ask(void *instance, const char *image, bool may_pull, struct mu_buf *out);
+void dkr_facts_stop(struct dkr_instance *in);
+
+#endif
