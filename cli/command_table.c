@@ -42,7 +42,8 @@
 #define APPLIES                                                                          \
     (CLI_BIT(CLI_SOURCE) | CLI_BIT(CLI_PRUNE) | CLI_BIT(CLI_OWN_GROUP) |                 \
      CLI_BIT(CLI_NAME) | CLI_BIT(CLI_ENV_FILE) | CLI_BIT(CLI_PROFILE) |                  \
-     CLI_BIT(CLI_NETWORK) | CLI_BIT(CLI_BUILD) | CLI_BIT(CLI_NO_BUILD))
+     CLI_BIT(CLI_NETWORK) | CLI_BIT(CLI_MOVED_PORT) | CLI_BIT(CLI_BUILD) |               \
+     CLI_BIT(CLI_NO_BUILD))
 #define LOGS (CLI_BIT(CLI_FOLLOW) | CLI_BIT(CLI_TAIL) | CLI_BIT(CLI_ONE_STREAM))
 #define DEFINES_JOB                                                                      \
     (DEFINES | CLI_BIT(CLI_JOB_NAME) | CLI_BIT(CLI_CPUS) | CLI_BIT(CLI_MEM) |            \
@@ -696,7 +697,7 @@ static const struct cli_command table[] = {
          "\n"
          "  muster convert -f compose.yaml -f production.yaml --name shop > shop.yaml",
      .options = CLI_BIT(CLI_SOURCE) | CLI_BIT(CLI_NAME) | CLI_BIT(CLI_ENV_FILE) |
-                CLI_BIT(CLI_PROFILE) | CLI_BIT(CLI_NETWORK),
+                CLI_BIT(CLI_PROFILE) | CLI_BIT(CLI_NETWORK) | CLI_BIT(CLI_MOVED_PORT),
      .is_local = true,
      .run = cli_convert},
     {.name = "export",

@@ -2,6 +2,7 @@ cli_sources = files(
     'apply/apply.c',
     'apply/diff_text.c',
     'apply/faults.c',
+    'apply/gateways.c',
     'apply/job_list.c',
     'apply/losses.c',
     'apply/sources.c',

@@ -52,6 +52,9 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                      "network, and 'bridge' onto Docker's default bridge. Default: a "
                      "project keeps its form, and a new one is private if all agents "
                      "have that network. 'muster convert' takes 'bridge'."},
+    [CLI_MOVED_PORT] = {"port", 0, "OLD=NEW", CLI_TEXT,
+                        "For a Compose file: publish its port OLD at NEW. The project "
+                        "remembers this, until OLD=OLD undoes it. Can be repeated."},
     [CLI_INSTANCES] = {"instances", 'n', "N", CLI_COUNT,
                        "How many instances to run. Default: 1."},
     [CLI_CPUS] = {"cpus", 0, "N", CLI_NUMBER, "CPU cores of each task. Default: 0.1."},

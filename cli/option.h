@@ -46,6 +46,7 @@ enum cli_option {
     CLI_ENV_FILE,
     CLI_PROFILE,
     CLI_NETWORK,
+    CLI_MOVED_PORT,
     CLI_BUILD,
     CLI_NO_BUILD,
     CLI_INSTANCES,

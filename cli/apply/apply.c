@@ -15,6 +15,7 @@
 #include "base/base64.h"
 #include "cli/apply/diff_text.h"
 #include "cli/apply/faults.h"
+#include "cli/apply/gateways.h"
 #include "cli/apply/losses.h"
 #include "cli/apply/sources.h"
 #include "cli/command.h"
@@ -669,6 +670,7 @@ int cli_diff(struct cli_session *s)
         }
         print_unlisted(&a);
         (void)cli_losses_check(s, &a.sources.stack, a.diff); /* a diff only warns */
+        (void)cli_gateways_check(s, a.sources.stack.group);
     }
     status = status == CLI_DONE && has_changes(&a) ? CLI_DIFFERENT : status;
     end_applying(&a);
@@ -815,6 +817,7 @@ int cli_apply(struct cli_session *s)
             print_changes(&a, true);
         }
         print_unlisted(&a);
+        status = cli_gateways_check(s, a.sources.stack.group);
     }
     if (status == CLI_DONE && has_changes(&a)) {
         status = cli_has(&s->args, CLI_FORCE) ? CLI_DONE : check_secrets_exist(&a);
@@ -827,6 +830,7 @@ int cli_apply(struct cli_session *s)
         status = status != CLI_DONE ? status : send_change(&a);
     }
     status = status != CLI_DONE ? status : finish_applying(&a);
+    status = status != CLI_DONE ? status : cli_gateways_confirm(s, a.sources.stack.group);
     end_applying(&a);
     return status;
 }

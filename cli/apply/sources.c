@@ -368,11 +368,11 @@ static int add_stack(struct gathering *g, const char *const *paths, size_t count
     const struct cli_arguments *args = &g->s->args;
     if (count == 0) {
         if (cli_has(args, CLI_NAME) || cli_has(args, CLI_ENV_FILE) ||
-            cli_has(args, CLI_PROFILE) || cli_has(args, CLI_NETWORK)) {
-            cli_error(
-                g->s,
-                "--name, --env-file, --profile and --network are for Compose files, and "
-                "-f names none.");
+            cli_has(args, CLI_PROFILE) || cli_has(args, CLI_NETWORK) ||
+            cli_has(args, CLI_MOVED_PORT)) {
+            cli_error(g->s, "--name, --env-file, --profile, --port and --network are for "
+                            "Compose files, and "
+                            "-f names none.");
             return CLI_USAGE;
         }
         return CLI_DONE;

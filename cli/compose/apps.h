@@ -11,6 +11,8 @@ struct cmp_port {
     unsigned number; /* in the container */
     bool is_udp, is_http;
     unsigned published; /* 0: it is not */
+    unsigned written;   /* the file's number, if --port has changed `published` */
+    bool is_loopback;   /* only the gateways' loopback has it */
     bool is_on_host;    /* the file asks for a port of the task's own host */
 };
 

@@ -125,6 +125,8 @@ static int read_stack(struct cli_session *s,
         const struct cli_option_value *given = &s->args.values.v[i];
         if (given->option == CLI_ENV_FILE) {
             MU_VEC_PUSH(&request.env_files, given->text);
+        } else if (given->option == CLI_MOVED_PORT) {
+            MU_VEC_PUSH(&request.moved_ports, given->text);
         } else if (given->option == CLI_PROFILE) {
             MU_VEC_PUSH(&request.profiles, given->text);
         }
@@ -158,6 +160,7 @@ static int read_stack(struct cli_session *s,
     MU_VEC_RELEASE(&request.paths);
     MU_VEC_RELEASE(&request.env_files);
     MU_VEC_RELEASE(&request.profiles);
+    MU_VEC_RELEASE(&request.moved_ports);
     return status;
 }
 

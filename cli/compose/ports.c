@@ -129,13 +129,6 @@ static unsigned published_number(struct cmp_run *r,
             "service does not see its clients' addresses. 'network_mode: host' shows "
             "them.");
     }
-    if (!port->is_udp && (range.first == 8080 || range.first == 5050)) {
-        cmp_warn(
-            r, entry,
-            "Masters listen on port %u by default, and gateways then keep it closed. "
-            "Publish another port, such as 8000.",
-            range.first);
-    }
     return range.first;
 }
 
@@ -400,6 +393,85 @@ void cmp_ports_find(struct cmp_apps *all)
         search_service(&(struct mention_search){all, names, &all->v[i], false});
     }
     json_decref(names);
+}
+
+/* ---- --port ---- */
+
+/* Followed by the file's number. The value is the number on the gateways. */
+#define LABEL_MOVED "MUSTER_PUBLISHES_"
+
+/* Returns whether the project publishes `from`. */
+static bool move_port(struct cmp_apps *all, unsigned from, unsigned to)
+{
+    bool is_found = false;
+    for (size_t i = 0; i < all->count; i++) {
+        for (size_t k = 0; k < all->v[i].ports.count; k++) {
+            struct cmp_port *p = &all->v[i].ports.v[k];
+            if ((p->written != 0 ? p->written : p->published) == from) {
+                p->written = from != to ? from : 0;
+                p->published = to;
+                is_found = true;
+            }
+        }
+    }
+    return is_found;
+}
+
+/* 0: the text is not one port. */
+static unsigned one_port(const char *text)
+{
+    struct cmp_range range;
+    return text != NULL && cmp_parse_range(text, &range) && range.first == range.last
+               ? range.first
+               : 0;
+}
+
+void cmp_ports_move(struct cmp_apps *all, const char *const *given, size_t count)
+{
+    size_t index;
+    const char *key;
+    json_t *app, *value;
+    json_array_foreach (json_object_get(all->stored, "apps"), index, app) {
+        json_object_foreach (json_object_get(app, "labels"), key, value) {
+            unsigned from =
+                cmp_begins(key, LABEL_MOVED) ? one_port(key + strlen(LABEL_MOVED)) : 0;
+            unsigned to = one_port(json_string_value(value));
+            if (from != 0 && to != 0) {
+                (void)move_port(all, from, to); /* the file may have dropped it */
+            }
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        size_t len = strcspn(given[i], "=");
+        mu_auto_free char *left = mu_xstrndup(given[i], len);
+        unsigned from = one_port(left);
+        unsigned to = given[i][len] != '\0' ? one_port(given[i] + len + 1) : 0;
+        if (from == 0 || to == 0) {
+            cmp_error(all->r, NULL, "--port takes two ports, as in 8080=8081, not '%s'.",
+                      given[i]);
+        } else if (!move_port(all, from, to)) {
+            cmp_error(all->r, NULL,
+                      "--port %s: no service publishes port %u. Name the number that "
+                      "the file has.",
+                      given[i], from);
+        }
+    }
+}
+
+void cmp_ports_label(struct cmp_app *a)
+{
+    for (size_t i = 0; i < a->ports.count; i++) {
+        const struct cmp_port *p = &a->ports.v[i];
+        if (p->written == 0) {
+            continue;
+        }
+        mu_auto_free char *key = mu_xasprintf(LABEL_MOVED "%u", p->written);
+        if (!json_is_object(json_object_get(a->json, "labels"))) {
+            cmp_json_set(a->json, "labels", json_object());
+        }
+        cmp_json_set(json_object_get(a->json, "labels"), key,
+                     json_sprintf("%u", p->published));
+    }
 }
 
 /* ---- writing ---- */

@@ -12,6 +12,11 @@
 /* Find the ports and further names of all apps, and set their `calls`. The apps must
  * have their files. */
 void cmp_ports_find(struct cmp_apps *all);
+/* Publish ports at other numbers: as the stored apps remember, and then as the values of
+ * --port say. */
+void cmp_ports_move(struct cmp_apps *all, const char *const *given, size_t count);
+/* Let the finished app remember its moved ports. */
+void cmp_ports_label(struct cmp_app *a);
 /* Write the port mappings, `expose` and the further names. */
 void cmp_ports_write(struct cmp_apps *all, struct cmp_app *a);
 /* The index of the mapping that is open once a well-known database is ready, or -1 if

@@ -12,7 +12,8 @@ struct cmp_apps;
 struct cmp_request {
     MU_VEC(const char *) paths; /* none: the usual names in the current folder */
     MU_VEC(const char *) env_files, profiles;
-    const char *name; /* NULL: as Compose chooses it */
+    MU_VEC(const char *) moved_ports; /* "8080=8081" */
+    const char *name;                 /* NULL: as Compose chooses it */
     /* Return true for the private form (networks.h). The apps have their ids. */
     bool (*choose_form)(void *arg, const struct cmp_apps *all);
     /* Return a new reference to `stored` of struct cmp_apps. The function may be NULL. */

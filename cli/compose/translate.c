@@ -362,6 +362,7 @@ static void finish_app(struct cmp_apps *all, size_t index)
         a->json = cmp_json_merge(a->json, own);
     }
     cmp_networks_label(all, a);
+    cmp_ports_label(a);
 }
 
 /* The name may be a path, such as team/shop. */
@@ -415,6 +416,7 @@ static void translate_services(struct cmp_apps *all,
             cmp_mounts_write(all, &all->v[i]);
         }
         cmp_ports_find(all);
+        cmp_ports_move(all, request->moved_ports.v, request->moved_ports.count);
         for (size_t i = 0; i < all->count; i++) {
             read_depends_on(all, &all->v[i]);
         }

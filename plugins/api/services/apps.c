@@ -11,6 +11,7 @@
 #include "common/texts.h"
 #include "doors.h"
 #include "instances.h"
+#include "nodes.h"
 #include "traefik/codec_labels.h"
 #include "vips.h"
 
@@ -295,10 +296,17 @@ static void destroy_app(struct svl_catalog *c, struct svl_app *a)
 }
 
 /* A gateway on a master's host would take such a port while that master restarts, and
- * keep it. Only gateways that an operator has given groups serve the doors of labels. */
+ * keep it. It knows its host only by a master's IPv4 address. Without one, no gateway
+ * gets the port. Only gateways that an operator has given groups serve the doors of
+ * labels. */
 static void
 spare_masters(const struct svl_catalog *c, struct svl_app *a, struct svc_service *s)
 {
+    const struct svc_node *leader = mu_map_get(&c->table.nodes, "leader");
+    if (leader != NULL && leader->ip != NULL && strchr(leader->ip, ':') == NULL &&
+        svl_is_usable_ip(leader->ip)) {
+        return;
+    }
     for (size_t i = 0; i < s->port_count; i++) {
         struct svc_port *p = &s->ports[i];
         for (size_t k = p->door_count; k-- > 0;) {

@@ -128,6 +128,41 @@ static bool note_problems(struct report *r, const struct svl_peer *p)
     return has_own;
 }
 
+static void
+write_kept_port(struct mu_jw *w, uint16_t port, const char *keeper, const char *flag)
+{
+    mu_jw_object_begin(w);
+    plug_kv_uint(w, "port", port);
+    plug_kv_optional(w, "for", keeper);
+    plug_kv_optional(w, "flag", flag);
+    mu_jw_object_end(w);
+}
+
+/* The gateway decides, and knows more of its addresses. So it may keep further ports. */
+static void write_kept_ports(struct report *r, const char *agent_id)
+{
+    const struct svl_catalog *c = &r->leader->catalog;
+    const struct svl_agent *a = mu_map_get(&c->agents, agent_id);
+    mu_auto_free char *own_id = plug_format("agent:%s", agent_id);
+    const struct svc_node *own = mu_map_get(&c->table.nodes, own_id);
+    plug_kv_array(&r->w, "kept_ports");
+    if (own != NULL) {
+        write_kept_port(&r->w, own->port, "the agent",
+                        "--port (muster local: --agent_port)");
+    }
+    mu_map_foreach (e, &c->masters) {
+        const struct svc_node *n = mu_map_get(&c->table.nodes, e->key);
+        if (a != NULL && a->ip != NULL && n != NULL && n->kind == SVC_KEPT &&
+            (strcmp(n->ip, a->ip) == 0 || strncmp(n->ip, "127.", 4) == 0)) {
+            write_kept_port(&r->w, n->port, n->name,
+                            n->port == c->marathon_port ? "--marathon_port"
+                            : n->port == c->master_port ? "--port"
+                                                        : NULL);
+        }
+    }
+    mu_jw_array_end(&r->w);
+}
+
 static void write_host(struct report *r, const char *agent_id, const struct svl_peer *p)
 {
     struct mu_jw *w = &r->w;
@@ -145,6 +180,9 @@ static void write_host(struct report *r, const char *agent_id, const struct svl_
     mu_jw_kv_bool(w, "gateway", p != NULL && p->is_gateway);
     mu_jw_kv_bool(w, "connected", p != NULL);
     mu_jw_kv_bool(w, "up_to_date", p != NULL && p->behind_since_ms == 0);
+    if (p != NULL && p->is_gateway && !r->is_brief) {
+        write_kept_ports(r, agent_id);
+    }
     plug_kv_array(w, "problems");
     if (p != NULL && is_silent) {
         mu_jw_string(w, "It does not confirm changes of services, so it may send traffic "
@@ -794,9 +832,11 @@ void svl_report(struct svl_leader *l,
     int view_len = mu_http_query_get(req->query, "view", 0, view, sizeof(view));
     bool wants_problems = view_len > 0 && strcmp(view, "problems") == 0 && len < 0;
     bool is_brief = wants_problems || (view_len > 0 && strcmp(view, "brief") == 0);
-    if (view_len != MU_E_NOT_FOUND && !is_brief) {
+    bool wants_hosts = view_len > 0 && strcmp(view, "hosts") == 0 && len < 0;
+    if (view_len != MU_E_NOT_FOUND && !is_brief && !wants_hosts) {
         svl_refuse(l->host, x, 400,
-                   "The parameter view must be brief, behind, or problems without app.");
+                   "The parameter view must be brief or behind, or without app also "
+                   "hosts or problems.");
         return;
     }
     struct report *r = PLUG_NEW(struct report);
@@ -813,7 +853,9 @@ void svl_report(struct svl_leader *l,
     mu_jw_init(&r->w, &p->out);
     mu_jw_object_begin(&r->w);
     write_hosts(r);
-    select_services(r, len > 0 ? id + (id[1] == '/') : NULL);
+    if (!wants_hosts) {
+        select_services(r, len > 0 ? id + (id[1] == '/') : NULL);
+    }
     plug_kv_array(&r->w, "services");
     int rc = plug_pieces_fill(p);
     if (len > 0 && r->ids.count == 0) {

@@ -115,7 +115,7 @@ static const struct {
     {"'portDefinitions':[{'port':1}],'labels':{'HAPROXY_0_STICKY':'y'}", ", 0 tcp 1",
      "HAPROXY_0_STICKY has no effect"},
     {"'portDefinitions':[{'port':1}],'expose':[{'public':8080},{'public':5050}]",
-     ", 0 tcp 1", "The public port 8080 stays closed"},
+     ", 0 tcp 1 :8080 :5050", "No gateway serves"},
     {"'portDefinitions':[{'port':8080}],'labels':{'HAPROXY_GROUP':'ext'}",
      ", 0 tcp 8080 :8080@", NULL},
     {"'portDefinitions':[{'port':1,'labels':{'VIP_0':'nonsense'}}]", ", 0 tcp 1",

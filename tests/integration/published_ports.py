@@ -1,0 +1,69 @@
+"""Published ports on three gateways, of which only the first has masters. Run under with-zookeeper 1."""
+import contextlib
+import socket
+
+import cluster
+from cluster import check
+from private_kit import TCP, PrivateHosts, place_of_host
+
+
+def apply(c, ports, *words, status=0):
+    """Gateways open the ports of a service without instances too, so no host needs Docker."""
+    (c.dir / "compose.yaml").write_text(f"services: {{web: {{image: a, scale: 0, ports: {ports}}}}}")
+    return c.muster("apply", "-f", str(c.dir / "compose.yaml"), "--name=shop", *words, status=status)
+
+
+def is_open(agent, port):
+    with place_of_host(agent.host).socket(TCP) as s:
+        return s.connect_ex((agent.ip, port)) == 0
+
+
+def take(stack, agent, kind, port):
+    s = stack.enter_context(place_of_host(agent.host).socket(kind))
+    s.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, kind == TCP)
+    s.bind(("0.0.0.0", port))
+    return s
+
+
+def apply_fails_only_if_no_gateway_opens_a_port(c):
+    port = c.wait_leader().api
+    apply(c, [f"{port}:80"])
+    check(is_open(c.agents[1], port), "a gateway without a master opens the masters' port")
+    with contextlib.ExitStack() as stack:
+        for agent in c.agents:
+            take(stack, agent, TCP, 8100).listen()
+        said = apply(c, ["8100:80"], status=1)
+        check("taken by another program" in said and "--port 8100=8101" in said, "apply names the reason and the way out", said)
+        apply(c, ["8100:80"], "--port", "8100=8101")
+        check("Nothing to change" in apply(c, ["8100:80"]) and is_open(c.agents[1], 8101), "the project remembers --port")
+    for given, words in ("8101=8102", "no service publishes port 8101"), ("8100", "takes two ports"), ("8100=70000", "takes two ports"):
+        check(words in apply(c, ["8100:80"], "--port", given, status=1), f"--port {given} is refused")
+    apply(c, ["8100:80"], "--port", "8100=8100", "--detach")
+    app = c.get("/v2/apps/shop/web")["app"]
+    check("8101" not in str(app["labels"]), "OLD=OLD forgets it", app)
+    c.wait_quiet()
+
+
+def musters_own_port_is_refused_before_any_change(c):
+    for agent in c.agents[1:]:
+        agent.kill()
+    cluster.wait(lambda: c.get("/muster/services")["gateway_count"] == 1, "only the masters' host is a gateway")
+    before = c.get("/v2/apps/shop/web")["app"]["version"]
+    for port, flag in (c.wait_leader().api, "--marathon_port"), (c.agents[0].port, "--agent_port"):
+        said = apply(c, [f"{port}:80"], status=1)
+        check(f"--port {port}=" in said and flag in said, "apply prints both ways out", said)
+    c.agents[0].kill()
+    cluster.wait(lambda: c.get("/muster/services")["gateway_count"] == 0, "no host is a gateway")
+    check("no host is a gateway" in apply(c, ["8000:80"], "--network=bridge", status=1), "a port needs a gateway")
+    check(c.get("/v2/apps/shop/web")["app"]["version"] == before, "nothing has changed")
+
+
+def three_gateways():
+    with PrivateHosts() as c:
+        c.wait_hosts()
+        apply_fails_only_if_no_gateway_opens_a_port(c)
+        musters_own_port_is_refused_before_any_change(c)
+
+
+if __name__ == "__main__":
+    cluster.main(three_gateways)
