@@ -21,14 +21,17 @@ struct tar_head {
 
 static json_int_t tar_number(const char text[12])
 {
-    char octal[13] = {0};
     uint64_t size = 0;
-    memcpy(octal, text, 12);
     /* From 8 GiB on, the size is binary. */
-    for (size_t i = 6; i < 12; i++) {
-        size = size << 8 | (unsigned char)text[i];
+    bool is_binary = (unsigned char)text[0] == 0x80;
+    for (size_t i = is_binary ? 6 : 0; i < 12; i++) {
+        if (is_binary) {
+            size = size << 8 | (unsigned char)text[i];
+        } else if (text[i] >= '0' && text[i] <= '7') {
+            size = size << 3 | (unsigned)(text[i] - '0');
+        }
     }
-    return (unsigned char)text[0] == 0x80 ? (json_int_t)size : strtoll(octal, NULL, 8);
+    return (json_int_t)size;
 }
 
 /* Return name -> {"at", "size", "link"}. */
@@ -41,7 +44,7 @@ static json_t *index_archive(int fd, off_t end)
         mu_auto_free char *name = mu_xstrndup(h.name, sizeof(h.name));
         mu_auto_free char *link = mu_xstrndup(h.link, sizeof(h.link));
         at += TAR_BLOCK;
-        if (size < 0 || size > end - at) {
+        if (size > end - at) {
             break;
         }
         /* A layer that occurs twice is a link into the folder beside its own. */

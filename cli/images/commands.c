@@ -2,7 +2,6 @@
 #include "cli/images/commands.h"
 
 #include <string.h>
-#include <time.h>
 
 #include "base/alloc.h"
 #include "cli/connection/addresses.h"
@@ -13,6 +12,7 @@
 #include "cli/output/amounts.h"
 #include "cli/session.h"
 #include "common/images/pushed.h"
+#include "system/clock.h"
 
 int cli_image_push(struct cli_session *s)
 {
@@ -55,8 +55,9 @@ static void print_image_table(struct cli_session *s, const json_t *images)
         cli_table_addf(&t, CLI_PLAIN, "%s@%.19s", cli_text(image, "repository"),
                        cli_text(image, "digest"));
         cli_table_add(&t, CLI_PLAIN, cli_format_bytes(cli_number(image, "size"), text));
-        cli_table_add(&t, CLI_PLAIN,
-                      cli_format_age(cli_text(image, "pushed"), time(NULL) * 1000, text));
+        cli_table_add(
+            &t, CLI_PLAIN,
+            cli_format_age(cli_text(image, "pushed"), rt_clock_wall_ms(), text));
         cli_table_addf(&t, CLI_PLAIN, "%d/%d", (int)cli_integer(image, "copies"),
                        (int)cli_integer(image, "masters"));
         cli_table_add(&t,

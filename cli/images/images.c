@@ -169,6 +169,10 @@ int cli_images_get(struct cli_session *s,
 {
     const char *repository = cli_text(wish, "path") + 1;
     json_t *local = NULL;
+    if (repository[0] == '\0' || repository[strlen(repository) - 1] == '/') {
+        cli_error(s, "An image needs the id of an app or job, such as shop/web.");
+        return CLI_FAILED;
+    }
     if (cli_has(&s->args, CLI_NO_BUILD)) {
         return keep_stored_image(s, wish, out);
     }

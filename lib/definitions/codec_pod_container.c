@@ -19,6 +19,7 @@
 #include "definitions/json/codec_value.h"
 #include "definitions/json/members.h"
 #include "definitions/json/problems.h"
+#include "definitions/own/codec_own.h"
 
 /* ---- reading ---- */
 
@@ -39,6 +40,7 @@ static void decode_image(const struct mrt_at *at,
     char path[MRT_PATH_MAX];
     json_t *image = enter(at, o, "image", path);
     const struct mrt_at in = {at->problems, path};
+    mrt_refuse_build(at, o);
     if (image == NULL) {
         return;
     }

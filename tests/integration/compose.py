@@ -210,7 +210,8 @@ def awaited(text):
 
 
 REFUSED = [  # compose.yaml, the message
-    ("services: {a: {build: .}}", "1:16: 'a' needs an 'image'. Muster builds none"),
+    ("services: {a: {command: x}}", "1:12: 'a' needs an 'image' or 'build'"),
+    ("services: {a: {build: {contxt: .}}}", "Did you mean 'context'"),
     (service("enviroment: {}"), "4:5: Compose has no key 'enviroment' here. Did you mean 'environment'?"),
     (service("deploy: {x-muster: {}}"), "'x-muster' belongs directly in"),
     (service("deploy: {replicas: two}"), "'replicas' must be a whole number"),

@@ -217,6 +217,7 @@ ha_runs = [ # name, script, arguments, beside an engine
     ['ha_muster_api', 'ha_muster_api', [], false],
     ['ha_secrets', 'ha_secrets', [], false],
     ['ha_images', 'ha_images', [], true],
+    ['building', 'building', [], true],
     ['ha_network', 'ha_network', [], false],
     ['agent_channels', 'channels', [], false],
     ['ha_streams', 'ha_streams', [], false],

@@ -2,6 +2,7 @@
 #ifndef PLUG_IMAGE_RIGHTS_H
 #define PLUG_IMAGE_RIGHTS_H
 
+#include "common/images/local.h"
 #include "common/images/pins.h"
 #include "common/images/pushed.h"
 
@@ -30,6 +31,14 @@ static inline int plug_images_refusal(const struct mu_host *host,
     for (size_t i = 0; status == 0 && i < plug_image_count(app); i++) {
         const char *name = plug_image_at(app, i).name;
         void *instance;
+        if (plug_image_is_local(name) && !plug_names_image(had, name)) {
+            (void)mu_buf_printf(
+                out,
+                "The image '%s' of '%s' is on your computer, so only 'muster apply' can "
+                "push it. Use that command, or 'muster image push'.",
+                name, path);
+            return 422;
+        }
         const struct plug_pushed_calls *images =
             plug_image_is_pushed(name) && !plug_names_image(had, name)
                 ? plug_pushed_find(host, &instance)

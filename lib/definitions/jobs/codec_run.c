@@ -19,6 +19,7 @@
 #include "definitions/network_forms.h"
 #include "definitions/own/codec_files.h"
 #include "definitions/own/codec_lending.h"
+#include "definitions/own/codec_own.h"
 #include "definitions/own/codec_reach.h"
 #include "domain/pattern.h"
 
@@ -116,6 +117,7 @@ static void read_run_image(struct mrt_net *n, const json_t *run)
     struct run_part docker, ucr, image;
     bool has_docker = enter_part(n->at, run, "docker", &docker);
     bool has_ucr = enter_part(n->at, run, "ucr", &ucr);
+    mrt_refuse_build(n->at, run);
     if (has_docker && has_ucr) {
         mrt_refuse(n->at, "ucr", "cannot stand beside 'docker'. Remove one of the two.");
     }

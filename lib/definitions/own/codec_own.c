@@ -39,6 +39,18 @@ static const struct own_member {
      mrt_holder_write},
 };
 
+void mrt_refuse_build(const struct mrt_at *at, const json_t *body)
+{
+    /* Marathon ignores unknown members, so a team may keep a build's number there. */
+    if (json_is_object(mrt_get(at, body, "build"))) {
+        mrt_refuse(at, "build",
+                   "names a folder on your computer, which only 'muster apply' can "
+                   "build. Use that command, or name an image of 'muster image push'.");
+    } else if (mrt_get(at, body, "build") != NULL) {
+        mrt_drop(at, body, "build", "has no effect. Only 'muster apply' builds images.");
+    }
+}
+
 void mrt_own_decode(const struct mrt_at *at,
                     const json_t *body,
                     const struct mrt_stored *stored,
@@ -66,6 +78,9 @@ void mrt_own_decode(const struct mrt_at *at,
         if (!mrt_problems_shape(at->problems)) {
             m->settle(at, app, !is_named);
         }
+    }
+    if (app->pod == NULL) {
+        mrt_refuse_build(at, body);
     }
     mu_app_unref(old);
 }

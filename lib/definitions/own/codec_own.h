@@ -26,6 +26,8 @@ void mrt_own_decode(const struct mrt_at *at,
                     const struct json_t *body,
                     const struct mrt_stored *stored,
                     struct mu_app *app);
+/* Refuse the member `build`, which only the command line reads. */
+void mrt_refuse_build(const struct mrt_at *at, const struct json_t *body);
 /* Write those that the app has into the JSON object that is open in w. */
 void mrt_own_write(struct mu_jw *w, const struct mu_app *app);
 

@@ -26,10 +26,10 @@ ABSENT = object()
 
 # The reference explains these members in sentences, not in tables.
 IN_SENTENCES = {
-    "app": "$schema executorResources files.from container.portMappings.name container.portMappings.protocol container.portMappings.labels healthChecks.command.shell "
+    "app": "$schema build executorResources files.from container.portMappings.name container.portMappings.protocol container.portMappings.labels healthChecks.command.shell "
            "healthChecks.command.argv check.intervalSeconds check.timeoutSeconds check.delaySeconds check.exec.command check.http.port check.http.portIndex "
            "check.tcp.endpoint check.tcp.port check.tcp.portIndex",
-    "pod": "$schema", "group": "$schema"}
+    "pod": "$schema containers.build", "group": "$schema"}
 
 
 # ---- the schema ----

@@ -1,0 +1,147 @@
+"""`build` in Compose files and definitions, and `muster image`. Run it under with-dockerd and with-zookeeper."""
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+
+import cluster
+import howto
+from cluster import Cluster, check, wait
+from ha_images import Masters
+from ha_passwords import MASTERS
+
+MUSTER = os.path.abspath(cluster.MUSTER)
+SLEEPS = 'CMD ["sleep", "1000"]\n'
+TRICKY = "a b;$(c) 'd'"
+
+
+def put(path, text):
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(text if isinstance(text, str) else json.dumps(text))
+
+
+def docker(*words):
+    return subprocess.run(["docker", *words], check=True, capture_output=True, text=True).stdout.strip()
+
+
+class Shop:
+    def __init__(self, c):
+        self.c, self.dir = c, c.dir / "shop"
+        self.url = f"http://127.0.0.1:{c.api}"
+        put(self.dir / "bin/docker", f'#!/bin/sh\necho "$1" >>{self.dir}/calls\nexec {shutil.which("docker")} "$@"\n')
+        (self.dir / "bin/docker").chmod(0o755)
+
+    def run(self, line, status=0, says="", path="bin"):
+        put(self.dir / "calls", "")
+        done = subprocess.run([MUSTER, *line.split()], cwd=self.dir, capture_output=True, text=True, timeout=120, check=False, stdin=subprocess.DEVNULL,
+                              env={**os.environ, "MUSTER_URL": self.url, "PATH": str(self.dir / path), "WORD": TRICKY})
+        check(done.returncode == status and says in done.stdout + done.stderr, f"{line} exits with {status} and says {says!r}", done)
+        self.calls = (self.dir / "calls").read_text().split()
+        return done.stdout
+
+    def compose(self, line, services, *args, **more):
+        put(self.dir / "compose.yaml", {"services": {name: {"stop_grace_period": "0s", "network_mode": "none", "x-muster": {"release": {"watchSeconds": 0}}, **s} for name, s in services.items()}})
+        return self.run(f"{line} -f compose.yaml --network=bridge", *args, **more)
+
+    def image(self, name):
+        return self.c.app(f"/shop/{name}")["container"]["docker"]["image"]
+
+    def pushed(self):
+        return {i["name"] for i in json.loads(self.run("image list shop --json"))}
+
+
+def compose_files(s):
+    put(s.dir / "web/Dockerfile", f"FROM busybox AS one\nCOPY data /data\nARG WORD\nENV SEEN=$WORD\n{SLEEPS}FROM one\nRUN false\n")
+    put(s.dir / "web/data", "spring")
+    web = {"build": {"context": "web", "target": "one", "args": ["WORD"]}}
+    services = {"web": web, "twin": web, "user": {"image": "shop-web"}}
+    (s.dir / "link").symlink_to(s.c.dir)
+    for build, says in ("web", "RUN false"), ("link", "by a link"), ({"dockerfile_inline": "FROM busybox\nCOPY lost /"}, "COPY lost"):
+        s.compose("apply", {"web": {"build": build}}, 1, says)
+    s.compose("apply", services, 1, "Install the package docker.io or podman", path="none")
+    s.compose("apply --no-build", services, 1, "has no pushed image yet")
+    s.compose("apply", {"web": {**web, "x-muster": {"cpus": -1}}}, 1, "cpus")
+    s.compose("convert", services, 0, "local:shop-web:latest")
+    token = json.loads(s.compose("diff --json", services, 7))["token"]
+    check(not s.pushed() and not s.c.get("/v2/apps")["apps"], "nothing has reached the cluster")
+
+    s.compose(f"apply --expect={token}", services)
+    check(s.calls == ["build", "image", "save"], "one build serves three services", s.calls)
+    first = s.image("web")
+    check(f"SEEN={TRICKY}" in json.loads(docker("image", "inspect", first))[0]["Config"]["Env"], "an argument arrives as it is")
+    s.compose("apply", services, 0, "Nothing to change")
+    check("save" not in s.calls, "a known image is not saved", s.calls)
+    put(s.dir / "web/data", "summer")
+    s.compose("apply --no-build", services, 0, "Nothing to change")
+    check(not s.calls, "--no-build needs no builder", s.calls)
+    named = {"web": {**web, "image": "example/web:1"}}
+    s.compose("diff", named, 7, "add --build")
+    s.compose("apply --build", named, 0, " kB sent")
+    check(docker("run", "--rm", s.image("web"), "cat", "/data") == "summer", "the new source runs")
+    s.run(f"image delete {s.image('web')}", 5, "in use")
+    short = first[len("localhost:5052/"):-52]
+    s.run("image list", 0, short)
+    s.run(f"image delete {short}")
+    s.run(f"image delete {short}", 4)
+
+
+def definitions(s):
+    page = howto.Page("build-images.md")
+    # The same layer twice is a link in the archive.
+    put(s.dir / "web/Dockerfile", f"FROM busybox\nCOPY data /data\nCOPY data /data\nCOPY data /data\n{SLEEPS}")
+    docker("build", "-t", "worker:dev", s.dir / "web")
+    page.run("image push", MUSTER_URL=s.url)
+    put(s.dir / "apps.yaml", page.block("local:worker").replace("/shop", "/own"))
+    put(s.dir / "more.json", [{"id": "own.once", "run": {"build": "web", "args": ["cat", "/data"], "cpus": 0.1, "mem": 32}},
+                              {"id": "/own/pod", "scaling": {"kind": "fixed", "instances": 0}, "containers": [{"name": "a", "build": "web", "resources": {"cpus": 0.1, "mem": 32}}]}])
+    s.run("apply -f apps.yaml -f more.json")
+    s.run("job run own.once", 0, "summer")
+    s.run("apply -f apps.yaml -f more.json --no-build", 0, "Nothing to change")
+    check(json.loads(s.run("image push worker:dev own/worker --json"))["sent_bytes"] == 0, "a second push sends nothing")
+    s.run("image push absent:1", 1, "No such image")
+    for path, body in (("/v2/apps", {"id": "/a", "cmd": "true", "build": {}}), ("/v2/apps", {"id": "/a", "container": {"docker": {"image": "local:a:1"}}}),
+                       ("/v1/jobs", {"id": "a", "run": {"cmd": "true", "cpus": 1, "mem": 32, "disk": 0, "build": {}}})):
+        answer = s.c.ask("POST", path, body)
+        check(answer[0] == 422 and "only 'muster apply'" in str(answer[2]), "the API refuses it", answer)
+
+
+def one_master():
+    with Cluster() as c:
+        s = Shop(c)
+        compose_files(s)
+        definitions(s)
+
+
+def a_push_outlives_its_leader():
+    root = pathlib.Path(tempfile.mkdtemp(prefix="muster-building-"))
+    s = Masters(root)
+    try:
+        s.start("m1")
+        wait(lambda: s.ask("GET", "/ping")[0], "the first master answers")
+        for name in "m2", "m3":
+            s.join("master", name)
+            s.start(name)
+        s.get("/muster/images")
+        first = s.leader()
+        s.through = next(name for name in MASTERS if name != first)
+        put(root / "big/Dockerfile", "FROM scratch\nCOPY data /\n")
+        (root / "big/data").write_bytes(os.urandom(48 << 20))
+        docker("build", "-t", "big:1", root / "big")
+        urls = ",".join(f"https://{':'.join(s.user)}@127.0.0.1:{port}" for port in s.ports[3:6])
+        with subprocess.Popen([MUSTER, "image", "push", "big:1", f"--url={urls}", f"--ca={s.ca}"], stdout=subprocess.PIPE, text=True) as push:
+            wait(lambda: push.poll() is not None or any(s.work_dir(first).glob("pushed_images/*.part*")), "the push has begun", every=0.005)
+            s.processes[first].kill()
+            name = push.communicate(timeout=120)[0].strip()
+        check(push.returncode == 0 and [i["name"] for i in s.get("/muster/images")["images"]] == [name], "the next leader has the image")
+    finally:
+        for p in s.processes.values():
+            p.stop()
+        cluster.remove_cgroups(root.name)
+        shutil.rmtree(root, ignore_errors=True)
+
+
+if __name__ == "__main__":
+    os.environ.update(MUSTER_IMAGES_DISK_RESERVE="1MB", MUSTER_ZK_SESSION_TIMEOUT="4secs", DOCKER_BUILDKIT="0")
+    cluster.main(*cluster.if_docker(one_master), *cluster.if_docker(a_push_outlives_its_leader))
