@@ -41,7 +41,7 @@ def release(folder, port, text, words):
             failed += seen is None
             if took is None and text in str(seen):
                 took = time.monotonic() - begun
-            cluster.check(time.monotonic() - begun < 120 and not (done.done() and done.exception()), "the release works", done.done() and done.exception())
+            cluster.check(time.monotonic() - begun < 60 and not (done.done() and done.exception()), "the release works", done.done() and done.exception())
             time.sleep(0.02)
     return took, failed
 
@@ -107,8 +107,10 @@ def large_push(table, c, size_mb):
 
 def run(table, quick):
     os.environ.update(MUSTER_LONG_TURN="3ms", MUSTER_IMAGES_DISK_RESERVE="100MB", DOCKER_BUILDKIT="0")
-    with cluster.Cluster(two_processes=True) as c:
+    with cluster.Cluster(["--services", "--gateway"]) as c:
         os.environ["MUSTER_URL"] = f"http://127.0.0.1:{c.api}"
         changed_source(table, c, 2 if quick else 5)
+    with cluster.Cluster(two_processes=True) as c:
+        os.environ["MUSTER_URL"] = f"http://127.0.0.1:{c.api}"
         changed_layer(table, c.dir / "layers", 50 if quick else 500)
         large_push(table, c, 200 if quick else 2048)

@@ -42,7 +42,8 @@ class Shop:
         return done.stdout
 
     def compose(self, line, services, *args, **more):
-        put(self.dir / "compose.yaml", {"services": {name: {"stop_grace_period": "0s", "network_mode": "none", "x-muster": {"release": {"watchSeconds": 0}}, **s} for name, s in services.items()}})
+        quick = {"stop_grace_period": "0s", "network_mode": "none", "x-muster": {"release": {"watchSeconds": 0}}}
+        put(self.dir / "compose.yaml", {"services": {name: {**quick, **s} for name, s in services.items()}})
         return self.run(f"{line} -f compose.yaml --network=bridge", *args, **more)
 
     def image(self, name):
@@ -97,7 +98,7 @@ def definitions(s):
     put(s.dir / "more.json", [{"id": "own.once", "run": {"build": "web", "args": ["cat", "/data"], "cpus": 0.1, "mem": 32}},
                               {"id": "/own/pod", "scaling": {"kind": "fixed", "instances": 0}, "containers": [{"name": "a", "build": "web", "resources": {"cpus": 0.1, "mem": 32}}]}])
     s.run("apply -f apps.yaml -f more.json")
-    s.run("job run own.once", 0, "summer")
+    s.run("job start own.once", 0, "summer")
     s.run("apply -f apps.yaml -f more.json --no-build", 0, "Nothing to change")
     check(json.loads(s.run("image push worker:dev own/worker --json"))["sent_bytes"] == 0, "a second push sends nothing")
     s.run("image push absent:1", 1, "No such image")
