@@ -364,14 +364,16 @@ bool match_kind(const struct mu_app *app,
 
 bool match_borrowing(const struct match_request *in, struct match_result *out)
 {
-    /* An agent from before 0.3.0 would not let the task's user write to the volumes. */
-    bool can = in->app->borrows.count == 0 ||
+    /* An agent from before 0.3.0 would not let the task's user write to the volumes, and
+     * would fill none. */
+    bool can = (in->app->borrows.count == 0 && !in->app->fills_volumes) ||
                ((in->abilities & MU_CAN_LEND) != 0 &&
                 (in->version == NULL || strverscmp(in->version, "0.3.0") >= 0));
     if (!can) {
         out->reason = MATCH_CONSTRAINT;
         (void)snprintf(out->text, sizeof(out->text),
-                       "borrowed volumes: the agent on %.60s needs an upgrade",
+                       "%s: the agent on %.60s needs an upgrade",
+                       in->app->borrows.count > 0 ? "borrowed volumes" : "fillVolumes",
                        in->place.host);
     }
     return can;

@@ -20,6 +20,7 @@
 #include "common/app_secrets.h"
 #include "common/images/pins.h"
 #include "common/linux_info.h"
+#include "common/local_volume.h"
 #include "domain/task_patch.h"
 #include "domain/texts.h"
 #include "launch/env.h"
@@ -377,6 +378,33 @@ static void build_secret_versions(const struct mu_app *app, struct mu_task_info 
     mu_strings_release(&used);
 }
 
+/* The mounts whose host path is exactly the name of a persistent volume. */
+static void add_fills_label(const struct mu_app *app, struct mu_pairs *out)
+{
+    MU_AUTO_BUF(paths, SIZE_MAX / 2);
+    for (size_t i = 0; i < app->volumes.count; i++) {
+        const struct mu_volume *v = &app->volumes.v[i];
+        bool is_volume =
+            v->host_path != NULL && mu_pairs_get(&app->borrows, v->host_path) != NULL;
+        for (size_t k = 0; v->host_path != NULL && k < app->disk_count; k++) {
+            is_volume |= strcmp(app->disks[k].container_path, v->host_path) == 0;
+        }
+        if (is_volume && v->container_path[0] == '/') {
+            /* The agent compares paths without repeated and final slashes. */
+            (void)mu_buf_putc(&paths, '\n');
+            for (const char *c = v->container_path; *c != '\0'; c++) {
+                if (*c != '/' || (c[1] != '/' && c[1] != '\0')) {
+                    (void)mu_buf_putc(&paths, *c);
+                }
+            }
+        }
+    }
+    if (paths.len > 0 && mu_buf_putc(&paths, '\n') == 0 &&
+        mu_pairs_get(out, PLUG_LABEL_FILLS) == NULL) {
+        mu_pairs_add(out, PLUG_LABEL_FILLS, mu_buf_str(&paths));
+    }
+}
+
 void task_labels_build(const struct task_place *place, struct mu_pairs *out)
 {
     const struct mu_app *app = place->app;
@@ -395,6 +423,9 @@ void task_labels_build(const struct task_place *place, struct mu_pairs *out)
     }
     if (app->borrows.count > 0 && mu_pairs_get(out, PLUG_LABEL_SHARES) == NULL) {
         mu_pairs_add(out, PLUG_LABEL_SHARES, "true");
+    }
+    if (app->fills_volumes) {
+        add_fills_label(app, out);
     }
     if (place->has_number) {
         char number[MU_DECIMAL_TEXT];

@@ -246,11 +246,14 @@ void mrt_fill_keep(struct mu_app *app, const struct mu_app *stored)
 
 void mrt_fill_settle(const struct mrt_at *at, const struct mu_app *app, bool is_kept)
 {
-    if (app->fills_volumes && app->image == NULL) {
-        mrt_refuse(at, "fillVolumes",
-                   is_kept ? "needs an app with an image. The stored definition has this "
-                             "member. Send false to remove it."
-                           : "needs an app with an image");
+    if (app->fills_volumes &&
+        (app->image == NULL || app->container_type != MU_CONTAINER_DOCKER)) {
+        mrt_refuse(
+            at, "fillVolumes",
+            is_kept
+                ? "needs a container of the type DOCKER. The stored definition has this "
+                  "member. Send false to remove it."
+                : "needs a container of the type DOCKER");
     }
 }
 

@@ -13,6 +13,7 @@
 #include "agent/driver/mounts/plan.h"
 #include "agent/driver/sandbox.h"
 #include "base/alloc.h"
+#include "common/local_volume.h"
 #include "system/file.h"
 
 enum making { MAKE_NOTHING, MAKE_DIRECTORY, MAKE_FILE };
@@ -187,7 +188,13 @@ int mount_paths_resolve(struct mu_task_info *task,
         const struct planned_mount *m = &plan.mounts.v[i];
         mu_auto_free char *source = NULL;
         rc = find_source(m, &user, &source, err);
-        make_point(m, source, &user);
+        /* The engine fills only a volume that is empty, and then makes the mount point.
+         */
+        if (mu_pairs_get(&task->labels, PLUG_LABEL_FILLS) == NULL ||
+            m->point.base == NULL || m->point.way != NULL ||
+            !plug_is_empty_directory(m->point.base)) {
+            make_point(m, source, &user);
+        }
         (void)mu_volumes_add(out, m->container_path, source, m->read_only);
     }
     /* An external volume and its mount are recognised by their equal container paths. */

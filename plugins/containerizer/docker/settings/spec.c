@@ -9,6 +9,7 @@
 #include "common/alloc.h"
 #include "common/app_network.h"
 #include "common/codec_dns.h"
+#include "common/local_volume.h"
 #include "common/os/task_network.h"
 #include "params.h"
 #include "params_special.h"
@@ -260,6 +261,36 @@ add_bind(struct build *b, const char *host, const char *target, bool read_only)
     mu_buf_release(&bind);
 }
 
+/* The engine fills an empty volume of its own with the image's files. So the first
+ * container gets the directory as such a volume. It has no name, and goes with the
+ * container. The engine unmounts the directory before that, so the data stays. Later
+ * containers get a plain bind, which keeps the engine's removals away from the data. */
+static bool
+add_filled(struct build *b, const char *host, const char *target, bool read_only)
+{
+    static const char options[] =
+        "HostConfig.Mounts.$.VolumeOptions.DriverConfig.Options.*";
+    const char *paths = mu_pairs_get(&b->task->labels, PLUG_LABEL_FILLS);
+    mu_auto_free char *line = plug_format("\n%s\n", target);
+    bool is_volume = false;
+    for (size_t i = 0; i < b->task->own_volumes.count; i++) {
+        is_volume = is_volume || dkr_equal(b->task->own_volumes.v[i], host);
+    }
+    if (paths == NULL || !is_volume || strstr(paths, line) == NULL ||
+        !plug_is_empty_directory(host)) {
+        return false;
+    }
+    dkr_fields_string(b->fields, "HostConfig.Mounts.+.Type", NULL, "volume");
+    dkr_fields_string(b->fields, "HostConfig.Mounts.$.Target", NULL, target);
+    dkr_fields_bool(b->fields, "HostConfig.Mounts.$.ReadOnly", read_only);
+    dkr_fields_string(b->fields, "HostConfig.Mounts.$.VolumeOptions.DriverConfig.Name",
+                      NULL, "local");
+    dkr_fields_string(b->fields, options, "type", "none");
+    dkr_fields_string(b->fields, options, "o", "bind");
+    dkr_fields_string(b->fields, options, "device", host);
+    return true;
+}
+
 /* Return true if a component of the path is "..". */
 static bool has_dot_dot(const char *path)
 {
@@ -312,7 +343,9 @@ build_volume(struct build *b, const struct mu_volume *volume, struct mu_error *e
     char *host = *outside == '/' ? plug_strdup(outside) : join(b->in->sandbox, outside);
     char *target = *inside == '/' ? plug_strdup(inside)
                                   : join(b->options->sandbox_directory, inside);
-    add_bind(b, host, target, volume->read_only);
+    if (!add_filled(b, host, target, volume->read_only)) {
+        add_bind(b, host, target, volume->read_only);
+    }
     free(host);
     free(target);
     return 0;

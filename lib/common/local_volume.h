@@ -1,0 +1,31 @@
+/* What an agent and its plugins tell each other about persistent volumes. */
+#ifndef PLUG_LOCAL_VOLUME_H
+#define PLUG_LOCAL_VOLUME_H
+
+#include <dirent.h>
+#include <stdbool.h>
+#include <string.h>
+
+/* A view beside enum mu_query_type. Its rows are the directories (const char *) of this
+ * agent's volumes whose id is the key. */
+enum { PLUG_Q_LOCAL_VOLUME = 46 };
+
+/* A task's label: the container paths at which an empty volume gets the image's files.
+ * Each stands between two line ends. */
+#define PLUG_LABEL_FILLS "MUSTER_FILLS_VOLUMES"
+
+static inline bool plug_is_empty_directory(const char *path)
+{
+    DIR *d = opendir(path);
+    bool is_empty = d != NULL;
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread has this stream */
+    for (const struct dirent *e; is_empty && (e = readdir(d)) != NULL;) {
+        is_empty = strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0;
+    }
+    if (d != NULL) {
+        (void)closedir(d);
+    }
+    return is_empty;
+}
+
+#endif
