@@ -32,6 +32,7 @@
 #include "cli/jobs/views.h"
 #include "cli/masters/list.h"
 #include "cli/masters/recover.h"
+#include "cli/volumes/copy.h"
 
 #define DEFINES (CLI_BIT(CLI_ENV) | CLI_BIT(CLI_LABEL))
 #define RUNS                                                                             \
@@ -575,6 +576,20 @@ static const struct cli_command table[] = {
      .most = 2,
      .first = CLI_TEXT,
      .run = cli_volume_restore},
+    {.name = "volume copy",
+     .arguments = "FROM TO",
+     .summary = "copy files into a persistent volume, or out of it",
+     .text = "One side is a local path, and the other is APP:VOLUME[/PATH]. Owners, "
+             "modes and links are kept. No task may use a volume that gets files. A copy "
+             "out needs a new or empty folder.\n"
+             "\n"
+             "  muster volume copy --replace ./pgdata shop/db:data\n"
+             "  muster volume copy shop/db:data ./saved",
+     .options = CLI_BIT(CLI_REPLACE_CONTENT) | CLI_BIT(CLI_ON_NODE),
+     .least = 2,
+     .most = 2,
+     .first = CLI_TEXT,
+     .run = cli_volume_copy},
     {.name = "volume delete",
      .arguments = "VOLUME",
      .summary = "destroy a volume that no task uses, with its data",

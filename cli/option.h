@@ -88,6 +88,7 @@ enum cli_option {
     CLI_START,
     CLI_ADDRESS,
     CLI_REPLACE_HOST,
+    CLI_REPLACE_CONTENT,
     CLI_EXACT,
     CLI_NEW_KEY,
     CLI_GRACE,

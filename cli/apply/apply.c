@@ -27,6 +27,7 @@
 #include "cli/fields.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
+#include "cli/volumes/folders.h"
 
 #define APPLY_PATH_MAX ((size_t)64 * 1024)
 #define STALE_HINT                                                                       \
@@ -641,10 +642,18 @@ static int finish_applying(struct applying *a)
     return status == CLI_DONE && has_failed ? CLI_FAILED : status;
 }
 
+static const json_t *folders_of(const struct applying *a)
+{
+    return json_object_get(a->sources.stack.storage, "folders");
+}
+
 int cli_diff(struct cli_session *s)
 {
     struct applying a = {.s = s, .is_diff = true};
     int status = begin_applying(&a);
+    bool files_differ = false;
+    int files_status =
+        status == CLI_DONE ? cli_folders_check(s, folders_of(&a), &files_differ) : status;
     json_t *jobs = json_object_get(a.job_diff, "jobs");
     if (status == CLI_DONE && json_array_size(jobs) > 0) {
         (void)json_object_set_new(a.diff, "token",
@@ -655,7 +664,8 @@ int cli_diff(struct cli_session *s)
     if (status == CLI_DONE && s->wants_json) {
         (void)json_object_del(a.diff, "knowsJobs");
         (void)json_object_set(a.diff, "secrets", a.secrets);
-        (void)json_object_set_new(a.diff, "changed", json_boolean(has_changes(&a)));
+        (void)json_object_set_new(a.diff, "changed",
+                                  json_boolean(has_changes(&a) || files_differ));
         cli_print_json(s, json_incref(a.diff));
     } else if (status == CLI_DONE) {
         print_changes(&a, false);
@@ -665,14 +675,16 @@ int cli_diff(struct cli_session *s)
                 s, "To apply this only if nobody changes these %s first, add --expect=%s",
                 json_array_size(jobs) > 0 ? "definitions" : "apps",
                 cli_text(a.diff, "token"));
-        } else if (!has_failed) {
+        } else if (!has_failed && !files_differ && files_status == CLI_DONE) {
             cli_say(s, "Nothing to change.");
         }
         print_unlisted(&a);
         (void)cli_losses_check(s, &a.sources.stack, a.diff); /* a diff only warns */
         (void)cli_gateways_check(s, a.sources.stack.group);
     }
-    status = status == CLI_DONE && has_changes(&a) ? CLI_DIFFERENT : status;
+    status = status != CLI_DONE ? status : files_status;
+    status =
+        status == CLI_DONE && (has_changes(&a) || files_differ) ? CLI_DIFFERENT : status;
     end_applying(&a);
     return status;
 }
@@ -824,11 +836,13 @@ int cli_apply(struct cli_session *s)
         status =
             status != CLI_DONE ? status : cli_losses_check(s, &a.sources.stack, a.diff);
     }
+    bool files_differ = false;
+    status =
+        status != CLI_DONE ? status : cli_folders_check(s, folders_of(&a), &files_differ);
     status = status != CLI_DONE ? status : push_images(&a);
-    if (status == CLI_DONE && has_changes(&a)) {
-        status = make_holders(&a);
-        status = status != CLI_DONE ? status : send_change(&a);
-    }
+    status = status != CLI_DONE || !has_changes(&a) ? status : make_holders(&a);
+    status = status != CLI_DONE ? status : cli_folders_bring(s, folders_of(&a));
+    status = status != CLI_DONE || !has_changes(&a) ? status : send_change(&a);
     status = status != CLI_DONE ? status : finish_applying(&a);
     status = status != CLI_DONE ? status : cli_gateways_confirm(s, a.sources.stack.group);
     end_applying(&a);

@@ -16,6 +16,7 @@
 #include "cli/output/yaml_text.h"
 #include "cli/session.h"
 #include "cli/user_files.h"
+#include "cli/volumes/scan.h"
 
 #define CONVERTED_MAX ((size_t)512 * 1024 * 1024)
 
@@ -108,7 +109,7 @@ static int read_stack(struct cli_session *s,
                                     find_local_path,
                                     (const char *const *)environ,
                                     folder != NULL ? folder : "/",
-                                    NULL};
+                                    cli_folder_scan};
     struct cmp_choice choice = {.s = s, .images = images, .status = CLI_DONE};
     struct cmp_request request = {
         .name = cli_value(&s->args, CLI_NAME),

@@ -91,6 +91,16 @@ int cli_put_bytes(struct cli_session *s,
     return ask(s, "PUT", path, &bytes, out, NULL);
 }
 
+int cli_exchange_bytes(struct cli_session *s,
+                       const char *path,
+                       const struct mu_buf *bytes,
+                       struct cli_reply *out,
+                       struct mu_buf *out_bytes)
+{
+    const struct cli_body body = {mu_buf_str(bytes), bytes->len, true};
+    return ask(s, "POST", path, &body, out, out_bytes);
+}
+
 int cli_get_bytes(struct cli_session *s, const char *path, struct mu_buf *out)
 {
     struct cli_reply r;

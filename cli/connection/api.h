@@ -43,6 +43,13 @@ int cli_put_bytes(struct cli_session *s,
                   const char *data,
                   size_t len,
                   struct cli_reply *out);
+/* POST bytes. With the status 200, the answer is in *out_bytes, which the caller
+ * releases. */
+int cli_exchange_bytes(struct cli_session *s,
+                       const char *path,
+                       const struct mu_buf *bytes,
+                       struct cli_reply *out,
+                       struct mu_buf *out_bytes);
 /* Report that no master has answered, and return the exit status. The hint depends on how
  * the user chose the address. */
 int cli_refuse_unreachable(struct cli_session *s, const struct mu_error *err);

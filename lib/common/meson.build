@@ -15,6 +15,9 @@ dep_images = declare_dependency(link_with: plug_images, dependencies: [dep_commo
 plug_http_wire = static_library('plug_http_wire', 'http_wire.c', kwargs: lib_kwargs, dependencies: dep_llhttp)
 dep_http_wire = declare_dependency(link_with: plug_http_wire, dependencies: dep_llhttp)
 
+# The files of a volume. The command line links it too.
+plug_volume_files = static_library('plug_volume_files', 'os/volume_files.c', 'os/tree.c', kwargs: lib_kwargs)
+
 # Runs programs on the event loop.
 plug_program_run = static_library('plug_program_run', 'os/program_run.c', kwargs: lib_kwargs, dependencies: dep_uv)
 dep_program_run = declare_dependency(link_with: plug_program_run, dependencies: [dep_common, dep_uv])

@@ -35,6 +35,7 @@
 #include "base/log_fields.h"
 #include "base/map.h"
 #include "base/vec.h"
+#include "common/local_volume.h"
 #include "domain/resource_forms.h"
 #include "link/fixed_masters.h"
 #include "link/link_client.h"
@@ -1089,9 +1090,31 @@ static void add_master(void *arg, const void *data)
     w->cb(w->arg, &row);
 }
 
+struct volume_query {
+    const char *id;
+    mu_row_cb cb;
+    void *arg;
+};
+
+static void find_volume(void *arg, const void *row)
+{
+    const struct volume_query *w = arg;
+    const struct mu_agent_row *a = row;
+    struct mu_strings found = {0};
+    volumes_find(a->work_dir, a->total_detailed, w->id, &found);
+    for (size_t i = 0; i < found.count; i++) {
+        w->cb(w->arg, found.v[i]);
+    }
+    mu_strings_release(&found);
+}
+
 int agent_driver_query(
     struct agent_driver *r, uint32_t type, const char *key, mu_row_cb cb, void *arg)
 {
+    if (type == PLUG_Q_LOCAL_VOLUME && key != NULL) {
+        struct volume_query q = {key, cb, arg};
+        return agent_query(r->machine, MU_Q_LOCAL_AGENT, NULL, find_volume, &q);
+    }
     if (type == MU_Q_LOCAL_AGENT) {
         struct with_master w = {link_client_master(r->link), cb, arg};
         return agent_query(r->machine, type, NULL, add_master, &w);

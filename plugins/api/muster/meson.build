@@ -41,9 +41,10 @@ muster_api_sources = muster_api_pure + files(
     'requests/arguments.c',
     'requests/task_names.c',
     'routes.c',
+    'volumes/contents.c',
     'volumes/delete.c',
     'volumes/inventory.c',
     'volumes/list.c',
     'volumes/restore.c',
 )
-plugin_list += {'api_muster': {'sources': muster_api_sources, 'deps': [dep_common, dep_http_wire, dep_program_run, dep_marathon_definitions, declare_dependency(include_directories: '.')]}}
+plugin_list += {'api_muster': {'sources': muster_api_sources, 'deps': [dep_common, dep_http_wire, dep_program_run, declare_dependency(link_with: plug_volume_files), dep_map, dep_marathon_definitions, declare_dependency(include_directories: '.')]}}

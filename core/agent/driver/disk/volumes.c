@@ -156,6 +156,24 @@ int volumes_check(const char *work_dir,
     return status;
 }
 
+void volumes_find(const char *work_dir,
+                  const struct mu_resources *r,
+                  const char *id,
+                  struct mu_strings *out)
+{
+    struct resource_details d;
+    for (size_t i = 0; i < r->count; i++) {
+        if (read_volume(&r->v[i], &d)) {
+            mu_auto_free char *path =
+                strcmp(d.volume_id, id) == 0 ? directory_of(work_dir, &d) : NULL;
+            if (path != NULL && check_directory(&d, path, NULL) == 0) {
+                mu_strings_add(out, path);
+            }
+            resource_details_release(&d);
+        }
+    }
+}
+
 void volumes_add_to_container(const char *work_dir,
                               const struct mu_resources *r,
                               struct mu_volumes *out)

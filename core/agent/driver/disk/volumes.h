@@ -62,6 +62,12 @@ volumes_check(const char *work_dir, const struct mu_resources *r, struct mu_erro
 void volumes_directories(const char *work_dir,
                          const struct mu_resources *r,
                          struct mu_strings *out);
+/* Append the directories of the volumes in r that have this id and pass volumes_check().
+ */
+void volumes_find(const char *work_dir,
+                  const struct mu_resources *r,
+                  const char *id,
+                  struct mu_strings *out);
 /* Append the persistent volumes in r to the volumes of a container. */
 void volumes_add_to_container(const char *work_dir,
                               const struct mu_resources *r,

@@ -1,0 +1,242 @@
+/* See copy.h. */
+#include "cli/volumes/copy.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/alloc.h"
+#include "cli/connection/api.h"
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+#include "cli/output/amounts.h"
+#include "cli/session.h"
+#include "cli/volumes/ends.h"
+#include "common/local_volume.h"
+
+struct volume_copy {
+    struct cli_session *s;
+    struct cli_end local, remote, *from, *to;
+    const char *source, *target; /* paths in `from` and `to` */
+    bool replaces;
+    struct cli_entries all; /* the source first, and each directory before its entries */
+};
+
+static bool names_volume(const char *word)
+{
+    return word[0] != '.' && strchr(word, ':') != NULL;
+}
+
+/* `word` is APP:VOLUME[/PATH]. APP may be an instance. */
+static int choose_volume(struct volume_copy *c,
+                         const json_t *rows,
+                         const char *word,
+                         char **out_path)
+{
+    char *owner = mu_arena_strdup(&c->remote.arena, word), *name = strchr(owner, ':');
+    *name++ = '\0';
+    for (size_t len = strlen(name); len > 0 && name[len - 1] == '/'; len--) {
+        name[len - 1] = '\0';
+    }
+    *out_path = name + strcspn(name, "/");
+    if (**out_path == '/') {
+        *(*out_path)++ = '\0';
+    }
+    mu_auto_free char *app = cli_app_id(owner);
+    const char *node = cli_value(&c->s->args, CLI_ON_NODE);
+    size_t i, count = 0;
+    const json_t *row;
+    json_array_foreach (rows, i, row) {
+        const char *id = cli_is(row, "instance", owner) ? cli_text(row, "app") : app;
+        if (cli_is_volume(row, id, name) &&
+            (node == NULL || cli_is(row, "host", node) || cli_is(row, "node", node))) {
+            c->remote.volume = row;
+            count++;
+        }
+    }
+    if (count == 0) {
+        cli_error(c->s, "%s has no volume '%s'. See 'muster volume list'.", app, name);
+    } else if (count > 1) {
+        cli_error(c->s, "Several instances of %s have the volume '%s'.", app, name);
+        cli_hint(c->s, "Add --node, or write an instance's id in the place of the app.");
+    }
+    return count == 1 ? CLI_DONE : count == 0 ? CLI_NOT_FOUND : CLI_USAGE;
+}
+
+static void say_how_to_stop(const struct volume_copy *c)
+{
+    json_auto_t *answer = NULL;
+    const char *owner = cli_text(c->remote.volume, "app");
+    size_t i, k;
+    const json_t *app, *borrow;
+    (void)cli_get(c->s, "/v2/apps?embed=apps.muster", &answer);
+    cli_hint(c->s, "Stop the volume's users, wait for their jobs, and copy again:");
+    json_array_foreach (json_object_get(answer, "apps"), i, app) {
+        bool uses =
+            cli_is(app, "id", owner) && !json_is_true(json_object_get(app, "holdsOnly"));
+        json_array_foreach (json_object_get(app, "borrows"), k, borrow) {
+            uses |= cli_is(borrow, "app", owner) &&
+                    cli_is(borrow, "volume", cli_text(c->remote.volume, "path"));
+        }
+        if (uses && cli_integer(app, "instances") > 0) {
+            cli_hint(c->s, "  muster app scale %s 0", cli_text(app, "id"));
+        }
+    }
+}
+
+static int find_files(struct volume_copy *c)
+{
+    const struct vf_entry top = {.kind = VF_STAT, .path = c->source, .size = 1};
+    int status = cli_end_ask(c->from, &top, &c->all);
+    for (size_t i = 0; status == CLI_DONE && i < c->all.count; i++) {
+        if (c->all.v[i].kind == VF_DIRECTORY) {
+            status = cli_end_list(c->from, c->all.v[i].path, &c->all);
+        }
+    }
+    if (status == CLI_DONE && c->all.v->kind == VF_OTHER) {
+        cli_error(c->s, "There is no file or folder '%s'.", c->s->args.words.v[0]);
+        return CLI_NOT_FOUND;
+    }
+    if (status == CLI_DONE && c->replaces && (c->all.count == 1 || *c->target != '\0')) {
+        cli_error(c->s, "--replace needs a folder with files, and a whole volume.");
+        return CLI_USAGE;
+    }
+    if (status == CLI_DONE && c->all.v->kind != VF_DIRECTORY && *c->target == '\0') {
+        const char *slash = strrchr(c->source, '/');
+        c->target = slash != NULL ? slash + 1 : c->source;
+    }
+    return status;
+}
+
+static const char *target_of(struct volume_copy *c, const struct vf_entry *e)
+{
+    const char *rest = e->path + strnlen(e->path, strlen(c->source));
+    return cli_end_join(c->to, c->replaces ? VF_STAGED : c->target,
+                        rest + (*rest == '/'));
+}
+
+static int copy_files(struct volume_copy *c)
+{
+    char amount[CLI_AMOUNT_TEXT];
+    size_t files = 0;
+    double bytes = 0;
+    /* A merge leaves the owner and mode of a volume that has files. */
+    struct cli_entries there = {0};
+    int status = cli_end_list(c->to, "", &there);
+    size_t first = there.count > 0 && !c->replaces && *c->target == '\0';
+    MU_VEC_RELEASE(&there);
+    status = status != CLI_DONE ? status : cli_end_tidy(c->to);
+    for (size_t i = first; status == CLI_DONE && i < c->all.count; i++) {
+        struct vf_entry e = c->all.v[i];
+        if (e.kind == VF_OTHER) {
+            cli_hint(c->s, "'%s' is a socket, pipe or device, and is left out.", e.path);
+            continue;
+        }
+        files += e.kind != VF_DIRECTORY;
+        bytes += e.kind == VF_FILE ? (double)e.size : 0;
+        e.mode |= e.kind == VF_DIRECTORY ? S_IRWXU : 0;
+        e.path = target_of(c, &e);
+        if (c->s->err.is_terminal) {
+            cli_screen_status(&c->s->err, mu_arena_printf(&c->to->arena, "%zu of %zu", i,
+                                                          c->all.count));
+        }
+        status = cli_end_copy(c->from, c->all.v[i].path, c->to, e);
+    }
+    /* The old content goes only when the new one is complete. */
+    if (status == CLI_DONE && c->replaces && cli_end_flush(c->to) == CLI_DONE) {
+        c->replaces = false;
+        if (cli_end_order(c->to, &(struct vf_entry){.kind = VF_SWAP}) != CLI_DONE ||
+            cli_end_flush(c->to) != CLI_DONE) {
+            cli_hint(c->s, "The volume may be incomplete. Repeat the command before you "
+                           "start its app.");
+        }
+    }
+    /* Directories had to be writable until now. */
+    for (size_t i = c->all.count; status == CLI_DONE && i-- > first;) {
+        struct vf_entry e = c->all.v[i];
+        if (e.kind == VF_DIRECTORY && (i == 0 || (e.mode & S_IRWXU) != S_IRWXU)) {
+            e.path = target_of(c, &e);
+            status = cli_end_order(c->to, &e);
+        }
+    }
+    status = status != CLI_DONE ? status : cli_end_flush(c->to);
+    if (c->s->err.is_terminal) {
+        cli_screen_status(&c->s->err, "");
+    }
+    if (status == CLI_DONE && c->s->wants_json) {
+        cli_print_json(c->s, json_pack("{sIsI}", "files", (json_int_t)files, "bytes",
+                                       (json_int_t)bytes));
+    } else if (status == CLI_DONE) {
+        cli_say(c->s, "Copied %zu file%s, %s.", files, files == 1 ? "" : "s",
+                cli_format_bytes(bytes, amount));
+    }
+    return status;
+}
+
+static int open_local(struct volume_copy *c, const char *word, const char *inner)
+{
+    bool is_source = c->from == &c->local;
+    if (!is_source && mkdir(word, 0700) < 0 &&
+        (errno != EEXIST || !plug_is_empty_directory(word))) {
+        cli_error(c->s, "'%s' must be a new or empty folder, in a folder that exists.",
+                  word);
+        return CLI_FAILED;
+    }
+    struct stat st;
+    mu_auto_free char *real = realpath(word, NULL);
+    if (real == NULL || stat(real, &st) < 0) {
+        cli_error(c->s, "Cannot read '%s': %s.", word, mu_strerror(-errno));
+        return CLI_NOT_FOUND;
+    }
+    char *folder = mu_arena_strdup(&c->local.arena, real), *slash = strrchr(folder, '/');
+    c->source = !is_source ? inner : S_ISDIR(st.st_mode) ? "" : slash + 1;
+    c->target = is_source ? inner : "";
+    if (!S_ISDIR(st.st_mode)) {
+        *slash = '\0';
+    }
+    c->local.folder = folder[0] != '\0' ? folder : "/";
+    return CLI_DONE;
+}
+
+int cli_volume_copy(struct cli_session *s)
+{
+    const char *first = s->args.words.v[0], *second = s->args.words.v[1];
+    bool is_in = names_volume(second);
+    struct volume_copy c = {.s = s,
+                            .local = {.s = s},
+                            .remote = {.s = s, .must_be_idle = is_in},
+                            .from = is_in ? &c.local : &c.remote,
+                            .to = is_in ? &c.remote : &c.local,
+                            .replaces = cli_has(&s->args, CLI_REPLACE_CONTENT)};
+    if (is_in == names_volume(first) || (c.replaces && !is_in)) {
+        cli_error(s, "%s",
+                  is_in == names_volume(first)
+                      ? "Name one local path and one APP:VOLUME. A local path with a "
+                        "colon must begin with a dot."
+                      : "--replace is only for a copy into a volume.");
+        return CLI_USAGE;
+    }
+    json_auto_t *answer = NULL;
+    char *inner = NULL;
+    int status = cli_get(s, "/muster/volumes", &answer);
+    status = status != CLI_DONE ? status
+                                : choose_volume(&c, json_object_get(answer, "volumes"),
+                                                is_in ? second : first, &inner);
+    status = status != CLI_DONE ? status : open_local(&c, is_in ? first : second, inner);
+    if (status == CLI_DONE && !is_in) {
+        /* A copy out is allowed while the volume is used, so this only warns. */
+        c.remote.must_be_idle = c.remote.only_warns = true;
+    }
+    status = status != CLI_DONE ? status : find_files(&c);
+    status = status != CLI_DONE ? status : copy_files(&c);
+    if (c.remote.is_in_use) {
+        say_how_to_stop(&c);
+    } else if (status == CLI_DONE && c.to->has_lost_owners) {
+        cli_hint(s, "Warning: Some files have not kept their owners. That needs root %s.",
+                 is_in ? "on the agent" : "on this machine");
+    }
+    MU_VEC_RELEASE(&c.all);
+    cli_end_release(&c.local);
+    cli_end_release(&c.remote);
+    return status;
+}

@@ -1,0 +1,349 @@
+/* See folders.h. In the record, `was` is the version that was sent last, and `hash` the
+ * one that is on its way. They are equal when an apply is done. */
+#include "cli/volumes/folders.h"
+
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/alloc.h"
+#include "cli/connection/api.h"
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+#include "cli/session.h"
+#include "cli/volumes/scan.h"
+
+enum { NAMED_MAX = 10, STATS_MAX = 256 };
+
+struct folder_sync {
+    struct cli_session *s;
+    const json_t *folder;
+    struct cli_scan *scan;
+    struct cli_end remote;
+    struct mu_buf record; /* as the volume has it */
+    char record_hash[VF_HASH_SIZE];
+    struct cli_entries sent;  /* of the record */
+    struct cli_entries there; /* the volume's version of all paths */
+    struct cli_entries plan;  /* the next record. VF_ABSENT in `hash`: the path goes */
+    struct cli_entries moves; /* the orders for the paths that change */
+    size_t conflict_count;
+};
+
+static bool is_hash(const char *a, const char *b)
+{
+    return strcmp(a, b) == 0;
+}
+
+static int read_record(struct folder_sync *y)
+{
+    struct cli_entries got = {0};
+    struct vf_entry order = {.kind = VF_STAT, .path = CLI_SENT};
+    int status = cli_end_ask(&y->remote, &order, &got);
+    int64_t size = status == CLI_DONE && got.v->kind == VF_FILE ? got.v->size : 0;
+    memcpy(y->record_hash, status == CLI_DONE ? got.v->hash : order.hash, VF_HASH_SIZE);
+    for (order.kind = VF_READ; order.offset < size && mu_buf_ok(&y->record);
+         order.offset += VF_PIECE_BYTES) {
+        got.count = 0;
+        if ((status = cli_end_ask(&y->remote, &order, &got)) != CLI_DONE) {
+            break;
+        }
+        (void)mu_buf_append(&y->record, got.v->data, got.v->len);
+    }
+    MU_VEC_RELEASE(&got);
+    /* A damaged record is safe: a file without an entry is never overwritten. */
+    const char *at = mu_buf_str(&y->record), *end = at + y->record.len;
+    for (struct vf_entry e; vf_decode(&at, end, &e);) {
+        if (!cli_scan_skips(y->folder, e.path)) {
+            MU_VEC_PUSH(&y->sent, e);
+        }
+    }
+    cli_entries_sort(&y->sent);
+    return status;
+}
+
+/* Fill `plan` with all paths, and `there` with their versions in the same order. */
+static int look_at_volume(struct folder_sync *y)
+{
+    for (size_t i = 0; i < y->scan->entries.count; i++) {
+        MU_VEC_PUSH(&y->plan, y->scan->entries.v[i]);
+    }
+    for (size_t i = 0; i < y->sent.count; i++) {
+        struct vf_entry gone = y->sent.v[i];
+        vf_set_hash(gone.hash, VF_ABSENT);
+        if (cli_entries_find(&y->scan->entries, gone.path) == NULL) {
+            MU_VEC_PUSH(&y->plan, gone);
+        }
+    }
+    cli_entries_sort(&y->plan);
+    for (size_t i = 0; i < y->plan.count; i++) {
+        const struct vf_entry order = {
+            .kind = VF_STAT, .hash = VF_ABSENT, .path = y->plan.v[i].path};
+        if (y->remote.volume == NULL) {
+            MU_VEC_PUSH(&y->there, order);
+        } else if (i + 1 < y->plan.count && (i + 1) % STATS_MAX != 0) {
+            cli_end_queue(&y->remote, &order);
+        } else {
+            (void)cli_end_ask(&y->remote, &order, &y->there);
+        }
+    }
+    return y->remote.status != CLI_DONE      ? y->remote.status
+           : y->there.count != y->plan.count ? CLI_FAILED
+                                             : CLI_DONE;
+}
+
+/* Whether a directory takes the place of what blocks the path. */
+static bool gets_unblocked(const struct folder_sync *y, const char *path)
+{
+    mu_auto_free char *above = mu_xstrndup(path, (size_t)(strrchr(path, '/') - path));
+    return cli_entries_find(&y->moves, above) != NULL;
+}
+
+/* Whether the volume's directory has something that no apply has sent. */
+static bool has_foreign_files(struct folder_sync *y, const char *path)
+{
+    struct cli_entries all = {0};
+    bool has = false;
+    (void)cli_end_list(&y->remote, path, &all);
+    for (size_t i = 0; i < all.count && !has; i++) {
+        has = cli_entries_find(&y->sent, all.v[i].path) == NULL;
+        if (all.v[i].kind == VF_DIRECTORY) {
+            (void)cli_end_list(&y->remote, all.v[i].path, &all);
+        }
+    }
+    MU_VEC_RELEASE(&all);
+    return has;
+}
+
+static void plan_path(struct folder_sync *y, struct vf_entry *e, const struct vf_entry *v)
+{
+    const struct vf_entry *sent = cli_entries_find(&y->sent, e->path);
+    bool leaves = is_hash(e->hash, VF_ABSENT);
+    const char *now = is_hash(v->hash, VF_BLOCKED) && strchr(e->path, '/') != NULL &&
+                              (leaves || gets_unblocked(y, e->path))
+                          ? VF_ABSENT
+                          : v->hash;
+    const char *last = sent == NULL               ? VF_ABSENT
+                       : is_hash(now, sent->hash) ? sent->hash
+                                                  : sent->was;
+    vf_set_hash(e->was, last);
+    /* `offset` of the record is the mode that was sent last. */
+    e->offset = sent != NULL ? sent->offset : e->mode;
+    bool has_new_mode = e->kind == VF_FILE && ((e->offset ^ e->mode) & S_IXUSR) != 0;
+    if (is_hash(now, e->hash) ? leaves || !has_new_mode : is_hash(last, e->hash)) {
+        return;
+    }
+    if ((!is_hash(now, last) && !is_hash(now, VF_ABSENT) && !is_hash(now, e->hash)) ||
+        (!leaves && v->kind == VF_DIRECTORY && has_foreign_files(y, e->path))) {
+        if (y->conflict_count++ < NAMED_MAX) {
+            cli_error(y->s, "The service has changed %s/%s, and the project %s.",
+                      y->scan->end.folder, e->path,
+                      leaves ? "has dropped it" : "has another version");
+        }
+        return;
+    }
+    struct vf_entry move = *e;
+    vf_set_hash(move.was, now);
+    if (v->kind == e->kind) {
+        /* The service may have taken the file over. */
+        move.uid = v->uid;
+        move.gid = v->gid;
+    }
+    MU_VEC_PUSH(&y->moves, move);
+}
+
+static int make_plan(struct folder_sync *y)
+{
+    int status = y->remote.volume != NULL ? read_record(y) : CLI_DONE;
+    status = status != CLI_DONE ? status : look_at_volume(y);
+    for (size_t i = 0; status == CLI_DONE && i < y->plan.count; i++) {
+        plan_path(y, &y->plan.v[i], &y->there.v[i]);
+    }
+    if (y->conflict_count > 0) {
+        const char *app = cli_text(y->folder, "app"),
+                   *name = cli_text(y->folder, "volume");
+        cli_hint(y->s,
+                 "%zu file%s in conflict. To keep the service's version of a file, put "
+                 "it into the project:",
+                 y->conflict_count, y->conflict_count == 1 ? " is" : "s are");
+        cli_hint(y->s, "  muster volume copy %s:%s/FILE ./from-service", app, name);
+        cli_hint(y->s, "To give it up, delete it with 'muster task exec', or stop the "
+                       "service and overwrite it:");
+        cli_hint(y->s, "  muster volume copy %s/FILE %s:%s/FILE", y->scan->end.folder,
+                 app, name);
+        return CLI_CONFLICT;
+    }
+    return status != CLI_DONE ? status : y->remote.status;
+}
+
+static void say_moves(const struct folder_sync *y)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < y->moves.count; i++) {
+        const struct vf_entry *e = &y->moves.v[i];
+        if (e->kind != VF_DIRECTORY && count++ == 0) {
+            cli_hint(y->s, "Files of %s, for %s:%s:", y->scan->end.folder,
+                     cli_text(y->folder, "app"), cli_text(y->folder, "volume"));
+        }
+        if (e->kind != VF_DIRECTORY && count <= NAMED_MAX) {
+            cli_hint(y->s, "  %c %s",
+                     is_hash(e->hash, VF_ABSENT)  ? '-'
+                     : is_hash(e->was, VF_ABSENT) ? '+'
+                                                  : '~',
+                     e->path);
+        }
+    }
+    if (count > NAMED_MAX) {
+        cli_hint(y->s, "  and %zu more", count - NAMED_MAX);
+    }
+}
+
+/* The write fails if another apply has written the record since this one saw it. */
+static int write_record(struct folder_sync *y, bool is_done)
+{
+    MU_AUTO_BUF(bytes, VF_ANSWER_MAX);
+    for (size_t i = 0; i < y->plan.count; i++) {
+        const struct vf_entry *e = &y->plan.v[i];
+        struct vf_entry line = {.kind = e->kind,
+                                .path = e->path,
+                                .offset = (is_done ? e->mode : e->offset) & S_IXUSR};
+        vf_set_hash(line.hash, e->hash);
+        vf_set_hash(line.was, is_done ? e->hash : e->was);
+        if (!is_done || !is_hash(e->hash, VF_ABSENT)) {
+            vf_encode(&line, &bytes);
+        }
+    }
+    if (y->moves.count == 0 && bytes.len == y->record.len &&
+        memcmp(mu_buf_str(&bytes), mu_buf_str(&y->record), bytes.len) == 0) {
+        return CLI_DONE;
+    }
+    struct cli_entries got = {0};
+    struct vf_entry file = {
+        .kind = VF_FILE, .mode = 0600, .uid = -1, .gid = -1, .path = CLI_SENT};
+    memcpy(file.was, y->record_hash, VF_HASH_SIZE);
+    (void)cli_end_write(&y->remote, file, &bytes);
+    file.kind = VF_STAT;
+    if (cli_end_ask(&y->remote, &file, &got) == CLI_DONE) {
+        memcpy(y->record_hash, got.v->hash, VF_HASH_SIZE);
+    }
+    MU_VEC_RELEASE(&got);
+    return y->remote.status;
+}
+
+/* As under Compose, the mounted folder has the owner and mode of the project's. */
+static void give_top(struct folder_sync *y)
+{
+    struct cli_entries here = {0}, there = {0};
+    if (cli_end_list(&y->remote, "", &there) == CLI_DONE && there.count == 0 &&
+        cli_end_ask(&y->scan->end, &(struct vf_entry){.kind = VF_STAT}, &here) ==
+            CLI_DONE) {
+        here.v->mode |= 0755;
+        (void)cli_end_order(&y->remote, here.v);
+    }
+    MU_VEC_RELEASE(&here);
+    MU_VEC_RELEASE(&there);
+}
+
+static int carry_out_plan(struct folder_sync *y)
+{
+    int status = CLI_DONE;
+    if (y->moves.count > 0) {
+        give_top(y);
+        (void)cli_end_tidy(&y->remote);
+        status = write_record(y, false);
+    }
+    /* Backwards, so that a directory goes after its files. */
+    for (size_t i = y->moves.count; status == CLI_DONE && i-- > 0;) {
+        struct vf_entry *e = &y->moves.v[i], removal = *e;
+        removal.kind = VF_REMOVE;
+        if (!is_hash(e->was, VF_ABSENT) &&
+            (is_hash(e->hash, VF_ABSENT) || e->kind == VF_DIRECTORY ||
+             e->was[1] == '\0')) {
+            status = cli_end_order(&y->remote, &removal);
+            vf_set_hash(e->was, VF_ABSENT);
+        }
+    }
+    for (size_t i = 0; status == CLI_DONE && i < y->moves.count; i++) {
+        struct vf_entry e = y->moves.v[i];
+        e.mode |= e.kind == VF_DIRECTORY ? S_IRWXU : 0;
+        if (!is_hash(e.hash, VF_ABSENT)) {
+            status = cli_end_copy(&y->scan->end, e.path, &y->remote, e);
+        }
+    }
+    return status != CLI_DONE ? status : write_record(y, true);
+}
+
+/* `volume` is NULL if it does not exist yet. Without out_differ, the files travel. */
+static int sync_volume(struct folder_sync y, const json_t *volume, bool *out_differ)
+{
+    y.remote = (struct cli_end){.s = y.s, .volume = volume};
+    y.record.max = VF_ANSWER_MAX;
+    int status = make_plan(&y);
+    if (status == CLI_DONE && out_differ != NULL) {
+        say_moves(&y);
+        *out_differ |= y.moves.count > 0;
+    } else if (status == CLI_DONE) {
+        status = carry_out_plan(&y);
+    }
+    MU_VEC_RELEASE(&y.sent);
+    MU_VEC_RELEASE(&y.there);
+    MU_VEC_RELEASE(&y.plan);
+    MU_VEC_RELEASE(&y.moves);
+    mu_buf_release(&y.record);
+    cli_end_release(&y.remote);
+    return status;
+}
+
+static int sync_folder(struct cli_session *s,
+                       const json_t *folder,
+                       const json_t *volumes,
+                       bool *out_differ)
+{
+    struct cli_scan scan;
+    cli_scan_read(folder, &scan);
+    scan.end.s = s;
+    const struct folder_sync y = {.s = s, .folder = folder, .scan = &scan};
+    int status = scan.error != NULL ? CLI_FAILED : CLI_DONE;
+    /* A missing or empty folder deletes nothing. */
+    bool has_files = scan.file_count > 0, is_found = false;
+    size_t i;
+    const json_t *row;
+    json_array_foreach (volumes, i, row) {
+        if (status == CLI_DONE && has_files &&
+            cli_is_volume(row, cli_text(folder, "app"), cli_text(folder, "volume"))) {
+            is_found = true;
+            status = sync_volume(y, row, out_differ);
+        }
+    }
+    if (scan.error != NULL) {
+        cli_error(s, "%s", scan.error);
+    } else if (has_files && !is_found && out_differ != NULL) {
+        status = sync_volume(y, NULL, out_differ);
+    } else if (has_files && !is_found) {
+        cli_error(s, "%s has no volume '%s' yet for the files of %s.",
+                  cli_text(folder, "app"), cli_text(folder, "volume"), scan.end.folder);
+        status = CLI_FAILED;
+    }
+    cli_scan_release(&scan);
+    return status;
+}
+
+int cli_folders_check(struct cli_session *s, const json_t *folders, bool *out_differ)
+{
+    json_auto_t *answer = NULL;
+    int status =
+        json_array_size(folders) > 0 ? cli_get(s, "/muster/volumes", &answer) : CLI_DONE;
+    for (size_t i = 0; status == CLI_DONE && i < json_array_size(folders); i++) {
+        status = sync_folder(s, json_array_get(folders, i),
+                             json_object_get(answer, "volumes"), out_differ);
+    }
+    return status;
+}
+
+int cli_folders_bring(struct cli_session *s, const json_t *folders)
+{
+    int status = cli_folders_check(s, folders, NULL);
+    if (status != CLI_DONE) {
+        cli_hint(s, "No service is changed, but some files may have arrived. It is safe "
+                    "to repeat the command.");
+    }
+    return status;
+}

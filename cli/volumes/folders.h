@@ -1,0 +1,22 @@
+/* Brings the folders of a Compose project into their volumes. `folders` is the member of
+ * that name in cli/compose/volumes.h, or NULL. The functions return an exit status.
+ *
+ * Each path has three versions: the project's, the volume's, and the one that was sent
+ * last. The last is in the volume's file CLI_SENT, so all developers see the same. Before
+ * any file travels, that record also gets the version that is about to be sent. So a
+ * later apply can tell the files of an interrupted apply from those of the service. */
+#ifndef MU_CLI_VOLUMES_FOLDERS_H
+#define MU_CLI_VOLUMES_FOLDERS_H
+
+#include <stdbool.h>
+
+#include <jansson.h>
+
+struct cli_session;
+
+/* Say what would travel, and name the conflicts. Changes nothing. */
+int cli_folders_check(struct cli_session *s, const json_t *folders, bool *out_differ);
+/* The volumes must exist. */
+int cli_folders_bring(struct cli_session *s, const json_t *folders);
+
+#endif

@@ -1,0 +1,221 @@
+/* See scan.h. */
+#include "cli/volumes/scan.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <spawn.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/alloc.h"
+#include "base/hash.h"
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+#include "common/local_volume.h"
+
+static bool is_path_in(const char *path, const char *folder)
+{
+    size_t len = strlen(folder);
+    return strncmp(path, folder, len) == 0 && (path[len] == '\0' || path[len] == '/');
+}
+
+bool cli_scan_skips(const json_t *folder, const char *path)
+{
+    size_t i;
+    const json_t *skip;
+    bool skips = cli_text(folder, "only")[0] != '\0' && !cli_is(folder, "only", path);
+    json_array_foreach (json_object_get(folder, "skip"), i, skip) {
+        skips = skips || is_path_in(path, json_string_value(skip));
+    }
+    return skips;
+}
+
+/* ---- git ---- */
+
+static bool is_in_repository(const char *folder)
+{
+    mu_auto_free char *path = realpath(folder, NULL);
+    for (char *end = path != NULL ? path + strlen(path) : NULL; end != NULL;
+         end = strrchr(path, '/')) {
+        *end = '\0';
+        mu_auto_free char *git = mu_xasprintf("%s/.git", path);
+        if (access(git, F_OK) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool run_git(const char *folder, struct mu_buf *out)
+{
+    char words[] = "git\0-C\0ls-files\0-z\0--cached\0--others\0--exclude-standard";
+    mu_auto_free char *where = mu_xstrdup(folder);
+    char *argv[9] = {0}, *word = words, block[4096];
+    for (size_t i = 0; i + 1 < MU_COUNT_OF(argv); i++) {
+        argv[i] = i == 2 ? where : word;
+        word += i == 2 ? 0 : strlen(word) + 1;
+    }
+    int ends[2], status = -1;
+    pid_t pid;
+    posix_spawn_file_actions_t actions;
+    if (pipe2(ends, O_CLOEXEC) < 0) {
+        return false;
+    }
+    (void)posix_spawn_file_actions_init(&actions);
+    bool runs = posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO) == 0 &&
+                posix_spawnp(&pid, "git", &actions, NULL, argv, environ) == 0;
+    (void)posix_spawn_file_actions_destroy(&actions);
+    (void)close(ends[1]);
+    ssize_t len;
+    while ((len = read(ends[0], block, sizeof(block))) > 0) {
+        (void)mu_buf_append(out, block, (size_t)len);
+    }
+    (void)close(ends[0]);
+    return runs && waitpid(pid, &status, 0) == pid && status == 0 && len == 0 &&
+           mu_buf_ok(out);
+}
+
+/* Add the paths below `below` that count for git. The value is true for a path that git
+ * has named, and false for a directory above one. */
+static void ask_git(struct cli_scan *scan, const char *below, json_t *counted)
+{
+    MU_AUTO_BUF(names, VF_ANSWER_MAX);
+    const char *folder = cli_end_join(&scan->end, scan->end.folder, below);
+    if (!run_git(folder, &names)) {
+        /* Ignored files are often secret, so it is not safe to go on. */
+        scan->error = mu_arena_printf(
+            &scan->end.arena, "'git ls-files' cannot tell which files of '%s' count.",
+            folder);
+    }
+    const char *all = mu_buf_str(&names);
+    for (const char *name = all; name < all + names.len; name += strlen(name) + 1) {
+        mu_auto_free char *path = mu_xstrdup(cli_end_join(&scan->end, below, name));
+        if (path[0] != '\0' && path[strlen(path) - 1] == '/') {
+            path[strlen(path) - 1] = '\0';
+        }
+        (void)json_object_set_new_nocheck(counted, path, json_true());
+        for (char *slash; (slash = strrchr(path, '/')) != NULL;) {
+            *slash = '\0';
+            (void)json_object_set_new_nocheck(counted, path, json_false());
+        }
+    }
+}
+
+/* ---- the walk ---- */
+
+static void check_entry(struct cli_scan *scan, const struct vf_entry *e)
+{
+    const char *path = cli_end_join(&scan->end, scan->end.folder, e->path);
+    const char *fault = e->kind == VF_OTHER ? "is a socket, pipe or device" : NULL;
+    json_auto_t *text = json_string(e->path);
+    fault = text == NULL ? "has a name that is not UTF-8" : fault;
+    if (e->kind == VF_LINK) {
+        mu_auto_free char *real = realpath(path, NULL);
+        mu_auto_free char *top = realpath(scan->end.folder, NULL);
+        if (real != NULL && top != NULL && !is_path_in(real, top)) {
+            fault = "is a link that leads out of the mounted folder";
+        }
+    }
+    if (fault != NULL) {
+        scan->error = mu_arena_printf(&scan->end.arena, "'%s' %s, so it cannot be sent.",
+                                      text != NULL ? path : scan->end.folder, fault);
+    }
+}
+
+/* `counted` is NULL if all files count. */
+static void scan_directory(struct cli_scan *scan,
+                           const json_t *folder,
+                           const char *at,
+                           json_t *counted)
+{
+    struct cli_entries all = {0};
+    (void)cli_end_list(&scan->end, at, &all);
+    for (size_t i = 0; i < all.count && scan->error == NULL; i++) {
+        const struct vf_entry *e = &all.v[i];
+        const char *name = e->path + strlen(at) + (at[0] != '\0');
+        const json_t *count = json_object_get(counted, e->path);
+        if (strcmp(name, ".git") == 0 || cli_scan_skips(folder, e->path)) {
+            continue;
+        }
+        if (counted != NULL && count == NULL) {
+            /* git names no empty directories. */
+            const char *path = cli_end_join(&scan->end, scan->end.folder, e->path);
+            if (e->kind != VF_DIRECTORY || !plug_is_empty_directory(path)) {
+                scan->has_ignored = true;
+                continue;
+            }
+        }
+        check_entry(scan, e);
+        if (e->kind == VF_DIRECTORY && json_is_true(count)) {
+            ask_git(scan, e->path, counted); /* a submodule */
+        }
+        scan->file_count += e->kind != VF_DIRECTORY;
+        (void)cli_end_ask(&scan->end,
+                          &(struct vf_entry){.kind = VF_STAT, .path = e->path},
+                          &scan->entries);
+    }
+    MU_VEC_RELEASE(&all);
+}
+
+void cli_scan_read(const json_t *folder, struct cli_scan *out)
+{
+    *out = (struct cli_scan){.end = {.folder = cli_text(folder, "folder")}};
+    if (access(out->end.folder, F_OK) < 0 && errno == ENOENT) {
+        return;
+    }
+    json_auto_t *counted = NULL;
+    if (!json_is_true(json_object_get(folder, "sendsIgnored")) &&
+        is_in_repository(out->end.folder)) {
+        counted = json_object();
+        ask_git(out, "", counted);
+    }
+    scan_directory(out, folder, "", counted);
+    for (size_t i = 0; i < out->entries.count && out->error == NULL; i++) {
+        if (out->entries.v[i].kind == VF_DIRECTORY) {
+            scan_directory(out, folder, out->entries.v[i].path, counted);
+        }
+    }
+    if (out->end.status != CLI_DONE) {
+        out->error = mu_arena_printf(&out->end.arena, "In '%s', %s.", out->end.folder,
+                                     out->end.err.text);
+    }
+    cli_entries_sort(&out->entries);
+}
+
+void cli_scan_release(struct cli_scan *scan)
+{
+    MU_VEC_RELEASE(&scan->entries);
+    cli_end_release(&scan->end);
+}
+
+json_t *cli_folder_scan(void *arg, const json_t *folder)
+{
+    struct cli_scan scan;
+    (void)arg;
+    cli_scan_read(folder, &scan);
+    json_t *files = json_array();
+    json_int_t bytes = 0;
+    uint64_t hash = 0;
+    for (size_t i = 0; i < scan.entries.count; i++) {
+        const struct vf_entry *e = &scan.entries.v[i];
+        /* The hash has only what is the same in every checkout. */
+        if (e->kind != VF_DIRECTORY) {
+            hash =
+                mu_siphash(hash, (uint64_t)e->mode & S_IXUSR, e->path, strlen(e->path));
+            hash = mu_siphash(hash, 0, e->hash, strlen(e->hash));
+            bytes += e->size;
+            (void)json_array_append_new(files, json_string(e->path));
+        }
+    }
+    json_t *result =
+        json_pack("{sosIsbso}", "files", files, "bytes", bytes, "hasIgnored",
+                  scan.has_ignored, "hash", json_sprintf("%016" PRIx64, hash));
+    if (scan.error != NULL) {
+        (void)json_object_set_new(result, "error", json_string_nocheck(scan.error));
+    }
+    cli_scan_release(&scan);
+    return result;
+}

@@ -1,0 +1,66 @@
+/* Reads and changes the files below one directory, by a list of orders. An agent carries
+ * out orders in a persistent volume, and `muster` in a folder of the user.
+ *
+ * A task may change the directory at the same time. So each name is looked up in a
+ * directory that is already open, no link is followed, and no device is opened.
+ * docs/reference/muster-api.md has the format. The functions block. Any thread. */
+#ifndef PLUG_VOLUME_FILES_H
+#define PLUG_VOLUME_FILES_H
+
+#include <muster/buf.h>
+#include <muster/error.h>
+
+/* Names in the top directory: the beginning of a file that is being written, and the
+ * directory whose content VF_SWAP takes. */
+#define VF_PART ".muster-part-"
+#define VF_STAGED ".muster-copy"
+/* Values of `hash` that are not the hash of a file or link. */
+#define VF_ABSENT "-"
+#define VF_BLOCKED "!" /* something above the path is not a directory */
+#define VF_ANY "*"
+
+enum { VF_PIECE_BYTES = 2 << 20, VF_ANSWER_MAX = 128 << 20, VF_HASH_SIZE = 17 };
+
+enum vf_kind {
+    /* In an answer, these describe a path. As orders, they create it. */
+    VF_FILE = 'f',
+    VF_DIRECTORY = 'd',
+    VF_LINK = 'l',
+    /* Only in answers. */
+    VF_OTHER = '?',
+    VF_OWNER_LOST = 'o',
+    /* Only orders. */
+    VF_LIST = 'L',
+    VF_STAT = 's',
+    VF_READ = 'r',
+    VF_PIECE = 'p',
+    VF_REMOVE = 'x',
+    VF_SWAP = 'S',
+};
+
+/* It owns nothing. A NULL or empty text is encoded as "", and an empty hash as VF_ANY. */
+struct vf_entry {
+    char kind;
+    int64_t mode, uid, gid; /* an id of -1: that of the directory above */
+    int64_t size, time_s, offset;
+    char hash[VF_HASH_SIZE];
+    char was[VF_HASH_SIZE]; /* an order fails unless the path has this hash */
+    const char *path;       /* "": the top directory */
+    const char *target;     /* of a link. In an order for a file, the name of its part */
+    const char *data;
+    size_t len;
+};
+
+void vf_set_hash(char out[VF_HASH_SIZE], const char *hash);
+void vf_encode(const struct vf_entry *e, struct mu_buf *out);
+/* Decode the entry at *io_at, and move past it. Returns false at the end, and for bad
+ * bytes. The bytes must be followed by a NUL byte. */
+bool vf_decode(const char **io_at, const char *end, struct vf_entry *out);
+/* Carry out the orders up to the first that fails. -ESTALE: `was` does not match. */
+MU_NODISCARD int vf_run(const char *directory,
+                        const char *orders,
+                        size_t len,
+                        struct mu_buf *out,
+                        struct mu_error *err);
+
+#endif

@@ -1,0 +1,151 @@
+/* See contents.h. */
+#include "volumes/contents.h"
+
+#include <errno.h>
+
+#include "common/alloc.h"
+#include "common/local_volume.h"
+#include "common/os/volume_files.h"
+#include "master/agents.h"
+#include "master/leader.h"
+#include "requests/arguments.h"
+#include "volumes/inventory.h"
+
+enum { FILE_JOBS_MAX = 2 }; /* The agent needs its other workers for launches. */
+
+void mst_on_volume_files(void *arg,
+                         struct mu_http_exchange *x,
+                         const struct mu_http_request *req)
+{
+    struct mst *m = arg;
+    struct plug_viewer viewer;
+    struct mst_inventory all;
+    if (!mst_lead(m, x, mst_on_volume_files)) {
+        return;
+    }
+    mst_viewer_init(m, req, &viewer);
+    const struct mst_volume *v = mst_inventory_find(m, x, &viewer, req->params[0], &all);
+    if (v != NULL && (v->state >= MST_RESTORING || strcmp(v->id, req->params[0]) != 0)) {
+        mst_refuse(m, x, 409, "Only the volume of an existing app has this route.");
+    } else if (v != NULL && mst_may_change(m, x, &viewer, v->app_id)) {
+        mst_pass_to_agent(m, x, v->agent_id, NULL);
+    }
+    mst_inventory_release(&all);
+}
+
+/* ---- on an agent ---- */
+
+struct file_job {
+    struct mst *m;
+    struct mu_http_exchange *x; /* NULL: the client has left */
+    char *directory, *orders;
+    size_t len;
+    struct mu_buf answer;
+    int status;
+    struct mu_error err;
+};
+
+struct volume_search {
+    char *directory, *task_id;
+    size_t count;
+};
+
+static void on_directory(void *arg, const void *row)
+{
+    struct volume_search *s = arg;
+    free(s->directory);
+    s->directory = plug_strdup(row);
+    s->count++;
+}
+
+static bool has_directory(const struct mu_volumes *volumes, const char *directory)
+{
+    bool has = false;
+    for (size_t i = 0; i < volumes->count; i++) {
+        const char *path = volumes->v[i].host_path;
+        has = has || (path != NULL && strcmp(path, directory) == 0);
+    }
+    return has;
+}
+
+static void on_local_task(void *arg, const void *row)
+{
+    struct volume_search *s = arg;
+    const struct mu_local_task_row *t = row;
+    const struct mu_executor_info *e = t->info->executor;
+    if (s->task_id == NULL && !t->completed &&
+        (has_directory(&t->info->container.volumes, s->directory) ||
+         (e != NULL && has_directory(&e->container.volumes, s->directory)))) {
+        s->task_id = plug_strdup(t->info->id.s);
+    }
+}
+
+static void run_orders(void *arg)
+{
+    struct file_job *j = arg;
+    j->status = vf_run(j->directory, j->orders, j->len, &j->answer, &j->err);
+}
+
+static void on_client_left(void *arg)
+{
+    ((struct file_job *)arg)->x = NULL;
+}
+
+static void on_orders_done(void *arg)
+{
+    static const struct mu_http_header type = {"Content-Type",
+                                               "application/octet-stream"};
+    struct file_job *j = arg;
+    if (j->x != NULL && j->status < 0) {
+        mst_refuse(j->m, j->x, j->status == -EINVAL ? 400 : 409, "In the volume, %s.",
+                   j->err.text);
+    } else if (j->x != NULL) {
+        j->m->host->http_reply(j->x, 200, &type, 1, mu_buf_str(&j->answer),
+                               j->answer.len);
+    }
+    j->m->file_job_count--;
+    mu_buf_release(&j->answer);
+    free(j->directory);
+    free(j->orders);
+    free(j);
+}
+
+void mst_on_local_volume_files(void *arg,
+                               struct mu_http_exchange *x,
+                               const struct mu_http_request *req)
+{
+    struct mst *m = arg;
+    struct volume_search s = {0};
+    bool must_be_idle = false;
+    if (!mst_get_flag(m, x, "idle", &must_be_idle)) {
+        return;
+    }
+    (void)m->core->query(m->core, PLUG_Q_LOCAL_VOLUME, req->params[0], on_directory, &s);
+    if (s.count == 1 && must_be_idle) {
+        (void)m->core->query(m->core, MU_Q_LOCAL_TASKS, NULL, on_local_task, &s);
+    }
+    /* The agent does not know the volume's app. */
+    if (!m->host->may(m->host, req->principal, MU_ACTION_CHANGE_APPS, NULL)) {
+        mst_refuse(m, x, 403, "You may not change all apps. Ask a master.");
+    } else if (s.count != 1) {
+        mst_refuse(m, x, 424,
+                   "The agent does not have this volume, or its disk is not mounted.");
+    } else if (s.task_id != NULL) {
+        mst_refuse(m, x, 423, "The task %s uses the volume.", s.task_id);
+    } else if (m->is_stopping || m->file_job_count >= FILE_JOBS_MAX) {
+        mst_refuse(m, x, 429, "The agent is busy with other files. Try again.");
+    } else {
+        struct file_job *j = PLUG_NEW(struct file_job);
+        *j = (struct file_job){.m = m,
+                               .x = x,
+                               .directory = mu_steal(&s.directory),
+                               .orders = plug_copy(req->body, req->body_len),
+                               .len = req->body_len,
+                               .answer = {.max = VF_ANSWER_MAX}};
+        m->file_job_count++;
+        m->host->http_on_close(x, on_client_left, j);
+        plug_jobs_work(&m->jobs, run_orders, on_orders_done, j);
+    }
+    free(s.directory);
+    free(s.task_id);
+}

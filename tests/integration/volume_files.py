@@ -1,0 +1,164 @@
+"""Files travel into persistent volumes and out of them: copies, a project's folders, and an image's files. Run under with-dockerd."""
+import json
+import os
+import shutil
+import subprocess
+import urllib.parse
+
+import cluster
+from cluster import Cluster, check, wait
+from kept_volumes import muster
+
+IDLE = "trap exit TERM; sleep 1000 & wait"
+
+
+def put(top, files):
+    for name, text in files.items():
+        (top / name).parent.mkdir(parents=True, exist_ok=True)
+        (top / name).write_text(text)
+
+
+def texts(top):
+    return {str(p.relative_to(top)): p.read_text() for p in top.rglob("*") if p.is_file() and p.name != ".muster-sent"}
+
+
+def tree(top):
+    def facts(p, s):
+        return s.st_mode, s.st_uid, s.st_gid, os.readlink(p) if p.is_symlink() else p.is_file() and (p.read_bytes(), int(s.st_mtime))
+    return {str(p.relative_to(top)): facts(p, p.lstat()) for p in [top, *top.rglob("*")]}
+
+
+def directory(c, name):
+    return wait(lambda: cluster.paths(c.dir, f"*/volumes/roles/*/*#{name}*"), f"the volume {name} exists", every=0.05)[0]
+
+
+def order(c, kind, path):
+    row = c.get("/muster/volumes")["volumes"][0]
+    return c.ask("POST", f"/muster/volumes/{urllib.parse.quote(row['id'])}/files", f"{kind} 0 0 0 0 0 0 0 * *\0{path}\0\0".encode())[0]
+
+
+def a_copy_keeps_everything_and_stays_in_the_volume():
+    with Cluster(docker="", two_processes=True) as c:
+        disk = {"containerPath": "data", "mode": "RW", "persistent": {"size": 20}}
+        c.accepted("PUT", "/v2/apps/store", {"holdsOnly": True, "container": {"type": "MESOS", "volumes": [disk]}})
+        c.accepted("PUT", "/v2/apps/db", {"cmd": IDLE, "cpus": 0.1, "mem": 32, "borrows": [{"containerPath": "d", "app": "/store", "volume": "data"}]})
+        c.wait_running("db", 1)
+        volume, source, beside = directory(c, "data"), c.dir / "source", c.dir / "beside"
+        put(beside, {"file": "of the host"})
+        put(source, {"empty": "", "a b/\udcff": "odd", **{f"many/{i}": str(i) for i in range(140)}})
+        (source / "large").write_bytes(os.urandom(5 << 20))
+        (source / "link").symlink_to(beside)
+        (source / "a b").chmod(0o2750)
+        (source / "empty").chmod(0o400)
+        source.chmod(0o700)
+        try:
+            for name in ".", "link", "large":
+                os.lchown(source / name, 999, 998)
+        except OSError:
+            print("owners are left out, because there is only one user")
+        check("muster app scale /db 0" in muster(c, "volume", "copy", source, "store:data", code=5), "a borrower's task forbids a copy")
+        check("may be unusable" in muster(c, "volume", "copy", "store:data", c.dir / "early"), "a copy out only warns")
+        muster(c, "app", "scale", "db", "0")
+        put(volume, {"old/file": "old", ".muster-copy/stale": "", ".muster-part-1": ""})
+        (volume / "old/link").symlink_to(beside)
+        muster(c, "volume", "copy", "--replace", c.dir / "early", "store:data", code=2)
+        muster(c, "volume", "copy", "--replace", source, "store:data")
+        check(tree(volume) == tree(source), "the volume has the source, and nothing else")
+        muster(c, "volume", "copy", "store:data", c.dir / "out")
+        check(tree(c.dir / "out") == tree(source), "the copy out is the same")
+        muster(c, "volume", "copy", "store:data", c.dir / "out", code=1)
+        (source / "empty").chmod(0o6755)
+        muster(c, "volume", "copy", source / "empty", "store:data/new/program")
+        check((volume / "new/program").stat().st_mode & 0o7777 == 0o755, "no file gets the bit setuid")
+        os.mkfifo(volume / "pipe")
+        for kind in "rLxd":
+            for path in "link/file", "../../../../../beside/file", str(beside / "file"), "..", "many/../..":
+                check(order(c, kind, path) in (400, 409), "the order is refused", kind, path)
+        check([order(c, "r", name) for name in ("link", "pipe", "large")] == [400, 400, 200], "only files are read")
+        muster(c, "volume", "copy", source / "empty", "store:data/link/file", code=1)
+        check(texts(beside) == {"file": "of the host"}, "nothing outside has changed")
+
+
+def apply_brings_a_folder_and_keeps_the_changes_of_the_service():
+    with Cluster() as c:
+        site = c.dir / "shop/site"
+        service = {"image": "busybox", "command": "true", "volumes": ["./site:/www"], "deploy": {"replicas": 0}}
+        put(site.parent, {"compose.yaml": json.dumps({"services": {"web": service}}), ".gitignore": "*.key\n"})
+        subprocess.run(["git", "init", "-q", site.parent], check=True)
+
+        def run(verb="apply", code=0):
+            return muster(c, verb, "-f", site.parent / "compose.yaml", "--network=private", code=code)
+
+        first = {"index": "1", "gone/file": "1", "theirs": "1", "kind": "1"}
+        put(site, {**first, "secret.key": "1"})
+        check("+ gone/file" in run("diff", 7), "diff names the files")
+        run()
+        volume = directory(c, "dir-")
+        check(texts(volume) == first, "ignored files stay at home", texts(volume))
+        run("diff")
+        put(volume, {"theirs": "service", "gone/upload": "service"})
+        shutil.rmtree(site / "gone")
+        (site / "kind").unlink()
+        put(site, {"index": "2", "kind/file": "2"})
+        run()
+        second = {"index": "2", "gone/upload": "service", "theirs": "service", "kind/file": "2"}
+        check(texts(volume) == second, "changes travel, and those of the service stay", texts(volume))
+        put(site, {"index": "3", "theirs": "3"})
+        check("site/theirs" in run(code=5), "a conflict is named")
+        (site / "theirs").unlink()
+        check("has dropped it" in run(code=5) and texts(volume) == second, "a conflict changes nothing")
+
+        put(site, {"theirs": "service"})
+        shutil.rmtree(site / "kind")
+        put(site, {"kind": "3"})
+        put(volume, {"kind/upload": "service"})
+        check("site/kind," in run(code=5), "no file takes the place of the service's files")
+        (volume / "kind/upload").unlink()
+
+        # No file can be renamed to a mount point, so this apply ends after it has sent `index`.
+        put(site, {"theirs": "3"})
+        put(volume, {"theirs": "1"})
+        subprocess.run(["mount", "--bind", volume / "theirs", volume / "theirs"], check=True)
+        run(code=1)
+        subprocess.run(["umount", volume / "theirs"], check=True)
+        check(texts(volume)["index"] == "3", "the apply has ended half way")
+        put(site, {"index": "2"})
+        run()
+        third = {"index": "2", "gone/upload": "service", "theirs": "3", "kind": "3"}
+        check(texts(volume) == third, "the next apply repairs that, also from an older checkout", texts(volume))
+
+        (site / "out").symlink_to(c.dir)
+        check("leads out" in run(code=None), "a link that leads out is refused")
+        shutil.rmtree(site)
+        run()
+        check(texts(volume) == third, "a missing folder deletes nothing")
+
+
+def an_empty_volume_gets_the_files_of_the_image():
+    with Cluster(two_processes=True) as c:
+        mounts = [{"containerPath": name, "mode": "RW", "persistent": {"size": 10}} for name in ("filled", "inner", "bare")]
+        mounts += [{"containerPath": at, "hostPath": name, "mode": "RW"} for at, name in (("/etc/", "filled"), ("/etc/inner", "inner"), ("/var", "bare/."))]
+        container = {"type": "DOCKER", "docker": {"image": "busybox"}, "volumes": mounts}
+        app = {"cmd": f"echo run >>/etc/runs; {IDLE}", "cpus": 0.1, "mem": 32, "fillVolumes": True, "container": container}
+        check(c.ask("PUT", "/v2/apps/db", {**app, "container": {**container, "type": "MESOS"}})[0] == 422, "a native container is refused")
+        before = cluster.docker("GET", "/volumes")[1]["Volumes"]
+        c.accepted("PUT", "/v2/apps/db", app)
+        c.wait_running("db", 1)
+        filled = directory(c, "filled")
+        wait(lambda: (filled / "runs").exists(), "the task writes", every=0.05)
+        check((filled / "passwd").exists() and not any(directory(c, "bare").iterdir()), "only the plain mount is filled")
+        (filled / "group").unlink()
+        c.processes[1].kill()
+        c.processes[1].start()
+        c.wait_quiet()
+        c.accepted("POST", "/v2/apps/db/restart")
+        wait(lambda: (filled / "runs").read_text() == "run\nrun\n", "the second task finds the data", every=0.1)
+        c.accepted("PUT", "/v2/apps/db?force=true", {"instances": 0})
+        wait(lambda: cluster.docker("GET", "/volumes")[1]["Volumes"] == before, "the engine's volumes go with their container", every=0.1)
+        check((filled / "passwd").exists() and not (filled / "group").exists(), "the data stays as the task has left it")
+
+
+if __name__ == "__main__":
+    cluster.main(a_copy_keeps_everything_and_stays_in_the_volume,
+                 *cluster.if_docker(apply_brings_a_folder_and_keeps_the_changes_of_the_service),
+                 *cluster.if_docker(an_empty_volume_gets_the_files_of_the_image))
