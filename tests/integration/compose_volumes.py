@@ -21,7 +21,10 @@ class Master(http.server.BaseHTTPRequestHandler):
 
     def answer(self):
         p, path = self.server.project, self.path.split("?")[0]
-        body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "{}")
+        raw = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        if path.endswith("/files"):  # Each volume is empty.
+            return self.reply(b"".join(b"? 0 0 0 0 0 0 0 - *\0%s\0\0" % name for name in raw.split(b"\0")[1::3]))
+        body = json.loads(raw or "{}")
         if path == "/muster/apply":
             p.sent = {app["id"].split("/")[-1]: app for app in body["definitions"][0].get("apps", [])}
         elif path == "/muster/jobs":
@@ -31,7 +34,9 @@ class Master(http.server.BaseHTTPRequestHandler):
         answer = {"/v2/groups/shop": {"apps": stored}, "/muster/volumes": {"volumes": p.rows}, "/muster/network": {"is_ready": True},
                   "/muster/image-facts": {"volumes": ["/var/db"] if body.get("image", "").startswith("db") else []},
                   "/muster/apply": {"apps": changes, "changed": bool(changes)}}.get(path, {})
-        data = json.dumps(answer).encode()
+        return self.reply(json.dumps(answer).encode())
+
+    def reply(self, data):
         self.send_response(200)
         self.send_header("Content-Length", str(len(data)))
         self.end_headers()
@@ -67,7 +72,9 @@ class Project:
             for volume in app["container"].get("volumes", []):
                 row = {"app": app["id"], "path": volume["containerPath"], "state": "used", "host": self.hosts.get(name, "one")}
                 self.rows += [row] if "persistent" in volume and row not in self.rows else []
-        check(self.run(line, **services) == 0 and "Note:" not in self.said, "a second apply changes nothing", self.apps, self.sent, self.said)
+        status = self.run(line, **services)
+        is_same = status == 0 or status == 7 and "Files of" in self.said and self.sent.items() <= self.apps.items()
+        check(is_same and "Note:" not in self.said, "a second apply changes nothing", self.apps, self.sent, self.said)
         return said
 
     def refuses(self, words, line="diff", **services):
