@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/vec.h"
+#include "common/app_borrows.h"
 #include "domain/app/app.h"
 #include "domain/texts.h"
 #include "machine/apps/claims.h"
@@ -32,6 +33,27 @@ bool release_restores(const struct scheduler_change *c)
     return old != NULL && (c->to == NULL || !put_apps_changes_nothing(c->to, old));
 }
 
+/* Does `app` borrow a volume of an app that d has stopped, and that the rollback starts
+ * again? Then it may be the same database under a new name. */
+static bool has_taken_volume(const struct deployment *d, const struct mu_app *app)
+{
+    for (size_t i = 0; app != NULL && app->borrows.count > 0 && i < d->change_count;
+         i++) {
+        const struct scheduler_change *c = &d->changes[i];
+        const struct mu_app *old = release_old_version(c);
+        bool returns = release_restores(c) && old->instances > 0 && !old->holds_only &&
+                       (c->to == NULL || c->to->instances == 0);
+        for (size_t k = 0; returns && k < app->borrows.count; k++) {
+            const struct plug_borrow b = plug_borrow_at(app, k);
+            if (strcmp(b.lender, c->app_id) == 0 ||
+                plug_borrows_from(old, b.lender, b.volume)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 void release_return_claims(struct proposal *p, const struct deployment *d)
 {
     struct mu_map needed = {0};
@@ -42,7 +64,8 @@ void release_return_claims(struct proposal *p, const struct deployment *d)
     }
     for (size_t i = 0; i < d->change_count; i++) {
         const struct scheduler_change *c = &d->changes[i];
-        if (!release_restores(c) && claims_meet(c->to, &needed)) {
+        if (!release_restores(c) &&
+            (claims_meet(c->to, &needed) || has_taken_volume(d, c->to))) {
             /* With instances, the rollback would wait for an app that may never start. */
             struct mu_app *to = mu_app_clone(c->to);
             to->instances = 0;

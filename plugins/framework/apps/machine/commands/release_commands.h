@@ -21,7 +21,8 @@ void release_prepare(const struct scheduler *s, struct proposal *p);
 /* Would an automatic rollback give this app another definition? It deletes no app. */
 bool release_restores(const struct scheduler_change *c);
 /* An automatic rollback of d keeps d's new apps. Add to p that such an app is suspended,
- * without `expose`, if it has taken a port or a host from an app that goes back. */
+ * without `expose`, if it has taken a port, a host or a volume from an app that goes
+ * back. */
 void release_return_claims(struct proposal *p, const struct deployment *d);
 /* May p replace the running deployment d without `force`? */
 bool release_yields(const struct scheduler *s,

@@ -217,11 +217,28 @@ static void add_steps(struct planner_plan *p, const struct layered *all, size_t 
     }
 }
 
+static bool has_borrower(const struct planner_input *in)
+{
+    bool has = false;
+    for (size_t i = 0; i < in->change_count; i++) {
+        const struct scheduler_change *c = &in->changes[i];
+        has = has || (c->to != NULL && c->to->borrows.count > 0);
+    }
+    return has;
+}
+
+static bool leaves_volumes(const struct scheduler_change *c)
+{
+    return c->from != NULL && c->to->instances == 0 &&
+           c->from->disk_count + c->from->borrows.count > 0;
+}
+
 void planner_plan(const struct planner_input *in, struct planner_plan *out)
 {
     *out = (struct planner_plan){0};
     struct walk w = {.in = in};
     MU_VEC(struct layered) all = {0};
+    bool lends = has_borrower(in);
     out->affected = mu_xcalloc(in->change_count, sizeof(char *));
     out->pods = mu_xcalloc(in->change_count, sizeof(char *));
     for (size_t i = 0; i < in->change_count; i++) {
@@ -241,6 +258,7 @@ void planner_plan(const struct planner_input *in, struct planner_plan *out)
             (void)walk_from(&w, c->app_id, false);
             const struct node *n = mu_map_get(&w.nodes, c->app_id);
             uint32_t layer = LAYER_FIRST + (in->ignores_dependencies ? 0 : n->depth);
+            layer = lends && leaves_volumes(c) ? LAYER_STOP : layer;
             MU_VEC_PUSH(&all, ((struct layered){layer, kind, c->app_id}));
         }
         if (all.count > before) {

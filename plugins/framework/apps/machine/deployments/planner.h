@@ -5,6 +5,9 @@
  * step follows for each layer of the dependency graph, beginning with the apps that
  * depend on no other. An app that does not change has no action, and a step without
  * actions is left out.
+ *
+ * If a changed app borrows volumes, the first step also has the apps with volumes that
+ * are scaled to 0, because another app may be about to open their files.
  */
 #ifndef MU_APPS_MACHINE_DEPLOYMENTS_PLANNER_H
 #define MU_APPS_MACHINE_DEPLOYMENTS_PLANNER_H
