@@ -179,6 +179,10 @@ write_upgrade(struct cmp_run *r, struct cmp_app *a, const struct cmp_node *updat
     if (!stops_first && (is_global || (order == NULL && parallelism == NULL))) {
         return;
     }
+    /* Otherwise a host that comes back would run the old instance and its successor. */
+    if (stops_first && json_object_get(a->json, "borrows") != NULL) {
+        cmp_json_set(a->json, "unreachableStrategy", json_string("disabled"));
+    }
     double count = fmax(instance_count(a), 1),
            at_once = cmp_number(update, "parallelism", 1);
     at_once = at_once < 1 || at_once > count ? count : at_once;

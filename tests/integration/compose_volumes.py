@@ -129,6 +129,7 @@ def shared_volumes_stay_where_they_are():
         check([p.place("a", "/v"), p.place("c", "/w")] == [("a", "v"), ("volumes", "w")], "only a shared volume gets a holder")
         check(p.apps["volumes"]["constraints"] == [["disk", "LIKE", "ssd"]], "the holder has the constraints")
         check(p.apps["b"]["upgradeStrategy"]["maximumOverCapacity"] == 0 and "upgradeStrategy" not in p.apps["c"], "a writer stops first")
+        check(p.apps["b"]["unreachableStrategy"] == "disabled", "a writer is not replaced while it may still run")
         p.release(a=["v:/v"], b=["v:/v"], c=["w:/w"])
         check([p.place("b", "/v"), p.place("c", "/w")] == [("a", "v"), ("volumes", "w")], "no volume moves")
         p.refuses("only while that service has one", a={"volumes": ["v:/v"], "scale": 2}, b=["v:/v"])

@@ -434,6 +434,94 @@ static void a_borrower_says_what_it_waits_for(void **state)
     world_close(&w);
 }
 
+/* ---- a database under a new name ---- */
+
+static void assert_one_database(struct world *w)
+{
+    assert_true(fake_count(w, "/db", false, NULL) + fake_count(w, "/pg", false, NULL) +
+                    fake_count(w, "/new", false, NULL) <=
+                1);
+}
+
+static struct mu_app *successor(const char *id)
+{
+    struct mu_app *a = borrow(make_app(id, 1), "/db a");
+    a->upgrade = (struct mu_upgrade_strategy){0};
+    a->unreachable.disabled = true;
+    a->release = (struct mu_release_policy){
+        .is_set = true, .watch_ms = MINUTE_MS, .deadline_ms = 2 * MINUTE_MS};
+    mu_strings_add(&a->dependencies, "/db");
+    return a;
+}
+
+/* Without `gone`, /db stops. Otherwise that app is deleted. */
+static void rename_to(struct world *w, const char *id, const char *gone)
+{
+    struct mu_app *apps[] = {successor(id), db("a")};
+    apps[1]->instances = 0;
+    const struct mu_command_request all = {.struct_size = sizeof(all),
+                                           .type = MU_CMD_APPS_PUT,
+                                           .apps = (const struct mu_app *const *)apps,
+                                           .app_count = 2,
+                                           .ids = &gone,
+                                           .id_count = gone != NULL};
+    uint64_t c = world_command(w, &all);
+    world_advance(w, 10000);
+    assert_ok(w, c);
+    assert_int_equal(fake_count(w, id, true, NULL), 1);
+    mu_app_unref(apps[0]);
+    mu_app_unref(apps[1]);
+}
+
+static void open_with_database(struct world *w)
+{
+    world_open(w);
+    w->watch = assert_one_database;
+    w->kill_takes_ms = 2000;
+    deploy(w, on(w, 0, db("a")));
+}
+
+static void a_rollback_stops_the_successor_first(void **state)
+{
+    (void)state;
+    for (int is_second = 0; is_second < 2; is_second++) {
+        struct world w;
+        open_with_database(&w);
+        if (is_second) {
+            rename_to(&w, "/pg", NULL);
+            world_advance(&w, 5 * MINUTE_MS);
+        }
+        rename_to(&w, "/new", is_second ? "/pg" : NULL);
+        for (int i = 0; i < 20 && fake_count(&w, "/new", false, NULL) > 0; i++) {
+            fake_update(&w, fake_nth(&w, "/new", 0), MU_TASK_FAILED);
+            world_advance(&w, 10000);
+        }
+        world_advance(&w, 60 * MINUTE_MS);
+        assert_int_equal(fake_count(&w, is_second ? "/pg" : "/db", true, NULL), 1);
+        assert_false(view_deployment(&w).found);
+        world_close(&w);
+    }
+}
+
+static void an_unreachable_borrower_is_awaited(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_database(&w);
+    rename_to(&w, "/pg", NULL);
+    world_advance(&w, 5 * MINUTE_MS);
+    fake_unreachable(&w, 0);
+    struct mu_app *next = successor("/pg");
+    next->release = (struct mu_release_policy){0};
+    set_text(&next->cmd, "next");
+    assert_ok(&w, put(&w, next));
+    world_advance(&w, 60 * MINUTE_MS);
+    fake_reachable(&w, 0);
+    world_advance(&w, MINUTE_MS);
+    assert_int_equal(fake_count(&w, "/pg", true, "next"), 1);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -448,6 +536,8 @@ int main(void)
         cmocka_unit_test(a_new_holder_goes_to_the_data_of_its_borrower),
         cmocka_unit_test(changes_that_would_break_a_loan_are_refused),
         cmocka_unit_test(a_borrower_says_what_it_waits_for),
+        cmocka_unit_test(a_rollback_stops_the_successor_first),
+        cmocka_unit_test(an_unreachable_borrower_is_awaited),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

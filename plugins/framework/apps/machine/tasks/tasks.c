@@ -212,7 +212,8 @@ bool task_must_be_awaited(const struct sched_task *t)
 {
     /* A user who wipes an instance has given up its data. */
     bool is_given_up = t->home != NULL && t->home->state == HOME_GIVEN_UP;
-    return app_is_tied(t->def) && strategy_of(t)->disabled && !is_given_up;
+    return (app_is_tied(t->def) || t->def->borrows.count > 0) &&
+           strategy_of(t)->disabled && !is_given_up;
 }
 
 static uint64_t unreachable_deadline(const struct sched_task *t)

@@ -172,9 +172,9 @@ void task_uses_home(struct scheduler *s, struct sched_task *t);
  * is freed when the commit is durable. */
 void task_end(struct scheduler *s, struct sched_task *t, uint32_t state);
 /* Return true if the scheduler may neither forget t nor replace it while its agent is
- * unreachable. This is the case if t uses volumes that only one task may use, and its
- * unreachableStrategy is disabled. The scheduler must then be certain that t has
- * ended. */
+ * unreachable. This is the case if t uses volumes that only one task may use, or borrowed
+ * ones, and its unreachableStrategy is disabled. The scheduler must then be certain that
+ * t has ended. */
 bool task_must_be_awaited(const struct sched_task *t);
 /* Call this when the app's definition or deployment has changed. It decides again which
  * of the app's tasks run the wanted configuration. */
