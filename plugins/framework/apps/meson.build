@@ -46,7 +46,7 @@ scheduler_sources = files(
     'machine/homes/fit.c',
     'machine/homes/homes.c',
     'machine/homes/missing.c',
-    'machine/homes/numbers.c',
+    'machine/homes/ids.c', 'machine/homes/numbers.c',
     'machine/homes/resize.c',
     'machine/homes/resources.c',
     'machine/homes/restore.c',

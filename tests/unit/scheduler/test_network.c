@@ -265,7 +265,7 @@ static void take_home(void *arg, const void *data)
 {
     const struct mu_home_row *row = data;
     char(*ids)[MU_ID_MAX] = arg;
-    (void)snprintf(ids[numbers_of_id(row->id)], MU_ID_MAX, "%s", row->id);
+    (void)snprintf(ids[ids_number(row->id)], MU_ID_MAX, "%s", row->id);
 }
 
 static uint64_t restore_instead_of(const char *home)

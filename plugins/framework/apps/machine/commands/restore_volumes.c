@@ -108,7 +108,7 @@ static void on_kept_volume(void *arg, const void *row)
     struct kept_search *k = arg;
     const struct mu_volume_row *v = row;
     if (v->role == NULL && v->home_id != NULL && strcmp(v->id, k->id) == 0) {
-        k->number = numbers_of_id(v->home_id);
+        k->number = ids_number(v->home_id);
     }
 }
 
@@ -142,10 +142,10 @@ static int choose_id(struct scheduler *s,
         }
         kept.number = HOME_NO_NUMBER;
     }
-    numbers_draw_id(s,
-                    kept.number == HOME_NO_NUMBER && replaced != NULL ? replaced->number
-                                                                      : kept.number,
-                    &r->id);
+    ids_draw(s,
+             kept.number == HOME_NO_NUMBER && replaced != NULL ? replaced->number
+                                                               : kept.number,
+             &r->id);
     return 0;
 }
 
@@ -181,7 +181,7 @@ void restore_record(const struct scheduler *s,
     store_record_ended_homes(s, r->app_id, out);
     /* This home borrows from r, and only serves to copy the record. */
     const struct sched_home h = {.id = r->id,
-                                 .number = numbers_of_id(r->id.s),
+                                 .number = ids_number(r->id.s),
                                  .app_id = r->app_id,
                                  .agent_id = r->agent_id,
                                  .host = r->host,

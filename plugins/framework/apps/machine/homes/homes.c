@@ -7,7 +7,6 @@
 #include "base/alloc.h"
 #include "base/sm.h"
 #include "machine/apps/apps.h"
-#include "machine/homes/numbers.h"
 #include "machine/machine.h"
 #include "machine/states.h"
 #include "machine/tasks/tasks.h"
@@ -60,7 +59,7 @@ home_add(struct scheduler *s, const char *app_id, const struct mu_uuid *id)
 {
     struct sched_home *h = MU_NEW(struct sched_home);
     h->id = *id;
-    h->number = numbers_of_id(id->s);
+    h->number = ids_number(id->s);
     h->app_id = mu_xstrdup(app_id);
     h->key = make_key(app_id, id->s);
     h->is_wanted = true;

@@ -17,6 +17,7 @@
 
 #include "base/omap.h"
 #include "domain/message.h"
+#include "machine/homes/ids.h"
 #include "machine/scheduler.h"
 #include "machine/states.h"
 #include "machine/timers.h"
@@ -43,7 +44,6 @@ struct home_resize {
     bool bars_older;
 };
 #define HOME_BAR "muster_new_ports"
-#define HOME_NO_NUMBER UINT32_MAX
 
 struct sched_home {
     char *key; /* "<id of the app> <id>", so an app's homes sort together */

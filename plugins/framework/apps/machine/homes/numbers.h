@@ -13,10 +13,7 @@
 
 /* The lowest number that no home of the app has. Homes that are given up have none. */
 uint32_t numbers_find_free(const struct scheduler *s, const char *app_id);
-/* Draw the id of a new home. */
-void numbers_draw_id(struct scheduler *s, uint32_t number, struct mu_uuid *out);
-/* These two return HOME_NO_NUMBER if there is none. `id` ends with the id of a home. */
-uint32_t numbers_of_id(const char *id);
+/* Returns HOME_NO_NUMBER if there is none. */
 uint32_t numbers_of_task(const struct mu_task_info *task);
 /* Call this before a launch in h, which stores the home. */
 void numbers_settle(const struct scheduler *s, struct sched_home *h);

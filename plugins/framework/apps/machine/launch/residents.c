@@ -103,7 +103,7 @@ static enum resident_answer make_new(struct scheduler *s,
         return RESIDENT_REFUSED;
     }
     struct mu_uuid id;
-    numbers_draw_id(s, numbers_find_free(s, a->id), &id);
+    ids_draw(s, numbers_find_free(s, a->id), &id);
     const struct home_owner owner = {role, s->cfg.principal, s->framework_id.s, id.s,
                                      NULL};
     struct home_match m;
