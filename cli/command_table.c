@@ -604,10 +604,11 @@ static const struct cli_command table[] = {
      .summary = "send an image of this machine to the masters, and print its name",
      .text = "Docker or Podman must have IMAGE. Only the layers that the masters lack "
              "are sent. The apps and jobs in the group of APP may use the image. By "
-             "default, APP is the image's own name, in the root group.\n"
+             "default, APP is the image's own name, in the root group. With --force, the "
+             "image may be for another platform than the leading master's.\n"
              "\n"
              "  muster image push web:dev shop/web",
-     .options = CLI_BIT(CLI_TIMEOUT),
+     .options = CLI_BIT(CLI_TIMEOUT) | CLI_BIT(CLI_FORCE),
      .least = 1,
      .most = 2,
      .first = CLI_TEXT,

@@ -111,9 +111,10 @@ add_build_sources(struct cmp_apps *all, json_t *order, const struct cmp_node *bu
 }
 
 /* Return an order of cli/images/builder.h. */
-static json_t *order_of_build(struct cmp_apps *all, const struct cmp_node *build)
+static json_t *order_of_build(struct cmp_apps *all, const struct cmp_node *service)
 {
     struct cmp_run *r = all->r;
+    const struct cmp_node *build = cmp_get(service, "build");
     const struct cmp_node *at = cmp_get(build, "context"),
                           *file = cmp_get(build, "dockerfile");
     const char *context = at != NULL ? at->text : ".";
@@ -131,6 +132,9 @@ static json_t *order_of_build(struct cmp_apps *all, const struct cmp_node *build
         if (file != NULL) {
             cmp_json_add(order, "options", json_sprintf("--file=%s", name));
         }
+    }
+    if (cmp_text(service, "platform", "")[0] != '\0') {
+        cmp_json_set(order, "platform", json_string(cmp_text(service, "platform", "")));
     }
     add_build_options(order, build);
     add_build_sources(all, order, build);
@@ -199,6 +203,11 @@ void cmp_builds_write(struct cmp_apps *all, const struct cmp_request *request)
     for (size_t i = 0; i < all->count; i++) {
         struct cmp_app *a = &all->v[i];
         const struct cmp_app *maker = find_maker(all, a, request->builds_all);
+        if (maker != a && cmp_get(a->service, "platform") != NULL) {
+            cmp_warn(all->r, cmp_get(a->service, "platform"),
+                     "'platform' has no effect. Each host pulls the image for its own "
+                     "platform.");
+        }
         if (maker == NULL && cmp_get(a->service, "build") != NULL) {
             cmp_warn(
                 all->r, cmp_get(a->service, "build"),
@@ -211,8 +220,8 @@ void cmp_builds_write(struct cmp_apps *all, const struct cmp_request *request)
             cmp_json_set(wishes, a->id,
                          json_pack("{s:s++, s:b, s:o, s:s, s:s*}", "path", all->group,
                                    "/", a->name, "isJob", a->is_job, "build",
-                                   order_of_build(all, cmp_get(maker->service, "build")),
-                                   "tag", built_name(all, maker, '-'), "otherwise",
+                                   order_of_build(all, maker->service), "tag",
+                                   built_name(all, maker, '-'), "otherwise",
                                    given[0] != '\0' ? given : NULL));
         }
     }

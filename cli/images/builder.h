@@ -8,7 +8,8 @@
 struct cli_session;
 
 /* `order` has the "context", the "options" of `docker build`, and perhaps the text of a
- * Dockerfile as "inline". The image gets the name `tag`. */
+ * Dockerfile as "inline". Its "platform" is for the caller. The image gets the name
+ * `tag`. */
 int cli_builder_build(struct cli_session *s,
                       const json_t *order,
                       const char *platform,

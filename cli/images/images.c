@@ -88,7 +88,9 @@ static int find_local_image(struct cli_session *s,
     const json_t *order = json_object_get(wish, "build");
     const json_t *platforms = json_object_get(all->cluster, "platforms");
     const char *tag = cli_text(wish, order != NULL ? "tag" : "local");
-    const char *platform = json_string_value(json_array_get(platforms, 0));
+    const json_t *wanted = json_object_get(order, "platform");
+    const char *platform =
+        json_string_value(wanted != NULL ? wanted : json_array_get(platforms, 0));
     mu_auto_free char *key =
         order != NULL ? json_dumps(order, JSON_SORT_KEYS) : mu_xstrdup(tag);
     *out = json_object_get(all->local, key);
@@ -110,8 +112,16 @@ static int find_local_image(struct cli_session *s,
         }
     }
     mu_auto_free char *known = cli_joined(platforms);
-    cli_error(s, "The image %s is for %s, but the cluster runs %s. Build it for that.",
-              tag, cli_text(*out, "platform"), known);
+    /* The masters know only their own platform, and agents may have another one. */
+    if (wanted != NULL || cli_has(&s->args, CLI_FORCE) ||
+        strcmp(s->command->name, "diff") == 0) {
+        cli_hint(s, "Warning: The image %s is for %s, but the leading master runs %s.",
+                 tag, cli_text(*out, "platform"), known);
+        return CLI_DONE;
+    }
+    cli_error(s, "The image %s is for %s, but the leading master runs %s.", tag,
+              cli_text(*out, "platform"), known);
+    cli_hint(s, "Build it for that. If some agents can run it as it is, add --force.");
     return CLI_FAILED;
 }
 

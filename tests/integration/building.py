@@ -101,6 +101,9 @@ def definitions(s):
     s.run("job start own.once", 0, "summer")
     s.run("apply -f apps.yaml -f more.json --no-build", 0, "Nothing to change")
     check(json.loads(s.run("image push worker:dev own/worker --json"))["sent_bytes"] == 0, "a second push sends nothing")
+    put(s.dir / "alien/Dockerfile", "FROM scratch\nCOPY Dockerfile /\n")
+    s.compose("diff", {"alien": {"build": "alien", "platform": "linux/s390x"}}, 7, "is for linux/s390x")
+    s.run("image push shop-alien", 1, "add --force")
     s.run("image push absent:1", 1, "No such image")
     for path, body in (("/v2/apps", {"id": "/a", "cmd": "true", "build": {}}), ("/v2/apps", {"id": "/a", "container": {"docker": {"image": "local:a:1"}}}),
                        ("/v1/jobs", {"id": "a", "run": {"cmd": "true", "cpus": 1, "mem": 32, "disk": 0, "build": {}}})):
