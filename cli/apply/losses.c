@@ -160,13 +160,41 @@ static void warn_of_docker_volumes(struct cli_session *s, const json_t *fresh)
     }
 }
 
+/* Return true if an app that has left the file would run beside its successor. */
+static bool
+explain_twins(struct cli_session *s, const struct cli_stack *stack, const json_t *diff)
+{
+    const char *id;
+    const json_t *volume;
+    bool has_any = false;
+    json_object_foreach (json_object_get(stack->storage, "twins"), id, volume) {
+        if (cli_find(json_object_get(stack->group, "apps"), "id", id) == NULL &&
+            !cli_is(cli_find(json_object_get(diff, "apps"), "id", id), "action",
+                    "delete")) {
+            cli_hint(s,
+                     "Warning: %s has left the file, but still uses '%s'. If it was "
+                     "renamed, add --prune, or stop it first: muster app scale %s 0",
+                     id, json_string_value(volume), id + 1);
+            has_any = true;
+        }
+    }
+    return has_any;
+}
+
 int cli_losses_check(struct cli_session *s,
                      const struct cli_stack *stack,
                      const json_t *diff)
 {
     const json_t *old, *stored = json_object_get(stack->storage, "stored");
     size_t i;
-    bool loses = false;
+    bool loses = false, may_stop = !cli_has(&s->args, CLI_FORCE) &&
+                                   strcmp(s->command->name, "apply") == 0;
+    if (explain_twins(s, stack, diff) && may_stop) {
+        cli_error(s, "Nothing is changed, because two databases on the same files would "
+                     "destroy them.");
+        cli_hint(s, "If the services can share their files, add --force.");
+        return CLI_FAILED;
+    }
     warn_of_docker_volumes(s, json_object_get(stack->storage, "fresh"));
     json_array_foreach (json_object_get(stored, "apps"), i, old) {
         const char *path, *id = cli_text(old, "id");
@@ -202,8 +230,7 @@ int cli_losses_check(struct cli_session *s,
             }
         }
     }
-    if (!loses || cli_has(&s->args, CLI_FORCE) ||
-        strcmp(s->command->name, "apply") != 0) {
+    if (!loses || !may_stop) {
         return CLI_DONE;
     }
     cli_error(s, "Nothing is changed, because services would lose their data.");

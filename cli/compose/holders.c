@@ -112,19 +112,33 @@ static void warn_of_kept_data(struct cmp_apps *all, const struct cmp_store *stor
     }
 }
 
+/* Whether the release starts a service that uses the store. */
+static bool gets_new_user(const struct cmp_apps *all, const struct cmp_store *store)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        if (store->users[i] && !all->v[i].is_job && cmp_replicas(&all->v[i]) > 0 &&
+            cli_integer(stored_app(all, all->v[i].id), "instances") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A renamed database would run beside its old self, on the same files. */
-static void warn_of_old_borrowers(struct cmp_apps *all, const struct cmp_store *store)
+static void find_twins(struct cmp_apps *all, const struct cmp_store *store)
 {
     size_t i;
     const json_t *app;
     json_array_foreach (json_object_get(all->stored, "apps"), i, app) {
         const char *id = cli_text(app, "id");
-        if (!store->is_pin && is_retired(all, id) && cli_integer(app, "instances") > 0 &&
-            cli_find(json_object_get(app, "borrows"), "volume", store->name) != NULL) {
-            cmp_warn(all->r, store->at,
-                     "%s has left the file, but still uses '%s'. If it was renamed, stop "
-                     "it first: muster app scale %s 0",
-                     id, store->shown, id + 1);
+        bool stops_first = cli_number(json_object_get(app, "upgradeStrategy"),
+                                      "maximumOverCapacity") == 0;
+        if (is_retired(all, id) && cli_integer(app, "instances") > 0 && stops_first &&
+            (cli_find(json_object_get(app, "borrows"), "volume", store->name) != NULL ||
+             cmp_stored_volume(app, store->name) != NULL) &&
+            gets_new_user(all, store)) {
+            cmp_json_set(json_object_get(all->storage, "twins"), id,
+                         json_string(store->shown));
         }
     }
 }
@@ -353,10 +367,11 @@ void cmp_holders_plan(struct cmp_apps *all)
 {
     bool is_settled[CMP_SERVICES_MAX] = {0};
     cmp_json_set(all->storage, "hosts", json_object());
+    cmp_json_set(all->storage, "twins", json_object());
     EACH_STORE(store, all)
     {
         choose_owner(all, store);
-        warn_of_old_borrowers(all, store);
+        find_twins(all, store);
     }
     for (size_t i = 0; i < all->count; i++) {
         struct tied_set set = {0};
