@@ -111,8 +111,7 @@ static int find_files(struct volume_copy *c)
 static const char *target_of(struct volume_copy *c, const struct vf_entry *e)
 {
     const char *rest = e->path + strnlen(e->path, strlen(c->source));
-    return cli_end_join(c->to, c->replaces ? VF_STAGED : c->target,
-                        rest + (*rest == '/'));
+    return cli_end_join(c->to, c->target, rest + (*rest == '/'));
 }
 
 static int copy_files(struct volume_copy *c)
@@ -125,6 +124,7 @@ static int copy_files(struct volume_copy *c)
     int status = cli_end_list(c->to, "", &there);
     size_t first = there.count > 0 && !c->replaces && *c->target == '\0';
     MU_VEC_RELEASE(&there);
+    c->target = c->replaces ? cli_end_part(c->to) : c->target;
     status = status != CLI_DONE ? status : cli_end_tidy(c->to);
     for (size_t i = first; status == CLI_DONE && i < c->all.count; i++) {
         struct vf_entry e = c->all.v[i];
@@ -144,9 +144,9 @@ static int copy_files(struct volume_copy *c)
     }
     /* The old content goes only when the new one is complete. */
     if (status == CLI_DONE && c->replaces && cli_end_flush(c->to) == CLI_DONE) {
-        c->replaces = false;
-        if (cli_end_order(c->to, &(struct vf_entry){.kind = VF_SWAP}) != CLI_DONE ||
-            cli_end_flush(c->to) != CLI_DONE) {
+        const struct vf_entry swap = {.kind = VF_SWAP, .path = c->target};
+        c->target = "";
+        if (cli_end_order(c->to, &swap) != CLI_DONE || cli_end_flush(c->to) != CLI_DONE) {
             cli_hint(c->s, "The volume may be incomplete. Repeat the command before you "
                            "start its app.");
         }

@@ -141,8 +141,8 @@ int cli_end_list(struct cli_end *e, const char *path, struct cli_entries *out)
     (void)cli_end_ask(e, &(struct vf_entry){.kind = VF_LIST, .path = path}, &all);
     for (struct vf_entry *one = all.v; one != NULL && one < all.v + all.count; one++) {
         one->path = cli_end_join(e, path, one->path);
-        if (!is_part_name(one->path) && strcmp(one->path, VF_STAGED) != 0 &&
-            strcmp(one->path, CLI_SENT) != 0 && strcmp(one->hash, VF_ABSENT) != 0) {
+        if (!is_part_name(one->path) && strcmp(one->path, CLI_SENT) != 0 &&
+            strcmp(one->hash, VF_ABSENT) != 0) {
             MU_VEC_PUSH(out, *one);
         }
     }
@@ -155,7 +155,7 @@ int cli_end_tidy(struct cli_end *e)
     struct cli_entries all = {0};
     (void)cli_end_ask(e, &(struct vf_entry){.kind = VF_LIST}, &all);
     for (size_t i = 0; i < all.count; i++) {
-        if (is_part_name(all.v[i].path) || strcmp(all.v[i].path, VF_STAGED) == 0) {
+        if (is_part_name(all.v[i].path)) {
             (void)cli_end_order(
                 e, &(struct vf_entry){.kind = VF_REMOVE, .path = all.v[i].path});
         }
@@ -164,16 +164,15 @@ int cli_end_tidy(struct cli_end *e)
     return e->status;
 }
 
-/* Two users may copy at once, and must not write into the same part. */
-static const char *part_name(struct cli_end *e)
+const char *cli_end_part(struct cli_end *e)
 {
-    return mu_arena_printf(&e->arena, VF_PART "%d-%lld", (int)getpid(),
-                           (long long)rt_clock_wall_ms());
+    return mu_arena_printf(&e->arena, VF_PART "%d-%zu-%lld", (int)getpid(),
+                           e->part_count++, (long long)rt_clock_wall_ms());
 }
 
 int cli_end_write(struct cli_end *e, struct vf_entry file, const struct mu_buf *bytes)
 {
-    struct vf_entry piece = {.kind = VF_PIECE, .path = part_name(e)};
+    struct vf_entry piece = {.kind = VF_PIECE, .path = cli_end_part(e)};
     do {
         size_t rest = bytes->len - (size_t)piece.offset;
         piece.data = mu_buf_str(bytes) + piece.offset;
@@ -194,7 +193,7 @@ int cli_end_copy(struct cli_end *from,
     if (entry.kind != VF_FILE) {
         return cli_end_order(to, &entry);
     }
-    struct vf_entry piece = {.kind = VF_PIECE, .path = part_name(to)};
+    struct vf_entry piece = {.kind = VF_PIECE, .path = cli_end_part(to)};
     struct cli_entries got = {0};
     do {
         const struct vf_entry read = {

@@ -25,7 +25,7 @@ struct cli_end {
     int status;
     struct mu_error err;
     struct mu_buf orders, answer;
-    size_t order_count;
+    size_t order_count, part_count;
     struct mu_arena arena; /* the texts of its entries */
 };
 
@@ -48,6 +48,8 @@ int cli_end_ask(struct cli_end *e, const struct vf_entry *order, struct cli_entr
 int cli_end_list(struct cli_end *e, const char *path, struct cli_entries *out);
 /* Remove what an interrupted copy has left. */
 int cli_end_tidy(struct cli_end *e);
+/* A new name for a part, because two users may copy at once. The end owns it. */
+const char *cli_end_part(struct cli_end *e);
 /* Write a file with these bytes. */
 int cli_end_write(struct cli_end *e, struct vf_entry file, const struct mu_buf *bytes);
 /* Create `entry` at `to`. A file's content comes from `path` of `from`. */

@@ -45,7 +45,7 @@ def a_copy_keeps_everything_and_stays_in_the_volume():
         c.wait_running("db", 1)
         volume, source, beside = directory(c, "data"), c.dir / "source", c.dir / "beside"
         put(beside, {"file": "of the host"})
-        put(source, {"empty": "", "a b/\udcff": "odd", **{f"many/{i}": str(i) for i in range(140)}})
+        put(source, {"empty": "", "a b/\udcff": "odd", **{f"many/{i}": str(i) for i in range(130)}})
         (source / "large").write_bytes(os.urandom(5 << 20))
         (source / "link").symlink_to(beside)
         (source / "a b").chmod(0o2750)
@@ -59,7 +59,7 @@ def a_copy_keeps_everything_and_stays_in_the_volume():
         check("muster app scale /db 0" in muster(c, "volume", "copy", source, "store:data", code=5), "a borrower's task forbids a copy")
         check("may be unusable" in muster(c, "volume", "copy", "store:data", c.dir / "early"), "a copy out only warns")
         muster(c, "app", "scale", "db", "0")
-        put(volume, {"old/file": "old", ".muster-copy/stale": "", ".muster-part-1": ""})
+        put(volume, {"old/file": "old", ".muster-part-2/stale": "", ".muster-part-1": ""})
         (volume / "old/link").symlink_to(beside)
         muster(c, "volume", "copy", "--replace", c.dir / "early", "store:data", code=2)
         muster(c, "volume", "copy", "--replace", source, "store:data")
@@ -70,6 +70,8 @@ def a_copy_keeps_everything_and_stays_in_the_volume():
         (source / "empty").chmod(0o6755)
         muster(c, "volume", "copy", source / "empty", "store:data/new/program")
         check((volume / "new/program").stat().st_mode & 0o7777 == 0o755, "no file gets the bit setuid")
+        orders = ("d", ".muster-part-3/a"), ("S", ".muster-part-3"), ("S", "many"), ("S", "")
+        check([order(c, *o) for o in orders] == [409, 409, 400, 400] and (volume / "large").exists(), "a copy that has lost its part replaces nothing")
         os.mkfifo(volume / "pipe")
         for kind in "rLxd":
             for path in "link/file", "../../../../../beside/file", str(beside / "file"), "..", "many/../..":

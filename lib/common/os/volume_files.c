@@ -140,6 +140,11 @@ static int vf_set_owner(struct vf_place *p, int fd, const char *name, struct vf_
     return 0;
 }
 
+static bool vf_is_part(const char *name)
+{
+    return strncmp(name, VF_PART, strlen(VF_PART)) == 0 && strchr(name, '/') == NULL;
+}
+
 /* Open the directory above the path. The caller closes p->dir in any case. */
 static int vf_walk(struct vf_place *p, const char *path, bool makes)
 {
@@ -155,7 +160,9 @@ static int vf_walk(struct vf_place *p, const char *path, bool makes)
         if (*at == '\0') {
             break;
         }
-        bool is_new = makes && mkdirat(p->dir, p->name, 0700) == 0;
+        /* If another copy has removed a part, it must not come back without its files. */
+        bool is_new =
+            makes && !vf_is_part(p->name) && mkdirat(p->dir, p->name, 0700) == 0;
         int next = vf_open_directory(p->dir, p->name);
         if (is_new && next >= 0) {
             (void)vf_set_owner(p, next, "", (struct vf_entry){.uid = -1, .gid = -1});
@@ -288,11 +295,6 @@ static int vf_check_was(const struct vf_place *p, const struct vf_entry *order)
     return rc == 0 && strcmp(now.hash, order->was) != 0 ? -ESTALE : rc;
 }
 
-static bool vf_is_part(const char *name)
-{
-    return strncmp(name, VF_PART, strlen(VF_PART)) == 0 && strchr(name, '/') == NULL;
-}
-
 static int vf_write_piece(const struct vf_place *p, const struct vf_entry *e)
 {
     struct stat st = {0};
@@ -370,11 +372,11 @@ static int vf_make_directory(struct vf_place *p, const struct vf_entry *e)
     return rc < 0 ? rc : vf_result(fsync(p->dir));
 }
 
-/* A directory that still has files stays, except for VF_STAGED. */
+/* A directory that still has files stays, except for a part. */
 static int vf_remove(const struct vf_place *p, const struct vf_entry *e)
 {
-    if (strcmp(e->path, VF_STAGED) == 0) {
-        return plug_tree_remove(p->top, VF_STAGED, NULL, NULL);
+    if (vf_is_part(e->path)) {
+        return plug_tree_remove(p->top, e->path, NULL, NULL);
     }
     int rc = vf_check_was(p, e);
     rc = rc < 0 ? rc : vf_result(unlinkat(p->dir, p->name, 0));
@@ -384,8 +386,7 @@ static int vf_remove(const struct vf_place *p, const struct vf_entry *e)
 
 static int vf_on_old(struct vf_place *p, int dir, const char *name)
 {
-    (void)p;
-    return strcmp(name, VF_STAGED) == 0 ? 0 : plug_tree_remove(dir, name, NULL, NULL);
+    return strcmp(name, p->name) == 0 ? 0 : plug_tree_remove(dir, name, NULL, NULL);
 }
 
 static int vf_on_staged(struct vf_place *p, int dir, const char *name)
@@ -396,10 +397,11 @@ static int vf_on_staged(struct vf_place *p, int dir, const char *name)
 static int vf_swap(struct vf_place *p)
 {
     /* Without new content, nothing is removed. */
-    VF_AUTO_FD int staged = vf_open_directory(p->top, VF_STAGED);
+    VF_AUTO_FD int staged =
+        vf_is_part(p->name) ? vf_open_directory(p->top, p->name) : -EINVAL;
     int rc = staged < 0 ? staged : vf_each(p, p->top, ".", vf_on_old);
     rc = rc < 0 ? rc : vf_each(p, staged, ".", vf_on_staged);
-    rc = rc < 0 ? rc : vf_result(unlinkat(p->top, VF_STAGED, AT_REMOVEDIR));
+    rc = rc < 0 ? rc : vf_result(unlinkat(p->top, p->name, AT_REMOVEDIR));
     return rc < 0 ? rc : vf_result(fsync(p->top));
 }
 

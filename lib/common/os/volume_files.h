@@ -10,10 +10,9 @@
 #include <muster/buf.h>
 #include <muster/error.h>
 
-/* Names in the top directory: the beginning of a file that is being written, and the
+/* Begins the name of a "part" in the top directory: a file that is being written, or a
  * directory whose content VF_SWAP takes. */
 #define VF_PART ".muster-part-"
-#define VF_STAGED ".muster-copy"
 /* Values of `hash` that are not the hash of a file or link. */
 #define VF_ABSENT "-"
 #define VF_BLOCKED "!" /* something above the path is not a directory */

@@ -31,7 +31,7 @@ struct mst {
     struct mst_transfer *transfers;
     size_t transfer_count;
     struct mu_timer *transfer_timer; /* NULL: no transfer waits */
-    size_t file_job_count;           /* volumes/contents.c */
+    bool has_file_job;               /* volumes/contents.c */
     /* agent/exec.c */
     struct mst_session *sessions;
     size_t session_count;

@@ -11,8 +11,6 @@
 #include "requests/arguments.h"
 #include "volumes/inventory.h"
 
-enum { FILE_JOBS_MAX = 2 }; /* The agent needs its other workers for launches. */
-
 void mst_on_volume_files(void *arg,
                          struct mu_http_exchange *x,
                          const struct mu_http_request *req)
@@ -103,7 +101,7 @@ static void on_orders_done(void *arg)
         j->m->host->http_reply(j->x, 200, &type, 1, mu_buf_str(&j->answer),
                                j->answer.len);
     }
-    j->m->file_job_count--;
+    j->m->has_file_job = false;
     mu_buf_release(&j->answer);
     free(j->directory);
     free(j->orders);
@@ -132,7 +130,9 @@ void mst_on_local_volume_files(void *arg,
                    "The agent does not have this volume, or its disk is not mounted.");
     } else if (s.task_id != NULL) {
         mst_refuse(m, x, 423, "The task %s uses the volume.", s.task_id);
-    } else if (m->is_stopping || m->file_job_count >= FILE_JOBS_MAX) {
+    } else if (m->is_stopping || m->has_file_job) {
+        /* One request at a time: the orders of two users must not mix, and the agent
+         * needs its other workers for launches. */
         mst_refuse(m, x, 429, "The agent is busy with other files. Try again.");
     } else {
         struct file_job *j = PLUG_NEW(struct file_job);
@@ -142,7 +142,7 @@ void mst_on_local_volume_files(void *arg,
                                .orders = plug_copy(req->body, req->body_len),
                                .len = req->body_len,
                                .answer = {.max = VF_ANSWER_MAX}};
-        m->file_job_count++;
+        m->has_file_job = true;
         m->host->http_on_close(x, on_client_left, j);
         plug_jobs_work(&m->jobs, run_orders, on_orders_done, j);
     }
