@@ -86,10 +86,12 @@ void cmp_networks_write(struct cmp_apps *all, struct cmp_app *a)
     const char *mode = cmp_text(a->service, "network_mode", "default");
     if (cmp_has_address(a) && strcmp(mode, "bridge") != 0 &&
         strcmp(mode, "default") != 0) {
-        cmp_error(all->r, cmp_get(a->service, "network_mode"),
-                  "Muster cannot do 'network_mode: %s'. Remove it, and let the services "
-                  "use each other's names, or write a pod.",
-                  mode);
+        cmp_error(
+            all->r, cmp_get(a->service, "network_mode"),
+            "Muster cannot do 'network_mode: %s'. Remove it, and let the services "
+            "use each other's names instead of localhost, each with its own 'ports'. "
+            "Programs that must share one address need a pod.",
+            mode);
     }
     CMP_EACH(network, cmp_get(a->service, "networks"))
     {

@@ -72,6 +72,10 @@ static void add_app_port(struct cmp_app *a, struct cmp_port port)
         if (old->number == port.number && old->is_udp == port.is_udp &&
             (port.published == 0 || old->published == 0 ||
              old->published == port.published)) {
+            if (port.published != 0) {
+                old->is_loopback =
+                    port.is_loopback && (old->published == 0 || old->is_loopback);
+            }
             old->published = port.published != 0 ? port.published : old->published;
             old->is_http |= port.is_http;
             old->is_on_host |= port.is_on_host;
@@ -86,7 +90,43 @@ static void add_app_port(struct cmp_app *a, struct cmp_port port)
 
 /* ---- the ports that a file declares ---- */
 
-/* The number at which the port is to be reached from outside, or 0. Sets `is_on_host`. */
+/* Whether a port with a `host_ip` gets a place on the gateways' loopback. */
+static bool may_bind(struct cmp_run *r,
+                     const struct cmp_app *a,
+                     const struct cmp_node *entry,
+                     unsigned published)
+{
+    const char *ip = cmp_text(entry, "host_ip", "");
+    unsigned number = (unsigned)cmp_number(entry, "target", 0);
+    if (!a->is_private) {
+        cmp_warn(r, entry,
+                 "Port %u is bound to %s, so it gets no public port. Like every port, it "
+                 "has a random port on its host, which the host's network can reach. "
+                 "With --network=private, 127.0.0.1 means the gateways' loopback.",
+                 number, ip);
+    } else if (!cmp_begins(ip, "127.") && strcmp(ip, "::1") != 0) {
+        cmp_error(r, entry,
+                  "Port %u is bound to %s, but a published port is on every gateway. "
+                  "Write 127.0.0.1, or remove the address and start the gateway with "
+                  "--gateway_ip=%s.",
+                  number, ip, ip);
+    } else if (published == 0) {
+        cmp_warn(r, entry,
+                 "Port %u is not published, because it has no number on %s. Write "
+                 "127.0.0.1:%u:%u.",
+                 number, ip, number, number);
+    } else {
+        if (strcmp(ip, "127.0.0.1") != 0) {
+            cmp_warn(r, entry, "Port %u answers on the gateways' 127.0.0.1, not on %s.",
+                     published, ip);
+        }
+        return true;
+    }
+    return false;
+}
+
+/* The number at which the port is to be reached from outside, or 0. Sets `is_on_host` and
+ * `is_loopback`. */
 static unsigned published_number(struct cmp_run *r,
                                  const struct cmp_app *a,
                                  const struct cmp_node *entry,
@@ -98,22 +138,19 @@ static unsigned published_number(struct cmp_run *r,
     if (text[0] != '\0' && !cmp_parse_range(text, &range)) {
         cmp_error(r, entry, "'published' must be a port or a range of ports.");
     }
-    if (ip[0] != '\0' && strcmp(ip, "0.0.0.0") != 0 && strcmp(ip, "::") != 0) {
-        cmp_warn(r, entry, "Port %u is bound to %s, so it gets no public port. %s",
-                 port->number, ip,
-                 a->is_private ? "The cluster's hosts reach it at the task's own address."
-                               : "Like every port, it has a random port on its host, "
-                                 "which the host's network can reach.");
+    bool is_bound = ip[0] != '\0' && strcmp(ip, "0.0.0.0") != 0 && strcmp(ip, "::") != 0;
+    if (is_bound && !may_bind(r, a, entry, range.first)) {
         return 0;
     }
-    port->is_on_host = port->is_udp || range.first == 0;
+    port->is_loopback = is_bound;
+    port->is_on_host = (port->is_udp && !a->is_private) || range.first == 0;
     if (range.first == 0) {
         return 0;
     }
-    if (port->is_udp && (range.first < OFFERED_FIRST || range.first > OFFERED_LAST)) {
+    if (port->is_on_host && (range.first < OFFERED_FIRST || range.first > OFFERED_LAST)) {
         cmp_warn(r, entry,
-                 "Public ports carry only TCP, so %u/udp gets a random port on its host. "
-                 "For a fixed one, use 31000 to 32000, or 'network_mode: host'.",
+                 "Outside the private network, %u/udp gets a random port on its host. "
+                 "For a fixed one, add --network=private, or use 31000 to 32000.",
                  port->number);
         return 0;
     }
@@ -493,11 +530,11 @@ static json_t *port_mapping(struct cmp_apps *all,
         json_pack("{sssi}", "name", name, "containerPort", (int)port->number);
     if (!a->is_private || port->is_on_host) {
         cmp_json_set(mapping, "hostPort",
-                     json_integer(port->is_udp ? port->published : 0));
+                     json_integer(port->is_udp && !a->is_private ? port->published : 0));
     }
     if (port->is_udp) {
         cmp_json_set(mapping, "protocol", json_string("udp"));
-        a->must_stop_first |= port->published != 0;
+        a->must_stop_first |= port->published != 0 && !a->is_private;
     } else if (a->aliases->count > 0 && !a->is_private) {
         json_t *labels = json_object();
         CMP_EACH(alias, a->aliases)
@@ -532,18 +569,21 @@ static void write_mapped_ports(struct cmp_apps *all, struct cmp_app *a)
             cmp_error(all->r, cmp_get(a->service, "ports"),
                       "%u/udp can be published only once.", port->number);
         }
-        if (port->is_udp) {
+        if (port->is_udp && (!a->is_private || port->published == 0)) {
             continue;
         }
         json_t *entry = json_pack("{ss}", "port", name);
-        if (is_first) {
+        if (is_first && !port->is_udp) {
             cmp_json_set(entry, "as", json_integer(port->number));
         }
         if (port->published != 0) {
             cmp_json_set(entry, "public", json_integer(port->published));
         }
-        if (port->is_http) {
-            cmp_json_set(entry, "protocol", json_string("http"));
+        if (port->is_loopback) {
+            cmp_json_set(entry, "loopback", json_true());
+        }
+        if (port->is_http || port->is_udp) {
+            cmp_json_set(entry, "protocol", json_string(port->is_udp ? "udp" : "http"));
         }
         cmp_json_add(a->json, "expose", entry);
     }

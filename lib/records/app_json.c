@@ -8,6 +8,7 @@
 #include "codec/volume_json.h"
 #include "domain/app/app.h"
 #include "domain/linux_info.h"
+#include "domain/texts.h"
 #include "records/app_extra_json.h"
 #include "records/pod_json.h"
 
@@ -213,6 +214,12 @@ static void timing_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app 
     a->last_config_ms = mu_jr_int(r, o, "changed");
 }
 
+static char *loopback_name(const struct mu_exposed *e)
+{
+    return mu_xasprintf("%u/%s", e->public_port,
+                        texts_equal(e->protocol, "udp") ? "udp" : "tcp");
+}
+
 /* The entries are not in `extra`, because an older master would show them to Marathon's
  * clients. version_check.c keeps such a master from getting them. */
 static void exposed_encode(struct mu_jw *w, const struct mu_app *a)
@@ -228,7 +235,16 @@ static void exposed_encode(struct mu_jw *w, const struct mu_app *a)
         mu_jw_opt_text(w, "name", e->port_name);
         mu_jw_kv_int(w, "index", e->port_index);
         mu_jw_kv_int(w, "as", e->as);
-        mu_jw_kv_int(w, "public", e->public_port);
+        /* An older master would open the port to everybody, and for TCP. */
+        const char *key = texts_equal(e->protocol, "udp") ? "udp" : "public";
+        mu_auto_free char *name = loopback_name(e);
+        for (size_t k = 0; k < a->loopback_ports.count; k++) {
+            key = texts_equal(a->loopback_ports.v[k], name) ? "loopback" : key;
+        }
+        mu_jw_kv_int(w, key, e->public_port);
+        if (!texts_equal(key, "public")) {
+            mu_jw_kv_int(w, "public", 0);
+        }
         mu_jw_opt_text(w, "host", e->host);
         mu_jw_opt_text(w, "path", e->path);
         mu_jw_opt_text(w, "proto", e->protocol);
@@ -249,6 +265,13 @@ static void exposed_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app
         e->host = mu_jr_strdup(r, item, "host");
         e->path = mu_jr_strdup(r, item, "path");
         e->protocol = mu_jr_strdup(r, item, "proto");
+        if (mu_jv_get(item, "loopback") != NULL) {
+            e->public_port = (uint16_t)mu_jr_uint(r, item, "loopback", UINT16_MAX);
+            mu_auto_free char *name = loopback_name(e);
+            mu_strings_add(&a->loopback_ports, name);
+        } else if (mu_jv_get(item, "udp") != NULL) {
+            e->public_port = (uint16_t)mu_jr_uint(r, item, "udp", UINT16_MAX);
+        }
     }
 }
 

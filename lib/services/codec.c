@@ -34,8 +34,10 @@ static const char *const path_states[] = {[SVC_PATH_UNKNOWN] = "unknown",
                                           [SVC_PATH_NO_HANDSHAKE] = "no_handshake",
                                           [SVC_PATH_NO_ANSWER] = "no_answer",
                                           [SVC_PATH_TOO_NARROW] = "too_narrow"};
-static const char *const door_kinds[] = {
-    [SVC_INNER] = "inner", [SVC_PUBLIC] = "public", [SVC_ROUTE] = "route"};
+static const char *const door_kinds[] = {[SVC_INNER] = "inner",
+                                         [SVC_PUBLIC] = "public",
+                                         [SVC_ROUTE] = "route",
+                                         [SVC_LOOPBACK] = "loopback"};
 static const char *const instance_states[] = {[SVC_UNKNOWN] = "unknown",
                                               [SVC_UP] = "up",
                                               [SVC_DOWN] = "down",
@@ -319,6 +321,8 @@ static void encode_udp_ports(struct mu_jw *w, const struct svc_service *s)
             mu_jw_object_begin(w);
             mu_jw_kv_string(w, "id", s->udp_ports[k].id);
             put_number(w, "port", s->udp_ports[k].port);
+            put_number(w, "public", s->udp_ports[k].public_port);
+            put_flag(w, "loopback", s->udp_ports[k].is_loopback);
             mu_jw_object_end(w);
         }
         mu_jw_array_end(w);
@@ -334,6 +338,8 @@ static void decode_udp_ports(const json_t *o, struct svc_service *s, const char 
         s->udp_ports[k].id = need_text(json_array_get(list, k), "id", svc_is_id, bad);
         s->udp_ports[k].port = get_port(json_array_get(list, k), "port", bad);
         require(bad, "port", s->udp_ports[k].port != 0);
+        s->udp_ports[k].public_port = get_port(json_array_get(list, k), "public", bad);
+        s->udp_ports[k].is_loopback = get_flag(json_array_get(list, k), "loopback", bad);
     }
 }
 

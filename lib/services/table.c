@@ -32,7 +32,9 @@ static bool same_service(const struct svc_service *a, const struct svc_service *
         mu_strings_equal(&a->reachable_from, &b->reachable_from);
     for (size_t k = 0; is_same && k < a->udp_port_count; k++) {
         is_same = plug_same_text(a->udp_ports[k].id, b->udp_ports[k].id) &&
-                  a->udp_ports[k].port == b->udp_ports[k].port;
+                  a->udp_ports[k].port == b->udp_ports[k].port &&
+                  a->udp_ports[k].public_port == b->udp_ports[k].public_port &&
+                  a->udp_ports[k].is_loopback == b->udp_ports[k].is_loopback;
     }
     for (size_t k = 0; is_same && k < a->port_count; k++) {
         is_same = same_port(&a->ports[k], &b->ports[k]);
@@ -53,8 +55,8 @@ struct svc_service *svc_service_clone(const struct svc_service *s)
     c->udp_port_count = s->udp_port_count;
     c->udp_ports = mu_xcalloc(s->udp_port_count, sizeof(*c->udp_ports));
     for (size_t k = 0; k < s->udp_port_count; k++) {
+        c->udp_ports[k] = s->udp_ports[k];
         c->udp_ports[k].id = mu_xstrdup(s->udp_ports[k].id);
-        c->udp_ports[k].port = s->udp_ports[k].port;
     }
     c->port_count = s->port_count;
     c->ports = mu_xcalloc(s->port_count, sizeof(*c->ports));

@@ -30,7 +30,8 @@ enum {
 enum svc_door_kind {
     SVC_INNER = 1, /* `port` at the service's address, on every host with names */
     SVC_PUBLIC,    /* `port` on the own addresses of the gateways */
-    SVC_ROUTE      /* HTTP requests to the gateways for `host` and `path` */
+    SVC_ROUTE,     /* HTTP requests to the gateways for `host` and `path` */
+    SVC_LOOPBACK   /* `port` on the gateways' loopback. An older host skips it */
 };
 struct svc_door {
     uint32_t kind;
@@ -54,8 +55,10 @@ static inline bool svc_is_http_inside(const struct svc_port *p)
     return p->is_http && !p->is_tcp_inside;
 }
 struct svc_udp_port {
-    char *id;      /* begins with SVC_UDP_PREFIX */
-    uint16_t port; /* at the service's address */
+    char *id;             /* begins with SVC_UDP_PREFIX */
+    uint16_t port;        /* at the service's address */
+    uint16_t public_port; /* on the gateways; 0: none */
+    bool is_loopback;     /* only their loopback has it */
 };
 /* An app, a pod, or all ports that have the same VIP label. It exists without instances
  * too. Each host gives a service with a name an address of its own choice. */

@@ -165,7 +165,9 @@ def services_join_the_private_network():
                 check(at(apps, path) == wanted, f"{name}: {path}", at(apps, path), wanted)
             check("leads nowhere" not in said and "outside the private" not in said and ("*.external" in said) == (name == "networks"), "the warnings", said)
         opened = {m["name"]: m["hostPort"] for m in at(apps, "many.container.portMappings") if "hostPort" in m}
-        check(opened == {"tcp-3000": 0, "tcp-3001": 0, "tcp-3002": 0, "udp-53": 0, "udp-54": 31053}, "only ports that no gateway carries are on the host", opened)
+        check(opened == {"tcp-3000": 0, "tcp-3001": 0, "tcp-3002": 0}, "only ports without a number are on the host", opened)
+        special = {e["public"]: (e.get("protocol"), e.get("loopback")) for e in at(apps, "many.expose") if "protocol" in e or "loopback" in e}
+        check(special == {53: ("udp", None), 31053: ("udp", None), 5432: (None, True), 6001: (None, True)}, "UDP and 127.0.0.1", special)
         pathlib.Path(scratch, "compose.yaml").write_text(NETWORKS.replace(", 10000-20000", ""))
         said = convert(scratch, "--name=shop")[1]
         check("'api.internal' may not lead" in said and "add --network=private" in said, "convert says that it writes the bridge form", said)

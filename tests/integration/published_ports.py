@@ -1,10 +1,11 @@
 """Published ports on three gateways, of which only the first has masters. Run under with-zookeeper 1."""
 import contextlib
+import json
 import socket
 
 import cluster
 from cluster import check
-from private_kit import TCP, PrivateHosts, place_of_host
+from private_kit import TCP, UDP, PrivateHosts, Try, app, check_tries, place_of_host
 
 
 def apply(c, ports, *words, status=0):
@@ -27,7 +28,7 @@ def take(stack, agent, kind, port):
 
 def apply_fails_only_if_no_gateway_opens_a_port(c):
     port = c.wait_leader().api
-    apply(c, [f"{port}:80"])
+    apply(c, [f"{port}:80"], "--force")  # no host can describe the image
     check(is_open(c.agents[1], port), "a gateway without a master opens the masters' port")
     with contextlib.ExitStack() as stack:
         for agent in c.agents:
@@ -42,6 +43,45 @@ def apply_fails_only_if_no_gateway_opens_a_port(c):
     app = c.get("/v2/apps/shop/web")["app"]
     check("8101" not in str(app["labels"]), "OLD=OLD forgets it", app)
     c.wait_quiet()
+
+
+def udp_and_loopback_mean_what_they_say(c):
+    near = [{"port": "stream", "public": 8200, "loopback": True}, {"port": "datagrams", "public": 8200, "protocol": "udp", "loopback": True}]
+    far = [{"port": "stream", "public": 8300}, {"port": "datagrams", "public": 8300, "protocol": "udp"}]
+    apps = [app("/a/near", 1, expose=near), app("/b/far", 1, expose=far, reachableFrom=[]), app("/c/client", 2)]
+    with contextlib.ExitStack() as stack:
+        take(stack, c.agents[0], UDP, 8300)
+        c.accepted("PUT", "/v2/apps", apps)
+        c.wait_quiet()
+        cluster.wait(lambda: "8300/udp is taken" in str(c.service("/b/far")["problems"]), "a gateway leaves a UDP port to its program")
+    cluster.wait(lambda: not c.service("/b/far")["problems"], "it opens the port when that is free")
+    check(c.get("/v2/apps/a/near?embed=app.muster")["app"]["expose"] == near, "the definition has the members")
+    places = {one["id"]: c.place(one["id"]) for one in apps}
+    c.servers.add(places["/a/near"])
+    c.servers.add(places["/b/far"])
+
+    def tries(is_confined):
+        for agent in c.agents:
+            host = place_of_host(agent.host)
+            yield Try(host, "/b/far", "127.0.0.1", UDP, 8300, True)
+            yield from (Try(host, "/a/near", "127.0.0.1", kind, 8200, True) for kind in (TCP, UDP))
+            for source in c.stranger, host, places["/c/client"]:
+                yield Try(source, "/b/far", agent.ip, UDP, 8300, True)
+                yield Try(source, "/b/far", agent.ip, UDP, 7001, False)
+                yield from (Try(source, "/a/near", agent.ip, kind, 8200, not is_confined) for kind in (TCP, UDP))
+    check_tries(c.servers, list(tries(True)))
+    c.accepted("PUT", "/v2/apps/a/near", {"expose": [{**entry, "loopback": False} for entry in near]})
+    check_tries(c.servers, list(tries(False)))
+    c.wait_quiet()
+    c.accepted("PUT", "/v2/apps/a/near", {"expose": near})
+    cluster.wait(lambda: not any(is_open(agent, 8200) for agent in c.agents), "the port closes again")
+    check_tries(c.servers, list(tries(True)))
+    for entry, words in (({"port": "stream", "public": 1, "protocol": "udp"}, "must name a UDP port"), ({"port": "stream", "loopback": True}, "needs a 'public'"),
+                         ({"port": "datagrams", "protocol": "udp"}, "needs a 'public'"), (far[1], "8300/udp")):
+        (c.dir / "bad.json").write_text(json.dumps(app("/bad", 0, expose=[entry])))
+        check(words in c.muster("diff", "-f", str(c.dir / "bad.json"), status=1), f"{entry} is refused")
+    apply(c, ["127.0.0.1:8400-8401:80-81", "8500-8501:53-54/udp"])
+    check("--gateway_ip=192.0.2.1" in apply(c, ["192.0.2.1:8400:80"], status=1), "another address is refused with the way out")
 
 
 def musters_own_port_is_refused_before_any_change(c):
@@ -62,6 +102,7 @@ def three_gateways():
     with PrivateHosts() as c:
         c.wait_hosts()
         apply_fails_only_if_no_gateway_opens_a_port(c)
+        udp_and_loopback_mean_what_they_say(c)
         musters_own_port_is_refused_before_any_change(c)
 
 

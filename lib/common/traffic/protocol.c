@@ -3,13 +3,14 @@
 
 #include "common/app_ports.h"
 #include "common/traffic/labels.h"
+#include "common/traffic/public_ports.h"
 
 struct plug_exposure plug_exposure_of(const struct mu_app *app, size_t index)
 {
     struct plug_exposure all = {0};
     for (size_t i = 0; i < app->exposed_count; i++) {
         const struct mu_exposed *e = &app->exposed[i];
-        if (plug_exposed_port(app, e) == (int)index) {
+        if (plug_exposed_port(app, e) == (int)index && !plug_exposes_udp(e)) {
             all.says_tcp |= e->protocol != NULL && strcmp(e->protocol, "tcp") == 0;
             all.says_http |= e->protocol != NULL && strcmp(e->protocol, "http") == 0;
             all.has_host |= e->host != NULL;

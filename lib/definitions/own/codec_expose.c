@@ -9,6 +9,7 @@
 #include "common/routes.h"
 #include "common/texts.h"
 #include "common/traffic/protocol.h"
+#include "common/traffic/public_ports.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
 
@@ -68,7 +69,7 @@ read_exposed_route(const struct mrt_at *in, const json_t *o, struct mu_exposed *
 
 static void read_exposed(const struct mrt_at *in, const json_t *o, struct mu_app *app)
 {
-    static const char *const protocols[] = {"tcp", "http", NULL};
+    static const char *const protocols[] = {"tcp", "http", "udp", NULL};
     struct mu_exposed *e = mu_app_add_exposed(app);
     int64_t n = 0;
     read_exposed_port(in, o, app, e);
@@ -77,6 +78,16 @@ static void read_exposed(const struct mrt_at *in, const json_t *o, struct mu_app
     read_exposed_route(in, o, e);
     int protocol = mrt_read_enum(in, o, "protocol", protocols);
     mu_text_set(&e->protocol, protocol >= 0 ? protocols[protocol] : NULL);
+    bool is_loopback = false;
+    if (mrt_read_bool(in, o, "loopback", &is_loopback) && is_loopback) {
+        mu_strings_add(&app->loopback_ports, plug_public_name(e).s);
+    }
+    if (is_loopback && e->public_port == 0) {
+        mrt_refuse(in, "loopback", "needs a 'public' in the same entry");
+    }
+    if (plug_exposes_udp(e) && (e->public_port == 0 || e->as != 0 || e->host != NULL)) {
+        mrt_refuse(in, "protocol", "\"udp\" needs a 'public', and no 'as' or 'host'");
+    }
 }
 
 void mrt_expose_decode(const struct mrt_at *at, const json_t *body, struct mu_app *app)
@@ -102,6 +113,7 @@ void mrt_expose_decode(const struct mrt_at *at, const json_t *body, struct mu_ap
 
 void mrt_expose_keep(struct mu_app *app, const struct mu_app *stored)
 {
+    mu_strings_copy(&app->loopback_ports, &stored->loopback_ports);
     for (size_t i = 0; i < stored->exposed_count; i++) {
         const struct mu_exposed *from = &stored->exposed[i];
         struct mu_exposed *e = mu_app_add_exposed(app);
@@ -136,6 +148,15 @@ static const char *port_fault(const struct mu_app *app, const struct mu_exposed 
                      "and not the number that it listens on.";
     }
     struct plug_port port = plug_port_at(app, (size_t)index);
+    if (plug_exposes_udp(e)) {
+        const char *has = app->is_private && app->network_mode != MU_APP_NET_HOST
+                              ? app->mappings[index].protocol
+                              : NULL;
+        return has != NULL && strstr(has, "udp") != NULL
+                   ? NULL
+                   : "must name a UDP port in the private network. Elsewhere, give the "
+                     "port a fixed 'hostPort'.";
+    }
     if (!port.has_tcp) {
         return "names a port that has only UDP. Such a port needs no entry, and keeps "
                "its own number.";
@@ -153,6 +174,13 @@ static void check_earlier(const struct mrt_at *in,
     bool has_as = false, has_public = false, has_route = false,
          has_other_protocol = false;
     for (const struct mu_exposed *other = app->exposed; other < e; other++) {
+        if (plug_exposes_udp(e) != plug_exposes_udp(other)) {
+            continue;
+        }
+        if (plug_exposes_udp(e) &&
+            plug_exposed_port(app, e) == plug_exposed_port(app, other)) {
+            mrt_refuse(in, "port", "an earlier entry publishes the same UDP port");
+        }
         has_as |= e->as != 0 && e->as == other->as;
         has_public |= e->public_port != 0 && e->public_port == other->public_port;
         has_route |= e->host != NULL && plug_same_text(e->host, other->host) &&
@@ -220,6 +248,9 @@ void mrt_expose_write(struct mu_jw *w, const struct mu_app *app)
         }
         if (e->public_port != 0) {
             mu_jw_kv_int(w, "public", e->public_port);
+        }
+        if (plug_is_on_loopback(app, e)) {
+            mu_jw_kv_bool(w, "loopback", true);
         }
         plug_kv_optional(w, "host", e->host);
         plug_kv_optional(w, "path", e->path);

@@ -150,7 +150,6 @@ void mu_app_unref(const struct mu_app *a)
     mu_pairs_release(&own->image_warnings);
     mu_strings_release(&own->reachable_from);
     mu_strings_release(&own->aliases);
-    mu_strings_release(&own->loopback_ports);
     mu_pairs_release(&own->borrows);
     mu_pairs_release(&own->segments);
     free(own);

@@ -24,6 +24,7 @@ void mu_app_clear_exposed(struct mu_app *a)
     free(a->exposed);
     a->exposed = NULL;
     a->exposed_count = 0;
+    mu_strings_release(&a->loopback_ports);
 }
 
 void app_exposed_copy(struct mu_app *dst, const struct mu_app *src)
@@ -40,7 +41,11 @@ void app_exposed_copy(struct mu_app *dst, const struct mu_app *src)
 
 bool app_same_exposed(const struct mu_app *a, const struct mu_app *b)
 {
-    bool same = a->exposed_count == b->exposed_count;
+    bool same = a->exposed_count == b->exposed_count &&
+                a->loopback_ports.count == b->loopback_ports.count;
+    for (size_t i = 0; same && i < a->loopback_ports.count; i++) {
+        same = texts_equal(a->loopback_ports.v[i], b->loopback_ports.v[i]);
+    }
     for (size_t i = 0; same && i < a->exposed_count; i++) {
         const struct mu_exposed *x = &a->exposed[i], *y = &b->exposed[i];
         same = texts_equal(x->port_name, y->port_name) &&

@@ -311,7 +311,8 @@ spare_masters(const struct svl_catalog *c, struct svl_app *a, struct svc_service
         struct svc_port *p = &s->ports[i];
         for (size_t k = p->door_count; k-- > 0;) {
             const struct svc_door *d = &p->doors[k];
-            if (d->kind == SVC_PUBLIC && d->groups.count == 0 &&
+            if ((d->kind == SVC_PUBLIC || d->kind == SVC_LOOPBACK) &&
+                d->groups.count == 0 &&
                 (d->port == c->master_port || d->port == c->marathon_port)) {
                 svl_problem(&a->problems,
                             "The public port %u stays closed, because the masters "

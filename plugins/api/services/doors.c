@@ -6,6 +6,7 @@
 #include "common/app_ports.h"
 #include "common/traffic/labels.h"
 #include "common/traffic/protocol.h"
+#include "common/traffic/public_ports.h"
 #include "services/codec.h"
 
 enum { PROBLEMS_MAX = 32 };
@@ -167,7 +168,8 @@ static void add_exposed(struct draft *d, const struct mu_exposed *e)
         add_door(d, p, &(struct svc_door){.kind = SVC_INNER, .port = e->as});
     }
     if (e->public_port != 0) {
-        add_door(d, p, &(struct svc_door){.kind = SVC_PUBLIC, .port = e->public_port});
+        uint32_t kind = plug_is_on_loopback(d->app, e) ? SVC_LOOPBACK : SVC_PUBLIC;
+        add_door(d, p, &(struct svc_door){.kind = kind, .port = e->public_port});
     }
     if (e->host != NULL) {
         add_door(d, p,
@@ -198,10 +200,18 @@ static void add_udp_port(struct draft *d, struct svc_service *s, size_t index)
         }
     }
     if (port != 0) {
+        struct svc_udp_port added = {.id = plug_format(SVC_UDP_PREFIX "%s", id.s),
+                                     .port = port};
+        for (size_t i = 0; i < d->app->exposed_count; i++) {
+            const struct mu_exposed *e = &d->app->exposed[i];
+            if (plug_exposes_udp(e) && plug_exposed_port(d->app, e) == (int)index) {
+                added.public_port = e->public_port;
+                added.is_loopback = plug_is_on_loopback(d->app, e);
+            }
+        }
         s->udp_ports =
             mu_xrealloc_array(s->udp_ports, s->udp_port_count + 1, sizeof(*s->udp_ports));
-        s->udp_ports[s->udp_port_count++] =
-            (struct svc_udp_port){plug_format(SVC_UDP_PREFIX "%s", id.s), port};
+        s->udp_ports[s->udp_port_count++] = added;
     }
 }
 
@@ -332,7 +342,9 @@ struct svc_service *svl_service_of(const struct mu_app *app, struct mu_strings *
     }
     /* The order is the precedence: expose, the defaults, the labels. */
     for (size_t i = 0; i < app->exposed_count; i++) {
-        add_exposed(&d, &app->exposed[i]);
+        if (!plug_exposes_udp(&app->exposed[i])) {
+            add_exposed(&d, &app->exposed[i]);
+        }
     }
     for (size_t i = 0; i < count; i++) {
         if (d.ports[i] != NULL && !d.has_inner[i]) {

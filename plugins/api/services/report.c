@@ -24,6 +24,7 @@ struct gateway {
     char *name, *address; /* address: what a client types */
     char *groups;
     uint16_t http_port, https_port;
+    bool carries_udp;
 };
 
 /* The instances of the service that is being written. */
@@ -99,11 +100,15 @@ static void note_gateway(struct report *r, const struct svl_peer *p)
     const char *name = host_name(r, p->agent_id);
     bool has_ip = p->gateway_ip != NULL && strcmp(p->gateway_ip, "0.0.0.0") != 0 &&
                   strcmp(p->gateway_ip, "::") != 0;
+    mu_auto_free char *peer_id = plug_format(SVC_PEER_PREFIX "%s", p->agent_id);
+    bool carries_udp = mu_map_get(&r->leader->catalog.table.nodes, peer_id) != NULL &&
+                       (!has_ip || strchr(p->gateway_ip, ':') == NULL);
     r->gateways =
         plug_grow(r->gateways, r->gateway_count, &r->gateway_cap, sizeof(*r->gateways));
-    r->gateways[r->gateway_count++] =
-        (struct gateway){plug_strdup(name), plug_strdup(has_ip ? p->gateway_ip : name),
-                         plug_strdup(p->groups), p->http_port, p->https_port};
+    r->gateways[r->gateway_count++] = (struct gateway){
+        plug_strdup(name),      plug_strdup(has_ip ? p->gateway_ip : name),
+        plug_strdup(p->groups), p->http_port,
+        p->https_port,          carries_udp};
 }
 
 /* Return whether the host has a problem of its own. */
@@ -284,7 +289,7 @@ static const struct gateway *first_gateway(const struct report *r,
     for (size_t i = 0; i < r->gateway_count; i++) {
         const struct gateway *g = &r->gateways[i];
         if (gateway_serves(g, d) &&
-            (d->kind == SVC_PUBLIC || g->http_port + g->https_port > 0)) {
+            (d->kind != SVC_ROUTE || g->http_port + g->https_port > 0)) {
             return g;
         }
     }
@@ -310,6 +315,19 @@ static const struct svc_door *unserved_door(const struct report *r, const char *
     return NULL;
 }
 
+static bool lacks_udp_gateway(const struct report *r, const char *id)
+{
+    const struct svc_service *s = mu_map_get(&r->leader->catalog.table.services, id);
+    bool lacks = false;
+    for (size_t i = 0; s != NULL && i < s->udp_port_count; i++) {
+        lacks = lacks || s->udp_ports[i].public_port != 0;
+    }
+    for (size_t i = 0; lacks && i < r->gateway_count; i++) {
+        lacks = !r->gateways[i].carries_udp;
+    }
+    return lacks;
+}
+
 /* The caller adds members, and ends the object. */
 static void begin_address(struct report *r,
                           const char *kind,
@@ -332,6 +350,35 @@ static void write_place(struct report *r, bool has_url, const char *host, uint16
     mu_jw_object_end(&r->w);
 }
 
+static const char *address_on(const struct gateway *g, bool is_loopback)
+{
+    return is_loopback && strncmp(g->address, "127.", 4) != 0 ? "127.0.0.1" : g->address;
+}
+
+/* Only the rules of the private network carry such a port. */
+static void write_public_udp(struct report *r, const struct svc_udp_port *p)
+{
+    size_t count = 0, most = r->is_brief ? BRIEF_GATEWAYS : SIZE_MAX;
+    for (size_t i = 0; i <= r->gateway_count && count < most; i++) {
+        const struct gateway *g = i < r->gateway_count ? &r->gateways[i] : NULL;
+        if (g != NULL ? !g->carries_udp : count > 0) {
+            continue;
+        }
+        count++;
+        mu_jw_object_begin(&r->w);
+        mu_jw_kv_string(&r->w, "kind", "public");
+        mu_jw_kv_string(&r->w, "port", p->id);
+        mu_jw_kv_string(&r->w, "protocol", "udp");
+        mu_jw_kv_bool(&r->w, "served", g != NULL);
+        plug_kv_optional(&r->w, "gateway", g != NULL ? g->name : NULL);
+        write_made(&r->w, "text",
+                   plug_format("%s:%u/udp",
+                               g != NULL ? address_on(g, p->is_loopback) : "",
+                               p->public_port));
+        mu_jw_object_end(&r->w);
+    }
+}
+
 static void
 write_public(struct report *r, const struct svc_port *p, const struct svc_door *d)
 {
@@ -341,7 +388,8 @@ write_public(struct report *r, const struct svc_port *p, const struct svc_door *
             count++;
             begin_address(r, "public", p, true);
             mu_jw_kv_string(&r->w, "gateway", r->gateways[i].name);
-            write_place(r, p->is_http, r->gateways[i].address, d->port);
+            write_place(r, p->is_http,
+                        address_on(&r->gateways[i], d->kind == SVC_LOOPBACK), d->port);
         }
     }
     if (count == 0) {
@@ -395,7 +443,7 @@ write_addresses(struct report *r, const struct svc_service *s, const char *name)
                 begin_address(r, "inner", p, r->has_names);
                 write_place(r, svc_is_http_inside(p), name != NULL ? name : s->address,
                             d->port);
-            } else if (d->kind == SVC_PUBLIC) {
+            } else if (d->kind != SVC_ROUTE) {
                 write_public(r, p, d);
             } else {
                 write_route(r, p, d);
@@ -410,6 +458,9 @@ write_addresses(struct report *r, const struct svc_service *s, const char *name)
         mu_jw_kv_bool(&r->w, "served", r->has_names);
         write_made(&r->w, "text", plug_format("%s:%u/udp", name, s->udp_ports[i].port));
         mu_jw_object_end(&r->w);
+        if (s->udp_ports[i].public_port != 0) {
+            write_public_udp(r, &s->udp_ports[i]);
+        }
     }
     mu_jw_array_end(&r->w);
 }
@@ -611,6 +662,12 @@ static void write_problems(struct report *r,
         free(text);
         free(door);
     }
+    if (lacks_udp_gateway(r, id)) {
+        write_problem(r,
+                      "No gateway serves its public UDP ports. Start an agent of the "
+                      "private network with --gateway.",
+                      NULL);
+    }
     const struct mu_pairs *reported = mu_map_get(&r->problems, id);
     for (size_t i = 0; reported != NULL && i < reported->count; i++) {
         write_problem(r, reported->v[i].value, reported->v[i].key);
@@ -757,7 +814,8 @@ static void select_service(struct report *r, const char *id, bool has_own_proble
     if (!r->wants_problems ||
         (r->ids.count < BRIEF_PROBLEMS &&
          ((has_own_problem && tells_of_definitions(r)) ||
-          mu_map_get(&r->problems, id) != NULL || unserved_door(r, id) != NULL))) {
+          mu_map_get(&r->problems, id) != NULL || unserved_door(r, id) != NULL ||
+          lacks_udp_gateway(r, id)))) {
         mu_strings_add(&r->ids, id);
     }
 }

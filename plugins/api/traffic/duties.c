@@ -571,12 +571,16 @@ static void start_private(struct trf_duties *d, struct prv_leases *leases)
     /* An agent without both flags still removes what it has had. */
     bool takes_part =
         geteuid() == 0 && (has_names || s->wants_gateway || !s->wants_names);
+    bool is_everywhere = strspn(s->gateway_ip, "0.:") == strlen(s->gateway_ip);
+    uint32_t gateway_ip = trf_ip_parse(s->gateway_ip);
     const struct prv_options options = {
         .dir = takes_part ? d->dir : NULL,
         .refusal = refusal,
         .is_leaving = !s->wants_private || (!s->wants_names && !s->wants_gateway),
         .owns_leftovers = d->is_network_ours || d->had_strays,
         .port = s->private_port,
+        .is_gateway = s->wants_gateway && (gateway_ip != 0 || is_everywhere),
+        .gateway_ip = gateway_ip,
         .service_range = has_names ? d->claim.range : (struct trf_range){0},
         .leases = leases};
     d->private_network = prv_network_open(&d->table, d->core, &options);

@@ -251,6 +251,7 @@ static bool put_door_key(struct mu_buf *out,
     case SVC_INNER:
         return mu_buf_puts(out, "inner:") == 0 && put_address(out, address, d->port);
     case SVC_PUBLIC:
+    case SVC_LOOPBACK:
         return d->port != 0 && mu_buf_printf(out, "public:%u", d->port) == 0;
     case SVC_ROUTE:
         return port->is_http && put_route(out, d);
@@ -282,7 +283,8 @@ is_served(const struct hap_model *m, const struct svc_door *d, const char *addre
     for (size_t i = 0; i < d->groups.count && !is_chosen; i++) {
         is_chosen = has_group(m->groups, d->groups.v[i]);
     }
-    return m->is_gateway && is_chosen && (d->kind == SVC_PUBLIC || d->kind == SVC_ROUTE);
+    return m->is_gateway && is_chosen &&
+           (d->kind == SVC_PUBLIC || d->kind == SVC_LOOPBACK || d->kind == SVC_ROUTE);
 }
 
 static void review_claimants(struct hap_model *m, struct hap_door *d)
@@ -321,12 +323,14 @@ static void add_claim(struct hap_model *m, struct hap_claim *c)
         }
     }
     mu_list_insert_before(at, &c->link);
+    m->are_ports_changed |= c->is_loopback; /* the port's address may change */
     review_claimants(m, d);
 }
 
 static void remove_claim(struct hap_model *m, struct hap_claim *c)
 {
     mu_list_remove(&c->link);
+    m->are_ports_changed |= c->is_loopback;
     enlist(&m->changed_doors, &c->door->changed);
     review_claimants(m, c->door);
     if (mu_list_empty(&c->door->claims)) {
@@ -369,8 +373,9 @@ static void claim_doors(struct hap_model *m,
                                 .pool = p,
                                 .service = s,
                                 .wants_https = d->kind == SVC_ROUTE && d->wants_https,
-                                .has_groups = d->groups.count > 0};
-        c->door->public_port = d->kind == SVC_PUBLIC ? d->port : 0;
+                                .has_groups = d->groups.count > 0,
+                                .is_loopback = d->kind == SVC_LOOPBACK};
+        c->door->public_port = d->kind == SVC_PUBLIC || c->is_loopback ? d->port : 0;
         add_claim(m, c);
     }
 }

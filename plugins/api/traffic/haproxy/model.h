@@ -45,7 +45,7 @@ struct hap_claim {
     struct hap_door *door;
     struct hap_pool *pool;
     struct hap_service *service;
-    bool wants_https, has_groups;
+    bool wants_https, has_groups, is_loopback;
     struct mu_list link;
 };
 struct hap_door {

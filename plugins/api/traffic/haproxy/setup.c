@@ -224,7 +224,10 @@ static char *add_public_listener(struct hap_setup *s,
                                  struct hap_door *d)
 {
     const struct hap_options *o = &s->options;
-    const struct hap_listener l = {HAP_PUBLIC, o->gateway_ip, d->public_port};
+    bool is_confined =
+        hap_door_winner(d)->is_loopback && strncmp(o->gateway_ip, "127.", 4) != 0;
+    const struct hap_listener l = {HAP_PUBLIC, is_confined ? "127.0.0.1" : o->gateway_ip,
+                                   d->public_port};
     bool is_label = hap_door_winner(d)->has_groups;
     const char *keeper =
         o->keeper != NULL ? o->keeper(o->keeper_arg, l.port, is_label) : NULL;

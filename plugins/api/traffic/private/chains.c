@@ -14,6 +14,8 @@ enum { ALL_PORTS_MARK = TRF_JUDGED_MARK << 1 };
 #define TCP_OR_UDP "meta l4proto { tcp, udp }"
 #define IS_KNOWN "ip daddr . meta l4proto . th dport @known"
 #define LED_UDP "meta l4proto udp ct status dnat ct original ip daddr $SERVICES"
+#define OWN_ADDRESS "ip daddr != $RANGE ip daddr != 127.0.0.0/8 fib daddr type local"
+#define TO_GATE "dnat ip to udp dport map @gate"
 
 static const struct {
     const char *kind, *name, *type;
@@ -33,7 +35,11 @@ static const struct {
     [PRV_UDP] = {"map", "udp_ports",
                  "ipv4_addr . inet_service : ipv4_addr . inet_service"},
     [PRV_UDP_NEAR] = {"map", "udp_near",
-                      "ipv4_addr . inet_service : ipv4_addr . inet_service"}};
+                      "ipv4_addr . inet_service : ipv4_addr . inet_service"},
+    [PRV_GATE] = {"map", "gate", "inet_service : ipv4_addr . inet_service"},
+    [PRV_GATE_ALL] = {"set", "gate_all", "inet_service"},
+    [PRV_GATE_AT] = {"set", "gate_at", "ipv4_addr . inet_service"},
+    [PRV_GATE_LOOPBACK] = {"set", "gate_loopback", "inet_service"}};
 
 /* clang-format off */
 /* NOLINTBEGIN(bugprone-suspicious-missing-comma): each line is joined from macros */
@@ -49,10 +55,18 @@ static const char *const translation[] = {
     "  iifname " TASK " ip daddr 127.0.0.11 " TCP_OR_UDP " dnat to $SERVER : $DNS_PORT",
     "  ip daddr $SERVICES iifname " TASK " goto lead_container",
     "  ip daddr $SERVICES " INNER_BRIDGE " goto lead_container",
+    "  meta l4proto udp " OWN_ADDRESS " goto lead_public",
     "}",
     /* A refusal comes by here too, because its client has the service's address. */
     "chain lead_out { type nat hook output priority -115;",
     "  ip daddr $SERVICES ct direction original " TCP_OR_UDP " goto lead",
+    "  meta l4proto udp " OWN_ADDRESS " goto lead_public",
+    "  ip saddr $GATEWAY ip daddr $GATEWAY udp dport @gate_loopback " TO_GATE,
+    "}",
+    "chain lead_public {",
+    "  ip daddr $SERVICES accept",
+    "  udp dport @gate_all " TO_GATE,
+    "  ip daddr . udp dport @gate_at " TO_GATE,
     "}",
     "chain lead_container {",
     "  dnat ip to ip daddr . udp dport map @udp_near",
@@ -83,6 +97,9 @@ static const char *const translation[] = {
     "  oif \"lo\" accept",
     "  oifname " TUNNEL " ip saddr != $RANGE snat to $HOST",
     "  oifname " TUNNEL " ip saddr $GATEWAY snat to $HOST",
+    /* A public port is open to all tasks, so the other host must not judge them. */
+    "  oifname " TUNNEL " ct original ip daddr $SERVICES accept",
+    "  oifname " TUNNEL " meta l4proto udp ct status dnat snat to $HOST",
     "  ip daddr $RANGE ip saddr $SERVICES snat to $HOST",
     "  ip saddr . ip daddr @hairpins snat to $HOST",
     "  ip daddr $RANGE accept",
@@ -92,6 +109,15 @@ static const char *const translation[] = {
     NULL};
 
 static const char *const filtering[] = {
+    /* The kernel routes no packet from 127.0.0.1 to a task. route_localnet would allow it,
+     * but also the way back. So such a flow has another address while it is tracked. */
+    "chain from_loopback { type route hook output priority -310;",
+    "  ip saddr 127.0.0.1 ip daddr 127.0.0.1 udp dport @gate_loopback"
+    "    ip saddr set $GATEWAY ip daddr set $GATEWAY; }",
+    "chain to_loopback { type filter hook input priority 150;",
+    "  ip saddr $GATEWAY ip daddr $GATEWAY udp sport @gate_loopback"
+    "    ip saddr set 127.0.0.1 ip daddr set 127.0.0.1; }",
+
     /* A forged packet must not touch a tracked flow, so this comes before the tracking.
      * It also comes before the kernel joins fragments, whatever their links. Answers from
      * outside still have the host's own address here. */
@@ -220,7 +246,9 @@ write_lines(struct mu_buf *out, const char *const *lines, bool has_names, bool h
 {
     for (const char *const *at = lines; *at != NULL; at++) {
         bool needs_names = strstr(*at, "$SERV") != NULL;
-        bool needs_place = strstr(*at, "$RANGE") != NULL || strstr(*at, "$HOST") != NULL;
+        bool needs_place = strstr(*at, "$RANGE") != NULL ||
+                           strstr(*at, "$HOST") != NULL ||
+                           strstr(*at, "$GATEWAY") != NULL;
         if ((has_names || !needs_names) && (has_place || !needs_place)) {
             mu_buf_printf(out, "%s\n", *at);
         }

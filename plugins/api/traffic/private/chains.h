@@ -30,6 +30,10 @@ enum prv_set {
     PRV_ANY,      /* service -> instance, for all ports that are not known */
     PRV_UDP,      /* service . port -> instance . port */
     PRV_UDP_NEAR, /* the same, for containers, if the instance is at a loopback address */
+    PRV_GATE,     /* a public UDP port -> instance . port. It is open as these say: */
+    PRV_GATE_ALL, /* port, at all addresses of this host */
+    PRV_GATE_AT,  /* address . port */
+    PRV_GATE_LOOPBACK, /* port */
     PRV_SET_COUNT
 };
 const char *prv_set_name(enum prv_set set);

@@ -328,6 +328,11 @@ struct prv_filter *prv_filter_create(const struct mu_host *host,
     return f;
 }
 
+void prv_filter_set_gate(struct prv_filter *f, const struct prv_gate *gate)
+{
+    f->options.gate = *gate;
+}
+
 void prv_filter_start(struct prv_filter *f)
 {
     f->is_started = true;

@@ -22,6 +22,9 @@ struct prv_filter *prv_filter_create(const struct mu_host *host,
                                      struct trf_range service_range,
                                      prv_filter_problem_cb problem_cb,
                                      void *arg);
+/* Make the host a gateway for UDP, before prv_filter_start(). `gate` is copied. */
+struct prv_gate;
+void prv_filter_set_gate(struct prv_filter *f, const struct prv_gate *gate);
 /* The table, the place and the leases are complete. Replace an earlier agent's rules. */
 void prv_filter_start(struct prv_filter *f);
 /* `place` is copied. Without one, or with NULL, the filter only leads UDP ports. */

@@ -1,5 +1,6 @@
 #include "private/private.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -10,6 +11,7 @@
 #include "common/jobs.h"
 #include "private/paths.h"
 #include "private/routes.h"
+#include "private/rules.h"
 #include "program.h"
 
 enum {
@@ -349,6 +351,36 @@ static void on_blocks_wanted(void *arg, size_t count)
 }
 
 /* A gateway asks only when it has blocks, so that an agent with names comes first. */
+static bool is_udp_port_free(void *arg, uint32_t ip, uint16_t port)
+{
+    const struct prv_network *n = arg;
+    const union {
+        struct sockaddr_in v4;
+        struct sockaddr any;
+    } at = {{.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(ip)}}};
+    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    /* A lack of file descriptors must not close a port. */
+    bool is_taken =
+        fd >= 0 && bind(fd, &at.any, sizeof(at.v4)) < 0 && errno == EADDRINUSE;
+    plug_close(fd);
+    /* The tunnel may come later. */
+    return !is_taken && port != n->options.port;
+}
+
+static void on_udp_port_taken(void *arg, const char *service_id, uint16_t port)
+{
+    const struct prv_network *n = arg;
+    mu_auto_free char *id = plug_format("udp:%s", service_id);
+    mu_auto_free char *text =
+        port == 0 ? NULL
+                  : plug_format(
+                        "The public port %u/udp is taken by %s.", port,
+                        port == n->options.port
+                            ? "the tunnel of the private network. Choose another"
+                            : "another program. It is opened when that program frees it");
+    trf_table_problem(n->table, id, service_id, text);
+}
+
 static void settle_ownership(struct prv_network *n)
 {
     static const struct prv_leases_events events = {on_blocks_wanted};
@@ -361,6 +393,11 @@ static void settle_ownership(struct prv_network *n)
     if (n->is_owner) {
         n->filter = prv_filter_create(n->host, &n->table->copy.table, o->service_range,
                                       on_filter_problem, n);
+        if (o->is_gateway) {
+            prv_filter_set_gate(n->filter,
+                                &(struct prv_gate){o->gateway_ip, is_udp_port_free,
+                                                   on_udp_port_taken, n});
+        }
         prv_leases_start(o->leases, n->core, n->dir, n->filter, &events, n);
     }
 }

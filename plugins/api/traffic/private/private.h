@@ -19,6 +19,8 @@ struct prv_options {
     /* What an agent with another or a deleted work_dir has left is this agent's. */
     bool owns_leftovers;
     uint16_t port;
+    bool is_gateway;                /* for IPv4 */
+    uint32_t gateway_ip;            /* 0: all addresses */
     struct trf_range service_range; /* no bits: the host serves no names */
     struct prv_leases *leases;      /* prv_network_close() stops them */
 };

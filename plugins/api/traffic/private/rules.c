@@ -434,6 +434,55 @@ static void lead_udp_port(struct prv_rules *r,
     }
 }
 
+/* Returns false if a program of this host has the port. The rules would take its traffic.
+ */
+static bool open_udp_port(struct prv_rules *r,
+                          struct app *a,
+                          const struct svc_udp_port *port,
+                          const struct svc_instance *i)
+{
+    const struct svc_endpoint *e = endpoint_of(i, port->id);
+    uint32_t ip = port->is_loopback ? trf_ip_parse("127.0.0.1") : r->o.gate.ip;
+    if (!r->o.gate.is_free(r->o.gate.arg, ip, port->public_port)) {
+        return false;
+    }
+    mu_auto_free char *target =
+        plug_format("%s . %u", trf_ip_format(trf_ip_parse(e->ip)).s, e->port);
+    hold(r, &a->holdings, PRV_GATE, target, "%u", port->public_port);
+    if (ip == 0 || ip >> 24 == 127) {
+        hold(r, &a->holdings, PRV_GATE_LOOPBACK, "", "%u", port->public_port);
+    } else {
+        hold(r, &a->holdings, PRV_GATE_AT, "", "%s . %u", trf_ip_format(ip).s,
+             port->public_port);
+    }
+    if (ip == 0) {
+        hold(r, &a->holdings, PRV_GATE_ALL, "", "%u", port->public_port);
+    }
+    return true;
+}
+
+/* Returns one of the instances that get the traffic, or NULL. `s` may be NULL. */
+static const struct svc_instance *
+open_udp_ports(struct prv_rules *r, struct app *a, const struct svc_service *s)
+{
+    const struct svc_instance *chosen = NULL;
+    uint16_t taken = 0;
+    for (size_t k = 0; s != NULL && k < s->udp_port_count; k++) {
+        const struct svc_udp_port *port = &s->udp_ports[k];
+        const struct svc_instance *i =
+            port->public_port != 0 ? choose(r, a, (struct wish){port->id, true}) : NULL;
+        if (i != NULL && i->member != NULL) {
+            chosen = i;
+            taken = open_udp_port(r, a, port, i) ? taken : port->public_port;
+        }
+    }
+    if (taken != 0) {
+        mu_map_put(&r->apps_in_gap, a->id, a); /* so the next check looks again */
+    }
+    r->o.gate.tell_taken(r->o.gate.arg, a->id, taken);
+    return chosen;
+}
+
 static bool has_instance_up(const struct app *a)
 {
     mu_map_foreach (e, &a->instances) {
@@ -503,6 +552,10 @@ static void settle_app(struct prv_rules *r, struct app *a, uint64_t now_ms)
             lead_udp_port(r, a, s->address, &s->udp_ports[k], i);
             chosen = chosen != NULL ? chosen : i;
         }
+    }
+    if (r->o.gate.is_free != NULL && has_place(r)) {
+        const struct svc_instance *i = open_udp_ports(r, a, s);
+        chosen = chosen != NULL ? chosen : i;
     }
     replace_text(&a->chosen, chosen != NULL ? chosen->id : NULL);
 }
@@ -622,7 +675,9 @@ write_set(struct prv_rules *r, enum prv_set set, struct mu_buf *out, struct prv_
             mu_buf_printf(&added, "%s%s%s,\n", e->key, e->value[0] != '\0' ? " : " : "",
                           e->value);
         }
-        if ((set == PRV_ANY || set == PRV_UDP) && (was_there || c->is_whole)) {
+        /* A sender may have begun its flow while the public port was closed. */
+        if (set == PRV_GATE ||
+            ((set == PRV_ANY || set == PRV_UDP) && (was_there || c->is_whole))) {
             mu_map_put(&c->targets, e->key, plug_strdup(e->users > 0 ? e->value : ""));
         }
         replace_text(&e->applied, e->users > 0 ? e->value : NULL);
@@ -647,8 +702,10 @@ void prv_rules_take(struct prv_rules *r,
         mu_map_put(&r->ended, e->key, r);
     }
     prv_change_release(out);
-    *out = (struct prv_change){
-        .is_whole = is_whole, .service_range = r->o.service_range, .ended = r->ended};
+    *out = (struct prv_change){.is_whole = is_whole,
+                               .service_range = r->o.service_range,
+                               .ended = r->ended,
+                               .is_local = r->o.is_local};
     r->ended = (struct mu_map){0};
     MU_AUTO_BUF(script, SCRIPT_MAX);
     if (is_whole) {
@@ -675,14 +732,19 @@ bool prv_change_ends_flow(const struct prv_change *c, const struct trf_flow *flo
     }
     /* A TCP connection stays with its instance. A UDP flow has no end, so it must move.
      */
-    if (!flow->is_udp || c->service_range.prefix_bits == 0 ||
-        !trf_range_has(c->service_range, flow->address) ||
-        flow->address == trf_server_address(c->service_range)) {
+    bool is_to_service = c->service_range.prefix_bits != 0 &&
+                         trf_range_has(c->service_range, flow->address);
+    if (!flow->is_udp ||
+        (is_to_service && flow->address == trf_server_address(c->service_range))) {
         return false;
     }
-    mu_auto_free char *key = plug_format("%s . %u", service.s, flow->port);
+    mu_auto_free char *key = is_to_service ? plug_format("%s . %u", service.s, flow->port)
+                                           : plug_format("%u", flow->port);
     mu_auto_free char *led_to = plug_format("%s . %u", target.s, flow->translated_port);
     const char *known = mu_map_get(&c->targets, key);
+    if (!is_to_service) {
+        return known != NULL && strcmp(known, led_to) != 0 && c->is_local(flow->address);
+    }
     const char *any = mu_map_get(&c->targets, service.s);
     return known != NULL ? strcmp(known, led_to) != 0
            : any != NULL ? strcmp(any, target.s) != 0

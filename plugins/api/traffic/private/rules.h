@@ -13,12 +13,23 @@ enum { PRV_GAP_MS = 10000 };
 
 struct prv_rules;
 
+/* What a gateway needs for public UDP ports. */
+struct prv_gate {
+    uint32_t ip; /* 0: all addresses of this host */
+    /* Whether no program has the port at that address. NULL: the host is no gateway. */
+    bool (*is_free)(void *arg, uint32_t ip, uint16_t port);
+    /* port 0: no port of the service is taken any more. */
+    void (*tell_taken)(void *arg, const char *service_id, uint16_t port);
+    void *arg;
+};
+
 struct prv_rules_options {
     const struct svc_table *table;  /* outlives the rules */
     struct trf_range service_range; /* no bits: the host has no names */
     struct trf_range range;         /* no bits: the host has no place */
     uint32_t host_address;
     bool (*is_local)(uint32_t address);
+    struct prv_gate gate;
 };
 
 /* A script, and the tracked flows that must go when it is in effect. */
@@ -27,7 +38,8 @@ struct prv_change {
     bool is_whole;
     struct trf_range service_range;
     struct mu_map ended;   /* the addresses that have lost their task */
-    struct mu_map targets; /* "SERVICE" or "SERVICE . PORT" -> where it leads, or "" */
+    struct mu_map targets; /* "SERVICE", "SERVICE . PORT" or "PORT" -> its end, or "" */
+    bool (*is_local)(uint32_t address);
 };
 
 /* Reads the table. Each later change of it must be passed on. */

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "domain/texts.h"
 #include "machine/deployments/changes.h"
 #include "machine/machine.h"
 
@@ -19,7 +20,8 @@ static bool claim_at(const struct mu_app *app, size_t n, char out[CLAIM_MAX])
     const struct mu_exposed *e = &app->exposed[n / 2];
     if (n % 2 == 0) {
         return e->public_port != 0 &&
-               snprintf(out, CLAIM_MAX, "the public port %u", e->public_port) > 0;
+               snprintf(out, CLAIM_MAX, "the public port %u%s", e->public_port,
+                        texts_equal(e->protocol, "udp") ? "/udp" : "") > 0;
     }
     return e->host != NULL &&
            snprintf(out, CLAIM_MAX, "%s%s", e->host, e->path != NULL ? e->path : "") > 0;

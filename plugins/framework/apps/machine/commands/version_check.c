@@ -7,6 +7,7 @@
 #include "common/app_executor.h"
 #include "common/app_ports.h"
 #include "common/linux_info.h"
+#include "domain/texts.h"
 #include "machine/machine.h"
 
 static bool uses_secret_volumes(const struct mu_app *a)
@@ -70,6 +71,15 @@ static bool uses_host_with_tcp(const struct mu_app *a)
     return uses;
 }
 
+static bool uses_udp_or_loopback(const struct mu_app *a)
+{
+    bool uses = a->loopback_ports.count > 0;
+    for (size_t i = 0; !uses && i < a->exposed_count; i++) {
+        uses = texts_equal(a->exposed[i].protocol, "udp");
+    }
+    return uses;
+}
+
 static bool uses_files(const struct mu_app *a)
 {
     return a->files.count > 0;
@@ -125,6 +135,7 @@ static const struct {
     {plug_app_has_executor, "0.2.0", "apps with a custom executor", "/executor"},
     {uses_expose, "0.2.0", "definitions with 'expose'", "/expose"},
     {uses_host_with_tcp, "0.3.0", "a 'host' on a port with the protocol tcp", "/expose"},
+    {uses_udp_or_loopback, "0.3.0", "public ports with UDP or 'loopback'", "/expose"},
     {uses_files, "0.2.0", "definitions with 'files'", "/files"},
     {uses_release, "0.2.0", "definitions with 'release'", "/release"},
     {uses_jobs_before, "0.2.0", "releases with 'before'", "/release/before"},
