@@ -151,7 +151,7 @@ static void write_kept_ports(struct report *r, const char *agent_id)
     mu_auto_free char *own_id = plug_format("agent:%s", agent_id);
     const struct svc_node *own = mu_map_get(&c->table.nodes, own_id);
     plug_kv_array(&r->w, "kept_ports");
-    if (own != NULL) {
+    if (own != NULL && own->port != 0) {
         write_kept_port(&r->w, own->port, "the agent",
                         "--port (muster local: --agent_port)");
     }

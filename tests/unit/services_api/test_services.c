@@ -115,7 +115,7 @@ static const struct {
     {"'portDefinitions':[{'port':1}],'labels':{'HAPROXY_0_STICKY':'y'}", ", 0 tcp 1",
      "HAPROXY_0_STICKY has no effect"},
     {"'portDefinitions':[{'port':1}],'expose':[{'public':8080},{'public':5050}]",
-     ", 0 tcp 1 :8080 :5050", "No gateway serves"},
+     ", 0 tcp :8080 :5050 1", NULL},
     {"'portDefinitions':[{'port':8080}],'labels':{'HAPROXY_GROUP':'ext'}",
      ", 0 tcp 8080 :8080@", NULL},
     {"'portDefinitions':[{'port':1,'labels':{'VIP_0':'nonsense'}}]", ", 0 tcp 1",
@@ -382,7 +382,8 @@ static void the_report_has_links_and_hides_other_apps(void **state)
         world_report(""),
         "{'hosts':[{'agent':'a1','host':'host1','names':true,'gateway':true,'connected':"
         "true,"
-        "'up_to_date':true,'problems':[]}],'host_count':1,'gateway_count':1,"
+        "'up_to_date':true,'kept_ports':[],'problems':[]}],'host_count':1,'gateway_count'"
+        ":1,"
         "'services':[{'id':'/web','problems':[{'text':'Taken.','host':'host1'}],"
         "'kind':'app','name':'web.muster',"
         "'addresses':[{'kind':'public','port':'http','protocol':'http','served':true,"
