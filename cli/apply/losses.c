@@ -5,9 +5,9 @@
 
 #include "base/alloc.h"
 #include "cli/command.h"
+#include "cli/compose/facts.h"
 #include "cli/compose/networks.h"
 #include "cli/compose/stores.h"
-#include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/host/systemctl.h"
@@ -31,23 +31,21 @@ static int find_unnamed(struct cli_session *s, const json_t *app, json_t *paths)
 {
     size_t i;
     json_t *one;
-    struct cli_reply r;
-    json_auto_t *question = json_pack("{sssssb}", "app", cli_text(app, "id"), "image",
-                                      cli_text(docker_of(app), "image"), "pull", false);
-    int status = cli_ask(s, "POST", "/muster/image-facts", question, &r);
-    if (status == CLI_DONE && !cli_reply_is_good(&r)) {
+    json_auto_t *facts = NULL;
+    int status =
+        cmp_ask_facts(s, cli_text(app, "id"), cli_text(docker_of(app), "image"), &facts);
+    if (json_object_get(facts, "unknown") != NULL) {
         cli_hint(
             s,
             "Warning: It is unknown whether the image of %s declares a VOLUME, whose "
             "data this release would lose. %s",
-            cli_text(app, "id"), cli_text(r.json, "message"));
+            cli_text(app, "id"), cli_text(facts, "unknown"));
     }
-    json_array_foreach (json_object_get(r.json, "volumes"), i, one) {
+    json_array_foreach (json_object_get(facts, "volumes"), i, one) {
         if (json_is_string(one)) {
             put_path(paths, json_string_value(one), json_string_length(one), true);
         }
     }
-    cli_reply_release(&r);
     json_array_foreach (json_object_get(json_object_get(app, "container"), "volumes"), i,
                         one) {
         const char *path = cli_text(one, "containerPath");

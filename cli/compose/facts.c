@@ -174,3 +174,20 @@ void cmp_read_facts(void *arg, struct cmp_apps *all)
         }
     }
 }
+
+int cmp_ask_facts(struct cli_session *s, const char *app, const char *image, json_t **out)
+{
+    struct cmp_run r = {0};
+    struct cmp_apps all = {.r = &r, .storage = json_object()};
+    struct image_search q = {.app = app, .image = image, .why = NULL};
+    struct image_searches w = {.all = &all, .v = &q, .count = 1};
+    cli_status_line_begin(&w.line, s, "The search for the image");
+    int status = cli_wait(&w.line, look_for_facts, &w);
+    cli_status_line_clear(&w.line);
+    cli_status_line_release(&w.line);
+    *out = q.facts != NULL ? json_deep_copy(q.facts)
+                           : json_pack("{ss}", "unknown", q.why != NULL ? q.why : "");
+    json_decref(all.storage);
+    mu_arena_release(&r.arena);
+    return status;
+}

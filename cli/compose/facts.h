@@ -8,4 +8,13 @@
 /* See `read_facts` of struct cmp_request. `arg` is a struct cmp_choice. */
 void cmp_read_facts(void *arg, struct cmp_apps *all);
 
+struct cli_session;
+
+/* Ask about one image, and return the exit status. *out gets the facts, or the reason in
+ * its member "unknown". The caller releases it in any case. */
+int cmp_ask_facts(struct cli_session *s,
+                  const char *app,
+                  const char *image,
+                  json_t **out);
+
 #endif

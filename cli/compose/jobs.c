@@ -100,17 +100,9 @@ static void copy_member(json_t *to, const json_t *from, const char *key)
 
 void cmp_job_write(struct cmp_apps *all, struct cmp_app *a)
 {
-    static const char *const same[] = {"args",
-                                       "env",
-                                       "cpus",
-                                       "mem",
-                                       "resourceLimits",
-                                       "files",
-                                       "networks",
-                                       "segments",
-                                       "borrows",
-                                       "fillVolumes",
-                                       "taskKillGracePeriodSeconds"};
+    static const char *const same[] = {
+        "args",  "env",      "cpus",     "mem",     "resourceLimits",
+        "files", "networks", "segments", "borrows", "taskKillGracePeriodSeconds"};
     json_t *run = json_pack("{sO}", "docker", a->docker), *rules = json_object();
     warn_of_service_keys(all->r, a);
     for (size_t i = 0; i < MU_COUNT_OF(same); i++) {

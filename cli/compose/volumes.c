@@ -304,7 +304,7 @@ static void plan_volume(struct cmp_apps *all, struct cmp_app *a, struct cmp_node
     if (below == NULL && cmp_is(entry, "volume.nocopy", "true")) {
         below = ".";
     }
-    if (below == NULL && all->r->world->scan != NULL) {
+    if (below == NULL) {
         cmp_json_set(a->json, "fillVolumes", json_true());
     }
     cmp_store_mount(all, store, a, entry, below);
@@ -385,9 +385,7 @@ void cmp_volumes_plan(struct cmp_apps *all)
             plan_pin(all, a, entry);
         }
     }
-    if (all->r->world->scan != NULL) {
-        cmp_paths_plan(all);
-    }
+    cmp_paths_plan(all);
     cmp_holders_plan(all);
     if (all->stored == NULL) {
         cmp_note(all,

@@ -25,6 +25,9 @@ class Master(http.server.BaseHTTPRequestHandler):
         if path.endswith("/files"):  # Each volume is empty.
             return self.reply(b"".join(b"? 0 0 0 0 0 0 0 - *\0%s\0\0" % name for name in raw.split(b"\0")[1::3]))
         body = json.loads(raw or "{}")
+        if path == "/muster/image-facts" and body["image"] == "db-slow" and not p.said.startswith("asked"):  # An agent's first answer is "not yet".
+            p.said = "asked"
+            return self.reply(b"{}", 202)
         if path == "/muster/apply":
             p.sent = {app["id"].split("/")[-1]: app for app in body["definitions"][0].get("apps", [])}
         elif path == "/muster/jobs":
@@ -36,8 +39,8 @@ class Master(http.server.BaseHTTPRequestHandler):
                   "/muster/apply": {"apps": changes, "changed": bool(changes)}}.get(path, {})
         return self.reply(json.dumps(answer).encode())
 
-    def reply(self, data):
-        self.send_response(200)
+    def reply(self, data, status=200):
+        self.send_response(status)
         self.send_header("Content-Length", str(len(data)))
         self.end_headers()
         self.wfile.write(data)
@@ -116,7 +119,7 @@ def volumes_without_a_name_are_persistent():
                          free=wish([], {"/var/db": "temporary"}, image="db"), each={"image": "db", "deploy": {"mode": "global"}}, bare=["v:/v:nocopy"])
         check(p.homes() == {"a", "db", "many", "bare"} and "Each instance then stays" in said, "the services with volumes", p.homes(), said)
         check(p.apps["db"]["fillVolumes"] and "fillVolumes" not in p.apps["bare"], "only nocopy does without the image's files")
-        check(p.place("db", "/var/db") == ("db", "NAME1"), "stored data depends on this name", p.place("db", "/var/db"))
+        check(p.place("db", "/var/db") == ("db", "at-db-var-db-7385b678"), "stored data depends on this name", p.place("db", "/var/db"))
         before = p.place("a", "/y")
         p.release(a=["/new", "/y", "/x"])
         check(p.place("a", "/y") == before, "another order finds the same data")
@@ -210,7 +213,7 @@ def folders_keep_their_kind():
 
 def apply_stops_before_a_loss():
     with project() as p:
-        p.release("diff --network=bridge", a=["/x"], db={"image": "db"}, safe={"image": "db", "volumes": ["v:/var/db"]})
+        p.release("diff --network=bridge", a=["/x"], db={"image": "db-slow"}, safe={"image": "db", "volumes": ["v:/var/db"]})
         for line in "apply", "apply --network=private":
             p.refuses("data of /shop/a in /x", line, a={"volumes": ["/x"], "image": "new"})
             p.refuses("label=MESOS_TASK_ID=db.1", line, db={"image": "db2"})
