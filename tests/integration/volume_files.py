@@ -5,6 +5,7 @@ import shutil
 import subprocess
 import urllib.parse
 
+import access
 import cluster
 from cluster import Cluster, check, wait
 from kept_volumes import muster
@@ -79,6 +80,18 @@ def a_copy_keeps_everything_and_stays_in_the_volume():
         check([order(c, "r", name) for name in ("link", "pipe", "large")] == [400, 400, 200], "only files are read")
         muster(c, "volume", "copy", source / "empty", "store:data/link/file", code=1)
         check(texts(beside) == {"file": "of the host"}, "nothing outside has changed")
+
+
+def files_need_the_right_to_change_the_app():
+    with access.closed_cluster() as c:
+        disk = {"containerPath": "data", "mode": "RW", "persistent": {"size": 1}}
+        c.accepted("PUT", "/v2/apps/store", {"holdsOnly": True, "container": {"type": "MESOS", "volumes": [disk]}})
+        wait(lambda: c.get("/muster/volumes")["volumes"] and order(c, "L", "") == 200, "the operator lists the volume", every=0.05)
+        row = c.get("/muster/volumes")["volumes"][0]
+        path = f"/muster/volumes/{urllib.parse.quote(row['id'])}/files"
+        with access.signed_in("reader", "r-secret"):
+            for port, way in (c.api, path), (c.agent_port, path), (c.api, f"/muster/nodes/{row['node']}/agent{path}"):
+                check(cluster.request(port, "POST", way, b"")[0] == 403, "a reader is refused", way)
 
 
 def apply_brings_a_folder_and_keeps_the_changes_of_the_service():
@@ -161,6 +174,6 @@ def an_empty_volume_gets_the_files_of_the_image():
 
 
 if __name__ == "__main__":
-    cluster.main(a_copy_keeps_everything_and_stays_in_the_volume,
+    cluster.main(a_copy_keeps_everything_and_stays_in_the_volume, files_need_the_right_to_change_the_app,
                  *cluster.if_docker(apply_brings_a_folder_and_keeps_the_changes_of_the_service),
                  *cluster.if_docker(an_empty_volume_gets_the_files_of_the_image))
