@@ -275,6 +275,8 @@ if 'election_zk' in plugin_targets and 'registry_zk' in plugin_targets
         test(story, find_program('with-dockerd'), args: [zookeeper, '1', python.full_path(), meson.current_source_dir() / story + '.py'],
             suite: 'integration', timeout: 600, priority: 1, env: ha_env, depends: [muster, muster_container, all_plugins])
     endforeach
+    test('compose_projects', find_program('with-dockerd'), args: [zookeeper, '1', python.full_path(), meson.current_source_dir() / 'compose_projects.py', 'orders'],
+        suite: 'integration', timeout: 600, priority: 1, env: ha_env, depends: [muster, muster_container, all_plugins])
     foreach run : [['ha_log_versions', '9420823'], ['last_release', 'ddc266ff'], ['release_0_2', '22b7807b']]
         test(run[0], find_program('with-zookeeper'), suite: 'integration', timeout: 1200, priority: 1,
             args: ['1', 'sh', '-c', 'MUSTER_TEST_OLD_BINARY=$("$0" "$1" "$2") && export MUSTER_TEST_OLD_BINARY && exec "$3" "$4"',
