@@ -225,7 +225,8 @@ void cmp_builds_write(struct cmp_apps *all, const struct cmp_request *request)
                                    given[0] != '\0' ? given : NULL));
         }
     }
-    for (size_t i = 0; i < all->count && !cmp_has_failed(all->r); i++) {
+    for (size_t i = 0;
+         request->get_image != NULL && i < all->count && !cmp_has_failed(all->r); i++) {
         struct cmp_app *a = &all->v[i];
         const json_t *wish = json_object_get(wishes, a->id);
         json_auto_t *image = wish != NULL ? request->get_image(request->arg, wish) : NULL;

@@ -103,8 +103,10 @@ static int run_builder(struct cli_session *s, struct builder_run *r)
     pid_t pid = -1;
     /* Attestations have the time of the build, so each build would have a new id.
      * Podman's own format would drop the image's HEALTHCHECK. */
+    /* NOLINTBEGIN(concurrency-mt-unsafe): the command has one thread */
     (void)setenv("BUILDX_NO_DEFAULT_ATTESTATIONS", "1", 0);
     (void)setenv("BUILDAH_FORMAT", "docker", 0);
+    /* NOLINTEND(concurrency-mt-unsafe) */
     int rc =
         pipe2(ends, O_CLOEXEC) < 0 ? errno : spawn_builder(r, program, ends[1], &pid);
     if (rc == ENOENT) {

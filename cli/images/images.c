@@ -130,6 +130,7 @@ static int save_local_image(struct cli_session *s, json_t *local)
 {
     struct mu_error err;
     json_t *blobs;
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): the command has one thread */
     const char *folder = getenv("TMPDIR");
     folder = folder != NULL && folder[0] != '\0' ? folder : "/var/tmp";
     mu_auto_free char *path = mu_xasprintf("%s/muster-image-XXXXXX", folder);
