@@ -158,7 +158,10 @@ void cmp_read_facts(void *arg, struct cmp_apps *all)
             q++;
         }
         if (q == w.v + w.count) {
-            w.v[w.count++] = (struct image_search){.app = a->id, .image = image};
+            /* The id of a job has dots, but the group of an image is a path. */
+            w.v[w.count++] = (struct image_search){
+                .app = mu_arena_printf(&all->r->arena, "%s/%s", all->group, a->name),
+                .image = image};
         }
         of_app[i] = q;
     }
