@@ -171,7 +171,7 @@ explain_twins(struct cli_session *s, const struct cli_stack *stack, const json_t
                     "delete")) {
             cli_hint(s,
                      "Warning: %s has left the file, but still uses '%s'. If it was "
-                     "renamed, add --prune, or stop it first: muster app scale %s 0",
+                     "renamed, stop it first: muster app scale %s 0",
                      id, json_string_value(volume), id + 1);
             has_any = true;
         }
