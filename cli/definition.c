@@ -41,6 +41,8 @@ static const char *const members[] = {
     "borrows",
     "holdsOnly",
     "fillVolumes",
+    "mayFinish",
+    "mayEndAtStart",
     "segments",
     "aliases",
     "release",

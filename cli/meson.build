@@ -41,6 +41,7 @@ cli_sources = files(
     'compose/deploy.c',
     'compose/facts.c',
     'compose/forms.c',
+    'compose/health.c',
     'compose/holders.c',
     'compose/jobs.c',
     'compose/keys.c',

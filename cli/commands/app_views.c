@@ -86,6 +86,7 @@ static enum cli_colour colour_of(const char *status)
     } colours[] = {
         {"running", CLI_GREEN}, {"deploying", CLI_YELLOW}, {"waiting", CLI_YELLOW},
         {"failing", CLI_RED},   {"unhealthy", CLI_RED},    {"suspended", CLI_DIM},
+        {"finished", CLI_DIM},
     };
     for (size_t i = 0; i < MU_COUNT_OF(colours); i++) {
         if (strcmp(colours[i].status, status) == 0) {

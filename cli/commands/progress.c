@@ -88,7 +88,10 @@ static int read_app(struct follow *f, json_t **out)
 static const json_t *failure_of(struct follow *f, const json_t *app)
 {
     const json_t *failure = json_object_get(app, "lastTaskFailure");
-    return cli_is(failure, "version", f->version) ? failure : NULL;
+    return cli_is(failure, "version", f->version) &&
+                   !cli_is(failure, "state", "TASK_FINISHED")
+               ? failure
+               : NULL;
 }
 
 /* Say what the app waits for, in the words of Muster's own API. Older masters have only
@@ -207,7 +210,9 @@ static int watch_start(struct follow *f, json_t **app)
         json_decref(*app);
         status = read_app(f, app);
         /* An exit with status 0 is not recorded as a failure, so compare the counts. */
-        f->has_ended = cli_integer(*app, "tasksRunning") < cli_integer(*app, "instances");
+        f->has_ended =
+            !cli_is(json_object_get(*app, "lastTaskFailure"), "state", "TASK_FINISHED") &&
+            cli_integer(*app, "tasksRunning") < cli_integer(*app, "instances");
     }
     return status;
 }
@@ -243,13 +248,18 @@ static int report_end(struct follow *f, const json_t *app)
     int wanted = (int)cli_integer(app, "instances");
     const char *plural = running == 1 ? "" : "s";
     bool holds_only = json_is_true(json_object_get(app, "holdsOnly"));
-    bool is_whole = running >= wanted || holds_only;
+    bool has_finished =
+        running < wanted &&
+        cli_is(json_object_get(app, "lastTaskFailure"), "state", "TASK_FINISHED");
+    bool is_whole = running >= wanted || holds_only || has_finished;
     if (f->s->wants_json) {
         print_result(f, is_whole ? "done" : "incomplete");
     } else if (f->goal == CLI_APP_GONE) {
         cli_say(f->s, "%s is deleted.", f->app);
     } else if (wanted == 0) {
         cli_say(f->s, "%s is suspended: it has no instances.", f->app);
+    } else if (has_finished && running == 0) {
+        cli_say(f->s, "%s has finished.", f->app);
     } else if (holds_only) {
         cli_say(f->s, "%s holds its volumes.", f->app);
     } else if (is_whole) {

@@ -136,12 +136,28 @@ write_constraint(struct cmp_run *r, struct cmp_app *a, const struct cmp_node *ru
 
 /* ---- restarts and updates ---- */
 
-static void write_restarts(struct cmp_run *r, struct cmp_app *a)
+static void write_restarts(struct cmp_run *r, struct cmp_app *a, bool is_private)
 {
     const struct cmp_node *when = cmp_get(a->service, "deploy.restart_policy.condition");
     when = when != NULL ? when : cmp_get(a->service, "restart");
-    if (when != NULL && !a->is_job && strcmp(when->text, "any") != 0 &&
-        strcmp(when->text, "always") != 0 && strcmp(when->text, "unless-stopped") != 0) {
+    const char *rule = when != NULL ? when->text : "no";
+    bool is_always = strcmp(rule, "any") == 0 || strcmp(rule, "always") == 0 ||
+                     strcmp(rule, "unless-stopped") == 0;
+    bool can_finish = is_private && !cmp_is(a->service, "deploy.mode", "global") &&
+                      cmp_get(a->service, "x-muster.everyHost") == NULL &&
+                      cmp_get(a->service, "x-muster.release.canary") == NULL;
+    if (is_private && !a->is_job && (is_always || cmp_begins(rule, "on-failure"))) {
+        cmp_json_set(a->json, "mayEndAtStart", json_true());
+    }
+    if (can_finish && !a->is_job && !is_always) {
+        cmp_json_set(a->json, "mayFinish", json_true());
+        if (when != NULL && strchr(rule, ':') != NULL) {
+            cmp_warn(r, when,
+                     "The number in '%s' has no effect. Muster never gives up on a "
+                     "service that fails.",
+                     rule);
+        }
+    } else if (when != NULL && !a->is_job && !is_always) {
         cmp_warn(r, when,
                  "'%s: %s' has no effect. Muster starts a service again however it ends, "
                  "even with status 0, unless another one waits for its end.",
@@ -195,8 +211,9 @@ write_upgrade(struct cmp_run *r, struct cmp_app *a, const struct cmp_node *updat
                            "maximumOverCapacity", cmp_json_number(extra)));
 }
 
-void cmp_deploy_write(struct cmp_run *r, struct cmp_app *a, json_t *before)
+void cmp_deploy_write(struct cmp_apps *all, struct cmp_app *a, json_t *before)
 {
+    struct cmp_run *r = all->r;
     CMP_EACH(rule, cmp_get(a->service, "deploy.placement.constraints"))
     {
         write_constraint(r, a, rule);
@@ -210,7 +227,7 @@ void cmp_deploy_write(struct cmp_run *r, struct cmp_app *a, json_t *before)
         /* All hosts may be full, so that no further instance can start. */
         a->must_stop_first = true;
     }
-    write_restarts(r, a);
+    write_restarts(r, a, all->is_private);
     if (a->is_job) {
         return;
     }

@@ -9,6 +9,6 @@
 void cmp_sizes_write(struct cmp_run *r, struct cmp_app *a);
 /* Constraints, restarts and updates. The app must have its volumes and ports.
  * `before` lists the jobs of its release, and is borrowed. */
-void cmp_deploy_write(struct cmp_run *r, struct cmp_app *a, json_t *before);
+void cmp_deploy_write(struct cmp_apps *all, struct cmp_app *a, json_t *before);
 
 #endif

@@ -9,10 +9,12 @@
 #include "base/alloc.h"
 #include "cli/compose/networks.h"
 #include "cli/compose/values.h"
+#include "cli/fields.h"
 
 enum {
     APP_PORTS_MAX = 256, /* as many as `expose` has entries */
-    ALIASES_MAX = 16,    /* as many as a port has VIP labels */
+    IMAGE_PORTS_MAX = 32,
+    ALIASES_MAX = 16, /* as many as a port has VIP labels */
     OFFERED_FIRST = 31000,
     OFFERED_LAST = 32000,
 };
@@ -414,6 +416,33 @@ static void search_service(struct mention_search *m)
     }
 }
 
+/* While nobody can describe the image, the service keeps the ports that it has. */
+static void read_image_ports(const struct cmp_apps *all, struct cmp_app *a)
+{
+    const json_t *v, *ports = json_object_get(a->image_facts, "exposed_ports"),
+                     *app = cli_find(json_object_get(all->stored, "apps"), "id", a->id);
+    size_t i;
+    /* The private network carries ports without knowing them. */
+    if (json_array_size(ports) > IMAGE_PORTS_MAX) {
+        return;
+    }
+    json_array_foreach (ports, i, v) {
+        const char *text = json_is_string(v) ? json_string_value(v) : "";
+        if (strstr(text, "/sctp") == NULL) {
+            add_app_port(a, (struct cmp_port){.number = leading_port(text),
+                                              .is_udp = strstr(text, "/udp") != NULL});
+        }
+    }
+    json_array_foreach (
+        json_object_get(json_object_get(app, "container"), "portMappings"), i, v) {
+        if (a->image_facts == NULL) {
+            add_app_port(
+                a, (struct cmp_port){.number = (unsigned)cli_integer(v, "containerPort"),
+                                     .is_udp = cli_is(v, "protocol", "udp")});
+        }
+    }
+}
+
 void cmp_ports_find(struct cmp_apps *all)
 {
     json_t *names = json_object();
@@ -424,6 +453,9 @@ void cmp_ports_find(struct cmp_apps *all)
         read_aliases(all, names, &all->v[i]);
         if (cmp_has_address(&all->v[i]) && !all->v[i].is_job) {
             read_declared_ports(all, &all->v[i]);
+        }
+        if (all->v[i].is_private && !all->v[i].is_job) {
+            read_image_ports(all, &all->v[i]);
         }
     }
     for (size_t i = 0; i < all->count; i++) {

@@ -1,13 +1,13 @@
 /* See translate.h. */
 #include "cli/compose/translate.h"
 
-#include <math.h>
 #include <string.h>
 
 #include "base/alloc.h"
 #include "cli/compose/builds.h"
 #include "cli/compose/deploy.h"
 #include "cli/compose/forms.h"
+#include "cli/compose/health.h"
 #include "cli/compose/holders.h"
 #include "cli/compose/jobs.h"
 #include "cli/compose/mounts.h"
@@ -164,67 +164,7 @@ static void write_command(struct cmp_run *r, struct cmp_app *a)
     warn_of_template(r, cmp_get(a->service, "hostname"));
 }
 
-/* ---- health and order ---- */
-
-static json_int_t
-seconds_of(const struct cmp_node *check, const char *key, json_int_t usual)
-{
-    double ms = cmp_number(check, key, 0);
-    return ms > 0 ? (json_int_t)ceil(ms / 1000) : usual;
-}
-
-static json_t *command_check(const struct cmp_node *check, const struct cmp_node *test)
-{
-    json_t *command = json_object();
-    if (strcmp(test->first->text, "CMD-SHELL") == 0) {
-        cmp_json_set(command, "value", json_string(test->first->next->text));
-    } else {
-        for (const struct cmp_node *word = test->first->next; word != NULL;
-             word = word->next) {
-            cmp_json_add(command, "argv", json_string(word->text));
-        }
-    }
-    json_int_t interval = seconds_of(check, "interval", 30);
-    json_int_t retries = (json_int_t)cmp_number(check, "retries", 0);
-    /* Compose only marks a container as unhealthy, but Muster replaces it. So a service
-     * without a `start_period` gets time for its first start, too. Muster acts at one
-     * failure more than its number, and never at 0. */
-    return json_pack("{sssosIsIsIsIsI}", "protocol", "COMMAND", "command", command,
-                     "intervalSeconds", interval, "timeoutSeconds",
-                     seconds_of(check, "timeout", 30), "gracePeriodSeconds",
-                     seconds_of(check, "start_period", 60) + interval,
-                     "maxConsecutiveFailures",
-                     retries <= 0  ? 2
-                     : retries > 1 ? retries - 1
-                                   : 1,
-                     "delaySeconds", interval < 5 ? interval : 5);
-}
-
-static void write_health(struct cmp_run *r, struct cmp_app *a)
-{
-    const struct cmp_node *check = cmp_get(a->service, "healthcheck"),
-                          *test = cmp_get(check, "test");
-    bool has_test = cmp_first(test) != NULL;
-    int port = cmp_database_port(a);
-    if (cmp_is(check, "disable", "true") ||
-        (has_test && strcmp(test->first->text, "NONE") == 0)) {
-        cmp_app_parameter(a, "no-healthcheck", "true");
-    } else if (has_test) {
-        cmp_json_add(a->json, "healthChecks", command_check(check, test));
-    } else if (check != NULL) {
-        cmp_warn(r, check,
-                 "'healthcheck' has no effect without a 'test'. Muster does not use the "
-                 "image's own.");
-    } else if (port >= 0 && cmp_get(a->service, "x-muster.healthChecks") == NULL) {
-        /* Many programs end if their database is not up, which would fail their release.
-         * This check makes them wait, and never replaces the database. */
-        cmp_json_add(a->json, "healthChecks",
-                     json_pack("{sssisisisisisi}", "protocol", "MESOS_TCP", "portIndex",
-                               port, "intervalSeconds", 3, "timeoutSeconds", 2,
-                               "gracePeriodSeconds", 300, "maxConsecutiveFailures", 0,
-                               "delaySeconds", 0));
-    }
-}
+/* ---- the order ---- */
 
 static void read_depends_on(struct cmp_apps *all, struct cmp_app *a)
 {
@@ -239,11 +179,11 @@ static void read_depends_on(struct cmp_apps *all, struct cmp_app *a)
             other->named_at = other->named_at != NULL ? other->named_at : n;
             if (cmp_is(n, "condition", "service_healthy") && !other->is_job &&
                 cmp_get(other->service, "healthcheck.test") == NULL &&
-                cmp_get(other->service, "x-muster.healthChecks") == NULL) {
-                cmp_warn(all->r, n,
-                         "'%s' has no 'healthcheck', and Muster does not use the image's "
-                         "own. Add one.",
-                         n->key);
+                cmp_get(other->service, "x-muster.healthChecks") == NULL &&
+                !cmp_image_may_check(all, other)) {
+                cmp_warn(all->r, n, "'%s' has no 'healthcheck', and %s. Add one.", n->key,
+                         all->is_private ? "its image has none"
+                                         : "Muster does not use the image's own");
             }
         }
     }
@@ -340,10 +280,10 @@ static void finish_app(struct cmp_apps *all, size_t index)
     cmp_networks_write(all, a);
     cmp_ports_write(all, a);
     if (!a->is_job) {
-        write_health(all->r, a);
+        cmp_health_write(all, a);
     }
     json_auto_t *before = a->is_job ? NULL : cmp_order_write(all, a);
-    cmp_deploy_write(all->r, a, before);
+    cmp_deploy_write(all, a, before);
     drop_if_empty(a->docker, "parameters");
     drop_if_empty(a->container, "volumes");
     drop_if_empty(a->json, "files");

@@ -222,6 +222,7 @@ static int look_at_apps(struct reboot *r)
     json_t *apps = json_object_get(answer, "apps");
     json_array_foreach (apps, i, app) {
         bool is_well = cli_is(app, "status", "suspended") ||
+                       cli_is(app, "status", "finished") ||
                        (cli_is(app, "status", "running") && !has_unchecked(app));
         if (!is_well && !cli_has(&r->s->args, CLI_FORCE)) {
             return wait_for(r, "healthy apps (--force does not).\n%s is %s. %s",

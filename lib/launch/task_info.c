@@ -21,6 +21,7 @@
 #include "common/images/pins.h"
 #include "common/linux_info.h"
 #include "common/local_volume.h"
+#include "common/may_finish.h"
 #include "domain/task_patch.h"
 #include "domain/texts.h"
 #include "launch/env.h"
@@ -420,6 +421,9 @@ void task_labels_build(const struct task_place *place, struct mu_pairs *out)
         plug_member_format(place->member_id != NULL ? place->member_id : app->id,
                            &app->segments, &member);
         mu_pairs_add(out, MU_LABEL_MEMBER, mu_buf_str(&member));
+    }
+    if (app->may_finish && mu_pairs_get(out, PLUG_LABEL_MAY_FINISH) == NULL) {
+        mu_pairs_add(out, PLUG_LABEL_MAY_FINISH, "true");
     }
     if (app->borrows.count > 0 && mu_pairs_get(out, PLUG_LABEL_SHARES) == NULL) {
         mu_pairs_add(out, PLUG_LABEL_SHARES, "true");

@@ -405,6 +405,8 @@ void app_encode_members(struct mu_jw *w, const struct mu_app *a)
     list_encode(w, "borrows", &a->borrows);
     mu_jw_opt_true(w, "holds_only", a->holds_only);
     mu_jw_opt_true(w, "fills_volumes", a->fills_volumes);
+    mu_jw_opt_true(w, "may_finish", a->may_finish);
+    mu_jw_opt_true(w, "may_end_at_start", a->may_end_at_start);
     mu_jw_opt_true(w, "every_host", a->every_host);
     list_encode(w, "secret_versions", &a->secret_versions);
     list_encode(w, "image_digests", &a->image_digests);
@@ -477,6 +479,8 @@ struct mu_app *app_decode(struct mu_jr *r, const struct mu_jv *o)
     mu_pairs_decode(r, o, "borrows", &a->borrows);
     a->holds_only = mu_jr_bool(r, o, "holds_only");
     a->fills_volumes = mu_jr_bool(r, o, "fills_volumes");
+    a->may_finish = mu_jr_bool(r, o, "may_finish");
+    a->may_end_at_start = mu_jr_bool(r, o, "may_end_at_start");
     a->every_host = mu_jr_bool(r, o, "every_host");
     mu_pairs_decode(r, o, "secret_versions", &a->secret_versions);
     mu_pairs_decode(r, o, "image_digests", &a->image_digests);

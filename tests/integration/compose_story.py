@@ -94,6 +94,12 @@ services:
 volumes:
   kept: {x-muster: {size: 10m}}
 """
+FACTS = """
+x-all: &all {image: told, stop_grace_period: 1s, deploy: {update_config: {monitor: 1s}, placement: {constraints: [node.labels.number == n2]}}}
+services:
+  told: {<<: *all, command: sleep 600, restart: always, healthcheck: {interval: 1s}}
+  once: {<<: *all, command: "true", healthcheck: {disable: true}}
+"""
 
 
 def ask_engine(socket, *words):
@@ -164,6 +170,23 @@ def an_older_project_moves(c, git):
     check(request(8002, "GET", "/", host=c.agents[2].ip)[2].strip() == first, "the volume has its data")
 
 
+def images_tell_their_facts(c, git):
+    """Only the last host has the image."""
+    (git / "facts.yaml").write_text(FACTS)
+    words = "-f", str(git / "facts.yaml"), "--name", "facts"
+    c.muster("apply", *words)
+    c.muster("diff", *words)
+    app = c.get("/v2/apps/facts/told?embed=app.muster")["app"]
+    own = app["healthChecks"][0]
+    check((own["command"], own["intervalSeconds"], own["timeoutSeconds"]) == ({"value": "true"}, 1, 50), "the image's check fills in the service's", own)
+    check([port["containerPort"] for port in app["container"]["portMappings"]] == [81], "the image's port is known", app)
+    check(any(volume["containerPath"] == "/kept" for volume in app["container"]["volumes"]), "the image's volume is kept", app)
+    check(app["mayEndAtStart"] and not c.app("facts/once").get("healthChecks"), "'restart' and 'disable' count")
+    wait(lambda: c.get("/muster/apps/facts/once")["status"] == "finished", "a service without a rule to restart finishes")
+    (git / "facts.yaml").write_text(FACTS.replace("image: told", "image: 127.0.0.1:1/none"))
+    check("No host can tell" in c.muster("apply", *words, status=1) and c.app("facts/told")["version"] == app["version"], "an unknown image stops apply")
+
+
 def compose():
     with tempfile.TemporaryDirectory(prefix="muster-compose-") as name, contextlib.ExitStack() as stack:
         git = pathlib.Path(name)
@@ -172,11 +195,14 @@ def compose():
         subprocess.run([cluster.MUSTER, "secret", "key", "create", git / "key"], check=True, capture_output=True)
         layers, config = postgres_image("bin/psql")
         images = [save_image(git / "postgres.tar", layers, name="postgres:latest", **config), save_image(git / "busybox.tar", [busybox()], name="busybox:latest")]
+        told = save_image(git / "told.tar", [busybox()], name="told:latest", Volumes={"/kept": {}}, ExposedPorts={"81/tcp": {}},
+                          Healthcheck={"Test": ["CMD-SHELL", "true"], "Interval": 9 * 10**9, "Timeout": 50 * 10**9})
         c = ThreeHosts([f"--secrets_key={git}/key"])
         for agent in c.agents[1:]:
-            stack.enter_context(engine(agent, git / agent.name, images))
+            stack.enter_context(engine(agent, git / agent.name, images + [told] * (agent is c.agents[2])))
         with c:
             an_older_project_moves(c, git)
+            images_tell_their_facts(c, git)
             release(c, git, "spring", 20)
             check({t["host"] for t in c.tasks("shop/web")} == {agent.ip for agent in c.agents}, "the web service runs on each host")
             check(not any(task.get("ports") for task in c.tasks("shop/db") + c.tasks("shop/web")), "the new project is private")

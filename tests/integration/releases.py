@@ -140,6 +140,40 @@ def a_migration_runs_once_before_its_version(c, user, folder):
     check(lines()[4:] == ["migrate bad", "migrate 2", "start 2", "start 2"], "the next leader starts no second run", lines())
 
 
+def an_app_may_finish_or_end_at_its_start(c, user, folder):
+    log, gate = folder / "ends", folder / "database"
+
+    def runs():
+        return log.read_text().split()
+    once = {"id": "once", "cmd": f"echo $V >> {log}", "env": {"V": "1"}, "cpus": 0.1, "mem": 32, "instances": 2, "mayFinish": True, "release": {"watchSeconds": 60}}
+    check("canaries" in json.dumps(c.accepted("POST", "/v2/apps", {**once, "release": {"canary": 1}}, want=(422,))), "canaries cannot finish")
+    once["release"] = {"watchSeconds": 1}
+
+    def has_finished(expected):
+        wait(lambda: c.get("/muster/apps/once")["status"] == "finished", "the app shows as finished")
+        check(runs() == expected and not c.get("/muster/apps/once").get("failures"), "each instance has run once for each change", runs())
+    user.run("app", "create", "-", stdin=json.dumps(once))
+    has_finished(["1"] * 2)
+    user.run("app", "set", "once", "backoffSeconds=2")
+    c.processes[0].kill()
+    c.processes[0].start()
+    c.wait_ready()
+
+    early = {"id": "early", "cmd": f"test -e {gate} || {{ touch {gate}; exit 1; }}; {GOOD}", "cpus": 0.1, "mem": 32, "mayEndAtStart": True,
+             "release": {"watchSeconds": 2}}
+    user.run("app", "create", "-", stdin=json.dumps(early))
+    has_finished(["1"] * 2)
+    user.run("app", "set", "once", "--env", "V=2")
+    has_finished(["1"] * 2 + ["2"] * 2)
+    user.run("app", "restart", "once")
+    has_finished(["1"] * 2 + ["2"] * 4)
+
+    c.accepted("PUT", "/v2/apps/early", {**early, "release": {"watchSeconds": 60, "deadlineSeconds": 4}, "cmd": BAD})
+    wait(lambda: c.app("early")["cmd"] == early["cmd"], "a version that keeps crashing is rolled back")
+    c.wait_quiet()
+    check("no progress" in c.get("/muster/apps/early")["why"], "the deadline has judged it", c.get("/muster/apps/early"))
+
+
 def releases_end_by_themselves():
     with Cluster(docker="", two_processes=True) as c:
         what_cannot_work_is_refused(c)
@@ -147,6 +181,7 @@ def releases_end_by_themselves():
         a_person_promotes_or_goes_back(c, User(c))
         with tempfile.TemporaryDirectory() as folder:
             a_migration_runs_once_before_its_version(c, User(c), pathlib.Path(folder))
+            an_app_may_finish_or_end_at_its_start(c, User(c), pathlib.Path(folder))
         the_next_leader_gets_the_output_of_a_pod(c)
 
 

@@ -4,6 +4,7 @@
 #include "base/alloc.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
+#include "definitions/own/codec_ends.h"
 #include "definitions/own/codec_every_host.h"
 #include "definitions/own/codec_expose.h"
 #include "definitions/own/codec_files.h"
@@ -37,6 +38,10 @@ static const struct own_member {
      mrt_release_write},
     {"holdsOnly", mrt_holder_decode, mrt_holder_keep, mrt_holder_settle,
      mrt_holder_write},
+    {"mayFinish", mrt_finish_decode, mrt_finish_keep, mrt_finish_settle,
+     mrt_finish_write},
+    {"mayEndAtStart", mrt_early_decode, mrt_early_keep, mrt_early_settle,
+     mrt_early_write},
 };
 
 void mrt_refuse_build(const struct mrt_at *at, const json_t *body)

@@ -387,7 +387,8 @@ static bool same_policy(const struct mu_app *a, const struct mu_app *b)
            x->disabled == y->disabled && x->inactive_after_ms == y->inactive_after_ms &&
            x->expunge_after_ms == y->expunge_after_ms &&
            a->kill_oldest_first == b->kill_oldest_first &&
-           a->every_host == b->every_host && same_release(&a->release, &b->release) &&
+           a->every_host == b->every_host && a->may_end_at_start == b->may_end_at_start &&
+           same_release(&a->release, &b->release) &&
            mu_strings_equal(&a->jobs_before, &b->jobs_before);
 }
 
@@ -398,7 +399,7 @@ bool app_same_task_by_tag(const struct mu_app *a, const struct mu_app *b)
      * from the scheduler. */
     return same_command(a, b) && same_demand(a, b) && same_network(a, b) &&
            same_container(a, b) && mu_checks_equal(&a->checks, &b->checks) &&
-           a->has_kill_grace == b->has_kill_grace &&
+           a->has_kill_grace == b->has_kill_grace && a->may_finish == b->may_finish &&
            a->kill_grace_ms == b->kill_grace_ms &&
            texts_equal(a->extra_json, b->extra_json) && app_pods_equal(a->pod, b->pod);
 }

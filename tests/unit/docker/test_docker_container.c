@@ -321,6 +321,28 @@ static void a_failed_wait_request_does_not_count_as_an_exit(void **state)
     expect(&s, DKR_RUNNING, DKR_FX_WAIT);
 }
 
+static void a_container_that_ends_with_its_engine_has_not_finished(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 4; i++) {
+        struct story s;
+        struct dkr_found stopped = running;
+        bool was_away = (i & 1) != 0;
+        stopped.is_running = false;
+        run(&s);
+        s.c.may_finish = (i & 2) != 0;
+        step(&s, waited(DKR_OK, 0));
+        if (was_away) {
+            step(&s, no_answer(DKR_UNREACHED));
+            step(&s, plain(DKR_EV_TIMER));
+        }
+        step(&s, yes(&stopped));
+        step(&s, plain(DKR_EV_LOGS_DONE));
+        assert_int_equal(the(&s, DKR_FX_EXITED)->exit->has_status,
+                         !(was_away && s.c.may_finish));
+    }
+}
+
 static void an_externally_removed_container_is_reported_as_exited(void **state)
 {
     struct story s;
@@ -594,6 +616,7 @@ int main(void)
         cmocka_unit_test(a_container_that_cannot_be_connected_fails_the_launch),
         cmocka_unit_test(a_create_under_way_is_not_cancelled_by_destroy),
         cmocka_unit_test(an_unreachable_engine_fails_the_launch_after_some_tries),
+        cmocka_unit_test(a_container_that_ends_with_its_engine_has_not_finished),
         cmocka_unit_test(a_failed_wait_request_does_not_count_as_an_exit),
         cmocka_unit_test(an_externally_removed_container_is_reported_as_exited),
         cmocka_unit_test(a_container_removed_externally_after_its_exit_keeps_its_status),

@@ -301,7 +301,7 @@ static void write_failures(struct writer *wr, const struct mu_app_row *app)
      * failed containers that the master knows, because users can read the output of a
      * container. */
     bool is_known = wr->is_pod && wr->failure_count > 0;
-    if (last != NULL && !is_known) {
+    if (last != NULL && last->state != MU_TASK_FINISHED && !is_known) {
         const struct failure f = {.at_ms = last->wall_ms,
                                   .version_ms = last->version_ms,
                                   .task = last->task_id,

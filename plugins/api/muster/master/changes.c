@@ -152,7 +152,8 @@ static void on_app(void *arg, const void *row)
     mst_ledger_put(&l->c->ledger, r->app->id, mu_buf_str(&text), text.len, &used);
     mu_buf_release(&text);
     l->c->is_moving =
-        l->c->is_moving || (status != MST_RUNNING && status != MST_SUSPENDED);
+        l->c->is_moving ||
+        (status != MST_RUNNING && status != MST_SUSPENDED && status != MST_FINISHED);
 }
 
 static bool is_old(const struct mst_changes *c, uint64_t asked_ms)

@@ -107,7 +107,12 @@ static void on_app(void *arg, const void *data)
     struct row *row = add_row(rows, app->app->id);
     /* Leave out usage that was not measured. A zero would look like an idle app. */
     row->count = crowd != NULL && crowd->is_measured ? APP_GAUGES : APP_MEASURED;
-    row->values[APP_INSTANCES] = app->app->holds_only ? 0 : app->app->instances;
+    /* An alert compares this number with the instances that run. */
+    bool has_finished = app->last_failure != NULL &&
+                        app->last_failure->state == MU_TASK_FINISHED &&
+                        app->running + app->staged == 0;
+    row->values[APP_INSTANCES] =
+        app->app->holds_only || has_finished ? 0 : app->app->instances;
     row->values[APP_RUNNING] = app->running;
     row->values[APP_STAGED] = app->staged;
     row->values[APP_HEALTHY] = app->healthy;

@@ -81,7 +81,7 @@ static void on_app(void *arg, const void *row)
     }
     mu_buf_release(&why);
     s->apps++;
-    s->wanted += r->app->holds_only ? 0 : r->app->instances;
+    s->wanted += r->app->holds_only || status == MST_FINISHED ? 0 : r->app->instances;
     s->running += r->running;
 }
 

@@ -29,6 +29,8 @@ const char *mst_status_name(enum mst_status s)
         return "failing";
     case MST_UNHEALTHY:
         return "unhealthy";
+    case MST_FINISHED:
+        return "finished";
     case MST_SUSPENDED:
         return "suspended";
     }
@@ -94,7 +96,10 @@ static const struct mu_task_failure *present_failure(const struct mst_app_facts 
     const struct mu_task_failure *last = f->row->last_failure;
     /* A failure of an older definition may have had a cause that the new definition has
      * removed. */
-    return last != NULL && last->version_ms >= f->row->app->last_config_ms ? last : NULL;
+    return last != NULL && last->state != MU_TASK_FINISHED &&
+                   last->version_ms >= f->row->app->last_config_ms
+               ? last
+               : NULL;
 }
 
 static bool is_failing(const struct mst_app_facts *f)
@@ -339,6 +344,14 @@ enum mst_status mst_app_verdict(const struct mst_app_facts *f, struct mu_buf *wh
     if (row->app->holds_only) {
         (void)mu_buf_puts(why, "it only holds volumes, and has no task");
         return MST_RUNNING;
+    }
+    /* The scheduler would queue or stage a successor of any other instance. */
+    if (row->app->may_finish && row->last_failure != NULL && row->staged == 0 &&
+        f->queued == NULL && row->running < row->app->instances) {
+        (void)mu_buf_printf(
+            why, "%s ended with status 0. 'muster app restart %s' runs it again",
+            row->running == 0 ? "it has" : "a part of it has", row->app->id + 1);
+        return row->running == 0 ? MST_FINISHED : MST_RUNNING;
     }
     if (row->running < row->app->instances) {
         why_starting(f, why);

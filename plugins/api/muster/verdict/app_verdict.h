@@ -13,6 +13,7 @@ enum mst_status {
     MST_WAITING,   /* an instance is missing, and something keeps it from starting */
     MST_FAILING,   /* instances fail, and the next launch is delayed */
     MST_UNHEALTHY, /* instances run and fail their health checks */
+    MST_FINISHED,  /* all instances have ended with 0, as mayFinish allows */
     MST_SUSPENDED  /* no instance is wanted */
 };
 const char *mst_status_name(enum mst_status s); /* "running" */

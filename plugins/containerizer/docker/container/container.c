@@ -8,6 +8,7 @@
 #include "common/alloc.h"
 #include "common/images/pins.h"
 #include "common/list.h"
+#include "common/may_finish.h"
 #include "settings/spec.h"
 #include "text.h"
 
@@ -27,6 +28,8 @@ struct dkr_container *dkr_container_create(struct dkr_instance *in,
     c->logs = dkr_logs_create(in->host, in->engine, spec->sandbox, has_tty, is_resumed);
     dkr_logs_bound(c->logs, in->output_max);
     dkr_machine_init(&c->machine, spec->task->container.force_pull);
+    c->machine.may_finish =
+        mu_pairs_get(&spec->task->labels, PLUG_LABEL_MAY_FINISH) != NULL;
     PLUG_DLIST_ADD(&in->containers, c);
     if (in->agent_label == NULL || !dkr_equal(in->agent_label, label)) {
         /* orphans.c finds this agent's containers by the label. */

@@ -532,6 +532,12 @@ examine_answer(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_eff
     } else if (ev->outcome == DKR_OK) {
         note_found(m, ev->found);
         exit_from(m, ev->found);
+        /* An engine that shuts down stops its containers, and most servers then exit with
+         * 0. They must not count as finished. */
+        if (m->may_finish && m->attempts > 0 && !m->is_destroying &&
+            ev->found->exit_code == 0) {
+            exit_lost(m, "Container ended while the Docker engine was away");
+        }
         dkr_move(m, out, DKR_DRAIN);
     } else if (is_refused_with(ev, 404)) {
         note_missing(m);

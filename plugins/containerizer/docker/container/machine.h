@@ -113,6 +113,7 @@ struct dkr_effects {
 struct dkr_machine {
     enum dkr_state state;
     bool force_pull;
+    bool may_finish; /* see common/may_finish.h. The owner sets it after the init */
     /* The engine's id of the container. It is "" if it is not known. */
     char id[DKR_ENGINE_ID_SIZE];
     char ip[46];

@@ -182,6 +182,10 @@ struct scheduler_failure_record {
     struct mu_agent_id agent_id;
     uint32_t state;
     int64_t wall_ms, version_ms;
+    /* With mayFinish: so many instances of the configuration with this last_config_ms
+     * have finished. `state` is TASK_FINISHED if no instance has failed since then. */
+    uint32_t finished;
+    int64_t finished_config_ms;
 };
 /* The launch delay of an app whose instances keep failing. */
 struct scheduler_delay_record {

@@ -34,6 +34,7 @@
 #include "machine/states.h"
 #include "machine/store/commits.h"
 #include "machine/tasks/containers.h"
+#include "machine/tasks/failures.h"
 #include "machine/tasks/tally.h"
 #include "machine/tasks/tasks.h"
 #include "machine/waiting.h"
@@ -329,7 +330,8 @@ show_app(const struct scheduler *s, const struct sched_app *a, mu_row_cb cb, voi
         .made_by = maker_of(&a->releases.v[a->releases.count - 1]),
         .resolver_id = resolving_agent(s, a),
     };
-    if (a->failure != NULL) {
+    if (a->failure != NULL &&
+        (a->failure->state != MU_TASK_FINISHED || failure_finished(a, a->def) > 0)) {
         fill_failure(a->failure, &failure);
         row.last_failure = &failure;
     }

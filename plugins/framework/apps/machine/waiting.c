@@ -28,6 +28,7 @@
 #include "machine/releases/runs.h"
 #include "machine/states.h"
 #include "machine/store/commits.h"
+#include "machine/tasks/failures.h"
 #include "machine/tasks/tally.h"
 #include "machine/tasks/tasks.h"
 #include "machine/tasks/walk.h"
@@ -416,6 +417,10 @@ void waiting_put_app(const struct scheduler *s,
     struct lates lates = find_lates(a, ending > 0);
     put_progress(a, &g, out);
     put_watch(a, now_ms, out);
+    if (failure_tolerated(a) != NULL && a->failure->message != NULL) {
+        (void)mu_buf_printf(out, ", after a failure on %s (%.200s)", a->failure->host,
+                            a->failure->message);
+    }
     if (g.mode == GOAL_RESTART && old > 0) {
         (void)mu_buf_printf(out, ", %" PRIu32 " old left", old);
         resize_put_waiting(s, a->id, out);

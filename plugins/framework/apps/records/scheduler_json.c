@@ -324,6 +324,8 @@ static void failure_encode(struct mu_jw *w, const struct scheduler_failure_recor
     mu_jw_kv_int(w, "state", f->state);
     mu_jw_kv_int(w, "time", f->wall_ms);
     mu_jw_kv_int(w, "version", f->version_ms);
+    mu_jw_opt_int(w, "finished", f->finished);
+    mu_jw_opt_int(w, "finished_config", f->finished_config_ms);
     mu_jw_object_end(w);
 }
 
@@ -339,6 +341,8 @@ static struct scheduler_failure_record *failure_decode(struct mu_jr *r,
     f->state = (uint32_t)mu_jr_uint(r, o, "state", MU_TASK_STATE_COUNT - 1);
     f->wall_ms = mu_jr_int(r, o, "time");
     f->version_ms = mu_jr_int(r, o, "version");
+    f->finished = (uint32_t)mu_jr_uint(r, o, "finished", UINT32_MAX);
+    f->finished_config_ms = mu_jr_int(r, o, "finished_config");
     if (f->app_id == NULL) {
         mu_jr_fail(r, "app", "a failure needs one");
     }

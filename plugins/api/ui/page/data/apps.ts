@@ -30,4 +30,4 @@ export function withChanges(before: AppList | undefined, { version, complete, ap
 
 /* Return true if every app is running or suspended. An app with any other status shows a reason, such as "the next one starts in 5 s", and that reason can
  * change without an event. */
-export const areCalm = ({ apps }: AppList) => apps.every((app) => app.status === "running" || app.status === "suspended");
+export const areCalm = ({ apps }: AppList) => apps.every((app) => app.status === "running" || app.status === "finished" || app.status === "suspended");

@@ -1,7 +1,7 @@
 /* The answers of Muster's own API (/muster/...), as far as the page reads them. Times are ISO
  * 8601 strings, memory is in bytes, and CPU is in cores. */
 
-export type AppStatus = "running" | "deploying" | "waiting" | "failing" | "unhealthy" | "suspended";
+export type AppStatus = "running" | "deploying" | "waiting" | "failing" | "unhealthy" | "finished" | "suspended";
 
 export interface Status {
   version: string;

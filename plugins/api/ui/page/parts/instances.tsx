@@ -12,6 +12,7 @@ const WORDS: Record<AppStatus, [Tone, string]> = {
   waiting: ["busy", "Waiting"],
   failing: ["bad", "Failing"],
   unhealthy: ["bad", "Unhealthy"],
+  finished: ["off", "Finished"],
   suspended: ["off", "Suspended"],
 };
 

@@ -121,6 +121,11 @@ static bool uses_filling(const struct mu_app *a)
     return a->fills_volumes;
 }
 
+static bool uses_end_rules(const struct mu_app *a)
+{
+    return a->may_finish || a->may_end_at_start;
+}
+
 static const struct {
     bool (*is_used)(const struct mu_app *a);
     const char *since, *name, *path;
@@ -143,6 +148,7 @@ static const struct {
     {uses_private_network, "0.3.0", "definitions in the private network", "/networks"},
     {uses_lending, "0.3.0", "definitions with 'holdsOnly' or 'borrows'", "/"},
     {uses_filling, "0.3.0", "definitions with 'fillVolumes'", "/fillVolumes"},
+    {uses_end_rules, "0.3.0", "definitions with 'mayFinish' or 'mayEndAtStart'", "/"},
     {uses_aliases, "0.3.0", "definitions with 'aliases'", "/aliases"},
 };
 

@@ -16,7 +16,8 @@
 
 static bool has_failed_instance(const struct sched_app *a)
 {
-    if (a->failure != NULL && a->failure->version_ms == a->def->version_ms) {
+    if (a->failure != NULL && a->failure->state != MU_TASK_FINISHED &&
+        a->failure->version_ms == a->def->version_ms) {
         return true;
     }
     if (a->def->checks.count == 0) {

@@ -11,6 +11,7 @@
 #include "machine/moves/plan.h"
 #include "machine/releases/before.h"
 #include "machine/scheduler.h"
+#include "machine/tasks/failures.h"
 #include "machine/tasks/tally.h"
 #include "machine/tasks/tasks.h"
 #include "machine/tasks/walk.h"
@@ -106,6 +107,8 @@ void goal_of(const struct sched_app *a, struct goal *out)
 {
     find_goal(a, out);
     out->count = slots_are_wanted(out->def) ? a->slots.count : out->count;
+    uint32_t finished = failure_finished(a, out->def);
+    out->count -= finished < out->count ? finished : out->count;
 }
 
 /* Count the instances that were launched before the deployment and that either have never

@@ -13,6 +13,7 @@
 #include "machine/orphans/wait.h"
 #include "machine/releases/faults.h"
 #include "machine/releases/runs.h"
+#include "machine/tasks/failures.h"
 #include "machine/tasks/tasks.h"
 #include "machine/waiting.h"
 
@@ -42,6 +43,12 @@ note_progress(struct scheduler *s, struct sched_app *a, struct release_watch *w)
     const uint32_t *n = a->tally.n[0];
     uint32_t running = n[CLASS_FRESH] + n[CLASS_SETTLING] + n[CLASS_UP] + n[CLASS_SICK];
     uint32_t old = release_holds(a) ? UINT32_MAX : tally_present(&a->tally, 1);
+    /* With mayEndAtStart, instances end without failing the release. Their successors are
+     * no progress, or else a version that keeps crashing would never reach its deadline.
+     */
+    if (a->def->may_end_at_start && running < w->running) {
+        running = w->running;
+    }
     bool is_anew = !w->has_begun || running < w->running;
     bool is_blind_now = is_blind(s, a);
     if (is_anew || running > w->running || n[CLASS_UP] > w->most_up ||
@@ -76,7 +83,16 @@ static void fail_overdue(struct scheduler *s, struct sched_app *a)
                         a->def->release.deadline_ms / 1000);
     waiting_put_app(s, a, s->now.mono_ms, &text);
     (void)mu_buf_puts(&text, ".");
-    (void)release_fail_with(s, a, find_laggard(a), NULL, mu_buf_str(&text));
+    const struct scheduler_failure_record *last = failure_tolerated(a);
+    if (release_fail_with(s, a, last != NULL ? NULL : find_laggard(a), NULL,
+                          mu_buf_str(&text)) &&
+        last != NULL) {
+        /* The output of the instance that has crashed tells the most. */
+        struct scheduler_release_failure *f = a->deployment->release.failure;
+        f->task_id = mu_xstrdup(last->task_id);
+        f->host = mu_xstrdup(last->host);
+        f->agent_id = last->agent_id;
+    }
 }
 
 static uint64_t ask_registry(struct scheduler *s)

@@ -2,6 +2,7 @@
 #include "machine/tasks/failures.h"
 
 #include "base/alloc.h"
+#include "domain/texts.h"
 #include "machine/apps/apps.h"
 #include "machine/machine.h"
 #include "machine/store/batch.h"
@@ -26,8 +27,52 @@ void failure_remember(struct scheduler *s,
     f->state = state;
     f->wall_ms = s->now.wall_ms;
     f->version_ms = t->version_ms;
+    if (t->app->failure != NULL) {
+        f->finished = t->app->failure->finished;
+        f->finished_config_ms = t->app->failure->finished_config_ms;
+    }
     /* Users only see the last failure, so the new failure replaces the previous one. */
     failure_release(t->app->failure);
     t->app->failure = f;
     store_failure(s, t->app->id);
+}
+
+bool failure_take_finish(struct scheduler *s,
+                         const struct sched_task *t,
+                         const char *message)
+{
+    struct sched_app *a = t->app;
+    /* A host that shuts down may stop a server before its agent does. */
+    if (!t->def->may_finish || a->def == NULL || t->is_leaving) {
+        return false;
+    }
+    const struct scheduler_failure_record *last = a->failure;
+    int64_t config_ms = (t->is_old ? t->def : a->def)->last_config_ms;
+    /* A leader may have stored the count, but not the task's end. */
+    if (last != NULL &&
+        (last->finished_config_ms > config_ms || texts_equal(last->task_id, t->id))) {
+        return true;
+    }
+    failure_remember(s, t, MU_TASK_FINISHED, message);
+    struct scheduler_failure_record *f = a->failure;
+    f->finished = f->finished_config_ms == config_ms ? f->finished + 1 : 1;
+    f->finished_config_ms = config_ms;
+    return true;
+}
+
+uint32_t failure_finished(const struct sched_app *a, const struct mu_app *def)
+{
+    return def != NULL && def->may_finish && a->failure != NULL &&
+                   a->failure->finished_config_ms == def->last_config_ms
+               ? a->failure->finished
+               : 0;
+}
+
+const struct scheduler_failure_record *failure_tolerated(const struct sched_app *a)
+{
+    const struct scheduler_failure_record *f = a->failure;
+    return a->def != NULL && a->def->may_end_at_start && f != NULL &&
+                   f->state == MU_TASK_FAILED && f->version_ms >= a->def->last_config_ms
+               ? f
+               : NULL;
 }

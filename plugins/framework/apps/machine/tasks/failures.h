@@ -1,9 +1,13 @@
-/* The last failure of each app, which users see as lastTaskFailure. */
+/* The last failure of each app, which users see as lastTaskFailure. The same record
+ * counts the finished instances of an app with mayFinish. */
 #ifndef MU_APPS_MACHINE_TASKS_FAILURES_H
 #define MU_APPS_MACHINE_TASKS_FAILURES_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
+struct mu_app;
+struct sched_app;
 struct sched_task;
 struct scheduler;
 
@@ -13,5 +17,13 @@ void failure_remember(struct scheduler *s,
                       const struct sched_task *t,
                       uint32_t state,
                       const char *message);
+/* t has ended by itself with status 0. Returns true if its app allows that. */
+bool failure_take_finish(struct scheduler *s,
+                         const struct sched_task *t,
+                         const char *message);
+/* How many instances of `def` have finished, and get no successor? `def` may be NULL. */
+uint32_t failure_finished(const struct sched_app *a, const struct mu_app *def);
+/* With mayEndAtStart: the last crash of the current configuration. NULL: none. */
+const struct scheduler_failure_record *failure_tolerated(const struct sched_app *a);
 
 #endif

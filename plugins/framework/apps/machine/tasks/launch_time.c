@@ -5,6 +5,7 @@
 #include "machine/machine.h"
 #include "machine/releases/faults.h"
 #include "machine/states.h"
+#include "machine/tasks/failures.h"
 #include "machine/tasks/tasks.h"
 #include "machine/timers.h"
 
@@ -48,7 +49,8 @@ void launch_time_on_progress(const struct scheduler *s,
      * new deadline. */
     launch_time_begin_anew(s, t);
     task_edit_rare(t)->next_report_ms = next_ms;
-    if (!t->is_old) {
+    /* A version that keeps crashing may pull its image at each start. */
+    if (!t->is_old && failure_tolerated(t->app) == NULL) {
         release_progress(s, t->app, next_ms);
     }
     mu_text_set(&task_edit_rare(t)->doing, doing[0] != '\0' ? doing : NULL);

@@ -20,6 +20,7 @@
 #include "base/alloc.h"
 #include "domain/task.h"
 #include "domain/texts.h"
+#include "machine/apps/apps.h"
 #include "machine/emit.h"
 #include "machine/health/replacements.h"
 #include "machine/health/results.h"
@@ -147,6 +148,10 @@ static void count_end(struct scheduler *s,
         emit_log(s, MU_INFO, "a stored task does not run: task=%s", st->task_id.s);
         return;
     }
+    if (state == MU_TASK_FINISHED && failure_take_finish(s, t, st->message)) {
+        emit_log(s, MU_INFO, "task has finished: task=%s", st->task_id.s);
+        return;
+    }
     /* As in Marathon, TASK_FINISHED also delays the next launch, because a service should
      * not end by itself. But it is not shown as the app's last failure. */
     if (state != MU_TASK_KILLED) {
@@ -157,6 +162,10 @@ static void count_end(struct scheduler *s,
     }
     if (is_failure(state)) {
         failure_remember(s, t, state, st->message);
+    }
+    /* The program may be waiting for a database. The release's deadline judges it. */
+    if (t->app->def != NULL && t->app->def->may_end_at_start && !t->never_ran) {
+        return;
     }
     /* In the other states, the task has ended because of its host or a kill. */
     if (state == MU_TASK_FAILED || state == MU_TASK_ERROR || state == MU_TASK_FINISHED) {

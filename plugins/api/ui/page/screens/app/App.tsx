@@ -64,6 +64,7 @@ function FailedRelease({ app: { release_failure: failure, deployment } }: { app:
 }
 
 const NEXT: Record<string, string> = {
+  finished: "It has ended with status 0. Restart it to run it again.",
   suspended: "Scale it up to start it again.",
   failing: "The next instance starts automatically after a delay. The failures below say what went wrong.",
 };

@@ -14,7 +14,7 @@ import { type Filter, filterOf, healthOf, isShown, labelText, type Line, linesOf
 import { GroupActions } from "./GroupActions";
 import { AppLine, GroupLine, Heads, heightOf } from "./rows";
 
-const STATUSES = ["failing", "unhealthy", "waiting", "deploying", "running", "suspended"];
+const STATUSES = ["failing", "unhealthy", "waiting", "deploying", "running", "finished", "suspended"];
 
 /* Change one part of the filter and keep the others. */
 function choose(name: string, value: string): void {

@@ -49,7 +49,7 @@ export function isShown(app: AppRow, f: Filter, words: string[]): boolean {
 
 export const wordsOf = (text: string): string[] => text.toLowerCase().split(/\s+/).filter((w) => w !== "");
 
-const URGENCY = ["failing", "unhealthy", "waiting", "deploying", "running", "suspended"];
+const URGENCY = ["failing", "unhealthy", "waiting", "deploying", "running", "finished", "suspended"];
 const ORDERS: Record<string, (a: AppRow, b: AppRow) => number> = {
   status: (a, b) => URGENCY.indexOf(a.status) - URGENCY.indexOf(b.status),
   instances: (a, b) => b.instances - a.instances,
