@@ -114,6 +114,28 @@ static const char *target_of(struct volume_copy *c, const struct vf_entry *e)
     return cli_end_join(c->to, c->target, rest + (*rest == '/'));
 }
 
+static int finish_copy(struct volume_copy *c, size_t first)
+{
+    /* The old content goes only when the new one is complete. */
+    if (c->replaces && cli_end_flush(c->to) == CLI_DONE) {
+        const struct vf_entry swap = {.kind = VF_SWAP, .path = c->target};
+        c->target = "";
+        if (cli_end_order(c->to, &swap) != CLI_DONE || cli_end_flush(c->to) != CLI_DONE) {
+            cli_hint(c->s, "The volume may be incomplete. Repeat the command before you "
+                           "start its app.");
+        }
+    }
+    /* Directories had to be writable until now. */
+    for (size_t i = c->all.count; i-- > first;) {
+        struct vf_entry e = c->all.v[i];
+        if (e.kind == VF_DIRECTORY && (i == 0 || (e.mode & S_IRWXU) != S_IRWXU)) {
+            e.path = target_of(c, &e);
+            (void)cli_end_order(c->to, &e);
+        }
+    }
+    return cli_end_flush(c->to);
+}
+
 static int copy_files(struct volume_copy *c)
 {
     char amount[CLI_AMOUNT_TEXT];
@@ -142,24 +164,7 @@ static int copy_files(struct volume_copy *c)
         }
         status = cli_end_copy(c->from, c->all.v[i].path, c->to, e);
     }
-    /* The old content goes only when the new one is complete. */
-    if (status == CLI_DONE && c->replaces && cli_end_flush(c->to) == CLI_DONE) {
-        const struct vf_entry swap = {.kind = VF_SWAP, .path = c->target};
-        c->target = "";
-        if (cli_end_order(c->to, &swap) != CLI_DONE || cli_end_flush(c->to) != CLI_DONE) {
-            cli_hint(c->s, "The volume may be incomplete. Repeat the command before you "
-                           "start its app.");
-        }
-    }
-    /* Directories had to be writable until now. */
-    for (size_t i = c->all.count; status == CLI_DONE && i-- > first;) {
-        struct vf_entry e = c->all.v[i];
-        if (e.kind == VF_DIRECTORY && (i == 0 || (e.mode & S_IRWXU) != S_IRWXU)) {
-            e.path = target_of(c, &e);
-            status = cli_end_order(c->to, &e);
-        }
-    }
-    status = status != CLI_DONE ? status : cli_end_flush(c->to);
+    status = status != CLI_DONE ? status : finish_copy(c, first);
     if (c->s->err.is_terminal) {
         cli_screen_status(&c->s->err, "");
     }

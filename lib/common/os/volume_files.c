@@ -316,7 +316,7 @@ static int vf_write_piece(const struct vf_place *p, const struct vf_entry *e)
         done += (size_t)len;
     }
     /* Otherwise the last order would wait for the whole of a large file. */
-    return e->len == VF_PIECE_BYTES ? vf_result(fdatasync(fd)) : 0;
+    return (e->offset / VF_PIECE_BYTES) % 32 == 31 ? vf_result(fdatasync(fd)) : 0;
 }
 
 /* A file never gets the bits setuid and setgid, because the user chooses its owner. */
@@ -419,15 +419,34 @@ static int vf_carry_out(struct vf_place *p, const struct vf_entry *order)
         vf_encode(&e, p->out);
         return rc == -ENOENT || rc == -ENOTDIR ? 0 : rc;
     }
-    return rc < 0                        ? rc
-           : order->kind == VF_LIST      ? vf_each(p, p->dir, p->name, vf_on_listed)
-           : order->kind == VF_READ      ? vf_read(p, order)
-           : order->kind == VF_PIECE     ? vf_write_piece(p, order)
-           : order->kind == VF_REMOVE    ? vf_remove(p, order)
-           : order->kind == VF_SWAP      ? vf_swap(p)
-           : order->kind == VF_DIRECTORY ? vf_make_directory(p, order)
-           : makes                       ? vf_put(p, order)
-                                         : -EINVAL;
+    if (rc < 0) {
+        return rc;
+    }
+    switch (order->kind) {
+    case VF_LIST:
+        return vf_each(p, p->dir, p->name, vf_on_listed);
+    case VF_READ:
+        return vf_read(p, order);
+    case VF_PIECE:
+        return vf_write_piece(p, order);
+    case VF_REMOVE:
+        return vf_remove(p, order);
+    case VF_SWAP:
+        return vf_swap(p);
+    case VF_DIRECTORY:
+        return vf_make_directory(p, order);
+    default:
+        return makes ? vf_put(p, order) : -EINVAL;
+    }
+}
+
+static const char *vf_reason(int rc)
+{
+    return rc == -ESTALE    ? "somebody has just changed it"
+           : rc == -EMLINK  ? "it is a hard link to another user's file"
+           : rc == -EXDEV   ? "it lies in another file system"
+           : rc == -ENOTDIR ? "a link or a file is in a directory's place"
+                            : mu_strerror(rc);
 }
 
 int vf_run(const char *directory,
@@ -451,12 +470,7 @@ int vf_run(const char *directory,
         vf_close(&p.dir);
         rc = rc == 0 && !mu_buf_ok(out) ? -E2BIG : rc;
         if (rc < 0) {
-            return mu_fail(err, rc, "'%.150s': %s", order.path,
-                           rc == -ESTALE    ? "somebody has just changed it"
-                           : rc == -EMLINK  ? "it is a hard link to another user's file"
-                           : rc == -EXDEV   ? "it lies in another file system"
-                           : rc == -ENOTDIR ? "a link or a file is in a directory's place"
-                                            : mu_strerror(rc));
+            return mu_fail(err, rc, "'%.150s': %s", order.path, vf_reason(rc));
         }
     }
     return 0;
