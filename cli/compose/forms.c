@@ -76,6 +76,13 @@ add_short_ports(struct cmp_run *r, const struct cmp_node *n, struct cmp_node *li
                   n->text);
         return;
     }
+    if (inner.last - inner.first >= CMP_MEMBERS_MAX) {
+        cmp_error(r, n,
+                  "'%s' has too many ports. Use fewer, or 'network_mode: host' instead "
+                  "of 'ports'.",
+                  n->text);
+        return;
+    }
     for (unsigned i = 0; i <= inner.last - inner.first && list->count <= CMP_MEMBERS_MAX;
          i++) {
         struct cmp_node *port = cmp_new(r, CLI_NODE_MAP, n);

@@ -81,6 +81,8 @@ def udp_and_loopback_mean_what_they_say(c):
         (c.dir / "bad.json").write_text(json.dumps(app("/bad", 0, expose=[entry])))
         check(words in c.muster("diff", "-f", str(c.dir / "bad.json"), status=1), f"{entry} is refused")
     apply(c, ["127.0.0.1:8400-8401:80-81", "8500-8501:53-54/udp"])
+    for ports in "10000-10300:10000-10300", "10000-20000:10000-20000/udp":
+        check("network_mode: host" in apply(c, [ports], status=1), "a long range is refused with the way out")
     check("--gateway_ip=192.0.2.1" in apply(c, ["192.0.2.1:8400:80"], status=1), "another address is refused with the way out")
 
 
