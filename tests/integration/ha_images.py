@@ -134,6 +134,8 @@ def groups(c, web):
     job = {"id": "blog.job", "run": {"cmd": "true", "cpus": 0.1, "mem": 32, "disk": 0, "docker": {"image": web.name}}}
     for path, body in [("/v2/apps", web.app("/blog/web")), ("/v2/apps", web.app("/shop/sub/web")), ("/v2/pods", pod), ("/v1/jobs", job)]:
         expect(c.ask("POST", path, body), 403, "another group")
+    for port in c.port, c.agent_port:
+        expect(request(port, "POST", "/muster/image-facts", {"app": "/blog/web", "image": web.name, "pull": True}), 403, "another group")
 
 
 def the_agent_serves_little(c, web, gate):

@@ -57,7 +57,8 @@ static int refusal_of_image(void *instance,
                             struct mu_buf *out)
 {
     struct images *m = instance;
-    return plug_image_is_pushed(image) && m->records.store != NULL
+    bool has_rules = m->records.store != NULL || (m->roles & MU_ROLE_MASTER) == 0;
+    return has_rules && plug_image_is_pushed(image)
                ? img_records_refusal(&m->records, path, image, is_dry_run, out)
                : 0;
 }

@@ -49,7 +49,19 @@ read_facts_wish(struct mst *m, struct mu_http_exchange *x, struct facts_wish *ou
                    out->app);
         return NULL;
     }
-    return json_incref(body);
+    /* An agent checks this too, because people can ask it directly. */
+    void *instance;
+    const struct plug_pushed_calls *pushed =
+        plug_image_is_pushed(out->image) ? plug_pushed_find(m->host, &instance) : NULL;
+    struct mu_buf why;
+    mu_buf_init(&why, FACTS_ANSWER_MAX);
+    int status =
+        pushed != NULL ? pushed->refusal(instance, out->app, out->image, true, &why) : 0;
+    if (status != 0) {
+        mst_refuse(m, x, status, "%s", mu_buf_str(&why));
+    }
+    mu_buf_release(&why);
+    return status == 0 ? json_incref(body) : NULL;
 }
 
 static void add_usable_agent(void *arg, const void *row)
@@ -77,18 +89,9 @@ void mst_on_image_facts(void *arg,
     if (body == NULL) {
         return;
     }
-    void *instance;
-    const struct plug_pushed_calls *pushed =
-        plug_image_is_pushed(wish.image) ? plug_pushed_find(m->host, &instance) : NULL;
     struct mu_strings agents = {0};
-    struct mu_buf why;
-    mu_buf_init(&why, FACTS_ANSWER_MAX);
-    int status =
-        pushed != NULL ? pushed->refusal(instance, wish.app, wish.image, true, &why) : 0;
     (void)m->core->query(m->core, MU_Q_AGENTS, NULL, add_usable_agent, &agents);
-    if (status != 0) {
-        mst_refuse(m, x, status, "%s", mu_buf_str(&why));
-    } else if ((size_t)wish.host >= agents.count) {
+    if ((size_t)wish.host >= agents.count) {
         mst_refuse_as(m, x, 404, PLUG_NO_AGENT, "%zu agents are connected.",
                       agents.count);
     } else {
@@ -98,7 +101,6 @@ void mst_on_image_facts(void *arg,
         mst_pass_to_agent(m, x, agents.v[wish.host], NULL);
     }
     mu_strings_release(&agents);
-    mu_buf_release(&why);
 }
 
 void mst_on_local_image_facts(void *arg,
