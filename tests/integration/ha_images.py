@@ -134,6 +134,9 @@ def groups(c, web):
     job = {"id": "blog.job", "run": {"cmd": "true", "cpus": 0.1, "mem": 32, "disk": 0, "docker": {"image": web.name}}}
     for path, body in [("/v2/apps", web.app("/blog/web")), ("/v2/apps", web.app("/shop/sub/web")), ("/v2/pods", pod), ("/v1/jobs", job)]:
         expect(c.ask("POST", path, body), 403, "another group")
+    for image, status in (web.name.replace("@", ":1@"), 422), ("localhost:5052/own/registry:1", 201):
+        expect(c.ask("POST", "/v2/apps", {"id": "/blog/own", "instances": 0, "container": {"type": "MESOS", "docker": {"image": image}}}), status)
+    expect(c.ask("DELETE", "/v2/apps/blog/own?force=true"), 200)
     for port in c.port, c.agent_port:
         expect(request(port, "POST", "/muster/image-facts", {"app": "/blog/web", "image": web.name, "pull": True}), 403, "another group")
 

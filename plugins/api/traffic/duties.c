@@ -466,7 +466,7 @@ static void find_own_port(void *arg, const void *data)
     const struct mu_process_row *row = data;
     if (s->port == row->master_port || s->port == row->marathon_port) {
         s->keeper = "a master";
-    } else if (s->port == row->agent_port || s->port == PLUG_PUSHED_PORT) {
+    } else if (s->port == row->agent_port) {
         s->keeper = "the agent";
     }
 }
@@ -494,7 +494,10 @@ static const char *keeper_of_port(void *arg, uint16_t port, bool is_label)
         (void)d->core->query(d->core, MU_Q_LOCAL_AGENT, NULL, find_offered_port, &s);
     }
     (void)d->core->query(d->core, MU_Q_PROCESS, NULL, find_own_port, &s);
-    return s.keeper;
+    void *images;
+    return port == PLUG_PUSHED_PORT && plug_pushed_find(d->host, &images) != NULL
+               ? "the agent"
+               : s.keeper;
 }
 
 static void start_hap(struct trf_duties *d)

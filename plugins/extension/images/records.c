@@ -414,7 +414,7 @@ void img_records_problems(struct img_records *r, mu_problem_cb cb, void *arg)
     for (size_t i = 0; i < w.unknown.count && left > 0; i++, left--) {
         mu_auto_free char *line = plug_format(
             "the image " IMG_SHA "%.12s is in use, but the masters do not have it: push "
-                                 "it again, for example with 'muster apply'",
+            "it again, for example with 'muster apply'",
             w.unknown.v[i]);
         cb(arg, line, false);
     }
@@ -474,7 +474,8 @@ int img_records_refusal(struct img_records *r,
     if (record == NULL || record->is_leaving) {
         (void)mu_buf_printf(out,
                             "The masters do not have the image '%s' of '%s'. It was "
-                            "removed, or never pushed. Push it again.",
+                            "removed, or never pushed. Push it again. For a registry of "
+                            "your own on that port, name a tag.",
                             image, path);
         return 422;
     }
