@@ -122,6 +122,13 @@ def uploads(c, web):
     expect(foreign.record(c.ask), 400, "urls")
     expect(c.ask("POST", "/muster/images/missing", {"repository": "shop/web", "blobs": [{"digest": digest(b""), "size": 30 << 20}]}), 413, "--images_size")
     expect(c.ask("POST", "/muster/images/missing", {"repository": "shop/web", "blobs": [{"digest": digest(b""), "size": 1 << 40}]}), 413, "--images_disk_reserve")
+    parts = [c.dir / f"work/pushed_images/{n:064x}.group.part" for n in range(4096)]
+    for part in parts:
+        part.touch()
+    web.missing(c.ask)
+    expect(web.put(c.ask, b"one more", 0), 413, "unfinished pushes")
+    for part in parts:
+        part.unlink()
 
 
 def groups(c, web):

@@ -15,6 +15,7 @@ enum {
     LEADER_WAIT_MS = 10 * 1000,
     ANSWER_MS = 3600 * 1000, /* the leader itself gives up a push that stalls */
     MIB = 1024 * 1024,
+    UNRECORDED_MAX = 4096, /* parts and receipts; each takes memory, however small */
 };
 
 /* A request that waits for the disk or for the store. */
@@ -158,6 +159,21 @@ static bool has_room(const struct request *q, uint64_t more_bytes)
     return false;
 }
 
+static bool may_begin_blob(const struct request *q)
+{
+    size_t count = 0;
+    mu_map_foreach (e, &q->r->shelf->files) {
+        count += e->key[IMG_HEX] != '\0';
+    }
+    if (count >= UNRECORDED_MAX) {
+        img_refuse(q->r->env, q->x, 413,
+                   "The leader has %d blobs of unfinished pushes. It drops them after "
+                   "--images_keep.",
+                   UNRECORDED_MAX);
+    }
+    return count < UNRECORDED_MAX;
+}
+
 /* ---- pushing ---- */
 
 /* A digest is no secret, so a group must have sent a blob itself. */
@@ -297,7 +313,8 @@ on_upload(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r
     } else if (may_change(r, x, repository)) {
         const struct img_blob *known = mu_map_get(&r->records->copies->wanted, b->hex);
         uint64_t had = img_shelf_offset(r->shelf, b, repository);
-        if (has_room(q, known != NULL && known->size == b->size ? 0 : b->size - had)) {
+        if ((had > 0 || may_begin_blob(q)) &&
+            has_room(q, known != NULL && known->size == b->size ? 0 : b->size - had)) {
             img_shelf_write(r->shelf, b, repository, offset,
                             (struct mu_slice){req->body, req->body_len}, on_uploaded, q);
             return;
