@@ -198,7 +198,13 @@ void img_records_add(struct img_records *r,
                      img_change_cb cb,
                      void *arg)
 {
-    begin_change(r, img_format_name(image), cb, arg)->image = *image;
+    struct change *c = begin_change(r, img_format_name(image), cb, arg);
+    /* The end of an old record must not be stored behind this push. */
+    struct img_record *old = mu_map_get(&r->by_name, c->name);
+    if (old != NULL) {
+        old->asked_ms = now_in(r);
+    }
+    c->image = *image;
     *image = (struct img_image){0};
     publish(r);
 }
