@@ -362,6 +362,29 @@ bool match_kind(const struct mu_app *app,
     return false;
 }
 
+static bool has_pushed_image(const struct mu_app *app)
+{
+    bool has = false;
+    for (size_t i = 0; i < plug_image_count(app); i++) {
+        const char *name = plug_image_at(app, i).name;
+        has = has || (plug_image_is_pushed(name) && strchr(name, '@') != NULL);
+    }
+    return has;
+}
+
+static bool match_pushed(const struct match_request *in, struct match_result *out)
+{
+    bool can = !has_pushed_image(in->app) || in->version == NULL ||
+               strverscmp(in->version, "0.3.0") >= 0;
+    if (!can) {
+        out->reason = MATCH_CONSTRAINT;
+        (void)snprintf(out->text, sizeof(out->text),
+                       "pushed images: the agent on %.60s needs an upgrade",
+                       in->place.host);
+    }
+    return can;
+}
+
 bool match_borrowing(const struct match_request *in, struct match_result *out)
 {
     /* An agent from before 0.3.0 would not let the task's user write to the volumes, and
@@ -461,8 +484,8 @@ void match_offer(const struct match_request *in,
     } else {
         out->matched = match_kind(in->app, in->abilities, in->place.host, out) &&
                        match_abilities(in, out) && match_constraints(in, out) &&
-                       match_borrowing(in, out) && match_network(in, out) &&
-                       match_scalars(in, &roles, out) &&
+                       match_borrowing(in, out) && match_pushed(in, out) &&
+                       match_network(in, out) && match_scalars(in, &roles, out) &&
                        match_ports(in, &roles, prng, out);
     }
     mu_strings_release(&roles);
@@ -516,6 +539,7 @@ void match_put_key(const struct mu_app *app, struct mu_buf *out)
     (void)mu_buf_puts(out, app->secret_versions.count > 0 ? " stored" : "");
     (void)mu_buf_puts(out, plug_app_has_executor(app) ? " executor" : "");
     (void)mu_buf_puts(out, app->is_private ? " private" : "");
+    (void)mu_buf_puts(out, has_pushed_image(app) ? " pushed" : "");
     (void)mu_buf_puts(out, plug_images_are_pending(app) ? " pending" : "");
     ports_put_key(app, out);
     if (app->has_accepted_roles) {

@@ -51,6 +51,15 @@ static inline bool plug_images_are_pending(const struct mu_app *app)
     return are;
 }
 
+/* See pushed.h. */
+#define PLUG_PUSHED_HOST "localhost:5052"
+
+static inline bool plug_image_is_pushed(const char *image)
+{
+    return image != NULL &&
+           strncmp(image, PLUG_PUSHED_HOST "/", sizeof(PLUG_PUSHED_HOST)) == 0;
+}
+
 static inline bool plug_is_digest(const char *text)
 {
     return text != NULL && strncmp(text, "sha256:", 7) == 0 && strlen(text + 7) == 64 &&

@@ -1,16 +1,15 @@
-/* Images that were pushed to the masters: their names, and the interface "images" of
+/* Images that were pushed to the masters: the interface "images" of
  * plugins/extension/images. See docs/design/images.md. Loop thread only. */
 #ifndef PLUG_IMAGES_PUSHED_H
 #define PLUG_IMAGES_PUSHED_H
 
-#include <string.h>
-
 #include <muster/buf.h>
 #include <muster/host.h>
 
+#include "common/images/pins.h"
+
 #define PLUG_PUSHED_INTERFACE "images"
 #define PLUG_PUSHED_PORT 5052
-#define PLUG_PUSHED_HOST "localhost:5052"
 
 struct plug_pushed_calls {
     uint32_t struct_size;
@@ -32,12 +31,6 @@ struct plug_pushed_calls {
      * this IP address and port, or NULL. The name is valid until the next call. */
     const char *(*only_copy)(void *instance, const char *address);
 };
-
-static inline bool plug_image_is_pushed(const char *image)
-{
-    return image != NULL &&
-           strncmp(image, PLUG_PUSHED_HOST "/", sizeof(PLUG_PUSHED_HOST)) == 0;
-}
 
 /* Return NULL if this process has --no-images. */
 static inline const struct plug_pushed_calls *plug_pushed_find(const struct mu_host *host,

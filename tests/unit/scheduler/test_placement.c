@@ -509,6 +509,37 @@ static void a_pod_with_persistent_volumes_needs_an_agent_that_shares_them(void *
     mu_app_unref(a);
 }
 
+static void a_pushed_image_needs_an_agent_that_serves_it(void **state)
+{
+    static const struct {
+        const char *image, *version;
+        bool matches;
+    } rows[] = {{"localhost:5052/a@sha256:0", "0.2.0", false},
+                {"localhost:5052/a@sha256:0", "0.3.0", true},
+                {"localhost:5052/a:1", "0.2.0", true}};
+    (void)state;
+    struct mu_resources free = resources("cpus:1;mem:64");
+    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+        struct mu_app *a = make_app("/a", 1);
+        struct mu_prng prng;
+        struct match_result r;
+        struct match_request in = {.app = a,
+                                   .role = "*",
+                                   .free = &free,
+                                   .place = {.host = "n1"},
+                                   .abilities = MU_ABILITIES,
+                                   .version = rows[i].version};
+        a->has_container = true;
+        mu_text_set(&a->image, rows[i].image);
+        mu_prng_seed(&prng, 1);
+        match_offer(&in, &prng, &r);
+        assert_int_equal(r.matched, rows[i].matches);
+        match_result_release(&r);
+        mu_app_unref(a);
+    }
+    mu_resources_release(&free);
+}
+
 static void an_app_needs_a_containerizer_for_its_kind(void **state)
 {
     (void)state;
@@ -625,6 +656,7 @@ int main(void)
             secrets_limits_volumes_and_networks_need_an_agent_that_supports_them),
         cmocka_unit_test(files_and_stored_secrets_need_an_agent_that_provides_them),
         cmocka_unit_test(a_pod_with_persistent_volumes_needs_an_agent_that_shares_them),
+        cmocka_unit_test(a_pushed_image_needs_an_agent_that_serves_it),
         cmocka_unit_test(an_app_needs_a_containerizer_for_its_kind),
         cmocka_unit_test(app_with_checks_matches_an_agent_that_cannot_run_checks),
     };
