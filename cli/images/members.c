@@ -22,9 +22,28 @@ static json_t *path_from(const char *folder, size_t len, const char *path)
     return json_sprintf("%.*s%s", path[0] == '/' ? 0 : (int)len, folder, path);
 }
 
-/* Return an order of builder.h, or NULL if `build` has the wrong form. */
-static json_t *order_of_member(const char *file, json_t *build)
+/* The file may name a path outside its folder, but a link must not lead there. The first
+ * `len` bytes of `path` are the folder. */
+static void check_links(struct member_search *m, const char *path, size_t len)
 {
+    mu_auto_free char *folder = mu_xstrndup(path, len);
+    mu_auto_free char *home = realpath(folder, NULL);
+    mu_auto_free char *real = realpath(path, NULL);
+    mu_auto_free char *rest = mu_xasprintf("/%s/", path + len);
+    if (home != NULL && real != NULL && home[1] != '\0' && strstr(rest, "/../") == NULL &&
+        !cli_is_below(real, home)) {
+        cli_error(
+            m->s,
+            "%s: '%s' leaves the project by a link. If you mean %s, write that path.",
+            m->file, path + len, real);
+        m->has_failed = true;
+    }
+}
+
+/* Return an order of builder.h, or NULL if `build` has the wrong form. */
+static json_t *order_of_member(struct member_search *m, json_t *build)
+{
+    const char *file = m->file;
     const char *key, *context = ".", *dockerfile = NULL, *target = NULL;
     json_t *value, *args = NULL;
     if (json_is_string(build)) {
@@ -40,6 +59,16 @@ static json_t *order_of_member(const char *file, json_t *build)
     json_auto_t *folder = slash != NULL
                               ? path_from(file, (size_t)(slash + 1 - file), context)
                               : path_from("./", 2, context);
+    if (folder != NULL && context[0] != '/') {
+        const char *name = dockerfile != NULL ? dockerfile : "Dockerfile";
+        size_t len = json_string_length(folder) - strlen(context);
+        mu_auto_free char *recipe =
+            mu_xasprintf("%s/%s", json_string_value(folder), name);
+        check_links(m, json_string_value(folder), len);
+        if (name[0] != '/' && !m->has_failed) {
+            check_links(m, recipe, len);
+        }
+    }
     if (dockerfile != NULL && folder != NULL) {
         bool is_absolute = dockerfile[0] == '/';
         (void)json_array_append_new(
@@ -78,7 +107,7 @@ static void add_wish(
     if (build == NULL && plug_image_is_local(image)) {
         (void)json_object_set_new(wish, "local", json_string(strchr(image, ':') + 1));
     } else if (build != NULL) {
-        json_t *order = order_of_member(m->file, build);
+        json_t *order = order_of_member(m, build);
         if (order == NULL || !json_is_object(slot) || image[0] != '\0') {
             cli_error(m->s, "%s: 'build' of %s %s.", m->file, path,
                       order != NULL ? "takes the place of its image. Remove one of them"

@@ -104,6 +104,8 @@ def definitions(s):
     put(s.dir / "alien/Dockerfile", "FROM scratch\nCOPY Dockerfile /\n")
     s.compose("diff", {"alien": {"build": "alien", "platform": "linux/s390x"}}, 7, "is for linux/s390x")
     s.run("image push shop-alien", 1, "add --force")
+    put(s.dir / "out.json", {"id": "/own/out", "build": "link"})
+    s.run("apply -f out.json", 1, "by a link")
     s.run("image push absent:1", 1, "No such image")
     for path, body in (("/v2/apps", {"id": "/a", "cmd": "true", "build": {}}), ("/v2/apps", {"id": "/a", "container": {"docker": {"image": "local:a:1"}}}),
                        ("/v1/jobs", {"id": "a", "run": {"cmd": "true", "cpus": 1, "mem": 32, "disk": 0, "build": {}}})):
