@@ -37,7 +37,6 @@ void mrt_finish_settle(const struct mrt_at *at, const struct mu_app *app, bool i
     /* The scheduler has one count of finished instances, for one configuration. */
     refuse_end_rule(at, "mayFinish",
                     !app->may_finish            ? NULL
-                    : app->pod != NULL          ? "a pod"
                     : app->every_host           ? "an app with 'everyHost'"
                     : app->holds_only           ? "an app with 'holdsOnly'"
                     : app->release.canaries > 0 ? "a release with canaries"
@@ -61,12 +60,6 @@ void mrt_early_decode(const struct mrt_at *at, const json_t *body, struct mu_app
 void mrt_early_keep(struct mu_app *app, const struct mu_app *stored)
 {
     app->may_end_at_start = stored->may_end_at_start;
-}
-
-void mrt_early_settle(const struct mrt_at *at, const struct mu_app *app, bool is_kept)
-{
-    refuse_end_rule(at, "mayEndAtStart",
-                    app->may_end_at_start && app->pod != NULL ? "a pod" : NULL, is_kept);
 }
 
 void mrt_early_write(struct mu_jw *w, const struct mu_app *app)

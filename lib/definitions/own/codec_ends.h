@@ -17,7 +17,6 @@ void mrt_finish_write(struct mu_jw *w, const struct mu_app *app);
 
 void mrt_early_decode(const struct mrt_at *at, const json_t *body, struct mu_app *app);
 void mrt_early_keep(struct mu_app *app, const struct mu_app *stored);
-void mrt_early_settle(const struct mrt_at *at, const struct mu_app *app, bool is_kept);
 void mrt_early_write(struct mu_jw *w, const struct mu_app *app);
 
 #endif

@@ -40,8 +40,7 @@ static const struct own_member {
      mrt_holder_write},
     {"mayFinish", mrt_finish_decode, mrt_finish_keep, mrt_finish_settle,
      mrt_finish_write},
-    {"mayEndAtStart", mrt_early_decode, mrt_early_keep, mrt_early_settle,
-     mrt_early_write},
+    {"mayEndAtStart", mrt_early_decode, mrt_early_keep, NULL, mrt_early_write},
 };
 
 void mrt_refuse_build(const struct mrt_at *at, const json_t *body)
@@ -67,8 +66,11 @@ void mrt_own_decode(const struct mrt_at *at,
     for (size_t i = 0; i < MU_COUNT_OF(own_members); i++) {
         const struct own_member *m = &own_members[i];
         bool is_named = json_object_get(body, m->key) != NULL;
-        if (app->pod != NULL && mrt_is_lending_member(m->key)) {
-            /* A warning would not do, because the pod would run without its data. */
+        if (app->pod != NULL &&
+            (mrt_is_lending_member(m->key) || m->decode == mrt_finish_decode ||
+             m->decode == mrt_early_decode)) {
+            /* A warning would not do, because the pod would run without its data, or
+             * would run again. */
             if (is_named) {
                 mrt_refuse(at, m->key, "is only for apps");
             }
@@ -80,7 +82,7 @@ void mrt_own_decode(const struct mrt_at *at,
         } else if (old != NULL) {
             m->keep(app, old);
         }
-        if (!mrt_problems_shape(at->problems)) {
+        if (m->settle != NULL && !mrt_problems_shape(at->problems)) {
             m->settle(at, app, !is_named);
         }
     }
