@@ -59,7 +59,7 @@ static bool run_git(const char *folder, struct mu_buf *out)
         word += i == 2 ? 0 : strlen(word) + 1;
     }
     int ends[2], status = -1;
-    pid_t pid;
+    pid_t pid = -1;
     posix_spawn_file_actions_t actions;
     if (pipe2(ends, O_CLOEXEC) < 0) {
         return false;

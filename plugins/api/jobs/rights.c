@@ -6,8 +6,8 @@
 
 #include <string.h>
 
+#include "common/images/rights.h"
 #include "common/older/words.h"
-#include "common/rights/image_rights.h"
 #include "common/rights/job_rights.h"
 #include "common/texts.h"
 

@@ -74,10 +74,18 @@ no_framework(const struct mu_locked_core *c, const char *name, void **out_instan
     return NULL;
 }
 
+static int
+no_rows(const struct mu_core *c, uint32_t type, const char *key, mu_row_cb cb, void *arg)
+{
+    (void)c, (void)type, (void)key, (void)cb, (void)arg;
+    return 0;
+}
+
 static const struct mu_locked_core *api(const struct mu_framework_core *c)
 {
     (void)c;
-    static const struct mu_locked_core core = {.framework = no_framework};
+    static const struct mu_locked_core core = {.core.query = no_rows,
+                                               .framework = no_framework};
     return &core;
 }
 

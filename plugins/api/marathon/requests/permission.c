@@ -10,7 +10,7 @@
 #include "common/alloc.h"
 #include "common/app_of_task.h"
 #include "common/app_secrets.h"
-#include "common/rights/image_rights.h"
+#include "common/images/rights.h"
 #include "common/rights/job_rights.h"
 #include "definitions/app_id.h"
 #include "requests/claim_rights.h"

@@ -1,6 +1,6 @@
 /* The rule for pushed images in the definitions of apps, pods and jobs. Loop thread. */
-#ifndef PLUG_IMAGE_RIGHTS_H
-#define PLUG_IMAGE_RIGHTS_H
+#ifndef PLUG_IMAGES_RIGHTS_H
+#define PLUG_IMAGES_RIGHTS_H
 
 #include "common/images/local.h"
 #include "common/images/pins.h"
