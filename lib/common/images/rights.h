@@ -30,7 +30,7 @@ static inline int plug_images_refusal(const struct mu_host *host,
     int status = 0;
     for (size_t i = 0; status == 0 && i < plug_image_count(app); i++) {
         const char *name = plug_image_at(app, i).name;
-        void *instance;
+        void *instance = NULL;
         if (plug_image_is_local(name) && !plug_names_image(had, name)) {
             (void)mu_buf_printf(
                 out,

@@ -58,7 +58,7 @@ static void open_world(struct world *w)
     static const struct svc_table_events events = {on_service, on_instance, NULL};
     *w = (struct world){.table = {.events = &events, .arg = w}};
     w->rules = prv_rules_create(&(struct prv_rules_options){
-        &w->table, {0xc6120000, 16}, {0x0a380000, 13}, FIRST_TASK - 1, is_local});
+        &w->table, {0xc6120000, 16}, {0x0a380000, 13}, FIRST_TASK - 1, is_local, {0}});
 }
 
 static void clear_sets(struct mu_map *kernel)
@@ -141,7 +141,8 @@ static struct svc_service *new_service(size_t app, const char *way)
     s->address = mu_xstrdup(trf_ip_format(FIRST_SERVICE + (uint32_t)app).s);
     s->member = mu_xasprintf("%s %s", apps[app], way);
     s->udp_ports = MU_NEW(struct svc_udp_port);
-    s->udp_ports[s->udp_port_count++] = (struct svc_udp_port){mu_xstrdup("udp/0"), 53};
+    s->udp_ports[s->udp_port_count++] =
+        (struct svc_udp_port){.id = mu_xstrdup("udp/0"), .port = 53};
     return s;
 }
 

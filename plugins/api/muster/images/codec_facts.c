@@ -50,7 +50,7 @@ read_facts_wish(struct mst *m, struct mu_http_exchange *x, struct facts_wish *ou
         return NULL;
     }
     /* An agent checks this too, because people can ask it directly. */
-    void *instance;
+    void *instance = NULL;
     const struct plug_pushed_calls *pushed =
         plug_image_is_pushed(out->image) ? plug_pushed_find(m->host, &instance) : NULL;
     struct mu_buf why;

@@ -369,7 +369,7 @@ void prl_blocks_grant(struct prl_blocks *b, int64_t now_ms)
         bool wants = h != NULL && h->state == PRL_PEERED &&
                      h->node->block_count < h->wanted &&
                      h->node->block_count < SVC_BLOCKS_MAX;
-        struct svc_block block;
+        struct svc_block block = {0};
         if (wants && !find_block(b, h->id, now_ms, &block)) {
             b->is_full = true;
             return;

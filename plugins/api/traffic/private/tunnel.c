@@ -157,7 +157,7 @@ static int raise_link(const struct prv_tunnel *t, uint32_t mtu, struct mu_error 
 
 static struct dump_line cut_line(char **rest)
 {
-    struct dump_line line;
+    struct dump_line line = {0};
     char *at = strsep(rest, "\n");
     for (size_t i = 0; i < COLUMNS; i++) {
         line.column[i] = at != NULL ? strsep(&at, "\t") : "";
