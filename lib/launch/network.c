@@ -37,7 +37,7 @@ bool launch_network_bars(const struct launch_network *n,
         (void)mu_buf_printf(out, "there is no private network, because %s",
                             n != NULL && n->why_off != NULL
                                 ? n->why_off
-                                : "the leading master lacks 'services' in --apis");
+                                : "the leading master lacks 'services' in --api");
         return true;
     }
     MU_AUTO_BUF(text, 4096);
