@@ -46,14 +46,15 @@ static void take_app(void *arg, const void *row)
 static enum mst_volume_state
 state_of(const struct mu_home_row *h, const struct mu_app *app, const char *path)
 {
-    return h->is_given_up                                   ? MST_RELEASING
-           : h->restore->count > 0                          ? MST_RESTORING
-           : app != NULL && plug_disk_at(app, path) == NULL ? MST_DROPPED
-           : h->task_id != NULL                             ? MST_USED
-           : !h->is_wanted                                  ? MST_IDLE
-           : !h->is_made                                    ? MST_CREATING
-           : app != NULL && app->holds_only                 ? MST_HELD
-                                                            : MST_AWAITED;
+    if (h->is_given_up || h->restore->count > 0) {
+        return h->is_given_up ? MST_RELEASING : MST_RESTORING;
+    }
+    return app != NULL && plug_disk_at(app, path) == NULL ? MST_DROPPED
+           : h->task_id != NULL                           ? MST_USED
+           : !h->is_wanted                                ? MST_IDLE
+           : !h->is_made                                  ? MST_CREATING
+           : app != NULL && app->holds_only               ? MST_HELD
+                                                          : MST_AWAITED;
 }
 
 static void on_home(void *arg, const void *row)

@@ -71,7 +71,8 @@ bool prv_holdings_follow(struct prv_holdings *h, const struct prv_circumstances 
         has_leases |= is_leased[i];
     }
     /* Tasks keep their addresses, so another range has to wait for their end. */
-    bool is_moving = range.prefix_bits != 0 && memcmp(&range, &old.range, sizeof(range));
+    bool is_moving =
+        range.prefix_bits != 0 && memcmp(&range, &old.range, sizeof(range)) != 0;
     *h = (struct prv_holdings){.range = is_moving && !has_leases ? range : old.range};
     bool may_use = !c->is_leaving && !(is_moving && has_leases);
     for (size_t i = 0; may_use && own != NULL && i < own->block_count; i++) {

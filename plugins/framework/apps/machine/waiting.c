@@ -307,6 +307,33 @@ put_tie(const struct scheduler *s, const struct sched_app *a, struct mu_buf *out
     return h != NULL;
 }
 
+static void put_awaited_home(const struct scheduler *s,
+                             const struct mu_app *def,
+                             const struct sched_home *h,
+                             struct mu_buf *out)
+{
+    struct match_result unfit = {0};
+    if (h->is_missing) {
+        missing_put_waiting(h, out);
+    } else if (h->resize.why != NULL) {
+        (void)mu_buf_printf(
+            out, "the instance waits for room on %s, which has its volumes: %s", h->host,
+            h->resize.why);
+    } else if (!match_kind(def, h->abilities, h->host, &unfit)) {
+        (void)mu_buf_printf(out, "%s; this host has the volumes of the instance",
+                            unfit.text);
+    } else if (launch_network_bars(s->cfg.network, def, h->agent_id.s, out)) {
+        (void)mu_buf_puts(out, "; this host has the volumes of the instance");
+    } else {
+        /* The host may be drained, unreachable or full. Only the master knows which. */
+        (void)mu_buf_printf(
+            out,
+            "the instance waits for an offer of %s, which has its volumes "
+            "('muster node list' shows whether this host takes tasks)",
+            h->host);
+    }
+}
+
 void waiting_put_launch(const struct scheduler *s,
                         const struct sched_app *a,
                         uint64_t now_ms,
@@ -333,28 +360,8 @@ void waiting_put_launch(const struct scheduler *s,
         restore_put_waiting(restore_awaited(s, a->id), needs_refusal(&a->launch), out);
     } else if (put_own_hold(s, a, now_ms, out)) {
         return;
-    } else if (awaited_home(s, a) != NULL && awaited_home(s, a)->is_missing) {
-        missing_put_waiting(awaited_home(s, a), out);
-    } else if (awaited_home(s, a) != NULL && awaited_home(s, a)->resize.why != NULL) {
-        (void)mu_buf_printf(
-            out, "the instance waits for room on %s, which has its volumes: %s",
-            awaited_home(s, a)->host, awaited_home(s, a)->resize.why);
-    } else if (awaited_home(s, a) != NULL &&
-               !match_kind(a->launch.def, awaited_home(s, a)->abilities,
-                           awaited_home(s, a)->host, &unfit)) {
-        (void)mu_buf_printf(out, "%s; this host has the volumes of the instance",
-                            unfit.text);
-    } else if (awaited_home(s, a) != NULL &&
-               launch_network_bars(s->cfg.network, a->launch.def,
-                                   awaited_home(s, a)->agent_id.s, out)) {
-        (void)mu_buf_puts(out, "; this host has the volumes of the instance");
     } else if (awaited_home(s, a) != NULL) {
-        /* The host may be drained, unreachable or full. Only the master knows which. */
-        (void)mu_buf_printf(
-            out,
-            "the instance waits for an offer of %s, which has its volumes "
-            "('muster node list' shows whether this host takes tasks)",
-            awaited_home(s, a)->host);
+        put_awaited_home(s, a->launch.def, awaited_home(s, a), out);
     } else if ((may_name_others(s) && holdups_put_quota(s, a->launch.def, now_ms, out)) ||
                put_tie(s, a, out)) {
         return;
@@ -386,6 +393,22 @@ put_pending(const struct scheduler *s, const struct sched_app *a, struct mu_buf 
     if (!resolving_put_waiting(s, a, out)) {
         (void)mu_buf_puts(out, "no host that can run the new version was found to ask "
                                "for the digest of its image");
+    }
+}
+
+static void put_ending(uint32_t ending, const struct lates *lates, struct mu_buf *out)
+{
+    (void)mu_buf_printf(out, ", %" PRIu32 " ending", ending);
+    struct late late = lates->ending;
+    /* Name the host, because its agent may be down even if the master has not noticed
+     * that yet. */
+    if (lates->held.first != NULL) {
+        (void)mu_buf_printf(out, " (waiting for %s)",
+                            task_rare(lates->held.first)->held_for);
+    } else if (late.first != NULL) {
+        bool is_away = late.first->state == MU_TASK_UNREACHABLE;
+        (void)mu_buf_printf(out, " (the oldest on %s%s)", late.first->host->name,
+                            is_away ? ", whose agent is unreachable" : "");
     }
 }
 
@@ -431,18 +454,7 @@ void waiting_put_app(const struct scheduler *s,
         ahead_put_waiting(s, a, now_ms, out);
     }
     if (ending > 0) {
-        (void)mu_buf_printf(out, ", %" PRIu32 " ending", ending);
-        struct late late = lates.ending;
-        /* Name the host, because its agent may be down even if the master has not noticed
-         * that yet. */
-        if (lates.held.first != NULL) {
-            (void)mu_buf_printf(out, " (waiting for %s)",
-                                task_rare(lates.held.first)->held_for);
-        } else if (late.first != NULL) {
-            bool is_away = late.first->state == MU_TASK_UNREACHABLE;
-            (void)mu_buf_printf(out, " (the oldest on %s%s)", late.first->host->name,
-                                is_away ? ", whose agent is unreachable" : "");
-        }
+        put_ending(ending, &lates, out);
     }
     if (unsure > 0) {
         (void)mu_buf_printf(out, ", %" PRIu32 " with no status since the last failover",

@@ -214,6 +214,24 @@ static bool is_left_unfinished(const struct sched_app *a)
            (wanted_has_outdated_tasks(a, a->def) || before_is_stalled(a));
 }
 
+static int check_given(struct scheduler *s,
+                       struct proposal *p,
+                       const struct mu_app *old,
+                       const struct mu_app *given,
+                       struct outcome *o)
+{
+    int rc = check_constraints(given, o);
+    rc = rc == 0 ? pod_check(given, &o->path, &o->err) : rc;
+    rc = rc == 0 ? check_role(s, given, o) : rc;
+    rc = rc == 0 ? launch_network_check(s->cfg.network, old, given, &o->path, &o->err)
+                 : rc;
+    rc = rc == 0 ? check_exposed(s, old, given, o) : rc;
+    rc = rc == 0 ? check_volumes(s, old, given, o) : rc;
+    rc = rc == 0 ? check_runners(s, old, given, o) : rc;
+    rc = rc == 0 ? check_remote_files(s, given, o) : rc;
+    return rc == 0 ? check_jobs(s, p, old, given, o) : rc;
+}
+
 static int put_app(struct scheduler *s,
                    struct proposal *p,
                    const struct mu_app *given,
@@ -232,16 +250,7 @@ static int put_app(struct scheduler *s,
         o->path = "/id";
         return mu_fail(&o->err, MU_E_INVALID, "app '%s' is given twice", given->id);
     }
-    int rc = check_constraints(given, o);
-    rc = rc == 0 ? pod_check(given, &o->path, &o->err) : rc;
-    rc = rc == 0 ? check_role(s, given, o) : rc;
-    rc = rc == 0 ? launch_network_check(s->cfg.network, old, given, &o->path, &o->err)
-                 : rc;
-    rc = rc == 0 ? check_exposed(s, old, given, o) : rc;
-    rc = rc == 0 ? check_volumes(s, old, given, o) : rc;
-    rc = rc == 0 ? check_runners(s, old, given, o) : rc;
-    rc = rc == 0 ? check_remote_files(s, given, o) : rc;
-    rc = rc == 0 ? check_jobs(s, p, old, given, o) : rc;
+    int rc = check_given(s, p, old, given, o);
     if (rc != 0) {
         return rc;
     }

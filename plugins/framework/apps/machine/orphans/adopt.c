@@ -33,6 +33,20 @@
 
 /* ---- what stands in the way ---- */
 
+static const char *refusal_of_home(const struct scheduler *s, const struct orphan *o)
+{
+    const struct sched_home *h = home_find(s, o->app_id, &o->home_id);
+    const struct orphan *home = orphan_home_of(s, o);
+    if (h != NULL ? h->state == HOME_GIVEN_UP || h->is_being_given_up
+                  : home != NULL && home->is_being_deleted) {
+        return "Its volumes were deleted, and go when it ends.";
+    }
+    if (h != NULL && h->task != NULL) {
+        return "The registry has another task in its volumes.";
+    }
+    return o->is_used ? "A task that is an orphan too uses it." : NULL;
+}
+
 /* Return why an app with the goal g cannot adopt o even if it has room, or NULL. */
 static const char *
 refusal(const struct scheduler *s, const struct orphan *o, const struct goal *g)
@@ -67,19 +81,7 @@ refusal(const struct scheduler *s, const struct orphan *o, const struct goal *g)
     if (!likeness_has_volumes_of(o, g->def)) {
         return "Its app is defined with other persistent volumes.";
     }
-    if (MU_ID_EMPTY(o->home_id)) {
-        return NULL;
-    }
-    const struct sched_home *h = home_find(s, o->app_id, &o->home_id);
-    const struct orphan *home = orphan_home_of(s, o);
-    if (h != NULL ? h->state == HOME_GIVEN_UP || h->is_being_given_up
-                  : home != NULL && home->is_being_deleted) {
-        return "Its volumes were deleted, and go when it ends.";
-    }
-    if (h != NULL && h->task != NULL) {
-        return "The registry has another task in its volumes.";
-    }
-    return o->is_used ? "A task that is an orphan too uses it." : NULL;
+    return MU_ID_EMPTY(o->home_id) ? NULL : refusal_of_home(s, o);
 }
 
 const char *orphan_why(const struct scheduler *s, const struct orphan *o)
