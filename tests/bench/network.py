@@ -13,6 +13,7 @@ import time
 
 import cluster
 import growth
+import hosts
 import large_table
 import meter
 from private_kit import PRIVATE, Place, PrivateHosts, app, place_of_host
@@ -55,8 +56,8 @@ def compare(table, where, ours, baseline, name, quick):
 
 
 def tunnel_by_hand(c):
-    """Join the second and the third host. The programs end with the namespaces of the benchmark."""
-    ends = [place_of_host(host) for host in c.hosts]
+    """Join two more hosts, and route a namespace behind each. Returns the hosts and these namespaces. All end with the namespaces of the benchmark."""
+    ends, behind = [place_of_host(hosts.Host(n)) for n in (4, 5)], []
     keys = [output(end, "wg", "genkey") for end in ends]
     for n, end in enumerate(ends):
         link, key = f"{BY_HAND}{n}", c.dir / f"key{n}"
@@ -64,10 +65,13 @@ def tunnel_by_hand(c):
         if subprocess.run([*end.prefix, "ip", "link", "add", link, "type", "wireguard"], capture_output=True).returncode != 0:
             subprocess.run([*end.prefix, "wireguard-go", link], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=True)
         other = subprocess.run(["wg", "pubkey"], input=keys[1 - n], capture_output=True, text=True, check=True).stdout.strip()
-        output(end, "wg", "set", link, "listen-port", "51820", "private-key", key, "peer", other, "endpoint", f"{ends[1 - n].ip}:51820", "allowed-ips", "10.99.0.0/24")
-        output(end, "ip", "addr", "add", f"10.99.0.{n + 1}/24", "dev", link)
-        output(end, "ip", "link", "set", link, "up")
-    return [Place(end.name, end.path, f"10.99.0.{n + 1}") for n, end in enumerate(ends)]
+        output(end, "wg", "set", link, "listen-port", "51820", "private-key", key, "peer", other, "endpoint", f"{ends[1 - n].ip}:51820", "allowed-ips", "10.99.0.0/16")
+        output(end, "sh", "-ec", f"""ip addr add 10.99.0.{n + 1}/16 dev {link}; ip link set {link} up; sysctl net.ipv4.ip_forward=1
+            ip netns add {link}; ip link add inner mtu 1420 type veth peer name eth0 mtu 1420 netns {link}
+            ip addr add 10.99.{n + 1}.1/24 dev inner; ip link set inner up""")
+        behind.append(Place(link, f"/run/netns/{link}", f"10.99.{n + 1}.2"))
+        output(behind[n], "sh", "-ec", f"ip addr add {behind[n].ip}/24 dev eth0; ip link set eth0 up; ip route add default via 10.99.{n + 1}.1")
+    return [Place(end.name, end.path, f"10.99.0.{n + 1}") for n, end in enumerate(ends)], behind
 
 
 def start_times(table, c, quick):
@@ -100,8 +104,13 @@ def run(table, quick):
         c.wait_hosts()
         places = {key: [c.place(one["id"]) for one in pair] for key, pair in pairs.items()}
         compare(table, "on one host", places["near"], places["bridge"], "Docker's bridge", quick)
+        hosts.run("sysctl", "-qw", "net.bridge.bridge-nf-call-iptables=1")  # as Docker 20.10 sets it
+        compare(table, "on one host, with br_netfilter", places["near"], places["bridge"], "Docker's bridge", quick)
+        hosts.run("sysctl", "-qw", "net.bridge.bridge-nf-call-iptables=0")
         tunnel = c.get("/muster/network")["hosts"][0]["tunnel"]
-        compare(table, "between hosts", places["far"], tunnel_by_hand(c), f"from host to host by hand ({tunnel})", quick)
+        bare, routed = tunnel_by_hand(c)
+        compare(table, "between hosts", places["far"], routed, f"namespaces behind a tunnel made by hand ({tunnel})", quick)
+        compare(table, "between hosts, beside the tunnel alone", places["far"], bare, "from host to host", quick)
         start_times(table, c, quick)
 
 
