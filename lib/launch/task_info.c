@@ -390,7 +390,8 @@ static void add_fills_label(const struct mu_app *app, struct mu_pairs *out)
         for (size_t k = 0; v->host_path != NULL && k < app->disk_count; k++) {
             is_volume |= strcmp(app->disks[k].container_path, v->host_path) == 0;
         }
-        if (is_volume && v->container_path[0] == '/') {
+        /* The engine refuses to mount a volume without a name read-only. */
+        if (is_volume && !v->read_only && v->container_path[0] == '/') {
             /* The agent compares paths without repeated and final slashes. */
             (void)mu_buf_putc(&paths, '\n');
             for (const char *c = v->container_path; *c != '\0'; c++) {

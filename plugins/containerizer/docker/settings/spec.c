@@ -276,13 +276,12 @@ add_filled(struct build *b, const char *host, const char *target, bool read_only
     for (size_t i = 0; i < b->task->own_volumes.count; i++) {
         is_volume = is_volume || dkr_equal(b->task->own_volumes.v[i], host);
     }
-    if (paths == NULL || !is_volume || strstr(paths, line) == NULL ||
+    if (paths == NULL || read_only || !is_volume || strstr(paths, line) == NULL ||
         !plug_is_empty_directory(host)) {
         return false;
     }
     dkr_fields_string(b->fields, "HostConfig.Mounts.+.Type", NULL, "volume");
     dkr_fields_string(b->fields, "HostConfig.Mounts.$.Target", NULL, target);
-    dkr_fields_bool(b->fields, "HostConfig.Mounts.$.ReadOnly", read_only);
     dkr_fields_string(b->fields, "HostConfig.Mounts.$.VolumeOptions.DriverConfig.Name",
                       NULL, "local");
     dkr_fields_string(b->fields, options, "type", "none");
