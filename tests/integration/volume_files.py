@@ -153,6 +153,7 @@ def an_empty_volume_gets_the_files_of_the_image():
     with Cluster(two_processes=True) as c:
         mounts = [{"containerPath": name, "mode": "RW", "persistent": {"size": 10}} for name in ("filled", "inner", "bare")]
         mounts += [{"containerPath": at, "hostPath": name, "mode": "RW"} for at, name in (("/etc/", "filled"), ("/etc/inner", "inner"), ("/var", "bare/."))]
+        mounts.append({"containerPath": "/root", "hostPath": "bare", "mode": "RO"})
         container = {"type": "DOCKER", "docker": {"image": "busybox"}, "volumes": mounts}
         app = {"cmd": f"echo run >>/etc/runs; {IDLE}", "cpus": 0.1, "mem": 32, "fillVolumes": True, "container": container}
         check(c.ask("PUT", "/v2/apps/db", {**app, "container": {**container, "type": "MESOS"}})[0] == 422, "a native container is refused")
