@@ -146,7 +146,7 @@ def a_pod_returns_to_its_persistent_volumes():
         c.accepted("PUT", "/v2/pods/db", pod)
         next_instance(3)
         wait(lambda: reserved() == 32 + 32 + 64, "the home has the new size")
-        status, _, error = c.ask("PUT", "/v2/pods/db", {**pod, "volumes": [{"name": "tasks", "persistent": {"size": 15}}, *pod["volumes"][1:]]})
+        status, _, error = c.ask("PUT", "/v2/pods/db", {**pod, "volumes": [{"name": "tasks", "persistent": {"size": 20}}, *pod["volumes"][1:]]})
         check(status == 422 and error["details"][0]["path"] == "/volumes", "a volume with data does not shrink", status, error)
 
         told = user.error("app", "delete", "db")
