@@ -815,8 +815,10 @@ static int make_holders(struct applying *a)
 /* Also without a change, because the masters may have lost an image. */
 static int push_images(struct applying *a)
 {
-    int status = json_array_size(a->sources.images.unsent) > 0 ? check_before_storing(a)
-                                                               : CLI_DONE;
+    /* A release that the masters will refuse must bring no files into a volume either. */
+    bool sends =
+        json_array_size(a->sources.images.unsent) + json_array_size(folders_of(a)) > 0;
+    int status = sends ? check_before_storing(a) : CLI_DONE;
     return status != CLI_DONE ? status : cli_images_push(a->s, &a->sources.images);
 }
 
