@@ -73,6 +73,7 @@ static const struct {
     [MU_ACTION_CLAIM_HOSTS] = {"claim_hosts", ACCESS_CHANGE},
     [MU_ACTION_CLAIM_PORTS] = {"claim_ports", ACCESS_CHANGE},
     [MU_ACTION_SET_SECRETS] = {"set_secrets", ACCESS_CHANGE},
+    [MU_ACTION_RESTORE_VOLUMES] = {"restore_volumes", ACCESS_CHANGE},
 };
 
 /* A plugin of a later version may name an action that this table lacks. Treat such an

@@ -106,6 +106,8 @@ ARROWS = {
     "plugins/api/ui": "common wslay/ openssl/",
 
     "plugins/extension/acl_review": "base credentials jansson.h",
+    "plugins/extension/backups/machine": "base",
+    "plugins/extension/backups": "base common cron uv.h jansson.h openssl/",
     "plugins/extension/images": "base common uv.h openssl/",
     "plugins/extension/join_server": "base join jansson.h",
     "plugins/extension/masters": "base common join zk",

@@ -98,6 +98,8 @@ enum mu_action {
     MU_ACTION_CLAIM_PORTS = 55, /* the public port */
     /* Since 0.9. The object is the name of a stored secret. Nobody can read its value. */
     MU_ACTION_SET_SECRETS = 56, /* also covers its deletion */
+    /* Since 0.10. The app's id; restores from backups, and moves to other hosts. */
+    MU_ACTION_RESTORE_VOLUMES = 57,
 };
 
 MU_EXTERN_C_END

@@ -287,6 +287,9 @@ struct mu_app {
     bool fills_volumes; /* an empty volume gets the image's files at its path */
     bool may_finish;    /* an instance whose command ends with 0 is not started again */
     bool may_end_at_start; /* only the deadline of a release judges such ends */
+    /* Since 0.10. The member `backup` as JSON, with all defaults. NULL: none. A change
+     * restarts no instance. */
+    char *backup_json;
 };
 /* The tag is not resolved yet, so no task of this version starts. Afterwards the
  * scheduler replaces the definition with a copy that has the same version_ms. */

@@ -63,6 +63,15 @@ enum mu_command_type {
      * The task of the replaced home is killed, and its agent is asked to keep its data.
      */
     MU_CMD_VOLUME_RESTORE = 20,
+    /* Since 0.10. Stop the task of a home and those that borrow its volumes, and start
+     * none for hold_ms. ids: the app, the home, a token, and a phrase that says what they
+     * wait for. The same token renews the hold, and ends it with a hold_ms of 0. Another
+     * token gets MU_E_CONFLICT. A hold is not stored, so it ends with the leadership. */
+    MU_CMD_HOME_HOLD,
+    /* Since 0.10. Find room for the new instance of a VOLUME_RESTORE, and change nothing.
+     * ids: the app, the agent or "" for the best one, and the replaced home or "". With
+     * create_only, the agent of that home is ruled out. MU_E_CONFLICT: there is none. */
+    MU_CMD_HOME_PLACE,
     /* Since 0.9. ids: orphans (struct mu_orphan_row). Tasks are killed. Volumes go like
      * those of a deleted app, together with the orphan that uses them. */
     MU_CMD_ORPHANS_DELETE = 30,
@@ -112,6 +121,10 @@ struct mu_command_request {
     /* Since 0.9. APPS_PUT: id -> version_ms in decimal, or "0" for "does not exist". If
      * an app has another version, the command fails with MU_E_CONFLICT. May be NULL. */
     const struct mu_pairs *expected;
+    uint64_t hold_ms; /* since 0.10: HOME_HOLD */
+    /* Since 0.10. VOLUME_RESTORE: unless this is 0, fail with MU_E_CONFLICT if the
+     * replaced home has another `quiet`, or if HOME_PLACE would fail. */
+    uint64_t quiet;
 };
 
 enum mu_move_state { MU_MOVE_PLANNED, MU_MOVE_RUNNING, MU_MOVE_DONE, MU_MOVE_GIVEN_UP };
@@ -163,6 +176,9 @@ struct mu_command_result { /* valid during the callback */
     const struct mu_named *named;      /* since 0.10, of `text`; NULL: nobody */
     uint32_t limit;                    /* since 0.10, MU_E_LIMIT: enum mu_limit */
     const uint32_t *misfit_kinds; /* since 0.10: enum mu_misfit for each of `misfits` */
+    /* Since 0.10. HOME_PLACE: the agent, and container path -> disk_root or "". */
+    const char *agent_id;
+    const struct mu_pairs *disk_roots;
 };
 typedef void (*mu_command_cb)(void *arg, const struct mu_command_result *result);
 
@@ -333,6 +349,12 @@ struct mu_home_row {
     /* Since 0.9. Container path -> id of the kept volume that is being restored there.
      * While the agent has no room for the home, `volumes` is empty. */
     const struct mu_pairs *restore;
+    /* The next members exist since 0.10, in MU_Q_HOMES. */
+    uint32_t number; /* stays with the data; UINT32_MAX: none */
+    bool is_lost;    /* its agent is gone for good, or does not have the volumes */
+    /* Not 0: the home is held, and all its users have ended. The value changes if one
+     * may have run in between. */
+    uint64_t quiet;
 };
 /* Since 0.9, a key of MU_Q_HOMES: the homes of all apps, also those that are given up. */
 #define MU_HOMES_ALL "all"

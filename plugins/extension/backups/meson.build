@@ -1,0 +1,10 @@
+backups_sources = files('parts.c', 'plugin.c')
+
+# agent/
+
+# targets/
+
+# leader/ and machine/
+
+plugin_list += {'extension_backups': {'sources': backups_sources,
+    'deps': [dep_common, dep_jansson, dep_uv, dep_http_wire, declare_dependency(include_directories: '.')]}}

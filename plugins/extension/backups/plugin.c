@@ -1,0 +1,168 @@
+/* The extension `backups`: backups, restores and moves of volumes. See README.md. */
+#include <muster/kind/extension.h>
+
+#include "common/alloc.h"
+#include "parts.h"
+
+enum { LEADER_WAIT_MS = 3000, ANSWER_MS = 3600 * 1000 };
+
+static const struct bk_part *const parts[] = {
+    /* bk_agent_part */
+
+    /* bk_targets_part */
+
+    /* bk_leader_part */
+    NULL};
+
+struct backups {
+    struct bk_env env;
+    const struct bk_part *started[MU_COUNT_OF(parts)];
+    size_t count;
+};
+
+static const struct mu_flag backups_flags[] = {
+    {"silence", MU_FLAG_DURATION, 0, "5mins", NULL,
+     "A backup, a restore or a move of a volume fails if it makes no progress for this "
+     "long."},
+    {0},
+};
+
+static void on_lost(void *arg)
+{
+    struct backups *b = arg;
+    bool was_loaded = b->env.is_loaded;
+    b->env.is_loaded = false;
+    for (size_t i = b->count; was_loaded && i-- > 0;) {
+        if (b->started[i]->lost != NULL) {
+            b->started[i]->lost(&b->env);
+        }
+    }
+}
+
+static void on_loaded(void *arg, bool is_restored)
+{
+    struct backups *b = arg;
+    b->env.is_loaded = true;
+    for (size_t i = 0; b->env.is_loaded && i < b->count; i++) {
+        if (b->started[i]->loaded != NULL) {
+            b->started[i]->loaded(&b->env, is_restored);
+        }
+    }
+}
+
+static void each_problem(void *instance, mu_problem_cb cb, void *arg)
+{
+    struct backups *b = instance;
+    for (size_t i = 0; b->env.is_loaded && i < b->count; i++) {
+        if (b->started[i]->problems != NULL) {
+            b->started[i]->problems(&b->env, cb, arg);
+        }
+    }
+}
+
+static void
+refuse_passage(void *arg, struct mu_http_exchange *x, int status, const char *text)
+{
+    bk_refuse(arg, x, status, "No leading master has answered: %s.", text);
+}
+
+static int backups_create(const struct mu_host *host,
+                          const struct mu_flags *values,
+                          void **out_instance,
+                          struct mu_error *err)
+{
+    uint64_t silence_ms = mu_flags_duration_ms(values, "silence");
+    if (silence_ms < 1000 || silence_ms > UINT64_C(24) * 3600 * 1000) {
+        return mu_fail(err, MU_E_INVALID,
+                       "--backups_silence must be from 1secs to 1days");
+    }
+    struct backups *b = PLUG_NEW(struct backups);
+    b->env = (struct bk_env){.host = host, .jobs.host = host, .silence_ms = silence_ms};
+    *out_instance = b;
+    return 0;
+}
+
+static void backups_attach(void *instance, uint32_t roles, const struct mu_core *core)
+{
+    struct bk_env *env = &((struct backups *)instance)->env;
+    env->roles = roles;
+    env->core = core;
+    env->to_leader = (struct plug_to_leader){.host = env->host,
+                                             .core = core,
+                                             .wait_ms = LEADER_WAIT_MS,
+                                             .refuse = refuse_passage,
+                                             .arg = env,
+                                             .relays.answer_ms = ANSWER_MS};
+}
+
+static int backups_start(void *instance, struct mu_error *err)
+{
+    struct backups *b = instance;
+    struct bk_env *env = &b->env;
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && parts[i] != NULL; i++) {
+        if ((env->roles & parts[i]->roles) == parts[i]->roles) {
+            b->started[b->count++] = parts[i];
+            rc = parts[i]->start(env, err);
+        }
+    }
+    if (rc < 0 || (env->roles & MU_ROLE_SCHEDULER) == 0) {
+        return rc;
+    }
+    void *store;
+    const struct mu_store_user user = {sizeof(user), MU_STORE_BYTES_MAX, on_loaded,
+                                       on_lost, b};
+    env->calls = env->host->find_interface(env->host, MU_STORE_INTERFACE, &store);
+    return env->calls != NULL
+               ? env->calls->open(store, env->host, &user, &env->store, err)
+               : 0;
+}
+
+static void backups_stop(void *instance, mu_cb stopped_cb, void *arg)
+{
+    struct backups *b = instance;
+    plug_to_leader_stop(&b->env.to_leader);
+    if (b->env.calls != NULL) {
+        b->env.calls->close(mu_steal(&b->env.store));
+    }
+    on_lost(b);
+    for (size_t i = b->count; i-- > 0;) {
+        if (b->started[i]->stop != NULL) {
+            b->started[i]->stop(&b->env);
+        }
+    }
+    plug_jobs_wait(&b->env.jobs, stopped_cb, arg);
+}
+
+static void backups_destroy(void *instance)
+{
+    struct backups *b = instance;
+    for (size_t i = b->count; i-- > 0;) {
+        if (b->started[i]->destroy != NULL) {
+            b->started[i]->destroy(&b->env);
+        }
+    }
+    free(b);
+}
+
+static const struct mu_api_ops backups_ops = {sizeof(backups_ops), backups_attach};
+static const struct mu_problem_calls problem_calls = {sizeof(problem_calls),
+                                                      each_problem};
+static const struct mu_interface backups_offers[] = {
+    {MU_PROBLEMS_INTERFACE, &problem_calls}, {0}};
+
+MU_PLUGIN_DEFINE(extension_backups) = {
+    MU_PLUGIN_HEAD,
+    .kind = MU_KIND_EXTENSION,
+    .name = "backups",
+    .version = MU_PLUGIN_VERSION,
+    .summary = "backs up, restores and moves persistent volumes, with restic and rsync",
+    .flags = backups_flags,
+    .ops = &backups_ops,
+    .create = backups_create,
+    .start = backups_start,
+    .stop = backups_stop,
+    .destroy = backups_destroy,
+    .interfaces = backups_offers,
+    .roles = MU_ROLE_MASTER | MU_ROLE_AGENT,
+};

@@ -1,0 +1,20 @@
+/* The places that backups go to, with their logins and passwords. Leader only. */
+#ifndef BACKUPS_TARGETS_TARGETS_H
+#define BACKUPS_TARGETS_TARGETS_H
+
+#include "parts.h"
+
+extern const struct bk_part bk_targets_part;
+
+bool bk_target_exists(const struct bk_env *env, const char *target);
+/* The member `repository` of a step, for a name such as "volumes/shop_db.0". It holds
+ * the target's login and that repository's own password. The caller owns the result.
+ * NULL: err says why, and what to do. */
+json_t *bk_target_repository(struct bk_env *env,
+                             const char *target,
+                             const char *name,
+                             struct mu_error *err);
+/* Save the cluster's state there soon, because a volume's backup needs its app. */
+void bk_target_save_soon(struct bk_env *env, const char *target);
+
+#endif
