@@ -120,10 +120,14 @@ subdir('plugins/api/traffic/names')
 dep_names = declare_dependency(link_with: [static_library('names_pure', names_pure_sources, include_directories: inc_plugins, dependencies: dep_ldns), mu_system],
     dependencies: [dep_services, dep_ldns])
 muster_names = executable('muster-names', names_io_sources, include_directories: inc_plugins, dependencies: [dep_names, dep_uv], install: true, install_dir: libexecdir)
+# The steps of backups and moves, which the extension `backups` starts.
+subdir('plugins/extension/backups/program')
+muster_volume = executable('muster-volume', volume_sources, include_directories: [inc_plugins, include_directories('plugins/extension/backups')],
+    link_with: mu_system, dependencies: [dep_common, dep_jansson], install: true, install_dir: libexecdir)
 subdir('core')
 
 # The command line. Because of link_depends, everything that needs it also gets the daemon.
-muster = executable('muster', 'cli/main.c', include_directories: [inc_public, inc_lib, inc_cli], link_with: mu_cli, link_depends: [muster_daemon, container_link, fetcher_link, names_link], install: true)
+muster = executable('muster', 'cli/main.c', include_directories: [inc_public, inc_lib, inc_cli], link_with: mu_cli, link_depends: [muster_daemon, container_link, fetcher_link, names_link, volume_link], install: true)
 if get_option('tests') or get_option('fuzz') or get_option('contract')
     subdir('tests')
 endif

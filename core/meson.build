@@ -35,3 +35,4 @@ custom_target('build_name', output: 'build-name', command: find_program('../scri
 container_link = custom_target('container_link', output: 'muster-container', command: ['ln', '-sf', '../muster-container', '@OUTPUT@'], depends: muster_container)
 fetcher_link = custom_target('fetcher_link', output: 'muster-fetcher', command: ['ln', '-sf', '../muster-fetcher', '@OUTPUT@'], depends: muster_fetcher)
 names_link = custom_target('names_link', output: 'muster-names', command: ['ln', '-sf', '../muster-names', '@OUTPUT@'], depends: muster_names)
+volume_link = custom_target('volume_link', output: 'muster-volume', command: ['ln', '-sf', '../muster-volume', '@OUTPUT@'], depends: muster_volume)

@@ -1,6 +1,6 @@
 backups_sources = files('parts.c', 'plugin.c')
 
-# agent/
+backups_sources += files('run.c')
 
 # targets/
 

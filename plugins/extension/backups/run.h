@@ -15,4 +15,8 @@ bk_run_begin(struct bk_env *env, const json_t *order, bk_line_cb cb, void *arg);
 /* End the program with all its children. The last line follows when they are gone. */
 void bk_run_stop(struct bk_run *r);
 
+/* The program can pass sockets along with its answer. cb takes each with uv_accept(). */
+struct uv_stream_s;
+void bk_run_on_socket(struct bk_run *r, void (*cb)(void *arg, struct uv_stream_s *from));
+
 #endif

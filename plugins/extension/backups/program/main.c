@@ -1,0 +1,76 @@
+/* muster-volume: does one step of a backup, a restore or a move (../agent/README.md).
+ *
+ * The step runs in a second process, which has a session of its own. The first process
+ * ends that session after a signal, or when nobody reads the answer. */
+#include <poll.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/alloc.h"
+#include "parts.h"
+#include "program/child.h"
+
+static int do_step(const json_t *order, json_t *result, struct mu_error *err)
+{
+    (void)result; /* restic_step */
+    return mu_fail(err, MU_E_INVALID, "the step '%s' is unknown", bk_text(order, "step"));
+}
+
+static void on_orphaned(int number)
+{
+    (void)number;
+    (void)kill(0, SIGKILL);
+}
+
+static int answer(const json_t *order, pid_t parent)
+{
+    int64_t silence_ms = bk_number(order, "silenceMs");
+    child_setup(silence_ms > 0 ? (uint64_t)silence_ms : 300000);
+    (void)signal(SIGHUP, on_orphaned);
+    if (setsid() < 0 || prctl(PR_SET_PDEATHSIG, SIGHUP) < 0 || getppid() != parent) {
+        return 1;
+    }
+    struct mu_error err = {0};
+    json_t *result = json_object();
+    bool is_ok = do_step(order, result, &err) >= 0;
+    (void)json_object_set_new(result, "ok", json_boolean(is_ok));
+    if (!is_ok) {
+        (void)json_object_set_new(result, "reason", bk_string(err.text));
+    }
+    child_say(result);
+    return !is_ok;
+}
+
+int main(int argc, char **argv)
+{
+    json_auto_t *order =
+        argc == 1 ? json_loadf(stdin, JSON_DISABLE_EOF_CHECK, NULL) : NULL;
+    if (order == NULL) {
+        (void)fprintf(stderr, "%s is a part of Muster. Use 'muster volume'.\n", argv[0]);
+        return 2;
+    }
+    (void)umask(077);
+    (void)signal(SIGPIPE, SIG_IGN);
+    (void)sigaction(SIGCHLD, &(struct sigaction){.sa_flags = SA_NOCLDSTOP}, NULL);
+    sigset_t ends;
+    (void)sigemptyset(&ends);
+    (void)sigaddset(&ends, SIGTERM);
+    (void)sigaddset(&ends, SIGCHLD);
+    (void)pthread_sigmask(SIG_BLOCK, &ends, NULL);
+    pid_t parent = getpid(), worker = fork();
+    if (worker <= 0) {
+        (void)pthread_sigmask(SIG_UNBLOCK, &ends, NULL);
+        return worker < 0 ? 1 : answer(order, parent);
+    }
+    struct pollfd events[] = {{signalfd(-1, &ends, 0), POLLIN, 0}, {STDOUT_FILENO, 0, 0}};
+    (void)poll(events, MU_COUNT_OF(events), -1);
+    (void)kill(worker, SIGINT); /* it may not have its session yet */
+    child_end_all(worker);
+    int status = 1;
+    (void)waitpid(worker, &status, WNOHANG);
+    return status != 0;
+}
