@@ -10,7 +10,7 @@
 #include "common/json_members.h"
 #include "common/secret_names.h"
 #include "jobs.h"
-#include "sealing.h"
+#include "ring.h"
 
 enum { CHANNEL_MS = 10 * 1000 };
 
@@ -224,7 +224,7 @@ static int judge_ask(const struct sec_delivery *d, const struct sec_message *ask
 /* ---- the answer ---- */
 
 struct opening {
-    const struct sec_key *key;
+    const char *key_path;
     const struct mu_pair *wanted; /* source and version */
     char *version;                /* the one to open */
     struct mu_jw *w;
@@ -252,7 +252,8 @@ static void open_wanted(void *arg, const void *data)
     struct mu_buf value, text;
     mu_buf_init(&value, SEC_SEALED_MAX);
     mu_buf_init(&text, SEC_SEALED_MAX);
-    o->status = sec_open(o->key, row->name, row->sealed, &value, &o->err);
+    int rc = sec_ring_open(o->key_path, row->name, row->sealed, &value, &o->err);
+    o->status = rc < 0 ? rc : 0;
     base64_append(&text, mu_buf_str(&value), value.len, BASE64_PADDED);
     mu_jw_kv_string(o->w, o->wanted->key, mu_buf_str(&text));
     sec_wipe(&value);
@@ -263,11 +264,8 @@ static void send_values(const struct sec_delivery *d,
                         struct mu_http_exchange *x,
                         const struct sec_message *ask)
 {
-    struct sec_key key;
     struct sec_answer a;
-    struct opening o = {.key = &key, .w = &a.w, .wanted = ask->versions.v};
-    o.status = sec_key_read(d->key_path, &key, &o.err);
-    bool lacks_key = o.status < 0;
+    struct opening o = {.key_path = d->key_path, .w = &a.w, .wanted = ask->versions.v};
     sec_answer_begin(&a);
     plug_kv_object(&a.w, "values");
     for (size_t i = 0; i < ask->versions.count && o.status == 0; i++) {
@@ -289,7 +287,6 @@ static void send_values(const struct sec_delivery *d,
         free(mu_steal(&o.version));
     }
     mu_jw_object_end(&a.w);
-    sec_key_release(&key);
     if (o.status == 0) {
         sec_answer_send(&a, d->host, x, 200);
         return;
@@ -299,7 +296,7 @@ static void send_values(const struct sec_delivery *d,
                  "secret=%s task=%s reason=%s", o.wanted->key, ask->task, o.err.text);
     sec_refuse(d->host, x, 409, "The leading master %s cannot open the secret '%s'. %s%s",
                d->host->master_address(d->host), o.wanted->key, o.err.text,
-               lacks_key || o.status == MU_E_CONFLICT
+               o.status == MU_E_CONFLICT
                    ? " Give it the key that 'muster secret key export' prints on another "
                      "master."
                    : "");

@@ -6,6 +6,7 @@ secrets_api_sources = files(
     'jobs.c',
     'keys.c',
     'plugin.c',
+    'ring.c',
     'routes.c',
     'sealing.c',
 )

@@ -3,7 +3,9 @@
 
 #include "agent.h"
 #include "common/alloc.h"
+#include "common/sealing.h"
 #include "delivery.h"
+#include "ring.h"
 #include "routes.h"
 
 enum { SECRETS_TICK_MS = 5000 };
@@ -182,6 +184,80 @@ static void secrets_destroy(void *instance)
     free(s);
 }
 
+/* ---- the interface "sealing" ---- */
+
+/* Put a sentence in front of an error, whose own subject is "It". */
+static int
+name_master(const struct secrets *s, int rc, const char *fault, struct mu_error *err)
+{
+    if (rc >= 0 || err == NULL) {
+        return rc;
+    }
+    const struct mu_error why = *err;
+    return mu_fail(err, rc, "The master %s %s. %s", s->host->master_address(s->host),
+                   fault, why.text);
+}
+
+static int
+read_present_key(const struct secrets *s, struct sec_key *out, struct mu_error *err)
+{
+    return name_master(s, sec_key_read(s->key_path, out, err),
+                       "has no key for secrets: see 'muster help secret key'", err);
+}
+
+static int offer_seal(void *instance,
+                      const char *name,
+                      const char *value,
+                      struct mu_buf *out,
+                      struct mu_error *err)
+{
+    struct sec_key key;
+    int rc = read_present_key(instance, &key, err);
+    rc = rc < 0 ? rc
+                : sec_seal(&key, name, (struct mu_slice){value, strlen(value)}, out, err);
+    sec_key_release(&key);
+    return rc < 0 || mu_buf_ok(out) ? rc
+                                    : mu_fail(err, MU_E_LIMIT, "The value is too long.");
+}
+
+static int offer_open(void *instance,
+                      const char *name,
+                      const char *sealed,
+                      struct mu_buf *out,
+                      struct mu_error *err)
+{
+    const struct secrets *s = instance;
+    return name_master(s, sec_ring_open(s->key_path, name, sealed, out, err),
+                       "cannot open the value", err);
+}
+
+static int offer_export(void *instance, struct mu_buf *out, struct mu_error *err)
+{
+    const struct secrets *s = instance;
+    struct sec_key key;
+    int rc = read_present_key(s, &key, err);
+    sec_key_release(&key);
+    if (rc == 0) {
+        sec_ring_list(s->key_path, NULL, out);
+    }
+    return rc < 0 || mu_buf_ok(out)
+               ? rc
+               : mu_fail(err, MU_E_LIMIT, "There are too many keys.");
+}
+
+static int offer_add(void *instance, const char *keys, struct mu_error *err)
+{
+    struct secrets *s = instance;
+    int rc = sec_ring_add(s->key_path, keys, err);
+    sec_keys_survey(&s->keys);
+    return name_master(s, rc, "cannot store the keys", err);
+}
+
+static const struct plug_sealing_calls sealing_calls = {
+    sizeof(sealing_calls), offer_seal, offer_open, offer_export, offer_add};
+static const struct mu_interface secrets_offers[] = {
+    {PLUG_SEALING_INTERFACE, &sealing_calls}, {0}};
+
 static const struct mu_api_ops secrets_ops = {.struct_size = sizeof(secrets_ops),
                                               .attach = secrets_attach};
 
@@ -197,4 +273,5 @@ MU_PLUGIN_DEFINE(api_secrets) = {
     .start = secrets_start,
     .stop = secrets_stop,
     .destroy = secrets_destroy,
+    .interfaces = secrets_offers,
 };

@@ -12,6 +12,7 @@
 #include "common/no_work.h"
 #include "common/secret_names.h"
 #include "jobs.h"
+#include "ring.h"
 
 enum { LEADER_WAIT_MS = 10 * 1000, NAMED_JOBS_MAX = 5 };
 
@@ -400,7 +401,7 @@ void sec_on_delete(void *routes,
 /* What the newest values of all secrets say about a new value. */
 struct comparison {
     const struct change *change;
-    const struct sec_key *key;
+    const char *key_path;
     struct plug_secret_name previous; /* the name in the previous row */
     struct sec_key_id other_key;      /* of a value; empty: none has another key */
     bool is_key_in_use, is_same_value;
@@ -415,17 +416,19 @@ static void compare_row(void *arg, const void *data)
     }
     (void)snprintf(k->previous.s, sizeof(k->previous.s), "%s", row->name);
     struct sec_key_id id = sec_key_of_sealed(row->sealed);
-    if (strcmp(id.s, k->key->id.s) == 0) {
+    struct sec_key key;
+    if (k->is_key_in_use || sec_ring_find(k->key_path, id.s, &key)) {
         k->is_key_in_use = true;
     } else if (id.s[0] != '\0') {
         k->other_key = id;
     }
+    sec_key_release(&key);
     if (strcmp(row->name, k->change->name.s) == 0) {
         const struct mu_http_request *req = k->change->req;
         struct mu_buf value;
         mu_buf_init(&value, SEC_SEALED_MAX);
         k->is_same_value =
-            sec_open(k->key, row->name, row->sealed, &value, NULL) == 0 &&
+            sec_ring_open(k->key_path, row->name, row->sealed, &value, NULL) >= 0 &&
             sec_same_bytes(value.data, value.len, req->body, req->body_len);
         sec_wipe(&value);
     }
@@ -448,7 +451,7 @@ static void refuse_without_key(const struct change *c, const struct mu_error *er
 static bool seal_change(struct change *c, const struct sec_key *key)
 {
     const struct sec_routes *r = c->routes;
-    struct comparison k = {.change = c, .key = key};
+    struct comparison k = {.change = c, .key_path = r->keys->key_path};
     struct mu_error err;
     int rc = r->core->query(r->core, MU_Q_SECRETS, NULL, compare_row, &k);
     if (rc < 0) {

@@ -151,12 +151,10 @@ int sec_key_check(const char *path, struct mu_error *err)
     return rc;
 }
 
-int sec_key_read(const char *path, struct sec_key *out, struct mu_error *err)
+static int identify_key(struct sec_key *out, struct mu_error *err)
 {
     unsigned char hash[EVP_MAX_MD_SIZE];
-    *out = (struct sec_key){0};
-    int rc = read_key_file(path, out, err);
-    rc = rc < 0 ? rc : load_crypto(err);
+    int rc = load_crypto(err);
     if (rc < 0) {
         return rc;
     }
@@ -166,6 +164,29 @@ int sec_key_read(const char *path, struct sec_key *out, struct mu_error *err)
     }
     write_hex(hash, sizeof(out->id.s) - 1, out->id.s);
     return 0;
+}
+
+int sec_key_read(const char *path, struct sec_key *out, struct mu_error *err)
+{
+    *out = (struct sec_key){0};
+    int rc = read_key_file(path, out, err);
+    return rc < 0 ? rc : identify_key(out, err);
+}
+
+int sec_key_parse(const char *text, struct sec_key *out, struct mu_error *err)
+{
+    *out = (struct sec_key){0};
+    return parse_key(text, strlen(text), out->bytes)
+               ? identify_key(out, err)
+               : mu_fail(err, MU_E_INVALID, "A key must have 64 hexadecimal digits.");
+}
+
+void sec_key_format(const struct sec_key *key, struct mu_buf *out)
+{
+    char digits[2 * SEC_KEY_BYTES + 1];
+    write_hex(key->bytes, sizeof(digits) - 1, digits);
+    (void)mu_buf_printf(out, "%s\n", digits);
+    explicit_bzero(digits, sizeof(digits));
 }
 
 void sec_key_release(struct sec_key *key)

@@ -28,6 +28,10 @@ MU_NODISCARD int sec_key_check(const char *path, struct mu_error *err);
  * file does not exist. Call sec_key_release() afterwards. */
 MU_NODISCARD int
 sec_key_read(const char *path, struct sec_key *out, struct mu_error *err);
+/* The same for the content of such a file, and back. */
+MU_NODISCARD int
+sec_key_parse(const char *text, struct sec_key *out, struct mu_error *err);
+void sec_key_format(const struct sec_key *key, struct mu_buf *out);
 /* Erase the bytes. The id stays. */
 void sec_key_release(struct sec_key *key);
 /* The id of the key that has sealed the text. It is empty for an unknown format. */

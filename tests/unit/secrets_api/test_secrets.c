@@ -11,7 +11,7 @@
 
 #include "api/secrets/codec.h"
 #include "api/secrets/delivery.h"
-#include "api/secrets/sealing.h"
+#include "api/secrets/ring.h"
 #include "common/alloc.h"
 
 #define KEY "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f"
@@ -80,6 +80,41 @@ static void a_value_opens_only_unchanged_with_its_name_and_key(void **state)
     mu_buf_release(&sealed[0]);
     mu_buf_release(&sealed[1]);
     mu_buf_release(&value);
+}
+
+static void a_former_key_still_opens(void **state)
+{
+    struct sec_key old, new;
+    struct mu_error err;
+    MU_AUTO_BUF(text, 1024);
+    mu_auto_free char *digits = plug_format("%064d\n", 1);
+    mu_auto_free char *both = plug_format("%s" KEY "\n", digits);
+    (void)state;
+    assert_int_equal(read_key_from(KEY, &old), 0);
+    assert_int_equal(sec_key_parse(digits, &new, &err), 0);
+    assert_false(sec_ring_has_others(key_path));
+    assert_int_equal(sec_ring_add(key_path, "0001\n", &err), MU_E_INVALID);
+    assert_int_equal(sec_ring_add(NULL, digits, &err), MU_E_NOT_FOUND);
+    assert_true(sec_ring_add("/dev/null/key", digits, &err) < 0);
+    assert_int_equal(sec_ring_turn(key_path, new.id.s, &err), MU_E_NOT_FOUND);
+    assert_int_equal(sec_ring_add(key_path, digits, &err), 0);
+    assert_int_equal(sec_ring_open(key_path, "shop/db", SEALED, &text, &err), 0);
+    assert_int_equal(sec_ring_turn(key_path, new.id.s, &err), 0);
+    assert_int_equal(sec_ring_open(key_path, "shop/db", SEALED, &text, &err), 1);
+    assert_string_equal(mu_buf_str(&text), "tigertiger");
+    /* The second round is on a master that had no key. */
+    for (int round = 0; round < 2; round++) {
+        mu_auto_free char *old_file = plug_format("%s.%s", key_path, old.id.s);
+        mu_auto_free char *new_file = plug_format("%s.%s", key_path, new.id.s);
+        assert_int_equal(sec_ring_add(key_path, both, &err), 0);
+        mu_buf_clear(&text);
+        sec_ring_list(key_path, NULL, &text);
+        assert_string_equal(mu_buf_str(&text), both);
+        assert_int_equal(unlink(old_file) | unlink(new_file), 0);
+        assert_int_equal(sec_ring_open(key_path, "shop/db", SEALED, &text, &err),
+                         MU_E_CONFLICT);
+        assert_int_equal(unlink(key_path), 0);
+    }
 }
 
 /* ---- a leader with the agents a1 and a2. Only a1 has instances. ---- */
@@ -287,6 +322,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_key_has_64_digits_and_nothing_else),
         cmocka_unit_test(a_value_opens_only_unchanged_with_its_name_and_key),
+        cmocka_unit_test(a_former_key_still_opens),
         cmocka_unit_test(an_agent_gets_only_the_values_of_its_own_tasks),
     };
     int fd = mkstemp(key_path);
