@@ -38,6 +38,7 @@ void job_unref(const struct job *j)
     job_schedule_release(&own->schedule);
     mu_app_unref(own->task);
     free(own->like);
+    free(own->agent_id);
     free(own);
 }
 
@@ -54,6 +55,7 @@ struct job *job_clone(const struct job *j)
     job_schedule_copy(&copy->schedule, &j->schedule);
     copy->task = j->task == NULL ? NULL : mu_app_ref(j->task);
     copy->like = mu_xstrdup(j->like);
+    copy->agent_id = mu_xstrdup(j->agent_id);
     return copy;
 }
 
@@ -98,6 +100,7 @@ bool job_same(const struct job *a, const struct job *b)
            mu_app_same_config(a->task, b->task) &&
            same_restart(&a->restart, &b->restart) &&
            a->time_limit_ms == b->time_limit_ms && texts_equal(a->like, b->like) &&
+           texts_equal(a->agent_id, b->agent_id) &&
            a->has_like_volumes == b->has_like_volumes && a->is_once == b->is_once;
 }
 

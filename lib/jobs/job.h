@@ -56,6 +56,9 @@ struct job {
     /* Run on the host of an instance of `like`, with that instance's persistent
      * volumes. */
     bool has_like_volumes;
+    /* Only for run_once() of <muster/jobs.h>: the agent of the run. time_limit_ms then
+     * also limits its wait, and nobody can start another run. */
+    char *agent_id;
     /* The scheduler sets the next two members. */
     bool is_once; /* `muster job run` has made the job, and it goes with its history */
     int64_t version_ms;

@@ -7,6 +7,7 @@
 #define MU_JOBS_H
 
 #include <muster/app.h>
+#include <muster/error.h>
 
 MU_EXTERN_C_BEGIN
 
@@ -21,6 +22,23 @@ struct mu_job_row { /* valid during the callback */
 };
 typedef void (*mu_job_cb)(void *arg, const struct mu_job_row *row);
 
+struct mu_once;
+struct mu_once_end {     /* valid during the callback, after which the mu_once is freed */
+    const char *failure; /* sentences; NULL: the command has ended with 0 */
+    const char *job_id, *run_id; /* run_id is NULL if no task was launched */
+};
+typedef void (*mu_once_cb)(void *arg, const struct mu_once_end *end);
+struct mu_once_order {
+    uint32_t struct_size;
+    /* The job gets the path task->id, if a job can have it. A task without an image runs
+     * like the definition `like`, which may be NULL. */
+    const struct mu_app *task, *like;
+    const char *description, *agent_id;
+    uint64_t limit_ms; /* not 0; includes the wait for room */
+    mu_once_cb cb;
+    void *arg;
+};
+
 struct mu_jobs_interface {
     uint32_t struct_size;
     /* Call cb for each job, in the order of the ids. Returns the number of jobs. */
@@ -32,6 +50,14 @@ struct mu_jobs_interface {
                      const char *task_id,
                      const char *agent_id,
                      const struct mu_app **out);
+    /* Make one attempt on that agent, without a check of rights. After a success, cb runs
+     * once, later, unless the caller cancels. Cancel when the leadership ends: the run
+     * then ends by its limit. */
+    int (*run_once)(void *instance,
+                    const struct mu_once_order *order,
+                    struct mu_once **out,
+                    struct mu_error *err);
+    void (*cancel_once)(struct mu_once *run);
 };
 
 MU_EXTERN_C_END

@@ -1,4 +1,4 @@
-backups_sources = files('parts.c', 'plugin.c')
+backups_sources = files('parts.c', 'plugin.c', 'leader/trial.c')
 
 backups_sources += files('run.c')
 

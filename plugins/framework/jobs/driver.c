@@ -14,6 +14,7 @@
 #include "base/map.h"
 #include "base/vec.h"
 #include "launch/network.h"
+#include "once.h"
 #include "records/job_json.h"
 #include "resolve.h"
 
@@ -663,10 +664,22 @@ static int call_find_task(void *instance,
     return rc;
 }
 
+static int call_run_once(void *instance,
+                         const struct mu_once_order *order,
+                         struct mu_once **out,
+                         struct mu_error *err)
+{
+    struct jobs_driver *d = instance;
+    return once_begin((struct once_scheduler){d->host, &jobs_driver_calls, d}, order, out,
+                      err);
+}
+
 const struct mu_jobs_interface jobs_driver_interface = {
     .struct_size = sizeof(jobs_driver_interface),
     .each = call_each,
     .find_task = call_find_task,
+    .run_once = call_run_once,
+    .cancel_once = once_cancel,
 };
 
 /* ---- metrics ---- */

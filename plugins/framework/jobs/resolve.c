@@ -299,6 +299,9 @@ void resolve_launch(const struct mu_core *core,
                     struct jobs_launch *out)
 {
     struct resolution r = {.core = core, .cache = cache, .job = job, .out = out};
+    if (job->agent_id != NULL) {
+        (void)snprintf(out->agent_id.s, sizeof(out->agent_id.s), "%s", job->agent_id);
+    }
     pin_own_image(&r, release);
     if (find_model(&r, release) && apply_like(&r) && find_borrowed(&r) &&
         pin_secrets(&r, release) && find_role(&r) && fits_record(&r)) {

@@ -540,6 +540,27 @@ static void release_secrets_and_version_of_a_run_survive_a_failover(void **state
     assert_int_equal(w->store.count, 4); /* framework, job, state, run */
 }
 
+static void a_run_for_a_plugin_ends_by_its_limit_and_is_not_repeated(void **state)
+{
+    struct world *w = *state;
+    struct job *job = job_named("a");
+    const struct job *jobs[] = {job};
+    mu_text_set(&job->agent_id, "a1");
+    job->time_limit_ms = MINUTE;
+    assert_int_equal(command(w, (struct job_command){.type = JOB_CMD_START,
+                                                     .jobs = jobs,
+                                                     .job_count = 1,
+                                                     .release = job->task}),
+                     0);
+    fail_over(w, 30 * SECOND);
+    assert_int_equal(run_at(w, "a", 0).state, JOB_RUN_STARTING);
+    assert_int_equal(run_at(w, "a", 0).cause, JOB_BY_HAND);
+    pass_time(w, 31 * SECOND);
+    assert_int_equal(run_at(w, "a", 0).state, JOB_RUN_FAILED);
+    assert_int_equal(start(w, "a"), MU_E_CONFLICT);
+    assert_int_equal(put(w, job), MU_E_CONFLICT);
+}
+
 static void history_and_active_runs_are_bounded(void **state)
 {
     struct world *w = *state;
@@ -725,6 +746,7 @@ int main(void)
         WORLD_TEST(a_waiting_run_notices_that_its_secret_is_stored_now),
         WORLD_TEST(release_secrets_and_version_of_a_run_survive_a_failover),
         WORLD_TEST(a_private_run_waits_for_a_host_with_the_network),
+        WORLD_TEST(a_run_for_a_plugin_ends_by_its_limit_and_is_not_repeated),
         WORLD_TEST(history_and_active_runs_are_bounded),
         WORLD_TEST(a_release_finds_its_run_behind_many_others),
         WORLD_TEST(jobs_for_one_run_start_once_and_go_away),

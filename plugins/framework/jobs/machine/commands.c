@@ -150,6 +150,15 @@ static bool check_job(struct request *q, const struct job *job, size_t *total_by
     return check_network(q, job) && check_schedule(q, job);
 }
 
+/* Another run would lack the image and the user, which came with the first one. */
+static bool check_repeatable(struct request *q, const struct job *job)
+{
+    return job->agent_id == NULL ||
+           refuse(q, MU_E_CONFLICT,
+                  "Muster has made the job '%s' for one run, so it cannot run again.",
+                  job->id);
+}
+
 static bool check_parent(struct request *q, const char *id, struct mu_map *named)
 {
     const struct jobs_entry *e = mu_omap_get(&q->m->entries, id);
@@ -243,7 +252,7 @@ static bool collect_changes(struct request *q)
     }
     for (size_t i = 0; i < cmd->job_count; i++) {
         const struct job *job = cmd->jobs[i];
-        if (!check_job(q, job, &total_bytes)) {
+        if (!check_job(q, job, &total_bytes) || !check_repeatable(q, job)) {
             return false;
         }
         q->path = "/id";
@@ -405,6 +414,9 @@ static bool check_start(struct request *q, const struct job *once, struct jobs_e
     if (once != NULL && !check_once(q, once, e)) {
         return false;
     }
+    if (once == NULL && !check_repeatable(q, e->def)) {
+        return false;
+    }
     if (e != NULL && e->active_count >= q->m->cfg.active_max) {
         return refuse(
             q, MU_E_LIMIT,
@@ -450,7 +462,8 @@ static void take_start(struct request *q)
     jobs_run_make_id(m, e, m->now.wall_ms, NULL, id);
     const struct jobs_start s = {
         .id = cmd->run_id != NULL ? cmd->run_id : id,
-        .cause = cmd->release != NULL ? JOB_BY_RELEASE : JOB_BY_HAND,
+        .cause = cmd->release != NULL && e->def->agent_id == NULL ? JOB_BY_RELEASE
+                                                                  : JOB_BY_HAND,
         .release = cmd->release,
     };
     confirm(q, e->def->version_ms, jobs_run_start(m, e, &s));

@@ -105,6 +105,8 @@ enter_active(struct jobs_machine *m, struct jobs_run *r, const struct job *def)
     l->start_by_ms =
         r->rec.cause == JOB_BY_SCHEDULE
             ? jobs_after_wall(m, r->rec.due_ms, def->schedule.starting_deadline_ms)
+        : def->agent_id != NULL
+            ? jobs_after_wall(m, r->rec.created_ms, def->time_limit_ms)
             : MU_NEVER_MS;
     l->retry_by_ms =
         retry_ms > 0 ? jobs_after_wall(m, r->rec.created_ms, retry_ms) : MU_NEVER_MS;
@@ -349,10 +351,12 @@ static void end_late(struct jobs_machine *m, struct jobs_run *r)
     struct quota_detail quota = {0};
     mu_auto_free char *waits = jobs_waiting_of_run(m, r, &quota);
     mu_text_set(&r->rec.quota, quota.text[0] != '\0' ? quota.text : NULL);
-    mu_auto_free char *reason =
-        mu_xasprintf("The run could not start within startingDeadlineSeconds.%s%s",
-                     waits != NULL ? " At that time: " : "", waits != NULL ? waits : "");
-    jobs_run_end(m, r, JOB_RUN_MISSED, reason);
+    mu_auto_free char *reason = mu_xasprintf(
+        "The run could not start within %s.%s%s",
+        r->rec.cause == JOB_BY_SCHEDULE ? "startingDeadlineSeconds" : "its time limit",
+        waits != NULL ? " At that time: " : "", waits != NULL ? waits : "");
+    jobs_run_end(m, r, r->rec.cause == JOB_BY_SCHEDULE ? JOB_RUN_MISSED : JOB_RUN_FAILED,
+                 reason);
 }
 
 static bool must_wait_turn(const struct jobs_run *r)

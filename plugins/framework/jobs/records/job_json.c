@@ -105,6 +105,7 @@ static void definition_encode(struct mu_jw *w, const struct job *j)
     mu_jw_opt_uint(w, "time_limit", j->time_limit_ms);
     mu_jw_opt_text(w, "like", j->like);
     mu_jw_opt_true(w, "like_volumes", j->has_like_volumes);
+    mu_jw_opt_text(w, "agent", j->agent_id);
     mu_jw_opt_true(w, "once", j->is_once);
 }
 
@@ -129,6 +130,7 @@ definition_decode(struct mu_jr *r, const struct mu_jv *o, const struct jobs_reco
     j->time_limit_ms = count_decode(r, o, "time_limit");
     j->like = mu_jr_strdup(r, o, "like");
     j->has_like_volumes = mu_jr_bool(r, o, "like_volumes");
+    j->agent_id = mu_jr_strdup(r, o, "agent");
     j->is_once = mu_jr_bool(r, o, "once");
     return j;
 }
