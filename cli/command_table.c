@@ -32,7 +32,9 @@
 #include "cli/jobs/views.h"
 #include "cli/masters/list.h"
 #include "cli/masters/recover.h"
+#include "cli/volumes/backups.h"
 #include "cli/volumes/copy.h"
+#include "cli/volumes/operations.h"
 
 #define DEFINES (CLI_BIT(CLI_ENV) | CLI_BIT(CLI_LABEL))
 #define RUNS                                                                             \
@@ -45,6 +47,7 @@
      CLI_BIT(CLI_NAME) | CLI_BIT(CLI_ENV_FILE) | CLI_BIT(CLI_PROFILE) |                  \
      CLI_BIT(CLI_NETWORK) | CLI_BIT(CLI_MOVED_PORT) | CLI_BIT(CLI_BUILD) |               \
      CLI_BIT(CLI_NO_BUILD))
+#define OPERATES (CLI_BIT(CLI_DETACH) | CLI_BIT(CLI_TIMEOUT))
 #define LOGS (CLI_BIT(CLI_FOLLOW) | CLI_BIT(CLI_TAIL) | CLI_BIT(CLI_ONE_STREAM))
 #define DEFINES_JOB                                                                      \
     (DEFINES | CLI_BIT(CLI_JOB_NAME) | CLI_BIT(CLI_CPUS) | CLI_BIT(CLI_MEM) |            \
@@ -414,10 +417,11 @@ static const struct cli_command table[] = {
              "left are stopped. Volumes keep their data.\n"
              "\n"
              "  muster node drain host-03\n"
+             "  muster node drain host-03 --move-volumes --gone\n"
              "  muster node undrain host-03",
      .options = CLI_BIT(CLI_DEADLINE) | CLI_BIT(CLI_FORCE) | CLI_BIT(CLI_GRACE) |
-                CLI_BIT(CLI_GONE) | CLI_BIT(CLI_YES) | CLI_BIT(CLI_DETACH) |
-                CLI_BIT(CLI_TIMEOUT),
+                CLI_BIT(CLI_GONE) | CLI_BIT(CLI_MOVE_VOLUMES) | CLI_BIT(CLI_YES) |
+                CLI_BIT(CLI_DETACH) | CLI_BIT(CLI_TIMEOUT),
      .least = 1,
      .most = 1,
      .first = CLI_NODE,
@@ -452,7 +456,8 @@ static const struct cli_command table[] = {
      .arguments = "HOST",
      .summary = "remove a dead host from the cluster",
      .text = "Make sure that the host is switched off. Its instances start on other "
-             "hosts, and those with persistent volumes begin with empty volumes. In a "
+             "hosts, and those with persistent volumes begin with empty volumes. An "
+             "instance with backups waits for 'muster volume restore' instead. In a "
              "terminal, the command asks first. To remove a host that still runs, use "
              "'muster node drain --gone'.",
      .options = CLI_BIT(CLI_YES),
@@ -561,21 +566,76 @@ static const struct cli_command table[] = {
      .most = 1,
      .first = CLI_APP,
      .run = cli_volume_list},
+    {.name = "volume backup",
+     .arguments = "APP|VOLUME",
+     .summary = "save the volumes of an app now",
+     .text = "The member 'backup' of the app's definition says where to, and how. The id "
+             "of a volume selects one instance.",
+     .options = OPERATES,
+     .least = 1,
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_volume_operate},
+    {.name = "volume backups",
+     .arguments = "[APP|GROUP]",
+     .summary = "show backups, their proofs, and running operations",
+     .text = "With an argument, the command also lists each backup with its id.",
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_volume_backups},
+    {.name = "volume verify",
+     .arguments = "APP|VOLUME",
+     .summary = "prove the last backup with a trial restore",
+     .text = "The backup is restored into a scratch directory, on another host if there "
+             "is one. Then the app's backup.verify.cmd runs on that copy. The app keeps "
+             "running.",
+     .options = OPERATES | CLI_BIT(CLI_FROM_BACKUP) | CLI_BIT(CLI_AT_NODE),
+     .least = 1,
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_volume_operate},
     {.name = "volume restore",
      .arguments = "VOLUME [APP]",
-     .summary = "give the kept data of a deleted app back to an app",
+     .summary = "give an app the data of a backup, or kept data",
      .text =
          "VOLUME is the id of a kept volume, or the id of the deleted app. APP must "
          "exist, and is by default the app that had the volume. It gets an instance "
          "with the data, on the host that keeps it. If that instance replaces another "
          "one, the other one's data is kept in turn.\n"
          "\n"
-         "  muster volume restore shop/db",
-     .options = CLI_BIT(CLI_INSTEAD_OF) | CLI_BIT(CLI_ON_NODE),
+         "With --backup, name only the app, or a volume of one of its instances. The "
+         "data can go to any host, and the command waits for it. The replaced data is "
+         "kept.\n"
+         "\n"
+         "  muster volume restore shop/db\n"
+         "  muster volume restore shop/db --backup=latest",
+     .options = CLI_BIT(CLI_INSTEAD_OF) | CLI_BIT(CLI_AT_NODE) |
+                CLI_BIT(CLI_FROM_BACKUP) | CLI_BIT(CLI_FORCE_MOVE) | OPERATES,
      .least = 1,
      .most = 2,
-     .first = CLI_TEXT,
+     .first = CLI_APP,
      .run = cli_volume_restore},
+    {.name = "volume move",
+     .arguments = "APP|VOLUME",
+     .summary = "move an instance to another host, with its data",
+     .text = "The data is copied while the instance runs. It stops only for the last "
+             "changes. The old host keeps its copy for a while. If the app has several "
+             "instances, name one by the id of a volume.\n"
+             "\n"
+             "  muster volume move shop/db --to=host-02",
+     .options = OPERATES | CLI_BIT(CLI_TO_NODE) | CLI_BIT(CLI_FORCE_MOVE),
+     .least = 1,
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_volume_operate},
+    {.name = "volume cancel",
+     .arguments = "APP|ID",
+     .summary = "stop a running backup, trial restore, restore or move",
+     .text = "The instance goes on with the data that it had.",
+     .least = 1,
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_volume_cancel},
     {.name = "volume copy",
      .arguments = "FROM TO",
      .summary = "copy files into a persistent volume, or out of it",

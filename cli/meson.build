@@ -113,9 +113,11 @@ cli_sources = files(
     'output/yaml_text.c',
     'session.c',
     'user_files.c',
+    'volumes/backups.c',
     'volumes/copy.c',
     'volumes/ends.c',
     'volumes/folders.c',
+    'volumes/operations.c',
     'volumes/scan.c',
 )
 foreach list : is_batched ? ['cli_sources'] : []

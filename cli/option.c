@@ -136,6 +136,19 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                   "lost, and new instances may start on other hosts."},
     [CLI_INSTEAD_OF] = {"instead-of", 0, "VOLUME", CLI_TEXT,
                         "Replace the instance that has this volume. Its data is kept."},
+    [CLI_FROM_BACKUP] =
+        {"backup", 0, "latest|ID", CLI_TEXT,
+         "Take the data from this backup. 'muster volume backups APP' lists the ids."},
+    [CLI_AT_NODE] = {"node", 0, "NODE", CLI_NODE, "Restore the data on this host."},
+    [CLI_TO_NODE] = {"to", 0, "NODE", CLI_NODE,
+                     "The new host. Default: the leader chooses one."},
+    [CLI_FORCE_MOVE] = {"force", 0, NULL, CLI_NOTHING,
+                        "Go on although a borrower must then wait until its other "
+                        "volumes are on the same host."},
+    [CLI_MOVE_VOLUMES] =
+        {"move-volumes", 0, NULL, CLI_NOTHING,
+         "First move the instances with persistent volumes to other hosts, with their "
+         "data. The command waits for that, also with --detach."},
     [CLI_FOLLOW] = {"follow", 'f', NULL, CLI_NOTHING,
                     "Keep printing new output until the task ends."},
     /* tail(1) uses the same letter. */

@@ -27,6 +27,7 @@
 #include "cli/fields.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
+#include "cli/volumes/backups.h"
 #include "cli/volumes/folders.h"
 
 #define APPLY_PATH_MAX ((size_t)64 * 1024)
@@ -846,6 +847,9 @@ int cli_apply(struct cli_session *s)
     status = status != CLI_DONE ? status : cli_folders_bring(s, folders_of(&a));
     status = status != CLI_DONE || !has_changes(&a) ? status : send_change(&a);
     status = status != CLI_DONE ? status : finish_applying(&a);
+    if (status == CLI_DONE) {
+        cli_backups_check_targets(s, json_object_get(a.diff, "apps"));
+    }
     status = status != CLI_DONE ? status : cli_gateways_confirm(s, a.sources.stack.group);
     end_applying(&a);
     return status;

@@ -19,6 +19,7 @@
 #include "cli/fields.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
+#include "cli/volumes/operations.h"
 #include "system/clock.h"
 
 enum {
@@ -329,7 +330,12 @@ static bool say_losses(struct cli_session *s, const char *id)
         size_t i;
         json_t *volume;
         json_array_foreach (json_object_get(r.json, "volumes"), i, volume) {
-            if (cli_is(volume, "node", id) && cli_text(volume, "app")[0] != '\0') {
+            /* A move leaves a copy behind, which no instance needs. */
+            bool is_copy =
+                cli_has(&s->args, CLI_MOVE_VOLUMES) &&
+                (cli_is(volume, "state", "kept") || cli_is(volume, "state", "releasing"));
+            if (!is_copy && cli_is(volume, "node", id) &&
+                cli_text(volume, "app")[0] != '\0') {
                 cli_hint(s, "%s has the volume '%s' on this host.",
                          cli_text(volume, "app"), cli_text(volume, "path"));
                 has_any = true;
@@ -345,7 +351,8 @@ static bool is_confirmed(struct cli_session *s, const char *host, const char *qu
 {
     cli_hint(s,
              "Instances with persistent volumes on %s will start elsewhere with empty "
-             "volumes.",
+             "volumes. Those with backups wait for 'muster volume restore APP "
+             "--backup=latest' instead.",
              host);
     if (isatty(STDIN_FILENO) == 1 && !cli_has(&s->args, CLI_YES) &&
         !cli_confirm(s, question)) {
@@ -381,11 +388,25 @@ static int drain_node(struct cli_session *s, const json_t *node)
                       .id = cli_text(node, "id"),
                       .host = cli_text(node, "hostname"),
                       .tasks = (int)cli_integer(node, "tasks")};
+    /* The moves come first, so that the drain's deadline cannot cut one. */
+    cli_status_line_begin(&d.line, s, "The move");
+    int status = cli_has(&s->args, CLI_MOVE_VOLUMES)
+                     ? cli_volumes_move_away(&d.line, d.id)
+                     : CLI_DONE;
+    uint64_t moving_ms = rt_clock_now_ms() - d.line.began_ms;
+    cli_status_line_release(&d.line);
+    if (status != CLI_DONE) {
+        if (s->wants_json) {
+            print_result(&d, "not begun");
+        }
+        cli_hint(s, "The drain has not begun. To go on, repeat the command.");
+        return status;
+    }
     if (cli_has(&s->args, CLI_GONE) && say_losses(s, d.id) &&
         !is_confirmed(s, d.host, "Remove the host after the drain?")) {
         return CLI_FAILED;
     }
-    int status = operate(s, drain_call(s, d.id));
+    status = operate(s, drain_call(s, d.id));
     if (status == CLI_DONE && cli_has(&s->args, CLI_DETACH)) {
         if (s->wants_json) {
             print_result(&d, "draining");
@@ -396,6 +417,7 @@ static int drain_node(struct cli_session *s, const json_t *node)
         }
     } else if (status == CLI_DONE) {
         cli_status_line_begin(&d.line, s, "The drain");
+        d.line.began_ms -= moving_ms; /* --timeout covers both */
         cli_interrupt_open(&s->interrupt, signals);
         status = cli_wait(&d.line, look, &d);
         cli_status_line_clear(&d.line);
@@ -417,6 +439,12 @@ int cli_node_drain(struct cli_session *s)
     }
     /* The drain of a dead host never ends, so the host would never be removed. */
     bool is_removal = is_unreachable(node) && cli_has(&s->args, CLI_GONE);
+    if (is_unreachable(node) && cli_has(&s->args, CLI_MOVE_VOLUMES)) {
+        cli_error(s, "%s is unreachable, so its volumes cannot move.",
+                  cli_text(node, "hostname"));
+        json_decref(node);
+        return CLI_FAILED;
+    }
     status = is_removal ? remove_node(s, node) : drain_node(s, node);
     json_decref(node);
     return status;

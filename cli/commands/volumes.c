@@ -12,6 +12,8 @@
 #include "cli/fields.h"
 #include "cli/output/amounts.h"
 #include "cli/session.h"
+#include "cli/volumes/backups.h"
+#include "cli/volumes/operations.h"
 #include "common/app_of_task.h"
 
 /* ---- list ---- */
@@ -59,6 +61,7 @@ static void print_table(struct cli_session *s, const json_t *volumes)
         {.title = "HOST"},
         {.title = "STATE"},
         {.title = "DETAILS", .can_shrink = true},
+        {.title = "BACKUP"},
     };
     char size[CLI_AMOUNT_TEXT];
     struct cli_table t;
@@ -72,6 +75,7 @@ static void print_table(struct cli_session *s, const json_t *volumes)
         cli_table_add(&t, CLI_PLAIN, cli_format_bytes(cli_number(row, "size"), size));
         cli_table_add(&t, CLI_PLAIN, cli_text(row, "host"));
         add_state(&t, row);
+        cli_backups_add_cell(&t, json_object_get(row, "backup"));
     }
     cli_print_table(s, &t);
 }
@@ -99,6 +103,7 @@ int cli_volume_list(struct cli_session *s)
         return status;
     }
     json_t *volumes = json_object_get(answer, "volumes");
+    cli_backups_annotate(s, volumes);
     if (s->wants_json) {
         cli_print_json(s, json_is_array(volumes) ? json_incref(volumes) : json_array());
     } else if (json_array_size(volumes) == 0) {
@@ -115,7 +120,8 @@ int cli_volume_list(struct cli_session *s)
 
 static bool is_on_node(const struct cli_session *s, const json_t *row)
 {
-    const char *node = cli_value(&s->args, CLI_ON_NODE);
+    const char *node =
+        cli_value(&s->args, cli_has(&s->args, CLI_AT_NODE) ? CLI_AT_NODE : CLI_ON_NODE);
     return node == NULL || cli_is(row, "host", node) || cli_is(row, "node", node);
 }
 
@@ -214,6 +220,14 @@ static void tell_restore(struct cli_session *s, const json_t *answer)
 
 int cli_volume_restore(struct cli_session *s)
 {
+    if (cli_has(&s->args, CLI_FROM_BACKUP)) {
+        return cli_volume_operate(s);
+    }
+    if (cli_has(&s->args, CLI_DETACH) || cli_has(&s->args, CLI_TIMEOUT) ||
+        cli_has(&s->args, CLI_FORCE_MOVE)) {
+        cli_error(s, "--detach, --timeout and --force need --backup.");
+        return CLI_USAGE;
+    }
     json_t *rows = NULL;
     int status = find(s, true, &rows);
     if (status != CLI_DONE || !require_one(s, rows)) {

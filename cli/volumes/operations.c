@@ -1,0 +1,334 @@
+/* See operations.h. */
+#include "cli/volumes/operations.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "cli/commands/progress.h"
+#include "cli/connection/addresses.h"
+#include "cli/connection/views.h"
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+#include "cli/output/amounts.h"
+#include "cli/output/status_line.h"
+#include "cli/session.h"
+#include "cli/volumes/backups.h"
+
+/* ---- following ---- */
+
+struct followed_operations {
+    struct cli_status_line *line;
+    json_t *all; /* each as it was seen last */
+};
+
+static void tell_operation_end(struct cli_session *s, const json_t *o)
+{
+    char size[CLI_AMOUNT_TEXT];
+    mu_auto_free char *text = cli_operation_text(o);
+    if (cli_is(o, "state", "failed")) {
+        cli_error(s, "%s has failed: %s", text, cli_text(o, "reason"));
+        return;
+    }
+    const char *backup = cli_text(o, "backup");
+    double bytes = cli_number(o, "bytes"), pause_s = cli_number(o, "pauseMs") / 1000;
+    mu_auto_free char *paused = mu_xasprintf(" The app paused for %.2f s.", pause_s);
+    if (!s->wants_json) {
+        cli_say(s, "%s is done%s%s%s%s.%s", text, backup[0] != '\0' ? ": backup " : "",
+                backup, bytes > 0 ? ", " : "",
+                bytes > 0 ? cli_format_bytes(bytes, size) : "",
+                pause_s > 0 ? paused : "");
+    }
+    if (cli_text(o, "note")[0] != '\0') {
+        cli_hint(s, "Note: %s", cli_text(o, "note"));
+    }
+}
+
+/* Read one operation again. Returns like a callback of cli_wait(). */
+static int refresh_operation(struct followed_operations *f, size_t index)
+{
+    struct cli_session *s = f->line->s;
+    struct cli_answer a = {0};
+    struct mu_error err;
+    mu_auto_free char *id = cli_encode(cli_text(json_array_get(f->all, index), "id"));
+    mu_auto_free char *path = mu_xasprintf("/muster/backups/operations/%s", id);
+    int rc = cli_client_call(s->client, "GET", path, NULL, &a, &err);
+    json_auto_t *o =
+        rc == 0 ? json_loadb(mu_buf_str(&a.body), a.body.len, JSON_ALLOW_NUL, NULL)
+                : NULL;
+    mu_buf_release(&a.body);
+    if (rc < 0 || a.status >= 500) {
+        return rc == -ECANCELED ? CLI_INTERRUPTED : CLI_LOOK_NO_ANSWER;
+    }
+    if (a.status != 200 || !json_is_object(o)) {
+        cli_status_line_clear(f->line);
+        cli_error(s, "The leader does not tell how the operation %s has ended. %s", id,
+                  cli_text(o, "message"));
+        return CLI_FAILED;
+    }
+    (void)json_array_set(f->all, index, o);
+    return CLI_LOOK_AGAIN;
+}
+
+static int look_at_operations(void *arg)
+{
+    enum { SHOWN_MAX = 5 };
+    struct followed_operations *f = arg;
+    mu_auto_free char *lines = mu_xstrdup("");
+    size_t running = 0;
+    for (size_t i = 0; i < json_array_size(f->all); i++) {
+        int result = cli_operation_runs(json_array_get(f->all, i))
+                         ? refresh_operation(f, i)
+                         : CLI_LOOK_AGAIN;
+        if (result != CLI_LOOK_AGAIN) {
+            return result;
+        }
+        const json_t *o = json_array_get(f->all, i);
+        if (cli_operation_runs(o) && running++ < SHOWN_MAX) {
+            mu_auto_free char *text = cli_operation_text(o);
+            mu_auto_free char *before = lines;
+            lines = mu_xasprintf("%s%s\n", before, text);
+        }
+    }
+    if (running > 0) {
+        cli_status_line_show(f->line, lines);
+    }
+    return running > 0 ? CLI_LOOK_AGAIN : CLI_DONE;
+}
+
+/* Say how each operation has ended, or that it goes on. Updates the items of `all`. */
+static int follow_operations(struct cli_status_line *line, json_t *all, bool waits)
+{
+    static const int signals[] = {SIGINT, 0};
+    struct cli_session *s = line->s;
+    int status = CLI_DONE;
+    if (waits) {
+        cli_interrupt_open(&s->interrupt, signals);
+        status =
+            cli_wait(line, look_at_operations, &(struct followed_operations){line, all});
+        cli_interrupt_close(&s->interrupt);
+        cli_status_line_clear(line);
+    }
+    if (status == CLI_UNREACHABLE) {
+        cli_error(s, "No master has answered for a minute.");
+    }
+    size_t i;
+    const json_t *o;
+    json_array_foreach (all, i, o) {
+        if (!cli_operation_runs(o)) {
+            tell_operation_end(s, o);
+        } else if (status != CLI_FAILED && (waits || !s->wants_json)) {
+            mu_auto_free char *text = cli_operation_text(o);
+            (waits ? cli_hint : cli_say)(s, "%s", text);
+            cli_hint(s,
+                     "It continues, and 'muster volume backups' shows it. To stop it: "
+                     "muster volume cancel %s",
+                     cli_text(o, "id"));
+        }
+    }
+    return status == CLI_DONE && cli_find(all, "state", "failed") != NULL ? CLI_FAILED
+                                                                          : status;
+}
+
+/* ---- commands ---- */
+
+/* Return true for a row of GET /muster/volumes with the true data of an instance. */
+static bool is_of_instance(const json_t *row)
+{
+    return cli_text(row, "instance")[0] != '\0' && !cli_is(row, "state", "kept") &&
+           !cli_is(row, "state", "releasing") && !cli_is(row, "state", "unknown") &&
+           !cli_is(row, "state", "other") && !cli_is(row, "state", "dropped");
+}
+
+int cli_volume_operate(struct cli_session *s)
+{
+    const char *word = s->args.words.v[0],
+               *instance = cli_value(&s->args, CLI_INSTEAD_OF);
+    if (s->args.words.count > 1) {
+        cli_error(s, "A backup returns to its own app, so name only that app.");
+        return CLI_USAGE;
+    }
+    json_auto_t *list = NULL;
+    int status = cli_view_own(s, "/muster/volumes", &list);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    size_t i;
+    const json_t *row;
+    const char *owner = word;
+    json_array_foreach (json_object_get(list, "volumes"), i, row) {
+        if (instance == NULL && is_of_instance(row) &&
+            (cli_is(row, "id", word) || cli_is(row, "instance", word))) {
+            owner = cli_text(row, "app");
+            instance = cli_text(row, "instance");
+        }
+    }
+    mu_auto_free char *app = cli_app_id(owner);
+    json_auto_t *answer = NULL;
+    json_auto_t *order = json_pack(
+        "{s:s, s:s, s:s*, s:s*, s:s*, s:b}", "kind", strchr(s->command->name, ' ') + 1,
+        "app", app, "instance", instance, "backup", cli_value(&s->args, CLI_FROM_BACKUP),
+        "node",
+        cli_value(&s->args, cli_has(&s->args, CLI_TO_NODE) ? CLI_TO_NODE : CLI_AT_NODE),
+        "force", cli_has(&s->args, CLI_FORCE_MOVE));
+    if (order == NULL) {
+        cli_error(s, "The arguments are not valid UTF-8.");
+        return CLI_USAGE;
+    }
+    status = cli_backups_ask(s, "POST", "/operations", order, &answer);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    struct cli_status_line line;
+    cli_status_line_begin(&line, s, "The operation");
+    status = follow_operations(&line, json_object_get(answer, "operations"),
+                               !cli_has(&s->args, CLI_DETACH));
+    cli_status_line_release(&line);
+    if (s->wants_json) {
+        cli_print_json(s, json_incref(answer));
+    }
+    return status;
+}
+
+int cli_volume_cancel(struct cli_session *s)
+{
+    const char *word = s->args.words.v[0];
+    mu_auto_free char *app = cli_app_id(word);
+    json_auto_t *all = NULL;
+    json_auto_t *cancelled = json_array();
+    int status = cli_backups_ask(s, "GET", "", NULL, &all);
+    size_t i;
+    const json_t *o;
+    json_array_foreach (json_object_get(all, "operations"), i, o) {
+        if (!cli_operation_runs(o) ||
+            (!cli_is(o, "id", word) && !cli_is(o, "app", app))) {
+            continue;
+        }
+        mu_auto_free char *id = cli_encode(cli_text(o, "id"));
+        mu_auto_free char *path = mu_xasprintf("/operations/%s", id);
+        json_t *after = NULL;
+        int result = cli_backups_ask(s, "DELETE", path, NULL, &after);
+        if (result != CLI_DONE) {
+            status = result;
+            continue;
+        }
+        if (!s->wants_json) {
+            cli_say(s, "The operation %s (%s of %s) %s.", id, cli_text(o, "kind"),
+                    cli_text(o, "app"),
+                    cli_is(after, "state", "done") ? "was done already" : "is cancelled");
+        }
+        (void)json_array_append_new(cancelled, after);
+    }
+    if (status == CLI_DONE && json_array_size(cancelled) == 0) {
+        cli_error(s, "No running operation has the app or the id '%s'.", word);
+        cli_hint(s, "'muster volume backups' shows the running operations.");
+        status = CLI_NOT_FOUND;
+    } else if (s->wants_json && json_array_size(cancelled) > 0) {
+        cli_print_json(s, json_pack("{s:O}", "operations", cancelled));
+    }
+    return status;
+}
+
+/* ---- all instances of a host ---- */
+
+/* Add `id` to the keys of `tied`, with all apps that loans tie to the same host. */
+static void collect_tied(const json_t *apps, const char *id, json_t *tied)
+{
+    (void)json_object_set_new(tied, id, json_true());
+    for (size_t before = 0; before < json_object_size(tied);) {
+        before = json_object_size(tied);
+        size_t i, k;
+        const json_t *app, *loan;
+        json_array_foreach (apps, i, app) {
+            json_array_foreach (json_object_get(app, "borrows"), k, loan) {
+                const char *borrower = cli_text(app, "id"),
+                           *lender = cli_text(loan, "app");
+                if (json_object_get(tied, borrower) != NULL ||
+                    json_object_get(tied, lender) != NULL) {
+                    (void)json_object_set_new(tied, borrower, json_true());
+                    (void)json_object_set_new(tied, lender, json_true());
+                }
+            }
+        }
+    }
+}
+
+/* Return the order for the next move, or NULL. It follows from the cluster's state alone,
+ * so a repeated command goes on where an interrupted one has stopped. */
+static json_t *next_move(const json_t *volumes, const json_t *apps, const char *node)
+{
+    size_t i;
+    const json_t *row, *next = NULL, *loans = NULL, *ahead = NULL;
+    json_array_foreach (volumes, i, row) {
+        /* Lenders go first, because a borrower can start only beside them. */
+        const json_t *own =
+            json_object_get(cli_find(apps, "id", cli_text(row, "app")), "borrows");
+        if (is_of_instance(row) && cli_is(row, "node", node) &&
+            (next == NULL || cli_find(loans, "app", cli_text(row, "app")) != NULL ||
+             (json_array_size(loans) > 0 && json_array_size(own) == 0))) {
+            next = row;
+            loans = own;
+        }
+    }
+    if (next == NULL) {
+        return NULL;
+    }
+    json_auto_t *tied = json_object();
+    collect_tied(apps, cli_text(next, "app"), tied);
+    bool shares = json_object_size(tied) > 1;
+    json_array_foreach (volumes, i, row) {
+        if (shares && is_of_instance(row) && !cli_is(row, "node", node) &&
+            json_object_get(tied, cli_text(row, "app")) != NULL &&
+            (ahead == NULL || cli_is(ahead, "state", "idle"))) {
+            ahead = row;
+        }
+    }
+    return json_pack("{s:s, s:s, s:s, s:O*, s:b}", "kind", "move", "app",
+                     cli_text(next, "app"), "instance", cli_text(next, "instance"),
+                     "node", json_object_get(ahead, "node"), "force", shares);
+}
+
+/* Return the running moves that take an instance away from the node. */
+static json_t *
+moves_from(const json_t *operations, const json_t *volumes, const char *node)
+{
+    size_t i;
+    json_t *o, *moves = json_array();
+    json_array_foreach (operations, i, o) {
+        if (cli_operation_runs(o) && cli_is(o, "kind", "move") &&
+            cli_is(cli_find(volumes, "instance", cli_text(o, "instance")), "node",
+                   node)) {
+            (void)json_array_append(moves, o);
+        }
+    }
+    return moves;
+}
+
+int cli_volumes_move_away(struct cli_status_line *line, const char *node)
+{
+    struct cli_session *s = line->s;
+    int status = CLI_DONE;
+    while (status == CLI_DONE) {
+        json_auto_t *backups = NULL;
+        json_auto_t *list = NULL;
+        json_auto_t *apps = NULL;
+        json_auto_t *begun = NULL;
+        status = cli_backups_ask(s, "GET", "", NULL, &backups);
+        status =
+            status != CLI_DONE ? status : cli_get(s, "/v2/apps?embed=apps.muster", &apps);
+        status = status != CLI_DONE ? status : cli_view_own(s, "/muster/volumes", &list);
+        const json_t *volumes = json_object_get(list, "volumes");
+        json_auto_t *moves =
+            moves_from(json_object_get(backups, "operations"), volumes, node);
+        if (json_array_size(moves) == 0) {
+            json_auto_t *order = next_move(volumes, json_object_get(apps, "apps"), node);
+            if (order == NULL) {
+                break;
+            }
+            status = cli_backups_ask(s, "POST", "/operations", order, &begun);
+            (void)json_array_extend(moves, json_object_get(begun, "operations"));
+        }
+        status = status != CLI_DONE ? status : follow_operations(line, moves, true);
+    }
+    return status;
+}
