@@ -52,6 +52,7 @@ struct acl_action {
 static const struct acl_action acl_actions[] = {
     {"view_apps", "apps", ACL_PATHS},
     {"change_apps", "apps", ACL_PATHS},
+    {"restore_volumes", "apps", ACL_PATHS},
     {"view_cluster", "cluster", ACL_NO_NAMES},
     {"change_cluster", "cluster", ACL_NO_NAMES},
     {"register_masters", "masters", ACL_NO_NAMES},

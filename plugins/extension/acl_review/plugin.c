@@ -72,7 +72,9 @@ static bool is_for_frameworks(const struct mu_acl_action *a)
 {
     return strcmp(a->key, "register_frameworks") == 0 ||
            strcmp(a->key, "run_tasks") == 0 || strcmp(a->key, "use_secrets") == 0 ||
-           strstr(a->key, "reserve_") != NULL || strstr(a->key, "_volumes") != NULL ||
+           strstr(a->key, "reserve_") != NULL ||
+           (strstr(a->key, "_volumes") != NULL &&
+            strcmp(a->key, "restore_volumes") != 0) ||
            strstr(a->key, "_disks") != NULL;
 }
 
