@@ -43,6 +43,7 @@ static const char *const members[] = {
     "fillVolumes",
     "mayFinish",
     "mayEndAtStart",
+    "backup",
     "segments",
     "aliases",
     "release",

@@ -407,6 +407,7 @@ void app_encode_members(struct mu_jw *w, const struct mu_app *a)
     mu_jw_opt_true(w, "fills_volumes", a->fills_volumes);
     mu_jw_opt_true(w, "may_finish", a->may_finish);
     mu_jw_opt_true(w, "may_end_at_start", a->may_end_at_start);
+    mu_jw_opt_text(w, "backup", a->backup_json);
     mu_jw_opt_true(w, "every_host", a->every_host);
     list_encode(w, "secret_versions", &a->secret_versions);
     list_encode(w, "image_digests", &a->image_digests);
@@ -481,6 +482,7 @@ struct mu_app *app_decode(struct mu_jr *r, const struct mu_jv *o)
     a->fills_volumes = mu_jr_bool(r, o, "fills_volumes");
     a->may_finish = mu_jr_bool(r, o, "may_finish");
     a->may_end_at_start = mu_jr_bool(r, o, "may_end_at_start");
+    a->backup_json = mu_jr_strdup(r, o, "backup");
     a->every_host = mu_jr_bool(r, o, "every_host");
     mu_pairs_decode(r, o, "secret_versions", &a->secret_versions);
     mu_pairs_decode(r, o, "image_digests", &a->image_digests);

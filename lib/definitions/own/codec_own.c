@@ -4,6 +4,7 @@
 #include "base/alloc.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
+#include "definitions/own/codec_backup.h"
 #include "definitions/own/codec_ends.h"
 #include "definitions/own/codec_every_host.h"
 #include "definitions/own/codec_expose.h"
@@ -41,6 +42,7 @@ static const struct own_member {
     {"mayFinish", mrt_finish_decode, mrt_finish_keep, mrt_finish_settle,
      mrt_finish_write},
     {"mayEndAtStart", mrt_early_decode, mrt_early_keep, NULL, mrt_early_write},
+    {"backup", mrt_backup_decode, mrt_backup_keep, mrt_backup_settle, mrt_backup_write},
 };
 
 void mrt_refuse_build(const struct mrt_at *at, const json_t *body)
@@ -68,9 +70,9 @@ void mrt_own_decode(const struct mrt_at *at,
         bool is_named = json_object_get(body, m->key) != NULL;
         if (app->pod != NULL &&
             (mrt_is_lending_member(m->key) || m->decode == mrt_finish_decode ||
-             m->decode == mrt_early_decode)) {
-            /* A warning would not do, because the pod would run without its data, or
-             * would run again. */
+             m->decode == mrt_early_decode || m->decode == mrt_backup_decode)) {
+            /* A warning would not do, because the pod would run without its data or
+             * backups, or would run again. */
             if (is_named) {
                 mrt_refuse(at, m->key, "is only for apps");
             }

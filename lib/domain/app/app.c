@@ -121,6 +121,7 @@ void mu_app_unref(const struct mu_app *a)
     free(own->image);
     free(own->role);
     free(own->extra_json);
+    free(own->backup_json);
     mu_strings_release(&own->args);
     mu_strings_release(&own->network_names);
     mu_strings_release(&own->dependencies);
@@ -193,7 +194,7 @@ static struct mu_app *clone_plain(const struct mu_app *src)
     /* The caller is the only owner of the copy, and may change it. */
     a->refs = 1;
     a->id = a->cmd = a->user = a->executor = NULL;
-    a->image = a->role = a->extra_json = NULL;
+    a->image = a->role = a->extra_json = a->backup_json = NULL;
     a->args = a->network_names = a->dependencies = (struct mu_strings){0};
     a->accepted_roles = (struct mu_strings){0};
     a->env = a->labels = a->parameters = (struct mu_pairs){0};
@@ -231,6 +232,7 @@ struct mu_app *mu_app_clone(const struct mu_app *src)
     a->image = mu_xstrdup(src->image);
     a->role = mu_xstrdup(src->role);
     a->extra_json = mu_xstrdup(src->extra_json);
+    a->backup_json = mu_xstrdup(src->backup_json);
     mu_strings_copy(&a->args, &src->args);
     mu_strings_copy(&a->network_names, &src->network_names);
     mu_strings_copy(&a->dependencies, &src->dependencies);
@@ -424,5 +426,6 @@ bool mu_app_same_config(const struct mu_app *a, const struct mu_app *b)
     return app_same_scheduling(a, b) && app_same_exposed(a, b) &&
            a->has_reachable_from == b->has_reachable_from &&
            mu_strings_equal(&a->reachable_from, &b->reachable_from) &&
-           mu_strings_equal(&a->aliases, &b->aliases);
+           mu_strings_equal(&a->aliases, &b->aliases) &&
+           texts_equal(a->backup_json, b->backup_json);
 }

@@ -126,6 +126,11 @@ static bool uses_end_rules(const struct mu_app *a)
     return a->may_finish || a->may_end_at_start;
 }
 
+static bool uses_backup(const struct mu_app *a)
+{
+    return a->backup_json != NULL;
+}
+
 static const struct {
     bool (*is_used)(const struct mu_app *a);
     const char *since, *name, *path;
@@ -150,6 +155,7 @@ static const struct {
     {uses_filling, "0.3.0", "definitions with 'fillVolumes'", "/fillVolumes"},
     {uses_end_rules, "0.3.0", "definitions with 'mayFinish' or 'mayEndAtStart'", "/"},
     {uses_aliases, "0.3.0", "definitions with 'aliases'", "/aliases"},
+    {uses_backup, "0.3.0", "definitions with 'backup'", "/backup"},
 };
 
 int version_check(const struct scheduler *s,
