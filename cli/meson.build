@@ -35,6 +35,7 @@ cli_sources = files(
     'commands/volumes.c',
     'completion.c',
     'compose/apps.c',
+    'compose/backups.c',
     'compose/builds.c',
     'compose/choice.c',
     'compose/compose.c',

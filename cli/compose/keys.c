@@ -59,6 +59,7 @@ const struct cmp_key cmp_keys[] = {
     {"volumes.*.x-muster.size", CMP_BYTES, CMP_TAKEN, NULL},
     {"volumes.*.x-muster.type", CMP_TEXT, CMP_TAKEN, "root path mount"},
     {"volumes.*.x-muster.constraints", CMP_ANY, CMP_TAKEN, NULL},
+    {"volumes.*.x-muster.backup", CMP_ANY, CMP_TAKEN, NULL},
     {"secrets", CMP_NAMED, CMP_TAKEN, NULL},
     {"secrets.*", CMP_MAP, CMP_TAKEN, NULL},
     {"secrets.*.name", CMP_TEXT, CMP_TAKEN, NULL},

@@ -540,11 +540,7 @@ static void mount_persistent(struct mounting *m,
                  "'name' has no effect. To use a volume that Docker has on the host, add "
                  "'external: true'.");
     }
-    /* The volume is a directory in the sandbox, beside the task's output. */
-    bool is_taken =
-        cmp_begins(volume->key, "stdout") || cmp_begins(volume->key, "stderr");
-    const char *name =
-        mu_arena_printf(&m->r->arena, "%s%s", is_taken ? "volume-" : "", volume->key);
+    const char *name = cmp_volume_name(m->r, volume->key);
     const char *below = cmp_text(entry, "volume.subpath", NULL);
     if (below != NULL &&
         strstr(mu_arena_printf(&m->r->arena, "/%s/", below), "/../") != NULL) {

@@ -49,6 +49,13 @@ const char *cmp_store_name(struct cmp_run *r, const char *kind, const char *text
                            mu_crc32c(0, whole, strlen(whole)));
 }
 
+const char *cmp_volume_name(struct cmp_run *r, const char *key)
+{
+    /* The volume is a directory in the sandbox, beside the task's output. */
+    bool is_taken = cmp_begins(key, "stdout") || cmp_begins(key, "stderr");
+    return mu_arena_printf(&r->arena, "%s%s", is_taken ? "volume-" : "", key);
+}
+
 const struct cmp_node *cmp_wish(const struct cmp_node *entry)
 {
     return cmp_member(entry, "wish");

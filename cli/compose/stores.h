@@ -34,6 +34,8 @@ struct cmp_store *cmp_store_get(struct cmp_apps *all,
                                 const struct cmp_node *at);
 /* A readable name that differs for each pair of arguments. Stored data depends on it. */
 const char *cmp_store_name(struct cmp_run *r, const char *kind, const char *text);
+/* The containerPath of the top-level volume with this key. */
+const char *cmp_volume_name(struct cmp_run *r, const char *key);
 /* Let an entry of the service's `volumes` mount the store, or the path `below` in it. */
 void cmp_store_mount(struct cmp_apps *all,
                      struct cmp_store *store,

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "cli/compose/backups.h"
 #include "cli/compose/builds.h"
 #include "cli/compose/deploy.h"
 #include "cli/compose/forms.h"
@@ -377,6 +378,9 @@ static void translate_services(struct cmp_apps *all,
         MU_VEC_RELEASE(&a->ports);
     }
     cmp_holders_write(all, out->group);
+    if (!cmp_has_failed(all->r)) {
+        cmp_backups_write(all, out->group);
+    }
 }
 
 static void translate_project(struct cmp_apps *all,

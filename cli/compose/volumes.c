@@ -269,11 +269,7 @@ static struct cmp_store *named_store(struct cmp_apps *all, const struct cmp_node
                  "'name' has no effect. To use a volume that Docker has on the host, add "
                  "'external: true'.");
     }
-    /* The volume is a directory in the sandbox, beside the task's output. */
-    bool is_taken =
-        cmp_begins(volume->key, "stdout") || cmp_begins(volume->key, "stderr");
-    const char *name =
-        mu_arena_printf(&all->r->arena, "%s%s", is_taken ? "volume-" : "", volume->key);
+    const char *name = cmp_volume_name(all->r, volume->key);
     struct cmp_store *store = cmp_store_get(all, name, volume->key, entry);
     if (store->settings == NULL) {
         store->settings = cmp_get(volume, "x-muster");

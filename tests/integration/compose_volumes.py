@@ -51,6 +51,7 @@ class Master(http.server.BaseHTTPRequestHandler):
 class Project:
     def __init__(self, folder, port):
         self.folder, self.port = folder, port
+        self.volumes = {"v": None, "w": None}
         self.apps, self.sent, self.jobs, self.rows, self.hosts, self.said = {}, {}, [], [], {}, ""
 
     def put(self, name, text="text"):
@@ -60,7 +61,7 @@ class Project:
     def run(self, line, **services):
         """Each service is the list of its volumes, or a map with further keys."""
         full = {name: {"image": "app", **({"volumes": s} if isinstance(s, list) else s)} for name, s in services.items()}
-        self.put("compose.yaml", json.dumps({"services": full, "volumes": {"v": None, "w": None}}))
+        self.put("compose.yaml", json.dumps({"services": full, "volumes": self.volumes}))
         done = subprocess.run([MUSTER, *line.split(), "-f", self.folder / "compose.yaml", "--name=shop", f"--url=127.0.0.1:{self.port}"], text=True, timeout=60,
                               env={"PATH": str(self.folder.parent / "bin")}, stdin=subprocess.DEVNULL, capture_output=True, check=False)
         self.said = done.stderr
@@ -228,6 +229,26 @@ def apply_stops_before_a_loss():
         check(p.run("diff", a={"network_mode": "host", "volumes": ["/x"]}) == 0, "a project without addresses keeps its form", p.said)
 
 
+def a_backup_goes_to_the_app_that_has_the_volume():
+    def dump(path):
+        return {"x-muster": {"backup": {"to": "far", "method": "command", "cmd": "dump", "path": path}}}
+    plain = {"x-muster": {"backup": {"to": "far"}}}
+    with project() as p:
+        for line in "diff", "diff --network=bridge":
+            for volume, service in (dump("out"), {}), (dump("/db/out/"), {}), (None, dump("/db/out")), (dump("./out"), dump("v/out")):
+                p.volumes["v"] = volume
+                check(p.run(line, a={"volumes": ["v:/db:nocopy"], **service}) == 7 and p.sent["a"]["backup"]["path"] == "v/out", "the path", p.said, p.sent)
+                check("backup" not in json.dumps(p.sent["a"]["container"]), "the member has left the volume")
+        p.refuses("different 'backup'", a={"volumes": ["v:/db"], **plain})
+        p.refuses("This volume is shared", a=["v:/db"], b=["v:/db"])
+        p.refuses("lies in no volume", a={"volumes": ["w:/db"], **dump("/dbx")})
+        p.volumes["v"] = plain
+        p.refuses("no volume of its own", a={"volumes": ["w:/w"], **plain}, b=["w:/w"])
+        check(p.run("diff", a={"volumes": ["/x", "w:/w"], **plain}, b=["w:/w"]) == 7 and "lacks the shared volume 'w'" in p.said and "has no effect" in p.said, "two warnings", p.said)
+        p.release(a=["v:/db"], b=["v:/db"])
+        check([name for name, app in p.apps.items() if "backup" in app] == ["volumes"], "the holder has the backup", p.apps)
+
+
 if __name__ == "__main__":
     cluster.main(volumes_without_a_name_are_persistent, shared_volumes_stay_where_they_are, volumes_from_and_jobs_share, absolute_paths_keep_their_host,
-                 folders_keep_their_kind, apply_stops_before_a_loss)
+                 folders_keep_their_kind, apply_stops_before_a_loss, a_backup_goes_to_the_app_that_has_the_volume)
