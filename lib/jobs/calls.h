@@ -145,6 +145,9 @@ struct job_calls {
      * may call submit(). watch() also works on a standby. */
     struct job_watch *(*watch)(void *instance, job_run_cb cb, void *arg);
     void (*unwatch)(struct job_watch *w);
+    /* Has this leader given volumes of the home to an attempt that has not ended? `uuid`
+     * is that of struct mu_home_row. */
+    bool (*uses_home)(void *instance, const char *uuid);
 };
 
 #endif

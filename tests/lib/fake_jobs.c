@@ -71,8 +71,14 @@ static int view_runs(void *instance,
     return f->is_loading ? MU_E_UNAVAILABLE : rows;
 }
 
+static bool uses_home(void *instance, const char *uuid)
+{
+    (void)uuid;
+    return ((const struct fake_jobs *)instance)->uses_homes;
+}
+
 const struct job_calls fake_job_calls = {
-    .job = view_job, .jobs = view_jobs, .runs = view_runs};
+    .job = view_job, .jobs = view_jobs, .runs = view_runs, .uses_home = uses_home};
 
 struct fake_run *fake_jobs_submit(struct fake_jobs *f, const struct job_command *cmd)
 {

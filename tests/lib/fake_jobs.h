@@ -18,7 +18,7 @@ struct fake_run {
 };
 struct fake_jobs {
     MU_VEC(struct fake_run) runs; /* oldest first */
-    bool is_loading;
+    bool is_loading, uses_homes;
 };
 
 extern const struct job_calls fake_job_calls; /* only the views */

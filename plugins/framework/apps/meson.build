@@ -46,6 +46,8 @@ scheduler_sources = files(
     'machine/holdups.c',
     'machine/homes/fit.c',
     'machine/homes/holders.c',
+    'machine/homes/pauses.c',
+    'machine/homes/sites.c',
     'machine/homes/homes.c',
     'machine/homes/lending.c',
     'machine/homes/missing.c',

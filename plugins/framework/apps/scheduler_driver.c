@@ -121,6 +121,8 @@ static void take_fields(struct mu_command_request *dst,
     size_t size = offsetof(struct mu_command_request, groups);
     if (src->struct_size >= sizeof(*dst)) {
         size = sizeof(*dst);
+    } else if (src->struct_size >= offsetof(struct mu_command_request, hold_ms)) {
+        size = offsetof(struct mu_command_request, hold_ms);
     } else if (src->struct_size >=
                offsetof(struct mu_command_request, enforcing_groups)) {
         size = offsetof(struct mu_command_request, enforcing_groups);
@@ -244,6 +246,8 @@ static void reply_with(struct scheduler_driver *r,
         .replaced = rep->replaced,
         .misfits = forecast != NULL ? forecast_misfits(forecast) : NULL,
         .limit = rep->limit,
+        .agent_id = rep->agent_id,
+        .disk_roots = &rep->disk_roots,
         .misfit_kinds = forecast != NULL ? forecast_misfit_kinds(forecast) : NULL,
     };
     reply(r, token, &result);

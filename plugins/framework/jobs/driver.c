@@ -615,6 +615,12 @@ static void call_unwatch(struct job_watch *w)
     }
 }
 
+static bool call_uses_home(void *instance, const char *uuid)
+{
+    const struct jobs_driver *d = instance;
+    return d->is_leading && jobs_view_uses_home(d->machine, uuid);
+}
+
 const struct job_calls jobs_driver_calls = {
     .submit = call_submit,
     .job = call_job,
@@ -622,6 +628,7 @@ const struct job_calls jobs_driver_calls = {
     .runs = call_runs,
     .watch = call_watch,
     .unwatch = call_unwatch,
+    .uses_home = call_uses_home,
 };
 
 /* ---- the interface "jobs" ---- */

@@ -9,6 +9,7 @@
 #include "base/alloc.h"
 #include "common/app_borrows.h"
 #include "common/app_secrets.h"
+#include "common/home_keys.h"
 #include "common/images/pins.h"
 #include "common/secret_names.h"
 #include "like.h"
@@ -205,6 +206,26 @@ static bool find_borrowed(struct resolution *r)
     return r->out->waits_for == NULL;
 }
 
+static void on_held_home(void *arg, const void *row)
+{
+    struct jobs_launch *out = ((struct resolution *)arg)->out;
+    const struct mu_home_row *h = row;
+    for (size_t i = 0; i < out->volumes.count && out->waits_for == NULL; i++) {
+        if (strstr(out->volumes.v[i].value, h->uuid) != NULL) {
+            out->waits_for =
+                mu_xasprintf("The run waits for the volumes of %s, which are %s.",
+                             h->app_id, h->is_lost ? "lost" : "being copied or replaced");
+        }
+    }
+}
+
+static bool may_use_volumes(struct resolution *r)
+{
+    return r->out->volumes.count == 0 ||
+           (look_up(r, MU_Q_HOMES, PLUG_HOMES_HELD, on_held_home) &&
+            r->out->waits_for == NULL);
+}
+
 /* ---- secrets ---- */
 
 static void on_secret(void *arg, const void *row)
@@ -304,7 +325,8 @@ void resolve_launch(const struct mu_core *core,
     }
     pin_own_image(&r, release);
     if (find_model(&r, release) && apply_like(&r) && find_borrowed(&r) &&
-        pin_secrets(&r, release) && find_role(&r) && fits_record(&r)) {
+        may_use_volumes(&r) && pin_secrets(&r, release) && find_role(&r) &&
+        fits_record(&r)) {
         out->app = mu_app_ref(r.changed != NULL ? r.changed : job->task);
     }
     mu_app_unref(r.changed);

@@ -10,6 +10,7 @@
 #include <muster/network.h>
 
 #include "base/alloc.h"
+#include "common/home_keys.h"
 #include "launch/task_info.h"
 #include "records/job_json.h"
 #include "resolve.h"
@@ -21,6 +22,7 @@ struct site {
     struct job *job;
     const struct mu_home_row *homes;
     size_t home_count;
+    bool are_held;
     struct resolve_cache cache;
     struct jobs_launch launch;
 };
@@ -44,7 +46,9 @@ query(const struct mu_core *c, uint32_t type, const char *key, mu_row_cb cb, voi
         cb(arg, &(struct mu_group_row){.id = "/team", .enforces_role = true});
     }
     for (size_t i = 0; type == MU_Q_HOMES && i < s->home_count; i++) {
-        cb(arg, &s->homes[i]);
+        if (s->are_held || strcmp(key, PLUG_HOMES_HELD) != 0) {
+            cb(arg, &s->homes[i]);
+        }
     }
     return 0;
 }
@@ -244,6 +248,13 @@ static void a_run_waits_for_the_one_home_of_its_lender(void **state)
     assert_non_null(resolve(s, NULL));
     assert_string_equal(s->launch.agent_id.s, "A");
     assert_string_equal(mu_pairs_get(&s->launch.volumes, "mine"), "volume-1");
+    s->are_held = true;
+    homes[0].app_id = "/shop/web";
+    homes[0].uuid = "-2";
+    assert_non_null(resolve(s, NULL));
+    homes[0].uuid = "-1";
+    assert_null(resolve(s, NULL));
+    s->are_held = false;
     homes[1] = homes[0];
     s->home_count = 2;
     assert_null(resolve(s, NULL));

@@ -196,6 +196,8 @@ static void keep_reply(struct world *w, const struct scheduler_effect *fx)
                               .apps = r->app_count,
                               .seen = true};
     snprintf(out.text, sizeof(out.text), "%s", r->text != NULL ? r->text : "");
+    snprintf(out.agent_id, sizeof(out.agent_id), "%s",
+             r->agent_id != NULL ? r->agent_id : "");
     snprintf(out.path, sizeof(out.path), "%s", r->path != NULL ? r->path : "");
     snprintf(out.deployment_id, sizeof(out.deployment_id), "%s", r->deployment_id.s);
     for (size_t i = 0; i < w->replies.count; i++) {

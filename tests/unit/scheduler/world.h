@@ -78,7 +78,7 @@ struct world_reply {
     uint64_t token;
     int status;
     int64_t version_ms;
-    char text[256], path[64], deployment_id[40];
+    char text[256], path[64], deployment_id[40], agent_id[16];
     size_t conflicts, apps, steps;
     bool seen;
 };

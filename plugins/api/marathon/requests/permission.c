@@ -380,6 +380,8 @@ static int check_objects(const struct plug_viewer *v,
     /* The permission check of the route is enough for this command. */
     case MU_CMD_ABDICATE:
         return 0;
+    case MU_CMD_HOME_HOLD:
+    case MU_CMD_HOME_PLACE:
     case MU_CMD_VOLUME_RESTORE: /* Marathon's API has no such requests */
     case MU_CMD_DEPLOYMENT_PROMOTE:
     case MU_CMD_RELEASE_OUTPUT:

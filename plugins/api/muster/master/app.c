@@ -344,6 +344,7 @@ static void on_app(void *arg, const void *row)
     plug_kv_array(w, "warnings");
     mrt_warnings(r->app, on_warning, w);
     mst_write_image_warnings(w, r->app);
+    mst_write_misplaced(w, &wr->survey.cluster.viewer, r->app);
     mu_jw_array_end(w);
     mst_array_write(&wr->tasks, w, "tasks");
     plug_kv_uint(w, "task_count", wr->task_count);

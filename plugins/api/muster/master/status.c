@@ -19,6 +19,7 @@
 #include "master/survey.h"
 #include "requests/answers.h"
 #include "verdict/words.h"
+#include "volumes/list.h"
 
 /* A sentence names at most this many apps. */
 #define NAMES_MAX 3
@@ -344,6 +345,7 @@ static void read_summary(struct summary *s, const struct status_survey *metrics)
     (void)plug_view(v, MU_Q_FRAMEWORKS, NULL, count_tasks, s);
     app_problems(s);
     mst_write_orphan_problem(&s->w, v);
+    mst_write_misplaced(&s->w, v, NULL);
     mst_exempt_write_problem(metrics->exempt, &s->w);
     mu_jw_array_end(&s->w);
 }

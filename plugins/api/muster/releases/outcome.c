@@ -16,6 +16,7 @@
 #include "requests/answers.h"
 #include "requests/task_names.h"
 #include "volumes/inventory.h"
+#include "volumes/list.h"
 
 void mst_each_version(const struct plug_viewer *v,
                       const struct mu_app *app,
@@ -201,13 +202,14 @@ static void find_in_app(void *arg, const void *row)
 }
 
 /* A change that restarts nothing only inherits its warnings. */
-static void warn_of_images(void *arg, const void *row)
+static void warn_of_app(void *arg, const void *row)
 {
     struct outcome *o = arg;
     const struct mu_app_row *r = row;
     if (r->made_by != NULL && strcmp(r->made_by, o->id) == 0 &&
         r->app->last_config_ms == r->app->version_ms) {
         mst_write_image_warnings(&o->answer.w, r->app);
+        mst_write_misplaced(&o->answer.w, &o->viewer, r->app);
     }
 }
 
@@ -256,8 +258,8 @@ void mst_on_outcome(void *arg,
     }
     plug_kv_array(&o.answer.w, "warnings");
     if (!o.is_running) {
-        (void)plug_view(&o.viewer, MU_Q_APPS, NULL, warn_of_images, &o);
-        (void)plug_view(&o.viewer, MU_Q_PODS, NULL, warn_of_images, &o);
+        (void)plug_view(&o.viewer, MU_Q_APPS, NULL, warn_of_app, &o);
+        (void)plug_view(&o.viewer, MU_Q_PODS, NULL, warn_of_app, &o);
     }
     mu_jw_array_end(&o.answer.w);
     mu_jw_kv_string(&o.answer.w, "id", o.id);

@@ -13,5 +13,10 @@ void mst_on_volumes(void *arg,
 void mst_write_volumes(struct mu_jw *w,
                        const struct plug_viewer *viewer,
                        const struct mu_app *app);
+/* Write a sentence for each instance on a host that its constraints rule out. w must be
+ * inside an array. The app NULL stands for all. */
+void mst_write_misplaced(struct mu_jw *w,
+                         const struct plug_viewer *viewer,
+                         const struct mu_app *app);
 
 #endif

@@ -26,6 +26,8 @@
 #include "machine/health/results.h"
 #include "machine/holdups.h"
 #include "machine/homes/homes.h"
+#include "machine/homes/missing.h"
+#include "machine/homes/pauses.h"
 #include "machine/homes/settle.h"
 #include "machine/launch/demand.h"
 #include "machine/launch/launches.h"
@@ -382,6 +384,9 @@ static void run_timer(struct scheduler *s, struct sched_timer *t)
     case TIMER_HOMES:
         homes_on_timer(s);
         return;
+    case TIMER_PAUSE:
+        pauses_end(s, mu_container_of(t, struct sched_home, pause.timer));
+        return;
     case TIMER_RETURNS:
         orphans_on_wait_timer(s);
         return;
@@ -465,6 +470,7 @@ static void on_message(struct scheduler *s, const struct mu_msg *m)
         emit_log(s, MU_WARN, "the master reports a lost agent: agent=%s", m->agent_id.s);
         leaving_forget(s, &m->agent_id);
         hosts_forget(s, m->agent_id.s);
+        reconcile_guarded(s, &m->agent_id);
         /* The master sends no update for idle volumes of an agent that is removed, nor
          * for tasks that it has not seen since a failover. Their instances would wait for
          * the agent until the next reconciliation. */
@@ -473,6 +479,7 @@ static void on_message(struct scheduler *s, const struct mu_msg *m)
         }
     } else if (m->type == MU_MSG_HOST_STATE) {
         hosts_on_message(s, m);
+        missing_on_host(s, m);
     } else if (m->type == MU_MSG_INVERSE_OFFERS || m->type == MU_MSG_RESCIND_INVERSE) {
         leaving_on_message(s, m);
     } else if (m->type == MU_MSG_AGENT_REPORT || m->type == MU_MSG_DESCRIPTIONS) {

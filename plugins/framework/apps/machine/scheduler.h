@@ -70,7 +70,7 @@ struct scheduler_config {
      * query. May be NULL. */
     void (*explain_registry)(void *arg, struct mu_buf *out);
     /* Read a view of the master, for the reasons in holdups.h. The machine calls this
-     * only during a query. May be NULL. */
+     * during a step or a query. May be NULL. */
     int (*query_master)(
         void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg);
     /* Return the calls of the job scheduler, or NULL if this process has none. The
@@ -225,7 +225,7 @@ struct scheduler_home_record {
     bool keeps_data;  /* with is_given_up: the agent keeps the data for a while */
     struct mu_pairs restore, restore_roots; /* as in struct sched_home */
     struct mu_strings added, doomed;        /* likewise */
-    bool is_hidden;                         /* likewise */
+    bool is_hidden, is_lost, is_switched;   /* likewise */
 };
 /* One value of a stored secret: see secrets/values.h. */
 struct scheduler_secret_record {
@@ -365,6 +365,8 @@ struct scheduler_reply {
     size_t step_count;
     const struct mu_move_row *moves; /* borrowed like the steps */
     size_t move_count;
+    char *agent_id; /* of MU_CMD_HOME_PLACE, like disk_roots */
+    struct mu_pairs disk_roots;
 };
 struct scheduler_effect {
     uint32_t type;

@@ -31,6 +31,7 @@ enum sched_timer_kind {
     TIMER_LEAVING,  /* the maintenance of an agent begins or ends */
     TIMER_MOVES,    /* a move is overdue: moves/rebalance.h */
     TIMER_HOMES,    /* the volumes of a home were not created in time */
+    TIMER_PAUSE,    /* the hold of a home lapses: homes/pauses.h */
     TIMER_RETURNS,  /* launches have waited long enough: orphans/wait.h */
     TIMER_REDEPLOY, /* adopted tasks may be outdated: orphans/adopt.h */
 };

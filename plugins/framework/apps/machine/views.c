@@ -9,6 +9,7 @@
 #include <muster/kind/api.h>
 
 #include "base/alloc.h"
+#include "common/home_keys.h"
 #include "common/job_view.h"
 #include "common/task_key.h"
 #include "domain/app/verdict.h"
@@ -22,7 +23,9 @@
 #include "machine/health/explain.h"
 #include "machine/health/replacements.h"
 #include "machine/holdups.h"
+#include "machine/homes/pauses.h"
 #include "machine/homes/rows.h"
+#include "machine/homes/sites.h"
 #include "machine/launch/backoff.h"
 #include "machine/launch/needs.h"
 #include "machine/launch/queue.h"
@@ -58,12 +61,13 @@ explain_hold(const struct mu_app *def, const struct moves_plan *p, struct mu_buf
         out,
         "the deadline of the drain, because %s has %s. %" PRIu32
         " %s up, and minimumHealthCapacity asks for %" PRIu32
-        ". Set a lower minimumHealthCapacity, or drain the host with --force",
+        ". Set a lower minimumHealthCapacity, or drain the host with %s--force",
         def->id,
-        def->disk_count > 0      ? "persistent volumes on this host and cannot move"
-        : def->borrows.count > 0 ? "borrowed volumes on this host and cannot move"
+        def->disk_count > 0      ? "persistent volumes on this host"
+        : def->borrows.count > 0 ? "borrowed volumes on this host"
                                  : "an external volume and must stop before it moves",
-        p->up, p->up == 1 ? "instance is" : "instances are", p->min_up);
+        p->up, p->up == 1 ? "instance is" : "instances are", p->min_up,
+        def->disk_count + def->borrows.count > 0 ? "--move-volumes or " : "");
 }
 
 static void explain_replacement(const struct scheduler *s,
@@ -589,17 +593,28 @@ int scheduler_read_tasks(const struct scheduler *s,
     return 0;
 }
 
+static bool
+is_home_meant(const struct scheduler *s, const struct sched_home *h, const char *key)
+{
+    if (key != NULL && strcmp(key, MU_HOMES_ALL) == 0) {
+        return true;
+    }
+    return h->state != HOME_GIVEN_UP &&
+           (key == NULL || strcmp(h->app_id, key) == 0 ||
+            ((home_is_held(h) || h->is_lost) && strcmp(key, PLUG_HOMES_HELD) == 0) ||
+            (strcmp(key, PLUG_HOMES_MISPLACED) == 0 && sites_is_misplaced(s, h)));
+}
+
 static int
-query_homes(const struct scheduler *s, const char *app_id, mu_row_cb cb, void *arg)
+query_homes(const struct scheduler *s, const char *key, mu_row_cb cb, void *arg)
 {
     int rows = 0;
     mu_omap_foreach (e, &s->homes.all) {
         const struct sched_home *h = e->value;
-        bool is_meant = app_id == NULL || strcmp(h->app_id, app_id) == 0;
-        if ((is_meant && h->state != HOME_GIVEN_UP) ||
-            (app_id != NULL && strcmp(app_id, MU_HOMES_ALL) == 0)) {
+        if (is_home_meant(s, h, key)) {
             struct home_row r;
             home_row_make(h, &r);
+            r.row.quiet = pauses_quiet(s, h);
             cb(arg, &r.row);
             home_row_release(&r);
             rows++;

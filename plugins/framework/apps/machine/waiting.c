@@ -245,6 +245,24 @@ static const struct sched_home *awaited_home(const struct scheduler *s,
     return found;
 }
 
+/* Returns true if an instance is held or lost, and then says so. */
+static bool
+put_stopped_home(const struct scheduler *s, const struct sched_app *a, struct mu_buf *out)
+{
+    for (const struct sched_home *h = homes_first(s, a->id); h != NULL;
+         h = homes_next(s, h)) {
+        if (h->is_wanted && h->pause.phrase != NULL) {
+            (void)mu_buf_printf(out, "the instance waits for %s", h->pause.phrase);
+            return true;
+        }
+        if (h->is_wanted && h->is_lost) {
+            missing_put_waiting(h, out);
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Append the refusal of an offer of this agent, and what else is known about it. */
 static void put_refusal(const struct scheduler *s,
                         const struct sched_app *a,
@@ -342,6 +360,9 @@ void waiting_put_launch(const struct scheduler *s,
     /* Name only the first obstacle. Later obstacles do not matter yet. */
     uint64_t left = backoff_left(&a->launch.backoff, now_ms);
     struct match_result unfit = {0};
+    if (put_stopped_home(s, a, out)) {
+        return;
+    }
     if (left > 0) {
         (void)mu_buf_printf(
             out, "the next start is delayed after a failure for another %" PRIu64 " s",

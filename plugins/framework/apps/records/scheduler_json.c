@@ -423,6 +423,8 @@ static void home_encode(struct mu_jw *w, const struct scheduler_home_record *h)
     if (h->has_number) {
         mu_jw_kv_int(w, "number", h->number);
     }
+    mu_jw_opt_true(w, "lost", h->is_lost);
+    mu_jw_opt_true(w, "switched", h->is_switched);
     if (h->added.count + h->doomed.count > 0) {
         mu_jw_key(w, "added");
         mu_strings_encode(w, &h->added);
@@ -465,6 +467,8 @@ static struct scheduler_home_record *home_decode(struct mu_jr *r, const struct m
     h->number = (uint32_t)mu_jr_uint(r, o, "number", UINT32_MAX);
     mu_strings_decode(r, o, "added", &h->added);
     mu_strings_decode(r, o, "doomed", &h->doomed);
+    h->is_lost = mu_jr_bool(r, o, "lost");
+    h->is_switched = mu_jr_bool(r, o, "switched");
     h->is_hidden = mu_jv_get(o, "hidden") != NULL;
     const struct mu_jv *retained =
         mu_jr_object(r, o, h->is_hidden ? "hidden" : "retained");

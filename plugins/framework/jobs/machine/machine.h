@@ -259,6 +259,7 @@ int jobs_view_runs(const struct jobs_machine *m,
 const struct mu_app *jobs_view_task_definition(const struct jobs_machine *m,
                                                const char *task_id,
                                                const char *agent_id);
+bool jobs_view_uses_home(const struct jobs_machine *m, const char *uuid);
 void jobs_view_metrics(const struct jobs_machine *m, mu_metric_cb cb, void *arg);
 
 #endif

@@ -128,6 +128,19 @@ const struct mu_app *jobs_view_task_definition(const struct jobs_machine *m,
     return r->live->launch.app != NULL ? r->live->launch.app : r->live->def->task;
 }
 
+bool jobs_view_uses_home(const struct jobs_machine *m, const char *uuid)
+{
+    mu_map_foreach (e, &m->tasks) {
+        const struct jobs_run *r = e->value;
+        for (size_t i = 0; i < r->live->launch.volumes.count; i++) {
+            if (strstr(r->live->launch.volumes.v[i].value, uuid) != NULL) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 void jobs_view_metrics(const struct jobs_machine *m, mu_metric_cb cb, void *arg)
 {
     cb(arg, "jobs/defined", (double)m->entries.count);

@@ -24,6 +24,8 @@
 #include "machine/deployments/deployments.h"
 #include "machine/emit.h"
 #include "machine/homes/homes.h"
+#include "machine/homes/pauses.h"
+#include "machine/homes/sites.h"
 #include "machine/machine.h"
 #include "machine/orphans/delete.h"
 #include "machine/secrets/setting.h"
@@ -214,6 +216,8 @@ void commands_add(struct scheduler *s, uint64_t token, const struct mu_command_r
     c->scale = r->scale;
     c->wipe = MU_HAS(struct mu_command_request, r, wipe) && r->wipe;
     c->create_only = r->create_only;
+    c->hold_ms = r->hold_ms;
+    c->quiet = r->quiet;
     c->client_ip = mu_xstrdup(r->client_ip);
     c->uri = mu_xstrdup(r->uri);
     mu_list_append(&s->commands.waiting, &c->link);
@@ -389,6 +393,30 @@ static void run_rebalance(struct scheduler *s, struct queued_command *c)
     queued_command_free(c);
 }
 
+static void run_hold(struct scheduler *s, struct queued_command *c)
+{
+    struct mu_error err;
+    int rc = pauses_command(s, &c->ids, c->hold_ms, &err);
+    reply_begin(s, c->token, rc)->text = rc < 0 ? mu_xstrdup(err.text) : NULL;
+    queued_command_free(c);
+}
+
+static void run_place(struct scheduler *s, struct queued_command *c)
+{
+    if (c->ids.count != 3) {
+        reply_error(s, c->token, MU_E_INVALID,
+                    "A place needs an app, an agent and a home.");
+    } else {
+        const struct site_request in = {c->ids.v[0], c->ids.v[1],    c->ids.v[2],
+                                        NULL,        c->create_only, c->force};
+        struct scheduler_reply *r = reply_begin(s, c->token, 0);
+        MU_AUTO_BUF(why, 8192);
+        r->status = sites_choose(s, &in, r, &why);
+        r->text = r->status < 0 ? mu_xstrdup(mu_buf_str(&why)) : NULL;
+    }
+    queued_command_free(c);
+}
+
 /* The command changes nothing, as far as this process knows. But another process may have
  * become the leader and changed the apps. In that case the registry refuses every write
  * from this process. So write the framework id again, as a test of leadership. */
@@ -470,6 +498,12 @@ void commands_run(struct scheduler *s)
             break;
         case MU_CMD_REBALANCE:
             run_rebalance(s, c);
+            break;
+        case MU_CMD_HOME_HOLD:
+            run_hold(s, c);
+            break;
+        case MU_CMD_HOME_PLACE:
+            run_place(s, c);
             break;
         case MU_CMD_ABDICATE:
             /* Answer before giving up leadership, because the next leader cannot answer

@@ -22,6 +22,7 @@ struct queued_command {  /* a copy of the request */
     struct mu_strings ids, groups, gone_groups, enforcing_groups, lenient_groups;
     struct mu_pairs expected;
     bool force, scale, create_only, dry_run, wipe;
+    uint64_t hold_ms, quiet;
     bool is_automatic; /* a decision about a release: release_commands.h */
     char *client_ip, *uri;
 };

@@ -545,6 +545,8 @@ void propose(struct scheduler *s, struct proposal *p, struct outcome *o)
     case MU_CMD_QUEUE_RESET:
     case MU_CMD_ORPHANS_DELETE:
     case MU_CMD_ABDICATE:
+    case MU_CMD_HOME_HOLD:
+    case MU_CMD_HOME_PLACE:
     case MU_CMD_REBALANCE:
         MU_NEVER("commands.c does not pass this command on");
     }

@@ -8,8 +8,11 @@
 #include "domain/texts.h"
 #include "machine/commands/borrow_check.h"
 #include "machine/emit.h"
+#include "machine/homes/fit.h"
 #include "machine/homes/numbers.h"
+#include "machine/homes/pauses.h"
 #include "machine/homes/settle.h"
+#include "machine/homes/sites.h"
 #include "machine/machine.h"
 #include "machine/store/commits.h"
 #include "machine/store/records.h"
@@ -150,6 +153,48 @@ static int choose_id(struct scheduler *s,
     return 0;
 }
 
+/* With `quiet`, the kept volumes are the successors of the replaced ones. */
+static int propose_switch(struct scheduler *s,
+                          const struct proposal *p,
+                          const struct mu_app *app,
+                          struct mu_error *err)
+{
+    const struct queued_command *c = p->command;
+    struct scheduler_home_record *r = p->restored.home;
+    const struct sched_home *old = home_of_row(s, app->id, c->ids.v[AT_REPLACED]);
+    if (old == NULL || pauses_quiet(s, old) != c->quiet) {
+        return mu_fail(
+            err, MU_E_CONFLICT,
+            "The instance of %s may have run since its data was copied. Try again.",
+            app->id);
+    }
+    /* A backup may be older than a volume, but a move takes all of them. */
+    for (size_t i = 0; c->create_only && i < app->disk_count; i++) {
+        const char *path = app->disks[i].container_path;
+        if (home_find_volume(&old->resources, path) != NULL &&
+            mu_pairs_get(&r->restore, path) == NULL) {
+            return mu_fail(err, MU_E_CONFLICT,
+                           "The volume '%s' of %s was not copied. Try again.", path,
+                           app->id);
+        }
+    }
+    const struct site_request in = {
+        app->id,           r->agent_id.s,  c->ids.v[AT_REPLACED],
+        &r->restore_roots, c->create_only, c->force};
+    struct scheduler_reply site = {0};
+    MU_AUTO_BUF(why, 8192);
+    int rc = sites_choose(s, &in, &site, &why);
+    scheduler_reply_release(&site);
+    if (rc < 0) {
+        return mu_fail(err, MU_E_CONFLICT, "%s", mu_buf_str(&why));
+    }
+    r->is_switched = true;
+    r->is_kept = !old->is_wanted;
+    r->is_hidden = old->is_hidden;
+    ids_draw(s, old->number, &r->id);
+    return 0;
+}
+
 void restore_propose(struct scheduler *s, struct proposal *p, struct outcome *o)
 {
     const struct mu_strings *ids = &p->command->ids;
@@ -170,6 +215,10 @@ void restore_propose(struct scheduler *s, struct proposal *p, struct outcome *o)
     int rc = MU_ID_SET(&r->agent_id, "agent id", ids->v[AT_AGENT], &o->err);
     rc = rc < 0 ? rc : read_volumes(s, app, ids, r, &o->err);
     rc = rc < 0 ? rc : replace(s, p, app, &o->err);
+    if (rc == 0 && p->command->quiet != 0) {
+        o->status = propose_switch(s, p, app, &o->err);
+        return;
+    }
     rc = rc < 0 ? rc : borrow_check_given_up(s, p, o);
     o->status = rc < 0 ? rc : choose_id(s, p, app, &o->err);
 }
@@ -187,7 +236,9 @@ void restore_record(const struct scheduler *s,
                                  .app_id = r->app_id,
                                  .agent_id = r->agent_id,
                                  .host = r->host,
-                                 .is_wanted = true,
+                                 .is_wanted = !r->is_kept,
+                                 .is_switched = r->is_switched,
+                                 .is_hidden = r->is_hidden,
                                  .restore = r->restore,
                                  .restore_roots = r->restore_roots};
     record_home(out, &h);
@@ -201,5 +252,9 @@ void restore_apply(struct scheduler *s, const struct proposal *p)
     homes_load(s, r);
     homes_set_timer(s);
     app_mark_dirty(s, app_make(s, r->app_id));
+    /* The replaced data or its host may have been the reason for a launch delay. */
+    if (r->is_switched) {
+        queue_reset(s, app_get(s, r->app_id));
+    }
     s->demand.new_work = true;
 }

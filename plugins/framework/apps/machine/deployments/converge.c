@@ -439,6 +439,9 @@ static void pursue_goal(struct scheduler *s, struct sched_app *a, const struct g
 void converge_app(struct scheduler *s, struct sched_app *a)
 {
     kill_wiped(s, a);
+    if (a->def != NULL) {
+        missing_guard(s, a->def);
+    }
     struct goal g;
     goal_of(a, &g);
     a->is_held_back = g.is_held_back;

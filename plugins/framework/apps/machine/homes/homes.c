@@ -55,6 +55,20 @@ home_find(const struct scheduler *s, const char *app_id, const struct mu_uuid *i
 }
 
 struct sched_home *
+home_of_row(const struct scheduler *s, const char *app_id, const char *id)
+{
+    const char *dot = strrchr(id, '.');
+    mu_auto_free char *key = make_key(app_id, dot != NULL ? dot + 1 : id);
+    struct sched_home *h = home_get(s, key);
+    return h != NULL && h->state != HOME_GIVEN_UP ? h : NULL;
+}
+
+bool home_is_held(const struct sched_home *h)
+{
+    return h->pause.token != NULL || h->is_being_given_up;
+}
+
+struct sched_home *
 home_add(struct scheduler *s, const char *app_id, const struct mu_uuid *id)
 {
     struct sched_home *h = MU_NEW(struct sched_home);
@@ -63,6 +77,7 @@ home_add(struct scheduler *s, const char *app_id, const struct mu_uuid *id)
     h->app_id = mu_xstrdup(app_id);
     h->key = make_key(app_id, id->s);
     h->is_wanted = true;
+    h->pause.timer.kind = TIMER_PAUSE;
     mu_omap_put(&s->homes.all, h->key, h);
     s->roles.is_stale = true;
     return h;
@@ -100,6 +115,10 @@ void home_free(struct scheduler *s, struct sched_home *h)
     s->roles.is_stale = true;
     (void)mu_omap_remove(&s->homes.resizing, h->key);
     (void)mu_omap_remove(&s->homes.probed, h->key);
+    (void)mu_omap_remove(&s->homes.guarded, h->key);
+    timer_set(s, &h->pause.timer, MU_NEVER_MS);
+    free(h->pause.token);
+    free(h->pause.phrase);
     mu_strings_release(&h->added);
     mu_strings_release(&h->doomed);
     free(h->resize.why);
@@ -138,6 +157,11 @@ void homes_load(struct scheduler *s, const struct scheduler_home_record *r)
     h->has_data = h->is_data_stored = r->has_data;
     h->is_loaded = true;
     h->is_hidden = r->is_hidden;
+    h->is_switched = r->is_switched;
+    h->is_lost = h->is_missing = r->is_lost;
+    if (h->is_lost) {
+        mu_omap_put(&s->homes.guarded, h->key, h);
+    }
     mu_strings_copy(&h->added, &r->added);
     mu_strings_copy(&h->doomed, &r->doomed);
     if (h->is_hidden || h->added.count > 0) {
@@ -190,6 +214,7 @@ void homes_clear(struct scheduler *s)
     mu_omap_release(&s->homes.resizing);
     mu_omap_release(&s->homes.unreported);
     mu_omap_release(&s->homes.probed);
+    mu_omap_release(&s->homes.guarded);
     s->homes.polled_ms = 0;
     timer_set(s, &s->homes.timer, MU_NEVER_MS);
 }

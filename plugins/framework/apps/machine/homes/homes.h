@@ -46,6 +46,13 @@ struct home_resize {
 };
 #define HOME_BAR "muster_new_ports"
 
+/* The part of a home that belongs to pauses.h. */
+struct home_pause {
+    char *token, *phrase; /* NULL: the home is not held */
+    uint64_t quiet;       /* 0: a user may have run since the last command */
+    struct sched_timer timer;
+};
+
 struct sched_home {
     char *key; /* "<id of the app> <id>", so an app's homes sort together */
     struct mu_uuid id;
@@ -67,6 +74,7 @@ struct sched_home {
     bool has_data;
     bool is_loaded;          /* from a record, which may be older than the data */
     bool is_missing;         /* its agent does not have it: missing.h */
+    bool is_lost;            /* it is missing, and waits for a backup: missing.h */
     bool is_data_stored;     /* the registry is known to have has_data */
     struct sched_task *task; /* the task that uses this home; NULL: none */
     int64_t last_staged_ms;  /* staged_ms of the latest task in this home */
@@ -81,6 +89,7 @@ struct sched_home {
     /* See restore.h. Container path -> id of a kept volume, and container path -> root of
      * that volume's disk. Both are empty unless the home is being restored. */
     struct mu_pairs restore, restore_roots;
+    bool is_switched; /* the restore does not wait for an instance: restore.h */
     bool is_overdue;  /* the home is being restored, and was not offered in time */
     bool may_clear;   /* the registry has stored that the home is given up */
     bool is_clearing; /* the master was asked to destroy it at least once */
@@ -95,6 +104,7 @@ struct sched_home {
     bool is_agent_unknown;
     uint32_t abilities; /* of the agent, in the last offer that the app looked at */
     struct home_resize resize;
+    struct home_pause pause;
     /* Its app only holds volumes, or borrows some. An older master cannot read that app,
      * and might take it for deleted. So the record hides the home from such a master. */
     bool is_hidden;
@@ -110,7 +120,9 @@ struct homes {
     struct mu_omap resizing; /* the homes that wait for an offer, see resize.h */
     /* "<agent id> <key>" of the loaded homes whose agent has not reported: missing.h */
     struct mu_omap unreported;
-    struct mu_omap probed; /* the homes that single_on_report() looks at */
+    struct mu_omap probed;  /* the homes that single_on_report() looks at */
+    struct mu_omap guarded; /* the homes that are lost, or have backups: missing.h */
+    uint64_t last_quiet;    /* see pauses.h */
     size_t given_up;
     bool may_restore;         /* false: no home is being restored */
     struct sched_timer timer; /* see homes_on_timer() */
@@ -129,6 +141,11 @@ bool home_key_is_of(const char *key, const char *app_id);
 /* The home of this app with this id. */
 struct sched_home *
 home_find(const struct scheduler *s, const char *app_id, const struct mu_uuid *id);
+/* The same for the id of a struct mu_home_row. A given-up home does not count. */
+struct sched_home *
+home_of_row(const struct scheduler *s, const char *app_id, const char *id);
+/* Does a command keep new tasks away from the volumes of h? */
+bool home_is_held(const struct sched_home *h);
 /* Create a home in HOME_PLANNED. The caller sets its agent and its resources. */
 struct sched_home *
 home_add(struct scheduler *s, const char *app_id, const struct mu_uuid *id);

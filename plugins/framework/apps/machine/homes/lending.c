@@ -52,7 +52,7 @@ static const char *obstacle(const struct scheduler *s,
                : lender->instances == 0 ? "has no volumes until it is scaled to 1"
                                         : "has no volumes yet";
     }
-    if (h->is_missing || h->is_being_given_up) {
+    if ((h->is_missing || h->is_being_given_up) && h->pause.token == NULL) {
         return "does not have its volumes any more";
     }
     if (h->restore.count > 0) {
@@ -95,6 +95,11 @@ const struct sched_home *lending_find(const struct scheduler *s,
         if (text != NULL) {
             (void)mu_buf_printf(why, "the app waits for the volume '%s' of %s, which %s",
                                 b.volume, b.lender, text);
+            return NULL;
+        }
+        if (h->pause.phrase != NULL) {
+            (void)mu_buf_printf(why, "the app borrows a volume of %s, and waits for %s",
+                                b.lender, h->pause.phrase);
             return NULL;
         }
         if (site != NULL && are_apart(site, h)) {

@@ -7,9 +7,12 @@
 #include "launch/task_info.h"
 #include "machine/apps/apps.h"
 #include "machine/emit.h"
+#include "machine/homes/lending.h"
+#include "machine/homes/numbers.h"
 #include "machine/homes/resources.h"
 #include "machine/homes/settle.h"
 #include "machine/machine.h"
+#include "machine/store/batch.h"
 
 void missing_begin(struct scheduler *s)
 {
@@ -53,6 +56,103 @@ void missing_on_report(struct scheduler *s, const struct mu_agent_info *agent)
     }
 }
 
+static void set_lost(struct scheduler *s, struct sched_home *h, bool is_lost)
+{
+    if (h->is_lost == is_lost) {
+        return;
+    }
+    emit_log(s, is_lost ? MU_WARN : MU_INFO, "%s: app=%s host=%s home=%s",
+             is_lost ? "persistent volumes are lost, and wait for a restore"
+                     : "lost persistent volumes are back",
+             h->app_id, h->host, h->id.s);
+    h->is_lost = h->is_missing = is_lost;
+    h->pause.quiet = is_lost ? h->pause.quiet : 0;
+    store_home(s, h);
+    app_mark_dirty(s, app_make(s, h->app_id));
+    lending_wake(s, h);
+    s->demand.new_work = true;
+}
+
+void missing_guard(struct scheduler *s, const struct mu_app *def)
+{
+    for (struct sched_home *h = homes_first(s, def->id); h != NULL;
+         h = homes_next(s, h)) {
+        if (def->backup_json == NULL && !h->is_lost) {
+            (void)mu_omap_remove(&s->homes.guarded, h->key);
+        } else if (h->state != HOME_GIVEN_UP) {
+            mu_omap_put(&s->homes.guarded, h->key, h);
+            set_lost(s, h, h->is_missing);
+            /* The number names the backups of the home. */
+            if (h->number == HOME_NO_NUMBER) {
+                h->number = numbers_find_free(s, def->id);
+                store_home(s, h);
+            }
+        }
+    }
+}
+
+void missing_on_host(struct scheduler *s, const struct mu_msg *m)
+{
+    const struct mu_offer *agent = m->offers;
+    if (m->offer_count != 1 || agent->hostname == NULL ||
+        mu_resources_empty(&agent->resources) ||
+        (m->latest_state & MU_HOST_IS_CONNECTED) == 0) {
+        return;
+    }
+    mu_omap_foreach (e, &s->homes.guarded) {
+        struct sched_home *h = e->value;
+        bool is_there = home_volume_is_in(&agent->resources, h->id.s);
+        if (h->state == HOME_GIVEN_UP) {
+            continue;
+        }
+        if (strcmp(h->agent_id.s, agent->agent_id.s) == 0) {
+            set_lost(s, h, !is_there && h->has_data && h->restore.count == 0);
+        } else if (is_there && h->task == NULL) {
+            /* The agent has a new id, and has kept its disk. */
+            h->agent_id = agent->agent_id;
+            mu_text_set(&h->host, agent->hostname);
+            store_home(s, h);
+            set_lost(s, h, false);
+        }
+    }
+}
+
+void missing_drop(struct scheduler *s, struct sched_home *h)
+{
+    if (h->is_lost && h->may_clear && h->task == NULL &&
+        mu_omap_get(&s->hosts.all, h->agent_id.s) == NULL) {
+        home_forget(s, h);
+    }
+}
+
+void missing_lose_agent(struct scheduler *s, const struct mu_agent_id *agent_id)
+{
+    mu_omap_foreach_safe (e, &s->homes.guarded) {
+        struct sched_home *h = e->value;
+        if (h->task != NULL || strcmp(h->agent_id.s, agent_id->s) != 0) {
+            continue;
+        }
+        if (h->state == HOME_GIVEN_UP) {
+            missing_drop(s, h);
+        } else if (home_may_have_data(h)) {
+            set_lost(s, h, true);
+        }
+    }
+}
+
+/* An older state names a home that has moved since, and the app has adopted the new one.
+ */
+static bool has_successor(const struct scheduler *s, const struct sched_home *lost)
+{
+    bool has = false;
+    for (const struct sched_home *h = homes_first(s, lost->app_id); h != NULL;
+         h = homes_next(s, h)) {
+        has = has ||
+              (h->number == lost->number && h->state != HOME_GIVEN_UP && !h->is_missing);
+    }
+    return has;
+}
+
 void missing_settle(struct scheduler *s, const char *app_id, uint32_t count)
 {
     uint32_t present = 0, missing = 0;
@@ -67,7 +167,7 @@ void missing_settle(struct scheduler *s, const char *app_id, uint32_t count)
          h != NULL && missing > 0 && present + missing > needed; h = next) {
         next = homes_next(s, h);
         if (h->is_missing && h->state == HOME_MADE && h->task == NULL &&
-            !h->is_being_given_up) {
+            !h->is_being_given_up && (!h->is_lost || has_successor(s, h))) {
             missing--;
             home_forget(s, h);
             s->demand.new_work = true; /* another home may get its instance */
@@ -81,7 +181,9 @@ void missing_put_waiting(const struct sched_home *h, struct mu_buf *out)
     (void)mu_buf_printf(
         out,
         "the instance waits for a decision, because its volumes are not on %s "
-        "any more ('muster volume restore %s' brings kept data back, and "
+        "any more ('muster volume restore %s%s back, and "
         "'muster volume delete %s.%s' starts it with empty volumes)",
-        h->host, h->app_id, path, h->id.s);
+        h->host, h->app_id,
+        h->is_lost ? " --backup=latest' brings its data" : "' brings kept data", path,
+        h->id.s);
 }

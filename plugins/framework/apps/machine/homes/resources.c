@@ -229,6 +229,33 @@ void home_collect(const struct mu_resources *offered,
     }
 }
 
+void home_add_freed(const struct mu_resources *all,
+                    const char *home_id,
+                    struct mu_resources *out)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        struct resource_details d = details_of(&all->v[i]);
+        if (d.count > 0 && belongs_to(&all->v[i], home_id)) {
+            resource_details_drop_volume(&d);
+            resource_details_pop(&d);
+            mu_auto_free char *role = resource_details_format(&d);
+            add_as(out, &all->v[i], role, all->v[i].scalar_milli);
+        }
+        resource_details_release(&d);
+    }
+}
+
+void home_list_roots(const struct mu_resources *reserved, struct mu_pairs *out)
+{
+    for (size_t i = 0; i < reserved->count; i++) {
+        struct resource_details d = details_of(&reserved->v[i]);
+        if (d.volume_id != NULL) {
+            mu_pairs_add(out, d.container_path, d.root != NULL ? d.root : "");
+        }
+        resource_details_release(&d);
+    }
+}
+
 /* Split the resources of a home. out_volumes gets the volumes. out_reserved gets all
  * resources, with each volume turned back into reserved disk. */
 static void split(const struct mu_resources *all,

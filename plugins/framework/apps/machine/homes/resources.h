@@ -48,6 +48,12 @@ bool home_volume_is_in(const struct mu_resources *offered, const char *home_id);
 void home_collect(const struct mu_resources *offered,
                   const char *home_id,
                   struct mu_resources *out);
+/* The same, but as they will be when the home is cleared. */
+void home_add_freed(const struct mu_resources *all,
+                    const char *home_id,
+                    struct mu_resources *out);
+/* Add to `out` the container path of each volume, with the root of its disk or "". */
+void home_list_roots(const struct mu_resources *reserved, struct mu_pairs *out);
 /* Add to m the RESERVE and CREATE operations that turn unreserved resources into
  * `reserved`. restore: as in struct mu_operation. */
 void home_add_making(struct mu_msg *m,

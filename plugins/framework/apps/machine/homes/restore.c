@@ -29,9 +29,9 @@ bool restore_fits(const struct scheduler *s,
                   const struct mu_offer *o)
 {
     /* An agent that has gone back to an older version would create empty volumes. */
-    return h->is_wanted && h->state == HOME_ASKED && !h->is_being_given_up &&
-           strcmp(o->agent_id.s, h->agent_id.s) == 0 && roles_fit_home(s, h, o) &&
-           (o->abilities & MU_CAN_RESTORE) != 0;
+    return (h->is_wanted || h->is_switched) && h->state == HOME_ASKED &&
+           !h->is_being_given_up && strcmp(o->agent_id.s, h->agent_id.s) == 0 &&
+           roles_fit_home(s, h, o) && (o->abilities & MU_CAN_RESTORE) != 0;
 }
 
 void restore_match_offer(struct scheduler *s,
@@ -131,6 +131,7 @@ void restore_end(struct scheduler *s, struct sched_home *h)
     if (h != NULL && h->restore.count > 0) {
         mu_pairs_release(&h->restore);
         mu_pairs_release(&h->restore_roots);
+        h->is_switched = false;
         store_home(s, h);
     }
 }

@@ -5,7 +5,10 @@
  * never times out, because its instance must not start elsewhere with empty volumes.
  * Instead the scheduler repeats the attempt with the same volume ids, which does no harm
  * if an earlier attempt has moved the data. The restore is over when a task runs in the
- * home. */
+ * home.
+ *
+ * After a switch (`quiet` of the command), the kept volumes are the only true copy, and
+ * must not expire. So such a home is made even if no instance can start there. */
 #ifndef MU_APPS_MACHINE_HOMES_RESTORE_H
 #define MU_APPS_MACHINE_HOMES_RESTORE_H
 

@@ -46,6 +46,8 @@ void home_row_make(const struct sched_home *h, struct home_row *out)
         .is_given_up = h->state == HOME_GIVEN_UP,
         .keeps_data = h->keeps_data,
         .restore = &h->restore,
+        .number = h->number,
+        .is_lost = h->is_missing,
     };
     for (size_t i = 0; i < h->resources.count; i++) {
         if (reservation_is_volume(h->resources.v[i].role)) {

@@ -22,7 +22,7 @@
  * scheduler then gives up the home and makes a new one. Marathon has the same timeout
  * (--task_reservation_timeout). */
 #define MAKING_TIMEOUT_MS 20000u
-#define HURRY_MS 500u
+#define HURRY_MS 100u
 /* If a home is still missing from its agent's offers this long after the last request,
  * the home may be gone: see on_missing(). An offer can lack an existing home for a
  * moment, while the master waits for the agent.
@@ -142,7 +142,8 @@ void homes_lose_agent(struct scheduler *s, const struct mu_agent_id *agent_id)
     const struct mu_agent_id gone = *agent_id;
     mu_omap_foreach_safe (e, &s->homes.all) {
         struct sched_home *h = e->value;
-        if (h->task != NULL || strcmp(h->agent_id.s, gone.s) != 0) {
+        if (h->task != NULL || strcmp(h->agent_id.s, gone.s) != 0 ||
+            (h->is_lost && h->state != HOME_GIVEN_UP)) {
             continue;
         }
         emit_log(s, MU_WARN,
@@ -174,7 +175,7 @@ void homes_on_timer(struct scheduler *s)
             /* No other home can have the data, so restore_check_offer() tries again. */
             h->is_overdue = true;
             h->asked_ms = s->now.mono_ms;
-            s->demand.new_work = s->demand.new_work || h->is_wanted;
+            s->demand.new_work = s->demand.new_work || h->is_wanted || h->is_switched;
         } else if (a != NULL && a->launch.want > 0 && !a->launch.is_ready) {
             /* The app has a launch delay, so its offers are not matched. Restart the
              * timeout. */
@@ -207,7 +208,7 @@ static uint32_t count_wanted(const struct scheduler *s, const char *app_id)
 
 static void set_wanted(struct scheduler *s, struct sched_home *h, bool wanted)
 {
-    if (!wanted && h->restore.count > 0) {
+    if (!wanted && h->restore.count > 0 && !h->is_switched) {
         emit_log(s, MU_WARN,
                  "a restore waits until its app is scaled up, and its data can expire "
                  "meanwhile: app=%s host=%s volume=%s",
@@ -283,12 +284,13 @@ void homes_settle(struct scheduler *s, struct sched_app *a, uint32_t count)
 
 bool homes_need_offers(const struct scheduler *s)
 {
-    if (s->homes.given_up == 0) {
+    if (s->homes.given_up == 0 && !s->homes.may_restore) {
         return false;
     }
-    bool need = is_polling(s);
+    bool need = s->homes.given_up > 0 && is_polling(s);
     mu_omap_foreach (e, &s->homes.all) {
         const struct sched_home *h = e->value;
+        need = need || (h->is_switched && h->state != HOME_GIVEN_UP && !h->is_lost);
         need = need || (h->state == HOME_GIVEN_UP &&
                         later_ms(h->asked_ms, CLEARING_TIMEOUT_MS) > s->now.mono_ms);
     }

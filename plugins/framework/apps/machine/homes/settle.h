@@ -23,7 +23,8 @@ void homes_give_up_all(struct scheduler *s, const char *app_id);
  * more, so that there is nothing to destroy. */
 void home_forget(struct scheduler *s, struct sched_home *h);
 /* An operator has marked the agent as gone, and its volumes are lost. New instances may
- * start elsewhere. A home that still has a task is kept until the task ends. */
+ * start elsewhere. A home that still has a task is kept until the task ends. Call
+ * missing_lose_agent() first, because a home with is_lost stays. */
 void homes_lose_agent(struct scheduler *s, const struct mu_agent_id *agent_id);
 /* The timer gives up the homes that are not made in time. The timer also asks for offers
  * at intervals while a home cannot be cleared because its agent is unavailable. */

@@ -13,6 +13,7 @@
 #include "machine/launch/demand.h"
 #include "machine/launch/launches.h"
 #include "machine/launch/placement.h"
+#include "machine/launch/residents.h"
 #include "machine/machine.h"
 #include "machine/moves/leaving.h"
 #include "machine/orphans/reports.h"
@@ -87,6 +88,7 @@ static void serve_homes(struct scheduler *s)
             mu_resources_release(&o->free); /* so no instance is placed there */
         } else {
             const struct resize_offer r = {&o->offer, &o->free, &o->changes};
+            resident_serve_switched(s, o);
             resize_use_offer(s, &r);
             s->offers.has_homes = s->offers.has_homes || o->changes.count > 0;
         }

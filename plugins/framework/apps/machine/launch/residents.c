@@ -40,7 +40,7 @@ static void take_home(struct scheduler *s,
     if (h->state != HOME_MADE) {
         home_move(s, h, HOME_MADE);
     }
-    h->is_missing = false;
+    h->is_missing = h->is_lost = false;
     /* The agent's id may have changed, if the host was reinstalled but kept its
      * volumes. */
     h->agent_id = o->offer.agent_id;
@@ -91,6 +91,48 @@ static enum resident_answer make_restored(struct scheduler *s,
     }
     home_match_release(&m);
     return matched ? RESIDENT_MAKING : RESIDENT_REFUSED;
+}
+
+static void serve_switched(struct scheduler *s,
+                           struct sched_home *h,
+                           const struct mu_app *def,
+                           struct sched_offer *o)
+{
+    if (restore_needs_room(h)) {
+        /* The switch has checked the constraints. By now, the data is on this host. */
+        struct mu_app plain = *def;
+        plain.constraint_count = 0;
+        const struct match_request in = {
+            .app = &plain,
+            .role = s->cfg.role,
+            .free = &o->free,
+            .place = {o->offer.hostname, &o->offer.attributes},
+            .abilities = o->offer.abilities,
+            .version = o->offer.version,
+            .agent_id = o->offer.agent_id.s,
+            .network = s->cfg.network,
+        };
+        struct match_result unused = {0};
+        (void)make_restored(s, h, o, &in, &unused);
+    } else if ((!h->is_wanted || lending_must_wait(s, def)) &&
+               home_volume_is_in(&o->free, h->id.s) &&
+               !holders_await_data(s, h, &o->offer)) {
+        home_move(s, h, HOME_MADE);
+        h->has_data = true;
+        restore_end(s, h);
+    }
+}
+
+void resident_serve_switched(struct scheduler *s, struct sched_offer *o)
+{
+    for (const struct mu_omap_entry *e = s->homes.all.first;
+         e != NULL && s->homes.may_restore; e = e->next) {
+        struct sched_home *h = e->value;
+        const struct mu_app *def = h->is_switched ? app_definition(s, h->app_id) : NULL;
+        if (def != NULL && def->disk_count > 0 && restore_fits(s, h, &o->offer)) {
+            serve_switched(s, h, def, o);
+        }
+    }
 }
 
 static enum resident_answer make_new(struct scheduler *s,
@@ -162,7 +204,7 @@ enum resident_answer resident_match(struct scheduler *s,
         wanted += h->is_wanted;
         if (restore_needs_room(h)) {
             restored = restore_fits(s, h, &o->offer) ? h : restored;
-        } else if (is_empty(h) && h->state != HOME_PLANNED && !h->is_being_given_up &&
+        } else if (is_empty(h) && h->state != HOME_PLANNED && !home_is_held(h) &&
                    !(in->app->holds_only && holders_await_data(s, h, &o->offer))) {
             const struct resize_offer r = {&o->offer, &o->free, &o->changes};
             enum resize_answer answer = resize_for_launch(s, h, in->app, &r);

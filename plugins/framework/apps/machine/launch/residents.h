@@ -25,5 +25,7 @@ enum resident_answer resident_match(struct scheduler *s,
                                     const struct match_request *in,
                                     struct match_result *out,
                                     struct sched_home **out_home);
+/* Make the homes of switches (homes/restore.h), before other apps can take their room. */
+void resident_serve_switched(struct scheduler *s, struct sched_offer *o);
 
 #endif

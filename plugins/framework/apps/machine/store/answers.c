@@ -14,6 +14,7 @@
 #include "machine/emit.h"
 #include "machine/homes/homes.h"
 #include "machine/homes/lending.h"
+#include "machine/homes/missing.h"
 #include "machine/launch/launches.h"
 #include "machine/machine.h"
 #include "machine/orphans/orphans.h"
@@ -42,6 +43,7 @@ static void home_stored(struct scheduler *s, const struct store_item *i)
     if (i->gives_up && h != NULL && !h->may_clear) {
         h->may_clear = true;
         s->demand.new_work = true; /* the volumes may be in offers that were declined */
+        missing_drop(s, h);
     }
 }
 

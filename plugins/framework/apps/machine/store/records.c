@@ -191,6 +191,8 @@ void record_home(struct record_list *l, const struct sched_home *h)
     r->is_kept = !h->is_wanted;
     r->keeps_data = h->keeps_data;
     r->is_hidden = h->is_hidden;
+    r->is_lost = h->is_lost;
+    r->is_switched = h->is_switched;
     mu_strings_copy(&r->added, &h->added);
     mu_strings_copy(&r->doomed, &h->doomed);
     mu_pairs_copy(&r->restore, &h->restore);
@@ -318,6 +320,8 @@ void scheduler_reply_release(struct scheduler_reply *r)
     free(r->path);
     free(r->without);
     free(r->other_app);
+    free(r->agent_id);
+    mu_pairs_release(&r->disk_roots);
     mu_strings_release(&r->conflicts);
     for (size_t i = 0; r->replaced != NULL && i < r->app_count; i++) {
         mu_strings_release(&r->replaced[i]);

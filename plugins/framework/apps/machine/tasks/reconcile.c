@@ -155,6 +155,29 @@ void reconcile_soon(struct scheduler *s)
     }
 }
 
+static void ask_about_home(struct mu_msg *m, const struct sched_home *h)
+{
+    struct mu_task_status st = {.agent_id = h->agent_id, .state = MU_TASK_STAGING};
+    (void)snprintf(st.task_id.s, sizeof(st.task_id.s), "volumes.%s", h->id.s);
+    mu_msg_add_status(m, &st);
+}
+
+void reconcile_guarded(struct scheduler *s, const struct mu_agent_id *agent_id)
+{
+    mu_omap_foreach (e, &s->homes.guarded) {
+        const struct sched_home *h = e->value;
+        if (s->link == LINK_SUBSCRIBED && strcmp(h->agent_id.s, agent_id->s) == 0) {
+            struct mu_msg m;
+            mu_msg_init(&m, MU_MSG_RECONCILE);
+            if (h->task != NULL && h->task->phase == TASK_LAUNCHED) {
+                ask_about(&m, h->task);
+            }
+            ask_about_home(&m, h);
+            emit_send(s, &m);
+        }
+    }
+}
+
 /* If an operator marks an agent as gone while no task of ours runs there, the master
  * sends no update. The scheduler would then wait for the volumes on that agent for ever.
  * So invent a task on each agent that has a home (homes/homes.h) without a task,
@@ -172,9 +195,7 @@ static void ask_about_homes(struct scheduler *s)
         if (h->task != NULL || mu_map_put(&asked, h->agent_id.s, h) != NULL) {
             continue;
         }
-        struct mu_task_status st = {.agent_id = h->agent_id, .state = MU_TASK_STAGING};
-        (void)snprintf(st.task_id.s, sizeof(st.task_id.s), "volumes.%s", h->id.s);
-        mu_msg_add_status(&m, &st);
+        ask_about_home(&m, h);
         if (m.status_count == SLICE) {
             emit_send(s, &m);
             mu_msg_init(&m, MU_MSG_RECONCILE);

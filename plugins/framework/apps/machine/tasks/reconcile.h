@@ -31,5 +31,7 @@ void reconcile_unsure(struct scheduler *s);
 void reconcile_on_news(struct scheduler *s, const struct mu_task_status *st);
 /* Schedule reconcile_all() to run within a few seconds. */
 void reconcile_soon(struct scheduler *s);
+/* If the agent has guarded homes (homes/missing.h), ask at once whether it is gone. */
+void reconcile_guarded(struct scheduler *s, const struct mu_agent_id *agent_id);
 
 #endif

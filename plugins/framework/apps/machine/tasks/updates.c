@@ -24,6 +24,7 @@
 #include "machine/emit.h"
 #include "machine/health/replacements.h"
 #include "machine/health/results.h"
+#include "machine/homes/missing.h"
 #include "machine/homes/restore.h"
 #include "machine/homes/settle.h"
 #include "machine/homes/single.h"
@@ -93,8 +94,10 @@ static void on_foreign_task(struct scheduler *s, const struct mu_task_status *st
     /* This may be the answer to ask_about_homes() in reconcile.c: the agent is gone, and
      * its volumes are lost. */
     if (state == MU_TASK_GONE_BY_OPERATOR) {
+        missing_lose_agent(s, &st->agent_id);
         homes_lose_agent(s, &st->agent_id);
     } else if (state == MU_TASK_UNKNOWN) {
+        missing_lose_agent(s, &st->agent_id);
         homes_note_unknown_agent(s, &st->agent_id);
     }
     if (mu_task_state_is_terminal(state)) {
@@ -209,7 +212,11 @@ static void on_terminal(struct scheduler *s,
     task_end_executor(s, t);
     task_end(s, t, state);
     if (home != NULL && state == MU_TASK_GONE_BY_OPERATOR) {
-        homes_lose_agent(s, &home->agent_id);
+        const struct mu_agent_id gone = home->agent_id; /* the home may be freed */
+        missing_lose_agent(s, &gone);
+        homes_lose_agent(s, &gone);
+    } else if (home != NULL && state == MU_TASK_GONE) {
+        reconcile_guarded(s, &home->agent_id);
     }
     emit_task_event(s, t, st->message);
     if (!asked_for) {
