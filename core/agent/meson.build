@@ -36,6 +36,7 @@ runtime_sources += files(
     'driver/channel_dialer.c',
     'driver/disk/cleaner.c',
     'driver/disk/keeper.c',
+    'driver/disk/local_volumes.c',
     'driver/disk/kept_store.c',
     'driver/disk/remove_tree.c',
     'driver/disk/volumes.c',

@@ -7,6 +7,7 @@
 #include <muster/volumes.h>
 
 #include "agent/driver/agent_driver.h"
+#include "agent/driver/disk/local_volumes.h"
 #include "agent/driver/host_resources.h"
 #include "base/check.h"
 #include "base/parse.h"
@@ -261,5 +262,6 @@ int agent_role_create(struct roles *r, struct mu_error *err)
     };
     r->drivers.agent = agent_driver_create(&cfg);
     mu_pairs_release(&environment);
-    return 0;
+    return rt_host_offer(r->host, MU_LOCAL_VOLUMES_INTERFACE, &local_volumes_calls,
+                         agent_driver_local_volumes(r->drivers.agent), err);
 }

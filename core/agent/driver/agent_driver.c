@@ -22,6 +22,7 @@
 #include "agent/driver/channel_dialer.h"
 #include "agent/driver/disk/cleaner.h"
 #include "agent/driver/disk/keeper.h"
+#include "agent/driver/disk/local_volumes.h"
 #include "agent/driver/disk/remove_tree.h"
 #include "agent/driver/disk/volumes.h"
 #include "agent/driver/exec_calls.h"
@@ -61,6 +62,7 @@ struct agent_driver {
     struct cleaner *cleaner;
     struct volumes *volumes;
     struct keeper *keeper;
+    struct local_volumes local;
     struct attacher *attacher;
     struct prober *prober;      /* NULL: not started */
     struct mu_map preparations; /* container id -> struct sandbox_job */
@@ -94,6 +96,15 @@ struct question {
 static void apply(struct agent_driver *r, struct agent_effect *fx);
 static void arm(struct agent_driver *r);
 
+static void tell_watcher(const struct local_volumes *l, const struct agent_effect *fx)
+{
+    if (fx->type == AGENT_FX_PREPARE || fx->type == AGENT_FX_LAUNCH) {
+        l->watcher->starts(l->arg, fx->task);
+    } else if (fx->type == AGENT_FX_SIGNAL || fx->type == AGENT_FX_DESTROY) {
+        l->watcher->ends(l->arg, fx->container_id.s);
+    }
+}
+
 /* Give the machine one event and carry out its effects. Steps never nest, so a callback
  * that runs during a step has to be deferred. */
 static void step(struct agent_driver *r, struct agent_event *ev)
@@ -108,6 +119,9 @@ static void step(struct agent_driver *r, struct agent_event *ev)
     struct agent_effects fx = {0};
     agent_step(r->machine, ev, &fx);
     for (size_t i = 0; i < fx.count; i++) {
+        if (r->local.watcher != NULL) {
+            tell_watcher(&r->local, &fx.v[i]);
+        }
         apply(r, &fx.v[i]);
     }
     agent_effects_release(&fx);
@@ -506,6 +520,14 @@ static const struct mu_containerizer_events containerizer_events = {on_exited};
 static void
 on_probed(void *arg, const struct mu_probe *what, const struct mu_probe_outcome *outcome)
 {
+    static const struct mu_probe_outcome not_made = {.end = MU_PROBE_NOT_MADE};
+    const struct local_volumes *l = &((struct agent_driver *)arg)->local;
+    /* An outcome may take a second to arrive. */
+    uint64_t ago_ms = 1000 + (outcome->end == MU_PROBE_TIMED_OUT ? what->timeout_ms : 0);
+    if (l->watcher != NULL &&
+        l->watcher->was_frozen(l->arg, what->container_id.s, ago_ms)) {
+        outcome = &not_made;
+    }
     struct agent_event ev = {.type = AGENT_EV_PROBED, .probe = what, .outcome = outcome};
     step(arg, &ev);
 }
@@ -824,6 +846,11 @@ query_machine(void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_
     return agent_query(r->machine, type, key, cb, cb_arg);
 }
 
+struct local_volumes *agent_driver_local_volumes(struct agent_driver *r)
+{
+    return &r->local;
+}
+
 struct keeper *agent_driver_keeper(const struct agent_driver *r)
 {
     return r->keeper;
@@ -920,6 +947,8 @@ struct agent_driver *agent_driver_create(const struct agent_driver_config *cfg)
     link_client_count_tasks(r->link, count_tasks);
     r->keeper = keeper_create(cfg->host, r->work_dir, cfg->volume_retention_ms,
                               r->machine, r->link);
+    r->local = (struct local_volumes){
+        r->work_dir, cfg->volume_retention_ms, r->machine, r->keeper, NULL, NULL};
     find_extensions(r);
     r->channels = channel_dialer_create(cfg->host, cfg->http);
     set_transports(r, cfg);

@@ -52,6 +52,7 @@ struct agent_driver *agent_driver_create(const struct agent_driver_config *cfg);
  * damaged. */
 int agent_driver_start(struct agent_driver *r, struct mu_error *err);
 struct keeper *agent_driver_keeper(const struct agent_driver *r); /* disk/keeper.h */
+struct local_volumes *agent_driver_local_volumes(struct agent_driver *r);
 /* See measure() in <muster/kind/api.h>. r may be NULL. */
 bool agent_driver_measure(struct agent_driver *r, mu_cb cb, void *arg);
 /* Name the leading master. host_port is NULL if none is known. */

@@ -345,6 +345,12 @@ void keeper_look_soon(struct keeper *k)
     }
 }
 
+void keeper_look_now(struct keeper *k)
+{
+    k->must_look = true;
+    settle(k);
+}
+
 void keeper_on_message(struct keeper *k, uint64_t link, const struct mu_msg *msg)
 {
     if (msg->type == MU_MSG_REGISTERED || msg->type == MU_MSG_REREGISTERED) {

@@ -25,6 +25,7 @@ struct keeper *keeper_create(const struct mu_host *host,
 void keeper_start(struct keeper *k);
 /* The records on the disk may have changed. */
 void keeper_look_soon(struct keeper *k);
+void keeper_look_now(struct keeper *k);
 /* A message of the master has arrived. The keeper reports after each registration. */
 void keeper_on_message(struct keeper *k, uint64_t link, const struct mu_msg *msg);
 /* Answer MU_Q_LOCAL_KEPT. */
