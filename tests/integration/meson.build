@@ -56,6 +56,8 @@ endforeach
 
 test('name_server', own_network, args: [python.full_path(), meson.current_source_dir() / 'name_server.py'], suite: 'integration', timeout: 300,
     env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'], depends: muster_names)
+test('volume_copies', own_network, args: [python.full_path(), meson.current_source_dir() / 'volume_copies.py'], suite: 'integration', timeout: 300,
+    env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'], depends: muster_volume)
 
 # The part of api/traffic that drives HAProxy, with a real HAProxy.
 if dep_cmocka.found() and 'api_traffic' in plugin_parts

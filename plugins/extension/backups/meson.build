@@ -1,6 +1,6 @@
 backups_sources = files('parts.c', 'plugin.c', 'leader/trial.c')
 
-backups_sources += files('run.c')
+backups_sources += files('run.c', 'agent/steps.c', 'agent/tunnel.c', 'agent/works.c')
 
 # targets/
 

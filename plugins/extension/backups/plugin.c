@@ -1,13 +1,14 @@
 /* The extension `backups`: backups, restores and moves of volumes. See README.md. */
 #include <muster/kind/extension.h>
 
+#include "agent/works.h"
 #include "common/alloc.h"
 #include "parts.h"
 
 enum { LEADER_WAIT_MS = 3000, ANSWER_MS = 3600 * 1000 };
 
 static const struct bk_part *const parts[] = {
-    /* bk_agent_part */
+    &bk_agent_part,
 
     /* bk_targets_part */
 

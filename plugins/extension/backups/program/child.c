@@ -39,6 +39,11 @@ void child_setup(uint64_t silence_ms)
     (void)sigaction(SIGINT, &(struct sigaction){.sa_handler = on_interrupt}, NULL);
 }
 
+bool child_is_cancelled(void)
+{
+    return is_interrupted != 0;
+}
+
 uint64_t child_now_ms(void)
 {
     struct timespec t;

@@ -42,6 +42,7 @@ void child_say(json_t *line);
 uint64_t child_now_ms(void); /* monotonic */
 /* For main.c. After SIGINT, child_run() lets its program end, and starts no other. */
 void child_setup(uint64_t silence_ms);
+bool child_is_cancelled(void);
 /* Give the processes of a session a moment to end after SIGINT, and kill the rest. */
 void child_end_all(int session);
 /* Fail with errno, as in "open 'PATH': REASON". */

@@ -13,11 +13,64 @@
 #include "common/alloc.h"
 #include "parts.h"
 #include "program/child.h"
+#include "program/copy.h"
+#include "program/freeze.h"
+#include "program/scratch.h"
 
 static int do_step(const json_t *order, json_t *result, struct mu_error *err)
 {
     (void)result; /* restic_step */
     return mu_fail(err, MU_E_INVALID, "the step '%s' is unknown", bk_text(order, "step"));
+}
+
+/* Put the order's `directories` that exist into the result. */
+static int
+check_arrivals(const json_t *order, bool must_sync, json_t *result, struct mu_error *err)
+{
+    json_t *all = json_object_get(order, "directories"), *found = json_object();
+    int rc = 0;
+    for (void *at = json_object_iter(all); rc == 0 && at != NULL;
+         at = json_object_iter_next(all, at)) {
+        const char *name = json_object_iter_key(at), *path = bk_text(all, name);
+        struct stat st;
+        if (lstat(path, &st) == 0 && S_ISDIR(st.st_mode)) {
+            (void)json_object_set(found, name, json_object_iter_value(at));
+        }
+        rc = must_sync ? scratch_sync(path, err) : 0;
+        rc = must_sync && rc == 0 ? scratch_check_room(path, 0, err) : rc;
+    }
+    (void)json_object_set_new(result, "directories", found);
+    return rc;
+}
+
+/* A master's order has no scratch. */
+static int dispatch(const json_t *order, json_t *result, struct mu_error *err)
+{
+    const char *step = bk_text(order, "step"), *scratch = bk_text(order, "scratch");
+    if (scratch[0] == '\0') {
+        return do_step(order, result, err);
+    }
+    freeze_undo(scratch);
+    if (strcmp(step, "clean") == 0) {
+        return scratch_remove(scratch, err);
+    }
+    int rc = scratch_make(order, err);
+    if (rc < 0 || strcmp(step, "receive") == 0 || strcmp(step, "thaw") == 0) {
+        return rc;
+    }
+    if (strcmp(step, "copy") == 0) {
+        return copy_step(order, result, err);
+    }
+    if (strcmp(step, "accept") == 0) {
+        return copy_accept(order, result, err);
+    }
+    if (strcmp(step, "adopt") == 0) {
+        return check_arrivals(order, true, result, err);
+    }
+    rc = do_step(order, result, err);
+    return rc >= 0 && strcmp(step, "download") == 0
+               ? check_arrivals(order, false, result, err)
+               : rc;
 }
 
 static void on_orphaned(int number)
@@ -36,7 +89,7 @@ static int answer(const json_t *order, pid_t parent)
     }
     struct mu_error err = {0};
     json_t *result = json_object();
-    bool is_ok = do_step(order, result, &err) >= 0;
+    bool is_ok = dispatch(order, result, &err) >= 0;
     (void)json_object_set_new(result, "ok", json_boolean(is_ok));
     if (!is_ok) {
         (void)json_object_set_new(result, "reason", bk_string(err.text));
@@ -47,6 +100,9 @@ static int answer(const json_t *order, pid_t parent)
 
 int main(int argc, char **argv)
 {
+    if (argc > 2 && strcmp(argv[1], COPY_SHELL) == 0) {
+        return copy_shell(argv + 2);
+    }
     json_auto_t *order =
         argc == 1 ? json_loadf(stdin, JSON_DISABLE_EOF_CHECK, NULL) : NULL;
     if (order == NULL) {

@@ -1,0 +1,237 @@
+/* See changes.h. */
+#include "program/changes.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <fts.h>
+#include <linux/magic.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/hash.h"
+#include "common/alloc.h"
+#include "common/files.h"
+#include "program/scratch.h"
+
+enum { BLOCK_BYTES = 4096, PIECE_BYTES = 128 << 10, LARGE_BYTES = 1 << 20 };
+/* The task may put a link or a FIFO in a file's place at any time. */
+#define OPEN_SOURCE (O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
+
+struct walk {
+    const char *from;
+    struct changes *found;
+    struct hashes known;
+    bool may_settle;
+    uint64_t disk_bytes;
+};
+
+static int compare_hashes(const void *a, const void *b)
+{
+    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+    return (x > y) - (x < y);
+}
+
+static bool has_hash(const struct hashes *h, uint64_t hash)
+{
+    return h->count > 0 &&
+           bsearch(&hash, h->v, h->count, sizeof(hash), compare_hashes) != NULL;
+}
+
+static void add_hash(struct hashes *h, uint64_t hash)
+{
+    h->v = plug_grow(h->v, h->count, &h->cap, sizeof(hash));
+    h->v[h->count++] = hash;
+}
+
+static void sort_hashes(struct hashes *h)
+{
+    if (h->count > 0) {
+        qsort(h->v, h->count, sizeof(*h->v), compare_hashes);
+    }
+}
+
+/* `visit` gets the path below `top` too, and returns false with errno. It may be NULL. */
+static int walk_tree(const char *top,
+                     bool (*visit)(struct walk *w, const FTSENT *e, const char *below),
+                     struct walk *w,
+                     struct mu_error *err)
+{
+    mu_auto_free char *root = mu_xstrdup(top);
+    FTS *tree = fts_open((char *[]){root, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
+    if (tree == NULL) {
+        return child_errno(err, "read", top);
+    }
+    int rc = 0;
+    for (const FTSENT *e; rc == 0 && (e = fts_read(tree)) != NULL;) {
+        if (e->fts_info == FTS_F || e->fts_info == FTS_D) {
+            uint64_t links = e->fts_info == FTS_F ? MAX(e->fts_statp->st_nlink, 1) : 1;
+            w->disk_bytes += (uint64_t)e->fts_statp->st_blocks * 512 / links;
+        }
+        errno = EINTR;
+        if (child_is_cancelled() ||
+            (visit != NULL && !visit(w, e, e->fts_path + strlen(top)))) {
+            rc = child_errno(err, "copy", e->fts_name);
+        }
+    }
+    rc = rc == 0 && errno != 0 ? child_errno(err, "read", top) : rc;
+    (void)fts_close(tree);
+    return rc;
+}
+
+/* ---- the source ---- */
+
+/* After its pages are written, the next write through mmap() changes a file's ctime. */
+static bool settle_file(const FTSENT *e)
+{
+    /* A second change in the same tick of the clock would not show.
+     * NOLINT(banned): this program has no host */
+    if (e->fts_statp->st_ctime + 1 >= time(NULL)) {
+        return false;
+    }
+    int fd = open(e->fts_path, OPEN_SOURCE);
+    bool is_clean =
+        fd >= 0 && sync_file_range(fd, 0, 0,
+                                   SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE |
+                                       SYNC_FILE_RANGE_WAIT_AFTER) == 0;
+    plug_close(fd);
+    return is_clean;
+}
+
+static bool visit_source(struct walk *w, const FTSENT *e, const char *below)
+{
+    if (e->fts_info != FTS_F) {
+        return true; /* rsync reports what it cannot read */
+    }
+    const struct stat *st = e->fts_statp;
+    const int64_t facts[] = {(int64_t)st->st_ino, st->st_size, st->st_ctim.tv_sec,
+                             st->st_ctim.tv_nsec};
+    uint64_t path = mu_hash64(0, below, strlen(below));
+    uint64_t state = mu_hash64(path, facts, sizeof(facts));
+    bool is_same = has_hash(&w->known, state);
+    if (is_same) {
+        add_hash(&w->found->same, path);
+    }
+    if (is_same || (w->may_settle && settle_file(e))) {
+        add_hash(&w->found->settled, state);
+    }
+    w->found->has_data |= st->st_size > 0;
+    return true;
+}
+
+int changes_find(const char *from,
+                 const char *memory,
+                 bool is_last,
+                 struct changes *out,
+                 struct mu_error *err)
+{
+    struct statfs fs;
+    struct walk w = {.found = out};
+    /* On tmpfs, for example, a write through mmap() can always go unnoticed. */
+    w.may_settle = !is_last && statfs(from, &fs) == 0 &&
+                   (fs.f_type == EXT4_SUPER_MAGIC || fs.f_type == XFS_SUPER_MAGIC ||
+                    (uint32_t)fs.f_type == BTRFS_SUPER_MAGIC);
+    FILE *file = fopen(memory, "re");
+    if (file != NULL) {
+        for (uint64_t hash; fread(&hash, sizeof(hash), 1, file) == 1;) {
+            add_hash(&w.known, hash);
+        }
+        (void)fclose(file);
+        (void)unlink(memory);
+    }
+    int rc = walk_tree(from, visit_source, &w, err);
+    free(w.known.v);
+    sort_hashes(&out->same);
+    sort_hashes(&out->settled);
+    out->disk_bytes = w.disk_bytes;
+    return rc;
+}
+
+void changes_remember(const struct changes *c, const char *memory)
+{
+    /* After a failure, the next pass only has more to compare. */
+    int fd = open(memory, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    (void)plug_write_all(fd, (const char *)c->settled.v,
+                         c->settled.count * sizeof(uint64_t));
+    plug_close(fd);
+}
+
+void changes_release(struct changes *c)
+{
+    free(c->same.v);
+    free(c->settled.v);
+}
+
+/* ---- the copy ---- */
+
+static bool put_block(int fd, const char *data, size_t len, off_t at)
+{
+    bool is_zero = data[0] == 0 && memcmp(data, data + 1, len - 1) == 0;
+    return (is_zero && fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, at,
+                                 (off_t)len) == 0) ||
+           pwrite(fd, data, len, at) == (ssize_t)len;
+}
+
+/* Write only the blocks that differ. On one host, that is several times as quick as
+ * rsync. */
+static bool patch_file(const char *from, const char *to)
+{
+    mu_auto_free char *fresh = mu_xalloc(PIECE_BYTES), *old = mu_xalloc(PIECE_BYTES);
+    int in = open(from, OPEN_SOURCE), out = open(to, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
+    struct stat st;
+    bool is_ok =
+        fstat(in, &st) == 0 && S_ISREG(st.st_mode) && ftruncate(out, st.st_size) == 0;
+    for (off_t at = 0; is_ok && at < st.st_size; at += PIECE_BYTES) {
+        size_t len = (size_t)MIN(st.st_size - at, PIECE_BYTES);
+        is_ok = !child_is_cancelled() && pread(in, fresh, len, at) == (ssize_t)len &&
+                pread(out, old, len, at) == (ssize_t)len;
+        for (size_t i = 0; is_ok && i < len; i += BLOCK_BYTES) {
+            size_t part = MIN(len - i, BLOCK_BYTES);
+            is_ok = memcmp(fresh + i, old + i, part) == 0 ||
+                    put_block(out, fresh + i, part, at + (off_t)i);
+        }
+    }
+    is_ok = is_ok && futimens(out, (struct timespec[]){st.st_atim, st.st_mtim}) == 0;
+    plug_close(in);
+    return close(out) == 0 && is_ok;
+}
+
+static bool visit_copy(struct walk *w, const FTSENT *e, const char *below)
+{
+    const struct stat *st = e->fts_statp;
+    if (e->fts_info == FTS_D && (st->st_mode & S_IRWXU) != S_IRWXU) {
+        /* For an agent without root. rsync sets the mode again. */
+        return chmod(e->fts_path, st->st_mode | S_IRWXU) == 0;
+    }
+    if (e->fts_info != FTS_F || has_hash(&w->known, mu_hash64(0, below, strlen(below)))) {
+        errno = e->fts_errno;
+        return errno == 0;
+    }
+    /* A write in place would reach other names, which may be other files by now. */
+    bool may_stay =
+        st->st_size >= LARGE_BYTES && st->st_nlink == 1 && (st->st_mode & S_IWUSR) != 0;
+    if (may_stay && w->from != NULL) {
+        mu_auto_free char *from = mu_xasprintf("%s%s", w->from, below);
+        may_stay = patch_file(from, e->fts_path);
+    } else if (may_stay) {
+        /* With a time that no file has, rsync compares the content. */
+        static const struct timespec odd[] = {{0, UTIME_OMIT}, {86413, 7}};
+        may_stay = utimensat(AT_FDCWD, e->fts_path, odd, AT_SYMLINK_NOFOLLOW) == 0;
+    }
+    return may_stay || unlink(e->fts_path) == 0;
+}
+
+int changes_prepare(const struct changes *c,
+                    const char *from,
+                    const char *to,
+                    struct mu_error *err)
+{
+    struct walk w = {.from = from, .known = c->same};
+    int rc = walk_tree(to, NULL, &w, err);
+    rc = rc < 0 ? rc
+                : scratch_check_room(to, c->disk_bytes - MIN(c->disk_bytes, w.disk_bytes),
+                                     err);
+    return rc < 0 ? rc : walk_tree(to, visit_copy, &w, err);
+}

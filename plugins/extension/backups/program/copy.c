@@ -1,0 +1,327 @@
+/* See copy.h. */
+#include "program/copy.h"
+
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <sched.h>
+#include <signal.h>
+#include <sys/mount.h>
+#include <sys/socket.h>
+#include <sys/statvfs.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/alloc.h"
+#include "common/files.h"
+#include "parts.h"
+#include "program/changes.h"
+#include "program/freeze.h"
+#include "program/scratch.h"
+
+#define RSYNC                                                                            \
+    "rsync", "-lHogDtpAXrS", "--numeric-ids", "--delete", "--inplace",                   \
+        "--modify-window=-1"
+
+enum {
+    PASSES_MAX = 5,
+    SHORT_PASS_MS = 1000,
+    FILES_MAX = 1 << 27,
+    TEXT_BYTES = 256,
+    STATVFS_NOSYMFOLLOW = 0x2000,
+    RSYNC_FILE_IO = 11,
+    RSYNC_PARTIAL = 23,
+    RSYNC_VANISHED = 24,
+};
+
+struct greeting { /* the numbers are little-endian */
+    char volume[TEXT_BYTES];
+    uint64_t is_last, disk_bytes, same_count;
+};
+
+/* From here on, the kernel follows no link and opens no device below the directory, for
+ * this process and its children. Only root can mount. */
+static int confine(const char *dir, unsigned long flags, struct mu_error *err)
+{
+    if (geteuid() != 0) {
+        return 0;
+    }
+    struct statvfs fs;
+    flags |= MS_REMOUNT | MS_BIND | MS_NOSYMFOLLOW | MS_NODEV | MS_NOSUID | MS_NOEXEC;
+    if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) < 0 ||
+        mount(dir, dir, NULL, MS_BIND, NULL) < 0 ||
+        mount(NULL, dir, NULL, flags, NULL) < 0 || statvfs(dir, &fs) < 0) {
+        return child_errno(
+            err, errno == EPERM ? "the agent needs CAP_SYS_ADMIN to mount" : "mount",
+            dir);
+    }
+    return (fs.f_flag & STATVFS_NOSYMFOLLOW) != 0
+               ? 0
+               : mu_fail(err, MU_E_UNSUPPORTED, "a safe copy needs Linux 5.10 or later");
+}
+
+/* Files come and go under a pass that is not the last. */
+static int run_rsync(struct child c, bool is_last, struct mu_error *err)
+{
+    int rc = child_run(&c, err);
+    if (rc == RSYNC_FILE_IO) { /* of a peer, often only this status arrives */
+        return mu_fail(
+            err, -EIO,
+            "the copy cannot be written, probably because the disk is too full: %s",
+            c.first_error);
+    }
+    if (!is_last && (rc == RSYNC_PARTIAL || rc == RSYNC_VANISHED)) {
+        return 0;
+    }
+    return rc <= 0 ? rc
+                   : mu_fail(err, -EIO, "rsync has ended with status %d: %s", rc,
+                             c.first_error);
+}
+
+/* ---- the connection to the peer ---- */
+
+/* Return a socket whose other end the agent joins to the peer. */
+static int open_peer(const json_t *order, struct mu_error *err)
+{
+    int ends[2];
+    if (socketpair(AF_UNIX, SOCK_STREAM, 0, ends) < 0) {
+        return child_errno(err, "make", "socket");
+    }
+    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))] = "", line[] = "\n";
+    const struct cmsghdr head = {.cmsg_len = CMSG_LEN(sizeof(int)),
+                                 .cmsg_level = SOL_SOCKET,
+                                 .cmsg_type = SCM_RIGHTS};
+    memcpy(control, &head, sizeof(head));
+    memcpy(control + CMSG_LEN(0), &ends[1], sizeof(int));
+    const struct msghdr message = {.msg_iov = &(struct iovec){line, 1},
+                                   .msg_iovlen = 1,
+                                   .msg_control = control,
+                                   .msg_controllen = sizeof(control)};
+    const struct timeval limit = {.tv_sec = bk_number(order, "silenceMs") / 1000};
+    (void)setsockopt(ends[0], SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit));
+    (void)setsockopt(ends[0], SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit));
+    int rc = sendmsg(STDOUT_FILENO, &message, 0) < 0 ? child_errno(err, "pass", "socket")
+                                                     : ends[0];
+    plug_close(ends[1]);
+    return rc;
+}
+
+static int hear(int peer, void *out, size_t len, struct mu_error *err)
+{
+    return plug_read_fd(peer, out, len) == (ssize_t)len
+               ? 0
+               : mu_fail(err, -EPIPE,
+                         "the other agent is silent, or has closed the connection");
+}
+
+static void order_bytes(struct hashes *h)
+{
+    for (size_t i = 0; i < h->count; i++) {
+        h->v[i] = htole64(h->v[i]);
+    }
+}
+
+static void pump(int from, int to)
+{
+    enum { SIZE = 256 << 10 };
+    mu_auto_free char *data = mu_xalloc(SIZE);
+    (void)fcntl(from, F_SETFL, 0); /* rsync makes its pipes non-blocking */
+    (void)fcntl(to, F_SETFL, 0);
+    ssize_t n;
+    do {
+        n = read(from, data, SIZE);
+    } while (n > 0 ? plug_write_all(to, data, (size_t)n) == 0 : n < 0 && errno == EAGAIN);
+}
+
+int copy_shell(char **argv)
+{
+    const char *host = argv[0];
+    int peer = (int)plug_scan_u64(&host);
+    /* The peer chooses its own options. It only needs to know what this rsync can do. */
+    char abilities[TEXT_BYTES] = "";
+    for (; *argv != NULL; argv++) {
+        const char *at = strstr(*argv, "e.");
+        if (at != NULL && abilities[0] == '\0') {
+            (void)snprintf(abilities, sizeof(abilities), "%s", at + 2);
+        }
+    }
+    pid_t pid = plug_write_all(peer, abilities, sizeof(abilities)) < 0 ? -1 : fork();
+    if (pid == 0) {
+        pump(STDIN_FILENO, peer);
+    } else if (pid > 0) {
+        /* The peer closes when it has synced the data, and rsync waits for this process.
+         */
+        pump(peer, STDOUT_FILENO);
+        (void)kill(pid, SIGKILL);
+        (void)waitpid(pid, NULL, 0);
+    }
+    return pid < 0;
+}
+
+static int send_volume(const json_t *order,
+                       const json_t *volume,
+                       struct changes *c,
+                       struct mu_error *err)
+{
+    bool is_last = json_is_true(json_object_get(order, "last"));
+    int peer = open_peer(order, err);
+    if (peer < 0) {
+        return peer;
+    }
+    struct greeting g = {"", htole64(is_last), htole64(c->disk_bytes),
+                         htole64(c->same.count)};
+    (void)snprintf(g.volume, sizeof(g.volume), "%s", bk_text(volume, "name"));
+    order_bytes(&c->same);
+    /* After a failed write, no answer comes. */
+    (void)plug_write_all(peer, (const char *)&g, sizeof(g));
+    (void)plug_write_all(peer, (const char *)c->same.v, c->same.count * sizeof(uint64_t));
+    char refusal[TEXT_BYTES + 1] = "";
+    int rc = hear(peer, refusal, TEXT_BYTES, err);
+    if (rc == 0 && refusal[0] != '\0') {
+        rc = mu_fail(err, -EIO, "on the new host, %s", refusal);
+    }
+    mu_auto_free char *shell = mu_xasprintf("--rsh=/proc/%d/exe " COPY_SHELL, getpid());
+    mu_auto_free char *to = mu_xasprintf("%d:.", peer);
+    struct child rsync = {.argv = (const char *[]){RSYNC, shell, "./", to, NULL},
+                          .dir = bk_text(volume, "from")};
+    rc = rc < 0 ? rc : run_rsync(rsync, is_last, err);
+    plug_close(peer);
+    return rc;
+}
+
+static int
+prepare_for(int peer, const struct greeting *g, const char *to, struct mu_error *err)
+{
+    if (to[0] == '\0' || le64toh(g->same_count) > FILES_MAX) {
+        return mu_fail(err, MU_E_INVALID,
+                       "the volume '%s' is not expected, or has too many files",
+                       g->volume);
+    }
+    struct changes c = {.disk_bytes = le64toh(g->disk_bytes),
+                        .same.count = le64toh(g->same_count)};
+    c.same.v = mu_xcalloc(c.same.count, sizeof(uint64_t));
+    int rc = hear(peer, c.same.v, c.same.count * sizeof(uint64_t), err);
+    if (rc == 0) {
+        order_bytes(&c.same);
+        rc = scratch_make_dir(to, err);
+    }
+    rc = rc < 0 ? rc : confine(to, 0, err);
+    rc = rc < 0 ? rc : changes_prepare(&c, NULL, to, err);
+    changes_release(&c);
+    return rc;
+}
+
+int copy_accept(const json_t *order, json_t *result, struct mu_error *err)
+{
+    struct greeting g = {0};
+    int peer = open_peer(order, err);
+    int rc = peer < 0 ? peer : hear(peer, &g, sizeof(g), err);
+    g.volume[TEXT_BYTES - 1] = '\0';
+    (void)json_object_set_new(result, "volume", bk_string(g.volume));
+    (void)json_object_set_new(result, "last", json_boolean(g.is_last != 0));
+    const char *to = bk_text(json_object_get(order, "directories"), g.volume);
+    rc = rc < 0 ? rc : prepare_for(peer, &g, to, err);
+    char refusal[TEXT_BYTES] = "", abilities[TEXT_BYTES + 4] = "-e.";
+    (void)snprintf(refusal, sizeof(refusal), "%s", rc < 0 ? err->text : "");
+    (void)plug_write_all(peer, refusal, sizeof(refusal));
+    rc = rc < 0 ? rc : hear(peer, abilities + 3, TEXT_BYTES, err);
+    struct child rsync = {
+        .argv = (const char *[]){RSYNC, "--server", abilities, ".", ".", NULL},
+        .dir = to,
+        .input_fd = peer,
+        .output_fd = peer};
+    rc = rc < 0 ? rc : run_rsync(rsync, g.is_last != 0, err);
+    if (rc < 0) {
+        /* A close with unread bytes resets the connection, and could overtake the reason.
+         */
+        (void)poll(&(struct pollfd){peer, POLLRDHUP, 0}, 1, 500);
+    }
+    /* Then little is left to sync while the app is stopped. */
+    return rc < 0 || g.is_last != 0 ? rc : scratch_sync(to, err);
+}
+
+/* ---- passes ---- */
+
+static int copy_volume(const json_t *order, size_t index, struct mu_error *err)
+{
+    const json_t *volume = json_array_get(json_object_get(order, "volumes"), index);
+    const char *from = bk_text(volume, "from"), *to = bk_text(volume, "to");
+    const char *path = bk_text(order, "path"), *below = path + strcspn(path, "/");
+    bool is_last = json_is_true(json_object_get(order, "last"));
+    mu_auto_free char *memory =
+        mu_xasprintf("%s/settled-%zu", bk_text(order, "scratch"), index);
+    mu_auto_free char *top = mu_xasprintf("%s%s", from, below);
+    struct changes c = {0};
+    int rc = changes_find(top, memory, is_last, &c, err);
+    if (rc == 0 && path[0] != '\0' && !c.has_data) {
+        rc = mu_fail(err, -ENOENT,
+                     "the path '%s' is missing, empty or a link. The command must write "
+                     "its dump there",
+                     path);
+    }
+    if (rc == 0 && !is_last) {
+        child_note("copying",
+                   "copies the volume '%s' (%" PRIu64 " MB) while the app runs",
+                   bk_text(volume, "name"), c.disk_bytes >> 20);
+    }
+    if (rc == 0 && to[0] == '\0') {
+        rc = send_volume(order, volume, &c, err);
+    } else if (rc == 0) {
+        mu_auto_free char *part = mu_xasprintf("./%s", below + (below[0] == '/'));
+        struct child rsync = {
+            .argv = (const char *[]){RSYNC, "--relative", part, to, NULL}, .dir = from};
+        rc = changes_prepare(&c, from, to, err);
+        rc = rc < 0 ? rc : run_rsync(rsync, is_last, err);
+    }
+    if (rc == 0) {
+        changes_remember(&c, memory);
+    }
+    changes_release(&c);
+    return rc;
+}
+
+static int copy_pass(const json_t *order, struct mu_error *err)
+{
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < json_array_size(json_object_get(order, "volumes"));
+         i++) {
+        rc = copy_volume(order, i, err);
+    }
+    return rc;
+}
+
+int copy_step(const json_t *order, json_t *result, struct mu_error *err)
+{
+    const json_t *volumes = json_object_get(order, "volumes");
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < json_array_size(volumes); i++) {
+        const char *to = bk_text(json_array_get(volumes, i), "to");
+        rc = confine(bk_text(json_array_get(volumes, i), "from"), MS_RDONLY, err);
+        if (rc == 0 && to[0] != '\0') {
+            rc = scratch_make_dir(to, err);
+            rc = rc < 0 ? rc : confine(to, 0, err);
+        }
+    }
+    if (rc == 0 && json_is_true(json_object_get(order, "last"))) {
+        bool freezes = json_array_size(json_object_get(order, "users")) > 0;
+        uint64_t began_ms = child_now_ms();
+        rc = freezes ? freeze_during(order, copy_pass, err) : copy_pass(order, err);
+        (void)json_object_set_new(
+            result, "pauseMs",
+            json_integer(freezes ? (json_int_t)(child_now_ms() - began_ms) : 0));
+        return rc;
+    }
+    uint64_t previous_ms = UINT64_MAX;
+    for (int i = 0; rc == 0 && i < PASSES_MAX; i++) {
+        uint64_t began_ms = child_now_ms();
+        rc = copy_pass(order, err);
+        uint64_t took_ms = child_now_ms() - began_ms;
+        if (took_ms < SHORT_PASS_MS || took_ms > previous_ms / 3 * 2) {
+            break;
+        }
+        previous_ms = took_ms;
+    }
+    return rc;
+}

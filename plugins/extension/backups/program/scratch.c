@@ -1,0 +1,109 @@
+/* See scratch.h. */
+#include "program/scratch.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "common/alloc.h"
+#include "common/files.h"
+#include "common/os/tree.h"
+#include "parts.h"
+
+static char *parent_of(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return mu_xstrndup(path, slash != NULL ? (size_t)(slash - path) + 1 : 0);
+}
+
+int scratch_make_dir(const char *path, struct mu_error *err)
+{
+    mu_auto_free char *parent = parent_of(path);
+    bool is_made = (mkdir(parent, 0700) == 0 || errno == EEXIST) &&
+                   (mkdir(path, 0700) == 0 || errno == EEXIST);
+    return is_made ? 0 : child_errno(err, "make", path);
+}
+
+static int remove_all(const char *path, struct mu_error *err)
+{
+    mu_auto_free char *parent = parent_of(path);
+    int dir = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int rc = dir < 0 ? -errno : plug_tree_remove(dir, path + strlen(parent), NULL, NULL);
+    plug_close(dir);
+    errno = -rc;
+    return rc < 0 && rc != -ENOENT ? child_errno(err, "remove", path) : 0;
+}
+
+static int remove_places(const char *scratch, struct mu_error *err)
+{
+    int rc = 0;
+    for (size_t i = 0; rc == 0; i++) {
+        mu_auto_free char *link = mu_xasprintf("%s/place-%zu", scratch, i);
+        char place[PATH_MAX] = "";
+        if (readlink(link, place, sizeof(place) - 1) <= 0) {
+            break;
+        }
+        rc = remove_all(place, err);
+    }
+    return rc;
+}
+
+int scratch_remove(const char *scratch, struct mu_error *err)
+{
+    int rc = remove_places(scratch, err);
+    return rc < 0 ? rc : remove_all(scratch, err);
+}
+
+int scratch_make(const json_t *order, struct mu_error *err)
+{
+    const char *scratch = bk_text(order, "scratch");
+    const json_t *places = json_object_get(order, "places");
+    int rc = places != NULL ? scratch_remove(scratch, err) : 0;
+    rc = rc < 0 ? rc : scratch_make_dir(scratch, err);
+    for (size_t i = 0; rc == 0 && i < json_array_size(places); i++) {
+        const char *place = json_string_value(json_array_get(places, i));
+        mu_auto_free char *link = mu_xasprintf("%s/place-%zu", scratch, i);
+        rc = symlink(place, link) < 0 || plug_sync_dir(scratch) < 0
+                 ? child_errno(err, "make", link)
+                 : scratch_make_dir(place, err);
+        rc = rc < 0 ? rc : scratch_check_room(place, 0, err);
+    }
+    return rc;
+}
+
+int scratch_check_room(const char *dir, uint64_t bytes, struct mu_error *err)
+{
+    struct statvfs fs;
+    if (statvfs(dir, &fs) < 0) {
+        return child_errno(err, "measure", dir);
+    }
+    /* A quarter more than the limits of kept_disk_is_short() in lib/domain/kept.c. */
+    uint64_t reserve =
+        MIN((uint64_t)fs.f_blocks * fs.f_frsize / 16, UINT64_C(1280) << 20);
+    uint64_t left = (uint64_t)fs.f_bavail * fs.f_frsize;
+    if (left < reserve || left - reserve < bytes) {
+        return mu_fail(err, -ENOSPC,
+                       "the disk is too full: the copy needs %" PRIu64
+                       " MB more, %" PRIu64 " MB must stay free, and %" PRIu64
+                       " MB are free. Make room on the disk of '%s'",
+                       bytes >> 20, reserve >> 20, left >> 20, dir);
+    }
+    return fs.f_favail < MIN(fs.f_files / 16, 12500)
+               ? mu_fail(err, -ENOSPC,
+                         "the disk is too full: it has few free inodes. Remove files "
+                         "from the disk of '%s'",
+                         dir)
+               : 0;
+}
+
+int scratch_sync(const char *dir, struct mu_error *err)
+{
+    int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int rc = fd < 0 || syncfs(fd) < 0 ? child_errno(err, "sync", dir) : 0;
+    plug_close(fd);
+    return rc;
+}

@@ -1,0 +1,223 @@
+"""The program muster-volume alone: exact copies, and freezes that always end. The test plays the agents. It needs root."""
+import contextlib
+import json
+import mmap
+import os
+import pathlib
+import shutil
+import signal
+import socket
+import stat
+import struct
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import uuid
+
+import cluster
+from cluster import check, wait
+
+PROGRAM = pathlib.Path(cluster.MUSTER).parent / "muster-volume"
+MB = 1 << 20
+ACL = struct.pack("<I" + "HHi" * 5, 2, 1, 7, -1, 2, 5, 77, 4, 5, -1, 16, 5, -1, 32, 0, -1)
+
+
+class Step:
+    def __init__(self, order, program=PROGRAM, **options):
+        self.line, theirs = socket.socketpair()
+        with theirs:
+            self.popen = subprocess.Popen([program], stdin=theirs, stdout=theirs, **options)
+        self.line.sendall(json.dumps(order, default=str).encode() + b"\n")
+        self.line.settimeout(120)
+
+    def result(self, on_socket=None):
+        text = b""
+        while (piece := socket.recv_fds(self.line, 65536, 1))[0]:
+            text += piece[0]
+            for fd in piece[1]:
+                on_socket(socket.socket(fileno=fd))
+        self.popen.wait()
+        return json.loads(text.splitlines()[-1])
+
+
+def pump(source, sink):
+    with contextlib.suppress(OSError):
+        while data := source.recv(MB):
+            sink.sendall(data)
+    with contextlib.suppress(OSError):
+        sink.shutdown(socket.SHUT_RDWR)
+
+
+class Work:
+    def __init__(self, top, is_move=False):
+        self.top = pathlib.Path(tempfile.mkdtemp(dir=top))
+        self.volume, self.scratch, self.is_move, self.options = self.top / "volume", self.top / "disk/scratch", is_move, {}
+        self.to = self.scratch / "volumes/data"
+        self.volume.mkdir()
+        self.scratch.parent.mkdir()
+
+    def begin(self, step="copy", **more):
+        volume = {"name": "data", "from": self.volume, "to": "" if self.is_move else self.to}
+        return Step({"step": step, "scratch": self.scratch, "volumes": [volume], "directories": {"data": self.to}, **more}, **self.options)
+
+    def copy(self, fails_with=None, **more):
+        def accept(near):
+            answer = self.begin("accept").result(lambda far: [threading.Thread(target=pump, args=ends).start() for ends in ((near, far), (far, near))])
+            check(answer["ok"] or fails_with, "the peer takes the pass", answer)
+        result = self.begin(**more).result(accept)
+        check(fails_with in result.get("reason", "") if fails_with else result["ok"], f"the copy ends with {fails_with or 'success'}", result)
+
+    def check_equal(self):
+        difference = facts(self.volume) ^ facts(self.to)
+        check(not difference, "the copy is exact", self.is_move, *sorted(difference))
+
+    def replace_rsync(self, script):
+        (self.top / "rsync").write_text(f"#!/bin/sh\n{script}\n")
+        (self.top / "rsync").chmod(0o755)
+        self.options = {"env": {"PATH": f"{self.top}:{os.environ['PATH']}"}}
+
+
+def facts(top):
+    def of(path):
+        s = path.lstat()
+        content = os.readlink(path) if path.is_symlink() else (hash(path.read_bytes()), s.st_nlink) if path.is_file() else None
+        attributes = sorted((name, os.getxattr(path, name, follow_symlinks=False)) for name in os.listxattr(path, follow_symlinks=False))
+        return repr((str(path.relative_to(top)), stat.filemode(s.st_mode), s.st_uid, s.st_gid, s.st_mtime_ns, content, attributes))
+    return {of(path) for path in (top, *top.rglob("*"))}
+
+
+def shell(directory, script, **options):
+    subprocess.run(["sh", "-ec", script], cwd=directory, check=True, **options)
+
+
+def the_last_pass_is_exact():
+    with tempfile.TemporaryDirectory() as top:
+        works, maps = [Work(top), Work(top, is_move=True)], []
+        for w in works:
+            shell(w.volume, "mkdir a b; echo 1 >a/f; echo 2 >b/f; touch -r a/f b/f; echo old >small; echo x >mapped; echo x >gone; echo x >one; ln one two; mkfifo fifo\n"
+                            "ln -s /etc/passwd link; truncate -s 16M holes; head -c 2M /dev/urandom >large; cp large twin; ln twin parted; chown -h 70:71 . link large; chmod 4750 large")
+            for path in (w.volume, w.volume / "large"):
+                os.setxattr(path, "user.colour", b"red")
+                os.setxattr(path, "system.posix_acl_access", ACL)
+            for name in ("mapped", "large", "holes"):
+                with open(w.volume / name, "r+b") as file:
+                    maps.append(mmap.mmap(file.fileno(), 0))
+                maps[-1][0] = 1
+        made = int(time.time())
+        wait(lambda: time.time() > made + 2.1, "the files are old enough to be trusted")
+        for w in works:
+            w.copy()
+            w.check_equal()
+        for m in maps:
+            m[0] = 2
+        for w in works:
+            shell(w.volume, "touch -r small gone; echo new >small; touch -r gone small; rm gone parted; cp large parted; mv a c; mv b a; mv c b")
+            w.copy(last=True)
+            w.check_equal()
+            check((w.to / "holes").stat().st_blocks * 512 < MB, "holes stay")
+            check(w.scratch.stat().st_mode & 0o77 == 0, "the scratch is closed")
+
+
+def an_agent_without_root_copies_its_own_files():
+    with tempfile.TemporaryDirectory() as top:
+        for w in (Work(top), Work(top, is_move=True)):
+            w.options = {"user": 65534, "group": 65534, "cwd": top, "program": shutil.copy(PROGRAM, w.top)}
+            shell(w.volume, f"mkdir d; head -c 2M /dev/urandom >d/f; ln -s /etc link; chmod 500 d d/f; chown -Rh 65534:65534 {top}")
+            w.copy()
+            shell(w.volume, "echo more >>d/f")
+            w.copy(last=True)
+            w.check_equal()
+            check(w.begin("clean").result()["ok"] and not w.scratch.exists(), "the scratch is removed")
+
+
+def no_link_leads_out():
+    with tempfile.TemporaryDirectory() as top:
+        w = Work(top)
+        shell(w.volume, "mkdir -p ../outside/sub dumps/new; echo x | tee ../outside/sub/f other >dumps/new/f; touch empty; ln -s $PWD/../outside link; chown 70 . dumps")
+        for path in ("link", "link/", "link/sub", "empty", "missing"):
+            w.copy("missing, empty or a link", last=True, path=f"data/{path}")
+        w.copy(last=True, path="data/dumps/new")
+        check(len(facts(w.to)) == 4 and facts(w.to) < facts(w.volume), "the path arrives alone, with the directories above it", facts(w.to), facts(w.volume))
+        w.copy()
+        # This is what rsync would do if a directory became a link behind its back.
+        w.replace_rsync(f"cat link/sub/f >/dev/null 2>&1 && exit 1; exec {shutil.which('rsync')} \"$@\"")
+        for w.is_move in (False, True):
+            w.copy(last=True)
+
+
+def a_failure_has_a_reason():
+    with tempfile.TemporaryDirectory() as top:
+        for w in (Work(top), Work(top, is_move=True)):
+            shell(w.top, "mount -t tmpfs -o size=4m none disk; head -c 3900K /dev/urandom >volume/f")
+            try:
+                w.copy("the disk is too full")
+                os.truncate(w.volume / "f", 2 * MB)
+                w.replace_rsync(f"head -c 3M /dev/zero >{w.top}/disk/filler; exec {shutil.which('rsync')} \"$@\"")
+                w.copy("the disk is too full")
+            finally:
+                shell(w.top, "umount disk")
+            w.options = {"env": {"PATH": top}}
+            w.copy("apt-get install rsync")
+        w = Work(top)
+        w.replace_rsync("sleep 600")
+        w.copy("no progress", silenceMs=500)
+
+
+def freeze_and_end(top, user, is_frozen, how):
+    w = Work(top)
+    w.replace_rsync(f"echo $PPID >{w.top}/new; mv {w.top}/new {w.top}/pid; until [ -e {w.top}/go ]; do sleep 0.02; done")
+    step = w.begin(last=True, users=[user], freezeMs=300 if how == "deadline" else 600000)
+    if how == "deadline":
+        check("maxPauseSeconds" in step.result()["reason"], "the pause has a limit")
+    else:
+        wait((w.top / "pid").exists, "the pass begins")
+        check(is_frozen(), "the task is frozen")
+        worker = int((w.top / "pid").read_text())
+    if how == "success":
+        (w.top / "go").touch()
+        check(step.result()["ok"], "the copy succeeds")
+    elif how == "agent":
+        step.line.close()
+    elif how in ("first", "worker"):
+        os.kill(worker if how == "worker" else step.popen.pid, signal.SIGKILL)
+    elif how == "all":
+        session = subprocess.check_output(["ps", "-o", "pid=", "-s", str(worker)]).split()
+        cluster.kill([*{int(pid) for pid in session if os.path.realpath(f"/proc/{int(pid)}/exe") == str(PROGRAM.resolve())} - {worker}, worker, step.popen.pid])
+        check(is_frozen() and w.begin("clean").result()["ok"], "the next agent finds the task frozen")
+    wait(lambda: not is_frozen() and not cluster.processes_with(str(w.top)), f"the task goes on, and the step is gone: {how}")
+    step.popen.wait()
+
+
+def every_freeze_ends():
+    name = f"muster-test-{uuid.uuid4()}"
+    tops = [p for p in map(pathlib.Path, ("/sys/fs/cgroup", "/sys/fs/cgroup/unified", "/sys/fs/cgroup/freezer")) if os.access(p / "cgroup.procs", os.W_OK)]
+    for group in [None, *(top / name for top in tops)]:
+        task = subprocess.Popen(["sh", "-c", "sleep 600 & echo $!; wait"], stdout=subprocess.PIPE, start_new_session=True)
+        pids = [int(task.stdout.readline()), task.pid]
+
+        def is_frozen():
+            if group:
+                return any(text in path.read_text() for path, text in ((group / "freezer.state", "FROZEN"), (group / "cgroup.events", "frozen 1")) if path.exists())
+            return ") T " in pathlib.Path(f"/proc/{pids[0]}/stat").read_text()
+        try:
+            for pid in pids if group else ():
+                group.mkdir(exist_ok=True)
+                (group / "cgroup.procs").write_text(str(pid))
+            with tempfile.TemporaryDirectory() as top:
+                for how in ("success", "deadline", "agent", "first", "worker", "all"):
+                    freeze_and_end(top, {"task": "t", "container": name, "containerizer": "other", "pid": task.pid}, is_frozen, how)
+        finally:
+            if group and (group / "freezer.state").exists():
+                (group / "freezer.state").write_text("THAWED")
+            cluster.kill(pids)
+            task.wait()
+            cluster.remove_cgroups(name)
+
+
+if __name__ == "__main__":
+    if os.geteuid() != 0:
+        print("skipped: this test needs root")
+        sys.exit(77)
+    cluster.main(the_last_pass_is_exact, an_agent_without_root_copies_its_own_files, no_link_leads_out, a_failure_has_a_reason, every_freeze_ends)
