@@ -32,6 +32,7 @@
 #include "cli/jobs/views.h"
 #include "cli/masters/list.h"
 #include "cli/masters/recover.h"
+#include "cli/masters/targets.h"
 #include "cli/volumes/backups.h"
 #include "cli/volumes/copy.h"
 #include "cli/volumes/operations.h"
@@ -764,6 +765,39 @@ static const struct cli_command table[] = {
      .most = 1,
      .first = CLI_FILE,
      .run = cli_backup_restore},
+    {.name = "backup recover",
+     .arguments = "URL",
+     .summary = "bring a lost cluster back from a target",
+     .text = "Run it in a new cluster. It restores apps, jobs, secrets and pushed "
+             "images. 'muster volume restore' then brings the data of each app.\n"
+             "\n"
+             "  muster backup recover /mnt/backups --password-file=password --gone",
+     .options = CLI_BIT(CLI_LOGIN_FILE) | CLI_BIT(CLI_PASSWORD_FILE) |
+                CLI_BIT(CLI_SAVE_ID) | CLI_BIT(CLI_ALL_GONE) | CLI_BIT(CLI_REPLACE) |
+                CLI_BIT(CLI_YES),
+     .least = 1,
+     .most = 1,
+     .first = CLI_TEXT,
+     .run = cli_backup_recover},
+    {.name = "backup target",
+     .arguments = "add|list|remove [NAME [URL]]",
+     .summary = "add, list or remove the places for backups",
+     .text =
+         "'add' tests the target, and saves the cluster there. For a new target, it "
+         "prints a password once. Keep that outside the cluster. Repeat 'add' to replace "
+         "the login. A directory must be mounted on every host. 'remove' deletes no "
+         "backup.\n"
+         "\n"
+         "  muster backup target add nas /mnt/backups\n"
+         "  muster backup target add box sftp:me@example.com:muster --login=id_ed25519\n"
+         "  muster backup target add s3 s3:https://example.com/bucket --login=keys",
+     .options =
+         CLI_BIT(CLI_LOGIN_FILE) | CLI_BIT(CLI_PASSWORD_FILE) | CLI_BIT(CLI_REPLACE_URL),
+     .least = 1,
+     .most = 3,
+     .first = CLI_TEXT,
+     .rest = CLI_TEXT,
+     .run = cli_backup_target},
     {.name = "convert",
      .arguments = "",
      .summary = "print a Compose file as the definition of a group",

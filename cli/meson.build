@@ -100,6 +100,7 @@ cli_sources = files(
     'jobs/views.c',
     'masters/list.c',
     'masters/recover.c',
+    'masters/targets.c',
     'move/census.c',
     'move/choice.c',
     'move/move.c',

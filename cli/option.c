@@ -176,6 +176,19 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                              "Delete all other files of the volume."},
     [CLI_REPLACE_HOST] = {"replace", 0, "HOST", CLI_TEXT,
                           "Take the place of this master, which is lost."},
+    [CLI_LOGIN_FILE] = {"login", 0, "FILE", CLI_FILE,
+                        "For S3, a file with the lines AWS_ACCESS_KEY_ID=... and "
+                        "AWS_SECRET_ACCESS_KEY=... For SFTP, a private key of SSH."},
+    [CLI_PASSWORD_FILE] =
+        {"password-file", 0, "FILE", CLI_FILE,
+         "The file with the target's password, or - for standard input."},
+    [CLI_REPLACE_URL] = {"replace", 0, NULL, CLI_NOTHING,
+                         "Give the target another URL. No backup is copied there."},
+    [CLI_SAVE_ID] = {"backup", 0, "ID", CLI_TEXT,
+                     "Take this save of the cluster. Default: the latest."},
+    [CLI_ALL_GONE] = {"gone", 0, NULL, CLI_NOTHING,
+                      "The old hosts are lost for good, so remove them. Volumes without "
+                      "backups then begin empty."},
     [CLI_EXACT] =
         {"exact", 0, NULL, CLI_NOTHING,
          "Store every byte, also the end of a single line, and accept an empty value."},

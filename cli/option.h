@@ -100,6 +100,11 @@ enum cli_option {
     CLI_DEADLINE,
     CLI_GONE,
     CLI_LOSE,
+    CLI_LOGIN_FILE,
+    CLI_PASSWORD_FILE,
+    CLI_REPLACE_URL,
+    CLI_SAVE_ID,
+    CLI_ALL_GONE,
     CLI_CA_SHA256,
     CLI_OPTION_COUNT
 };

@@ -301,24 +301,22 @@ static int wait_until_loaded(struct cli_session *s)
     return status;
 }
 
-int cli_backup_restore(struct cli_session *s)
+int cli_backup_restore_bytes(struct cli_session *s,
+                             const char *path,
+                             const struct mu_buf *bytes,
+                             bool has_keys)
 {
-    const char *path = s->args.words.v[0];
-    struct mu_buf bytes;
     struct backup_file file = {0};
     struct mu_error err;
-    mu_buf_init(&bytes, MU_BACKUP_MAX);
-    int rc = cli_read_bytes(path, &bytes);
-    rc = rc < 0 ? mu_fail(&err, rc, "%s", mu_strerror(rc))
-                : backup_file_decode(mu_buf_str(&bytes), bytes.len, &file, &err);
-    if (rc < 0) {
+    if (backup_file_decode(mu_buf_str(bytes), bytes->len, &file, &err) < 0) {
         cli_error(s, "%s cannot be restored: %s.", path, err.text);
-        mu_buf_release(&bytes);
         return CLI_FAILED;
     }
-    int status = announce(s, path, &file, bytes.len);
+    int status = announce(s, path, &file, bytes->len);
     warn_of_down_machines(s, &file);
-    warn_of_other_key(s, &file);
+    if (!has_keys) {
+        warn_of_other_key(s, &file);
+    }
     if (status == CLI_DONE && !cli_has(&s->args, CLI_DRY_RUN)) {
         /* A script is not asked. Without --replace, it cannot replace any state. */
         bool is_confirmed =
@@ -326,9 +324,20 @@ int cli_backup_restore(struct cli_session *s)
             cli_confirm(s, cli_has(&s->args, CLI_REPLACE)
                                ? "Replace all apps and settings of the cluster with it?"
                                : "Restore it?");
-        status = is_confirmed ? send_file(s, &bytes) : CLI_FAILED;
+        status = is_confirmed ? send_file(s, bytes) : CLI_FAILED;
         status = status == CLI_DONE ? wait_until_loaded(s) : status;
     }
-    mu_buf_release(&bytes);
     return status;
+}
+
+int cli_backup_restore(struct cli_session *s)
+{
+    const char *path = s->args.words.v[0];
+    MU_AUTO_BUF(bytes, MU_BACKUP_MAX);
+    int rc = cli_read_bytes(path, &bytes);
+    if (rc < 0) {
+        cli_error(s, "%s cannot be restored: %s.", path, mu_strerror(rc));
+        return CLI_FAILED;
+    }
+    return cli_backup_restore_bytes(s, path, &bytes, false);
 }

@@ -108,6 +108,18 @@ static int operate(struct cli_session *s, json_t *call)
     return status;
 }
 
+bool cli_node_is_live(const json_t *answer, const char *id)
+{
+    const json_t *node = cli_find(json_object_get(answer, "nodes"), "id", id);
+    return node != NULL && is_connected(node);
+}
+
+int cli_node_mark_gone(struct cli_session *s, const char *id)
+{
+    return operate(s, json_pack("{s:s, s:{s:{s:s}}}", "type", "MARK_AGENT_GONE",
+                                "mark_agent_gone", "agent_id", "value", id));
+}
+
 /* ---- waiting ---- */
 
 struct drain {
@@ -369,8 +381,7 @@ static int remove_node(struct cli_session *s, const json_t *node)
     if (!is_confirmed(s, host, "Is the host switched off for good?")) {
         return CLI_FAILED;
     }
-    int status = operate(s, json_pack("{s:s, s:{s:{s:s}}}", "type", "MARK_AGENT_GONE",
-                                      "mark_agent_gone", "agent_id", "value", id));
+    int status = cli_node_mark_gone(s, id);
     if (status == CLI_DONE && s->wants_json) {
         cli_print_json(s, json_pack("{s:s, s:s, s:s}", "node", id, "hostname", host,
                                     "result", "removed"));

@@ -14,6 +14,9 @@ int cli_find_node(struct cli_session *s,
                   const char *wanted,
                   bool prefers_dead,
                   json_t **out);
+/* Does this answer of /muster/nodes show the agent as connected? */
+bool cli_node_is_live(const json_t *answer, const char *id);
+int cli_node_mark_gone(struct cli_session *s, const char *id);
 
 int cli_node_drain(struct cli_session *s);
 int cli_node_undrain(struct cli_session *s);

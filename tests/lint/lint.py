@@ -153,6 +153,8 @@ MAY_MATCH_WORDS = {
     # The others match the texts of other programs.
     "cli/compose/mounts.c": "the PEM header of a private key",
     "cli/documents/yaml_reader.c": "libyaml's errors",
+    "plugins/extension/backups/program/repository.c": "the errors of restic and ssh",
+    "plugins/extension/backups/program/restic.c": "restic's warnings",
     "core/agent/machine/retirement.c": "Mesos' 'marked gone', which Muster's masters repeat",
     "core/http/client/http_call.c": "OpenSSL's errors",
     "core/journal/journal_file.c": "/proc/locks",

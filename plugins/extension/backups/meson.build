@@ -2,7 +2,7 @@ backups_sources = files('parts.c', 'plugin.c', 'leader/trial.c')
 
 backups_sources += files('run.c', 'agent/steps.c', 'agent/tunnel.c', 'agent/works.c')
 
-# targets/
+backups_sources += files('targets/address.c', 'targets/errands.c', 'targets/records.c', 'targets/targets.c')
 
 # leader/ and machine/
 

@@ -4,13 +4,14 @@
 #include "agent/works.h"
 #include "common/alloc.h"
 #include "parts.h"
+#include "targets/targets.h"
 
 enum { LEADER_WAIT_MS = 3000, ANSWER_MS = 3600 * 1000 };
 
 static const struct bk_part *const parts[] = {
     &bk_agent_part,
 
-    /* bk_targets_part */
+    &bk_targets_part,
 
     /* bk_leader_part */
     NULL};

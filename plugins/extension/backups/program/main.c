@@ -15,13 +15,8 @@
 #include "program/child.h"
 #include "program/copy.h"
 #include "program/freeze.h"
+#include "program/restic.h"
 #include "program/scratch.h"
-
-static int do_step(const json_t *order, json_t *result, struct mu_error *err)
-{
-    (void)result; /* restic_step */
-    return mu_fail(err, MU_E_INVALID, "the step '%s' is unknown", bk_text(order, "step"));
-}
 
 /* Put the order's `directories` that exist into the result. */
 static int
@@ -48,7 +43,7 @@ static int dispatch(const json_t *order, json_t *result, struct mu_error *err)
 {
     const char *step = bk_text(order, "step"), *scratch = bk_text(order, "scratch");
     if (scratch[0] == '\0') {
-        return do_step(order, result, err);
+        return restic_step(order, result, err);
     }
     freeze_undo(scratch);
     if (strcmp(step, "clean") == 0) {
@@ -67,7 +62,7 @@ static int dispatch(const json_t *order, json_t *result, struct mu_error *err)
     if (strcmp(step, "adopt") == 0) {
         return check_arrivals(order, true, result, err);
     }
-    rc = do_step(order, result, err);
+    rc = restic_step(order, result, err);
     return rc >= 0 && strcmp(step, "download") == 0
                ? check_arrivals(order, false, result, err)
                : rc;

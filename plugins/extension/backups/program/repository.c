@@ -1,0 +1,258 @@
+/* See repository.h. */
+#include "program/repository.h"
+
+#include <errno.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/alloc.h"
+#include "common/files.h"
+#include "parts.h"
+#include "program/child.h"
+
+#define ALIAS "target"
+#define DAMAGED "the repository is damaged: see 'restic check --read-data'"
+#define NO_LOGIN "the target refuses the login: 'muster backup target add' replaces it"
+#define FULL "the target or this host's disk is full"
+#define AWAY "the target cannot be reached"
+
+/* restic 0.14 ends with 1 after nearly every failure. The first matching row counts. */
+static const struct {
+    const char *words, *reason;
+} causes[] = {
+    {"wrong password", "the password is wrong"},
+    {"no space left", FULL},
+    {"quota exceeded", FULL},
+    {"SSH_FX_FAILURE", "the target cannot write, and may be full"},
+    {"Host key verification failed",
+     "the target's host has another key: if that is right, repeat 'muster backup target "
+     "add'"},
+    {"Permission denied (", NO_LOGIN},
+    {"Access Denied", NO_LOGIN},
+    {"Access Key Id", NO_LOGIN},
+    {"signature we calculated", NO_LOGIN},
+    {"\"ssh\": executable file not found",
+     "ssh is not installed: apt-get install openssh-client"},
+    {"connect to host", AWAY},
+    {"resolve hostname", AWAY},
+    {"dial tcp", AWAY},
+    {"verification failed", DAMAGED},
+    {"invalid data returned", DAMAGED},
+    {"not found in", DAMAGED},
+    {"nonce is invalid", DAMAGED},
+    {"already locked", "the repository is locked, and a dead lock ends after 30 minutes"},
+    {"permission denied", "a file's owner or mode forbids the access"},
+    {"Load(<data/", "the repository cannot be read, and may be damaged"},
+};
+
+static int memory_file(const char *before, const char *text)
+{
+    int fd = memfd_create("muster", MFD_CLOEXEC);
+    if (fd >= 0 && (fchmod(fd, 0600) < 0 ||
+                    (text[0] != '\0' && dprintf(fd, "%s%s\n", before, text) < 0))) {
+        plug_close(fd);
+        return -1;
+    }
+    return fd;
+}
+
+int repository_open(struct repository *r,
+                    const json_t *order,
+                    bool is_first_contact,
+                    struct mu_error *err)
+{
+    const json_t *spec = json_object_get(order, "repository");
+    const char *url = bk_text(spec, "url");
+    *r = (struct repository){.spec = spec,
+                             .dir = bk_text(order, "dir"),
+                             .password_fd = memory_file("", bk_text(spec, "password")),
+                             .key_fd = memory_file("", bk_text(spec, "login")),
+                             .hosts_fd = memory_file(ALIAS " ", bk_text(spec, "hostKey")),
+                             .output.max = 64u << 20,
+                             .errors.max = 1u << 20};
+    if (r->password_fd < 0 || r->key_fd < 0 || r->hosts_fd < 0) {
+        return mu_fail(err, -EIO, "no file can be made in memory: %s",
+                       mu_strerror(-errno));
+    }
+    int rc = bk_address_parse(url, bk_text(spec, "login"), &r->address, err);
+    /* restic would create the directory, and the backup would die with this host. */
+    mu_auto_free char *mark =
+        mu_xasprintf("%s/%s", url, is_first_contact ? "" : "cluster/config");
+    if (rc == 0 && r->address.kind == BK_DIRECTORY && access(mark, F_OK) < 0) {
+        return mu_fail(err, MU_E_UNAVAILABLE,
+                       "the target's directory must be mounted on this host: '%s': %s",
+                       mark, mu_strerror(-errno));
+    }
+    (void)snprintf(r->origin, sizeof(r->origin), "muster-%013lld",
+                   (long long)bk_number(spec, "origin"));
+    /* ssh closes the descriptors that it inherits, so it opens those of this process. */
+    (void)snprintf(
+        r->ssh, sizeof(r->ssh),
+        "--option=sftp.command=ssh -F /dev/null -oBatchMode=yes -oIdentitiesOnly=yes "
+        "-oIdentityAgent=none -oLogLevel=ERROR -oUpdateHostKeys=no -oHostKeyAlias=" ALIAS
+        " -oGlobalKnownHostsFile=/dev/null -oUserKnownHostsFile=/proc/%d/fd/%d "
+        "-oStrictHostKeyChecking=%s -i /proc/%d/fd/%d -l %s -p %s -s %s sftp",
+        getpid(), r->hosts_fd, is_first_contact ? "accept-new" : "yes", getpid(),
+        r->key_fd, r->address.user, r->address.port, r->address.host);
+    return rc;
+}
+
+void repository_close(struct repository *r)
+{
+    plug_close(r->password_fd);
+    plug_close(r->key_fd);
+    plug_close(r->hosts_fd);
+    mu_buf_release(&r->output);
+    mu_buf_release(&r->errors);
+}
+
+json_t *repository_host_key(const struct repository *r)
+{
+    char text[4096] = "";
+    if (pread(r->hosts_fd, text, sizeof(text) - 1, sizeof(ALIAS)) > 0) {
+        text[strcspn(text, "\n")] = '\0';
+    }
+    return bk_string(text);
+}
+
+/* No line counts as progress, because restic also prints them while it waits. */
+static bool on_line(void *arg, const char *line, bool is_stderr)
+{
+    struct repository *r = arg;
+    json_auto_t *json = json_loads(line, 0, NULL);
+    const json_t *share = json_object_get(json, "percent_done");
+    if (is_stderr && bk_text(json, "item")[0] != '\0') {
+        /* Later versions than 0.14 have a message instead of the number. */
+        const json_t *error = json_object_get(json, "error");
+        int code = (int)-bk_number(error, "Err");
+        (void)mu_buf_printf(&r->errors, "%s: %s\n", bk_text(json, "item"),
+                            code < 0 ? mu_strerror(code) : bk_text(error, "message"));
+    } else if (is_stderr) {
+        const char *message = bk_text(json, "message"); /* since restic 0.18 */
+        (void)mu_buf_printf(&r->errors, "%s\n", message[0] != '\0' ? message : line);
+    } else if (share != NULL) {
+        child_note(NULL, "has saved %.0f%%", 100 * json_number_value(share));
+    } else if (json_object_get(json, "snapshot_id") != NULL) {
+        (void)snprintf(r->snapshot, sizeof(r->snapshot), "%.8s",
+                       bk_text(json, "snapshot_id"));
+    }
+    return false;
+}
+
+static const char **list_of(const json_t *array)
+{
+    const char **list = mu_xcalloc(json_array_size(array) + 1, sizeof(*list));
+    for (size_t i = 0; i < json_array_size(array); i++) {
+        list[i] = json_string_value(json_array_get(array, i));
+    }
+    return list;
+}
+
+static json_t *environment_of(const struct repository *r)
+{
+    json_t *env = json_array();
+    /* The daemon's own settings for restic could name another password or login. */
+    for (char **e = environ; *e != NULL; e++) {
+        if (strncmp(*e, "RESTIC_", 7) == 0 || strncmp(*e, "AWS_", 4) == 0) {
+            (void)json_array_append_new(env, json_stringn(*e, strcspn(*e, "=")));
+        }
+    }
+    for (size_t i = 0; i < BK_S3_VARIABLES; i++) {
+        if (r->address.variables[i][0] != '\0') {
+            (void)json_array_append_new(env, json_string(r->address.variables[i]));
+        }
+    }
+    (void)json_array_append_new(env, json_string("RESTIC_PROGRESS_FPS=0.5"));
+    (void)json_array_append_new(env, json_sprintf("TMPDIR=%s", r->dir));
+    return env;
+}
+
+static int run_once(struct repository *r,
+                    const char *const *words,
+                    const json_t *more,
+                    struct mu_error *err)
+{
+    /* A cache would hide damage from a trial restore, and outlive the volume. */
+    json_auto_t *args = json_pack(
+        "[s, s, o, o, s*]", "restic", "--no-cache",
+        json_sprintf("--repo=%s/%s", bk_text(r->spec, "url"), bk_text(r->spec, "name")),
+        json_sprintf("--password-file=/proc/%d/fd/%d", getpid(), r->password_fd),
+        r->address.kind == BK_SFTP ? r->ssh : NULL);
+    for (size_t i = 0; words[i] != NULL; i++) {
+        (void)json_array_append_new(args, json_string_nocheck(words[i]));
+    }
+    for (size_t i = 0; i < json_array_size(more); i++) {
+        (void)json_array_append(args, json_array_get(more, i));
+    }
+    json_auto_t *env = environment_of(r);
+    mu_auto_free const char **argv = list_of(args), **envp = list_of(env);
+    struct child c = {.argv = argv,
+                      .env = envp,
+                      .dir = r->dir[0] != '\0' ? r->dir : NULL,
+                      .output = strcmp(words[0], "backup") == 0 ? NULL : &r->output,
+                      .on_line = on_line,
+                      .arg = r};
+    mu_buf_clear(&r->output);
+    mu_buf_clear(&r->errors);
+    r->snapshot[0] = '\0';
+    return child_run(&c, err);
+}
+
+/* A server may quote the login in its refusal. */
+static void hide_login(struct repository *r)
+{
+    for (size_t i = 0; r->errors.len > 0 && i < BK_S3_VARIABLES; i++) {
+        const char *sign = strchr(r->address.variables[i], '=');
+        for (char *at = r->errors.data;
+             sign != NULL && (at = strstr(at, sign + 1)) != NULL; at++) {
+            memset(at, '*', strlen(sign + 1));
+        }
+    }
+}
+
+static int explain(struct repository *r, int status, struct mu_error *err)
+{
+    const char *all = mu_buf_str(&r->errors), *at = NULL, *reason = NULL;
+    for (size_t i = 0; at == NULL && i < MU_COUNT_OF(causes); i++) {
+        at = strcasestr(all, causes[i].words);
+        reason = causes[i].reason;
+    }
+    if (at == NULL && status < 0) {
+        return status == -ETIMEDOUT ? mu_wrap(err, status, "the target is silent")
+                                    : status;
+    }
+    if (at == NULL && strstr(all, "unable to open config file") != NULL &&
+        (strstr(all, "does not exist") != NULL || strstr(all, "no such file") != NULL)) {
+        return mu_fail(err, MU_E_NOT_FOUND, "the target has no repository '%s'",
+                       bk_text(r->spec, "name"));
+    }
+    if (at == NULL) {
+        at = all;
+        reason = status == 3 ? "some files cannot be read" : "restic has failed";
+    }
+    hide_login(r);
+    /* Quote the end of that line, because restic puts the cause last. */
+    const char *end = at + strcspn(at, "\r\n");
+    size_t room = sizeof(err->text) - strlen(reason) - 8;
+    for (at = end; at > all && at[-1] != '\n' && (size_t)(end - at) < room;) {
+        at--;
+    }
+    return mu_fail(err, -EIO, "%s (%.*s)", reason, (int)(end - at), at);
+}
+
+int repository_run(struct repository *r,
+                   const char *const *words,
+                   const json_t *more,
+                   struct mu_error *err)
+{
+    int status = run_once(r, words, more, err);
+    /* `unlock` removes the locks of this host's dead processes, and those that nobody has
+     * renewed for 30 minutes. Pruning beside a live writer would destroy its data. */
+    if (status > 0 && r->snapshot[0] == '\0' &&
+        strstr(mu_buf_str(&r->errors), "already locked") != NULL) {
+        status = run_once(r, WORDS("unlock"), NULL, err);
+        status = status != 0 ? status : run_once(r, words, more, err);
+    }
+    return status == 0 ? 0 : explain(r, status, err);
+}

@@ -1,0 +1,45 @@
+/* Runs restic on one repository, and turns its failures into reasons. The calls block.
+ *
+ * The password and the key of SSH are files in this process's memory, so they are on no
+ * disk and on no command line. The keys of S3 are in restic's environment. */
+#ifndef BACKUPS_REPOSITORY_H
+#define BACKUPS_REPOSITORY_H
+
+#include <jansson.h>
+
+#include <muster/buf.h>
+
+#include "targets/address.h"
+
+struct repository {
+    const json_t *spec; /* {url, name, password, origin, login?, hostKey?} */
+    const char *dir;    /* restic's working directory, or "" */
+    /* The host name of this cluster's snapshots. Each `target add` in another cluster
+     * gives a greater one. */
+    char origin[32];
+    struct bk_address address;
+    int password_fd, key_fd, hosts_fd;
+    char ssh[1024];
+    /* Of the last call: */
+    struct mu_buf output, errors;
+    char snapshot[9]; /* that `backup` has written, even if it has failed */
+};
+
+/* is_first_contact: the target may be empty, and any key of its host is accepted. Close
+ * the repository after a failure too. */
+int repository_open(struct repository *r,
+                    const json_t *order,
+                    bool is_first_contact,
+                    struct mu_error *err);
+void repository_close(struct repository *r);
+/* Run restic with `words`, which end with NULL, and the array `more`, which may be NULL.
+ * MU_E_NOT_FOUND: the repository surely does not exist. */
+int repository_run(struct repository *r,
+                   const char *const *words,
+                   const json_t *more,
+                   struct mu_error *err);
+#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
+/* The key that the SFTP server has shown, or "". */
+json_t *repository_host_key(const struct repository *r);
+
+#endif

@@ -1,0 +1,551 @@
+/* See restic.h. Agents order upload, forget and download. The leader orders check, save
+ * and recover, for the repository `cluster`.
+ *
+ * A snapshot has one folder with *parts*: volumes/NAME, or muster/state and
+ * muster/pushed_images. Its tags have the size of each part. restic also writes a
+ * snapshot if it could not read some files. We forget that one at once, but may die
+ * first, so each download compares the sizes. */
+#include "program/restic.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fts.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <muster/time.h>
+
+#include "common/alloc.h"
+#include "common/files.h"
+#include "common/os/tree.h"
+#include "parts.h"
+#include "program/child.h"
+#include "program/repository.h"
+#include "program/scratch.h"
+
+enum { LISTED_MAX = 200, INCOMPLETE = MU_E_CORRUPT };
+
+struct step {
+    struct repository r;
+    const json_t *order;
+    json_t *result;
+    json_t *snapshots; /* as restic lists them, but newest first */
+    struct mu_error *err;
+};
+
+static int fail_at(struct step *s, int code, const char *path)
+{
+    return mu_fail(s->err, code, "%s: '%s'", mu_strerror(code), path);
+}
+
+/* ---- snapshots ---- */
+
+/* The rest of the tag that begins with `prefix`, or NULL. */
+static const char *tag_of(const json_t *snapshot, const char *prefix)
+{
+    size_t i;
+    json_t *tag;
+    json_array_foreach (json_object_get(snapshot, "tags"), i, tag) {
+        if (json_is_string(tag) &&
+            strncmp(json_string_value(tag), prefix, strlen(prefix)) == 0) {
+            return json_string_value(tag) + strlen(prefix);
+        }
+    }
+    return NULL;
+}
+
+/* The number at the end of that tag, or 0. */
+static uint64_t size_of(const json_t *snapshot, const char *prefix)
+{
+    const char *at = tag_of(snapshot, prefix);
+    at = at == NULL ? "" : strchr(at, ':') != NULL ? strchr(at, ':') + 1 : at;
+    return plug_scan_u64(&at);
+}
+
+static json_int_t time_of(const json_t *snapshot)
+{
+    int64_t ms;
+    return mu_time_parse(bk_text(snapshot, "time"), &ms, NULL) == 0 ? ms : 0;
+}
+
+static bool has_id(const json_t *snapshot, const char *id)
+{
+    return id[0] != '\0' && strncmp(bk_text(snapshot, "id"), id, strlen(id)) == 0;
+}
+
+static bool is_from(const json_t *snapshot, const char *origin)
+{
+    return strcmp(bk_text(snapshot, "hostname"), origin) == 0;
+}
+
+static void add_snapshot(struct step *s, json_t *snapshot)
+{
+    size_t at = 0, end = json_array_size(s->snapshots);
+    while (at < end) {
+        size_t middle = (at + end) / 2;
+        if (time_of(json_array_get(s->snapshots, middle)) > time_of(snapshot)) {
+            at = middle + 1;
+        } else {
+            end = middle;
+        }
+    }
+    (void)json_array_insert(s->snapshots, at, snapshot);
+}
+
+static int read_list(struct step *s, json_t **out)
+{
+    /* Without snapshots, `forget` prints nothing. */
+    *out = json_loads(s->r.output.len > 0 ? s->r.output.data : "[]",
+                      JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK, NULL);
+    return *out != NULL ? 0 : mu_fail(s->err, MU_E_PROTOCOL, "restic's list is not JSON");
+}
+
+static int list_snapshots(struct step *s)
+{
+    json_auto_t *list = NULL;
+    int rc =
+        repository_run(&s->r, WORDS("snapshots", "--json", "--no-lock"), NULL, s->err);
+    rc = rc < 0 ? rc : read_list(s, &list);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        add_snapshot(s, json_array_get(list, i));
+    }
+    return rc;
+}
+
+/* restic only warns of a snapshot that it cannot load, but that may be the latest. */
+static int list_for_restore(struct step *s, bool wants_latest)
+{
+    int rc = list_snapshots(s);
+    const char *warnings = mu_buf_str(&s->r.errors);
+    if (rc == 0 && wants_latest &&
+        (strstr(warnings, "Ignoring") != NULL ||
+         strstr(warnings, "could not load") != NULL)) {
+        return mu_fail(
+            s->err, -EIO,
+            "the repository has a damaged snapshot, so the latest backup is not "
+            "known: name one with --backup=ID");
+    }
+    return rc;
+}
+
+static void report_snapshots(struct step *s)
+{
+    json_t *list = json_array();
+    for (size_t i = 0; i < json_array_size(s->snapshots) && i < LISTED_MAX; i++) {
+        const json_t *one = json_array_get(s->snapshots, i);
+        const char *bytes = tag_of(one, "bytes=");
+        json_t *size =
+            bytes != NULL ? json_integer((json_int_t)plug_scan_u64(&bytes)) : NULL;
+        (void)json_array_append_new(list, json_pack("{s:s, s:I, s:o*}", "id",
+                                                    bk_text(one, "short_id"), "time",
+                                                    time_of(one), "bytes", size));
+    }
+    (void)json_object_set_new(s->result, "snapshots", list);
+}
+
+/* ---- parts ---- */
+
+/* The beginning of a part's tag. restic splits tags at commas. */
+static char *label_of(const char *name)
+{
+    char *label = mu_xasprintf("/%s/", name);
+    for (char *comma = label; (comma = strchr(comma, ',')) != NULL;) {
+        *comma = '/';
+    }
+    return label;
+}
+
+/* A file with several names counts once. */
+struct total {
+    json_int_t bytes, disk_bytes; /* with and without holes */
+};
+
+/* Return "FILES:BYTES" for the regular files below path, and add to *total. */
+static char *measure(const char *path, struct total *total)
+{
+    mu_auto_free char *root = mu_xstrdup(path);
+    long long files = 0, bytes = 0;
+    FTS *walk = fts_open((char *[]){root, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
+    for (const FTSENT *e; walk != NULL && (e = fts_read(walk)) != NULL;) {
+        /* An error counts as a file, so that no restored tree has this size. */
+        files += e->fts_info == FTS_F || e->fts_info == FTS_DNR ||
+                 e->fts_info == FTS_NS || e->fts_info == FTS_ERR;
+        if (e->fts_info == FTS_F) {
+            json_int_t names = (json_int_t)MAX(e->fts_statp->st_nlink, 1);
+            bytes += e->fts_statp->st_size;
+            total->bytes += e->fts_statp->st_size / names;
+            total->disk_bytes += e->fts_statp->st_blocks * 512 / names;
+        }
+        child_note(NULL, "counts the files");
+    }
+    if (walk != NULL) {
+        (void)fts_close(walk); /* it has only read */
+    }
+    return mu_xasprintf("%lld:%lld", files, bytes);
+}
+
+/* parts: name -> path. The function adds to the options. */
+static int back_up(struct step *s, const char *top, json_t *parts, json_t *options)
+{
+    const char *name;
+    json_t *path;
+    struct total sum = {0};
+    json_object_foreach (parts, name, path) {
+        struct stat st;
+        mu_auto_free char *at = mu_xasprintf("%s/%s/%s", s->r.dir, top, name);
+        /* restic would save a link instead of the data, and succeed. */
+        if (lstat(at, &st) < 0 || !S_ISDIR(st.st_mode)) {
+            return fail_at(s, -ENOTDIR, at);
+        }
+        mu_auto_free char *label = label_of(name), *size = measure(at, &sum);
+        (void)json_array_append_new(options, json_sprintf("--tag=%s%s", label, size));
+    }
+    mu_auto_free char *total =
+        mu_xasprintf("--tag=bytes=%lld,disk=%lld", sum.bytes, sum.disk_bytes);
+    int rc = repository_run(&s->r,
+                            WORDS("backup", "--json", "--host", s->r.origin, total, top),
+                            options, s->err);
+    mu_auto_free char *id = mu_xstrdup(s->r.snapshot);
+    if (id[0] == '\0') {
+        return rc < 0 ? rc
+                      : mu_fail(s->err, MU_E_PROTOCOL, "restic has named no snapshot");
+    }
+    if (rc < 0) {
+        struct mu_error second; /* the first reason matters */
+        (void)repository_run(&s->r, WORDS("forget", id), NULL, &second);
+        return rc;
+    }
+    return json_object_update_new(
+        s->result, json_pack("{s:s, s:I}", "snapshot", id, "bytes", sum.bytes));
+}
+
+static json_t *include_option(const char *top, const char *name)
+{
+    MU_AUTO_BUF(pattern, 8192);
+    for (const char *c = name; *c != '\0'; c++) {
+        (void)mu_buf_printf(&pattern, "%s%c", strchr("*?[]\\", *c) != NULL ? "\\" : "",
+                            *c);
+    }
+    return json_sprintf("--include=/%s/%s", top, mu_buf_str(&pattern));
+}
+
+/* Restore parts whose paths have one parent. `stage` lies beside them, on their disk. */
+static int restore_beside(struct step *s,
+                          const json_t *snapshot,
+                          const char *top,
+                          json_t *parts,
+                          const char *stage)
+{
+    const char *name, *id = bk_text(snapshot, "id");
+    json_t *path;
+    int rc = repository_run(&s->r, WORDS("restore", "--help"), NULL, s->err);
+    bool has_holes =
+        strstr(mu_buf_str(&s->r.output), "--sparse") != NULL; /* since 0.15 */
+    json_auto_t *options = json_pack("[s*]", has_holes ? "--sparse" : NULL);
+    uint64_t bytes = 0;
+    json_object_foreach (parts, name, path) {
+        mu_auto_free char *label = label_of(name);
+        bytes += size_of(snapshot, label);
+        (void)json_array_append_new(options, include_option(top, name));
+    }
+    bytes = MIN(bytes, size_of(snapshot, has_holes ? "disk=" : "bytes="));
+    rc = rc < 0 ? rc : scratch_make_dir(stage, s->err);
+    rc = rc < 0 ? rc : scratch_check_room(stage, bytes, s->err);
+    child_note(NULL, "restores the backup %.8s", id);
+    /* restic checks the hash of each piece that it reads. Without a lock, this also works
+     * with a target that is full or read-only. */
+    rc = rc < 0 ? rc
+                : repository_run(&s->r,
+                                 WORDS("restore", "--quiet", "--no-lock", "--verify",
+                                       "--target", stage, id),
+                                 options, s->err);
+    json_object_foreach (rc == 0 ? parts : NULL, name, path) {
+        mu_auto_free char *from = mu_xasprintf("%s/%s/%s", stage, top, name);
+        mu_auto_free char *label = label_of(name),
+                          *size = measure(from, &(struct total){0});
+        const char *saved_size = tag_of(snapshot, label);
+        struct stat st;
+        bool exists = lstat(from, &st) == 0 && S_ISDIR(st.st_mode);
+        if (saved_size != NULL && (!exists || strcmp(saved_size, size) != 0)) {
+            return mu_fail(s->err, INCOMPLETE, "the backup %.8s lacks files of '%s'", id,
+                           name);
+        }
+        /* The folder must be no link, because root moves what lies in it. */
+        mu_auto_free char *folder = mu_xasprintf("%s/%s", stage, top);
+        if (!exists || lstat(folder, &st) < 0 || !S_ISDIR(st.st_mode)) {
+            continue;
+        }
+        if (rename(from, json_string_value(path)) < 0) {
+            return fail_at(s, -errno, json_string_value(path));
+        }
+        (void)json_object_set(json_object_get(s->result, "directories"), name, path);
+    }
+    return rc;
+}
+
+static int restore(struct step *s, const json_t *snapshot, const char *top, json_t *parts)
+{
+    json_auto_t *stages = json_object();
+    const char *key;
+    json_t *value, *found = json_object();
+    json_object_foreach (parts, key, value) {
+        const char *path = bk_text(parts, key), *slash = strrchr(path, '/');
+        if (slash == NULL) {
+            json_decref(found);
+            return fail_at(s, MU_E_INVALID, path);
+        }
+        mu_auto_free char *stage =
+            mu_xasprintf("%.*s/.restic-%d", (int)(slash - path), path, getpid());
+        json_auto_t *one = json_pack("{s:{s:O}}", stage, key, value);
+        (void)json_object_update_recursive(stages, one);
+    }
+    int rc = json_object_update_new(
+        s->result, json_pack("{s:s, s:I, s:o}", "snapshot", bk_text(snapshot, "short_id"),
+                             "time", time_of(snapshot), "directories", found));
+    json_object_foreach (stages, key, value) {
+        rc = rc < 0 ? rc : restore_beside(s, snapshot, top, value, key);
+        (void)plug_tree_remove(AT_FDCWD, key, NULL,
+                               NULL); /* or it goes with the scratch */
+    }
+    json_object_foreach (rc < 0 ? found : NULL, key, value) {
+        (void)plug_tree_remove(AT_FDCWD, json_string_value(value), NULL, NULL);
+    }
+    return rc < 0 || json_object_size(found) > 0
+               ? rc
+               : mu_fail(s->err, MU_E_NOT_FOUND, "the backup %s has none of the volumes",
+                         bk_text(snapshot, "short_id"));
+}
+
+static bool wants_latest(const struct step *s)
+{
+    return strcmp(bk_text(s->order, "snapshot"), "latest") == 0;
+}
+
+/* "latest" is the newest complete snapshot of `origin`. Returns its index. */
+static int
+restore_wanted(struct step *s, const char *origin, const char *top, json_t *parts)
+{
+    const char *id = bk_text(s->order, "snapshot");
+    size_t i, count = 0;
+    json_t *one;
+    json_array_foreach (s->snapshots, i, one) {
+        count += has_id(one, id);
+    }
+    int rc = mu_fail(s->err, INCOMPLETE, "the repository has %s backup '%s'",
+                     count > 1 ? "more than one" : "no", id);
+    for (i = 0; count <= 1 && rc == INCOMPLETE && i < json_array_size(s->snapshots);
+         i++) {
+        one = json_array_get(s->snapshots, i);
+        if (wants_latest(s) ? is_from(one, origin) : has_id(one, id)) {
+            rc = restore(s, one, top, parts);
+        }
+    }
+    return rc < 0 ? rc : (int)i - 1;
+}
+
+/* ---- the steps of agents ---- */
+
+static int upload(struct step *s)
+{
+    json_t *parts = json_object_get(s->order, "directories");
+    json_auto_t *options = json_pack("[s]", "--force"), *again = json_copy(options);
+    int rc = back_up(s, "volumes", parts, options);
+    if (rc == MU_E_NOT_FOUND) {
+        rc = repository_run(&s->r, WORDS("init"), NULL, s->err);
+        rc = rc < 0 ? rc : back_up(s, "volumes", parts, again);
+    }
+    rc = rc < 0 ? rc : list_snapshots(s);
+    for (size_t i = 0; i < json_array_size(s->snapshots); i++) {
+        if (has_id(json_array_get(s->snapshots, i), bk_text(s->result, "snapshot"))) {
+            return 0;
+        }
+    }
+    return rc < 0 ? rc : mu_fail(s->err, -EIO, "the target does not list the new backup");
+}
+
+/* restic cannot spare a snapshot by its id, so a dry run applies the rules. */
+static int forget(struct step *s)
+{
+    json_auto_t *rules = json_array(), *ids = json_array(), *groups = NULL;
+    const char *name;
+    json_t *one, *group;
+    json_object_foreach (json_object_get(s->order, "keep"), name, one) {
+        if (json_integer_value(one) > 0) {
+            (void)json_array_append_new(
+                rules, json_sprintf("--keep-%s=%lld", name, json_integer_value(one)));
+        }
+    }
+    if (json_array_size(rules) == 0) {
+        return mu_fail(s->err, MU_E_INVALID, "'keep' must keep a backup");
+    }
+    int rc = repository_run(
+        &s->r, WORDS("forget", "--json", "--dry-run", "--no-lock", "--group-by=host"),
+        rules, s->err);
+    rc = rc < 0 ? rc : read_list(s, &groups);
+    size_t g, i;
+    json_array_foreach (groups, g, group) {
+        json_array_foreach (json_object_get(group, "keep"), i, one) {
+            add_snapshot(s, one);
+        }
+        json_array_foreach (json_object_get(group, "remove"), i, one) {
+            if (!is_from(one, s->r.origin) || has_id(one, bk_text(s->order, "spare"))) {
+                add_snapshot(s, one);
+            } else {
+                (void)json_array_append(ids, json_object_get(one, "id"));
+            }
+        }
+    }
+    return json_array_size(ids) == 0
+               ? rc
+               : repository_run(&s->r, WORDS("forget", "--quiet", "--prune"), ids,
+                                s->err);
+}
+
+/* The backups of another cluster count only while this one has made none. */
+static int download(struct step *s)
+{
+    int rc = list_for_restore(s, wants_latest(s));
+    const char *origin = bk_text(json_array_get(s->snapshots, 0), "hostname");
+    for (size_t i = 0; i < json_array_size(s->snapshots); i++) {
+        origin =
+            is_from(json_array_get(s->snapshots, i), s->r.origin) ? s->r.origin : origin;
+    }
+    return rc < 0 ? rc
+                  : restore_wanted(s, origin, "volumes",
+                                   json_object_get(s->order, "directories"));
+}
+
+/* ---- the steps of the leader ---- */
+
+/* `cat` writes a lock, reads the repository's configuration, and deletes the lock. */
+static int check(struct step *s)
+{
+    int rc = repository_run(&s->r, WORDS("cat", "config"), NULL, s->err);
+    if (rc == MU_E_NOT_FOUND) {
+        rc = repository_run(&s->r, WORDS("init"), NULL, s->err);
+        rc = rc < 0 ? rc : repository_run(&s->r, WORDS("cat", "config"), NULL, s->err);
+    }
+    (void)json_object_set_new(s->result, "hostKey", repository_host_key(&s->r));
+    return rc;
+}
+
+/* Blobs never change, so a link keeps one that the master removes meanwhile. */
+static int link_blobs(struct step *s, const char *from, const char *to)
+{
+    struct dirent **names = NULL;
+    int rc = mkdir(to, 0700) < 0 && errno != EEXIST ? fail_at(s, -errno, to) : 0;
+    int count = scandir(from, &names, NULL, NULL);
+    rc = count < 0 && errno != ENOENT ? fail_at(s, -errno, from) : rc;
+    for (int i = 0; i < count; i++) {
+        const char *name = names[i]->d_name;
+        mu_auto_free char *old = mu_xasprintf("%s/%s", from, name);
+        mu_auto_free char *new = mu_xasprintf("%s/%s", to, name);
+        struct child copy = {.argv = WORDS("cp", "-p", "--", old, new)};
+        if (rc == 0 && strspn(name, "0123456789abcdef") == 64 &&
+            strstr(name, ".part") == NULL && link(old, new) < 0 && errno != ENOENT &&
+            errno != EEXIST && child_run(&copy, s->err) != 0) {
+            (void)unlink(new); /* it may be missing */
+            rc = mu_fail(s->err, -EIO, "an image cannot be copied: %s", copy.last_error);
+        }
+        free(names[i]);
+    }
+    free(names);
+    return rc;
+}
+
+static json_t *parts_of_cluster(const struct step *s)
+{
+    return json_pack("{s:s+, s:s+}", "state", s->r.dir, "/muster/state", "pushed_images",
+                     s->r.dir, "/muster/pushed_images");
+}
+
+static int save(struct step *s)
+{
+    json_auto_t *parts = parts_of_cluster(s);
+    /* A new link changes a blob's ctime, and restic would read all images again. */
+    json_auto_t *options = json_pack(
+        "[s, s+, o]", "--ignore-ctime", "--tag=target=", bk_text(s->order, "target"),
+        json_sprintf("--tag=apps=%lld", (long long)bk_number(s->order, "apps")));
+    int rc = link_blobs(s, bk_text(s->order, "images"), bk_text(parts, "pushed_images"));
+    rc = rc < 0 ? rc : back_up(s, "muster", parts, options);
+    if (rc == 0 && forget(s) < 0) {
+        (void)json_object_set_new(s->result, "pruning", bk_string(s->err->text));
+    }
+    return rc;
+}
+
+/* A cluster that has attached the target later must not hide the one before it. */
+static int refuse_doubt(struct step *s, const char *origin)
+{
+    MU_AUTO_BUF(choices, 4096);
+    json_auto_t *seen = json_object();
+    bool has_older = false;
+    size_t i;
+    json_t *one;
+    json_array_foreach (s->snapshots, i, one) {
+        const char *host = bk_text(one, "hostname"), *apps = tag_of(one, "apps=");
+        if (apps != NULL && json_object_get(seen, host) == NULL) {
+            (void)json_object_set_new(seen, host, json_true());
+            (void)mu_buf_printf(&choices, "%s--backup=%s (%.16s, apps: %s)",
+                                choices.len > 0 ? " or " : "", bk_text(one, "short_id"),
+                                bk_text(one, "time"), apps);
+            has_older = has_older || strcmp(host, origin) < 0;
+        }
+    }
+    return has_older
+               ? mu_fail(s->err, MU_E_CONFLICT,
+                         "several clusters have saved there, so choose %s", choices.data)
+               : 0;
+}
+
+static int recover(struct step *s)
+{
+    json_auto_t *parts = parts_of_cluster(s);
+    int rc = list_for_restore(s, wants_latest(s));
+    const char *origin = bk_text(json_array_get(s->snapshots, 0), "hostname");
+    const char *images = bk_text(s->order, "images");
+    rc = rc == 0 && wants_latest(s) ? refuse_doubt(s, origin) : rc;
+    rc = rc < 0 ? rc : restore_wanted(s, origin, "muster", parts);
+    if (rc < 0) {
+        return rc;
+    }
+    const char *target = tag_of(json_array_get(s->snapshots, (size_t)rc), "target=");
+    (void)json_object_set_new(s->result, "target", json_string(target));
+    rc = link_blobs(s, bk_text(parts, "pushed_images"), images);
+    int fd = open(images, O_RDONLY | O_CLOEXEC);
+    rc = rc == 0 && syncfs(fd) < 0 ? fail_at(s, -errno, images) : rc;
+    plug_close(fd);
+    return rc;
+}
+
+int restic_step(const json_t *order, json_t *result, struct mu_error *err)
+{
+    static const struct {
+        const char *name;
+        int (*run)(struct step *s);
+        bool is_first_contact;
+    } steps[] = {{"upload", upload, false},     {"forget", forget, false},
+                 {"download", download, false}, {"check", check, true},
+                 {"save", save, false},         {"recover", recover, true}};
+    for (size_t i = 0; i < MU_COUNT_OF(steps); i++) {
+        if (strcmp(steps[i].name, bk_text(order, "step")) != 0) {
+            continue;
+        }
+        json_auto_t *snapshots = json_array();
+        struct step s = {
+            .order = order, .result = result, .snapshots = snapshots, .err = err};
+        int rc = repository_open(&s.r, order, steps[i].is_first_contact, err);
+        rc = rc < 0 ? rc : steps[i].run(&s);
+        repository_close(&s.r);
+        if (rc < 0) {
+            (void)json_object_clear(result);
+            return rc;
+        }
+        report_snapshots(&s);
+        return 0;
+    }
+    return mu_fail(err, MU_E_UNSUPPORTED, "there is no step '%s'",
+                   bk_text(order, "step"));
+}
