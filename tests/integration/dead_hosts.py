@@ -1,4 +1,6 @@
 """The how-to of docs/how-to/maintenance.md: a host with a database is drained, and a dead host is removed and joins again."""
+import shutil
+
 import cluster
 from cluster import Cluster, Process, check, free_ports, wait
 from command_line import User
@@ -46,6 +48,7 @@ def a_drain_waits_for_the_only_instance_of_a_database():
             t.expect("/db waits for the deadline of the drain, because /db has persistent volumes on this host")
             t.expect("Then the master stops the tasks that are left")
         check("/db waits for the deadline" in node(c)["why"], "the API names the app", node(c))
+        check("--move-volumes" in node(c)["why"], "the API names the way out", node(c))
         check("app=/db host=host-03" in (c.dir / "master.log").read_text(), "the log names the app")
         deadline = node(c)["drain_deadline"]
         c.processes[0].kill()
@@ -105,6 +108,15 @@ def a_dead_host_is_listed_and_removed_and_joins_again():
         wait(lambda: node(c).get("status") == "active", "the host has joined")
         check(node(c)["id"] != task["slaveId"], "the agent is a new one")
         wait(lambda: starts(c) == 2, "the database starts, and the directory of its old volume is still there", 120)
+
+        text = user.run("app", "set", "db", 'constraints=[["hostname", "UNLIKE", "host-03"]]', 'backup={"to": "far"}').stderr
+        for said in text, user.out("app", "show", "db"), " ".join(c.get("/muster/status")["problems"]):
+            check("muster volume move /db --to=HOST" in said, "a constraint that the host does not meet is reported", said)
+        user.run("node", "drain", "host-03", "--force")
+        host.kill()
+        shutil.rmtree(c.dir / "host-03")
+        host.start()
+        wait(lambda: "restore /db --backup=latest" in user.out("app", "show", "db"), "with backups, the database does not start on an empty disk")
 
 
 if __name__ == "__main__":

@@ -221,7 +221,12 @@ static bool try_answer_again(struct master *m, uint64_t link, const struct mu_ms
      * the answer. */
     if (master_agent_is_registered(old) && mu_list_empty(&old->tasks) &&
         same_info(&old->info, msg->agent)) {
+        /* A new process may have an empty disk, without the idle volumes. */
+        if (is_another_process(old, msg)) {
+            master_agent_take_reservations(m, old, &msg->agent->resources);
+        }
         answer_again(m, old, link);
+        master_report_host(m, old);
         return true;
     }
     if (master_agent_is_registered(old) || old->state == AGENT_RECOVERED) {
