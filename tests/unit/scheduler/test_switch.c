@@ -395,6 +395,27 @@ static void a_change_of_backup_restarts_nothing(void **state)
     world_close(&w);
 }
 
+static void backup_is_refused_where_nobody_would_keep_to_it(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    world_step(
+        &w, &(struct scheduler_event){.type = SCHED_EV_COMMAND,
+                                      .now = w.now,
+                                      .command = &(struct mu_command_request){0},
+                                      .oldest = &(struct oldest_master){"m", "0.2.0"}});
+    assert_says(world_reply(&w, world_put(&w, db(APP)))->text,
+                "cannot keep definitions with 'backup'");
+    w.cfg.has_remote_master = true;
+    w.cfg.role = "own";
+    world_crash(&w);
+    world_run(&w);
+    assert_says(world_reply(&w, world_put(&w, db(APP)))->text,
+                "'backup' cannot work here");
+    world_close(&w);
+}
+
 enum loss { GONE, UNKNOWN, EMPTIED, LOSSES };
 
 static void lose(struct world *w, size_t at, enum loss loss)
@@ -486,6 +507,7 @@ int main(void)
         cmocka_unit_test(no_volume_is_left_behind),
         cmocka_unit_test(a_host_that_a_constraint_rules_out_is_reported),
         cmocka_unit_test(a_change_of_backup_restarts_nothing),
+        cmocka_unit_test(backup_is_refused_where_nobody_would_keep_to_it),
         cmocka_unit_test(a_lost_home_waits_for_a_restore_or_a_wipe),
         cmocka_unit_test(volumes_that_turn_up_again_stop_a_restore),
     };

@@ -189,8 +189,11 @@ int resident_check(const struct scheduler *s,
                        "'holdsOnly' of an existing app cannot change. An ordinary app "
                        "keeps and lends its volumes with 0 instances too.");
     }
-    if (rc == 0 && home_must_hide(app) && s->cfg.has_remote_master) {
-        o->path = app->holds_only ? "/holdsOnly" : "/borrows";
+    if (rc == 0 && (home_must_hide(app) || app->backup_json != NULL) &&
+        s->cfg.has_remote_master) {
+        o->path = app->holds_only          ? "/holdsOnly"
+                  : app->borrows.count > 0 ? "/borrows"
+                                           : "/backup";
         return mu_fail(
             &o->err, MU_E_INVALID,
             "'%s' cannot work here, because this app scheduler runs apart from "
