@@ -663,10 +663,23 @@ static void each_problem(void *instance, mu_problem_cb cb, void *arg)
     }
 }
 
+static void each_problem_for(void *instance, const char *who, mu_problem_cb cb, void *arg)
+{
+    const struct rt_host *host = instance;
+    for (size_t i = 0; i < host->offers.count; i++) {
+        const struct mu_problem_calls *calls = host->offers.v[i].table;
+        if (strcmp(host->offers.v[i].name, MU_PROBLEMS_INTERFACE) == 0 &&
+            MU_HAS(struct mu_problem_calls, calls, each_for) && calls->each_for != NULL) {
+            calls->each_for(host->offers.v[i].instance, who, cb, arg);
+        }
+    }
+}
+
 static const void *
 host_find_interface(const struct mu_host *h, const char *name, void **out_instance)
 {
-    static const struct mu_problem_calls of_all = {sizeof(of_all), each_problem};
+    static const struct mu_problem_calls of_all = {sizeof(of_all), each_problem,
+                                                   each_problem_for};
     const struct offer *o = find_offer(view_of(h)->host, name);
     if (o != NULL && strcmp(name, MU_PROBLEMS_INTERFACE) == 0) {
         *out_instance = view_of(h)->host;

@@ -21,6 +21,9 @@ struct mu_problem_calls {
     uint32_t struct_size;
     /* Call cb for each present problem, inside this call. Do no slow work. */
     void (*each)(void *instance, mu_problem_cb cb, void *arg);
+    /* Optional (NULL). The same for further problems, which name apps. Leave out those
+     * that this person may not see. */
+    void (*each_for)(void *instance, const char *principal, mu_problem_cb cb, void *arg);
 };
 
 MU_EXTERN_C_END

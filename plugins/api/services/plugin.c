@@ -467,8 +467,8 @@ static const struct mu_api_ops services_ops = {.struct_size = sizeof(services_op
 
 static const struct mu_network_host_calls host_calls = {sizeof(host_calls), on_obstacle,
                                                         on_watch};
-static const struct mu_problem_calls problem_calls = {sizeof(problem_calls),
-                                                      each_problem};
+static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), each_problem,
+                                                      NULL};
 static const struct mu_interface services_interfaces[] = {
     {MU_NETWORK_HOSTS_INTERFACE, &host_calls},
     {MU_PROBLEMS_INTERFACE, &problem_calls},

@@ -777,7 +777,7 @@ static void each_problem(void *instance, mu_problem_cb cb, void *arg)
     }
 }
 
-const struct mu_problem_calls zke_problems = {sizeof(zke_problems), each_problem};
+const struct mu_problem_calls zke_problems = {sizeof(zke_problems), each_problem, NULL};
 
 /* ---- life ---- */
 

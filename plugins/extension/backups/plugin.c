@@ -3,18 +3,14 @@
 
 #include "agent/works.h"
 #include "common/alloc.h"
-#include "parts.h"
+#include "leader/leader.h"
+#include "leader/schedule.h"
 #include "targets/targets.h"
 
 enum { LEADER_WAIT_MS = 3000, ANSWER_MS = 3600 * 1000 };
 
-static const struct bk_part *const parts[] = {
-    &bk_agent_part,
-
-    &bk_targets_part,
-
-    /* bk_leader_part */
-    NULL};
+static const struct bk_part *const parts[] = {&bk_agent_part, &bk_targets_part,
+                                              &bk_leader_part, NULL};
 
 struct backups {
     struct bk_env env;
@@ -59,6 +55,15 @@ static void each_problem(void *instance, mu_problem_cb cb, void *arg)
         if (b->started[i]->problems != NULL) {
             b->started[i]->problems(&b->env, cb, arg);
         }
+    }
+}
+
+static void
+each_problem_for(void *instance, const char *principal, mu_problem_cb cb, void *arg)
+{
+    struct bk_env *env = &((struct backups *)instance)->env;
+    if (env->is_loaded && env->leader != NULL) {
+        bk_schedule_problems(env, principal, cb, arg);
     }
 }
 
@@ -148,8 +153,8 @@ static void backups_destroy(void *instance)
 }
 
 static const struct mu_api_ops backups_ops = {sizeof(backups_ops), backups_attach};
-static const struct mu_problem_calls problem_calls = {sizeof(problem_calls),
-                                                      each_problem};
+static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), each_problem,
+                                                      each_problem_for};
 static const struct mu_interface backups_offers[] = {
     {MU_PROBLEMS_INTERFACE, &problem_calls}, {0}};
 

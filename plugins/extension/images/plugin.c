@@ -203,8 +203,8 @@ static const struct mu_api_ops images_ops = {sizeof(images_ops), images_attach};
 static const struct plug_pushed_calls pushed_calls = {
     sizeof(pushed_calls), hold_image,       release_image,
     trouble_of_image,     refusal_of_image, only_copy};
-static const struct mu_problem_calls problem_calls = {sizeof(problem_calls),
-                                                      each_problem};
+static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), each_problem,
+                                                      NULL};
 static const struct mu_interface images_offers[] = {
     {PLUG_PUSHED_INTERFACE, &pushed_calls}, {MU_PROBLEMS_INTERFACE, &problem_calls}, {0}};
 

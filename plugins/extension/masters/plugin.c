@@ -165,8 +165,8 @@ static void masters_stop(void *instance, mu_cb stopped_cb, void *arg)
 
 static const struct mu_api_ops masters_ops = {sizeof(masters_ops), masters_attach};
 static const struct plug_seats_calls seats_calls = {sizeof(seats_calls), get_seats};
-static const struct mu_problem_calls problem_calls = {sizeof(problem_calls),
-                                                      each_problem};
+static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), each_problem,
+                                                      NULL};
 static const struct mu_interface masters_offers[] = {
     {PLUG_SEATS_INTERFACE, &seats_calls}, {MU_PROBLEMS_INTERFACE, &problem_calls}, {0}};
 

@@ -323,6 +323,7 @@ static void read_summary(struct summary *s, const struct status_survey *metrics)
         v->host->find_interface(v->host, MU_PROBLEMS_INTERFACE, &instance);
     if (plugins != NULL) {
         plugins->each(instance, on_plugin_problem, s);
+        plugins->each_for(instance, v->principal, on_plugin_problem, s);
     }
     (void)plug_view(v, MU_Q_MASTER, NULL, on_master, s);
     (void)plug_view(v, MU_Q_MASTERS, NULL, on_member, s);

@@ -1,0 +1,511 @@
+/* See actions.h. */
+#include "leader/actions.h"
+
+#include "common/alloc.h"
+#include "common/retention.h"
+#include "leader/channel.h"
+#include "leader/trial.h"
+#include "targets/targets.h"
+
+static json_t *fact(const struct bk_operation *o, const char *key)
+{
+    return json_object_get(o->facts, key);
+}
+
+static void answer_with(struct bk_operation *o, enum bk_answer answer)
+{
+    bk_machine_answer(&o->machine, answer);
+    o->wake(o->env);
+}
+
+MU_PRINTF(2, 3) static void fail_action(struct bk_operation *o, const char *fmt, ...)
+{
+    char text[1500];
+    va_list args;
+    va_start(args, fmt);
+    (void)vsnprintf(text, sizeof(text), fmt, args);
+    va_end(args);
+    if (!o->machine.is_ending) {
+        bk_set(o->facts, *o->machine.at == BK_PRUNE ? "pruning" : "reason",
+               bk_string(text));
+    }
+    answer_with(o, BK_FAILED);
+}
+
+/* ---- the beginning of an attempt ---- */
+
+json_t *bk_home_of(const struct bk_operation *o, const json_t *homes)
+{
+    /* A backup or a trial that has waited behind a move follows the data. */
+    for (size_t i = 0; o->machine.plan <= BK_TRIAL && i < json_array_size(homes); i++) {
+        if (bk_number(json_array_get(homes, i), "number") ==
+            bk_number(o->record, "number")) {
+            return json_array_get(homes, i);
+        }
+    }
+    return bk_find(homes, "id", bk_text(o->record, "instance"));
+}
+
+/* A move takes all volumes of the home. The others leave out those that were dropped. */
+static json_t *choose_volumes(const struct bk_operation *o, const json_t *home)
+{
+    const json_t *made = json_object_get(home, "volumes");
+    if (o->machine.plan == BK_MOVE) {
+        return json_deep_copy(made);
+    }
+    struct mu_app *app = bk_app(o->env, bk_text(o->record, "app"));
+    json_t *volumes = json_array();
+    for (size_t i = 0; app != NULL && i < app->disk_count; i++) {
+        const struct mu_persistent_volume *d = &app->disks[i];
+        json_array_append_new(
+            volumes,
+            o->machine.plan < BK_TRIAL
+                ? json_deep_copy(bk_find(made, "name", d->container_path))
+                : json_pack("{s:s,s:I,s:s}", "name", d->container_path, "sizeMilli",
+                            (json_int_t)d->size_milli, "diskRoot", ""));
+    }
+    mu_app_unref(app);
+    return volumes;
+}
+
+static int
+check_source(const struct bk_operation *o, const json_t *home, struct mu_error *err)
+{
+    enum bk_plan plan = o->machine.plan;
+    const char *host = bk_text(home, "host");
+    struct plug_retention kept;
+    if (plan == BK_TRIAL ||
+        (plan == BK_RESTORE && (home == NULL || bk_flag(home, "lost")))) {
+        return 0;
+    }
+    if (bk_flag(home, "lost")) {
+        return mu_fail(err, MU_E_CONFLICT, "the volumes on %s are lost", host);
+    }
+    plug_retention_of(o->env->core, bk_text(home, "agent"), host, &kept);
+    if (!kept.is_known) {
+        return mu_fail(err, MU_E_CONFLICT,
+                       "%s is not connected, and the instance may still run there. If "
+                       "the host is lost for good, run 'muster node remove %s'",
+                       host, host);
+    }
+    if (plan >= BK_RESTORE && kept.ms == 0) {
+        return mu_fail(err, MU_E_CONFLICT, "the present data would be destroyed. %s",
+                       kept.why_not);
+    }
+    return plan == BK_RESTORE || bk_flag(home, "made")
+               ? 0
+               : mu_fail(err, MU_E_CONFLICT, "the volumes on %s are not ready yet", host);
+}
+
+static json_t *open_repository(const struct bk_operation *o, struct mu_error *err)
+{
+    if (o->ledger == NULL) {
+        (void)mu_fail(err, MU_E_NOT_FOUND, "the app has no member 'backup' any more");
+        return NULL;
+    }
+    return bk_target_repository(o->env, bk_text(fact(o, "policy"), "to"),
+                                bk_text(o->ledger, "repository"), err);
+}
+
+static void begin_attempt(struct bk_operation *o, const json_t *homes)
+{
+    struct bk_machine *m = &o->machine;
+    struct mu_error err;
+    json_t *home = bk_home_of(o, homes), *r = o->record;
+    json_t *policy = bk_policy(o->env, bk_text(r, "app"));
+    json_decref(o->ledger);
+    o->ledger =
+        policy != NULL ? json_incref(bk_ledger(o->env, bk_text(policy, "to"), r)) : NULL;
+    if (m->plan < BK_TRIAL) {
+        m->plan = bk_is(policy, "method", "stop")      ? BK_BY_STOP
+                  : bk_is(policy, "method", "command") ? BK_BY_COMMAND
+                                                       : BK_BY_FREEZE;
+        m->max_pause_ms = (uint64_t)bk_number(policy, "maxPauseSeconds") * 1000;
+    }
+    json_decref(o->facts);
+    o->facts = json_pack("{s:o*,s:O*,s:o*,s:o,s:I}", "policy", policy, "home", home,
+                         "volumes", choose_volumes(o, home), "ticket", bk_new_id(o->env),
+                         "began", (json_int_t)o->env->host->wall_ms(o->env->host));
+    bk_set(r, "attempts", json_integer(m->attempts));
+    bk_set(r, "work", bk_new_id(o->env));
+    bk_set(r, "instance", bk_share(home, "id"));
+    bk_set(r, "source", bk_share(home, "agent"));
+    bk_set(r, "from", bk_share(home, "host"));
+    bk_set(r, "target", bk_share(r, "node"));
+    bk_set(r, "earlier", NULL);
+    /* Without its target, a backup would pause the app for nothing. */
+    json_auto_t *repository = m->plan != BK_MOVE ? open_repository(o, &err) : json_null();
+    if (repository == NULL || check_source(o, home, &err) < 0) {
+        fail_action(o, "%s", err.text);
+    } else if (m->plan == BK_BY_COMMAND && bk_is(home, "task", "")) {
+        fail_action(o, "the method 'command' needs a running instance");
+    } else {
+        answer_with(o, BK_SUCCEEDED);
+    }
+}
+
+/* ---- the store and the app scheduler ---- */
+
+static void *await_call(struct bk_operation *o)
+{
+    o->awaited = MU_NEW(struct bk_operation *);
+    *o->awaited = o;
+    return o->awaited;
+}
+
+/* NULL: nobody waits for this answer. */
+static struct bk_operation *take_caller(struct bk_operation **awaited)
+{
+    struct bk_operation *o = awaited != NULL ? *awaited : NULL;
+    free(awaited);
+    if (o != NULL) {
+        o->awaited = NULL;
+    }
+    return o;
+}
+
+static void answer_status(struct bk_operation *o, int status, const char *text)
+{
+    if (status == MU_E_NOT_LEADER || status == MU_E_UNAVAILABLE ||
+        status == MU_E_UNKNOWN_OUTCOME || status == MU_E_FENCED) {
+        answer_with(o, BK_UNSURE);
+    } else if (status < 0) {
+        fail_action(o, "%s", text != NULL ? text : mu_strerror(status));
+    } else {
+        answer_with(o, BK_SUCCEEDED);
+    }
+}
+
+static void on_operation_stored(void *arg, int status, const char *text)
+{
+    struct bk_operation *o = take_caller(arg);
+    if (o != NULL) {
+        answer_status(o, status, text);
+    }
+}
+
+static void store_operation(struct bk_operation *o, const json_t *homes)
+{
+    struct mu_error err;
+    if (fact(o, "kept") != NULL) {
+        /* The scheduler draws the id of the new home. It is none of these. */
+        json_t *earlier = json_object();
+        for (size_t i = 0; i < json_array_size(homes); i++) {
+            bk_set(earlier, bk_text(json_array_get(homes, i), "id"), json_true());
+        }
+        bk_set(o->record, "earlier", earlier);
+    }
+    int rc = bk_record_store(o->env, BK_OPERATIONS, o->record, on_operation_stored,
+                             await_call(o), &err);
+    if (rc < 0) {
+        on_operation_stored(o->awaited, rc, err.text);
+    }
+}
+
+static void set_target(struct bk_operation *o, const json_t *agent)
+{
+    bk_set(o->record, "target", bk_share(agent, "id"));
+    bk_set(o->record, "to", bk_share(agent, "host"));
+    bk_set(o->facts, "peer", bk_share(agent, "peer"));
+}
+
+/* The instance could not move, but a trial needs less. Prefer another host with the most
+ * disk. */
+static void place_trial(struct bk_operation *o)
+{
+    json_auto_t *agents =
+        bk_agents(o->env, json_string_value(json_object_get(o->record, "node")));
+    const json_t *own = bk_find(agents, "id", bk_text(o->record, "source")), *best = own;
+    for (size_t i = 0; i < json_array_size(agents); i++) {
+        const json_t *a = json_array_get(agents, i);
+        if (a != own && bk_flag(a, "open") &&
+            (own == NULL || bk_is(a, "version", bk_text(own, "version"))) &&
+            (best == own || bk_number(a, "freeMilli") > bk_number(best, "freeMilli"))) {
+            best = a;
+        }
+    }
+    set_target(o, best);
+    answer_status(o, best != NULL ? 0 : MU_E_CONFLICT, "no host takes tasks");
+}
+
+static void take_place(struct bk_operation *o, const struct mu_command_result *result)
+{
+    json_auto_t *agents = bk_agents(o->env, result->agent_id);
+    bool is_first = fact(o, "peer") == NULL;
+    set_target(o, json_array_get(agents, 0));
+    for (size_t i = 0; is_first && i < json_array_size(fact(o, "volumes")); i++) {
+        json_t *v = json_array_get(fact(o, "volumes"), i);
+        const char *root = mu_pairs_get(result->disk_roots, bk_text(v, "name"));
+        if (root == NULL) {
+            fail_action(o, "the volume '%s' would stay behind", bk_text(v, "name"));
+            return;
+        }
+        bk_set(v, "diskRoot", json_string(root));
+    }
+    answer_status(o, json_array_size(agents) > 0 ? 0 : MU_E_CONFLICT,
+                  "the chosen host is not connected");
+}
+
+static void on_command_done(void *arg, const struct mu_command_result *result)
+{
+    struct bk_operation *o = take_caller(arg);
+    if (o == NULL) {
+        return;
+    }
+    if (*o->machine.at == BK_PLACE && result->status == 0) {
+        take_place(o, result);
+    } else if (o->machine.plan == BK_TRIAL) {
+        place_trial(o);
+    } else {
+        answer_status(o, result->status, result->text);
+    }
+}
+
+static void add_kept(const struct bk_operation *o, struct mu_strings *ids)
+{
+    for (size_t i = 0; i < json_array_size(fact(o, "volumes")); i++) {
+        const json_t *v = json_array_get(fact(o, "volumes"), i);
+        const char *kept = bk_text(fact(o, "kept"), bk_text(v, "name"));
+        if (kept[0] != '\0') {
+            mu_strings_add(ids, bk_text(v, "name"));
+            mu_strings_add(ids, kept);
+            mu_strings_add(ids, bk_text(v, "diskRoot"));
+        }
+    }
+}
+
+static void submit_command(struct bk_operation *o, enum bk_action action)
+{
+    const json_t *r = o->record;
+    const char *home = bk_text(r, "instance");
+    struct mu_command_request c = {.struct_size = sizeof(c),
+                                   .force = bk_flag(r, "force"),
+                                   .create_only = o->machine.plan != BK_RESTORE};
+    struct mu_strings ids = {0};
+    struct mu_error err;
+    mu_strings_add(&ids, bk_text(r, "app"));
+    if (action == BK_PLACE) {
+        c.type = MU_CMD_HOME_PLACE;
+        mu_strings_add(&ids, bk_text(r, "target"));
+        mu_strings_add(&ids, home);
+    } else if (action == BK_SWITCH) {
+        c.type = MU_CMD_VOLUME_RESTORE;
+        c.quiet = home[0] != '\0' ? o->machine.quiet : 0;
+        mu_strings_add(&ids, bk_text(r, "target"));
+        mu_strings_add(&ids, bk_text(r, "to"));
+        mu_strings_add(&ids, home);
+        add_kept(o, &ids);
+    } else {
+        mu_auto_free char *why =
+            mu_xasprintf("the %s of its volumes", bk_text(r, "kind"));
+        c.type = MU_CMD_HOME_HOLD;
+        c.hold_ms = action == BK_RELEASE ? 0 : BK_HOLD_MS;
+        mu_strings_add(&ids, home);
+        mu_strings_add(&ids, bk_text(r, "id"));
+        mu_strings_add(&ids, why);
+    }
+    c.ids = (const char *const *)ids.v;
+    c.id_count = ids.count;
+    void *arg = action != BK_RENEW ? await_call(o) : NULL;
+    /* An app that has never run has nothing to hold. */
+    bool is_needed = c.type != MU_CMD_HOME_HOLD || home[0] != '\0';
+    int rc = is_needed
+                 ? o->env->core->submit(o->env->core, &c, on_command_done, arg, &err)
+                 : 0;
+    if (rc < 0 || !is_needed) {
+        on_command_done(arg, &(struct mu_command_result){.status = rc, .text = err.text});
+    }
+    mu_strings_release(&ids);
+}
+
+/* ---- steps on agents ---- */
+
+/* Return the name of a volume that the object lacks, or NULL. */
+static const char *missing_volume(const struct bk_operation *o, const json_t *by_name)
+{
+    for (size_t i = 0; i < json_array_size(fact(o, "volumes")); i++) {
+        const char *name = bk_text(json_array_get(fact(o, "volumes"), i), "name");
+        if (bk_is(by_name, name, "")) {
+            return name;
+        }
+    }
+    return NULL;
+}
+
+static void take_results(struct bk_operation *o, const json_t *line)
+{
+    enum bk_action action = *o->machine.at;
+    if (json_is_array(json_object_get(line, "snapshots")) && o->ledger != NULL) {
+        bk_set(o->ledger, "backups", bk_share(line, "snapshots"));
+    }
+    if (action == BK_COPY_FROZEN) {
+        o->machine.pause_ms = (uint64_t)bk_number(line, "pauseMs");
+    } else if (action == BK_UPLOAD || action == BK_DOWNLOAD) {
+        bk_set(o->record, "backup", json_string(bk_text(line, "snapshot")));
+        bk_set(o->record, "bytes", bk_share(line, "bytes"));
+        bk_set(o->facts, "directories", bk_share(line, "directories"));
+    } else if (action == BK_ADOPT) {
+        const char *missing = missing_volume(o, json_object_get(line, "kept"));
+        if (missing != NULL && o->machine.plan == BK_MOVE) {
+            fail_action(o, "the volume '%s' has not arrived", missing);
+            return;
+        }
+        bk_set(o->facts, "kept", bk_share(line, "kept"));
+        bk_set(o->record, "remark",
+               missing != NULL
+                   ? json_sprintf("the backup has no volume '%s', which begins empty",
+                                  missing)
+                   : NULL);
+    }
+    answer_with(o, BK_SUCCEEDED);
+}
+
+static void on_step_line(void *arg, const json_t *line, bool is_last)
+{
+    struct bk_operation *o = arg;
+    if (is_last && bk_flag(line, "ok")) {
+        take_results(o, line);
+    } else if (is_last) {
+        fail_action(o, "%s: %s",
+                    bk_text(o->record, *o->machine.at >= BK_RECEIVE ? "to" : "from"),
+                    bk_text(line, "reason"));
+    } else if (!bk_is(line, "note", "")) {
+        bk_set(o->facts, "note", bk_share(line, "note"));
+        if (!bk_is(line, "state", "")) {
+            bk_set(o->facts, "paused", json_boolean(bk_is(line, "state", "paused")));
+        }
+    }
+}
+
+static json_t *order_of_step(const struct bk_operation *o, enum bk_action action)
+{
+    const json_t *policy = fact(o, "policy"), *r = o->record;
+    json_int_t limit_ms = (json_int_t)o->machine.max_pause_ms;
+    if (action == BK_DUMP) {
+        return json_pack("{s:s,s:s,s:s,s:I}", "step", "dump", "task",
+                         bk_text(fact(o, "home"), "task"), "cmd", bk_text(policy, "cmd"),
+                         "limitMs", limit_ms);
+    }
+    if (action == BK_PRUNE) {
+        return json_pack("{s:s,s:o*,s:o*}", "step", "forget", "keep",
+                         bk_share(policy, "keep"), "spare",
+                         bk_share(o->ledger, "proven"));
+    }
+    if (action == BK_RECEIVE) {
+        return json_pack("{s:s,s:O}", "step", "receive", "ticket", fact(o, "ticket"));
+    }
+    if (action == BK_DOWNLOAD) {
+        return json_pack("{s:s,s:s}", "step", "download", "snapshot",
+                         bk_is(r, "backup", "") ? "latest" : bk_text(r, "backup"));
+    }
+    if (action == BK_ADOPT) {
+        return json_pack("{s:s,s:s,s:s}", "step", "adopt", "app", bk_text(r, "app"),
+                         "home", bk_text(r, "instance"));
+    }
+    if (action >= BK_UPLOAD) {
+        return json_pack("{s:s}", "step", action == BK_UPLOAD ? "upload" : "clean");
+    }
+    json_t *order = json_pack("{s:s,s:b}", "step", "copy", "last", action != BK_COPY);
+    if (action == BK_COPY_FROZEN) {
+        bk_set(order, "freezeMs", json_integer(limit_ms));
+    } else if (action == BK_COPY_DUMP) {
+        bk_set(order, "path", bk_share(policy, "path"));
+    } else if (o->machine.plan == BK_MOVE) {
+        bk_set(fact(o, "peer"), "ticket", bk_share(o->facts, "ticket"));
+        bk_set(order, "peer", bk_share(o->facts, "peer"));
+    }
+    return order;
+}
+
+static void send_step(struct bk_operation *o, enum bk_action action)
+{
+    const json_t *r = o->record;
+    struct mu_error err;
+    enum bk_plan plan = o->machine.plan;
+    if (bk_is(r, "work", "") ||
+        (action == BK_CLEAN_SOURCE && (plan == BK_TRIAL || plan == BK_RESTORE))) {
+        answer_with(o, BK_SUCCEEDED);
+        return;
+    }
+    json_auto_t *order = order_of_step(o, action);
+    int64_t check_s =
+        bk_number(json_object_get(fact(o, "policy"), "verify"), "timeLimitSeconds");
+    bk_set(order, "work", bk_share(r, "work"));
+    bk_set(order, "volumes", bk_share(o->facts, "volumes"));
+    bk_set(order, "keepSeconds",
+           json_integer(2 * BK_PATIENCE_MS / 1000 + (plan == BK_TRIAL ? check_s : 0)));
+    if ((action == BK_UPLOAD || action == BK_PRUNE || action == BK_DOWNLOAD) &&
+        json_object_set_new(order, "repository", open_repository(o, &err)) < 0) {
+        fail_action(o, "%s", err.text);
+        return;
+    }
+    bool is_target = action >= BK_RECEIVE;
+    o->channel = bk_channel_open(o->env, bk_text(r, is_target ? "target" : "source"),
+                                 order, on_step_line, o);
+    if (o->channel == NULL) {
+        fail_action(o, "%s is not connected", bk_text(r, is_target ? "to" : "from"));
+    }
+}
+
+/* ---- the app's own check ---- */
+
+static void on_checked(void *arg, const char *failure)
+{
+    struct bk_operation *o = arg;
+    o->trial = NULL;
+    answer_status(o, failure != NULL ? MU_E_INVALID : 0, failure);
+}
+
+static void run_check(struct bk_operation *o)
+{
+    const json_t *verify = json_object_get(fact(o, "policy"), "verify");
+    struct mu_error err = {.text = "the app was deleted"};
+    if (bk_is(verify, "cmd", "")) {
+        answer_with(o, BK_SUCCEEDED);
+        return;
+    }
+    const struct bk_trial_order order = {
+        .app = bk_app(o->env, bk_text(o->record, "app")),
+        .agent_id = bk_text(o->record, "target"),
+        .host = bk_text(o->record, "to"),
+        .directories = fact(o, "directories"),
+        .cmd = bk_text(verify, "cmd"),
+        .limit_ms = (uint64_t)bk_number(verify, "timeLimitSeconds") * 1000};
+    o->trial =
+        order.app != NULL ? bk_trial_begin(o->env, &order, on_checked, o, &err) : NULL;
+    mu_app_unref(order.app);
+    bk_set(o->facts, "checked", json_boolean(o->trial != NULL));
+    if (o->trial == NULL) {
+        fail_action(o, "%s", err.text);
+    }
+}
+
+void bk_action_drop(struct bk_operation *o)
+{
+    bk_channel_close(mu_steal(&o->channel));
+    bk_trial_cancel(mu_steal(&o->trial));
+    if (o->awaited != NULL) {
+        *o->awaited = NULL;
+        o->awaited = NULL;
+    }
+    bk_set(o->facts, "note", NULL);
+    bk_set(o->facts, "paused", NULL);
+}
+
+void bk_action_do(struct bk_operation *o, enum bk_action action, const json_t *homes)
+{
+    if (action != BK_RENEW) {
+        bk_action_drop(o);
+    }
+    if (action == BK_BEGIN) {
+        begin_attempt(o, homes);
+    } else if (action == BK_STORE) {
+        store_operation(o, homes);
+    } else if (action == BK_CHECK) {
+        run_check(o);
+    } else if (action <= BK_SWITCH) {
+        submit_command(o, action);
+    } else {
+        send_step(o, action);
+    }
+}

@@ -1,0 +1,376 @@
+/* See operations.h. */
+#include "leader/operations.h"
+
+#include "common/alloc.h"
+#include "targets/targets.h"
+
+enum {
+    ENDED_MAX = BK_OPERATIONS_MAX,
+    LOOK_MS = 500,
+    LOOK_QUICKLY_MS = 25, /* while an app is down */
+    /* The age of a record tells the next leader how long the operation has rested. */
+    RESTAMP_MS = 5 * 60 * 1000,
+};
+
+/* An action without a name leaves the state as it is. */
+static const char *const state_names[BK_END + 1] = {
+    [BK_AWAIT_TURN] = "waiting",      [BK_AWAIT_HOSTS] = "waiting",
+    [BK_PLACE] = "reserving",         [BK_COPY] = "copying",
+    [BK_COPY_FROZEN] = "copying",     [BK_DUMP] = "dumping",
+    [BK_COPY_DUMP] = "copying",       [BK_HOLD] = "stopping",
+    [BK_COPY_STOPPED] = "final copy", [BK_UPLOAD] = "uploading",
+    [BK_PRUNE] = "pruning",           [BK_DOWNLOAD] = "downloading",
+    [BK_CHECK] = "checking",          [BK_SWITCH] = "switching",
+    [BK_AWAIT_START] = "starting",
+};
+
+static const char *fault_text(const struct bk_operation *o)
+{
+    switch (o->machine.fault) {
+    case BK_NO_FAULT:
+        break;
+    case BK_STEP_FAILED:
+        return bk_text(o->facts, "reason");
+    case BK_CANCELLED:
+        return bk_text(o->record, "cancelled");
+    case BK_HOME_CHANGED:
+        return "the instance was removed or has got other volumes meanwhile";
+    case BK_HOLD_BROKEN:
+        return "the instance did not stay stopped during the last copy";
+    case BK_PAUSE_TOO_LONG:
+        return "the stop and the last copy took longer than backup.maxPauseSeconds";
+    case BK_NEVER_QUIET:
+        return "a task or a job that uses the volumes did not end within 15 minutes";
+    case BK_HOST_AWAY:
+        return "a host lost its connection to the master";
+    case BK_TOO_OFTEN:
+        return "changes of the leader interrupted it four times";
+    case BK_NOT_STARTED:
+        return "the instance has its new data, but has not started with it. It does not "
+               "go back by itself. See 'muster app why'";
+    }
+    return NULL;
+}
+
+json_t *
+bk_operation_record(const struct bk_env *env, const char *kind, const json_t *home)
+{
+    json_auto_t *id = bk_new_id(env);
+    return json_pack("{s:s#,s:s,s:s,s:I,s:o*,s:o*,s:o*,s:s,s:I}", "id",
+                     json_string_value(id), 16, "kind", kind, "app", bk_text(home, "app"),
+                     "number", (json_int_t)bk_number(home, "number"), "instance",
+                     bk_share(home, "id"), "source", bk_share(home, "agent"), "from",
+                     bk_share(home, "host"), "state", "waiting", "began",
+                     (json_int_t)env->host->wall_ms(env->host));
+}
+
+static bool is_same_instance(const json_t *a, const json_t *b)
+{
+    return bk_is(a, "app", bk_text(b, "app")) &&
+           bk_number(a, "number") == bk_number(b, "number");
+}
+
+struct bk_operation *
+bk_operation_of(const struct bk_env *env, const json_t *home, const char *kind)
+{
+    mu_list_each (struct bk_operation, o, &env->leader->operations, link) {
+        if (is_same_instance(o->record, home) &&
+            (kind == NULL || bk_is(o->record, "kind", kind))) {
+            return o;
+        }
+    }
+    return NULL;
+}
+
+/* ---- what the machine sees ---- */
+
+/* An instance has one operation at a time. A host has one of each kind, so that its disk
+ * needs room for only one copy. Restores are too urgent for that. */
+static bool has_turn(const struct bk_operation *o)
+{
+    const json_t *r = o->record;
+    mu_list_each (struct bk_operation, other, &o->env->leader->operations, link) {
+        if (*other->machine.at == BK_AWAIT_TURN) {
+            continue;
+        }
+        const char *kind = bk_text(other->record, "kind");
+        bool is_same = is_same_instance(r, other->record);
+        if (is_same || (o->machine.plan != BK_RESTORE && bk_is(r, "kind", kind) &&
+                        bk_is(r, "source", bk_text(other->record, "source")))) {
+            bk_set(
+                o->facts, "note",
+                json_sprintf("it waits for the %s %s of %s",
+                             other->machine.plan == BK_TRIAL ? "trial" : kind,
+                             bk_text(other->record, "id"),
+                             is_same ? "this instance" : "another instance on its host"));
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool is_away(const struct bk_env *env, const char *agent_id)
+{
+    json_auto_t *agents = bk_agents(env, agent_id);
+    return agent_id[0] != '\0' && json_array_size(agents) == 0;
+}
+
+/* Lend the home that the switch has made, or return NULL. */
+static const json_t *successor_of(const struct bk_operation *o, const json_t *homes)
+{
+    const json_t *earlier = json_object_get(o->record, "earlier");
+    bool may_exist = earlier != NULL && bk_home_of(o, homes) == NULL;
+    for (size_t i = 0; may_exist && i < json_array_size(homes); i++) {
+        const json_t *h = json_array_get(homes, i);
+        if (bk_is(h, "agent", bk_text(o->record, "target")) &&
+            !bk_flag(earlier, bk_text(h, "id"))) {
+            return h;
+        }
+    }
+    return NULL;
+}
+
+static bool has_same_volumes(const json_t *a, const json_t *b)
+{
+    const json_t *of_a = json_object_get(a, "volumes"),
+                 *of_b = json_object_get(b, "volumes");
+    bool is_same = json_array_size(of_a) == json_array_size(of_b);
+    for (size_t i = 0; is_same && i < json_array_size(of_a); i++) {
+        is_same = bk_find(of_b, "id", bk_text(json_array_get(of_a, i), "id")) != NULL;
+    }
+    return is_same;
+}
+
+static struct bk_view view_of(const struct bk_operation *o, const json_t *homes)
+{
+    const json_t *r = o->record, *home = bk_home_of(o, homes),
+                 *next = successor_of(o, homes);
+    const json_t *at_first = json_object_get(o->facts, "home");
+    bool is_homeless = bk_is(r, "instance", "");
+    bool needs_source = o->machine.plan != BK_TRIAL && !bk_flag(home, "lost");
+    return (struct bk_view){
+        .now_ms = o->env->host->now_ms(o->env->host),
+        .quiet = is_homeless ? 1 : (uint64_t)bk_number(home, "quiet"),
+        .has_turn = *o->machine.at == BK_AWAIT_TURN && has_turn(o),
+        .is_cancelled = !bk_is(r, "cancelled", ""),
+        .is_host_away = (needs_source && is_away(o->env, bk_text(home, "agent"))) ||
+                        is_away(o->env, bk_text(r, "target")),
+        .is_home_changed =
+            is_homeless
+                ? json_array_size(homes) > 0
+                : home == NULL || (at_first != NULL && o->machine.plan != BK_RESTORE &&
+                                   !has_same_volumes(home, at_first)),
+        .is_switched = next != NULL,
+        .is_started = bk_flag(next, "made") && !bk_flag(next, "restoring"),
+        .is_proven = bk_flag(json_object_get(o->ledger, "trial"), "ok"),
+    };
+}
+
+/* ---- results ---- */
+
+static void note_backup(struct bk_operation *o, json_t *result)
+{
+    const json_t *trial = json_object_get(o->ledger, "trial");
+    bk_set(o->ledger, "last", result);
+    if (o->machine.fault != BK_NO_FAULT) {
+        /* A cancelled backup is not repeated before its next due time. */
+        bk_set(o->ledger, "failures",
+               json_integer(o->machine.fault == BK_CANCELLED
+                                ? 0
+                                : bk_number(o->ledger, "failures") + 1));
+        return;
+    }
+    bk_set(result, "pauseMs", bk_share(o->record, "pauseMs"));
+    bk_set(result, "pruning",
+           trial != NULL && !bk_flag(trial, "ok")
+               ? json_string("the last trial has failed")
+               : bk_share(o->facts, "pruning"));
+    bk_set(result, "pruneFailed", bk_is(o->facts, "pruning", "") ? NULL : json_true());
+    bk_set(o->ledger, "failures", NULL);
+    bk_set(o->ledger, "instance", bk_share(o->record, "instance"));
+    bk_set(o->ledger, "since", bk_share(o->facts, "began"));
+    bk_target_save_soon(o->env, bk_text(json_object_get(o->facts, "policy"), "to"));
+}
+
+static void note_result(struct bk_operation *o, const json_t *homes)
+{
+    const json_t *r = o->record;
+    bool is_ok = o->machine.fault == BK_NO_FAULT;
+    json_auto_t *result =
+        json_pack("{s:b,s:o,s:o*}", "ok", is_ok, "time", bk_share(r, "ended"), "reason",
+                  bk_share(r, "reason"));
+    if (o->machine.plan < BK_TRIAL) {
+        note_backup(o, json_incref(result));
+    } else if (o->machine.plan == BK_TRIAL) {
+        bk_set(result, "backup", bk_share(r, "backup"));
+        bk_set(result, "host", bk_share(r, "to"));
+        bk_set(result, "checked", json_boolean(bk_flag(o->facts, "checked")));
+        bk_set(o->ledger, "trial", json_incref(result));
+        if (is_ok) {
+            bk_set(o->ledger, "proven", bk_share(r, "backup"));
+        }
+    } else if (o->machine.plan == BK_MOVE && is_ok) {
+        /* The data is the same, so its schedule and its proof still hold. */
+        bk_set(o->ledger, "instance", bk_share(successor_of(o, homes), "id"));
+    }
+    bk_ledger_store(o->env, o->ledger);
+}
+
+static void free_operation(struct bk_operation *o)
+{
+    bk_action_drop(o);
+    mu_list_remove(&o->link);
+    o->env->leader->operation_count--;
+    json_decref(o->record);
+    json_decref(o->facts);
+    json_decref(o->ledger);
+    free(o);
+}
+
+static void end_operation(struct bk_operation *o, const json_t *homes)
+{
+    struct bk_env *env = o->env;
+    const struct mu_host *host = env->host;
+    const char *reason = fault_text(o);
+    json_t *r = o->record;
+    bk_set(r, "state", json_string(reason == NULL ? "done" : "failed"));
+    bk_set(r, "reason", json_string(reason));
+    bk_set(r, "note", reason == NULL ? bk_share(r, "remark") : NULL);
+    bk_set(r, "ended", json_integer(host->wall_ms(host)));
+    bk_set(r, "pauseMs",
+           o->machine.pause_ms > 0 ? json_integer((json_int_t)o->machine.pause_ms)
+                                   : NULL);
+    host->log(host, reason == NULL ? MU_INFO : MU_WARN,
+              reason == NULL ? "an operation on volumes is done"
+                             : "an operation on volumes has failed",
+              "id=%s kind=%s app=%s reason=%s", bk_text(r, "id"), bk_text(r, "kind"),
+              bk_text(r, "app"), bk_text(r, "reason"));
+    if (o->ledger != NULL) {
+        note_result(o, homes);
+    }
+    bk_set(r, "earlier", NULL);
+    (void)bk_record_store(env, BK_OPERATIONS, r, NULL, NULL, NULL);
+    bk_operations_add(env, r);
+    free_operation(o);
+    bk_operations_wake(env);
+}
+
+/* ---- the queue ---- */
+
+static void show_state(struct bk_operation *o)
+{
+    const struct mu_host *host = o->env->host;
+    enum bk_action at = *o->machine.at;
+    const char *state = bk_flag(o->facts, "paused") ? "paused" : state_names[at];
+    const char *wait = at == BK_AWAIT_HOSTS
+                           ? "it waits for its hosts to connect to the new leader"
+                       : at == BK_AWAIT_QUIET
+                           ? "it waits for the tasks and jobs that use the volumes to end"
+                       : at == BK_AWAIT_START ? "it waits for the instance to start"
+                                              : NULL;
+    json_t *r = o->record;
+    bk_set(r, "note", wait != NULL ? json_string(wait) : bk_share(o->facts, "note"));
+    if (state != NULL && !bk_is(r, "state", state) &&
+        (at != BK_PLACE || bk_is(r, "state", "waiting"))) {
+        bk_set(r, "state", json_string(state));
+        host->log(host, MU_INFO, "an operation on volumes goes on",
+                  "id=%s kind=%s app=%s state=%s", bk_text(r, "id"), bk_text(r, "kind"),
+                  bk_text(r, "app"), state);
+    }
+}
+
+/* Return true if an app is down. Each answer wakes the queue, so one action is enough. */
+static bool step_operation(struct bk_operation *o)
+{
+    json_auto_t *homes = bk_homes(o->env, bk_text(o->record, "app"));
+    if (homes == NULL) {
+        return false;
+    }
+    const struct bk_view view = view_of(o, homes);
+    enum bk_action action = bk_machine_next(&o->machine, &view);
+    if (action == BK_END) {
+        end_operation(o, homes);
+        return false;
+    }
+    if (action != BK_NOTHING) {
+        bk_action_do(o, action, homes);
+    } else if (o->env->host->wall_ms(o->env->host) - bk_number(o->record, "stored") >
+               RESTAMP_MS) {
+        (void)bk_record_store(o->env, BK_OPERATIONS, o->record, NULL, NULL, NULL);
+    }
+    show_state(o);
+    return o->machine.held_ms != 0 && !o->machine.is_busy;
+}
+
+static void on_look(void *arg)
+{
+    struct bk_env *env = arg;
+    struct bk_leader *l = env->leader;
+    bool is_urgent = false;
+    l->step_timer = NULL;
+    mu_list_each_safe (struct bk_operation, o, &l->operations, link) {
+        is_urgent = step_operation(o) || is_urgent;
+    }
+    env->host->gauge_set(env->host, "backups/operations", (double)l->operation_count);
+    if (l->step_timer == NULL && l->operation_count > 0) {
+        l->step_timer = env->host->timer_start(
+            env->host, is_urgent ? LOOK_QUICKLY_MS : LOOK_MS, on_look, env);
+    }
+}
+
+void bk_operations_wake(struct bk_env *env)
+{
+    env->host->timer_cancel(env->host, env->leader->step_timer);
+    env->leader->step_timer = env->host->timer_start(env->host, 0, on_look, env);
+}
+
+void bk_operations_add(struct bk_env *env, json_t *record)
+{
+    struct bk_leader *l = env->leader;
+    if (json_object_get(record, "ended") != NULL) {
+        json_array_append(l->ended, record);
+        if (json_array_size(l->ended) > ENDED_MAX) {
+            bk_record_remove(env, BK_OPERATIONS, json_array_get(l->ended, 0));
+            json_array_remove(l->ended, 0);
+        }
+        return;
+    }
+    struct bk_operation *o = MU_NEW(struct bk_operation);
+    json_auto_t *policy = bk_policy(env, bk_text(record, "app"));
+    *o = (struct bk_operation){.env = env,
+                               .wake = bk_operations_wake,
+                               .record = json_incref(record),
+                               .facts = json_object()};
+    o->ledger = policy != NULL
+                    ? json_incref(bk_ledger(env, bk_text(policy, "to"), record))
+                    : NULL;
+    bk_machine_init(&o->machine,
+                    bk_is(record, "kind", "move")      ? BK_MOVE
+                    : bk_is(record, "kind", "restore") ? BK_RESTORE
+                    : bk_is(record, "kind", "verify")  ? BK_TRIAL
+                                                       : BK_BY_FREEZE,
+                    (uint32_t)bk_number(record, "attempts"));
+    mu_list_append(&l->operations, &o->link);
+    l->operation_count++;
+    bk_operations_wake(env);
+}
+
+json_t *bk_operations_list(const struct bk_env *env)
+{
+    json_t *all = json_copy(env->leader->ended);
+    mu_list_each (struct bk_operation, o, &env->leader->operations, link) {
+        show_state(o);
+        json_array_append(all, o->record);
+    }
+    return all;
+}
+
+void bk_operations_drop(struct bk_env *env)
+{
+    struct bk_leader *l = env->leader;
+    mu_list_each_safe (struct bk_operation, o, &l->operations, link) {
+        free_operation(o);
+    }
+    json_array_clear(l->ended);
+    env->host->timer_cancel(env->host, mu_steal(&l->step_timer));
+}

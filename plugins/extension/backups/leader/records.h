@@ -1,0 +1,41 @@
+/* What the leader knows and stores. docs/design/stored-data.md lists the members.
+ *
+ * A *ledger* describes the backups of one instance at one target. The repository is the
+ * truth, and the ledger only serves the schedule and the lists. Loop thread. */
+#ifndef BACKUPS_LEADER_RECORDS_H
+#define BACKUPS_LEADER_RECORDS_H
+
+#include "base/list.h"
+#include "leader/cluster.h"
+
+#define BK_LEDGERS "ledger/"
+/* A restored cluster must not repeat a restore or a move, so no backup has these. */
+#define BK_OPERATIONS "~operation/"
+enum { BK_RECORD_FORMAT = 1 };
+
+struct bk_leader {
+    json_t *ledgers;           /* "TARGET REPOSITORY" -> ledger */
+    struct mu_list operations; /* struct bk_operation, oldest first */
+    size_t operation_count;
+    json_t *ended; /* records of operations, oldest first */
+    struct mu_timer *step_timer, *schedule_timer;
+    struct cron_zones *zones;
+};
+
+/* Write the record under the prefix and its `id`. Without cb, a failure is only logged.
+ */
+int bk_record_store(struct bk_env *env,
+                    const char *prefix,
+                    json_t *record,
+                    mu_registry_done_cb cb,
+                    void *arg,
+                    struct mu_error *err);
+void bk_record_remove(struct bk_env *env, const char *prefix, const json_t *record);
+/* The caller owns the array. NULL: a record is damaged, which has been reported. */
+json_t *bk_records_load(struct bk_env *env, const char *prefix);
+
+/* Lend the ledger of the instance whose `app` and `number` are in `of`, or a new one. */
+json_t *bk_ledger(struct bk_env *env, const char *target, const json_t *of);
+void bk_ledger_store(struct bk_env *env, json_t *ledger);
+
+#endif

@@ -1,0 +1,258 @@
+/* See schedule.h. */
+#include "leader/schedule.h"
+
+#include <muster/time.h>
+
+#include "common/alloc.h"
+#include "cron/cron.h"
+#include "leader/operations.h"
+#include "targets/targets.h"
+
+#define SCHEDULE_HOUR_MS INT64_C(3600000)
+enum {
+    SCHEDULE_MS = 5000,
+    /* Each attempt may pause the app, so a due time gets only a few. */
+    TRIES_PER_DUE_TIME = 3,
+    TRY_AGAIN_MS = 10 * 60 * 1000,
+    PROBLEMS_SHOWN = 10,
+};
+
+static int64_t due_after(const json_t *owner, const struct cron_zone *zone, int64_t ms)
+{
+    struct cron_line *line = NULL;
+    if (cron_parse(bk_text(owner, "schedule"), &line, NULL) < 0) {
+        return 0;
+    }
+    int64_t due_ms = cron_next(line, zone, ms);
+    cron_line_destroy(line);
+    return due_ms;
+}
+
+/* A time in the future is from a wrong clock, and must not put off the next backup. */
+static int64_t past_time(const json_t *object, const char *key, int64_t now_ms)
+{
+    int64_t ms = bk_number(object, key);
+    return ms > now_ms + SCHEDULE_HOUR_MS ? 1 : ms;
+}
+
+void bk_instance_plan(struct bk_instance *i,
+                      struct cron_zones *zones,
+                      bool is_saving,
+                      int64_t now_ms)
+{
+    const json_t *last = json_object_get(i->ledger, "last"),
+                 *trial = json_object_get(i->ledger, "trial");
+    int64_t last_ms = past_time(last, "time", now_ms),
+            tried_ms = past_time(trial, "time", now_ms);
+    const struct cron_zone *zone = NULL;
+    /* On a leader that lacks the zone, a backup at the wrong hour is better than none. */
+    if (cron_zone_get(zones, bk_text(i->policy, "timezone"), &zone, NULL) < 0 &&
+        cron_zone_get(zones, "UTC", &zone, NULL) < 0) {
+        return;
+    }
+    /* Until a trial succeeds, each new backup gets one. */
+    if (!bk_flag(trial, "ok") && bk_flag(last, "ok") && last_ms > tried_ms) {
+        i->trial_ms = last_ms;
+    } else if (trial != NULL) {
+        i->trial_ms = due_after(json_object_get(i->policy, "verify"), zone, tried_ms);
+    }
+    if (bk_is(i->policy, "method", "command") && !bk_flag(i->home, "wanted")) {
+        return;
+    }
+    i->next_ms = i->due_ms =
+        due_after(i->policy, zone, past_time(i->ledger, "since", now_ms));
+    if (i->due_ms == 0 || i->due_ms > now_ms) {
+        return;
+    }
+    if (!bk_flag(last, "ok") && last_ms >= i->due_ms) {
+        i->next_ms = due_after(i->policy, zone, last_ms);
+        if (bk_number(i->ledger, "failures") % TRIES_PER_DUE_TIME != 0 &&
+            i->next_ms > last_ms + TRY_AGAIN_MS) {
+            i->next_ms = last_ms + TRY_AGAIN_MS;
+        }
+    }
+    i->is_overdue = now_ms - i->due_ms > (is_saving ? 24 : 1) * SCHEDULE_HOUR_MS;
+}
+
+static void add_policy(void *arg, const void *row)
+{
+    const struct mu_app *app = ((const struct mu_app_row *)row)->app;
+    if (app->backup_json != NULL) {
+        bk_set(arg, app->id, json_loads(app->backup_json, 0, NULL));
+    }
+}
+
+static void visit_home(struct bk_env *env,
+                       const json_t *policy,
+                       const json_t *home,
+                       bk_instance_cb cb,
+                       void *arg)
+{
+    int64_t now_ms = env->host->wall_ms(env->host);
+    struct bk_instance i = {.policy = policy,
+                            .home = home,
+                            .ledger = bk_ledger(env, bk_text(policy, "to"), home)};
+    /* Another home has other data, and may be empty. It must not become the latest backup
+     * at once, nor push older backups out before it has passed a trial. */
+    if (!bk_is(i.ledger, "instance", bk_text(home, "id")) &&
+        (bk_is(i.ledger, "instance", "") || bk_operation_of(env, home, "move") == NULL)) {
+        bk_set(i.ledger, "instance", bk_share(home, "id"));
+        bk_set(i.ledger, "since", json_integer(now_ms));
+        bk_set(i.ledger, "last", NULL);
+        bk_set(i.ledger, "trial", NULL);
+        bk_ledger_store(env, i.ledger);
+    }
+    bk_set(i.ledger, "seen", json_integer(now_ms));
+    bk_instance_plan(&i, env->leader->zones, bk_operation_of(env, home, "backup") != NULL,
+                     now_ms);
+    if (cb != NULL) {
+        cb(arg, &i);
+    }
+}
+
+bool bk_instances_each(struct bk_env *env, bk_instance_cb cb, void *arg)
+{
+    json_auto_t *policies = json_object();
+    int rc = env->core->query(env->core, MU_Q_APPS, NULL, add_policy, policies);
+    const char *app_id;
+    json_t *policy;
+    json_object_foreach (policies, app_id, policy) {
+        json_auto_t *homes = bk_homes(env, app_id);
+        for (size_t i = 0; i < json_array_size(homes); i++) {
+            if (bk_number(json_array_get(homes, i), "number") != UINT32_MAX) {
+                visit_home(env, policy, json_array_get(homes, i), cb, arg);
+            }
+        }
+    }
+    return rc >= 0;
+}
+
+/* ---- beginning what is due ---- */
+
+struct round {
+    struct bk_env *env;
+    int64_t now_ms;
+    double overdue, failed, unproven;
+};
+
+static bool has_failed(const struct bk_instance *i, const char *what)
+{
+    return json_is_false(json_object_get(json_object_get(i->ledger, what), "ok"));
+}
+
+static void begin_if_due(void *arg, const struct bk_instance *i)
+{
+    struct round *r = arg;
+    bool is_due = i->next_ms != 0 && i->next_ms <= r->now_ms;
+    bool is_trial_due = i->trial_ms != 0 && i->trial_ms <= r->now_ms;
+    r->overdue += i->is_overdue;
+    r->failed += has_failed(i, "last");
+    r->unproven += has_failed(i, "trial");
+    /* Most of the queue is left to people. */
+    if ((!is_due && !is_trial_due) || bk_flag(i->home, "lost") ||
+        !bk_flag(i->home, "made") ||
+        r->env->leader->operation_count >= BK_OPERATIONS_MAX / 4 ||
+        bk_operation_of(r->env, i->home, NULL) != NULL) {
+        return;
+    }
+    /* The earlier one goes first, so that frequent backups leave room for trials. */
+    bool is_trial =
+        is_trial_due &&
+        (!is_due || i->trial_ms < i->next_ms ||
+         i->trial_ms == bk_number(json_object_get(i->ledger, "last"), "time"));
+    json_auto_t *record =
+        bk_operation_record(r->env, is_trial ? "verify" : "backup", i->home);
+    bk_operations_add(r->env, record);
+}
+
+/* A deleted app that comes back within 90 days still has its list of backups. */
+static void forget_ledgers(struct bk_env *env, int64_t now_ms)
+{
+    const char *name;
+    json_t *ledger;
+    void *next;
+    json_object_foreach_safe (env->leader->ledgers, next, name, ledger) {
+        int64_t stored_ms = bk_number(ledger, "stored");
+        if (bk_number(ledger, "seen") < now_ms && stored_ms != 0 &&
+            now_ms - stored_ms > SCHEDULE_HOUR_MS * 24 * 90) {
+            bk_record_remove(env, BK_LEDGERS, ledger);
+            json_object_del(env->leader->ledgers, name);
+        }
+    }
+}
+
+void bk_schedule_run(void *env)
+{
+    struct round r = {.env = env};
+    const struct mu_host *host = r.env->host;
+    r.now_ms = host->wall_ms(host);
+    r.env->leader->schedule_timer =
+        host->timer_start(host, SCHEDULE_MS, bk_schedule_run, env);
+    if (bk_instances_each(env, begin_if_due, &r) &&
+        json_object_size(r.env->leader->ledgers) > 0) {
+        host->gauge_set(host, "backups/overdue", r.overdue);
+        host->gauge_set(host, "backups/failed", r.failed);
+        host->gauge_set(host, "backups/failed_trials", r.unproven);
+        forget_ledgers(env, r.now_ms);
+    }
+}
+
+/* ---- problems ---- */
+
+struct complaints {
+    struct bk_env *env;
+    const char *principal;
+    mu_problem_cb cb;
+    void *arg;
+    size_t count;
+};
+
+static void complain(void *arg, const struct bk_instance *i)
+{
+    struct complaints *c = arg;
+    const char *app = bk_text(i->home, "app"), *to = bk_text(i->policy, "to");
+    const json_t *last = json_object_get(i->ledger, "last");
+    mu_auto_free char *text = NULL;
+    char due[MU_TIME_TEXT];
+    mu_time_format(i->due_ms, due);
+    if (!bk_target_exists(c->env, to)) {
+        text = mu_xasprintf("%s gets no backups, because the target '%s' does not exist. "
+                            "Run 'muster backup target add %s URL'",
+                            app, to, to);
+    } else if (has_failed(i, "last")) {
+        text = mu_xasprintf("the last backup of %s has failed: %s", app,
+                            bk_text(last, "reason"));
+    } else if (i->is_overdue) {
+        text = mu_xasprintf(
+            "the backup of %s is overdue since %s. See 'muster volume backups %s'", app,
+            due, app);
+    } else if (has_failed(i, "trial")) {
+        text = mu_xasprintf(
+            "the trial restore of %s has failed, so no old backup is pruned: %s", app,
+            bk_text(json_object_get(i->ledger, "trial"), "reason"));
+    } else if (bk_flag(last, "pruneFailed")) {
+        text = mu_xasprintf("old backups of %s were not pruned: %s", app,
+                            bk_text(last, "pruning"));
+    }
+    if (text == NULL ||
+        !c->env->host->may(c->env->host, c->principal, MU_ACTION_VIEW_APPS, app)) {
+        return;
+    }
+    if (c->count++ <= PROBLEMS_SHOWN) {
+        c->cb(c->arg,
+              c->count <= PROBLEMS_SHOWN
+                  ? text
+                  : "more backups have problems. See 'muster volume backups'",
+              false);
+    }
+}
+
+void bk_schedule_problems(struct bk_env *env,
+                          const char *principal,
+                          mu_problem_cb cb,
+                          void *arg)
+{
+    /* The status reports apps that are not loaded. */
+    (void)bk_instances_each(env, complain,
+                            &(struct complaints){env, principal, cb, arg, 0});
+}

@@ -1,0 +1,106 @@
+/* The order of the steps of one operation: a backup, a trial, a restore or a move.
+ *
+ * The machine is pure. Its driver calls bk_machine_next() until the result is BK_NOTHING,
+ * does each action, and reports its end with bk_machine_answer(). A new action abandons
+ * the one that is under way, except BK_RENEW, which has no answer.
+ *
+ * Only BK_SWITCH changes which copy is the true one. So a new leader needs one fact to go
+ * on: whether the switch has happened. docs/design/backups.md has the reasons. */
+#ifndef BACKUPS_MACHINE_MACHINE_H
+#define BACKUPS_MACHINE_MACHINE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum bk_plan {
+    BK_BY_FREEZE,
+    BK_BY_STOP,
+    BK_BY_COMMAND,
+    BK_TRIAL,
+    BK_RESTORE,
+    BK_MOVE,
+};
+
+enum bk_action {
+    BK_NOTHING,
+    /* The machine only waits in these four, and never returns them. */
+    BK_AWAIT_TURN,
+    BK_AWAIT_HOSTS,
+    BK_AWAIT_QUIET,
+    BK_AWAIT_START,
+    BK_BEGIN, /* check the app, and draw the id of a new scratch directory */
+    BK_STORE, /* write the operation's record */
+    BK_CHECK, /* run the app's own check */
+    /* Commands for the app scheduler. */
+    BK_PLACE,
+    BK_HOLD,
+    BK_RENEW,
+    BK_RELEASE,
+    BK_SWITCH,
+    /* Steps on the instance's host. */
+    BK_COPY,
+    BK_COPY_FROZEN,
+    BK_COPY_STOPPED,
+    BK_DUMP,
+    BK_COPY_DUMP,
+    BK_UPLOAD,
+    BK_PRUNE,
+    BK_CLEAN_SOURCE,
+    /* Steps on the host that gets the data. */
+    BK_RECEIVE,
+    BK_DOWNLOAD,
+    BK_ADOPT,
+    BK_CLEAN_TARGET,
+    BK_END, /* the operation is over, and `fault` says how */
+};
+
+enum bk_fault {
+    BK_NO_FAULT,
+    BK_STEP_FAILED, /* the driver has the reason */
+    BK_CANCELLED,
+    BK_HOME_CHANGED,
+    BK_HOLD_BROKEN,
+    BK_PAUSE_TOO_LONG,
+    BK_NEVER_QUIET,
+    BK_HOST_AWAY,
+    BK_TOO_OFTEN,
+    BK_NOT_STARTED, /* the switch has happened */
+};
+
+enum bk_answer { BK_SUCCEEDED, BK_FAILED, BK_UNSURE };
+
+enum {
+    BK_HOLD_MS = 30 * 1000, /* a hold that is not renewed ends after this time */
+    BK_HOSTS_MS = 60 * 1000,
+    BK_PATIENCE_MS = 15 * 60 * 1000, /* for the end of a task, and for its start */
+    BK_ATTEMPTS_MAX = 4,
+};
+
+/* What the leader knows at this moment. */
+struct bk_view {
+    uint64_t now_ms;
+    uint64_t quiet; /* of the instance's home, see struct mu_home_row */
+    bool has_turn, is_cancelled;
+    bool is_host_away;    /* an agent that the operation needs is not connected */
+    bool is_home_changed; /* it is gone, or has other volumes than at BK_BEGIN */
+    bool is_switched, is_started;
+    bool is_proven; /* the last trial has succeeded */
+};
+
+struct bk_machine {
+    enum bk_plan plan;     /* BK_BEGIN may choose another method of backup */
+    uint64_t max_pause_ms; /* BK_BEGIN sets it for BK_BY_STOP */
+    uint32_t attempts;     /* is stored */
+    const enum bk_action *at;
+    enum bk_fault fault;
+    bool is_busy, is_ending, holds;
+    uint64_t quiet; /* what the switch must present */
+    uint64_t since_ms, held_ms, renewed_ms, pause_ms;
+};
+
+/* For a new operation, and for a stored one. */
+void bk_machine_init(struct bk_machine *m, enum bk_plan plan, uint32_t attempts);
+enum bk_action bk_machine_next(struct bk_machine *m, const struct bk_view *v);
+void bk_machine_answer(struct bk_machine *m, enum bk_answer answer);
+
+#endif
