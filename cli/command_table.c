@@ -544,17 +544,20 @@ static const struct cli_command table[] = {
      .first = CLI_SECRET,
      .run = cli_secret_delete},
     {.name = "secret key",
-     .arguments = "create|export|import [FILE|-]",
-     .summary = "make, save or install the key that encrypts the secrets",
+     .arguments = "create|export|import|rotate [FILE|-]",
+     .summary = "make, save, install or replace the key of the secrets",
      .text =
          "Run it on a master. The key is the file secure/secrets.key below --dir, and "
          "all masters need the same one. 'muster init', 'muster master join' and "
-         "'muster local' provide it. The command never replaces a file.\n"
+         "'muster local' provide it. 'rotate' works from any host: it gives all masters "
+         "a new key, and seals the secrets again. The former keys stay, so that older "
+         "backups open, and 'export' and 'import' include them.\n"
          "\n"
          "  muster secret key create\n"
          "  muster secret key export - | ssh m2 muster secret key import -\n"
-         "  muster secret key export /media/safe/muster.key",
-     .options = CLI_BIT(CLI_DIR),
+         "  muster secret key export /media/safe/muster.key\n"
+         "  muster secret key rotate",
+     .options = CLI_BIT(CLI_DIR) | CLI_BIT(CLI_WITHOUT_TLS),
      .least = 1,
      .most = 2,
      .first = CLI_KEY_VERB,

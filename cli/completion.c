@@ -180,7 +180,7 @@ static enum cli_kind propose_kind(const struct cli_completion *c, enum cli_kind 
         const char *words[9];
     } fixed[] = {
         {CLI_STREAM, {"stdout", "stderr"}},
-        {CLI_KEY_VERB, {"create", "export", "import"}},
+        {CLI_KEY_VERB, {"create", "export", "import", "rotate"}},
         {CLI_SHELL, {"bash", "zsh", "fish"}},
         {CLI_MEMBER,
          {"cmd=", "cpus=", "mem=", "disk=", "image=", "instances=", "user=",

@@ -192,6 +192,8 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_EXACT] =
         {"exact", 0, NULL, CLI_NOTHING,
          "Store every byte, also the end of a single line, and accept an empty value."},
+    [CLI_WITHOUT_TLS] = {"without-tls", 0, NULL, CLI_NOTHING,
+                         "Let 'rotate' send the new key to other hosts without TLS."},
     [CLI_NEW_KEY] = {"new-key", 0, NULL, CLI_NOTHING,
                      "Use the leader's key although other secrets were stored with "
                      "another one, which is lost."},

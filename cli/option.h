@@ -22,7 +22,7 @@ enum cli_kind {
     CLI_JOB,
     CLI_PUSHED,   /* an image of the masters */
     CLI_PROGRAM,  /* a command to run; behind `--`, all words are its own */
-    CLI_KEY_VERB, /* create, export or import */
+    CLI_KEY_VERB, /* such as create */
     CLI_STREAM,   /* stdout or stderr */
     CLI_MEMBER,   /* "cpus=0.5": a member of a definition */
     CLI_SHELL,    /* bash, zsh or fish */
@@ -96,6 +96,7 @@ enum cli_option {
     CLI_REPLACE_CONTENT,
     CLI_EXACT,
     CLI_NEW_KEY,
+    CLI_WITHOUT_TLS,
     CLI_GRACE,
     CLI_DEADLINE,
     CLI_GONE,

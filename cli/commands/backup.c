@@ -162,6 +162,10 @@ static void warn_of_other_key(struct cli_session *s, const struct backup_file *f
                     cli_ask(s, "GET", "/muster/secrets-key", NULL, &r) == CLI_DONE &&
                     cli_reply_is_good(&r);
     const char *own = cli_text(r.json, "key");
+    const json_t *ring = json_object_get(r.json, "keys");
+    for (size_t i = 0; json_is_string(json_array_get(ring, i)); i++) {
+        (void)json_object_del(ids, json_string_value(json_array_get(ring, i)));
+    }
     json_object_foreach (ids, id, unused) {
         if (!is_known) {
             cli_hint(s, "Its secrets need the key %s on every master.", id);

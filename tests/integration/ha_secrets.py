@@ -5,6 +5,7 @@ import http.client
 import json
 import os
 import pathlib
+import re
 import subprocess
 
 import cluster
@@ -139,10 +140,66 @@ def a_leader_with_another_key_says_so(c, leader):
     wait_values(c, "/web", PASSWORDS[0], 3)
 
 
+def key_command(*args, code=0):
+    done = subprocess.run([cluster.MUSTER, "secret", "key", *map(str, args)], capture_output=True, text=True, timeout=60)
+    check(done.returncode == code, f"secret key {args} ends with {code}", done)
+    return done.stdout if code == 0 else done.stderr
+
+
+def rotate_the_key(c, leader, standby):
+    """The standby is down at first, and leads in the end."""
+    def keys_of(folder):
+        return key_command("export", "-", f"--dir={folder}").split()
+
+    def sealing_keys():
+        return re.findall(r'"1:([0-9a-f]{16}):', raw(leader.port, "/muster/backup")[1].decode("latin-1"))
+
+    tasks, first, url = wait_values(c, "/web", PASSWORDS[0], 3), keys_of(leader.config), f"--url=127.0.0.1:{leader.api}"
+    wait(lambda: "has been away" in str(c.get("/muster/status")["problems"]), "the standby has left the election")
+    check("is away" in key_command("rotate", url, code=5), "each master must be there")
+    standby.key.unlink()
+    standby.start()
+    wait(lambda: "has no key" in key_command("rotate", url, code=5), "each master must have the key")
+    check(keys_of(leader.config) == first, "a refusal makes no key")
+    standby.key.write_text(first[0])
+    for name in "a", "b":  # they need a commit each
+        c.accepted("PUT", f"/muster/secrets/{name}", bytes(256 * 1024))
+    before = sealing_keys()
+    for m in standby, leader:
+        obstacle = m.key.with_name(f"secrets.key.new-{m.popen.pid}")
+        obstacle.mkdir()
+        check(f":{m.port} has not finished" in key_command("rotate", url, code=5), "a master that cannot replace its key is named")
+        check(sealing_keys() == before and set(keys_of(leader.config)) == set(keys_of(standby.config)), "both masters can open all that either seals")
+        obstacle.rmdir()
+    wait(lambda: "would not seal" in str(c.get("/muster/secrets")["problems"]), "half a rotation is reported")
+    answer = json.loads(key_command("rotate", "--json", f"--url=127.0.0.1:{standby.api}"))
+    check(sealing_keys() == [answer["key"]] * 5 != before and answer["values"] == 5, "all versions have the new key", answer)
+    ring = keys_of(leader.config)
+    check(ring == keys_of(standby.config) and first[0] in ring[1:], "both masters keep the key of older backups")
+    check({p.stat().st_mode & 0o777 for p in standby.key.parent.iterdir()} == {0o600}, "only the owner reads the keys")
+    check(c.get("/muster/secrets")["problems"] == [] and wait_values(c, "/web", PASSWORDS[0], 3) == tasks, "no task has restarted")
+    for name in "a", "b":
+        c.accepted("DELETE", f"/muster/secrets/{name}")
+    for _ in range(2):
+        key_command("export", c.dir / "saved", f"--dir={leader.config}")
+        key_command("import", c.dir / "saved", f"--dir={c.dir / 'new'}")
+    check(keys_of(c.dir / "new") == ring, "export and import carry all keys")
+    for path in list(standby.key.parent.glob("secrets.key.*")):
+        path.unlink()
+    wait(lambda: c.get("/muster/secrets") and keys_of(standby.config) == ring, "a master that has joined with the present key gets the others")
+    leader.kill()
+    c.wait_leader(not_=leader)
+    c.wait_write()
+    c.accepted("PUT", "/v2/apps/web", {"instances": 4})
+    wait_values(c, "/web", PASSWORDS[0], 4)
+
+
 def secrets_reach_their_tasks_and_nothing_else():
     c = HaCluster(masters=2, agents=1, docker="", registry=("zk", 1), flags=["--logging_level=DEBUG"], agent_flags=["--logging_level=DEBUG"])
     for m in c.masters:
-        m.key = c.dir / f"{m.name}.key"
+        m.config = c.dir / f"{m.name}-config"
+        m.key = m.config / "secure/secrets.key"
+        m.key.parent.mkdir(parents=True)
         m.args.append(f"--secrets_key={m.key}")
     with c:
         leader, standby = c.leader(), c.standbys()[0]
@@ -153,13 +210,14 @@ def secrets_reach_their_tasks_and_nothing_else():
         only_the_agent_gets_values(c, leader)
         fail_over_during_a_launch(c, leader, standby)
         a_leader_with_another_key_says_so(c, standby)
+        rotate_the_key(c, standby, leader)
 
         try:
             seen = {"events": events.read()}
         except http.client.IncompleteRead as cut:
             seen = {"events": cut.partial}
         for path in "/muster/backup", "/state", "/flags", "/muster/secrets", "/muster/apps/web", "/muster/versions/web", "/muster/history":
-            seen[path] = raw(standby.port, path)[1]
+            seen[path] = raw(leader.port, path)[1]
         seen["agent"] = raw(c.agents[0].port, "/state")[1]
         check(b"deployment_success" in seen["events"] and b'"sealed"' in seen["/muster/backup"], "the events and the backup are complete")
         check(not [name for name, data in seen.items() if has_value(data)], "no view has a value")

@@ -140,6 +140,8 @@ def main():
         work = an_open_cluster_becomes_managed(h1, h2)
         an_agent_becomes_a_master(h1, h2, h3, the_first_token_starts_zookeeper(h1))
         join = invite(h2, "master", "host3")
+        h2.run("muster secret key rotate")
+        keys = h1.run("muster secret key export -").split()
 
         stranger = site.add("stranger", 9)
         stranger.run("muster init")
@@ -150,6 +152,7 @@ def main():
         h3.run(f"curl -sSf --cacert {h3.secure}/ca.pem https://10.79.0.3:5051/health")  # the certificate has all addresses
         check("3 voting masters, and 1 may fail" in text, "the third master, invited by a standby, completes the cluster", text)
         wait(lambda: work_of(h3) == work, "commands work on a joined master, and no task has restarted")
+        wait(lambda: len(keys) == 2 and h3.run("muster secret key export -").split() == keys, "the new master has the former key of the secrets too")
 
         site.destroy(h3)
         h3 = site.add("host3", 3)

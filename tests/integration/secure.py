@@ -191,7 +191,7 @@ def the_key_of_the_secrets_is_never_replaced(root, m1):
     own, keyless = Host(root, "own-key"), Host(root, "keyless")
     named = json.loads(m1.configure("secret", "key", "export", str(copy), "--json"))["key"]
     check(copy.read_text() == key == m1.configure("secret", "key", "export", "-") and copy.stat().st_mode & 0o777 == 0o600, "export writes the key")
-    check("never replaced" in m1.configure("secret", "key", "create", code=5), "create keeps a key")
+    check("exists already" in m1.configure("secret", "key", "create", code=5), "create keeps a key")
     own.configure("secret", "key", "create")
     other = own.key()
     own.configure("secret", "key", "export", str(copy), code=5)

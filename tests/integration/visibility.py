@@ -268,6 +268,7 @@ def people_set_only_their_own_secrets(c):
     c.cluster.accepted("POST", "/v2/apps", app("/team-b/borrower", instances=0, files=[{"path": "a", "secret": "team-a/stored"}]))
     for name, method, path, wanted in (("ann", "PUT", "/muster/secrets/team-b/stored", 403), ("ann", "DELETE", "/muster/secrets/team-b/stored", 403),
                                        ("ann", "PUT", mine + "?force=true", 403), ("ann", "PUT", mine, 200), ("ann", "DELETE", mine, 409),
+                                       ("ann", "POST", "/muster/secrets-key/rotate", 403), ("agent", "POST", "/muster/secrets-key/rotate", 403),
                                        ("ann", "GET", "/muster/secrets", 200), ("ben", "PUT", mine, 403), ("agent", "PUT", mine, 403)):
         status, text = c.ask(name, method, path, b"the-value" if method == "PUT" else None)
         check(status == wanted and ("team-b" in path or "team-b" not in text), f"{name}: {method} {path}", status, text)

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "common/json_members.h"
 #include "sealing.h"
 
 void sec_answer_begin(struct sec_answer *a)
@@ -11,6 +12,15 @@ void sec_answer_begin(struct sec_answer *a)
     mu_buf_init(&a->body, SEC_ANSWER_MAX);
     mu_jw_init(&a->w, &a->body);
     mu_jw_object_begin(&a->w);
+}
+
+void sec_write_texts(struct mu_jw *w, const char *key, const struct mu_strings *texts)
+{
+    plug_kv_array(w, key);
+    for (size_t i = 0; i < texts->count; i++) {
+        mu_jw_string(w, texts->v[i]);
+    }
+    mu_jw_array_end(w);
 }
 
 void sec_answer_send(struct sec_answer *a,

@@ -4,6 +4,7 @@
 
 #include <muster/host.h>
 #include <muster/json_writer.h>
+#include <muster/task.h>
 
 enum { SEC_ANSWER_MAX = 96 * 1024 * 1024 }; /* all stored values, and their names */
 
@@ -13,6 +14,7 @@ struct sec_answer {
 };
 
 void sec_answer_begin(struct sec_answer *a);
+void sec_write_texts(struct mu_jw *w, const char *key, const struct mu_strings *texts);
 /* Send the answer, and release it. */
 void sec_answer_send(struct sec_answer *a,
                      const struct mu_host *host,

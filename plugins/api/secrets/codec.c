@@ -18,6 +18,8 @@ void sec_encode(struct mu_buf *out, const struct sec_message *m)
     plug_kv_nonempty(&w, "task", m->task);
     plug_kv_nonempty(&w, "nonce", m->nonce);
     plug_kv_nonempty(&w, "ticket", m->ticket);
+    plug_kv_nonempty(&w, "key", m->key);
+    plug_kv_nonempty(&w, "sealed", m->sealed);
     if (m->versions.count > 0) {
         plug_kv_object(&w, "versions");
         for (size_t i = 0; i < m->versions.count; i++) {
@@ -57,7 +59,12 @@ bool sec_decode(const char *text, size_t len, struct sec_message *out)
                                 .ticket = text_member(o, "ticket"),
                                 .message = text_member(o, "message"),
                                 .key = text_member(o, "key"),
+                                .sealed = text_member(o, "sealed"),
                                 .tree = o};
+    const json_t *keys = json_object_get(o, "keys");
+    for (size_t i = 0; json_is_string(json_array_get(keys, i)); i++) {
+        mu_strings_add(&out->keys, json_string_value(json_array_get(keys, i)));
+    }
     return json_is_object(o) &&
            decode_pairs(json_object_get(o, "versions"), &out->versions) &&
            decode_pairs(json_object_get(o, "values"), &out->values);
@@ -70,5 +77,6 @@ void sec_message_release(struct sec_message *m)
     }
     mu_pairs_release(&m->versions);
     mu_pairs_release(&m->values);
+    mu_strings_release(&m->keys);
     json_decref(m->tree);
 }

@@ -1,43 +1,34 @@
 /* See keys.h. */
 #include "keys.h"
 
-#include "answers.h"
-#include "codec.h"
 #include "common/alloc.h"
-#include "common/json_members.h"
-
-enum { KEY_CALL_MS = 3000 };
+#include "common/texts.h"
+#include "peers.h"
 
 struct known_master {
-    struct sec_keys *keys;
-    struct mu_http_call *call;
-    bool is_listed, has_answered, was_logged;
-    struct sec_key_id id; /* empty: it has no key */
+    struct sec_peer peer; /* the first member */
+    bool is_listed, has_answered, was_logged, is_private, is_given, has_refused;
 };
-
-struct sec_key_id sec_keys_own_id(const struct sec_keys *k)
-{
-    struct sec_key key;
-    struct mu_error err;
-    int rc = sec_key_read(k->key_path, &key, &err);
-    sec_key_release(&key);
-    return rc == 0 ? key.id : (struct sec_key_id){""};
-}
 
 void sec_on_key(void *keys, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     const struct sec_keys *k = keys;
-    struct sec_key_id id = sec_keys_own_id(k);
-    struct sec_answer a;
-    (void)req;
-    sec_answer_begin(&a);
-    plug_kv_nonempty(&a.w, "key", id.s);
-    sec_answer_send(&a, k->host, x, 200);
+    sec_peer_serve(k->host, k->key_path, x, req);
 }
 
-static bool lacks_wanted_key(const struct known_master *m)
+/* The id of a key that the master needs and lacks, or NULL. An older value whose key the
+ * leader lacks too is lost, and no fault of that master. */
+static const char *lacked_key(const struct known_master *m)
 {
-    return m->is_listed && m->has_answered && strcmp(m->id.s, m->keys->wanted.s) != 0;
+    const struct sec_keys *k = m->peer.owner;
+    for (size_t i = 0; m->is_listed && m->has_answered && i < k->used.count; i++) {
+        const char *id = k->used.v[i];
+        if (!plug_is_listed(&m->peer.ids, id) &&
+            (strcmp(id, k->wanted.s) == 0 || plug_is_listed(&k->own, id))) {
+            return id;
+        }
+    }
+    return NULL;
 }
 
 static void publish_survey(struct sec_keys *k)
@@ -45,14 +36,14 @@ static void publish_survey(struct sec_keys *k)
     size_t count = 0;
     mu_map_foreach (e, &k->masters) {
         struct known_master *m = e->value;
-        bool lacks = lacks_wanted_key(m);
+        bool lacks = lacked_key(m) != NULL;
         if (lacks && !m->was_logged) {
             k->host->log(
                 k->host, MU_WARN,
                 "a master lacks the key of the stored secrets, so tasks that use "
                 "them cannot start while it leads",
                 "master=%s has_key=%s needs_key=%s", e->key,
-                m->id.s[0] != '\0' ? m->id.s : "none", k->wanted.s);
+                m->peer.present.s[0] != '\0' ? m->peer.present.s : "none", lacked_key(m));
         }
         m->was_logged = lacks;
         count += lacks;
@@ -67,30 +58,55 @@ void sec_keys_write_problems(const struct sec_keys *k, struct mu_jw *w)
 {
     mu_map_foreach (e, &k->masters) {
         const struct known_master *m = e->value;
-        if (lacks_wanted_key(m)) {
+        const char *id = m->peer.present.s;
+        if (lacked_key(m) != NULL) {
             mu_auto_free char *text = plug_format(
                 "The master %s has %s%s, but the secrets need the key %s. Give it that "
-                "key as --secrets_key. 'muster secret key export' prints it on a master "
+                "key with 'muster secret key import'. 'muster secret key export' prints "
+                "it on a master "
                 "that has it.",
-                e->key, m->id.s[0] != '\0' ? "the key " : "no key", m->id.s, k->wanted.s);
+                e->key, id[0] != '\0' ? "the key " : "no key", id, lacked_key(m));
+            mu_jw_string(w, text);
+        } else if (m->is_listed && m->has_answered && k->own.count > 1 &&
+                   strcmp(id, k->own.v[0]) != 0) {
+            mu_auto_free char *text =
+                plug_format("The master %s would not seal with the leader's key %s. "
+                            "'muster secret key rotate' gives all masters the same one.",
+                            e->key, k->own.v[0]);
             mu_jw_string(w, text);
         }
     }
 }
 
-static void on_key_answer(void *arg, const struct mu_http_answer *answer)
+/* Without TLS, only the receiver's key protects the others. If that key has been
+ * replaced, it may have been stolen. */
+static bool should_get_keys(const struct sec_keys *k, const struct known_master *m)
 {
-    struct known_master *m = arg;
-    struct sec_keys *k = m->keys;
-    m->call = NULL;
-    k->call_count--;
-    /* A master without this plugin answers 404. Other failures tell nothing. */
-    if (answer->status == 200 || answer->status == 404) {
-        struct sec_message said;
-        (void)sec_decode(answer->body, answer->body_len, &said); /* else it has no key */
-        (void)snprintf(m->id.s, sizeof(m->id.s), "%s", said.key);
-        sec_message_release(&said);
-        m->has_answered = true;
+    bool lacks = false;
+    for (size_t i = 0; i < k->own.count; i++) {
+        lacks = lacks || !plug_is_listed(&m->peer.ids, k->own.v[i]);
+    }
+    return lacks && m->is_listed && !m->peer.is_old && k->rotation == NULL &&
+           k->stopped_cb == NULL &&
+           (m->is_private ||
+            strcmp(m->peer.present.s, sec_ring_present(k->key_path).s) == 0);
+}
+
+static void on_key_answer(struct sec_peer *p, const char *failure)
+{
+    struct known_master *m = (struct known_master *)p;
+    struct sec_keys *k = p->owner;
+    struct mu_error err;
+    if (m->is_given && failure != NULL && !m->has_refused) {
+        k->host->log(k->host, MU_WARN, "a master has not taken the keys of the secrets",
+                     "master=%s reason=%s", p->address, failure);
+    }
+    m->has_refused = m->is_given ? failure != NULL : m->has_refused;
+    m->has_answered = m->has_answered || failure == NULL;
+    m->is_given = failure == NULL && !m->is_given && should_get_keys(k, m) &&
+                  sec_peer_give(p, "", &err) == 0;
+    if (!m->is_given) {
+        k->call_count--;
         publish_survey(k);
     }
     if (k->stopped_cb != NULL && k->call_count == 0) {
@@ -103,35 +119,33 @@ static struct known_master *list_master(struct sec_keys *k, const char *address)
     struct known_master *m = mu_map_get(&k->masters, address);
     if (m == NULL) {
         m = PLUG_NEW(struct known_master);
-        m->keys = k;
+        m->peer = (struct sec_peer){.host = k->host,
+                                    .key_path = k->key_path,
+                                    .on_answer = on_key_answer,
+                                    .owner = k};
+        (void)snprintf(m->peer.address, sizeof(m->peer.address), "%s", address);
         mu_map_put(&k->masters, address, m);
     }
     m->is_listed = true;
     return m;
 }
 
-static void ask_standby(void *arg, const void *data)
+static void free_master(struct known_master *m)
+{
+    mu_strings_release(&m->peer.ids);
+    free(m);
+}
+
+static void ask_member(void *arg, const struct sec_member *member)
 {
     struct sec_keys *k = arg;
-    const struct mu_member_row *row = data;
-    if (row->state != MU_MEMBER_STANDS_BY) {
+    struct mu_error err;
+    if (member->state == MU_MEMBER_AWAY) {
         return;
     }
-    const char *name = row->member->hostname;
-    mu_auto_free char *address = plug_format(
-        strchr(name, ':') != NULL ? "[%s]:%u" : "%s:%u", name, row->member->port);
-    mu_auto_free char *url = plug_format("http://%s" SEC_KEY_PATH, address);
-    struct known_master *m = list_master(k, address);
-    const struct mu_http_ask ask = {.struct_size = sizeof(ask),
-                                    .method = "GET",
-                                    .url = url,
-                                    .timeout_ms = KEY_CALL_MS,
-                                    .max_body = 4096,
-                                    .on_done = on_key_answer,
-                                    .arg = m,
-                                    .bits = MU_HTTP_TO_MEMBER | MU_HTTP_AS_MEMBER};
-    struct mu_error err;
-    if (m->call == NULL && k->host->http_request(k->host, &ask, &m->call, &err) == 0) {
+    struct known_master *m = list_master(k, member->address);
+    m->is_private = member->is_private;
+    if (m->peer.call == NULL && sec_peer_ask(&m->peer, &err) == 0) {
         k->call_count++;
     }
 }
@@ -139,39 +153,57 @@ static void ask_standby(void *arg, const void *data)
 struct latest_value {
     int64_t set_ms;
     struct sec_key_id key;
+    struct mu_strings *used;
 };
 
 static void find_latest_value(void *arg, const void *data)
 {
     struct latest_value *l = arg;
     const struct mu_secret_row *row = data;
-    if (row->set_ms > l->set_ms) {
-        *l = (struct latest_value){row->set_ms, sec_key_of_sealed(row->sealed)};
+    struct sec_key_id key = sec_key_of_sealed(row->sealed);
+    if (key.s[0] != '\0' && !plug_is_listed(l->used, key.s)) {
+        mu_strings_add(l->used, key.s);
     }
+    if (row->set_ms > l->set_ms) {
+        *l = (struct latest_value){row->set_ms, key, l->used};
+    }
+}
+
+void sec_keys_forget(struct sec_keys *k)
+{
+    mu_map_foreach (e, &k->masters) {
+        ((struct known_master *)e->value)->has_answered = false;
+    }
+    sec_keys_survey(k);
 }
 
 void sec_keys_survey(struct sec_keys *k)
 {
-    struct latest_value latest = {0};
-    if (k->stopped_cb != NULL) {
+    struct latest_value latest = {.used = &k->used};
+    if (k->stopped_cb != NULL || k->rotation != NULL) {
         return;
     }
+    mu_strings_release(&k->own);
+    mu_strings_release(&k->used);
     /* A standby gets no rows. */
     (void)k->core->query(k->core, MU_Q_SECRETS, NULL, find_latest_value, &latest);
     k->wanted = latest.key;
     mu_map_foreach (e, &k->masters) {
         ((struct known_master *)e->value)->is_listed = false;
     }
-    if (k->wanted.s[0] != '\0') {
+    if (k->wanted.s[0] != '\0' || sec_ring_has_others(k->key_path)) {
         struct known_master *self = list_master(k, k->host->master_address(k->host));
-        self->id = sec_keys_own_id(k);
+        sec_ring_list(k->key_path, &k->own, NULL);
+        self->peer.present = sec_ring_present(k->key_path);
+        mu_strings_release(&self->peer.ids);
+        mu_strings_copy(&self->peer.ids, &k->own);
         self->has_answered = true;
-        (void)k->core->query(k->core, MU_Q_MASTERS, NULL, ask_standby, k);
+        sec_each_member(k->core, k->host->master_address(k->host), ask_member, k);
     }
     mu_map_foreach_safe (e, &k->masters) {
         const struct known_master *m = e->value;
-        if (!m->is_listed && m->call == NULL) {
-            free(mu_map_remove(&k->masters, e->key));
+        if (!m->is_listed && m->peer.call == NULL) {
+            free_master(mu_map_remove(&k->masters, e->key));
         }
     }
     publish_survey(k);
@@ -183,8 +215,8 @@ void sec_keys_stop(struct sec_keys *k, mu_cb cb, void *arg)
     k->stopped_arg = arg;
     mu_map_foreach (e, &k->masters) {
         const struct known_master *m = e->value;
-        if (m->call != NULL) {
-            k->host->http_cancel(m->call);
+        if (m->peer.call != NULL) {
+            k->host->http_cancel(m->peer.call);
         }
     }
     if (k->call_count == 0) {
@@ -195,7 +227,9 @@ void sec_keys_stop(struct sec_keys *k, mu_cb cb, void *arg)
 void sec_keys_release(struct sec_keys *k)
 {
     mu_map_foreach (e, &k->masters) {
-        free(e->value);
+        free_master(e->value);
     }
+    mu_strings_release(&k->own);
+    mu_strings_release(&k->used);
     mu_map_release(&k->masters);
 }

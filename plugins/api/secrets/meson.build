@@ -5,8 +5,10 @@ secrets_api_sources = files(
     'delivery.c',
     'jobs.c',
     'keys.c',
+    'peers.c',
     'plugin.c',
     'ring.c',
+    'rotation.c',
     'routes.c',
     'sealing.c',
 )

@@ -2,11 +2,12 @@
 #include <muster/plugin.h>
 
 #include "agent.h"
+#include "codec.h"
 #include "common/alloc.h"
 #include "common/sealing.h"
 #include "delivery.h"
 #include "ring.h"
-#include "routes.h"
+#include "rotation.h"
 
 enum { SECRETS_TICK_MS = 5000 };
 
@@ -97,6 +98,10 @@ static int serve_secrets(struct secrets *s, struct mu_error *err)
         {BOTH_PORTS, MU_ACTION_SET_SECRETS, "PUT", one, sec_on_set, &s->routes},
         {BOTH_PORTS, MU_ACTION_SET_SECRETS, "DELETE", one, sec_on_delete, &s->routes},
         {BOTH_PORTS, MU_ACTION_READ, "GET", SEC_KEY_PATH, sec_on_key, &s->keys},
+        {MU_ROLE_MASTER, MU_ACTION_REGISTER_MASTERS, "PUT", SEC_KEY_PATH, sec_on_key,
+         &s->keys},
+        {BOTH_PORTS, MU_ACTION_CHANGE, "POST", SEC_ROTATE_PATH, sec_on_rotate,
+         &s->routes},
         {MU_ROLE_MASTER, MU_ACTION_REGISTER_AGENTS, "POST", SEC_ASK_PATH, sec_on_ask,
          &s->delivery},
         /* The nonce in the request takes the place of a sign-in. */
@@ -170,6 +175,7 @@ static void secrets_stop(void *instance, mu_cb stopped_cb, void *arg)
     s->stopped_arg = arg;
     s->host->timer_cancel(s->host, mu_steal(&s->timer));
     sec_delivery_stop(&s->delivery);
+    sec_rotation_stop(&s->keys);
     s->stopping_parts = 3;
     sec_routes_stop(&s->routes, on_part_stopped, s);
     sec_keys_stop(&s->keys, on_part_stopped, s);

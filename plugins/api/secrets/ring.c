@@ -3,7 +3,6 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <unistd.h>
 
 #include "common/alloc.h"
@@ -15,16 +14,22 @@ static bool is_key_id(const char *text)
     return len == sizeof(struct sec_key_id) - 1 && text[len] == '\0';
 }
 
+static char *folder_of(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return slash != NULL ? plug_copy(path, (size_t)(slash - path) + 1) : plug_strdup(".");
+}
+
 static void list_files_beside(const char *path, struct mu_strings *out_ids)
 {
     if (path == NULL) {
         return;
     }
-    mu_auto_free char *folder = plug_strdup(path);
+    mu_auto_free char *folder = folder_of(path);
     const char *slash = strrchr(path, '/'), *name = slash != NULL ? slash + 1 : path;
     size_t len = strlen(name);
     struct dirent **files = NULL;
-    int count = scandir(dirname(folder), &files, NULL, alphasort);
+    int count = scandir(folder, &files, NULL, alphasort);
     for (int i = 0; i < count; i++) {
         const char *file = files[i]->d_name;
         if (strncmp(file, name, len) == 0 && file[len] == '.' &&
@@ -34,6 +39,14 @@ static void list_files_beside(const char *path, struct mu_strings *out_ids)
         free(files[i]);
     }
     free(files);
+}
+
+struct sec_key_id sec_ring_present(const char *path)
+{
+    struct sec_key key;
+    int rc = sec_key_read(path, &key, NULL);
+    sec_key_release(&key);
+    return rc == 0 ? key.id : (struct sec_key_id){""};
 }
 
 bool sec_ring_has_others(const char *path)
@@ -107,13 +120,13 @@ static int store_key(const char *file, const struct sec_key *key, struct mu_erro
 {
     /* Masters on one host may share the file. */
     mu_auto_free char *fresh = plug_format("%s.new-%d", file, (int)getpid());
-    mu_auto_free char *folder = plug_strdup(file);
+    mu_auto_free char *folder = folder_of(file);
     struct mu_buf text;
     mu_buf_init(&text, SEC_VALUE_MAX);
     sec_key_format(key, &text);
     (void)unlink(fresh); /* a file that exists would keep its mode */
     int rc = plug_replace_file(AT_FDCWD, fresh, file, 0600, text.data, text.len);
-    rc = rc < 0 ? rc : plug_sync_dir(dirname(folder));
+    rc = rc < 0 ? rc : plug_sync_dir(folder);
     sec_wipe(&text);
     if (rc < 0) {
         (void)unlink(fresh); /* report the earlier error */

@@ -10,6 +10,8 @@
 
 #include "sealing.h"
 
+/* The id of the present key. It is empty if there is none. */
+struct sec_key_id sec_ring_present(const char *path);
 /* Is there a file beside the present key? This does not load OpenSSL. */
 bool sec_ring_has_others(const char *path);
 /* Append the ids, and a line of digits for each key. The present key comes first. Both

@@ -11,6 +11,7 @@
 #include "common/json_members.h"
 #include "common/no_work.h"
 #include "common/secret_names.h"
+#include "common/texts.h"
 #include "jobs.h"
 #include "ring.h"
 
@@ -39,24 +40,15 @@ struct listing {
     struct mu_map keys; /* id -> the name of a visible secret that has this key */
 };
 
-static void write_texts(struct mu_jw *w, const char *key, const struct mu_strings *texts)
-{
-    plug_kv_array(w, key);
-    for (size_t i = 0; i < texts->count; i++) {
-        mu_jw_string(w, texts->v[i]);
-    }
-    mu_jw_array_end(w);
-}
-
 static void close_listed(struct listing *l)
 {
     if (l->is_visible) {
-        write_texts(l->w, "apps", &l->apps);
+        sec_write_texts(l->w, "apps", &l->apps);
         struct mu_strings jobs = {0};
         (void)sec_job_users_show(&l->jobs, l->name.s, l->host, l->principal, &jobs);
-        write_texts(l->w, "jobs", &jobs);
+        sec_write_texts(l->w, "jobs", &jobs);
         mu_strings_release(&jobs);
-        write_texts(l->w, "outdated", &l->outdated);
+        sec_write_texts(l->w, "outdated", &l->outdated);
         mu_jw_kv_int(l->w, "versions", l->version_count);
         mu_jw_object_end(l->w);
     }
@@ -117,7 +109,7 @@ void sec_on_list(void *routes,
         return;
     }
     struct sec_answer a;
-    struct sec_key_id own = sec_keys_own_id(r->keys);
+    struct sec_key_id own = sec_ring_present(r->keys->key_path);
     struct listing l = {.host = r->host, .principal = req->principal, .w = &a.w};
     sec_keys_survey(r->keys);
     sec_answer_begin(&a);
@@ -138,11 +130,14 @@ void sec_on_list(void *routes,
                      "The store of the jobs cannot be read, so the list names no jobs.");
     }
     mu_map_foreach (e, &l.keys) {
-        if (strcmp(e->key, r->keys->wanted.s) != 0) {
+        bool opens = plug_is_listed(&r->keys->own, e->key);
+        if (r->keys->rotation == NULL &&
+            strcmp(e->key, opens ? own.s : r->keys->wanted.s) != 0) {
             mu_auto_free char *text = plug_format(
-                "Secrets such as '%s' are still sealed with the former key %s. Set them "
-                "again.",
-                (const char *)e->value, e->key);
+                "Secrets such as '%s' are still sealed with the former key %s. %s",
+                (const char *)e->value, e->key,
+                opens ? "'muster secret key rotate' seals them again."
+                      : "Set them again.");
             mu_jw_string(&a.w, text);
         }
         free(e->value);

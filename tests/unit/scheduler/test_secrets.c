@@ -113,6 +113,41 @@ static void names_are_spelled_in_one_way(void **state)
     assert_false(plug_secret_name(longest, &name));
 }
 
+static void reseal_row(void *arg, const void *data)
+{
+    const struct mu_secret_row *row = data;
+    mu_strings_add(arg, row->name);
+    mu_strings_add(arg, row->sealed + 1);
+    mu_strings_add(arg, row->version);
+}
+
+static void sealing_again_restarts_nothing_and_revives_nothing(void **state)
+{
+    struct world w;
+    struct mu_strings ids = {0};
+    (void)state;
+    world_open(&w);
+    set_settled(&w, "db", "-one");
+    put_settled(&w, user_of("/a", "db"));
+    set_settled(&w, "db", "-two");
+    set_settled(&w, "gone", "-three");
+    size_t launched = w.launched;
+    assert_int_equal(scheduler_query(w.s, &w.now, MU_Q_SECRETS, NULL, reseal_row, &ids),
+                     3);
+    assert_ok(&w, delete_now(&w, MU_CMD_SECRET_DELETE, "gone"));
+    const struct mu_command_request again = {.struct_size = sizeof(again),
+                                             .type = MU_CMD_SECRET_SET,
+                                             .ids = (const char *const *)ids.v,
+                                             .id_count = ids.count};
+    uint64_t c = world_command(&w, &again);
+    settle_all(&w);
+    assert_ok(&w, c);
+    assert_string_equal(table(&w), "db=two /a;db=one;");
+    assert_int_equal(w.launched, launched);
+    mu_strings_release(&ids);
+    world_close(&w);
+}
+
 static void a_new_value_rolls_its_users_with_one_commit(void **state)
 {
     struct world w;
@@ -483,6 +518,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(names_are_spelled_in_one_way),
+        cmocka_unit_test(sealing_again_restarts_nothing_and_revives_nothing),
         cmocka_unit_test(a_new_value_rolls_its_users_with_one_commit),
         cmocka_unit_test(a_running_deployment_is_a_conflict_and_can_be_undone),
         cmocka_unit_test(a_failed_release_brings_the_old_value_back),

@@ -11,7 +11,7 @@
 
 #include "api/secrets/codec.h"
 #include "api/secrets/delivery.h"
-#include "api/secrets/ring.h"
+#include "api/secrets/peers.h"
 #include "common/alloc.h"
 
 #define KEY "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f"
@@ -317,6 +317,92 @@ static void an_agent_gets_only_the_values_of_its_own_tasks(void **state)
     mu_app_unref(leader.present);
 }
 
+/* ---- keys between masters ---- */
+
+static int
+give(const struct sec_key *with, const char *name, const char *turn, const char *keys)
+{
+    const struct mu_host host = {.http_reply = fake_reply, .log = fake_log};
+    MU_AUTO_BUF(sealed, 1024);
+    MU_AUTO_BUF(body, 1024);
+    assert_int_equal(
+        sec_seal(with, name, (struct mu_slice){keys, strlen(keys)}, &sealed, NULL), 0);
+    sec_encode(&body, &(struct sec_message){.key = turn, .sealed = sealed.data});
+    sec_peer_serve(&host, key_path, NULL,
+                   &(struct mu_http_request){
+                       .method = "PUT", .body = body.data, .body_len = body.len});
+    return leader.status;
+}
+
+static void a_master_takes_keys_only_under_its_present_key(void **state)
+{
+    struct sec_key old, new;
+    mu_auto_free char *digits = plug_format("%064d", 1);
+    (void)state;
+    assert_int_equal(read_key_from(KEY, &old), 0);
+    assert_int_equal(sec_key_parse(digits, &new, NULL), 0);
+    mu_auto_free char *turn = plug_format("keys %s", new.id.s);
+    assert_int_equal(give(&new, "keys ", "", digits), 409);
+    assert_int_equal(give(&old, "keys ", new.id.s, digits), 409);
+    assert_false(sec_ring_has_others(key_path));
+    assert_int_equal(give(&old, "keys ", "", digits), 200);
+    assert_string_equal(sec_ring_present(key_path).s, old.id.s);
+    assert_int_equal(give(&old, turn, new.id.s, digits), 200);
+    assert_int_equal(give(&old, turn, new.id.s, digits), 200);
+    assert_string_equal(sec_ring_present(key_path).s, new.id.s);
+    assert_int_equal(give(&old, "keys ", "", digits), 409);
+    for (int i = 0; i < 2; i++) {
+        mu_auto_free char *file =
+            plug_format("%s.%s", key_path, i == 0 ? old.id.s : new.id.s);
+        assert_int_equal(unlink(file), 0);
+    }
+}
+
+static const struct way {
+    const char *to, *certificate, *enabled, *downgrade;
+    bool is_private;
+} * way;
+
+static int query_way(
+    const struct mu_core *c, uint32_t type, const char *key, mu_row_cb cb, void *arg)
+{
+    (void)c, (void)key;
+    if (type == MU_Q_FLAGS) {
+        cb(arg,
+           &(struct mu_flag_row){.name = "ssl_cert_file", .value = way->certificate});
+        cb(arg, &(struct mu_flag_row){.name = "ssl_enabled", .value = way->enabled});
+        cb(arg, &(struct mu_flag_row){.name = "ssl_support_downgrade",
+                                      .value = way->downgrade});
+    } else {
+        cb(arg,
+           &(struct mu_member_row){.member = &(struct mu_member){.hostname = way->to}});
+    }
+    return 1;
+}
+
+static void note_privacy(void *arg, const struct sec_member *m)
+{
+    *(int *)arg = m->is_private;
+}
+
+static void only_tls_and_the_own_host_are_private(void **state)
+{
+    static const struct way ways[] = {{"m1", NULL, NULL, "false", true},
+                                      {"127.0.0.2", NULL, NULL, "false", true},
+                                      {"127.example", NULL, NULL, "false", false},
+                                      {"m2", NULL, NULL, "false", false},
+                                      {"m2", "a.pem", NULL, "false", true},
+                                      {"m2", "a.pem", "false", "false", false},
+                                      {"m2", "a.pem", "true", "true", false}};
+    (void)state;
+    for (way = ways; way < ways + PLUG_COUNT_OF(ways); way++) {
+        int is_private = -1;
+        sec_each_member(&(struct mu_core){.query = query_way}, "m1:1", note_privacy,
+                        &is_private);
+        assert_int_equal(is_private, way->is_private);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -324,6 +410,8 @@ int main(void)
         cmocka_unit_test(a_value_opens_only_unchanged_with_its_name_and_key),
         cmocka_unit_test(a_former_key_still_opens),
         cmocka_unit_test(an_agent_gets_only_the_values_of_its_own_tasks),
+        cmocka_unit_test(a_master_takes_keys_only_under_its_present_key),
+        cmocka_unit_test(only_tls_and_the_own_host_are_private),
     };
     int fd = mkstemp(key_path);
     if (fd < 0 || close(fd) < 0) {

@@ -130,10 +130,28 @@ static bool awaits_secret(const struct scheduler *s,
     return awaits;
 }
 
+/* The key was replaced. The ids are a name, a sealed text and a version, for each value.
+ * The versions stay, so no pin moves. A value that is gone must not come back. */
+static void propose_resealed(const struct scheduler *s, struct proposal *p)
+{
+    const struct mu_strings *ids = &p->command->ids;
+    for (size_t i = 0; i < ids->count; i += 3) {
+        const struct secret_value *v =
+            secret_value_get(mu_omap_get(&s->secrets.by_name, ids->v[i]), ids->v[i + 2]);
+        if (v != NULL) {
+            secrets_record(&p->secrets, ids->v[i], v->version_ms, ids->v[i + 1]);
+        }
+    }
+}
+
 void secrets_propose_set(struct scheduler *s, struct proposal *p, struct outcome *o)
 {
     const struct queued_command *c = p->command;
     struct plug_secret_name name;
+    if (c->ids.count > 0 && c->ids.count % 3 == 0) {
+        propose_resealed(s, p);
+        return;
+    }
     if (c->ids.count != 2 || !plug_secret_name(c->ids.v[0], &name)) {
         o->status = mu_fail(&o->err, MU_E_INVALID, PLUG_SECRET_NAME_RULE);
         return;

@@ -1,0 +1,193 @@
+/* See peers.h. */
+#include "peers.h"
+
+#include "answers.h"
+#include "codec.h"
+#include "common/alloc.h"
+#include "common/json_members.h"
+
+enum { KEY_ASK_MS = 3000, KEY_GIVE_MS = 10 * 1000 };
+
+/* The associated data, so that nobody can change `turn` on the way. */
+#define PARCEL_NAME "keys %s"
+
+/* ---- the members ---- */
+
+struct member_walk {
+    const char *own; /* "host:port" */
+    bool has_certificate, may_be_plain;
+    void (*cb)(void *arg, const struct sec_member *m);
+    void *arg;
+};
+
+static void note_tls_flag(void *arg, const void *data)
+{
+    struct member_walk *w = arg;
+    const struct mu_flag_row *f = data;
+    if (f->value == NULL || f->value[0] == '\0') {
+        return;
+    }
+    w->has_certificate |= strcmp(f->name, "ssl_cert_file") == 0;
+    w->may_be_plain |= (strcmp(f->name, "ssl_enabled") == 0 &&
+                        strcmp(f->value, "true") != 0 && strcmp(f->value, "1") != 0) ||
+                       (strcmp(f->name, "ssl_support_downgrade") == 0 &&
+                        strcmp(f->value, "false") != 0 && strcmp(f->value, "0") != 0);
+}
+
+static void show_member(void *arg, const void *data)
+{
+    const struct member_walk *w = arg;
+    const struct mu_member_row *row = data;
+    /* The IP address works even if the host's name cannot be resolved. */
+    const char *ip = row->member->ip;
+    const char *name = ip != NULL && ip[0] != '\0' ? ip : row->member->hostname;
+    bool is_loopback =
+        strncmp(name, "127.", 4) == 0 && name[strspn(name, "0123456789.")] == '\0';
+    mu_auto_free char *address = plug_format(
+        strchr(name, ':') != NULL ? "[%s]:%u" : "%s:%u", name, row->member->port);
+    bool is_here =
+        strncmp(address, w->own, (size_t)(strrchr(address, ':') - address) + 1) == 0;
+    if (strcmp(address, w->own) != 0) {
+        w->cb(w->arg, &(struct sec_member){address, row->state,
+                                           is_here || is_loopback ||
+                                               (w->has_certificate && !w->may_be_plain)});
+    }
+}
+
+void sec_each_member(const struct mu_core *core,
+                     const char *own,
+                     void (*cb)(void *arg, const struct sec_member *m),
+                     void *arg)
+{
+    struct member_walk w = {.own = own, .cb = cb, .arg = arg};
+    (void)core->query(core, MU_Q_FLAGS, NULL, note_tls_flag, &w);
+    (void)core->query(core, MU_Q_MASTERS, NULL, show_member, &w);
+}
+
+/* ---- the sender ---- */
+
+static void on_peer_answer(void *arg, const struct mu_http_answer *answer)
+{
+    struct sec_peer *p = arg;
+    struct sec_message said;
+    mu_auto_free char *failure = NULL;
+    p->call = NULL;
+    (void)sec_decode(answer->body, answer->body_len, &said); /* else it has no key */
+    /* A master without this plugin answers 404. */
+    if (answer->status == 200 || answer->status == 404) {
+        (void)snprintf(p->present.s, sizeof(p->present.s), "%s", said.key);
+        mu_strings_release(&p->ids);
+        mu_strings_copy(&p->ids, &said.keys);
+        p->is_old = answer->status == 404 || (said.key[0] != '\0' && p->ids.count == 0);
+        if (p->is_old) {
+            mu_strings_add(&p->ids, p->present.s);
+        }
+    } else if (said.message[0] != '\0') {
+        failure = plug_strdup(said.message);
+    } else {
+        failure = plug_format("The request has failed: %s.",
+                              answer->status < 0 ? mu_strerror(answer->status)
+                                                 : mu_http_status_text(answer->status));
+    }
+    sec_message_release(&said);
+    p->on_answer(p, failure);
+}
+
+static int call_peer(struct sec_peer *p, const struct mu_buf *body, struct mu_error *err)
+{
+    static const struct mu_http_header type = {"Content-Type", "application/json"};
+    mu_auto_free char *url = plug_format("http://%s" SEC_KEY_PATH, p->address);
+    bool gives = body->len > 0;
+    const struct mu_http_ask ask = {.struct_size = sizeof(ask),
+                                    .method = gives ? "PUT" : "GET",
+                                    .url = url,
+                                    .headers = &type,
+                                    .header_count = gives,
+                                    .body = body->data,
+                                    .body_len = body->len,
+                                    .timeout_ms = gives ? KEY_GIVE_MS : KEY_ASK_MS,
+                                    .max_body = SEC_VALUE_MAX,
+                                    .on_done = on_peer_answer,
+                                    .arg = p,
+                                    .bits = MU_HTTP_TO_MEMBER | MU_HTTP_AS_MEMBER};
+    return p->host->http_request(p->host, &ask, &p->call, err);
+}
+
+int sec_peer_ask(struct sec_peer *p, struct mu_error *err)
+{
+    return call_peer(p, &(struct mu_buf){0}, err);
+}
+
+int sec_peer_give(struct sec_peer *p, const char *turn, struct mu_error *err)
+{
+    struct sec_key key;
+    if (!sec_ring_find(p->key_path, p->present.s, &key)) {
+        return mu_fail(err, MU_E_CONFLICT, "This master lacks its key.");
+    }
+    MU_AUTO_BUF(sealed, SEC_SEALED_MAX);
+    MU_AUTO_BUF(body, SEC_SEALED_MAX);
+    mu_auto_free char *name = plug_format(PARCEL_NAME, turn);
+    struct mu_buf keys;
+    mu_buf_init(&keys, SEC_SEALED_MAX);
+    sec_ring_list(p->key_path, NULL, &keys);
+    int rc = sec_seal(&key, name, (struct mu_slice){mu_buf_str(&keys), keys.len}, &sealed,
+                      err);
+    sec_wipe(&keys);
+    sec_key_release(&key);
+    sec_encode(&body, &(struct sec_message){.key = turn, .sealed = mu_buf_str(&sealed)});
+    return rc < 0 ? rc : call_peer(p, &body, err);
+}
+
+/* ---- the receiver ---- */
+
+static int
+take_parcel(const char *path, const struct sec_message *parcel, struct mu_error *err)
+{
+    struct sec_key key;
+    struct mu_buf keys;
+    mu_auto_free char *name = plug_format(PARCEL_NAME, parcel->key);
+    mu_buf_init(&keys, SEC_SEALED_MAX);
+    int rc = sec_key_read(path, &key, err);
+    /* The request may come twice, and masters on one host may share their files. */
+    if (rc == 0 && strcmp(parcel->key, key.id.s) != 0) {
+        /* A former key proves nothing, because it may have been stolen. */
+        rc = sec_open(&key, name, parcel->sealed, &keys, NULL) == 0
+                 ? sec_ring_add(path, mu_buf_str(&keys), err)
+                 : mu_fail(err, MU_E_CONFLICT,
+                           "It takes only keys that are sealed with its key %s.",
+                           key.id.s);
+        rc =
+            rc < 0 || parcel->key[0] == '\0' ? rc : sec_ring_turn(path, parcel->key, err);
+    }
+    sec_wipe(&keys);
+    sec_key_release(&key);
+    return rc;
+}
+
+void sec_peer_serve(const struct mu_host *host,
+                    const char *key_path,
+                    struct mu_http_exchange *x,
+                    const struct mu_http_request *req)
+{
+    if (strcmp(req->method, "PUT") == 0) {
+        struct sec_message parcel;
+        struct mu_error err;
+        (void)sec_decode(req->body, req->body_len, &parcel); /* else it does not open */
+        int rc = take_parcel(key_path, &parcel, &err);
+        sec_message_release(&parcel);
+        if (rc < 0) {
+            sec_refuse(host, x, 409, "%s", err.text);
+            return;
+        }
+        host->log(host, MU_INFO, "keys of the secrets received", "from=%s key=%s",
+                  req->peer, sec_ring_present(key_path).s);
+    }
+    struct mu_strings ids = {0};
+    struct sec_answer a;
+    sec_ring_list(key_path, &ids, NULL);
+    sec_answer_begin(&a);
+    plug_kv_nonempty(&a.w, "key", sec_ring_present(key_path).s);
+    sec_write_texts(&a.w, "keys", &ids);
+    sec_answer_send(&a, host, x, 200);
+    mu_strings_release(&ids);
+}
