@@ -16,7 +16,8 @@ struct bk_tunnel {
     uv_pipe_t pipe;
     uv_shutdown_t shutdown;
     struct plug_answer answer;
-    char address[128];
+    char address[300], other_address[300];
+    struct mu_buf head;
     struct mu_error failure;
     bool is_upgraded, is_joined;
     char piece[128 << 10];
@@ -28,6 +29,7 @@ struct tunnel_write {
 };
 
 static void settle_tunnel(void *arg);
+static void dial_peer(struct bk_tunnel *t, const char *address);
 
 static void on_pipe_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
 {
@@ -82,13 +84,18 @@ static void on_peer_closed(void *arg, int status, const char *why)
 {
     struct bk_tunnel *t = arg;
     (void)status;
-    if (!t->is_upgraded) {
+    if (!t->is_upgraded && t->failure.code == 0) {
         (void)mu_fail(&t->failure, -EPIPE,
                       "the agent at %s takes no data: %s. A move needs that port open "
                       "between the two hosts",
                       t->address, why);
     }
     t->stream = NULL;
+    /* The certificate of a host with several networks may lack the advertised address. */
+    if (!t->is_upgraded && t->other_address[0] != '\0' &&
+        strcmp(t->address, t->other_address) != 0) {
+        dial_peer(t, t->other_address);
+    }
     settle_tunnel(t);
 }
 
@@ -120,6 +127,16 @@ static void on_peer_data(void *arg, const char *data, size_t len)
 static const struct mu_stream_events peer_events = {
     sizeof(peer_events), NULL, on_peer_data, settle_tunnel, on_peer_closed};
 
+static void dial_peer(struct bk_tunnel *t, const char *address)
+{
+    const struct mu_host *host = t->env->host;
+    (void)snprintf(t->address, sizeof(t->address), "%s", address);
+    if (host->stream_connect(host, address, TUNNEL_DIAL_MS, &peer_events, t, &t->stream,
+                             &t->failure) == 0) {
+        (void)host->stream_write(t->stream, t->head.data, t->head.len);
+    }
+}
+
 static struct bk_tunnel *new_tunnel(struct bk_env *env)
 {
     struct bk_tunnel *t = PLUG_NEW(struct bk_tunnel);
@@ -135,18 +152,18 @@ struct bk_tunnel *bk_tunnel_dial(struct bk_env *env, const json_t *peer, const c
 {
     struct bk_tunnel *t = new_tunnel(env);
     const char *address = bk_text(peer, "address");
-    (void)snprintf(t->address, sizeof(t->address), "%s", address);
-    MU_AUTO_BUF(head, TUNNEL_HEAD_MAX);
-    plug_request_begin(&head, "GET", BK_TUNNEL_PATH, address);
-    plug_request_upgrade(&head, BK_TUNNEL_PROTOCOL);
-    plug_request_header(&head, BK_TUNNEL_WORK, work);
-    plug_request_header(&head, BK_TUNNEL_TICKET, bk_text(peer, "ticket"));
-    plug_request_end(&head, NULL, 0);
-    if (!mu_buf_ok(&head)) {
+    (void)snprintf(t->other_address, sizeof(t->other_address), "%s",
+                   bk_text(peer, "otherAddress"));
+    mu_buf_init(&t->head, TUNNEL_HEAD_MAX);
+    plug_request_begin(&t->head, "GET", BK_TUNNEL_PATH, address);
+    plug_request_upgrade(&t->head, BK_TUNNEL_PROTOCOL);
+    plug_request_header(&t->head, BK_TUNNEL_WORK, work);
+    plug_request_header(&t->head, BK_TUNNEL_TICKET, bk_text(peer, "ticket"));
+    plug_request_end(&t->head, NULL, 0);
+    if (!mu_buf_ok(&t->head)) {
         (void)mu_fail(&t->failure, MU_E_INVALID, "'peer' is not valid");
-    } else if (env->host->stream_connect(env->host, address, TUNNEL_DIAL_MS, &peer_events,
-                                         t, &t->stream, &t->failure) == 0) {
-        (void)env->host->stream_write(t->stream, head.data, head.len);
+    } else {
+        dial_peer(t, address);
     }
     return t;
 }
@@ -176,12 +193,13 @@ void bk_tunnel_join(struct bk_tunnel *t, uv_stream_t *from)
 
 const char *bk_tunnel_failure(const struct bk_tunnel *t)
 {
-    return t != NULL && t->failure.code < 0 ? t->failure.text : NULL;
+    return t != NULL && !t->is_upgraded && t->failure.code < 0 ? t->failure.text : NULL;
 }
 
 static void on_pipe_closed(uv_handle_t *handle)
 {
     struct bk_tunnel *t = handle->data;
+    mu_buf_release(&t->head);
     plug_answer_release(&t->answer);
     plug_jobs_end(&t->env->jobs);
     free(t);

@@ -12,7 +12,8 @@
 
 struct bk_tunnel;
 
-/* peer has `address` and `ticket`. After a failure, the program sees its socket end. */
+/* peer has `address`, `ticket` and perhaps `otherAddress`. After a failure, the program
+ * sees its socket end. */
 struct bk_tunnel *
 bk_tunnel_dial(struct bk_env *env, const json_t *peer, const char *work);
 struct bk_tunnel *bk_tunnel_take(struct bk_env *env, struct mu_http_exchange *x);
