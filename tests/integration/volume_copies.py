@@ -113,8 +113,10 @@ def the_last_pass_is_exact():
         for m in maps:
             m[0] = 2
         for w in works:
-            shell(w.volume, "touch -r small gone; echo new >small; touch -r gone small; rm gone parted; cp large parted; mv a c; mv b a; mv c b")
-            w.copy(last=True)
+            shell(w.volume, "touch -r small gone; echo new >small; touch -r gone small; rm gone parted; cp large parted; mv a c; mv b a; mv c b; echo end >>holes")
+            with open(w.to / "large", "rb") as large:
+                w.copy(last=True)
+                check(os.fstat(large.fileno()).st_nlink == 1, "a large file is patched in place")
             w.check_equal()
             check((w.to / "holes").stat().st_blocks * 512 < MB, "holes stay")
             check(w.scratch.stat().st_mode & 0o77 == 0, "the scratch is closed")

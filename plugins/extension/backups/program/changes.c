@@ -14,14 +14,14 @@
 #include "base/hash.h"
 #include "common/alloc.h"
 #include "common/files.h"
+#include "program/patch.h"
 #include "program/scratch.h"
 
-enum { BLOCK_BYTES = 4096, PIECE_BYTES = 128 << 10, LARGE_BYTES = 1 << 20 };
-/* The task may put a link or a FIFO in a file's place at any time. */
-#define OPEN_SOURCE (O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
+enum { LARGE_BYTES = 1 << 20 };
 
 struct walk {
     const char *from;
+    int peer;
     struct changes *found;
     struct hashes known;
     bool may_settle;
@@ -166,38 +166,6 @@ void changes_release(struct changes *c)
 
 /* ---- the copy ---- */
 
-static bool put_block(int fd, const char *data, size_t len, off_t at)
-{
-    bool is_zero = data[0] == 0 && memcmp(data, data + 1, len - 1) == 0;
-    return (is_zero && fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, at,
-                                 (off_t)len) == 0) ||
-           pwrite(fd, data, len, at) == (ssize_t)len;
-}
-
-/* Write only the blocks that differ. On one host, that is several times as quick as
- * rsync. */
-static bool patch_file(const char *from, const char *to)
-{
-    mu_auto_free char *fresh = mu_xalloc(PIECE_BYTES), *old = mu_xalloc(PIECE_BYTES);
-    int in = open(from, OPEN_SOURCE), out = open(to, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
-    struct stat st;
-    bool is_ok =
-        fstat(in, &st) == 0 && S_ISREG(st.st_mode) && ftruncate(out, st.st_size) == 0;
-    for (off_t at = 0; is_ok && at < st.st_size; at += PIECE_BYTES) {
-        size_t len = (size_t)MIN(st.st_size - at, PIECE_BYTES);
-        is_ok = !child_is_cancelled() && pread(in, fresh, len, at) == (ssize_t)len &&
-                pread(out, old, len, at) == (ssize_t)len;
-        for (size_t i = 0; is_ok && i < len; i += BLOCK_BYTES) {
-            size_t part = MIN(len - i, BLOCK_BYTES);
-            is_ok = memcmp(fresh + i, old + i, part) == 0 ||
-                    put_block(out, fresh + i, part, at + (off_t)i);
-        }
-    }
-    is_ok = is_ok && futimens(out, (struct timespec[]){st.st_atim, st.st_mtim}) == 0;
-    plug_close(in);
-    return close(out) == 0 && is_ok;
-}
-
 static bool visit_copy(struct walk *w, const FTSENT *e, const char *below)
 {
     const struct stat *st = e->fts_statp;
@@ -216,19 +184,18 @@ static bool visit_copy(struct walk *w, const FTSENT *e, const char *below)
         mu_auto_free char *from = mu_xasprintf("%s%s", w->from, below);
         may_stay = patch_file(from, e->fts_path);
     } else if (may_stay) {
-        /* With a time that no file has, rsync compares the content. */
-        static const struct timespec odd[] = {{0, UTIME_OMIT}, {86413, 7}};
-        may_stay = utimensat(AT_FDCWD, e->fts_path, odd, AT_SYMLINK_NOFOLLOW) == 0;
+        may_stay = patch_from_peer(w->peer, below, e->fts_path);
     }
     return may_stay || unlink(e->fts_path) == 0;
 }
 
 int changes_prepare(const struct changes *c,
                     const char *from,
+                    int peer,
                     const char *to,
                     struct mu_error *err)
 {
-    struct walk w = {.from = from, .known = c->same};
+    struct walk w = {.from = from, .peer = peer, .known = c->same};
     int rc = walk_tree(to, NULL, &w, err);
     rc = rc < 0 ? rc
                 : scratch_check_room(to, c->disk_bytes - MIN(c->disk_bytes, w.disk_bytes),

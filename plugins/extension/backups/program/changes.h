@@ -26,9 +26,10 @@ int changes_find(const char *from,
 /* Write `memory` after a pass. */
 void changes_remember(const struct changes *c, const char *memory);
 /* Check the room, and see to it that rsync --inplace leaves no stale file in `to`. `from`
- * is NULL if the source is on another host. */
+ * is NULL if the source is behind the socket `peer`. */
 int changes_prepare(const struct changes *c,
                     const char *from,
+                    int peer,
                     const char *to,
                     struct mu_error *err);
 void changes_release(struct changes *c);

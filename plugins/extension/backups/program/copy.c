@@ -19,6 +19,7 @@
 #include "parts.h"
 #include "program/changes.h"
 #include "program/freeze.h"
+#include "program/patch.h"
 #include "program/scratch.h"
 
 #define RSYNC                                                                            \
@@ -177,6 +178,7 @@ static int send_volume(const json_t *order,
     /* After a failed write, no answer comes. */
     (void)plug_write_all(peer, (const char *)&g, sizeof(g));
     (void)plug_write_all(peer, (const char *)c->same.v, c->same.count * sizeof(uint64_t));
+    patch_serve(peer, bk_text(volume, "from"));
     char refusal[TEXT_BYTES + 1] = "";
     int rc = hear(peer, refusal, TEXT_BYTES, err);
     if (rc == 0 && refusal[0] != '\0') {
@@ -208,7 +210,7 @@ prepare_for(int peer, const struct greeting *g, const char *to, struct mu_error 
         rc = scratch_make_dir(to, err);
     }
     rc = rc < 0 ? rc : confine(to, 0, err);
-    rc = rc < 0 ? rc : changes_prepare(&c, NULL, to, err);
+    rc = rc < 0 ? rc : changes_prepare(&c, NULL, peer, to, err);
     changes_release(&c);
     return rc;
 }
@@ -223,6 +225,7 @@ int copy_accept(const json_t *order, json_t *result, struct mu_error *err)
     (void)json_object_set_new(result, "last", json_boolean(g.is_last != 0));
     const char *to = bk_text(json_object_get(order, "directories"), g.volume);
     rc = rc < 0 ? rc : prepare_for(peer, &g, to, err);
+    patch_end(peer);
     char refusal[TEXT_BYTES] = "", abilities[TEXT_BYTES + 4] = "-e.";
     (void)snprintf(refusal, sizeof(refusal), "%s", rc < 0 ? err->text : "");
     (void)plug_write_all(peer, refusal, sizeof(refusal));
@@ -272,7 +275,7 @@ static int copy_volume(const json_t *order, size_t index, struct mu_error *err)
         mu_auto_free char *part = mu_xasprintf("./%s", below + (below[0] == '/'));
         struct child rsync = {
             .argv = (const char *[]){RSYNC, "--relative", part, to, NULL}, .dir = from};
-        rc = changes_prepare(&c, from, to, err);
+        rc = changes_prepare(&c, from, -1, to, err);
         rc = rc < 0 ? rc : run_rsync(rsync, is_last, err);
     }
     if (rc == 0) {
