@@ -8,8 +8,8 @@
 #include "common/hops.h"
 #include "common/list.h"
 
-/* The principal of the requests that come through agent_connect(). */
-#define OWN_MASTER "leader:channel"
+/* The peer of a request that comes through agent_connect() begins with this. */
+#define OWN_MASTER "channel "
 
 enum { WORK_BEAT_MS = 5000, WORK_KEEP_S = 3600, WORK_KEEP_S_MAX = 366 * 24 * 3600 };
 
@@ -157,8 +157,8 @@ static void
 on_step_request(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     struct bk_env *env = arg;
-    /* A person's request has the same principal, if the master has passed it on. */
-    if (req->principal == NULL || strcmp(req->principal, OWN_MASTER) != 0 ||
+    /* A person's request has the same peer, if the master has passed it on. */
+    if (strncmp(req->peer, OWN_MASTER, strlen(OWN_MASTER)) != 0 ||
         plug_hops_was_passed(req)) {
         bk_refuse(env, x, 403,
                   "Only the leading master sends steps. Use 'muster volume'.");
