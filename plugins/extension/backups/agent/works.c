@@ -9,7 +9,7 @@
 #include "common/list.h"
 
 /* The peer of a request that comes through agent_connect() begins with this. */
-#define OWN_MASTER "channel "
+#define OWN_MASTER "master "
 
 enum { WORK_BEAT_MS = 5000, WORK_KEEP_S = 3600, WORK_KEEP_S_MAX = 366 * 24 * 3600 };
 
