@@ -223,6 +223,7 @@ ha_runs = [ # name, script, arguments, beside an engine
     ['ha_command_line', 'ha_command_line', [], false],
     ['ha_muster_api', 'ha_muster_api', [], false],
     ['ha_secrets', 'ha_secrets', [], false],
+    ['ha_backups', 'ha_backups', [], false],
     ['ha_images', 'ha_images', [], true],
     ['building', 'building', [], true],
     ['ha_network', 'ha_network', [], false],

@@ -3,7 +3,7 @@
 #define BACKUPS_LEADER_ACTIONS_H
 
 #include "leader/records.h"
-#include "machine/machine.h"
+#include "machine/operation.h"
 
 struct bk_operation {
     struct mu_list link;

@@ -7,10 +7,7 @@
 #include "leader/routes.h"
 #include "leader/schedule.h"
 
-enum {
-    RESTED_MAX_MS = 3600 * 1000,
-    FIRST_ROUND_MS = 10 * 1000, /* lets the agents find a new leader */
-};
+enum { RESTED_MAX_MS = 3600 * 1000 };
 
 static int start_leader(struct bk_env *env, struct mu_error *err)
 {
@@ -47,10 +44,9 @@ static void load_leader(struct bk_env *env, bool is_restored)
                    json_string(is_restored ? "the cluster's state was restored meanwhile"
                                            : "no leader worked on it for an hour"));
         }
-        bk_operations_add(env, r);
+        bk_operations_add(env, r, false);
     }
-    env->leader->schedule_timer =
-        host->timer_start(host, FIRST_ROUND_MS, bk_schedule_run, env);
+    env->leader->schedule_timer = host->timer_start(host, 1000, bk_schedule_run, env);
 }
 
 static void lose_leader(struct bk_env *env)

@@ -250,7 +250,7 @@ static void end_operation(struct bk_operation *o, const json_t *homes)
     }
     bk_set(r, "earlier", NULL);
     (void)bk_record_store(env, BK_OPERATIONS, r, NULL, NULL, NULL);
-    bk_operations_add(env, r);
+    bk_operations_add(env, r, false);
     free_operation(o);
     bk_operations_wake(env);
 }
@@ -263,7 +263,7 @@ static void show_state(struct bk_operation *o)
     enum bk_action at = *o->machine.at;
     const char *state = bk_flag(o->facts, "paused") ? "paused" : state_names[at];
     const char *wait = at == BK_AWAIT_HOSTS
-                           ? "it waits for its hosts to connect to the new leader"
+                           ? "it waits for its hosts to connect to the master"
                        : at == BK_AWAIT_QUIET
                            ? "it waits for the tasks and jobs that use the volumes to end"
                        : at == BK_AWAIT_START ? "it waits for the instance to start"
@@ -324,7 +324,7 @@ void bk_operations_wake(struct bk_env *env)
     env->leader->step_timer = env->host->timer_start(env->host, 0, on_look, env);
 }
 
-void bk_operations_add(struct bk_env *env, json_t *record)
+void bk_operations_add(struct bk_env *env, json_t *record, bool is_fresh)
 {
     struct bk_leader *l = env->leader;
     if (json_object_get(record, "ended") != NULL) {
@@ -350,6 +350,7 @@ void bk_operations_add(struct bk_env *env, json_t *record)
                     : bk_is(record, "kind", "verify")  ? BK_TRIAL
                                                        : BK_BY_FREEZE,
                     (uint32_t)bk_number(record, "attempts"));
+    o->machine.is_fresh = is_fresh;
     mu_list_append(&l->operations, &o->link);
     l->operation_count++;
     bk_operations_wake(env);

@@ -11,7 +11,7 @@ enum { BK_OPERATIONS_MAX = 256 };
 json_t *
 bk_operation_record(const struct bk_env *env, const char *kind, const json_t *home);
 /* Add a new or stored record. The queue takes a reference of its own. */
-void bk_operations_add(struct bk_env *env, json_t *record);
+void bk_operations_add(struct bk_env *env, json_t *record, bool is_fresh);
 /* The first operation of this instance, or NULL. With a kind, only those count. */
 struct bk_operation *
 bk_operation_of(const struct bk_env *env, const json_t *home, const char *kind);

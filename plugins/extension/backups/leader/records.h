@@ -1,7 +1,13 @@
-/* What the leader knows and stores. docs/design/stored-data.md lists the members.
+/* What the leader knows and stores.
  *
  * A *ledger* describes the backups of one instance at one target. The repository is the
- * truth, and the ledger only serves the schedule and the lists. Loop thread. */
+ * truth, and the ledger only serves the schedule and the lists.
+ * Beside the members of the API, it has `since` (due times count from there), `failures`
+ * in a row, and the backup that was last `proven`.
+ *
+ * An operation's record adds the agents `source` and `target`, the `work` of its scratch,
+ * its `attempts`, why it was `cancelled`, and the homes that are `earlier` than its
+ * switch. Loop thread. */
 #ifndef BACKUPS_LEADER_RECORDS_H
 #define BACKUPS_LEADER_RECORDS_H
 

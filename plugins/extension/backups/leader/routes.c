@@ -408,7 +408,7 @@ on_new_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_req
                bk_is(wish, "backup", "latest") ? NULL : bk_share(wish, "backup"));
         bk_set(r, "node", bk_share(wish, "node"));
         bk_set(r, "force", bk_share(wish, "force"));
-        bk_operations_add(arg, r);
+        bk_operations_add(arg, r, true);
         json_array_append_new(records, r);
     }
     reply_when_stored(&c, records, 202,

@@ -162,7 +162,7 @@ static void begin_if_due(void *arg, const struct bk_instance *i)
          i->trial_ms == bk_number(json_object_get(i->ledger, "last"), "time"));
     json_auto_t *record =
         bk_operation_record(r->env, is_trial ? "verify" : "backup", i->home);
-    bk_operations_add(r->env, record);
+    bk_operations_add(r->env, record, false);
 }
 
 /* A deleted app that comes back within 90 days still has its list of backups. */

@@ -1,5 +1,5 @@
-/* See machine.h. */
-#include "machine.h"
+/* See operation.h. */
+#include "operation.h"
 
 /* An earlier attempt may have left its scratch, which takes the room of the next one. */
 static const enum bk_action opening[] = {BK_AWAIT_TURN, BK_AWAIT_HOSTS, BK_CLEAN_SOURCE,
@@ -92,8 +92,7 @@ static bool may_pass(struct bk_machine *m, const struct bk_view *v)
     }
     /* After a failover, the agents need a moment to find the new leader. */
     if (at == BK_AWAIT_HOSTS) {
-        return !v->is_host_away || m->attempts == 0 ||
-               v->now_ms - m->since_ms > BK_HOSTS_MS;
+        return !v->is_host_away || m->is_fresh || v->now_ms - m->since_ms > BK_HOSTS_MS;
     }
     return (at == BK_AWAIT_TURN && v->has_turn) ||
            (at == BK_AWAIT_START && v->is_started) || (at == BK_PRUNE && !v->is_proven) ||

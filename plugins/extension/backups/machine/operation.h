@@ -1,13 +1,13 @@
 /* The order of the steps of one operation: a backup, a trial, a restore or a move.
  *
- * The machine is pure. Its driver calls bk_machine_next() until the result is BK_NOTHING,
- * does each action, and reports its end with bk_machine_answer(). A new action abandons
- * the one that is under way, except BK_RENEW, which has no answer.
+ * The machine is pure. Its driver calls bk_machine_next() regularly and after each
+ * answer, does the action, and reports its end with bk_machine_answer(). A new action
+ * abandons the one that is under way, except BK_RENEW, which has no answer.
  *
  * Only BK_SWITCH changes which copy is the true one. So a new leader needs one fact to go
  * on: whether the switch has happened. docs/design/backups.md has the reasons. */
-#ifndef BACKUPS_MACHINE_MACHINE_H
-#define BACKUPS_MACHINE_MACHINE_H
+#ifndef BACKUPS_MACHINE_OPERATION_H
+#define BACKUPS_MACHINE_OPERATION_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -91,6 +91,7 @@ struct bk_machine {
     enum bk_plan plan;     /* BK_BEGIN may choose another method of backup */
     uint64_t max_pause_ms; /* BK_BEGIN sets it for BK_BY_STOP */
     uint32_t attempts;     /* is stored */
+    bool is_fresh; /* a person has just asked, and wants to hear of a missing host */
     const enum bk_action *at;
     enum bk_fault fault;
     bool is_busy, is_ending, holds;

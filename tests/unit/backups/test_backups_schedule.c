@@ -1,0 +1,71 @@
+/* When backups and trials are due. Times are minutes since Thursday, 1 January 1970. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "cron/cron.h"
+#include "leader/schedule.h"
+
+#define MINUTE_MS ((json_int_t)60000)
+/* Three o'clock in Berlin, and five o'clock there on the first Sunday. */
+enum { DAY = 1440, DUE = 120, SUNDAY = 3 * DAY + 240 };
+
+/* A negative time is that of a failure. */
+static json_t *result_at(int minute)
+{
+    return minute != 0
+               ? json_pack("{s:b,s:I}", "ok", minute > 0, "time", abs(minute) * MINUTE_MS)
+               : NULL;
+}
+
+static void the_ledger_decides_what_is_due(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *what;
+        int now, since, last, failures, trial;
+        bool is_saving;
+        int next, next_trial;
+        bool is_overdue;
+    } cases[] = {
+        {"new", 10, 5, 0, 0, 0, false, DUE, 0, false},
+        {"due", DUE + 60, 5, 0, 0, 0, false, DUE, 0, false},
+        {"missed", DUE + 61, 5, 0, 0, 0, false, DUE, 0, true},
+        {"a long upload", DUE + 61, 5, 0, 0, 0, true, DUE, 0, false},
+        {"an endless upload", DUE + DAY + 1, 5, 0, 0, 0, true, DUE, 0, true},
+        {"the first backup", 130, DUE, 125, 0, 0, false, DUE + DAY, 125, false},
+        {"proven", 140, DUE, 125, 0, 130, false, DUE + DAY, SUNDAY, false},
+        {"a failed trial", 140, DUE, 125, 0, -130, false, DUE + DAY, SUNDAY, false},
+        {"a backup after it", 160, 150, 155, 0, -130, false, DUE + DAY, 155, false},
+        {"failed once", 122, 5, -121, 1, 0, false, 131, 0, false},
+        {"failed three times", 200, 5, -141, 3, 0, false, DUE + DAY, 0, true},
+        {"failed by hand, earlier", 121, 5, -20, 3, 0, false, DUE, 0, false},
+        {"the clock was ahead", 130, 900 * DAY, 0, 0, 0, false, DUE, 0, false},
+    };
+    struct cron_zones *zones = cron_zones_create(NULL);
+    json_auto_t *policy =
+        json_pack("{s:s,s:s,s:{s:s}}", "schedule", "0 3 * * *", "timezone",
+                  "Europe/Berlin", "verify", "schedule", "0 5 * * 0");
+    for (size_t n = 0; n < MU_COUNT_OF(cases); n++) {
+        json_auto_t *ledger =
+            json_pack("{s:I,s:o*,s:i,s:o*}", "since", cases[n].since * MINUTE_MS, "last",
+                      result_at(cases[n].last), "failures", cases[n].failures, "trial",
+                      result_at(cases[n].trial));
+        struct bk_instance i = {.policy = policy, .ledger = ledger};
+        print_message("%s\n", cases[n].what);
+        bk_instance_plan(&i, zones, cases[n].is_saving, cases[n].now * MINUTE_MS);
+        assert_int_equal(i.next_ms, cases[n].next * MINUTE_MS);
+        assert_int_equal(i.trial_ms, cases[n].next_trial * MINUTE_MS);
+        assert_int_equal(i.is_overdue, cases[n].is_overdue);
+    }
+    cron_zones_destroy(zones);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(the_ledger_decides_what_is_due)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
