@@ -276,6 +276,22 @@ static void a_switch_ends_in_one_real_home_wherever_the_leader_dies(void **state
     }
 }
 
+static void a_moved_home_goes_with_its_old_host_and_is_no_loss(void **state)
+{
+    (void)state;
+    struct world w;
+    size_t at = begin(&w, APP);
+    fake_drain(&w, at);
+    assert_ok(&w, switch_to(&w, 1 - at, quieten(&w)));
+    assert_int_equal(world_records(&w, "homes/"), 2);
+    w.warnings = 0;
+    w.agents[at].is_gone = true;
+    world_advance(&w, 20 * MINUTE_MS);
+    assert_int_equal(world_records(&w, "homes/"), 1);
+    assert_int_equal(w.warnings, 0);
+    world_close(&w);
+}
+
 static void nothing_starts_while_a_switch_is_being_stored(void **state)
 {
     (void)state;
@@ -500,6 +516,7 @@ int main(void)
         cmocka_unit_test(a_hold_stops_all_users_until_it_ends_or_lapses),
         cmocka_unit_test(jobs_and_unreachable_hosts_are_waited_for),
         cmocka_unit_test(a_switch_ends_in_one_real_home_wherever_the_leader_dies),
+        cmocka_unit_test(a_moved_home_goes_with_its_old_host_and_is_no_loss),
         cmocka_unit_test(nothing_starts_while_a_switch_is_being_stored),
         cmocka_unit_test(a_home_with_backups_gets_a_number_and_keeps_it),
         cmocka_unit_test(a_place_counts_the_replaced_home_as_free),

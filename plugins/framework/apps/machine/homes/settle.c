@@ -146,10 +146,12 @@ void homes_lose_agent(struct scheduler *s, const struct mu_agent_id *agent_id)
             (h->is_lost && h->state != HOME_GIVEN_UP)) {
             continue;
         }
-        emit_log(s, MU_WARN,
-                 "persistent volumes are lost, because their agent is gone: app=%s "
-                 "host=%s home=%s",
-                 h->app_id, h->host, h->id.s);
+        if (h->state != HOME_GIVEN_UP) {
+            emit_log(s, MU_WARN,
+                     "persistent volumes are lost, because their agent is gone: app=%s "
+                     "host=%s home=%s",
+                     h->app_id, h->host, h->id.s);
+        }
         struct sched_app *a = app_get(s, h->app_id);
         home_forget(s, h);
         if (a != NULL) {
