@@ -1,6 +1,8 @@
 """The runs of jobs get what apps have on a host: volumes, stored secrets, a role with a quota, and time to finish in a drain. Run under with-dockerd."""
+import concurrent.futures
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import tempfile
@@ -178,6 +180,46 @@ def a_drain_lets_a_run_finish_until_its_deadline(c):
     ended(c, late)
 
 
+def the_check_of_a_backup_gets_the_copy_and_no_secret(c):
+    target = c.dir / "target"
+    target.mkdir()
+    muster(c, "backup", "target", "add", "near", str(target))
+    c.accepted("PUT", "/muster/secrets/hidden", b"hidden")
+    # This job has the id that the check would get.
+    c.accepted("PUT", "/muster/jobs/trial.db", {"id": "trial.db", "run": {"cmd": "true", **SMALL}})
+
+    def prove(kind):
+        container, at = KINDS[kind]
+        cmd = (f"cd $MESOS_SANDBOX; echo saw $(id -u) $PLAIN $HIDDEN $(cat {at}/table plain hidden) $(ls host) end; rm {at}/table; "
+               f"echo net $(readlink /proc/self/ns/net) $(wc -l </proc/net/route); exit {3 * (kind == 'db')}")
+        owner = {"id": f"/trial/{kind}", "backup": {"to": "near", "schedule": "0 0 29 2 *", "verify": {"schedule": "0 0 29 2 *", "cmd": cmd}}}
+        volumes = [{"containerPath": at, "hostPath": "data/sub", "mode": "RW"}, {"containerPath": "host", "hostPath": "/etc", "mode": "RO"}]
+        app = {"id": "/trial/user", "cmd": f"umask 077; echo row >{at}/table; echo up; exec sleep 1000", "user": "1234:1234", **SMALL, "taskKillGracePeriodSeconds": 0,
+               "env": {"PLAIN": "variable", "HIDDEN": {"secret": "s"}}, "secrets": {"s": {"source": "hidden"}}, "container": {**container, "volumes": volumes},
+               "files": [{"path": "plain", "text": "file"}, {"path": "hidden", "secret": "hidden"}]}
+        if kind == "image":
+            c.accepted("POST", "/v2/apps", {**owner, "holdsOnly": True, "container": {"type": "MESOS", "volumes": [{**DATA, "containerPath": "held"}]}})
+            app["borrows"] = [{"app": owner["id"], "volume": "held", "containerPath": "data"}]
+        else:
+            app.update(owner)
+            volumes.append(DATA)
+        c.accepted("POST", "/v2/apps", app)
+        wait(lambda: [t for t in c.running(app["id"][1:]) if c.read_sandbox(t["id"], "stdout")], f"{kind} has written")
+        muster(c, "volume", "backup", owner["id"])
+        said = muster(c, "volume", "verify", owner["id"], status=int(kind == "db"))
+        job = "trial.db.run1" if kind == "db" else f"trial.{kind}"
+        check(kind != "db" or "status 3" in said and f"muster job logs {job} " in said, "a failure has the status and the way to the output", said)
+        output = muster(c, "job", "logs", job)
+        check("saw 1234 variable row file end\n" in output, "the check has the app's user, paths and plain settings", output)
+        check(kind != "docker" or re.search(r"net net:\S+ [01]\n", output) and os.readlink("/proc/self/ns/net") not in output, "it has a network without routes", output)
+        check(paths(c.dir, f"agent/volumes/roles/*/trial_{kind}#*/sub/table"), "it has not changed the live volume")
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        list(pool.map(prove, ["image"] if os.environ.get("TEST_SHORT") else KINDS))
+    c.accepted("DELETE", "/v2/groups/trial?force=true")
+    c.wait_quiet()
+
+
 def runs_beside_apps():
     with tempfile.TemporaryDirectory() as folder:
         save_image(pathlib.Path(folder), "busybox", Cmd=["sh"])
@@ -188,7 +230,7 @@ def runs_beside_apps():
             c.dir.chmod(0o755)
             for step in (a_run_reads_the_volume_in_every_kind_of_container, a_borrowed_volume_outlives_its_instance_and_its_app,
                          a_run_fails_without_the_directory_of_its_volume, a_run_gets_the_newest_value_of_a_stored_secret, a_run_counts_for_the_quota_of_its_group,
-                         the_time_limit_holds_while_the_agent_is_frozen, a_drain_lets_a_run_finish_until_its_deadline):
+                         the_time_limit_holds_while_the_agent_is_frozen, a_drain_lets_a_run_finish_until_its_deadline, the_check_of_a_backup_gets_the_copy_and_no_secret):
                 step(c)
 
 
