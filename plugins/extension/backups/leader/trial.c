@@ -84,7 +84,8 @@ static struct mu_app *make_trial_task(const struct bk_trial_order *order,
     struct mu_app *task = mu_app_create();
     mu_text_set(&task->id, order->app->id);
     mu_text_set(&task->cmd, order->cmd);
-    task->cpus_milli = user->cpus_milli;
+    /* A check may be slower than the app, and then finds room on more hosts. */
+    task->cpus_milli = user->cpus_milli < 500 ? user->cpus_milli : 500;
     task->mem_milli = 0; /* as much as the app */
     if (user->has_container && user->container_type == MU_CONTAINER_DOCKER) {
         task->network_mode = MU_APP_NET_NONE;
