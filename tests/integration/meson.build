@@ -156,6 +156,11 @@ test('networks', own_network, suite: 'integration', timeout: 300,
     env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],
     depends: [muster, muster_container, all_plugins])
 
+test('lost_cluster', own_network, suite: 'integration', timeout: 600,
+    args: [python.full_path(), meson.current_source_dir() / 'lost_cluster.py'],
+    env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],
+    depends: [muster, muster_container, muster_volume, all_plugins])
+
 # `muster init`, and what an untrusted client can do. The test runs in its own network, with the default ports.
 foreach script : ['secure'] + ('election_zk' in plugin_targets ? ['changing_masters', 'managed_joins'] : [])
     test(script, own_network, suite: 'integration', timeout: 600,

@@ -537,6 +537,10 @@ static void on_store_loaded(void *arg, bool is_restored)
     } else if (r->hold_ms != 0 ? is_restored : r->by_name.count > 0) {
         hold(r, true); /* no backup has the hold */
     }
+    if (is_restored) {
+        /* `muster backup recover` has brought the blobs. */
+        img_shelf_scan(r->copies->shelf, NULL, NULL);
+    }
     publish(r);
 }
 
