@@ -11,6 +11,8 @@
 #include "parts.h"
 #include "program/child.h"
 
+enum { FIRST_SILENCE_MS = 60000 };
+
 #define ALIAS "target"
 #define DAMAGED "the repository is damaged: see 'restic check --read-data'"
 #define NO_LOGIN "the target refuses the login: 'muster backup target add' replaces it"
@@ -69,9 +71,10 @@ int repository_open(struct repository *r,
                              .password_fd = memory_file("", bk_text(spec, "password")),
                              .key_fd = memory_file("", bk_text(spec, "login")),
                              .hosts_fd = memory_file(ALIAS " ", bk_text(spec, "hostKey")),
+                             .log_fd = memory_file("", ""),
                              .output.max = 64u << 20,
                              .errors.max = 1u << 20};
-    if (r->password_fd < 0 || r->key_fd < 0 || r->hosts_fd < 0) {
+    if (r->password_fd < 0 || r->key_fd < 0 || r->hosts_fd < 0 || r->log_fd < 0) {
         return mu_fail(err, -EIO, "no file can be made in memory: %s",
                        mu_strerror(-errno));
     }
@@ -84,6 +87,10 @@ int repository_open(struct repository *r,
                        "the target's directory must be mounted on this host: '%s': %s",
                        mark, mu_strerror(-errno));
     }
+    /* A person waits, and restic 0.18 repeats a refused request for 15 minutes. */
+    if (is_first_contact && bk_number(order, "silenceMs") > FIRST_SILENCE_MS) {
+        r->silence_ms = FIRST_SILENCE_MS;
+    }
     (void)snprintf(r->origin, sizeof(r->origin), "muster-%013lld",
                    (long long)bk_number(spec, "origin"));
     /* ssh closes the descriptors that it inherits, so it opens those of this process. */
@@ -92,9 +99,11 @@ int repository_open(struct repository *r,
         "--option=sftp.command=ssh -F /dev/null -oBatchMode=yes -oIdentitiesOnly=yes "
         "-oIdentityAgent=none -oLogLevel=ERROR -oUpdateHostKeys=no -oHostKeyAlias=" ALIAS
         " -oGlobalKnownHostsFile=/dev/null -oUserKnownHostsFile=/proc/%d/fd/%d "
-        "-oStrictHostKeyChecking=%s -i /proc/%d/fd/%d -l %s -p %s -s %s sftp",
+        "-oStrictHostKeyChecking=%s -i /proc/%d/fd/%d -E /proc/%d/fd/%d -l %s -p %s -s "
+        "%s sftp",
         getpid(), r->hosts_fd, is_first_contact ? "accept-new" : "yes", getpid(),
-        r->key_fd, r->address.user, r->address.port, r->address.host);
+        r->key_fd, getpid(), r->log_fd, r->address.user, r->address.port,
+        r->address.host);
     return rc;
 }
 
@@ -103,6 +112,7 @@ void repository_close(struct repository *r)
     plug_close(r->password_fd);
     plug_close(r->key_fd);
     plug_close(r->hosts_fd);
+    plug_close(r->log_fd);
     mu_buf_release(&r->output);
     mu_buf_release(&r->errors);
 }
@@ -192,11 +202,17 @@ static int run_once(struct repository *r,
                       .dir = r->dir[0] != '\0' ? r->dir : NULL,
                       .output = strcmp(words[0], "backup") == 0 ? NULL : &r->output,
                       .on_line = on_line,
+                      .silence_ms = r->silence_ms,
                       .arg = r};
     mu_buf_clear(&r->output);
     mu_buf_clear(&r->errors);
     r->snapshot[0] = '\0';
-    return child_run(&c, err);
+    int status = child_run(&c, err);
+    char log[2048];
+    for (ssize_t len; (len = read(r->log_fd, log, sizeof(log))) > 0;) {
+        (void)mu_buf_append(&r->errors, log, (size_t)len);
+    }
+    return status;
 }
 
 /* A server may quote the login in its refusal. */

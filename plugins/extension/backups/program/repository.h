@@ -19,6 +19,8 @@ struct repository {
     char origin[32];
     struct bk_address address;
     int password_fd, key_fd, hosts_fd;
+    int log_fd; /* of ssh, because restic may end before it has passed on ssh's errors */
+    uint64_t silence_ms; /* 0: that of the order */
     char ssh[1024];
     /* Of the last call: */
     struct mu_buf output, errors;
