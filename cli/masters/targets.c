@@ -20,7 +20,7 @@
 #define TARGETS "/muster/backups/targets"
 
 /* The leader ends a step that makes no progress, so the command can wait long. */
-enum { PATIENCE_MS = 24 * 3600 * 1000, PAUSE_MS = 250, PASSWORD_BYTES = 20 };
+enum { PATIENCE_MS = 24 * 3600 * 1000, PAUSE_MS = 1000, PASSWORD_BYTES = 20 };
 
 /* Return {url, login?, password?}, or print an error and return NULL. */
 static json_t *read_access(struct cli_session *s, const char *url)

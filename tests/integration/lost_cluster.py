@@ -129,10 +129,10 @@ def fill(old, url):
     password = says(old, Page("backup.md").block("target add"), " ago ").split()[1]
     pathlib.Path("password").write_text(password + "\n")
     for method, path in ("GET", "targets"), ("PUT", "targets/x"), ("DELETE", "targets/offsite"), ("POST", "recovery"):
-        check(call(old, method, "/muster/backups/" + path)[0] == 403, f"an agent's credential cannot {method} {path}")
+        check(call(old, method, "/muster/backups/" + path, login="agent.json")[0] == 403, f"an agent's credential cannot {method} {path}")
 
     def ask(method, path, body):
-        status, answer = call(old, method, path, body, login="users.json")
+        status, answer = call(old, method, path, body)
         return status, {}, answer
     web = Image("shop/web", b"page").push(ask).app("/shop/web")
     db = {"id": "/shop/db", "cmd": "echo $WORD >>data/rows; echo rows: $(cat data/rows); exec sleep 1000", "cpus": 0.1, "mem": 32, "backup": {"to": "offsite"},
@@ -140,7 +140,7 @@ def fill(old, url):
           "container": {"type": "MESOS", "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}]}}
     pathlib.Path("apps.json").write_text(json.dumps([db, {**web, "instances": 0}]))
     old.run("echo sesame | muster secret set shop/word; muster app create apps.json; muster job create --name tidy -- true")
-    wait(lambda: "rows: sesame" in old.run("muster logs shop/db", code=None), "the app has written")
+    wait(lambda: "rows: sesame" in old.run("muster app logs shop/db", code=None), "the app has written")
     old.run("muster secret key rotate")
     says(old, "! muster backup target remove offsite", "/shop/db names")
     old.run("muster volume backup shop/db")
@@ -162,7 +162,7 @@ def everything_comes_back_from_the_target():
         check((site.dir / "restored/volumes/data/rows").read_text() == "sesame\n", "plain restic reads the volume")
         new.run(page.block("backup recover"))
         new.run(page.block("volume restore"))
-        wait(lambda: "rows: sesame sesame" in new.run("muster logs shop/db", code=None), "the app has its data and its secret")
+        wait(lambda: "rows: sesame sesame" in new.run("muster app logs shop/db", code=None), "the app has its data and its secret")
         new.run("muster app scale shop/web 1; muster job show tidy; echo x | muster secret set other")
         site.destroy(new)
 
