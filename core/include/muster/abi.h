@@ -24,7 +24,7 @@
  *        kind framework; a CA and a client certificate for HTTP requests; traffic.h
  *   0.10 the digests of images; the kind extension; named interfaces; the store of
  *        plugins; codes beside the sentences of rows; salvage() of registries;
- *        network.h
+ *        network.h; `backup` of apps; holds, places and switches of homes
  */
 #ifndef MU_ABI_H
 #define MU_ABI_H
