@@ -1,5 +1,6 @@
 """What an agent does to its host for the private network: addresses, routes and the tunnel, their repair, and what is left of them. Run under with-zookeeper 1."""
 import pathlib
+import re
 
 import cluster
 from cluster import check, wait
@@ -25,6 +26,12 @@ def peers(agent, what="endpoints"):
 
 def key_of(agent):
     return on_host(agent, "wg", "show", tunnel(agent), "public-key").strip()
+
+
+def has_wide_buffers(agent):
+    """The kernel's WireGuard has no process, and queues nothing at its sockets."""
+    sockets = on_host(agent, "ss", "-HOlump", f"sport = {TUNNEL_PORT}")
+    return sockets and all(int(size) >= 1 << 20 for size in re.findall(r"wireguard.*\brb(\d+)", sockets))
 
 
 def reaches(c, agent, task):
@@ -58,6 +65,7 @@ def it_wakes_and_repairs(c):
     before = traces(second)
     second.host.run("sh", "-ec", f"ip link set {tunnel(second)} down; ip address flush dev lo to {RANGE}; ip route flush root {RANGE}")
     wait(lambda: traces(second) == before, "addresses and routes come back, also the task's")
+    wait(lambda: all(map(has_wide_buffers, c.agents)), "the tunnel's sockets hold a burst, also the new ones")
     second.host.run("ip", "link", "del", tunnel(second))
     reaches(c, third, task)
     return task

@@ -9,6 +9,7 @@
 #include <signal.h>
 #include <spawn.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -647,6 +648,31 @@ static bool send_to_process(const struct trf_program *p, bool is_group, int sign
 bool trf_program_signal(struct trf_program *p, int signal_number)
 {
     return send_to_process(p, false, signal_number);
+}
+
+static int socket_option(int fd, int name)
+{
+    int value = 0;
+    socklen_t size = sizeof(value);
+    return getsockopt(fd, SOL_SOCKET, name, &value, &size) == 0 ? value : -1;
+}
+
+void trf_program_widen_udp(const struct trf_program *p, int size_bytes)
+{
+    enum { FDS_MAX = 64 };           /* a program opens its ports early */
+    const int half = size_bytes / 2; /* the kernel doubles it */
+    for (int theirs = 0; p->exit_watch != NULL && theirs < FDS_MAX; theirs++) {
+        int fd = (int)syscall(SYS_pidfd_getfd, p->exit_watch->fd, theirs, 0);
+        if (fd < 0 && errno != EBADF) {
+            return;
+        }
+        if (fd >= 0 && socket_option(fd, SO_PROTOCOL) == IPPROTO_UDP &&
+            socket_option(fd, SO_RCVBUF) < size_bytes) {
+            /* A failure only costs speed. */
+            (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &half, sizeof(half));
+        }
+        plug_close(fd);
+    }
 }
 
 static void on_grace_over(void *arg)

@@ -53,6 +53,9 @@ bool trf_program_kill_strays(const char *dir, const char *process_name);
 void trf_program_set_args(struct trf_program *p, const char *const *argv);
 /* Signal the main process. Returns false if none runs. */
 bool trf_program_signal(struct trf_program *p, int signal_number);
+/* Give each UDP socket of the process a receive buffer of at least this size. Without
+ * the right to trace the process, the buffers stay as they are. */
+void trf_program_widen_udp(const struct trf_program *p, int size_bytes);
 /* End the process. ended() and a new start follow without a pause. */
 void trf_program_restart(struct trf_program *p);
 /* Start a new process beside one that was found, which must then end by itself. */

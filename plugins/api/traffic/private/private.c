@@ -23,6 +23,7 @@ enum {
     PATIENCE_MS = 3000,
     CONFIRM_MS = 30000, /* for the leader to confirm the reported blocks */
     WITHDRAW_MS = 1000, /* for HAProxy to drop the private endpoints */
+    TUNNEL_BUFFER_BYTES = 1024 * 1024,
     TEXT_MAX = 64 * 1024
 };
 
@@ -330,6 +331,10 @@ static void settle_program(struct prv_network *n)
         n->program = trf_program_open(n->host, &spec);
     } else if (n->program != NULL && n->check.of_tunnel.status == -ETIMEDOUT) {
         trf_program_restart(n->program);
+    } else if (n->program != NULL) {
+        /* Debian 12's wireguard-go keeps the kernel's default, which one TCP connection
+         * overflows. It opens new sockets whenever its link comes up. */
+        trf_program_widen_udp(n->program, TUNNEL_BUFFER_BYTES);
     }
 }
 
