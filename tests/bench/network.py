@@ -63,7 +63,8 @@ def tunnel_by_hand(c):
         link, key = f"{BY_HAND}{n}", c.dir / f"key{n}"
         key.write_text(keys[n])
         if subprocess.run([*end.prefix, "ip", "link", "add", link, "type", "wireguard"], capture_output=True).returncode != 0:
-            subprocess.run([*end.prefix, "wireguard-go", link], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=True)
+            # The kernel may share the processors out by sessions, and the agent's tunnel has its own too.
+            subprocess.run([*end.prefix, "setsid", "wireguard-go", link], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=True)
         other = subprocess.run(["wg", "pubkey"], input=keys[1 - n], capture_output=True, text=True, check=True).stdout.strip()
         output(end, "wg", "set", link, "listen-port", "51820", "private-key", key, "peer", other, "endpoint", f"{ends[1 - n].ip}:51820", "allowed-ips", "10.99.0.0/16")
         output(end, "sh", "-ec", f"""ip addr add 10.99.0.{n + 1}/16 dev {link}; ip link set {link} up; sysctl net.ipv4.ip_forward=1
@@ -97,8 +98,7 @@ def start_times(table, c, quick):
 
 def run(table, quick):
     with tempfile.TemporaryDirectory() as name, PrivateHosts(agent_flags=write_bridge(pathlib.Path(name))) as c:
-        pairs = {"near": [app(f"/near/a{n}", 0, True) for n in (0, 1)], "bridge": [app(f"/bridge/a{n}", 0, True, **BRIDGE) for n in (0, 1)],
-                 "far": [app(f"/far/a{n}", n) for n in (1, 2)]}
+        pairs = {"near": [app(f"/near/a{n}", 0, True) for n in (0, 1)], "bridge": [app(f"/bridge/a{n}", 0, True, **BRIDGE) for n in (0, 1)]}
         c.accepted("PUT", "/v2/apps", [one for pair in pairs.values() for one in pair])
         c.wait_quiet()
         c.wait_hosts()
@@ -107,11 +107,19 @@ def run(table, quick):
         hosts.run("sysctl", "-qw", "net.bridge.bridge-nf-call-iptables=1")  # as Docker 20.10 sets it
         compare(table, "on one host, with br_netfilter", places["near"], places["bridge"], "Docker's bridge", quick)
         hosts.run("sysctl", "-qw", "net.bridge.bridge-nf-call-iptables=0")
+        start_times(table, c, quick)
+
+
+def between_hosts(table, quick):
+    with PrivateHosts() as c:
+        c.accepted("PUT", "/v2/apps", [app(f"/far/a{n}", n) for n in (1, 2)])
+        c.wait_quiet()
+        c.wait_hosts()
+        far = [c.place(f"/far/a{n}") for n in (1, 2)]
         tunnel = c.get("/muster/network")["hosts"][0]["tunnel"]
         bare, routed = tunnel_by_hand(c)
-        compare(table, "between hosts", places["far"], routed, f"namespaces behind a tunnel made by hand ({tunnel})", quick)
-        compare(table, "between hosts, beside the tunnel alone", places["far"], bare, "from host to host", quick)
-        start_times(table, c, quick)
+        compare(table, "between hosts", far, routed, f"namespaces behind a tunnel made by hand ({tunnel})", quick)
+        compare(table, "between hosts, beside the tunnel alone", far, bare, "from host to host", quick)
 
 
 class Feeds(threading.Thread):
