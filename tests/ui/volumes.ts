@@ -1,7 +1,7 @@
 /* Volumes on the page, and what the dialogs of deletions say about data. */
 import { strict as assert } from "node:assert";
 import type { Page } from "playwright-core";
-import type { VolumeList } from "../../plugins/api/ui/page/data/types";
+import type { BackupList, VolumeList } from "../../plugins/api/ui/page/data/types";
 import { type Cluster, until } from "./cluster";
 
 const SMALL = { cpus: 0.1, mem: 32, taskKillGracePeriodSeconds: 0 };
@@ -33,6 +33,28 @@ export const volumeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     await page.getByRole("navigation", { name: "Above" }).getByRole("link", { name: "Cluster" }).click();
     await page.getByRole("link", { name: "Volumes" }).click();
     await row(page, "/store/db").getByRole("link", { name: host, exact: true }).waitFor();
+  }],
+
+  ["a volume shows its last backup, what has failed, and what runs", async ({ cluster, page }) => {
+    await page.goto(`${cluster.url}/ui/apps/store/db`);
+    await row(page, "No backup").waitFor();
+    await until("no deployment runs", () => isQuiet(cluster));
+    await cluster.ask("PUT", "/v2/apps/store/db", { backup: { to: "offsite", verify: { cmd: "./check.sh" } } });
+    await row(page, "The backup target offsite does not exist.").waitFor();
+    await page.getByText("keeps daily 7, weekly 4, monthly 6").waitFor();
+
+    /* A real cluster would need a day to become overdue. */
+    const [{ instance = "" }] = await volumes(cluster);
+    const time = new Date(Date.now() - 3 * 86_400_000).toISOString();
+    const json: BackupList = {
+      instances: [{ instance, to: "offsite", overdue: true, backups: [{ id: "0a1b2c3d", time }], last: { ok: false, reason: "the <b>target</b> is full" }, trial: { ok: true, time, host: "host2", checked: true } }],
+      operations: [{ id: "1", kind: "move", instance, to: "host3", state: "copying", note: "pass 2" }, { id: "2", kind: "restore", instance, state: "done" }],
+    };
+    await page.route(/muster\/backups/, (route) => route.fulfill({ json }));
+    await page.reload();
+    assert.match(await row(page, "Backup overdue").innerText(), /Backup 3.* ago, checked 3.* ago on host2\s+Backup failed\s+The <b>target<\/b> is full\.\s+Backup overdue\s+Moving\s+To host3: copying, pass 2\./);
+    assert.equal(await row(page, "Restoring").count(), 0);
+    await page.unrouteAll();
   }],
 
   ["the deletion of a group or an app names its data and the apps that depend on it", async ({ cluster, page }) => {

@@ -28,6 +28,7 @@ interface Entry {
  * So the browser's "back" button shows the previous screen at once. */
 const KEEP_MS = 60_000;
 export const SERVICES = "/muster/services";
+export const BACKUPS = "/muster/backups";
 const NOTHING: Answer<never> = {};
 const entries = new Map<string, Entry>();
 
@@ -90,8 +91,8 @@ async function read(path: string, e: Entry): Promise<Outcome> {
     return isCalm(path, data) ? "calm" : "moving";
   } catch (error) {
     const failed = error instanceof Failed ? error : new Failed(0, `The answer is not valid: ${String(error)}`);
-    /* A new leader answers everything else before it has its table of services. */
-    if (failed.status === 503 && path.startsWith(SERVICES)) return "moving";
+    /* A new leader answers everything else before it has its table of services, and its backups. */
+    if (failed.status === 503 && (path.startsWith(SERVICES) || path.startsWith(BACKUPS))) return "moving";
     /* It also answers before it has loaded the jobs, which may take long. Their screens say so. */
     if (failed.status === 503 && path.startsWith(JOBS)) {
       publish(e, { data: e.answer.data, error: failed });

@@ -130,6 +130,7 @@ export interface Volume {
   /* docs/reference/muster-api.md lists the states. */
   state: string;
   app?: string;
+  instance?: string;
   role?: string;
   path: string;
   size: number;
@@ -140,6 +141,25 @@ export interface Volume {
   keptSeconds?: number;
   notKept?: string;
   keptUntil?: string;
+}
+
+/* An instance of an app that has the member `backup`. */
+export interface SavedInstance {
+  instance: string;
+  to: string;
+  targetExists?: boolean;
+  /* Only this path is saved. It begins with the name of a volume. */
+  path?: string;
+  overdue?: boolean;
+  lost?: boolean;
+  backups: { id: string; time: string }[];
+  last?: { ok: boolean; reason?: string };
+  trial?: { ok: boolean; time: string; host?: string; checked?: boolean; reason?: string };
+}
+
+export interface BackupList {
+  instances: SavedInstance[];
+  operations: { id: string; kind: string; instance: string; to?: string; state: string; note?: string }[];
 }
 
 export interface VolumeList {

@@ -1,10 +1,11 @@
-/* A table of persistent volumes, with the buttons that restore and destroy them. */
+/* A table of persistent volumes, with their backups, and the buttons that restore and destroy them. */
 import { useState } from "react";
 import { destroyVolume, restoreVolume } from "../data/changes";
-import type { Volume } from "../data/types";
+import { BACKUPS, useAnswer } from "../data/store";
+import type { BackupList, Volume } from "../data/types";
 import { Link, toApp, toNode, toTask } from "../router";
-import { count, exactMoment, shortTask, size } from "../text/format";
-import { Status, type Tone } from "./basics";
+import { count, exactMoment, sentence, shortTask, size } from "../text/format";
+import { Age, Status, type Tone } from "./basics";
 import { ChangeDialog, TypeToConfirm } from "./dialog";
 
 const WORDS: Record<string, [Tone, string, string]> = {
@@ -20,6 +21,7 @@ const WORDS: Record<string, [Tone, string, string]> = {
   other: ["off", "Not of an app", "A framework or an operator has created it."],
   unknown: ["busy", "Unknown", "The masters have no record of it."],
 };
+const OPERATIONS: Record<string, string> = { backup: "Backing up", verify: "Trial restore", restore: "Restoring", move: "Moving" };
 const FIRST_ROWS = 20;
 
 interface AskProps {
@@ -58,11 +60,35 @@ function State({ volume: v }: { volume: Volume }) {
   );
 }
 
+function Backup({ volume: v, all }: { volume: Volume; all: BackupList }) {
+  const saved = all.instances.find((one) => one.instance === v.instance && v.state !== "dropped" && `${one.path ?? v.path}/`.startsWith(`${v.path}/`));
+  const running = all.operations.filter((o) => o.instance === v.instance && o.state !== "done" && o.state !== "failed");
+  const { last, trial } = saved ?? {};
+  const newest = saved?.backups[0];
+  const line = (tone: Tone, word: string, why?: string, key = word) => <div key={key}><Status tone={tone}>{word}</Status>{why && <div className="why">{sentence(why)}</div>}</div>;
+  return (
+    <>
+      <div className="why">
+        {newest === undefined ? "No backup" : <>Backup <Age at={newest.time} suffix=" ago" /></>}
+        {trial?.ok ? <>, {trial.checked ? "checked" : "restored on trial"} <Age at={trial.time} suffix=" ago" /> on {trial.host}</> : newest !== undefined && ", not proven"}
+      </div>
+      {saved?.lost && line("bad", "Data lost", "The instance waits for a restore")}
+      {saved?.targetExists === false && line("bad", "No target", `The backup target ${saved.to} does not exist`)}
+      {last?.ok === false && line("bad", "Backup failed", last.reason)}
+      {saved?.overdue && line("bad", "Backup overdue")}
+      {trial?.ok === false && line("bad", "Trial restore failed", trial.reason)}
+      {running.map((o) => line("busy", OPERATIONS[o.kind] ?? o.kind, `${o.to && o.kind !== "backup" ? `To ${o.to}` : "State"}: ${o.state}${o.note ? `, ${o.note}` : ""}`, o.id))}
+    </>
+  );
+}
+
 /* `without` is the column that would be the same in all rows. */
 export function VolumeTable({ volumes, without }: { volumes: Volume[]; without?: "app" | "host" }) {
   const [isLong, setLong] = useState(false);
   const [question, setQuestion] = useState<[typeof Restore, Volume] | null>(null);
   const [Question, asked] = question ?? [];
+  /* An older leader knows no backups, and then the table says nothing about them. */
+  const backups = useAnswer<BackupList>(without === "app" ? `${BACKUPS}?app=${encodeURIComponent(volumes[0]?.app ?? "")}` : BACKUPS).data;
   const shown = isLong ? volumes : volumes.slice(0, FIRST_ROWS);
   const app = (v: Volume) => (v.app === undefined ? v.role && `role ${v.role}` : <Link to={toApp(v.app)}>{v.app}</Link>);
   const host = (v: Volume) => <Link to={toNode(v.node)}>{v.host}</Link>;
@@ -88,7 +114,10 @@ export function VolumeTable({ volumes, without }: { volumes: Volume[]; without?:
               </td>
               <td className="flexible">
                 <div className="beside">
-                  <div className="grow"><State volume={v} /></div>
+                  <div className="grow">
+                    <State volume={v} />
+                    {backups && v.instance !== undefined && v.state !== "kept" && v.state !== "releasing" && <Backup volume={v} all={backups} />}
+                  </div>
                   {v.state === "kept" && v.app !== undefined && <button type="button" onClick={() => setQuestion([Restore, v])}>Restore</button>}
                   {(v.state === "kept" || v.state === "idle" || v.state === "dropped") && <button type="button" onClick={() => setQuestion([Destroy, v])}>Destroy</button>}
                 </div>

@@ -148,7 +148,7 @@ function Remove({ id, hostname, onClose }: { id: string; hostname: string; onClo
   const [typed, setTyped] = useState("");
   return (
     <ChangeDialog title={`Remove ${hostname}?`} verb="Remove" isGrave isReady={typed === hostname} run={() => removeNode(id)} done={`${hostname} is removed.`} onClose={onClose}>
-      <p>Instances that wait for this host start elsewhere, with <b>empty persistent volumes</b> and with the same external volumes. It cannot be undone.</p>
+      <p>Instances that wait for this host start elsewhere, with <b>empty persistent volumes</b> and with the same external volumes. Those with backups wait for a restore instead. It cannot be undone.</p>
       <p>First make sure that the host is switched off and will not come back.</p>
       <TypeToConfirm name={hostname} typed={typed} onChange={setTyped} />
     </ChangeDialog>

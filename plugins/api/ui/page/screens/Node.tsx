@@ -19,7 +19,7 @@ function Drain({ node, onClose }: { node: NodeRow; onClose: () => void }) {
     <ChangeDialog title={`Drain ${node.hostname}?`} verb="Drain" run={() => drainNode(node.id)} done={`${node.hostname} is being drained.`} onClose={onClose}>
       <p>{node.tasks === 0 ? "No task runs here, and none will start." : `${count(node.tasks, "task")} will leave this host, and none will start here.`}</p>
       <p className="muted">New instances of your apps start on other hosts first. The old instances are stopped when enough others are healthy.</p>
-      <p className="muted">An instance with a persistent volume cannot move. If its app needs it, the drain waits. At the drain&apos;s deadline, by default in one hour, all tasks that are left are stopped.</p>
+      <p className="muted">An instance with a persistent volume moves only with <code>muster node drain --move-volumes</code>. If its app needs it, the drain waits. At the drain&apos;s deadline, by default in one hour, all tasks that are left are stopped.</p>
     </ChangeDialog>
   );
 }

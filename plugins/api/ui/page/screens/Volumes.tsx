@@ -31,7 +31,7 @@ export function Volumes() {
       <div className="stack">
         {data.volumes.length === 0 && <Empty title="No volumes yet"><p>An app gets a volume for each instance if its definition has a volume with the member <code>persistent</code>.</p></Empty>}
         {others.length > 0 && <VolumeTable volumes={others} />}
-        {kept.length > 0 && <section><h2>Kept after a deletion</h2><VolumeTable volumes={kept} /></section>}
+        {kept.length > 0 && <section><h2>Kept after a deletion, restore or move</h2><VolumeTable volumes={kept} /></section>}
       </div>
     </>
   );

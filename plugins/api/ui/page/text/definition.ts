@@ -82,13 +82,23 @@ function releasing({ canary = 0, promote, watchSeconds, deadlineSeconds, onFailu
   ];
 }
 
+function saving({ to, schedule, timezone, method, cmd, path, maxPauseSeconds, keep, verify, ...rest }: Members): string[] {
+  const { schedule: trials, cmd: check, timeLimitSeconds, ...ofVerify } = objectOf(verify);
+  return [
+    words(given("to %", to), given("at %", schedule), plain(timezone)),
+    words(given("method %", method), given("runs %", cmd), given("saves %", path), given("for at most % s", maxPauseSeconds)),
+    given("keeps %", words(...others(objectOf(keep)))),
+    words(given("trial restore at %", trials), given("checked by %", check), given("for at most % s", timeLimitSeconds)), ...others({ ...rest, verify: ofVerify }),
+  ];
+}
+
 const secretLines = (secrets: Json): string[] => Object.entries(objectOf(secrets)).map(([name, secret]) => `${name} from ${plain(objectOf(secret).source)}`);
 const withLines = (facts: Fact[]): Fact[] => facts.map(([title, lines]): Fact => [title, lines.filter((line) => line !== "")]).filter(([, lines]) => lines.length > 0);
 const each = (list: Json, line: (item: Members) => string) => listOf(list).map((item) => line(objectOf(item)));
 
 /* The labels are not among the facts, because the screen shows them as links. */
 export function factsOf(definition: Definition): Fact[] {
-  const { cmd, args, instances, cpus, mem, disk, gpus, env, environment, secrets, container, containers, networks, portDefinitions, requirePorts, expose, healthChecks, constraints, fetch, dependencies, upgradeStrategy, volumes, scaling, scheduling, files, release, everyHost, ...rest } =
+  const { cmd, args, instances, cpus, mem, disk, gpus, env, environment, secrets, container, containers, networks, portDefinitions, requirePorts, expose, healthChecks, constraints, fetch, dependencies, upgradeStrategy, volumes, scaling, scheduling, files, release, backup, everyHost, ...rest } =
     withoutComputed(withReach({ ...definition, labels: undefined }));
   const { docker, portMappings, volumes: mounted, type, ...ofContainer } = objectOf(container);
   const { image, ...ofDocker } = objectOf(docker);
@@ -106,6 +116,7 @@ export function factsOf(definition: Definition): Fact[] {
     ["Secrets", secretLines(secrets)],
     ["Health checks", each(healthChecks, check)],
     ["Volumes", each(mounted ?? volumes, volume)],
+    ["Backup", isObject(backup) ? saving(backup) : []],
     ["Files", [...each(files, file), ...each(fetch, ({ uri, ...more }) => words(plain(uri), ...others(more)))]],
     ["Constraints", listOf(constraints).map((one) => listOf(one).map(plain).join(" "))],
     ["Depends on", listOf(dependencies).map(plain)],
