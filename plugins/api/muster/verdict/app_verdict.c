@@ -110,6 +110,11 @@ static bool is_failing(const struct mst_app_facts *f)
     if (f->queued != NULL && f->queued->delay_left_ms > 0) {
         return true;
     }
+    /* The removal of the host must not hide that the instance waits for a restore. */
+    if (last != NULL && last->state == MU_TASK_GONE_BY_OPERATOR &&
+        f->row->app->backup_json != NULL) {
+        return false;
+    }
     return last != NULL && f->now_ms - last->wall_ms < RECENT_MS &&
            f->row->running < f->row->app->instances;
 }
@@ -215,7 +220,12 @@ static void why_away(const struct mst_app_facts *f, struct mu_buf *out)
     put_share(f, e->count, out);
     (void)mu_buf_printf(out, " cannot be reached, because the agent on %s is away",
                         e->host);
-    if (f->row->app->disk_count > 0) {
+    if (f->row->app->backup_json != NULL) {
+        (void)mu_buf_printf(out,
+                            " with its volumes. If it will never come back, run 'muster "
+                            "node remove %s', and restore a backup",
+                            e->host);
+    } else if (f->row->app->disk_count > 0) {
         (void)mu_buf_puts(out, " with its volumes. If it will never come back, give them "
                                "up with 'muster task kill --wipe TASK'");
     }
