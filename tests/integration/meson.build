@@ -170,6 +170,9 @@ foreach script : ['secure'] + ('election_zk' in plugin_targets ? ['changing_mast
 endforeach
 
 if 'containerizer_docker' in plugin_targets
+    test('volume_story', find_program('with-dockerd'), args: [python.full_path(), meson.current_source_dir() / 'volume_story.py'],
+        suite: 'integration', timeout: 900, priority: 1, env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],
+        depends: [muster, muster_container, all_plugins])
     foreach script : ['fetching_ahead', 'loading', 'moved_tags', 'private_links', 'private_registry', 'secret_files']
         test(script, find_program('with-dockerd'),
             args: [python.full_path(), meson.current_source_dir() / script + '.py'], suite: 'integration', timeout: 300, priority: script in long_tests ? 1 : 0,
