@@ -237,6 +237,11 @@ remove_old_agents(struct cli_session *s, const struct mu_buf *bytes, const json_
         if (id != NULL && !cli_node_is_live(before, id) && !cli_node_is_live(now, id)) {
             status = removes ? cli_node_mark_gone(s, id) : CLI_DONE;
             count++;
+            const json_t *node = cli_find(json_object_get(now, "nodes"), "id", id);
+            if (!removes && node != NULL) {
+                /* A new host may have the same name. */
+                cli_hint(s, "The old %s has the id %s.", cli_text(node, "hostname"), id);
+            }
         }
     }
     if (status == CLI_DONE && count > 0) {
