@@ -155,8 +155,10 @@ static void backups_destroy(void *instance)
 static const struct mu_api_ops backups_ops = {sizeof(backups_ops), backups_attach};
 static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), each_problem,
                                                       each_problem_for};
+/* A table without functions, which tells the status that somebody makes backups. */
+static const uint32_t presence = sizeof(presence);
 static const struct mu_interface backups_offers[] = {
-    {MU_PROBLEMS_INTERFACE, &problem_calls}, {0}};
+    {MU_PROBLEMS_INTERFACE, &problem_calls}, {"backups", &presence}, {0}};
 
 MU_PLUGIN_DEFINE(extension_backups) = {
     MU_PLUGIN_HEAD,

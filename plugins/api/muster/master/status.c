@@ -42,6 +42,7 @@ struct summary {
     struct mst_cluster *cluster;
     uint32_t apps, wanted, running, deployments, tasks;
     struct trouble by_status[MST_SUSPENDED + 1];
+    bool has_backups;            /* an app has the member `backup` */
     struct mst_array named_apps; /* the apps that the problems name */
 };
 
@@ -82,6 +83,7 @@ static void on_app(void *arg, const void *row)
     }
     mu_buf_release(&why);
     s->apps++;
+    s->has_backups = s->has_backups || r->app->backup_json != NULL;
     s->wanted += r->app->holds_only || status == MST_FINISHED ? 0 : r->app->instances;
     s->running += r->running;
 }
@@ -341,6 +343,13 @@ static void read_summary(struct summary *s, const struct status_survey *metrics)
     if (mst_cluster_complete(s->cluster) == 0) {
         (void)plug_view(v, MU_Q_APPS, NULL, on_app, s);
         (void)plug_view(v, MU_Q_PODS, NULL, on_app, s);
+        if (s->has_backups &&
+            (store == NULL ||
+             v->host->find_interface(v->host, "backups", &instance) == NULL)) {
+            problem(s, "",
+                    "apps have the member 'backup', but the leader makes no backups: "
+                    "start it without --no-backups and --no-store");
+        }
         s->deployments = (uint32_t)s->cluster->deployments.count;
     }
     (void)plug_view(v, MU_Q_FRAMEWORKS, NULL, count_tasks, s);
