@@ -111,6 +111,11 @@ test('lent_volumes', find_program('with-own-network'), suite: 'integration', tim
     env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],
     depends: [muster, muster_container, all_plugins])
 
+test('volume_freezes', find_program('with-dockerd'), suite: 'integration', timeout: 300,
+    args: [python.full_path(), meson.current_source_dir() / 'volume_freezes.py'],
+    env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],
+    depends: [muster, muster_container, all_plugins])
+
 test('volume_files', find_program('with-dockerd'), suite: 'integration', timeout: 300,
     args: [python.full_path(), meson.current_source_dir() / 'volume_files.py'],
     env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],

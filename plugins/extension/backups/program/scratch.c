@@ -58,6 +58,20 @@ int scratch_remove(const char *scratch, struct mu_error *err)
     return rc < 0 ? rc : remove_all(scratch, err);
 }
 
+/* The root of a MOUNT disk may still belong to the user of its last volume, who could put
+ * a link where the place was. */
+static int make_place(const char *place, struct mu_error *err)
+{
+    mu_auto_free char *parent = parent_of(place);
+    struct stat st;
+    if (geteuid() == 0 && stat(parent, &st) == 0 &&
+        (st.st_uid != 0 || (st.st_mode & 022) != 0) &&
+        (chown(parent, 0, 0) < 0 || chmod(parent, 0755) < 0)) {
+        return child_errno(err, "take over", parent);
+    }
+    return scratch_make_dir(place, err);
+}
+
 int scratch_make(const json_t *order, struct mu_error *err)
 {
     const char *scratch = bk_text(order, "scratch");
@@ -69,7 +83,7 @@ int scratch_make(const json_t *order, struct mu_error *err)
         mu_auto_free char *link = mu_xasprintf("%s/place-%zu", scratch, i);
         rc = symlink(place, link) < 0 || plug_sync_dir(scratch) < 0
                  ? child_errno(err, "make", link)
-                 : scratch_make_dir(place, err);
+                 : make_place(place, err);
         rc = rc < 0 ? rc : scratch_check_room(place, 0, err);
     }
     return rc;
