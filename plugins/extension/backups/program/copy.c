@@ -188,7 +188,10 @@ static int send_volume(const json_t *order,
     mu_auto_free char *to = mu_xasprintf("%d:.", peer);
     struct child rsync = {.argv = (const char *[]){RSYNC, shell, "./", to, NULL},
                           .dir = bk_text(volume, "from")};
-    rc = rc < 0 ? rc : run_rsync(rsync, is_last, err);
+    if (rc == 0) {
+        rc = run_rsync(rsync, is_last, err);
+        rc = rc < 0 ? mu_wrap(err, rc, "the copy to the new host has broken off") : 0;
+    }
     plug_close(peer);
     return rc;
 }
