@@ -94,7 +94,7 @@ def shell(directory, script, **options):
 
 def the_last_pass_is_exact():
     with tempfile.TemporaryDirectory() as top:
-        works, maps = [Work(top), Work(top, is_move=True)], []
+        works, maps = [Work(top), Work(top, is_move=True)], {}
         for w in works:
             shell(w.volume, "mkdir a b; echo 1 >a/f; echo 2 >b/f; touch -r a/f b/f; echo old >small; echo x >mapped; echo x >gone; echo x >one; ln one two; mkfifo fifo\n"
                             "ln -s /etc/passwd link; truncate -s 16M holes; head -c 2M /dev/urandom >large; cp large twin; ln twin parted; chown -h 70:71 . link large; chmod 4750 large")
@@ -103,16 +103,15 @@ def the_last_pass_is_exact():
                 os.setxattr(path, "system.posix_acl_access", ACL)
             for name in ("mapped", "large", "holes"):
                 with open(w.volume / name, "r+b") as file:
-                    maps.append(mmap.mmap(file.fileno(), 0))
-                maps[-1][0] = 1
+                    maps.setdefault(w, []).append(mmap.mmap(file.fileno(), 0))
+                maps[w][-1][0] = 1
         made = int(time.time())
         wait(lambda: time.time() > made + 2.1, "the files are old enough to be trusted")
         for w in works:
             w.copy()
             w.check_equal()
-        for m in maps:
-            m[0] = 2
-        for w in works:
+            for m in maps[w]:
+                m[0] = 2
             shell(w.volume, "touch -r small gone; echo new >small; touch -r gone small; rm gone parted; cp large parted; mv a c; mv b a; mv c b; echo end >>holes")
             with open(w.to / "large", "rb") as large:
                 w.copy(last=True)
@@ -185,8 +184,9 @@ def freeze_and_end(top, user, is_frozen, how):
     elif how in ("first", "worker"):
         os.kill(worker if how == "worker" else step.popen.pid, signal.SIGKILL)
     elif how == "all":
-        session = subprocess.check_output(["ps", "-o", "pid=", "-s", str(worker)]).split()
-        cluster.kill([*{int(pid) for pid in session if os.path.realpath(f"/proc/{int(pid)}/exe") == str(PROGRAM.resolve())} - {worker}, worker, step.popen.pid])
+        children = subprocess.check_output(["ps", "-o", "pid=", "--ppid", str(worker)]).split()
+        [guard] = [pid for pid in map(int, children) if os.getpgid(pid) == pid]
+        cluster.kill([guard, worker, step.popen.pid])
         check(is_frozen() and w.begin("clean").result()["ok"], "the next agent finds the task frozen")
     wait(lambda: not is_frozen() and not cluster.processes_with(str(w.top)), f"the task goes on, and the step is gone: {how}")
     step.popen.wait()

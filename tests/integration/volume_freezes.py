@@ -14,7 +14,7 @@ OPERATIONS = "/muster/backups/operations"
 
 
 def writer(name, **more):
-    health = {"protocol": "MESOS_HTTP", "port": (port := cluster.free_ports(1)[0]), "path": "/", "delaySeconds": 0, "intervalSeconds": 2, "timeoutSeconds": 1, "maxConsecutiveFailures": 1}
+    health = {"protocol": "MESOS_HTTP", "port": (port := cluster.free_ports(1)[0]), "path": "/", "delaySeconds": 0, "intervalSeconds": 2, "timeoutSeconds": 1, "maxConsecutiveFailures": 0}
     return {"id": f"/{name}", "cpus": 0.1, "mem": 32, "taskKillGracePeriodSeconds": 0, "healthChecks": [health] if name == "owner" else [],
             "cmd": f'cd "$MESOS_SANDBOX"; touch index.html; busybox httpd -p {port}; while echo >>data/{name}; do sleep 0.05; done', **more}
 
@@ -77,13 +77,12 @@ def nothing_stays_frozen():
         [work] = cluster.paths(c.dir, "agent/volume-work/*")
         answer = cluster.request(c.agent_port, "GET", "/muster/volume-data", headers={"X-Muster-Work": work.name, "X-Muster-Ticket": ""})
         check(answer[0] == 403, "a work without a ticket lets no peer in", answer)
-        sizes, until = s.sizes(), time.monotonic() + 3.5
+        sizes, logged, until = s.sizes(), agent.log.stat().st_size, time.monotonic() + 3.5
         wait(lambda: s.sizes() != sizes or time.monotonic() > until, "a health check has had the time to fail", every=0.1)
         check(s.sizes() == sizes, "nobody writes", sizes, s.sizes())
+        check(b"unhealthy" not in agent.log.read_bytes()[logged:], "the check has not counted")
         kill_program(worker)
         s.goes_on("without an answer")
-        check([t["id"] for t in c.running("owner")] == [owner["id"]], "the check has not counted")
-        c.accepted("PUT", "/v2/apps/owner", {"healthChecks": []})
 
         s.freeze()
         c.accepted("PUT", "/v2/apps/native", {"instances": 2})
