@@ -169,6 +169,9 @@ static void put_request(const struct mu_http_request *req, struct mu_buf *out)
         plug_format("/muster/tasks/%s/exec?%s", strrchr(req->path, '/') + 1, req->query);
     plug_request_begin(out, "GET", target, "agent");
     plug_request_upgrade(out, "muster-exec");
+    /* After a refusal, the agent would take the page's input for the master's next
+     * request. */
+    plug_request_header(out, "Connection", "close");
     plug_request_end(out, NULL, 0);
     free(target);
 }

@@ -154,6 +154,7 @@ static void input_and_output_are_relayed_between_page_and_agent(void **state)
     assert_non_null(strstr(text, "Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n"));
     text[relay_kit_hear(r.agent, text, sizeof(text) - 1)] = '\0';
     assert_non_null(strstr(text, "GET /muster/tasks/clock.1/exec?tty=true&arg=sh HTTP"));
+    assert_non_null(strstr(text, "Connection: close\r\n"));
     relay_kit_say(r.agent, accepted, strlen(accepted));
     relay_kit_say(r.agent, "hello", 5);
     assert_int_equal(hear_page(&r, text, sizeof(text)), 2 + 5);
