@@ -1,5 +1,7 @@
 """The program muster-volume alone: exact copies, and freezes that always end. The test plays the agents. It needs root."""
 import contextlib
+import ctypes
+import fcntl
 import json
 import mmap
 import os
@@ -21,6 +23,7 @@ from cluster import check, wait
 
 PROGRAM = pathlib.Path(cluster.MUSTER).parent / "muster-volume"
 MB = 1 << 20
+UFFDIO_API, UFFDIO_REGISTER = 0xc018aa3f, 0xc020aa00
 ACL = struct.pack("<I" + "HHi" * 5, 2, 1, 7, -1, 2, 5, 77, 4, 5, -1, 16, 5, -1, 32, 0, -1)
 
 
@@ -121,6 +124,24 @@ def the_last_pass_is_exact():
             check(w.scratch.stat().st_mode & 0o77 == 0, "the scratch is closed")
 
 
+def a_stalled_write_is_not_missed():
+    with tempfile.TemporaryDirectory() as top, open((w := Work(top)).volume / "f", "wb", 0) as file:
+        file.write(b"old")
+        # A read of this page waits until the userfaultfd is closed. If the kernel refuses one, nothing stalls.
+        page = mmap.mmap(-1, mmap.PAGESIZE, flags=mmap.MAP_PRIVATE)
+        faults = ctypes.CDLL(None).syscall({"x86_64": 323, "aarch64": 282}.get(os.uname().machine, -1), os.O_CLOEXEC)
+        if faults >= 0:
+            fcntl.ioctl(faults, UFFDIO_API, struct.pack("3Q", 0xaa, 0, 0))
+            fcntl.ioctl(faults, UFFDIO_REGISTER, struct.pack("4Q", ctypes.addressof(ctypes.c_char.from_buffer(page)), len(page), 1, 0))
+            threading.Timer(3, os.close, [faults]).start()
+        (writer := threading.Thread(target=os.pwrite, args=(file.fileno(), memoryview(page)[:3], 0))).start()
+        wait(lambda: time.time() > int(os.stat(file.name).st_ctime) + 2.1, "the file is old enough to be trusted")
+        w.copy()
+        writer.join()
+        w.copy(last=True)
+        w.check_equal()
+
+
 def an_agent_without_root_copies_its_own_files():
     with tempfile.TemporaryDirectory() as top:
         for w in (Work(top), Work(top, is_move=True)):
@@ -196,6 +217,7 @@ def every_freeze_ends():
     name = f"muster-test-{uuid.uuid4()}"
     tops = [p for p in map(pathlib.Path, ("/sys/fs/cgroup", "/sys/fs/cgroup/unified", "/sys/fs/cgroup/freezer")) if os.access(p / "cgroup.procs", os.W_OK)]
     for group in [None, *(top / name for top in tops)]:
+        monitor = subprocess.Popen(["sleep", "600"])
         task = subprocess.Popen(["sh", "-c", "sleep 600 & echo $!; wait"], stdout=subprocess.PIPE, start_new_session=True)
         pids = [int(task.stdout.readline()), task.pid]
 
@@ -204,17 +226,18 @@ def every_freeze_ends():
                 return any(text in path.read_text() for path, text in ((group / "freezer.state", "FROZEN"), (group / "cgroup.events", "frozen 1")) if path.exists())
             return ") T " in pathlib.Path(f"/proc/{pids[0]}/stat").read_text()
         try:
-            for pid in pids if group else ():
-                group.mkdir(exist_ok=True)
-                (group / "cgroup.procs").write_text(str(pid))
+            for pid, place in zip([*pids, monitor.pid], (group, group, group.with_name(f"{name}-monitor")) if group else ()):
+                place.mkdir(exist_ok=True)
+                (place / "cgroup.procs").write_text(str(pid))
             with tempfile.TemporaryDirectory() as top:
                 for how in ("success", "deadline", "agent", "first", "worker", "all"):
                     freeze_and_end(top, {"task": "t", "container": name, "containerizer": "other", "pid": task.pid}, is_frozen, how)
         finally:
             if group and (group / "freezer.state").exists():
                 (group / "freezer.state").write_text("THAWED")
-            cluster.kill(pids)
+            cluster.kill([*pids, monitor.pid])
             task.wait()
+            monitor.wait()
             cluster.remove_cgroups(name)
 
 
@@ -222,4 +245,4 @@ if __name__ == "__main__":
     if os.geteuid() != 0:
         print("skipped: this test needs root")
         sys.exit(77)
-    cluster.main(the_last_pass_is_exact, an_agent_without_root_copies_its_own_files, no_link_leads_out, a_failure_has_a_reason, every_freeze_ends)
+    cluster.main(the_last_pass_is_exact, a_stalled_write_is_not_missed, an_agent_without_root_copies_its_own_files, no_link_leads_out, a_failure_has_a_reason, every_freeze_ends)

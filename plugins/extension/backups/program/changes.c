@@ -92,6 +92,9 @@ static bool settle_file(const FTSENT *e)
         return false;
     }
     int fd = open(e->fts_path, OPEN_SOURCE);
+    /* write() sets the ctime when it begins, and may then stall. This waits for its lock
+     * of the inode. On XFS, each read does that. */
+    (void)lseek(fd, 0, SEEK_DATA);
     bool is_clean =
         fd >= 0 && sync_file_range(fd, 0, 0,
                                    SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE |

@@ -200,6 +200,14 @@ static int stop_processes(struct process *v, size_t count, int spared, int recor
     return rc < 0 ? rc : busy == 0;
 }
 
+static bool descends_from(int pid, int root)
+{
+    for (struct process p; pid != root && processes_read(pid, &p);) {
+        pid = p.parent;
+    }
+    return pid == root;
+}
+
 static int freeze_user(const json_t *user, int record)
 {
     int root = (int)bk_number(user, "pid");
@@ -219,12 +227,15 @@ static int freeze_user(const json_t *user, int record)
             if (round == 0) {
                 read_groups(p.pid, groups);
             }
-            int rc = freeze_group(groups, mark, record);
+            /* The group of Podman's monitor has the container's id in its name too. */
+            bool has_mark = strstr(groups, mark) != NULL;
+            int rc = has_mark && descends_from(p.pid, root)
+                         ? freeze_group(groups, mark, record)
+                         : -ENOENT;
             if (rc != -ENOENT) {
                 return rc;
             }
-            if (p.pid == root || strstr(groups, mark) != NULL ||
-                has_pid(all, members, p.parent)) {
+            if (p.pid == root || has_mark || has_pid(all, members, p.parent)) {
                 all[i] = all[members];
                 all[members++] = p;
             }
