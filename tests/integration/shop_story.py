@@ -123,7 +123,7 @@ def set_up(reader):
 
 
 def orders_in(dump):
-    """Let a Redis of its own read the backup."""
+    """Let a Redis of its own read the dump."""
     with tempfile.TemporaryDirectory() as folder:
         words = ["redis-server", "--port", "0", "--unixsocket", f"{folder}/s", "--dir", dump.parent, "--dbfilename", dump.name, "--save", ""]
         with subprocess.Popen(words, stdout=subprocess.DEVNULL) as server:
@@ -131,7 +131,7 @@ def orders_in(dump):
                 def read():
                     lines = subprocess.run(["redis-cli", "-s", f"{folder}/s", "lrange", "orders", "0", "-1"], capture_output=True, text=True).stdout.split()
                     return lines if lines[:1] == ["tea"] else None
-                return wait(read, "the backup has the first order", every=0.1)
+                return wait(read, "the dump has the first order", every=0.1)
             finally:
                 server.kill()
 
@@ -154,7 +154,7 @@ def the_story(reader):
         reader.follow(step)
         orders_flow()
     check(all(one.answer.startswith("Many thanks") for one in customers), "the good release answers", [one.answer for one in customers])
-    # A test cannot wait for the night, so the backup is due every minute for a while.
+    # A test cannot wait for the night, so the dump is due every minute for a while.
     reader.shell("sed -i 's/30 2 /* * /' shop.yaml && muster apply -f .")
 
     first = reader.three[0]
@@ -172,21 +172,22 @@ def the_story(reader):
 
     def runs(job):
         return (ask(reader, standby, f"/muster/jobs/shop.{job}/runs") or {}).get("runs", [])
-    wait(lambda: any(run["status"] == "SUCCESS" and run["finishedAt"] > killed for run in runs("backup")), "the new leader runs the schedule", 180, every=0.5)
+    wait(lambda: any(run["status"] == "SUCCESS" and run["finishedAt"] > killed for run in runs("dump")), "the new leader runs the schedule", 180, every=0.5)
     reader.shell("git checkout -q shop.yaml && muster apply -f .")
-    wait(lambda: all(run["finishedAt"] for run in runs("backup")), "no backup runs", every=0.2)
-    scheduled = runs("backup")
+    wait(lambda: all(run["finishedAt"] for run in runs("dump")), "no dump runs", every=0.2)
+    scheduled = runs("dump")
     check(all(run["status"] == "SUCCESS" and run["attempts"] == 1 for run in scheduled) and len({run["dueAt"] for run in scheduled}) == len(scheduled),
           "each due time has had one run", scheduled)
     check([run["status"] for run in runs("migrate")] == ["SUCCESS"] * 3, "each of the three releases has had one migration", runs("migrate"))
+    reader.follow("volume verify")
     orders_flow()
     for one in customers:
         one.over.set()
         one.join()
     reader.follow("job start")
-    saved = orders_in(max(pathlib.Path("/srv/backups").iterdir()))
+    saved = orders_in(max(pathlib.Path("/srv/backups").glob("*.rdb")))
     check(not any(one.failures for one in customers), "no request fails")
-    check(sorted(saved) == sorted(["tea", *(order for one in customers for order in one.orders)]), "the backup has each order once", len(saved))
+    check(sorted(saved) == sorted(["tea", *(order for one in customers for order in one.orders)]), "the dump has each order once", len(saved))
     check([task["id"] for task in ask(reader, standby, "/v2/apps/shop/db/tasks")["tasks"]] == [database["id"]], "the database has run all the time")
     check(reader.used == set(PAGE.blocks), "the test has used all examples of the page", set(PAGE.blocks) - reader.used)
     print(f"     {len(saved)} orders")
