@@ -1,0 +1,78 @@
+"""A backup, a restore and a move of PostgreSQL under light load in a secure cluster, beside rsync and restic by hand. Runs inside `tests/integration/with-own-network`."""
+import os
+import re
+import shutil
+import time
+
+from both_servers import POSTGRES, run as command
+from cluster import check
+from volume_kit import ADDRESSES, Postgres, postgres_app, site
+
+APP, RARELY = "/shop/db", "0 0 29 2 *"
+
+
+def timed(work):
+    os.sync()  # no measurement pays for the writes before it
+    begun = time.monotonic()
+    work()
+    return time.monotonic() - begun
+
+
+def pause_during(client, work):
+    """(the result of work(), the longest time between two acknowledged rows)"""
+    os.sync()
+    first = len(client.goes_on()) - 1
+    result = work()
+    client.goes_on()
+    times = [at for _, at in client.acknowledged[first:]]
+    return result, max(b - a for a, b in zip(times, times[1:]))
+
+
+def by_hand(data, folder):
+    """The seconds of a first backup and of a restore. Like Muster, it copies twice, and verifies and syncs what it restores."""
+    folder.mkdir()
+    (folder / "password").write_text("bench")
+    restic = ["restic", "-q", "-r", folder / "store", "--password-file", folder / "password", "--cache-dir", folder / "cache"]
+    rsync = ["rsync", "-aHAXS", "--numeric-ids", "--delete", "--modify-window=-1", f"{data}/", folder / "copy"]
+    backup = [rsync, rsync, [*restic, "init"], [*restic, "backup", folder / "copy"], ["rm", "-r", folder / "copy"]]
+    restore = [[*restic, "restore", "latest", "--verify", "--target", folder / "back"], ["sync", "-f", folder]]
+    seconds = [timed(lambda: [command(*words) for words in steps]) for steps in (backup, restore)]
+    shutil.rmtree(folder)
+    return seconds
+
+
+def run(table, quick):
+    os.environ["MUSTER_LONG_TURN"] = "3ms"
+    with site() as s, Postgres() as client:
+        (s.root / "target").mkdir()
+        s.run("backup", "target", "add", "bench", s.root / "target")
+        s.apply({**postgres_app(4000, ""), "mem": 2048, "backup": {"to": "bench", "schedule": RARELY, "verify": {"schedule": RARELY}}})
+        client.goes_on()
+        # A small log, so that the tables make up the size. Each unit of pgbench has 15 MB.
+        for statement in "alter system set max_wal_size = '80MB'", "select pg_reload_conf()":
+            client.ask(statement)
+        command(f"{POSTGRES}/bin/pgbench", "-iq", "-s", "2" if quick else "62", "-h", client.address, "-U", "postgres", "postgres")
+        client.ask("checkpoint")
+        data = s.directory(s.volumes(APP)[0])
+        size = f"{command('du', '-sm', data).split()[0]} MB"
+        bare_backup, bare_restore = by_hand(data, s.root / "bare")
+        logs = {s.processes[host].log: s.processes[host].log.stat().st_size for host in ADDRESSES}
+
+        def ratio(name, took, bare):
+            table.row(f"{name} of PostgreSQL, over the bare programs", f"{took / bare:.2f} x", "< 1.3 x", f"{took:.1f} s, by hand {bare:.1f} s, {size}")
+        saved = client.goes_on()
+        took, pause = pause_during(client, lambda: timed(lambda: s.run("volume", "backup", APP)))
+        ratio("a backup", took, bare_backup)
+        table.row("a client's longest wait during a backup with freeze", f"{pause:.2f} s", "< 2 s", f"frozen for {s.volumes(APP)[0]['backup']['last']['pauseMs']} ms")
+
+        s.wait_for_proof(APP)
+        _, own = pause_during(client, lambda: s.run("app", "restart", APP))
+        took, pause = pause_during(client, lambda: timed(lambda: s.run("volume", "move", APP)))
+        check(client.goes_on() <= client.rows(), "the move has lost no row")
+        table.row("the same during a move, beyond a restart", f"{pause - own:.2f} s", "< 3 s", f"{pause:.2f} s, restart {own:.2f} s; the move takes {took:.1f} s")
+
+        ratio("a restore", timed(lambda: s.run("volume", "restore", APP, "--backup=latest")), bare_restore)
+        client.goes_on()
+        check(saved <= client.rows(), "the restore has the rows from before the backup")
+        turns = [int(ms) for log, seen in logs.items() for ms in re.findall(rb"long turn of the event loop.*?processor_ms=(\d+)", log.read_bytes()[seen:])]
+        table.row("the agents' longest turn meanwhile", f"{max(turns)} ms" if turns else "< 3 ms", "< 20 ms")
