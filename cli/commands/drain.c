@@ -181,6 +181,15 @@ static void show(struct drain *d, const json_t *node)
     mu_buf_release(&text);
 }
 
+/* The last tasks can end between two looks, so ask whether the agent is unreachable. */
+static bool is_node_removed(const struct drain *d)
+{
+    json_auto_t *all = NULL;
+    (void)cli_get(d->s, "/muster/nodes", &all); /* a failure leaves no list */
+    const json_t *dead = json_object_get(all, "unreachable");
+    return dead != NULL && cli_find(dead, "id", d->id) == NULL;
+}
+
 /* Returns CLI_DONE when the host has no tasks left, CLI_FAILED if the drain has stopped,
  * and CLI_LOOK_AGAIN while the drain continues. */
 static int judge(struct drain *d, long http_status, const json_t *node)
@@ -188,7 +197,9 @@ static int judge(struct drain *d, long http_status, const json_t *node)
     const char *status = cli_text(node, "status");
     if (http_status == 404) {
         /* With --gone, the agent disappears when it is drained. */
-        bool is_free = cli_has(&d->s->args, CLI_GONE) && d->tasks == 0;
+        bool is_free =
+            cli_has(&d->s->args, CLI_GONE) && (d->tasks == 0 || is_node_removed(d));
+        d->tasks = is_free ? 0 : d->tasks;
         d->is_unknown = true;
         return is_free ? CLI_DONE : CLI_FAILED;
     }

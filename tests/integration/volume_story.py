@@ -175,6 +175,12 @@ def lose_a_host(s, writers, saved):
     nothing_is_lost(s, writers, saved)
 
 
+def retire_a_host(s, writers, saved):
+    said = s.run("node", "drain", s.host_of(CACHE), "--move-volumes", "--gone")
+    check("empty" not in said, "the drain warns of no loss", said)
+    nothing_is_lost(s, writers, saved)
+
+
 def secrets_have_not_leaked(s, secrets, commands):
     """The tasks and checks print their variables into their sandboxes."""
     texts = {"the process list": b"\n".join(commands)}
@@ -199,6 +205,7 @@ def story(in_docker):
         move_and_drain(s, writers)
         lose_a_host(s, writers, saved)
         secrets_have_not_leaked(s, [password, *(s.root / "sftp/backup-key").read_text().splitlines()[2:-2]], commands.copy())
+        retire_a_host(s, writers, saved)
         print(f"     {len(db.acknowledged)} and {len(cache.acknowledged)} rows")
 
 
