@@ -3,6 +3,7 @@ volume_story.py has real databases."""
 import base64
 import json
 import os
+import signal
 import subprocess
 from unittest import mock
 
@@ -99,6 +100,8 @@ def trials_guard_the_older_backups(c):
     check(c.running("db")[0]["id"] != task, "the method stop has restarted the task")
 
     proven = seen["trial"]["backup"]
+    end(c, begin(c, "verify", backup=seen["backups"][1]["id"]), "verify.cmd")
+    check(instance(c)["trial"] == seen["trial"], "a trial of an older backup does not count")
     set_backup(c, method="command", cmd="cp data/rows data/dump; echo no such table; exit 3", path="data/dump")
     end(c, begin(c, "backup"), "no such table")
     check(has_problem(c, "the last backup of /db has failed"), "the status names the failure")
@@ -162,6 +165,27 @@ def a_restore_keeps_the_replaced_data(c, backup):
     wait(lambda: any(p.read_text().endswith(f"stop {task}\n") for p in c.dir.glob("agent*/kept/*/rows")), "the replaced rows are kept")
 
 
+def an_app_without_instances_gets_its_data(c, backup):
+    c.accepted("DELETE", "/v2/apps/db")
+    c.accepted("POST", "/v2/apps", {**writer(c, "db"), "container": DISK, "instances": 0, "backup": {"to": "safe", "schedule": NEVER}})
+    end(c, begin(c, "restore", backup=backup))
+    check((volume_of(c, "/db")[1] / "rows").exists() and not c.tasks("db"), "the idle volume has the rows")
+
+
+def volumes_that_come_back_stay(c):
+    set_backup(c, verify={"schedule": NEVER, "cmd": f"until [ -e {c.dir}/checked ]; do sleep 0.1; done"})
+    trial, agent = begin(c, "verify"), volume_of(c, "/db")[0]
+    wait(lambda: c.get(trial)["state"] == "checking", "a trial keeps the restore waiting", 180)
+    agent.popen.send_signal(signal.SIGUSR1)
+    agent.popen.wait(60)
+    wait(lambda: instance(c)["lost"], "the volume is lost")
+    path = begin(c, "restore")
+    agent.start()
+    end(c, path, "are back")
+    (c.dir / "checked").touch()
+    end(c, trial)
+
+
 def backups_and_moves():
     c = HaCluster(masters=2, agents=2, docker="")
     (c.dir / "key").write_text(os.urandom(32).hex())
@@ -178,8 +202,10 @@ def backups_and_moves():
         proven = trials_guard_the_older_backups(c)
         borrowers_follow_their_holder(c)
         the_schedule_saves_and_prunes(c, proven)
+        volumes_that_come_back_stay(c)
         a_move_outlives_each_part(c)
         a_restore_keeps_the_replaced_data(c, proven)
+        an_app_without_instances_gets_its_data(c, proven)
 
 
 def signed_in(who):
@@ -207,6 +233,7 @@ def rights_and_refusals():
                 ("guest", {"kind": "backup"}, 403, "change_apps"), ("ops", {"kind": "copy"}, 400, "'kind'"), ("ops", {"kind": "move", "to": "x"}, 400, ": to"),
                 ("ops", {"kind": "restore", "backup": "--help"}, 400, "latest"), ("ops", {"kind": "move", "node": "x"}, 409, "'x'"),
                 ("ops", {"kind": "move", "app": "/x"}, 404, "/x"), ("ops", {"kind": "move", "instance": "x"}, 404, "no such volume"),
+                ("dev", {"kind": "backup", "force": True}, 400, "'force'"),
                 ("dev", {"kind": "backup"}, 202, "waiting"), ("ops", {"kind": "move"}, 202, "waiting")]:
             status, answer = ask(who, "POST", OPERATIONS, {"app": "db", **wish})
             check(status == wanted and text in json.dumps(answer), f"{who} gets {wanted} for {wish}", status, answer)

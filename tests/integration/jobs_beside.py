@@ -200,6 +200,8 @@ def the_check_of_a_backup_gets_the_copy_and_no_secret(c):
         if kind == "image":
             c.accepted("POST", "/v2/apps", {**owner, "holdsOnly": True, "container": {"type": "MESOS", "volumes": [{**DATA, "containerPath": "held"}]}})
             app["borrows"] = [{"app": owner["id"], "volume": "held", "containerPath": "data"}]
+            # This borrower is the first by its id, but another group's settings are not for the check.
+            c.accepted("POST", "/v2/apps", {"id": "/other/user", "cmd": "true", "instances": 0, **SMALL, "borrows": app["borrows"]})
         else:
             app.update(owner)
             volumes.append(DATA)
@@ -216,6 +218,8 @@ def the_check_of_a_backup_gets_the_copy_and_no_secret(c):
 
     with concurrent.futures.ThreadPoolExecutor() as pool:
         list(pool.map(prove, ["image"] if os.environ.get("TEST_SHORT") else KINDS))
+    c.accepted("DELETE", "/v2/groups/other?force=true")
+    c.wait_quiet()
     c.accepted("DELETE", "/v2/groups/trial?force=true")
     c.wait_quiet()
 

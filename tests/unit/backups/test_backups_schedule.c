@@ -64,8 +64,52 @@ static void the_ledger_decides_what_is_due(void **state)
     cron_zones_destroy(zones);
 }
 
+static int query_twins(
+    const struct mu_core *c, uint32_t type, const char *key, mu_row_cb cb, void *arg)
+{
+    (void)c;
+    char id[] = "/db", policy[] = "{\"to\":\"safe\"}";
+    struct mu_app app = {.id = id, .backup_json = policy};
+    if (type == MU_Q_APPS) {
+        cb(arg, &(struct mu_app_row){.app = &app});
+    }
+    for (int i = 0; type == MU_Q_HOMES && i < 2; i++) {
+        cb(arg, &(struct mu_home_row){.app_id = key,
+                                      .id = i == 0 ? "a" : "b",
+                                      .agent_id = "",
+                                      .host = "",
+                                      .restore = &(struct mu_pairs){0}});
+    }
+    return 1;
+}
+
+static int64_t one_day(const struct mu_host *host)
+{
+    (void)host;
+    return DAY * MINUTE_MS;
+}
+
+static void homes_with_one_number_do_not_put_off_the_due_time(void **state)
+{
+    (void)state;
+    json_auto_t *ledger = json_pack("{s:s,s:i}", "instance", "a", "since", 5);
+    json_auto_t *ledgers = json_pack("{s:O}", "safe volumes/db.0", ledger);
+    struct bk_leader l = {.ledgers = ledgers, .zones = cron_zones_create(NULL)};
+    struct bk_env env = {.host = &(struct mu_host){.wall_ms = one_day},
+                         .core = &(struct mu_core){.query = query_twins},
+                         .leader = &l};
+    mu_list_init(&l.operations);
+    assert_true(bk_instances_each(&env, NULL, NULL));
+    assert_int_equal(bk_number(ledger, "seen"), DAY * MINUTE_MS);
+    assert_int_equal(bk_number(ledger, "since"), 5);
+    cron_zones_destroy(l.zones);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_ledger_decides_what_is_due)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_ledger_decides_what_is_due),
+        cmocka_unit_test(homes_with_one_number_do_not_put_off_the_due_time),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

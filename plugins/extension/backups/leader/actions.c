@@ -81,6 +81,11 @@ check_source(const struct bk_operation *o, const json_t *home, struct mu_error *
     if (bk_flag(home, "lost")) {
         return mu_fail(err, MU_E_CONFLICT, "the volumes on %s are lost", host);
     }
+    if (plan < BK_TRIAL && bk_flag(home, "twin")) {
+        return mu_fail(err, MU_E_CONFLICT,
+                       "two instances have the same number, so their backups would mix. "
+                       "Restart the app, or delete an idle volume of it");
+    }
     plug_retention_of(o->env->core, bk_text(home, "agent"), host, &kept);
     if (!kept.is_known) {
         return mu_fail(err, MU_E_CONFLICT,
@@ -290,7 +295,7 @@ static void submit_command(struct bk_operation *o, enum bk_action action)
         mu_strings_add(&ids, home);
     } else if (action == BK_SWITCH) {
         c.type = MU_CMD_VOLUME_RESTORE;
-        c.quiet = home[0] != '\0' ? o->machine.quiet : 0;
+        c.quiet = o->machine.quiet;
         mu_strings_add(&ids, bk_text(r, "target"));
         mu_strings_add(&ids, bk_text(r, "to"));
         mu_strings_add(&ids, home);

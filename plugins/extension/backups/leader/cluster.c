@@ -27,6 +27,17 @@ json_t *bk_homes(const struct bk_env *env, const char *app_id)
 {
     json_auto_t *homes = json_array();
     int rc = env->core->query(env->core, MU_Q_HOMES, app_id, add_home, homes);
+    json_auto_t *by_number = json_object();
+    for (size_t i = 0; i < json_array_size(homes); i++) {
+        json_t *home = json_array_get(homes, i);
+        char number[24];
+        (void)snprintf(number, sizeof(number), "%" PRId64, bk_number(home, "number"));
+        if (json_object_get(by_number, number) != NULL) {
+            bk_set(json_object_get(by_number, number), "twin", json_true());
+            bk_set(home, "twin", json_true());
+        }
+        bk_set(by_number, number, json_incref(home));
+    }
     return rc >= 0 || rc == MU_E_NOT_FOUND ? json_incref(homes) : NULL;
 }
 

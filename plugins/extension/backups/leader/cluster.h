@@ -7,8 +7,9 @@
 #include "parts.h"
 
 /* The homes of an app or a pod, each with `app`, `id`, `number`, `agent`, `host`, `task`,
- * `quiet`, `lost`, `wanted`, `made`, `restoring`, and `volumes` as in steps. NULL: the
- * scheduler cannot answer now. */
+ * `quiet`, `lost`, `wanted`, `made`, `restoring`, and `volumes` as in steps. A `twin`
+ * shares its number with another home, as an adopted one may. NULL: the scheduler cannot
+ * answer now. */
 json_t *bk_homes(const struct bk_env *env, const char *app_id);
 /* The connected agent with this id, or all for NULL. Each has `id`, `host`, `peer`,
  * `version`, `open` (it takes tasks) and `freeMilli` (of its disks). */

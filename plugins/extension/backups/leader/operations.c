@@ -123,6 +123,8 @@ static const json_t *successor_of(const struct bk_operation *o, const json_t *ho
     for (size_t i = 0; may_exist && i < json_array_size(homes); i++) {
         const json_t *h = json_array_get(homes, i);
         if (bk_is(h, "agent", bk_text(o->record, "target")) &&
+            (is_same_instance(h, o->record) ||
+             bk_number(o->record, "number") == UINT32_MAX) &&
             !bk_flag(earlier, bk_text(h, "id"))) {
             return h;
         }
@@ -192,6 +194,16 @@ static void note_backup(struct bk_operation *o, json_t *result)
     bk_target_save_soon(o->env, bk_text(json_object_get(o->facts, "policy"), "to"));
 }
 
+/* A person who looks for a good backup tries older ones. That says nothing about the
+ * newest one, so it must neither hide its failure nor allow pruning. */
+static bool tries_newest(const struct bk_operation *o)
+{
+    const char *id = bk_text(o->record, "named");
+    const char *newest =
+        bk_text(json_array_get(json_object_get(o->ledger, "backups"), 0), "id");
+    return strncmp(id, newest, strnlen(id, strlen(newest))) == 0;
+}
+
 static void note_result(struct bk_operation *o, const json_t *homes)
 {
     const json_t *r = o->record;
@@ -201,7 +213,7 @@ static void note_result(struct bk_operation *o, const json_t *homes)
                   bk_share(r, "reason"));
     if (o->machine.plan < BK_TRIAL) {
         note_backup(o, json_incref(result));
-    } else if (o->machine.plan == BK_TRIAL) {
+    } else if (o->machine.plan == BK_TRIAL && tries_newest(o)) {
         bk_set(result, "backup", bk_share(r, "backup"));
         bk_set(result, "host", bk_share(r, "to"));
         bk_set(result, "checked", json_boolean(bk_flag(o->facts, "checked")));
@@ -285,6 +297,12 @@ static bool step_operation(struct bk_operation *o)
     json_auto_t *homes = bk_homes(o->env, bk_text(o->record, "app"));
     if (homes == NULL) {
         return false;
+    }
+    /* The volumes are newer than any backup, and the app writes to them again. */
+    if (bk_flag(o->record, "lost") &&
+        json_is_false(json_object_get(bk_home_of(o, homes), "lost"))) {
+        bk_set(o->record, "cancelled",
+               json_string("the lost volumes are back, and the instance keeps them"));
     }
     const struct bk_view view = view_of(o, homes);
     enum bk_action action = bk_machine_next(&o->machine, &view);

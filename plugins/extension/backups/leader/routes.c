@@ -233,9 +233,10 @@ static int check_wish(json_t *wish, struct mu_error *err)
         return mu_fail(err, MU_E_INVALID,
                        "'kind' must be backup, verify, restore or move");
     }
-    const char *useless = backup != NULL && !reads ? "backup"
-                          : node != NULL && saves  ? "node"
-                                                   : NULL;
+    const char *useless = backup != NULL && !reads                          ? "backup"
+                          : node != NULL && saves                           ? "node"
+                          : force && (saves || strcmp(kind, "verify") == 0) ? "force"
+                                                                            : NULL;
     if (useless != NULL) {
         return mu_fail(err, MU_E_INVALID, "A %s takes no '%s'", kind, useless);
     }
@@ -406,6 +407,10 @@ on_new_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_req
             bk_operation_record(arg, bk_text(wish, "kind"), json_array_get(homes, i));
         bk_set(r, "backup",
                bk_is(wish, "backup", "latest") ? NULL : bk_share(wish, "backup"));
+        bk_set(r, "named", bk_share(r, "backup"));
+        if (bk_is(wish, "kind", "restore")) {
+            bk_set(r, "lost", bk_share(json_array_get(homes, i), "lost"));
+        }
         bk_set(r, "node", bk_share(wish, "node"));
         bk_set(r, "force", bk_share(wish, "force"));
         bk_operations_add(arg, r, true);

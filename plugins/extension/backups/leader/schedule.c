@@ -95,7 +95,8 @@ static void visit_home(struct bk_env *env,
     /* Another home has other data, and may be empty. It must not become the latest backup
      * at once, nor push older backups out before it has passed a trial. */
     if (!bk_is(i.ledger, "instance", bk_text(home, "id")) &&
-        (bk_is(i.ledger, "instance", "") || bk_operation_of(env, home, "move") == NULL)) {
+        (bk_is(i.ledger, "instance", "") ||
+         (!bk_flag(home, "twin") && bk_operation_of(env, home, "move") == NULL))) {
         bk_set(i.ledger, "instance", bk_share(home, "id"));
         bk_set(i.ledger, "since", json_integer(now_ms));
         bk_set(i.ledger, "last", NULL);

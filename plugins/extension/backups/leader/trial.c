@@ -18,11 +18,20 @@ struct borrower_search {
     const struct mu_app *first; /* by id; a reference */
 };
 
+/* The holder's owner writes the check, which sees the borrower's variables and files. */
+static bool is_same_top_group(const char *a, const char *b)
+{
+    const char *end = strchr(a + 1, '/');
+    return end != NULL ? strncmp(a, b, (size_t)(end - a) + 1) == 0
+                       : strchr(b + 1, '/') == NULL;
+}
+
 static void note_first_borrower(void *arg, const void *row)
 {
     struct borrower_search *s = arg;
     const struct mu_app *app = ((const struct mu_app_row *)row)->app;
     if (plug_borrows_from(app, s->lender, NULL) &&
+        is_same_top_group(s->lender, app->id) &&
         (s->first == NULL || strcmp(app->id, s->first->id) < 0)) {
         mu_app_unref(s->first);
         s->first = mu_app_ref(app);
@@ -168,7 +177,7 @@ struct bk_trial *bk_trial_begin(struct bk_env *env,
         .arg = t};
     int rc = user == NULL ? mu_fail(err, MU_E_NOT_FOUND,
                                     "verify.cmd runs like an app that borrows the "
-                                    "volume, and there is none")
+                                    "volume, and its top-level group has none")
              : run.task == NULL
                  ? mu_fail(err, MU_E_NOT_FOUND,
                            "verify.cmd runs like %s, which uses no volume of this backup",

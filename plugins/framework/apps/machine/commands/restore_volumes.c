@@ -162,14 +162,16 @@ static int propose_switch(struct scheduler *s,
     const struct queued_command *c = p->command;
     struct scheduler_home_record *r = p->restored.home;
     const struct sched_home *old = home_of_row(s, app->id, c->ids.v[AT_REPLACED]);
-    if (old == NULL || pauses_quiet(s, old) != c->quiet) {
+    /* An app that has never run gets its first home, and had nothing to hold. */
+    if (old != NULL ? pauses_quiet(s, old) != c->quiet
+                    : numbers_find_free(s, app->id) != 0) {
         return mu_fail(
             err, MU_E_CONFLICT,
             "The instance of %s may have run since its data was copied. Try again.",
             app->id);
     }
     /* A backup may be older than a volume, but a move takes all of them. */
-    for (size_t i = 0; c->create_only && i < app->disk_count; i++) {
+    for (size_t i = 0; old != NULL && c->create_only && i < app->disk_count; i++) {
         const char *path = app->disks[i].container_path;
         if (home_find_volume(&old->resources, path) != NULL &&
             mu_pairs_get(&r->restore, path) == NULL) {
@@ -189,9 +191,9 @@ static int propose_switch(struct scheduler *s,
         return mu_fail(err, MU_E_CONFLICT, "%s", mu_buf_str(&why));
     }
     r->is_switched = true;
-    r->is_kept = !old->is_wanted;
-    r->is_hidden = old->is_hidden;
-    ids_draw(s, old->number, &r->id);
+    r->is_kept = old != NULL ? !old->is_wanted : app->instances == 0;
+    r->is_hidden = old != NULL ? old->is_hidden : home_must_hide(app);
+    ids_draw(s, old != NULL ? old->number : 0, &r->id);
     return 0;
 }
 
