@@ -122,13 +122,28 @@ def uploads(c, web):
     expect(foreign.record(c.ask), 400, "urls")
     expect(c.ask("POST", "/muster/images/missing", {"repository": "shop/web", "blobs": [{"digest": digest(b""), "size": 30 << 20}]}), 413, "--images_size")
     expect(c.ask("POST", "/muster/images/missing", {"repository": "shop/web", "blobs": [{"digest": digest(b""), "size": 1 << 40}]}), 413, "--images_disk_reserve")
-    parts = [c.dir / f"work/pushed_images/{n:064x}.group.part" for n in range(4096)]
+
+
+def unfinished_pushes(c, web):
+    shelf = c.dir / "work/pushed_images"
+    parts = [shelf / f"{n:064x}.{digest(b'shop/')[7:]}.part" for n in range(4096)]
     for part in parts:
         part.touch()
     web.missing(c.ask)
-    expect(web.put(c.ask, b"one more", 0), 413, "unfinished pushes")
+    expect(web.put(c.ask, b"one more", 0), 413, "blobs of unfinished pushes")
+    other = Image("first/web", b"x")
+    expect(other.put(c.ask, b"one more", 0), 200)
+    check(len(list(shelf.glob("*.*"))) == 4096, "another group's blob takes the place of an older one")
     for part in parts:
-        part.unlink()
+        part.unlink(missing_ok=True)
+    web.missing(c.ask)
+    for n in range(16):  # The first groups give up within a layer that is stored already, and the others after a new one.
+        other.repository = f"group{n}/web"
+        expect(other.put(c.ask, web.layers[1] if n < 8 else bytes([n]) * PIECE, 0), 200)
+        check(sum(f.stat().st_size for f in shelf.iterdir()) <= 30 << 20, "unfinished pushes stay within --images_size", n)
+    late = Image("shop/web", os.urandom(PIECE)).push(c.ask)
+    check(has_files(c.dir / "work", web), "the blobs of records stay")
+    expect(c.ask("DELETE", f"/muster/images?name={late.name}"), 200)
 
 
 def groups(c, web):
@@ -174,10 +189,19 @@ def retention(c, web):
     idle = c.accepted("POST", "/v2/apps", {**old.app("/shop/idle"), "instances": 0})
     c.accepted("PUT", "/v2/apps/shop/idle", {"container": web.app("")["container"]})
     c.wait_quiet()
-    c.processes[0].stop()
-    c.processes[0].args.append("--images_keep=1secs")
-    c.processes[0].start()
-    c.wait_ready()
+    nightly = Image("shop/web", b"nightly").push(c.ask)
+    c.accepted("POST", "/v1/jobs", {"id": "shop.nightly", "run": {"cmd": "true", "docker": {"image": nightly.name}}})
+    expect(web.put(c.ask, b"stray", 0), 200)
+    args = c.processes[0].args
+    for more in ["--frameworks=apps"], []:
+        c.processes[0].stop()
+        c.processes[0].args = [*args, "--images_keep=1secs", *more]
+        c.processes[0].start()
+        c.wait_ready()
+        wait(lambda: not file_of(c.dir / "work", b"stray").exists(), "the leader tidies up")
+        check(listed(c, nightly), "a job keeps its image", more)
+    wait(lambda: c.ask("DELETE", "/v1/jobs/shop.nightly")[0] == 200, "the job is deleted")
+    wait(lambda: not listed(c, nightly), "its image goes")
     wait(lambda: not file_of(c.dir / "work", unused.manifest).exists(), "an image without users goes")
     check([i["name"] for i in c.get("/muster/images")["images"] if i["state"] == "complete"] in ([web.name, old.name], [old.name, web.name]),
           "an app and a stored version keep their images", c.get("/muster/images"))
@@ -207,6 +231,7 @@ def one_master():
             c.wait_running("shop/docker", 1)
         c.wait_quiet()
         check(port_is_free(), "the agent has given up the port")
+        unfinished_pushes(c, web)
         retention(c, web)
 
 

@@ -390,10 +390,14 @@ static void skip_row(void *arg, const void *data)
 void img_records_tidy(struct img_records *r)
 {
     const struct mu_core *core = r->env->core;
-    /* Orphans are tasks whose definitions were lost, so their images are not known. */
-    bool can_judge = r->is_loaded && r->by_name.count > 0 && may_remove(r) &&
-                     core->query(core, MU_Q_ORPHANS, NULL, skip_row, NULL) == 0 &&
-                     img_find_users(r) == 0;
+    void *unused;
+    /* Orphans are tasks whose definitions were lost, so their images are not known.
+     * Neither are those of stored jobs while the job scheduler is off. */
+    bool can_judge =
+        r->is_loaded && r->by_name.count > 0 && may_remove(r) &&
+        r->env->host->find_interface(r->env->host, "jobs", &unused) != NULL &&
+        core->query(core, MU_Q_ORPHANS, NULL, skip_row, NULL) == 0 &&
+        img_find_users(r) == 0;
     size_t left = can_judge ? EXPIRIES_MAX : 0;
     for (struct mu_map_entry *e = r->by_name.first; e != NULL && left > 0; e = e->next) {
         const struct img_record *record = e->value;

@@ -131,47 +131,125 @@ static void refuse_disk(const struct request *q, int status, const char *why)
                q->r->env->host->master_address(q->r->env->host), why);
 }
 
-/* --images_size counts the blobs of records, and uploads that have no record yet. */
-static bool has_room(const struct request *q, uint64_t more_bytes)
+/* ---- room ---- */
+
+/* A part or a receipt of a push that has no record yet. */
+struct unfinished {
+    const char *name; /* a key of the shelf */
+    uint64_t size, needed_ms;
+};
+
+/* --images_size counts the blobs of records, and unfinished pushes. Those of other groups
+ * give way, or else one abandoned push could block all others until it expires. */
+struct usage {
+    uint64_t firm_bytes, other_bytes;
+    size_t own_count, other_count, cap;
+    struct unfinished *others; /* the caller frees the array */
+};
+
+static struct usage measure_usage(const struct request *q)
 {
     const struct mu_map *files = &q->r->shelf->files,
                         *wanted = &q->r->records->copies->wanted;
-    uint64_t used = 0;
+    struct usage u = {0};
+    char own[IMG_FILE_NAME_SIZE];
+    img_shelf_name("", q->image.repository, "", own);
     mu_map_foreach (e, wanted) {
-        used += ((const struct img_blob *)e->value)->size;
+        u.firm_bytes += ((const struct img_blob *)e->value)->size;
     }
     mu_map_foreach (e, files) {
+        const char *owner = e->key + IMG_HEX;
         const struct img_file *f = e->value;
-        if (e->key[IMG_HEX] != '\0' && mu_map_get_len(wanted, e->key, IMG_HEX) == NULL) {
-            f = strstr(e->key, ".part") != NULL ? f
-                                                : mu_map_get_len(files, e->key, IMG_HEX);
-            used += f != NULL ? f->size : 0;
+        uint64_t size = f->size;
+        if (owner[0] == '\0' || strcmp(owner, ".copy.part") == 0) {
+            continue;
+        }
+        if (strstr(owner, ".part") == NULL &&
+            mu_map_get_len(wanted, e->key, IMG_HEX) == NULL) {
+            const struct img_file *blob = mu_map_get_len(files, e->key, IMG_HEX);
+            size = blob != NULL ? blob->size : 0;
+        }
+        if (strncmp(owner, own, strlen(own)) == 0) {
+            u.firm_bytes += size;
+            u.own_count++;
+        } else {
+            u.others = plug_grow(u.others, u.other_count, &u.cap, sizeof(*u.others));
+            u.others[u.other_count++] = (struct unfinished){e->key, size, f->needed_ms};
+            u.other_bytes += size;
         }
     }
-    if (more_bytes == 0 || used + more_bytes <= q->r->env->size_bytes) {
+    return u;
+}
+
+static bool has_room(const struct request *q, const struct usage *u, uint64_t more_bytes)
+{
+    if (more_bytes == 0 || u->firm_bytes + more_bytes <= q->r->env->size_bytes) {
         return true;
     }
     img_refuse(q->r->env, q->x, 413,
-               "The image needs %" PRIu64 " MiB more, but images use %" PRIu64
+               "The image needs %" PRIu64
+               " MiB more, but images and this group's unfinished pushes use %" PRIu64
                " of %" PRIu64 " MiB. Free some with 'muster image delete', or raise "
                "--images_size of the masters.",
-               (more_bytes + MIB - 1) / MIB, used / MIB, q->r->env->size_bytes / MIB);
+               (more_bytes + MIB - 1) / MIB, u->firm_bytes / MIB,
+               q->r->env->size_bytes / MIB);
     return false;
 }
 
-static bool may_begin_blob(const struct request *q)
+static int compare_age(const void *a, const void *b)
 {
-    size_t count = 0;
-    mu_map_foreach (e, &q->r->shelf->files) {
-        count += e->key[IMG_HEX] != '\0';
+    const struct unfinished *x = a, *y = b;
+    return (x->needed_ms > y->needed_ms) - (x->needed_ms < y->needed_ms);
+}
+
+static void drop_unfinished(const struct img_routes *r, const struct unfinished *old)
+{
+    const struct img_copies *copies = r->records->copies;
+    mu_auto_free char *hex = plug_copy(old->name, IMG_HEX);
+    const struct img_file *blob = mu_map_get(&r->shelf->files, hex);
+    r->env->host->log(r->env->host, MU_INFO, "an unfinished push gives way to another",
+                      "file=%s", old->name);
+    /* A receipt takes its blob along, unless a record or a later push has named that. */
+    if (strstr(old->name, ".part") == NULL && blob != NULL && copies->may_sweep &&
+        blob->needed_ms <= old->needed_ms && mu_map_get(&copies->wanted, hex) == NULL) {
+        img_shelf_remove(r->shelf, hex);
     }
-    if (count >= UNRECORDED_MAX) {
-        img_refuse(q->r->env, q->x, 413,
-                   "The leader has %d blobs of unfinished pushes. It drops them after "
-                   "--images_keep.",
+    img_shelf_remove(r->shelf, old->name);
+}
+
+/* Answer the request if the piece does not fit. Only bytes that have really arrived push
+ * others out, the oldest first. */
+static bool make_room(const struct request *q, size_t piece_bytes)
+{
+    const struct img_routes *r = q->r;
+    const struct img_blob *b = &q->blob,
+                          *known = mu_map_get(&r->records->copies->wanted, b->hex);
+    uint64_t had = img_shelf_offset(r->shelf, b, q->image.repository);
+    struct usage u = measure_usage(q);
+    mu_auto_free struct unfinished *others = u.others;
+    if (had == 0 && ++u.own_count > UNRECORDED_MAX) {
+        img_refuse(r->env, q->x, 413,
+                   "This group has %d blobs of unfinished pushes. The leader drops them "
+                   "after --images_keep.",
                    UNRECORDED_MAX);
+        return false;
     }
-    return count < UNRECORDED_MAX;
+    /* A lost blob of a record is counted already. */
+    bool is_lost = known != NULL && known->size == b->size && !img_shelf_has(r->shelf, b);
+    if (!has_room(q, &u, is_lost ? 0 : b->size - had)) {
+        return false;
+    }
+    for (size_t i = 0; i < u.other_count &&
+                       (u.own_count + u.other_count - i > UNRECORDED_MAX ||
+                        u.firm_bytes + u.other_bytes + piece_bytes > r->env->size_bytes);
+         i++) {
+        if (i == 0) {
+            qsort(others, u.other_count, sizeof(*others), compare_age);
+        }
+        u.other_bytes -= others[i].size;
+        drop_unfinished(r, &others[i]);
+    }
+    return true;
 }
 
 /* ---- pushing ---- */
@@ -224,11 +302,13 @@ static void answer_missing(struct request *q)
     }
     mu_jw_array_end(&w);
     mu_jw_object_end(&w);
+    const struct usage u = measure_usage(q);
     if (to_send > 0 && shelf->free_bytes < q->r->env->reserve_bytes + to_send) {
         refuse_disk(q, -ENOSPC, IMG_NO_ROOM);
-    } else if (has_room(q, to_count)) {
+    } else if (has_room(q, &u, to_count)) {
         img_reply(q->r->env, q->x, 200, &json);
     }
+    free(u.others);
     mu_buf_release(&json);
     mu_map_release(&recorded);
 }
@@ -310,15 +390,10 @@ on_upload(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r
                offset + req->body_len > b->size) {
         img_refuse(r->env, x, req->body_len > UPLOAD_PIECE_MAX ? 413 : 400,
                    "A piece has 1 byte to 4 MiB, and must end within the blob's size.");
-    } else if (may_change(r, x, repository)) {
-        const struct img_blob *known = mu_map_get(&r->records->copies->wanted, b->hex);
-        uint64_t had = img_shelf_offset(r->shelf, b, repository);
-        if ((had > 0 || may_begin_blob(q)) &&
-            has_room(q, known != NULL && known->size == b->size ? 0 : b->size - had)) {
-            img_shelf_write(r->shelf, b, repository, offset,
-                            (struct mu_slice){req->body, req->body_len}, on_uploaded, q);
-            return;
-        }
+    } else if (may_change(r, x, repository) && make_room(q, req->body_len)) {
+        img_shelf_write(r->shelf, b, repository, offset,
+                        (struct mu_slice){req->body, req->body_len}, on_uploaded, q);
+        return;
     }
     end_request(q);
 }
