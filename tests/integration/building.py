@@ -113,11 +113,23 @@ def definitions(s):
         check(answer[0] == 422 and "only 'muster apply'" in str(answer[2]), "the API refuses it", answer)
 
 
+def a_stopped_server_has_not_finished(c):
+    def ready(other):
+        return wait(lambda: [t["id"] for t in c.running("server") if t["id"] != other and c.read_sandbox(t["id"], "stdout")], "a new server runs", every=0.1)[0]
+    c.accepted("POST", "/v2/apps", {"id": "server", "cmd": "trap 'exit 0' TERM; echo up; until test -e $MESOS_SANDBOX/end; do sleep 0.1; done", "cpus": 0.1, "mem": 32,
+                                    "mayFinish": True, "backoffSeconds": 0, "container": {"type": "DOCKER", "docker": {"image": "busybox"}}})
+    first = ready(None)
+    docker("stop", docker("ps", "-qf", f"label=MESOS_TASK_ID={first}").strip())
+    put(c.dir / c.executor_of(ready(first))["directory"] / "end", "")
+    wait(lambda: c.get("/muster/apps/server")["status"] == "finished", "an end by itself is a finish", every=0.1)
+
+
 def one_master():
     with Cluster() as c:
         s = Shop(c)
         compose_files(s)
         definitions(s)
+        a_stopped_server_has_not_finished(c)
 
 
 def a_push_outlives_its_leader():

@@ -497,6 +497,21 @@ static void recover(struct story *s, bool was_launched)
     expect(s, DKR_ADOPT, DKR_FX_INSPECT_NAME);
 }
 
+static void a_container_that_ends_without_its_agent_has_not_finished(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 2; i++) {
+        struct story s;
+        struct dkr_found stopped = running;
+        stopped.is_running = false;
+        recover(&s, true);
+        s.c.may_finish = i == 1;
+        step(&s, yes(&stopped));
+        step(&s, plain(DKR_EV_LOGS_DONE));
+        assert_int_equal(the(&s, DKR_FX_RECOVERED)->exit->has_status, i == 0);
+    }
+}
+
 static void a_running_container_is_taken_over(void **state)
 {
     struct story s;
@@ -629,6 +644,7 @@ int main(void)
         cmocka_unit_test(a_container_that_survives_kills_is_removed_by_force),
         cmocka_unit_test(destroy_signals_the_pid_directly_if_the_engine_does_not_answer),
         cmocka_unit_test(a_running_container_is_taken_over),
+        cmocka_unit_test(a_container_that_ends_without_its_agent_has_not_finished),
         cmocka_unit_test(an_ended_container_is_reported_after_its_last_output),
         cmocka_unit_test(
             a_container_whose_launch_was_not_answered_before_a_crash_is_taken_over),

@@ -51,6 +51,8 @@ struct dkr_container {
     char *user_parameter;    /* the value of the parameter `user`; NULL: none */
     struct dkr_owner *owner; /* while owner.c looks for the user */
     bool knows_user;         /* owner.c has finished */
+    /* See look_at_events() in engine_calls.c. */
+    bool has_seen_events, was_stopped;
 
     /* Events that the next loop iteration delivers. See driver.c. */
     unsigned posted;

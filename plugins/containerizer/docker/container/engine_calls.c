@@ -69,6 +69,37 @@ static bool try_other_name(struct dkr_container *c, const struct dkr_reply *repl
     return true;
 }
 
+static void on_events_seen(void *arg, const struct dkr_reply *reply)
+{
+    struct dkr_container *c = arg;
+    c->has_seen_events = true;
+    /* An engine that keeps no events refuses the call. Its exit status must do. */
+    c->was_stopped = reply->outcome == DKR_OK
+                         ? dkr_decode_was_stopped(reply->body, reply->len)
+                         : reply->outcome != DKR_REFUSED;
+    dkr_calls_begin(c, c->call_type);
+}
+
+/* Most servers exit with 0 when `docker stop` or the engine's shutdown stops them. Only
+ * the engine's events tell that from a finish. Returns true if they are being read. The
+ * inspect call is then repeated. */
+static bool look_at_events(struct dkr_container *c, const struct dkr_inspect *inspect)
+{
+    const struct dkr_machine *m = &c->machine;
+    if (!m->may_finish || m->was_killed || m->is_destroying || c->has_seen_events ||
+        inspect->is_running || !inspect->was_started || inspect->exit_code != 0) {
+        return false;
+    }
+    long long until_ms = c->in->host->wall_ms(c->in->host) + 1;
+    mu_auto_free char *format =
+        plug_format("/events?since=1&until=%lld.%03lld&filters=%s", until_ms / 1000,
+                    until_ms % 1000, "%7B%22container%22:%5B%22@%22%5D%7D");
+    c->call =
+        dkr_calls_ask(c, &(struct dkr_endpoint){"GET", format, INSPECT_TIMEOUT_MS, false},
+                      NULL, on_events_seen, c);
+    return true;
+}
+
 static void on_reply(void *arg, const struct dkr_reply *reply)
 {
     struct dkr_container *c = arg;
@@ -101,12 +132,15 @@ static void on_reply(void *arg, const struct dkr_reply *reply)
         if (dkr_decode_inspect(reply->body, reply->len, c->agent_label, &inspect, &err) <
             0) {
             not_understood(&ev, &err);
+        } else if (look_at_events(c, &inspect)) {
+            return;
         } else {
             found = (struct dkr_found){
                 .id = inspect.id,
                 .is_ours = inspect.is_ours && dkr_equal(inspect.container_id, c->id.s),
                 .is_running = inspect.is_running,
                 .was_started = inspect.was_started,
+                .was_stopped = c->was_stopped,
                 .oom = inspect.oom,
                 .is_private = inspect.is_private,
                 .pid = inspect.pid,

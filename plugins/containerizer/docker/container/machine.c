@@ -71,7 +71,11 @@ static void set_status(struct dkr_machine *m, int64_t code, bool oom, const char
  * call's result. */
 static void exit_from(struct dkr_machine *m, const struct dkr_found *found)
 {
-    if (found->was_started) {
+    if (found->was_stopped) {
+        exit_lost(
+            m,
+            "Container was stopped from outside, or by a restart of the Docker engine");
+    } else if (found->was_started) {
         set_status(m, found->exit_code, found->oom, found->error);
     } else {
         exit_lost(m, "Container is there but was never started");
@@ -233,6 +237,10 @@ adopt_answer(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effec
              * has run in any case, so its end counts as the end of the task. */
             m->was_launched = true;
             exit_from(m, ev->found);
+            /* The engine may have stopped it meanwhile: see examine_answer(). */
+            if (m->may_finish && ev->found->exit_code == 0) {
+                exit_lost(m, "Container ended while the agent was away");
+            }
             dkr_move(m, out, DKR_DRAIN);
         } else {
             /* The container was created but never started. finish() notifies the agent

@@ -254,6 +254,12 @@ bool dkr_decode_is_host_bridge(const char *body, size_t len)
            !json_is_true(json_object_get(root, "Internal"));
 }
 
+bool dkr_decode_was_stopped(const char *body, size_t len)
+{
+    static const char sign[] = "\"Action\":\"kill\"";
+    return len == 0 || memmem(body, len, sign, strlen(sign)) != NULL;
+}
+
 int dkr_decode_wait(const char *body, size_t len, int64_t *out_code, struct mu_error *err)
 {
     json_auto_t *root = load(body, len, JSON_OBJECT, "wait", err);

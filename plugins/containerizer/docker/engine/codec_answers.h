@@ -65,6 +65,9 @@ bool dkr_decode_has_endless_log(const char *body, size_t len);
 /* Read the description of a network. Return true if it is a bridge that leads to the
  * host. */
 bool dkr_decode_is_host_bridge(const char *body, size_t len);
+/* Read the events of a container that has ended. Return true if the engine has sent it a
+ * signal, or knows no event because it has restarted since. */
+bool dkr_decode_was_stopped(const char *body, size_t len);
 /* *out_code is the exit status of the container. */
 MU_NODISCARD int
 dkr_decode_wait(const char *body, size_t len, int64_t *out_code, struct mu_error *err);
