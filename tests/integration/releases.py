@@ -168,8 +168,17 @@ def an_app_may_finish_or_end_at_its_start(c, user, folder):
     user.run("app", "restart", "once")
     has_finished(["1"] * 2 + ["2"] * 4)
 
+    # One new instance finishes, and then the other one fails.
+    cmd = f"mkdir {gate}.first || {{ until test -e {gate}.fail; do sleep 0.1; done; exit 1; }}"
+    half = c.accepted("PUT", "/v2/apps/once", {"cmd": cmd, "release": {"watchSeconds": 60, "onFailure": "pause"}})
+    wait(lambda: c.app("once")["lastTaskFailure"]["version"] == half["version"] if "lastTaskFailure" in c.app("once") else False, "a new instance finishes")
+    pathlib.Path(f"{gate}.fail").touch()
+    wait(lambda: len(runs()) >= 8, "the paused release runs the old version")
+
     c.accepted("PUT", "/v2/apps/early", {**early, "release": {"watchSeconds": 60, "deadlineSeconds": 4}, "cmd": BAD})
     wait(lambda: c.app("early")["cmd"] == early["cmd"], "a version that keeps crashing is rolled back")
+    check(len(runs()) == 8, "meanwhile, the old version of the paused release has run only once", len(runs()))
+    c.accepted("DELETE", "/v2/apps/once?force=true")
     c.wait_quiet()
     check("no progress" in c.get("/muster/apps/early")["why"], "the deadline has judged it", c.get("/muster/apps/early"))
 

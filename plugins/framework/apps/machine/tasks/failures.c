@@ -48,9 +48,13 @@ bool failure_take_finish(struct scheduler *s,
     }
     const struct scheduler_failure_record *last = a->failure;
     int64_t config_ms = (t->is_old ? t->def : a->def)->last_config_ms;
+    /* A straggler must not replace the count of a newer configuration. But a paused
+     * release launches the old one again, and would do so without end if that did not
+     * count. */
+    bool is_straggler = last != NULL && last->finished_config_ms > config_ms &&
+                        t->staged_ms < last->wall_ms;
     /* A leader may have stored the count, but not the task's end. */
-    if (last != NULL &&
-        (last->finished_config_ms > config_ms || texts_equal(last->task_id, t->id))) {
+    if (is_straggler || (last != NULL && texts_equal(last->task_id, t->id))) {
         return true;
     }
     failure_remember(s, t, MU_TASK_FINISHED, message);
