@@ -57,6 +57,28 @@ def a_release_adds_and_drops_volumes():
         check([t["id"] for t in c.running("db")] == [t["id"] for t in task], "the deletion of a dropped volume leaves the task alone")
 
 
+def a_job_gets_no_later_loan_from_another_group(c):
+    def start(job, cmd=None, **more):
+        if cmd:
+            c.accepted("PUT", f"/muster/jobs/{job}", {"id": job, "run": {"cmd": cmd, "cpus": 0.1, "mem": 32, "like": "/blog/web", "likeVolumes": True, **more}})
+        return f"/muster/jobs/{job}/runs/" + c.accepted("POST", f"/muster/jobs/{job}/runs")["id"]
+
+    def succeeds(run, what):
+        wait(lambda: c.get(run)["status"] == "SUCCESS", what)
+    own, foreign = borrows("/blog/volumes", "own"), borrows("/shop/volumes", "b")
+    run = start("early", "test -d my-own")
+    c.accepted("PUT", "/v2/apps", [{"id": "/blog/volumes", "holdsOnly": True, "container": disks("own")}, {"id": "/blog/web", "cmd": IDLE, "instances": 0, "borrows": own}])
+    succeeds(run, "a job gets later volumes of the app's group")
+    c.wait_quiet()
+    c.accepted("PUT", "/v2/apps/blog/web", {"borrows": own + foreign})
+    run = start("early")
+    wait(lambda: "the job's own 'borrows'" in str(c.get(run)["waitsFor"]), "nobody has checked the right to the new lender")
+    succeeds(start("late", "test -e my-b/job"), "a job that is stored later has been checked")
+    c.accepted("PUT", "/v2/apps/blog/web?force=true", {"cmd": "true"})
+    succeeds(start("late"), "also after a release")
+    succeeds(start("early", "test -e my-b/job", borrows=foreign), "the way out works")
+
+
 def apps_and_jobs_borrow_the_volumes_of_a_holder():
     with Cluster(docker="") as c:
         c.dir.chmod(0o755)  # for the other users
@@ -92,6 +114,7 @@ def apps_and_jobs_borrow_the_volumes_of_a_holder():
         muster(c, "app", "scale", "shop/volumes", "1")
         wait_files(c, "b/job")
         check([v["path"] for v in volumes(c, "kept")] == ["a"] and len(volumes(c, "held")) == 1, "a restore leaves the other volume kept")
+        a_job_gets_no_later_loan_from_another_group(c)
 
 
 if __name__ == "__main__":

@@ -26,7 +26,9 @@ struct resolution {
     bool is_home_wanted;
     struct plug_borrow borrow; /* the entry that is being looked up */
     uint32_t lender_homes;
-    bool are_apart; /* the volumes are on several agents */
+    int64_t judged_ms; /* the model's last version before the job was stored */
+    bool was_judged;   /* that version borrows from the lender of `borrow` */
+    bool are_apart;    /* the volumes are on several agents */
 };
 
 static struct mu_app *change_task(struct resolution *r)
@@ -183,13 +185,49 @@ static void on_lender_home(void *arg, const void *row)
     }
 }
 
+static void on_model_version(void *arg, const void *row)
+{
+    struct resolution *r = arg;
+    const struct mu_app *version = ((const struct mu_app_row *)row)->app;
+    if (version->version_ms <= r->job->version_ms &&
+        version->version_ms >= r->judged_ms) {
+        r->judged_ms = version->version_ms;
+        r->was_judged = plug_borrows_from(version, r->borrow.lender, NULL);
+    }
+}
+
+/* The rights of a job's author were checked against the lenders that the app had then.
+ * Of later lenders, a run gets only those in the app's own group. */
+static bool may_borrow(struct resolution *r)
+{
+    const char *lender = r->borrow.lender;
+    if (r->model == NULL || plug_borrows_from(r->job->task, lender, NULL)) {
+        return true;
+    }
+    size_t len = (size_t)(strrchr(r->model->id, '/') - r->model->id) + 1;
+    if (len > 1 && strncmp(lender, r->model->id, len) == 0 &&
+        strchr(lender + len, '/') == NULL) {
+        return true;
+    }
+    r->judged_ms = 0;
+    r->was_judged = false;
+    if (look_up(r, MU_Q_APP_VERSIONS, r->model->id, on_model_version) && !r->was_judged) {
+        r->out->waits_for =
+            mu_xasprintf("The run waits for the right to the volume '%s' of %s, which %s "
+                         "may have borrowed after the job was stored. Stop the run, and "
+                         "name the volume in the job's own 'borrows'.",
+                         r->borrow.volume, lender, r->model->id);
+    }
+    return r->out->waits_for == NULL;
+}
+
 static bool find_borrowed(struct resolution *r)
 {
     const struct mu_app *task = r->changed != NULL ? r->changed : r->job->task;
     for (size_t i = 0; i < task->borrows.count && r->out->waits_for == NULL; i++) {
         r->borrow = plug_borrow_at(task, i);
         r->lender_homes = 0;
-        if (!look_up(r, MU_Q_HOMES, r->borrow.lender, on_lender_home)) {
+        if (!may_borrow(r) || !look_up(r, MU_Q_HOMES, r->borrow.lender, on_lender_home)) {
             break;
         }
         const char *why =
