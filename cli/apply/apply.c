@@ -816,9 +816,10 @@ static int make_holders(struct applying *a)
 /* Also without a change, because the masters may have lost an image. */
 static int push_images(struct applying *a)
 {
-    /* A release that the masters will refuse must bring no files into a volume either. */
-    bool sends =
-        json_array_size(a->sources.images.unsent) + json_array_size(folders_of(a)) > 0;
+    /* A release that the masters will refuse must not bring files or holders either. */
+    bool sends = json_array_size(a->sources.images.unsent) > 0 ||
+                 json_array_size(folders_of(a)) > 0 ||
+                 json_object_size(json_object_get(a->sources.stack.storage, "hosts")) > 0;
     int status = sends ? check_before_storing(a) : CLI_DONE;
     return status != CLI_DONE ? status : cli_images_push(a->s, &a->sources.images);
 }
@@ -845,10 +846,15 @@ int cli_apply(struct cli_session *s)
     status = status != CLI_DONE ? status : push_images(&a);
     status = status != CLI_DONE || !has_changes(&a) ? status : make_holders(&a);
     status = status != CLI_DONE ? status : cli_folders_bring(s, folders_of(&a));
+    bool has_brought = status == CLI_DONE && files_differ;
     status = status != CLI_DONE || !has_changes(&a) ? status : send_change(&a);
     status = status != CLI_DONE ? status : finish_applying(&a);
     if (status == CLI_DONE) {
         cli_backups_check_targets(s, json_object_get(a.diff, "apps"));
+    } else if (has_brought) {
+        cli_hint(s,
+                 "The new files of the project's folders stay in their volumes, also "
+                 "after a rollback. To get the old ones back, apply the older checkout.");
     }
     status = status != CLI_DONE ? status : cli_gateways_confirm(s, a.sources.stack.group);
     end_applying(&a);

@@ -158,13 +158,20 @@ static void warn_of_docker_volumes(struct cli_session *s, const json_t *fresh)
     }
 }
 
-/* Return true if an app that has left the file would run beside its successor. */
+/* Return true if an app would run beside its successor on the same files. */
 static bool
 explain_twins(struct cli_session *s, const struct cli_stack *stack, const json_t *diff)
 {
     const char *id;
     const json_t *volume;
     bool has_any = false;
+    json_object_foreach (json_object_get(stack->storage, "moves"), id, volume) {
+        cli_hint(s,
+                 "Warning: '%s' moves from %s to another service, and both could use it "
+                 "at once. Stop the old user first: muster app scale %s 0",
+                 json_string_value(volume), id, id + 1);
+        has_any = true;
+    }
     json_object_foreach (json_object_get(stack->storage, "twins"), id, volume) {
         if (cli_find(json_object_get(stack->group, "apps"), "id", id) == NULL &&
             !cli_is(cli_find(json_object_get(diff, "apps"), "id", id), "action",

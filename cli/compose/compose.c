@@ -12,6 +12,7 @@
 #include "cli/compose/facts.h"
 #include "cli/compose/translate.h"
 #include "cli/exit_status.h"
+#include "cli/fields.h"
 #include "cli/images/images.h"
 #include "cli/output/yaml_text.h"
 #include "cli/session.h"
@@ -184,6 +185,26 @@ void cli_stack_release(struct cli_stack *stack)
     *stack = (struct cli_stack){0};
 }
 
+/* `muster apply` asks the gateways instead, but only for a Compose file. */
+static void warn_of_usual_ports(struct cli_session *s, const json_t *group)
+{
+    size_t i, k;
+    const json_t *app, *entry;
+    json_array_foreach (json_object_get(group, "apps"), i, app) {
+        json_array_foreach (json_object_get(app, "expose"), k, entry) {
+            int port = (int)cli_integer(entry, "public");
+            if ((port == 8080 || port == 5050 || port == 5051) &&
+                !cli_is(entry, "protocol", "udp")) {
+                cli_hint(s,
+                         "Warning: %s publishes port %d, which stays closed on a gateway "
+                         "where Muster listens on it, as it does by default. For another "
+                         "number, add --port %d=%d.",
+                         cli_text(app, "id"), port, port, port + 10);
+            }
+        }
+    }
+}
+
 int cli_convert(struct cli_session *s)
 {
     MU_VEC(const char *) paths = {0};
@@ -205,6 +226,7 @@ int cli_convert(struct cli_session *s)
         cli_yaml_text(stack.group, &text);
         cli_write(s, mu_buf_str(&text), text.len);
     }
+    warn_of_usual_ports(s, stack.group);
     const char *name;
     const json_t *nothing;
     json_object_foreach (stack.secrets, name, nothing) {

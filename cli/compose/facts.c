@@ -126,15 +126,19 @@ static void report_unknown_image(struct cli_session *s,
                           "image", q->image);
     /* A database could begin to write outside a persistent volume. The search cannot use
      * a pullConfig, so such a service would never pass. */
+    bool has_login = cmp_get(a->service, "x-muster.container.docker.pullConfig") != NULL;
     bool stops = !is_same && strcmp(s->command->name, "apply") == 0 &&
-                 !cli_has(&s->args, CLI_FORCE) &&
-                 cmp_get(a->service, "x-muster.container.docker.pullConfig") == NULL;
+                 !cli_has(&s->args, CLI_FORCE) && !has_login;
     (stops ? cmp_error : cmp_warn)(
         all->r, a->service,
-        "No host can tell the volumes, ports and check of '%s'. %s %s", q->image, q->why,
+        "No host can tell the volumes, ports and check of '%s'. %s %s%s", q->image,
+        q->why,
         stops         ? "Mend that, or add --force to go on without them."
         : app != NULL ? "The service keeps those that it has."
-                      : "Only those in the file count.");
+                      : "Only those in the file count.",
+        has_login ? " This search does not use 'pullConfig'. Name the image's volumes in "
+                    "'volumes', or first pull it on one host."
+                  : "");
 }
 
 void cmp_read_facts(void *arg, struct cmp_apps *all)

@@ -6,6 +6,8 @@
 
 #include "base/parse.h"
 #include "cli/compose/values.h"
+#include "cli/fields.h"
+#include "common/local_volume.h"
 
 static const struct cmp_node *restart_rule_of(const struct cmp_app *a)
 {
@@ -98,6 +100,24 @@ static void copy_member(json_t *to, const json_t *from, const char *key)
     (void)json_object_set(to, key, json_object_get(from, key)); /* it may be absent */
 }
 
+/* A job has no `fillVolumes`, so it carries the label that this member gives a task. */
+static void write_job_fills(const struct cmp_app *a)
+{
+    size_t i;
+    const json_t *mount;
+    json_t *labels = json_object_get(a->json, "labels");
+    json_array_foreach (json_object_get(a->container, "volumes"), i, mount) {
+        const char *paths = cli_text(labels, PLUG_LABEL_FILLS);
+        if (cli_is(mount, "mode", "RW") &&
+            cli_find(json_object_get(a->json, "borrows"), "containerPath",
+                     cli_text(mount, "hostPath")) != NULL) {
+            cmp_json_set(labels, PLUG_LABEL_FILLS,
+                         json_sprintf("%s%s\n", paths[0] != '\0' ? paths : "\n",
+                                      cli_text(mount, "containerPath")));
+        }
+    }
+}
+
 void cmp_job_write(struct cmp_apps *all, struct cmp_app *a)
 {
     static const char *const same[] = {
@@ -109,6 +129,7 @@ void cmp_job_write(struct cmp_apps *all, struct cmp_app *a)
         copy_member(run, a->json, same[i]);
     }
     copy_member(run, a->container, "volumes");
+    write_job_fills(a);
     size_t index;
     const json_t *rule;
     json_array_foreach (json_object_get(a->json, "constraints"), index, rule) {

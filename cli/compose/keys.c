@@ -18,7 +18,9 @@ static const char own_build[] =
     "If the build needs it, build the image yourself, and use 'muster image push'.";
 static const char only_local[] = "It is for work on one's own machine.";
 static const char no_hooks[] = "Run that command from the service's entrypoint.";
-static const char no_owners[] = "The file belongs to the container's user.";
+static const char no_owners[] =
+    "The file belongs to the container's user. For another reader, leave 'mode' at 0444, "
+    "or set the service's 'user'.";
 static const char no_gpus[] =
     "Add the Docker parameter 'gpus' in 'x-muster', and a constraint for those hosts.";
 static const char no_giving_up[] = "Muster keeps starting a service that ends.";

@@ -272,6 +272,10 @@ def faults_are_refused_with_the_way_out():
             (folder / "compose.yaml").write_text(text + "\n")
             done = muster(folder, "convert", "--name", "shop", code=1)
             check(message in done.stderr and "hidden" not in done.stderr and not done.stdout, "the refusal", text[:300], done.stderr)
+        (folder / "compose.yaml").write_text(service("ports: ['8080:80']\n    secrets: [{source: s, uid: '5'}]\nsecrets: {s: {external: true}}\n"))
+        said = convert(folder, "--name", "shop")[1]
+        check("--port 8080=8090" in said and "set the service's 'user'" in said, "warnings name the way out", said)
+        check("publishes" not in convert(folder, "--name", "shop", "--port", "8080=8090")[1], "that way works")
 
 
 def compose_variables_choose_the_files():

@@ -28,6 +28,8 @@ class Master(http.server.BaseHTTPRequestHandler):
         if path == "/muster/image-facts" and body["image"] == "db-slow" and not p.said.startswith("asked"):  # An agent's first answer is "not yet".
             p.said = "asked"
             return self.reply(b"{}", 202)
+        if path == "/muster/image-facts" and body["image"] == "closed":
+            return self.reply(b'{"message": "The registry wants a login."}', 422)
         if path == "/muster/apply":
             p.sent = {app["id"].split("/")[-1]: app for app in body["definitions"][0].get("apps", [])}
         elif path == "/muster/jobs":
@@ -152,6 +154,18 @@ def shared_volumes_stay_where_they_are():
         p.refuses("muster volume copy", a=["v:/v", "w:/w"], b=["w:/w"])
 
 
+def a_mount_moves_only_from_a_stopped_service():
+    for mount in "v:/v", "./data:/v", "/srv/data:/v":
+        with project() as p:
+            p.release(a=[mount], b=[])
+            for file in dict(a=[], b=[mount]), dict(a=[], new=[mount]), dict(b=[mount]):
+                p.refuses("Stop the old user first: muster app scale shop/a 0", "apply", **file)
+            check(p.run("diff", a=[mount], b=[mount]) == 7 and "moves" not in p.said, "a second user is no move", p.said)
+            p.apps["a"]["instances"] = 0
+            check("moves" not in p.release(a=[], b=[mount]), "a stopped service hands its mount over")
+            p.refuses("muster app scale shop/b 0", "apply", a=[mount], b=[])
+
+
 def volumes_from_and_jobs_share():
     with project() as p:
         p.release(db={"image": "db", "volumes": ["v:/v"]}, copy={"volumes_from": ["db:ro"], "depends_on": {"job": {"condition": "service_completed_successfully"}}},
@@ -222,6 +236,9 @@ def apply_stops_before_a_loss():
         check(p.run("apply", db=wish([], {"/var/db": "temporary"}, image="db2"), safe={"image": "db2", "volumes": ["v:/var/db"]}) == 0, "nothing is lost", p.said)
     with project() as p:
         check(p.run("apply", a=["v:/v", "w:/w"]) == 0 and "shop_w" in p.said and "shop_v" not in p.said, "Docker's volume of this project is named", p.said)
+        p.refuses("No host can tell", "apply", a={"image": "closed"})
+        login = {"container": {"docker": {"pullConfig": {"secret": "login"}}}}
+        check(p.run("apply", a={"image": "closed", "x-muster": login}) == 0 and "first pull it on one host" in p.said, "a login of its own gets the way out", p.said)
         p.release(a=["v:/v"], b=["v:/v"])
         p.refuses("would lose their data", "apply --network=bridge", a=["v:/v"])
     with project() as p:
@@ -251,4 +268,4 @@ def a_backup_goes_to_the_app_that_has_the_volume():
 
 if __name__ == "__main__":
     cluster.main(volumes_without_a_name_are_persistent, shared_volumes_stay_where_they_are, volumes_from_and_jobs_share, absolute_paths_keep_their_host,
-                 folders_keep_their_kind, apply_stops_before_a_loss, a_backup_goes_to_the_app_that_has_the_volume)
+                 a_mount_moves_only_from_a_stopped_service, folders_keep_their_kind, apply_stops_before_a_loss, a_backup_goes_to_the_app_that_has_the_volume)

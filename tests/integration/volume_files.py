@@ -142,6 +142,18 @@ def apply_brings_a_folder_and_keeps_the_changes_of_the_service():
         third = {"index": "2", "gone/upload": "service", "theirs": "3", "kind": "3"}
         check(texts(volume) == third, "the next apply repairs that, also from an older checkout", texts(volume))
 
+        stuck = c.accepted("PUT", "/v2/apps/shop/web", {"instances": 1, "cpus": 1000})
+        put(site, {"index": "4"})
+        check("deployment" in run(code=5) and texts(volume) == third, "a running deployment keeps the files at home", texts(volume))
+        c.accepted("DELETE", f"/v2/deployments/{stuck['deploymentId']}")
+        c.wait_quiet()
+        failing = {**service, "deploy": {}, "x-muster": {"cpus": 1000, "release": {"deadlineSeconds": 1}}}
+        put(site.parent, {"compose.yaml": json.dumps({"services": {"web": failing}})})
+        third["index"] = "4"
+        check("stay in their volumes" in run(code=1) and texts(volume) == third, "a failed release says that its files stay", texts(volume))
+        c.wait_quiet()
+        put(site.parent, {"compose.yaml": json.dumps({"services": {"web": service}})})
+
         (site / "out").symlink_to(c.dir)
         check("leads out" in run(code=None), "a link that leads out is refused")
         shutil.rmtree(site)
@@ -172,6 +184,13 @@ def an_empty_volume_gets_the_files_of_the_image():
         c.accepted("PUT", "/v2/apps/db?force=true", {"instances": 0})
         wait(lambda: cluster.docker("GET", "/volumes")[1]["Volumes"] == before, "the engine's volumes go with their container", every=0.1)
         check((filled / "passwd").exists() and not (filled / "group").exists(), "the data stays as the task has left it")
+        job = {"image": "busybox", "command": "true", "network_mode": "none", "volumes": ["seeded:/etc/", "open:/tmp", "plain:/root:nocopy"]}
+        web = {"image": "busybox", "scale": 0, "network_mode": "none", "depends_on": {"job": {"condition": "service_completed_successfully"}}}
+        put(c.dir, {"compose.yaml": json.dumps({"services": {"web": web, "job": job}, "volumes": {v: {"x-muster": {"size": "2m"}} for v in ("seeded", "open", "plain")}})})
+        muster(c, "apply", "-f", c.dir / "compose.yaml", "--name=shop", "--network=private")
+        muster(c, "job", "start", "shop.job")
+        check((directory(c, "seeded") / "passwd").exists() and directory(c, "open").stat().st_mode & 0o1777 == 0o1777, "a job's image fills volumes too, with their modes")
+        check("/root" not in str(c.get("/v1/jobs/shop.job")["labels"]), "but not with nocopy")
 
 
 if __name__ == "__main__":
