@@ -191,6 +191,7 @@ export const texts: [string, () => void][] = [
   }],
   ["a sentence sums up all apps", () => {
     assert.equal(sumUpApps([app("/a"), app("/b", { status: "failing", running: 0 })]), "2 apps, 2 of 4 instances run. One app fails.");
+    assert.equal(sumUpApps([app("/a"), app("/b", { status: "finished", running: 0 })]), "2 apps, all 2 instances run.");
     assert.deepEqual([{}, { cpus: 1.5 }, { cpus: 2, mem: 4096 * MB }].map(amountsText), ["", "1.5 CPU", "2 CPU, 4 GB"]);
     assert.equal(sumUpApps([app("/a", { instances: 0, running: 0, status: "suspended" })]), "1 app, none running.");
   }],

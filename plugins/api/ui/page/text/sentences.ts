@@ -16,7 +16,7 @@ const TROUBLES: [string, string, string][] = [
 
 /* "6 apps, 17 of 20 instances run. One app waits, one fails." */
 export function sumUpApps(apps: AppRow[]): string {
-  const wanted = apps.reduce((sum, app) => sum + app.instances, 0);
+  const wanted = apps.reduce((sum, app) => sum + (app.status === "finished" ? 0 : app.instances), 0);
   const running = apps.reduce((sum, app) => sum + Math.min(app.running, app.instances), 0);
   const run = running === wanted ? (wanted === 1 ? "its instance runs" : `all ${count(wanted, "instance")} run`) : `${whole(running)} of ${count(wanted, "instance")} run`;
   const troubles = TROUBLES.flatMap(([status, one, many]) => {

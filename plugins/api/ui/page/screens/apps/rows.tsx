@@ -70,7 +70,8 @@ interface AppLineProps {
 /* Rows that stay on the screen while the list scrolls are not drawn again. */
 export const AppLine = memo(function AppLine({ line, index, height, onLabel }: AppLineProps) {
   const { app, isInGroup } = line;
-  const labels = Object.entries(app.labels ?? {}).slice(0, 2);
+  /* A row shows only the values, and those of Muster's own labels say nothing alone. */
+  const labels = Object.entries(app.labels ?? {}).filter(([key]) => !key.startsWith("MUSTER_")).slice(0, 2);
   const isOn = app.running > 0;
   return (
     <tr aria-rowindex={index} style={{ height }}>
