@@ -428,6 +428,11 @@ static int drain_node(struct cli_session *s, const json_t *node)
         !is_confirmed(s, d.host, "Remove the host after the drain?")) {
         return CLI_FAILED;
     }
+    /* Without a minimumHealthCapacity, as from Compose, nothing waits or says why. */
+    if (!cli_has(&s->args, CLI_GONE) && say_losses(s, d.id)) {
+        cli_hint(s, "Instances that use these volumes cannot start on another host. Once "
+                    "stopped, they stay down until the host is undrained.");
+    }
     status = operate(s, drain_call(s, d.id));
     if (status == CLI_DONE && cli_has(&s->args, CLI_DETACH)) {
         if (s->wants_json) {

@@ -45,6 +45,7 @@ def a_drain_waits_for_the_only_instance_of_a_database():
             t.expect("host-03 was not removed")
         check(node(c)["status"] == "active", "the drain has not begun", node(c))
         with user.terminal("node", "drain", "host-03", columns=250) as t:
+            t.expect("Instances that use these volumes cannot start on another host")
             t.expect("/db waits for the deadline of the drain, because /db has persistent volumes on this host")
             t.expect("Then the master stops the tasks that are left")
         check("/db waits for the deadline" in node(c)["why"], "the API names the app", node(c))
