@@ -182,8 +182,9 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_PASSWORD_FILE] =
         {"password-file", 0, "FILE", CLI_FILE,
          "The file with the target's password, or - for standard input."},
-    [CLI_REPLACE_URL] = {"replace", 0, NULL, CLI_NOTHING,
-                         "Give the target another URL. No backup is copied there."},
+    [CLI_REPLACE_URL] =
+        {"replace", 0, NULL, CLI_NOTHING,
+         "Accept another URL, or an emptied target. No backup is copied."},
     [CLI_SAVE_ID] = {"backup", 0, "ID", CLI_TEXT,
                      "Take this save of the cluster. Default: the latest."},
     [CLI_ALL_GONE] = {"gone", 0, NULL, CLI_NOTHING,

@@ -10,11 +10,11 @@
 #include "cli/commands/drain.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
+#include "cli/documents/clean_text.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/output/amounts.h"
 #include "cli/session.h"
-#include "cli/user_files.h"
 #include "system/clock.h"
 
 #define TARGETS "/muster/backups/targets"
@@ -34,12 +34,12 @@ static json_t *read_access(struct cli_session *s, const char *url)
         if (path == NULL) {
             continue;
         }
-        if (cli_read_file(path, &text, &err) < 0) {
-            cli_error(s, "%s cannot be read: %s.", path, err.text);
+        if (cli_text_read(path, &text, &err) < 0) {
+            cli_error(s, "%s.", err.text);
             return NULL;
         }
         size_t len = strlen(text);
-        while (len > 0 && strchr("\r\n", text[len - 1]) != NULL) {
+        while (len > 0 && text[len - 1] == '\n') {
             len--;
         }
         (void)json_object_set_new(body, is_login ? "login" : "password",

@@ -18,7 +18,7 @@ from cluster import check, wait
 from ha_images import Image
 from howto import Page
 
-KEYS = "AWS_ACCESS_KEY_ID=the-key-id\nAWS_SECRET_ACCESS_KEY=the-secret"
+KEYS = "# S3\r\nexport AWS_ACCESS_KEY_ID='the-key-id' \r\n \r\nAWS_SECRET_ACCESS_KEY=the-secret"
 NAME = "da,t[a*"
 
 
@@ -65,9 +65,13 @@ class Refuser(http.server.BaseHTTPRequestHandler):
         pass
 
     def do_GET(self):
+        self.server.asked = self.path
         self.send_response(403)
         self.end_headers()
         self.wfile.write(b"<Error><Code>InvalidAccessKeyId</Code><Message>The Access Key Id the-key-id does not exist</Message></Error>")
+
+    def do_HEAD(self):
+        self.send_error(403)
 
 
 def only_whole_snapshots_count_and_failures_have_reasons():
@@ -88,13 +92,17 @@ def only_whole_snapshots_count_and_failures_have_reasons():
             # This lock keeps the program from forgetting its partial snapshot.
             s.run("upload", "forbids the access", b"5", prefix=["setpriv", "--bounding-set=-dac_override,-dac_read_search"])
             writer.send_signal(signal.SIGKILL)
-        got = s.run("download", snapshot="latest")
+        s.run("download", "lacks files", snapshot="latest")
+        check(s.run("download", snapshot="latest", repository={"origin": 2})["snapshot"] == other, "another cluster's snapshot is not the latest")
+        got = s.run("download", snapshot=newest)
         check(got["snapshot"] == newest and (s.volume / "file").read_bytes() == big and s.volume.stat().st_mode & 0o777 == 0o751,
-              "neither a partial snapshot nor that of another cluster is the latest", got)
+              "the snapshot before the partial one is whole", got)
         left = [one["id"] for one in s.run("forget", keep={"last": 2}, spare=proven)["snapshots"]]
         check(left[1:] == [other, newest, proven] and sorted(left) == sorted(f.name[:8] for f in (s.path / "snapshots").iterdir()), "a dead lock does not stop the retention", left)
         check(len(s.run("forget", keep={"last": 1}, repository={"origin": 2})["snapshots"]) == 4, "a cluster prunes only its own snapshots")
 
+        s.restic("backup", "--host=muster-0000000000002", "--time=2099-01-01 00:00:00", __file__).wait()
+        s.run("upload", "dated 2099", b"6", repository={"origin": 2})
         s.run("upload", "password is wrong", b"6", repository={"password": "other"})
         with small_disk(s.root / "small") as small:
             s.run("download", "too full", place=small, snapshot=newest[:6])
@@ -111,6 +119,8 @@ def only_whole_snapshots_count_and_failures_have_reasons():
             threading.Thread(target=refuser.serve_forever, daemon=True).start()
             s.run("upload", "is silent", b"7", repository={"url": f"s3:http://127.0.0.1:{silent.getsockname()[1]}/bucket", "login": KEYS}, silenceMs=1000)
             s.run("upload", "refuses the login", b"7", repository={"url": f"s3:http://127.0.0.1:{refuser.server_port}/bucket", "login": KEYS}, silenceMs=20000)
+            s.run("upload", "refuses the login", b"7", repository={"url": f"s3:http://127.0.0.1:{refuser.server_port}/bucket/", "login": KEYS + "\nAWS_DEFAULT_REGION=r"})
+            check("prefix=volumes" in refuser.asked, "a slash at the end of the URL changes no object's name", refuser.asked)
             refuser.shutdown()
 
 
@@ -127,7 +137,7 @@ def fill(old, url):
                         ("s3:http://127.0.0.1:1/bucket", "S3 needs"), (f"{url}/none", "must be mounted")):
         says(old, f"! muster backup target add offsite {words}", text)
     password = says(old, Page("backup.md").block("target add"), " ago ").split()[1]
-    pathlib.Path("password").write_text(password + "\n")
+    pathlib.Path("password").write_text(password + "\r\n", "utf-8-sig")
     for method, path in ("GET", "targets"), ("PUT", "targets/x"), ("DELETE", "targets/offsite"), ("POST", "recovery"):
         check(call(old, method, "/muster/backups/" + path, login="agent.json")[0] == 403, f"an agent's credential cannot {method} {path}")
 
@@ -145,7 +155,7 @@ def fill(old, url):
     says(old, "! muster backup target remove offsite", "/shop/db names")
     old.run("muster volume backup shop/db")
     wait(lambda: not old.ask("backup target list")["targets"][0]["saving"], "the cluster is saved after the volume", every=0.5)
-    check(old.run(f"grep -rlF -D skip -f password {old.root} || true") == "", "no log and no stored file has the password")
+    check(old.run(f"grep -rlF -D skip {password} {old.root} || true") == "", "no log and no stored file has the password")
 
 
 def everything_comes_back_from_the_target():
@@ -176,6 +186,8 @@ def everything_comes_back_from_the_target():
         moved = url.rename(site.dir / "moved")
         says(empty, f"{recover.replace(str(url), str(moved))} {choice} --replace; muster backup target list", f"offsite  {moved}")
         moved.rename("unmounted")
+        moved.mkdir()
+        says(empty, f"! muster backup target add offsite {moved}", "backups are missing")
         empty.run("systemctl restart muster-master")
         wait(lambda: "must be mounted" in empty.run("muster status", code=None), "the status names the failed save", every=0.5)
 

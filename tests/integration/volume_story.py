@@ -31,6 +31,7 @@ def sftp_server(folder):
     os.makedirs("/run/sshd", exist_ok=True)
     for name in "host-key", "backup-key":
         run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", folder / name)
+    run("sed", "-i", r"s/$/\r/", folder / "backup-key")  # as Windows saves it
     (folder / "config").write_text(f"ListenAddress 127.0.0.1:2222\nHostKey {folder}/host-key\nAuthorizedKeysFile {folder}/backup-key.pub\nStrictModes no\nPidFile none\n"
                                    "KexAlgorithms curve25519-sha256\nSubsystem sftp internal-sftp\nForceCommand internal-sftp\n")
 

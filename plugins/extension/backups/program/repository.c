@@ -183,10 +183,14 @@ static int run_once(struct repository *r,
                     const json_t *more,
                     struct mu_error *err)
 {
+    bool is_backup = strcmp(words[0], "backup") == 0;
+    /* In S3, a second slash would be a part of the objects' names. */
+    const char *url = bk_text(r->spec, "url"),
+               *slash = url[0] != '\0' && url[strlen(url) - 1] == '/' ? "" : "/";
     /* A cache would hide damage from a trial restore, and outlive the volume. */
     json_auto_t *args = json_pack(
         "[s, s, o, o, s*]", "restic", "--no-cache",
-        json_sprintf("--repo=%s/%s", bk_text(r->spec, "url"), bk_text(r->spec, "name")),
+        json_sprintf("--repo=%s%s%s", url, slash, bk_text(r->spec, "name")),
         json_sprintf("--password-file=/proc/%d/fd/%d", getpid(), r->password_fd),
         r->address.kind == BK_SFTP ? r->ssh : NULL);
     for (size_t i = 0; words[i] != NULL; i++) {
@@ -200,7 +204,7 @@ static int run_once(struct repository *r,
     struct child c = {.argv = argv,
                       .env = envp,
                       .dir = r->dir[0] != '\0' ? r->dir : NULL,
-                      .output = strcmp(words[0], "backup") == 0 ? NULL : &r->output,
+                      .output = is_backup ? NULL : &r->output,
                       .on_line = on_line,
                       .silence_ms = r->silence_ms,
                       .arg = r};

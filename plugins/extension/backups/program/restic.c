@@ -25,7 +25,7 @@
 #include "program/repository.h"
 #include "program/scratch.h"
 
-enum { LISTED_MAX = 200, INCOMPLETE = MU_E_CORRUPT };
+enum { LISTED_MAX = 200 };
 
 struct step {
     struct repository r;
@@ -92,6 +92,32 @@ static void add_snapshot(struct step *s, json_t *snapshot)
         }
     }
     (void)json_array_insert(s->snapshots, at, snapshot);
+}
+
+/* The newest snapshot of that cluster, or NULL. */
+static const json_t *latest_of(const struct step *s, const char *origin)
+{
+    size_t i;
+    json_t *one;
+    json_array_foreach (s->snapshots, i, one) {
+        if (is_from(one, origin)) {
+            return one;
+        }
+    }
+    return NULL;
+}
+
+/* A snapshot from a clock that was ahead would stay the latest for trials and restores,
+ * and `keep` would remove the newer ones. */
+static int expect_latest(struct step *s, const char *id)
+{
+    const json_t *latest = latest_of(s, s->r.origin);
+    return has_id(latest, id)
+               ? 0
+               : mu_fail(s->err, MU_E_CONFLICT,
+                         "the earlier backup %s is dated %.19s, and hides the new one: "
+                         "set the hosts' clocks, or remove it with 'restic forget'",
+                         bk_text(latest, "short_id"), bk_text(latest, "time"));
 }
 
 static int read_list(struct step *s, json_t **out)
@@ -269,8 +295,10 @@ static int restore_beside(struct step *s,
         struct stat st;
         bool exists = lstat(from, &st) == 0 && S_ISDIR(st.st_mode);
         if (saved_size != NULL && (!exists || strcmp(saved_size, size) != 0)) {
-            return mu_fail(s->err, INCOMPLETE, "the backup %.8s lacks files of '%s'", id,
-                           name);
+            return mu_fail(
+                s->err, MU_E_CORRUPT,
+                "the backup %.8s lacks files of '%s': name another one with --backup=ID",
+                id, name);
         }
         /* The folder must be no link, because root moves what lies in it. */
         mu_auto_free char *folder = mu_xasprintf("%s/%s", stage, top);
@@ -323,26 +351,23 @@ static bool wants_latest(const struct step *s)
     return strcmp(bk_text(s->order, "snapshot"), "latest") == 0;
 }
 
-/* "latest" is the newest complete snapshot of `origin`. Returns its index. */
-static int
-restore_wanted(struct step *s, const char *origin, const char *top, json_t *parts)
+/* "latest" is the newest snapshot of `origin`, even a bad one. An older one in its place
+ * would let a trial pass, and a restore lose data in silence. */
+static const json_t *find_wanted(struct step *s, const char *origin)
 {
     const char *id = bk_text(s->order, "snapshot");
+    const json_t *one, *found = wants_latest(s) ? latest_of(s, origin) : NULL;
     size_t i, count = 0;
-    json_t *one;
     json_array_foreach (s->snapshots, i, one) {
-        count += has_id(one, id);
-    }
-    int rc = mu_fail(s->err, INCOMPLETE, "the repository has %s backup '%s'",
-                     count > 1 ? "more than one" : "no", id);
-    for (i = 0; count <= 1 && rc == INCOMPLETE && i < json_array_size(s->snapshots);
-         i++) {
-        one = json_array_get(s->snapshots, i);
-        if (wants_latest(s) ? is_from(one, origin) : has_id(one, id)) {
-            rc = restore(s, one, top, parts);
+        if (has_id(one, id)) {
+            found = count++ == 0 ? one : NULL;
         }
     }
-    return rc < 0 ? rc : (int)i - 1;
+    if (found == NULL) {
+        (void)mu_fail(s->err, MU_E_NOT_FOUND, "the repository has %s backup '%s'",
+                      count > 1 ? "more than one" : "no", id);
+    }
+    return found;
 }
 
 /* ---- the steps of agents ---- */
@@ -359,7 +384,7 @@ static int upload(struct step *s)
     rc = rc < 0 ? rc : list_snapshots(s);
     for (size_t i = 0; i < json_array_size(s->snapshots); i++) {
         if (has_id(json_array_get(s->snapshots, i), bk_text(s->result, "snapshot"))) {
-            return 0;
+            return expect_latest(s, bk_text(s->result, "snapshot"));
         }
     }
     return rc < 0 ? rc : mu_fail(s->err, -EIO, "the target does not list the new backup");
@@ -397,7 +422,9 @@ static int forget(struct step *s)
             }
         }
     }
-    return json_array_size(ids) == 0
+    const char *saved = bk_text(s->result, "snapshot"); /* in the step `save` */
+    rc = rc < 0 || saved[0] == '\0' ? rc : expect_latest(s, saved);
+    return rc < 0 || json_array_size(ids) == 0
                ? rc
                : repository_run(&s->r, WORDS("forget", "--quiet", "--prune"), ids,
                                 s->err);
@@ -407,14 +434,13 @@ static int forget(struct step *s)
 static int download(struct step *s)
 {
     int rc = list_for_restore(s, wants_latest(s));
-    const char *origin = bk_text(json_array_get(s->snapshots, 0), "hostname");
-    for (size_t i = 0; i < json_array_size(s->snapshots); i++) {
-        origin =
-            is_from(json_array_get(s->snapshots, i), s->r.origin) ? s->r.origin : origin;
-    }
-    return rc < 0 ? rc
-                  : restore_wanted(s, origin, "volumes",
-                                   json_object_get(s->order, "directories"));
+    const char *origin = latest_of(s, s->r.origin) != NULL
+                             ? s->r.origin
+                             : bk_text(json_array_get(s->snapshots, 0), "hostname");
+    const json_t *wanted = rc < 0 ? NULL : find_wanted(s, origin);
+    return wanted == NULL
+               ? MU_E_NOT_FOUND
+               : restore(s, wanted, "volumes", json_object_get(s->order, "directories"));
 }
 
 /* ---- the steps of the leader ---- */
@@ -423,6 +449,12 @@ static int download(struct step *s)
 static int check(struct step *s)
 {
     int rc = repository_run(&s->r, WORDS("cat", "config"), NULL, s->err);
+    /* A new repository in a bare mount point would take all later backups. */
+    if (rc == MU_E_NOT_FOUND && json_is_true(json_object_get(s->order, "mustExist"))) {
+        return mu_fail(s->err, rc,
+                       "its backups are missing: mount its disk, or begin without them "
+                       "with --replace");
+    }
     if (rc == MU_E_NOT_FOUND) {
         rc = repository_run(&s->r, WORDS("init"), NULL, s->err);
         rc = rc < 0 ? rc : repository_run(&s->r, WORDS("cat", "config"), NULL, s->err);
@@ -507,11 +539,12 @@ static int recover(struct step *s)
     const char *origin = bk_text(json_array_get(s->snapshots, 0), "hostname");
     const char *images = bk_text(s->order, "images");
     rc = rc == 0 && wants_latest(s) ? refuse_doubt(s, origin) : rc;
-    rc = rc < 0 ? rc : restore_wanted(s, origin, "muster", parts);
+    const json_t *wanted = rc < 0 ? NULL : find_wanted(s, origin);
+    rc = wanted == NULL ? MU_E_NOT_FOUND : restore(s, wanted, "muster", parts);
     if (rc < 0) {
         return rc;
     }
-    const char *target = tag_of(json_array_get(s->snapshots, (size_t)rc), "target=");
+    const char *target = tag_of(wanted, "target=");
     (void)json_object_set_new(s->result, "target", json_string(target));
     rc = link_blobs(s, bk_text(parts, "pushed_images"), images);
     int fd = open(images, O_RDONLY | O_CLOEXEC);

@@ -10,6 +10,7 @@
 #define HOST "([A-Za-z0-9][A-Za-z0-9_.-]*)"
 #define PORT "(:([0-9]{1,5}))?"
 #define PATH "[A-Za-z0-9_./+=-]+"
+#define VARIABLE "^[ \t]*(export +)?([A-Z_]+=)[\"']?([^ \t\"']+)[\"']?[ \t]*$"
 
 enum { GROUPS = 5, URL_MAX = 255 };
 
@@ -37,21 +38,25 @@ static int parse_variables(const char *at, struct bk_address *out, struct mu_err
         "AWS_ACCESS_KEY_ID=", "AWS_SECRET_ACCESS_KEY=", "AWS_DEFAULT_REGION="};
     for (size_t len; *at != '\0'; at += len + strspn(at + len, "\r\n")) {
         len = strcspn(at, "\r\n");
-        if (len == 0 || at[0] == '#') {
-            continue;
+        char line[URL_MAX + 2]; /* a line that is cut is too long for a match */
+        regmatch_t groups[GROUPS];
+        (void)snprintf(line, sizeof(line), "%.*s", (int)len, at);
+        if (strchr("#", line[strspn(line, " \t")]) != NULL) {
+            continue; /* a comment, or an empty line */
         }
-        size_t i = 0;
-        while (i < BK_S3_VARIABLES && strncmp(at, names[i], strlen(names[i])) != 0) {
+        size_t i = matches(line, VARIABLE, groups) ? 0 : BK_S3_VARIABLES;
+        while (i < BK_S3_VARIABLES &&
+               strncmp(line + groups[2].rm_so, names[i], strlen(names[i])) != 0) {
             i++;
         }
-        if (i == BK_S3_VARIABLES || len == strlen(names[i]) ||
-            len >= sizeof(out->variables[i]) || strcspn(at, " \t\"'") < len) {
-            return mu_fail(err, MU_E_INVALID,
-                           "each line of the login must be %s, %s or %s and a value, "
-                           "without blanks and quotes",
-                           names[0], names[1], names[2]);
+        if (i == BK_S3_VARIABLES) {
+            return mu_fail(
+                err, MU_E_INVALID,
+                "each line of the login must be %s, %s or %s and a value without blanks",
+                names[0], names[1], names[2]);
         }
-        (void)snprintf(out->variables[i], len + 1, "%s", at);
+        (void)snprintf(out->variables[i], sizeof(out->variables[i]), "%s%.*s", names[i],
+                       groups[3].rm_eo - groups[3].rm_so, line + groups[3].rm_so);
     }
     /* Without both keys, restic would ask the metadata service of a cloud for some. */
     return out->variables[0][0] != '\0' && out->variables[1][0] != '\0'

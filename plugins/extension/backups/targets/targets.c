@@ -366,7 +366,9 @@ on_put(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
                old != NULL ? bk_number(old, "origin") : env->host->wall_ms(env->host));
     e.order = json_pack("{s:s}", "step", "check");
     int refusal = read_request(&e, "replace");
-    if (refusal == 0 && old != NULL && strcmp(bk_text(e.open, "replace"), "url") != 0 &&
+    bool stays = old != NULL && strcmp(bk_text(e.open, "replace"), "url") != 0;
+    (void)json_object_set_new(e.order, "mustExist", json_boolean(stays));
+    if (refusal == 0 && stays &&
         strcmp(bk_text(old, "url"), bk_text(e.open, "url")) != 0) {
         (void)mu_fail(&e.error, MU_E_EXISTS,
                       "'%s' has another URL, which only --replace changes", name);
