@@ -150,8 +150,11 @@ static int store_beside(const char *path, const struct sec_key *key, struct mu_e
 
 int sec_ring_add(const char *path, const char *keys, struct mu_error *err)
 {
+    if (path == NULL) {
+        return sec_key_check(path, err);
+    }
     struct sec_key key;
-    int rc = path != NULL ? 0 : sec_key_check(path, err);
+    int rc = 0;
     while (rc == 0 && *(keys += strspn(keys, "\r\n")) != '\0') {
         size_t len = strcspn(keys, "\r\n");
         mu_auto_free char *line = plug_copy(keys, len);
