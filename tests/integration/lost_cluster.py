@@ -8,6 +8,7 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import tempfile
 import threading
 
@@ -155,7 +156,7 @@ def fill(old, url):
     says(old, "! muster backup target remove offsite", "/shop/db names")
     old.run("muster volume backup shop/db")
     wait(lambda: not old.ask("backup target list")["targets"][0]["saving"], "the cluster is saved after the volume", every=0.5)
-    check(old.run(f"grep -rlF -D skip {password} {old.root} || true") == "", "no log and no stored file has the password")
+    check(old.run(f"grep -srlF -D skip {password} {old.root} || true") == "", "no log and no stored file has the password")
 
 
 def everything_comes_back_from_the_target():
@@ -193,4 +194,6 @@ def everything_comes_back_from_the_target():
 
 
 if __name__ == "__main__":
+    if os.geteuid() != 0:
+        sys.exit(77)
     cluster.main(only_whole_snapshots_count_and_failures_have_reasons, everything_comes_back_from_the_target)
