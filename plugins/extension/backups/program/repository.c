@@ -36,6 +36,7 @@ static const struct {
     {"signature we calculated", NO_LOGIN},
     {"\"ssh\": executable file not found",
      "ssh is not installed: apt-get install openssh-client"},
+    {"bucket does not exist", "the bucket is missing: create it first"},
     {"connect to host", AWAY},
     {"resolve hostname", AWAY},
     {"dial tcp", AWAY},
