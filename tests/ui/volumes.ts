@@ -41,7 +41,7 @@ export const volumeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     await until("no deployment runs", () => isQuiet(cluster));
     await cluster.ask("PUT", "/v2/apps/store/db", { backup: { to: "offsite", verify: { cmd: "./check.sh" } } });
     await row(page, "The backup target offsite does not exist.").waitFor();
-    await page.getByText("keeps daily 7, weekly 4, monthly 6").waitFor();
+    await page.getByText("keeps last 3, daily 7, weekly 4, monthly 6").waitFor();
 
     /* A real cluster would need a day to become overdue. */
     const [{ instance = "" }] = await volumes(cluster);

@@ -127,7 +127,7 @@ static void copy_keep(const struct mrt_at *at, const json_t *backup, struct mu_j
     static const struct {
         const char *key;
         int64_t usual;
-    } periods[] = {{"last", 0},   {"hourly", 0},  {"daily", 7},
+    } periods[] = {{"last", 3},   {"hourly", 0},  {"daily", 7},
                    {"weekly", 4}, {"monthly", 6}, {"yearly", 0}};
     const json_t *o = mrt_read_object(at, backup, "keep");
     char path[MRT_PATH_MAX];
