@@ -17,7 +17,9 @@ FRAMEWORKS = "frameworks"  # the master decides by the roles in the call: framew
 REALMS = {1: OPEN, 2: READ, 3: CHANGE, 4: READ, 5: CHANGE, 6: READ, 7: READ, 8: READ, 9: CHANGE, 10: READ, 11: READ, 12: READ, 13: MEMBERS, 14: MEMBERS, 16: FRAMEWORKS,
           22: READ, 24: READ, 26: CHANGE, 56: CHANGE}
 TICKET = "/api/v1/secrets-ticket"  # only the answer to the agent's own question is welcome there
-STRICTER = {TICKET, "/muster/rebalance"}  # their handlers ask for more than the action of the route
+# No person may use these. The second is for the agent's own master, and the third for an agent with the ticket of a move.
+FOR_NO_PERSON = {TICKET, "/muster/volume-steps", "/muster/volume-data"}
+STRICTER = {*FOR_NO_PERSON, "/muster/rebalance"}  # their handlers ask for more than the action of the route
 USERS = "agent a-secret\nops o-secret\nreader r-secret\n"
 NOBODY = {"principals": {"type": "NONE"}}
 ANY = {"type": "ANY"}
@@ -113,7 +115,7 @@ def every_route_enforces_the_access_rule_of_its_action():
         # Test the operator last, because one of the operator's requests makes the master resign.
         for port, method, path, action in table:
             status = status_of(port, method, path, basic("ops", "o-secret"))
-            if status == 401 or (status == 403) != (path == TICKET):
+            if status == 401 or (status == 403) != (path in FOR_NO_PERSON):
                 wrong.append(("ops", port, method, path, action, status))
         check(not wrong, f"{len(wrong)} requests of the operator are refused", *wrong[:20])
         print(f"     {len(table)} routes")
