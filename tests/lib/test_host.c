@@ -135,6 +135,9 @@ uint16_t test_host_listen(struct test_host *th, const char *listener)
 static void on_timeout(uv_timer_t *timer)
 {
     *(bool *)timer->data = true;
+    /* On a busy machine this timer can be due when a turn begins. libuv would then still
+     * wait for the next event, however far away that is. */
+    uv_stop(timer->loop);
 }
 
 bool test_host_run_until(struct test_host *th, const bool *flag, uint64_t timeout_ms)
