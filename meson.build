@@ -123,7 +123,7 @@ muster_names = executable('muster-names', names_io_sources, include_directories:
 # The steps of backups and moves, which the extension `backups` starts.
 subdir('plugins/extension/backups/program')
 muster_volume = executable('muster-volume', volume_sources, include_directories: [inc_plugins, include_directories('plugins/extension/backups')],
-    link_with: mu_system, dependencies: [dep_common, dep_jansson], install: true, install_dir: libexecdir)
+    link_with: mu_system, dependencies: [dep_json_routes, dep_jansson], install: true, install_dir: libexecdir)
 subdir('core')
 
 # The command line. Because of link_depends, everything that needs it also gets the daemon.

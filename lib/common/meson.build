@@ -15,6 +15,10 @@ dep_images = declare_dependency(link_with: plug_images, dependencies: [dep_commo
 plug_http_wire = static_library('plug_http_wire', 'http_wire.c', kwargs: lib_kwargs, dependencies: dep_llhttp)
 dep_http_wire = declare_dependency(link_with: plug_http_wire, dependencies: dep_llhttp)
 
+# Routes that answer in JSON, and requests to agents.
+plug_json_routes = static_library('plug_json_routes', 'json/codec_channel.c', 'json/codec_routes.c', kwargs: lib_kwargs, dependencies: [dep_jansson, dep_llhttp])
+dep_json_routes = declare_dependency(link_with: plug_json_routes, dependencies: [dep_common, dep_jansson, dep_http_wire])
+
 # The files of a volume. The command line links it too.
 plug_volume_files = static_library('plug_volume_files', 'os/volume_files.c', 'os/tree.c', kwargs: lib_kwargs)
 

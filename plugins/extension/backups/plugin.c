@@ -7,7 +7,7 @@
 #include "leader/schedule.h"
 #include "targets/targets.h"
 
-enum { LEADER_WAIT_MS = 3000, ANSWER_MS = 3600 * 1000 };
+enum { ANSWER_MS = 3600 * 1000 };
 
 static const struct bk_part *const parts[] = {&bk_agent_part, &bk_targets_part,
                                               &bk_leader_part, NULL};
@@ -67,12 +67,6 @@ each_problem_for(void *instance, const char *principal, mu_problem_cb cb, void *
     }
 }
 
-static void
-refuse_passage(void *arg, struct mu_http_exchange *x, int status, const char *text)
-{
-    bk_refuse(arg, x, status, "No leading master has answered: %s.", text);
-}
-
 static int backups_create(const struct mu_host *host,
                           const struct mu_flags *values,
                           void **out_instance,
@@ -94,12 +88,8 @@ static void backups_attach(void *instance, uint32_t roles, const struct mu_core 
     struct bk_env *env = &((struct backups *)instance)->env;
     env->roles = roles;
     env->core = core;
-    env->to_leader = (struct plug_to_leader){.host = env->host,
-                                             .core = core,
-                                             .wait_ms = LEADER_WAIT_MS,
-                                             .refuse = refuse_passage,
-                                             .arg = env,
-                                             .relays.answer_ms = ANSWER_MS};
+    env->to_leader = plug_to_leader_json(env->host, core);
+    env->to_leader.relays.answer_ms = ANSWER_MS;
 }
 
 static int backups_start(void *instance, struct mu_error *err)
