@@ -30,6 +30,7 @@ static const char *const metric_helps[][2] = {
     {"backups/failed", "Instances whose last backup has failed."},
     {"backups/failed_trials", "Instances whose last trial restore has failed."},
     {"store/damaged_parts", "Plugins whose stored entries are damaged or too large."},
+    {"history/dropped_entries", "Entries that the history could not write in time."},
     {"store/unreadable", "1 if this master cannot read the store of plugins."},
     {"job/*/last_success_timestamp_seconds",
      "When the job's last successful run ended, in seconds since 1970. 0: never."},

@@ -32,7 +32,7 @@ PARAMETER_HEADERS = {"lib/common/app_executor.h", "lib/common/check_left_out.h",
 C_HEADERS = {"stdbool.h", "stddef.h", "stdint.h"}
 # Headers of third-party libraries; every other <...> without muster/ is the C library's.
 LIBRARIES = {"uv.h", "ltdl.h", "jansson.h", "zlib.h", "llhttp.h", "zookeeper/zookeeper.h",
-             "cmocka.h", "seccomp.h", "yaml.h"}
+             "cmocka.h", "seccomp.h", "sqlite3.h", "yaml.h"}
 LIBRARY_PREFIXES = ("curl/", "zookeeper/", "openssl/", "wslay/", "protobuf-c/", "ldns/")
 
 # For each folder: what it may include besides itself, <muster/...> and the C library. A word is a folder of core/ or lib/ with its
@@ -109,6 +109,7 @@ ARROWS = {
     "plugins/extension/acl_review": "base credentials jansson.h",
     "plugins/extension/backups/machine": "base",
     "plugins/extension/backups": "base common cron uv.h jansson.h openssl/",
+    "plugins/extension/history": "common definitions jansson.h sqlite3.h",
     "plugins/extension/images": "base common uv.h openssl/",
     "plugins/extension/join_server": "base join jansson.h",
     "plugins/extension/masters": "base common join zk",

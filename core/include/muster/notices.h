@@ -13,6 +13,8 @@ MU_EXTERN_C_BEGIN
 #define MU_HISTORY_INTERFACE "history"
 #define MU_ALERTS_INTERFACE "alerts"
 
+struct mu_task_status;
+
 /* Valid during the call. Only `kind` and `text` are required. */
 struct mu_notice {
     uint32_t struct_size;
@@ -25,6 +27,11 @@ struct mu_notice {
     const char *principal; /* who has caused it */
     const char *command;   /* shows more: "muster job show nightly" */
     bool is_urgent;        /* something has failed */
+    const char *agent_id;  /* the notice is about this agent */
+    /* With one of these two, the history makes the entry by itself and ignores `text`: a
+     * request for a change that has succeeded, or the last status of a job's task. */
+    const struct mu_http_request *request;
+    const struct mu_task_status *ended;
 };
 
 struct mu_notice_calls {

@@ -6,6 +6,8 @@
 
 #include <muster/locked/api.h>
 
+#include <muster/notices.h>
+
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/host_calls.h"
@@ -219,6 +221,11 @@ static void on_turn(void *arg)
     /* Only effects lead to new inputs, so the list stays as it is during this loop. */
     for (size_t i = 0; i < d->inputs.count; i++) {
         const struct link_input *in = &d->inputs.v[i];
+        if (in->msg.type == MU_MSG_UPDATE && in->msg.status_count > 0 &&
+            mu_task_state_is_terminal(in->msg.statuses[0].state)) {
+            const struct mu_notice n = {sizeof(n), "task", "", .ended = in->msg.statuses};
+            mu_notice_tell(d->host, &n);
+        }
         feed_machine(d, (struct jobs_event){.type = in->type, .msg = &in->msg});
     }
     drop_inputs(d);
