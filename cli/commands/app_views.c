@@ -588,6 +588,9 @@ static void add_version(struct cli_table *t, const json_t *version, bool is_curr
     char age[CLI_AMOUNT_TEXT];
     const char *release = cli_text(version, "release");
     MU_AUTO_BUF(changes, TEXT_MAX);
+    if (!cli_is(version, "author", "")) {
+        (void)mu_buf_printf(&changes, "by %s: ", cli_text(version, "author"));
+    }
     put_short_digests(version, &changes);
     cli_changes_text(version, &changes);
     cli_table_addf(t, is_current ? CLI_BOLD : CLI_PLAIN, "%d%s",

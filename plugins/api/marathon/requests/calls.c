@@ -471,6 +471,7 @@ void mrt_call_submit(struct mrt_call *c,
     /* The core writes client_ip and uri into its events (api_post_event). */
     cmd->client_ip = ip;
     cmd->uri = mu_buf_str(&uri);
+    cmd->principal = c->rq.http->principal;
     data_loss(&c->rq.viewer, cmd, &c->losses);
     c->done = done;
     c->submitted = true;

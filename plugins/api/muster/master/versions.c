@@ -24,6 +24,7 @@ struct versions {
         const struct mu_app *app;
         uint32_t number;
         struct json_t *configuration;
+        char *author;
     } * v;
     struct mst_version *facts;
     size_t count, missing;
@@ -35,8 +36,9 @@ static void keep_version(void *arg, const void *row)
     struct versions *all = arg;
     const struct mu_app_row *r = row;
     size_t i = --all->missing;
-    all->v[i] = (struct kept_version){mu_app_ref(r->app), r->number,
-                                      mrt_configuration_create(r->app)};
+    all->v[i] =
+        (struct kept_version){mu_app_ref(r->app), r->number,
+                              mrt_configuration_create(r->app), mu_xstrdup(r->author)};
     all->facts[i] = (struct mst_version){i, r->release, r->app->instances};
 }
 
@@ -75,6 +77,7 @@ static void release_versions(struct versions *all)
 {
     for (size_t i = 0; i < all->count; i++) {
         mu_app_unref(all->v[i].app);
+        free(all->v[i].author);
         mrt_configuration_destroy(all->v[i].configuration);
     }
     free(all->v);
@@ -142,6 +145,7 @@ write_version(struct mu_jw *w, const struct versions *all, size_t i, bool has_de
     mu_jw_object_begin(w);
     mu_jw_kv_int(w, "number", all->v[i].number);
     mst_write_time(w, "version", all->v[i].app->version_ms);
+    plug_kv_optional(w, "author", all->v[i].author);
     plug_kv_optional(w, "release", release_name(all->facts[i].release));
     if (all->facts[i].release == MU_RELEASE_FAILED) {
         mst_write_release_failure(w, "failure", all->viewer, all->v[i].app,

@@ -38,6 +38,7 @@ void mst_write_phase(struct mu_jw *w, const struct mu_deployment_row *d)
     };
     mu_jw_kv_string(w, "phase", names[d->phase]);
     plug_kv_optional(w, "undoes", d->undoes);
+    plug_kv_optional(w, "author", d->author);
     mu_jw_kv_bool(w, "canaries", d->has_canaries);
     mst_write_wait(w, d->wait, d->awaited_app);
 }

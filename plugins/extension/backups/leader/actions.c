@@ -296,6 +296,7 @@ static void submit_command(struct bk_operation *o, enum bk_action action)
     } else if (action == BK_SWITCH) {
         c.type = MU_CMD_VOLUME_RESTORE;
         c.quiet = o->machine.quiet;
+        c.principal = json_string_value(json_object_get(r, "user"));
         mu_strings_add(&ids, bk_text(r, "target"));
         mu_strings_add(&ids, bk_text(r, "to"));
         mu_strings_add(&ids, home);
