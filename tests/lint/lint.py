@@ -99,7 +99,7 @@ ARROWS = {
     "plugins/containerizer/external": "common uv.h",
     "plugins/containerizer/fetcher": "base system curl/",  # a program, and no plugin
     "plugins/api/marathon": "common definitions",
-    "plugins/api/muster": "common definitions",
+    "plugins/api/muster": "base common definitions",
     "plugins/api/secrets": "base common openssl/",
     "plugins/api/services": "base common services",
     "plugins/api/traffic": "common services uv.h openssl/",

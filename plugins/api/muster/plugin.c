@@ -13,6 +13,7 @@
 #include "master/changes.h"
 #include "master/history.h"
 #include "master/leader.h"
+#include "master/status.h"
 #include "master/survey.h"
 #include "releases/last_output.h"
 #include "routes.h"
@@ -87,6 +88,11 @@ static const struct mu_api_ops ops = {
     .attach = muster_attach,
 };
 
+static const struct mu_finding_calls finding_calls = {sizeof(finding_calls),
+                                                      mst_survey_findings};
+static const struct mu_interface muster_offers[] = {
+    {MU_FINDINGS_INTERFACE, &finding_calls}, {0}};
+
 MU_PLUGIN_DEFINE(api_muster) = {
     MU_PLUGIN_HEAD,
     .kind = MU_KIND_API,
@@ -100,4 +106,5 @@ MU_PLUGIN_DEFINE(api_muster) = {
     .start = muster_start,
     .stop = muster_stop,
     .destroy = muster_destroy,
+    .interfaces = muster_offers,
 };

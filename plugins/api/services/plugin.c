@@ -317,12 +317,14 @@ on_watch(void *instance, void (*cb)(void *arg, const char *agent_id), void *arg)
     }
 }
 
-static void each_problem(void *instance, mu_problem_cb cb, void *arg)
+static void each_problem(void *instance, const struct mu_problem_reader *reader)
 {
     struct mu_strings texts = {0};
     prl_problems(&((const struct services *)instance)->leader.network, &texts);
     for (size_t i = 0; i < texts.count; i++) {
-        cb(arg, texts.v[i], false);
+        const struct mu_finding f = {
+            .key = "network", .text = texts.v[i], .command = "muster network show"};
+        reader->tell(reader->arg, &f, NULL);
     }
     mu_strings_release(&texts);
 }
@@ -467,8 +469,8 @@ static const struct mu_api_ops services_ops = {.struct_size = sizeof(services_op
 
 static const struct mu_network_host_calls host_calls = {sizeof(host_calls), on_obstacle,
                                                         on_watch};
-static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), each_problem,
-                                                      NULL};
+static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NULL,
+                                                      each_problem};
 static const struct mu_interface services_interfaces[] = {
     {MU_NETWORK_HOSTS_INTERFACE, &host_calls},
     {MU_PROBLEMS_INTERFACE, &problem_calls},

@@ -36,7 +36,8 @@ struct bk_part {
     int (*start)(struct bk_env *env, struct mu_error *err);
     void (*loaded)(struct bk_env *env, bool is_restored);
     void (*lost)(struct bk_env *env); /* also before `stop`, if the store is loaded */
-    void (*problems)(struct bk_env *env, mu_problem_cb cb, void *arg); /* if loaded */
+    /* Called only if the store is loaded. */
+    void (*problems)(struct bk_env *env, const struct mu_problem_reader *reader);
     /* These two follow each call of `start`, even one that has failed. */
     void (*stop)(struct bk_env *env);
     void (*destroy)(struct bk_env *env);

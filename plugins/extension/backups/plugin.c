@@ -48,22 +48,16 @@ static void on_loaded(void *arg, bool is_restored)
     }
 }
 
-static void each_problem(void *instance, mu_problem_cb cb, void *arg)
+static void each_problem(void *instance, const struct mu_problem_reader *reader)
 {
     struct backups *b = instance;
     for (size_t i = 0; b->env.is_loaded && i < b->count; i++) {
         if (b->started[i]->problems != NULL) {
-            b->started[i]->problems(&b->env, cb, arg);
+            b->started[i]->problems(&b->env, reader);
         }
     }
-}
-
-static void
-each_problem_for(void *instance, const char *principal, mu_problem_cb cb, void *arg)
-{
-    struct bk_env *env = &((struct backups *)instance)->env;
-    if (env->is_loaded && env->leader != NULL) {
-        bk_schedule_problems(env, principal, cb, arg);
+    if (b->env.is_loaded && b->env.leader != NULL) {
+        bk_schedule_problems(&b->env, reader);
     }
 }
 
@@ -143,8 +137,8 @@ static void backups_destroy(void *instance)
 }
 
 static const struct mu_api_ops backups_ops = {sizeof(backups_ops), backups_attach};
-static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), each_problem,
-                                                      each_problem_for};
+static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NULL,
+                                                      each_problem};
 /* A table without functions, which tells the status that somebody makes backups. */
 static const uint32_t presence = sizeof(presence);
 static const struct mu_interface backups_offers[] = {

@@ -44,6 +44,7 @@ struct mst_crowd {
     struct mst_example away;       /* their agent cannot be reached */
     struct mst_example sick;       /* text: why the last check failed */
     struct mst_example unchecked;  /* text: when the first health check runs */
+    const char *lost_host;         /* of a task; NULL: all their agents are connected */
     uint32_t ending;
     /* measured */
     bool is_measured;
