@@ -23,6 +23,7 @@
 #include "cli/commands/transfer.h"
 #include "cli/commands/volumes.h"
 #include "cli/compose/compose.h"
+#include "cli/history/commands.h"
 #include "cli/host/init.h"
 #include "cli/host/join.h"
 #include "cli/host/reboot.h"
@@ -42,6 +43,12 @@
     (CLI_DEPLOYS | DEFINES | CLI_BIT(CLI_NAME) | CLI_BIT(CLI_INSTANCES) |                \
      CLI_BIT(CLI_CPUS) | CLI_BIT(CLI_MEM) | CLI_BIT(CLI_PORT) | CLI_BIT(CLI_VOLUME) |    \
      CLI_BIT(CLI_IMAGE) | CLI_BIT(CLI_NATIVE))
+
+#define READS_HISTORY                                                                    \
+    (CLI_BIT(CLI_ON_NODE) | CLI_BIT(CLI_HISTORY_SINCE) | CLI_BIT(CLI_NEWEST))
+#define STATS_TEXT                                                                       \
+    "A column shows the highest value of its time. Dots mean that nothing was "          \
+    "measured. ^ marks a release, and x a failed one."
 
 #define APPLIES                                                                          \
     (CLI_BIT(CLI_SOURCE) | CLI_BIT(CLI_PRUNE) | CLI_BIT(CLI_OWN_GROUP) |                 \
@@ -189,6 +196,15 @@ static const struct cli_command table[] = {
      .most = 1,
      .first = CLI_APP,
      .run = cli_app_restart},
+    {.name = "app stats",
+     .arguments = "APP",
+     .summary = "draw the requests, errors, CPU and memory of an app",
+     .text = STATS_TEXT,
+     .options = CLI_BIT(CLI_STATS_SINCE),
+     .least = 1,
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_app_stats},
     {.name = "app versions",
      .arguments = "APP",
      .summary = "list the versions of an app, what changed, and which ran well",
@@ -332,10 +348,10 @@ static const struct cli_command table[] = {
     {.name = "task list",
      .arguments = "[APP|GROUP]",
      .summary = "list the tasks, with their hosts and ports",
-     .options = CLI_BIT(CLI_ON_NODE),
+     .options = READS_HISTORY | CLI_BIT(CLI_ENDED),
      .most = 1,
      .first = CLI_APP,
-     .run = cli_task_list},
+     .run = cli_task_list_or_ended},
     {.name = "task show",
      .arguments = "TASK",
      .summary = "show a task of any framework, with its warnings and its history",
@@ -408,6 +424,15 @@ static const struct cli_command table[] = {
      .most = 1,
      .first = CLI_NODE,
      .run = cli_node_show},
+    {.name = "node stats",
+     .arguments = "HOST",
+     .summary = "draw the requests, errors, CPU and memory of a host",
+     .text = STATS_TEXT,
+     .options = CLI_BIT(CLI_STATS_SINCE),
+     .least = 1,
+     .most = 1,
+     .first = CLI_NODE,
+     .run = cli_node_stats},
     {.name = "node drain",
      .arguments = "HOST",
      .summary = "move all tasks away from a host, and wait until it is free",
@@ -738,6 +763,16 @@ static const struct cli_command table[] = {
      .most = 1,
      .first = CLI_DEPLOYMENT,
      .run = cli_deployment_cancel},
+    {.name = "history",
+     .arguments = "[APP|GROUP]",
+     .summary = "list who changed what, releases, ended tasks and lost hosts",
+     .text = "The history outlives restarts and failovers, and includes deleted apps.\n"
+             "\n"
+             "  muster history shop --since=7d --user=alice",
+     .options = READS_HISTORY | CLI_BIT(CLI_BY_USER),
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_history},
     {.name = "events",
      .arguments = "[APP]",
      .summary = "print what happens in the cluster, live",

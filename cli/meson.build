@@ -79,6 +79,8 @@ cli_sources = files(
     'documents/yaml_reader.c',
     'fields.c',
     'help.c',
+    'history/commands.c',
+    'history/graphs.c',
     'host/init.c',
     'host/join.c',
     'host/local.c',

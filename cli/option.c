@@ -128,7 +128,17 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_SETTLE] = {"settle", 0, "TIME", CLI_DURATION,
                     "In a move, a new instance must be healthy for this time before an "
                     "old one ends. Default: 10s."},
-    [CLI_ON_NODE] = {"node", 0, "NODE", CLI_NODE, "Only tasks or volumes on this host."},
+    [CLI_ON_NODE] = {"node", 0, "NODE", CLI_NODE, "Only those of this host."},
+    [CLI_ENDED] = {"ended", 0, NULL, CLI_NOTHING,
+                   "List the tasks that have ended, with their reasons."},
+    [CLI_HISTORY_SINCE] = {"since", 0, "TIME", CLI_DURATION,
+                           "Read the history this far back, such as 2h or 7d."},
+    [CLI_STATS_SINCE] = {"since", 0, "TIME", CLI_DURATION,
+                         "How far the graphs reach back, up to 30d. Default: 1h."},
+    [CLI_BY_USER] = {"user", 0, "NAME", CLI_TEXT, "Only what this user has done."},
+    [CLI_NEWEST] =
+        {"last", 'n', "N", CLI_COUNT,
+         "Only the newest N entries of the history. Default: 50, or all with --since."},
     [CLI_SCALE] = {"scale", 0, NULL, CLI_NOTHING,
                    "Run fewer instances, instead of replacing the killed tasks."},
     [CLI_WIPE] = {"wipe", 0, NULL, CLI_NOTHING,

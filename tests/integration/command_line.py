@@ -184,6 +184,15 @@ def a_stuck_release_is_rolled_back_and_stays_in_the_history():
         text = user.out("app", "why", "shop/api")
         check("a task of an earlier version" in text and "Failures" not in text and "oops" not in text, "app why tells an earlier version's failures apart", text)
 
+        wait(lambda: re.search(r"/shop/api +failed .*status 3", user.out("task", "list", "shop", "--ended")), "an ended task has its reason")
+        newest = user.json("history", "big", "--last=1")
+        check([e["app"] for e in newest["entries"]] == ["/big"] and newest["more"], "a deleted app keeps its history", newest)
+        check("no such entries" in user.out("history", "--user=a&b"), "--user selects entries")
+        check("need --ended" in user.error("task", "list", "--since=1h", code=2), "--since is not ignored")
+        check("no app /nothing" in user.error("app", "stats", "nothing", code=4), "an unknown app has no graphs")
+        Page("history.md", "how-to").run("muster history", before='muster() { set -- "${@/web/shop/api}"; command muster "${@/host1/127.0.0.1}"; }',
+                                         MUSTER_URL=user.env["MUSTER_URL"])
+
 
 def mistakes_get_a_hint_and_an_exit_status():
     with Cluster(docker="") as c:
@@ -454,6 +463,7 @@ def commands_read_members_and_only_without_them_the_words_of_0_2():
             ("app create -", "every member:\n  x\n", refusal(400, "unknown-member", "Unknown member: x")),
             (f"task logs {task}", "needs a newer master", refusal(404, "no-route", "URI not found: /muster")),
             ("network", "has no private network", refusal(404, "no-route", "URI not found: /muster/network")),
+            ("history", "keeps no history", refusal(404, "no-route", "URI not found: /muster/timeline")),
             ("job delete j", "with --force", refusal(409, "active-runs", "The job 'j' has active runs. Wait for them, stop them, or delete the job with force=true.")),
             ("diff -f -", "Write container:", member(422, fault, "unknownIn", "apps", "errors", "Muster's apps have no such member.")),
             ("apply -f - --detach", "needs the secret p", member(200, misfit, "misfitKind", "secrets_dir", "misfit", "the agent on h has no --secrets_dir")),
