@@ -124,10 +124,13 @@ muster_names = executable('muster-names', names_io_sources, include_directories:
 subdir('plugins/extension/backups/program')
 muster_volume = executable('muster-volume', volume_sources, include_directories: [inc_plugins, include_directories('plugins/extension/backups')],
     link_with: mu_system, dependencies: [dep_json_routes, dep_jansson], install: true, install_dir: libexecdir)
+# It sends one message of the extension `alerts`.
+muster_alert = executable('muster-alert', 'plugins/extension/alerts/program/main.c', include_directories: inc_plugins,
+    link_with: mu_system, dependencies: [loaded_deps, dep_jansson], install: true, install_dir: libexecdir)
 subdir('core')
 
 # The command line. Because of link_depends, everything that needs it also gets the daemon.
-muster = executable('muster', 'cli/main.c', include_directories: [inc_public, inc_lib, inc_cli], link_with: mu_cli, link_depends: [muster_daemon, container_link, fetcher_link, names_link, volume_link], install: true)
+muster = executable('muster', 'cli/main.c', include_directories: [inc_public, inc_lib, inc_cli], link_with: mu_cli, link_depends: [muster_daemon, container_link, fetcher_link, names_link, volume_link, alert_link], install: true)
 if get_option('tests') or get_option('fuzz') or get_option('contract')
     subdir('tests')
 endif

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cli/alerts/alerts.h"
 #include "cli/apply/apply.h"
 #include "cli/commands/app_changes.h"
 #include "cli/commands/app_views.h"
@@ -780,6 +781,55 @@ static const struct cli_command table[] = {
      .most = 1,
      .first = CLI_APP,
      .run = cli_events},
+    {.name = "alert add",
+     .arguments = "NAME",
+     .summary = "name a receiver of alerts, or replace it",
+     .text = "The URL is a secret, so it comes from a file, and nobody can read it back. "
+             "For mail, it is smtp://HOST:587 or smtps://HOST.\n"
+             "\n"
+             "  muster alert add team --kind=slack --url-file=slack-url\n"
+             "  muster alert add shop --kind=ntfy --url-file=topic-url --apps=/shop",
+     .options = CLI_BIT(CLI_ALERT_KIND) | CLI_BIT(CLI_ALERT_URL) |
+                CLI_BIT(CLI_ALERT_APPS) | CLI_BIT(CLI_ALERT_FROM) |
+                CLI_BIT(CLI_ALERT_TO) | CLI_BIT(CLI_ALERT_USER) |
+                CLI_BIT(CLI_ALERT_PASSWORD) | CLI_BIT(CLI_ALERT_TRUST),
+     .least = 1,
+     .most = 1,
+     .first = CLI_TEXT,
+     .run = cli_alert_add},
+    {.name = "alert list",
+     .arguments = "",
+     .summary = "list the receivers, the alerts and the muted apps",
+     .run = cli_alert_list},
+    {.name = "alert test",
+     .arguments = "NAME",
+     .summary = "send a test message to a receiver",
+     .least = 1,
+     .most = 1,
+     .first = CLI_TEXT,
+     .run = cli_alert_test},
+    {.name = "alert mute",
+     .arguments = "APP",
+     .summary = "send no new alerts of an app for a while",
+     .options = CLI_BIT(CLI_ALERT_FOR),
+     .least = 1,
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_alert_mute},
+    {.name = "alert unmute",
+     .arguments = "APP",
+     .summary = "send the alerts of an app again",
+     .least = 1,
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_alert_mute},
+    {.name = "alert remove",
+     .arguments = "NAME",
+     .summary = "remove a receiver of alerts",
+     .least = 1,
+     .most = 1,
+     .first = CLI_TEXT,
+     .run = cli_alert_remove},
     {.name = "backup save",
      .arguments = "FILE",
      .summary = "write the whole state of the cluster to a file",

@@ -1,4 +1,5 @@
 cli_sources = files(
+    'alerts/alerts.c',
     'apply/apply.c',
     'apply/diff_text.c',
     'apply/faults.c',

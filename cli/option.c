@@ -186,6 +186,25 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                              "Delete all other files of the volume."},
     [CLI_REPLACE_HOST] = {"replace", 0, "HOST", CLI_TEXT,
                           "Take the place of this master, which is lost."},
+    [CLI_ALERT_KIND] = {"kind", 0, "KIND", CLI_TEXT,
+                        "webhook, slack, ntfy, mail or heartbeat."},
+    [CLI_ALERT_URL] = {"url-file", 0, "FILE", CLI_FILE,
+                       "The file with the receiver's URL, or - for standard input."},
+    [CLI_ALERT_APPS] =
+        {"apps", 0, "ID", CLI_TEXT,
+         "Send only the alerts of this app or group, such as /shop. Can be repeated."},
+    [CLI_ALERT_FROM] = {"from", 0, "ADDRESS", CLI_TEXT, "The sender of the mails."},
+    [CLI_ALERT_TO] = {"to", 0, "ADDRESS", CLI_TEXT,
+                      "A recipient of the mails. Can be repeated."},
+    [CLI_ALERT_USER] = {"user", 0, "NAME", CLI_TEXT, "The login at the receiver."},
+    [CLI_ALERT_PASSWORD] =
+        {"password-file", 0, "FILE", CLI_FILE,
+         "The file with the password, or without --user a bearer token."},
+    [CLI_ALERT_TRUST] =
+        {"trust", 0, "FILE", CLI_FILE,
+         "A private authority that has signed the receiver's certificate, as PEM."},
+    [CLI_ALERT_FOR] = {"for", 0, "TIME", CLI_DURATION,
+                       "How long, up to 30d. Default: 1h."},
     [CLI_LOGIN_FILE] = {"login", 0, "FILE", CLI_FILE,
                         "For S3, a file with the lines AWS_ACCESS_KEY_ID=... and "
                         "AWS_SECRET_ACCESS_KEY=... For SFTP, a private key of SSH."},

@@ -25,6 +25,8 @@ static const char *const metric_helps[][2] = {
     {"jobs/launches_total", "Tasks that this master has launched for runs."},
     {"jobs/commits_total", "Commits of this master to the store of jobs."},
     {"jobs/store_unreadable", "1 if this master cannot read the store of jobs."},
+    {"alerts/sent", "Messages and heartbeats that a receiver has taken."},
+    {"alerts/send_failures", "Messages and heartbeats that a receiver has not taken."},
     {"backups/operations", "Backups, trials, restores and moves that wait or run."},
     {"backups/overdue", "Instances whose backup is overdue."},
     {"backups/failed", "Instances whose last backup has failed."},

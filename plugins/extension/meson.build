@@ -1,5 +1,6 @@
 # One folder for each extension, in alphabetical order.
 subdir('acl_review')
+subdir('alerts')
 subdir('backups')
 subdir('fetcher')
 subdir('file_access')

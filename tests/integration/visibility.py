@@ -259,7 +259,15 @@ def no_way_leads_around(acls, keeps_secrets, check_claims):
                 status, text = c.ask(name, "GET", f"/files/download?path={log}", port=port)
                 check(status == wanted, f"{name} reads {log}", status, text[:200])
         people_set_only_their_own_secrets(c)
+        people_mute_only_their_own_apps(c)
         check_claims(c)
+
+
+def people_mute_only_their_own_apps(c):
+    for name, method, path, wanted in (("ann", "PUT", "mutes/team-a/web", 200), ("ben", "DELETE", "mutes/team-a/web", 403), ("ann", "DELETE", "mutes/team-a/web", 200),
+                                       ("ann", "PUT", "mutes/team-b/web", 403), ("ann", "PUT", "mutes/team-b/none", 403), ("ann", "PUT", "receivers/mine", 403)):
+        status, text = c.ask(name, method, f"/muster/alerts/{path}", {"seconds": 60} if method == "PUT" else None)
+        check(status == wanted, f"{name}: {method} {path}", status, text)
 
 
 def people_set_only_their_own_secrets(c):

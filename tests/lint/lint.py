@@ -107,6 +107,9 @@ ARROWS = {
     "plugins/api/ui": "common wslay/ openssl/",
 
     "plugins/extension/acl_review": "base credentials jansson.h",
+    "plugins/extension/alerts/machine": "base",
+    "plugins/extension/alerts/program": "base common system curl/",
+    "plugins/extension/alerts": "base common uv.h",
     "plugins/extension/backups/machine": "base",
     "plugins/extension/backups": "base common cron uv.h jansson.h openssl/",
     "plugins/extension/history": "common definitions jansson.h sqlite3.h",

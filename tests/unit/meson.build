@@ -1,5 +1,6 @@
 subdir('base')
 subdir('access')
+subdir('alerts')
 subdir('backups')
 subdir('common')
 subdir('cron')
