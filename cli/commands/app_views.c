@@ -645,9 +645,14 @@ int cli_app_versions(struct cli_session *s)
         cli_print_table(s, &t);
         json_array_foreach (json_object_get(answer, "versions"), i, one) {
             const json_t *failure = json_object_get(one, "failure");
+            const json_t *traffic = json_object_get(one, "traffic");
             if (failure != NULL) {
                 cli_say(s, "Version %d has failed. %s", (int)cli_integer(one, "number"),
                         cli_text(failure, "reason"));
+            } else if (traffic != NULL &&
+                       (i == 0 || cli_is(traffic, "verdict", "worse"))) {
+                cli_say(s, "Version %d: %s", (int)cli_integer(one, "number"),
+                        cli_text(traffic, "text"));
             }
         }
         if (cli_integer(answer, "rollback") > 0) {

@@ -115,6 +115,7 @@ ARROWS = {
     "plugins/extension/history": "common definitions jansson.h sqlite3.h",
     "plugins/extension/images": "base common uv.h openssl/",
     "plugins/extension/join_server": "base join jansson.h",
+    "plugins/extension/judge": "base common",
     "plugins/extension/masters": "base common join zk",
     "plugins/extension/store": "locked base backup common",
 

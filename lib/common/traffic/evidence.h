@@ -5,6 +5,12 @@
 
 #include <muster/kind/api.h>
 
+/* A table without functions, which says that the extension runs. */
+#define PLUG_JUDGE_INTERFACE "judge"
+
+/* One sentence with the verdict and its numbers. The caller frees it. */
+char *plug_evidence_text(const struct mu_app *app, const struct mu_evidence *e);
+
 /* Does the definition set a member of `release.traffic`? */
 static inline bool plug_has_traffic_rule(const struct mu_app *app)
 {

@@ -25,6 +25,8 @@ struct versions {
         uint32_t number;
         struct json_t *configuration;
         char *author;
+        bool is_judged;
+        struct mu_evidence evidence;
     } * v;
     struct mst_version *facts;
     size_t count, missing;
@@ -36,9 +38,13 @@ static void keep_version(void *arg, const void *row)
     struct versions *all = arg;
     const struct mu_app_row *r = row;
     size_t i = --all->missing;
-    all->v[i] =
-        (struct kept_version){mu_app_ref(r->app), r->number,
-                              mrt_configuration_create(r->app), mu_xstrdup(r->author)};
+    all->v[i] = (struct kept_version){mu_app_ref(r->app),
+                                      r->number,
+                                      mrt_configuration_create(r->app),
+                                      mu_xstrdup(r->author),
+                                      r->evidence != NULL,
+                                      r->evidence != NULL ? *r->evidence
+                                                          : (struct mu_evidence){0}};
     all->facts[i] = (struct mst_version){i, r->release, r->app->instances};
 }
 
@@ -150,6 +156,10 @@ write_version(struct mu_jw *w, const struct versions *all, size_t i, bool has_de
     if (all->facts[i].release == MU_RELEASE_FAILED) {
         mst_write_release_failure(w, "failure", all->viewer, all->v[i].app,
                                   all->v[i].app->version_ms);
+    }
+    if (all->v[i].is_judged) {
+        mu_jw_key(w, "traffic");
+        mst_write_evidence(w, all->v[i].app, &all->v[i].evidence);
     }
     if (restored < all->count) {
         mu_jw_kv_int(w, "restores", all->v[restored].number);
