@@ -8,6 +8,9 @@ import cluster
 from alert_kit import QUICK, SECRET, Mail, Webhook
 from cluster import Cluster, check, wait
 
+TALKING_CHECK = {"protocol": "COMMAND", "command": {"value": "echo PRIVATE; false"}, "gracePeriodSeconds": 0, "delaySeconds": 0, "intervalSeconds": 2, "timeoutSeconds": 1,
+                 "maxConsecutiveFailures": 1}
+
 
 def says(c, words, text="", *options, fails=False):
     done = subprocess.run([cluster.MUSTER, *words.split(), *options, f"--url=http://127.0.0.1:{c.api}"], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
@@ -75,7 +78,7 @@ def receivers_hear_of_problems_and_of_their_ends():
         says(c, "alert remove hook")
         says(c, f"backup restore {c.dir}/saved --replace --yes")
         wait(lambda: is_loaded(c) and len(c.get("/muster/alerts")["receivers"]) == 5, "the backup has the receivers")
-        c.accepted("POST", "/v2/apps", {"id": "/last", "cmd": "exit 3", "cpus": 0.1, "release": {"watchSeconds": 600}})
+        c.accepted("POST", "/v2/apps", {"id": "/last", "cmd": "sleep 600", "cpus": 0.1, "release": {"watchSeconds": 600}, "healthChecks": [TALKING_CHECK]})
         wait(lambda: states("release/last"), "the restored receiver works")
         check(states("release/shop/web") == ["event"] and "PRIVATE" not in str(hook.taken), "the release was told once, without output", hook.texts())
         check(SECRET.encode() not in c.processes[0].log.read_bytes() + (c.dir / "saved").read_bytes(), "the log and the backup show no secret")

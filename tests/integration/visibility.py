@@ -24,7 +24,7 @@ TEAMS = {
     "view_apps": [rule("ops", apps=ANY), rule("ann ben eva", apps="/team-a/%")],
     "change_apps": [rule("ops", apps=ANY), rule("ann", apps="/team-a/%")],
     "view_cluster": [rule("ops ann ben agent", cluster=ANY)],
-    "change_cluster": [rule("ops", cluster=ANY)],
+    "change_cluster": [rule("ops eva", cluster=ANY)],  # that does not make Eva an administrator
     "run_tasks": [rule("ops ann", users=ANY)],
     "view_tasks": [rule("ops ann ben", users=ANY)],
     "view_frameworks": [rule("ops ann ben", users=ANY)],
@@ -265,7 +265,7 @@ def no_way_leads_around(acls, keeps_secrets, check_claims):
 
 def people_mute_only_their_own_apps(c):
     for name, method, path, wanted in (("ann", "PUT", "mutes/team-a/web", 200), ("ben", "DELETE", "mutes/team-a/web", 403), ("ann", "DELETE", "mutes/team-a/web", 200),
-                                       ("ann", "PUT", "mutes/team-b/web", 403), ("ann", "PUT", "mutes/team-b/none", 403), ("ann", "PUT", "receivers/mine", 403)):
+                                       ("ann", "PUT", "mutes/team-b/web", 403), ("ann", "PUT", "mutes/team-b/none", 403), ("eva", "PUT", "receivers/mine", 403)):
         status, text = c.ask(name, method, f"/muster/alerts/{path}", {"seconds": 60} if method == "PUT" else None)
         check(status == wanted, f"{name}: {method} {path}", status, text)
 

@@ -2,11 +2,13 @@
 #include "driver.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <unistd.h>
 
 #include <uv.h>
 
+#include "common/first_clause.h"
 #include "common/os/program_run.h"
 
 enum {
@@ -221,10 +223,20 @@ static void on_version(void *arg, const void *row)
     const char *id = r->app->id;
     mu_auto_free char *key = mu_xasprintf("release%s", id);
     mu_auto_free char *command = mu_xasprintf("muster app versions %s", id);
+    const struct mu_evidence *e = r->evidence;
+    char counts[256] = "";
+    if (e != NULL && e->verdict == MU_VERDICT_WORSE) {
+        (void)snprintf(counts, sizeof(counts),
+                       " (new: %" PRIu64 " of %" PRIu64 " requests failed, %" PRIu64
+                       " slow; old: %" PRIu64 " of %" PRIu64 ", %" PRIu64 " slow)",
+                       e->new_bad, e->new_requests, e->new_slow, e->old_bad,
+                       e->old_requests, e->old_slow);
+    }
     mu_auto_free char *text =
-        mu_xasprintf("release %u of %s%s%s has failed: %s%s", r->number, id,
+        mu_xasprintf("release %u of %s%s%s has failed: %.*s%s.%s", r->number, id,
                      r->author != NULL ? " by " : "", r->author != NULL ? r->author : "",
-                     f->reason, f->rollback_id != NULL ? " It is rolled back." : "");
+                     plug_first_clause(f->reason), f->reason, counts,
+                     f->rollback_id != NULL ? " It is rolled back." : "");
     al_event_once(arg, &(struct mu_finding){key, text, command, id, NULL, f->wall_ms});
 }
 

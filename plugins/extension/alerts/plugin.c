@@ -53,7 +53,7 @@ static void on_notice(void *instance, const struct mu_notice *n)
     }
 }
 
-static void each_problem(void *instance, mu_problem_cb cb, void *arg)
+static void each_problem(void *instance, const struct mu_problem_reader *reader)
 {
     const struct alerts *a = instance;
     for (unsigned slot = 0; slot < AL_RECEIVERS_MAX; slot++) {
@@ -61,13 +61,18 @@ static void each_problem(void *instance, mu_problem_cb cb, void *arg)
             mu_auto_free char *text =
                 mu_xasprintf("the receiver '%s' gets no alerts: %s",
                              a->book.receivers[slot].name, a->lines[slot].failure);
-            cb(arg, text, false);
+            mu_auto_free char *key =
+                mu_xasprintf("receiver/%s", a->book.receivers[slot].name);
+            const struct mu_finding f = {
+                .key = key, .text = text, .command = "muster alert list"};
+            reader->tell(reader->arg, &f, NULL);
         }
     }
     if (a->store_failure.code < 0) {
         mu_auto_free char *text =
             mu_xasprintf("alerts wait for the registry: %s", a->store_failure.text);
-        cb(arg, text, false);
+        const struct mu_finding f = {.key = "alerts/store", .text = text};
+        reader->tell(reader->arg, &f, NULL);
     }
 }
 
@@ -158,7 +163,7 @@ static void alerts_destroy(void *instance)
 static const struct mu_api_ops alerts_ops = {sizeof(alerts_ops), alerts_attach};
 static const struct mu_notice_calls notice_calls = {sizeof(notice_calls), on_notice};
 static const struct mu_problem_calls problem_calls = {
-    .struct_size = sizeof(problem_calls), .each = each_problem};
+    .struct_size = sizeof(problem_calls), .each_for = each_problem};
 static const struct mu_interface alerts_offers[] = {
     {MU_ALERTS_INTERFACE, &notice_calls}, {MU_PROBLEMS_INTERFACE, &problem_calls}, {0}};
 

@@ -187,9 +187,10 @@ on_put(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
             ? "A receiver's name has up to 63 small letters, digits and hyphens."
         : slot == AL_RECEIVERS_MAX ? "A cluster has at most 16 receivers."
                                    : fault_of(body);
-    struct mu_error err = {0, "Receivers need the plugin 'secrets' on the masters."};
-    char *sealed =
-        fault == NULL && a->sealing != NULL ? al_seal(a, name, req->body, &err) : NULL;
+    struct mu_error err = {0, "Receivers need 'muster' and 'secrets' in --api."};
+    char *sealed = fault == NULL && a->sealing != NULL && a->findings != NULL
+                       ? al_seal(a, name, req->body, &err)
+                       : NULL;
     if (sealed == NULL) {
         plug_refuse(a->host, x, fault != NULL ? 400 : 409, "%s",
                     fault != NULL ? fault : err.text);

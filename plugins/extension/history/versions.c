@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "common/alloc.h"
+#include "common/first_clause.h"
 #include "common/texts.h"
 #include "definitions/changes/codec_differences.h"
 
@@ -108,18 +109,6 @@ record_change(struct hst *h, const struct version *v, const struct version *old)
     }
 }
 
-/* The length of a reason's first clause. The rest may quote the output of a check, which
- * may hold a secret, or name the apps of other people. */
-static int first_clause(const char *reason)
-{
-    const char *c = reason;
-    while (*c != '\0' && !(strchr(":.", *c) != NULL && (c[1] == ' ' || c[1] == '\0')) &&
-           !(*c == ' ' && c[1] == '(')) {
-        c++;
-    }
-    return (int)(c - reason);
-}
-
 /* ended_ms is 0 if the time is not known. */
 static void record_outcome(struct hst *h, const struct version *v, int64_t ended_ms)
 {
@@ -132,7 +121,7 @@ static void record_outcome(struct hst *h, const struct version *v, int64_t ended
     mu_auto_free char *key =
         plug_format("%" PRId64 "%s %s", v->app->version_ms, v->app->id, state);
     mu_auto_free char *reason =
-        v->reason != NULL ? plug_format(" %.*s.", first_clause(v->reason), v->reason)
+        v->reason != NULL ? plug_format(" %.*s.", plug_first_clause(v->reason), v->reason)
                           : NULL;
     char evidence[300] = "";
     if (v->has_evidence && n->verdict < MU_COUNT_OF(verdicts)) {
