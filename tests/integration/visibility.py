@@ -5,7 +5,7 @@ import json
 import re
 
 from access import basic, files, signed_in
-from cluster import Cluster, check, main, request, wait
+from cluster import Cluster, check, files_below, main, request, wait
 from howto import Page
 from operator_events import Events
 
@@ -146,6 +146,8 @@ def no_answer_reveals_the_apps_of_another_team():
             check(not found, f"{name} sees nothing of team b", found)
         for path in "/v2/apps/team-b/web", "/v2/groups/team-b", "/muster/apps/team-b/web", f"/muster/tasks/{c.tasks['b']}", f"/muster/tasks/{c.tasks['b']}/output":
             check(c.ask("ann", "GET", path)[0] == 404, "a hidden app, group or task gets 404", path)
+        wait(lambda: "DRAIN_AGENT" in c.ask("ops", "GET", "/muster/timeline?user=ops")[1], "the history has the drain")
+        check("GET_" not in c.ask("ops", "GET", "/muster/timeline")[1], "calls that read are no changes")
 
 
 def the_output_of_a_failed_release_needs_the_sandbox(c):
@@ -161,6 +163,47 @@ def the_output_of_a_failed_release_needs_the_sandbox(c):
         c.cluster.accepted("DELETE", f"/v2/apps/team-{team}/bad?force=true")
     waits = c.cluster.app("team-b/waits")["deployments"][0]["id"]
     check([c.ask(name, "POST", f"/muster/deployments/{waits}/promote")[0] for name in ("ann", "ops")] == [404, 409], "only its team may promote a deployment")
+
+
+def the_history_names_authors_and_outlives_the_master(c):
+    def page(name, query):
+        return json.loads(c.ask(name, "GET", f"/muster/timeline?{query}")[1])
+
+    def texts(name, query):
+        return [e["text"] for e in reversed(page(name, query).get("entries", []))]
+    c.ask("ann", "PUT", "/v2/apps/team-a/web?force=true", {"env": {"WORD": "sesame"}})
+    wait(lambda: any(e["task"] == c.tasks["a"] for e in page("eva", "kind=task")["entries"]), "the history has the replaced task")
+    c.ask("ann", "DELETE", "/v2/apps/team-a/web/tasks")
+    c.cluster.accepted("PUT", "/muster/secrets/word", "sesame")
+    c.cluster.accepted("POST", "/v1/jobs", {"id": "team-a.job", "run": {"cmd": "exit 4", "cpus": 0.1, "mem": 32, "disk": 0}})
+    c.cluster.accepted("POST", "/v1/jobs/team-a.job/runs")
+    wait(lambda: "status 4" in str(texts("eva", "app=team-a/job&kind=task")), "the history has the end of the job's task")
+    master = c.cluster.processes[0]
+    master.kill()
+    master.start()
+    c.cluster.wait_ready()
+    wait(lambda: len(texts("ops", "kind=leader")) == 2, "the history has both leaders")
+    by_ann = [f"A command in web.{c.tasks['a'][-6:]} was asked for.",
+              "/team-a/web was scaled from 1 to 2.", "/team-a/web was changed: env.WORD.", "Tasks of /team-a/web were killed."]
+    check(texts("eva", "user=ann&kind=change") == by_ann, "each change of Ann is there once", page("eva", "kind=change"))
+    check(texts("eva", "user=ops&kind=change&app=team-a/bad")[-1] == "/team-a/bad was deleted.", "a deletion has its author")
+    check("status 1" in texts("eva", "app=team-a/bad&kind=task")[0], "an ended task keeps its reason")
+    everything, own = page("ops", "")["entries"], page("eva", "")["entries"]
+    check("The secret word was set." in str(everything) and "sesame" not in str(everything), "the history has names and no values", everything)
+    check(all(e.get("app", "").startswith("/team-a/") for e in own), "Eva reads only about her team", own)
+    query = "user=ann&kind=change&limit=2"
+    check(texts("eva", f"{query}&before={page('eva', query)['next']}") == by_ann[:2], "the next page has the rest")
+    host, = (e["host"] for e in everything if e["kind"] == "host")
+    for name, query, wanted in (("eva", "app=team-a/web", 200), ("ann", "app=team-b/web", 404), ("ann", f"host={host}", 403), ("ops", f"host={host}", 200),
+                                ("ops", "app=none", 404), ("ops", "app=team-a/web&since_ms=x", 400)):
+        wait(lambda: c.ask(name, "GET", f"/muster/stats?{query}")[0] == wanted, f"{name} gets {wanted} for the graphs of {query}")
+    master.kill()
+    for path in list(files_below(c.cluster.dir, "history.db*")):
+        path.write_text("damaged " * 1000)
+    master.start()
+    c.cluster.wait_ready()
+    wait(lambda: texts("eva", "user=ann&kind=change") == by_ann[1:3], "the stored versions bring the changes back")
+    check("history.db.damaged" in c.ask("ops", "GET", "/muster/status")[1], "the status names the damage")
 
 
 def users_can_change_only_what_the_acls_allow():
@@ -195,6 +238,7 @@ def users_can_change_only_what_the_acls_allow():
         wait(output, "Ben reads the output of his team")
         c.cluster.wait_running("team-a/web", 2)
         c.cluster.wait_running("team-b/web", 1)
+        the_history_names_authors_and_outlives_the_master(c)
 
 
 def events_are_only_about_visible_apps():
