@@ -47,7 +47,7 @@ class Web(http.server.BaseHTTPRequestHandler):
             return
         if self.path.startswith("/say/"):
             delay, text = self.path.split("/")[2:]
-            time.sleep(float(delay))
+            time.sleep(float(delay))  # a slow instance
             self.wfile.write(bytes.fromhex(text))
             self.close_connection = True
             return
@@ -389,7 +389,7 @@ def each_request_is_counted_once_for_its_instance():
         return f"/say/{delay}/" + f"HTTP/1.1 {status} X\r\nConnection: close\r\nContent-Length: {length}\r\n\r\n".encode().hex()
 
     def send(name, line, rest="\r\n"):
-        with socket.create_connection(PLAIN, 60) as s, contextlib.suppress(ConnectionError):
+        with socket.create_connection(INNER if name == "inner" else PLAIN, 60) as s, contextlib.suppress(ConnectionError):
             s.sendall(f"{line} HTTP/1.1\r\nHost: {name}\r\nConnection: close\r\n{rest}".encode())
             s.recv(4096)
 
@@ -406,20 +406,21 @@ def each_request_is_counted_once_for_its_instance():
     rows = {"missing": ((1, 0, 0), f"GET {say(404)}"), "error": ((1, 1, 0), f"GET {say(500)}"), "garbled": ((1, 1, 0), "GET /say/0/00ff0d0a0d0a"),
             "closed": ((1, 1, 0), "POST /crash"), "cut": ((1, 0, 0), f"GET {say(200, length=9)}"), "unknown-method": ((1, 0, 0), "ODD /"),
             "timed": ((1, 0, 1), f"POST {say(200, 0.1)}", whole), "timed-upload": ((1, 0, 0), f"POST {say(200, 0.1)}", half),
-            "patient": ((1, 0, 0), f"GET {say(200, 1.1)}"), "stalled": (None, "POST /say/1.1/", half),
-            "junk": (None, "POST /slow", "Transfer-Encoding: chunked\r\n\r\nzz\r\n")}
+            "patient": ((1, 0, 0), f"GET {say(200, 1.1)}"), "stalled": (None, "POST /say/1.5/", half),
+            "junk": (None, "POST /slow", "Transfer-Encoding: chunked\r\n\r\nzz\r\n"), "inner": ((1, 1, 1), f"GET {say(500, 1.5)}")}
     table = [*(line for name in (*rows, "socket", "pair") for line in app(name, 20 if "timed" in name else 600000)), *app("calm", release=False), app("none")[0],
-             instance("/pair", dead), service("/tcp", public(7001), is_http=False), instance("/tcp", b)]
+             service("/tcp", public(7001), is_http=False), instance("/tcp", b), {**service("/inner", {"kind": "inner", "port": 7000}), "release": True}]
     with Proxy(*table) as p, ThreadPoolExecutor(len(rows)) as pool:
         wait_for_port(7001)
         list(pool.map(lambda name: send(name, *rows[name][1:]), rows))
-        check([ask(PLAIN, name).status for name in ("none", "pair", "pair", "calm")] == [503, 200, 200, 200], "a refusal is hidden from the client")
+        p.apply(instance("/pair", dead))  # a start would check it, and take it out
+        check([ask(PLAIN, name).status for name in ("none", "pair", "pair", "pair", "calm")] == [503, 200, 200, 200, 200], "a refusal is hidden from the client")
         with tunnel(PLAIN, "socket"):
             counted("socket", 1, 0, 0)
-        for name, (numbers, *_) in {**rows, "none": [(1, 1, 0)], "pair": [(2, 0, 0)]}.items():
+        for name, (numbers, *_) in {**rows, "none": [(1, 1, 0)], "pair": [(3, 0, 0)]}.items():
             if numbers:
                 counted(name, *numbers)
-        check(p.said["requests"][instance("/pair", dead)["id"]] in ((1, 1, 0), (2, 2, 0)), "a refusal counts against its instance", p.said)
+        wait(lambda: p.said["requests"].get(instance("/pair", dead)["id"]) in [(k, k, 0) for k in (1, 2, 3)], "a refusal counts against its instance")
         p.apply(instance("/calm", a, "leaving"))
         counted("calm", 1, 0, 0)
         p.apply(instance("/calm", a))
