@@ -249,7 +249,8 @@ static int fail_by_evidence(struct scheduler *s,
                             const struct mu_strings *ids,
                             struct mu_error *err)
 {
-    if (release_of(a) == NULL || strcmp(a->deployment->id.s, ids->v[0]) != 0) {
+    if (a->deployment == NULL || strcmp(a->deployment->id.s, ids->v[0]) != 0 ||
+        release_of(a) == NULL) {
         return mu_fail(err, MU_E_UNSUPPORTED, "%s has no release that can fail.", a->id);
     }
     struct mu_task_id id;
