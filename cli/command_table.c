@@ -249,8 +249,12 @@ static const struct cli_command table[] = {
      .text = "With --follow, tasks that start later are shown too. If there are several "
              "tasks, each line begins with the name of its task.\n"
              "\n"
-             "  muster app logs -f --tail=20 web",
-     .options = LOGS,
+             "--grep and --since search running and ended tasks on all hosts. They print "
+             "the newest 1000 lines, or as many as --tail says.\n"
+             "\n"
+             "  muster app logs -f --tail=20 web\n"
+             "  muster app logs web --grep='error|panic' --since=2h",
+     .options = LOGS | CLI_BIT(CLI_GREP) | CLI_BIT(CLI_LOGS_SINCE) | CLI_BIT(CLI_CONTEXT),
      .least = 1,
      .most = 1,
      .first = CLI_APP,

@@ -22,6 +22,7 @@ cli_sources = files(
     'commands/files.c',
     'commands/job_transfer.c',
     'commands/login.c',
+    'commands/log_search.c',
     'commands/logs.c',
     'commands/network.c',
     'commands/old_versions.c',

@@ -9,7 +9,7 @@ from cluster import Cluster, check, files_below, main, request, wait
 from howto import Page
 from operator_events import Events
 
-USERS = "".join(f"{name} {name}-secret\n" for name in ("agent", "ops", "ann", "ben", "eva"))
+USERS = "".join(f"{name} {name}-secret\n" for name in ("agent", "ops", "ann", "ben", "eva", "ida"))
 ANY = {"type": "ANY"}
 EXEC = "launch_nested_container_sessions_under_parent_with_user"
 
@@ -21,17 +21,17 @@ def rule(names, **what):
 # Each team sees its own apps. Ann may change them, and Ben may only read them. Eva sees the apps but nothing of the hosts.
 TEAMS = {
     "permissive": False,
-    "view_apps": [rule("ops", apps=ANY), rule("ann ben eva", apps="/team-a/%")],
+    "view_apps": [rule("ops", apps=ANY), rule("ann ben eva ida", apps="/team-a/%")],
     "change_apps": [rule("ops", apps=ANY), rule("ann", apps="/team-a/%")],
     "view_cluster": [rule("ops ann ben agent", cluster=ANY)],
     "change_cluster": [rule("ops eva", cluster=ANY)],  # that does not make Eva an administrator
     "run_tasks": [rule("ops ann", users=ANY)],
-    "view_tasks": [rule("ops ann ben", users=ANY)],
-    "view_frameworks": [rule("ops ann ben", users=ANY)],
+    "view_tasks": [rule("ops ann ben ida", users=ANY)],
+    "view_frameworks": [rule("ops ann ben ida", users=ANY)],
     "view_executors": [rule("ops ann ben", users=ANY)],
     "view_containers": [rule("ops ann ben", users=ANY)],
     "view_roles": [rule("ops ann ben", roles=ANY)],
-    "access_sandboxes": [rule("ops ann ben", users=ANY)],
+    "access_sandboxes": [rule("ops ann ben", users=ANY), rule("ida", users="root")],
     EXEC: [rule("ops ann ben", users=ANY)],  # but Ben may not change the apps
     "view_flags": [rule("ops", flags=ANY)],
     "get_endpoints": [rule("ops ann ben", paths=ANY)],
@@ -126,15 +126,29 @@ def add_pod_and_volumes(c):
     wait(lambda: any(v["state"] == "kept" for v in c.cluster.get("/muster/volumes")["volumes"]), "the data is kept")
 
 
+def a_search_obeys_the_system_user(c):
+    def tasks_for(name):
+        return {line["task"] for line in json.loads(c.ask(name, "GET", "/muster/logs?app=/team-a/last")[1]).get("lines", [])}
+    of_nobody = wait(lambda: tasks_for("ben"), "the task has written")
+    check(c.ask("ida", "GET", "/muster/logs?app=/team-a/last")[0] == 403, "Ida may read only the tasks of root")
+    c.cluster.accepted("PUT", "/v2/apps/team-a/last?force=true", {"user": "root"})
+    of_root = wait(lambda: tasks_for("ida"), "she reads the new task")
+    check(not of_root & of_nobody, "and not the old one")
+    path = f"/muster/tasks/{of_root.pop()}/output"
+    check([c.ask("ida", "GET", path + query)[0] for query in ("", "?framework=other")] == [200, 404], "her right is for one framework's task")
+
+
 def no_answer_reveals_the_apps_of_another_team():
     with company() as c:
         events = Events(c.cluster.port, **basic("ann", "ann-secret"))
         add_pod_and_volumes(c)
-        c.cluster.accepted("POST", "/v2/apps", app("/team-a/last"))
+        c.cluster.dir.chmod(0o755)  # nobody's sandbox is below it
+        c.cluster.accepted("POST", "/v2/apps", app("/team-a/last", user="nobody"))
         seen = [Events(c.cluster.port, **basic("ann", "ann-secret")).first]
         while seen[-1]["type"] != "TASK_ADDED":
             seen.append(events.next())
         check("team-a_last" in str(seen[-1]) and "team-b" not in str(seen), "Ann's stream of the operator API is about team a only", seen)
+        a_search_obeys_the_system_user(c)
         node = c.cluster.get("/muster/nodes")["nodes"][0]["id"]
         c.cluster.accepted("POST", "/muster/operator", {"type": "DRAIN_AGENT", "drain_agent": {"agent_id": {"value": node}}})
         wait(lambda: "team-b/db" in str(c.cluster.get(f"/muster/nodes/{node}")), "the drain waits for the database")
@@ -148,6 +162,11 @@ def no_answer_reveals_the_apps_of_another_team():
             check(c.ask("ann", "GET", path)[0] == 404, "a hidden app, group or task gets 404", path)
         wait(lambda: "DRAIN_AGENT" in c.ask("ops", "GET", "/muster/timeline?user=ops")[1], "the history has the drain")
         check("GET_" not in c.ask("ops", "GET", "/muster/timeline")[1], "calls that read are no changes")
+        for team, may in ("a", True), ("b", False):
+            task, framework = c.tasks[team], c.cluster.get("/v2/info")["frameworkId"]
+            for path in f"logs?app=/team-{team}/web", f"logs?task=web.{task[-6:]}", f"nodes/{node}/agent/muster/tasks/{task}/output?framework={framework}":
+                answers = [c.ask(name, "GET", "/muster/" + path) for name in ("ben", "eva")]
+                check([status == 200 and "team-" in text for status, text in answers] == [may, False], "a search needs the right to read the output", path, answers)
 
 
 def the_output_of_a_failed_release_needs_the_sandbox(c):

@@ -116,6 +116,7 @@ ARROWS = {
     "plugins/extension/images": "base common uv.h openssl/",
     "plugins/extension/join_server": "base join jansson.h",
     "plugins/extension/judge": "base common",
+    "plugins/extension/logs": "base common jansson.h",
     "plugins/extension/masters": "base common join zk",
     "plugins/extension/store": "locked base backup common",
 
