@@ -41,9 +41,11 @@ static json_t *unseal(struct alerts *a, struct al_receiver *r, struct mu_error *
 {
     MU_AUTO_BUF(value, ORDER_MAX);
     mu_auto_free char *as = mu_xasprintf("receiver %s", r->name);
-    int rc = a->sealing != NULL ? a->sealing->open(a->sealer, as, r->sealed, &value, err)
-                                : mu_fail(err, MU_E_UNAVAILABLE,
-                                          "the leader lacks the plugin 'secrets'");
+    if (a->sealing == NULL) {
+        (void)mu_fail(err, MU_E_UNAVAILABLE, "the leader lacks the plugin 'secrets'");
+        return NULL;
+    }
+    int rc = a->sealing->open(a->sealer, as, r->sealed, &value, err);
     char *again = rc > 0 ? al_seal(a, r->name, mu_buf_str(&value), err) : NULL;
     if (again != NULL) {
         free(r->sealed);
