@@ -33,7 +33,7 @@ struct hst {
     int64_t counted_wall_ms;
     struct mu_timer *counts_timer, *usage_timer;
     struct mu_reader *agents;
-    size_t task_count;
+    size_t task_count, measured_count, rounds;
     bool is_waking;
     /* copies.c */
     struct hst_peer *peers;

@@ -99,6 +99,7 @@ static void on_task_usage(void *arg, const void *row)
     struct plug_app_id app;
     if (u->task_id != NULL && u->sample_count > 0 && !r->h->is_waking) {
         const struct mu_usage_sample *last = &u->samples[u->sample_count - 1];
+        r->h->measured_count++;
         r->sum.cpu_milli += last->cpu_milli;
         r->sum.mem_bytes += last->mem_bytes;
         if (plug_app_of_task(u->task_id, &app) && !plug_is_task_of_run(u->task_id)) {
@@ -128,10 +129,14 @@ static void on_usage_timer(void *arg)
     uint64_t wait_ms = PAUSE_MS;
     if (h->agents == NULL) {
         h->agents = h->core->read_begin(h->core, MU_Q_AGENTS, "");
-        h->task_count = 0;
+        h->task_count = h->measured_count = 0;
     }
     if (h->core->read_next(h->agents, AGENTS_AT_ONCE, read_agent, h) <= 0) {
         h->core->read_end(mu_steal(&h->agents));
+        /* An agent that has started with this master has not measured all tasks yet. */
+        if (h->rounds++ == 1 && h->measured_count < h->task_count) {
+            json_object_clear(h->usage);
+        }
         submit_samples(h, &h->usage, h->host->wall_ms(h->host), 0);
         wait_ms = h->is_waking                 ? WAKE_MS
                   : h->task_count > MANY_TASKS ? REST_MS

@@ -128,8 +128,9 @@ static void record_outcome(struct hst *h, const struct version *v, int64_t ended
         (void)snprintf(evidence, sizeof(evidence),
                        " %s (new: %" PRIu64 " of %" PRIu64 " requests failed, %" PRIu64
                        " slow; old: %" PRIu64 " of %" PRIu64 ", %" PRIu64 " slow).",
-                       verdicts[n->verdict], n->new_bad, n->new_requests, n->new_slow,
-                       n->old_bad, n->old_requests, n->old_slow);
+                       v->reason != NULL ? "Traffic" : verdicts[n->verdict], n->new_bad,
+                       n->new_requests, n->new_slow, n->old_bad, n->old_requests,
+                       n->old_slow);
     }
     struct hst_entry e = entry_of(v, "release", key);
     ended_ms = v->failed_ms != 0 ? v->failed_ms : ended_ms;
