@@ -96,9 +96,12 @@ inc_core = [include_directories('core'), inc_lib]
 # If the web page is not built, the default of --api does not contain "ui".
 esbuild = find_program('esbuild', required: get_option('ui'))
 dep_wslay = cc.find_library('wslay', has_headers: 'wslay/wslay.h', required: get_option('ui'))
-has_react = fs.exists('/usr/share/nodejs/react-dom/package.json') and fs.exists('/usr/share/nodejs/xterm/package.json')
+has_react = true
+foreach module : ['react-dom', 'xterm', 'chart.js']
+    has_react = has_react and fs.exists('/usr/share/nodejs' / module / 'package.json')
+endforeach
 if get_option('ui').enabled() and not has_react
-    error('React or xterm.js is missing: install the packages node-react, node-react-dom and node-xterm, or use -Dui=disabled')
+    error('React, xterm.js or Chart.js is missing: install the packages node-react, node-react-dom, node-xterm and node-chart.js, or use -Dui=disabled')
 endif
 has_ui = esbuild.found() and has_react and dep_wslay.found() and (
     'all' in get_option('plugins') or 'api_ui' in get_option('plugins'))
