@@ -133,8 +133,8 @@ static void on_usage_timer(void *arg)
     }
     if (h->core->read_next(h->agents, AGENTS_AT_ONCE, read_agent, h) <= 0) {
         h->core->read_end(mu_steal(&h->agents));
-        /* An agent that has started with this master has not measured all tasks yet. */
-        if (h->rounds++ == 1 && h->measured_count < h->task_count) {
+        /* An agent that has started with this master needs 30 s to measure all tasks. */
+        if (h->rounds++ < 3 && h->measured_count < h->task_count) {
             json_object_clear(h->usage);
         }
         submit_samples(h, &h->usage, h->host->wall_ms(h->host), 0);
