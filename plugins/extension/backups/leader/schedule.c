@@ -239,6 +239,11 @@ static void complain(void *arg, const struct bk_instance *i)
                                                             MU_ACTION_VIEW_APPS, app))) {
         return;
     }
+    /* A notice has told the failure. It becomes a finding only if it lasts. */
+    if (r->is_survey && quote != NULL && !i->is_overdue &&
+        !(has_failed(i, "trial") && bk_flag(i->ledger, "trialFailedAgain"))) {
+        return;
+    }
     mu_auto_free char *key =
         mu_xasprintf("backup%s/%d", app, (int)bk_number(i->home, "number"));
     mu_auto_free char *command = mu_xasprintf("muster volume backups %s", app);
