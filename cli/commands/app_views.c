@@ -135,6 +135,11 @@ static bool holds_only(const json_t *row)
 /* Add the row of an app. The last column shows why the app is in its state, because
  * people look for that first. If there is no problem, the column shows the app's program,
  * by which people recognise the app. */
+static const char *status_word(const json_t *row)
+{
+    return cli_text(row, cli_text(row, "symptom")[0] != '\0' ? "symptom" : "status");
+}
+
 static void add_app(struct cli_table *t, const json_t *row)
 {
     char amount[CLI_AMOUNT_TEXT];
@@ -142,7 +147,7 @@ static void add_app(struct cli_table *t, const json_t *row)
     const char *why = cli_text(row, "why");
     int unhealthy = (int)cli_integer(row, "unhealthy");
     cli_table_add(t, CLI_BOLD, cli_text(row, "id"));
-    cli_table_add(t, colour_of(status), status);
+    cli_table_add(t, colour_of(status), status_word(row));
     if (holds_only(row)) {
         cli_table_add(t, CLI_DIM, "volumes");
     } else {
@@ -331,7 +336,7 @@ static void say_app(struct cli_session *s, const json_t *row)
     const char *image = cli_text(row, "image");
     const char *cmd = cli_text(row, "cmd");
     cli_say(s, "%-10s %s", "App", cli_text(row, "id"));
-    cli_say(s, "%-10s %s", "Status", cli_text(row, "status"));
+    cli_say(s, "%-10s %s", "Status", status_word(row));
     say_why(s, row);
     /* Without health checks, the number of healthy instances is unknown. */
     if (holds_only(row)) {

@@ -249,7 +249,7 @@ def an_id_in_the_body_that_differs_gets_a_warning():
 
 ROWS = [pages_of_an_allowed_origin_can_use_the_routes, an_id_in_the_body_that_differs_gets_a_warning,
         only_the_first_failure_in_a_row_is_urgent,
-         a_job_has_metrics_until_it_is_deleted,
+        a_job_has_metrics_until_it_is_deleted,
         a_job_for_one_run_starts_once_and_keeps_its_exit_status, the_job_of_the_reference_has_its_next_times, wrong_requests_are_refused_and_store_nothing,
         a_long_list_comes_in_parts_and_is_complete, metronome_stores_jobs_and_schedules, concurrent_changes_of_a_job_and_its_schedule_lose_nothing,
         metronome_starts_and_stops_runs_and_keeps_their_history, metronomes_port_tells_about_the_server,

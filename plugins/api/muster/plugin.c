@@ -15,6 +15,7 @@
 #include "master/leader.h"
 #include "master/status.h"
 #include "master/survey.h"
+#include "master/tallies.h"
 #include "releases/last_output.h"
 #include "routes.h"
 
@@ -54,6 +55,7 @@ static int muster_start(void *instance, struct mu_error *err)
     int rc = mst_routes_add(m, err);
     if (rc == 0) {
         mst_history_start(m);
+        mst_tallies_start(m);
         mst_last_output_start(m);
     }
     return rc;
@@ -71,6 +73,7 @@ static void muster_stop(void *instance, mu_cb stopped_cb, void *arg)
     mst_history_stop(m);
     mst_last_output_stop(m);
     plug_pieces_stop(&m->long_answers);
+    mst_tallies_stop(m);
     mst_restore_stop(m);
     mst_transfers_stop(m);
     mst_exec_stop(m);

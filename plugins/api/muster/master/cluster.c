@@ -7,6 +7,7 @@
 #include "common/alloc.h"
 #include "common/list.h"
 #include "common/task_key.h"
+#include "master/tallies.h"
 #include "master/task_row.h"
 
 /* The number of tasks in one step. */
@@ -240,6 +241,14 @@ static void on_app_task(void *arg, const void *row)
          * the resources from each task's own definition. */
         crowd->cpus_milli += t->app->cpus_milli;
         crowd->mem_milli += t->app->mem_milli;
+        if (t->state == MU_TASK_RUNNING &&
+            (crowd->oldest_config_ms == 0 ||
+             t->app->last_config_ms < crowd->oldest_config_ms)) {
+            crowd->oldest_config_ms = t->app->last_config_ms;
+        }
+    }
+    if (t->started_ms > crowd->started_ms) {
+        crowd->started_ms = t->started_ms;
     }
 }
 
@@ -498,4 +507,5 @@ void mst_cluster_facts(struct mst_cluster *c,
         .lacks_hosts = lacks_hosts(c, row->app),
         .now_ms = c->now_ms,
     };
+    mst_tallies_judge(c->tallies, out);
 }

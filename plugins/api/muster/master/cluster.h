@@ -51,7 +51,8 @@ struct mst_lost_node {
 };
 
 struct mst_cluster {
-    struct plug_viewer viewer; /* decides which objects are included */
+    struct plug_viewer viewer;   /* decides which objects are included */
+    struct mst_tallies *tallies; /* the caller sets it; NULL: no symptoms */
     int64_t now_ms;
     /* Owns the strings that the other members point to. */
     struct mu_strings texts;

@@ -132,8 +132,12 @@ static void app_finding(struct summary *s,
 {
     const struct mu_app_row *r = f->row;
     const char *id = r->app->id, *host = host_to_blame(s->cluster, f, status);
-    /* The other reasons quote tasks and checks, which may have printed a secret. */
-    if (status != MST_WAITING) {
+    /* Except for waiting, `why` quotes tasks and checks, which may print secrets. */
+    const char *symptom = status == MST_FAILING ? mst_symptom(&f->symptoms) : NULL;
+    if (symptom != NULL) {
+        mu_buf_clear(why);
+        mst_put_symptoms(&f->symptoms, why);
+    } else if (status != MST_WAITING) {
         mu_buf_clear(why);
         (void)mu_buf_printf(why, "%" PRIu32 " of %" PRIu32 " instances %s",
                             status == MST_UNHEALTHY ? r->unhealthy : r->running,
@@ -141,7 +145,8 @@ static void app_finding(struct summary *s,
                             status == MST_UNHEALTHY ? "fail a health check" : "run");
     }
     mu_auto_free char *key = plug_format("app%s", id);
-    mu_auto_free char *text = plug_format("%s is %s: ", id, mst_status_name(status));
+    mu_auto_free char *text = plug_format(
+        "%s is %s: ", id, symptom != NULL ? symptom : mst_status_name(status));
     mu_auto_free char *command = plug_format("muster app why %s", id);
     mu_auto_free char *cause = host != NULL ? plug_format("host/%s", host) : NULL;
     int64_t since_ms =
@@ -174,6 +179,9 @@ static void on_app(void *arg, const void *row)
         add_name(&s->by_status[status], r->app->id);
         if (s->by_status[status].count <= NAMES_MAX) {
             mu_jw_string(&s->named_apps.w, r->app->id);
+            if (status == MST_FAILING && mst_symptom(&facts.symptoms) != NULL) {
+                app_finding(s, &facts, status, &why);
+            }
         }
     }
     mu_buf_release(&why);

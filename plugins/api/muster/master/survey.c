@@ -26,6 +26,7 @@ void *mst_survey_create(struct mst *m,
         plug_viewer_init_all(&viewer, m->host, m->core);
     }
     mst_cluster_init(&s->cluster, &viewer);
+    s->cluster.tallies = m->tallies;
     plug_leadership_note(&s->leadership, m->core);
     return s;
 }
