@@ -249,4 +249,5 @@ def rights_and_refusals():
 
 
 if __name__ == "__main__":
+    cluster.use_cheaper_programs()
     main(rights_and_refusals, backups_and_moves)
