@@ -116,6 +116,7 @@ const tests: Tests<Cluster> = [
     await page.goto(`${cluster.url}/ui/apps/broken`);
     await page.locator(".notice", { hasText: "exited with status 3" }).waitFor();
     await page.locator(".failures .log", { hasText: "no database here" }).first().waitFor();
+    await page.getByRole("heading", { name: "broken Crashing" }).waitFor();
   }],
 
   ["an app that no host can take shows the missing resource", async ({ cluster, page }) => {
