@@ -13,6 +13,7 @@
 
 enum {
     ROWS = 3,
+    LISTED_RELEASES = 8,
     EIGHTHS = 8,
     LEAST_COLUMNS = 36,
     USUAL_COLUMNS = 72,
@@ -108,9 +109,15 @@ mark_releases(const json_t *stats, double span_ms, size_t columns, char *marks)
 
 static void list_releases(const json_t *stats, struct mu_buf *out)
 {
-    size_t i;
-    const json_t *release;
-    json_array_foreach (json_object_get(stats, "releases"), i, release) {
+    const json_t *releases = json_object_get(stats, "releases");
+    size_t count = json_array_size(releases);
+    /* A long list would push the graphs off the screen. */
+    size_t first = count > LISTED_RELEASES ? count - LISTED_RELEASES : 0;
+    if (first > 0) {
+        mu_buf_puts(out, "'muster history' lists the releases before these:\n");
+    }
+    for (size_t i = first; i < count; i++) {
+        const json_t *release = json_array_get(releases, i);
         char at[MU_TIME_TEXT];
         bool has_failed = json_is_true(json_object_get(release, "failed"));
         mu_buf_printf(out, "%c %s  ", has_failed ? 'x' : '^',
