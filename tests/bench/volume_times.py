@@ -1,7 +1,10 @@
 """A backup, a restore and a move of PostgreSQL under light load in a secure cluster, beside rsync and restic by hand. Runs inside `tests/integration/with-own-network`."""
+import contextlib
 import os
 import re
 import shutil
+import subprocess
+import threading
 import time
 
 from both_servers import POSTGRES, run as command
@@ -26,6 +29,26 @@ def pause_during(client, work):
     client.goes_on()
     times = [at for _, at in client.acknowledged[first:]]
     return result, max(b - a for a, b in zip(times, times[1:]))
+
+
+@contextlib.contextmanager
+def changing_the_large_table(client):
+    """Change one row each second, and make PostgreSQL write it to the table's file."""
+    over, changes = threading.Event(), []
+
+    def change():
+        while not over.wait(1):
+            update = f"update pgbench_accounts set abalance = abalance + 1 where aid = {1 + 1000 * len(changes)}"
+            words = [f"{POSTGRES}/bin/psql", "-v", "ON_ERROR_STOP=1", "-h", client.address, "-U", "postgres", "-c", update, "-c", "checkpoint"]
+            changes.append(subprocess.run(words, capture_output=True).returncode)
+    thread = threading.Thread(target=change)
+    thread.start()
+    try:
+        yield
+    finally:
+        over.set()
+        thread.join()
+    check(0 in changes, "the large table has changed")
 
 
 def by_hand(data, folder):
@@ -74,5 +97,10 @@ def run(table, quick):
         ratio("a restore", timed(lambda: s.run("volume", "restore", APP, "--backup=latest")), bare_restore)
         client.goes_on()
         check(saved <= client.rows(), "the restore has the rows from before the backup")
+        with changing_the_large_table(client):
+            _, pause = pause_during(client, lambda: s.run("volume", "backup", APP))
+            table.row("the wait during a backup, while the large table changes", f"{pause:.2f} s", "< 2 s")
+            _, pause = pause_during(client, lambda: s.run("volume", "move", APP))
+            table.row("the wait during such a move, beyond a restart", f"{pause - own:.2f} s", "< 3 s")
         turns = [int(ms) for log, seen in logs.items() for ms in re.findall(rb"long turn of the event loop.*?processor_ms=(\d+)", log.read_bytes()[seen:])]
         table.row("the agents' longest turn meanwhile", f"{max(turns)} ms" if turns else "< 3 ms", "< 20 ms")
