@@ -285,6 +285,8 @@ if 'election_zk' in plugin_targets and 'registry_zk' in plugin_targets
         suite: 'integration', timeout: 600, env: ha_env, depends: [muster, muster_container, all_plugins])
     test('published_ports', zookeeper, args: ['1', python.full_path(), meson.current_source_dir() / 'published_ports.py'],
         suite: 'integration', timeout: 600, env: ha_env, depends: [muster, muster_container, all_plugins])
+    test('watching_story', zookeeper, args: ['1', python.full_path(), meson.current_source_dir() / 'watching_story.py'],
+        suite: 'integration', timeout: 600, priority: 1, env: ha_env, depends: [muster, muster_container, all_plugins])
     test('shop_story', zookeeper, args: ['1', python.full_path(), meson.current_source_dir() / 'shop_story.py'],
         suite: 'integration', timeout: 600, priority: 1, env: ha_env, depends: [muster, muster_container, all_plugins])
     foreach story : ['release_story', 'compose_story', 'private_story']
