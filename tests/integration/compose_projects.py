@@ -102,5 +102,4 @@ def metrics():
 
 
 if __name__ == "__main__":
-    cluster.use_cheaper_programs()
     cluster.main(orders, blog, metrics)

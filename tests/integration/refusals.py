@@ -153,7 +153,13 @@ def a_full_disk_stops_changes_and_keeps_running_tasks():
         with Cluster(docker="", work_dir=directory / "work") as c:
             c.accepted("POST", "/v2/apps", GOOD)
             task = c.wait_running("good", 1)[0]
-            fill(directory / "filler")
+            with open(directory / "filler", "wb") as filler:
+                try:
+                    while True:
+                        filler.write(b"x" * 65536)
+                        filler.flush()
+                except OSError:
+                    pass
             statuses = set()
             for i in range(200):
                 status, _, answer = c.ask("POST", "/v2/apps", {**GOOD, "id": f"more-{i}", "instances": 0, "labels": {"x": "y" * 4000}})

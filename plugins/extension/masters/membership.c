@@ -456,8 +456,8 @@ int membership_remove(const struct membership_facts *f,
 /* ---- problems ---- */
 
 void membership_problems(const struct membership_facts *f,
-                         void (*cb)(const void *arg, const char *key, const char *text),
-                         const void *arg)
+                         void (*cb)(void *arg, const char *text),
+                         void *arg)
 {
     const struct roster *r = f->roster;
     char text[2 * MEMBERSHIP_TEXT_MAX + 200];
@@ -471,9 +471,7 @@ void membership_problems(const struct membership_facts *f,
             (void)snprintf(text, sizeof(text),
                            "%s. If it will not come back, run 'muster master remove %s'",
                            step.text, m->host);
-            char key[300];
-            (void)snprintf(key, sizeof(key), "host/%s", m->host);
-            cb(arg, key, text);
+            cb(arg, text);
             is_explained = true;
         } else if (m->seat == ROSTER_SPARE) {
             (void)snprintf(
@@ -481,18 +479,18 @@ void membership_problems(const struct membership_facts *f,
                 "master %s is a spare, and protects nothing yet: only 1, 3 or 5 "
                 "masters vote",
                 m->host);
-            cb(arg, "masters/spare", text);
+            cb(arg, text);
         }
     }
     if (voters > 1 && membership_margin(f, 0) <= 0) {
-        cb(arg, "masters",
-           voters == 2 ? "no master may fail, because only two vote: add a third with "
-                         "'muster master token HOST'"
-                       : "no master may fail, because too few voting masters work");
+        cb(arg, voters == 2
+                    ? "no master may fail, because only two vote: add a third with "
+                      "'muster master token HOST'"
+                    : "no master may fail, because too few voting masters work");
     }
     membership_next(f, &step);
     if (step.kind == MEMBERSHIP_WAIT && !is_explained) {
-        cb(arg, "masters", step.text);
+        cb(arg, step.text);
     }
     roster_release(&step.next);
 }

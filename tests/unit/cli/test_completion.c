@@ -46,9 +46,9 @@ static void command_names_are_completed(void **state)
 {
     (void)state;
     check_words((const char *const[]){"muster", "a", NULL}, CLI_NOTHING,
-                "apply app alert agent ");
+                "apply app agent ");
     check_words((const char *const[]){"muster", "app", "s", NULL}, CLI_NOTHING,
-                "show set scale stats ");
+                "show set scale ");
     check_words((const char *const[]){"muster", "nothing", "", NULL}, CLI_NOTHING, "");
 }
 
