@@ -96,9 +96,12 @@ inc_core = [include_directories('core'), inc_lib]
 # If the web page is not built, the default of --api does not contain "ui".
 esbuild = find_program('esbuild', required: get_option('ui'))
 dep_wslay = cc.find_library('wslay', has_headers: 'wslay/wslay.h', required: get_option('ui'))
-has_react = fs.exists('/usr/share/nodejs/react-dom/package.json') and fs.exists('/usr/share/nodejs/xterm/package.json')
+has_react = true
+foreach module : ['react-dom', 'xterm', 'chart.js']
+    has_react = has_react and fs.exists('/usr/share/nodejs' / module / 'package.json')
+endforeach
 if get_option('ui').enabled() and not has_react
-    error('React or xterm.js is missing: install the packages node-react, node-react-dom and node-xterm, or use -Dui=disabled')
+    error('React, xterm.js or Chart.js is missing: install the packages node-react, node-react-dom, node-xterm and node-chart.js, or use -Dui=disabled')
 endif
 has_ui = esbuild.found() and has_react and dep_wslay.found() and (
     'all' in get_option('plugins') or 'api_ui' in get_option('plugins'))
@@ -123,11 +126,14 @@ muster_names = executable('muster-names', names_io_sources, include_directories:
 # The steps of backups and moves, which the extension `backups` starts.
 subdir('plugins/extension/backups/program')
 muster_volume = executable('muster-volume', volume_sources, include_directories: [inc_plugins, include_directories('plugins/extension/backups')],
-    link_with: mu_system, dependencies: [dep_common, dep_jansson], install: true, install_dir: libexecdir)
+    link_with: mu_system, dependencies: [dep_json_routes, dep_jansson], install: true, install_dir: libexecdir)
+# It sends one message of the extension `alerts`.
+muster_alert = executable('muster-alert', 'plugins/extension/alerts/program/main.c', include_directories: inc_plugins,
+    link_with: mu_system, dependencies: [loaded_deps, dep_jansson], install: true, install_dir: libexecdir)
 subdir('core')
 
 # The command line. Because of link_depends, everything that needs it also gets the daemon.
-muster = executable('muster', 'cli/main.c', include_directories: [inc_public, inc_lib, inc_cli], link_with: mu_cli, link_depends: [muster_daemon, container_link, fetcher_link, names_link, volume_link], install: true)
+muster = executable('muster', 'cli/main.c', include_directories: [inc_public, inc_lib, inc_cli], link_with: mu_cli, link_depends: [muster_daemon, container_link, fetcher_link, names_link, volume_link, alert_link], install: true)
 if get_option('tests') or get_option('fuzz') or get_option('contract')
     subdir('tests')
 endif

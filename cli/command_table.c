@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cli/alerts/alerts.h"
 #include "cli/apply/apply.h"
 #include "cli/commands/app_changes.h"
 #include "cli/commands/app_views.h"
@@ -23,6 +24,7 @@
 #include "cli/commands/transfer.h"
 #include "cli/commands/volumes.h"
 #include "cli/compose/compose.h"
+#include "cli/history/commands.h"
 #include "cli/host/init.h"
 #include "cli/host/join.h"
 #include "cli/host/reboot.h"
@@ -42,6 +44,12 @@
     (CLI_DEPLOYS | DEFINES | CLI_BIT(CLI_NAME) | CLI_BIT(CLI_INSTANCES) |                \
      CLI_BIT(CLI_CPUS) | CLI_BIT(CLI_MEM) | CLI_BIT(CLI_PORT) | CLI_BIT(CLI_VOLUME) |    \
      CLI_BIT(CLI_IMAGE) | CLI_BIT(CLI_NATIVE))
+
+#define READS_HISTORY                                                                    \
+    (CLI_BIT(CLI_ON_NODE) | CLI_BIT(CLI_HISTORY_SINCE) | CLI_BIT(CLI_NEWEST))
+#define STATS_TEXT                                                                       \
+    "A column shows the highest value of its time. Dots mean that nothing was "          \
+    "measured. ^ marks a release, and x a failed one."
 
 #define APPLIES                                                                          \
     (CLI_BIT(CLI_SOURCE) | CLI_BIT(CLI_PRUNE) | CLI_BIT(CLI_OWN_GROUP) |                 \
@@ -189,6 +197,15 @@ static const struct cli_command table[] = {
      .most = 1,
      .first = CLI_APP,
      .run = cli_app_restart},
+    {.name = "app stats",
+     .arguments = "APP",
+     .summary = "draw the requests, errors, CPU and memory of an app",
+     .text = STATS_TEXT,
+     .options = CLI_BIT(CLI_STATS_SINCE),
+     .least = 1,
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_app_stats},
     {.name = "app versions",
      .arguments = "APP",
      .summary = "list the versions of an app, what changed, and which ran well",
@@ -232,8 +249,12 @@ static const struct cli_command table[] = {
      .text = "With --follow, tasks that start later are shown too. If there are several "
              "tasks, each line begins with the name of its task.\n"
              "\n"
-             "  muster app logs -f --tail=20 web",
-     .options = LOGS,
+             "--grep and --since search running and ended tasks on all hosts. They print "
+             "the newest 1000 lines, or as many as --tail says.\n"
+             "\n"
+             "  muster app logs -f --tail=20 web\n"
+             "  muster app logs web --grep='error|panic' --since=2h",
+     .options = LOGS | CLI_BIT(CLI_GREP) | CLI_BIT(CLI_LOGS_SINCE) | CLI_BIT(CLI_CONTEXT),
      .least = 1,
      .most = 1,
      .first = CLI_APP,
@@ -332,10 +353,10 @@ static const struct cli_command table[] = {
     {.name = "task list",
      .arguments = "[APP|GROUP]",
      .summary = "list the tasks, with their hosts and ports",
-     .options = CLI_BIT(CLI_ON_NODE),
+     .options = READS_HISTORY | CLI_BIT(CLI_ENDED),
      .most = 1,
      .first = CLI_APP,
-     .run = cli_task_list},
+     .run = cli_task_list_or_ended},
     {.name = "task show",
      .arguments = "TASK",
      .summary = "show a task of any framework, with its warnings and its history",
@@ -408,6 +429,15 @@ static const struct cli_command table[] = {
      .most = 1,
      .first = CLI_NODE,
      .run = cli_node_show},
+    {.name = "node stats",
+     .arguments = "HOST",
+     .summary = "draw the requests, errors, CPU and memory of a host",
+     .text = STATS_TEXT,
+     .options = CLI_BIT(CLI_STATS_SINCE),
+     .least = 1,
+     .most = 1,
+     .first = CLI_NODE,
+     .run = cli_node_stats},
     {.name = "node drain",
      .arguments = "HOST",
      .summary = "move all tasks away from a host, and wait until it is free",
@@ -738,6 +768,16 @@ static const struct cli_command table[] = {
      .most = 1,
      .first = CLI_DEPLOYMENT,
      .run = cli_deployment_cancel},
+    {.name = "history",
+     .arguments = "[APP|GROUP]",
+     .summary = "list who changed what, releases, ended tasks and lost hosts",
+     .text = "The history outlives restarts and failovers, and includes deleted apps.\n"
+             "\n"
+             "  muster history shop --since=7d --user=alice",
+     .options = READS_HISTORY | CLI_BIT(CLI_BY_USER),
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_history},
     {.name = "events",
      .arguments = "[APP]",
      .summary = "print what happens in the cluster, live",
@@ -745,6 +785,55 @@ static const struct cli_command table[] = {
      .most = 1,
      .first = CLI_APP,
      .run = cli_events},
+    {.name = "alert add",
+     .arguments = "NAME",
+     .summary = "name a receiver of alerts, or replace it",
+     .text = "The URL is a secret, so it comes from a file, and nobody can read it back. "
+             "For mail, it is smtp://HOST:587 or smtps://HOST.\n"
+             "\n"
+             "  muster alert add team --kind=slack --url-file=slack-url\n"
+             "  muster alert add shop --kind=ntfy --url-file=topic-url --apps=/shop",
+     .options = CLI_BIT(CLI_ALERT_KIND) | CLI_BIT(CLI_ALERT_URL) |
+                CLI_BIT(CLI_ALERT_APPS) | CLI_BIT(CLI_ALERT_FROM) |
+                CLI_BIT(CLI_ALERT_TO) | CLI_BIT(CLI_ALERT_USER) |
+                CLI_BIT(CLI_ALERT_PASSWORD) | CLI_BIT(CLI_ALERT_TRUST),
+     .least = 1,
+     .most = 1,
+     .first = CLI_TEXT,
+     .run = cli_alert_add},
+    {.name = "alert list",
+     .arguments = "",
+     .summary = "list the receivers, the alerts and the muted apps",
+     .run = cli_alert_list},
+    {.name = "alert test",
+     .arguments = "NAME",
+     .summary = "send a test message to a receiver",
+     .least = 1,
+     .most = 1,
+     .first = CLI_TEXT,
+     .run = cli_alert_test},
+    {.name = "alert mute",
+     .arguments = "APP",
+     .summary = "send no new alerts of an app for a while",
+     .options = CLI_BIT(CLI_ALERT_FOR),
+     .least = 1,
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_alert_mute},
+    {.name = "alert unmute",
+     .arguments = "APP",
+     .summary = "send the alerts of an app again",
+     .least = 1,
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_alert_mute},
+    {.name = "alert remove",
+     .arguments = "NAME",
+     .summary = "remove a receiver of alerts",
+     .least = 1,
+     .most = 1,
+     .first = CLI_TEXT,
+     .run = cli_alert_remove},
     {.name = "backup save",
      .arguments = "FILE",
      .summary = "write the whole state of the cluster to a file",

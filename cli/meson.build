@@ -1,4 +1,5 @@
 cli_sources = files(
+    'alerts/alerts.c',
     'apply/apply.c',
     'apply/diff_text.c',
     'apply/faults.c',
@@ -21,6 +22,7 @@ cli_sources = files(
     'commands/files.c',
     'commands/job_transfer.c',
     'commands/login.c',
+    'commands/log_search.c',
     'commands/logs.c',
     'commands/network.c',
     'commands/old_versions.c',
@@ -79,6 +81,8 @@ cli_sources = files(
     'documents/yaml_reader.c',
     'fields.c',
     'help.c',
+    'history/commands.c',
+    'history/graphs.c',
     'host/init.c',
     'host/join.c',
     'host/local.c',

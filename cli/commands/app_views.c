@@ -135,6 +135,11 @@ static bool holds_only(const json_t *row)
 /* Add the row of an app. The last column shows why the app is in its state, because
  * people look for that first. If there is no problem, the column shows the app's program,
  * by which people recognise the app. */
+static const char *status_word(const json_t *row)
+{
+    return cli_text(row, cli_text(row, "symptom")[0] != '\0' ? "symptom" : "status");
+}
+
 static void add_app(struct cli_table *t, const json_t *row)
 {
     char amount[CLI_AMOUNT_TEXT];
@@ -142,7 +147,7 @@ static void add_app(struct cli_table *t, const json_t *row)
     const char *why = cli_text(row, "why");
     int unhealthy = (int)cli_integer(row, "unhealthy");
     cli_table_add(t, CLI_BOLD, cli_text(row, "id"));
-    cli_table_add(t, colour_of(status), status);
+    cli_table_add(t, colour_of(status), status_word(row));
     if (holds_only(row)) {
         cli_table_add(t, CLI_DIM, "volumes");
     } else {
@@ -331,7 +336,7 @@ static void say_app(struct cli_session *s, const json_t *row)
     const char *image = cli_text(row, "image");
     const char *cmd = cli_text(row, "cmd");
     cli_say(s, "%-10s %s", "App", cli_text(row, "id"));
-    cli_say(s, "%-10s %s", "Status", cli_text(row, "status"));
+    cli_say(s, "%-10s %s", "Status", status_word(row));
     say_why(s, row);
     /* Without health checks, the number of healthy instances is unknown. */
     if (holds_only(row)) {
@@ -588,6 +593,9 @@ static void add_version(struct cli_table *t, const json_t *version, bool is_curr
     char age[CLI_AMOUNT_TEXT];
     const char *release = cli_text(version, "release");
     MU_AUTO_BUF(changes, TEXT_MAX);
+    if (!cli_is(version, "author", "")) {
+        (void)mu_buf_printf(&changes, "by %s: ", cli_text(version, "author"));
+    }
     put_short_digests(version, &changes);
     cli_changes_text(version, &changes);
     cli_table_addf(t, is_current ? CLI_BOLD : CLI_PLAIN, "%d%s",
@@ -642,9 +650,14 @@ int cli_app_versions(struct cli_session *s)
         cli_print_table(s, &t);
         json_array_foreach (json_object_get(answer, "versions"), i, one) {
             const json_t *failure = json_object_get(one, "failure");
+            const json_t *traffic = json_object_get(one, "traffic");
             if (failure != NULL) {
                 cli_say(s, "Version %d has failed. %s", (int)cli_integer(one, "number"),
                         cli_text(failure, "reason"));
+            } else if (traffic != NULL &&
+                       (i == 0 || cli_is(traffic, "verdict", "worse"))) {
+                cli_say(s, "Version %d: %s", (int)cli_integer(one, "number"),
+                        cli_text(traffic, "text"));
             }
         }
         if (cli_integer(answer, "rollback") > 0) {

@@ -17,6 +17,7 @@
 #include <muster/time.h>
 
 #include "base/alloc.h"
+#include "cli/commands/log_search.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/connection/client.h"
@@ -54,7 +55,8 @@ struct source {
     uint64_t retry_ms;  /* when to open the stream; 0: never */
     /* When the source last had a working stream. Retries end a fixed time after that. */
     uint64_t answered_ms;
-    bool is_lost; /* the user has been notified of the retries */
+    bool is_lost;      /* the user has been notified of the retries */
+    bool is_forgotten; /* the leader or the agent does not know the task */
 };
 
 struct cli_logs {
@@ -216,6 +218,11 @@ static void on_end(void *arg, const struct cli_stream_end *end)
         end_of_run_source(so, end);
         return;
     }
+    if (end->status == 404 && end->refusal.s[0] == '\0' && !so->is_forgotten) {
+        so->is_forgotten = true;
+        so->retry_ms = rt_clock_now_ms();
+        return;
+    }
     /* The master has accepted this stream, so the stream has worked until now, even if
      * the task has written nothing for hours. */
     if (end->status == 200) {
@@ -277,12 +284,15 @@ static void open_source(struct source *so)
     mu_auto_free char *query =
         mu_xasprintf("stream=%s%s%s", so->stream, l->follows ? "&follow=true" : "", from);
     mu_auto_free char *path = NULL;
-    if (l->of_run == NULL) {
+    json_auto_t *place = so->is_forgotten ? cli_find_sandbox(l->s, so->task) : NULL;
+    if (l->of_run == NULL && place == NULL) {
         path = mu_xasprintf("/muster/tasks/%s/output?%s", task, query);
     } else {
         /* A new leader does not know the tasks that had ended, so name their place. */
-        mu_auto_free char *agent = cli_encode(l->of_run->agent_id);
-        mu_auto_free char *framework = cli_encode(l->of_run->framework_id);
+        mu_auto_free char *agent =
+            cli_encode(place != NULL ? cli_text(place, "agent_id") : l->of_run->agent_id);
+        mu_auto_free char *framework = cli_encode(
+            place != NULL ? cli_text(place, "framework_id") : l->of_run->framework_id);
         path =
             mu_xasprintf("/muster/nodes/%s/agent/muster/tasks/%s/output?%s&framework=%s",
                          agent, task, query, framework);
@@ -493,6 +503,10 @@ int cli_app_logs(struct cli_session *s)
 {
     struct cli_logs l = {.s = s, .follows = cli_has(&s->args, CLI_FOLLOW)};
     mu_auto_free char *id = cli_app_id(s->args.words.v[0]);
+    if (cli_has(&s->args, CLI_GREP) || cli_has(&s->args, CLI_LOGS_SINCE) ||
+        cli_has(&s->args, CLI_CONTEXT)) {
+        return cli_search_logs(s, id);
+    }
     json_t *app;
     int status = view_app(s, id, &app);
     if (status != CLI_DONE) {

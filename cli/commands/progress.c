@@ -187,11 +187,13 @@ static int look_at_deployment(void *arg)
 
 static void print_result(struct follow *f, const char *result)
 {
+    json_t *traffic = json_object_get(f->outcome, "traffic");
     /* "s*" leaves out the member `app` if the change concerns several apps. */
-    cli_print_json(f->s,
-                   json_pack("{s:s*, s:s, s:s, s:s, s:O*}", "app", f->app, "deploymentId",
-                             f->deployment, "version", f->version, "result", result,
-                             "failure", json_object_get(f->outcome, "failure")));
+    cli_print_json(f->s, json_pack("{s:s*, s:s, s:s, s:s, s:O*, s:O*}", "app", f->app,
+                                   "deploymentId", f->deployment, "version", f->version,
+                                   "result", result, "failure",
+                                   json_object_get(f->outcome, "failure"), "traffic",
+                                   json_array_size(traffic) > 0 ? traffic : NULL));
 }
 
 /* If the app's command is wrong, its task ends right after it starts, but by then the
@@ -388,6 +390,21 @@ static int report_early_end(struct follow *f)
     return CLI_FAILED;
 }
 
+static void report_traffic(const struct follow *f)
+{
+    size_t i;
+    json_t *one;
+    json_array_foreach (json_object_get(f->outcome, "traffic"), i, one) {
+        const char *app = cli_text(one, "app"), *text = cli_text(one, "text");
+        if (cli_is(one, "verdict", "worse")) {
+            cli_say(f->s, "Warning: %s: %s To go back: muster app rollback %s", app, text,
+                    app);
+        } else {
+            cli_say(f->s, "%s: %s", app, text);
+        }
+    }
+}
+
 static int report(struct follow *f, int status)
 {
     struct cli_session *s = f->s;
@@ -493,6 +510,9 @@ int cli_follow_change(struct cli_session *s,
         cli_status_line_clear(&f.status);
         bool is_over = status == CLI_DONE;
         status = report(&f, status);
+        if (!s->wants_json) {
+            report_traffic(&f);
+        }
         if (is_over && goal != CLI_APP_STAYS) {
             cli_warn_of_hosts_behind(s);
         }

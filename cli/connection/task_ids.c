@@ -47,6 +47,22 @@ static int refuse(struct cli_session *s, const char *text, const json_t *tasks)
     return CLI_NOT_FOUND;
 }
 
+json_t *cli_find_sandbox(struct cli_session *s, const char *text)
+{
+    mu_auto_free char *encoded = cli_encode(text);
+    mu_auto_free char *path = mu_xasprintf("/muster/logs?task=%s", encoded);
+    struct cli_answer answer = {0};
+    struct mu_error err;
+    json_auto_t *json = NULL;
+    if (strchr(text, '.') != NULL &&
+        cli_client_call(s->client, "GET", path, NULL, &answer, &err) == 0) {
+        json = json_loadb(mu_buf_str(&answer.body), answer.body.len, 0, NULL);
+    }
+    mu_buf_release(&answer.body);
+    const json_t *tasks = json_object_get(json, "tasks");
+    return json_array_size(tasks) == 1 ? json_incref(json_array_get(tasks, 0)) : NULL;
+}
+
 /* No live task fits. The master also knows the short names of tasks that have ended. */
 static int
 find_ended(struct cli_session *s, const char *text, const json_t *live, char **out_id)
@@ -62,7 +78,12 @@ find_ended(struct cli_session *s, const char *text, const json_t *live, char **o
         cli_error(s, "%s", cli_text(r.json, "message"));
         status = CLI_USAGE;
     } else if (status == CLI_DONE) {
-        status = refuse(s, text, live);
+        json_auto_t *place = cli_find_sandbox(s, text);
+        if (place != NULL) {
+            *out_id = mu_xstrdup(cli_text(place, "id"));
+        } else {
+            status = refuse(s, text, live);
+        }
     }
     cli_reply_release(&r);
     return status;

@@ -17,6 +17,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include <muster/notices.h>
+
 #include "access/acls.h"
 #include "access/rate_limits.h"
 #include "access/throttle.h"
@@ -501,6 +503,16 @@ static bool on_check(void *arg,
     return true;
 }
 
+void access_tell_change(void *host, const struct http_visit *v, int status)
+{
+    /* Most calls of the operator API only read, so that API tells its changes itself. */
+    if (status < 300 && permissions_realm(v->action) == ACCESS_CHANGE &&
+        v->action != MU_ACTION_OPERATE) {
+        const struct mu_notice n = {sizeof(n), "change", "", .request = v->request};
+        mu_notice_tell(host, &n);
+    }
+}
+
 /* Write the audit line. Agents and frameworks call their master all the time, so their
  * requests are logged only if they were refused. */
 static void on_answered(void *arg, const struct http_visit *v, int status)
@@ -529,6 +541,7 @@ static void on_answered(void *arg, const struct http_visit *v, int status)
                "principal=%s method=%s path=%.500s from=%s status=%d", who, r->method,
                r->path, r->peer, status);
     }
+    access_tell_change((void *)(uintptr_t)h, v, status);
 }
 
 /* ---- new credentials and rules ---- */

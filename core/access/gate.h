@@ -43,6 +43,8 @@ void access_gate_change(struct access_gate *g,
                         struct http_server *http);
 /* For http_server_set_gate(). */
 struct http_gate access_gate_functions(struct access_gate *g);
+/* Tell the history of a change. It is `answered` of a server that checks nothing. */
+void access_tell_change(void *host, const struct http_visit *v, int status);
 /* Let custom executors call the operator API of this agent with their own tokens, which
  * are signed with this key. An executor may access only its own container. Its principal
  * is MU_PRINCIPAL_EXECUTOR followed by the id of the container. The key must stay valid.

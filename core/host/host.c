@@ -657,20 +657,21 @@ static void each_problem(void *instance, mu_problem_cb cb, void *arg)
     const struct rt_host *host = instance;
     for (size_t i = 0; i < host->offers.count; i++) {
         const struct offer *o = &host->offers.v[i];
-        if (strcmp(o->name, MU_PROBLEMS_INTERFACE) == 0) {
-            ((const struct mu_problem_calls *)o->table)->each(o->instance, cb, arg);
+        const struct mu_problem_calls *calls = o->table;
+        if (strcmp(o->name, MU_PROBLEMS_INTERFACE) == 0 && calls->each != NULL) {
+            calls->each(o->instance, cb, arg);
         }
     }
 }
 
-static void each_problem_for(void *instance, const char *who, mu_problem_cb cb, void *arg)
+static void each_problem_for(void *instance, const struct mu_problem_reader *reader)
 {
     const struct rt_host *host = instance;
     for (size_t i = 0; i < host->offers.count; i++) {
         const struct mu_problem_calls *calls = host->offers.v[i].table;
         if (strcmp(host->offers.v[i].name, MU_PROBLEMS_INTERFACE) == 0 &&
             MU_HAS(struct mu_problem_calls, calls, each_for) && calls->each_for != NULL) {
-            calls->each_for(host->offers.v[i].instance, who, cb, arg);
+            calls->each_for(host->offers.v[i].instance, reader);
         }
     }
 }

@@ -388,6 +388,9 @@ static int set_gate(struct access_setup *s, struct mu_error *err)
     bool has_people =
         s->now.users != NULL || s->now.http_users != NULL || s->now.token_key != NULL;
     if (status < 0 || (!has_people && s->now.acls == NULL && s->now.rates == NULL)) {
+        const struct http_gate open = {.answered = access_tell_change,
+                                       .arg = (void *)(uintptr_t)s->host};
+        http_server_set_gate(s->http, &open);
         return status;
     }
     status = digest_start(err);

@@ -26,6 +26,7 @@ static void on_visible_task(void *arg, const void *row)
     if (s->visible++ == 0) {
         (void)snprintf(s->place.agent_id, sizeof(s->place.agent_id), "%s",
                        t->info->agent_id.s);
+        s->place.framework_id = t->info->framework_id;
         s->place.has_ended = t->completed;
     }
     s->is_forbidden = s->is_forbidden || !plug_may_with_task(s->viewer, s->action, t);
@@ -55,4 +56,16 @@ enum plug_permission plug_task_place(const struct plug_viewer *v,
     return s.visible == 0 || s.visible < s.all ? PLUG_UNKNOWN
            : s.is_forbidden                    ? PLUG_FORBIDDEN
                                                : PLUG_ALLOWED;
+}
+
+bool plug_may_read_forgotten(const struct plug_viewer *v, const char *app)
+{
+    /* The directory "marathon-web.UUID" may be that of a custom executor of /web. */
+    static const char prefix[] = "/marathon-";
+    return plug_may(v, MU_ACTION_VIEW_FRAMEWORKS, NULL) &&
+           plug_may(v, MU_ACTION_VIEW_TASKS, NULL) &&
+           plug_may(v, MU_ACTION_ACCESS_SANDBOXES, NULL) &&
+           (app[0] == '\0' ||
+            plug_may(v, MU_ACTION_VIEW_APPS,
+                     strncmp(app, prefix, strlen(prefix)) == 0 ? NULL : app));
 }

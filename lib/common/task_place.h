@@ -16,6 +16,7 @@ enum plug_permission {
 
 struct plug_task_place {
     char agent_id[sizeof(struct mu_agent_id)]; /* "": not known */
+    struct mu_framework_id framework_id;
     bool has_ended;
 };
 
@@ -26,5 +27,8 @@ enum plug_permission plug_task_place(const struct plug_viewer *v,
                                      const char *task_id,
                                      enum mu_action action,
                                      struct plug_task_place *out);
+/* Return true if the viewer may read the output of the app's tasks, whichever system
+ * user they have had. If app is "", only the rights for the users are checked. */
+bool plug_may_read_forgotten(const struct plug_viewer *v, const char *app);
 
 #endif

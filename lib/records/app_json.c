@@ -288,6 +288,9 @@ static void release_policy_encode(struct mu_jw *w, const struct mu_app *a)
     mu_jw_opt_uint(w, "canaries", p->canaries);
     mu_jw_opt_uint(w, "watch", p->watch_ms);
     mu_jw_opt_uint(w, "deadline", p->deadline_ms);
+    mu_jw_opt_uint(w, "traffic_action", a->traffic_action);
+    mu_jw_opt_uint(w, "traffic_min_requests", a->traffic_min_requests);
+    mu_jw_opt_uint(w, "traffic_slow_ms", a->traffic_slow_ms);
     if (a->jobs_before.count > 0) {
         mu_jw_key(w, "before");
         mu_strings_encode(w, &a->jobs_before);
@@ -307,6 +310,10 @@ release_policy_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app *a)
         out->canaries = (uint32_t)mu_jr_uint(r, p, "canaries", UINT32_MAX);
         out->watch_ms = mu_jr_uint(r, p, "watch", INT64_MAX);
         out->deadline_ms = mu_jr_uint(r, p, "deadline", INT64_MAX);
+        a->traffic_action = (uint32_t)mu_jr_uint(r, p, "traffic_action", MU_TRAFFIC_OFF);
+        a->traffic_min_requests =
+            (uint32_t)mu_jr_uint(r, p, "traffic_min_requests", UINT32_MAX);
+        a->traffic_slow_ms = (uint32_t)mu_jr_uint(r, p, "traffic_slow_ms", UINT32_MAX);
         mu_strings_decode(r, p, "before", &a->jobs_before);
     }
 }

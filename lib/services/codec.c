@@ -28,6 +28,7 @@ static const char *const line_types[] = {
     [SVC_LINE_TOLD] = "told",
     [SVC_LINE_PROBE] = "probe",
     [SVC_LINE_PATH] = "path",
+    [SVC_LINE_REQUESTS] = "requests",
 };
 static const char *const path_states[] = {[SVC_PATH_UNKNOWN] = "unknown",
                                           [SVC_PATH_GOOD] = "good",
@@ -353,6 +354,8 @@ void svc_encode_service(struct mu_buf *out, const struct svc_service *s, uint64_
     put_flag(&w, "closed", s->is_closed);
     put_texts(&w, "reachable_from", &s->reachable_from);
     put_texts(&w, "aliases", &s->aliases);
+    put_number(&w, "slow_ms", s->slow_ms);
+    put_flag(&w, "release", s->has_release);
     encode_udp_ports(&w, s);
     plug_kv_array(&w, "ports");
     for (size_t k = 0; k < capped(s->port_count); k++) {
@@ -383,6 +386,9 @@ static struct svc_service *decode_service(const json_t *o, const char **bad)
     s->is_closed = get_flag(o, "closed", bad);
     copy_texts(o, "reachable_from", svc_is_id, &s->reachable_from, bad);
     copy_texts(o, "aliases", svc_is_name, &s->aliases, bad);
+    s->slow_ms =
+        (uint32_t)as_number(get_member(o, "slow_ms"), "slow_ms", UINT32_MAX, bad);
+    s->has_release = get_flag(o, "release", bad);
     decode_udp_ports(o, s, bad);
     const json_t *ports = get_list(o, "ports", bad);
     s->port_count = json_array_size(ports);
@@ -625,6 +631,10 @@ void svc_encode_line(struct mu_buf *out, const struct svc_line *line)
     put_number(&w, "https_port", line->https_port);
     put_number(&w, "open", line->open);
     put_number(&w, "probe", line->probe);
+    plug_kv_optional(&w, "agent", line->agent_id);
+    put_number(&w, "requests", line->requests);
+    put_number(&w, "bad", line->bad);
+    put_number(&w, "slow", line->slow);
     if (line->type == SVC_LINE_PATH) {
         mu_jw_kv_string(&w, "path", path_states[line->path]);
         put_number(&w, "mtu", line->mtu);
@@ -652,6 +662,17 @@ static void decode_plain(const json_t *o, struct svc_line *line, const char **ba
         line->mtu = get_port(o, "mtu", bad);
         line->round_trip_us = get_number(o, "round_trip_us", bad);
     }
+}
+
+static void decode_requests(const json_t *o, struct svc_line *line, const char **bad)
+{
+    line->service_id = get_text(o, "service", svc_is_id, bad);
+    line->agent_id = get_text(o, "agent", svc_is_id, bad);
+    line->requests =
+        as_number(get_member(o, "requests"), "requests", SVC_REQUESTS_MAX, bad);
+    require(bad, "requests", line->requests > 0);
+    line->bad = as_number(get_member(o, "bad"), "bad", (int64_t)line->requests, bad);
+    line->slow = as_number(get_member(o, "slow"), "slow", (int64_t)line->requests, bad);
 }
 
 static void drop_entries(struct svc_line *line)
@@ -682,7 +703,7 @@ int svc_decode_line(const char *text,
                 out->id != NULL || type == SVC_LINE_PING || type == SVC_LINE_BEGIN ||
                     type == SVC_LINE_END || type == SVC_LINE_APPLIED ||
                     type == SVC_LINE_ASK || type == SVC_LINE_TOLD ||
-                    type == SVC_LINE_PROBE);
+                    type == SVC_LINE_PROBE || type == SVC_LINE_REQUESTS);
     }
     if (type == SVC_LINE_SERVICE) {
         out->service = decode_service(o, &bad);
@@ -693,6 +714,8 @@ int svc_decode_line(const char *text,
     } else if (type == SVC_LINE_NODE) {
         out->node = decode_node(o, &bad);
         instead = SVC_LINE_NODE_GONE;
+    } else if (type == SVC_LINE_REQUESTS) {
+        decode_requests(o, out, &bad);
     } else if (type != SVC_LINE_SKIPPED) {
         decode_plain(o, out, &bad);
     }

@@ -17,6 +17,7 @@
 
 enum svc_limits {
     SVC_LINE_MAX = 1024 * 1024,
+    SVC_REQUESTS_MAX = 100 * 1000 * 1000, /* in one line */
     SVC_TEXT_MAX = 1024, /* an id, a path or a text; the encoder cuts longer free texts */
     SVC_LIST_MAX = 4096, /* the encoder cuts longer lists */
     SVC_PING_MS = 5000,  /* each side of the feed sends a line at least this often */
@@ -63,7 +64,11 @@ enum svc_line_type {
     SVC_LINE_PROBE, /* from the leader; probe: try all peers, and answer with this */
     /* From a host; id: the peer's agent; path, mtu, round_trip_us; probe (0: the host has
      * noticed a change by itself). A new connection starts with all paths unknown. */
-    SVC_LINE_PATH
+    SVC_LINE_PATH,
+
+    /* From a host: requests, bad and slow since its last such line. Either id: an
+     * instance, and its agent_id. Or service_id: the requests have found no instance. */
+    SVC_LINE_REQUESTS
 };
 
 enum svc_path {
@@ -77,7 +82,7 @@ enum svc_path {
 struct svc_line {
     uint32_t type;
     uint64_t number; /* any line from the leader may have one; 0: none */
-    const char *id, *service_id;
+    const char *id, *service_id, *agent_id;
     /* SVC_LINE_HELLO: the host's --gateway_groups, with commas; NULL: none */
     const char *text;
     bool has_names, is_gateway;
@@ -87,6 +92,7 @@ struct svc_line {
     const char *gateway_ip;
     uint16_t http_port, https_port;
     uint64_t open;
+    uint64_t requests, bad, slow;
     uint64_t probe, round_trip_us;
     uint32_t path; /* enum svc_path */
     uint16_t mtu;

@@ -29,6 +29,7 @@ static bool same_service(const struct svc_service *a, const struct svc_service *
         a->port_count == b->port_count && a->udp_port_count == b->udp_port_count &&
         mu_strings_equal(&a->aliases, &b->aliases) &&
         plug_same_text(a->member, b->member) && a->is_closed == b->is_closed &&
+        a->slow_ms == b->slow_ms && a->has_release == b->has_release &&
         mu_strings_equal(&a->reachable_from, &b->reachable_from);
     for (size_t k = 0; is_same && k < a->udp_port_count; k++) {
         is_same = plug_same_text(a->udp_ports[k].id, b->udp_ports[k].id) &&
@@ -50,6 +51,8 @@ struct svc_service *svc_service_clone(const struct svc_service *s)
     c->address = mu_xstrdup(s->address);
     c->member = mu_xstrdup(s->member);
     c->is_closed = s->is_closed;
+    c->slow_ms = s->slow_ms;
+    c->has_release = s->has_release;
     mu_strings_copy(&c->aliases, &s->aliases);
     mu_strings_copy(&c->reachable_from, &s->reachable_from);
     c->udp_port_count = s->udp_port_count;

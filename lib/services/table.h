@@ -78,6 +78,8 @@ struct svc_service {
     char *member;
     bool is_closed;
     struct mu_strings reachable_from;
+    uint32_t slow_ms; /* a later answer counts as slow; 0: MU_SLOW_MS */
+    bool has_release; /* hosts report its requests each second */
 };
 
 enum svc_state {

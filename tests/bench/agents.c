@@ -1,7 +1,7 @@
 /* Simulates many agents, which put load on a real master over HTTP.
  *
  *   agents --count=N --master=HOST:PORT[,HOST:PORT...] [--first=N]
- *          [--forget | --finish]
+ *          [--forget | --finish] [--usage]
  *
  * The simulated hosts are numbered, beginning with --first. Two copies of this program
  * that use the same master need different numbers.
@@ -12,7 +12,8 @@
  * of the list or where a redirect sends it. With --forget, the agents need little memory,
  * because they do not store their tasks. So they cannot kill a task, or report it when
  * they register again. With --finish, a task succeeds as soon as its start is
- * acknowledged, and the program prints its id.
+ * acknowledged, and the program prints its id. With --usage, the agents report what their
+ * tasks use, as long as the master asks for that.
  *
  * The program prints a line when all agents are registered, and when the first of them is
  * cut off. SIGTERM ends it.
@@ -39,6 +40,7 @@
 #define TURN_MS 50u
 /* A real agent waits up to a tenth of --registration_backoff_factor before it reports. */
 #define SPREAD_MS 100u
+#define USAGE_MS 15000u
 
 struct world;
 
@@ -51,6 +53,8 @@ struct fake_agent {
     struct mu_timer *turn;   /* when it expires, the agent tries the next master */
     struct mu_timer *spread; /* when it expires, the agent reports on `offered` */
     uint64_t offered;
+    struct mu_timer *usage;
+    uint64_t usage_until_ms;
     unsigned addresses; /* how many it has tried to give out */
     MU_VEC(struct mu_task_record) tasks;
     MU_VEC(struct mu_framework_info) frameworks;
@@ -65,7 +69,7 @@ struct world {
     struct fake_agent *agents;
     size_t count, registered, tasks, stopped;
     uint64_t since_ms;
-    bool is_ending, is_forgetful, is_finishing;
+    bool is_ending, is_forgetful, is_finishing, is_measuring;
     uv_signal_t end;
 };
 
@@ -232,6 +236,28 @@ end_task(struct fake_agent *a, uint64_t link, const struct mu_task_id *id, uint3
     return false;
 }
 
+static void send_usage(void *arg)
+{
+    struct fake_agent *a = arg;
+    const struct mu_host *h = a->w->host;
+    const struct mu_usage_sample sample = {h->wall_ms(h), 4000000, 5, 1};
+    a->usage = NULL;
+    if (!a->is_registered || h->now_ms(h) >= a->usage_until_ms) {
+        return;
+    }
+    struct mu_msg m;
+    mu_msg_init(&m, MU_MSG_USAGE);
+    m.agent_id = a->info.id;
+    mu_msg_add_usage(&m, NULL, NULL, &sample);
+    for (size_t i = 0; i < a->tasks.count; i++) {
+        const struct mu_task_status *s = &a->tasks.v[i].status;
+        mu_msg_add_usage(&m, s->task_id.s, s->framework_id.s, &sample);
+    }
+    link_client_send(a->link, a->offered, &m);
+    mu_msg_release(&m);
+    a->usage = h->timer_start(h, USAGE_MS, send_usage, a);
+}
+
 static void on_message(void *arg, uint64_t link, const struct mu_msg *msg)
 {
     struct fake_agent *a = arg;
@@ -253,8 +279,15 @@ static void on_message(void *arg, uint64_t link, const struct mu_msg *msg)
             (void)fflush(stdout);
         }
         break;
+    case MU_MSG_WANT_USAGE:
+        a->usage_until_ms = a->w->host->now_ms(a->w->host) + msg->heartbeat_ms;
+        if (a->usage == NULL) {
+            send_usage(a);
+        }
+        break;
     case MU_MSG_PING:
         mu_msg_init(&pong, MU_MSG_PONG);
+        pong.abilities = a->info.abilities;
         link_client_send(a->link, link, &pong);
         mu_msg_release(&pong);
         break;
@@ -294,6 +327,7 @@ static void on_end(uv_signal_t *handle, int signum)
     for (size_t i = 0; i < w->count; i++) {
         w->host->timer_cancel(w->host, w->agents[i].turn);
         host_timer_stop(w->host, &w->agents[i].spread);
+        host_timer_stop(w->host, &w->agents[i].usage);
         link_client_stop(w->agents[i].link, on_stopped, w);
     }
 }
@@ -309,6 +343,7 @@ static void make_agent(struct world *w, size_t i, size_t number)
                               number & 255);
     a->info.version = mu_xstrdup("bench");
     a->info.port = 5051;
+    a->info.abilities = w->is_measuring ? MU_CAN_USAGE : 0;
     int rc = mu_resources_parse("cpus:16;mem:65536;disk:100000;ports:[31000-32000]", "*",
                                 &a->info.resources, &err);
     MU_ASSERT(rc == 0);
@@ -348,6 +383,8 @@ int main(int argc, char **argv)
             w.is_forgetful = true;
         } else if (strcmp(argv[i], "--finish") == 0) {
             w.is_finishing = true;
+        } else if (strcmp(argv[i], "--usage") == 0) {
+            w.is_measuring = true;
         }
     }
     for (char *rest = masters, *one; (one = strsep(&rest, ",")) != NULL;) {

@@ -203,6 +203,7 @@ static void report(const struct bench *b)
 static void on_time(uv_timer_t *timer)
 {
     *(bool *)timer->data = true;
+    uv_stop(timer->loop); /* or this turn may still wait for an event */
 }
 
 static void wait_for(struct bench *b, uint64_t ms)

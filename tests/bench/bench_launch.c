@@ -41,6 +41,7 @@ static void on_patience(uv_timer_t *timer)
 {
     struct bench *b = timer->data;
     b->is_late = true;
+    uv_stop(timer->loop); /* or this turn may still wait for an event */
 }
 
 static void turn(struct bench *b, const char *what)

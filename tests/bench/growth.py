@@ -36,9 +36,9 @@ class World:
                                       pathlib.Path(directory, "master.log"))
         self.started = []
 
-    def start_agents(self, first, count, others=0):
+    def start_agents(self, first, count, others=0, options=()):
         program = os.path.join(os.environ["MUSTER_BENCH_BUILD"], "tests/bench/agents")
-        self.started.append(subprocess.Popen([program, f"--first={first}", f"--count={count}", f"--master=127.0.0.1:{self.port}"],
+        self.started.append(subprocess.Popen([program, f"--first={first}", f"--count={count}", f"--master=127.0.0.1:{self.port}", *options],
                                              stdout=subprocess.DEVNULL))
         cluster.wait(lambda: cluster.request(self.port, "GET", "/state")[2]["activated_slaves"] == first + count + others, "the agents register", 120)
 

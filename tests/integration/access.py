@@ -17,8 +17,8 @@ FRAMEWORKS = "frameworks"  # the master decides by the roles in the call: framew
 REALMS = {1: OPEN, 2: READ, 3: CHANGE, 4: READ, 5: CHANGE, 6: READ, 7: READ, 8: READ, 9: CHANGE, 10: READ, 11: READ, 12: READ, 13: MEMBERS, 14: MEMBERS, 16: FRAMEWORKS,
           22: READ, 24: READ, 26: CHANGE, 56: CHANGE}
 TICKET = "/api/v1/secrets-ticket"  # only the answer to the agent's own question is welcome there
-# No person may use these. The second is for the agent's own master, and the third for an agent with the ticket of a move.
-FOR_NO_PERSON = {TICKET, "/muster/volume-steps", "/muster/volume-data"}
+# No person may use these. The second and the last are for the agent's own master, and the third for an agent with the ticket of a move.
+FOR_NO_PERSON = {TICKET, "/muster/volume-steps", "/muster/volume-data", "/muster/log-search"}
 STRICTER = {*FOR_NO_PERSON, "/muster/rebalance"}  # their handlers ask for more than the action of the route
 USERS = "agent a-secret\nops o-secret\nreader r-secret\n"
 NOBODY = {"principals": {"type": "NONE"}}
@@ -202,6 +202,7 @@ def marathons_http_credentials_flag_protects_both_ports():
                 status, headers, _ = request(port, "GET", "/muster/status", headers={"Authorization": ""})
                 check(status == 401, "a request without credentials gets 401", port, status)
             check(headers.get("WWW-Authenticate") == 'Basic realm="Our cluster"', "WWW-Authenticate has the realm of --http_realm", headers)
+            check(request(c.port, "GET", "/muster/history-rows", headers={"Authorization": ""})[0] == 403, "the masters' route is no way around the sign-in")
 
 
 def a_session_survives_a_restart_of_the_master():

@@ -347,6 +347,11 @@ def docker_containers(running_only=True):
     return found
 
 
+def use_cheaper_programs():
+    """Later processes find the wrappers of restic and containerd that save processor time."""
+    os.environ["PATH"] = f"{pathlib.Path(__file__).resolve().with_name('cheaper')}:{os.environ['PATH']}"
+
+
 def if_docker(test):
     """Return a list with the test if there is a Docker engine. Otherwise say that the test is left out, and return an empty list."""
     if not DOCKER_SOCKET:

@@ -10,6 +10,7 @@ import pathlib
 import pty
 import re
 import select
+import shutil
 import signal
 import struct
 import subprocess
@@ -183,6 +184,15 @@ def a_stuck_release_is_rolled_back_and_stays_in_the_history():
         check(c.app("shop/api")["healthChecks"][0]["command"] == {"value": "exit 1"}, "app set changes an element of a list")
         text = user.out("app", "why", "shop/api")
         check("a task of an earlier version" in text and "Failures" not in text and "oops" not in text, "app why tells an earlier version's failures apart", text)
+
+        wait(lambda: re.search(r"/shop/api +failed .*status 3", user.out("task", "list", "shop", "--ended")), "an ended task has its reason")
+        newest = user.json("history", "big", "--last=1")
+        check([e["app"] for e in newest["entries"]] == ["/big"] and newest["more"], "a deleted app keeps its history", newest)
+        check("no such entries" in user.out("history", "--user=a&b"), "--user selects entries")
+        check("need --ended" in user.error("task", "list", "--since=1h", code=2), "--since is not ignored")
+        check("no app /nothing" in user.error("app", "stats", "nothing", code=4), "an unknown app has no graphs")
+        Page("history.md", "how-to").run("muster history", before='muster() { set -- "${@/web/shop/api}"; command muster "${@/host1/127.0.0.1}"; }',
+                                         MUSTER_URL=user.env["MUSTER_URL"])
 
 
 def mistakes_get_a_hint_and_an_exit_status():
@@ -454,6 +464,7 @@ def commands_read_members_and_only_without_them_the_words_of_0_2():
             ("app create -", "every member:\n  x\n", refusal(400, "unknown-member", "Unknown member: x")),
             (f"task logs {task}", "needs a newer master", refusal(404, "no-route", "URI not found: /muster")),
             ("network", "has no private network", refusal(404, "no-route", "URI not found: /muster/network")),
+            ("history", "keeps no history", refusal(404, "no-route", "URI not found: /muster/timeline")),
             ("job delete j", "with --force", refusal(409, "active-runs", "The job 'j' has active runs. Wait for them, stop them, or delete the job with force=true.")),
             ("diff -f -", "Write container:", member(422, fault, "unknownIn", "apps", "errors", "Muster's apps have no such member.")),
             ("apply -f - --detach", "needs the secret p", member(200, misfit, "misfitKind", "secrets_dir", "misfit", "the agent on h has no --secrets_dir")),
@@ -497,7 +508,7 @@ def events_are_printed_live():
 
 
 def output_is_followed_until_the_task_ends():
-    with Cluster(docker="") as c:
+    with Cluster(docker="", two_processes=True) as c:
         user = User(c)
         user.run("run", "--name=web", "--mem=32", f"echo one; printf '\\033[2Jtwo\\n'; trap 'echo end; exit' TERM; {SLEEP}")
         task = c.running("web")[0]["id"]
@@ -515,6 +526,67 @@ def output_is_followed_until_the_task_ends():
         check(follower.stdout.read() == "end\n" and follower.wait(60) == 0, "task logs -f ends with the task")
         follower.stdout.close()
         check("end" in user.out("task", "logs", task), "the output of an ended task can still be read")
+        output_is_searched(c, user, task)
+
+
+def greps_of(process):
+    return subprocess.run(["pgrep", "-x", "-P", str(process.popen.pid), "grep"], capture_output=True).stdout.split()
+
+
+def output_is_searched(c, user, task):
+    """Two tasks of the deleted app `web` have written three lines each."""
+    def found(*args):
+        return [line.split(" | ")[-1] for line in user.out("app", "logs", *args).splitlines()]
+
+    def restart(process, *flags):
+        check(process.stop() == 0, "the process stops in order")
+        process.args += flags
+        process.start()
+    master, agent = c.processes
+    check(found("web", "--grep=^(one|end)$", "--tail=1") == ["end"], "a limit keeps the newest line")
+    check(found("web", "--grep=one", "--stream=stderr") == [], "--stream selects")
+    check(found("web", "--grep=^one", "--context=1").count("\x1b[2Jtwo") == 2, "the context is shown")
+    with user.terminal("app", "logs", "web", "--since=7d") as t:
+        check("\\x1b[2Jtwo" in t.end(), "a terminal gets escape codes as text", t.text)
+    for args, code, text in (("web --grep=(", 1, "Unmatched ("), ("web --since=1h -f", 2, "--follow"), ("web --context=1", 2, "needs --grep"),
+                             ("web --grep=x --tail=1001", 1, "1 to 1000"), ("web --since=0s", 1, "above 0"), ("we --grep=x", 4, "no app")):
+        check(text in user.error("app", "logs", *args.split(), code=code), "the refusal has its reason", args)
+    other = next(line["task"] for line in user.json("app", "logs", "web", "--grep=one")["lines"] if line["task"] != task)
+    shutil.rmtree(next(c.dir.glob(f"*/slaves/*/frameworks/*/executors/{other}")))
+    wait(lambda: f"web.{other[-6:]} on 127.0.0.1: its sandbox is gone" in user.error("app", "logs", "web", "--grep=one"), "the removed sandbox is named")
+
+    script = f"trap 'echo new; exit' TERM; echo old; yes {'0' * 99}! | head -900 >&2; {SLEEP}"
+    c.accepted("POST", "/v2/pods", {"id": "/a/pod", "containers": [{"name": "c", "resources": {"cpus": 0.1, "mem": 32}, "exec": {"command": {"shell": script}}}]})
+    member = wait(lambda: user.json("app", "logs", "a/pod", "--grep=0!")["lines"][899:], "a running pod is searched")[0]["task"]
+    slow = [cluster.MUSTER, "app", "logs", "a/pod", r"--grep=^(0*)(0*)(0*)\1\2\3!"]
+    with subprocess.Popen(slow, env=user.env) as client:
+        wait(lambda: greps_of(agent), "grep runs")
+        client.kill()
+    wait(lambda: not greps_of(agent), "grep ends with its client, before its time limit", 25)
+
+    restart(agent, "--no-logs")
+    wait(lambda: "--no-logs" in user.error("app", "logs", "web", "--grep=x", code=1), "a host that cannot search is named")
+    # Make the first line three hours old, while the agent notes nothing.
+    stdout = next(c.dir.glob(f"agent/slaves/**/{member}/stdout"))
+    wait(stdout.read_text, "the first line is in the file")
+    os.utime(stdout, (0, stdout.stat().st_mtime - 3 * 3600))
+    shutil.rmtree(c.dir / "agent/output-times", ignore_errors=True)
+    agent.args.pop()
+    restart(agent)
+    wait(lambda: any(p.stat().st_size for p in c.dir.glob(f"*/output-times/{member}.stdout")), "the agent notes the length")
+    user.run("app", "delete", "a/pod")
+    check(agent.stop() == 0, "the agent stops in order")
+    check("searched: 127.0.0.1: " in user.error("app", "logs", "web", "--grep=x", code=1), "a host that does not answer is named")
+    restart(master)
+    agent.start()
+    c.wait_ready()
+    wait(lambda: c.ask("GET", "/muster/logs?app=/web")[2].get("complete"), "the agent is back")
+    check(found("web", "--grep=^one") == ["one"], "ended tasks are searched after a restart")
+    lines = [found("a/pod", "--stream=stdout", f"--since={age}") for age in ("2h", "4h")]
+    check(lines == [["new"], ["old", "new"]], "--since works too", lines)
+    for name, text in (task, "end\n"), (f"web.{task[-6:]}", "end\n"), (member, "new\n"):
+        check(user.out("task", "logs", name, "--tail=1") == text, "task logs finds a forgotten task", name)
+    user.run("task", "logs", other, code=4)
 
 
 def task_exec_runs_programs_in_the_container_of_a_task():

@@ -102,4 +102,5 @@ def metrics():
 
 
 if __name__ == "__main__":
+    cluster.use_cheaper_programs()
     cluster.main(orders, blog, metrics)

@@ -111,10 +111,12 @@ def engine(agent, directory, images):
     """Give the agent's host an engine with these images."""
     socket = directory / "docker.sock"
     directory.mkdir()
+    # runc compiles the seccomp profile for each health check. The first host keeps Docker's own, which has hundreds of rules.
+    (directory / "seccomp.json").write_text('{"defaultAction": "SCMP_ACT_ALLOW", "syscalls": [{"names": ["reboot"], "action": "SCMP_ACT_ERRNO"}]}')
     with open(directory / "log", "w") as log:
         process = subprocess.Popen([*agent.prefix, "dockerd", "--data-root", directory / "data", "--exec-root", directory / "exec", "-H", f"unix://{socket}",
                                     "--pidfile", directory / "pid", "--cgroup-parent", f"/{directory.parent.name}-{directory.name}",
-                                    "--exec-opt", "native.cgroupdriver=cgroupfs", "--shutdown-timeout", "1"], stdout=log, stderr=log,
+                                    "--exec-opt", "native.cgroupdriver=cgroupfs", "--shutdown-timeout", "1", "--seccomp-profile", directory / "seccomp.json"], stdout=log, stderr=log,
                                    env={**os.environ, "GOGC": "400", "GOMAXPROCS": "1", "MALLOC_PERTURB_": "0"})  # as in with-dockerd
     try:
         wait(lambda: ask_engine(socket, "http://localhost/_ping"), "the engine answers", 120, every=0.2)
@@ -216,4 +218,5 @@ def compose():
 
 
 if __name__ == "__main__":
+    cluster.use_cheaper_programs()
     cluster.main(compose)

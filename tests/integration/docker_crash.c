@@ -210,7 +210,7 @@ _Noreturn static void run_agent(void)
     recover(&a);
     launch_missing(&a);
     while (!a.done) {
-        uv_run(kit.th->loop, UV_RUN_ONCE);
+        (void)test_host_run_until(kit.th, &a.done, 25);
         check_done(&a);
     }
     kit_destroy(&kit, true);

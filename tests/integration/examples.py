@@ -124,6 +124,7 @@ def variables(c):
         app_id = definition["id"]
         wait(lambda: any(task["state"] == "running" for task in tasks(c, app_id)), f"{app_id} runs", every=0.1)
         wait_output(c, app_id, "END\n")
+        check(muster(c, "app", "logs", app_id, "--grep=^END", "--since=1h").endswith(" | END\n"), f"a search finds the output of {app_id}")
         got = {re.sub(r"^PORT_\d+$", "PORT_NUMBER", name) for name in re.findall(r"(\w+)=", muster(c, "app", "logs", app_id, "--stream=stdout"))}
         # The shell sets some variables itself, and the page on executors has those of libmesos.
         got = {name for name in got if not re.fullmatch(r"PWD|OLDPWD|SHLVL|_|LIBPROCESS_\w+|MESOS_NATIVE_\w+", name)}

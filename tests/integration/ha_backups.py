@@ -105,6 +105,8 @@ def trials_guard_the_older_backups(c):
     set_backup(c, method="command", cmd="cp data/rows data/dump; echo no such table; exit 3", path="data/dump")
     end(c, begin(c, "backup"), "no such table")
     check(has_problem(c, "the last backup of /db has failed"), "the status names the failure")
+    wait(lambda: {"The trial restore of /db has failed.", "The backup of /db has failed."} <= {e["text"] for e in c.get("/muster/timeline?kind=backup")["entries"] if e["bad"]},
+         "both failures are urgent notices")
     set_backup(c, method="command", cmd="cp data/rows data/dump", path="data/dump", schedule="* * * * *")
     return proven
 
@@ -247,4 +249,5 @@ def rights_and_refusals():
 
 
 if __name__ == "__main__":
+    cluster.use_cheaper_programs()
     main(rights_and_refusals, backups_and_moves)

@@ -21,6 +21,8 @@ def a_failover_neither_cuts_nor_repeats_output():
             return done.stdout
         muster("run", "--name=counter", "--mem=32", COUNTER)
         task = c.running("counter")[0]["id"]
+        for m in c.masters:
+            wait(lambda: muster("app", "logs", "counter", "--grep=^3$", f"--url=127.0.0.1:{m.api}").endswith(" | 3\n"), "each master answers a search")
         path = c.dir / "output"
         with open(path, "wb") as out:
             follower = subprocess.Popen([cluster.MUSTER, "task", "logs", "-f", task], stdout=out, stderr=subprocess.PIPE, text=True, env=env)

@@ -66,6 +66,18 @@ def a_job_for_one_run_starts_once_and_keeps_its_exit_status():
     check([len(expect(200, "GET", f"/muster/jobs/one.off/runs{query}")["runs"]) for query in ("", "?limit=0")] == [1, 0], "limit cuts the history")
 
 
+def only_the_first_failure_in_a_row_is_urgent():
+    def told():
+        return [e["bad"] for e in expect(200, "GET", "/muster/timeline?kind=job&app=/told/child")["entries"] if e["text"].endswith("of the job told.child has failed.")]
+    metronome(201, "POST", "/v1/jobs", job("told.parent"))
+    metronome(201, "POST", "/v1/jobs", job("told.child", "exit 1", dependencies=[{"id": "told.parent"}]))
+    for started, urgent in ("child", [False]), ("parent", [True, False]), ("parent", [False, True, False]):
+        expect(201, "POST", f"/muster/jobs/told.{started}/runs", {})
+        wait(lambda urgent=urgent: told() == urgent, f"the notices are urgent: {urgent}")
+    for name in "child", "parent":
+        metronome(200, "DELETE", f"/v1/jobs/told.{name}")
+
+
 def a_job_has_metrics_until_it_is_deleted():
     def series():
         text = expect(200, "GET", "/metrics/prometheus", port=C.port)
@@ -236,6 +248,7 @@ def an_id_in_the_body_that_differs_gets_a_warning():
 
 
 ROWS = [pages_of_an_allowed_origin_can_use_the_routes, an_id_in_the_body_that_differs_gets_a_warning,
+        only_the_first_failure_in_a_row_is_urgent,
         a_job_has_metrics_until_it_is_deleted,
         a_job_for_one_run_starts_once_and_keeps_its_exit_status, the_job_of_the_reference_has_its_next_times, wrong_requests_are_refused_and_store_nothing,
         a_long_list_comes_in_parts_and_is_complete, metronome_stores_jobs_and_schedules, concurrent_changes_of_a_job_and_its_schedule_lose_nothing,

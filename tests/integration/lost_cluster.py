@@ -196,4 +196,5 @@ def everything_comes_back_from_the_target():
 if __name__ == "__main__":
     if os.geteuid() != 0:
         sys.exit(77)
+    cluster.use_cheaper_programs()
     cluster.main(only_whole_snapshots_count_and_failures_have_reasons, everything_comes_back_from_the_target)

@@ -2,6 +2,7 @@
 import http.client
 import json
 import os
+import re
 import struct
 import sys
 import threading
@@ -111,6 +112,27 @@ def a_client_can_read_only_the_changes_since_a_version():
         c.wait_ready()
         _, complete, apps, _ = changes(c, version)
         check(complete and apps == {"/a"}, "after a restart, the whole list comes", apps)
+        a_crash_loop_shows_until_a_new_version_runs(c)
+
+
+def a_crash_loop_shows_until_a_new_version_runs(c):
+    starts = c.dir / "starts"
+    starts.touch()
+    starts.chmod(0o666)
+    c.accepted("POST", "/v2/apps", app("/shaky", f"echo >> {starts}; test $(wc -l < {starts}) -gt 3 && exec sleep 1000", backoffSeconds=0))
+
+    def is_crashing():
+        row = rows(c, "?since=").get("/shaky", {})
+        return row.get("status_now") == "running" and (row["status"], row["symptom"]) == ("failing", "crashing")
+    wait(is_crashing, "the app is failing while its fourth instance runs")
+    check(b'muster_app_crashing{app="/shaky"} 1' in raw(c.api, "/metrics/prometheus")[2], "a metric shows it")
+    wait(lambda: len({name for path in c.dir.rglob("plugins.log") for name in re.findall(rb"shaky[.\w-]* has failed on", path.read_bytes())}) == 3, "the crashes are stored")
+    c.processes[0].kill()
+    c.processes[0].start()
+    c.wait_ready()
+    wait(lambda: "/shaky is crashing: 3 crashes in the last 30 min" in c.get("/muster/status")["problems"], "the next leader knows the crashes")
+    c.accepted("PUT", "/v2/apps/shaky?force=true", {"cmd": "sleep 1000"})
+    check("symptom" not in rows(c)["/shaky"], "a new version ends the symptom")
 
 
 def the_view_of_an_app_has_its_tasks_failures_and_deployment(c):

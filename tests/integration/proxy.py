@@ -29,7 +29,7 @@ INNER, PLAIN, TLS = ("127.0.0.2", 7000), ("127.0.0.1", 7080), ("127.0.0.1", 7443
 
 
 class Web(http.server.BaseHTTPRequestHandler):
-    """Answers with its port and the request's headers. /slow waits, /crash and /reset hang up, and an upgrade makes it an echo."""
+    """Answers with its port and the request's headers. /slow waits, /crash and /reset hang up, /say/SECONDS/HEX sends any bytes, and an upgrade makes it an echo."""
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
 
@@ -43,6 +43,12 @@ class Web(http.server.BaseHTTPRequestHandler):
             if self.path == "/reset":
                 self.connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
                 os.close(self.connection.detach())
+            self.close_connection = True
+            return
+        if self.path.startswith("/say/"):
+            delay, text = self.path.split("/")[2:]
+            time.sleep(float(delay))  # a slow instance
+            self.wfile.write(bytes.fromhex(text))
             self.close_connection = True
             return
         if self.path == "/slow":
@@ -133,7 +139,7 @@ class Proxy:
         shutil.rmtree(self.root)
 
     def start(self, *lines):
-        self.said = {"applied": {"": "0"}, "connections": {}, "problem": {}, "metric": {}}
+        self.said = {"applied": {"": "0"}, "connections": {}, "problem": {}, "metric": {}, "requests": {}}
         self.process = subprocess.Popen([*self.prefix, DRIVER, HAPROXY, self.dir, self.certificates, "external,ours", self.duties, self.ip],
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
         threading.Thread(target=self.read, args=(self.process.stdout, self.said), daemon=True).start()
@@ -143,6 +149,8 @@ class Proxy:
     def read(output, said):
         for line in output:
             kind, key, value = line.rstrip("\n").split("\t")
+            if kind == "requests":
+                value = tuple(a + int(b) for a, b in zip(said[kind].get(key, (0, 0, 0)), value.split()))
             said[kind][key] = value
 
     def stop(self, last=""):
@@ -374,6 +382,61 @@ def a_request_is_repeated_once_but_refusals_do_not_count():
         check({ask(PLAIN, "few.test").status for _ in range(2)} == {200}, "a request passes four instances that refuse it")
         p.apply(service("/other", public(7002)))  # the gateway's counters are read before its reload
         wait(lambda: p.metric("apps//web/errors_total") >= 8, "the errors are counted")
+
+
+def each_request_is_counted_once_for_its_instance():
+    def say(status, delay=0, length=0):
+        return f"/say/{delay}/" + f"HTTP/1.1 {status} X\r\nConnection: close\r\nContent-Length: {length}\r\n\r\n".encode().hex()
+
+    def send(name, line, rest="\r\n"):
+        with socket.create_connection(INNER if name == "inner" else PLAIN, 60) as s, contextlib.suppress(ConnectionError):
+            s.sendall(f"{line} HTTP/1.1\r\nHost: {name}\r\nConnection: close\r\n{rest}".encode())
+            s.recv(4096)
+
+    def app(name, slow_ms=600000, release=True):
+        return {**service(f"/{name}", route(name)), "slow_ms": slow_ms, "release": release}, instance(f"/{name}", a)
+
+    def counted(name, *numbers):
+        key = f"/{name}" if name == "none" else instance(f"/{name}", a)["id"]
+        wait(lambda: p.said["requests"].get(key, (0,))[0] >= numbers[0], f"the requests of {name} are reported")
+        check(p.said["requests"][key] == numbers, "requests, bad and slow ones are right", name, p.said["requests"])
+
+    a, b, dead = Server(), Server(), Server(listens=False)
+    half, whole = "Content-Length: 2\r\n\r\nx", "Content-Length: 1\r\n\r\nx"
+    rows = {"missing": ((1, 0, 0), f"GET {say(404)}"), "error": ((1, 1, 0), f"GET {say(500)}"), "garbled": ((1, 1, 0), "GET /say/0/00ff0d0a0d0a"),
+            "closed": ((1, 1, 0), "POST /crash"), "cut": ((1, 0, 0), f"GET {say(200, length=9)}"), "unknown-method": ((1, 0, 0), "ODD /"),
+            "timed": ((1, 0, 1), f"POST {say(200, 0.1)}", whole), "timed-upload": ((1, 0, 0), f"POST {say(200, 0.1)}", half),
+            "patient": ((1, 0, 0), f"GET {say(200, 1.1)}"), "stalled": (None, "POST /say/1.5/", half),
+            "junk": (None, "POST /slow", "Transfer-Encoding: chunked\r\n\r\nzz\r\n"), "inner": ((1, 1, 1), f"GET {say(500, 1.5)}")}
+    table = [*(line for name in (*rows, "socket", "pair") for line in app(name, 20 if "timed" in name else 600000)), *app("calm", release=False), app("none")[0],
+             service("/tcp", public(7001), is_http=False), instance("/tcp", b), {**service("/inner", {"kind": "inner", "port": 7000}), "release": True}]
+    with Proxy(*table) as p, ThreadPoolExecutor(len(rows)) as pool:
+        wait_for_port(7001)
+        list(pool.map(lambda name: send(name, *rows[name][1:]), rows))
+        p.apply(instance("/pair", dead))  # a start would check it, and take it out
+        check([ask(PLAIN, name).status for name in ("none", "pair", "pair", "pair", "calm")] == [503, 200, 200, 200, 200], "a refusal is hidden from the client")
+        with tunnel(PLAIN, "socket"):
+            counted("socket", 1, 0, 0)
+        for name, (numbers, *_) in {**rows, "none": [(1, 1, 0)], "pair": [(3, 0, 0)]}.items():
+            if numbers:
+                counted(name, *numbers)
+        wait(lambda: p.said["requests"].get(instance("/pair", dead)["id"]) in [(k, k, 0) for k in (1, 2, 3)], "a refusal counts against its instance")
+        p.apply(instance("/calm", a, "leaving"))
+        counted("calm", 1, 0, 0)
+        p.apply(instance("/calm", a))
+        send("calm", f"GET {say(500)}")
+        p.apply(service("/other", public(7002)))
+        wait(lambda: p.metric("haproxy/reloads_total") == 1, "a new port needs a reload")
+        counted("calm", 2, 1, 0)
+        check(not [key for key in p.said["requests"] if key.startswith(("/stalled", "/junk", "/tcp"))], "faults of clients and TCP do not count", p.said)
+        p.apply(*app("patient", 20))
+        send("patient", f"GET {say(200, 0.1)}")
+        counted("patient", 2, 0, 1)
+        p.stop()
+        p.start(*table, service("/other", public(7002)))
+        send("patient", f"GET {say(500, 0.1)}")
+        counted("patient", 1, 1, 0)
+        a.may_answer.set()
 
 
 def only_connections_to_a_dead_host_are_ended():
@@ -630,4 +693,4 @@ if __name__ == "__main__":
                  no_request_is_lost_in_replacements_and_reloads, a_crash_and_a_gap_are_bridged, a_request_is_repeated_once_but_refusals_do_not_count,
                  only_connections_to_a_dead_host_are_ended, a_valid_certificate_wins_and_an_end_is_announced, a_bad_certificate_or_a_taken_port_stops_nothing_else,
                  visitors_do_not_block_inner_traffic, no_change_cuts_a_connection_to_a_database, the_gateway_moves_to_its_own_process_without_a_loss,
-                 a_stalled_old_worker_keeps_its_connections_and_holds_up_no_change, haproxy_outlives_the_agent_and_is_watched)
+                 a_stalled_old_worker_keeps_its_connections_and_holds_up_no_change, each_request_is_counted_once_for_its_instance, haproxy_outlives_the_agent_and_is_watched)

@@ -41,6 +41,14 @@ static void on_problem(void *arg, const char *source, const char *id, const char
     printf("problem\t%s %s\t%s\n", source, id, text != NULL ? text : "");
 }
 
+static void on_requests(void *arg, const struct svc_line *line)
+{
+    (void)arg;
+    printf("requests\t%s\t%" PRIu64 " %" PRIu64 " %" PRIu64 "\n",
+           line->id != NULL ? line->id : line->service_id, line->requests, line->bad,
+           line->slow);
+}
+
 static void on_metric(void *arg, const char *name, double value)
 {
     (void)arg;
@@ -106,7 +114,8 @@ static void on_closed(void *arg)
 
 int main(int argc, char **argv)
 {
-    static const struct hap_events events = {on_applied, on_connections, on_problem};
+    static const struct hap_events events = {on_applied, on_connections, on_problem,
+                                             on_requests};
     static const struct svc_table_events changes = {on_service, on_instance, NULL};
     if (argc != 7 || setvbuf(stdout, NULL, _IOLBF, 0) != 0) {
         return 2;

@@ -153,13 +153,7 @@ def a_full_disk_stops_changes_and_keeps_running_tasks():
         with Cluster(docker="", work_dir=directory / "work") as c:
             c.accepted("POST", "/v2/apps", GOOD)
             task = c.wait_running("good", 1)[0]
-            with open(directory / "filler", "wb") as filler:
-                try:
-                    while True:
-                        filler.write(b"x" * 65536)
-                        filler.flush()
-                except OSError:
-                    pass
+            fill(directory / "filler")
             statuses = set()
             for i in range(200):
                 status, _, answer = c.ask("POST", "/v2/apps", {**GOOD, "id": f"more-{i}", "instances": 0, "labels": {"x": "y" * 4000}})

@@ -7,21 +7,21 @@ import threading
 
 import cluster
 from cluster import check, wait
-from services_kit import PATIENT, WEB, ThreeHosts, no_request_fails
+from services_kit import PATIENT, WEB, Client, ThreeHosts, no_request_fails
 
 CONFIG = """daemon off; master_process off; pid nginx.pid; events {{}}
 http {{ access_log off; keepalive_requests 1000000;
-  server {{ listen PORT; location = /health {{ return {health}; }} location / {{ return 200 "TASK {name}"; }} }} }}
+  server {{ listen PORT; location = /health {{ return {health}; }} location / {{ return {status} "TASK {name}"; }} }} }}
 """
 PREPARE = 'sed "s/PORT/$PORT0/; s/TASK/$MESOS_TASK_ID/" template > nginx.conf; '
 NGINX = '/usr/sbin/nginx -e stderr -p "$PWD" -c nginx.conf'
 
 
-def write(c, name, health=200, release=(), **members):
+def write(c, name, health=200, release=(), status=200, **members):
     """Write the files of a version. Its instances answer with its name."""
     folder = c.dir / "git"
     folder.mkdir(exist_ok=True)
-    (folder / "nginx.conf").write_text(CONFIG.format(name=name, health=health))
+    (folder / "nginx.conf").write_text(CONFIG.format(name=name, health=health, status=status))
     (folder / "web.json").write_text(json.dumps({
         **WEB, "cmd": f"{PREPARE}exec {NGINX}", "files": [{"path": "template", "from": "./nginx.conf"}], "constraints": [["hostname", "GROUP_BY"]],
         "healthChecks": [{"protocol": "HTTP", "path": "/health", **PATIENT}], "release": {"canary": 1, "watchSeconds": 1, **dict(release)}, **members}))
@@ -111,6 +111,22 @@ def a_release_without_its_image_rolls_back(c, fails_over):
         registry.shutdown()
 
 
+def failing_requests_only_warn_if_the_definition_says_so(c):
+    def verdict():
+        return json.loads(c.muster("app", "versions", "/shop/web", "--json"))["details"][0].get("traffic", {}).get("verdict")
+
+    client = Client(c.agents[1].ip, 8000, False)
+    client.start()
+    try:
+        with applying(c, write(c, "broken", status=500, release={"promote": "manual", "traffic": {"action": "warn"}}), 0) as command:
+            wait(lambda: verdict() == "worse", "the canary is judged", every=0.3)
+            c.muster("deployment", "promote", "/shop/web")
+    finally:
+        client.over.set()
+        client.join()
+    check("Warning: /shop/web: The new instances answer worse" in command.result(), "apply ends with the evidence", command.result())
+
+
 def releases():
     with ThreeHosts() as c:
         c.muster("apply", "-f", write(c, "first"))
@@ -120,6 +136,7 @@ def releases():
             an_unhealthy_release_rolls_back(c, fails_over)
             a_release_that_crashes_after_ten_seconds_rolls_back(c, fails_over)
             a_release_without_its_image_rolls_back(c, fails_over)
+        failing_requests_only_warn_if_the_definition_says_so(c)
 
 
 if __name__ == "__main__":

@@ -5,11 +5,11 @@ import json
 import re
 
 from access import basic, files, signed_in
-from cluster import Cluster, check, main, request, wait
+from cluster import Cluster, check, files_below, main, request, wait
 from howto import Page
 from operator_events import Events
 
-USERS = "".join(f"{name} {name}-secret\n" for name in ("agent", "ops", "ann", "ben", "eva"))
+USERS = "".join(f"{name} {name}-secret\n" for name in ("agent", "ops", "ann", "ben", "eva", "ida"))
 ANY = {"type": "ANY"}
 EXEC = "launch_nested_container_sessions_under_parent_with_user"
 
@@ -21,17 +21,17 @@ def rule(names, **what):
 # Each team sees its own apps. Ann may change them, and Ben may only read them. Eva sees the apps but nothing of the hosts.
 TEAMS = {
     "permissive": False,
-    "view_apps": [rule("ops", apps=ANY), rule("ann ben eva", apps="/team-a/%")],
+    "view_apps": [rule("ops", apps=ANY), rule("ann ben eva ida", apps="/team-a/%")],
     "change_apps": [rule("ops", apps=ANY), rule("ann", apps="/team-a/%")],
     "view_cluster": [rule("ops ann ben agent", cluster=ANY)],
-    "change_cluster": [rule("ops", cluster=ANY)],
+    "change_cluster": [rule("ops eva", cluster=ANY)],  # that does not make Eva an administrator
     "run_tasks": [rule("ops ann", users=ANY)],
-    "view_tasks": [rule("ops ann ben", users=ANY)],
-    "view_frameworks": [rule("ops ann ben", users=ANY)],
+    "view_tasks": [rule("ops ann ben ida", users=ANY)],
+    "view_frameworks": [rule("ops ann ben ida", users=ANY)],
     "view_executors": [rule("ops ann ben", users=ANY)],
     "view_containers": [rule("ops ann ben", users=ANY)],
     "view_roles": [rule("ops ann ben", roles=ANY)],
-    "access_sandboxes": [rule("ops ann ben", users=ANY)],
+    "access_sandboxes": [rule("ops ann ben", users=ANY), rule("ida", users="root")],
     EXEC: [rule("ops ann ben", users=ANY)],  # but Ben may not change the apps
     "view_flags": [rule("ops", flags=ANY)],
     "get_endpoints": [rule("ops ann ben", paths=ANY)],
@@ -126,15 +126,29 @@ def add_pod_and_volumes(c):
     wait(lambda: any(v["state"] == "kept" for v in c.cluster.get("/muster/volumes")["volumes"]), "the data is kept")
 
 
+def a_search_obeys_the_system_user(c):
+    def tasks_for(name):
+        return {line["task"] for line in json.loads(c.ask(name, "GET", "/muster/logs?app=/team-a/last")[1]).get("lines", [])}
+    of_nobody = wait(lambda: tasks_for("ben"), "the task has written")
+    check(c.ask("ida", "GET", "/muster/logs?app=/team-a/last")[0] == 403, "Ida may read only the tasks of root")
+    c.cluster.accepted("PUT", "/v2/apps/team-a/last?force=true", {"user": "root"})
+    of_root = wait(lambda: tasks_for("ida"), "she reads the new task")
+    check(not of_root & of_nobody, "and not the old one")
+    path = f"/muster/tasks/{of_root.pop()}/output"
+    check([c.ask("ida", "GET", path + query)[0] for query in ("", "?framework=other")] == [200, 404], "her right is for one framework's task")
+
+
 def no_answer_reveals_the_apps_of_another_team():
     with company() as c:
         events = Events(c.cluster.port, **basic("ann", "ann-secret"))
         add_pod_and_volumes(c)
-        c.cluster.accepted("POST", "/v2/apps", app("/team-a/last"))
+        c.cluster.dir.chmod(0o755)  # nobody's sandbox is below it
+        c.cluster.accepted("POST", "/v2/apps", app("/team-a/last", user="nobody"))
         seen = [Events(c.cluster.port, **basic("ann", "ann-secret")).first]
         while seen[-1]["type"] != "TASK_ADDED":
             seen.append(events.next())
         check("team-a_last" in str(seen[-1]) and "team-b" not in str(seen), "Ann's stream of the operator API is about team a only", seen)
+        a_search_obeys_the_system_user(c)
         node = c.cluster.get("/muster/nodes")["nodes"][0]["id"]
         c.cluster.accepted("POST", "/muster/operator", {"type": "DRAIN_AGENT", "drain_agent": {"agent_id": {"value": node}}})
         wait(lambda: "team-b/db" in str(c.cluster.get(f"/muster/nodes/{node}")), "the drain waits for the database")
@@ -146,6 +160,13 @@ def no_answer_reveals_the_apps_of_another_team():
             check(not found, f"{name} sees nothing of team b", found)
         for path in "/v2/apps/team-b/web", "/v2/groups/team-b", "/muster/apps/team-b/web", f"/muster/tasks/{c.tasks['b']}", f"/muster/tasks/{c.tasks['b']}/output":
             check(c.ask("ann", "GET", path)[0] == 404, "a hidden app, group or task gets 404", path)
+        wait(lambda: "DRAIN_AGENT" in c.ask("ops", "GET", "/muster/timeline?user=ops")[1], "the history has the drain")
+        check("GET_" not in c.ask("ops", "GET", "/muster/timeline")[1], "calls that read are no changes")
+        for team, may in ("a", True), ("b", False):
+            task, framework = c.tasks[team], c.cluster.get("/v2/info")["frameworkId"]
+            for path in f"logs?app=/team-{team}/web", f"logs?task=web.{task[-6:]}", f"nodes/{node}/agent/muster/tasks/{task}/output?framework={framework}":
+                answers = [c.ask(name, "GET", "/muster/" + path) for name in ("ben", "eva")]
+                check([status == 200 and "team-" in text for status, text in answers] == [may, False], "a search needs the right to read the output", path, answers)
 
 
 def the_output_of_a_failed_release_needs_the_sandbox(c):
@@ -161,6 +182,47 @@ def the_output_of_a_failed_release_needs_the_sandbox(c):
         c.cluster.accepted("DELETE", f"/v2/apps/team-{team}/bad?force=true")
     waits = c.cluster.app("team-b/waits")["deployments"][0]["id"]
     check([c.ask(name, "POST", f"/muster/deployments/{waits}/promote")[0] for name in ("ann", "ops")] == [404, 409], "only its team may promote a deployment")
+
+
+def the_history_names_authors_and_outlives_the_master(c):
+    def page(name, query):
+        return json.loads(c.ask(name, "GET", f"/muster/timeline?{query}")[1])
+
+    def texts(name, query):
+        return [e["text"] for e in reversed(page(name, query).get("entries", []))]
+    c.ask("ann", "PUT", "/v2/apps/team-a/web?force=true", {"env": {"WORD": "sesame"}})
+    wait(lambda: any(e["task"] == c.tasks["a"] for e in page("eva", "kind=task")["entries"]), "the history has the replaced task")
+    c.ask("ann", "DELETE", "/v2/apps/team-a/web/tasks")
+    c.cluster.accepted("PUT", "/muster/secrets/word", "sesame")
+    c.cluster.accepted("POST", "/v1/jobs", {"id": "team-a.job", "run": {"cmd": "exit 4", "cpus": 0.1, "mem": 32, "disk": 0}})
+    c.cluster.accepted("POST", "/v1/jobs/team-a.job/runs")
+    wait(lambda: "status 4" in str(texts("eva", "app=team-a/job&kind=task")), "the history has the end of the job's task")
+    master = c.cluster.processes[0]
+    master.kill()
+    master.start()
+    c.cluster.wait_ready()
+    wait(lambda: len(texts("ops", "kind=leader")) == 2, "the history has both leaders")
+    by_ann = [f"A command in web.{c.tasks['a'][-6:]} was asked for.",
+              "/team-a/web was scaled from 1 to 2.", "/team-a/web was changed: env.WORD.", "Tasks of /team-a/web were killed."]
+    check(texts("eva", "user=ann&kind=change") == by_ann, "each change of Ann is there once", page("eva", "kind=change"))
+    check(texts("eva", "user=ops&kind=change&app=team-a/bad")[-1] == "/team-a/bad was deleted.", "a deletion has its author")
+    check("status 1" in texts("eva", "app=team-a/bad&kind=task")[0], "an ended task keeps its reason")
+    everything, own = page("ops", "")["entries"], page("eva", "")["entries"]
+    check("The secret word was set." in str(everything) and "sesame" not in str(everything), "the history has names and no values", everything)
+    check(all(e.get("app", "").startswith("/team-a/") for e in own), "Eva reads only about her team", own)
+    query = "user=ann&kind=change&limit=2"
+    check(texts("eva", f"{query}&before={page('eva', query)['next']}") == by_ann[:2], "the next page has the rest")
+    host, = (e["host"] for e in everything if e["kind"] == "host")
+    for name, query, wanted in (("eva", "app=team-a/web", 200), ("ann", "app=team-b/web", 404), ("ann", f"host={host}", 403), ("ops", f"host={host}", 200),
+                                ("ops", "app=none", 404), ("ops", "app=team-a/web&since_ms=x", 400)):
+        wait(lambda: c.ask(name, "GET", f"/muster/stats?{query}")[0] == wanted, f"{name} gets {wanted} for the graphs of {query}")
+    master.kill()
+    for path in list(files_below(c.cluster.dir, "history.db*")):
+        path.write_text("damaged " * 1000)
+    master.start()
+    c.cluster.wait_ready()
+    wait(lambda: texts("eva", "user=ann&kind=change") == by_ann[1:3], "the stored versions bring the changes back")
+    check("history.db.damaged" in c.ask("ops", "GET", "/muster/status")[1], "the status names the damage")
 
 
 def users_can_change_only_what_the_acls_allow():
@@ -195,6 +257,7 @@ def users_can_change_only_what_the_acls_allow():
         wait(output, "Ben reads the output of his team")
         c.cluster.wait_running("team-a/web", 2)
         c.cluster.wait_running("team-b/web", 1)
+        the_history_names_authors_and_outlives_the_master(c)
 
 
 def events_are_only_about_visible_apps():
@@ -259,7 +322,15 @@ def no_way_leads_around(acls, keeps_secrets, check_claims):
                 status, text = c.ask(name, "GET", f"/files/download?path={log}", port=port)
                 check(status == wanted, f"{name} reads {log}", status, text[:200])
         people_set_only_their_own_secrets(c)
+        people_mute_only_their_own_apps(c)
         check_claims(c)
+
+
+def people_mute_only_their_own_apps(c):
+    for name, method, path, wanted in (("ann", "PUT", "mutes/team-a/web", 200), ("ben", "DELETE", "mutes/team-a/web", 403), ("ann", "DELETE", "mutes/team-a/web", 200),
+                                       ("ann", "PUT", "mutes/team-b/web", 403), ("ann", "PUT", "mutes/team-b/none", 403), ("eva", "PUT", "receivers/mine", 403)):
+        status, text = c.ask(name, method, f"/muster/alerts/{path}", {"seconds": 60} if method == "PUT" else None)
+        check(status == wanted, f"{name}: {method} {path}", status, text)
 
 
 def people_set_only_their_own_secrets(c):

@@ -219,4 +219,5 @@ def postgresql_in_docker_and_native_redis():
 
 
 if __name__ == "__main__":
+    cluster.use_cheaper_programs()
     cluster.main(native_postgresql_and_redis_in_docker, *([] if os.environ.get("TEST_SHORT") else [postgresql_in_docker_and_native_redis]))

@@ -140,6 +140,15 @@ static void on_timeout(uv_timer_t *timer)
     uv_stop(timer->loop);
 }
 
+/* The same holds if another timer has set the awaited flag. */
+static void on_before_poll(uv_prepare_t *prepare)
+{
+    const bool *const *flag = prepare->data;
+    if (**flag) {
+        uv_stop(prepare->loop);
+    }
+}
+
 bool test_host_run_until(struct test_host *th, const bool *flag, uint64_t timeout_ms)
 {
     bool is_late = false;
@@ -150,12 +159,18 @@ bool test_host_run_until(struct test_host *th, const bool *flag, uint64_t timeou
     uv_timer_start(&timer, on_timeout, timeout_ms, 0);
     /* If only this timer is left, the loop must end: nothing can set the flag. */
     uv_unref((uv_handle_t *)&timer);
+    uv_prepare_t prepare;
+    assert_int_equal(uv_prepare_init(th->loop, &prepare), 0);
+    prepare.data = &flag;
+    uv_prepare_start(&prepare, on_before_poll);
+    uv_unref((uv_handle_t *)&prepare);
     int alive = 1;
     while (!*flag && !is_late && alive != 0) {
         alive = uv_run(th->loop, UV_RUN_ONCE);
     }
     uv_close((uv_handle_t *)&timer, NULL);
-    /* The timer lives on this stack, so libuv must finish closing it before we return. */
+    uv_close((uv_handle_t *)&prepare, NULL);
+    /* Both live on this stack, so libuv must finish closing them before we return. */
     uv_run(th->loop, UV_RUN_NOWAIT);
     return *flag;
 }

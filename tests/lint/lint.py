@@ -27,12 +27,12 @@ SERVICES_HEADERS = {"lib/base/hash.h", "lib/base/list.h", "lib/base/map.h"}  # l
 # and a view. older/words.h is pure. Each user of lib/domain may include them.
 PARAMETER_HEADERS = {"lib/common/app_executor.h", "lib/common/check_left_out.h", "lib/common/docker_options.h", "lib/common/linux_info.h", "lib/common/mesos_release.h", "lib/common/nest.h",
                      "lib/common/app_borrows.h", "lib/common/app_network.h", "lib/common/app_of_task.h", "lib/common/app_ports.h", "lib/common/app_secrets.h", "lib/common/job_view.h",
-                     "lib/common/home_keys.h", "lib/common/local_volume.h", "lib/common/may_finish.h", "lib/common/rlimits.h",
+                     "lib/common/home_keys.h", "lib/common/local_volume.h", "lib/common/may_finish.h", "lib/common/rlimits.h", "lib/common/traffic/evidence.h",
                      "lib/common/secret_names.h", "lib/common/older/words.h", "lib/common/task_key.h", "lib/common/images/pins.h", "lib/common/rights/principal_view.h"}
 C_HEADERS = {"stdbool.h", "stddef.h", "stdint.h"}
 # Headers of third-party libraries; every other <...> without muster/ is the C library's.
 LIBRARIES = {"uv.h", "ltdl.h", "jansson.h", "zlib.h", "llhttp.h", "zookeeper/zookeeper.h",
-             "cmocka.h", "seccomp.h", "yaml.h"}
+             "cmocka.h", "seccomp.h", "sqlite3.h", "yaml.h"}
 LIBRARY_PREFIXES = ("curl/", "zookeeper/", "openssl/", "wslay/", "protobuf-c/", "ldns/")
 
 # For each folder: what it may include besides itself, <muster/...> and the C library. A word is a folder of core/ or lib/ with its
@@ -99,7 +99,7 @@ ARROWS = {
     "plugins/containerizer/external": "common uv.h",
     "plugins/containerizer/fetcher": "base system curl/",  # a program, and no plugin
     "plugins/api/marathon": "common definitions",
-    "plugins/api/muster": "common definitions",
+    "plugins/api/muster": "base common definitions",
     "plugins/api/secrets": "base common openssl/",
     "plugins/api/services": "base common services",
     "plugins/api/traffic": "common services uv.h openssl/",
@@ -107,10 +107,16 @@ ARROWS = {
     "plugins/api/ui": "common wslay/ openssl/",
 
     "plugins/extension/acl_review": "base credentials jansson.h",
+    "plugins/extension/alerts/machine": "base",
+    "plugins/extension/alerts/program": "base common system curl/",
+    "plugins/extension/alerts": "base common uv.h",
     "plugins/extension/backups/machine": "base",
     "plugins/extension/backups": "base common cron uv.h jansson.h openssl/",
+    "plugins/extension/history": "common definitions jansson.h sqlite3.h",
     "plugins/extension/images": "base common uv.h openssl/",
     "plugins/extension/join_server": "base join jansson.h",
+    "plugins/extension/judge": "base common",
+    "plugins/extension/logs": "base common jansson.h",
     "plugins/extension/masters": "base common join zk",
     "plugins/extension/store": "locked base backup common",
 

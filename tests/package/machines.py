@@ -26,7 +26,7 @@ from cluster import Failed, check, wait  # noqa: E402
 
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "muster-hosts")
 PACKAGES = """systemd systemd-sysv dbus ifupdown iproute2 procps curl ca-certificates
-    libuv1 libltdl7 libjansson4 libyaml-0-2 libprotobuf-c1 libzookeeper-mt2 libldns3 libseccomp2 libwslay1 libcmocka0 haproxy nftables tzdata
+    libuv1 libltdl7 libjansson4 libyaml-0-2 libprotobuf-c1 libzookeeper-mt2 libldns3 libseccomp2 libsqlite3-0 libwslay1 libcmocka0 haproxy nftables tzdata
     wireguard-tools wireguard-go zookeeper docker.io containernetworking-plugins ufw python3 redis-server busybox-static""".split()
 DISABLED = ["docker.service", "docker.socket", "containerd.service", "redis-server.service", "apt-daily.timer", "apt-daily-upgrade.timer"]
 # The networks are those of docs/reference/ports.md. The test itself has the address of a visitor.

@@ -78,6 +78,35 @@ static void choose_answer(void *arg, const void *data)
     (void)snprintf(a->id, sizeof(a->id), "%s", d->id);
 }
 
+static void choose_judged(void *arg, const void *data)
+{
+    const struct mu_deployment_row *d = data;
+    mu_pairs_add(arg, d->id, d->affected[0]);
+}
+
+/* A judge of traffic who spares no deployment, not even a rollback. */
+static void judge_all(struct sim *s, size_t k)
+{
+    struct mu_pairs all = {0};
+    (void)scheduler_query(s->masters[k].scheduler, &s->now, MU_Q_DEPLOYMENTS, NULL,
+                          choose_judged, &all);
+    for (size_t i = 0; i < all.count && sim_ready(s) == k; i++) {
+        const char *ids[] = {all.v[i].key, all.v[i].value, "It answers worse."};
+        const struct mu_evidence e = {.verdict =
+                                          (uint32_t)sim_rand(s, 0, MU_VERDICT_WORSE)};
+        const struct mu_command_request command = {
+            .struct_size = sizeof(command),
+            .type = MU_CMD_RELEASE_JUDGE,
+            .ids = ids,
+            .id_count = e.verdict == MU_VERDICT_WORSE ? 3 : 2,
+            .hold_ms = sim_rand(s, 0, 60000),
+            .evidence = &e};
+        sim_note(s, "deployment %s gets the verdict %u", ids[0], e.verdict);
+        sim_command(s, k, &command, ++s->command_token);
+    }
+    mu_pairs_release(&all);
+}
+
 static void on_answer(struct sim *s, struct event *e)
 {
     (void)e;
@@ -96,6 +125,8 @@ static void on_answer(struct sim *s, struct event *e)
     if (a.type != 0) {
         sim_note(s, "a person answers deployment %s with command %u", id, a.type);
         sim_command(s, k, &command, ++s->command_token);
+    } else if (k != MASTERS_MAX && s->seed % 2 == 1 && s->now.mono_ms < FAULT_TIME_MS) {
+        judge_all(s, k);
     }
 }
 

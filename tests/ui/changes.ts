@@ -77,7 +77,7 @@ export const changeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     await version(2).getByText(/^(Failed|Cancelled)$/).waitFor();
     await page.getByRole("link", { name: /^Deployments/ }).click();
     await page.locator(".history", { hasText: "Ended deployments" }).locator("li", { hasText: "/talk" }).getByText("It was cancelled").waitFor();
-    await page.locator(".history", { has: page.getByRole("heading", { name: "Events" }) }).getByRole("link", { name: "/talk" }).first().click();
+    await page.locator(".history", { has: page.getByRole("heading", { name: "History" }) }).getByRole("link", { name: "/talk" }).first().press("Enter");
     await page.getByRole("heading", { name: /^talk/ }).waitFor();
     await page.locator(".history li").first().waitFor();
     await cluster.ask("DELETE", "/v2/apps/talk?force=true");

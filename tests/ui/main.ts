@@ -7,6 +7,7 @@ import { chromium, type Page, type Request } from "playwright-core";
 import { withMember } from "../../plugins/api/ui/page/screens/edit/members";
 import { changeTests, definitionOf, openEditor, saveEditor } from "./changes";
 import { Cluster, until } from "./cluster";
+import { historyTests } from "./history";
 import { jobTests } from "./jobs";
 import { Masters, PASSWORD } from "./masters";
 import { Proxy } from "./proxy";
@@ -115,6 +116,7 @@ const tests: Tests<Cluster> = [
     await page.goto(`${cluster.url}/ui/apps/broken`);
     await page.locator(".notice", { hasText: "exited with status 3" }).waitFor();
     await page.locator(".failures .log", { hasText: "no database here" }).first().waitFor();
+    await page.getByRole("heading", { name: "broken Crashing" }).waitFor();
   }],
 
   ["an app that no host can take shows the missing resource", async ({ cluster, page }) => {
@@ -500,7 +502,7 @@ async function testFailover(): Promise<number> {
 }
 
 async function testAll(): Promise<number> {
-  return testTexts() + (await testPage(new Cluster(), [...tests, ...changeTests, ...releaseTests, ...volumeTests, ...jobTests])) + (await testPage(new ClosedCluster(), signInTests));
+  return testTexts() + (await testPage(new Cluster(), [...tests, ...changeTests, ...historyTests, ...releaseTests, ...volumeTests, ...jobTests])) + (await testPage(new ClosedCluster(), signInTests));
 }
 
 (process.argv[2] === "failover" ? testFailover() : testAll()).then(

@@ -50,7 +50,9 @@ export const releaseTests: [string, (w: { cluster: Cluster; page: Page }) => Pro
     await page.getByLabel("Canaries", { exact: true }).fill("1");
     await page.getByLabel("Watch for").fill("0");
     await page.getByLabel("Promote the canaries").selectOption("manual");
+    await page.getByLabel("If the answers get worse").selectOption("warn");
     await saveEditor(page);
+    await page.locator(".definition").getByText("worse answers cause a warning").waitFor();
     await page.locator(".definition").getByText("word: the secret shop/word").waitFor();
     await settled(cluster, "/picky");
     await release(cluster, page, "fine");

@@ -19,6 +19,7 @@ import { sortedBy } from "../../plugins/api/ui/page/text/order";
 import { MAX_ROWS, type Source, withGap, withText } from "../../plugins/api/ui/page/text/output";
 import { canPromote } from "../../plugins/api/ui/page/text/releases";
 import { secretName, trimmedValue } from "../../plugins/api/ui/page/text/secrets";
+import { gapsOf, rate, roundUp, timeTicks } from "../../plugins/api/ui/page/text/graphs";
 import { amountsText, detailsOf, historyOf, ownReason, problemText, rollBackText, splitAtApps, stepsOf, stepText, sumUpApps, withoutStep } from "../../plugins/api/ui/page/text/sentences";
 
 const MB = 1024 ** 2;
@@ -150,6 +151,14 @@ export const texts: [string, () => void][] = [
     const bridge = (port: object) => ({ container: { type: "DOCKER", portMappings: [port] } });
     assert.deepEqual(cloned({ id: "/a", ...bridge({ containerPort: 80, hostPort: 0, servicePort: 10001 }) }), { id: "a-copy", ...bridge({ containerPort: 80, hostPort: 0 }) });
   }],
+  ["a graph tells gaps from zero, and has round scales", () => {
+    assert.deepEqual(gapsOf({ times: [0, 1, 2, 3, 4, 5, 6], values: [null, 0, 0, null, null, 5, null] }), [[0, 1], [2, 5], [5, 6]]);
+    assert.deepEqual([0, 1 / 3600, 12.4, 25_300].map(rate), ["0", "0.00028", "12", "25k"]);
+    assert.deepEqual([roundUp(0), roundUp(41), roundUp(81), roundUp(1000, true)], [1, 60, 100, 1024]);
+    const from = new Date(2026, 0, 5, 23, 30).getTime();
+    assert.deepEqual([...timeTicks(from, from + 3_600_000).values()], ["23:30", "23:45", "6 Jan", "00:15", "00:30"]);
+  }],
+
   ["the history of a health check shows only the known times", () => {
     const [first, later, last] = [1, 2, 3].map((minute) => `2026-01-01T00:0${minute}:00.000Z`);
     const past = (more: object) => {

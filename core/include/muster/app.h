@@ -180,6 +180,14 @@ struct mu_release_policy {
     uint64_t watch_ms, deadline_ms;
 };
 
+/* Since 0.10. What follows if a release answers requests worse than the old instances. */
+enum mu_traffic_action {
+    MU_TRAFFIC_DEFAULT, /* FAIL with canaries, and WARN without */
+    MU_TRAFFIC_FAIL,
+    MU_TRAFFIC_WARN,
+    MU_TRAFFIC_OFF
+};
+
 struct mu_app {
     uint32_t refs;
     char *id;  /* absolute path "/a/b" */
@@ -290,6 +298,8 @@ struct mu_app {
     /* Since 0.10. The member `backup` as JSON, with all defaults. NULL: none. A change
      * restarts no instance. */
     char *backup_json;
+    /* Since 0.10: `traffic` of `release`. 0: not given. */
+    uint32_t traffic_action, traffic_min_requests, traffic_slow_ms;
 };
 /* The tag is not resolved yet, so no task of this version starts. Afterwards the
  * scheduler replaces the definition with a copy that has the same version_ms. */

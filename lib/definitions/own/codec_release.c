@@ -5,12 +5,15 @@
 #include <string.h>
 
 #include "common/json_members.h"
+#include "common/traffic/evidence.h"
 #include "definitions/app_id.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
 
 static const char *const release_promotions[] = {"auto", "manual", NULL};
 static const char *const release_reactions[] = {"rollback", "pause", NULL};
+/* In the order of enum mu_traffic_action, from MU_TRAFFIC_FAIL on. */
+static const char *const traffic_actions[] = {"fail", "warn", "off", NULL};
 
 /* The second limit is JOB_ID_MAX of jobs/job.h. */
 enum { BEFORE_JOBS_MAX = 32, BEFORE_ID_MAX = 160 };
@@ -105,6 +108,46 @@ static void write_before(struct mu_jw *w, const struct mu_app *app)
     mu_jw_array_end(w);
 }
 
+static void
+read_traffic(const struct mrt_at *at, const json_t *release, struct mu_app *app)
+{
+    const json_t *o = mrt_read_object(at, release, "traffic");
+    char path[MRT_PATH_MAX];
+    int64_t min_requests = 0, slow_ms = 0;
+    if (o == NULL) {
+        return;
+    }
+    mrt_path(at, "traffic", path);
+    const struct mrt_at in = {at->problems, path};
+    int action = mrt_read_enum(&in, o, "action", traffic_actions);
+    (void)mrt_read_int(&in, o, "minRequests", 1, INT32_MAX, &min_requests);
+    (void)mrt_read_int(&in, o, "slowMs", 1, 3600000, &slow_ms);
+    app->traffic_action =
+        action < 0 ? MU_TRAFFIC_DEFAULT : MU_TRAFFIC_FAIL + (uint32_t)action;
+    app->traffic_min_requests = (uint32_t)min_requests;
+    app->traffic_slow_ms = (uint32_t)slow_ms;
+}
+
+/* Defaults are left out, because that of `action` follows `canary`. */
+static void write_traffic(struct mu_jw *w, const struct mu_app *app)
+{
+    if (!plug_has_traffic_rule(app)) {
+        return;
+    }
+    plug_kv_object(w, "traffic");
+    if (app->traffic_action != MU_TRAFFIC_DEFAULT) {
+        mu_jw_kv_string(w, "action",
+                        traffic_actions[app->traffic_action - MU_TRAFFIC_FAIL]);
+    }
+    if (app->traffic_min_requests > 0) {
+        plug_kv_uint(w, "minRequests", app->traffic_min_requests);
+    }
+    if (app->traffic_slow_ms > 0) {
+        plug_kv_uint(w, "slowMs", app->traffic_slow_ms);
+    }
+    mu_jw_object_end(w);
+}
+
 void mrt_release_decode(const struct mrt_at *at, const json_t *body, struct mu_app *app)
 {
     const json_t *o = mrt_read_object(at, body, "release");
@@ -112,6 +155,7 @@ void mrt_release_decode(const struct mrt_at *at, const json_t *body, struct mu_a
     char path[MRT_PATH_MAX];
     int64_t canaries = 0, watch = 30, deadline = 600;
     *p = (struct mu_release_policy){0};
+    app->traffic_action = app->traffic_min_requests = app->traffic_slow_ms = 0;
     mu_strings_release(&app->jobs_before);
     if (o == NULL) {
         return;
@@ -128,11 +172,15 @@ void mrt_release_decode(const struct mrt_at *at, const json_t *body, struct mu_a
     p->promotes_by_hand = mrt_read_enum(&in, o, "promote", release_promotions) == 1;
     p->pauses_on_failure = mrt_read_enum(&in, o, "onFailure", release_reactions) == 1;
     read_before(&in, o, app);
+    read_traffic(&in, o, app);
 }
 
 void mrt_release_keep(struct mu_app *app, const struct mu_app *stored)
 {
     app->release = stored->release;
+    app->traffic_action = stored->traffic_action;
+    app->traffic_min_requests = stored->traffic_min_requests;
+    app->traffic_slow_ms = stored->traffic_slow_ms;
     mu_strings_release(&app->jobs_before);
     mu_strings_copy(&app->jobs_before, &stored->jobs_before);
 }
@@ -182,5 +230,6 @@ void mrt_release_write(struct mu_jw *w, const struct mu_app *app)
     plug_kv_uint(w, "deadlineSeconds", p->deadline_ms / 1000);
     mu_jw_kv_string(w, "onFailure", release_reactions[p->pauses_on_failure]);
     write_before(w, app);
+    write_traffic(w, app);
     mu_jw_object_end(w);
 }

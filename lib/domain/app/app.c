@@ -391,6 +391,9 @@ static bool same_policy(const struct mu_app *a, const struct mu_app *b)
            a->kill_oldest_first == b->kill_oldest_first &&
            a->every_host == b->every_host && a->may_end_at_start == b->may_end_at_start &&
            same_release(&a->release, &b->release) &&
+           a->traffic_action == b->traffic_action &&
+           a->traffic_min_requests == b->traffic_min_requests &&
+           a->traffic_slow_ms == b->traffic_slow_ms &&
            mu_strings_equal(&a->jobs_before, &b->jobs_before);
 }
 

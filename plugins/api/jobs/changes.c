@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include <muster/notices.h>
+
 #include "answers.h"
 #include "base/alloc.h"
 #include "common/refusal.h"
@@ -81,6 +83,20 @@ void jap_audit(const struct jap_request *rq,
     host->log(host, MU_INFO, "audit", "principal=%s action=%s job=%s run=%s from=%s",
               rq->http->principal != NULL ? rq->http->principal : "-", action, job_id,
               run_id != NULL ? run_id : "-", rq->http->peer);
+    if (strcmp(action, "refuse") != 0) {
+        char path[JOB_ID_MAX + 2];
+        job_path(job_id, path);
+        mu_auto_free char *text =
+            run_id != NULL ? mu_xasprintf("The run %s of the job %s was told to %s.",
+                                          run_id, job_id, action)
+                           : mu_xasprintf("The job %s was %s.", job_id,
+                                          strcmp(action, "delete") == 0  ? "deleted"
+                                          : strcmp(action, "store") == 0 ? "stored"
+                                                                         : "stopped");
+        const struct mu_notice n = {sizeof(n), "change", text, path,
+                                    .principal = rq->http->principal};
+        mu_notice_tell(host, &n);
+    }
 }
 
 static void destroy_change(struct jap_change *c)

@@ -1,5 +1,5 @@
 # These files need neither a host nor a core.
-muster_api_pure = files('agent/exec_frames.c', 'agent/output_file.c', 'master/ledger.c', 'verdict/app_verdict.c', 'verdict/rollback.c', 'verdict/room.c', 'verdict/words.c')
+muster_api_pure = files('agent/exec_frames.c', 'agent/output_file.c', 'master/ledger.c', 'verdict/app_verdict.c', 'verdict/rollback.c', 'verdict/room.c', 'verdict/symptoms.c', 'verdict/words.c')
 muster_api_sources = muster_api_pure + files(
     'agent/exec.c',
     'agent/files.c',
@@ -29,6 +29,7 @@ muster_api_sources = muster_api_pure + files(
     'master/scheduler_id.c',
     'master/status.c',
     'master/survey.c',
+    'master/tallies.c',
     'master/task.c',
     'master/task_row.c',
     'master/tasks.c',
@@ -41,6 +42,7 @@ muster_api_sources = muster_api_pure + files(
     'requests/arguments.c',
     'requests/task_names.c',
     'routes.c',
+    'verdict/findings.c',
     'volumes/contents.c',
     'volumes/delete.c',
     'volumes/inventory.c',

@@ -13,7 +13,9 @@
 #include "master/changes.h"
 #include "master/history.h"
 #include "master/leader.h"
+#include "master/status.h"
 #include "master/survey.h"
+#include "master/tallies.h"
 #include "releases/last_output.h"
 #include "routes.h"
 
@@ -53,6 +55,7 @@ static int muster_start(void *instance, struct mu_error *err)
     int rc = mst_routes_add(m, err);
     if (rc == 0) {
         mst_history_start(m);
+        mst_tallies_start(m);
         mst_last_output_start(m);
     }
     return rc;
@@ -70,6 +73,7 @@ static void muster_stop(void *instance, mu_cb stopped_cb, void *arg)
     mst_history_stop(m);
     mst_last_output_stop(m);
     plug_pieces_stop(&m->long_answers);
+    mst_tallies_stop(m);
     mst_restore_stop(m);
     mst_transfers_stop(m);
     mst_exec_stop(m);
@@ -87,6 +91,11 @@ static const struct mu_api_ops ops = {
     .attach = muster_attach,
 };
 
+static const struct mu_finding_calls finding_calls = {sizeof(finding_calls),
+                                                      mst_survey_findings};
+static const struct mu_interface muster_offers[] = {
+    {MU_FINDINGS_INTERFACE, &finding_calls}, {0}};
+
 MU_PLUGIN_DEFINE(api_muster) = {
     MU_PLUGIN_HEAD,
     .kind = MU_KIND_API,
@@ -100,4 +109,5 @@ MU_PLUGIN_DEFINE(api_muster) = {
     .start = muster_start,
     .stop = muster_stop,
     .destroy = muster_destroy,
+    .interfaces = muster_offers,
 };

@@ -289,6 +289,7 @@ static void submit_change(struct change *c)
         .dry_run = c->dry_run || c->is_trial,
         .client_ip = ip,
         .uri = c->req->path,
+        .principal = c->req->principal,
     };
     struct mu_error err;
     int rc = core->submit(core, &command, on_change_result, c, &err);

@@ -133,12 +133,23 @@ static void define_app(struct svl_catalog *c, const struct mu_app *def, bool is_
     svl_apps_unsettle(c, a);
 }
 
+static void note_release(struct svl_catalog *c, const struct mu_app_row *row)
+{
+    struct svl_app *a = make_app(c, row->app->id);
+    bool has_release = row->release == MU_RELEASE_RUNNING && row->number > 1;
+    if (a->has_release != has_release) {
+        a->has_release = has_release;
+        svl_apps_unsettle(c, a);
+    }
+}
+
 static void on_definition(void *arg, const void *row)
 {
     struct svl_catalog *c = arg;
     const struct mu_app *def = ((const struct mu_app_row *)row)->app;
     if (!def->holds_only) {
         define_app(c, def, false);
+        note_release(c, row);
         return;
     }
     /* A holder is no service. A deleted app may have had its id. */
@@ -362,6 +373,7 @@ static void publish_app(struct svl_catalog *c, struct svl_app *a)
     if (s != NULL) {
         count_private(c, a, s->member != NULL);
         s->is_closed = s->is_closed || (s->member != NULL && c->isolates_groups);
+        s->has_release = a->has_release;
         svl_claims_apply(a, s);
         spare_masters(c, a, s);
         if (a->def != NULL) {

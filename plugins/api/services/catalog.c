@@ -199,6 +199,14 @@ bool svl_catalog_event(struct svl_catalog *c, const struct mu_event *ev)
             note_unread(c, ev->deployment->affected[i]);
         }
         return true;
+    case MU_EV_DEPLOYMENT_SUCCESS:
+        for (size_t i = 0; i < ev->deployment->affected_count; i++) {
+            const struct svl_app *a = mu_map_get(&c->apps, ev->deployment->affected[i]);
+            if (a != NULL && a->has_release) {
+                note_unread(c, a->id);
+            }
+        }
+        return c->unread.count > 0;
     case MU_EV_INSTANCE_CHANGED: {
         /* The app may have adopted an orphan. */
         const struct svl_app *a = mu_map_get(&c->apps, ev->task->app_id);

@@ -330,6 +330,7 @@ struct svc_service *svl_service_of(const struct mu_app *app, struct mu_strings *
         count = SVL_PORTS_MAX;
     }
     s->id = plug_strdup(app->id);
+    s->slow_ms = app->traffic_slow_ms;
     s->name = name_of_app(app->id, problems);
     s->ports = plug_alloc_array(count + 1, sizeof(*s->ports));
     for (size_t i = 0; i < count; i++) {

@@ -49,6 +49,7 @@ struct svl_feed_events {
     void (*told_node)(void *arg, const struct svc_node *n);
     /* A line about the private network: a host's own node, or a path. */
     void (*network)(void *arg, const struct svl_peer *p, const struct svc_line *line);
+    void (*requests)(void *arg, const struct svc_line *line);
 };
 
 struct svl_feed;

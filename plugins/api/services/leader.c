@@ -204,6 +204,12 @@ on_network_line(void *arg, const struct svl_peer *p, const struct svc_line *line
     prl_network_heard(&((struct svl_leader *)arg)->network, p, line);
 }
 
+static void on_requests_line(void *arg, const struct svc_line *line)
+{
+    const struct svl_leader *l = arg;
+    svl_requests_tell(l->listeners, &l->catalog, line);
+}
+
 static enum svl_place place_of_task(void *arg, const struct svl_agent *a, const char *ip)
 {
     return prl_network_place(&((const struct svl_leader *)arg)->network, a, ip);
@@ -573,7 +579,8 @@ static void wake_up(struct svl_leader *l)
                                                        .told_instance = on_told_instance,
                                                        .told_service = on_told_service,
                                                        .told_node = on_told_node,
-                                                       .network = on_network_line};
+                                                       .network = on_network_line,
+                                                       .requests = on_requests_line};
     static const struct svcw_outputs outputs = {on_let_go, on_waits_for};
     static const char *const counters[] = {
         "services/withdrawals/drained",     "services/withdrawals/timed_out",

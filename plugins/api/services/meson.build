@@ -16,6 +16,7 @@ services_api_sources = files(
     'private/obstacles.c',
     'private/why.c',
     'report.c',
+    'requests.c',
     'traefik/codec_labels.c',
     'traefik/config.c',
     'traefik/members.c',

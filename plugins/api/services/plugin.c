@@ -317,14 +317,21 @@ on_watch(void *instance, void (*cb)(void *arg, const char *agent_id), void *arg)
     }
 }
 
-static void each_problem(void *instance, mu_problem_cb cb, void *arg)
+static void each_problem(void *instance, const struct mu_problem_reader *reader)
 {
     struct mu_strings texts = {0};
     prl_problems(&((const struct services *)instance)->leader.network, &texts);
     for (size_t i = 0; i < texts.count; i++) {
-        cb(arg, texts.v[i], false);
+        const struct mu_finding f = {
+            .key = "network", .text = texts.v[i], .command = "muster network show"};
+        reader->tell(reader->arg, &f, NULL);
     }
     mu_strings_release(&texts);
+}
+
+static void on_listen(void *instance, mu_request_count_cb cb, void *arg)
+{
+    svl_requests_listen(&((struct services *)instance)->leader.listeners, cb, arg);
 }
 
 /* ---- the feed ---- */
@@ -459,17 +466,20 @@ static void services_stop(void *instance, mu_cb stopped_cb, void *arg)
 static void services_destroy(void *instance)
 {
     prl_askers_release(&((struct services *)instance)->leader.askers);
+    svl_requests_release(&((struct services *)instance)->leader.listeners);
     free(instance);
 }
 
 static const struct mu_api_ops services_ops = {.struct_size = sizeof(services_ops),
                                                .attach = services_attach};
 
+static const struct mu_request_count_calls count_calls = {sizeof(count_calls), on_listen};
 static const struct mu_network_host_calls host_calls = {sizeof(host_calls), on_obstacle,
                                                         on_watch};
-static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), each_problem,
-                                                      NULL};
+static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NULL,
+                                                      each_problem};
 static const struct mu_interface services_interfaces[] = {
+    {MU_REQUEST_COUNTS_INTERFACE, &count_calls},
     {MU_NETWORK_HOSTS_INTERFACE, &host_calls},
     {MU_PROBLEMS_INTERFACE, &problem_calls},
     {0}};

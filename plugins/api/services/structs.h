@@ -68,6 +68,7 @@ struct svl_app {
     bool is_deleted;    /* it stays while it has tasks, with its last definition */
     bool has_new_ports; /* its tasks must be published again */
     bool is_private;    /* it counts in private_count */
+    bool has_release;   /* a version is replacing another */
     uint32_t mesos_names;
     struct svl_task *tasks;
     struct mu_map bids; /* a claim's text -> struct svl_bid of claims.c */

@@ -353,8 +353,16 @@ on_hap_problem(void *arg, const char *source, const char *service_id, const char
     note_problem(arg, id, service_id[0] != '\0' ? service_id : NULL, text);
 }
 
-const struct hap_events trf_table_hap_events = {
-    .applied = on_applied, .connections = on_connections, .problem = on_hap_problem};
+/* Without a feed the count is lost. A later leader could not tell how old it is. */
+static void on_requests(void *arg, const struct svc_line *line)
+{
+    send_up(arg, line);
+}
+
+const struct hap_events trf_table_hap_events = {.applied = on_applied,
+                                                .connections = on_connections,
+                                                .problem = on_hap_problem,
+                                                .requests = on_requests};
 
 static void begin_hap(struct trf_table *t)
 {

@@ -22,6 +22,7 @@ options=(--minify --legal-comments=none --log-level=warning)
         --define:process.env.NODE_ENV='"production"' --outfile="$tmp/page.js" "${options[@]}"
     "$esbuild" start.ts --bundle --target=es2020 --outfile="$tmp/start.js" "${options[@]}"
     "$esbuild" "terminal/$terminal" --bundle --format=esm --target=es2020 --outfile="$tmp/terminal.js" "${options[@]}"
+    "$esbuild" chart/chart.ts --bundle --format=esm --target=es2020 --outfile="$tmp/chart.js" "${options[@]}" --legal-comments=eof
     cat "$terminal_css" style.css |
         "$esbuild" --loader=css --target=chrome100,firefox100,safari15 "${options[@]}" >"$tmp/page.css"
     cp index.html icon.svg "$tmp"
@@ -36,7 +37,7 @@ bytes() { # bytes NAME: print stdin as a C array with this name
 {
     printf '#include "page_files.h"\n'
     rows=''
-    for entry in index.html:text/html start.js:text/javascript page.js:text/javascript terminal.js:text/javascript page.css:text/css icon.svg:image/svg+xml; do
+    for entry in index.html:text/html start.js:text/javascript page.js:text/javascript terminal.js:text/javascript chart.js:text/javascript page.css:text/css icon.svg:image/svg+xml; do
         file=${entry%%:*} type=${entry#*:}
         name=${file//./_}
         bytes "$name" <"$tmp/$file"

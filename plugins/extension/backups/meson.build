@@ -4,8 +4,8 @@ backups_sources += files('run.c', 'agent/steps.c', 'agent/tunnel.c', 'agent/work
 
 backups_sources += files('targets/address.c', 'targets/errands.c', 'targets/records.c', 'targets/targets.c')
 
-backups_sources += files('leader/actions.c', 'leader/channel.c', 'leader/cluster.c', 'leader/leader.c', 'leader/operations.c', 'leader/records.c', 'leader/routes.c',
+backups_sources += files('leader/actions.c', 'leader/cluster.c', 'leader/leader.c', 'leader/operations.c', 'leader/records.c', 'leader/routes.c',
     'leader/schedule.c', 'leader/trial.c', 'machine/operation.c')
 
 plugin_list += {'extension_backups': {'sources': backups_sources,
-    'deps': [dep_common, dep_jansson, dep_uv, dep_http_wire, declare_dependency(include_directories: '.', link_with: mu_cron)]}}
+    'deps': [dep_json_routes, dep_uv, declare_dependency(include_directories: '.', link_with: mu_cron)]}}

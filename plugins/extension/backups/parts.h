@@ -9,7 +9,7 @@
 #include <muster/store.h>
 
 #include "common/jobs.h"
-#include "common/to_leader.h"
+#include "common/json/codec_routes.h"
 
 #define BK_PATH "/muster/backups"
 
@@ -36,47 +36,31 @@ struct bk_part {
     int (*start)(struct bk_env *env, struct mu_error *err);
     void (*loaded)(struct bk_env *env, bool is_restored);
     void (*lost)(struct bk_env *env); /* also before `stop`, if the store is loaded */
-    void (*problems)(struct bk_env *env, mu_problem_cb cb, void *arg); /* if loaded */
+    /* Called only if the store is loaded. */
+    void (*problems)(struct bk_env *env, const struct mu_problem_reader *reader);
     /* These two follow each call of `start`, even one that has failed. */
     void (*stop)(struct bk_env *env);
     void (*destroy)(struct bk_env *env);
 };
 
-/* Add a route on both ports of a master. The handler's argument is env. */
-int bk_serve(struct bk_env *env,
-             const char *method,
-             const char *pattern,
-             enum mu_action action,
-             mu_http_handler_cb handler,
-             struct mu_error *err);
 /* Return true if this master leads and has loaded the store. Otherwise the request is
  * passed on or refused, or `again` gets it later. */
 bool bk_is_for_me(struct bk_env *env,
                   struct mu_http_exchange *x,
                   mu_http_handler_cb again);
-/* Answer with `body`, and take its reference. */
-void bk_reply(const struct bk_env *env,
-              struct mu_http_exchange *x,
-              int status,
-              json_t *body);
-void bk_refuse(const struct bk_env *env,
-               struct mu_http_exchange *x,
-               int status,
-               const char *fmt,
-               ...) MU_PRINTF(4, 5);
-/* A JSON string, even if the text is not valid UTF-8. */
-json_t *bk_string(const char *text);
 
-/* "" and 0 stand for a member that is missing. */
-static inline const char *bk_text(const json_t *object, const char *key)
+static inline const struct mu_host *bk_host(const struct bk_env *env)
 {
-    const char *text = json_string_value(json_object_get(object, key));
-    return text != NULL ? text : "";
+    return env->host;
 }
 
-static inline int64_t bk_number(const json_t *object, const char *key)
-{
-    return json_integer_value(json_object_get(object, key));
-}
+/* Short forms of codec_routes.h. The argument of a route's handler is env. */
+#define bk_serve(env, method, pattern, action, handler, err)                             \
+    plug_serve(bk_host(env), method, pattern, action, handler, env, err)
+#define bk_reply(env, ...) plug_reply(bk_host(env), __VA_ARGS__)
+#define bk_refuse(env, ...) plug_refuse(bk_host(env), __VA_ARGS__)
+#define bk_string plug_string
+#define bk_text plug_text
+#define bk_number plug_number
 
 #endif

@@ -7,7 +7,7 @@
 #include "leader/schedule.h"
 #include "targets/targets.h"
 
-enum { LEADER_WAIT_MS = 3000, ANSWER_MS = 3600 * 1000 };
+enum { ANSWER_MS = 3600 * 1000 };
 
 static const struct bk_part *const parts[] = {&bk_agent_part, &bk_targets_part,
                                               &bk_leader_part, NULL};
@@ -48,29 +48,17 @@ static void on_loaded(void *arg, bool is_restored)
     }
 }
 
-static void each_problem(void *instance, mu_problem_cb cb, void *arg)
+static void each_problem(void *instance, const struct mu_problem_reader *reader)
 {
     struct backups *b = instance;
     for (size_t i = 0; b->env.is_loaded && i < b->count; i++) {
         if (b->started[i]->problems != NULL) {
-            b->started[i]->problems(&b->env, cb, arg);
+            b->started[i]->problems(&b->env, reader);
         }
     }
-}
-
-static void
-each_problem_for(void *instance, const char *principal, mu_problem_cb cb, void *arg)
-{
-    struct bk_env *env = &((struct backups *)instance)->env;
-    if (env->is_loaded && env->leader != NULL) {
-        bk_schedule_problems(env, principal, cb, arg);
+    if (b->env.is_loaded && b->env.leader != NULL) {
+        bk_schedule_problems(&b->env, reader);
     }
-}
-
-static void
-refuse_passage(void *arg, struct mu_http_exchange *x, int status, const char *text)
-{
-    bk_refuse(arg, x, status, "No leading master has answered: %s.", text);
 }
 
 static int backups_create(const struct mu_host *host,
@@ -94,12 +82,8 @@ static void backups_attach(void *instance, uint32_t roles, const struct mu_core 
     struct bk_env *env = &((struct backups *)instance)->env;
     env->roles = roles;
     env->core = core;
-    env->to_leader = (struct plug_to_leader){.host = env->host,
-                                             .core = core,
-                                             .wait_ms = LEADER_WAIT_MS,
-                                             .refuse = refuse_passage,
-                                             .arg = env,
-                                             .relays.answer_ms = ANSWER_MS};
+    env->to_leader = plug_to_leader_json(env->host, core);
+    env->to_leader.relays.answer_ms = ANSWER_MS;
 }
 
 static int backups_start(void *instance, struct mu_error *err)
@@ -153,8 +137,8 @@ static void backups_destroy(void *instance)
 }
 
 static const struct mu_api_ops backups_ops = {sizeof(backups_ops), backups_attach};
-static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), each_problem,
-                                                      each_problem_for};
+static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NULL,
+                                                      each_problem};
 /* A table without functions, which tells the status that somebody makes backups. */
 static const uint32_t presence = sizeof(presence);
 static const struct mu_interface backups_offers[] = {

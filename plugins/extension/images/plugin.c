@@ -69,9 +69,9 @@ static const char *only_copy(void *instance, const char *address)
     return img_records_only_copy(&((struct images *)instance)->records, address);
 }
 
-static void each_problem(void *instance, mu_problem_cb cb, void *arg)
+static void each_problem(void *instance, const struct mu_problem_reader *reader)
 {
-    img_records_problems(&((struct images *)instance)->records, cb, arg);
+    img_records_problems(&((struct images *)instance)->records, reader);
 }
 
 /* ---- life ---- */
@@ -203,8 +203,8 @@ static const struct mu_api_ops images_ops = {sizeof(images_ops), images_attach};
 static const struct plug_pushed_calls pushed_calls = {
     sizeof(pushed_calls), hold_image,       release_image,
     trouble_of_image,     refusal_of_image, only_copy};
-static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), each_problem,
-                                                      NULL};
+static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NULL,
+                                                      each_problem};
 static const struct mu_interface images_offers[] = {
     {PLUG_PUSHED_INTERFACE, &pushed_calls}, {MU_PROBLEMS_INTERFACE, &problem_calls}, {0}};
 

@@ -412,7 +412,7 @@ void img_records_tidy(struct img_records *r)
 }
 
 /* The sentences name no app, because their readers may not see all apps. */
-void img_records_problems(struct img_records *r, mu_problem_cb cb, void *arg)
+void img_records_problems(struct img_records *r, const struct mu_problem_reader *reader)
 {
     if (!r->is_loaded || r->hold_ms == 0 || !img_copies_are_known(r->copies)) {
         return;
@@ -420,14 +420,18 @@ void img_records_problems(struct img_records *r, mu_problem_cb cb, void *arg)
     struct walk w;
     struct mu_buf text;
     size_t left = walk_definitions(r, &w) < 0 ? 0 : PROBLEMS_MAX;
+    struct mu_finding f = {.key = "images/missing", .command = "muster image list"};
     mu_buf_init(&text, 4096);
     for (size_t i = 0; i < w.unknown.count && left > 0; i++, left--) {
         mu_auto_free char *line = plug_format(
             "the image " IMG_SHA "%.12s is in use, but the masters do not have it: push "
             "it again, for example with 'muster apply'",
             w.unknown.v[i]);
-        cb(arg, line, false);
+        f.text = line;
+        reader->tell(reader->arg, &f, NULL);
     }
+    f.key = "images/copies";
+    f.cause = MU_A_LOST_MASTER;
     for (struct mu_map_entry *e = r->by_name.first; e != NULL && left > 0; e = e->next) {
         const struct img_record *record = e->value;
         size_t count = record->runs ? img_copies_count(r->copies, &record->image) : 0;
@@ -442,7 +446,8 @@ void img_records_problems(struct img_records *r, mu_problem_cb cb, void *arg)
         if (!img_copies_suffice(r->copies, &record->image)) {
             (void)mu_buf_puts(&text, ". Push it again, for example with 'muster apply'");
         }
-        cb(arg, mu_buf_str(&text), false);
+        f.text = mu_buf_str(&text);
+        reader->tell(reader->arg, &f, NULL);
         left--;
     }
     mu_buf_release(&text);

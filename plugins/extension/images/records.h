@@ -58,7 +58,7 @@ void img_records_of_group(const struct img_records *r,
                           struct mu_map *out);
 /* Returns a negative code if the apps or jobs cannot be read now. */
 int img_find_users(struct img_records *r);
-void img_records_problems(struct img_records *r, mu_problem_cb cb, void *arg);
+void img_records_problems(struct img_records *r, const struct mu_problem_reader *reader);
 /* See common/images/pushed.h. */
 int img_records_refusal(struct img_records *r,
                         const char *path,

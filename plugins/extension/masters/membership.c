@@ -456,8 +456,8 @@ int membership_remove(const struct membership_facts *f,
 /* ---- problems ---- */
 
 void membership_problems(const struct membership_facts *f,
-                         void (*cb)(void *arg, const char *text),
-                         void *arg)
+                         void (*cb)(const void *arg, const char *key, const char *text),
+                         const void *arg)
 {
     const struct roster *r = f->roster;
     char text[2 * MEMBERSHIP_TEXT_MAX + 200];
@@ -471,7 +471,9 @@ void membership_problems(const struct membership_facts *f,
             (void)snprintf(text, sizeof(text),
                            "%s. If it will not come back, run 'muster master remove %s'",
                            step.text, m->host);
-            cb(arg, text);
+            char key[300];
+            (void)snprintf(key, sizeof(key), "host/%s", m->host);
+            cb(arg, key, text);
             is_explained = true;
         } else if (m->seat == ROSTER_SPARE) {
             (void)snprintf(
@@ -479,18 +481,18 @@ void membership_problems(const struct membership_facts *f,
                 "master %s is a spare, and protects nothing yet: only 1, 3 or 5 "
                 "masters vote",
                 m->host);
-            cb(arg, text);
+            cb(arg, "masters/spare", text);
         }
     }
     if (voters > 1 && membership_margin(f, 0) <= 0) {
-        cb(arg, voters == 2
-                    ? "no master may fail, because only two vote: add a third with "
-                      "'muster master token HOST'"
-                    : "no master may fail, because too few voting masters work");
+        cb(arg, "masters",
+           voters == 2 ? "no master may fail, because only two vote: add a third with "
+                         "'muster master token HOST'"
+                       : "no master may fail, because too few voting masters work");
     }
     membership_next(f, &step);
     if (step.kind == MEMBERSHIP_WAIT && !is_explained) {
-        cb(arg, step.text);
+        cb(arg, "masters", step.text);
     }
     roster_release(&step.next);
 }

@@ -81,9 +81,9 @@ enum membership_state {
     MEMBERSHIP_LEAVING,
 };
 enum membership_state membership_state(const struct membership_facts *f, size_t index);
-/* Call cb with a sentence for each thing that an operator should know. */
+/* Call cb with a key and a sentence for each thing that an operator should know. */
 void membership_problems(const struct membership_facts *f,
-                         void (*cb)(void *arg, const char *text),
-                         void *arg);
+                         void (*cb)(const void *arg, const char *key, const char *text),
+                         const void *arg);
 
 #endif

@@ -22,18 +22,18 @@ static const struct plug_seats *get_seats(void *instance)
     return &((const struct masters *)instance)->seats;
 }
 
-struct asker {
-    mu_problem_cb cb;
-    void *arg;
-};
-
-static void on_problem(void *arg, const char *text)
+static void on_problem(const void *arg, const char *key, const char *text)
 {
-    const struct asker *a = arg;
-    a->cb(a->arg, text, false);
+    const struct mu_problem_reader *reader = arg;
+    const struct mu_finding f = {.key = key,
+                                 .text = text,
+                                 .command = "muster master list",
+                                 .cause = strcmp(key, "masters") == 0 ? MU_A_LOST_MASTER
+                                                                      : NULL};
+    reader->tell(reader->arg, &f, NULL);
 }
 
-static void each_problem(void *instance, mu_problem_cb cb, void *arg)
+static void each_problem(void *instance, const struct mu_problem_reader *reader)
 {
     const struct masters *m = instance;
     struct membership_facts facts;
@@ -41,9 +41,9 @@ static void each_problem(void *instance, mu_problem_cb cb, void *arg)
         return;
     }
     survey_facts(m, &facts, NULL);
-    membership_problems(&facts, on_problem, &(struct asker){cb, arg});
+    membership_problems(&facts, on_problem, reader);
     if (m->trouble[0] != '\0') {
-        cb(arg, m->trouble, false);
+        on_problem(reader, "masters", m->trouble);
     }
 }
 
@@ -165,8 +165,8 @@ static void masters_stop(void *instance, mu_cb stopped_cb, void *arg)
 
 static const struct mu_api_ops masters_ops = {sizeof(masters_ops), masters_attach};
 static const struct plug_seats_calls seats_calls = {sizeof(seats_calls), get_seats};
-static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), each_problem,
-                                                      NULL};
+static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NULL,
+                                                      each_problem};
 static const struct mu_interface masters_offers[] = {
     {PLUG_SEATS_INTERFACE, &seats_calls}, {MU_PROBLEMS_INTERFACE, &problem_calls}, {0}};
 

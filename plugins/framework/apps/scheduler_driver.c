@@ -121,6 +121,8 @@ static void take_fields(struct mu_command_request *dst,
     size_t size = offsetof(struct mu_command_request, groups);
     if (src->struct_size >= sizeof(*dst)) {
         size = sizeof(*dst);
+    } else if (MU_HAS(struct mu_command_request, src, quiet)) {
+        size = offsetof(struct mu_command_request, principal);
     } else if (src->struct_size >= offsetof(struct mu_command_request, hold_ms)) {
         size = offsetof(struct mu_command_request, hold_ms);
     } else if (src->struct_size >=
@@ -157,6 +159,12 @@ static void command_copy(struct mu_command_request *dst,
     }
     dst->client_ip = mu_xstrdup(src->client_ip);
     dst->uri = mu_xstrdup(src->uri);
+    dst->principal = mu_xstrdup(dst->principal);
+    if (dst->evidence != NULL) {
+        struct mu_evidence *evidence = MU_NEW(struct mu_evidence);
+        *evidence = *dst->evidence;
+        dst->evidence = evidence;
+    }
 }
 
 static void free_const(const void *p)
@@ -192,6 +200,8 @@ static void command_release(struct mu_command_request *c)
     }
     free_const(c->client_ip);
     free_const(c->uri);
+    free_const(c->principal);
+    free_const(c->evidence);
 }
 
 /* Answer the command with this token. Does nothing if it is answered already. */

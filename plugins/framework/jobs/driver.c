@@ -6,6 +6,8 @@
 
 #include <muster/locked/api.h>
 
+#include <muster/notices.h>
+
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/host_calls.h"
@@ -122,6 +124,58 @@ static void tell_watches(struct jobs_driver *d, const struct job_run_row *run)
     }
 }
 
+/* A job that fails every minute causes one alert, and a nightly one an alert each night.
+ */
+#define SAME_FAULT_MS (12 * 3600 * 1000)
+
+struct earlier_run {
+    int64_t before_ms, finished_ms;
+    bool has_failed, is_once;
+};
+
+static void note_earlier_run(void *arg, const struct job_run_row *run)
+{
+    struct earlier_run *e = arg;
+    if (run->finished_ms < e->before_ms && run->finished_ms > e->finished_ms &&
+        (run->state == JOB_RUN_SUCCESS ||
+         (run->state == JOB_RUN_FAILED && run->cause != JOB_BY_HAND &&
+          !run->is_stopped_by_user))) {
+        e->finished_ms = run->finished_ms;
+        e->has_failed = run->state == JOB_RUN_FAILED;
+    }
+}
+
+static void note_if_once(void *arg, const struct job_row *row)
+{
+    ((struct earlier_run *)arg)->is_once = row->job->is_once;
+}
+
+/* Releases, backups and people report the failures of the runs that they have started. */
+static void tell_failure(struct jobs_driver *d, const struct job_run_row *run)
+{
+    struct earlier_run e = {.before_ms = run->finished_ms};
+    char path[JOB_ID_MAX + 2];
+    if (run->state != JOB_RUN_FAILED || run->cause == JOB_BY_RELEASE ||
+        run->is_stopped_by_user ||
+        jobs_view_job(d->machine, run->job_id, note_if_once, &e) < 0 || e.is_once) {
+        return;
+    }
+    (void)jobs_view_runs(d->machine, run->job_id, NULL, 10, note_earlier_run, &e);
+    bool is_known = e.has_failed && run->finished_ms - e.finished_ms < SAME_FAULT_MS;
+    job_path(run->job_id, path);
+    /* The reason is left out, because it may quote the task. */
+    mu_auto_free char *text =
+        mu_xasprintf("The run %s of the job %s has failed.", run->id, run->job_id);
+    mu_auto_free char *command = mu_xasprintf("muster job runs %s", run->job_id);
+    const struct mu_notice n = {sizeof(n),
+                                "job",
+                                text,
+                                path,
+                                .command = command,
+                                .is_urgent = run->cause != JOB_BY_HAND && !is_known};
+    mu_notice_tell(d->host, &n);
+}
+
 /* Without may_act, another master may lead. Answers still go out, because they tell only
  * what is stored. */
 static void carry_out(struct jobs_driver *d, const struct jobs_effect *fx, bool may_act)
@@ -151,6 +205,7 @@ static void carry_out(struct jobs_driver *d, const struct jobs_effect *fx, bool 
         answer_command(d, fx);
         break;
     case JOBS_FX_RUN:
+        tell_failure(d, fx->result.run);
         tell_watches(d, fx->result.run);
         break;
     case JOBS_FX_LOG:
@@ -219,6 +274,11 @@ static void on_turn(void *arg)
     /* Only effects lead to new inputs, so the list stays as it is during this loop. */
     for (size_t i = 0; i < d->inputs.count; i++) {
         const struct link_input *in = &d->inputs.v[i];
+        if (in->msg.type == MU_MSG_UPDATE && in->msg.status_count > 0 &&
+            mu_task_state_is_terminal(in->msg.statuses[0].state)) {
+            const struct mu_notice n = {sizeof(n), "task", "", .ended = in->msg.statuses};
+            mu_notice_tell(d->host, &n);
+        }
         feed_machine(d, (struct jobs_event){.type = in->type, .msg = &in->msg});
     }
     drop_inputs(d);

@@ -46,9 +46,9 @@ static void command_names_are_completed(void **state)
 {
     (void)state;
     check_words((const char *const[]){"muster", "a", NULL}, CLI_NOTHING,
-                "apply app agent ");
+                "apply app alert agent ");
     check_words((const char *const[]){"muster", "app", "s", NULL}, CLI_NOTHING,
-                "show set scale ");
+                "show set scale stats ");
     check_words((const char *const[]){"muster", "nothing", "", NULL}, CLI_NOTHING, "");
 }
 

@@ -4,10 +4,12 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include <cmocka.h>
 
 #include "base/utf8.h"
+#include "cli/history/graphs.h"
 #include "cli/output/amounts.h"
 #include "cli/output/event_text.h"
 #include "cli/output/plain_text.h"
@@ -194,6 +196,47 @@ static void each_event_is_printed_as_a_line_unless_it_is_redundant(void **state)
     }
 }
 
+static void graphs_tell_gaps_from_zero_and_mark_releases(void **state)
+{
+    (void)state;
+    json_t *stats = json_pack(
+        "{s:i, s:i, s:{s:[n,n,n,n], s:[i,n,i,i]}, s:[{s:i, s:s, s:i, s:s, s:b}]}",
+        "from_ms", 0, "step_ms", 60000, "series", "mem", "cpus", 0, 1, 2, "releases",
+        "at_ms", 120000, "app", "/web", "number", 7, "user", "\x1b[2J", "failed", true);
+    struct mu_buf out;
+    mu_buf_init(&out, 10000);
+    assert_true(cli_graphs_write(stats, 1, &out));
+    assert_string_equal(mu_buf_str(&out),
+                        "CPU: at most 2 cores\n"
+                        "                           █████████\n"
+                        "                  ▄▄▄▄▄▄▄▄▄█████████\n"
+                        "_________·········██████████████████\n"
+                        "                  x\n"
+                        "1970-01-01 00:00:00 UTC          now\n\n"
+                        "· not measured   _ zero\n"
+                        "x 1970-01-01 00:02:00  /web, version 7, by \\x1b[2J, failed\n");
+    mu_buf_release(&out);
+    json_decref(stats);
+}
+
+static void a_single_value_is_visible_in_a_long_graph(void **state)
+{
+    (void)state;
+    for (int at = 0; at <= 100; at++) {
+        json_t *points = json_array();
+        for (int i = 0; i < 100; i++) {
+            json_array_append_new(points, i == at ? json_real(0.001) : json_null());
+        }
+        json_t *stats = json_pack("{s:{s:o}}", "series", "errors", points);
+        struct mu_buf out;
+        mu_buf_init(&out, 10000);
+        assert_int_equal(cli_graphs_write(stats, 40, &out), at < 100);
+        assert_int_equal(strstr(mu_buf_str(&out), "█") != NULL, at < 100);
+        mu_buf_release(&out);
+        json_decref(stats);
+    }
+}
+
 int main(void)
 {
     (void)setlocale(LC_CTYPE, "C.UTF-8"); /* as cli/main.c does */
@@ -201,6 +244,8 @@ int main(void)
         cmocka_unit_test(control_characters_become_visible),
         cmocka_unit_test(control_characters_in_json_become_json_escapes),
         cmocka_unit_test(task_output_is_escaped_except_for_newlines_tabs_and_colours),
+        cmocka_unit_test(graphs_tell_gaps_from_zero_and_mark_releases),
+        cmocka_unit_test(a_single_value_is_visible_in_a_long_graph),
         cmocka_unit_test(tables_align_their_columns),
         cmocka_unit_test(tables_fit_the_terminal),
         cmocka_unit_test(colours_do_not_change_the_widths),

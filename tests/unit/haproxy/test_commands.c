@@ -18,10 +18,11 @@
     "0x4 spare:b2 http\n" PROMPT "1\n# be_id be_name\n"                                  \
     "9 b1 1 10.0.0.1:80 10.0.0.1 2 0 1 1 0 1 0 1 6 0 0 0 - 80\n" PROMPT
 #define ADD(backend, at)                                                                 \
-    "add server " backend "/" at " " at " " HAP_SERVER_OPTIONS "\n"                      \
+    "add server " backend "/" at " " at " id 2 " HAP_SERVER_OPTIONS "\n"                 \
     "enable server " backend "/" at "\n"
 #define REMOVE(backend, at)                                                              \
-    "disable server " backend "/" at "\ndel server " backend "/" at "\n"
+    "disable server " backend "/" at "\nshow table notes\nshow stat " backend            \
+    " 4 1\ndel server " backend "/" at "\n"
 
 struct bench {
     struct hap_model m;
@@ -155,7 +156,8 @@ static void only_proof_from_all_workers_ends_a_drain(void **state)
     move(b, "one", "10.0.0.1", SVC_UP, SVC_LEAVING);
     assert_string_equal(counts_of(b, 0, 0), ""); /* it is not withdrawn yet */
     (void)commands_of(b);
-    assert_int_equal(answer_with(b, PROMPT "Server still has connections" PROMPT), 0);
+    assert_int_equal(
+        answer_with(b, PROMPT PROMPT PROMPT "Server still has connections" PROMPT), 0);
     assert_string_equal(counts_of(b, 2, 1), "one=3");
     assert_string_equal(counts_of(b, 2, 1), "");
     assert_string_equal(counts_of(b, 0, 1), "one=1");

@@ -16,6 +16,7 @@
 #include "master/apps.h"
 #include "master/changes.h"
 #include "master/leader.h"
+#include "master/status.h"
 #include "master/survey.h"
 #include "routes.h"
 #include "unit/common/team_rules.h"
@@ -58,7 +59,8 @@ struct world {
     void *due_arg;
     bool is_for_metrics;
     int64_t elected_ms;
-    size_t walks; /* over the tasks of all apps */
+    uint32_t lost_view; /* the view that has the agent h1, which is away */
+    size_t walks;       /* over the tasks of all apps */
 };
 
 /* ---- host ---- */
@@ -939,6 +941,91 @@ static void requests_that_wait_for_a_snapshot_do_not_delay_it(void **state)
     assert_int_equal(turns_of_a_look(20), turns_of_a_look(1));
 }
 
+/* ---- findings ---- */
+
+/* The host h1 has died, with a master. /team-a/web had its task there. The other apps
+ * have no task, and find no room. */
+static int query_with_lost_host(
+    const struct mu_core *c, uint32_t type, const char *key, mu_row_cb cb, void *arg)
+{
+    static const struct mu_resources none;
+    const struct world *w = c->impl;
+    if (type == w->lost_view) {
+        cb(arg, &(struct mu_agent_row){.id = "S0",
+                                       .hostname = "h1",
+                                       .ip = "10.0.0.1",
+                                       .total = &none,
+                                       .waiting_for = "the agent to reconnect"});
+    } else if (type == MU_Q_MASTERS) {
+        const struct mu_member member = {.hostname = "m1", .ip = "10.0.0.1"};
+        cb(arg, &(struct mu_member_row){&member, MU_MEMBER_AWAY, 1});
+    } else if (type == MU_Q_REGISTRY) {
+        cb(arg, &(struct mu_registry_row){.store = "apps", .waiting_for = "a replica"});
+    } else if (type == MU_Q_APP_TASKS) {
+        return show_app(w, 0, type, cb, arg);
+    } else if (type == MU_Q_QUEUE) {
+        for (size_t i = 0; i < 2; i++) {
+            cb(arg,
+               &(struct mu_queue_row){.app = w->apps[i], .count = 1, .offers_unused = 1});
+        }
+    } else if (type != MU_Q_AGENTS) {
+        return core_query(c, type, key, cb, arg);
+    }
+    return 1;
+}
+
+static void on_finding(void *arg, const struct mu_finding *f)
+{
+    assert_non_null(f->command);
+    (void)mu_buf_printf(arg, "%s<%s ", f->key, f->cause != NULL ? f->cause : "");
+}
+
+static void on_surveyed(void *arg, int status)
+{
+    (void)mu_buf_puts(arg, status == 0 ? "done" : "cut");
+}
+
+static void findings_name_the_lost_host_as_the_cause_of_its_echoes(void **state)
+{
+    (void)state;
+    enum event { DISCONNECTED, UNREACHABLE, CHANGED_LATER, ONLY_MASTER, ELECTION, STOP };
+    const char *const all = "host/h1< registry<host/h1 app/team-a/web<host/h1 "
+                            "app/team-b/web<host/h1 orphans< done";
+    const char *const cases[] = {
+        [DISCONNECTED] = all,
+        [UNREACHABLE] = all,
+        [CHANGED_LATER] = "host/h1< registry<host/h1 app/team-a/web<host/h1 "
+                          "app/team-b/web< orphans< done",
+        [ONLY_MASTER] =
+            "host/m1< registry<host/m1 app/team-a/web< app/team-b/web< orphans< done",
+        [ELECTION] = "cut",
+        [STOP] = "cut"};
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        struct world *w = open_world(MU_ROLE_MASTER);
+        struct mu_buf seen;
+        mu_buf_init(&seen, 4096);
+        w->core.query = query_with_lost_host;
+        w->lost_view = i == DISCONNECTED  ? MU_Q_AGENTS
+                       : i == ONLY_MASTER ? 0
+                                          : MU_Q_UNREACHABLE_AGENTS;
+        for (size_t k = 0; k < 2; k++) {
+            w->apps[k]->instances = 1;
+            w->apps[k]->last_config_ms = i == CHANGED_LATER ? 2000 : 1;
+        }
+        assert_int_equal(mst_survey_findings(&w->m, on_finding, on_surveyed, &seen), 0);
+        assert_int_equal(seen.len, 0);
+        w->elected_ms += i == ELECTION;
+        if (i == STOP) {
+            mst_surveys_stop(&w->m);
+        }
+        while (turn(w)) {
+        }
+        assert_string_equal(mu_buf_str(&seen), cases[i]);
+        mu_buf_release(&seen);
+        close_world(w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -946,6 +1033,7 @@ int main(void)
         cmocka_unit_test(a_short_name_names_one_of_the_visible_tasks),
         cmocka_unit_test(a_survey_copes_with_what_happens_between_its_turns),
         cmocka_unit_test(requests_that_wait_for_a_snapshot_do_not_delay_it),
+        cmocka_unit_test(findings_name_the_lost_host_as_the_cause_of_its_echoes),
         cmocka_unit_test(a_hidden_app_or_task_gets_404),
         cmocka_unit_test(apps_and_tasks_show_the_may_change_member_to_a_signed_in_user),
         cmocka_unit_test(a_master_checks_permissions_before_it_forwards_to_an_agent),

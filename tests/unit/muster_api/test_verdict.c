@@ -298,9 +298,63 @@ static void a_starting_replacement_names_its_host_and_activity(void **state)
     expect(&w, MST_DEPLOYING, "2 of 3 instances start, one on h3");
 }
 
+static void symptoms_come_and_go_with_their_evidence(void **state)
+{
+    (void)state;
+    enum event { CRASH, KILL, ANSWER, REFUSE };
+    /* `times` events, `gap_s` apart, are followed by `calm_s` with good requests. */
+    static const struct {
+        enum event event;
+        uint32_t instances;
+        int times, gap_s, calm_s;
+        uint64_t all, bad;
+        const char *why;
+    } cases[] = {
+        {CRASH, 1, 2, 10, 0, 0, 0, ""},
+        {CRASH, 1, 3, 10, 59, 0, 0, "3 crashes in the last 30 min"},
+        {CRASH, 1, 3, 10, 60, 0, 0, ""},
+        {CRASH, 1, 3, 400, 500, 0, 0, "3 crashes in the last 30 min"},
+        {CRASH, 1, 9, 1000, 0, 0, 0, ""},
+        {CRASH, 1000, 99, 1, 0, 0, 0, ""},
+        {CRASH, 1000, 100, 1, 0, 0, 0, "100 crashes in the last 30 min"},
+        {CRASH, 1, 3, 10, -7200, 0, 0, ""}, /* the clock was set back */
+        {KILL, 20, 1, 0, 599, 0, 0, "1 kill for lack of memory in the last 30 min"},
+        {KILL, 20, 1, 0, 600, 0, 0, ""},
+        {KILL, 21, 1, 0, 0, 0, 0, ""},
+        {KILL, 1, 3, 5, 0, 0, 0, "3 kills for lack of memory in the last 30 min"},
+        {ANSWER, 1, 9, 5, 0, 1, 1, ""},
+        {ANSWER, 1, 10, 25, 0, 20, 1, "10 of 200 requests failed in the last 5 min"},
+        {ANSWER, 1, 10, 25, 0, 21, 1, ""},
+        {ANSWER, 1, 99, 40, 0, 1, 1, ""},
+        {ANSWER, 1, 1, 0, 59, 50, 50, "50 of 109 requests failed in the last 5 min"},
+        {ANSWER, 1, 1, 0, 90, 50, 50, ""},
+        {REFUSE, 1, 1, 0, 5, 50, 50, "50 of 55 requests failed in the last 5 min"},
+        {REFUSE, 1, 1, 0, 11, 50, 50, ""},
+    };
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        struct world w;
+        struct mst_tally t = {0}, refused = {0};
+        for (int k = cases[i].times - 1; k >= 0; k--) {
+            int64_t at_ms = NOW - INT64_C(1000) * (cases[i].calm_s + k * cases[i].gap_s);
+            if (cases[i].event <= KILL) {
+                mst_tally_crash(&t, at_ms, cases[i].event == KILL);
+            }
+            mst_tally_requests(cases[i].event == REFUSE ? &refused : &t, at_ms,
+                               cases[i].all, cases[i].bad);
+        }
+        for (int64_t k = cases[i].calm_s - 1; k >= 0; k--) {
+            mst_tally_requests(&t, NOW - 1000 * k, 1, 0);
+        }
+        healthy_world(&w);
+        w.facts.symptoms = mst_symptoms_of(&t, &refused, cases[i].instances, NOW);
+        expect(&w, cases[i].why[0] != '\0' ? MST_FAILING : MST_RUNNING, cases[i].why);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(symptoms_come_and_go_with_their_evidence),
         cmocka_unit_test(an_app_with_all_instances_runs),
         cmocka_unit_test(a_running_app_mentions_a_failure_for_some_minutes),
         cmocka_unit_test(

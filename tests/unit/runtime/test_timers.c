@@ -173,6 +173,28 @@ static void timers_left_at_close_are_dropped(void **state)
     test_free(kept);
 }
 
+static void on_uv_timer(uv_timer_t *timer)
+{
+    *(bool *)timer->data = true;
+}
+
+/* On a busy machine, any timer can be due when a turn begins. */
+static void a_wait_ends_when_a_timer_that_was_due_sets_its_flag(void **state)
+{
+    (void)state;
+    struct test_host *th = test_host_open();
+    struct seen later = {.th = th};
+    start(th, TEST_LIMIT_MS / 2, set_done, &later);
+    bool has_fired = false;
+    uv_timer_t due = {.data = &has_fired};
+    assert_int_equal(uv_timer_init(th->loop, &due), 0);
+    assert_int_equal(uv_timer_start(&due, on_uv_timer, 0, 0), 0);
+    assert_true(test_host_run_until(th, &has_fired, TEST_LIMIT_MS));
+    assert_false(later.done);
+    uv_close((uv_handle_t *)&due, NULL);
+    test_host_close(th);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -182,6 +204,7 @@ int main(void)
         cmocka_unit_test(timer_can_cancel_another_that_is_due_in_the_same_turn),
         cmocka_unit_test(timer_that_rearms_itself_with_zero_lets_the_loop_turn),
         cmocka_unit_test(timers_left_at_close_are_dropped),
+        cmocka_unit_test(a_wait_ends_when_a_timer_that_was_due_sets_its_flag),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -63,7 +63,10 @@ void fake_send_first(struct world *w, struct fake_task *t)
     }
     t->in_flight = true;
     t->again_ms = w->now.mono_ms + FAKE_RESEND_MS;
-    send_status(w, t->info->id.s, &t->info->agent_id, t->sent[0], &t->uuid, "");
+    send_status(w, t->info->id.s, &t->info->agent_id, t->sent[0], &t->uuid,
+                w->lacks_memory && t->sent[0] == MU_TASK_FAILED
+                    ? "REASON_CONTAINER_LIMITATION_MEMORY"
+                    : "");
 }
 
 static bool is_of(const struct fake_task *t, const char *app_id)

@@ -364,7 +364,9 @@ static void a_failure_replaces_the_instance_and_counts_once(void **state)
     world_settle(&w);
     struct instance old = only(&w, "/p");
     size_t warnings = w.warnings;
+    w.lacks_memory = true;
     update(&w, old.containers[1].task, MU_TASK_FAILED);
+    assert_true(w.crashed == 1 && w.lacked_memory == 1);
     assert_int_equal(w.warnings, warnings + 1);
     assert_int_equal(view(&w, "/p").count, 0);
     /* After one failure the launch delay is one second. After two failures, the delay

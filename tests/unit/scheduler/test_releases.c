@@ -1,134 +1,6 @@
 /* Deployments of apps with the member `release`: canaries, the watch, the deadline, and
  * what follows a failure. The command of an app names its version. */
-#include "residents_kit.h"
-
-#define WATCH_MS 10000u
-#define DEADLINE_MS 60000u
-
-static struct mu_app *version(const char *id, const char *cmd, uint32_t canaries)
-{
-    struct mu_app *a = make_app(id, 3);
-    set_text(&a->cmd, cmd);
-    a->release = (struct mu_release_policy){.is_set = true,
-                                            .canaries = canaries,
-                                            .watch_ms = WATCH_MS,
-                                            .deadline_ms = DEADLINE_MS};
-    return a;
-}
-
-static struct mu_app *by_hand(struct mu_app *a)
-{
-    a->release.promotes_by_hand = true;
-    return a;
-}
-
-static struct mu_app *pausing(struct mu_app *a)
-{
-    a->release.pauses_on_failure = true;
-    return a;
-}
-
-/* One instance at a time is replaced, and it ends first. */
-static struct mu_app *slowly(struct mu_app *a)
-{
-    a->upgrade = (struct mu_upgrade_strategy){.min_health_ppm = 600000};
-    return a;
-}
-
-static struct mu_app *checked(struct mu_app *a)
-{
-    struct mu_check *c = mu_checks_add(&a->checks);
-    c->purpose = MU_CHECK_HEALTH;
-    c->protocol = MU_CHECK_TCP;
-    c->max_failures = 3;
-    (void)mu_app_add_port(a);
-    return a;
-}
-
-/* No time passes. */
-static void deploy(struct world *w, struct mu_app *a)
-{
-    uint64_t c = world_put(w, a);
-    world_run(w);
-    assert_ok(w, c);
-}
-
-/* /a runs three instances of "old", which has no member `release`. */
-static void open_with_old(struct world *w)
-{
-    struct mu_app *a = make_app("/a", 3);
-    set_text(&a->cmd, "old");
-    world_open(w);
-    deploy(w, a);
-    world_advance(w, 20000);
-    clear_log(w);
-}
-
-static size_t count(struct world *w, const char *cmd)
-{
-    return fake_count(w, "/a", false, cmd);
-}
-
-/* NULL: no such task runs. */
-static const char *task_with(struct world *w, const char *cmd)
-{
-    mu_map_foreach (e, &w->tasks) {
-        const struct fake_task *t = e->value;
-        if (!mu_task_state_is_terminal(t->state) &&
-            strcmp(t->info->command.value, cmd) == 0) {
-            return t->info->id.s;
-        }
-    }
-    return NULL;
-}
-
-static void end_one(struct world *w, const char *cmd, uint32_t state)
-{
-    assert_non_null(task_with(w, cmd));
-    fake_update(w, task_with(w, cmd), state);
-    world_run(w);
-}
-
-struct story {
-    char results[200], reason[400], output[40], task[MU_ID_MAX];
-    size_t rollbacks;
-};
-
-static void tell_version(void *arg, const void *row)
-{
-    static const char *const names[] = {"?", "running", "succeeded", "failed",
-                                        "cancelled"};
-    struct story *s = arg;
-    const struct mu_app_row *r = row;
-    const struct mu_release_failure *f = r->release_failure;
-    size_t len = strlen(s->results);
-    (void)snprintf(s->results + len, sizeof(s->results) - len, "%s%s %s",
-                   len > 0 ? ", " : "", r->app->cmd, names[r->release]);
-    if (f != NULL) {
-        (void)snprintf(s->reason, sizeof(s->reason), "%s", f->reason);
-        (void)snprintf(s->output, sizeof(s->output), "%s",
-                       f->output != NULL ? f->output : "-");
-        (void)snprintf(s->task, sizeof(s->task), "%s",
-                       f->task_id != NULL ? f->task_id : "");
-        s->rollbacks += f->rollback_id != NULL;
-    }
-}
-
-static struct story story_of(struct world *w, const char *id)
-{
-    struct story s = {0};
-    (void)scheduler_query(w->s, &w->now, MU_Q_APP_VERSIONS, id, tell_version, &s);
-    return s;
-}
-
-#define assert_story(w, id, text) assert_string_equal(story_of(w, id).results, text)
-
-static void assert_has(const char *text, const char *part)
-{
-    if (strstr(text, part) == NULL) {
-        fail_msg("'%s' lacks '%s'", text, part);
-    }
-}
+#include "releases_kit.h"
 
 static int promote(struct world *w)
 {
@@ -237,6 +109,7 @@ static void only_its_own_faults_fail_a_release(void **state)
                                         : "new running, old succeeded");
         world_advance(&w, WATCH_MS);
         assert_int_equal(count(&w, cases[i / 2].fails ? "old" : "new"), 3);
+        assert_true(w.crashed == cases[i / 2].fails && w.lacked_memory == 0);
         assert_true(count(&w, NULL) == 3 && !view_deployment(&w).found);
         world_close(&w);
     }
@@ -277,6 +150,7 @@ static void an_unhealthy_canary_fails_and_keeps_its_output(void **state)
     world_settle(&w);
     assert_has(mu_buf_str(&w.log), "release_failed failed");
     assert_has(story_of(&w, "/a").reason, "was unhealthy");
+    assert_int_equal(w.crashed, 1);
     assert_string_equal(story_of(&w, "/a").task, ids[1]);
     const struct mu_command_request output = {.struct_size = sizeof(output),
                                               .type = MU_CMD_RELEASE_OUTPUT,

@@ -148,6 +148,9 @@ static void log_event(struct world *w, const struct mu_event *ev)
         [MU_EV_RELEASE_FAILED] = "release_failed",
     };
     assert_true(ev->type < MU_EV_COUNT && ev->struct_size == sizeof(*ev));
+    w->crashed += ev->has_crashed;
+    w->lacked_memory += ev->lacked_memory;
+    w->signed_events += ev->principal != NULL;
     if (ev->type == MU_EV_INSTANCE_CHANGED) {
         assert_non_null(ev->condition);
         return;

@@ -89,6 +89,7 @@ struct world {
     struct scheduler_config cfg;
     struct mu_now now;
     uint64_t epoch;
+    size_t crashed, lacked_memory, signed_events; /* events with these members */
 
     /* registry */
     struct mu_omap records; /* key -> struct scheduler_record * */
@@ -138,6 +139,7 @@ struct world {
     bool drops_operations;             /* as a master whose rules forbid reservations */
     /* The state that a launched task has at once: 0 for RUNNING, 'f' for FAILED. */
     char run_state;
+    bool lacks_memory; /* the reason of TASK_FAILED */
     /* How agents answer PREPARE. State 0: not at all. */
     uint32_t prepared_state;
     const char *prepared_text;

@@ -333,7 +333,11 @@ static int rows_of_apps(uint32_t type, const char *key, mu_row_cb cb, void *arg)
             (key == NULL || strcmp(key, app->id) == 0) &&
             (mu_map_put(&seen, app->id, app) == NULL || type == MU_Q_APP_VERSIONS ||
              type == MU_Q_POD_VERSIONS)) {
-            cb(arg, &(struct mu_app_row){.app = app});
+            cb(arg,
+               &(struct mu_app_row){.app = app,
+                                    .number = 2,
+                                    .release = w.has_releases ? MU_RELEASE_RUNNING
+                                                              : MU_RELEASE_SUCCEEDED});
             rows++;
         }
     }
@@ -547,6 +551,14 @@ void world_put(const char *json)
     app->version_ms = (int64_t)at + 1;
     w.versions[at] = app;
     tell_app(MU_EV_API_POST, app->id);
+}
+
+void world_end_release(const char *id)
+{
+    const struct mu_deployment_row row = {.affected = &id, .affected_count = 1};
+    w.has_releases = false;
+    event_cb(&w.leader,
+             &(struct mu_event){.type = MU_EV_DEPLOYMENT_SUCCESS, .deployment = &row});
 }
 
 void world_delete(const char *id)

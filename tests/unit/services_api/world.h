@@ -42,6 +42,7 @@ struct world {
     void (*between_steps)(void); /* runs once, where a long answer could pause */
     struct mu_stream hosts[WORLD_HOSTS];
     enum world_agent agents[WORLD_AGENTS];
+    bool has_releases;       /* all apps, until world_end_release() */
     bool is_loading;         /* the app scheduler */
     bool is_unsubscribed;    /* the app scheduler */
     const char *orphans;     /* the ids of the tasks of which it has no record */
@@ -85,6 +86,7 @@ void world_adopt(const char *app, const char *other_orphans);
 /* A definition with "containers" is a pod. */
 void world_put(const char *json);
 void world_delete(const char *id);
+void world_end_release(const char *id);
 /* `ports` are those of DiscoveryInfo. Returns whether the kill is held. */
 bool world_task(const char *framework,
                 const char *id,

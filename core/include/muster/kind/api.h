@@ -79,12 +79,23 @@ enum mu_command_type {
     MU_CMD_DEPLOYMENT_PROMOTE = 40, /* ids[0]: a deployment with canaries, or paused */
     /* ids: an app, the task of its struct mu_release_failure, and that task's output. */
     MU_CMD_RELEASE_OUTPUT,
+    /* Since 0.10. ids: a running deployment, and one of its apps. `evidence` is kept with
+     * the app's version. A third id is a sentence, and fails the release for that reason.
+     * A fourth names the task to blame. */
+    MU_CMD_RELEASE_JUDGE,
     /* ids: a secret's name, and its sealed value, or "" for the newest value. Unless
      * create_only is set, one deployment brings all its users to that value. */
     MU_CMD_SECRET_SET = 50,
     MU_CMD_SECRET_DELETE, /* ids[0]: the name of a secret that no app uses */
     /* Move instances to emptier hosts. With dry_run, only return the `moves`. */
     MU_CMD_REBALANCE = 60,
+};
+
+/* Since 0.10. How the new and the old instances of a release have answered requests. */
+enum mu_verdict { MU_VERDICT_TOO_LITTLE, MU_VERDICT_NO_WORSE, MU_VERDICT_WORSE };
+struct mu_evidence {
+    uint32_t verdict; /* enum mu_verdict */
+    uint64_t new_requests, new_bad, new_slow, old_requests, old_bad, old_slow;
 };
 
 struct mu_command_request {
@@ -125,6 +136,8 @@ struct mu_command_request {
     /* Since 0.10. VOLUME_RESTORE: unless this is 0, fail with MU_E_CONFLICT if the
      * replaced home has another `quiet`, or if HOME_PLACE would fail. */
     uint64_t quiet;
+    const char *principal; /* since 0.10: the author of the change; NULL: not known */
+    const struct mu_evidence *evidence; /* since 0.10: RELEASE_JUDGE */
 };
 
 enum mu_move_state { MU_MOVE_PLANNED, MU_MOVE_RUNNING, MU_MOVE_DONE, MU_MOVE_GIVEN_UP };
@@ -309,6 +322,9 @@ struct mu_app_row {
     const char *resolver_id;
     /* Since 0.10, in the views of versions: enum mu_rollback, of release_failure. */
     uint32_t rollback;
+    const char *author; /* since 0.10: the principal of this version; NULL: not known */
+    /* Since 0.10, of the same release as release_failure would be; NULL: none. */
+    const struct mu_evidence *evidence;
 };
 /* Since 0.6: a container of an instance of a pod. */
 struct mu_container_row {
@@ -472,7 +488,8 @@ struct mu_deployment_row {
     uint32_t wait; /* enum mu_wait */
     /* NULL: waiting_for is about no app. Otherwise it begins with this id and ": ". */
     const char *awaited_app;
-    bool has_canaries; /* the release of awaited_app waits for its canaries */
+    bool has_canaries;  /* the release of awaited_app waits for its canaries */
+    const char *author; /* the principal that has begun it; NULL: not known */
 };
 /* Since 0.2, a key of MU_Q_QUEUE. The answer then also contains apps that have nothing to
  * launch (count 0), but whose instances are starting or are on an agent that cannot be
@@ -742,6 +759,11 @@ struct mu_event {
     const struct mu_deployment_row *deployment;
     /* Since 0.2: the check's index in the app's or the task's checks. */
     size_t check;
+    /* The next members exist since 0.10. */
+    const char *principal; /* of the command that has caused the event; NULL: none */
+    /* STATUS_UPDATE: the task has ended by its own fault, and nobody had asked for it. */
+    bool has_crashed;
+    bool lacked_memory; /* with has_crashed: it was killed at its limit of memory */
 };
 typedef void (*mu_event_cb)(void *arg, const struct mu_event *ev);
 

@@ -303,8 +303,8 @@ static void on_result(void *arg, const struct mu_command_result *r)
         for (size_t i = 0; i < c->losses.count; i++) {
             mrt_answer_warn(m, c->rq.x, c->losses.v[i]);
         }
-        mrt_note_warnings(c->rq.viewer.core, r->apps, c->stores_apps ? r->app_count : 0,
-                          &c->notes);
+        mrt_note_warnings(c->rq.viewer.host, c->rq.viewer.core, r->apps,
+                          c->stores_apps ? r->app_count : 0, &c->notes);
         mrt_note_lost_roles(r, c->role_counts, c->app_count, &c->notes);
         if (!mrt_wants_warning_list(c->rq.http)) {
             mrt_warn_in_headers(&c->rq, &c->notes);
@@ -452,8 +452,8 @@ void mrt_call_submit(struct mrt_call *c,
         free(c->role_counts);
         c->role_counts = mrt_count_accepted_roles(cmd);
         c->app_count = cmd->app_count;
-        mrt_note_warnings(c->rq.viewer.core, cmd->apps, cmd->dry_run ? cmd->app_count : 0,
-                          &c->notes);
+        mrt_note_warnings(c->rq.viewer.host, c->rq.viewer.core, cmd->apps,
+                          cmd->dry_run ? cmd->app_count : 0, &c->notes);
         mrt_note_new_hosts(c->rq.viewer.core, cmd, &c->notes);
     }
     if (mrt_problems_any(&problems)) {
@@ -471,6 +471,7 @@ void mrt_call_submit(struct mrt_call *c,
     /* The core writes client_ip and uri into its events (api_post_event). */
     cmd->client_ip = ip;
     cmd->uri = mu_buf_str(&uri);
+    cmd->principal = c->rq.http->principal;
     data_loss(&c->rq.viewer, cmd, &c->losses);
     c->done = done;
     c->submitted = true;

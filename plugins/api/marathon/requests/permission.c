@@ -385,6 +385,7 @@ static int check_objects(const struct plug_viewer *v,
     case MU_CMD_VOLUME_RESTORE: /* Marathon's API has no such requests */
     case MU_CMD_DEPLOYMENT_PROMOTE:
     case MU_CMD_RELEASE_OUTPUT:
+    case MU_CMD_RELEASE_JUDGE:
     case MU_CMD_ORPHANS_DELETE:
     case MU_CMD_SECRET_SET:
     case MU_CMD_SECRET_DELETE:

@@ -7,6 +7,7 @@
 #include "common/alloc.h"
 #include "common/app_ports.h"
 #include "common/json_members.h"
+#include "common/traffic/evidence.h"
 #include "common/traffic/protocol.h"
 #include "definitions/codec_warnings.h"
 #include "requests/arguments.h"
@@ -77,7 +78,8 @@ static void find_services(void *arg, const void *row)
     }
 }
 
-void mrt_note_warnings(const struct mu_core *core,
+void mrt_note_warnings(const struct mu_host *host,
+                       const struct mu_core *core,
                        const struct mu_app *const *apps,
                        size_t count,
                        struct mrt_notes *notes)
@@ -85,6 +87,14 @@ void mrt_note_warnings(const struct mu_core *core,
     bool has_asked = false, has_services = true;
     for (size_t i = 0; i < count; i++) {
         mrt_warnings(apps[i], note_warning, &(struct noting){notes, apps[i]->id});
+        void *judge;
+        if (plug_has_traffic_rule(apps[i]) && apps[i]->traffic_action != MU_TRAFFIC_OFF &&
+            (host->find_interface == NULL ||
+             host->find_interface(host, PLUG_JUDGE_INTERFACE, &judge) == NULL)) {
+            mrt_notes_add(notes, MRT_STORED, apps[i]->id, "release.traffic",
+                          "has no effect, because the extension 'judge' is off. It needs "
+                          "a master without --no-judge.");
+        }
         if (apps[i]->exposed_count > 0 && !has_asked) {
             has_asked = true;
             (void)core->query(core, MU_Q_FLAGS, NULL, find_services, &has_services);

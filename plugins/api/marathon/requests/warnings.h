@@ -8,7 +8,8 @@
 #include "requests/answer.h"
 
 /* Add the warnings of these definitions to `notes`. */
-void mrt_note_warnings(const struct mu_core *core,
+void mrt_note_warnings(const struct mu_host *host,
+                       const struct mu_core *core,
                        const struct mu_app *const *apps,
                        size_t count,
                        struct mrt_notes *notes);

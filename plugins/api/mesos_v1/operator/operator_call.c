@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include <muster/json_writer.h>
+#include <muster/notices.h>
 
 #include "base/alloc.h"
 #include "base/check.h"
@@ -91,8 +92,27 @@ static void finish(struct operator_call *c,
     }
 }
 
+/* The message or the string in a member of m. NULL: there is none. */
+static void *member_named(ProtobufCMessage *m, const char *name)
+{
+    for (unsigned i = 0; m != NULL && i < m->descriptor->n_fields; i++) {
+        if (strcasecmp(m->descriptor->fields[i].name, name) == 0) {
+            return *(void **)mesos_field_at(m, &m->descriptor->fields[i]);
+        }
+    }
+    return NULL;
+}
+
 void operator_call_done(struct operator_call *c, int status)
 {
+    /* On a master, the calls without a result are those that change something. */
+    if (c->role == MU_ROLE_MASTER) {
+        void *agent = member_named(member_named(c->message, c->type), "agent_id");
+        mu_auto_free char *text = mu_xasprintf("The call %s was accepted.", c->type);
+        const struct mu_notice n = {sizeof(n), "change", text, .principal = c->principal,
+                                    .agent_id = member_named(agent, "value")};
+        mu_notice_tell(c->host, &n);
+    }
     finish(c, status, NULL, NULL, 0);
 }
 

@@ -26,8 +26,8 @@
 struct output {
     /* the request */
     char *task_id, *sandbox;
-    char *old_run;    /* the folder of a sandbox that the worker has yet to find */
-    const char *name; /* "stdout" or "stderr" */
+    struct mst_old_task old; /* if the worker has to find the sandbox */
+    const char *name;        /* "stdout" or "stderr" */
     bool follows, has_offset, has_tail;
     uint64_t offset, tail, limit;
     /* the work */
@@ -62,10 +62,15 @@ static void place(struct output *o)
 static int open_output(struct output *o)
 {
     struct stat st;
-    if (o->sandbox == NULL && (o->sandbox = mst_old_run_sandbox(o->old_run)) == NULL) {
+    if (o->sandbox == NULL) {
+        mst_old_task_find(&o->old);
+        o->sandbox = mu_steal(&o->old.run);
+    }
+    if (o->sandbox == NULL) {
         return -ENOENT;
     }
-    int rc = mst_output_open(&o->file, o->sandbox, o->name);
+    mu_auto_free char *path = plug_format(".%s/%s", o->old.below, o->name);
+    int rc = mst_output_open(&o->file, o->sandbox, path);
     if (rc == 0) {
         place(o);
     }
@@ -151,7 +156,7 @@ static void release(void *source)
     mst_output_close(&o->file);
     free(o->task_id);
     free(o->sandbox);
-    free(o->old_run);
+    free(o->old.work_dir);
     free(o);
 }
 
@@ -204,9 +209,8 @@ void mst_on_output(void *arg,
     struct output *o = PLUG_NEW(struct output);
     (void)req;
     o->file.fd = -1;
-    o->old_run = mst_old_run_wanted(m, x);
     if (!read_request(m, x, o) ||
-        (o->old_run == NULL &&
+        (!mst_old_task_wanted(m, x, &o->old) &&
          !mst_sandbox_wanted(m, x, MU_ACTION_ACCESS_SANDBOXES, &sandbox))) {
         release(o);
         return;

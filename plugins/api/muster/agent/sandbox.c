@@ -1,14 +1,13 @@
 /* See sandbox.h. */
 #include "agent/sandbox.h"
 
-#include <dirent.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "common/alloc.h"
+#include "common/app_of_task.h"
 #include "common/no_work.h"
+#include "common/os/sandboxes.h"
 #include "requests/answers.h"
 #include "requests/task_names.h"
 
@@ -84,63 +83,46 @@ bool mst_sandbox_wanted(struct mst *m,
     return true;
 }
 
-/* ---- the tasks of old runs ---- */
-
-static bool is_file_name(const char *id)
-{
-    return id[0] != '\0' && id[0] != '.' && strchr(id, '/') == NULL;
-}
+/* ---- forgotten tasks ---- */
 
 static void on_own_agent(void *arg, const void *row)
 {
-    const struct mu_agent_row *agent = row;
-    if (agent->work_dir != NULL && agent->id != NULL) {
-        *(char **)arg = plug_format("%s/slaves/%s", agent->work_dir, agent->id);
-    }
+    mu_text_set(arg, ((const struct mu_agent_row *)row)->work_dir);
 }
 
-char *mst_old_run_wanted(struct mst *m, struct mu_http_exchange *x)
+bool mst_old_task_wanted(struct mst *m,
+                         struct mu_http_exchange *x,
+                         struct mst_old_task *out)
 {
     const struct mu_http_request *req = m->host->http_request_of(x);
-    const char *task_id = req->params[0];
-    char framework[MU_ID_MAX], *own = NULL;
     struct plug_viewer viewer;
     mst_viewer_init(m, req, &viewer);
-    if (mu_http_query_get(req->query, "framework", 0, framework, sizeof(framework)) < 0 ||
-        !is_file_name(framework) || !is_file_name(task_id) ||
-        m->core->query(m->core, MU_Q_LOCAL_TASKS, task_id, plug_ignore_row, NULL) != 0 ||
-        !mst_may_read_old_run(&viewer, task_id)) {
-        return NULL;
+    (void)snprintf(out->id, sizeof(out->id), "%s", req->params[0]);
+    if (strcmp(out->id, req->params[0]) == 0 &&
+        mu_http_query_get(req->query, "framework", 0, out->framework,
+                          sizeof(out->framework)) > 0 &&
+        m->core->query(m->core, MU_Q_LOCAL_TASKS, out->id, plug_ignore_row, NULL) == 0 &&
+        mst_may_read_old_run(&viewer, out->id)) {
+        (void)m->core->query(m->core, MU_Q_LOCAL_AGENT, NULL, on_own_agent,
+                             &out->work_dir);
     }
-    (void)m->core->query(m->core, MU_Q_LOCAL_AGENT, NULL, on_own_agent,
-                         &own); /* see `own` */
-    /* This is Mesos' layout, in which the executor of a command has the id of its task.
-     */
-    char *folder = own == NULL ? NULL
-                               : plug_format("%s/frameworks/%s/executors/%s/runs", own,
-                                             framework, task_id);
-    free(own);
-    return folder;
+    return out->work_dir != NULL;
 }
 
-char *mst_old_run_sandbox(const char *folder)
+static void
+on_old_sandbox(void *arg, const char *id, const char *run, const char *sandbox)
 {
-    /* The folder belongs to the agent, and each attempt has an id of its own. So there is
-     * one sandbox. */
-    DIR *dir = opendir(folder);
-    char *found = NULL;
-    const struct dirent *e;
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread has this stream */
-    while (dir != NULL && found == NULL && (e = readdir(dir)) != NULL) {
-        struct stat st;
-        if (e->d_name[0] != '.' &&
-            fstatat(dirfd(dir), e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
-            S_ISDIR(st.st_mode)) {
-            found = plug_format("%s/%s", folder, e->d_name);
-        }
+    struct mst_old_task *t = arg;
+    if (strcmp(id, t->id) == 0) {
+        mu_text_set(&t->run, run);
+        (void)snprintf(t->below, sizeof(t->below), "%s", sandbox + strlen(run));
     }
-    if (dir != NULL) {
-        (void)closedir(dir); /* nothing was written */
+}
+
+void mst_old_task_find(struct mst_old_task *t)
+{
+    struct plug_app_id app;
+    if (plug_app_of_task(t->id, &app)) {
+        plug_sandboxes_each(t->work_dir, t->framework, app.s, on_old_sandbox, t);
     }
-    return found;
 }

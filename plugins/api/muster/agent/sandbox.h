@@ -18,11 +18,19 @@ bool mst_sandbox_wanted(struct mst *m,
                         struct mu_http_exchange *x,
                         enum mu_action action,
                         struct mst_sandbox *out);
-/* For the task of a run that this agent has forgotten, and a request with `framework`:
- * return the folder that holds the task's sandbox, if the user may read the output.
- * Otherwise return NULL, and answer nothing. The caller frees the result. */
-char *mst_old_run_wanted(struct mst *m, struct mu_http_exchange *x);
-/* Return the sandbox in that folder, or NULL. The caller frees it. This blocks. */
-char *mst_old_run_sandbox(const char *folder);
+
+struct mst_old_task {
+    char *work_dir, *run; /* the owner frees them */
+    char framework[MU_ID_MAX], id[MU_ID_MAX];
+    char below[2 * MU_ID_MAX]; /* the task's sandbox in `run`; "" except in a pod */
+};
+
+/* For a task that this agent has forgotten, and a request with `framework`: fill *out if
+ * the user may read the output. Otherwise return false, and answer nothing. */
+bool mst_old_task_wanted(struct mst *m,
+                         struct mu_http_exchange *x,
+                         struct mst_old_task *out);
+/* Set `run` and `below` if the sandbox exists. This blocks. */
+void mst_old_task_find(struct mst_old_task *t);
 
 #endif

@@ -105,11 +105,18 @@ static enum mu_action action_of(const char *what)
 /* Decide on a request about one task, and store the task's agent in `out`. `what` is the
  * part of the path after the task id, such as "output" or "exec". */
 static enum plug_permission may_ask_task(const struct plug_viewer *v,
+                                         const char *query,
                                          const char *task_id,
                                          const char *what,
                                          struct plug_task_place *out)
 {
-    return plug_task_place(v, task_id, action_of(what), out);
+    enum plug_permission p = plug_task_place(v, task_id, action_of(what), out);
+    /* The permission does not hold for another framework's sandbox with the same id. */
+    char framework[MU_ID_MAX];
+    bool is_other =
+        mu_http_query_get(query, "framework", 0, framework, sizeof(framework)) > 0 &&
+        strcmp(framework, out->framework_id.s) != 0;
+    return is_other && !mst_may_read_old_run(v, task_id) ? PLUG_UNKNOWN : p;
 }
 
 /* ---- everything else on an agent ---- */
@@ -189,8 +196,10 @@ static bool may_ask(const struct plug_viewer *v, const char *path)
 
 /* Decide on any request to an agent. `path` is the path on the agent, without the leading
  * slash. */
-static enum plug_permission
-may_ask_agent(const struct plug_viewer *v, const char *agent_id, const char *path)
+static enum plug_permission may_ask_agent(const struct plug_viewer *v,
+                                          const char *agent_id,
+                                          const char *path,
+                                          const char *query)
 {
     static const char tasks[] = "muster/tasks/";
     char task_id[sizeof(struct mu_task_id)];
@@ -208,7 +217,7 @@ may_ask_agent(const struct plug_viewer *v, const char *agent_id, const char *pat
         if (strcmp(slash + 1, "output") == 0 && mst_may_read_old_run(v, task_id)) {
             return PLUG_ALLOWED;
         }
-        enum plug_permission p = may_ask_task(v, task_id, slash + 1, &place);
+        enum plug_permission p = may_ask_task(v, query, task_id, slash + 1, &place);
         return strcmp(place.agent_id, agent_id) == 0 ? p : PLUG_UNKNOWN;
     }
     return may_ask(v, path) ? PLUG_ALLOWED : PLUG_FORBIDDEN;
@@ -247,7 +256,7 @@ static void on_task_found(struct mst *m, struct mu_http_exchange *x, const char 
     struct plug_task_place place;
     mst_viewer_init(m, req, &viewer);
     struct rest what = rest_of(req, 3);
-    switch (may_ask_task(&viewer, task_id, what.s, &place)) {
+    switch (may_ask_task(&viewer, req->query, task_id, what.s, &place)) {
     case PLUG_UNKNOWN:
         mst_refuse(m, x, 404,
                    "No task with the id '%.256s' is known. The master remembers only the "
@@ -337,7 +346,7 @@ void mst_on_node_rest(void *arg,
     }
     mst_viewer_init(m, req, &viewer);
     struct rest path = rest_of(req, 4);
-    switch (may_ask_agent(&viewer, id.s, path.s)) {
+    switch (may_ask_agent(&viewer, id.s, path.s, req->query)) {
     case PLUG_UNKNOWN:
         mst_refuse(m, x, 404, "No such task is known on this agent.");
         break;

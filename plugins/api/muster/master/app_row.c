@@ -16,6 +16,10 @@ static enum mst_status write_verdict(struct mu_jw *w, const struct mst_app_facts
     if (why.len > 0) {
         mu_jw_kv_string(w, "why", mu_buf_str(&why));
     }
+    if (status == MST_FAILING && mst_symptom(&f->symptoms) != NULL) {
+        mu_jw_kv_string(w, "symptom", mst_symptom(&f->symptoms));
+        mu_jw_kv_string(w, "status_now", mst_status_name(mst_verdict_now(f, &why)));
+    }
     const struct mst_deployment *d = f->deployment;
     if (d != NULL) {
         mu_buf_clear(&why);

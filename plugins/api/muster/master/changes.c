@@ -176,6 +176,7 @@ static void begin_look(struct look *l)
     plug_viewer_init_all(&all, m->host, m->core);
     mst_cluster_release(cluster);
     mst_cluster_init(cluster, &all);
+    cluster->tallies = m->tallies;
     mst_cluster_plan_nodes(cluster);
     mst_cluster_plan_crowds(cluster, NULL);
     mst_cluster_plan_usage(cluster);

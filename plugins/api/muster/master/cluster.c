@@ -7,6 +7,7 @@
 #include "common/alloc.h"
 #include "common/list.h"
 #include "common/task_key.h"
+#include "master/tallies.h"
 #include "master/task_row.h"
 
 /* The number of tasks in one step. */
@@ -55,6 +56,19 @@ static const char *keep(struct mst_cluster *c, const char *text)
 
 /* ---- the views ---- */
 
+static void on_lost_agent(void *arg, const void *row)
+{
+    struct mst_cluster *c = arg;
+    const struct mu_agent_row *a = row;
+    struct mst_lost_node *n = index_add(&c->lost, sizeof(*n));
+    *n = (struct mst_lost_node){.id = keep(c, a->id),
+                                .host = keep(c, a->hostname),
+                                .ip = keep(c, a->ip),
+                                .unreachable_ms = a->unreachable_ms,
+                                .cpus_milli = mu_resources_scalar(a->total, "cpus"),
+                                .mem_milli = mu_resources_scalar(a->total, "mem")};
+}
+
 static void on_agent(void *arg, const void *row)
 {
     struct mst_cluster *c = arg;
@@ -68,7 +82,10 @@ static void on_agent(void *arg, const void *row)
         *(struct mst_node_trouble *)index_add(
             &c->troubles, sizeof(struct mst_node_trouble)) = (struct mst_node_trouble){
             n->host, keep(c, a->waiting_for),
-            (!a->active && !a->connected) || a->drain == MU_DRAINING};
+            (!a->active && !a->connected) || a->drain == MU_DRAINING, !a->connected};
+    }
+    if (!a->connected) {
+        on_lost_agent(c, a);
     }
     /* The core's count includes tasks that are hidden from the user, so use it only if
      * the viewer sees all tasks. */
@@ -216,11 +233,22 @@ static void on_app_task(void *arg, const void *row)
         crowd->app_id = keep(c, t->app_id);
     }
     count_task(c, crowd, t);
+    const struct mst_lost_node *lost =
+        t->agent_id != NULL ? index_find(&c->lost, t->agent_id) : NULL;
+    crowd->lost_host = lost != NULL ? lost->host : crowd->lost_host;
     if (t->app != NULL) {
         /* During an upgrade, the tasks of an app can have different definitions. So take
          * the resources from each task's own definition. */
         crowd->cpus_milli += t->app->cpus_milli;
         crowd->mem_milli += t->app->mem_milli;
+        if (t->state == MU_TASK_RUNNING &&
+            (crowd->oldest_config_ms == 0 ||
+             t->app->last_config_ms < crowd->oldest_config_ms)) {
+            crowd->oldest_config_ms = t->app->last_config_ms;
+        }
+    }
+    if (t->started_ms > crowd->started_ms) {
+        crowd->started_ms = t->started_ms;
     }
 }
 
@@ -316,6 +344,11 @@ void mst_cluster_plan_nodes(struct mst_cluster *c)
     mst_cluster_plan(c, MU_Q_AGENTS, NULL, on_agent, c);
 }
 
+void mst_cluster_plan_unreachable(struct mst_cluster *c)
+{
+    mst_cluster_plan(c, MU_Q_UNREACHABLE_AGENTS, NULL, on_lost_agent, c);
+}
+
 void mst_cluster_plan_crowds(struct mst_cluster *c, const char *app_id)
 {
     mst_cluster_plan(c, MU_Q_APP_TASKS, app_id, on_app_task, c);
@@ -384,6 +417,7 @@ bool mst_cluster_step(struct mst_cluster *c)
     if (p.cb == on_agent) {
         c->room.is_unknown = rc < 0;
         index_sort(&c->nodes);
+        index_sort(&c->lost);
     }
     if (p.cb == on_app_task) {
         index_sort(&c->crowds);
@@ -419,6 +453,7 @@ void mst_cluster_release(struct mst_cluster *c)
     mst_room_release(&c->room);
     free(c->nodes.v);
     free(c->troubles.v);
+    free(c->lost.v);
     free(c->frameworks.v);
     free(c->queued.v);
     free(c->crowds.v);
@@ -472,4 +507,5 @@ void mst_cluster_facts(struct mst_cluster *c,
         .lacks_hosts = lacks_hosts(c, row->app),
         .now_ms = c->now_ms,
     };
+    mst_tallies_judge(c->tallies, out);
 }

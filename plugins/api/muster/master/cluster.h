@@ -41,16 +41,25 @@ struct mst_node_trouble {
     /* While the agent is away or draining, the text names what has to happen. Otherwise
      * it describes what is wrong with the agent. */
     bool waits;
+    bool is_lost;
+};
+
+/* An agent that is disconnected or unreachable. */
+struct mst_lost_node {
+    const char *id, *host, *ip;
+    int64_t unreachable_ms, cpus_milli, mem_milli; /* 0: not known */
 };
 
 struct mst_cluster {
-    struct plug_viewer viewer; /* decides which objects are included */
+    struct plug_viewer viewer;   /* decides which objects are included */
+    struct mst_tallies *tallies; /* the caller sets it; NULL: no symptoms */
     int64_t now_ms;
     /* Owns the strings that the other members point to. */
     struct mu_strings texts;
     struct mst_room room;
     struct mst_index nodes;       /* struct mst_node */
     struct mst_index troubles;    /* struct mst_node_trouble, in the order of the core */
+    struct mst_index lost;        /* struct mst_lost_node */
     struct mst_index frameworks;  /* their visible tasks; see mst_cluster_plan_counts() */
     struct mst_index queued;      /* struct mst_queued */
     struct mst_index crowds;      /* struct mst_crowd */
@@ -66,6 +75,8 @@ struct mst_cluster {
 void mst_cluster_init(struct mst_cluster *c, const struct plug_viewer *v);
 /* Plan to read the agents. The plans below that concern nodes must come later. */
 void mst_cluster_plan_nodes(struct mst_cluster *c);
+/* Plan to add the unreachable agents to `lost`. This must come before the nodes. */
+void mst_cluster_plan_unreachable(struct mst_cluster *c);
 /* Plan to pass the rows of a view to cb. The arguments are those of plug_view(). */
 void mst_cluster_plan(
     struct mst_cluster *c, uint32_t type, const char *key, mu_row_cb cb, void *arg);

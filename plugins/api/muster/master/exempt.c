@@ -207,26 +207,22 @@ bool mst_exempt_step(struct mst_exempt *e)
 
 /* ---- the answer ---- */
 
-void mst_exempt_write_problem(const struct mst_exempt *e, struct mu_jw *w)
+void mst_exempt_put_problem(const struct mst_exempt *e, struct mu_buf *text)
 {
     size_t count = e->apps.count + e->jobs.count;
-    struct mu_buf text;
     if (count == 0) {
         return;
     }
-    mu_buf_init(&text, 16384);
     (void)mu_buf_printf(
-        &text, "run_tasks would refuse the Docker user of %zu stored %s now:", count,
+        text, "run_tasks would refuse the Docker user of %zu stored %s now:", count,
         count == 1 ? "definition" : "definitions");
     for (size_t i = 0; i < count && i < EXEMPT_NAMES_MAX; i++) {
         bool is_app = i < e->apps.count;
-        (void)mu_buf_printf(&text, "%s %s%s", i > 0 ? "," : "", is_app ? "" : "job ",
+        (void)mu_buf_printf(text, "%s %s%s", i > 0 ? "," : "", is_app ? "" : "job ",
                             is_app ? e->apps.v[i] : e->jobs.v[i - e->apps.count]);
     }
-    (void)mu_buf_printf(&text, "%s. A change needs a 'user' such as \"NAME:\"",
+    (void)mu_buf_printf(text, "%s. A change needs a 'user' such as \"NAME:\"",
                         count > EXEMPT_NAMES_MAX ? ", ... (--json lists all)" : "");
-    mu_jw_string(w, mu_buf_str(&text));
-    mu_buf_release(&text);
 }
 
 void mst_exempt_write(const struct mst_exempt *e, struct mu_jw *w)

@@ -18,8 +18,8 @@ struct mst_exempt *mst_exempt_create(const struct plug_viewer *reader);
 void mst_exempt_destroy(struct mst_exempt *e); /* NULL is accepted */
 /* Do a little of the work. Returns false if nothing was left. */
 bool mst_exempt_step(struct mst_exempt *e);
-/* Write a sentence into an open array, unless nothing was found. */
-void mst_exempt_write_problem(const struct mst_exempt *e, struct mu_jw *w);
+/* Append a sentence, unless nothing was found. */
+void mst_exempt_put_problem(const struct mst_exempt *e, struct mu_buf *text);
 /* Write the member `exemptFromRunTasks`, unless nothing was found. */
 void mst_exempt_write(const struct mst_exempt *e, struct mu_jw *w);
 

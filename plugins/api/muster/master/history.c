@@ -23,8 +23,8 @@ enum { EVENTS_KEPT = 1000, DEPLOYMENTS_KEPT = 100, ACTIONS_SHOWN = 20, REASON_MA
 struct past_event {
     int64_t at_ms;
     char *kind;
-    bool is_bad;
-    char *app; /* NULL: the event is about several apps */
+    bool is_bad, has_crashed, lacked_memory; /* each only with the previous one */
+    char *app;                               /* NULL: the event is about several apps */
     char *task, *text;
     size_t reason_at; /* where text quotes a task or a check; 0: nowhere */
 };
@@ -135,6 +135,8 @@ static void add_task_event(struct mst_history *h,
         add_event(h, ev->wall_ms, ev->type == MU_EV_STATUS_UPDATE ? "task" : "health",
                   t->app_id, text);
     e->is_bad = is_bad;
+    e->has_crashed = is_bad && ev->has_crashed;
+    e->lacked_memory = e->has_crashed && ev->lacked_memory;
     e->reason_at = len > 0 ? strlen(text) - len - strlen(": .") : 0;
     /* The instance of a pod is no task. Only its containers are. */
     e->task = t->app->pod == NULL ? plug_strdup(t->id) : NULL;
@@ -305,7 +307,11 @@ static void pass_event(struct fields *f, struct past_event *e)
     mu_auto_free char *own =
         e->reason_at > 0 ? plug_format("%.*s.", (int)e->reason_at, e->text) : NULL;
     e->at_ms = pass_number(f, e->at_ms);
-    e->is_bad = pass_number(f, e->is_bad) != 0;
+    /* Older masters read each level above 0 as is_bad. */
+    int64_t level = pass_number(f, e->is_bad + e->has_crashed + e->lacked_memory);
+    e->is_bad = level >= 1;
+    e->has_crashed = level >= 2;
+    e->lacked_memory = level == 3;
     pass_needed(f, &e->kind);
     pass_text(f, &e->app);
     pass_text(f, &e->task);
@@ -600,6 +606,21 @@ static bool is_asked_for(const struct history_filter *f, const char *app)
                                  (app[len + 1] == '\0' || app[len + 1] == '/'));
     return is_below &&
            (f->viewer.sees_apps || plug_may(&f->viewer, MU_ACTION_VIEW_APPS, app));
+}
+
+bool mst_history_each_failure(
+    const struct mst *m,
+    void (*cb)(void *arg, const char *app_id, int64_t at_ms, bool lacked_memory),
+    void *arg)
+{
+    const struct mst_history *h = m->history;
+    for (uint64_t n = 0; h->is_loaded && n < EVENTS_KEPT; n++) {
+        const struct past_event *e = &h->events[(h->event_count + n) % EVENTS_KEPT];
+        if (e->has_crashed && e->app != NULL) {
+            cb(arg, e->app, e->at_ms, e->lacked_memory);
+        }
+    }
+    return h->is_loaded;
 }
 
 bool mst_history_find(const struct mst *m,

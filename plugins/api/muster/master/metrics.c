@@ -27,7 +27,9 @@ enum {
     APP_UNHEALTHY,
     APP_CPUS,
     APP_MEM,
-    APP_MEASURED, /* this and later values need a measurement */
+    APP_SYMPTOMS, /* in the order of enum mst_symptom */
+    /* this and later values need a measurement */
+    APP_MEASURED = APP_SYMPTOMS + MST_SYMPTOMS,
     APP_CPUS_USED = APP_MEASURED,
     APP_MEM_USED,
     APP_GAUGES
@@ -40,6 +42,10 @@ static const struct gauge of_apps[APP_GAUGES] = {
     [APP_UNHEALTHY] = {"muster_app_tasks_unhealthy", "Tasks whose health checks fail."},
     [APP_CPUS] = {"muster_app_cpus_reserved", "Cores reserved for the app's tasks."},
     [APP_MEM] = {"muster_app_mem_reserved_bytes", "Memory reserved for its tasks."},
+    [APP_SYMPTOMS] = {"muster_app_out_of_memory",
+                      "1 after recent kills for lack of memory."},
+    {"muster_app_crashing", "1 while the app's tasks crash again and again."},
+    {"muster_app_failing_requests", "1 while many requests to the app fail."},
     [APP_CPUS_USED] = {"muster_app_cpus_used", "Cores that the app's tasks use."},
     [APP_MEM_USED] = {"muster_app_mem_used_bytes", "Memory that the app's tasks use."},
 };
@@ -117,6 +123,9 @@ static void on_app(void *arg, const void *data)
     row->values[APP_STAGED] = app->staged;
     row->values[APP_HEALTHY] = app->healthy;
     row->values[APP_UNHEALTHY] = app->unhealthy;
+    for (size_t i = 0; i < MST_SYMPTOMS; i++) {
+        row->values[APP_SYMPTOMS + i] = !has_finished && facts.symptoms.counts[i] > 0;
+    }
     if (crowd != NULL) {
         row->values[APP_CPUS] = (double)crowd->cpus_milli / 1000;
         row->values[APP_MEM] = bytes_of(crowd->mem_milli);
@@ -222,7 +231,6 @@ static enum step write_host(struct answer *a)
     if (!leads) {
         return STEP_END;
     }
-    mst_cluster_init(&a->rows.cluster, &a->viewer);
     mst_cluster_plan_nodes(&a->rows.cluster);
     mst_cluster_plan_crowds(&a->rows.cluster, NULL);
     mst_cluster_plan_usage(&a->rows.cluster);
@@ -291,6 +299,8 @@ void mst_on_master_metrics(void *arg,
     a->pieces.write = write_some;
     a->pieces.destroy = destroy;
     mst_viewer_init(m, req, &a->viewer);
+    mst_cluster_init(&a->rows.cluster, &a->viewer);
+    a->rows.cluster.tallies = m->tallies;
     plug_leadership_note(&a->leadership, a->viewer.core);
     a->of_host = plug_prom_open(&a->viewer);
     if (plug_pieces_fill(&a->pieces) == 1) {

@@ -85,29 +85,25 @@ static void count_orphan(void *arg, const void *row)
     }
 }
 
-void mst_write_orphan_problem(struct mu_jw *w, const struct plug_viewer *viewer)
+void mst_put_orphan_problem(struct mu_buf *text, const struct plug_viewer *viewer)
 {
     struct count c = {0};
     if (plug_view(viewer, MU_Q_ORPHANS, NULL, count_orphan, &c) <= 0) {
         return;
     }
-    struct mu_buf text;
-    mu_buf_init(&text, 8192);
-    (void)mu_buf_puts(&text, "the registry does not know ");
+    (void)mu_buf_puts(text, "the registry does not know ");
     if (c.tasks > 0) {
-        (void)mu_buf_printf(&text, "%zu task%s%s", c.tasks, c.tasks == 1 ? "" : "s",
+        (void)mu_buf_printf(text, "%zu task%s%s", c.tasks, c.tasks == 1 ? "" : "s",
                             c.volumes > 0 ? " and " : "");
     }
     if (c.volumes > 0) {
-        (void)mu_buf_printf(&text, "%zu volume%s", c.volumes, c.volumes == 1 ? "" : "s");
+        (void)mu_buf_printf(text, "%zu volume%s", c.volumes, c.volumes == 1 ? "" : "s");
     }
     for (size_t i = 0; i < c.apps.count; i++) {
-        (void)mu_buf_printf(&text, "%s%s", i == 0 ? " of " : ", ",
+        (void)mu_buf_printf(text, "%s%s", i == 0 ? " of " : ", ",
                             i < NAMES_MAX ? c.apps.v[i] : "...");
     }
-    (void)mu_buf_puts(&text, " ('muster orphan list' says what to do)");
-    mu_jw_string(w, mu_buf_str(&text));
-    mu_buf_release(&text);
+    (void)mu_buf_puts(text, " ('muster orphan list' says what to do)");
     mu_strings_release(&c.apps);
 }
 

@@ -11,7 +11,7 @@ void mst_on_orphans(void *arg,
 void mst_on_orphan_delete(void *arg,
                           struct mu_http_exchange *x,
                           const struct mu_http_request *req);
-/* Write one sentence about the orphans into the array of problems, if there are any. */
-void mst_write_orphan_problem(struct mu_jw *w, const struct plug_viewer *viewer);
+/* Append one sentence about the orphans, if there are any. */
+void mst_put_orphan_problem(struct mu_buf *text, const struct plug_viewer *viewer);
 
 #endif

@@ -1,9 +1,11 @@
 /* See status.h.
  *
  * The core's views are read twice. The first pass counts, and collects one sentence for
- * each problem. The second pass writes the masters and the registries. */
+ * each problem. The second pass writes the masters and the registries. A survey of
+ * findings makes only the first pass. */
 #include "master/status.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,6 +13,8 @@
 #include <muster/problems.h>
 #include <muster/store.h>
 
+#include "common/alloc.h"
+#include "common/home_keys.h"
 #include "common/json_members.h"
 #include "common/seats.h"
 #include "master/exempt.h"
@@ -18,11 +22,14 @@
 #include "master/orphans.h"
 #include "master/survey.h"
 #include "requests/answers.h"
+#include "verdict/findings.h"
 #include "verdict/words.h"
 #include "volumes/list.h"
 
 /* A sentence names at most this many apps. */
 #define NAMES_MAX 3
+/* A dead host is marked unreachable within this time, also across a failover. */
+#define MARKING_MS (15 * 60 * 1000)
 
 /* The apps that have the same status. One sentence reports them together. */
 struct trouble {
@@ -34,11 +41,19 @@ struct status_survey {
     struct mst_survey survey;
     double unusable_files, masters_without_key; /* two metrics */
     struct mst_exempt *exempt;
+    /* Only for a survey of findings: */
+    struct mst_findings findings;
+    const struct mu_map_entry *next;
+    int read_status, status;
+    mu_finding_cb cb;
+    void (*done)(void *arg, int status);
+    void *arg;
 };
 
 struct summary {
     struct plug_viewer viewer;
-    struct mu_jw w; /* writes the problems */
+    struct mu_jw w; /* writes the problems, unless there are `findings` */
+    struct mst_findings *findings;
     struct mst_cluster *cluster;
     uint32_t apps, wanted, running, deployments, tasks;
     struct trouble by_status[MST_SUSPENDED + 1];
@@ -46,18 +61,98 @@ struct summary {
     struct mst_array named_apps; /* the apps that the problems name */
 };
 
-static void problem(struct summary *s, const char *prefix, const char *text)
+static void report(struct summary *s, const struct mu_finding *f, enum mst_loss loss)
 {
-    struct mu_buf sentence;
-    /* The text says what a component, such as an agent, waits for. Without a text, there
-     * is no problem to report. */
-    if (text == NULL || text[0] == '\0') {
-        return;
+    if (s->findings != NULL) {
+        mst_findings_add(s->findings, f, loss);
+    } else {
+        mu_jw_string(&s->w, f->text);
     }
-    mu_buf_init(&sentence, 32768);
-    (void)mu_buf_printf(&sentence, "%s%s", prefix, text);
-    mu_jw_string(&s->w, mu_buf_str(&sentence));
-    mu_buf_release(&sentence);
+}
+
+/* Report f, with `text` behind its own. */
+static void problem(struct summary *s, struct mu_finding f, const char *text)
+{
+    /* The text says what a component waits for. Without a text, there is no problem. */
+    if (text != NULL && text[0] != '\0') {
+        mu_auto_free char *sentence =
+            plug_format("%s%s", f.text != NULL ? f.text : "", text);
+        f.text = sentence;
+        report(s, &f, MST_NO_LOSS);
+    }
+}
+#define ABOUT(...) ((struct mu_finding){.key = __VA_ARGS__})
+
+static void host_problem(struct summary *s,
+                         const char *host,
+                         const char *text,
+                         int64_t since_ms,
+                         enum mst_loss loss)
+{
+    mu_auto_free char *key = plug_format("host/%s", host);
+    mu_auto_free char *command =
+        loss != MST_LOST_MASTER ? plug_format("muster node show %s", host) : NULL;
+    report(s, &(struct mu_finding){key, text, command, NULL, NULL, since_ms}, loss);
+}
+
+/* Return the lost host that explains the status of an app, or NULL. */
+static const char *host_to_blame(const struct mst_cluster *c,
+                                 const struct mst_app_facts *f,
+                                 enum mst_status status)
+{
+    const struct mu_app *app = f->row->app;
+    const struct mu_task_failure *last = f->row->last_failure;
+    bool has_failed =
+        status == MST_FAILING && last != NULL && f->now_ms - last->wall_ms < MARKING_MS;
+    if (has_failed && last->state == MU_TASK_FAILED) {
+        return last->host; /* a crash on a living host has a cause of its own */
+    }
+    if (f->crowd != NULL && f->crowd->lost_host != NULL) {
+        return f->crowd->lost_host;
+    }
+    for (size_t i = 0; status == MST_WAITING && i < c->lost.count; i++) {
+        const struct mst_lost_node *n = (const struct mst_lost_node *)c->lost.v + i;
+        int64_t lost_ms = n->unreachable_ms != 0 ? n->unreachable_ms : f->now_ms;
+        /* The host is not to blame if it is too small, if the app has waited long before,
+         * or if somebody has changed the app since. */
+        if ((n->mem_milli == 0 ||
+             (app->cpus_milli <= n->cpus_milli && app->mem_milli <= n->mem_milli)) &&
+            (f->queued == NULL || f->queued->since_ms > lost_ms - MARKING_MS) &&
+            app->last_config_ms <= lost_ms) {
+            return n->host;
+        }
+    }
+    return has_failed ? last->host : NULL;
+}
+
+static void app_finding(struct summary *s,
+                        const struct mst_app_facts *f,
+                        enum mst_status status,
+                        struct mu_buf *why)
+{
+    const struct mu_app_row *r = f->row;
+    const char *id = r->app->id, *host = host_to_blame(s->cluster, f, status);
+    /* Except for waiting, `why` quotes tasks and checks, which may print secrets. */
+    const char *symptom = status == MST_FAILING ? mst_symptom(&f->symptoms) : NULL;
+    if (symptom != NULL) {
+        mu_buf_clear(why);
+        mst_put_symptoms(&f->symptoms, why);
+    } else if (status != MST_WAITING) {
+        mu_buf_clear(why);
+        (void)mu_buf_printf(why, "%" PRIu32 " of %" PRIu32 " instances %s",
+                            status == MST_UNHEALTHY ? r->unhealthy : r->running,
+                            r->app->instances,
+                            status == MST_UNHEALTHY ? "fail a health check" : "run");
+    }
+    mu_auto_free char *key = plug_format("app%s", id);
+    mu_auto_free char *text = plug_format(
+        "%s is %s: ", id, symptom != NULL ? symptom : mst_status_name(status));
+    mu_auto_free char *command = plug_format("muster app why %s", id);
+    mu_auto_free char *cause = host != NULL ? plug_format("host/%s", host) : NULL;
+    int64_t since_ms =
+        status == MST_WAITING && f->queued != NULL ? f->queued->since_ms : 0;
+    problem(s, (struct mu_finding){key, text, command, id, cause, since_ms},
+            mu_buf_str(why));
 }
 
 static void add_name(struct trouble *t, const char *name)
@@ -76,10 +171,18 @@ static void on_app(void *arg, const void *row)
     mu_buf_init(&why, 16384);
     mst_cluster_facts(s->cluster, r, &facts);
     enum mst_status status = mst_app_verdict(&facts, &why);
-    add_name(&s->by_status[status], r->app->id);
-    if (s->by_status[status].count <= NAMES_MAX &&
-        (status == MST_FAILING || status == MST_WAITING || status == MST_UNHEALTHY)) {
-        mu_jw_string(&s->named_apps.w, r->app->id);
+    bool is_bad =
+        status == MST_FAILING || status == MST_WAITING || status == MST_UNHEALTHY;
+    if (is_bad && s->findings != NULL) {
+        app_finding(s, &facts, status, &why);
+    } else if (is_bad) {
+        add_name(&s->by_status[status], r->app->id);
+        if (s->by_status[status].count <= NAMES_MAX) {
+            mu_jw_string(&s->named_apps.w, r->app->id);
+            if (status == MST_FAILING && mst_symptom(&facts.symptoms) != NULL) {
+                app_finding(s, &facts, status, &why);
+            }
+        }
     }
     mu_buf_release(&why);
     s->apps++;
@@ -104,7 +207,7 @@ static void app_problems(struct summary *s)
                             t->count == 1 ? "app is" : "apps are",
                             mst_status_name(bad[i]), mu_buf_str(&t->names),
                             t->count > NAMES_MAX ? ", ..." : "");
-        problem(s, "", mu_buf_str(&text));
+        mu_jw_string(&s->w, mu_buf_str(&text));
         mu_buf_release(&text);
     }
 }
@@ -113,12 +216,10 @@ static void node_problems(struct summary *s)
 {
     const struct mst_node_trouble *all = s->cluster->troubles.v;
     for (size_t i = 0; i < s->cluster->troubles.count; i++) {
-        struct mu_buf prefix;
-        mu_buf_init(&prefix, 1024);
-        (void)mu_buf_printf(&prefix, "agent %s: %s", all[i].host,
-                            all[i].waits ? "waits for " : "");
-        problem(s, mu_buf_str(&prefix), all[i].text);
-        mu_buf_release(&prefix);
+        mu_auto_free char *text = plug_format(
+            "agent %s: %s%s", all[i].host, all[i].waits ? "waits for " : "", all[i].text);
+        host_problem(s, all[i].host, text, 0,
+                     all[i].is_lost ? MST_LOST_AGENT : MST_NO_LOSS);
     }
 }
 
@@ -126,28 +227,59 @@ static void on_registry(void *arg, const void *row)
 {
     const struct mu_registry_row *r = row;
     /* Apps work while only one of these stores waits, so that store is named. */
-    problem(arg,
-            strcmp(r->store, "jobs") == 0      ? "registry of jobs: "
-            : strcmp(r->store, "plugins") == 0 ? "registry of plugins: "
-                                               : "registry: ",
+    const char *name = strcmp(r->store, "jobs") == 0      ? "registry of jobs: "
+                       : strcmp(r->store, "plugins") == 0 ? "registry of plugins: "
+                                                          : "registry: ";
+    problem(arg, ABOUT("registry", .text = name, .cause = MU_A_LOST_MASTER),
             r->waiting_for);
 }
 
 static void on_store_problem(void *arg, const char *text)
 {
-    problem(arg, "", text);
+    problem(arg, ABOUT("store"), text);
 }
 
 static void on_plugin_problem(void *arg, const char *text, bool is_blocking)
 {
+    char key[80] = "plugin/";
     (void)is_blocking; /* this master leads */
-    problem(arg, "", text);
+    for (size_t i = 0, n = strlen(key), end = strcspn(text, ":");
+         i < end && n + 1 < sizeof(key); i++) {
+        if (isalpha((unsigned char)text[i])) {
+            key[n++] = text[i];
+        }
+    }
+    problem(arg, ABOUT(key), text);
+}
+
+static void on_plugin_finding(void *arg, const struct mu_finding *f, const char *quote)
+{
+    struct summary *s = arg;
+    if (quote != NULL && s->findings == NULL) {
+        mu_auto_free char *end = plug_format(": %s", quote);
+        problem(s, *f, end);
+    } else {
+        report(s, f, strncmp(f->key, "host/", 5) == 0 ? MST_LOST_MASTER : MST_NO_LOSS);
+    }
 }
 
 static void on_scheduler(void *arg, const void *row)
 {
     const struct mu_scheduler_row *r = row;
-    problem(arg, "the app scheduler waits for ", r->waiting_for);
+    problem(arg, ABOUT("scheduler", .text = "the app scheduler waits for "),
+            r->waiting_for);
+}
+
+static void on_misplaced_home(void *arg, const void *row)
+{
+    struct summary *s = arg;
+    const struct mu_home_row *h = row;
+    if (h->volume_count > 0) {
+        mu_auto_free char *key = plug_format("misplaced%s", h->app_id);
+        mu_auto_free char *text = mst_format_misplaced(&s->viewer, h);
+        problem(s, ABOUT(key, .app_id = h->app_id, .command = "muster volume list"),
+                text);
+    }
 }
 
 static void on_unreachable(void *arg, const void *row)
@@ -160,10 +292,22 @@ static void on_master(void *arg, const void *row)
 {
     struct summary *s = arg;
     const struct mu_master_row *r = row;
-    problem(s, "the master waits for ", r->waiting_for);
+    const struct mst_lost_node *lost = s->cluster->lost.v;
+    mu_auto_free char *cause = NULL; /* a new leader waits for the agents that are away */
+    for (size_t i = 0; s->findings != NULL && i < s->cluster->lost.count; i++) {
+        if (mst_index_find(&s->cluster->nodes, lost[i].id) == NULL) {
+            mu_auto_free char *text =
+                plug_format("agent %s cannot be reached", lost[i].host);
+            host_problem(s, lost[i].host, text, lost[i].unreachable_ms, MST_LOST_AGENT);
+        } else if (cause == NULL) {
+            cause = plug_format("host/%s", lost[i].host);
+        }
+    }
+    problem(s, ABOUT("master", .text = "the master waits for ", .cause = cause),
+            r->waiting_for);
     /* Unreachable agents are not in the view MU_Q_AGENTS, so node_problems() does not
      * report them. */
-    if (r->agents_unreachable > 0) {
+    if (r->agents_unreachable > 0 && s->findings == NULL) {
         struct trouble hosts = {0};
         struct mu_buf text;
         mu_buf_init(&hosts.names, 4096);
@@ -176,7 +320,7 @@ static void on_master(void *arg, const void *row)
             "host that will not come back",
             r->agents_unreachable, r->agents_unreachable == 1 ? "agent" : "agents",
             mu_buf_str(&hosts.names), hosts.count > NAMES_MAX ? ", ..." : "");
-        problem(s, "", mu_buf_str(&text));
+        mu_jw_string(&s->w, mu_buf_str(&text));
         mu_buf_release(&hosts.names);
         mu_buf_release(&text);
     }
@@ -198,7 +342,15 @@ static void on_member(void *arg, const void *row)
                         r->member->hostname, r->member->port);
     /* The clock may have been set back since the master went away. */
     mst_put_age(&text, away_ms > 0 ? (uint64_t)away_ms : 0);
-    problem(s, "", mu_buf_str(&text));
+    /* The agent on the same machine may have another name. */
+    const char *name = r->member->hostname;
+    const struct mst_lost_node *lost = s->cluster->lost.v;
+    for (size_t i = 0; r->member->ip != NULL && i < s->cluster->lost.count; i++) {
+        if (lost[i].ip != NULL && strcmp(lost[i].ip, r->member->ip) == 0) {
+            name = lost[i].host;
+        }
+    }
+    host_problem(s, name, mu_buf_str(&text), r->away_ms, MST_LOST_MASTER);
     mu_buf_release(&text);
 }
 
@@ -223,14 +375,14 @@ static void metric_problems(struct summary *s, const struct status_survey *metri
                        "the leader cannot use %.0f changed %s of passwords or rules, and "
                        "keeps the old settings: its log says why",
                        files, files > 1 ? "files" : "file");
-        problem(s, "", text);
+        problem(s, ABOUT("access"), text);
     }
     if (masters > 0) {
         (void)snprintf(text, sizeof(text),
                        "%.0f %s the key of the stored secrets: 'muster secret list' says "
                        "which",
                        masters, masters > 1 ? "masters lack" : "master lacks");
-        problem(s, "", text);
+        problem(s, ABOUT("secrets", .command = "muster secret list"), text);
     }
 }
 
@@ -315,17 +467,19 @@ static void count_tasks(void *arg, const void *row)
     s->tasks += (uint32_t)mst_cluster_tasks_of(s->cluster, row);
 }
 
-static void read_summary(struct summary *s, const struct status_survey *metrics)
+/* Returns a negative code if the apps could not be read. */
+static int read_summary(struct summary *s, const struct status_survey *metrics)
 {
     const struct plug_viewer *v = &s->viewer;
-    mu_jw_array_begin(&s->w);
     /* These come first, because they may be the cause of the others. */
     void *instance;
     const struct mu_problem_calls *plugins =
         v->host->find_interface(v->host, MU_PROBLEMS_INTERFACE, &instance);
     if (plugins != NULL) {
         plugins->each(instance, on_plugin_problem, s);
-        plugins->each_for(instance, v->principal, on_plugin_problem, s);
+        plugins->each_for(instance,
+                          &(struct mu_problem_reader){v->principal, s->findings != NULL,
+                                                      on_plugin_finding, s});
     }
     (void)plug_view(v, MU_Q_MASTER, NULL, on_master, s);
     (void)plug_view(v, MU_Q_MASTERS, NULL, on_member, s);
@@ -340,13 +494,14 @@ static void read_summary(struct summary *s, const struct status_survey *metrics)
     node_problems(s);
     /* While the app scheduler loads, there are no apps to report. on_scheduler() has
      * already reported the loading as a problem. */
-    if (mst_cluster_complete(s->cluster) == 0) {
+    int rc = mst_cluster_complete(s->cluster);
+    if (rc == 0) {
         (void)plug_view(v, MU_Q_APPS, NULL, on_app, s);
         (void)plug_view(v, MU_Q_PODS, NULL, on_app, s);
         if (s->has_backups &&
             (store == NULL ||
              v->host->find_interface(v->host, "backups", &instance) == NULL)) {
-            problem(s, "",
+            problem(s, ABOUT("backups"),
                     "apps have the member 'backup', but the leader makes no backups: "
                     "start it without --no-backups and --no-store");
         }
@@ -354,10 +509,41 @@ static void read_summary(struct summary *s, const struct status_survey *metrics)
     }
     (void)plug_view(v, MU_Q_FRAMEWORKS, NULL, count_tasks, s);
     app_problems(s);
-    mst_write_orphan_problem(&s->w, v);
-    mst_write_misplaced(&s->w, v, NULL);
-    mst_exempt_write_problem(metrics->exempt, &s->w);
-    mu_jw_array_end(&s->w);
+    struct mu_buf text;
+    mu_buf_init(&text, 16384);
+    mst_put_orphan_problem(&text, v);
+    problem(s, ABOUT("orphans", .command = "muster orphan list"), mu_buf_str(&text));
+    (void)plug_view(v, MU_Q_HOMES, PLUG_HOMES_MISPLACED, on_misplaced_home, s);
+    mu_buf_clear(&text);
+    mst_exempt_put_problem(metrics->exempt, &text);
+    problem(s, ABOUT("run_tasks"), mu_buf_str(&text));
+    mu_buf_release(&text);
+    return rc == MU_E_UNSUPPORTED ? 0 : rc; /* this master has no app scheduler */
+}
+
+static enum mst_progress pass_finding(struct mst_survey *survey)
+{
+    struct status_survey *s = (struct status_survey *)survey;
+    if (s->next == NULL) {
+        s->status = s->read_status;
+        return MST_ANSWERED;
+    }
+    const struct mu_finding f = mst_findings_get(&s->findings, s->next);
+    s->next = s->next->next;
+    s->cb(s->arg, &f);
+    return MST_GOES_ON;
+}
+
+static enum mst_progress collect_findings(struct mst_survey *survey)
+{
+    struct status_survey *s = (struct status_survey *)survey;
+    struct summary all = {.viewer = survey->cluster.viewer,
+                          .cluster = &survey->cluster,
+                          .findings = &s->findings};
+    s->read_status = read_summary(&all, s);
+    s->next = s->findings.by_key.first;
+    survey->answer = pass_finding;
+    return MST_GOES_ON;
 }
 
 static enum mst_progress answer(struct mst_survey *survey)
@@ -375,7 +561,9 @@ static enum mst_progress answer(struct mst_survey *survey)
     }
     /* This pass counts and collects the problems at the same time. The problems go to a
      * buffer of their own, because the counts come first in the answer. */
-    read_summary(&s, (const struct status_survey *)survey);
+    mu_jw_array_begin(&s.w);
+    (void)read_summary(&s, (const struct status_survey *)survey); /* a problem says why */
+    mu_jw_array_end(&s.w);
     mst_object_begin(&o);
     (void)plug_view(&s.viewer, MU_Q_PROCESS, NULL, on_process, &o.w);
     (void)plug_view(&s.viewer, MU_Q_MASTER, NULL, write_leadership, &o.w);
@@ -415,26 +603,63 @@ static enum mst_progress answer(struct mst_survey *survey)
 static enum mst_progress read_metrics(struct mst_survey *survey)
 {
     survey->m->host->metrics_each(survey->m->host, on_metric, survey);
-    survey->answer = answer;
+    survey->answer = survey->x != NULL ? answer : collect_findings;
     return MST_GOES_ON;
 }
 
-static void release_exempt(struct mst_survey *survey)
+static void release_status(struct mst_survey *survey)
 {
-    mst_exempt_destroy(((struct status_survey *)survey)->exempt);
+    struct status_survey *s = (struct status_survey *)survey;
+    mst_exempt_destroy(s->exempt);
+    mst_findings_release(&s->findings);
+    if (s->done != NULL) {
+        s->done(s->arg, s->status);
+    }
 }
 
 static enum mst_progress find_exempt(struct mst_survey *survey)
 {
     struct status_survey *s = (struct status_survey *)survey;
-    if (s->exempt == NULL) {
-        s->exempt = mst_exempt_create(&survey->cluster.viewer);
-        survey->release = release_exempt;
-    }
     if (!mst_exempt_step(s->exempt)) {
         survey->answer = read_metrics;
     }
     return MST_GOES_ON;
+}
+
+static struct status_survey *plan_status(struct mst *m, struct mu_http_exchange *x)
+{
+    struct status_survey *s = mst_survey_create(m, x, mst_on_status, sizeof(*s));
+    struct mst_cluster *c = &s->survey.cluster;
+    s->exempt = mst_exempt_create(&c->viewer);
+    s->survey.answer = find_exempt;
+    s->survey.release = release_status;
+    if (x == NULL) {
+        mst_cluster_plan_unreachable(c);
+    }
+    mst_cluster_plan_nodes(c);
+    mst_cluster_plan_crowds(c, NULL);
+    mst_cluster_plan_counts(c, NULL);
+    return s;
+}
+
+int mst_survey_findings(void *instance,
+                        mu_finding_cb cb,
+                        void (*done)(void *arg, int status),
+                        void *arg)
+{
+    struct mst *m = instance;
+    struct plug_leadership now;
+    plug_leadership_note(&now, m->core);
+    if (m->is_stopping || !now.leads) {
+        return MU_E_NOT_LEADER;
+    }
+    struct status_survey *s = plan_status(m, NULL);
+    s->cb = cb;
+    s->done = done;
+    s->arg = arg;
+    s->status = MU_E_NOT_LEADER; /* unless it gets to its end */
+    mst_survey_queue(&s->survey);
+    return 0;
 }
 
 void mst_on_status(void *arg,
@@ -445,11 +670,5 @@ void mst_on_status(void *arg,
     if (!mst_lead(arg, x, mst_on_status)) {
         return;
     }
-    struct mst_survey *s =
-        mst_survey_create(arg, x, mst_on_status, sizeof(struct status_survey));
-    s->answer = find_exempt;
-    mst_cluster_plan_nodes(&s->cluster);
-    mst_cluster_plan_crowds(&s->cluster, NULL);
-    mst_cluster_plan_counts(&s->cluster, NULL);
-    mst_survey_run(s);
+    mst_survey_run(&plan_status(arg, x)->survey);
 }

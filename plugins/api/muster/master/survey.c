@@ -20,8 +20,13 @@ void *mst_survey_create(struct mst *m,
     s->m = m;
     s->x = x;
     s->handler = handler;
-    mst_viewer_init(m, m->host->http_request_of(x), &viewer);
+    if (x != NULL) {
+        mst_viewer_init(m, m->host->http_request_of(x), &viewer);
+    } else {
+        plug_viewer_init_all(&viewer, m->host, m->core);
+    }
     mst_cluster_init(&s->cluster, &viewer);
+    s->cluster.tallies = m->tallies;
     plug_leadership_note(&s->leadership, m->core);
     return s;
 }
@@ -50,7 +55,9 @@ static struct mst_survey *take_next(struct mst *m)
         s = s->next;
     }
     PLUG_UNLINK(&m->surveys, s);
-    m->host->http_on_close(s->x, NULL, NULL);
+    if (s->x != NULL) {
+        m->host->http_on_close(s->x, NULL, NULL);
+    }
     return s;
 }
 
@@ -74,6 +81,8 @@ static void on_turn(void *arg)
     struct mst_survey *s = take_next(m);
     if (plug_leadership_check(&s->leadership, m->core) == 0) {
         mst_survey_run(s);
+    } else if (s->x == NULL) {
+        mst_survey_destroy(s);
     } else {
         /* A master that does not lead shows no tasks, so the answer would look complete
          * and be wrong. */
@@ -100,14 +109,22 @@ void mst_survey_run(struct mst_survey *s)
         mst_survey_destroy(s);
         return;
     }
+    s->is_waiting = progress == MST_YIELDS;
+    mst_survey_queue(s);
+}
+
+void mst_survey_queue(struct mst_survey *s)
+{
+    struct mst *m = s->m;
     struct mst_survey **end = &m->surveys;
     while (*end != NULL) {
         end = &(*end)->next;
     }
     *end = s;
     s->next = NULL;
-    s->is_waiting = progress == MST_YIELDS;
-    m->host->http_on_close(s->x, on_client_gone, s);
+    if (s->x != NULL) {
+        m->host->http_on_close(s->x, on_client_gone, s);
+    }
     arm(m);
 }
 
@@ -122,7 +139,9 @@ void mst_surveys_stop(struct mst *m)
 {
     while (m->surveys != NULL) {
         struct mst_survey *s = take_next(m);
-        mst_refuse(m, s->x, 503, STOPPING);
+        if (s->x != NULL) {
+            mst_refuse(m, s->x, 503, STOPPING);
+        }
         mst_survey_destroy(s);
     }
     m->host->timer_cancel(m->host, m->survey_timer);

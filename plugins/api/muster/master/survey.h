@@ -33,12 +33,15 @@ struct mst_survey {
 };
 
 /* Return a zeroed struct of `size` bytes, whose first member is a survey. Its cluster has
- * the viewer of the request. */
+ * the viewer of the request. If x is NULL, the survey sees everything, and is only
+ * released when it cannot go on. */
 void *mst_survey_create(struct mst *m,
                         struct mu_http_exchange *x,
                         mu_http_handler_cb handler,
                         size_t size);
 void mst_survey_run(struct mst_survey *s);
+/* Run it from a later turn on. */
+void mst_survey_queue(struct mst_survey *s);
 /* Free a survey that has not run. */
 void mst_survey_destroy(struct mst_survey *s);
 /* Give turns again to the surveys that have yielded. */

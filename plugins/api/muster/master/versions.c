@@ -24,6 +24,9 @@ struct versions {
         const struct mu_app *app;
         uint32_t number;
         struct json_t *configuration;
+        char *author;
+        bool is_judged;
+        struct mu_evidence evidence;
     } * v;
     struct mst_version *facts;
     size_t count, missing;
@@ -35,8 +38,13 @@ static void keep_version(void *arg, const void *row)
     struct versions *all = arg;
     const struct mu_app_row *r = row;
     size_t i = --all->missing;
-    all->v[i] = (struct kept_version){mu_app_ref(r->app), r->number,
-                                      mrt_configuration_create(r->app)};
+    all->v[i] = (struct kept_version){mu_app_ref(r->app),
+                                      r->number,
+                                      mrt_configuration_create(r->app),
+                                      mu_xstrdup(r->author),
+                                      r->evidence != NULL,
+                                      r->evidence != NULL ? *r->evidence
+                                                          : (struct mu_evidence){0}};
     all->facts[i] = (struct mst_version){i, r->release, r->app->instances};
 }
 
@@ -75,6 +83,7 @@ static void release_versions(struct versions *all)
 {
     for (size_t i = 0; i < all->count; i++) {
         mu_app_unref(all->v[i].app);
+        free(all->v[i].author);
         mrt_configuration_destroy(all->v[i].configuration);
     }
     free(all->v);
@@ -142,10 +151,15 @@ write_version(struct mu_jw *w, const struct versions *all, size_t i, bool has_de
     mu_jw_object_begin(w);
     mu_jw_kv_int(w, "number", all->v[i].number);
     mst_write_time(w, "version", all->v[i].app->version_ms);
+    plug_kv_optional(w, "author", all->v[i].author);
     plug_kv_optional(w, "release", release_name(all->facts[i].release));
     if (all->facts[i].release == MU_RELEASE_FAILED) {
         mst_write_release_failure(w, "failure", all->viewer, all->v[i].app,
                                   all->v[i].app->version_ms);
+    }
+    if (all->v[i].is_judged) {
+        mu_jw_key(w, "traffic");
+        mst_write_evidence(w, all->v[i].app, &all->v[i].evidence);
     }
     if (restored < all->count) {
         mu_jw_kv_int(w, "restores", all->v[restored].number);

@@ -9,6 +9,7 @@
 #include "common/job_view.h"
 #include "common/json_members.h"
 #include "common/older/words.h"
+#include "common/traffic/evidence.h"
 #include "master/app_row.h"
 #include "master/history.h"
 #include "master/leader.h"
@@ -38,8 +39,35 @@ void mst_write_phase(struct mu_jw *w, const struct mu_deployment_row *d)
     };
     mu_jw_kv_string(w, "phase", names[d->phase]);
     plug_kv_optional(w, "undoes", d->undoes);
+    plug_kv_optional(w, "author", d->author);
     mu_jw_kv_bool(w, "canaries", d->has_canaries);
     mst_write_wait(w, d->wait, d->awaited_app);
+}
+
+static void
+write_side(struct mu_jw *w, const char *key, uint64_t all, uint64_t bad, uint64_t slow)
+{
+    plug_kv_object(w, key);
+    plug_kv_uint(w, "requests", all);
+    plug_kv_uint(w, "bad", bad);
+    plug_kv_uint(w, "slow", slow);
+    mu_jw_object_end(w);
+}
+
+void mst_write_evidence(struct mu_jw *w,
+                        const struct mu_app *app,
+                        const struct mu_evidence *e)
+{
+    static const char *const verdicts[] = {"too_little", "no_worse", "worse"};
+    char *text = plug_evidence_text(app, e);
+    mu_jw_object_begin(w);
+    mu_jw_kv_string(w, "app", app->id);
+    mu_jw_kv_string(w, "verdict", verdicts[e->verdict]);
+    mu_jw_kv_string(w, "text", text);
+    write_side(w, "new", e->new_requests, e->new_bad, e->new_slow);
+    write_side(w, "old", e->old_requests, e->old_bad, e->old_slow);
+    mu_jw_object_end(w);
+    free(text);
 }
 
 /* ---- the failure ---- */
@@ -213,6 +241,17 @@ static void warn_of_app(void *arg, const void *row)
     }
 }
 
+/* The reason of a failure has its evidence, and a rollback has none of its own. */
+static void write_traffic_of_app(void *arg, const void *row)
+{
+    struct outcome *o = arg;
+    const struct mu_app_row *r = row;
+    if (r->evidence != NULL && r->release_failure == NULL && r->made_by != NULL &&
+        strcmp(r->made_by, o->id) == 0) {
+        mst_write_evidence(&o->answer.w, r->app, r->evidence);
+    }
+}
+
 static void find_running(void *arg, const void *row)
 {
     struct outcome *o = arg;
@@ -261,6 +300,10 @@ void mst_on_outcome(void *arg,
         (void)plug_view(&o.viewer, MU_Q_APPS, NULL, warn_of_app, &o);
         (void)plug_view(&o.viewer, MU_Q_PODS, NULL, warn_of_app, &o);
     }
+    mu_jw_array_end(&o.answer.w);
+    plug_kv_array(&o.answer.w, "traffic");
+    (void)plug_view(&o.viewer, MU_Q_APPS, NULL, write_traffic_of_app, &o);
+    (void)plug_view(&o.viewer, MU_Q_PODS, NULL, write_traffic_of_app, &o);
     mu_jw_array_end(&o.answer.w);
     mu_jw_kv_string(&o.answer.w, "id", o.id);
     mu_jw_kv_string(&o.answer.w, "result",

@@ -21,6 +21,10 @@ void mst_each_version(const struct plug_viewer *v,
                       void *arg);
 /* Write the members `phase`, `undoes`, `canaries`, `wait_kind` and `wait_app`. */
 void mst_write_phase(struct mu_jw *w, const struct mu_deployment_row *d);
+/* Write an object. The caller writes its key. */
+void mst_write_evidence(struct mu_jw *w,
+                        const struct mu_app *app,
+                        const struct mu_evidence *e);
 /* Write the member `key`, if the release of this version of the app has failed. */
 void mst_write_release_failure(struct mu_jw *w,
                                const char *key,

@@ -8,6 +8,7 @@
 #include "common/hops.h"
 #include "common/json_members.h"
 #include "common/task_key.h"
+#include "common/task_place.h"
 #include "master/survey.h"
 #include "requests/answers.h"
 
@@ -150,6 +151,7 @@ void mst_find_task(struct mst *m,
 
 bool mst_may_read_old_run(const struct plug_viewer *v, const char *task_id)
 {
-    return plug_is_task_of_run(task_id) && v->sees_all &&
-           plug_may(v, MU_ACTION_ACCESS_SANDBOXES, NULL);
+    struct plug_app_id app;
+    return plug_app_of_task(task_id, &app) && plug_may_read_forgotten(v, app.s) &&
+           (v->sees_all || !plug_is_task_of_run(task_id));
 }

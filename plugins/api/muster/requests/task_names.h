@@ -24,8 +24,9 @@ void mst_find_task(struct mst *m,
                    mst_task_cb found);
 
 /* Masters and agents forget ended tasks long before the sandboxes go, and the history of
- * a job still names them. Return true if the id is that of a run's task, and the person
- * may read its output whichever user it has had, and whichever app it was like. */
+ * a job still names them. Return true if the id is that of an app's or a run's task, and
+ * the person may read its output whichever user it has had, and whichever app it was
+ * like. */
 bool mst_may_read_old_run(const struct plug_viewer *v, const char *task_id);
 
 #endif

@@ -310,7 +310,7 @@ static bool owes_jobs(const struct mst_app_facts *f)
            (row->release == MU_RELEASE_FAILED || row->release == MU_RELEASE_CANCELLED);
 }
 
-enum mst_status mst_app_verdict(const struct mst_app_facts *f, struct mu_buf *why)
+enum mst_status mst_verdict_now(const struct mst_app_facts *f, struct mu_buf *why)
 {
     const struct mu_app_row *row = f->row;
     /* The most important case comes first. A failure also explains why a deployment makes
@@ -376,4 +376,20 @@ enum mst_status mst_app_verdict(const struct mst_app_facts *f, struct mu_buf *wh
     }
     mention_failure(f, "", why);
     return MST_RUNNING;
+}
+
+enum mst_status mst_app_verdict(const struct mst_app_facts *f, struct mu_buf *why)
+{
+    enum mst_status status = mst_verdict_now(f, why);
+    if (mst_symptom(&f->symptoms) == NULL || status == MST_FINISHED) {
+        return status;
+    }
+    if (status == MST_RUNNING) {
+        mu_buf_clear(why);
+    }
+    mst_put_symptoms(&f->symptoms, why);
+    if (status == MST_RUNNING) {
+        mention_failure(f, "; ", why);
+    }
+    return status == MST_RUNNING || status == MST_DEPLOYING ? MST_FAILING : status;
 }

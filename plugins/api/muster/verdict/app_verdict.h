@@ -6,12 +6,13 @@
 #include <muster/kind/api.h>
 
 #include "verdict/room.h"
+#include "verdict/symptoms.h"
 
 enum mst_status {
     MST_RUNNING,
     MST_DEPLOYING, /* instances start, end or change */
     MST_WAITING,   /* an instance is missing, and something keeps it from starting */
-    MST_FAILING,   /* instances fail, and the next launch is delayed */
+    MST_FAILING,   /* the next launch is delayed after a failure, or it has a symptom */
     MST_UNHEALTHY, /* instances run and fail their health checks */
     MST_FINISHED,  /* all instances have ended with 0, as mayFinish allows */
     MST_SUSPENDED  /* no instance is wanted */
@@ -44,6 +45,8 @@ struct mst_crowd {
     struct mst_example away;       /* their agent cannot be reached */
     struct mst_example sick;       /* text: why the last check failed */
     struct mst_example unchecked;  /* text: when the first health check runs */
+    const char *lost_host;         /* of a task; NULL: all their agents are connected */
+    int64_t oldest_config_ms, started_ms; /* started_ms: of the youngest task */
     uint32_t ending;
     /* measured */
     bool is_measured;
@@ -68,6 +71,7 @@ struct mst_app_facts {
     const struct mst_crowd *crowd;
     const struct mst_deployment *deployment;
     struct mst_room *room;
+    struct mst_symptoms symptoms;
     bool lacks_hosts; /* the app has `everyHost` and is not suspended, but has no host */
     int64_t now_ms;   /* wall-clock time */
 };
@@ -75,6 +79,8 @@ struct mst_app_facts {
 /* Return the status of the app, and append the reason to `why`. Nothing is appended if
  * the status needs no explanation. */
 enum mst_status mst_app_verdict(const struct mst_app_facts *f, struct mu_buf *why);
+/* The same without regard to symptoms. */
+enum mst_status mst_verdict_now(const struct mst_app_facts *f, struct mu_buf *why);
 
 /* Append the deployment's current step and what the deployment waits for. If
  * d->waiting_for begins with app_id, this id is left out. */

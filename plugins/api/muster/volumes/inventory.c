@@ -327,6 +327,7 @@ void mst_submit_with(struct mst *m,
     *p = (struct pending){m, x, *answer, finish};
     p->answer.w.out = &p->answer.body;
     cmd->struct_size = sizeof(*cmd);
+    cmd->principal = m->host->http_request_of(x)->principal;
     plug_jobs_begin(&m->jobs);
     m->host->http_on_close(x, on_client_gone, p);
     int rc = m->core->submit(m->core, cmd, on_result, p, &err);

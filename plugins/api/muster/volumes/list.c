@@ -85,29 +85,30 @@ void mst_write_volumes(struct mu_jw *w,
     mu_jw_array_end(w);
 }
 
+char *mst_format_misplaced(const struct plug_viewer *viewer, const struct mu_home_row *h)
+{
+    bool is_alone = plug_view(viewer, MU_Q_HOMES, h->app_id, plug_ignore_row, NULL) == 1;
+    return plug_format("%s stays with its volumes on %s, which does not meet its "
+                       "constraints ('muster volume move %s --to=HOST' moves it)",
+                       h->app_id, h->host,
+                       is_alone ? h->app_id : h->volumes[0].persistence_id);
+}
+
 static void on_misplaced(void *arg, const void *row)
 {
     const struct writer *wr = arg;
     const struct mu_home_row *h = row;
-    if (h->volume_count == 0 ||
-        (wr->app != NULL && strcmp(wr->app->id, h->app_id) != 0)) {
-        return;
+    if (h->volume_count > 0 && strcmp(wr->app->id, h->app_id) == 0) {
+        mu_auto_free char *text = mst_format_misplaced(wr->viewer, h);
+        mu_jw_string(wr->w, text);
     }
-    bool is_alone =
-        plug_view(wr->viewer, MU_Q_HOMES, h->app_id, plug_ignore_row, NULL) == 1;
-    char *text = plug_format("%s stays with its volumes on %s, which does not meet its "
-                             "constraints ('muster volume move %s --to=HOST' moves it)",
-                             h->app_id, h->host,
-                             is_alone ? h->app_id : h->volumes[0].persistence_id);
-    mu_jw_string(wr->w, text);
-    free(text);
 }
 
 void mst_write_misplaced(struct mu_jw *w,
                          const struct plug_viewer *viewer,
                          const struct mu_app *app)
 {
-    if (app == NULL || (app->disk_count > 0 && app->constraint_count > 0)) {
+    if (app->disk_count > 0 && app->constraint_count > 0) {
         (void)plug_view(viewer, MU_Q_HOMES, PLUG_HOMES_MISPLACED, on_misplaced,
                         &(struct writer){.w = w, .viewer = viewer, .app = app});
     }

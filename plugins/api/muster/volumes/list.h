@@ -13,8 +13,10 @@ void mst_on_volumes(void *arg,
 void mst_write_volumes(struct mu_jw *w,
                        const struct plug_viewer *viewer,
                        const struct mu_app *app);
+/* Return the sentence for a row of PLUG_HOMES_MISPLACED with volumes. Free it. */
+char *mst_format_misplaced(const struct plug_viewer *viewer, const struct mu_home_row *h);
 /* Write a sentence for each instance on a host that its constraints rule out. w must be
- * inside an array. The app NULL stands for all. */
+ * inside an array. */
 void mst_write_misplaced(struct mu_jw *w,
                          const struct plug_viewer *viewer,
                          const struct mu_app *app);

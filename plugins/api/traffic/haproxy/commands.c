@@ -1,9 +1,12 @@
 /* See commands.h. */
 #include "commands.h"
 
+#include <inttypes.h>
+
 #include "answers.h"
 #include "common/alloc.h"
 #include "config.h"
+#include "requests.h"
 
 /* HAProxy checks a new server a second after its addition, if the check is enabled by
  * then. Every host would connect to every new instance. */
@@ -12,7 +15,7 @@
 #define CHECK_IS_ENABLED 4 /* a bit of srv_check_state */
 
 struct hap_expected {
-    const char *answer;         /* its beginning; "": none */
+    const char *answer;         /* its beginning; "": none; NULL: counters */
     struct hap_server *deleted; /* by this command, unless it has connections */
 };
 
@@ -70,6 +73,18 @@ bool hap_has_changes(const struct hap_model *m)
            !mu_list_empty(&m->changed_servers);
 }
 
+static void write_slow_limit(struct hap_pool *p, struct hap_batch *b)
+{
+    uint32_t slow_ms = p->service != NULL && p->number != 0 ? p->service->slow_ms : 0;
+    if (slow_ms != p->live_slow_ms && slow_ms == 0) {
+        command(b, "del map " HAP_MAP " %s", hap_backend_name(p->number).text);
+    } else if (slow_ms != p->live_slow_ms) {
+        command(b, "%s map " HAP_MAP " %s %" PRIu32, p->live_slow_ms == 0 ? "add" : "set",
+                hap_backend_name(p->number).text, slow_ms);
+    }
+    p->live_slow_ms = slow_ms;
+}
+
 static void
 write_pool_change(struct hap_model *m, struct hap_pool *p, struct hap_batch *b)
 {
@@ -79,6 +94,7 @@ write_pool_change(struct hap_model *m, struct hap_pool *p, struct hap_batch *b)
         if (p->number != 0) {
             command(b, "del map " HAP_MAP " pool:%s", p->key);
         }
+        write_slow_limit(p, b);
         hap_drop_pool(m, p);
         return;
     }
@@ -90,6 +106,7 @@ write_pool_change(struct hap_model *m, struct hap_pool *p, struct hap_batch *b)
         command(b, "add map " HAP_MAP " pool:%s %s:%s", p->key, name.text,
                 hap_kind_names[p->kind]);
     }
+    write_slow_limit(p, b);
     m->lacks_backends |= p->service != NULL && p->live_kind != p->kind;
     bool is_fed = p->service != NULL && p->number != 0;
     if (p->is_fed != is_fed) {
@@ -104,8 +121,10 @@ static void switch_on(struct hap_model *m, struct hap_server *s, struct hap_batc
 {
     struct hap_word backend = hap_backend_name(s->pool->number);
     if (s->presence == HAP_ABSENT) {
-        command(b, "add server %s/%s %s " HAP_SERVER_OPTIONS, backend.text, s->name,
-                s->name)
+        s->number = ++s->pool->last_server_number;
+        s->tally = (struct hap_server_tally){0};
+        command(b, "add server %s/%s %s id %" PRIu32 " " HAP_SERVER_OPTIONS, backend.text,
+                s->name, s->name, s->number)
             ->answer = "New server registered";
         s->sweeps_left = SWEEPS_BEFORE_CHECK;
     }
@@ -119,6 +138,16 @@ static void switch_on(struct hap_model *m, struct hap_server *s, struct hap_batc
 
 static void write_deletion(struct hap_server *s, struct hap_batch *b)
 {
+    /* The counters go with the server. */
+    if (s->pool->live_kind != HAP_TCP) {
+        if (!b->has_notes) {
+            command(b, HAP_NOTES_COMMAND)->answer = NULL;
+        }
+        b->has_notes = true;
+        command(b, "show stat %s 4 %" PRIu32, hap_backend_name(s->pool->number).text,
+                s->number)
+            ->answer = NULL;
+    }
     *server_command(b, "del server", s) = (struct hap_expected){"Server deleted", s};
 }
 
@@ -212,15 +241,18 @@ int hap_take_answers(struct hap_model *m,
     const char *line = mu_buf_str(&b->text);
     for (size_t i = 0; i < b->count; i++) {
         const struct hap_expected *e = &b->expected[i];
-        const char *answer = hap_next_answer(&answers);
+        char *answer = hap_next_answer(&answers);
         int len = (int)strcspn(line, "\n");
         if (answer == NULL) {
             return mu_fail(err, MU_E_PROTOCOL, "no answer to '%.*s'", len, line);
         }
         answer += strspn(answer, "\n");
         bool is_done =
-            *e->answer != '\0' ? strstr(answer, e->answer) != NULL : *answer == '\0';
-        if (e->deleted != NULL && is_done) {
+            e->answer == NULL ||
+            (*e->answer != '\0' ? strstr(answer, e->answer) != NULL : *answer == '\0');
+        if (e->answer == NULL) {
+            hap_requests_take(m, answer);
+        } else if (e->deleted != NULL && is_done) {
             e->deleted->presence = HAP_ABSENT;
             (void)hap_touch_server(m, e->deleted->pool, e->deleted->name);
         } else if (e->deleted == NULL && !is_done) {
@@ -246,7 +278,7 @@ static void forget_all(struct hap_model *m)
     }
     mu_map_foreach (e, &m->pools) {
         struct hap_pool *p = hap_touch_pool(m, e->key);
-        p->number = 0;
+        p->number = p->live_slow_ms = 0;
         p->live_kind = HAP_NO_KIND;
         mu_map_foreach (se, &p->servers) {
             struct hap_server *s = hap_touch_server(m, p, se->key);
@@ -282,8 +314,11 @@ static void learn_entry(struct hap_model *m,
                         struct hap_facts *facts)
 {
     const char *colon = strchr(value, ':');
+    struct hap_pool *limited = mu_map_get(&m->backends, key);
     if (strcmp(key, "frame") == 0) {
         (void)snprintf(facts->frame, sizeof(facts->frame), "%.16s", value);
+    } else if (limited != NULL) {
+        limited->live_slow_ms = (uint32_t)hap_number(value);
     } else if (strncmp(key, "listen:", 7) == 0) {
         (void)mu_map_put(&facts->listeners, key + 7, facts);
     } else if (strncmp(key, "spare:", 6) == 0) {
@@ -301,7 +336,7 @@ static void learn_entry(struct hap_model *m,
 
 static void learn_server(struct hap_model *m, char *line)
 {
-    enum { BACKEND = 1, NAME = 3, ADMIN_STATE = 6, CHECK_STATE = 13, FIELDS };
+    enum { BACKEND = 1, NUMBER, NAME, ADMIN_STATE = 6, CHECK_STATE = 13, FIELDS };
     char *f[FIELDS];
     struct hap_pool *p = hap_split(line, ' ', f, FIELDS) == FIELDS
                              ? mu_map_get(&m->backends, f[BACKEND])
@@ -312,6 +347,10 @@ static void learn_server(struct hap_model *m, char *line)
         /* Bit 0 is maintenance by a command. */
         s->presence = (hap_number(f[ADMIN_STATE]) & 1) != 0 ? HAP_OFF : HAP_ON;
         s->sweeps_left = is_checked ? 0 : 1;
+        s->number = (uint32_t)hap_number(f[NUMBER]);
+        if (s->number > p->last_server_number) {
+            p->last_server_number = s->number;
+        }
         s->used = 1;
         sweep_later(m, s);
     }

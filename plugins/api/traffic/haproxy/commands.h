@@ -13,6 +13,7 @@ struct hap_batch {
     struct mu_buf text; /* one command on each line */
     struct hap_expected *expected;
     size_t count, cap;
+    bool has_notes; /* it asks for those of requests.h */
 };
 void hap_batch_release(struct hap_batch *b);
 

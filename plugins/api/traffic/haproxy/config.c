@@ -3,8 +3,11 @@
 
 #include <inttypes.h>
 
+#include <muster/request_counts.h>
+
 #include "base/hash.h"
 #include "common/alloc.h"
+#include "requests.h"
 
 #define SPARES_MIN 32u
 #define STICKY_SPARES 4u
@@ -28,6 +31,7 @@ const char hap_script[] =
 
 #define IS_GAP "{ var(txn.to),field(1,:),nbsrv eq 0 }"
 #define IS_UNKNOWN "!{ var(txn.to) -m found }"
+#define IS_UPLOAD "{ var(txn.upload) -m found }"
 #define HOST "req.hdr(host),field(1,:/),rtrim(.),lower"
 
 /* Servers do not agree on how to read a path. They do agree on a plain target: none of
@@ -281,11 +285,35 @@ static void write_frontend(const struct hap_frame *f, uint32_t role, struct mu_b
     write_relays(role, out);
 }
 
+/* These rules note what the counters of a server do not tell (requests.c). A client that
+ * is still sending decides how long the answer takes, and can make the server give up. So
+ * its request is never slow, and a missing answer counts only if that shows at once. */
+static void write_note_rules(struct mu_buf *out)
+{
+    (void)mu_buf_printf(
+        out,
+        "    http-request set-var(txn.body) req.body_len\n"
+        "    http-request set-var(txn.upload) date(0,ms)"
+        " if { req.body_size,sub(txn.body) gt 0 } || { hdr_cnt(transfer-encoding) gt 0 "
+        "}\n"
+        "    http-request track-sc1 be_name table " HAP_NOTES " if " IS_UPLOAD "\n"
+        "    http-after-response set-var(txn.body) sc1_inc_gpc0 if { status 502 504 }"
+        " !{ var(txn.took) -m found } { date(0,ms),sub(txn.upload) ge 1000 }\n"
+        "    http-response set-var-fmt(txn.took) %%Tr\n"
+        "    http-response set-var-fmt(txn.note) %%b/%%s/slow"
+        " if { be_name,map_str(" HAP_MAP ",%u),sub(txn.took) lt 0 } !" IS_UPLOAD "\n"
+        "    http-response set-var-fmt(txn.note) %%b/%%s/%%ST if { status 101 501 505 }\n"
+        "    http-response track-sc0 var(txn.note) table " HAP_NOTES "\n"
+        "    http-response sc-inc-gpc0(0)\n",
+        MU_SLOW_MS);
+}
+
 static void
 write_http_defaults(const struct hap_frame *f, uint32_t kind, struct mu_buf *out)
 {
     (void)mu_buf_printf(out, "defaults %s\n%s%s", hap_kind_names[kind], common_defaults,
                         http_defaults);
+    write_note_rules(out);
     /* An app may pass on what the gateway has told it, so inner requests keep theirs. */
     if (f->is_gateway) {
         (void)mu_buf_printf(out, "%s%s",
@@ -302,6 +330,10 @@ uint64_t hap_write_frame(const struct hap_frame *f, struct mu_buf *out_config)
             write_frontend(f, role, out_config);
         }
     }
+    (void)mu_buf_puts(
+        out_config,
+        "backend " HAP_NOTES " from tcp\n"
+        "    stick-table type string len 80 size 20k expire 30s store gpc0\n");
     write_http_defaults(f, HAP_HTTP, out_config);
     write_http_defaults(f, HAP_STICKY, out_config);
     /* The cookie has marathon-lb's name, and the same value on all gateways. */
@@ -335,6 +367,10 @@ static void write_pool(const struct hap_pool *p,
     }
     (void)mu_buf_printf(map, "pool:%s b%" PRIu32 ":%s\n", p->key, number,
                         hap_kind_names[kind]);
+    if (p->service != NULL && p->service->slow_ms != 0) {
+        (void)mu_buf_printf(map, "b%" PRIu32 " %" PRIu32 "\n", number,
+                            p->service->slow_ms);
+    }
     for (size_t i = 0; p->service != NULL && i < p->service->claim_count; i++) {
         const struct hap_claim *c = &p->service->claims[i];
         if (c->pool == p && hap_door_winner(c->door) == c) {

@@ -97,6 +97,12 @@ static void on_part_problem(void *arg, const char *service_id, const char *text)
                       service_id, text);
 }
 
+static void on_part_requests(void *arg, const struct svc_line *line)
+{
+    const struct hap *h = ((const struct hap_part *)arg)->owner;
+    h->events.requests(h->arg, line);
+}
+
 static void on_part_gauge(void *arg, const char *name, uint64_t value)
 {
     struct hap_part *part = arg;
@@ -236,7 +242,7 @@ static int open_part(struct hap *h,
 {
     static const struct hap_process_events events = {on_part_applied, on_part_connections,
                                                      on_part_problem, on_part_gauge,
-                                                     on_part_settled};
+                                                     on_part_settled, on_part_requests};
     struct hap_part *part = &h->parts[index];
     part->owner = h;
     return hap_process_open(h->host, options, place, &events, part, &part->process, err);

@@ -10,7 +10,7 @@
 
 #include <muster/host.h>
 
-#include "services/table.h"
+#include "services/codec.h"
 
 struct hap;
 
@@ -47,6 +47,8 @@ struct hap_events {
                     const char *source,
                     const char *service_id,
                     const char *text);
+    /* A line of the type SVC_LINE_REQUESTS. */
+    void (*requests)(void *arg, const struct svc_line *line);
 };
 
 /* As trf_program_runs() and trf_program_kill_strays(), for the `dir` of the options. */

@@ -3,6 +3,7 @@
 
 #include "answers.h"
 #include "common/alloc.h"
+#include "requests.h"
 
 /* management.txt, section 9.1. These columns never move. */
 enum stat_column {
@@ -55,6 +56,10 @@ bool hap_metrics_take(struct hap_metrics *x,
         }
         struct hap_pool *p = mu_map_get(&m->backends, f[STAT_NAME]);
         has_tcp |= strcmp(f[STAT_MODE], "tcp") == 0 && hap_number(f[STAT_OPEN]) > 0;
+        if (p != NULL && !of_old_worker) {
+            hap_requests_notice(p, hap_number(f[STAT_SESSIONS]),
+                                hap_number(f[STAT_OPEN]));
+        }
         /* Metrics cannot be removed, so a service gets them with its first traffic. */
         if (p == NULL || p->service == NULL || hap_number(f[STAT_SESSIONS]) == 0) {
             continue;

@@ -5,7 +5,7 @@
 #include <inttypes.h>
 
 #include "common/alloc.h"
-#include "services/codec.h"
+#include "common/texts.h"
 
 #define KEY_MAX 8192 /* half of the longest command that HAProxy reads */
 
@@ -41,6 +41,21 @@ static void free_service(struct hap_service *s)
     free(s);
 }
 
+static void free_server(struct hap_server *s)
+{
+    free(s->instance_id);
+    free(s->agent_id);
+    free(s);
+}
+
+void hap_drop_notes(struct hap_model *m)
+{
+    mu_map_foreach (e, &m->notes) {
+        free(e->value);
+    }
+    mu_map_release(&m->notes);
+}
+
 void hap_model_release(struct hap_model *m)
 {
     mu_map_foreach (e, &m->services) {
@@ -49,7 +64,7 @@ void hap_model_release(struct hap_model *m)
     mu_map_foreach (e, &m->pools) {
         struct hap_pool *p = e->value;
         mu_map_foreach (s, &p->servers) {
-            free(s->value);
+            free_server(s->value);
         }
         mu_map_release(&p->servers);
         free(p);
@@ -73,6 +88,7 @@ void hap_model_release(struct hap_model *m)
     for (size_t kind = 0; kind < HAP_KINDS; kind++) {
         mu_map_release(&m->spares[kind]);
     }
+    hap_drop_notes(m);
     free(m->groups);
 }
 
@@ -136,7 +152,7 @@ void hap_drop_unused_server(struct hap_model *m, struct hap_server *s)
         mu_list_remove(&s->changed);
         mu_list_remove(&s->swept);
         (void)mu_map_remove(&p->servers, s->name);
-        free(s);
+        free_server(s);
         if (p->service == NULL) {
             enlist(&m->changed_pools, &p->changed);
         }
@@ -404,6 +420,8 @@ void hap_model_set_service(struct hap_model *m,
     own->claims = plug_alloc_array(room, sizeof(*own->claims));
     own->claim_count = 0;
     own->is_gone = s == NULL;
+    own->slow_ms = s != NULL ? s->slow_ms : 0;
+    own->has_release = s != NULL && s->has_release;
     free(mu_steal(&own->fault));
     for (size_t i = 0; i < port_count; i++) {
         claim_doors(m, own, &s->ports[i], address);
@@ -431,6 +449,11 @@ static void count_up(struct hap_model *m, const struct svc_instance *i, int step
         struct hap_server *s = server_of(m, &i->endpoints[k]);
         if (s != NULL) {
             s->up_count += (uint32_t)step;
+        }
+        if (s != NULL && step > 0 && !plug_same_text(s->instance_id, i->id)) {
+            s->tally.is_mixed = s->presence == HAP_ON;
+            mu_text_set(&s->instance_id, i->id);
+            mu_text_set(&s->agent_id, i->agent_id);
         }
     }
 }

@@ -8,7 +8,7 @@
 #define HAP_MODEL_H
 
 #include "base/list.h"
-#include "services/table.h"
+#include "services/codec.h"
 
 #define HAP_MAP "table.map"
 
@@ -17,6 +17,18 @@ extern const char *const hap_kind_names[HAP_KINDS];
 
 struct hap_totals {
     uint64_t requests, errors, connections;
+};
+
+/* These two belong to requests.c. */
+struct hap_pool_tally {
+    uint64_t sessions, unconnected; /* the worker's counters at the last look */
+    uint64_t refused, stalled;      /* not yet set off against other counters */
+    bool was_open, is_due;
+};
+struct hap_server_tally {
+    uint64_t answers, errors, broken, retried, moved, refused; /* at the last look */
+    uint64_t slow, upgrades, unsupported; /* noted, and not yet reported */
+    bool is_mixed; /* another instance has had the address since the last look */
 };
 
 struct hap_pool {
@@ -28,6 +40,9 @@ struct hap_pool {
     struct mu_map servers;
     struct mu_list changed;
     struct hap_totals counted; /* the worker's counters at the last look */
+    struct hap_pool_tally tally;
+    uint32_t live_slow_ms; /* in the worker's map; 0: no entry */
+    uint32_t last_server_number;
 };
 
 enum hap_presence { HAP_ABSENT = 0, HAP_OFF, HAP_ON };
@@ -39,6 +54,9 @@ struct hap_server {
     uint32_t used, used_in_old;       /* connections; kept only for leaving instances */
     uint32_t sweeps_left;             /* until its health check is enabled */
     struct mu_list changed, swept;
+    uint32_t number;              /* its id in the worker's backend */
+    char *instance_id, *agent_id; /* of the last instance here; NULL: not known */
+    struct hap_server_tally tally;
 };
 
 struct hap_claim {
@@ -61,7 +79,8 @@ struct hap_service {
     const char *id;
     struct hap_claim *claims;
     size_t claim_count;
-    bool is_gone;
+    uint32_t slow_ms;
+    bool is_gone, has_release;
     char *fault;    /* a value that cannot be used */
     char *reported; /* the problem that the owner knows */
     struct mu_list changed;
@@ -88,6 +107,12 @@ struct hap_model {
     size_t route_count;
     bool are_ports_changed;
     bool lacks_backends; /* only a reload can give a pool the backend that it needs */
+
+    /* For requests.c. The owner sets all but `notes`. */
+    void (*counted)(void *arg, const struct svc_line *line);
+    void *counted_arg;
+    bool drops_counts;   /* the growth may be old, or reported by an earlier agent */
+    struct mu_map notes; /* a key of the stick table -> uint64_t: its last value */
 };
 
 void hap_model_init(struct hap_model *m, uint64_t seed);
@@ -118,6 +143,8 @@ hap_touch_server(struct hap_model *m, struct hap_pool *p, const char *name);
 void hap_drop_unused_door(struct hap_model *m, struct hap_door *d);
 void hap_drop_unused_server(struct hap_model *m, struct hap_server *s);
 void hap_drop_pool(struct hap_model *m, struct hap_pool *p);
+
+void hap_drop_notes(struct hap_model *m);
 
 bool hap_server_is_wanted(const struct hap_server *s);
 /* The claim that the door serves, or NULL. */

@@ -14,6 +14,7 @@
 #include "metrics.h"
 #include "netlink.h"
 #include "program.h"
+#include "requests.h"
 #include "setup.h"
 #include "socket.h"
 
@@ -31,6 +32,7 @@ enum hap_times {
     HAP_GAP_AFTER_FAILURE_MS = 5000,
     HAP_MARK_WAITS_MS = 500, /* for a reload that is this near */
     HAP_STATS_TICKS = 5,
+    HAP_STALE_COUNTS_MS = 30000,
     HAP_UNANSWERED_TICKS = 2,
     HAP_SILENT_TICKS = 3, /* until it is reported */
     HAP_OLD_DEAD_TICKS = 5,
@@ -50,6 +52,7 @@ enum hap_stage {
     STAGE_DRAIN_OLD,
     STAGE_FRONTENDS, /* does the worker answer, and has it had traffic? */
     STAGE_BACKENDS,
+    STAGE_REQUESTS,
     STAGE_BACKENDS_OLD,
     STAGE_SETTLE
 };
@@ -86,6 +89,8 @@ struct hap_process {
     size_t old_index;
     bool is_tick_due, is_tick, wants_stats, has_stats;
     uint64_t frontends_hash, counted_hash;
+    uint64_t asked_hash;     /* frontends_hash at the last question about releases */
+    uint64_t fresh_until_ms; /* the counters have only new growth until then */
     uint64_t began_ms, changed_ms, resume_ms;
 
     bool must_compare; /* the frame with that of the worker */
@@ -351,6 +356,9 @@ static void take_new_worker(struct hap_process *h, const struct hap_processes *f
     mu_map_foreach (e, &h->model.pools) {
         ((struct hap_pool *)e->value)->counted = (struct hap_totals){0};
     }
+    hap_requests_reset(&h->model);
+    /* An earlier agent has reported the counts of a worker that it left behind. */
+    h->fresh_until_ms = h->is_loading ? time_of(h) + HAP_STALE_COUNTS_MS : 0;
     if (h->is_loading && !h->omits_certificates) {
         hap_certificates_confirm(&h->setup.certificates);
     }
@@ -427,10 +435,19 @@ static void take_old_backends(struct hap_process *h, char *answer)
     }
 }
 
+static bool take_requests(struct hap_process *h, char *answers)
+{
+    for (char *answer; (answer = hap_next_answer(&answers)) != NULL;) {
+        hap_requests_take(&h->model, answer);
+    }
+    return answers[strspn(answers, "\n")] == '\0';
+}
+
 /* Returns false if the round cannot go on. */
 static bool take_answer(struct hap_process *h, char *answer)
 {
     char *first = NULL;
+    h->model.drops_counts = time_of(h) >= h->fresh_until_ms;
     switch ((enum hap_stage)h->stage) {
     case STAGE_FIND:
         return take_processes(h, answer);
@@ -461,6 +478,8 @@ static bool take_answer(struct hap_process *h, char *answer)
     case STAGE_BACKENDS:
         (void)hap_metrics_take(&h->metrics, h->host, &h->model, false, answer);
         return true;
+    case STAGE_REQUESTS:
+        return take_requests(h, answer);
     case STAGE_BACKENDS_OLD:
         take_old_backends(h, answer);
         return true;
@@ -602,11 +621,25 @@ static void ask_for_backends(struct hap_process *h)
     }
 }
 
+static void ask_for_requests(struct hap_process *h)
+{
+    MU_AUTO_BUF(lines, BATCH_BYTES_MAX);
+    if (h->wants_stats ? h->has_stats || h->model.notes.count > 0
+                       : h->is_tick && h->frontends_hash != h->asked_hash) {
+        h->asked_hash = h->frontends_hash;
+        hap_requests_ask(&h->model, !h->wants_stats, &lines);
+    }
+    if (lines.len > 0) {
+        ask_worker(h, mu_buf_str(&lines));
+    }
+}
+
 static void settle_round(struct hap_process *h)
 {
     h->silent_ticks = 0;
     if (h->wants_stats) { /* this round has heard all old workers that are left */
         h->old_silent_ticks = 0;
+        h->fresh_until_ms = time_of(h) + HAP_STALE_COUNTS_MS;
     }
     if (h->has_stats) {
         hap_metrics_publish(&h->metrics, h->events.gauge, h->arg);
@@ -677,6 +710,9 @@ static void run_stage(struct hap_process *h)
         break;
     case STAGE_BACKENDS:
         ask_for_backends(h);
+        break;
+    case STAGE_REQUESTS:
+        ask_for_requests(h);
         break;
     case STAGE_BACKENDS_OLD:
         if (h->has_stats && h->old_index < h->processes.old_count) {
@@ -1004,6 +1040,8 @@ int hap_process_open(const struct mu_host *host,
     h->events = *events;
     h->arg = arg;
     hap_model_init(&h->model, host->random(host));
+    h->model.counted = events->requests;
+    h->model.counted_arg = arg;
     h->model.has_inner = options->inner_ip != NULL;
     h->model.is_gateway = options->gateway_ip != NULL;
     h->setup.frame.is_apart = place != HAP_MAIN;

@@ -18,6 +18,7 @@ struct hap_process_events {
     void (*gauge)(void *arg, const char *name, uint64_t value);
     /* The worker was found to need no reload. */
     void (*settled)(void *arg);
+    void (*requests)(void *arg, const struct svc_line *line);
 };
 
 enum hap_place {

@@ -2,8 +2,8 @@
 #include "leader/actions.h"
 
 #include "common/alloc.h"
+#include "common/json/codec_channel.h"
 #include "common/retention.h"
-#include "leader/channel.h"
 #include "leader/trial.h"
 #include "targets/targets.h"
 
@@ -296,6 +296,7 @@ static void submit_command(struct bk_operation *o, enum bk_action action)
     } else if (action == BK_SWITCH) {
         c.type = MU_CMD_VOLUME_RESTORE;
         c.quiet = o->machine.quiet;
+        c.principal = json_string_value(json_object_get(r, "user"));
         mu_strings_add(&ids, bk_text(r, "target"));
         mu_strings_add(&ids, bk_text(r, "to"));
         mu_strings_add(&ids, home);
@@ -445,8 +446,15 @@ static void send_step(struct bk_operation *o, enum bk_action action)
         return;
     }
     bool is_target = action >= BK_RECEIVE;
-    o->channel = bk_channel_open(o->env, bk_text(r, is_target ? "target" : "source"),
-                                 order, on_step_line, o);
+    /* An agent sends a line at least every 10 seconds. */
+    const struct plug_order request = {
+        .agent_id = bk_text(r, is_target ? "target" : "source"),
+        .path = "/muster/volume-steps",
+        .body = order,
+        .unsupported =
+            "the agent cannot copy volumes: upgrade it, or remove --no-backups",
+        .silence_ms = 60000};
+    o->channel = plug_channel_open(o->env->host, o->env->core, &request, on_step_line, o);
     if (o->channel == NULL) {
         fail_action(o, "%s is not connected", bk_text(r, is_target ? "to" : "from"));
     }
@@ -487,7 +495,7 @@ static void run_check(struct bk_operation *o)
 
 void bk_action_drop(struct bk_operation *o)
 {
-    bk_channel_close(mu_steal(&o->channel));
+    plug_channel_close(mu_steal(&o->channel));
     bk_trial_cancel(mu_steal(&o->trial));
     if (o->awaited != NULL) {
         *o->awaited = NULL;

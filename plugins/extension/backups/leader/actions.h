@@ -16,7 +16,7 @@ struct bk_operation {
     json_t *facts;
     json_t *ledger; /* NULL: the app has no backups */
     /* The action that is under way has one of these. */
-    struct bk_channel *channel;
+    struct plug_channel *channel;
     struct bk_trial *trial;
     struct bk_operation **awaited; /* the argument of a call that cannot be cancelled */
 };

@@ -1,6 +1,8 @@
 /* See operations.h. */
 #include "leader/operations.h"
 
+#include <muster/notices.h>
+
 #include "common/alloc.h"
 #include "targets/targets.h"
 
@@ -217,6 +219,9 @@ static void note_result(struct bk_operation *o, const json_t *homes)
         bk_set(result, "backup", bk_share(r, "backup"));
         bk_set(result, "host", bk_share(r, "to"));
         bk_set(result, "checked", json_boolean(bk_flag(o->facts, "checked")));
+        const json_t *was_ok = json_object_get(json_object_get(o->ledger, "trial"), "ok");
+        bk_set(o->ledger, "trialFailedAgain",
+               !is_ok && json_is_false(was_ok) ? json_true() : NULL);
         bk_set(o->ledger, "trial", json_incref(result));
         if (is_ok) {
             bk_set(o->ledger, "proven", bk_share(r, "backup"));
@@ -226,6 +231,31 @@ static void note_result(struct bk_operation *o, const json_t *homes)
         bk_set(o->ledger, "instance", bk_share(successor_of(o, homes), "id"));
     }
     bk_ledger_store(o->env, o->ledger);
+}
+
+/* Call this before the ledger has the result. Only the first failure in a row is urgent:
+ * a fault that lasts becomes a finding (schedule.c). A lost host has its own alert. */
+static void tell_end(const struct bk_operation *o)
+{
+    bool is_trial = o->machine.plan == BK_TRIAL, is_routine = o->machine.plan <= BK_TRIAL;
+    bool is_ok = o->machine.fault == BK_NO_FAULT;
+    if (is_ok && is_routine) {
+        return;
+    }
+    const json_t *before = json_object_get(o->ledger, is_trial ? "trial" : "last");
+    const char *app = bk_text(o->record, "app");
+    /* The reason of a step may quote a user's command. */
+    bool has_reason = !is_ok && o->machine.fault != BK_STEP_FAILED;
+    mu_auto_free char *text = mu_xasprintf(
+        "The %s of %s %s%s%s.", is_trial ? "trial restore" : bk_text(o->record, "kind"),
+        app, is_ok ? "is done" : "has failed", has_reason ? ": " : "",
+        has_reason ? fault_text(o) : "");
+    mu_auto_free char *command = mu_xasprintf("muster volume backups %s", app);
+    struct mu_notice n = {sizeof(n), "backup", text, app, .command = command};
+    n.is_urgent = is_routine && !json_is_false(json_object_get(before, "ok")) &&
+                  (!is_trial || tries_newest(o)) && o->machine.fault != BK_CANCELLED &&
+                  o->machine.fault != BK_HOST_AWAY && o->machine.fault != BK_HOME_CHANGED;
+    mu_notice_tell(o->env->host, &n);
 }
 
 static void free_operation(struct bk_operation *o)
@@ -257,6 +287,7 @@ static void end_operation(struct bk_operation *o, const json_t *homes)
                              : "an operation on volumes has failed",
               "id=%s kind=%s app=%s reason=%s", bk_text(r, "id"), bk_text(r, "kind"),
               bk_text(r, "app"), bk_text(r, "reason"));
+    tell_end(o);
     if (o->ledger != NULL) {
         note_result(o, homes);
     }

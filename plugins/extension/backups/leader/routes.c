@@ -413,6 +413,7 @@ on_new_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_req
         }
         bk_set(r, "node", bk_share(wish, "node"));
         bk_set(r, "force", bk_share(wish, "force"));
+        bk_set(r, "user", json_string(req->principal));
         bk_operations_add(arg, r, true);
         json_array_append_new(records, r);
     }

@@ -202,9 +202,7 @@ void bk_schedule_run(void *env)
 
 struct complaints {
     struct bk_env *env;
-    const char *principal;
-    mu_problem_cb cb;
-    void *arg;
+    const struct mu_problem_reader *reader;
     size_t count;
 };
 
@@ -214,6 +212,7 @@ static void complain(void *arg, const struct bk_instance *i)
     const char *app = bk_text(i->home, "app"), *to = bk_text(i->policy, "to");
     const json_t *last = json_object_get(i->ledger, "last");
     mu_auto_free char *text = NULL;
+    const char *quote = NULL;
     char due[MU_TIME_TEXT];
     mu_time_format(i->due_ms, due);
     if (!bk_target_exists(c->env, to)) {
@@ -221,39 +220,45 @@ static void complain(void *arg, const struct bk_instance *i)
                             "Run 'muster backup target add %s URL'",
                             app, to, to);
     } else if (has_failed(i, "last")) {
-        text = mu_xasprintf("the last backup of %s has failed: %s", app,
-                            bk_text(last, "reason"));
+        text = mu_xasprintf("the last backup of %s has failed", app);
+        quote = bk_text(last, "reason");
     } else if (i->is_overdue) {
         text = mu_xasprintf(
             "the backup of %s is overdue since %s. See 'muster volume backups %s'", app,
             due, app);
     } else if (has_failed(i, "trial")) {
         text = mu_xasprintf(
-            "the trial restore of %s has failed, so no old backup is pruned: %s", app,
-            bk_text(json_object_get(i->ledger, "trial"), "reason"));
+            "the trial restore of %s has failed, so no old backup is pruned", app);
+        quote = bk_text(json_object_get(i->ledger, "trial"), "reason");
     } else if (bk_flag(last, "pruneFailed")) {
         text = mu_xasprintf("old backups of %s were not pruned: %s", app,
                             bk_text(last, "pruning"));
     }
-    if (text == NULL ||
-        !c->env->host->may(c->env->host, c->principal, MU_ACTION_VIEW_APPS, app)) {
+    const struct mu_problem_reader *r = c->reader;
+    if (text == NULL || !(r->is_survey || c->env->host->may(c->env->host, r->principal,
+                                                            MU_ACTION_VIEW_APPS, app))) {
         return;
     }
-    if (c->count++ <= PROBLEMS_SHOWN) {
-        c->cb(c->arg,
-              c->count <= PROBLEMS_SHOWN
-                  ? text
-                  : "more backups have problems. See 'muster volume backups'",
-              false);
+    /* A notice has told the failure. It becomes a finding only if it lasts. */
+    if (r->is_survey && quote != NULL && !i->is_overdue &&
+        !(has_failed(i, "trial") && bk_flag(i->ledger, "trialFailedAgain"))) {
+        return;
+    }
+    mu_auto_free char *key =
+        mu_xasprintf("backup%s/%d", app, (int)bk_number(i->home, "number"));
+    mu_auto_free char *command = mu_xasprintf("muster volume backups %s", app);
+    mu_auto_free char *host = mu_xasprintf("host/%s", bk_text(i->home, "host"));
+    struct mu_finding f = {key, text, command, app, host, i->is_overdue ? i->due_ms : 0};
+    if (r->is_survey || c->count++ < PROBLEMS_SHOWN) {
+        r->tell(r->arg, &f, quote);
+    } else if (c->count == PROBLEMS_SHOWN + 1) {
+        f.text = "more backups have problems. See 'muster volume backups'";
+        r->tell(r->arg, &f, NULL);
     }
 }
 
-void bk_schedule_problems(struct bk_env *env,
-                          const char *principal,
-                          mu_problem_cb cb,
-                          void *arg)
+void bk_schedule_problems(struct bk_env *env, const struct mu_problem_reader *reader)
 {
     /* The status reports apps that are not loaded. */
-    (void)bk_instances_each(env, complain,
-                            &(struct complaints){env, principal, cb, arg, 0});
+    (void)bk_instances_each(env, complain, &(struct complaints){env, reader, 0});
 }

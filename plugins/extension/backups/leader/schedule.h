@@ -25,9 +25,6 @@ void bk_instance_plan(struct bk_instance *i,
 bool bk_instances_each(struct bk_env *env, bk_instance_cb cb, void *arg);
 /* Begin what is due, from now on, until the leader cancels its schedule_timer. */
 void bk_schedule_run(void *env);
-void bk_schedule_problems(struct bk_env *env,
-                          const char *principal,
-                          mu_problem_cb cb,
-                          void *arg);
+void bk_schedule_problems(struct bk_env *env, const struct mu_problem_reader *reader);
 
 #endif

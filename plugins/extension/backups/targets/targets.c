@@ -469,7 +469,7 @@ static void targets_lost(struct bk_env *env)
     bk_errands_cancel(env);
 }
 
-static void targets_problems(struct bk_env *env, mu_problem_cb cb, void *arg)
+static void targets_problems(struct bk_env *env, const struct mu_problem_reader *reader)
 {
     const char *name;
     json_t *state;
@@ -478,7 +478,10 @@ static void targets_problems(struct bk_env *env, mu_problem_cb cb, void *arg)
         if (problem != NULL) {
             mu_auto_free char *text =
                 mu_xasprintf("backup target '%s': %s", name, problem);
-            cb(arg, text, false);
+            mu_auto_free char *key = mu_xasprintf("target/%s", name);
+            const struct mu_finding f = {
+                .key = key, .text = text, .command = "muster backup target list"};
+            reader->tell(reader->arg, &f, NULL);
         }
     }
 }

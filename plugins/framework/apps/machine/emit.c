@@ -155,6 +155,8 @@ void emit_task_event(struct scheduler *s, const struct sched_task *t, const char
     ev->text = mu_arena_strdup(&s->arena, message != NULL ? message : "");
     ev->condition = row_condition(t);
     struct mu_event second = *ev;
+    ev->has_crashed = t->has_crashed && mu_task_state_is_terminal(t->state);
+    ev->lacked_memory = ev->has_crashed && t->lacked_memory;
     second.type = MU_EV_INSTANCE_CHANGED;
     second.text = NULL;
     *emit_event(s, second.type) = second;
@@ -180,6 +182,7 @@ void emit_deployment_event(struct scheduler *s,
     /* Copy the strings, because d may be freed before the driver publishes the event. */
     row->id = mu_arena_strdup(&s->arena, row->id);
     row->undoes = mu_arena_strdup(&s->arena, row->undoes);
+    row->author = mu_arena_strdup(&s->arena, row->author);
     row->affected = keep_texts(s, row->affected, row->affected_count);
     row->pods = keep_texts(s, row->pods, row->pod_count);
     row->steps = emit_keep_steps(s, &d->plan);

@@ -131,5 +131,6 @@ void row_of_deployment(const struct deployment *d, struct mu_deployment_row *out
         .pod_count = d->plan.pod_count,
         .phase = release_phase(d),
         .undoes = MU_ID_EMPTY(d->release.undoes) ? NULL : d->release.undoes.s,
+        .author = d->author,
     };
 }

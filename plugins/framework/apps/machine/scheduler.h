@@ -176,6 +176,7 @@ struct scheduler_deployment_record {
     size_t change_count;
     struct mu_strings victims; /* ids of tasks that users killed with scale=true */
     struct mu_uuid undoes;     /* the release that this one rolls back; empty: none */
+    char *author;              /* NULL: not known */
 };
 struct scheduler_failure_record {
     char *app_id, *task_id, *host, *message;
@@ -240,6 +241,10 @@ struct scheduler_release_failure {
     struct mu_uuid rollback_id;
     uint32_t rollback; /* enum mu_rollback */
 };
+struct scheduler_evidence {
+    bool is_set;
+    struct mu_evidence v;
+};
 /* What the record of a version says beside the definition: see apps/releases.h. Zeroed if
  * an older master has written the record. */
 struct scheduler_version_note {
@@ -250,6 +255,8 @@ struct scheduler_version_note {
     struct mu_uuid made_by; /* its deployment */
     bool owes_jobs;         /* see releases/before.h */
     struct scheduler_release_failure *failure; /* owned; NULL: none */
+    char *author;                              /* owned; NULL: not known */
+    struct scheduler_evidence evidence;
 };
 struct scheduler_record {
     uint32_t kind;

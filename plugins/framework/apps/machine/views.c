@@ -306,6 +306,11 @@ fill_release_failure(const struct release *r, struct mu_release_failure *out)
     return out;
 }
 
+static const struct mu_evidence *evidence_of(const struct release *r)
+{
+    return r->evidence.is_set ? &r->evidence.v : NULL;
+}
+
 static const char *maker_of(const struct release *r)
 {
     return MU_ID_EMPTY(r->made_by) ? NULL : r->made_by.s;
@@ -333,6 +338,8 @@ show_app(const struct scheduler *s, const struct sched_app *a, mu_row_cb cb, voi
             &a->releases.v[releases_latest(&a->releases)], &of_release),
         .made_by = maker_of(&a->releases.v[a->releases.count - 1]),
         .resolver_id = resolving_agent(s, a),
+        .author = a->releases.v[a->releases.count - 1].author,
+        .evidence = evidence_of(&a->releases.v[releases_latest(&a->releases)]),
     };
     if (a->failure != NULL &&
         (a->failure->state != MU_TASK_FINISHED || failure_finished(a, a->def) > 0)) {
@@ -421,7 +428,9 @@ static int query_versions(
                                  .release_failure = fill_release_failure(r, &failure),
                                  .rollback =
                                      r->failure != NULL ? r->failure->rollback : 0,
-                                 .made_by = maker_of(r)};
+                                 .made_by = maker_of(r),
+                                 .author = r->author,
+                                 .evidence = evidence_of(r)};
         cb(arg, &row);
     }
     return (int)a->versions.count;

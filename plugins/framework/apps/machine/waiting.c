@@ -213,7 +213,7 @@ static void put_watch(const struct sched_app *a, uint64_t now_ms, struct mu_buf 
         (void)mu_buf_printf(out, ", until somebody runs 'muster deployment promote %s'",
                             a->id + 1);
     } else if (w->phase == MU_PHASE_WATCHING && !w->wants_promotion) {
-        uint64_t end_ms = later_ms(w->up_ms, a->def->release.watch_ms);
+        uint64_t end_ms = release_watch_end_ms(a->def, w);
         (void)mu_buf_printf(out, ", watched for another %" PRIu64 " s",
                             seconds_since(now_ms, end_ms + 999));
     }

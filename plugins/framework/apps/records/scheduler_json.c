@@ -251,6 +251,7 @@ static void deployment_encode(struct mu_jw *w,
     mu_jw_key(w, "victims");
     mu_strings_encode(w, &d->victims);
     mu_jw_opt_string(w, "undoes", d->undoes.s);
+    mu_jw_opt_text(w, "author", d->author);
     mu_jw_object_end(w);
 }
 
@@ -309,6 +310,7 @@ static struct scheduler_deployment_record *deployment_decode(struct mu_jr *r,
     }
     mu_strings_decode(r, o, "victims", &d->victims);
     MU_JR_ID(r, o, "undoes", &d->undoes);
+    d->author = mu_jr_strdup(r, o, "author");
     return d;
 }
 
@@ -541,6 +543,34 @@ static struct scheduler_release_failure *release_failure_decode(struct mu_jr *r,
     return f;
 }
 
+static void evidence_encode(struct mu_jw *w, const struct mu_evidence *e)
+{
+    mu_jw_key(w, "evidence");
+    mu_jw_object_begin(w);
+    mu_jw_opt_uint(w, "verdict", e->verdict);
+    mu_jw_opt_uint(w, "new_requests", e->new_requests & INT64_MAX);
+    mu_jw_opt_uint(w, "new_bad", e->new_bad & INT64_MAX);
+    mu_jw_opt_uint(w, "new_slow", e->new_slow & INT64_MAX);
+    mu_jw_opt_uint(w, "old_requests", e->old_requests & INT64_MAX);
+    mu_jw_opt_uint(w, "old_bad", e->old_bad & INT64_MAX);
+    mu_jw_opt_uint(w, "old_slow", e->old_slow & INT64_MAX);
+    mu_jw_object_end(w);
+}
+
+/* A newer master may store other verdicts. */
+static void
+evidence_decode(struct mu_jr *r, const struct mu_jv *o, struct scheduler_evidence *out)
+{
+    out->v.verdict = (uint32_t)mu_jr_uint(r, o, "verdict", UINT32_MAX);
+    out->is_set = out->v.verdict <= MU_VERDICT_WORSE;
+    out->v.new_requests = mu_jr_uint(r, o, "new_requests", INT64_MAX);
+    out->v.new_bad = mu_jr_uint(r, o, "new_bad", INT64_MAX);
+    out->v.new_slow = mu_jr_uint(r, o, "new_slow", INT64_MAX);
+    out->v.old_requests = mu_jr_uint(r, o, "old_requests", INT64_MAX);
+    out->v.old_bad = mu_jr_uint(r, o, "old_bad", INT64_MAX);
+    out->v.old_slow = mu_jr_uint(r, o, "old_slow", INT64_MAX);
+}
+
 static void version_encode(struct mu_jw *w, const struct scheduler_record *rec)
 {
     mu_jw_object_begin(w);
@@ -553,6 +583,10 @@ static void version_encode(struct mu_jw *w, const struct scheduler_record *rec)
     }
     mu_jw_opt_string(w, "made_by", rec->note.made_by.s);
     mu_jw_opt_true(w, "owes_jobs", rec->note.owes_jobs);
+    mu_jw_opt_text(w, "author", rec->note.author);
+    if (rec->note.evidence.is_set) {
+        evidence_encode(w, &rec->note.evidence.v);
+    }
     if (rec->note.failure != NULL) {
         mu_jw_key(w, "failure");
         release_failure_encode(w, rec->note.failure);
@@ -576,6 +610,11 @@ note_decode(struct mu_jr *r, const struct mu_jv *o, struct scheduler_version_not
     out->before = result_decode(r, o, "before_result");
     MU_JR_ID(r, o, "made_by", &out->made_by);
     out->owes_jobs = mu_jr_bool(r, o, "owes_jobs");
+    out->author = mu_jr_strdup(r, o, "author");
+    const struct mu_jv *evidence = mu_jr_object(r, o, "evidence");
+    if (evidence != NULL) {
+        evidence_decode(r, evidence, &out->evidence);
+    }
     const struct mu_jv *failure = mu_jr_object(r, o, "failure");
     out->failure = failure != NULL ? release_failure_decode(r, failure) : NULL;
 }

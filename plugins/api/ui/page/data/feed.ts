@@ -8,6 +8,7 @@
  * event. */
 
 import { afterFrame } from "../frame";
+import { STATS } from "./history";
 import { JOBS } from "./jobs";
 import { Shared } from "./shared";
 import { openSocket } from "./sockets";
@@ -23,6 +24,8 @@ const CALM_MS = 30_000;
  * long as its last request took, so that thousands of jobs do not keep the leader busy. */
 const JOBS_MS = 2_000;
 const JOBS_REST = 20;
+/* A point of a graph stands for a minute or more. */
+const STATS_MS = 15_000;
 /* The delays after consecutive failures. The first delays are short, because another
  * master can become the leader within milliseconds. */
 const RETRY_MS = [250, 500, 1_000, 2_000, 5_000];
@@ -62,7 +65,7 @@ function schedule(k: Kept): void {
     return;
   }
   const ofJobs = k.path.startsWith(`${JOBS}/`) ? JOBS_MS : Math.min(CALM_MS, Math.max(JOBS_MS, k.tookMs * JOBS_REST));
-  const usual = k.path.startsWith(JOBS) ? ofJobs : !hasNews ? USUAL_MS : isAllCalm() ? CALM_MS : WITH_NEWS_MS;
+  const usual = k.path.startsWith(JOBS) ? ofJobs : k.path.startsWith(STATS) ? STATS_MS : !hasNews ? USUAL_MS : isAllCalm() ? CALM_MS : WITH_NEWS_MS;
   const delay = k.failures === 0 ? usual : RETRY_MS[Math.min(k.failures, RETRY_MS.length) - 1];
   k.timer = window.setTimeout(() => void run(k), delay);
 }
@@ -119,10 +122,10 @@ interface News {
  * the lists, but the answer about one app depends only on that app. In /muster/status,
  * only the number of deployments must be updated at once. */
 function concerns(path: string, { apps, deployments }: NonNullable<News["changed"]>): boolean {
-  if (path.startsWith(JOBS)) return false;
+  if (path.startsWith(JOBS) || path.startsWith(STATS)) return false;
   if (path.startsWith("/v2/deployments") || path === "/muster/status") return deployments === true;
   if (path.endsWith("view=problems") || /^\/muster\/(deployments|secrets)/.test(path)) return deployments === true;
-  const app = /^\/(?:muster|v2)\/(?:apps|versions|history\?app=|services\?app=)(\/[^&]+)/.exec(decodeURIComponent(path))?.[1];
+  const app = /^\/(?:muster|v2)\/(?:apps|versions|(?:history|services|timeline)\?app=)(\/[^&]+)/.exec(decodeURIComponent(path))?.[1];
   return app === undefined || apps === undefined || apps.some((id) => app === id || app.startsWith(`${id}/`));
 }
 

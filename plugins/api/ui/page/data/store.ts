@@ -1,8 +1,9 @@
 /* A cache of the master's answers, shared by all components that show them. A component
  * calls useAnswer(path) and is drawn again when the answer changes. */
-import { useCallback, useSyncExternalStore } from "react";
+import { useCallback, useState, useSyncExternalStore } from "react";
 import { APPS, areCalm, type Changes, changesUrl, withChanges } from "./apps";
 import { keepFresh, type Outcome } from "./feed";
+import { STATS, TIMELINE, withStart } from "./history";
 import { ask, Failed } from "./http";
 import { JOBS } from "./jobs";
 import { Shared } from "./shared";
@@ -69,7 +70,7 @@ async function readData(path: string, e: Entry): Promise<unknown> {
     const answer = await ask(changesUrl(before as AppList | undefined));
     return withChanges(before as AppList | undefined, (await answer.json()) as Changes);
   }
-  const text = await (await ask(path)).text();
+  const text = await (await ask(path.startsWith(STATS) ? withStart(path) : path)).text();
   /* If the answer has not changed, return the same object, so that nothing is drawn
    * again. Look at it only now, because another request may have replaced it meanwhile. */
   if (text === e.text && e.answer.data !== undefined) return e.answer.data;
@@ -93,8 +94,8 @@ async function read(path: string, e: Entry): Promise<Outcome> {
     const failed = error instanceof Failed ? error : new Failed(0, `The answer is not valid: ${String(error)}`);
     /* A new leader answers everything else before it has its table of services, and its backups. */
     if (failed.status === 503 && (path.startsWith(SERVICES) || path.startsWith(BACKUPS))) return "moving";
-    /* It also answers before it has loaded the jobs, which may take long. Their screens say so. */
-    if (failed.status === 503 && path.startsWith(JOBS)) {
+    /* It also answers before it has loaded the jobs, and while its history is damaged. Their screens say so. */
+    if (failed.status === 503 && [JOBS, STATS, TIMELINE].some((start) => path.startsWith(start))) {
       publish(e, { data: e.answer.data, error: failed });
       return "failed";
     }
@@ -151,6 +152,14 @@ export function useAnswer<T>(path: string | null): Answer<T> {
   const subscribe = useCallback((tell: () => void) => (path === null ? () => undefined : subscribeTo(path, tell)), [path]);
   const snapshot = () => (path === null ? NOTHING : entries.get(path)?.answer ?? NOTHING);
   return useSyncExternalStore(subscribe, snapshot) as Answer<T>;
+}
+
+/* Like useAnswer(), but when the path changes, the old answer stays until the new one has come. */
+export function useKeptAnswer<T>(path: string): Answer<T> {
+  const answer = useAnswer<T>(path);
+  const [kept, keep] = useState(answer);
+  if (answer !== NOTHING && answer !== kept) keep(answer);
+  return answer === NOTHING ? kept : answer;
 }
 
 /* ---- answers that never change ---- */

@@ -49,6 +49,9 @@ export interface Wait {
 export interface AppRow extends Wait {
   id: string;
   status: AppStatus;
+  /* Why the status is "failing", such as "crashing", and the status without that symptom. */
+  symptom?: string;
+  status_now?: AppStatus;
   instances: number;
   holdsOnly?: boolean;
   running: number;
@@ -207,8 +210,17 @@ export interface ReleaseFailure {
   automatic?: boolean;
 }
 
+/* What real requests say about a release. */
+export interface Traffic {
+  app: string;
+  verdict: "too_little" | "no_worse" | "worse";
+  text: string;
+}
+
 /* GET /muster/deployments/ID */
 export interface Outcome extends Pick<Deployment, "phase" | "undoes" | "canaries" | "wait_kind" | "wait_app"> {
+  author?: string;
+  traffic?: Traffic[];
   failure?: ReleaseFailure;
 }
 
@@ -243,6 +255,8 @@ export interface Version {
   number?: number;
   release?: "running" | "succeeded" | "failed" | "cancelled";
   failure?: ReleaseFailure;
+  author?: string;
+  traffic?: Traffic;
   /* The number of an earlier version with the same configuration. */
   restores?: number;
   /* Against the version before. Missing for the oldest version. */
@@ -276,6 +290,30 @@ export interface Happening {
   app?: string;
   task?: string;
   text: string;
+  user?: string;
+}
+
+/* GET /muster/timeline */
+export interface Timeline {
+  entries: Happening[];
+  next?: string;
+}
+
+export interface Release {
+  at_ms: number;
+  app: string;
+  number: number;
+  user?: string;
+  failed: boolean;
+}
+
+/* GET /muster/stats. Requests are per second, and memory is in MiB. null: not measured. */
+export interface Stats {
+  from_ms: number;
+  step_ms: number;
+  series: Record<"requests" | "errors" | "slow" | "cpus" | "mem", (number | null)[]>;
+  totals: Record<"requests" | "errors" | "slow", number>;
+  releases: Release[];
 }
 
 export interface History {

@@ -1,7 +1,8 @@
-/* What has happened: deployments that have ended, and events. */
+/* What has happened: the lasting history, and the deployments and events that the leader remembers. */
 import { useState } from "react";
-import { useAnswer } from "../data/store";
-import type { EndedDeployment, Happening, History } from "../data/types";
+import { type Subject, timelineUrl } from "../data/history";
+import { useKeptAnswer } from "../data/store";
+import type { EndedDeployment, Happening, History, Timeline } from "../data/types";
 import { Link, toApp, toTask } from "../router";
 import { count, duration, sentence, shortTask } from "../text/format";
 import { verbOf } from "../text/sentences";
@@ -14,11 +15,7 @@ import { FailureOf } from "./releases";
 export function useHistory(first: number, app?: string): { history?: History; limit: number; more: () => void } {
   const [limit, setLimit] = useState(first);
   const url = (n: number) => `/muster/history?${app === undefined ? "" : `app=${encodeURIComponent(app)}&`}limit=${n + 1}`;
-  const { data } = useAnswer<History>(url(limit));
-  /* The shorter list stays on the screen until the longer one has come. */
-  const [kept, keep] = useState(data);
-  if (data !== undefined && data !== kept) keep(data);
-  return { history: data ?? kept, limit, more: () => setLimit(Math.min(limit * 5, 1000)) };
+  return { history: useKeptAnswer<History>(url(limit)).data, limit, more: () => setLimit(Math.min(limit * 5, 1000)) };
 }
 
 interface Shown {
@@ -35,20 +32,64 @@ function EventText({ event: { text, task, app } }: { event: Happening }) {
   return at < 0 ? <WithRuns text={text} /> : <>{text.slice(0, at)}<Link to={to}>{name}</Link><WithRuns text={text.slice(at + name.length)} /></>;
 }
 
-export function Events({ events, ...shown }: Shown & { events: Happening[] }) {
-  return events.length === 0 ? null : (
+function Entries({ entries, onUser }: { entries: Happening[]; onUser?: (user: string) => void }) {
+  /* With its position as the key, a link would change its target when a new entry comes. */
+  const names = entries.map(({ at, text }) => at + text);
+  return entries.length === 0 ? <p className="muted">There are no entries.</p> : (
+    <ol>
+      {entries.map(({ user, ...event }, n) => (
+        <li key={`${n - names.indexOf(names[n])} ${names[n]}`}>
+          <Status tone={event.bad ? "bad" : "off"}><span className="sr-only">{event.bad ? "A problem:" : ""}</span></Status>
+          <span className="grow">
+            <EventText event={event} />
+            {user && <span className="muted"> · by <button type="button" className="quiet" title="Show only this user's entries" onClick={() => onUser?.(user)}>{user}</button></span>}
+          </span>
+          <span className="muted"><Age at={event.at} suffix=" ago" /></span>
+        </li>
+      ))}
+    </ol>
+  );
+}
+
+function LeaderEvents({ app, first }: { app?: string; first: number }) {
+  const { history, ...shown } = useHistory(first, app);
+  return history === undefined ? null : <><Entries entries={history.events.slice(0, shown.limit)} /><More length={history.events.length} {...shown} /></>;
+}
+
+const KINDS = { "": "All kinds", change: "Changes", release: "Releases", task: "Ended tasks", backup: "Backups", alert: "Alerts" };
+const CLUSTER_KINDS = { ...KINDS, job: "Jobs", host: "Hosts", leader: "Elections" };
+
+/* The leader's own events have more detail, and stand in where there is no lasting history. */
+export function HistoryCard({ of, limit }: { of: Subject; limit: number }) {
+  const [{ kind, user, cursors }, setView] = useState({ kind: "", user: "", cursors: [] as string[] });
+  const { data, error } = useKeptAnswer<Timeline>(timelineUrl({ ...of, kind: kind === "events" ? "" : kind, user, limit, before: cursors[0] }));
+  const isOff = error?.status === 404;
+  if (isOff && of.host !== undefined) return null;
+  const onUser = (name: string) => setView({ kind, user: name, cursors: [] });
+  const turn = (to: string[]) => setView({ kind, user, cursors: to });
+  const next = data?.next;
+  return (
     <section className="card pad history">
-      <h2>Events</h2>
-      <ol>
-        {events.slice(0, shown.limit).map((event, n) => (
-          <li key={n}>
-            <Status tone={event.bad ? "bad" : "off"}><span className="sr-only">{event.bad ? "A problem:" : ""}</span></Status>
-            <span className="grow"><EventText event={event} /></span>
-            <span className="muted"><Age at={event.at} suffix=" ago" /></span>
-          </li>
-        ))}
-      </ol>
-      <More length={events.length} {...shown} />
+      <div className="over">
+        <h2>History</h2>
+        {user !== "" && <button type="button" className="chip on" title="Show all users' entries" onClick={() => onUser("")}>{user} ×</button>}
+        {!isOff && of.host === undefined && (
+          <select className="chip" aria-label="Kind of entries" value={kind} onChange={(e) => setView({ kind: e.target.value, user: "", cursors: [] })}>
+            {Object.entries(of.app === undefined ? CLUSTER_KINDS : KINDS).map(([key, words]) => <option key={key} value={key}>{words}</option>)}
+            <option value="events">Events since the election</option>
+          </select>
+        )}
+      </div>
+      {isOff || kind === "events" ? <LeaderEvents app={of.app} first={limit} /> : (
+        <>
+          {error ? <p className="muted">{error.message}</p> : data && <Entries entries={data.entries} onUser={onUser} />}
+          <div className="together">
+            {next !== undefined && <button type="button" className="quiet" disabled={next === cursors[0]} onClick={() => turn([next, ...cursors])}>Older</button>}
+            {cursors.length > 0 && <button type="button" className="quiet" onClick={() => turn(cursors.slice(1))}>Newer</button>}
+          </div>
+        </>
+      )}
+      {isOff && <p className="hint">The lasting history is off. These events begin with the leader&apos;s election.</p>}
     </section>
   );
 }

@@ -1,6 +1,7 @@
 /* The instances of an app at a glance. Up to twelve instances get one cell each. More
  * instances are shown as a bar. */
 import type { AppRow, AppStatus } from "../data/types";
+import { capital } from "../text/sentences";
 import { Status, type Tone } from "./basics";
 import { kindsOf } from "./kinds";
 
@@ -20,9 +21,9 @@ export function wordOf(status: string): string {
   return WORDS[status as AppStatus]?.[1] ?? status;
 }
 
-export function AppStatusMark({ status }: { status: AppStatus }) {
+export function AppStatusMark({ app: { status, symptom } }: { app: AppRow }) {
   const [tone, word] = WORDS[status] ?? ["off", status];
-  return <Status tone={tone}>{word}</Status>;
+  return <Status tone={tone}>{symptom ? capital(symptom) : word}</Status>;
 }
 
 export function Instances({ app }: { app: AppRow }) {

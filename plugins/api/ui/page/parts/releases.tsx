@@ -2,7 +2,7 @@
 import { useState } from "react";
 import { promoteDeployment } from "../data/changes";
 import { useAnswer } from "../data/store";
-import type { Deployment, Outcome, ReleaseFailure } from "../data/types";
+import type { Deployment, Outcome, ReleaseFailure, Traffic } from "../data/types";
 import { Link, toApp, toRunOfTask, toTask } from "../router";
 import { sentence, shortTask } from "../text/format";
 import { jobOfTask } from "../text/jobs";
@@ -15,6 +15,10 @@ import { LastLines } from "./lines";
 
 /* If id is null, nothing is requested. An older leader knows no outcomes. */
 export const useOutcome = (id: string | null) => useAnswer<Outcome>(id === null ? null : `/muster/deployments/${encodeURIComponent(id)}`);
+
+export function Evidence({ traffic: { app, verdict, text }, namesApp = false }: { traffic: Traffic; namesApp?: boolean }) {
+  return <div className={verdict === "worse" ? "problem" : "why"}>{namesApp && `${app}: `}{sentence(text)}</div>;
+}
 
 /* The instance or the task of a job that has failed the release, and its last output. */
 export function FailedInstance({ failure: { task, host, at, output, awaits_output: isAwaited } }: { failure: ReleaseFailure }) {

@@ -6,9 +6,9 @@ import { useAnswer } from "../data/store";
 import type { AppList, AppRow, Deployment } from "../data/types";
 import { Age, Loading, Notice } from "../parts/basics";
 import { ChangeDialog } from "../parts/dialog";
-import { EndedDeployments, Events, useHistory } from "../parts/history";
+import { EndedDeployments, HistoryCard, useHistory } from "../parts/history";
 import { WithRuns } from "../parts/jobs";
-import { DeploymentButtons, FailureOf, useOutcome } from "../parts/releases";
+import { DeploymentButtons, Evidence, FailureOf, useOutcome } from "../parts/releases";
 import { Steps } from "../parts/steps";
 import { Link, toApp } from "../router";
 import { count, exactMoment } from "../text/format";
@@ -87,7 +87,7 @@ function Running({ row, apps, asksPhase, onStop }: { row: Row; apps: AppRow[]; a
     <section className="card pad deployment">
       <div className="over">
         <Affected ids={[...row.affectedApps, ...(row.affectedPods ?? [])]} />
-        <span className="muted">began <Age at={row.version} suffix=" ago" /></span>
+        <span className="muted">began <Age at={row.version} suffix=" ago" />{outcome?.author && `, by ${outcome.author}`}</span>
         <span className="grow" />
         <div className="together">
           <DeploymentButtons deployment={deployment} />
@@ -96,6 +96,7 @@ function Running({ row, apps, asksPhase, onStop }: { row: Row; apps: AppRow[]; a
       </div>
       {phase !== undefined && <p className={failed === undefined ? "phase" : "phase grave"}>{phase}</p>}
       {failed !== undefined && <FailureOf id={failed} />}
+      {failed === undefined && outcome?.traffic?.map((one) => <Evidence key={one.app} traffic={one} namesApp />)}
       {row.paused ? <Steps deployment={{ ...deployment, why: null }} /> : <Progress row={row} apps={apps} deployment={deployment} />}
     </section>
   );
@@ -106,10 +107,10 @@ function Past() {
   return history === undefined ? null : (
     <div className="past">
       <div className="halves">
+        <HistoryCard of={{}} limit={20} />
         <EndedDeployments deployments={history.deployments} {...shown} />
-        <Events events={history.events} {...shown} />
       </div>
-      <p className="hint">The leading master has kept this history since {exactMoment(history.since)}.</p>
+      <p className="hint">The leading master lists the deployments that have ended since {exactMoment(history.since)}.</p>
     </div>
   );
 }

@@ -7,6 +7,8 @@ import type { Node as NodeRow, NodePage, VolumeList } from "../data/types";
 import { VOLUMES } from "../data/volumes";
 import { Age, Empty, Loading, Notice, Status, type Tone } from "../parts/basics";
 import { ChangeDialog } from "../parts/dialog";
+import { HistoryCard } from "../parts/history";
+import { StatsCard } from "../parts/stats";
 import { TaskTable } from "../parts/tasks";
 import { VolumeTable } from "../parts/volumes";
 import { Link } from "../router";
@@ -100,11 +102,13 @@ export function Node({ id }: { id: string }) {
       <State node={node} tone={tone} />
       <div className="two">
         <div className="stack">
+          <StatsCard of={{ host: node.hostname }} />
           <div className="card">
             {tasks.length === 0 ? <Empty title="No tasks"><p>{node.status === "active" ? "This host is free. New instances can start here." : "Nothing runs on this host."}</p></Empty> : <TaskTable tasks={tasks} shows="app" />}
             {node.tasks > tasks.length && <p className="muted pad">{count(node.tasks - tasks.length, "more task")} not shown.</p>}
           </div>
           <Volumes node={node} />
+          <HistoryCard of={{ host: node.hostname }} limit={8} />
         </div>
         <section className="card pad">
           <h2>Room</h2>

@@ -74,10 +74,13 @@ function file({ path, text, base64, secret, mode, ...rest }: Members): string {
   return `${plain(path)}: ${words(content, given("mode %", mode), ...others(rest))}`;
 }
 
-function releasing({ canary = 0, promote, watchSeconds, deadlineSeconds, onFailure, before, ...rest }: Members): string[] {
+function releasing({ canary = 0, promote, watchSeconds, deadlineSeconds, onFailure, before, traffic, ...rest }: Members): string[] {
+  const { action = canary === 0 ? "warn" : "fail", minRequests, slowMs, ...ofTraffic } = objectOf(traffic);
+  const judged = action === "off" ? "requests are not judged" : `worse answers ${action === "fail" ? "fail it" : "cause a warning"}`;
   return [
     ...listOf(before).map((job) => `first runs the job ${plain(job).replace(/^\//, "")}`),
     words(canary === 0 ? "no canaries" : `${plain(canary)} ${canary === 1 ? "canary" : "canaries"}`, given("watched for % s", watchSeconds), promote === "manual" && "promoted by hand"),
+    ...(isEmpty(traffic) ? [] : [words(judged, given("from % requests on", minRequests), given("slow means over % ms", slowMs), ...others(ofTraffic))]),
     given("fails after % s without progress", deadlineSeconds), onFailure === "pause" ? "a failure pauses it" : "a failure rolls it back", ...others(rest),
   ];
 }

@@ -6,7 +6,7 @@ import { lacksSubject, olderNamesApps, olderWait } from "./older";
 
 const NUMBERS = ["no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten", "eleven", "twelve"];
 const inWords = (n: number) => NUMBERS[n] ?? whole(n);
-const capital = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
+export const capital = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
 
 const TROUBLES: [string, string, string][] = [
   ["failing", "fails", "fail"],

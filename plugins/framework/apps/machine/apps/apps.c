@@ -91,6 +91,7 @@ void app_releases_clear(struct releases *all)
 {
     for (size_t i = 0; i < all->count; i++) {
         release_failure_destroy(all->v[i].failure);
+        free(all->v[i].author);
     }
     MU_VEC_RELEASE(all);
 }

@@ -29,6 +29,8 @@ void releases_note(struct sched_app *a,
     own->stopped = note->stopped;
     own->made_by = note->made_by;
     own->owes_jobs = note->owes_jobs;
+    own->evidence = note->evidence;
+    mu_text_set(&own->author, note->author);
     release_failure_destroy(own->failure);
     own->failure = release_failure_copy(note->failure);
     if (note->before_ms != 0) {
@@ -56,6 +58,7 @@ void releases_settle(struct sched_app *a)
     for (size_t i = a->releases.count; i > 0; i--) {
         if (app_version(a, a->releases.v[i - 1].version_ms) == NULL) {
             release_failure_destroy(a->releases.v[i - 1].failure);
+            free(a->releases.v[i - 1].author);
             MU_VEC_REMOVE(&a->releases, i - 1);
         }
     }

@@ -21,6 +21,8 @@ struct release {
     struct mu_uuid made_by;
     bool owes_jobs;                            /* see releases/before.h */
     struct scheduler_release_failure *failure; /* owned; NULL: none */
+    char *author;                              /* owned; NULL: not known */
+    struct scheduler_evidence evidence;
 };
 struct releases { /* ascending by version_ms */
     struct release *v;

@@ -139,6 +139,7 @@ static void cancel_deployments(struct scheduler *s, const struct proposal *p)
 
 void proposal_apply(struct scheduler *s, struct proposal *p)
 {
+    size_t first_effect = s->out->count;
     release_apply(s, p);
     cancel_deployments(s, p);
     /* Give up the homes before killing their tasks, because task_must_be_awaited()
@@ -185,5 +186,9 @@ void proposal_apply(struct scheduler *s, struct proposal *p)
     reply_done(s, p);
     if (p->changes_tree) {
         begin_deployment(s, p);
+    }
+    const char *principal = mu_arena_strdup(&s->arena, p->command->principal);
+    for (size_t i = first_effect; i < s->out->count; i++) {
+        s->out->v[i].event.principal = principal;
     }
 }

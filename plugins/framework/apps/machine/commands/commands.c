@@ -220,6 +220,10 @@ void commands_add(struct scheduler *s, uint64_t token, const struct mu_command_r
     c->quiet = r->quiet;
     c->client_ip = mu_xstrdup(r->client_ip);
     c->uri = mu_xstrdup(r->uri);
+    c->principal = mu_xstrdup(r->principal);
+    if (r->evidence != NULL) {
+        c->evidence = (struct scheduler_evidence){true, *r->evidence};
+    }
     mu_list_append(&s->commands.waiting, &c->link);
     s->commands.count++;
 }
@@ -456,6 +460,22 @@ static void run_change(struct scheduler *s, struct queued_command *c)
     mu_strings_release(&o.conflicts);
 }
 
+static void run_judgement(struct scheduler *s, struct queued_command *c)
+{
+    struct proposal *p = MU_NEW(struct proposal);
+    struct record_list records = {0};
+    struct mu_error err;
+    p->command = c;
+    int rc = release_take_evidence(s, p, &err);
+    if (rc < 0) {
+        reply_error(s, c->token, rc, err.text);
+        proposal_free(p);
+    } else {
+        version_notes_record(p, &records);
+        commit_or_apply(s, p, &records);
+    }
+}
+
 static bool run_digests(struct scheduler *s)
 {
     struct proposal *p = digest_command_next(s);
@@ -498,6 +518,9 @@ void commands_run(struct scheduler *s)
             break;
         case MU_CMD_REBALANCE:
             run_rebalance(s, c);
+            break;
+        case MU_CMD_RELEASE_JUDGE:
+            run_judgement(s, c);
             break;
         case MU_CMD_HOME_HOLD:
             run_hold(s, c);

@@ -26,6 +26,7 @@ void queued_command_free(struct queued_command *c)
     mu_pairs_release(&c->expected);
     free(c->client_ip);
     free(c->uri);
+    free(c->principal);
     free(c);
 }
 
@@ -53,6 +54,7 @@ void proposal_free(struct proposal *p)
     for (size_t i = 0; i < p->noted.count; i++) {
         mu_app_unref(p->noted.v[i].app);
         release_failure_destroy(p->noted.v[i].note.failure);
+        free(p->noted.v[i].note.author);
     }
     MU_VEC_RELEASE(&p->noted);
     MU_VEC_RELEASE(&p->promoted);

@@ -24,7 +24,8 @@ struct queued_command {  /* a copy of the request */
     bool force, scale, create_only, dry_run, wipe;
     uint64_t hold_ms, quiet;
     bool is_automatic; /* a decision about a release: release_commands.h */
-    char *client_ip, *uri;
+    char *client_ip, *uri, *principal;
+    struct scheduler_evidence evidence;
 };
 
 /* Why a command is refused. status is 0 if the command is accepted. */

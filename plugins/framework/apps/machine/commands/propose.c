@@ -499,6 +499,7 @@ void propose(struct scheduler *s, struct proposal *p, struct outcome *o)
         /* Create the deployment even if it will have no steps, because the changes take
          * their version from it. */
         p->deployment = new_deployment(s);
+        p->deployment->author = mu_xstrdup(p->command->principal);
     }
     switch ((enum mu_command_type)c->type) {
     case MU_CMD_APPS_PUT:
@@ -542,6 +543,7 @@ void propose(struct scheduler *s, struct proposal *p, struct outcome *o)
         break;
     case MU_CMD_DEPLOYMENT_PROMOTE:
     case MU_CMD_RELEASE_OUTPUT:
+    case MU_CMD_RELEASE_JUDGE:
     case MU_CMD_QUEUE_RESET:
     case MU_CMD_ORPHANS_DELETE:
     case MU_CMD_ABDICATE:

@@ -1,6 +1,7 @@
 /* See release_commands.h. */
 #include "machine/commands/release_commands.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/alloc.h"
@@ -18,7 +19,9 @@
 #include "machine/machine.h"
 #include "machine/releases/before.h"
 #include "machine/releases/failure.h"
+#include "machine/releases/faults.h"
 #include "machine/secrets/pins.h"
+#include "machine/tasks/tasks.h"
 
 /* The types of commands that no user can give. */
 #define CMD_RELEASE_PAUSE 1000u
@@ -180,6 +183,10 @@ static int propose_promotion(struct scheduler *s,
         if (release_canaries(&d->changes[i]) > 0 &&
             (p->command->is_automatic ? w->wants_promotion : is_up)) {
             MU_VEC_PUSH(&p->promoted, i);
+            const struct sched_app *a = app_get(s, d->changes[i].app_id);
+            if (a->releases.v[a->releases.count - 1].evidence.is_set) {
+                (void)version_notes_again(p, a, a->releases.count - 1);
+            }
         }
     }
     if (p->promoted.count > 0) {
@@ -235,6 +242,70 @@ propose_output(const struct scheduler *s, struct proposal *p, struct mu_error *e
         }
     }
     return mu_fail(err, MU_E_NOT_FOUND, "No release has failed because of this task.");
+}
+
+static int fail_by_evidence(struct scheduler *s,
+                            struct sched_app *a,
+                            const struct mu_strings *ids,
+                            struct mu_error *err)
+{
+    if (a->deployment == NULL || strcmp(a->deployment->id.s, ids->v[0]) != 0 ||
+        release_of(a) == NULL) {
+        return mu_fail(err, MU_E_UNSUPPORTED, "%s has no release that can fail.", a->id);
+    }
+    struct mu_task_id id;
+    struct scheduler_container *container = NULL;
+    (void)snprintf(id.s, sizeof(id.s), "%s", ids->count > 3 ? ids->v[3] : "");
+    const struct sched_task *t = task_of_update(s, &id, &container);
+    if (!release_fail_with(s, a, t != NULL && t->app == a ? t : NULL,
+                           container != NULL ? id.s : NULL, ids->v[2])) {
+        return mu_fail(err, MU_E_CONFLICT, "The deployment is halted, or is ending.");
+    }
+    s->commands.has_verdicts = true;
+    return 0;
+}
+
+int release_take_evidence(struct scheduler *s, struct proposal *p, struct mu_error *err)
+{
+    const struct queued_command *c = p->command;
+    bool fails = c->ids.count > 2;
+    if (c->ids.count < 2 || c->ids.count > 4 ||
+        c->evidence.v.verdict > MU_VERDICT_WORSE ||
+        (fails && strlen(c->ids.v[2]) > RELEASE_OUTPUT_MAX)) {
+        return mu_fail(err, MU_E_INVALID,
+                       "Give a deployment, an app, a known verdict, and a reason of at "
+                       "most %u bytes.",
+                       RELEASE_OUTPUT_MAX);
+    }
+    struct sched_app *a = app_get(s, c->ids.v[1]);
+    size_t n = a != NULL && a->def != NULL ? a->releases.count : 0;
+    while (n > 0 && strcmp(a->releases.v[n - 1].made_by.s, c->ids.v[0]) != 0) {
+        n--;
+    }
+    if (n == 0) {
+        return mu_fail(err, MU_E_NOT_FOUND,
+                       "The deployment has made no version of this app.");
+    }
+    bool runs = a->deployment != NULL && strcmp(a->deployment->id.s, c->ids.v[0]) == 0;
+    if (runs && release_of(a) != NULL) {
+        a->deployment->states[a->change].watch.doubt_ms =
+            later_ms(s->now.mono_ms, c->hold_ms);
+        app_mark_dirty(s, a);
+    }
+    int rc = fails ? fail_by_evidence(s, a, &c->ids, err) : 0;
+    if (rc < 0 || !c->evidence.is_set) {
+        return rc;
+    }
+    /* Growing numbers are not worth a commit. A failure and its evidence are stored with
+     * the rollback or the pause, and never before. */
+    struct scheduler_evidence *kept = &a->releases.v[n - 1].evidence;
+    if (runs && (a->deployment->release.halt == HALT_FAILING ||
+                 kept->v.verdict == c->evidence.v.verdict)) {
+        *kept = c->evidence;
+    } else {
+        version_notes_again(p, a, n - 1)->evidence = c->evidence;
+    }
+    return 0;
 }
 
 bool release_propose(struct scheduler *s, struct proposal *p, struct outcome *o)

@@ -7,6 +7,7 @@
 #include "common/app_executor.h"
 #include "common/app_ports.h"
 #include "common/linux_info.h"
+#include "common/traffic/evidence.h"
 #include "domain/texts.h"
 #include "machine/machine.h"
 
@@ -149,6 +150,7 @@ static const struct {
     {uses_files, "0.2.0", "definitions with 'files'", "/files"},
     {uses_release, "0.2.0", "definitions with 'release'", "/release"},
     {uses_jobs_before, "0.2.0", "releases with 'before'", "/release/before"},
+    {plug_has_traffic_rule, "0.3.0", "releases with 'traffic'", "/release/traffic"},
     {uses_every_host, "0.2.0", "definitions with 'everyHost'", "/everyHost"},
     {uses_private_network, "0.3.0", "definitions in the private network", "/networks"},
     {uses_lending, "0.3.0", "definitions with 'holdsOnly' or 'borrows'", "/"},

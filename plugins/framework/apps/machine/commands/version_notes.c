@@ -67,6 +67,8 @@ version_notes_again(struct proposal *p, const struct sched_app *a, size_t index)
     note->stopped = a->releases.v[index].stopped;
     note->made_by = a->releases.v[index].made_by;
     note->owes_jobs = a->releases.v[index].owes_jobs;
+    note->author = mu_xstrdup(a->releases.v[index].author);
+    note->evidence = a->releases.v[index].evidence;
     bool is_failing = index + 1 == a->versions.count && release_is_culprit(a) &&
                       a->deployment->release.halt == HALT_FAILING;
     note->failure = release_failure_copy(is_failing ? a->deployment->release.failure
@@ -159,8 +161,12 @@ static void note_change(struct proposal *p,
         note->number = kept + 1;
     } else if (to->version_ms == a->def->version_ms) {
         note = version_notes_forgive(p, a); /* the version is deployed again */
+        note->evidence = (struct scheduler_evidence){0};
     } else {
         note = note_successor(p, a, to);
+    }
+    if (note->author == NULL) {
+        note->author = mu_xstrdup(p->deployment->author);
     }
     note->made_by = p->deployment->id;
     note->owes_jobs = c->owes_jobs;
@@ -219,6 +225,7 @@ void version_notes_record(const struct proposal *p, struct record_list *out)
     for (size_t i = 0; i < p->noted.count; i++) {
         record_version(out, p->noted.v[i].app, false);
         out->v[out->count - 1].note = p->noted.v[i].note;
+        out->v[out->count - 1].note.author = mu_xstrdup(p->noted.v[i].note.author);
         out->v[out->count - 1].note.failure =
             release_failure_copy(p->noted.v[i].note.failure);
     }

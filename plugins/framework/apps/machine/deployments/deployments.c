@@ -41,6 +41,7 @@ void deployment_free(struct deployment *d)
     planner_plan_release(&d->plan);
     changes_release(d->changes, d->change_count);
     free(d->states);
+    free(d->author);
     release_failure_destroy(d->release.failure);
     mu_strings_release(&d->victims);
     free(d);

@@ -25,6 +25,7 @@ enum deployment_trim { TRIM_NONE, TRIM_STORING, TRIM_STORED };
 struct deployment {
     struct mu_uuid id;
     int64_t version_ms;
+    char *author;                     /* NULL: not known */
     struct scheduler_change *changes; /* sorted by id */
     struct change_state *states;      /* one per change */
     size_t change_count;

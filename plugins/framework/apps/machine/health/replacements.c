@@ -48,17 +48,18 @@ void replacements_failed(struct scheduler *s, struct sched_task *t)
 /* As in Marathon, killing an unhealthy instance is recorded as the app's last failure.
  * Otherwise users could not see why an app with failing checks never becomes healthy.
  * They would only see each new instance as "not healthy yet". */
-static void remember(struct scheduler *s, const struct sched_task *t, const char *cause)
+static void remember(struct scheduler *s, struct sched_task *t, const char *cause)
 {
     mu_auto_free char *message = cause[0] != '\0'
                                      ? mu_xasprintf("a health check failed (%s)", cause)
                                      : mu_xstrdup("a health check failed");
+    t->has_crashed = true;
     failure_remember(s, t, MU_TASK_KILLED, message);
     release_on_fault(s, t, NULL, "was unhealthy", cause);
 }
 
 void replacements_take_end(struct scheduler *s,
-                           const struct sched_task *t,
+                           struct sched_task *t,
                            const struct mu_task_status *status)
 {
     /* The master's answers to RECONCILE only repeat the last health. */

@@ -28,7 +28,7 @@ void replacements_failed(struct scheduler *s, struct sched_task *t);
 /* t has ended with this status. Mesos' executor kills an unhealthy task itself, before
  * the scheduler would. Record that as the app's last failure, too. */
 void replacements_take_end(struct scheduler *s,
-                           const struct sched_task *t,
+                           struct sched_task *t,
                            const struct mu_task_status *status);
 
 /* Kill the app's instances that failed a check in this step, as far as the limit

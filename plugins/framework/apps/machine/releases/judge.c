@@ -110,7 +110,7 @@ static uint64_t watch_instances(struct scheduler *s,
         w->phase = MU_PHASE_WATCHING;
         w->up_ms = s->now.mono_ms;
     }
-    uint64_t end_ms = later_ms(w->up_ms, c->to->release.watch_ms);
+    uint64_t end_ms = release_watch_end_ms(c->to, w);
     if (s->now.mono_ms < end_ms) {
         return end_ms;
     }

@@ -8,6 +8,9 @@
 #include "machine/deployments/changes.h"
 #include "machine/deployments/deployments.h"
 
+/* The judge of the traffic may prolong a watch by this much. */
+#define RELEASE_OVERTIME_MS 30000u
+
 struct scheduler_change *release_of(const struct sched_app *a)
 {
     struct scheduler_change *c =
@@ -105,4 +108,11 @@ enum mu_release_phase release_phase(const struct deployment *d)
         phase = d->states[i].watch.phase > phase ? d->states[i].watch.phase : phase;
     }
     return (enum mu_release_phase)phase;
+}
+
+uint64_t release_watch_end_ms(const struct mu_app *def, const struct release_watch *w)
+{
+    uint64_t end_ms = later_ms(w->up_ms, def->release.watch_ms);
+    uint64_t last_ms = later_ms(end_ms, RELEASE_OVERTIME_MS);
+    return w->doubt_ms < end_ms ? end_ms : w->doubt_ms < last_ms ? w->doubt_ms : last_ms;
 }

@@ -24,6 +24,7 @@ struct release_watch {
     uint64_t progress_ms; /* the deadline counts from here */
     uint64_t up_ms;       /* while the phase is MU_PHASE_WATCHING: since when */
     uint64_t hold_ms;     /* when hold.c first wanted canaries */
+    uint64_t doubt_ms;    /* MU_CMD_RELEASE_JUDGE wants the watch to last until then */
     uint32_t running, most_up, fewest_old; /* instances */
 };
 
@@ -70,5 +71,7 @@ bool release_holds(const struct sched_app *a);
 /* May the deployment leave the app's step, as far as the release is concerned? */
 bool release_has_passed(const struct sched_app *a);
 enum mu_release_phase release_phase(const struct deployment *d);
+/* When the watch that has begun at w->up_ms ends. */
+uint64_t release_watch_end_ms(const struct mu_app *def, const struct release_watch *w);
 
 #endif

@@ -84,6 +84,7 @@ add_deployment(struct record_list *l, const struct deployment *d, bool has_only_
     r->id = d->id;
     r->version_ms = d->version_ms;
     r->undoes = d->release.undoes;
+    r->author = mu_xstrdup(d->author);
     r->changes = mu_xcalloc(d->change_count, sizeof(*r->changes));
     for (size_t i = 0; i < d->change_count; i++) {
         const struct scheduler_change *c = &d->changes[i];
@@ -241,6 +242,7 @@ static void deployment_release(struct scheduler_deployment_record *d)
 {
     changes_release(d->changes, d->change_count);
     mu_strings_release(&d->victims);
+    free(d->author);
     free(d);
 }
 
@@ -283,6 +285,7 @@ void scheduler_record_release(struct scheduler_record *r)
     /* Only the member that belongs to the kind is set. The others are NULL. */
     mu_app_unref(r->app);
     release_failure_destroy(r->note.failure);
+    free(r->note.author);
     if (r->deployment != NULL) {
         deployment_release(r->deployment);
     }

@@ -81,6 +81,7 @@ struct sched_task {
     bool is_replacement : 1, is_failing : 1;
     bool is_announced : 1; /* it counts in app->checked */
     bool is_unchecked : 1; /* it runs, and its agent does not run its checks */
+    bool has_crashed : 1, lacked_memory : 1; /* for the event of its end */
     /* Where app->tally counts the task. */
     bool is_counted : 1, counted_old : 1, counted_leaving : 1;
     uint8_t counted_class, counted_shown;

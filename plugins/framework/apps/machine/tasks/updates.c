@@ -132,6 +132,22 @@ static bool is_asked_for(const struct sched_task *t)
     return t->kill != KILL_NONE || t->state == MU_TASK_KILLING;
 }
 
+/* t, or one of its containers, has ended. Was that its own fault? */
+static void
+note_crash(struct sched_task *t, uint32_t state, const struct mu_task_status *st)
+{
+    /* A host that shuts down may stop a server before its agent does. */
+    bool has_quit = state == MU_TASK_FINISHED && !t->def->may_finish && !t->is_leaving;
+    if (!is_asked_for(t) &&
+        (state == MU_TASK_FAILED || state == MU_TASK_ERROR || has_quit) &&
+        strcmp(st->reason, "REASON_INVALID_OFFERS") != 0) {
+        t->has_crashed = true;
+    }
+    if (strcmp(st->reason, "REASON_CONTAINER_LIMITATION_MEMORY") == 0) {
+        t->lacked_memory = true;
+    }
+}
+
 /* Record that t has ended with this state although no kill was requested. */
 static void count_end(struct scheduler *s,
                       struct sched_task *t,
@@ -207,6 +223,7 @@ static void on_terminal(struct scheduler *s,
     if (is_guess(state, st)) {
         ended_add(s, t->id);
     }
+    note_crash(t, state, st);
     replacements_take_end(s, t, st);
     /* Agents of Mesos and of older versions let an executor outlive its task. */
     task_end_executor(s, t);
@@ -385,6 +402,7 @@ static void end_rest(struct scheduler *s,
                      uint32_t state,
                      const struct mu_task_status *st)
 {
+    note_crash(t, state, st);
     if (!is_asked_for(t)) {
         count_end(s, t, state, st);
     }

@@ -7,11 +7,12 @@ import type { AppPage, Service, TaskRow, VolumeList } from "../../data/types";
 import { useVersions } from "../../data/versions";
 import { olderVolumes, volumesUrl } from "../../data/volumes";
 import { Empty, Loading, Notice } from "../../parts/basics";
-import { Events, useHistory } from "../../parts/history";
+import { HistoryCard } from "../../parts/history";
 import { AppStatusMark } from "../../parts/instances";
 import { Inside } from "../../parts/inside";
 import { WithRuns } from "../../parts/jobs";
-import { DeploymentButtons, FailedInstance } from "../../parts/releases";
+import { DeploymentButtons, Evidence, FailedInstance, useOutcome } from "../../parts/releases";
+import { StatsCard } from "../../parts/stats";
 import { Steps } from "../../parts/steps";
 import { TaskTable } from "../../parts/tasks";
 import { VolumeTable } from "../../parts/volumes";
@@ -39,6 +40,7 @@ function Why({ app }: { app: AppPage }) {
   const { deployment, release_failure: failure } = app;
   const phase = deployment ? phaseText(deployment, failure) : undefined;
   const title = TITLES[app.status];
+  const traffic = useOutcome(deployment?.id ?? null).data?.traffic?.find((one) => one.app === app.id);
   if (title === undefined) return null;
   const buttons = deployment && <div className="together"><DeploymentButtons deployment={deployment} isDisabled={app.may_change === false} /></div>;
   if (deployment?.phase === "paused" && failure !== undefined) {
@@ -52,6 +54,7 @@ function Why({ app }: { app: AppPage }) {
     <Notice tone={app.status === "failing" || app.status === "unhealthy" ? "bad" : "busy"} title={isWhole ? <WithRuns text={why} /> : phase ?? title} action={buttons}>
       {!isWhole && why !== "" && <p><WithRuns text={why} /></p>}
       {detailsOf(app).map((text) => <p key={text}><WithRuns text={sentence(text)} /></p>)}
+      {traffic && <Evidence traffic={traffic} />}
     </Notice>
   );
 }
@@ -81,7 +84,7 @@ function Instances({ app, service }: { app: AppPage; service?: Service }) {
     return (
       <div className="card">
         <Empty title={isSuspended(app) ? "This app is suspended" : "No instance is running"}>
-          <p>{app.status === "suspended" && app.definition.everyHost === true ? "Resume it to start it on every matching host." : NEXT[app.status] ?? `The first one appears here as soon as ${awaitsJob ? "the jobs of its release have succeeded" : "a host has room for it"}.`}</p>
+          <p>{app.status === "suspended" && app.definition.everyHost === true ? "Resume it to start it on every matching host." : NEXT[app.status_now ?? app.status] ?? `The first one appears here as soon as ${awaitsJob ? "the jobs of its release have succeeded" : "a host has room for it"}.`}</p>
         </Empty>
       </div>
     );
@@ -135,11 +138,6 @@ function Live({ tasks }: { tasks: TaskRow[] }) {
   );
 }
 
-function AppEvents({ id }: { id: string }) {
-  const { history, ...shown } = useHistory(5, id);
-  return <Events events={history?.events ?? []} {...shown} />;
-}
-
 export function Crumbs({ id }: { id: string }) {
   const parts = groupOf(id).split("/").filter((part) => part !== "");
   return (
@@ -175,7 +173,10 @@ export function App({ id }: { id: string }) {
         <Empty title={`There is no app ${id}`}>
           <p>Somebody may have deleted it. <Link to="/apps">Show all apps</Link> or <Link to={`/create?id=${encodeURIComponent(id)}`}>create it</Link>.</p>
         </Empty>
-        <Volumes id={id} />
+        <div className="stack">
+          <Volumes id={id} />
+          <HistoryCard of={{ app: id }} limit={8} />
+        </div>
       </>
     ) : (
       <Notice tone="bad" title="The app cannot be shown."><p>{error.message}</p></Notice>
@@ -186,7 +187,7 @@ export function App({ id }: { id: string }) {
       <div className="top">
         <div>
           <Crumbs id={id} />
-          <h1>{nameOf(id)} <AppStatusMark status={app.status} /></h1>
+          <h1>{nameOf(id)} <AppStatusMark app={app} /></h1>
         </div>
         <span className="grow" />
         <Actions app={app} />
@@ -202,9 +203,10 @@ export function App({ id }: { id: string }) {
           {app.volumes !== undefined && <Volumes id={id} app={app} />}
           {/* Old failures of an app that runs again must not push its output down. */}
           {app.status === "failing" && <Failures failures={app.failures ?? []} isOpen={app.release_failure === undefined} />}
+          <StatsCard of={{ app: id }} />
           <Live tasks={app.tasks} />
           {app.status !== "failing" && <Failures failures={app.failures ?? []} isOpen={false} />}
-          <AppEvents id={id} />
+          <HistoryCard of={{ app: id }} limit={8} />
         </div>
         <div className="stack">
           {app.deployment && <section className="card pad"><h2>Deployment</h2><Steps deployment={app.deployment} /></section>}

@@ -10,7 +10,7 @@ import { Breakable, Fold, Status, type Tone } from "../../parts/basics";
 import { Changes } from "../../parts/changes";
 import { ChangeDialog } from "../../parts/dialog";
 import { WithRuns } from "../../parts/jobs";
-import { FailedInstance } from "../../parts/releases";
+import { Evidence, FailedInstance } from "../../parts/releases";
 import { differences, secretsBack, versionText } from "../../text/differences";
 import { exactMoment, moment, nameOf, sentence } from "../../text/format";
 import { othersIn } from "../../text/sentences";
@@ -80,8 +80,9 @@ export function Versions({ app }: { app: AppPage }) {
                 )}
               </div>
               <div className="why"><Breakable text={versionText(v, versions[versions.indexOf(v) + 1])} /></div>
+              {v.traffic && <Evidence traffic={v.traffic} />}
               {v.failure && <Fold title="Why it failed"><p className="why"><WithRuns text={sentence(v.failure.reason)} /></p><FailedInstance failure={v.failure} /></Fold>}
-              <div className="hint" title={exactMoment(v.version)}>{moment(v.version)}</div>
+              <div className="hint" title={exactMoment(v.version)}>{moment(v.version)}{v.author && `, by ${v.author}`}</div>
             </li>
           );
         })}

@@ -81,7 +81,7 @@ export function Actions({ app }: { app: AppPage }) {
   const more = isRefused ? [clone] : [
     clone,
     ...(app.instances > 0 && !isOnEveryHost ? [{ text: "Suspend", act: () => setQuestion("suspend") }] : []),
-    ...(app.status === "failing" || app.status === "waiting"
+    ...(["failing", "waiting"].includes(app.status_now ?? app.status)
       ? [{ text: "Try again now", act: () => void resetDelay(app.id).then(() => say("The next attempt starts now."), (e: Error) => say(e.message)) }]
       : []),
     { text: "Delete", isGrave: true, act: () => setQuestion("delete") },

@@ -34,7 +34,7 @@ function hasLabel(app: AppRow, wanted: string): boolean {
 function matches(app: AppRow, words: string[]): boolean {
   if (words.length === 0) return true;
   const labels = Object.entries(app.labels ?? {}).flat();
-  const text = [app.id, app.image, app.cmd, app.status, ...(app.containers ?? []), ...labels].join(" ").toLowerCase();
+  const text = [app.id, app.image, app.cmd, app.status, app.symptom, ...(app.containers ?? []), ...labels].join(" ").toLowerCase();
   return words.every((word) => text.includes(word));
 }
 

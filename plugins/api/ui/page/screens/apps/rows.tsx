@@ -84,12 +84,12 @@ export const AppLine = memo(function AppLine({ line, index, height, onLabel }: A
           </button>
         ))}
         <div className="narrow">
-          <AppStatusMark status={app.status} />
+          <AppStatusMark app={app} />
           <Why app={app} isNarrow />
         </div>
       </td>
       <td className="wide">
-        <AppStatusMark status={app.status} />
+        <AppStatusMark app={app} />
         <Why app={app} isNarrow={false} />
       </td>
       <td><Instances app={app} /></td>

@@ -87,6 +87,13 @@ function Release(given: FormProps) {
             {choice("promote", "Promote the canaries", [["auto", "after the watch"], ["manual", "by hand"]])}
             {choice("onFailure", "After a failure", [["rollback", "roll back"], ["pause", "pause"]])}
           </div>
+          <Choice label="If the answers get worse" value={member(p.definition, "release.traffic.action") ?? ""}
+            choices={[["", "fail with canaries, else warn"], ["fail", "fail"], ["warn", "warn"], ["off", "do not judge"]]}
+            onChange={(next) => p.onChange(withMember(p.definition, "release.traffic.action", next || undefined))} />
+          <div className="row two-fields">
+            <NumberField {...p} path="release.traffic.minRequests" label="Judge from" unit="requests" standard={20} />
+            <NumberField {...p} path="release.traffic.slowMs" label="Slow means over" unit="ms" />
+          </div>
         </>
       )}
     </>

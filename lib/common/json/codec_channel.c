@@ -1,26 +1,23 @@
-/* See channel.h. */
-#include "leader/channel.h"
+/* See codec_channel.h. */
+#include "common/json/codec_channel.h"
 
 #include "common/alloc.h"
 #include "common/http_wire.h"
 
-/* An agent sends a line at least every 10 seconds. */
-enum {
-    CHANNEL_SILENCE_MS = 60 * 1000,
-    CHANNEL_BYTES_MAX = 1024 * 1024,
-    ANSWER_LINE_MAX = 64 * 1024
-};
+enum { CHANNEL_BYTES_MAX = 1024 * 1024, ANSWER_LINE_MAX = 64 * 1024 };
 
-struct bk_channel {
+struct plug_channel {
     const struct mu_host *host;
     struct mu_stream *stream;
     struct mu_timer *timer;
     struct plug_answer answer;
-    bk_line_cb cb; /* NULL: it has had the last line */
+    plug_line_cb cb; /* NULL: it has had the last line */
     void *arg;
+    const char *unsupported;
+    uint64_t silence_ms;
 };
 
-static void deliver(struct bk_channel *c, json_t *line)
+static void deliver(struct plug_channel *c, json_t *line)
 {
     bool is_last = json_object_get(line, "ok") != NULL;
     if (c->cb != NULL && line != NULL) {
@@ -30,25 +27,25 @@ static void deliver(struct bk_channel *c, json_t *line)
     json_decref(line);
 }
 
-static void break_off(struct bk_channel *c, const char *what, const char *detail)
+static void break_off(struct plug_channel *c, const char *what, const char *detail)
 {
     mu_auto_free char *reason = mu_xasprintf("%s%.300s", what, detail);
-    deliver(c, json_pack("{s:b,s:o}", "ok", false, "reason", bk_string(reason)));
+    deliver(c, json_pack("{s:b,s:o}", "ok", false, "reason", plug_string(reason)));
 }
 
 static void on_channel_silent(void *arg)
 {
-    ((struct bk_channel *)arg)->timer = NULL;
-    break_off(arg, "the agent has not answered for a minute", "");
+    ((struct plug_channel *)arg)->timer = NULL;
+    break_off(arg, "the agent has not answered in time", "");
 }
 
 static void on_channel_data(void *arg, const char *data, size_t len)
 {
-    struct bk_channel *c = arg;
+    struct plug_channel *c = arg;
     struct mu_buf *body = &c->answer.body;
     enum plug_answer_step step = PLUG_ANSWER_HEAD;
     c->host->timer_cancel(c->host, c->timer);
-    c->timer = c->host->timer_start(c->host, CHANNEL_SILENCE_MS, on_channel_silent, c);
+    c->timer = c->host->timer_start(c->host, c->silence_ms, on_channel_silent, c);
     while (c->cb != NULL && step == PLUG_ANSWER_HEAD) {
         step = plug_answer_read(&c->answer, &data, &len);
     }
@@ -60,10 +57,9 @@ static void on_channel_data(void *arg, const char *data, size_t len)
         mu_buf_consume(body, line_len + 1);
     }
     if (c->answer.status == 404) {
-        break_off(c, "the agent cannot copy volumes: upgrade it, or remove --no-backups",
-                  "");
+        break_off(c, c->unsupported, "");
     } else if (step != PLUG_ANSWER_MORE) {
-        break_off(c, "the agent has not done the step: ",
+        break_off(c, "the agent has not done the work: ",
                   step == PLUG_ANSWER_INVALID ? c->answer.why : mu_buf_str(body));
     }
 }
@@ -71,32 +67,36 @@ static void on_channel_data(void *arg, const char *data, size_t len)
 static void on_channel_closed(void *arg, int status, const char *why)
 {
     (void)status;
-    ((struct bk_channel *)arg)->stream = NULL;
+    ((struct plug_channel *)arg)->stream = NULL;
     break_off(arg, "the connection to the agent has ended: ", why);
 }
 
-struct bk_channel *bk_channel_open(struct bk_env *env,
-                                   const char *agent_id,
-                                   const json_t *order,
-                                   bk_line_cb cb,
-                                   void *arg)
+struct plug_channel *plug_channel_open(const struct mu_host *host,
+                                       const struct mu_core *core,
+                                       const struct plug_order *order,
+                                       plug_line_cb cb,
+                                       void *arg)
 {
     static const struct mu_stream_events events = {.struct_size = sizeof(events),
                                                    .data = on_channel_data,
                                                    .closed = on_channel_closed};
-    struct bk_channel *c = MU_NEW(struct bk_channel);
+    struct plug_channel *c = MU_NEW(struct plug_channel);
     struct mu_error err;
-    *c = (struct bk_channel){.host = env->host, .cb = cb, .arg = arg};
-    if (env->core->agent_connect(env->core, agent_id, &events, c, &c->stream, &err) < 0) {
+    *c = (struct plug_channel){.host = host,
+                               .cb = cb,
+                               .arg = arg,
+                               .unsupported = order->unsupported,
+                               .silence_ms = order->silence_ms};
+    if (core->agent_connect(core, order->agent_id, &events, c, &c->stream, &err) < 0) {
         free(c);
         return NULL;
     }
     plug_answer_init(&c->answer, CHANNEL_BYTES_MAX);
-    c->timer = c->host->timer_start(c->host, CHANNEL_SILENCE_MS, on_channel_silent, c);
-    mu_auto_free char *body = json_dumps(order, JSON_COMPACT);
+    c->timer = c->host->timer_start(c->host, c->silence_ms, on_channel_silent, c);
+    mu_auto_free char *body = json_dumps(order->body, JSON_COMPACT);
     struct mu_buf request;
     mu_buf_init(&request, MU_HTTP_BODY_MAX);
-    plug_request_begin(&request, "POST", "/muster/volume-steps", "localhost");
+    plug_request_begin(&request, "POST", order->path, "localhost");
     plug_request_header(&request, "Content-Type", "application/json");
     plug_request_end(&request, body, strlen(body));
     /* After an error, closed() follows. */
@@ -105,7 +105,7 @@ struct bk_channel *bk_channel_open(struct bk_env *env,
     return c;
 }
 
-void bk_channel_close(struct bk_channel *c)
+void plug_channel_close(struct plug_channel *c)
 {
     if (c == NULL) {
         return;

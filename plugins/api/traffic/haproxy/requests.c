@@ -1,0 +1,197 @@
+/* See requests.h. */
+#include "requests.h"
+
+#include "answers.h"
+#include "common/alloc.h"
+
+/* management.txt, section 9.1. These columns never move. */
+enum request_column {
+    COLUMN_BACKEND = 0,
+    COLUMN_SERVER = 1,
+    COLUMN_ECON = 13,
+    COLUMN_ERESP = 14,
+    COLUMN_WRETR = 15,
+    COLUMN_WREDIS = 16,
+    COLUMN_2XX = 40,
+    COLUMN_5XX = 43,
+    COLUMN_OTHER = 44,
+    COLUMN_SRV_ABRT = 50,
+    COLUMN_COUNT
+};
+
+static uint64_t growth_of(uint64_t now, uint64_t *last)
+{
+    uint64_t growth = now > *last ? now - *last : 0;
+    *last += growth;
+    return growth;
+}
+
+/* Take up to `most` from the stock, and return how much that was. */
+static uint64_t draw(uint64_t *stock, uint64_t most)
+{
+    uint64_t drawn = *stock < most ? *stock : most;
+    *stock -= drawn;
+    return drawn;
+}
+
+void hap_requests_notice(struct hap_pool *p, uint64_t sessions, uint64_t open)
+{
+    p->tally.is_due |= growth_of(sessions, &p->tally.sessions) > 0 || p->tally.was_open;
+    p->tally.was_open = open > 0;
+}
+
+void hap_requests_ask(const struct hap_model *m, bool of_releases, struct mu_buf *out)
+{
+    /* The notes are read until they have expired, because they then begin at zero. */
+    if (!of_releases && m->notes.count > 0) {
+        (void)mu_buf_puts(out, HAP_NOTES_COMMAND "\n");
+    }
+    mu_map_foreach (e, &m->backends) {
+        const struct hap_pool *p = e->value;
+        if (p->live_kind != HAP_TCP &&
+            (of_releases ? p->service != NULL && p->service->has_release
+                         : p->tally.is_due)) {
+            (void)mu_buf_printf(out, "%sshow stat %s 6 -1\n",
+                                out->len == 0 ? HAP_NOTES_COMMAND "\n" : "", e->key);
+        }
+    }
+}
+
+/* ---- the stick table ---- */
+
+/* The key is BACKEND for stalled uploads, or BACKEND/SERVER/ and "slow" or a status. */
+static void add_note(const struct hap_model *m, char *key, uint64_t count)
+{
+    char *f[3];
+    size_t parts = hap_split(key, '/', f, 3);
+    struct hap_pool *p = mu_map_get(&m->backends, key);
+    struct hap_server *s = p != NULL && parts == 3 ? mu_map_get(&p->servers, f[1]) : NULL;
+    if (p != NULL && parts == 1) {
+        p->tally.stalled += count;
+    } else if (s != NULL) {
+        *(strcmp(f[2], "slow") == 0  ? &s->tally.slow
+          : strcmp(f[2], "101") == 0 ? &s->tally.upgrades
+                                     : &s->tally.unsupported) += count;
+    }
+}
+
+/* A line is "0x55d0: key=b1/10.0.0.1:80/slow use=0 exp=59748 gpc0=1". */
+static void take_notes(struct hap_model *m, char *answer)
+{
+    struct mu_map notes = {0};
+    for (char *line; (line = hap_next_line(&answer)) != NULL;) {
+        char *key = strstr(line, " key=");
+        const char *value = strstr(line, " gpc0=");
+        if (key == NULL || value == NULL) {
+            continue;
+        }
+        uint64_t now = hap_number(value + strlen(" gpc0="));
+        key += strlen(" key=");
+        key[strcspn(key, " ")] = '\0';
+        uint64_t *last = mu_map_remove(&m->notes, key);
+        last = last != NULL ? last : PLUG_NEW(uint64_t);
+        uint64_t growth = now >= *last ? now - *last : now; /* or it had expired */
+        *last = now;
+        free(mu_map_put(&notes, key, last));
+        add_note(m, key, m->drops_counts ? 0 : growth);
+    }
+    hap_drop_notes(m);
+    m->notes = notes;
+}
+
+/* ---- the counters ---- */
+
+static void report_count(const struct hap_model *m, struct svc_line line)
+{
+    if (line.requests > 0 && !m->drops_counts && m->counted != NULL) {
+        line.type = SVC_LINE_REQUESTS;
+        m->counted(m->counted_arg, &line);
+    }
+}
+
+/* A request counts when its outcome is known. The number of sessions would also have
+ * those that still wait, and those that the client has given up. */
+static void count_server(const struct hap_model *m, struct hap_server *s, char *const *f)
+{
+    struct hap_server_tally *t = &s->tally;
+    uint64_t answers = 0;
+    for (size_t i = COLUMN_2XX; i <= COLUMN_OTHER; i++) {
+        answers += hap_number(f[i]);
+    }
+    answers = growth_of(answers, &t->answers);
+    uint64_t errors =
+        growth_of(hap_number(f[COLUMN_5XX]) + hap_number(f[COLUMN_OTHER]), &t->errors);
+    errors -= draw(&t->unsupported, errors);
+
+    /* eresp includes the breaks after a good head. A client can cause those. */
+    uint64_t broken = hap_number(f[COLUMN_ERESP]);
+    (void)draw(&broken, hap_number(f[COLUMN_SRV_ABRT]));
+    broken = growth_of(broken, &t->broken);
+    broken -= draw(&s->pool->tally.stalled, broken);
+
+    /* A refusal raises one of these two, and a hang-up raises both. */
+    uint64_t retried = growth_of(hap_number(f[COLUMN_WRETR]), &t->retried);
+    uint64_t moved = growth_of(hap_number(f[COLUMN_WREDIS]), &t->moved);
+    uint64_t refused = growth_of(hap_number(f[COLUMN_ECON]), &t->refused);
+    s->pool->tally.refused += refused;
+
+    uint64_t failed = broken + refused + (retried > moved ? retried : moved);
+    const struct svc_line line = {.id = s->instance_id,
+                                  .agent_id = s->agent_id,
+                                  .requests =
+                                      answers + failed + draw(&t->upgrades, UINT64_MAX),
+                                  .bad = errors + failed,
+                                  .slow = draw(&t->slow, answers)};
+    if (s->instance_id != NULL && !t->is_mixed) {
+        report_count(m, line);
+    }
+    t->is_mixed = false;
+}
+
+/* The backend's line follows those of its servers. Its econ has theirs, and the requests
+ * that found no server. */
+static void count_unserved(const struct hap_model *m, struct hap_pool *p, char *const *f)
+{
+    uint64_t count = growth_of(hap_number(f[COLUMN_ECON]), &p->tally.unconnected);
+    count -= draw(&p->tally.refused, count);
+    p->tally.stalled = 0;
+    p->tally.is_due = false;
+    if (p->service != NULL) {
+        report_count(m, (struct svc_line){.service_id = p->service->id,
+                                          .requests = count,
+                                          .bad = count});
+    }
+}
+
+void hap_requests_take(struct hap_model *m, char *answer)
+{
+    if (strncmp(answer, "# table:", strlen("# table:")) == 0) {
+        take_notes(m, answer);
+        return;
+    }
+    for (char *line; (line = hap_next_line(&answer)) != NULL;) {
+        char *f[COLUMN_COUNT];
+        struct hap_pool *p = hap_split(line, ',', f, COLUMN_COUNT) == COLUMN_COUNT
+                                 ? mu_map_get(&m->backends, f[COLUMN_BACKEND])
+                                 : NULL;
+        struct hap_server *s =
+            p != NULL ? mu_map_get(&p->servers, f[COLUMN_SERVER]) : NULL;
+        if (s != NULL) {
+            count_server(m, s, f);
+        } else if (p != NULL && strcmp(f[COLUMN_SERVER], "BACKEND") == 0) {
+            count_unserved(m, p, f);
+        }
+    }
+}
+
+void hap_requests_reset(struct hap_model *m)
+{
+    hap_drop_notes(m);
+    mu_map_foreach (e, &m->pools) {
+        struct hap_pool *p = e->value;
+        p->tally = (struct hap_pool_tally){0};
+        mu_map_foreach (s, &p->servers) {
+            ((struct hap_server *)s->value)->tally = (struct hap_server_tally){0};
+        }
+    }
+}

@@ -1,0 +1,66 @@
+/* The graphs of an app or a host. Their range is part of the page's address. */
+import { type ComponentProps, useMemo } from "react";
+import { statsUrl, type Subject } from "../data/history";
+import { useKeptAnswer } from "../data/store";
+import type { Stats } from "../data/types";
+import { go, usePlace } from "../router";
+import { count, size, whole } from "../text/format";
+import { type Curve, dayAndClock, rate } from "../text/graphs";
+import { Fold } from "./basics";
+import { Graph } from "./graph";
+
+const RANGES: [key: string, words: string, hours: number][] = [["1h", "1 hour", 1], ["6h", "6 hours", 6], ["1d", "1 day", 24], ["7d", "7 days", 168], ["30d", "30 days", 720]];
+
+function graphsOf({ from_ms, step_ms, series, totals, releases }: Stats) {
+  const times = series.cpus.map((_, n) => from_ms + n * step_ms);
+  const counted = (title: string, name: keyof Stats["totals"], tone?: Curve["tone"]) => ({
+    title, unit: "/s", curve: { times, releases, tone, values: series[name], text: rate },
+    summary: `${whole(totals[name])} in all${name === "requests" || totals[name] === 0 ? "" : `, ${rate((100 * totals[name]) / totals.requests)} %`}`,
+  });
+  const used = (title: string, values: Curve["values"], text: Curve["text"], unit: string) => ({
+    title, unit, curve: { times, releases, values, text, isSize: text === size },
+    summary: `at most ${text(Math.max(...values.map((v) => v ?? 0)))}${unit}`,
+  });
+  return [
+    totals.requests > 0 ? [counted("Requests", "requests"), counted("Errors", "errors", "bad"), counted("Slow answers", "slow", "busy")] : [],
+    [used("CPU", series.cpus, rate, " cores"), used("Memory", series.mem.map((mib) => (mib === null ? null : mib * 2 ** 20)), size, "")],
+  ].map((row: ComponentProps<typeof Graph>[]) => row.filter(({ curve }) => curve.values.some((v) => v !== null)));
+}
+
+function Measured({ stats }: { stats: Stats }) {
+  const rows = useMemo(() => graphsOf(stats), [stats]);
+  if (rows.flat().length === 0) return <p className="muted">Nothing was measured in this time.</p>;
+  return (
+    <>
+      {rows.map((row, n) => <div key={n} className="graphs">{row.map((graph) => <Graph key={graph.title} {...graph} />)}</div>)}
+      <p className="hint">{rows[0].length > 0 ? "The curves of requests are per second." : "No requests have passed through Muster's proxies."} Shaded times were not measured.</p>
+      {stats.releases.length > 0 && (
+        <Fold title={`Dashed lines mark ${count(stats.releases.length, "release")}`}>
+          <ul className="why">
+            {stats.releases.map((r, n) => <li key={n}>{dayAndClock(r.at_ms)}: {r.app}, version {r.number}{r.user && `, by ${r.user}`}{r.failed && ", failed"}</li>)}
+          </ul>
+        </Fold>
+      )}
+    </>
+  );
+}
+
+export function StatsCard({ of }: { of: Subject }) {
+  const { path, query } = usePlace();
+  const [chosen, , hours] = RANGES.find(([key]) => key === query.get("range")) ?? RANGES[0];
+  const { data, error } = useKeptAnswer<Stats>(statsUrl(of, hours * 3_600_000));
+  if (error?.status === 404) return <p className="hint">There are no graphs, because the leading master runs with <code>--no-history</code> or is too old.</p>;
+  return (
+    <section className="card pad stats">
+      <div className="over">
+        <h2>Graphs</h2>
+        <div role="group" aria-label="Range">
+          {RANGES.map(([key, words]) => (
+            <button key={key} type="button" className={key === chosen ? "chip on" : "chip"} aria-label={words} aria-pressed={key === chosen} onClick={() => go(`${encodeURI(path)}?range=${key}`, true)}>{key}</button>
+          ))}
+        </div>
+      </div>
+      {error ? <p className="muted">{error.message}</p> : data && <Measured stats={data} />}
+    </section>
+  );
+}

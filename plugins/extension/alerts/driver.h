@@ -1,0 +1,63 @@
+/* Connects the book to the world on the leader: surveys, the store, and the program that
+ * sends a message. Loop thread. */
+#ifndef ALERTS_DRIVER_H
+#define ALERTS_DRIVER_H
+
+#include <muster/store.h>
+
+#include "codec.h"
+#include "common/jobs.h"
+#include "common/sealing.h"
+
+struct al_answer { /* it waits until its change is stored */
+    struct mu_http_exchange *x;
+    json_t *body;
+    uint64_t version;
+};
+
+struct alerts {
+    const struct mu_host *host;
+    const struct mu_core *core;
+    struct al_rules rules;
+    uint64_t interval_ms, timeout_ms;
+    struct plug_jobs jobs;
+    struct plug_to_leader to_leader;
+    /* Each table is NULL if its plugin is off. */
+    const struct mu_store_calls *calls;
+    const struct plug_sealing_calls *sealing;
+    const struct mu_finding_calls *findings;
+    struct mu_store *store;
+    void *sealer, *finder;
+    char *cluster;
+
+    bool is_loaded, is_surveying;
+    struct al_book book;
+    struct mu_timer *timer;
+    uint64_t committing; /* the version under way; 0: none */
+    uint64_t survey_ms, reseal_ms;
+    struct mu_error store_failure;
+    MU_VEC(struct al_answer) answers;
+    struct al_line {
+        struct al_sending *message, *test;
+        char *failure; /* of the last message; NULL: none */
+        int64_t sent_wall_ms;
+    } lines[AL_RECEIVERS_MAX];
+};
+
+/* The callbacks of the store. */
+void al_on_loaded(void *arg, bool is_restored);
+void al_on_lost(void *arg);
+
+/* Return the book with the present time. After a change, call al_settle(). */
+struct al_book *al_book_now(struct alerts *a);
+void al_settle(struct alerts *a);
+
+/* Seal the secret settings of a receiver. The caller frees the result. NULL: an error. */
+char *
+al_seal(struct alerts *a, const char *name, const char *value, struct mu_error *err);
+/* Send a test, and answer x with the outcome. */
+void al_test(struct alerts *a, unsigned slot, struct mu_http_exchange *x);
+/* End what is being sent to this receiver, and forget its failure. */
+void al_hang_up(struct alerts *a, unsigned slot);
+
+#endif

@@ -1,0 +1,249 @@
+/* See copies.h. One fetch has three steps: read the cursor, ask the peer, and store the
+ * page. After any failure, the next fetch begins with the stored cursor. */
+#include "copies.h"
+
+#include <inttypes.h>
+
+#include "base/parse.h"
+#include "common/alloc.h"
+#include "common/hops.h"
+#include "common/texts.h"
+
+#define ROWS_PATH "/muster/history-rows"
+#define TROUBLE_HEADER "X-Muster-History-Fault"
+
+enum { TICK_MS = 2000, SELDOM_MS = 20000, PAGE_MAX = 64 << 20 };
+
+struct hst_peer {
+    struct hst_peer *next;
+    struct hst *h;
+    char *address, *ip, *trouble;
+    struct mu_http_call *call;
+    uint64_t due_ms;
+    bool is_listed, is_busy, has_refused;
+};
+
+static void on_cursor(void *arg, json_t *out);
+
+static void fetch_rows(struct hst_peer *p)
+{
+    p->is_busy = true;
+    hst_submit(&p->h->worker, hst_db_cursor,
+               json_pack("{s:o}", "peer", plug_string(p->address)), on_cursor, p);
+}
+
+static void on_imported(void *arg, json_t *out)
+{
+    struct hst_peer *p = arg;
+    p->is_busy = false;
+    if (plug_number(out, "has_more")) {
+        fetch_rows(p);
+    }
+}
+
+static void on_page(void *arg, const struct mu_http_answer *a)
+{
+    struct hst_peer *p = arg;
+    const struct mu_host *host = p->h->host;
+    bool has_refused = a->status == 401 || a->status == 403;
+    if (has_refused && !p->has_refused) {
+        host->log(host, MU_WARN,
+                  "cannot copy the history: check --credential, --authenticate_agents "
+                  "and --acls",
+                  "master=%s status=%d", p->address, a->status);
+    }
+    p->has_refused = has_refused;
+    p->call = NULL;
+    p->is_busy = a->status == 200;
+    mu_text_set(&p->trouble,
+                mu_http_header_get(a->headers, a->header_count, TROUBLE_HEADER));
+    if (a->status == 200) {
+        hst_submit(&p->h->worker, hst_db_import,
+                   json_pack("{s:o,s:o}", "peer", plug_string(p->address), "page",
+                             json_stringn_nocheck(a->body, a->body_len)),
+                   on_imported, p);
+    } else if (a->status > 0 && a->status < 500) {
+        p->due_ms = host->now_ms(host) + SELDOM_MS; /* an older master lacks the route */
+    }
+    plug_jobs_end(&p->h->worker.jobs);
+}
+
+static void on_cursor(void *arg, json_t *out)
+{
+    struct hst_peer *p = arg;
+    struct hst *h = p->h;
+    mu_auto_free char *url =
+        plug_format("http://%s" ROWS_PATH "?file=%" PRId64 "&after=%" PRId64, p->address,
+                    plug_number(out, "file"), plug_number(out, "after"));
+    const struct mu_http_ask ask = {.struct_size = sizeof(ask),
+                                    .method = "GET",
+                                    .url = url,
+                                    .timeout_ms = HST_HANG_MS + SELDOM_MS,
+                                    .max_body = PAGE_MAX,
+                                    .on_done = on_page,
+                                    .arg = p,
+                                    .bits = MU_HTTP_TO_MEMBER | MU_HTTP_AS_MEMBER};
+    p->is_busy = out != NULL && h->is_started &&
+                 h->host->http_request(h->host, &ask, &p->call, NULL) == 0;
+    if (p->is_busy) {
+        plug_jobs_begin(&h->worker.jobs);
+    }
+}
+
+static void on_member(void *arg, const void *data)
+{
+    struct hst *h = arg;
+    const struct mu_member_row *row = data;
+    const struct mu_member *m = row->member;
+    const char *ip = m->ip != NULL && m->ip[0] != '\0' ? m->ip : m->hostname;
+    if (ip == NULL || row->state == MU_MEMBER_AWAY ||
+        (h->is_leading && row->state == MU_MEMBER_LEADS)) {
+        return;
+    }
+    mu_auto_free char *address =
+        plug_format(strchr(ip, ':') != NULL ? "[%s]:%u" : "%s:%u", ip, m->port);
+    if (plug_same_text(address, h->host->master_address(h->host))) {
+        return;
+    }
+    struct hst_peer *p = h->peers;
+    while (p != NULL && strcmp(p->address, address) != 0) {
+        p = p->next;
+    }
+    if (p == NULL) {
+        p = PLUG_NEW(struct hst_peer);
+        *p = (struct hst_peer){.next = h->peers,
+                               .h = h,
+                               .address = mu_steal(&address),
+                               .ip = mu_xstrdup(ip)};
+        h->peers = p;
+    }
+    uint64_t now_ms = h->host->now_ms(h->host);
+    p->is_listed = true;
+    if (!p->is_busy && now_ms >= p->due_ms &&
+        (h->is_leading || row->state == MU_MEMBER_LEADS)) {
+        p->due_ms = h->is_leading ? now_ms + SELDOM_MS : 0;
+        fetch_rows(p);
+    }
+}
+
+static void on_copy_timer(void *arg)
+{
+    struct hst *h = arg;
+    for (struct hst_peer *p = h->peers; p != NULL; p = p->next) {
+        p->due_ms = p->is_listed ? p->due_ms : 0;
+        p->is_listed = false;
+    }
+    (void)h->core->query(h->core, MU_Q_MASTERS, NULL, on_member, h);
+    h->copy_timer = h->host->timer_start(h->host, TICK_MS, on_copy_timer, h);
+}
+
+void hst_copies_reset(struct hst *h)
+{
+    h->host->timer_cancel(h->host, h->copy_timer);
+    h->copy_timer =
+        h->is_started ? h->host->timer_start(h->host, 0, on_copy_timer, h) : NULL;
+    for (struct hst_peer *p = h->peers; p != NULL; p = p->next) {
+        p->due_ms = 0;
+        if (p->call != NULL) {
+            h->host->http_cancel(mu_steal(&p->call));
+        }
+    }
+}
+
+void hst_copies_release(struct hst *h)
+{
+    for (struct hst_peer *p; (p = h->peers) != NULL; free(p)) {
+        h->peers = p->next;
+        free(p->address);
+        free(p->ip);
+        free(p->trouble);
+    }
+}
+
+void hst_copies_problems(const struct hst *h, mu_problem_cb cb, void *arg)
+{
+    for (const struct hst_peer *p = h->peers; p != NULL; p = p->next) {
+        if (p->is_listed && p->trouble != NULL) {
+            mu_auto_free char *text =
+                plug_format("the history of the master %s %s", p->address, p->trouble);
+            cb(arg, text, false);
+        }
+    }
+}
+
+/* ---- the other side ---- */
+
+struct visit {
+    struct hst *h;
+    struct mu_http_exchange *x;
+};
+
+static void on_exported(void *arg, json_t *out)
+{
+    mu_auto_free struct visit *v = arg;
+    const char *page = plug_text(out, "page"), *trouble = v->h->worker.trouble;
+    const struct mu_http_header headers[] = {{"Content-Type", "application/json"},
+                                             {TROUBLE_HEADER, trouble}};
+    v->h->host->http_reply(v->x, out != NULL ? 200 : 503, headers,
+                           trouble[0] != '\0' ? 2 : 1, page, strlen(page));
+}
+
+static void note_closed(void *arg, const void *row)
+{
+    const struct mu_flag_row *f = row;
+    *(bool *)arg |= strcmp(f->name, "http_credentials") == 0 ||
+                    (strcmp(f->name, "authenticate_http_readonly") == 0 &&
+                     strcmp(f->value, "false") != 0);
+}
+
+/* Without --authenticate_agents, the core lets everybody use the routes of masters. That
+ * must not be a way around the readers' sign-in. */
+static bool is_stranger(const struct hst *h, const struct mu_http_request *req)
+{
+    char ip[64];
+    bool is_closed = false, is_known = req->principal != NULL;
+    plug_hops_peer_ip(req->peer, ip, sizeof(ip));
+    for (const struct hst_peer *p = h->peers; p != NULL; p = p->next) {
+        is_known = is_known || (p->is_listed && strcmp(p->ip, ip) == 0);
+    }
+    return !is_known &&
+           h->core->query(h->core, MU_Q_FLAGS, NULL, note_closed, &is_closed) > 0 &&
+           is_closed;
+}
+
+static void
+on_rows(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    static const char *const names[] = {"file", "after"};
+    const struct visit v = {arg, x};
+    if (!v.h->is_started) {
+        plug_refuse(v.h->host, x, 503, "This master is stopping.");
+        return;
+    }
+    if (is_stranger(v.h, req)) {
+        plug_refuse(v.h->host, x, 403, "This route serves only the other masters.");
+        return;
+    }
+    json_t *in = json_object();
+    for (size_t i = 0; i < MU_COUNT_OF(names); i++) {
+        char text[24];
+        int64_t number;
+        if (mu_http_query_get(req->query, names[i], 0, text, sizeof(text)) > 0 &&
+            mu_parse_i64(text, &number, NULL) == 0) {
+            json_object_set_new(in, names[i], json_integer(number));
+        }
+    }
+    hst_submit(&v.h->worker, hst_db_export, in, on_exported, plug_copy(&v, sizeof(v)));
+}
+
+int hst_copies_start(struct hst *h, struct mu_error *err)
+{
+    const struct mu_http_route route = {.struct_size = sizeof(route),
+                                        .action = MU_ACTION_REGISTER_MASTERS,
+                                        .listener = "master",
+                                        .method = "GET",
+                                        .pattern = ROWS_PATH,
+                                        .handler = on_rows,
+                                        .arg = h};
+    return h->host->http_serve(h->host, &route, err);
+}

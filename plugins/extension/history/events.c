@@ -1,0 +1,271 @@
+/* See events.h. */
+#include "events.h"
+
+#include <fnmatch.h>
+#include <strings.h>
+
+#include "common/alloc.h"
+#include "common/app_executor.h"
+#include "common/app_of_task.h"
+#include "definitions/changes/hiding.h"
+
+enum { VALUE_MIN = 4, BODY_MAX = 16 * 1024 };
+
+/* ---- ended tasks ---- */
+
+/* An error of a launch may quote the definition. Short values stay, or a variable with
+ * the value 1 would hide an exit status. */
+static void hide_values(char *text, const struct mu_pairs *env)
+{
+    for (size_t i = 0; i < env->count; i++) {
+        size_t len = strlen(env->v[i].value);
+        for (char *at = text; len >= VALUE_MIN && (at = strstr(at, env->v[i].value));
+             at += len) {
+            memset(at, '*', len);
+        }
+    }
+}
+
+static void
+record_end(struct hst *h, struct hst_entry *e, uint32_t state, const char *message)
+{
+    struct plug_task_name name;
+    mu_auto_free char *reason = mrt_text_hidden(message);
+    size_t len = strlen(reason);
+    while (len > 0 && strchr(". \n", reason[len - 1]) != NULL) {
+        reason[--len] = '\0';
+    }
+    e->kind = "task";
+    e->key = e->task;
+    e->state = mu_task_state_name(state);
+    e->is_bad = e->is_bad || (state != MU_TASK_KILLED && state != MU_TASK_FINISHED);
+    hst_record(&h->worker, e, "%s %s on %s%s%s.", plug_task_name(e->task, &name),
+               state == MU_TASK_KILLED                             ? "was stopped"
+               : state == MU_TASK_FINISHED                         ? "has finished"
+               : state == MU_TASK_FAILED || state == MU_TASK_ERROR ? "has failed"
+                                                                   : "was lost",
+               e->host != NULL ? e->host : "its host", len > 0 ? ": " : "", reason);
+}
+
+void hst_task_event(struct hst *h, const struct mu_event *ev)
+{
+    const struct mu_app_task_row *t = ev->task;
+    bool is_unhealthy = ev->type == MU_EV_HEALTH_KILL;
+    if (!is_unhealthy &&
+        (ev->type != MU_EV_STATUS_UPDATE || !mu_task_state_is_terminal(t->state))) {
+        return;
+    }
+    struct hst_entry e = {.app = t->app_id,
+                          .host = t->host,
+                          .task = t->id,
+                          .at_ms = ev->wall_ms,
+                          .version_ms = t->version_ms,
+                          .is_bad = is_unhealthy || ev->has_crashed};
+    /* A check or a custom executor may print a secret, so their words are left out. */
+    if (is_unhealthy) {
+        record_end(h, &e, MU_TASK_KILLED, "it has failed its health check");
+        return;
+    }
+    mu_auto_free char *message =
+        mu_xstrdup(plug_app_has_executor(t->app) ? "" : ev->text);
+    hide_values(message, &t->app->env);
+    for (size_t i = 0; t->app->pod != NULL && i < t->app->pod->container_count; i++) {
+        hide_values(message, &t->app->pod->containers[i].command.env);
+    }
+    record_end(h, &e, t->state, message);
+}
+
+static void keep_info(void *arg, const void *row)
+{
+    const struct mu_task_info **info = arg;
+    mu_task_info_unref(*info);
+    *info = mu_task_info_ref(((const struct mu_task_row *)row)->info);
+}
+
+static void record_run(struct hst *h, const struct mu_task_status *s)
+{
+    struct plug_app_id path;
+    const struct mu_task_info *info = NULL;
+    mu_auto_free char *key = plug_format(MU_KEY_OF_TASK "%s", s->task_id.s);
+    (void)h->core->query(h->core, MU_Q_TASKS, key, keep_info, &info);
+    struct hst_entry e = {.task = s->task_id.s, .host = hst_host_of(h, s->agent_id.s)};
+    mu_auto_free char *message = mu_xstrdup(info != NULL ? s->message : s->reason);
+    e.app = plug_app_of_task(e.task, &path) ? path.s : NULL;
+    if (info != NULL) {
+        hide_values(message, &info->command.env);
+        e.model = plug_like_of_task(info);
+    }
+    record_end(h, &e, s->state, message);
+    mu_task_info_unref(info);
+}
+
+/* ---- hosts ---- */
+
+static void keep_agent(void *arg, const void *row)
+{
+    const struct mu_agent_row *a = row;
+    *(json_t **)arg = json_pack("{s:o,s:s,s:i}", "name",
+                                plug_string(a->hostname != NULL ? a->hostname : a->id),
+                                "state", a->connected ? "connected" : "disconnected",
+                                "routes", a->routes_traffic);
+}
+
+void hst_on_agent(void *arg, const char *agent_id)
+{
+    struct hst *h = arg;
+    json_auto_t *now = NULL;
+    if (!h->is_leading) {
+        return;
+    }
+    if (h->core->query(h->core, MU_Q_AGENTS, agent_id, keep_agent, &now) <= 0 &&
+        h->core->query(h->core, MU_Q_UNREACHABLE_AGENTS, agent_id, keep_agent, &now) >
+            0) {
+        json_object_set_new(now, "state", json_string("unreachable"));
+    }
+    const json_t *before = json_object_get(h->hosts, agent_id);
+    struct hst_entry e = {.kind = "host",
+                          .host = plug_text(now != NULL ? now : before, "name"),
+                          .state = now != NULL ? plug_text(now, "state") : "gone"};
+    /* An agent that has not found the new leader yet has not gone away. */
+    bool is_news = before != NULL ? strcmp(plug_text(before, "state"), e.state) != 0
+                                  : now != NULL && strcmp(e.state, "disconnected") != 0;
+    e.is_bad = now != NULL && strcmp(e.state, "connected") != 0;
+    if (is_news) {
+        hst_record(&h->worker, &e, "The host %s is %s.", e.host, e.state);
+    }
+    h->proxy_count += plug_number(now, "routes") - plug_number(before, "routes");
+    if (now != NULL) {
+        json_object_set(h->hosts, agent_id, now);
+    } else {
+        json_object_del(h->hosts, agent_id);
+    }
+}
+
+/* ---- requests ---- */
+
+enum subject { OF_CLUSTER, OF_APP, OF_AGENT, OF_TASK, OF_TASKS, HAS_DRY_RUN };
+
+/* The first row that matches counts. The part of the path at the first '*' stands between
+ * the two texts. A row without texts changes nothing, or has a better source. */
+static const struct wording {
+    const char *method, *path, *before, *after;
+    enum subject subject;
+} wordings[] = {
+    {"DELETE", "/v2/apps/*/tasks", "Tasks of ", " were killed", OF_APP},
+    {"DELETE", "/v2/apps/*/tasks/*", "A task of ", " was killed", OF_APP},
+    {"DELETE", "/v2/pods/*::instances*", "Instances of ", " were killed", OF_APP},
+    {"POST", "/v2/tasks/delete", "Many tasks", " were killed", OF_TASKS},
+    {"DELETE", "/v2/queue/*/delay", "The launch delay of ", " was reset", OF_APP},
+    {"DELETE", "/v2/deployments/*", "The deployment ", " was cancelled", OF_CLUSTER},
+    {"POST", "/muster/deployments/*/promote", "The deployment ", " was promoted",
+     OF_CLUSTER},
+    {"PUT", "/muster/secrets/*", "The secret ", " was set", HAS_DRY_RUN},
+    {"DELETE", "/muster/secrets/*", "The secret ", " was deleted", OF_CLUSTER},
+    {"POST", "/muster/rebalance", "Rebalancing", " was begun", HAS_DRY_RUN},
+    {"POST", "/muster/nodes/*/vacate", "The host ", " was told to vacate", OF_AGENT},
+    {"POST", "/muster/nodes/*/reboot", "The host ", " was told to reboot", OF_AGENT},
+    {"*", "/muster/tasks/*/exec", "A command in ", " was asked for", OF_TASK},
+    {"GET", "/ui/exec/*", "A terminal in ", " was asked for", OF_TASK},
+    {.method = "*", .path = "/v[12]/@(apps|groups|pods|jobs)*"},
+    {.method = "*", .path = "/@(v0/scheduled-jobs|ui/|muster/jobs|muster/images/)*"},
+    {.method = "*", .path = "/muster/@(apply|image-facts|network/check)"},
+    {.method = "@(GET|OPTIONS)", .path = "*"},
+};
+
+static bool has_flag(const struct mu_http_request *r, const char *name)
+{
+    char value[8];
+    int len = mu_http_query_get(r->query, name, 0, value, sizeof(value));
+    return len == 0 ||
+           (len > 0 && (strcasecmp(value, "true") == 0 || strcmp(value, "1") == 0));
+}
+
+static void record_worded(struct hst *h,
+                          const struct mu_http_request *r,
+                          const struct wording *w,
+                          const char *name)
+{
+    struct plug_app_id app;
+    struct plug_task_name task;
+    struct hst_entry e = {.kind = "change", .user = r->principal};
+    mu_auto_free char *id = plug_format("/%s", name + strspn(name, "/"));
+    if (w->subject == OF_APP) {
+        name = e.app = id;
+    } else if (w->subject == OF_AGENT && hst_host_of(h, name) != NULL) {
+        name = e.host = hst_host_of(h, name);
+    } else if (w->subject == OF_TASK && plug_app_of_task(name, &app)) {
+        /* A request may name tasks of other people, which the handler has ignored. */
+        e.app =
+            h->host->may(h->host, e.user, MU_ACTION_CHANGE_APPS, app.s) ? app.s : NULL;
+        name = plug_task_name(name, &task);
+    }
+    hst_record(&h->worker, &e, "%s%s%s%s.", w->before, name, w->after,
+               has_flag(r, "wipe") ? ", with wipe" : "");
+}
+
+/* The query and the body may hold secrets, so an entry has neither. */
+static void record_request(struct hst *h, const struct mu_http_request *r)
+{
+    static const struct wording kill = {
+        .before = "The task ", .after = " was killed", .subject = OF_TASK};
+    char path[2 * MU_APP_ID_MAX + MU_ID_MAX];
+    if (mu_http_decode(r->path, strlen(r->path), false, path, sizeof(path)) < 0) {
+        path[0] = '\0';
+    }
+    for (size_t len = strlen(path); len > 0 && path[len - 1] == '/';) {
+        path[--len] = '\0';
+    }
+    for (const struct wording *w = wordings; w < wordings + MU_COUNT_OF(wordings); w++) {
+        if (fnmatch(w->method, r->method, FNM_EXTMATCH) != 0 ||
+            fnmatch(w->path, path, FNM_EXTMATCH) != 0) {
+            continue;
+        }
+        if (w->before == NULL || (w->subject == HAS_DRY_RUN && has_flag(r, "dryRun"))) {
+            return;
+        }
+        json_auto_t *body = w->subject == OF_TASKS && r->body_len < BODY_MAX
+                                ? json_loadb(r->body, r->body_len, 0, NULL)
+                                : NULL;
+        size_t i, star = strcspn(w->path, "*"), end = star;
+        const json_t *id;
+        json_array_foreach (json_object_get(body, "ids"), i, id) {
+            record_worded(h, r, &kill, json_is_string(id) ? json_string_value(id) : "");
+        }
+        while (path[end] != '\0' && fnmatch(w->path + star + 1, path + end, 0) != 0) {
+            end++;
+        }
+        path[end] = '\0';
+        if (body == NULL) {
+            record_worded(h, r, w, path + star);
+        }
+        return;
+    }
+    hst_record(&h->worker, &(struct hst_entry){.kind = "change", .user = r->principal},
+               "The request %s %.500s was accepted.", r->method, r->path);
+}
+
+void hst_on_notice(void *arg, const struct mu_notice *n)
+{
+    struct hst *h = arg;
+    bool has_details = MU_HAS(struct mu_notice, n, ended);
+    if (has_details && n->request != NULL) {
+        /* A standby only passes the request on. */
+        if (h->is_leading && strcmp(n->request->listener, "agent") != 0) {
+            record_request(h, n->request);
+        }
+    } else if (h->is_started && has_details && n->ended != NULL) {
+        record_run(h, n->ended);
+    } else if (h->is_started) {
+        const char *agent = has_details ? n->agent_id : NULL;
+        const struct hst_entry e = {.kind = n->kind,
+                                    .app = n->app_id,
+                                    .user = n->principal,
+                                    .host = hst_host_of(h, agent),
+                                    .is_bad = n->is_urgent};
+        mu_auto_free char *where =
+            agent != NULL
+                ? plug_format(" The host is %s.", e.host != NULL ? e.host : agent)
+                : NULL;
+        hst_record(&h->worker, &e, "%s%s", n->text, where != NULL ? where : "");
+    }
+}

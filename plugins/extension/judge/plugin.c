@@ -1,0 +1,475 @@
+/* The extension `judge`: keeps a trial for each app whose instances are replaced, and
+ * gives the verdicts of rule.h to the scheduler. See README.md. */
+#include <muster/kind/extension.h>
+#include <muster/notices.h>
+#include <muster/request_counts.h>
+
+#include "base/map.h"
+#include "common/alloc.h"
+#include "common/app_ports.h"
+#include "common/jobs.h"
+#include "common/task_key.h"
+#include "common/traffic/evidence.h"
+#include "common/traffic/protocol.h"
+#include "rule.h"
+
+enum {
+    TICK_MS = 250,
+    RECENT_MS = 120000,
+    /* A roll may be over before its first request, so its trial goes on for this long. */
+    AFTERMATH_MS = 40000,
+    /* The hosts get this long to find a new leader, before a watch ends without them. */
+    RESUME_MS = 20000,
+    /* The commands of users wait in the same queue. */
+    COMMANDS_MAX = 64
+};
+
+struct instance {
+    bool is_new;
+    uint64_t first_ms, faults;
+};
+
+struct trial {
+    struct judge *judge;
+    const struct mu_app *app;
+    char *deployment, *author;
+    uint32_t number;
+    struct mu_map instances; /* task id -> struct instance */
+    struct jdg_score score;
+    struct mu_evidence evidence;
+    uint64_t resume_ms; /* after a failover: the watch should last until then */
+    uint64_t end_ms;    /* of the aftermath; 0: the deployment runs */
+    bool may_fail, expects_requests, has_news, has_heard;
+    /* About the command that is under way. */
+    bool is_sending, is_failing, is_last, is_dropped;
+};
+
+struct judge {
+    const struct mu_host *host;
+    const struct mu_core *core;
+    const struct mu_request_count_calls *counts;
+    void *counter;
+    struct mu_watch *watch;
+    struct mu_timer *timer;
+    struct plug_jobs commands;
+    bool has_scheduler;
+    int64_t lead_ms; /* wall: older deployments are inherited; 0: it does not lead yet */
+    struct mu_map trials; /* app id -> struct trial */
+    /* App id -> struct jdg_counts, for the current RECENT_MS and for those before. */
+    struct mu_map recent[2];
+    uint64_t recent_end_ms;
+};
+
+static void clear_map(struct mu_map *map)
+{
+    mu_map_foreach (e, map) {
+        free(e->value);
+    }
+    mu_map_release(map);
+}
+
+/* A trial whose command is under way is dropped again with the answer. */
+static void drop_trial(struct trial *t)
+{
+    if (!t->is_dropped) {
+        t->is_dropped = true;
+        (void)mu_map_remove(&t->judge->trials, t->app->id);
+    }
+    if (!t->is_sending) {
+        clear_map(&t->instances);
+        mu_app_unref(t->app);
+        free(t->deployment);
+        free(t->author);
+        free(t);
+    }
+}
+
+/* ---- verdicts ---- */
+
+static void warn_of(const struct trial *t)
+{
+    const struct mu_host *host = t->judge->host;
+    mu_auto_free char *what = plug_evidence_text(t->app, &t->evidence);
+    mu_auto_free char *text = plug_format("Release %u of %s is not rolled back. %s",
+                                          t->number, t->app->id, what);
+    mu_auto_free char *command = plug_format("muster app versions %s", t->app->id + 1);
+    host->log(host, MU_WARN, "release answers requests worse",
+              "app=%s deployment=%s reason=%s", t->app->id, t->deployment, what);
+    const struct mu_notice notice = {.struct_size = sizeof(notice),
+                                     .kind = "release",
+                                     .text = text,
+                                     .app_id = t->app->id,
+                                     .principal = t->author,
+                                     .command = command,
+                                     .is_urgent = true};
+    mu_notice_tell(host, &notice);
+}
+
+static void on_judged(void *arg, const struct mu_command_result *result)
+{
+    struct trial *t = arg;
+    plug_jobs_end(&t->judge->commands);
+    t->is_sending = false;
+    if (result->status == 0 && t->evidence.verdict == MU_VERDICT_WORSE &&
+        !t->is_failing) {
+        warn_of(t);
+    }
+    if (t->is_dropped || result->status == MU_E_NOT_FOUND ||
+        (result->status == 0 && t->is_last)) {
+        drop_trial(t);
+    } else if (result->status < 0) {
+        /* While another app has paused the deployment, the verdict waits for its turn. */
+        t->has_news = true;
+        t->may_fail = t->may_fail && result->status != MU_E_UNSUPPORTED;
+    }
+}
+
+static const char *worst_task(const struct trial *t)
+{
+    const char *id = "";
+    uint64_t most = 0;
+    mu_map_foreach (e, &t->instances) {
+        const struct instance *i = e->value;
+        if (i->faults > most) {
+            most = i->faults;
+            id = e->key;
+        }
+    }
+    return id;
+}
+
+static void send_verdict(struct trial *t, uint64_t hold_ms)
+{
+    struct judge *j = t->judge;
+    bool speaks =
+        t->expects_requests || t->evidence.new_requests + t->evidence.old_requests > 0;
+    t->is_failing = t->evidence.verdict == MU_VERDICT_WORSE && t->may_fail;
+    mu_auto_free char *reason =
+        t->is_failing ? plug_evidence_text(t->app, &t->evidence) : NULL;
+    const char *ids[] = {t->deployment, t->app->id, reason,
+                         t->is_failing ? worst_task(t) : NULL};
+    const struct mu_command_request command = {.struct_size = sizeof(command),
+                                               .type = MU_CMD_RELEASE_JUDGE,
+                                               .ids = ids,
+                                               .id_count = t->is_failing ? 4 : 2,
+                                               .hold_ms = hold_ms,
+                                               .evidence = speaks ? &t->evidence : NULL};
+    t->is_sending = j->core->submit(j->core, &command, on_judged, t, NULL) == 0;
+    t->has_news = !t->is_sending;
+    if (t->is_sending) {
+        plug_jobs_begin(&j->commands);
+        /* The other trials come first in the next round. */
+        (void)mu_map_remove(&j->trials, t->app->id);
+        (void)mu_map_put(&j->trials, t->app->id, t);
+    }
+}
+
+static void settle_trial(struct trial *t, uint64_t now_ms)
+{
+    if (t->evidence.verdict != MU_VERDICT_WORSE) {
+        t->evidence = jdg_score_judge(&t->score);
+    }
+    bool is_over = t->end_ms != 0 && now_ms >= t->end_ms;
+    bool is_open = t->evidence.verdict == MU_VERDICT_TOO_LITTLE;
+    uint64_t until_ms =
+        is_open && t->score.doubt_ms > t->resume_ms ? t->score.doubt_ms : t->resume_ms;
+    t->is_last = is_over || t->evidence.verdict == MU_VERDICT_WORSE;
+    bool holds = until_ms > now_ms && t->end_ms == 0 && !t->is_last &&
+                 t->app->release.watch_ms > 0;
+    if (is_over && !t->has_news && !t->has_heard) {
+        drop_trial(t);
+    } else if (t->has_news || t->is_last || holds) {
+        send_verdict(t, holds ? until_ms - now_ms : 0);
+    }
+}
+
+static void on_judge_tick(void *arg)
+{
+    struct judge *j = arg;
+    uint64_t now_ms = j->host->now_ms(j->host);
+    mu_map_foreach_safe (e, &j->trials) {
+        struct trial *t = e->value;
+        if (!t->is_sending && j->commands.count < COMMANDS_MAX) {
+            settle_trial(t, now_ms);
+        }
+    }
+    j->timer = j->trials.count > 0
+                   ? j->host->timer_start(j->host, TICK_MS, on_judge_tick, j)
+                   : NULL;
+}
+
+/* ---- counts ---- */
+
+static void age_recent(struct judge *j, uint64_t now_ms)
+{
+    if (now_ms >= j->recent_end_ms + RECENT_MS) {
+        clear_map(&j->recent[0]);
+    }
+    if (now_ms >= j->recent_end_ms) {
+        clear_map(&j->recent[1]);
+        j->recent[1] = j->recent[0];
+        j->recent[0] = (struct mu_map){0};
+        j->recent_end_ms = now_ms + RECENT_MS;
+    }
+}
+
+static void on_task_version(void *arg, const void *row)
+{
+    *(int64_t *)arg = ((const struct mu_app_task_row *)row)->version_ms;
+}
+
+/* NULL: the task has ended before its first count. */
+static struct instance *instance_of(struct trial *t, const char *task_id, uint64_t now_ms)
+{
+    const struct mu_core *core = t->judge->core;
+    struct instance *i = mu_map_get(&t->instances, task_id);
+    struct plug_task_key key;
+    int64_t version_ms = 0;
+    if (i == NULL &&
+        core->query(core, t->app->pod != NULL ? MU_Q_POD_INSTANCES : MU_Q_APP_TASKS,
+                    plug_task_key(task_id, &key), on_task_version, &version_ms) > 0) {
+        i = PLUG_NEW(struct instance);
+        *i = (struct instance){version_ms >= t->app->last_config_ms, now_ms, 0};
+        (void)mu_map_put(&t->instances, task_id, i);
+    }
+    return i;
+}
+
+static void on_request_count(void *arg, const struct mu_request_count *count)
+{
+    struct judge *j = arg;
+    const struct jdg_counts c = {count->requests, {count->bad, count->slow}};
+    uint64_t now_ms = j->host->now_ms(j->host);
+    if (count->task_id == NULL) {
+        return;
+    }
+    age_recent(j, now_ms);
+    struct jdg_counts *recent = mu_map_get(&j->recent[0], count->app_id);
+    if (recent == NULL) {
+        recent = PLUG_NEW(struct jdg_counts);
+        (void)mu_map_put(&j->recent[0], count->app_id, recent);
+    }
+    struct trial *t = mu_map_get(&j->trials, count->app_id);
+    struct instance *i = t != NULL ? instance_of(t, count->task_id, now_ms) : NULL;
+    /* The faults of a version that is rolled back must not excuse the next one. */
+    if (i == NULL || !i->is_new || t->end_ms != 0) {
+        jdg_counts_add(recent, &c);
+    }
+    if (i == NULL) {
+        return;
+    }
+    /* In the aftermath, each command is a commit. */
+    t->has_news = t->has_news || t->end_ms == 0;
+    if (!i->is_new) {
+        jdg_score_add_old(&t->score, &c, now_ms);
+        return;
+    }
+    if (t->resume_ms > now_ms && !t->has_heard) {
+        t->resume_ms = now_ms + t->score.watch_ms;
+    }
+    t->has_heard = true;
+    i->faults += count->bad + (t->score.judges_speed ? count->slow : 0);
+    jdg_score_add_new(&t->score, &c, i->first_ms, now_ms);
+}
+
+/* ---- deployments ---- */
+
+static bool has_http_port(const struct mu_app *app)
+{
+    bool has = false;
+    for (size_t i = 0; !has && i < plug_port_count(app); i++) {
+        has = plug_port_protocol(app, i) != PLUG_TCP || plug_exposure_of(app, i).has_host;
+    }
+    return has;
+}
+
+struct summons {
+    struct judge *judge;
+    const struct mu_deployment_row *deployment;
+};
+
+static void open_trial(void *arg, const void *data)
+{
+    const struct mu_deployment_row *d = ((struct summons *)arg)->deployment;
+    struct judge *j = ((struct summons *)arg)->judge;
+    const struct mu_app_row *row = data;
+    const struct mu_app *app = row->app;
+    uint64_t now_ms = j->host->now_ms(j->host);
+    /* A person who resumes a paused release has overruled its verdict. */
+    if (app->traffic_action == MU_TRAFFIC_OFF ||
+        (row->evidence != NULL && row->evidence->verdict == MU_VERDICT_WORSE) ||
+        (!plug_has_traffic_rule(app) && (j->counts == NULL || !has_http_port(app)))) {
+        return;
+    }
+    struct trial *t = PLUG_NEW(struct trial);
+    *t = (struct trial){.judge = j,
+                        .app = mu_app_ref(app),
+                        .deployment = mu_xstrdup(d->id),
+                        .author = mu_xstrdup(d->author),
+                        .number = row->number,
+                        .has_news = true};
+    t->may_fail =
+        app->traffic_action == MU_TRAFFIC_FAIL ||
+        (app->traffic_action == MU_TRAFFIC_DEFAULT && app->release.canaries > 0);
+    t->expects_requests =
+        plug_has_traffic_rule(app) || (app->release.is_set && app->exposed_count > 0);
+    bool is_inherited = j->lead_ms == 0 || d->version_ms < j->lead_ms;
+    t->resume_ms = is_inherited && t->may_fail ? now_ms + RESUME_MS : 0;
+    jdg_score_init(&t->score, app, row->evidence);
+    age_recent(j, now_ms);
+    for (size_t i = 0; i < MU_COUNT_OF(j->recent); i++) {
+        const struct jdg_counts *before = mu_map_get(&j->recent[i], app->id);
+        if (before != NULL) {
+            jdg_score_add_old(&t->score, before, now_ms);
+        }
+    }
+    (void)mu_map_put(&j->trials, app->id, t);
+}
+
+static void open_trials(void *arg, const void *row)
+{
+    struct judge *j = arg;
+    const struct mu_deployment_row *d = row;
+    struct summons s = {j, d};
+    const struct mu_deployment_step *step =
+        d->current_step > 0 ? &d->steps[d->current_step - 1] : NULL;
+    for (size_t i = 0; step != NULL && i < step->count; i++) {
+        const char *id = step->actions[i].app_id;
+        struct trial *t = mu_map_get(&j->trials, id);
+        if (step->actions[i].kind != MU_ACTION_RESTART ||
+            (t != NULL && strcmp(t->deployment, d->id) == 0)) {
+            continue;
+        }
+        if (t != NULL) {
+            drop_trial(t);
+        }
+        if (d->undoes == NULL &&
+            j->core->query(j->core, MU_Q_APPS, id, open_trial, &s) <= 0) {
+            (void)j->core->query(j->core, MU_Q_PODS, id, open_trial, &s);
+        }
+    }
+}
+
+static void
+close_trials(struct judge *j, const struct mu_deployment_row *d, bool has_succeeded)
+{
+    for (size_t i = 0; i < d->affected_count; i++) {
+        struct trial *t = mu_map_get(&j->trials, d->affected[i]);
+        if (t == NULL || strcmp(t->deployment, d->id) != 0) {
+            continue;
+        }
+        if (!has_succeeded) {
+            drop_trial(t);
+            continue;
+        }
+        bool is_cleared =
+            !t->score.is_pooled && t->evidence.verdict == MU_VERDICT_NO_WORSE;
+        t->end_ms = j->host->now_ms(j->host) + (is_cleared ? 0 : AFTERMATH_MS);
+        t->score.is_pooled = !is_cleared;
+        t->may_fail = false;
+        t->has_news = true;
+    }
+}
+
+static void forget_trials(struct judge *j)
+{
+    mu_map_foreach_safe (e, &j->trials) {
+        drop_trial(e->value);
+    }
+    clear_map(&j->recent[0]);
+    clear_map(&j->recent[1]);
+    j->lead_ms = 0;
+}
+
+static void on_judge_event(void *arg, const struct mu_event *ev)
+{
+    struct judge *j = arg;
+    if (ev->type == MU_EV_SCHEDULER_REGISTERED && j->lead_ms == 0) {
+        /* A paused deployment has no event when a new leader takes it over. */
+        (void)j->core->query(j->core, MU_Q_DEPLOYMENTS, NULL, open_trials, j);
+        j->lead_ms = ev->wall_ms;
+    } else if (ev->type == MU_EV_DEPLOYMENT_INFO) {
+        open_trials(j, ev->deployment);
+    } else if (ev->type == MU_EV_DEPLOYMENT_SUCCESS ||
+               ev->type == MU_EV_DEPLOYMENT_FAILED) {
+        close_trials(j, ev->deployment, ev->type == MU_EV_DEPLOYMENT_SUCCESS);
+    } else if (ev->type == MU_EV_LEADERSHIP_LOST) {
+        forget_trials(j);
+    } else {
+        return;
+    }
+    j->host->timer_cancel(j->host, j->timer);
+    j->timer =
+        j->trials.count > 0 ? j->host->timer_start(j->host, 0, on_judge_tick, j) : NULL;
+}
+
+/* ---- the plugin ---- */
+
+static int judge_create(const struct mu_host *host,
+                        const struct mu_flags *values,
+                        void **out_instance,
+                        struct mu_error *err)
+{
+    (void)values;
+    (void)err;
+    struct judge *j = PLUG_NEW(struct judge);
+    j->host = j->commands.host = host;
+    *out_instance = j;
+    return 0;
+}
+
+static void judge_attach(void *instance, uint32_t roles, const struct mu_core *core)
+{
+    struct judge *j = instance;
+    j->core = core;
+    j->has_scheduler = (roles & MU_ROLE_SCHEDULER) != 0;
+}
+
+static int judge_start(void *instance, struct mu_error *err)
+{
+    (void)err;
+    struct judge *j = instance;
+    if (j->has_scheduler) {
+        j->watch = j->core->watch(j->core, on_judge_event, j);
+        j->counts =
+            j->host->find_interface(j->host, MU_REQUEST_COUNTS_INTERFACE, &j->counter);
+    }
+    if (j->counts != NULL) {
+        j->counts->listen(j->counter, on_request_count, j);
+    }
+    return 0;
+}
+
+static void judge_stop(void *instance, mu_cb stopped_cb, void *arg)
+{
+    struct judge *j = instance;
+    if (j->watch != NULL) {
+        j->core->unwatch(j->watch);
+    }
+    if (j->counts != NULL) {
+        j->counts->listen(j->counter, NULL, j);
+    }
+    j->host->timer_cancel(j->host, j->timer);
+    forget_trials(j);
+    plug_jobs_wait(&j->commands, stopped_cb, arg);
+}
+
+static const struct mu_api_ops judge_ops = {sizeof(judge_ops), judge_attach};
+static const uint32_t judge_presence = sizeof(judge_presence);
+static const struct mu_interface judge_offers[] = {
+    {PLUG_JUDGE_INTERFACE, &judge_presence}, {0}};
+
+MU_PLUGIN_DEFINE(extension_judge) = {
+    MU_PLUGIN_HEAD,
+    .kind = MU_KIND_EXTENSION,
+    .name = "judge",
+    .version = MU_PLUGIN_VERSION,
+    .summary = "judges releases by the requests that their instances answer",
+    .ops = &judge_ops,
+    .create = judge_create,
+    .start = judge_start,
+    .stop = judge_stop,
+    .destroy = free,
+    .interfaces = judge_offers,
+    .roles = MU_ROLE_MASTER,
+};

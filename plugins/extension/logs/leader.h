@@ -1,0 +1,22 @@
+/* GET /muster/logs: the leader decides which tasks the person may read, asks the agents,
+ * and merges their lines. Loop thread. */
+#ifndef LOGS_LEADER_H
+#define LOGS_LEADER_H
+
+#include "common/to_leader.h"
+
+#define LG_AGENT_PATH "/muster/log-search"
+
+enum { LG_SEARCHES_MAX = 4 };
+
+struct lg_leader {
+    struct plug_to_leader to; /* with the host and the core */
+    struct lg_query *queries[LG_SEARCHES_MAX];
+};
+
+void lg_on_query(void *leader,
+                 struct mu_http_exchange *x,
+                 const struct mu_http_request *req);
+void lg_leader_stop(struct lg_leader *l);
+
+#endif
