@@ -79,9 +79,9 @@ enum mu_command_type {
     MU_CMD_DEPLOYMENT_PROMOTE = 40, /* ids[0]: a deployment with canaries, or paused */
     /* ids: an app, the task of its struct mu_release_failure, and that task's output. */
     MU_CMD_RELEASE_OUTPUT,
-    /* Since 0.10. ids: a running deployment, and one of its apps. `evidence` is kept with
-     * the app's version. A third id is a sentence, and fails the release for that reason.
-     * A fourth names the task to blame. */
+    /* Since 0.10. ids: a deployment, also an ended one, and one of its apps. `evidence`
+     * is kept with the app's version. A running release is watched for at least hold_ms
+     * more. A third id is a sentence that fails it. A fourth names the task to blame. */
     MU_CMD_RELEASE_JUDGE,
     /* ids: a secret's name, and its sealed value, or "" for the newest value. Unless
      * create_only is set, one deployment brings all its users to that value. */
@@ -132,7 +132,7 @@ struct mu_command_request {
     /* Since 0.9. APPS_PUT: id -> version_ms in decimal, or "0" for "does not exist". If
      * an app has another version, the command fails with MU_E_CONFLICT. May be NULL. */
     const struct mu_pairs *expected;
-    uint64_t hold_ms; /* since 0.10: HOME_HOLD */
+    uint64_t hold_ms; /* since 0.10: HOME_HOLD, RELEASE_JUDGE */
     /* Since 0.10. VOLUME_RESTORE: unless this is 0, fail with MU_E_CONFLICT if the
      * replaced home has another `quiet`, or if HOME_PLACE would fail. */
     uint64_t quiet;
