@@ -300,6 +300,9 @@ struct mu_app {
     char *backup_json;
     /* Since 0.10: `traffic` of `release`. 0: not given. */
     uint32_t traffic_action, traffic_min_requests, traffic_slow_ms;
+    /* Since 0.10. The members of entries of `expose` that struct mu_exposed has no room
+     * for. The key is the entry's index in decimal, and the value a JSON object. */
+    struct mu_pairs exposed_options;
 };
 /* The tag is not resolved yet, so no task of this version starts. Afterwards the
  * scheduler replaces the definition with a copy that has the same version_ms. */
