@@ -18,7 +18,7 @@ YEARLY = "R/2020-02-02T03:00:00.000Z/P1Y"
 
 def muster(*args, code=0):
     done = subprocess.run([cluster.MUSTER, *args], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120)
-    check(done.returncode == code, f"muster {args} ends with {code}", done.returncode, done.stdout[-3000:], done.stderr[-2000:])
+    check(code in (None, done.returncode), f"muster {args} ends with {code}", done.returncode, done.stdout[-3000:], done.stderr[-2000:])
     return done
 
 
@@ -72,7 +72,11 @@ def a_run_gives_its_output_and_its_status():
     done = muster("job", "run", "--name=twice", "--retries=2", f"test -e {marker} && echo second && exit; touch {marker}; echo first; exit 1")
     check(done.stdout == "first\nsecond\n" and "attempt 2" in done.stderr, "each attempt is shown", done)
     check(muster("job", "logs", "twice").stdout == done.stdout, "also later")
-    muster("job", "run", "--name=slow", "--time-limit=1s", "sleep 1000 & trap 'exit 0' TERM; wait", code=125)
+    for seconds in (1, 4, 16):  # on a busy machine, the signal can come before the shell has its trap
+        done = muster("job", "run", f"--name=slow{seconds}", f"--time-limit={seconds}s", "trap 'echo caught; exit 0' TERM; sleep 1000 & wait", code=None)
+        if "caught" in done.stdout:
+            break
+    check(done.returncode == 125 and "caught" in done.stdout, "a run at its time limit has failed, even if it ends with 0", done)
     has(muster("job", "run", "--like=nobody", "true", code=125).stderr, "nobody")
     with Forgetful(c.api) as proxy:
         run = muster("job", "run", f"--url={proxy.url}", "--name=single", "--detach", "echo once").stdout.strip()
