@@ -3,6 +3,7 @@
 #include "records/app_json.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/alloc.h"
 #include "codec/volume_json.h"
@@ -220,14 +221,28 @@ static char *loopback_name(const struct mu_exposed *e)
                         texts_equal(e->protocol, "udp") ? "udp" : "tcp");
 }
 
+/* An older master would serve such an app to all clients, or let them forge their
+ * addresses. So it finds only the inner ports in `exposed`, and `guarded` has it all. */
+static bool is_guarded(const struct mu_app *a)
+{
+    bool is = false;
+    for (size_t i = 0; !is && i < a->exposed_options.count; i++) {
+        const char *json = a->exposed_options.v[i].value;
+        is = strstr(json, "\"allowFrom\":") != NULL ||
+             strstr(json, "\"proxyProtocol\":") != NULL;
+    }
+    return is;
+}
+
 /* The entries are not in `extra`, because an older master would show them to Marathon's
  * clients. version_check.c keeps such a master from getting them. */
-static void exposed_encode(struct mu_jw *w, const struct mu_app *a)
+static void
+exposed_encode(struct mu_jw *w, const char *list, const struct mu_app *a, bool is_closed)
 {
     if (a->exposed_count == 0) {
         return;
     }
-    mu_jw_key(w, "exposed");
+    mu_jw_key(w, list);
     mu_jw_array_begin(w);
     for (size_t i = 0; i < a->exposed_count; i++) {
         const struct mu_exposed *e = &a->exposed[i];
@@ -241,12 +256,12 @@ static void exposed_encode(struct mu_jw *w, const struct mu_app *a)
         for (size_t k = 0; k < a->loopback_ports.count; k++) {
             key = texts_equal(a->loopback_ports.v[k], name) ? "loopback" : key;
         }
-        mu_jw_kv_int(w, key, e->public_port);
+        mu_jw_kv_int(w, key, is_closed ? 0 : e->public_port);
         if (!texts_equal(key, "public")) {
             mu_jw_kv_int(w, "public", 0);
         }
-        mu_jw_opt_text(w, "host", e->host);
-        mu_jw_opt_text(w, "path", e->path);
+        mu_jw_opt_text(w, "host", is_closed ? NULL : e->host);
+        mu_jw_opt_text(w, "path", is_closed ? NULL : e->path);
         mu_jw_opt_text(w, "proto", e->protocol);
         mu_jw_object_end(w);
     }
@@ -255,7 +270,9 @@ static void exposed_encode(struct mu_jw *w, const struct mu_app *a)
 
 static void exposed_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app *a)
 {
-    mu_jv_foreach(item, mu_jr_array(r, o, "exposed"))
+    const char *list = mu_jv_get(o, "guarded") != NULL ? "guarded" : "exposed";
+    mu_pairs_decode(r, o, "exposed_options", &a->exposed_options);
+    mu_jv_foreach(item, mu_jr_array(r, o, list))
     {
         struct mu_exposed *e = mu_app_add_exposed(a);
         e->port_name = mu_jr_strdup(r, item, "name");
@@ -405,7 +422,11 @@ void app_encode_members(struct mu_jw *w, const struct mu_app *a)
     list_encode(w, "pull_secrets", &a->pull_secrets);
     list_encode(w, "protocols", &a->endpoint_protocols);
     mu_jw_opt_text(w, "volume_order", a->volume_order);
-    exposed_encode(w, a);
+    exposed_encode(w, "exposed", a, is_guarded(a));
+    if (is_guarded(a)) {
+        exposed_encode(w, "guarded", a, false);
+    }
+    list_encode(w, "exposed_options", &a->exposed_options);
     reach_encode(w, a);
     files_encode(w, "files", &a->files);
     release_policy_encode(w, a);

@@ -11,6 +11,7 @@
 #include "common/docker_options.h"
 #include "common/files.h"
 #include "common/traffic/names.h"
+#include "common/traffic/site.h"
 
 static void
 complain(struct mu_strings *problems, const struct mu_pair *label, const char *why)
@@ -582,8 +583,9 @@ void plug_claims_read(const struct mu_app *app,
     struct claimant c = {cb, arg};
     for (size_t i = 0; i < app->exposed_count; i++) {
         const struct mu_exposed *e = &app->exposed[i];
-        if (e->host != NULL) {
-            claim_host(&c, e->host, e->path, "expose");
+        char name[PLUG_HOST_MAX + 1];
+        for (size_t n = 0; plug_site_name(app, i, n, name); n++) {
+            claim_host(&c, name, e->path, "expose");
         }
         if (e->public_port != 0) {
             claim_port(&c, e->public_port, "expose");

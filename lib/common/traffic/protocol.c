@@ -12,7 +12,7 @@ struct plug_exposure plug_exposure_of(const struct mu_app *app, size_t index)
         const struct mu_exposed *e = &app->exposed[i];
         if (plug_exposed_port(app, e) == (int)index && !plug_exposes_udp(e)) {
             all.says_tcp |= e->protocol != NULL && strcmp(e->protocol, "tcp") == 0;
-            all.says_http |= e->protocol != NULL && strcmp(e->protocol, "http") == 0;
+            all.says_http |= e->protocol != NULL && strncmp(e->protocol, "http", 4) == 0;
             all.has_host |= e->host != NULL;
             all.has_public |= e->public_port != 0;
         }

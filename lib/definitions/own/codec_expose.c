@@ -4,17 +4,21 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/alloc.h"
 #include "common/app_ports.h"
 #include "common/json_members.h"
 #include "common/routes.h"
 #include "common/texts.h"
+#include "common/traffic/networks.h"
 #include "common/traffic/protocol.h"
 #include "common/traffic/public_ports.h"
+#include "common/traffic/site.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
 
 /* There is a limit because each entry is compared with all others. */
 enum { EXPOSED_MAX = 256 };
+enum { SITE_JSON_MAX = 6144, SITE_SECONDS_MAX = 86400 };
 
 /* ---- reading ---- */
 
@@ -67,9 +71,114 @@ read_exposed_route(const struct mrt_at *in, const json_t *o, struct mu_exposed *
     }
 }
 
+/* Each function copy_...() checks members, and writes those that are not the default. */
+
+static void copy_site_list(struct mu_jw *w, const char *key, struct mu_strings *taken)
+{
+    if (taken->count > 0) {
+        plug_kv_array(w, key);
+        for (size_t i = 0; i < taken->count; i++) {
+            mu_jw_string(w, taken->v[i]);
+        }
+        mu_jw_array_end(w);
+    }
+    mu_strings_release(taken);
+}
+
+static void copy_redirects(const struct mrt_at *in,
+                           const json_t *o,
+                           const struct mu_exposed *e,
+                           struct mu_jw *w)
+{
+    static const char *const modes[] = {"auto", "redirect", "off", NULL};
+    int mode = mrt_read_enum(in, o, "https", modes);
+    plug_kv_optional(w, "https", mode > 0 ? modes[mode] : NULL);
+    if (mode > 0 && e->host == NULL) {
+        mrt_refuse(in, "https", "needs a 'host' in the same entry");
+    }
+    struct mu_strings names = {0};
+    (void)mrt_read_words(in, o, "redirectFrom", &names);
+    bool is_good = names.count <= PLUG_REDIRECTS_MAX;
+    for (size_t i = 0; is_good && i < names.count; i++) {
+        is_good = plug_is_route_host(names.v[i]);
+    }
+    if (!is_good) {
+        mrt_refuse(in, "redirectFrom",
+                   "must be at most 8 host names such as www.example.org, in lower case, "
+                   "and without a scheme or a port");
+        mu_strings_release(&names);
+    } else if (names.count > 0 && (e->host == NULL || e->host[0] == '*')) {
+        mrt_refuse(in, "redirectFrom", "needs a 'host' without '*' in the same entry");
+    }
+    copy_site_list(w, "redirectFrom", &names);
+}
+
+static void copy_allowed(const struct mrt_at *in,
+                         const json_t *o,
+                         const struct mu_exposed *e,
+                         struct mu_jw *w)
+{
+    struct mu_strings networks = {0};
+    bool is_given = mrt_read_words(in, o, "allowFrom", &networks);
+    bool is_good = networks.count > 0 && networks.count <= PLUG_NETWORKS_MAX;
+    for (size_t i = 0; is_good && i < networks.count; i++) {
+        is_good = plug_is_network(networks.v[i]);
+    }
+    const char *fault = NULL;
+    if (!is_good) {
+        fault = "must be 1 to 32 addresses or networks such as 192.0.2.7, 10.0.0.0/8 or "
+                "2001:db8::/32. A network is named by its first address.";
+    } else if (plug_exposes_udp(e) || (e->host == NULL && e->public_port == 0)) {
+        fault = "needs a 'host', or a 'public' with TCP, in the same entry";
+    } else if (e->path != NULL &&
+               strpbrk(e->path, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") != NULL) {
+        fault = "needs a 'path' in lower case, because some servers ignore the case";
+    }
+    if (is_given && fault != NULL) {
+        mrt_refuse(in, "allowFrom", fault);
+    }
+    copy_site_list(w, "allowFrom", &networks);
+}
+
+static bool
+copy_switch(const struct mrt_at *in, const json_t *o, const char *key, struct mu_jw *w)
+{
+    bool is_on = false;
+    if (mrt_read_bool(in, o, key, &is_on) && is_on) {
+        mu_jw_kv_bool(w, key, true);
+    }
+    return is_on;
+}
+
+/* These members of the app's last entry get the form of common/traffic/site.h. */
+static void read_site(const struct mrt_at *in, const json_t *o, struct mu_app *app)
+{
+    const struct mu_exposed *e = &app->exposed[app->exposed_count - 1];
+    MU_AUTO_BUF(text, SITE_JSON_MAX); /* only refused values are longer */
+    struct mu_jw w;
+    int64_t seconds = 0;
+    mu_jw_init(&w, &text);
+    mu_jw_object_begin(&w);
+    copy_redirects(in, o, e, &w);
+    if (copy_switch(in, o, "stripPath", &w) && e->path == NULL) {
+        mrt_refuse(in, "stripPath", "needs a 'path' in the same entry");
+    }
+    if (mrt_read_int(in, o, "timeoutSeconds", 1, SITE_SECONDS_MAX, &seconds)) {
+        mu_jw_kv_int(&w, "timeoutSeconds", seconds);
+    }
+    copy_allowed(in, o, e, &w);
+    (void)copy_switch(in, o, "proxyProtocol", &w); /* see check_site() */
+    mu_jw_object_end(&w);
+    if (text.len > strlen("{}")) {
+        char key[24];
+        (void)snprintf(key, sizeof(key), "%zu", app->exposed_count - 1);
+        mu_pairs_set(&app->exposed_options, key, mu_buf_str(&text));
+    }
+}
+
 static void read_exposed(const struct mrt_at *in, const json_t *o, struct mu_app *app)
 {
-    static const char *const protocols[] = {"tcp", "http", "udp", NULL};
+    static const char *const protocols[] = {"tcp", "http", "http2", "udp", NULL};
     struct mu_exposed *e = mu_app_add_exposed(app);
     int64_t n = 0;
     read_exposed_port(in, o, app, e);
@@ -88,6 +197,7 @@ static void read_exposed(const struct mrt_at *in, const json_t *o, struct mu_app
     if (plug_exposes_udp(e) && (e->public_port == 0 || e->as != 0 || e->host != NULL)) {
         mrt_refuse(in, "protocol", "\"udp\" needs a 'public', and no 'as' or 'host'");
     }
+    read_site(in, o, app);
 }
 
 void mrt_expose_decode(const struct mrt_at *at, const json_t *body, struct mu_app *app)
@@ -114,6 +224,7 @@ void mrt_expose_decode(const struct mrt_at *at, const json_t *body, struct mu_ap
 void mrt_expose_keep(struct mu_app *app, const struct mu_app *stored)
 {
     mu_strings_copy(&app->loopback_ports, &stored->loopback_ports);
+    mu_pairs_copy(&app->exposed_options, &stored->exposed_options);
     for (size_t i = 0; i < stored->exposed_count; i++) {
         const struct mu_exposed *from = &stored->exposed[i];
         struct mu_exposed *e = mu_app_add_exposed(app);
@@ -208,8 +319,51 @@ static void check_earlier(const struct mrt_at *in,
     }
 }
 
+static void check_site(const struct mrt_at *in, const struct mu_app *app, size_t entry)
+{
+    const struct mu_exposed *e = &app->exposed[entry];
+    size_t port = (size_t)plug_exposed_port(app, e);
+    if (plug_site_get(app, entry, "proxyProtocol") != NULL &&
+        (!plug_same_text(e->protocol, "tcp") || plug_exposure_of(app, port).has_host)) {
+        mrt_refuse(
+            in, "proxyProtocol",
+            "needs \"protocol\": \"tcp\" in the same entry, and a port without a 'host'");
+    }
+    if (plug_site_get(app, entry, "timeoutSeconds") != NULL && e->host == NULL &&
+        (e->public_port == 0 || plug_exposes_udp(e) ||
+         plug_port_protocol(app, port) == PLUG_TCP)) {
+        mrt_refuse(in, "timeoutSeconds",
+                   "needs a 'host', or a 'public' with HTTP, in the same entry");
+    }
+}
+
+/* `seen` has the redirected names of the earlier entries, with their paths. */
+static void check_redirects(const struct mrt_at *in,
+                            const struct mu_app *app,
+                            size_t entry,
+                            struct mu_pairs *seen)
+{
+    const char *path = app->exposed[entry].path;
+    char name[PLUG_HOST_MAX + 1], route[PLUG_HOST_MAX + PLUG_PATH_MAX + 1];
+    bool is_taken = false;
+    for (size_t n = 1; plug_site_name(app, entry, n, name); n++) {
+        (void)snprintf(route, sizeof(route), "%s%s", name, path != NULL ? path : "");
+        is_taken |= mu_pairs_get(seen, route) != NULL;
+        mu_pairs_set(seen, route, "");
+        for (size_t i = 0; i < app->exposed_count; i++) {
+            is_taken |= plug_same_text(app->exposed[i].host, name) &&
+                        plug_same_text(app->exposed[i].path, path);
+        }
+    }
+    if (is_taken) {
+        mrt_refuse(in, "redirectFrom",
+                   "has a name that 'expose' already has with the same path");
+    }
+}
+
 void mrt_expose_settle(const struct mrt_at *at, const struct mu_app *app, bool is_kept)
 {
+    struct mu_pairs redirected = {0};
     for (size_t i = 0; i < app->exposed_count; i++) {
         char path[MRT_PATH_MAX], port_path[MRT_PATH_MAX];
         mrt_path_index(at, "expose", i, path);
@@ -223,11 +377,30 @@ void mrt_expose_settle(const struct mrt_at *at, const struct mu_app *app, bool i
                                     : "");
         } else {
             check_earlier(&in, app, &app->exposed[i]);
+            check_site(&in, app, i);
+            check_redirects(&in, app, i, &redirected);
         }
     }
+    mu_pairs_release(&redirected);
 }
 
 /* ---- writing ---- */
+
+static void write_site(struct mu_jw *w, const char *json)
+{
+    json_auto_t *o = json != NULL ? json_loads(json, 0, NULL) : NULL;
+    const char *key;
+    json_t *value;
+    json_object_foreach (o, key, value) {
+        char text[SITE_JSON_MAX];
+        size_t len =
+            json_dumpb(value, text, sizeof(text), JSON_COMPACT | JSON_ENCODE_ANY);
+        if (len <= sizeof(text)) {
+            mu_jw_key(w, key);
+            mu_jw_raw(w, text, len);
+        }
+    }
+}
 
 void mrt_expose_write(struct mu_jw *w, const struct mu_app *app)
 {
@@ -255,6 +428,7 @@ void mrt_expose_write(struct mu_jw *w, const struct mu_app *app)
         plug_kv_optional(w, "host", e->host);
         plug_kv_optional(w, "path", e->path);
         plug_kv_optional(w, "protocol", e->protocol);
+        write_site(w, plug_site_json(app, i));
         mu_jw_object_end(w);
     }
     mu_jw_array_end(w);

@@ -216,7 +216,7 @@ static struct mu_app *clone_plain(const struct mu_app *src)
     a->exposed_count = 0;
     a->files = (struct mu_files){0};
     a->secret_versions = a->image_digests = a->image_warnings = (struct mu_pairs){0};
-    a->segments = a->borrows = (struct mu_pairs){0};
+    a->segments = a->borrows = a->exposed_options = (struct mu_pairs){0};
     a->loopback_ports = (struct mu_strings){0};
     a->jobs_before = a->reachable_from = a->aliases = (struct mu_strings){0};
     return a;

@@ -25,10 +25,12 @@ void mu_app_clear_exposed(struct mu_app *a)
     a->exposed = NULL;
     a->exposed_count = 0;
     mu_strings_release(&a->loopback_ports);
+    mu_pairs_release(&a->exposed_options);
 }
 
 void app_exposed_copy(struct mu_app *dst, const struct mu_app *src)
 {
+    mu_pairs_copy(&dst->exposed_options, &src->exposed_options);
     for (size_t i = 0; i < src->exposed_count; i++) {
         struct mu_exposed *e = mu_app_add_exposed(dst);
         *e = src->exposed[i];
@@ -42,6 +44,7 @@ void app_exposed_copy(struct mu_app *dst, const struct mu_app *src)
 bool app_same_exposed(const struct mu_app *a, const struct mu_app *b)
 {
     bool same = a->exposed_count == b->exposed_count &&
+                mu_pairs_equal(&a->exposed_options, &b->exposed_options) &&
                 a->loopback_ports.count == b->loopback_ports.count;
     for (size_t i = 0; same && i < a->loopback_ports.count; i++) {
         same = texts_equal(a->loopback_ports.v[i], b->loopback_ports.v[i]);

@@ -7,29 +7,34 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "common/traffic/site.h"
 #include "domain/texts.h"
 #include "machine/deployments/changes.h"
 #include "machine/machine.h"
 
 enum { CLAIM_MAX = 512 }; /* a host has at most 253 bytes, and a path 255 */
 
-/* Each entry of `expose` has two places for a claim. Write the claim in place n as users
+/* An entry of `expose` has places for its public port, its host and `redirectFrom`. */
+enum { ENTRY_PLACES = 2 + PLUG_REDIRECTS_MAX };
+
+/* Write the claim in place n as users
  * read it, or return false if that place is empty. */
 static bool claim_at(const struct mu_app *app, size_t n, char out[CLAIM_MAX])
 {
-    const struct mu_exposed *e = &app->exposed[n / 2];
-    if (n % 2 == 0) {
+    const struct mu_exposed *e = &app->exposed[n / ENTRY_PLACES];
+    char name[PLUG_HOST_MAX + 1];
+    if (n % ENTRY_PLACES == 0) {
         return e->public_port != 0 &&
                snprintf(out, CLAIM_MAX, "the public port %u%s", e->public_port,
                         texts_equal(e->protocol, "udp") ? "/udp" : "") > 0;
     }
-    return e->host != NULL &&
-           snprintf(out, CLAIM_MAX, "%s%s", e->host, e->path != NULL ? e->path : "") > 0;
+    return plug_site_name(app, n / ENTRY_PLACES, n % ENTRY_PLACES - 1, name) &&
+           snprintf(out, CLAIM_MAX, "%s%s", name, e->path != NULL ? e->path : "") > 0;
 }
 
 static size_t claim_places(const struct mu_app *app)
 {
-    return app != NULL ? 2 * app->exposed_count : 0;
+    return app != NULL ? ENTRY_PLACES * app->exposed_count : 0;
 }
 
 void claims_replace(struct scheduler *s,

@@ -81,6 +81,15 @@ static bool uses_udp_or_loopback(const struct mu_app *a)
     return uses;
 }
 
+static bool uses_site_members(const struct mu_app *a)
+{
+    bool uses = a->exposed_options.count > 0;
+    for (size_t i = 0; !uses && i < a->exposed_count; i++) {
+        uses = texts_equal(a->exposed[i].protocol, "http2");
+    }
+    return uses;
+}
+
 static bool uses_files(const struct mu_app *a)
 {
     return a->files.count > 0;
@@ -147,6 +156,9 @@ static const struct {
     {uses_expose, "0.2.0", "definitions with 'expose'", "/expose"},
     {uses_host_with_tcp, "0.3.0", "a 'host' on a port with the protocol tcp", "/expose"},
     {uses_udp_or_loopback, "0.3.0", "public ports with UDP or 'loopback'", "/expose"},
+    {uses_site_members, "0.3.0",
+     "https, redirectFrom, stripPath, timeoutSeconds, allowFrom, proxyProtocol or http2",
+     "/expose"},
     {uses_files, "0.2.0", "definitions with 'files'", "/files"},
     {uses_release, "0.2.0", "definitions with 'release'", "/release"},
     {uses_jobs_before, "0.2.0", "releases with 'before'", "/release/before"},
