@@ -290,6 +290,19 @@ sign_in(struct access_gate *g, const char *peer, const char *name, const char *p
     return 0;
 }
 
+struct access_peer access_peer_of(const struct mu_http_request *r)
+{
+    struct access_peer peer;
+    char address[SENDER_ADDRESS_MAX];
+    if (mu_http_header_get(r->headers, r->header_count, "X-Muster-Visitor") == NULL) {
+        (void)snprintf(peer.s, sizeof(peer.s), "%s", r->peer);
+    } else {
+        http_share_address(r->peer, address);
+        (void)snprintf(peer.s, sizeof(peer.s), "visitor@%s:0", address);
+    }
+    return peer;
+}
+
 static int authenticate(struct access_gate *g, const struct mu_http_request *r)
 {
     struct sender s;
@@ -304,11 +317,11 @@ static int authenticate(struct access_gate *g, const struct mu_http_request *r)
                        "the Authorization header must use the scheme Basic or Bearer");
         break;
     case SENDER_PASSWORD:
-        status = sign_in(g, r->peer, mu_buf_str(&s.text), s.password);
+        status = sign_in(g, access_peer_of(r).s, mu_buf_str(&s.text), s.password);
         break;
     case SENDER_TOKEN:
     case SENDER_SESSION:
-        status = check_token(g, r->peer, &s);
+        status = check_token(g, access_peer_of(r).s, &s);
         break;
     }
     if (s.text.data != NULL) {

@@ -29,6 +29,7 @@ static const char *const line_types[] = {
     [SVC_LINE_PROBE] = "probe",
     [SVC_LINE_PATH] = "path",
     [SVC_LINE_REQUESTS] = "requests",
+    [SVC_LINE_SITE] = "site",
 };
 static const char *const path_states[] = {[SVC_PATH_UNKNOWN] = "unknown",
                                           [SVC_PATH_GOOD] = "good",
@@ -44,10 +45,11 @@ static const char *const instance_states[] = {[SVC_UNKNOWN] = "unknown",
                                               [SVC_DOWN] = "down",
                                               [SVC_LEAVING] = "leaving"};
 static const char *const node_kinds[] = {
-    [SVC_LEADER] = "leader", [SVC_MASTER] = "master",
-    [SVC_AGENT] = "agent",   [SVC_FRAMEWORK] = "framework",
-    [SVC_KEPT] = "kept",     [SVC_RANGE] = "range",
-    [SVC_PEER] = "peer"};
+    [SVC_LEADER] = "leader",      [SVC_MASTER] = "master",
+    [SVC_AGENT] = "agent",        [SVC_FRAMEWORK] = "framework",
+    [SVC_KEPT] = "kept",          [SVC_RANGE] = "range",
+    [SVC_PEER] = "peer",          [SVC_SITE] = "site",
+    [SVC_ALL_SITES] = "all_sites"};
 
 /* ---- the rules for values ---- */
 
@@ -94,6 +96,12 @@ bool svc_is_key(const char *text)
 {
     return strspn(text, LOWER_AND_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZ+/") == 43 &&
            strchr("AEIMQUYcgkosw048", text[42]) != NULL && strcmp(text + 43, "=") == 0;
+}
+
+bool svc_is_word(const char *text)
+{
+    size_t len = strspn(text, LOWER_AND_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZ-_");
+    return len > 0 && len <= SVC_WORD_MAX && text[len] == '\0';
 }
 
 bool svc_is_ip(const char *text)
@@ -590,6 +598,10 @@ void svc_encode_node(struct mu_buf *out, const struct svc_node *n, uint64_t numb
     plug_kv_optional(&w, "ip", n->ip);
     put_number(&w, "port", n->port);
     put_number(&w, "bits", n->prefix_bits);
+    plug_kv_optional(&w, "thumbprint", n->thumbprint);
+    plug_kv_optional(&w, "version", n->version);
+    put_flag(&w, "console", n->is_console);
+    put_flag(&w, "everywhere", n->is_everywhere);
     if (n->kind == SVC_PEER) {
         encode_peer(&w, n);
     }
@@ -610,6 +622,12 @@ static struct svc_node *decode_node(const json_t *o, const char **bad)
         require(bad, "bits", n->prefix_bits >= 8 && n->prefix_bits < SVC_BLOCK_BITS);
     } else if (n->kind == SVC_PEER) {
         decode_peer(o, n, bad);
+    } else if (n->kind == SVC_SITE) {
+        n->thumbprint = copy_text(o, "thumbprint", svc_is_word, bad);
+        n->version = copy_text(o, "version", svc_is_word, bad);
+        n->is_console = get_flag(o, "console", bad);
+        n->is_everywhere = get_flag(o, "everywhere", bad);
+        require(bad, "name", n->name != NULL && svc_is_host(n->name));
     }
     return n;
 }
@@ -624,6 +642,9 @@ void svc_encode_line(struct mu_buf *out, const struct svc_line *line)
     put_free_text(&w, "text", line->text);
     put_flag(&w, "names", line->has_names);
     put_flag(&w, "gateway", line->is_gateway);
+    put_flag(&w, "sites", line->takes_sites);
+    plug_kv_optional(&w, "thumbprint", line->thumbprint);
+    plug_kv_optional(&w, "version", line->version);
     put_flag(&w, "remembers", line->remembers);
     put_flag(&w, "all", line->wants_all);
     plug_kv_optional(&w, "gateway_ip", line->gateway_ip);
@@ -649,6 +670,9 @@ static void decode_plain(const json_t *o, struct svc_line *line, const char **ba
     line->text = get_text(o, "text", is_free_text, bad);
     line->has_names = get_flag(o, "names", bad);
     line->is_gateway = get_flag(o, "gateway", bad);
+    line->takes_sites = get_flag(o, "sites", bad);
+    line->thumbprint = get_text(o, "thumbprint", svc_is_word, bad);
+    line->version = get_text(o, "version", svc_is_word, bad);
     line->remembers = get_flag(o, "remembers", bad);
     line->wants_all = get_flag(o, "all", bad);
     line->gateway_ip = get_text(o, "gateway_ip", svc_is_ip, bad);

@@ -14,8 +14,10 @@
 
 #define SVC_FEED_PATH "/muster/services/feed"
 #define SVC_FEED_PROTOCOL "muster-services" /* the value of the header Upgrade */
+#define SVC_OWN_FILE "file" /* in place of a version: one of --gateway_certificates */
 
 enum svc_limits {
+    SVC_WORD_MAX = 128,
     SVC_LINE_MAX = 1024 * 1024,
     SVC_REQUESTS_MAX = 100 * 1000 * 1000, /* in one line */
     SVC_TEXT_MAX = 1024, /* an id, a path or a text; the encoder cuts longer free texts */
@@ -68,7 +70,11 @@ enum svc_line_type {
 
     /* From a host: requests, bad and slow since its last such line. Either id: an
      * instance, and its agent_id. Or service_id: the requests have found no instance. */
-    SVC_LINE_REQUESTS
+    SVC_LINE_REQUESTS,
+
+    /* From a gateway; id: a site's name; the thumbprint and the version that it serves;
+       text: a phrase that says what is in the way. A new connection starts with none. */
+    SVC_LINE_SITE
 };
 
 enum svc_path {
@@ -86,8 +92,10 @@ struct svc_line {
     /* SVC_LINE_HELLO: the host's --gateway_groups, with commas; NULL: none */
     const char *text;
     bool has_names, is_gateway;
-    bool remembers; /* SVC_LINE_HELLO: the host has a table, and answers SVC_LINE_ASK */
-    bool wants_all; /* SVC_LINE_ASK: also all instances on awaited agents */
+    const char *thumbprint, *version;
+    bool takes_sites; /* SVC_LINE_HELLO: the host knows SVC_SITE */
+    bool remembers;   /* SVC_LINE_HELLO: the host has a table, and answers SVC_LINE_ASK */
+    bool wants_all;   /* SVC_LINE_ASK: also all instances on awaited agents */
     /* SVC_LINE_HELLO of a gateway. NULL or 0: all addresses, no such port. */
     const char *gateway_ip;
     uint16_t http_port, https_port;
@@ -128,6 +136,7 @@ bool svc_is_name(const char *text); /* a DNS name of a-z, 0-9, '-' and '_'; no l
 bool svc_is_host(const char *text); /* of a route: such a name, or "*." and a name */
 bool svc_is_path(const char *text); /* '/', then letters, digits and -._~/%+,=:@!*()& */
 bool svc_is_key(const char *text);  /* of WireGuard: 32 bytes in Base64 */
+bool svc_is_word(const char *text); /* letters, digits, '-' and '_' */
 bool svc_is_ip(const char *text);   /* numeric IPv4 or IPv6 */
 /* IPv4, and neither in 0/8, 127/8 or 169.254/16, nor multicast or above. */
 bool svc_is_virtual_ip(const char *text);

@@ -31,6 +31,7 @@ static void begin_snapshot(struct svc_copy *c)
     forget_old(c);
     c->is_receiving = true;
     c->number = 0;
+    c->has_all_sites = false;
     mu_map_foreach (e, &c->table.services) {
         mu_map_put(&c->old_services, e->key, c);
     }
@@ -103,7 +104,10 @@ static void sweep_nodes(struct svc_copy *c)
 {
     mu_map_foreach_safe (e, &c->old_nodes) {
         const struct svc_node *n = mu_map_get(&c->table.nodes, e->key);
-        if (c->awaited.count == 0 || n == NULL || is_outdated(c, n)) {
+        /* An older leader knows no sites, and a new one must first load them. */
+        if (n == NULL ||
+            (n->kind == SVC_SITE ? c->has_all_sites
+                                 : c->awaited.count == 0 || is_outdated(c, n))) {
             svc_table_remove_node(&c->table, e->key);
             mu_map_remove(&c->old_nodes, e->key);
         }
@@ -239,6 +243,11 @@ void svc_copy_apply(struct svc_copy *c, struct svc_line *line)
         mu_map_remove(&c->old_nodes, line->node->id);
         if (line->node->kind == SVC_PEER) {
             make_way_for_peer(c, line->node);
+        } else if (line->node->kind == SVC_ALL_SITES) {
+            c->has_all_sites = true;
+            if (!c->is_receiving) {
+                sweep_nodes(c);
+            }
         }
         svc_table_put_node(&c->table, mu_steal(&line->node));
         break;

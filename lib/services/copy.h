@@ -21,6 +21,7 @@ struct svc_copy {
     struct mu_map old_services, old_nodes;
     struct mu_map old_instances; /* agent's id -> struct mu_map of instances' ids */
     struct mu_map awaited;
+    bool has_all_sites;     /* SVC_ALL_SITES has come since then */
     struct mu_buf outgrown; /* the former lines of peers that this snapshot has shrunk */
 };
 

@@ -257,6 +257,19 @@ static bool same_peer(const struct svc_node *a, const struct svc_node *b)
     return is_same;
 }
 
+static bool same_site(const struct svc_node *a, const struct svc_node *b)
+{
+    return plug_same_text(a->thumbprint, b->thumbprint) &&
+           plug_same_text(a->version, b->version) && a->is_console == b->is_console &&
+           a->is_everywhere == b->is_everywhere;
+}
+
+const struct svc_node *svc_table_get_site(const struct svc_table *t, const char *name)
+{
+    mu_auto_free char *id = mu_xasprintf(SVC_SITE_PREFIX "%s", name);
+    return mu_map_get(&t->nodes, id);
+}
+
 struct svc_node *svc_node_clone(const struct svc_node *n)
 {
     struct svc_node *c = MU_NEW(struct svc_node);
@@ -264,6 +277,8 @@ struct svc_node *svc_node_clone(const struct svc_node *n)
     c->id = mu_xstrdup(n->id);
     c->name = mu_xstrdup(n->name);
     c->ip = mu_xstrdup(n->ip);
+    c->thumbprint = mu_xstrdup(n->thumbprint);
+    c->version = mu_xstrdup(n->version);
     c->key = mu_xstrdup(n->key);
     c->obstacle = mu_xstrdup(n->obstacle);
     c->tunnel_obstacle = mu_xstrdup(n->tunnel_obstacle);
@@ -288,6 +303,8 @@ size_t svc_node_common_blocks(const struct svc_node *a, const struct svc_node *b
 void svc_node_destroy(struct svc_node *n)
 {
     if (n != NULL) {
+        free(n->thumbprint);
+        free(n->version);
         free(n->key);
         free(n->obstacle);
         free(n->tunnel_obstacle);
@@ -302,9 +319,12 @@ void svc_node_destroy(struct svc_node *n)
 void svc_table_put_node(struct svc_table *t, struct svc_node *n)
 {
     struct svc_node *before = mu_map_get(&t->nodes, n->id);
+    /* A new leader has not heard the gateways yet. */
+    n->is_everywhere |= before != NULL && before->is_everywhere;
     if (before != NULL && before->kind == n->kind && before->port == n->port &&
         before->prefix_bits == n->prefix_bits && same_peer(before, n) &&
-        plug_same_text(before->name, n->name) && plug_same_text(before->ip, n->ip)) {
+        same_site(before, n) && plug_same_text(before->name, n->name) &&
+        plug_same_text(before->ip, n->ip)) {
         svc_node_destroy(n);
         return;
     }

@@ -16,6 +16,7 @@
 #define SVC_VIP_PREFIX "vip:" /* of the ids of services from VIP labels */
 
 #define SVC_PEER_PREFIX "peer:" /* before the agent's id, in the id of an SVC_PEER */
+#define SVC_SITE_PREFIX "site:" /* before the name, in the id of an SVC_SITE */
 #define SVC_RANGE_ID "range"
 /* Of the ids of UDP ports. So no TCP port has their endpoints, also on an older host. */
 #define SVC_UDP_PREFIX "udp/"
@@ -136,7 +137,9 @@ struct svc_block {
 /* A master, an agent or a scheduler, for Mesos-DNS' names. SVC_KEPT is a port that a
  * gateway on the host with this address must leave alone, and `name` says for whom.
  * SVC_RANGE is the private network's range, in `ip` and prefix_bits. SVC_PEER is a host
- * in that network: its host name, and the address and port of its tunnel. */
+ * in that network: its host name, and the address and port of its tunnel.
+ * SVC_SITE is a host name whose certificate the cluster looks after. SVC_ALL_SITES says
+ * that the leader has told all of these. */
 enum svc_node_kind {
     SVC_LEADER = 1,
     SVC_MASTER,
@@ -144,7 +147,9 @@ enum svc_node_kind {
     SVC_FRAMEWORK,
     SVC_KEPT,
     SVC_RANGE,
-    SVC_PEER
+    SVC_PEER,
+    SVC_SITE,
+    SVC_ALL_SITES
 };
 struct svc_node {
     char *id; /* unique among all kinds */
@@ -153,6 +158,11 @@ struct svc_node {
     char *ip;
     uint16_t port;
     uint16_t prefix_bits;
+    /* For SVC_SITE, as in common/traffic/https.h. A console has the leader's `ip` and
+     * `port`, if that takes visitors. */
+    char *thumbprint, *version;
+    bool is_console;
+    bool is_everywhere; /* all gateways have once served the name, so redirects begin */
     /* The rest is for SVC_PEER. */
     char *key; /* public, in Base64; NULL: the host has no tunnel */
     uint16_t mtu;
@@ -195,6 +205,7 @@ void svc_table_put_node(struct svc_table *t, struct svc_node *n);
 void svc_table_remove_service(struct svc_table *t, const char *id);
 void svc_table_remove_instance(struct svc_table *t, const char *id);
 void svc_table_remove_node(struct svc_table *t, const char *id);
+const struct svc_node *svc_table_get_site(const struct svc_table *t, const char *name);
 /* Free all entries, without events. */
 void svc_table_release(struct svc_table *t);
 

@@ -4,12 +4,17 @@
  *
  * The lines of the table come on the input. A line with a number asks for a mark, and the
  * first end of a snapshot begins the work. The line "metrics" prints those, and "end"
- * ends HAProxy too. Each event is a line of the output. */
+ * ends HAProxy too. Each event is a line of the output. The file DIR/../keys/VERSION has
+ * a certificate of the cluster, in Base64. */
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "common/alloc.h"
+#include "common/files.h"
+#include "common/traffic/gateway_keys.h"
 #include "haproxy/haproxy.h"
 #include "lib/test_host.h"
 #include "services/copy.h"
@@ -44,6 +49,11 @@ static void on_problem(void *arg, const char *source, const char *id, const char
 static void on_requests(void *arg, const struct svc_line *line)
 {
     (void)arg;
+    if (line->type == SVC_LINE_SITE) {
+        printf("site\t%s\t%s %s\n", line->id, line->version != NULL ? line->version : "-",
+               line->text != NULL ? line->text : "");
+        return;
+    }
     printf("requests\t%s\t%" PRIu64 " %" PRIu64 " %" PRIu64 "\n",
            line->id != NULL ? line->id : line->service_id, line->requests, line->bad,
            line->slow);
@@ -69,6 +79,63 @@ static void on_instance(void *arg,
 {
     const struct driver *d = arg;
     hap_instance_changed(d->hap, before, after);
+}
+
+static void
+on_node(void *arg, const struct svc_node *before, const struct svc_node *after)
+{
+    hap_node_changed(((const struct driver *)arg)->hap, before, after);
+}
+
+static const struct mu_host *key_host;
+static const char *main_dir;
+
+struct key_request {
+    struct mu_timer *timer;
+    struct mu_pairs values;
+    mu_secrets_cb cb;
+    void *arg;
+};
+
+static void cancel_key(void *instance, void *request)
+{
+    struct key_request *r = request;
+    (void)instance;
+    key_host->timer_cancel(key_host, r->timer);
+    mu_pairs_release(&r->values);
+    free(r);
+}
+
+static void on_key_due(void *arg)
+{
+    struct key_request *r = arg;
+    r->timer = NULL;
+    r->cb(r->arg, r->values.count > 0 ? 0 : MU_E_NOT_FOUND, "no such key", &r->values);
+    cancel_key(NULL, r);
+}
+
+static void *ask_key(
+    void *instance, const char *name, const char *version, mu_secrets_cb cb, void *arg)
+{
+    static char text[65536];
+    mu_auto_free char *path = plug_format("%s/../keys/%s", main_dir, version);
+    struct key_request *r = PLUG_NEW(struct key_request);
+    (void)instance;
+    *r = (struct key_request){
+        key_host->timer_start(key_host, 0, on_key_due, r), {0}, cb, arg};
+    if (plug_read_file(AT_FDCWD, path, text, sizeof(text)) > 0) {
+        mu_pairs_add(&r->values, name, text);
+    }
+    return r;
+}
+
+static const void *find_keys(const struct mu_host *host, const char *name, void **out)
+{
+    static const struct plug_key_fetcher_calls calls = {sizeof(calls), ask_key,
+                                                        cancel_key};
+    key_host = host;
+    *out = NULL;
+    return strcmp(name, PLUG_KEY_FETCHER_INTERFACE) == 0 ? &calls : NULL;
 }
 
 static bool on_line(void *arg, const char *text, size_t len)
@@ -116,22 +183,26 @@ int main(int argc, char **argv)
 {
     static const struct hap_events events = {on_applied, on_connections, on_problem,
                                              on_requests};
-    static const struct svc_table_events changes = {on_service, on_instance, NULL};
+    static const struct svc_table_events changes = {on_service, on_instance, on_node};
     if (argc != 7 || setvbuf(stdout, NULL, _IOLBF, 0) != 0) {
         return 2;
     }
+    main_dir = argv[2];
+    mu_auto_free char *ca_file = plug_format("%s/../ca/ca.pem", main_dir);
     const struct hap_options options = {.program = argv[1],
                                         .dir = argv[2],
                                         .inner_ip =
                                             argv[5][0] != 'g' ? "127.0.0.2" : NULL,
                                         .inner_port = 7000,
                                         .gateway_ip = argv[5][0] != 'i' ? argv[6] : NULL,
+                                        .ca_file = ca_file,
                                         .http_port = 7080,
                                         .https_port = 7443,
                                         .certificates_dir = argv[3],
                                         .groups = argv[4]};
     struct driver d = {.th = test_host_open()};
     struct mu_error err;
+    ((struct mu_host *)(uintptr_t)d.th->host)->find_interface = find_keys;
     if (hap_open(d.th->host, &options, &events, &d, &d.hap, &err) < 0) {
         (void)fprintf(stderr, "%s\n", err.text);
         return 1;

@@ -169,6 +169,8 @@ MAY_MATCH_WORDS = {
     "lib/definitions/changes/hiding.c": "the PEM header of a private key",
     "lib/zk/link.c": "the log of libzookeeper",
     "plugins/api/mesos_v1/plugin.c": "Mesos' refusals of malformed calls, which Muster's masters repeat",
+    "plugins/api/traffic/haproxy/answers.c": "HAProxy's answers and log",
+    "plugins/api/traffic/haproxy/https.c": "HAProxy's answers",
     "plugins/api/traffic/haproxy/process.c": "HAProxy's answers and log",
     "plugins/containerizer/docker/container/engine_calls.c": "Docker's errors",
     "plugins/containerizer/docker/engine/engine.c": "Docker's errors",

@@ -19,7 +19,7 @@ enum {
 struct request {
     struct mu_list link;
     struct sec_agent *agent;
-    char *task_id;
+    char *task_id; /* "": the gateway asks */
     struct mu_pairs versions;
     mu_secrets_cb cb; /* NULL: cancelled during its call */
     void *cb_arg;
@@ -59,7 +59,11 @@ static void ask_after(struct request *r, uint64_t delay_ms)
 static void ask_again(struct request *r, const char *why)
 {
     uint64_t delay_ms = (uint64_t)++r->tries * FIRST_RETRY_MS;
-    if (r->tries == PATIENT_TRIES) {
+    if (r->tries == PATIENT_TRIES && r->task_id[0] == '\0') {
+        r->agent->host->log(r->agent->host, MU_WARN,
+                            "the gateway waits for a certificate", "name=%s reason=%s",
+                            r->versions.v[0].key, why);
+    } else if (r->tries == PATIENT_TRIES) {
         r->agent->host->log(r->agent->host, MU_WARN,
                             "a task waits for its stored secrets", "task=%s reason=%s",
                             r->task_id, why);
@@ -182,6 +186,19 @@ source_ask(void *arg, const struct mu_task_info *task, mu_secrets_cb cb, void *c
     mu_list_append(&a->requests, &r->link);
     start_calls(a);
     return r;
+}
+
+void *sec_agent_ask_key(struct sec_agent *a,
+                        const char *name,
+                        const char *version,
+                        mu_secrets_cb cb,
+                        void *arg)
+{
+    struct mu_task_info none = {0};
+    mu_pairs_add(&none.secret_versions, name, version);
+    void *request = source_ask(a, &none, cb, arg);
+    mu_pairs_release(&none.secret_versions);
+    return request;
 }
 
 static void source_cancel(void *arg, void *request)

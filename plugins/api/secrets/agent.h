@@ -25,6 +25,12 @@ struct sec_agent {
 void sec_agent_init(struct sec_agent *a,
                     const struct mu_host *host,
                     const struct mu_core *core);
+/* As `ask` of struct plug_key_fetcher_calls. a->source cancels it. */
+void *sec_agent_ask_key(struct sec_agent *a,
+                        const char *name,
+                        const char *version,
+                        mu_secrets_cb cb,
+                        void *arg);
 /* The handler of SEC_TICKET_PATH. */
 void sec_on_ticket(void *agent,
                    struct mu_http_exchange *x,

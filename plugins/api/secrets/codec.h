@@ -1,6 +1,7 @@
 /* The JSON that masters and agents exchange. delivery.h describes the exchange.
  *
  *   ask     {"agent", "task", "nonce", "ticket", "versions": {SOURCE: VERSION}}
+ *           Without "task", a gateway asks for the certificate of one host name.
  *   ticket  {"nonce", "ticket"}
  *   answer  {"values": {SOURCE: BASE64}}, or {"message"}
  *   key     {"key", "keys": [ID]}

@@ -9,6 +9,7 @@
 #include "common/http_wire.h"
 #include "common/json_members.h"
 #include "common/secret_names.h"
+#include "common/traffic/gateway_keys.h"
 #include "jobs.h"
 #include "ring.h"
 
@@ -302,6 +303,34 @@ static void send_values(const struct sec_delivery *d,
                    : "");
 }
 
+static void send_certificate(const struct sec_delivery *d,
+                             struct mu_http_exchange *x,
+                             const struct sec_message *ask)
+{
+    void *instance;
+    const struct plug_key_keeper_calls *keeper =
+        d->host->find_interface(d->host, PLUG_KEY_KEEPER_INTERFACE, &instance);
+    const struct mu_pair *wanted = ask->versions.v;
+    struct mu_error err = {.text = "the leader has no such certificate"};
+    struct mu_buf value, text;
+    mu_buf_init(&value, SEC_SEALED_MAX);
+    mu_buf_init(&text, SEC_SEALED_MAX);
+    if (keeper == NULL || keeper->open(instance, ask->agent, wanted->key, wanted->value,
+                                       &value, &err) < 0) {
+        sec_refuse(d->host, x, 409, "%s", err.text);
+    } else {
+        struct sec_answer a;
+        base64_append(&text, mu_buf_str(&value), value.len, BASE64_PADDED);
+        sec_answer_begin(&a);
+        plug_kv_object(&a.w, "values");
+        mu_jw_kv_string(&a.w, wanted->key, mu_buf_str(&text));
+        mu_jw_object_end(&a.w);
+        sec_answer_send(&a, d->host, x, 200);
+    }
+    sec_wipe(&value);
+    sec_wipe(&text);
+}
+
 static void
 answer_ask(struct sec_delivery *d, struct mu_http_exchange *x, struct sec_message *ask)
 {
@@ -313,6 +342,10 @@ answer_ask(struct sec_delivery *d, struct mu_http_exchange *x, struct sec_messag
     if (!sec_same_bytes(t->text, SEC_TOKEN_DIGITS, ask->ticket, strlen(ask->ticket))) {
         send_ticket(d, t, ask);
         sec_refuse(d->host, x, 202, "The leader sends the agent a ticket.");
+        return;
+    }
+    if (ask->task[0] == '\0' && ask->versions.count == 1) {
+        send_certificate(d, x, ask);
         return;
     }
     int rc = judge_ask(d, ask);

@@ -5,6 +5,7 @@
 #include "codec.h"
 #include "common/alloc.h"
 #include "common/sealing.h"
+#include "common/traffic/gateway_keys.h"
 #include "delivery.h"
 #include "ring.h"
 #include "rotation.h"
@@ -261,8 +262,26 @@ static int offer_add(void *instance, const char *keys, struct mu_error *err)
 
 static const struct plug_sealing_calls sealing_calls = {
     sizeof(sealing_calls), offer_seal, offer_open, offer_export, offer_add};
+
+static void *offer_ask_key(
+    void *instance, const char *name, const char *version, mu_secrets_cb cb, void *arg)
+{
+    return sec_agent_ask_key(&((struct secrets *)instance)->agent, name, version, cb,
+                             arg);
+}
+
+static void offer_cancel(void *instance, void *request)
+{
+    struct sec_agent *a = &((struct secrets *)instance)->agent;
+    a->source.cancel(a, request);
+}
+
+static const struct plug_key_fetcher_calls fetcher_calls = {sizeof(fetcher_calls),
+                                                            offer_ask_key, offer_cancel};
 static const struct mu_interface secrets_offers[] = {
-    {PLUG_SEALING_INTERFACE, &sealing_calls}, {0}};
+    {PLUG_KEY_FETCHER_INTERFACE, &fetcher_calls},
+    {PLUG_SEALING_INTERFACE, &sealing_calls},
+    {0}};
 
 static const struct mu_api_ops secrets_ops = {.struct_size = sizeof(secrets_ops),
                                               .attach = secrets_attach};

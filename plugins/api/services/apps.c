@@ -335,6 +335,25 @@ spare_masters(const struct svl_catalog *c, struct svl_app *a, struct svc_service
     }
 }
 
+static void
+spare_console(const struct svl_catalog *c, struct svl_app *a, struct svc_service *s)
+{
+    for (size_t i = 0; i < s->port_count; i++) {
+        for (size_t k = s->ports[i].door_count; k-- > 0;) {
+            const char *host = s->ports[i].doors[k].host;
+            const struct svc_node *n =
+                host != NULL ? svc_table_get_site(&c->table, host) : NULL;
+            if (n != NULL && n->is_console) {
+                svl_problem(&a->problems,
+                            "%s does not get the host name %s, because Muster's own page "
+                            "has it. Choose another one.",
+                            a->id, host);
+                svl_door_remove(&s->ports[i], k);
+            }
+        }
+    }
+}
+
 /* The caller owns the result. NULL: the app has no service. */
 static struct svc_service *wanted_service(const struct svl_app *a,
                                           struct mu_strings *problems)
@@ -376,6 +395,7 @@ static void publish_app(struct svl_catalog *c, struct svl_app *a)
         s->has_release = a->has_release;
         svl_claims_apply(a, s);
         spare_masters(c, a, s);
+        spare_console(c, a, s);
         if (a->def != NULL) {
             read_app_vips(c, a, s);
             traefik_part_destroy(a->traefik);

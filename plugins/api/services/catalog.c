@@ -369,8 +369,8 @@ bool svl_catalog_release_some(struct svl_catalog *c)
     svc_table_release(&c->table);
     svl_counts_release(&c->own_ips);
     svl_counts_release(&c->ports_up);
-    struct mu_map *const maps[] = {&c->agents, &c->frameworks, &c->tasks,
-                                   &c->vips,   &c->masters,    &c->unread};
+    struct mu_map *const maps[] = {&c->agents,  &c->frameworks, &c->tasks, &c->vips,
+                                   &c->masters, &c->unread,     &c->sites};
     for (size_t i = 0; i < PLUG_COUNT_OF(maps); i++) {
         mu_map_release(maps[i]);
     }

@@ -16,6 +16,7 @@ enum {
     HELLO_MS = 5000,
     HEARD_LINE_MAX = 16 * 1024,
     PEER_PROBLEMS_MAX = 256,
+    PEER_SITES_MAX = 2048,
     /* The hosts have much the same instances on awaited agents, and there may be very
      * many. So only a few hosts are asked for them, and only if few agents are left. */
     FULL_ASKS_MAX = 3,
@@ -259,6 +260,16 @@ static void free_host_problem(struct svl_host_problem *p)
     }
 }
 
+static void free_peer_site(struct svl_peer_site *s)
+{
+    if (s != NULL) {
+        free(s->thumbprint);
+        free(s->version);
+        free(s->obstacle);
+        free(s);
+    }
+}
+
 static void end_turn(struct feed_link *l)
 {
     l->feed->snapshot_count -= l->has_turn;
@@ -289,6 +300,10 @@ static void end_link(struct feed_link *l)
         free_host_problem(e->value);
     }
     mu_map_release(&l->peer.problems);
+    mu_map_foreach (e, &l->peer.sites) {
+        free_peer_site(e->value);
+    }
+    mu_map_release(&l->peer.sites);
     svc_splitter_release(&l->splitter);
     free(l->peer.agent_id);
     free(l->peer.groups);
@@ -566,6 +581,7 @@ static void take_hello(struct feed_link *l, const struct svc_line *line)
     p->agent_id = plug_strdup(line->id);
     p->has_names = line->has_names;
     p->is_gateway = line->is_gateway;
+    p->takes_sites = line->takes_sites;
     p->groups = plug_strdup(line->text);
     p->gateway_ip = plug_strdup(line->gateway_ip);
     p->http_port = line->http_port;
@@ -598,6 +614,18 @@ static void take_problem(struct svl_peer *peer, const struct svc_line *line)
         p->service = plug_strdup(line->service_id);
         p->text = plug_strdup(line->text);
         (void)mu_map_add(&peer->problems, line->id, p);
+    }
+}
+
+static void take_site(struct svl_peer *peer, const struct svc_line *line)
+{
+    free_peer_site(mu_map_remove(&peer->sites, line->id));
+    if ((line->thumbprint != NULL || line->version != NULL || line->text != NULL) &&
+        peer->sites.count < PEER_SITES_MAX) {
+        struct svl_peer_site *s = PLUG_NEW(struct svl_peer_site);
+        *s = (struct svl_peer_site){plug_strdup(line->thumbprint),
+                                    plug_strdup(line->version), plug_strdup(line->text)};
+        (void)mu_map_add(&peer->sites, line->id, s);
     }
 }
 
@@ -638,6 +666,8 @@ static const char *take_line(struct feed_link *l, const struct svc_line *line)
         l->feed->events->requests(l->feed->arg, line);
     } else if (line->type == SVC_LINE_PROBLEM) {
         take_problem(&l->peer, line);
+    } else if (line->type == SVC_LINE_SITE) {
+        take_site(&l->peer, line);
     } else if (line->type == SVC_LINE_PATH ||
                (line->type == SVC_LINE_NODE && line->number != SVC_TOLD_NODE)) {
         l->feed->events->network(l->feed->arg, &l->peer, line);

@@ -20,14 +20,19 @@ struct svl_host_problem {
     char *text;
 };
 
+struct svl_peer_site {
+    char *thumbprint, *version, *obstacle; /* as in SVC_LINE_SITE */
+};
+
 /* A host that has said hello. */
 struct svl_peer {
     char *agent_id;
     char ip[64]; /* from which it has connected */
-    bool has_names, is_gateway;
+    bool has_names, is_gateway, takes_sites;
     char *groups, *gateway_ip; /* as in SVC_LINE_HELLO */
     uint16_t http_port, https_port;
     struct mu_map problems; /* id -> struct svl_host_problem */
+    struct mu_map sites;    /* a name -> struct svl_peer_site */
     /* When it last advanced, or was last up to date. 0: it has applied all changes. */
     uint64_t behind_since_ms;
 };

@@ -9,6 +9,7 @@
 #include "instances.h"
 #include "kept.h"
 #include "nodes.h"
+#include "sites.h"
 #include "withdrawal.h"
 
 enum {
@@ -531,6 +532,7 @@ static void fall_asleep(struct svl_leader *l)
     l->feed = NULL;
     l->withdrawal = NULL;
     l->is_watching = l->is_open = l->knows_hosts = l->must_restart = false;
+    l->has_read_sites = false;
     set_gauges(l);
 }
 
@@ -549,11 +551,23 @@ static void let_all_go(struct svl_leader *l)
     mu_strings_release(&held);
 }
 
+void svl_leader_sites_changed(void *arg)
+{
+    struct svl_leader *l = arg;
+    if (l->feed != NULL) {
+        l->has_read_sites = false;
+        step_soon(l);
+    }
+}
+
 static void on_tick(void *arg)
 {
     struct svl_leader *l = arg;
     l->tick = l->host->timer_start(l->host, TICK_MS, on_tick, l);
     svl_masters_read(&l->catalog);
+    if (l->catalog.sites.count > 0) {
+        svl_leader_sites_changed(l); /* the gateways may have caught up */
+    }
     give_up_agents(l, &l->strangers, STRANGERS_MS);
     give_up_agents(l, &l->told, TOLD_MS);
     svl_feed_tick(l->feed, links_max(l));
@@ -641,6 +655,10 @@ static void catch_up(struct svl_leader *l, bool is_asked)
             step_soon(l);
             return;
         }
+    }
+    if (!l->has_read_sites) {
+        l->has_read_sites = true;
+        svl_sites_read(&l->catalog, l->feed);
     }
     while (svl_catalog_settle(&l->catalog)) {
         if (!wants_all && !l->host->has_time(l->host)) {

@@ -17,6 +17,7 @@ services_api_sources = files(
     'private/why.c',
     'report.c',
     'requests.c',
+    'sites.c',
     'traefik/codec_labels.c',
     'traefik/config.c',
     'traefik/members.c',

@@ -9,10 +9,12 @@
 #include "common/alloc.h"
 #include "common/list.h"
 #include "common/to_leader.h"
+#include "common/traffic/gateway_keys.h"
 #include "leader.h"
 #include "private/answers.h"
 #include "private/why.h"
 #include "report.h"
+#include "sites.h"
 #include "traefik/config.h"
 
 enum {
@@ -334,6 +336,37 @@ static void on_listen(void *instance, mu_request_count_cb cb, void *arg)
     svl_requests_listen(&((struct services *)instance)->leader.listeners, cb, arg);
 }
 
+/* ---- certificates ---- */
+
+static void each_gateway(void *instance, const char *name, plug_gateway_cb cb, void *arg)
+{
+    const struct svl_leader *l = &((const struct services *)instance)->leader;
+    if (l->feed != NULL) {
+        svl_sites_each_gateway(&l->catalog, l->feed, name, cb, arg);
+    }
+}
+
+static int open_key(void *instance,
+                    const char *agent_id,
+                    const char *name,
+                    const char *version,
+                    struct mu_buf *out,
+                    struct mu_error *err)
+{
+    const struct svl_leader *l = &((const struct services *)instance)->leader;
+    return svl_sites_open(&l->catalog, l->feed, agent_id, name, version, out, err);
+}
+
+static void listen_to_sites(struct svl_leader *l, mu_cb cb)
+{
+    void *instance;
+    const struct plug_https_calls *https =
+        l->host->find_interface(l->host, PLUG_HTTPS_INTERFACE, &instance);
+    if (https != NULL) {
+        https->listen(instance, cb, l);
+    }
+}
+
 /* ---- the feed ---- */
 
 static void find_recovered(void *arg, const void *row)
@@ -443,13 +476,18 @@ static int services_start(void *instance, struct mu_error *err)
         }
     }
     /* This comes last, because `stop` is not called if `start` fails. */
-    return rc < 0 ? rc : prl_network_start(&s->leader.network, err);
+    rc = rc < 0 ? rc : prl_network_start(&s->leader.network, err);
+    if (rc == 0) {
+        listen_to_sites(&s->leader, svl_leader_sites_changed);
+    }
+    return rc;
 }
 
 static void services_stop(void *instance, mu_cb stopped_cb, void *arg)
 {
     struct services *s = instance;
     s->is_stopping = true;
+    listen_to_sites(&s->leader, NULL);
     plug_to_leader_stop(&s->to_leader);
     plug_pieces_stop(&s->answers);
     while (s->polls != NULL) {
@@ -478,7 +516,12 @@ static const struct mu_network_host_calls host_calls = {sizeof(host_calls), on_o
                                                         on_watch};
 static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NULL,
                                                       each_problem};
+static const struct plug_gateway_calls gateway_calls = {sizeof(gateway_calls),
+                                                        each_gateway};
+static const struct plug_key_keeper_calls keeper_calls = {sizeof(keeper_calls), open_key};
 static const struct mu_interface services_interfaces[] = {
+    {PLUG_GATEWAYS_INTERFACE, &gateway_calls},
+    {PLUG_KEY_KEEPER_INTERFACE, &keeper_calls},
     {MU_REQUEST_COUNTS_INTERFACE, &count_calls},
     {MU_NETWORK_HOSTS_INTERFACE, &host_calls},
     {MU_PROBLEMS_INTERFACE, &problem_calls},

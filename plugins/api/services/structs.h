@@ -148,6 +148,7 @@ struct svl_catalog {
     struct mu_map claims;    /* text -> struct svl_claim of claims.c */
     struct mu_map own_ips;   /* of masters and agents -> size_t: how many have it */
     struct mu_map masters;   /* the ids of their nodes */
+    struct mu_map sites;     /* likewise */
     struct mu_map ports_up;  /* a service's id and a port's id -> size_t: instances */
     struct mu_map unread;    /* the ids of apps whose definitions may have changed */
     struct mu_map unsettled; /* id -> struct svl_app whose service may have changed */

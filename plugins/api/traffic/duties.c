@@ -500,6 +500,14 @@ static const char *keeper_of_port(void *arg, uint16_t port, bool is_label)
                : s.keeper;
 }
 
+static void find_ca_file(void *arg, const void *data)
+{
+    const struct mu_flag_row *row = data;
+    if (strcmp(row->name, "ssl_ca_file") == 0) {
+        mu_text_set(arg, row->value + (strncmp(row->value, "file://", 7) == 0 ? 7 : 0));
+    }
+}
+
 static void start_hap(struct trf_duties *d)
 {
     struct trf_table *t = &d->table;
@@ -511,6 +519,8 @@ static void start_hap(struct trf_duties *d)
                  "This host forwards no traffic to services, because the program haproxy "
                  "is missing. Install the package haproxy, and start the agent again.");
     }
+    mu_auto_free char *ca_file = NULL;
+    (void)d->core->query(d->core, MU_Q_FLAGS, NULL, find_ca_file, &ca_file);
     struct trf_ip inner = trf_ip_format(trf_server_address(d->claim.range));
     const struct hap_options options = {.program = program,
                                         .dir = d->hap_dir,
@@ -522,6 +532,7 @@ static void start_hap(struct trf_duties *d)
                                         .spares_web_ports = s->is_local,
                                         .certificates_dir = s->certificates_dir,
                                         .groups = s->groups,
+                                        .ca_file = ca_file,
                                         .keeper = keeper_of_port,
                                         .keeper_arg = d};
     struct mu_error err;
@@ -542,6 +553,7 @@ static void start_hap(struct trf_duties *d)
         t->hello.http_port = s->http_port;
         t->hello.https_port = s->https_port;
         t->hello.text = s->groups;
+        t->hello.takes_sites = true;
     }
 }
 

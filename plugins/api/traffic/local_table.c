@@ -197,6 +197,9 @@ on_node(void *arg, const struct svc_node *before, const struct svc_node *after)
     if ((is_kept || was_kept) && t->hap != NULL) {
         hap_keepers_changed(t->hap);
     }
+    if (t->hap != NULL) {
+        hap_node_changed(t->hap, before, after);
+    }
     if (t->is_loading) {
         return;
     }
@@ -379,6 +382,9 @@ void trf_table_tell_hap(struct trf_table *t)
     }
     mu_map_foreach (e, &t->copy.table.instances) {
         tell_hap_instance(t, t->private_range, NULL, e->value);
+    }
+    mu_map_foreach (e, &t->copy.table.nodes) {
+        hap_node_changed(t->hap, NULL, e->value);
     }
     begin_hap(t);
 }

@@ -39,7 +39,7 @@ static const struct mu_flag traffic_flags[] = {
     {"gateway_http_port", MU_FLAG_INT, MU_FLAG_GLOBAL_NAME, "80", "PORT",
      "The gateway's port for HTTP. 0: none."},
     {"gateway_https_port", MU_FLAG_INT, MU_FLAG_GLOBAL_NAME, "443", "PORT",
-     "The gateway's port for HTTPS, which needs --gateway_certificates. 0: none."},
+     "The gateway's port for HTTPS. It opens only for certificates. 0: none."},
     {"gateway_certificates", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "DIR",
      "Directory with the gateway's certificates and keys. It is read again when it "
      "changes."},

@@ -110,3 +110,25 @@ bool hap_read_processes(char *text, struct hap_processes *out)
     *out = found;
     return true;
 }
+
+bool hap_is_gone(const char *answer)
+{
+    return strstr(answer, "Can't find the target PID") != NULL;
+}
+
+/* An old worker that ends in the middle of a question leaves it without an answer. */
+bool hap_is_whole_answer(const char *answer)
+{
+    size_t len = strlen(answer);
+    return len >= 2 && strcmp(answer + len - 2, "\n\n") == 0;
+}
+
+/* Some alerts tell of a service without instances, of a question to a worker that is just
+ * ending, or of descriptors for health checks that never run at once. */
+bool hap_is_real_alert(const char *line)
+{
+    return strncmp(line, "[ALERT]", 7) == 0 &&
+           strstr(line, "has no server available") == NULL &&
+           strstr(line, "Cannot transfer the fd") == NULL &&
+           strstr(line, "FD limit (") == NULL;
+}

@@ -30,4 +30,10 @@ struct hap_processes {
 /* Read the answer to "show proc". Returns false if it is cut off, or names no worker. */
 bool hap_read_processes(char *text, struct hap_processes *out);
 
+/* For the answer of an old worker. */
+bool hap_is_gone(const char *answer);
+bool hap_is_whole_answer(const char *answer);
+/* For a line of HAProxy's output. */
+bool hap_is_real_alert(const char *line);
+
 #endif

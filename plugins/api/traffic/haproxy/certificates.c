@@ -161,16 +161,55 @@ static void compare_copies(struct hap_certificates *c)
     mu_map_foreach (e, &c->all) {
         all[count++] = &copy_in_use(e->value)->validity;
     }
-    hap_validity_compare(all, count, c->now_s);
+    /* It ends first of all valid ones, so it replaces none of those. */
+    struct hap_validity others = {.until_s = c->now_s + HAP_SWITCH_S + 1,
+                                  .names = c->others};
+    all[count] = &others;
+    hap_validity_compare(all, count + 1, c->now_s);
+    free(others.filter);
+    mu_map_release(&c->names);
     c->alarm_count = 0;
     c->first_end_s = 0;
     for (size_t i = 0; i < count; i++) {
+        for (const char *at = hap_is_valid(all[i]) ? all[i]->names : NULL;
+             at != NULL && *at != '\0'; at += strcspn(at, " ") + 1) {
+            mu_auto_free char *name = plug_copy(at, strcspn(at, " "));
+            (void)mu_map_put(&c->names, name, c);
+        }
         c->alarm_count += is_alarming(all[i]);
         if (all[i]->names != NULL && !all[i]->is_replaced &&
             (c->first_end_s == 0 || all[i]->until_s < c->first_end_s)) {
             c->first_end_s = all[i]->until_s;
         }
     }
+}
+
+bool hap_certificates_cover(const struct hap_certificates *c, const char *name)
+{
+    mu_auto_free char *wildcard = plug_format("*%s", strchrnul(name, '.'));
+    return mu_map_get(&c->names, name) != NULL || mu_map_get(&c->names, wildcard) != NULL;
+}
+
+bool hap_certificates_set_others(struct hap_certificates *c, const char *names)
+{
+    if (strcmp(names, c->others != NULL ? c->others : "") == 0) {
+        return false;
+    }
+    free(c->others);
+    c->others = plug_strdup(names);
+    compare_copies(c);
+    return true;
+}
+
+static void release_copies(struct hap_certificates *c)
+{
+    mu_map_foreach (e, &c->all) {
+        struct certificate *one = e->value;
+        hap_validity_release(&one->newest.validity);
+        hap_validity_release(&one->accepted.validity);
+        free(one);
+    }
+    mu_map_release(&c->all);
 }
 
 bool hap_certificates_scan(struct hap_certificates *c, int64_t now_s)
@@ -193,7 +232,7 @@ bool hap_certificates_scan(struct hap_certificates *c, int64_t now_s)
     /* A directory that is being replaced, or cannot be read now, takes nothing away. */
     if (count >= 0) {
         is_changed |= c->all.count > 0;
-        hap_certificates_release(c);
+        release_copies(c);
         c->all = found;
     }
     c->now_s = now_s;
@@ -329,11 +368,7 @@ void hap_certificates_problems(const struct hap_certificates *c, struct mu_buf *
 
 void hap_certificates_release(struct hap_certificates *c)
 {
-    mu_map_foreach (e, &c->all) {
-        struct certificate *one = e->value;
-        hap_validity_release(&one->newest.validity);
-        hap_validity_release(&one->accepted.validity);
-        free(one);
-    }
-    mu_map_release(&c->all);
+    release_copies(c);
+    mu_map_release(&c->names);
+    free(mu_steal(&c->others));
 }

@@ -15,7 +15,9 @@ struct hap_certificates {
     struct mu_map all; /* by the name in `source` */
     int error;         /* of reading `source` */
     bool lacks_openssl;
-    int64_t now_s; /* of the last scan */
+    struct mu_map names; /* those of the valid certificates */
+    char *others;        /* see hap_certificates_set_others() */
+    int64_t now_s;       /* of the last scan */
     /* Of the certificates that no other replaces: how many end soon or are not valid, and
      * when the first one ends (0: there is none). */
     size_t alarm_count;
@@ -24,6 +26,11 @@ struct hap_certificates {
 
 /* Read what has changed, in the files or by the time. Returns true if anything has. */
 bool hap_certificates_scan(struct hap_certificates *c, int64_t now_s);
+/* Whether a valid certificate has the name, or its wildcard. */
+bool hap_certificates_cover(const struct hap_certificates *c, const char *name);
+/* Invalid certificates give up these names, each with a blank behind it. Returns true if
+ * that is news. */
+bool hap_certificates_set_others(struct hap_certificates *c, const char *names);
 /* Append HAProxy's list of the copies to use. The first is the default. */
 void hap_certificates_list(const struct hap_certificates *c, struct mu_buf *out);
 /* Take an alert of HAProxy. Returns true if it refuses one more copy. */

@@ -33,6 +33,10 @@ const char hap_script[] =
 #define IS_UNKNOWN "!{ var(txn.to) -m found }"
 #define IS_UPLOAD "{ var(txn.upload) -m found }"
 #define HOST "req.hdr(host),field(1,:/),rtrim(.),lower"
+#define CHALLENGES "/.well-known/acme-challenge/"
+#define SITE(kind) HOST ",regsub(^," kind "),map_str(" HAP_SITES_MAP ")"
+/* Visitors of this host name may be sent to HTTPS. */
+#define HAP_IS_HTTPS_READY "is_https_ready"
 
 /* Servers do not agree on how to read a path. They do agree on a plain target: none of
  * its segments is empty, begins with a dot, or has one of % ; \ # in it. */
@@ -196,6 +200,42 @@ static void write_odd_path_rules(struct mu_buf *out)
     (void)mu_buf_printf(out, "%s %s\n", refuse, differ);
 }
 
+/* These rules come before all routes, so no app can take their requests. */
+static void write_site_rules(const struct hap_frame *f,
+                             uint32_t role,
+                             const char *https_port,
+                             struct mu_buf *out)
+{
+    /* RFC 8555, section 8.3. A CDN may bring the CA's request over HTTPS. */
+    (void)mu_buf_puts(out, "    http-request return status 200 content-type text/plain"
+                           " lf-string \"%[path,field(4,/)].%[" SITE(
+                               "acme:") "]\""
+                                        " if { path_beg " CHALLENGES
+                                        " } { path_reg '^" CHALLENGES "[A-Za-z0-9_-]+$' }"
+                                        " { " SITE("acme:") " -m found }\n");
+    (void)mu_buf_puts(
+        out, "    acl " HAP_IS_HTTPS_READY
+             " " SITE("ready:") " -m found\n"
+                                "    acl " HAP_IS_HTTPS_READY " " HOST
+                                ",field(2,.,0),regsub(^,ready:*.),map_str(" HAP_SITES_MAP
+                                ") -m found\n");
+    if (f->console == NULL) {
+        return;
+    }
+    (void)mu_buf_printf(out, "    acl is_console " HOST " -m str -- %s\n", f->console);
+    if (role == HAP_PLAIN) {
+        (void)mu_buf_printf(out,
+                            "    http-request redirect location https://%s%s%%[pathq] "
+                            "code 308 if is_console\n",
+                            f->console, https_port);
+        return;
+    }
+    (void)mu_buf_puts(out, "    http-request set-var(txn.to) str(console) if is_console\n"
+                           ".if feature(LUA)\n    http-request lua.bridge if { "
+                           "var(txn.to) -m found } " IS_GAP "\n.endif\n"
+                           "    http-request allow if { var(txn.to) -m found }\n");
+}
+
 static void write_web_rules(const struct hap_frame *f, uint32_t role, struct mu_buf *out)
 {
     /* Nearly all requests need none of the rules behind this one. */
@@ -206,9 +246,10 @@ static void write_web_rules(const struct hap_frame *f, uint32_t role, struct mu_
     if (f->https_port != 443 && f->https_port != 0) {
         (void)snprintf(port, sizeof(port), ":%u", f->https_port);
     }
+    (void)mu_buf_puts(out, "    mode http\n");
+    write_site_rules(f, role, port, out);
     (void)mu_buf_puts(
-        out, "    mode http\n"
-             "    http-request set-var-fmt(txn.key) route:%[" HOST "]%[path]/\n"
+        out, "    http-request set-var-fmt(txn.key) route:%[" HOST "]%[path]/\n"
              "    http-request set-var(txn.to) var(txn.key),map_beg(" HAP_MAP ")\n");
     (void)mu_buf_puts(out, shortcut);
     write_lookup(out, "txn.to", true, "path", "");
@@ -267,10 +308,11 @@ static void write_frontend(const struct hap_frame *f, uint32_t role, struct mu_b
     for (size_t i = 0; i < f->listener_count; i++) {
         const struct hap_listener *l = &f->listeners[i];
         if (l->role == role) {
-            (void)mu_buf_printf(out, "    bind %s:%u%s\n", l->ip, l->port,
-                                role == HAP_TLS ? " ssl crt-list " HAP_CERTIFICATES
-                                                  " alpn h2,http/1.1"
-                                                : "");
+            (void)mu_buf_printf(
+                out, "    bind %s:%u%s%s\n", l->ip, l->port,
+                role == HAP_TLS ? " ssl crt-list " HAP_CERTIFICATES " alpn h2,http/1.1"
+                                : "",
+                role == HAP_TLS && !f->has_default_certificate ? " strict-sni" : "");
         }
     }
     if (role == HAP_INNER || role == HAP_PUBLIC) {

@@ -21,6 +21,8 @@
 #define HAP_CONFIG "haproxy.cfg"
 #define HAP_SCRIPT "bridge.lua"
 #define HAP_CERTIFICATES "certificates.list"
+#define HAP_SITES_MAP "sites.map" /* see https.h */
+#define HAP_KEYS_DIR "https" /* beside the main directory, which workers cannot leave */
 #define HAP_ADMIN_SOCKET "admin.sock"
 #define HAP_MASTER_SOCKET "master.sock"
 
@@ -42,6 +44,8 @@ struct hap_frame {
     const struct hap_listener *listeners;
     size_t listener_count;
     bool has_inner, is_gateway;
+    bool has_default_certificate;
+    const char *console;    /* its host name, or NULL */
     bool is_apart;          /* in HAP_GATEWAY_DIR */
     uint32_t spares_factor; /* no part of the frame's hash */
     uint16_t https_port;

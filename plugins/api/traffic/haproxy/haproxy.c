@@ -293,6 +293,10 @@ int hap_open(const struct mu_host *host,
     if (!is_apart && access(h->gateway_dir, F_OK) == 0) {
         end_unwanted_haproxy(h, h->gateway_dir, on_gateway_ended);
     }
+    if (options->gateway_ip == NULL) {
+        mu_auto_free char *keys = plug_format("%s/../" HAP_KEYS_DIR, options->dir);
+        (void)plug_tree_remove(AT_FDCWD, keys, NULL, NULL); /* or the next agent does */
+    }
     *out = h;
     return 0;
 }
@@ -322,6 +326,15 @@ void hap_instance_changed(struct hap *h,
 {
     for (struct hap_part *p = NULL; (p = next_part(h, p)) != NULL;) {
         hap_process_instance_changed(p->process, before, after);
+    }
+}
+
+void hap_node_changed(struct hap *h,
+                      const struct svc_node *before,
+                      const struct svc_node *after)
+{
+    for (struct hap_part *p = NULL; (p = next_part(h, p)) != NULL;) {
+        hap_process_node_changed(p->process, before, after);
     }
 }
 

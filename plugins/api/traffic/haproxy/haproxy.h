@@ -26,6 +26,7 @@ struct hap_options {
     uint16_t http_port, https_port; /* 0: none */
     bool spares_web_ports;          /* open these two only while there is a route */
     const char *certificates_dir;   /* NULL: none */
+    const char *ca_file;            /* verifies the masters; NULL: none */
     const char *groups;             /* --gateway_groups, with commas; NULL: none */
     /* Return for whom this host keeps the port, such as "a master", or NULL if it may be
      * a public port. is_label: marathon-lb's labels ask for it. May be NULL. */
@@ -47,7 +48,7 @@ struct hap_events {
                     const char *source,
                     const char *service_id,
                     const char *text);
-    /* A line of the type SVC_LINE_REQUESTS. */
+    /* A line of the type SVC_LINE_REQUESTS or SVC_LINE_SITE. */
     void (*requests)(void *arg, const struct svc_line *line);
 };
 
@@ -73,6 +74,9 @@ void hap_service_changed(struct hap *h,
 void hap_instance_changed(struct hap *h,
                           const struct svc_instance *before,
                           const struct svc_instance *after);
+void hap_node_changed(struct hap *h,
+                      const struct svc_node *before,
+                      const struct svc_node *after);
 /* keeper() may have other answers. */
 void hap_keepers_changed(struct hap *h);
 /* Ask for the event applied(). A later mark may stand in for an earlier one. */

@@ -1,1 +1,2 @@
 traffic_haproxy_sources = files('answers.c', 'certificates.c', 'commands.c', 'config.c', 'haproxy.c', 'metrics.c', 'model.c', 'process.c', 'requests.c', 'setup.c', 'socket.c', 'validity.c')
+traffic_haproxy_sources += files('console.c', 'https.c')

@@ -48,6 +48,7 @@ enum hap_stage {
     STAGE_HANDOVER, /* has the last worker ceased to accept? */
     STAGE_LEARN,    /* what does a new worker have? */
     STAGE_CHANGES,
+    STAGE_SITES,
     STAGE_DRAIN, /* connections of leaving instances */
     STAGE_DRAIN_OLD,
     STAGE_FRONTENDS, /* does the worker answer, and has it had traffic? */
@@ -136,6 +137,11 @@ static void wake_in(struct hap_process *h, uint64_t delay_ms)
         h->timer_ms = time_of(h) + delay_ms;
         h->timer = h->host->timer_start(h->host, delay_ms, on_hap_timer, h);
     }
+}
+
+static void wake_now(void *arg)
+{
+    wake_in(arg, 0);
 }
 
 static void give_up_round(struct hap_process *h, uint64_t pause_ms)
@@ -260,7 +266,8 @@ static void take_mark(struct hap_process *h)
 
 static bool may_need_reload(const struct hap_process *h)
 {
-    return h->must_compare || h->model.are_ports_changed || h->model.lacks_backends;
+    return h->must_compare || h->model.are_ports_changed || h->model.lacks_backends ||
+           h->setup.https.needs_reload;
 }
 
 static uint64_t wait_for_reload_ms(const struct hap_process *h)
@@ -357,6 +364,7 @@ static void take_new_worker(struct hap_process *h, const struct hap_processes *f
         ((struct hap_pool *)e->value)->counted = (struct hap_totals){0};
     }
     hap_requests_reset(&h->model);
+    hap_https_forget_worker(&h->setup.https, false);
     /* An earlier agent has reported the counts of a worker that it left behind. */
     h->fresh_until_ms = h->is_loading ? time_of(h) + HAP_STALE_COUNTS_MS : 0;
     if (h->is_loading && !h->omits_certificates) {
@@ -409,23 +417,11 @@ static bool take_results(struct hap_process *h, char *answer)
     return true;
 }
 
-static bool is_gone(const char *answer)
-{
-    return strstr(answer, "Can't find the target PID") != NULL;
-}
-
-/* An old worker that ends in the middle of a question leaves it without an answer. */
-static bool is_whole_answer(const char *answer)
-{
-    size_t len = strlen(answer);
-    return len >= 2 && strcmp(answer + len - 2, "\n\n") == 0;
-}
-
 /* Any visitor can keep an old worker alive with a WebSocket. But a connection to a public
  * TCP port may be that of a database, so its worker stays until HAP_OLD_WORKERS_MAX. */
 static void take_old_backends(struct hap_process *h, char *answer)
 {
-    bool is_whole = !is_gone(answer) && is_whole_answer(answer);
+    bool is_whole = !hap_is_gone(answer) && hap_is_whole_answer(answer);
     bool has_tcp = hap_metrics_take(&h->metrics, h->host, &h->model, true, answer);
     if (is_whole && !has_tcp && !h->model.has_inner &&
         h->old_index > OLD_WEB_WORKERS_MAX) {
@@ -452,18 +448,20 @@ static bool take_answer(struct hap_process *h, char *answer)
     case STAGE_FIND:
         return take_processes(h, answer);
     case STAGE_HANDOVER:
-        return strstr(answer, "\nStopping: 1\n") != NULL || is_gone(answer);
+        return strstr(answer, "\nStopping: 1\n") != NULL || hap_is_gone(answer);
     case STAGE_LEARN:
         h->must_learn = !hap_learn(&h->model, answer, &h->facts);
         h->must_compare = true;
         return !h->must_learn;
     case STAGE_CHANGES:
         return take_results(h, answer);
+    case STAGE_SITES:
+        return hap_https_take(&h->setup.https, answer);
     case STAGE_DRAIN:
         hap_take_connections(&h->model, false, answer);
         return true;
     case STAGE_DRAIN_OLD:
-        if (is_gone(answer) || !is_whole_answer(answer)) {
+        if (hap_is_gone(answer) || !hap_is_whole_answer(answer)) {
             return false;
         }
         hap_take_connections(&h->model, true, answer);
@@ -570,6 +568,14 @@ static void send_changes(struct hap_process *h)
     if (h->batch.count > 0) {
         h->must_learn = true; /* unless all answers are right */
         ask_worker(h, mu_buf_str(&h->batch.text));
+    }
+}
+
+static void send_sites(struct hap_process *h)
+{
+    mu_auto_free char *lines = hap_https_ask(&h->setup.https);
+    if (lines != NULL) {
+        ask_worker(h, lines);
     }
 }
 
@@ -692,6 +698,9 @@ static void run_stage(struct hap_process *h)
     case STAGE_CHANGES:
         send_changes(h);
         break;
+    case STAGE_SITES:
+        send_sites(h);
+        break;
     case STAGE_DRAIN:
         ask_for_connections(h);
         break;
@@ -731,7 +740,7 @@ static bool begin_round(struct hap_process *h)
 {
     uint64_t now_ms = time_of(h);
     bool has_work = h->must_find || h->has_mark || h->is_tick_due ||
-                    hap_has_changes(&h->model) ||
+                    h->setup.https.has_work || hap_has_changes(&h->model) ||
                     !mu_list_empty(&h->model.changed_services) ||
                     (!mu_list_empty(&h->model.draining) && h->timer == NULL) ||
                     (may_need_reload(h) && wait_for_reload_ms(h) == 0);
@@ -870,6 +879,7 @@ static void scan_certificates(struct hap_process *h)
 {
     struct hap_certificates *c = &h->setup.certificates;
     h->must_compare |= hap_certificates_scan(c, h->host->wall_ms(h->host) / 1000);
+    hap_https_tick(&h->setup.https);
     if (c->source != NULL) {
         h->host->gauge_set(h->host, "traffic/certificates/ending",
                            (double)c->alarm_count);
@@ -956,6 +966,7 @@ static void on_haproxy_ended(void *arg, const char *why)
     hap_setup_free_ports(&h->setup);
     h->processes = (struct hap_processes){0};
     h->facts.frame[0] = '\0';
+    hap_https_forget_worker(&h->setup.https, true);
     mu_map_release(&h->facts.listeners);
     h->runs = false;
     h->is_down = true;
@@ -967,21 +978,11 @@ static void on_haproxy_ended(void *arg, const char *why)
     wake_in(h, 0);
 }
 
-/* Some alerts tell of a service without instances, of a question to a worker that is just
- * ending, or of descriptors for health checks that never run at once. */
-static bool is_real_alert(const char *line)
-{
-    return strncmp(line, "[ALERT]", 7) == 0 &&
-           strstr(line, "has no server available") == NULL &&
-           strstr(line, "Cannot transfer the fd") == NULL &&
-           strstr(line, "FD limit (") == NULL;
-}
-
 static void on_haproxy_output(void *arg, const char *line)
 {
     struct hap_process *h = arg;
     const char *text = strstr(line, ") : ");
-    bool is_alert = is_real_alert(line);
+    bool is_alert = hap_is_real_alert(line);
     bool is_of_health = strstr(line, " is DOWN, reason") != NULL ||
                         strstr(line, " is UP, reason") != NULL;
     h->host->log(h->host,
@@ -994,7 +995,8 @@ static void on_haproxy_output(void *arg, const char *line)
     }
     /* The line may also come after the news of the failure. */
     if (strncmp(line, "[WARNING]", 9) != 0 &&
-        hap_certificates_blame(&h->setup.certificates, line)) {
+        (hap_certificates_blame(&h->setup.certificates, line) ||
+         hap_https_blame(&h->setup.https, line))) {
         h->is_blamed = true;
         h->must_compare = true;
         h->gap_ms = 0;
@@ -1044,6 +1046,12 @@ int hap_process_open(const struct mu_host *host,
     h->model.counted_arg = arg;
     h->model.has_inner = options->inner_ip != NULL;
     h->model.is_gateway = options->gateway_ip != NULL;
+    h->setup.https.host = host;
+    h->setup.https.model = &h->model;
+    h->setup.https.keys_dir =
+        place == HAP_MAIN ? "../" HAP_KEYS_DIR : "../../" HAP_KEYS_DIR;
+    h->setup.https.wake = wake_now;
+    h->setup.https.wake_arg = h;
     h->setup.frame.is_apart = place != HAP_MAIN;
     /* The search finds the sockets of both, and each model has all instances. */
     h->skips_search = place == HAP_BESIDE_MAIN;
@@ -1080,6 +1088,14 @@ void hap_process_instance_changed(struct hap_process *h,
     wake_in(h, 0);
 }
 
+void hap_process_node_changed(struct hap_process *h,
+                              const struct svc_node *before,
+                              const struct svc_node *after)
+{
+    hap_https_node_changed(&h->setup.https, before, after);
+    wake_in(h, 0);
+}
+
 void hap_process_keepers_changed(struct hap_process *h)
 {
     h->model.are_ports_changed = true;
@@ -1096,6 +1112,7 @@ void hap_process_mark(struct hap_process *h, uint64_t mark)
 void hap_process_report_again(struct hap_process *h)
 {
     h->must_repeat = true;
+    hap_https_report_again(&h->setup.https);
     h->has_mark = h->has_round_mark = false; /* they are the last leader's numbers */
     wake_in(h, 0);
 }

@@ -43,6 +43,9 @@ void hap_process_service_changed(struct hap_process *h,
 void hap_process_instance_changed(struct hap_process *h,
                                   const struct svc_instance *before,
                                   const struct svc_instance *after);
+void hap_process_node_changed(struct hap_process *h,
+                              const struct svc_node *before,
+                              const struct svc_node *after);
 void hap_process_keepers_changed(struct hap_process *h);
 void hap_process_mark(struct hap_process *h, uint64_t mark);
 void hap_process_report_again(struct hap_process *h);

@@ -66,6 +66,9 @@ int hap_setup_init(struct hap_setup *s, const struct hap_options *o, struct mu_e
     s->options.inner_ip = plug_strdup(o->inner_ip);
     s->options.gateway_ip = plug_strdup(o->gateway_ip);
     s->options.certificates_dir = plug_strdup(o->certificates_dir);
+    s->https.console.ca_path = plug_strdup(o->ca_file);
+    s->https.files = &s->certificates;
+    s->options.ca_file = NULL;
     s->options.groups = NULL; /* the model has them */
     mu_buf_init(&s->config, CONFIG_BYTES_MAX);
     mu_buf_init(&s->certificate_list, CONFIG_BYTES_MAX);
@@ -98,6 +101,7 @@ void hap_setup_release(struct hap_setup *s)
         mu_cleanup_free(&texts[i]);
     }
     hap_setup_free_ports(s);
+    hap_https_release(&s->https);
     hap_certificates_release(&s->certificates);
     mu_buf_release(&s->config);
     mu_buf_release(&s->certificate_list);
@@ -208,11 +212,18 @@ static char *add_listener(struct hap_setup *s,
                        l.ip, mu_strerror(rc));
 }
 
+/* Until then, the HTTPS port may be in other use. */
+static bool has_certificates(const struct hap_setup *s)
+{
+    return s->certificate_list.len > 0 || hap_https_has_keys(&s->https);
+}
+
 static bool add_own_listener(struct hap_setup *s,
                              const struct hap_facts *facts,
                              struct hap_listener l)
 {
-    mu_auto_free char *refusal = add_listener(s, facts, l, NULL);
+    mu_auto_free char *refusal = add_listener(
+        s, facts, l, l.role == HAP_TLS && !has_certificates(s) ? &s->tls_door : NULL);
     if (refusal != NULL) {
         (void)mu_buf_printf(&s->problems, "%s ", refusal);
     }
@@ -251,19 +262,26 @@ web_port(const struct hap_setup *s, const struct hap_model *m, uint16_t port)
 {
     mu_auto_free char *key = plug_format("public:%u", port);
     const struct hap_door *d = mu_map_get(&m->doors, key);
-    bool is_spared =
-        s->options.spares_web_ports || (d != NULL && hap_door_winner(d) != NULL);
-    return is_spared && m->route_count == 0 ? 0 : port;
+    if (d != NULL && hap_door_winner(d) != NULL) {
+        bool is_needed =
+            port != s->options.https_port
+                ? m->route_count > 0
+                : has_certificates(s) && (m->route_count > 0 || s->frame.console != NULL);
+        return is_needed ? port : 0;
+    }
+    return s->options.spares_web_ports && m->route_count + s->https.sites.count == 0
+               ? 0
+               : port;
 }
 
 static void add_gateway_listeners(struct hap_setup *s,
                                   struct hap_model *m,
-                                  const struct hap_facts *facts)
+                                  const struct hap_facts *facts,
+                                  bool wants_tls)
 {
     const char *ip = s->options.gateway_ip;
     uint16_t plain = web_port(s, m, s->options.http_port);
-    uint16_t tls =
-        s->certificate_list.len > 0 ? web_port(s, m, s->options.https_port) : 0;
+    uint16_t tls = wants_tls ? web_port(s, m, s->options.https_port) : 0;
     bool has_http =
         plain != 0 &&
         add_own_listener(s, facts, (struct hap_listener){HAP_PLAIN, ip, plain});
@@ -311,12 +329,19 @@ bool hap_setup_prepare(struct hap_setup *s,
     if (with_certificates) {
         hap_certificates_list(&s->certificates, &s->certificate_list);
     }
+    (void)hap_console_copy_ca(&s->https.console,
+                              s->dir); /* the frame tells of a change */
+    s->frame.console = s->https.console.name;
+    s->frame.has_default_certificate = s->certificate_list.len > 0;
+    s->https.has_work = true; /* it reports on the ports */
     if (o->inner_ip != NULL) {
         (void)add_own_listener(
             s, facts, (struct hap_listener){HAP_INNER, o->inner_ip, o->inner_port});
     }
     if (o->gateway_ip != NULL) {
-        add_gateway_listeners(s, m, facts);
+        add_gateway_listeners(s, m, facts,
+                              with_certificates &&
+                                  s->certificate_list.len + s->https.sites.count > 0);
     }
     if (s->frame.listener_count > 1) {
         qsort(s->listeners, s->frame.listener_count, sizeof(*s->listeners),
@@ -329,10 +354,12 @@ bool hap_setup_prepare(struct hap_setup *s,
     s->frame.inputs =
         mu_hash64((uint64_t)st.st_mtime ^ st.st_ino, mu_buf_str(&s->certificate_list),
                   s->certificate_list.len);
+    s->frame.inputs ^=
+        hap_console_is_open(&s->https.console) ? s->https.console.ca_hash : 0;
     s->frame_hash = hap_write_frame(&s->frame, &s->config);
     char hash[sizeof(facts->frame)];
     (void)snprintf(hash, sizeof(hash), "%016" PRIx64, s->frame_hash);
-    return strcmp(hash, facts->frame) != 0;
+    return strcmp(hash, facts->frame) != 0 || s->https.needs_reload;
 }
 
 bool hap_setup_must_shed(const struct hap_setup *s, const struct hap_facts *facts)
@@ -373,10 +400,14 @@ static int write_fresh(int dir, const char *name, const char *text)
 int hap_setup_write(struct hap_setup *s, const struct hap_model *m, struct mu_error *err)
 {
     MU_AUTO_BUF(map, CONFIG_BYTES_MAX);
+    MU_AUTO_BUF(sites, CONFIG_BYTES_MAX);
     hap_write_table(m, &s->frame, s->frame_hash, &s->config, &map);
+    hap_console_write_backend(&s->https.console, &s->config);
+    hap_https_write(&s->https, m->has_https, &s->certificate_list, &sites);
     const char *const files[][3] = {
         {HAP_SCRIPT ".new", HAP_SCRIPT, hap_script},
         {HAP_CERTIFICATES ".new", HAP_CERTIFICATES, mu_buf_str(&s->certificate_list)},
+        {HAP_SITES_MAP ".new", HAP_SITES_MAP, mu_buf_str(&sites)},
         {HAP_MAP ".new", HAP_MAP, mu_buf_str(&map)},
         {HAP_CONFIG ".new", HAP_CONFIG, mu_buf_str(&s->config)}};
     int rc = mu_buf_ok(&map) && mu_buf_ok(&s->config) ? 0 : -EFBIG;

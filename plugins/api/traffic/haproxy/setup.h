@@ -7,11 +7,14 @@
 #include "commands.h"
 #include "config.h"
 #include "haproxy.h"
+#include "https.h"
 
 struct hap_setup {
     struct hap_options options; /* it owns the strings */
     int dir;
     struct hap_certificates certificates;
+    struct hap_https https;
+    struct hap_door tls_door; /* only its times count */
     struct hap_frame frame;
     uint64_t frame_hash;
     struct mu_buf config, certificate_list;

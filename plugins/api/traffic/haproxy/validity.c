@@ -13,7 +13,6 @@
 
 enum {
     WARNING_S = 14 * 24 * 3600,
-    SWITCH_S = 2, /* the next certificate is in use before this one ends */
     HOST_BYTES = 256,
     NAMES_BYTES_MAX = 1024 * 1024,
     /* A line of HAProxy's list has at most 64 KiB and 2,048 words. */
@@ -145,7 +144,7 @@ enum hap_age hap_validity_age(const struct hap_validity *v, int64_t now_s)
     if (v->names == NULL) {
         return HAP_FRESH;
     }
-    if (left_s <= SWITCH_S) {
+    if (left_s <= HAP_SWITCH_S) {
         return HAP_ENDED;
     }
     if (now_s < v->from_s) {

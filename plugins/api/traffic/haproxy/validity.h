@@ -6,6 +6,7 @@
 
 #include <muster/buf.h>
 
+enum { HAP_SWITCH_S = 2 }; /* the next certificate is in use before this one ends */
 enum hap_age { HAP_FRESH = 0, HAP_ENDING, HAP_ENDED, HAP_EARLY };
 
 /* A zeroed struct is a certificate of which nothing is known. It counts as fresh. */

@@ -361,6 +361,8 @@ void records_of_node(const struct records_sink *to, const struct svc_node *n)
     case SVC_KEPT:
     case SVC_RANGE:
     case SVC_PEER:
+    case SVC_SITE:
+    case SVC_ALL_SITES:
         break;
     }
 }

@@ -1,0 +1,27 @@
+/* Puts the names of the interface "https" into the table, and answers what the gateways
+ * have of them. docs/design/gateway-certificates.md has the design. Loop thread only. */
+#ifndef SVL_SITES_H
+#define SVL_SITES_H
+
+#include "common/traffic/https.h"
+#include "feed.h"
+#include "structs.h"
+
+/* Changes nothing while the names are not known. svl_apps_settle() must follow. */
+void svl_sites_read(struct svl_catalog *c, const struct svl_feed *f);
+/* As `each` of struct plug_gateway_calls. */
+void svl_sites_each_gateway(const struct svl_catalog *c,
+                            const struct svl_feed *f,
+                            const char *name,
+                            plug_gateway_cb cb,
+                            void *arg);
+/* As `open` of struct plug_key_keeper_calls. f may be NULL. */
+int svl_sites_open(const struct svl_catalog *c,
+                   const struct svl_feed *f,
+                   const char *agent_id,
+                   const char *name,
+                   const char *version,
+                   struct mu_buf *out,
+                   struct mu_error *err);
+
+#endif
