@@ -130,10 +130,13 @@ muster_volume = executable('muster-volume', volume_sources, include_directories:
 # It sends one message of the extension `alerts`.
 muster_alert = executable('muster-alert', 'plugins/extension/alerts/program/main.c', include_directories: inc_plugins,
     link_with: mu_system, dependencies: [loaded_deps, dep_jansson], install: true, install_dir: libexecdir)
+# The steps of the extension `certificates`.
+muster_certificate = executable('muster-certificate', certificate_sources, include_directories: inc_plugins,
+    link_with: mu_system, dependencies: [loaded_deps, dep_json_routes, dep_ssl, dep_ldns], install: true, install_dir: libexecdir)
 subdir('core')
 
 # The command line. Because of link_depends, everything that needs it also gets the daemon.
-muster = executable('muster', 'cli/main.c', include_directories: [inc_public, inc_lib, inc_cli], link_with: mu_cli, link_depends: [muster_daemon, container_link, fetcher_link, names_link, volume_link, alert_link], install: true)
+muster = executable('muster', 'cli/main.c', include_directories: [inc_public, inc_lib, inc_cli], link_with: mu_cli, link_depends: [muster_daemon, container_link, fetcher_link, names_link, volume_link, alert_link, certificate_link], install: true)
 if get_option('tests') or get_option('fuzz') or get_option('contract')
     subdir('tests')
 endif

@@ -89,6 +89,7 @@ cli_sources = files(
     'host/reboot.c',
     'host/systemctl.c',
     'host/units.c',
+    'https/certificates.c',
     'images/archive.c',
     'images/builder.c',
     'images/commands.c',

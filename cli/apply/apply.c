@@ -25,6 +25,7 @@
 #include "cli/connection/client.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/https/certificates.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
 #include "cli/volumes/backups.h"
@@ -857,6 +858,9 @@ int cli_apply(struct cli_session *s)
                  "after a rollback. To get the old ones back, apply the older checkout.");
     }
     status = status != CLI_DONE ? status : cli_gateways_confirm(s, a.sources.stack.group);
+    if (status == CLI_DONE) {
+        cli_certificates_report(s, json_object_get(a.diff, "apps"));
+    }
     end_applying(&a);
     return status;
 }

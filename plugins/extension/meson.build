@@ -2,6 +2,7 @@
 subdir('acl_review')
 subdir('alerts')
 subdir('backups')
+subdir('certificates')
 subdir('fetcher')
 subdir('file_access')
 subdir('history')

@@ -15,6 +15,7 @@ import time
 import cluster
 import hosts
 import secure
+from acme_kit import Authority
 from cluster import check, wait
 from howto import Page
 
@@ -23,16 +24,16 @@ ZK = f"zk://{hosts.BASE}:2181/shop"
 
 
 class Host(secure.Host):
-    def __init__(self, root, name, network):
+    def __init__(self, root, name, network, ca):
         super().__init__(root, name)
-        self.ip, self.running = network.ip, {}
+        self.ip, self.running, self.authority = network.ip, {}, ca
         self.prefix = [*network.prefix, "unshare", "--uts", "sh", "-c", f'hostname {name} && exec "$@"', "-"]
         (self.dir / "config/zk").touch()
 
     def shell(self, commands, code=0, cwd=None):
         """Run commands as root on this host. systemctl does nothing."""
         stand_ins = f"""systemctl() {{ :; }}
-            muster() {{ case "$1 $2" in init*|*token|*join) set -- "$@" --dir={self.dir}/config;; esac; {cluster.MUSTER} "$@"; }}"""
+            muster() {{ case "$1 $2" in init*|*token|*join) set -- "$@" --dir={self.dir}/config;; https*) set -- "$@" ${{TEST_CA:?}};; esac; {cluster.MUSTER} "$@"; }}"""
         script = f"set -e\n{stand_ins}\n{commands}".replace("/etc/muster", str(self.dir / "config"))
         done = subprocess.run([*self.prefix, "bash", "-c", script], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=240, cwd=cwd,
                               env=self.env)
@@ -47,6 +48,8 @@ class Host(secure.Host):
             saved.append(("--zk=" if role == "master" else "--master=") + zk)
         if role == "agent":
             saved += ["--containerizers=mesos", f"--cgroups_root={self.dir.parent.name}-{self.name}", "--resources=cpus:4;mem:4096;disk:10000"]
+        else:
+            saved += self.authority.master_flags
         words = [role, f"--work_dir={self.dir}/{role}", *saved]
         self.running[role] = cluster.Process(words, self.dir / f"{role}.log", self.prefix).start()
 
@@ -136,6 +139,17 @@ def orders_in(dump):
                 server.kill()
 
 
+def switch_https_on(reader, master):
+    ca, env = master.authority, reader.three[0].env
+    ca.point("shop.example.org", *(host.ip for host in reader.three))
+    env["TEST_CA"] = f"--directory={ca.directory} --trust={ca.trust}"
+    reader.before += f'\ncurl() {{ command curl --noproxy "*" --cacert {ca.root} "$@"; }}'
+    reader.follow("https enable")
+    wait(lambda: [g["serves"] for row in (ask(reader, master, "/muster/certificates") or {}).get("certificates", []) for g in row["gateways"]] == [True] * 3,
+         "all gateways serve the certificate", 120, every=0.5)
+    reader.follow("certificate list")
+
+
 def the_story(reader):
     set_up(reader)
     reader.follow("secret set")
@@ -189,14 +203,17 @@ def the_story(reader):
     check(not any(one.failures for one in customers), "no request fails")
     check(sorted(saved) == sorted(["tea", *(order for one in customers for order in one.orders)]), "the dump has each order once", len(saved))
     check([task["id"] for task in ask(reader, standby, "/v2/apps/shop/db/tasks")["tasks"]] == [database["id"]], "the database has run all the time")
+    switch_https_on(reader, standby)
     check(reader.used == set(PAGE.blocks), "the test has used all examples of the page", set(PAGE.blocks) - reader.used)
     print(f"     {len(saved)} orders")
 
 
 def the_shop_stays_open():
     with tempfile.TemporaryDirectory(prefix="muster-shop-", ignore_cleanup_errors=True) as root, contextlib.ExitStack() as undo:
-        three = [Host(root, f"host{n}", network) for n, network in enumerate(hosts.make(3), 1)]
-        pathlib.Path(root, "hosts").write_text("127.0.0.1 localhost\n" + "".join(f"{host.ip} {host.name}\n" for host in three))
+        networks = hosts.make(3)
+        ca = undo.enter_context(Authority(address=hosts.BASE))
+        three = [Host(root, f"host{n}", network, ca) for n, network in enumerate(networks, 1)]
+        pathlib.Path(root, "hosts").write_text("127.0.0.1 localhost\n" + "".join(f"{host.ip} {host.name}\n" for host in three) + f"{three[1].ip} shop.example.org\n")
         pathlib.Path(root, "resolv.conf").write_text(f"nameserver {hosts.BASE}\n")
         for name in "hosts", "resolv.conf":
             hosts.run("mount", "--bind", f"{root}/{name}", f"/etc/{name}")

@@ -126,6 +126,15 @@ def add_pod_and_volumes(c):
     wait(lambda: any(v["state"] == "kept" for v in c.cluster.get("/muster/volumes")["volumes"]), "the data is kept")
 
 
+def only_administrators_change_certificates(c):
+    for team in "ab":  # a wildcard without a zone has a problem at once, and causes no request
+        c.cluster.accepted("POST", "/v2/apps", app(f"/team-{team}/site", instances=0, portDefinitions=[{}], expose=[{"port": 0, "host": f"*.team-{team}.example.org"}]))
+    for name, wanted in ("ann", 403), ("eva", 403), ("ops", 200):
+        answer = c.ask(name, "PUT", "/muster/https", {"email": "team-b@example.org", "directory": f"https://127.0.0.1:{c.cluster.api}/"})
+        check(answer[0] == wanted, f"{name} enables HTTPS", answer)
+    check(all("*.team-a" in c.ask("ann", "GET", f"/muster/{view}")[1] for view in ("certificates", "status")), "Ann sees the problem of her name")
+
+
 def a_search_obeys_the_system_user(c):
     def tasks_for(name):
         return {line["task"] for line in json.loads(c.ask(name, "GET", "/muster/logs?app=/team-a/last")[1]).get("lines", [])}
@@ -149,6 +158,7 @@ def no_answer_reveals_the_apps_of_another_team():
             seen.append(events.next())
         check("team-a_last" in str(seen[-1]) and "team-b" not in str(seen), "Ann's stream of the operator API is about team a only", seen)
         a_search_obeys_the_system_user(c)
+        only_administrators_change_certificates(c)
         node = c.cluster.get("/muster/nodes")["nodes"][0]["id"]
         c.cluster.accepted("POST", "/muster/operator", {"type": "DRAIN_AGENT", "drain_agent": {"agent_id": {"value": node}}})
         wait(lambda: "team-b/db" in str(c.cluster.get(f"/muster/nodes/{node}")), "the drain waits for the database")

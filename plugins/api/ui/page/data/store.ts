@@ -30,6 +30,7 @@ interface Entry {
 const KEEP_MS = 60_000;
 export const SERVICES = "/muster/services";
 export const BACKUPS = "/muster/backups";
+export const CERTIFICATES = "/muster/certificates";
 const NOTHING: Answer<never> = {};
 const entries = new Map<string, Entry>();
 
@@ -92,8 +93,8 @@ async function read(path: string, e: Entry): Promise<Outcome> {
     return isCalm(path, data) ? "calm" : "moving";
   } catch (error) {
     const failed = error instanceof Failed ? error : new Failed(0, `The answer is not valid: ${String(error)}`);
-    /* A new leader answers everything else before it has its table of services, and its backups. */
-    if (failed.status === 503 && (path.startsWith(SERVICES) || path.startsWith(BACKUPS))) return "moving";
+    /* A new leader answers everything else before it has its table of services, its backups and its certificates. */
+    if (failed.status === 503 && [SERVICES, BACKUPS, CERTIFICATES].some((start) => path.startsWith(start))) return "moving";
     /* It also answers before it has loaded the jobs, and while its history is damaged. Their screens say so. */
     if (failed.status === 503 && [JOBS, STATS, TIMELINE].some((start) => path.startsWith(start))) {
       publish(e, { data: e.answer.data, error: failed });

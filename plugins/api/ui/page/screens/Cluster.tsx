@@ -5,6 +5,7 @@ import { removeNode } from "../data/changes";
 import { SERVICES, useAnswer, useIsSilent, useLostSince } from "../data/store";
 import type { Amounts, Master, Node, NodeList, ServiceList, Status as ClusterStatus } from "../data/types";
 import { Age, Empty, Loading, Meter, Notice, Status, type Tone } from "../parts/basics";
+import { Certificates } from "../parts/certificates";
 import { ChangeDialog, TypeToConfirm } from "../parts/dialog";
 import { Link, toApp, toNode } from "../router";
 import { count, cpusText, number, sentence, size, sizeOf } from "../text/format";
@@ -224,6 +225,7 @@ export function Cluster() {
       ) : (
         <Hosts nodes={data.nodes} />
       )}
+      <Certificates />
     </>
   );
 }

@@ -7,6 +7,7 @@ import type { AppPage, Service, TaskRow, VolumeList } from "../../data/types";
 import { useVersions } from "../../data/versions";
 import { olderVolumes, volumesUrl } from "../../data/volumes";
 import { Empty, Loading, Notice } from "../../parts/basics";
+import { Certificates } from "../../parts/certificates";
 import { HistoryCard } from "../../parts/history";
 import { AppStatusMark } from "../../parts/instances";
 import { Inside } from "../../parts/inside";
@@ -199,6 +200,7 @@ export function App({ id }: { id: string }) {
       <div className="two">
         <div className="stack">
           <Addresses services={services} gateways={gateways} />
+          {app.definition.expose !== undefined && <Certificates app={id} />}
           <Instances app={app} service={services[0]} />
           {app.volumes !== undefined && <Volumes id={id} app={app} />}
           {/* Old failures of an app that runs again must not push its output down. */}

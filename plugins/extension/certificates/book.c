@@ -1,0 +1,340 @@
+/* See book.h. Waits are multiples of retry_ms. The comments assume its default. */
+#include "book.h"
+
+#include "common/json/codec_routes.h"
+#include "common/texts.h"
+
+/* Let's Encrypt allows 5 failures of a name in an hour, 5 equal certificates in a week,
+ * and 300 orders in 3 hours. Each window here is 15 minutes longer, because the CA counts
+ * an order later than the leader, and the masters' clocks differ. */
+enum {
+    HOUR = 4,
+    FAILURES_MAX = 4,
+    FAILURES_WINDOW = HOUR + 1,
+    ORDERS_MAX = 250,
+    ORDERS_WINDOW = 3 * HOUR + 1,
+    WEEK_MS = (7 * 24 * 60 + 15) * 60 * 1000,
+    CHECKS_AT_ONCE = 6,
+};
+
+static int64_t later_of(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+static int64_t doubled(int64_t times, int64_t most)
+{
+    return times < 8 && 1 << times < most ? 1 << times : most;
+}
+
+struct crt_name *crt_name_add(struct crt_book *b, const char *name)
+{
+    struct crt_name *n = mu_map_get(&b->names, name);
+    if (n == NULL) {
+        n = MU_NEW(struct crt_name);
+        n->name = mu_map_add(&b->names, name, n);
+    }
+    return n;
+}
+
+static void free_name(struct crt_name *n)
+{
+    json_decref(n->certificate);
+    free(n->attempts.v);
+    free(n->reason);
+    free(n->quote);
+    free(n->zone);
+    free(n);
+}
+
+void crt_book_release(struct crt_book *b)
+{
+    mu_map_foreach (e, &b->names) {
+        free_name(e->value);
+    }
+    mu_map_release(&b->names);
+    b->version = b->stored = 0;
+}
+
+/* ---- questions ---- */
+
+bool crt_is_from(const json_t *certificate, const char *source)
+{
+    return strcmp(plug_text(certificate, "source"), source) == 0;
+}
+
+bool crt_is_blank(const struct crt_name *n)
+{
+    return n->certificate == NULL && n->attempts.count == 0 && n->reason == NULL;
+}
+
+json_t *crt_served(const struct crt_book *b, const struct crt_name *n)
+{
+    mu_auto_free char *wildcard = mu_xasprintf("*%s", strchrnul(n->name, '.'));
+    const struct crt_name *w = mu_map_get(&b->names, wildcard);
+    return w != NULL && crt_is_from(w->certificate, "own") &&
+                   !crt_is_from(n->certificate, "own")
+               ? w->certificate
+               : n->certificate;
+}
+
+int64_t crt_left_ms(const json_t *certificate, int part)
+{
+    int64_t until_ms = plug_number(certificate, "until");
+    return until_ms - (until_ms - plug_number(certificate, "from")) / part;
+}
+
+/* When the window has room for another attempt. Those with `except` do not count. */
+static int64_t room_ms(const struct crt_book *b,
+                       const struct crt_name *n,
+                       int except,
+                       int64_t most,
+                       int64_t window_ms)
+{
+    for (size_t i = n->attempts.count; i-- > 0;) {
+        const struct crt_attempt *a = &n->attempts.v[i];
+        if (a->authority == b->authority && a->outcome != except && --most == 0) {
+            return a->at_ms + window_ms;
+        }
+    }
+    return 0;
+}
+
+int64_t
+crt_next_ms(const struct crt_book *b, const struct crt_name *n, const char **out_limit)
+{
+    bool is_urgent =
+        n->is_asked || (!b->is_staging && crt_is_from(n->certificate, "staging"));
+    int64_t need_ms = is_urgent ? 0 : crt_left_ms(n->certificate, 3);
+    int64_t week_ms = room_ms(b, n, CRT_REFUSED, b->per_week, WEEK_MS);
+    int64_t hour_ms =
+        room_ms(b, n, CRT_ISSUED, FAILURES_MAX, FAILURES_WINDOW * b->retry_ms);
+    int64_t wish_ms = later_of(need_ms, later_of(n->due_ms, n->check_ms));
+    int64_t limit_ms = later_of(week_ms, hour_ms);
+    *out_limit =
+        n->phase != CRT_IDLE || limit_ms <= later_of(wish_ms, b->now_ms) ? NULL
+        : limit_ms == week_ms
+            ? "the name has had all certificates that --certificates_per_week allows"
+            : "four orders have failed within an hour";
+    return later_of(wish_ms, limit_ms);
+}
+
+/* ---- events ---- */
+
+static void
+explain(struct crt_book *b, struct crt_name *n, const char *reason, const char *quote)
+{
+    if (!plug_same_text(n->reason, reason) || !plug_same_text(n->quote, quote)) {
+        free(n->reason);
+        free(n->quote);
+        n->reason = mu_xstrdup(reason);
+        n->quote = mu_xstrdup(quote);
+        n->version = ++b->version;
+    }
+}
+
+void crt_set(struct crt_book *b, struct crt_name *n, json_t *certificate)
+{
+    json_decref(n->certificate);
+    n->certificate = certificate;
+    n->failures = n->is_asked = 0;
+    n->version = ++b->version;
+    explain(b, n, NULL, NULL);
+}
+
+void crt_hurry(struct crt_book *b, struct crt_name *n)
+{
+    n->due_ms = n->failures = n->check_ms = n->checks = 0;
+    n->version = ++b->version;
+}
+
+void crt_checked(struct crt_book *b,
+                 struct crt_name *n,
+                 enum crt_verdict verdict,
+                 const char *reason)
+{
+    /* The network may only lack a way back in, so silence allows one order an hour. */
+    bool may_guess =
+        n->failures == 0 || room_ms(b, n, CRT_ISSUED, 1, HOUR * b->retry_ms) <= b->now_ms;
+    n->is_unsure = verdict == CRT_UNSURE;
+    n->waits_since_ms = 0;
+    if (verdict == CRT_REACHED || (n->is_unsure && may_guess)) {
+        n->phase = CRT_CHECKED;
+        n->checks = 0;
+    } else {
+        n->phase = CRT_IDLE; /* for 15 seconds to 5 minutes */
+        n->check_ms = b->now_ms + b->retry_ms / 60 * doubled(n->checks++, 20);
+    }
+    /* The CA's last refusal stays until the next outcome, so that its alert lasts. */
+    if (verdict != CRT_REACHED || n->failures == 0) {
+        explain(b, n, reason, NULL);
+    }
+}
+
+void crt_ordered(struct crt_book *b,
+                 struct crt_name *n,
+                 enum crt_outcome outcome,
+                 const char *reason,
+                 const char *quote)
+{
+    mu_auto_free char *both = n->is_unsure && n->reason != NULL && reason != NULL
+                                  ? mu_xasprintf("%s, and %s", n->reason, reason)
+                                  : NULL;
+    n->attempts.v[n->attempts.count - 1].outcome = (int)outcome;
+    n->phase = CRT_IDLE;
+    n->version = ++b->version;
+    explain(b, n, both != NULL ? both : reason, quote);
+}
+
+/* ---- the step ---- */
+
+struct crt_load {
+    int checks, orders;
+    MU_VEC(const struct crt_name *) busy;
+};
+
+static bool is_doubtful(const struct crt_name *n)
+{
+    return n->reason != NULL;
+}
+
+/* One order runs in each lane: each DNS zone, the names that will probably fail, and the
+ * rest. A wildcard and its parent use the same TXT record. */
+static bool is_lane_free(const struct crt_load *load, const struct crt_name *n)
+{
+    for (size_t i = 0; i < load->busy.count; i++) {
+        const struct crt_name *o = load->busy.v[i];
+        if (plug_same_text(o->zone, n->zone) &&
+            (n->zone != NULL || is_doubtful(o) == is_doubtful(n))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void forget_old(struct crt_book *b, struct crt_name *n)
+{
+    for (size_t i = n->attempts.count; i-- > 0;) {
+        int64_t age_ms = b->now_ms - n->attempts.v[i].at_ms;
+        if (age_ms > ORDERS_WINDOW * b->retry_ms &&
+            (n->attempts.v[i].outcome == CRT_REFUSED || age_ms > WEEK_MS)) {
+            MU_VEC_REMOVE(&n->attempts, i);
+            n->version = ++b->version;
+        }
+    }
+    if (n->is_wanted || n->attempts.count > 0 || crt_is_from(n->certificate, "own")) {
+        return;
+    }
+    if (crt_is_blank(n)) {
+        if (n->version <= b->stored) {
+            free_name(mu_map_remove(&b->names, n->name));
+        }
+    } else if (plug_number(n->certificate, "until") <= b->now_ms ||
+               b->names.count > CRT_NAMES_MAX) {
+        crt_set(b, n, NULL);
+    }
+}
+
+static void begin_check(struct crt_book *b,
+                        struct crt_name *n,
+                        struct crt_load *load,
+                        const struct crt_effects *fx)
+{
+    if (n->zone != NULL || n->skips_check) {
+        crt_checked(b, n, CRT_REACHED, NULL);
+        return;
+    }
+    if (load->checks >= CHECKS_AT_ONCE / (is_doubtful(n) ? 2 : 1)) {
+        return;
+    }
+    n->waits_since_ms = n->waits_since_ms != 0 ? n->waits_since_ms : b->now_ms;
+    bool is_late = b->now_ms - n->waits_since_ms >= CRT_GATEWAYS_PATIENCE_MS;
+    mu_auto_free char *lack = fx->ask_gateways(fx->arg, n, is_late);
+    if (lack == NULL) {
+        load->checks++;
+        n->phase = CRT_CHECKING;
+        fx->begin(fx->arg, n);
+    } else if (is_late) {
+        explain(b, n, lack, NULL);
+    }
+}
+
+static void advance(struct crt_book *b,
+                    struct crt_name *n,
+                    struct crt_load *load,
+                    const struct crt_effects *fx)
+{
+    const char *limit;
+    bool is_due = n->may_order && crt_next_ms(b, n, &limit) <= b->now_ms;
+    if (n->phase == CRT_IDLE && is_due) {
+        begin_check(b, n, load, fx);
+    }
+    if (n->phase == CRT_CHECKED && !is_due) {
+        n->phase = CRT_IDLE;
+    } else if (n->phase == CRT_CHECKED &&
+               load->orders >= ORDERS_MAX - (n->failures > 0 || n->is_unsure ? 100 : 0)) {
+        /* Names that fail must leave orders for the others. */
+        crt_checked(b, n, CRT_WRONG, "the cluster has made too many orders in 3 hours");
+    } else if (n->phase == CRT_CHECKED && is_lane_free(load, n)) {
+        MU_VEC_PUSH(&n->attempts,
+                    ((struct crt_attempt){b->now_ms, b->authority, CRT_UNKNOWN}));
+        MU_VEC_PUSH(&load->busy, n);
+        load->orders++;
+        n->due_ms = b->now_ms + b->retry_ms * doubled(n->failures++, (int64_t)6 * HOUR);
+        n->version = ++b->version;
+        n->phase = CRT_STORING;
+        n->skips_check = false;
+    } else if (n->phase == CRT_STORING && n->version <= b->stored) {
+        const struct crt_attempt *a = &n->attempts.v[n->attempts.count - 1];
+        /* After a slow commit, the stored attempt would not describe this order. */
+        if (n->may_order && a->authority == b->authority &&
+            b->now_ms - a->at_ms < 60000) {
+            n->phase = CRT_ORDERING;
+            fx->begin(fx->arg, n);
+        } else {
+            n->attempts.count--;
+            n->phase = CRT_IDLE;
+            crt_hurry(b, n);
+        }
+    }
+}
+
+/* The name that has waited longest comes first, so that failing names starve no other. */
+static int by_wait(const void *left, const void *right)
+{
+    const struct crt_name *l = *(struct crt_name *const *)left;
+    const struct crt_name *r = *(struct crt_name *const *)right;
+    int64_t gap_ms = later_of(l->due_ms, l->check_ms) - later_of(r->due_ms, r->check_ms);
+    return gap_ms == 0 ? strcmp(l->name, r->name) : gap_ms < 0 ? -1 : 1;
+}
+
+void crt_step(struct crt_book *b, const struct crt_effects *effects)
+{
+    struct crt_load load = {0};
+    mu_map_foreach_safe (e, &b->names) {
+        struct crt_name *n = e->value;
+        load.checks += n->phase == CRT_CHECKING;
+        for (size_t i = 0; i < n->attempts.count; i++) {
+            load.orders +=
+                n->attempts.v[i].authority == b->authority &&
+                b->now_ms - n->attempts.v[i].at_ms <= ORDERS_WINDOW * b->retry_ms;
+        }
+        if (n->phase >= CRT_STORING) {
+            MU_VEC_PUSH(&load.busy, n);
+        } else if (n->phase == CRT_IDLE) {
+            forget_old(b, n);
+        }
+    }
+    MU_VEC(struct crt_name *) queue = {0};
+    mu_map_foreach (e, &b->names) {
+        MU_VEC_PUSH(&queue, e->value);
+    }
+    if (queue.count > 1) {
+        qsort(queue.v, queue.count, sizeof(void *), by_wait);
+    }
+    for (size_t i = 0; i < queue.count; i++) {
+        advance(b, queue.v[i], &load, effects);
+    }
+    free(queue.v);
+    free(load.busy.v);
+}

@@ -1,0 +1,91 @@
+/* Connects the book to the world on the leader: the apps, the store, the gateways, and
+ * the program muster-certificate. Loop thread. */
+#ifndef CERTIFICATES_DRIVER_H
+#define CERTIFICATES_DRIVER_H
+
+#include <muster/store.h>
+
+#include "common/jobs.h"
+#include "common/json/codec_routes.h"
+#include "common/sealing.h"
+#include "common/traffic/https.h"
+#include "settings.h"
+
+enum { CRT_TEXT_MAX = 256 * 1024 };
+
+struct crt_answer { /* it waits until its change is stored */
+    struct mu_http_exchange *x;
+    json_t *body;
+    uint64_t version;
+};
+
+struct certificates {
+    const struct mu_host *host;
+    const struct mu_core *core;
+    json_t *flags; /* as the program gets them */
+    struct plug_jobs jobs;
+    struct plug_to_leader to_leader;
+    /* Each table is NULL if its plugin is off. */
+    const struct mu_store_calls *calls;
+    const struct plug_sealing_calls *sealing;
+    const struct plug_gateway_calls *gateways;
+    struct mu_store *store;
+    void *sealer, *services, *listener_arg;
+    mu_cb listener;
+
+    json_t *settings;  /* NULL: the store is not loaded */
+    json_t *wanted;    /* a name -> the ids of its apps; NULL: not known */
+    json_t *published; /* a name -> {thumbprint, certificate, console}, all stored */
+    bool is_used, must_publish;
+    struct crt_book book;
+    struct mu_timer *timer;
+    struct mu_watch *watch;
+    uint64_t settings_version, committing, survey_ms, reseal_ms;
+    size_t reseal_at;
+    struct mu_error store_failure;
+    MU_VEC(struct crt_answer) answers;
+    MU_VEC(struct crt_run *) runs;
+};
+
+/* The callbacks of the store. */
+void crt_on_loaded(void *arg, bool is_restored);
+void crt_on_lost(void *arg);
+void crt_settle(struct certificates *c);
+/* Store the settings and the book, and then answer with `body`, which this takes. */
+void crt_answer_when_stored(struct certificates *c,
+                            struct mu_http_exchange *x,
+                            json_t *body);
+
+/* Run the program for a request or a name. This takes `input`. `answer` has the member
+ * "failure" after any failure. If the leadership ends, x is refused and cb is not called.
+ */
+typedef void (*crt_run_cb)(struct certificates *c, void *subject, json_t *answer);
+void crt_run(struct certificates *c,
+             const char *verb,
+             json_t *input,
+             struct mu_http_exchange *x,
+             struct crt_name *n,
+             crt_run_cb cb);
+
+/* `kind` is "setting" or "certificate". crt_open() returns as open() in sealing.h. */
+json_t *crt_seal(struct certificates *c,
+                 const char *kind,
+                 const char *name,
+                 const char *value,
+                 struct mu_error *err);
+int crt_open(struct certificates *c,
+             const char *kind,
+             const char *name,
+             const char *sealed,
+             struct mu_buf *out,
+             struct mu_error *err);
+/* Make the `certificate` of a name from the program's answer. NULL: an error. */
+json_t *crt_certificate_of(struct certificates *c,
+                           const char *name,
+                           const char *source,
+                           const json_t *answer,
+                           struct mu_error *err);
+/* A new list with {host, port, answers, serves, problem} for each connected gateway. */
+json_t *crt_gateways_of(const struct certificates *c, const char *name);
+
+#endif

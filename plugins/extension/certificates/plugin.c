@@ -1,0 +1,164 @@
+/* The extension `certificates` orders and renews certificates. See README.md. */
+#include <muster/kind/extension.h>
+
+#include "routes.h"
+#include "views.h"
+
+static const struct mu_flag certificates_flags[] = {
+    {"lego", MU_FLAG_STRING, 0, "lego", "PROGRAM",
+     "The program that orders certificates: a name in PATH, or an absolute path."},
+    {"dns_program", MU_FLAG_STRING, 0, NULL, "PATH",
+     "The program of the DNS provider 'exec'. It gets 'present' or 'cleanup', and the "
+     "name and the value of a TXT record."},
+    {"allow", MU_FLAG_STRING, 0, NULL, "NAME,...",
+     "Further providers and variables of lego that 'muster https dns' may name. Some "
+     "variables let lego run programs or read files."},
+    {"resolver", MU_FLAG_STRING, 0, NULL, "IP:PORT",
+     "A name server that knows the names as the CA does. Without it, checks and orders "
+     "use /etc/resolv.conf."},
+    {"http_port", MU_FLAG_INT, 0, "80", NULL,
+     "The port at which the CA asks for its challenge."},
+    {"retry", MU_FLAG_DURATION, 0, "15mins", NULL,
+     "The wait after a failed order. The other waits and the hourly limits scale with "
+     "it, so shorten it only for a private CA."},
+    {"per_week", MU_FLAG_INT, 0, "4", NULL,
+     "A name gets at most this many certificates in a week. Raise it only for a private "
+     "CA."},
+    {0},
+};
+
+static bool each_name(void *instance, plug_https_name_cb cb, void *arg)
+{
+    const struct certificates *c = instance;
+    const char *name;
+    const json_t *entry;
+    json_object_foreach (c->published, name, entry) {
+        const json_t *certificate = json_object_get(entry, "certificate");
+        cb(arg, &(struct plug_https_name){
+                    name, json_string_value(json_object_get(entry, "thumbprint")),
+                    json_string_value(json_object_get(certificate, "version")),
+                    json_is_true(json_object_get(entry, "console"))});
+    }
+    return c->published != NULL;
+}
+
+static void set_listener(void *instance, mu_cb changed, void *arg)
+{
+    struct certificates *c = instance;
+    c->listener = changed;
+    c->listener_arg = arg;
+}
+
+static int open_pem(void *instance,
+                    const char *name,
+                    const char *version,
+                    struct mu_buf *out,
+                    struct mu_error *err)
+{
+    struct certificates *c = instance;
+    const json_t *found =
+        json_object_get(json_object_get(c->published, name), "certificate");
+    if (found == NULL || strcmp(plug_text(found, "version"), version) != 0) {
+        return mu_fail(err, MU_E_NOT_FOUND, "the name has no such certificate");
+    }
+    int rc = crt_open(c, "certificate", plug_text(found, "name"),
+                      plug_text(found, "sealed"), out, err);
+    return rc < 0 ? rc : 0;
+}
+
+static int certificates_create(const struct mu_host *host,
+                               const struct mu_flags *values,
+                               void **out_instance,
+                               struct mu_error *err)
+{
+    uint64_t retry_ms = mu_flags_duration_ms(values, "retry");
+    int64_t per_week = mu_flags_int(values, "per_week"),
+            port = mu_flags_int(values, "http_port");
+    const char *fault =
+        retry_ms < 100 || retry_ms > 3600000 ? "retry must be from 100ms to 1hrs"
+        : per_week < 1 || per_week > 1000    ? "per_week must be from 1 to 1000"
+        : port < 1 || port > UINT16_MAX      ? "http_port must be from 1 to 65535"
+                                             : NULL;
+    if (fault != NULL) {
+        return mu_fail(err, MU_E_INVALID, "--certificates_%s", fault);
+    }
+    struct certificates *c = *out_instance = MU_NEW(struct certificates);
+    c->host = c->jobs.host = host;
+    c->book = (struct crt_book){.retry_ms = (int64_t)retry_ms, .per_week = per_week};
+    c->flags = json_pack("{s:i}", "http_port", (int)port);
+    for (const struct mu_flag *f = certificates_flags; f->type == MU_FLAG_STRING; f++) {
+        /* A flag without a value adds no member. */
+        (void)json_object_set_new(c->flags, f->name,
+                                  json_string(mu_flags_string(values, f->name)));
+    }
+    return 0;
+}
+
+static void
+certificates_attach(void *instance, uint32_t roles, const struct mu_core *core)
+{
+    struct certificates *c = instance;
+    (void)roles;
+    c->core = core;
+    c->to_leader = plug_to_leader_json(c->host, core);
+}
+
+static int certificates_start(void *instance, struct mu_error *err)
+{
+    struct certificates *c = instance;
+    const struct mu_host *h = c->host;
+    const struct mu_store_user user = {sizeof(user), MU_STORE_BYTES_MAX, crt_on_loaded,
+                                       crt_on_lost, c};
+    void *store;
+    c->calls = h->find_interface(h, MU_STORE_INTERFACE, &store);
+    c->sealing = h->find_interface(h, PLUG_SEALING_INTERFACE, &c->sealer);
+    c->gateways = h->find_interface(h, PLUG_GATEWAYS_INTERFACE, &c->services);
+    int rc = crt_routes_add(c, err);
+    return rc < 0 || c->calls == NULL ? rc
+                                      : c->calls->open(store, h, &user, &c->store, err);
+}
+
+static void certificates_stop(void *instance, mu_cb stopped_cb, void *arg)
+{
+    struct certificates *c = instance;
+    plug_to_leader_stop(&c->to_leader);
+    if (c->calls != NULL) {
+        c->calls->close(mu_steal(&c->store));
+    }
+    crt_on_lost(c);
+    plug_jobs_wait(&c->jobs, stopped_cb, arg);
+}
+
+static void certificates_destroy(void *instance)
+{
+    struct certificates *c = instance;
+    json_decref(c->flags);
+    free(c->answers.v);
+    free(c->runs.v);
+    free(c);
+}
+
+static const struct mu_api_ops certificates_ops = {sizeof(certificates_ops),
+                                                   certificates_attach};
+static const struct plug_https_calls https_calls = {sizeof(https_calls), each_name,
+                                                    set_listener, open_pem};
+static const struct mu_problem_calls problem_calls = {
+    .struct_size = sizeof(problem_calls), .each_for = crt_each_problem};
+static const struct mu_interface certificates_offers[] = {
+    {PLUG_HTTPS_INTERFACE, &https_calls}, {MU_PROBLEMS_INTERFACE, &problem_calls}, {0}};
+
+MU_PLUGIN_DEFINE(extension_certificates) = {
+    MU_PLUGIN_HEAD,
+    .kind = MU_KIND_EXTENSION,
+    .name = "certificates",
+    .version = MU_PLUGIN_VERSION,
+    .summary = "orders and renews the gateways' certificates with lego",
+    .flags = certificates_flags,
+    .ops = &certificates_ops,
+    .create = certificates_create,
+    .start = certificates_start,
+    .stop = certificates_stop,
+    .destroy = certificates_destroy,
+    .interfaces = certificates_offers,
+    .roles = MU_ROLE_MASTER,
+};

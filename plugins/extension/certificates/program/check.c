@@ -1,0 +1,147 @@
+/* The check before an order. A user chooses the name, and so the server that answers.
+ * Therefore no text repeats any part of an answer, and no redirect is followed. */
+#include "steps.h"
+
+#include <curl/curl.h>
+#include <ldns/ldns.h>
+
+#include "base/parse.h"
+#include "system/curl_library.h"
+
+enum { ADDRESSES_MAX = 16, ANSWER_SECONDS = 10 };
+
+/* The CA does not know /etc/hosts, where a host's own name is often 127.0.1.1. */
+static ldns_resolver *open_resolver(const char *flag)
+{
+    ldns_resolver *r = NULL;
+    if (flag[0] == '\0') {
+        return ldns_resolver_new_frm_file(&r, NULL) == LDNS_STATUS_OK ? r : NULL;
+    }
+    bool is_v6 = flag[0] == '[';
+    const char *colon = strrchr(flag, ':');
+    mu_auto_free char *ip =
+        mu_xstrndup(flag + is_v6, strcspn(flag + is_v6, is_v6 ? "]" : ":"));
+    ldns_rdf *server =
+        ldns_rdf_new_frm_str(is_v6 ? LDNS_RDF_TYPE_AAAA : LDNS_RDF_TYPE_A, ip);
+    uint64_t port = 53;
+    if (server != NULL && (colon == NULL || mu_parse_u64(colon + 1, &port, NULL) == 0) &&
+        port <= UINT16_MAX) {
+        r = ldns_resolver_new();
+        ldns_resolver_set_port(r, (uint16_t)port);
+        (void)ldns_resolver_push_nameserver(r, server); /* or no query gets an answer */
+    }
+    ldns_rdf_deep_free(server);
+    return r;
+}
+
+static bool look_up(ldns_resolver *r, const char *name, ldns_rr_type type, json_t *out)
+{
+    ldns_rdf *owner = ldns_dname_new_frm_str(name);
+    ldns_pkt *p = NULL;
+    bool is_answered = ldns_resolver_send(&p, r, owner, type, LDNS_RR_CLASS_IN,
+                                          LDNS_RD) == LDNS_STATUS_OK &&
+                       p != NULL &&
+                       (ldns_pkt_get_rcode(p) == LDNS_RCODE_NOERROR ||
+                        ldns_pkt_get_rcode(p) == LDNS_RCODE_NXDOMAIN);
+    for (size_t i = 0; is_answered && i < ldns_pkt_ancount(p) && i < ADDRESSES_MAX; i++) {
+        const ldns_rr *rr = ldns_rr_list_rr(ldns_pkt_answer(p), i);
+        if (ldns_rr_get_type(rr) == type && ldns_rr_rd_count(rr) == 1) {
+            mu_auto_free char *ip = ldns_rdf2str(ldns_rr_rdf(rr, 0));
+            (void)json_array_append_new(
+                out, json_sprintf(type == LDNS_RR_TYPE_A ? "%s" : "[%s]", ip));
+        }
+    }
+    ldns_pkt_free(p);
+    ldns_rdf_deep_free(owner);
+    return is_answered;
+}
+
+static json_t *unsure(json_t *failure)
+{
+    (void)json_object_set_new(failure, "unsure", json_true());
+    return failure;
+}
+
+/* Return NULL if a gateway answers. */
+static json_t *ask_address(const json_t *input, const char *ip)
+{
+    MU_AUTO_BUF(body, 256);
+    int port = (int)plug_number(input, "http_port");
+    mu_auto_free char *token =
+        mu_xasprintf("muster-check-%u-%u", ldns_get_random(), ldns_get_random());
+    mu_auto_free char *url =
+        mu_xasprintf("http://%s:%d/.well-known/acme-challenge/%s", ip, port, token);
+    mu_auto_free char *right =
+        mu_xasprintf("%s.%s", token, plug_text(input, "thumbprint"));
+    mu_auto_free char *host = mu_xasprintf("Host: %s", plug_text(input, "name"));
+    long status = 0;
+    CURL *curl = curl_easy_init();
+    /* After any error, the status stays 0 or the body is wrong. */
+    (void)curl_easy_setopt(curl, CURLOPT_URL, url);
+    (void)curl_easy_setopt(curl, CURLOPT_PROXY, "");
+    (void)curl_easy_setopt(curl, CURLOPT_USERAGENT, "Muster");
+    struct curl_slist headers = {host, NULL};
+    (void)curl_easy_setopt(curl, CURLOPT_HTTPHEADER, &headers);
+    (void)curl_easy_setopt(curl, CURLOPT_TIMEOUT, (long)ANSWER_SECONDS);
+    (void)curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, crt_collect);
+    (void)curl_easy_setopt(curl, CURLOPT_WRITEDATA, &body);
+    (void)curl_easy_perform(curl);
+    (void)curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
+    curl_easy_cleanup(curl);
+    if (status == 200 && strncmp(mu_buf_str(&body), right, strlen(right)) == 0) {
+        return NULL;
+    }
+    int own =
+        (int)plug_number(json_array_get(json_object_get(input, "gateways"), 0), "port");
+    mu_auto_free char *hint =
+        own == port || own == 0
+            ? mu_xstrdup("")
+            : mu_xasprintf(" (a gateway listens on port %d, but the CA asks port %d)",
+                           own, port);
+    if (status == 0) {
+        return unsure(
+            CRT_FAILURE("port %d of %s is closed for the leader%s", port, ip, hint));
+    }
+    json_t *failure = CRT_FAILURE(
+        "the name points to %s, which does not answer as a gateway of this cluster%s", ip,
+        hint);
+    /* A CDN may redirect to HTTPS, and the CA follows it. */
+    return status / 100 == 3 ? unsure(failure) : failure;
+}
+
+json_t *crt_check(const json_t *input)
+{
+    struct mu_error err;
+    const char *name = plug_text(input, "name");
+    ldns_resolver *r = open_resolver(plug_text(input, "resolver"));
+    if (r == NULL) {
+        return CRT_FAILURE(
+            "the leader has no name server: give --certificates_resolver as IP:PORT");
+    }
+    json_auto_t *addresses = json_array();
+    bool is_answered = look_up(r, name, LDNS_RR_TYPE_A, addresses) &&
+                       look_up(r, name, LDNS_RR_TYPE_AAAA, addresses);
+    ldns_resolver_deep_free(r);
+    if (json_array_size(addresses) == 0) {
+        return is_answered
+                   ? CRT_FAILURE("the name has no address in the DNS")
+                   : unsure(CRT_FAILURE(
+                         "the leader's name server gives no answer for the name"));
+    }
+    if (curl_library_start(&err) < 0) {
+        return CRT_FAILURE("%s", err.text);
+    }
+    json_t *worst = NULL;
+    for (size_t i = 0; i < json_array_size(addresses) &&
+                       (worst == NULL || json_object_get(worst, "unsure") != NULL);
+         i++) {
+        json_t *failure =
+            ask_address(input, json_string_value(json_array_get(addresses, i)));
+        if (failure != NULL) {
+            json_decref(worst);
+            worst = failure;
+        }
+    }
+    curl_global_cleanup();
+    return worst != NULL ? worst : json_object();
+}

@@ -1,0 +1,155 @@
+/* `muster-certificate account|inspect|check|order` does one step for the leader. It reads
+ * JSON from standard input, and prints JSON. lego runs it with `present` or `cleanup`. */
+#include <signal.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include <openssl/core_names.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/x509v3.h>
+
+#include "base/base64.h"
+#include "steps.h"
+
+enum { PEM_MAX = 15000, COORDINATE = 32 }; /* HAProxy takes a PEM in one command */
+
+static json_t *text_of(BIO *bio)
+{
+    char *data = NULL;
+    long len = BIO_get_mem_data(bio, &data);
+    return json_stringn(data, (size_t)len);
+}
+
+/* Return the first certificate of the text. Copy all of them to `out`. */
+static X509 *read_chain(const char *pem, BIO *out)
+{
+    char no_password[] = "";
+    BIO *in = BIO_new_mem_buf(pem, -1);
+    X509 *first = NULL;
+    for (X509 *one; (one = PEM_read_bio_X509(in, NULL, NULL, no_password)) != NULL;) {
+        (void)PEM_write_bio_X509(out, one);
+        X509_free(first != NULL ? one : NULL);
+        first = first != NULL ? first : one;
+    }
+    BIO_free(in);
+    if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE) {
+        X509_free(mu_steal(&first));
+    }
+    return first;
+}
+
+/* RFC 7638. `point` has one byte for its form, and then both coordinates. */
+static json_t *thumbprint_of(const unsigned char *point)
+{
+    MU_AUTO_BUF(text, 256);
+    unsigned char hash[SHA256_DIGEST_LENGTH];
+    (void)mu_buf_puts(&text, "{\"crv\":\"P-256\",\"kty\":\"EC\",\"x\":\"");
+    base64_append(&text, point + 1, COORDINATE, BASE64_URL);
+    (void)mu_buf_puts(&text, "\",\"y\":\"");
+    base64_append(&text, point + 1 + COORDINATE, COORDINATE, BASE64_URL);
+    (void)mu_buf_puts(&text, "\"}");
+    (void)SHA256((const unsigned char *)text.data, text.len, hash);
+    mu_buf_clear(&text);
+    base64_append(&text, hash, sizeof(hash), BASE64_URL);
+    return json_string(text.data);
+}
+
+static json_t *make_account(const json_t *input, BIO *out)
+{
+    X509 *trusted = read_chain(plug_text(input, "trust"), out);
+    json_t *answer = trusted == NULL && json_object_get(input, "trust") != NULL
+                         ? CRT_FAILURE("'trust' must be certificates as PEM")
+                         : crt_lego_lack(input);
+    X509_free(trusted);
+    unsigned char point[1 + 2 * COORDINATE];
+    EVP_PKEY *key = EVP_PKEY_Q_keygen(NULL, NULL, "EC", "P-256");
+    if (answer == NULL && key != NULL && BIO_reset(out) == 1 &&
+        EVP_PKEY_get_octet_string_param(key, OSSL_PKEY_PARAM_ENCODED_PUBLIC_KEY, point,
+                                        sizeof(point), NULL) == 1 &&
+        PEM_write_bio_PrivateKey_traditional(out, key, NULL, NULL, 0, NULL, NULL) == 1) {
+        answer = json_pack("{s:o,s:o}", "key", text_of(out), "thumbprint",
+                           thumbprint_of(point));
+    }
+    EVP_PKEY_free(key);
+    return answer;
+}
+
+static json_int_t wall_ms_of(const ASN1_TIME *when)
+{
+    struct tm parts;
+    return ASN1_TIME_to_tm(when, &parts) == 1 ? (json_int_t)timegm(&parts) * 1000 : 0;
+}
+
+/* The answer's PEM is written anew, so that no other text reaches HAProxy. */
+static json_t *inspect(const char *name, const char *pem, BIO *out)
+{
+    char no_password[] = "";
+    X509 *leaf = read_chain(pem, out);
+    BIO *in = BIO_new_mem_buf(pem, -1);
+    EVP_PKEY *key = PEM_read_bio_PrivateKey(in, NULL, NULL, no_password);
+    const char *fault =
+        leaf == NULL || key == NULL ? "the PEM text must have the certificate, its "
+                                      "chain, and its key without a password"
+        : X509_check_private_key(leaf, key) != 1
+            ? "the key does not belong to the first certificate"
+        : X509_check_host(leaf, name, 0, 0, NULL) != 1
+            ? "the certificate is not for this name"
+        : EVP_PKEY_get_security_bits(key) < 112 ? "the key is too short"
+        : PEM_write_bio_PrivateKey(out, key, NULL, NULL, 0, NULL, NULL) != 1 ||
+                BIO_pending(out) > PEM_MAX
+            ? "chain and key have more than 15,000 bytes"
+            : NULL;
+    json_t *answer = NULL;
+    if (fault == NULL) {
+        MU_AUTO_BUF(version, 64);
+        unsigned char hash[SHA256_DIGEST_LENGTH];
+        json_t *text = text_of(out);
+        (void)SHA256((const unsigned char *)json_string_value(text),
+                     json_string_length(text), hash);
+        for (size_t i = 0; i < 8; i++) {
+            (void)mu_buf_printf(&version, "%02x", hash[i]);
+        }
+        answer = json_pack("{s:o,s:s,s:I,s:I}", "pem", text, "version", version.data,
+                           "from", wall_ms_of(X509_get0_notBefore(leaf)), "until",
+                           wall_ms_of(X509_get0_notAfter(leaf)));
+    }
+    EVP_PKEY_free(key);
+    X509_free(leaf);
+    BIO_free(in);
+    return fault != NULL ? CRT_FAILURE("%s", fault) : answer;
+}
+
+static json_t *order(const json_t *input, BIO *out)
+{
+    json_auto_t *outcome = crt_order(input);
+    if (json_object_get(outcome, "pem") == NULL) {
+        return json_incref(outcome);
+    }
+    json_t *answer = inspect(plug_text(input, "name"), plug_text(outcome, "pem"), out);
+    (void)json_object_set_new(answer, "may_be_issued", json_true());
+    (void)json_object_set(answer, "directory", json_object_get(input, "directory"));
+    return answer;
+}
+
+int main(int argc, char **argv)
+{
+    if (argc == 4 && getenv("EXEC_PATH") != NULL) {
+        return crt_cloudflare(strcmp(argv[1], "present") == 0, argv[2], argv[3]);
+    }
+    (void)prctl(PR_SET_PDEATHSIG, SIGTERM); /* an order ends with its leader */
+    json_auto_t *input =
+        argc == 2 && argv[1][0] != '-' ? json_loadf(stdin, 0, NULL) : NULL;
+    const char *verb = input != NULL ? argv[1] : "";
+    BIO *out = BIO_new(BIO_s_mem());
+    json_auto_t *answer =
+        strcmp(verb, "account") == 0 ? make_account(input, out)
+        : strcmp(verb, "check") == 0 ? crt_check(input)
+        : strcmp(verb, "order") == 0 ? order(input, out)
+        : strcmp(verb, "inspect") == 0
+            ? inspect(plug_text(input, "name"), plug_text(input, "pem"), out)
+            : CRT_FAILURE("only the master runs this program");
+    BIO_free(out);
+    return json_dumpfd(answer, STDOUT_FILENO, 0) < 0 ||
+           json_object_get(answer, "failure") != NULL;
+}

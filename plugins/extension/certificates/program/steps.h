@@ -1,0 +1,26 @@
+/* The steps of muster-certificate. They block. Each returns its answer as a new object,
+ * which has the member "failure" if the step has failed. */
+#ifndef CERTIFICATES_STEPS_H
+#define CERTIFICATES_STEPS_H
+
+#include "common/alloc.h"
+#include "common/json/codec_routes.h"
+
+#define CRT_FAILURE(...) json_pack("{s:o}", "failure", json_sprintf(__VA_ARGS__))
+
+/* Ask each address of the name for a challenge. "unsure": the CA may still succeed. */
+json_t *crt_check(const json_t *input);
+/* Run lego. The answer has "pem". A failure may have "quote" and "may_be_issued". */
+json_t *crt_order(const json_t *input);
+/* Return NULL if lego is installed. */
+json_t *crt_lego_lack(const json_t *input);
+/* Add or remove a TXT record at Cloudflare. Returns an exit status. */
+int crt_cloudflare(bool adds, const char *record, const char *value);
+
+/* For libcurl: append to a struct mu_buf. */
+static inline size_t crt_collect(char *data, size_t size, size_t count, void *arg)
+{
+    return mu_buf_append(arg, data, size * count) < 0 ? 0 : size * count;
+}
+
+#endif

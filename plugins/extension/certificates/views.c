@@ -1,0 +1,130 @@
+/* See views.h. */
+#include "views.h"
+
+#include <muster/time.h>
+
+#include "common/viewer.h"
+
+bool crt_is_administrator(const struct certificates *c, const char *principal)
+{
+    struct plug_viewer viewer;
+    plug_viewer_init_person(&viewer, c->host, c->core, principal);
+    return plug_is_administrator(&viewer);
+}
+
+static json_t *time_json(int64_t wall_ms)
+{
+    char text[MU_TIME_TEXT];
+    mu_time_format(wall_ms, text);
+    return wall_ms != 0 ? json_string(text) : NULL;
+}
+
+/* Return NULL if the name is hidden, or if there is nothing to say. */
+static json_t *row_of(const struct certificates *c,
+                      const struct crt_name *n,
+                      const char *principal,
+                      bool sees_all)
+{
+    const struct crt_book *b = &c->book;
+    /* Show a certificate only when it is stored. */
+    const json_t *entry = json_object_get(c->published, n->name), *id;
+    const json_t *served =
+        entry != NULL ? json_object_get(entry, "certificate") : n->certificate;
+    json_auto_t *apps = json_array();
+    size_t i;
+    json_array_foreach (json_object_get(c->wanted, n->name), i, id) {
+        if (sees_all || c->host->may(c->host, principal, MU_ACTION_VIEW_APPS,
+                                     json_string_value(id))) {
+            (void)json_array_append_new(apps, json_deep_copy(id));
+        }
+    }
+    bool is_used = n->may_order || n->obstacle != NULL || entry != NULL;
+    if ((!sees_all && json_array_size(apps) == 0) || (!is_used && served == NULL)) {
+        return NULL;
+    }
+    const char *limit = NULL, *why = n->may_order ? n->reason : n->obstacle;
+    int64_t next_ms = n->may_order ? crt_next_ms(b, n, &limit) : 0;
+    int64_t until_ms = plug_number(served, "until");
+    bool is_ordering =
+        n->phase >= CRT_CHECKED || (n->may_order && served != n->certificate);
+    if (crt_is_from(served, "own") && crt_left_ms(served, 6) <= b->now_ms) {
+        why = "Muster does not renew your own certificate: see 'muster help certificate "
+              "set'";
+    }
+    json_t *reason = why != NULL && limit != NULL
+                         ? json_sprintf("%s; %s", why, limit)
+                         : json_string(why != NULL ? why : limit);
+    const char *state = !is_used                                  ? "unused"
+                        : n->is_impossible                        ? "impossible"
+                        : served != NULL && until_ms <= b->now_ms ? "expired"
+                        : reason != NULL && !is_ordering          ? "failing"
+                        : served == NULL ? (is_ordering ? "ordering" : "checking")
+                        : is_ordering || (n->may_order && next_ms <= b->now_ms)
+                            ? "renewing"
+                            : "valid";
+    bool is_alarming = is_used && !n->is_impossible && reason != NULL &&
+                       crt_left_ms(served, 6) <= b->now_ms;
+    return json_pack("{s:s,s:s,s:b,s:O,s:o*,s:s*,s:O*,s:O*,s:o*,s:o*}", "name", n->name,
+                     "state", state, "alarming", is_alarming, "apps", apps, "reason",
+                     reason, "detail", sees_all && n->may_order ? n->quote : NULL,
+                     "source", json_object_get(served, "source"), "version",
+                     json_object_get(served, "version"), "expires", time_json(until_ms),
+                     "next_try",
+                     time_json(!is_ordering && next_ms > b->now_ms ? next_ms : 0));
+}
+
+json_t *crt_list(const struct certificates *c, const char *principal)
+{
+    bool sees_all = crt_is_administrator(c, principal);
+    json_t *rows = json_array();
+    mu_map_foreach (e, &c->book.names) {
+        json_t *row = row_of(c, e->value, principal, sees_all);
+        if (row != NULL) {
+            (void)json_object_set_new(row, "gateways", crt_gateways_of(c, e->key));
+            (void)json_array_append_new(rows, row);
+        }
+    }
+    const json_t *shown = sees_all ? c->settings : NULL;
+    const json_t *authority = json_object_get(shown, "authority");
+    return json_pack("{s:b,s:O*,s:O*,s:O*,s:O*,s:o}", "enabled",
+                     json_object_get(c->settings, "authority") != NULL, "email",
+                     json_object_get(authority, "email"), "directory",
+                     json_object_get(authority, "directory"), "zones",
+                     json_object_get(shown, "zones"), "console",
+                     json_object_get(shown, "console"), "certificates", rows);
+}
+
+void crt_each_problem(void *instance, const struct mu_problem_reader *reader)
+{
+    const struct certificates *c = instance;
+    if (c->wanted == NULL) {
+        return;
+    }
+    bool sees_all = reader->is_survey || crt_is_administrator(c, reader->principal);
+    mu_map_foreach (e, &c->book.names) {
+        json_auto_t *row = row_of(c, e->value, reader->principal, sees_all);
+        if (!json_is_true(json_object_get(row, "alarming"))) {
+            continue;
+        }
+        const char *end = plug_text(row, "expires"), *why = plug_text(row, "reason");
+        mu_auto_free char *key = mu_xasprintf("certificate/%s", e->key);
+        mu_auto_free char *text =
+            end[0] == '\0'
+                ? mu_xasprintf("%s has no certificate: %s", e->key, why)
+                : mu_xasprintf("the certificate of %s is valid only until %.10s: %s",
+                               e->key, end, why);
+        const struct mu_finding f = {
+            .key = key,
+            .text = text,
+            .command = "muster certificate list",
+            .app_id = json_string_value(json_array_get(json_object_get(row, "apps"), 0))};
+        reader->tell(reader->arg, &f, NULL);
+    }
+    if (c->store_failure.code < 0) {
+        mu_auto_free char *text =
+            mu_xasprintf("certificates wait for the registry: %s", c->store_failure.text);
+        reader->tell(reader->arg,
+                     &(struct mu_finding){.key = "certificates/store", .text = text},
+                     NULL);
+    }
+}

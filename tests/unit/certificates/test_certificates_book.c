@@ -1,0 +1,348 @@
+/* A simulation of the orders with the default waits. The CA counts by its own clock, and
+ * fails the test beyond the limits of Let's Encrypt. Leaders die, commits get lost, and
+ * each new leader gets the book through the real codec. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/prng.h"
+#include "codec.h"
+#include "common/json/codec_routes.h"
+#include "settings.h"
+
+#define MINUTE INT64_C(60000)
+#define HOUR (60 * MINUTE)
+#define DAY (24 * HOUR)
+
+enum { NAMES = 320, LOG_MAX = 8192 };
+enum site { GOOD, REFUSED, ELSEWHERE, SILENT, HANGING };
+
+static struct world {
+    struct crt_book book;
+    struct mu_prng prng;
+    json_t *settings, *wanted, *store;
+    int64_t now_ms, skew_ms;
+    uint32_t crash_ppm;
+    bool dies_in_orders;
+    enum site sites[NAMES];
+    struct {
+        int name;
+        int64_t at_ms;
+    } log[LOG_MAX];
+    size_t orders;
+} w;
+
+static int number_of(const struct crt_name *n)
+{
+    return (int)plug_number(w.wanted, n->name);
+}
+
+static struct crt_name *name_at(int i)
+{
+    mu_auto_free char *name = mu_xasprintf("n%d.example.org", i);
+    return mu_map_get(&w.book.names, name);
+}
+
+/* A name of -1 stands for all. */
+static int orders_within(int name, int64_t span_ms)
+{
+    int count = 0;
+    for (size_t i = w.orders; i-- > 0 && w.now_ms - w.log[i].at_ms <= span_ms;) {
+        count += name < 0 || w.log[i].name == name;
+    }
+    return count;
+}
+
+static char *ask_gateways(void *arg, const struct crt_name *n, bool is_late)
+{
+    (void)arg, (void)n, (void)is_late;
+    return NULL;
+}
+
+static void begin_phase(void *arg, struct crt_name *n)
+{
+    int i = number_of(n);
+    (void)arg;
+    if (n->phase == CRT_ORDERING) {
+        assert_true(w.orders < LOG_MAX);
+        w.log[w.orders].name = i;
+        w.log[w.orders++].at_ms = w.now_ms;
+        assert_in_range(orders_within(i, w.sites[i] == GOOD ? 7 * DAY : HOUR), 1, 4);
+        assert_in_range(orders_within(-1, 3 * HOUR), 1, 299);
+        assert_int_not_equal(w.sites[i], ELSEWHERE);
+    }
+}
+
+static void elect(void)
+{
+    const char *name;
+    const json_t *text;
+    crt_book_release(&w.book);
+    json_object_foreach (w.store, name, text) {
+        assert_true(crt_name_decode(&w.book, name, json_string_value(text)));
+    }
+    crt_settings_apply(w.settings, w.wanted, &w.book);
+    w.skew_ms = (int64_t)mu_prng_below(&w.prng, 5 * MINUTE);
+    w.book.now_ms = w.now_ms + w.skew_ms;
+}
+
+static void maybe_crash(void)
+{
+    if (mu_prng_chance(&w.prng, w.crash_ppm)) {
+        elect();
+    }
+}
+
+static json_t *certificate_from(const char *source)
+{
+    return json_pack("{s:s,s:I,s:I}", "source", source, "from", (json_int_t)w.now_ms,
+                     "until", (json_int_t)(w.now_ms + 9 * DAY));
+}
+
+static void end_work(struct crt_name *n)
+{
+    enum site site = w.sites[number_of(n)];
+    if (n->phase == CRT_CHECKING) {
+        enum crt_verdict v = site == ELSEWHERE ? CRT_WRONG
+                             : site >= SILENT  ? CRT_UNSURE
+                                               : CRT_REACHED;
+        crt_checked(&w.book, n, v, v == CRT_REACHED ? NULL : "no gateway");
+    } else if (n->phase == CRT_ORDERING && site == GOOD) {
+        crt_ordered(&w.book, n, CRT_ISSUED, NULL, NULL);
+        crt_set(&w.book, n, certificate_from("ordered"));
+    } else if (n->phase == CRT_ORDERING && site != HANGING) {
+        crt_ordered(&w.book, n, CRT_REFUSED, "refused", NULL);
+    }
+}
+
+/* Let time pass, and then work until nothing changes. */
+static void pass(int64_t ms)
+{
+    w.now_ms += ms;
+    for (bool is_busy = true; is_busy;) {
+        size_t orders = w.orders;
+        w.book.now_ms = ++w.now_ms + w.skew_ms;
+        crt_step(&w.book, &(struct crt_effects){ask_gateways, begin_phase, NULL});
+        if (w.dies_in_orders && w.orders > orders) {
+            elect();
+        }
+        is_busy = w.book.version > w.book.stored || w.orders > orders;
+        mu_map_foreach (e, &w.book.names) {
+            is_busy = is_busy || ((struct crt_name *)e->value)->phase == CRT_CHECKING;
+            end_work(e->value);
+        }
+        maybe_crash();
+        if (mu_prng_chance(&w.prng, w.crash_ppm)) {
+            continue; /* the commit is slow */
+        }
+        mu_map_foreach (e, &w.book.names) {
+            if (((struct crt_name *)e->value)->version > w.book.stored) {
+                mu_auto_free char *text = crt_name_encode(e->value);
+                (void)json_object_del(w.store, e->key);
+                (void)json_object_set_new(w.store, e->key, json_string(text));
+            }
+        }
+        w.book.stored = w.book.version;
+        maybe_crash();
+    }
+}
+
+static int end(void **state)
+{
+    (void)state;
+    crt_book_release(&w.book);
+    json_decref(w.settings);
+    json_decref(w.wanted);
+    json_decref(w.store);
+    memset(&w, 0, sizeof(w));
+    return 0;
+}
+
+static void begin(uint64_t seed, int names)
+{
+    (void)end(NULL);
+    mu_prng_seed(&w.prng, seed);
+    w.now_ms = 20000 * DAY;
+    w.book = (struct crt_book){.retry_ms = 15 * MINUTE, .per_week = 4};
+    w.settings = json_pack("{s:{s:s},s:{s:s}}", "authority", "directory",
+                           "https://ca.test/", "zones", "zone.org", "exec");
+    w.store = json_object();
+    w.wanted = json_object();
+    for (int i = 0; i < names; i++) {
+        mu_auto_free char *name = mu_xasprintf("n%d.example.org", i);
+        (void)json_object_set_new(w.wanted, name, json_integer(i));
+    }
+    elect();
+}
+
+static void crashes_and_impatient_users_stay_within_the_limits(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 24; seed++) {
+        begin(seed, 4);
+        memcpy(w.sites, (enum site[]){GOOD, REFUSED, ELSEWHERE, SILENT},
+               4 * sizeof(enum site));
+        w.crash_ppm = (uint32_t)(seed % 4) * 80000;
+        w.dies_in_orders = seed % 3 == 0;
+        for (int i = 0; i < 200; i++) {
+            struct crt_name *n = name_at((int)mu_prng_below(&w.prng, 4));
+            n->is_asked = true;
+            crt_hurry(&w.book, n);
+            pass((int64_t)mu_prng_below(&w.prng, i % 40 == 0 ? 5 * DAY : 3 * MINUTE));
+        }
+        assert_true(w.orders >= 8);
+        w.crash_ppm = w.dies_in_orders = false;
+        pass(0);
+        pass(10 * DAY);
+        assert_true(plug_number(name_at(0)->certificate, "until") > w.now_ms);
+    }
+}
+
+static void many_names_stay_within_the_limit_of_the_account(void **state)
+{
+    (void)state;
+    begin(1, NAMES);
+    pass(0);
+    elect();
+    pass(HOUR);
+    assert_int_equal(w.orders, 250);
+    pass(3 * HOUR);
+    assert_int_equal(w.orders, NAMES);
+}
+
+static void wrong_names_hold_up_no_order_and_no_renewal(void **state)
+{
+    (void)state;
+    begin(1, 4);
+    memcpy(w.sites, (enum site[]){HANGING, REFUSED, ELSEWHERE}, 3 * sizeof(enum site));
+    for (int hour = 0; hour < 20 * 24; hour++) {
+        pass(HOUR);
+        assert_true(plug_number(name_at(3)->certificate, "until") - w.now_ms >
+                    3 * DAY - HOUR);
+    }
+    assert_int_equal(orders_within(3, 20 * DAY), 4);
+}
+
+static void the_wait_doubles_and_silence_allows_one_order_an_hour(void **state)
+{
+    (void)state;
+    begin(1, 2);
+    w.sites[0] = REFUSED;
+    w.sites[1] = SILENT;
+    for (int minute = 0; minute < 110; minute++) {
+        pass(MINUTE);
+    }
+    assert_int_equal(orders_within(0, DAY), 4); /* after 0, 15, 45 and 105 minutes */
+    assert_int_equal(orders_within(1, DAY), 2);
+}
+
+static void an_unused_certificate_stays_until_it_expires(void **state)
+{
+    (void)state;
+    begin(1, 1);
+    pass(0);
+    (void)json_object_clear(w.wanted);
+    elect();
+    pass(8 * DAY);
+    assert_non_null(name_at(0)->certificate);
+    pass(2 * DAY);
+    assert_int_equal(json_object_size(w.store) + w.book.names.count, 0);
+    assert_int_equal(w.orders, 1);
+}
+
+static void a_certificate_of_the_test_ca_is_replaced_at_once(void **state)
+{
+    (void)state;
+    begin(1, 1);
+    crt_set(&w.book, name_at(0), certificate_from("staging"));
+    w.book.is_staging = true;
+    pass(0);
+    assert_int_equal(w.orders, 0);
+    elect();
+    pass(0);
+    assert_int_equal(w.orders, 1);
+}
+
+static void only_possible_names_are_ordered(void **state)
+{
+    static const char *const names[] = {"+a.org",       "+*.zone.org", "+*.b.zone.org",
+                                        "+a.b.own.org", "-a.own.org",  "-*.ozone.org",
+                                        "-192.0.2.1",   "-localhost",  "-a.localhost",
+                                        "-shop",        "-a.internal", "-a.home.arpa"};
+    (void)state;
+    begin(1, 0);
+    crt_set(&w.book, crt_name_add(&w.book, "*.own.org"), certificate_from("own"));
+    for (size_t i = 0; i < MU_COUNT_OF(names); i++) {
+        (void)json_object_set_new(w.wanted, names[i] + 1, json_integer(0));
+        crt_settings_apply(w.settings, w.wanted, &w.book);
+        assert_int_equal(crt_name_add(&w.book, names[i] + 1)->may_order,
+                         names[i][0] == '+');
+    }
+    begin(1, CRT_NAMES_MAX + 1);
+    assert_true(name_at(CRT_NAMES_MAX - 1)->may_order &&
+                !name_at(CRT_NAMES_MAX)->may_order);
+    (void)json_object_del(w.settings, "authority");
+    elect();
+    assert_false(name_at(0)->may_order);
+}
+
+static void only_known_or_allowed_variables_pass(void **state)
+{
+    static const char *const cases[][2] = {
+        {"+hetzner", "# mine\r\nHETZNER_API_KEY=a=b\r\n\nHETZNER_TTL=60"},
+        {"+vultr", "VULTR_API_KEY=a"},
+        {"-hetzner", "HETZNER_API_KEY_FILE=SECRET"},
+        {"-hetzner", "LD_PRELOAD=SECRET"},
+        {"-hetzner", "SECRET"},
+        {"-hetzner", "=SECRET"},
+        {"-hetzner", "DO_AUTH_TOKEN=SECRET"},
+        {"-exec", "EXEC_PATH=SECRET"},
+        {"-exec", "PATH=SECRET"},
+        {"-route53", "AWS_PROFILE=SECRET"},
+        {"-manual", ""},
+        {"-", ""},
+    };
+    (void)state;
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        struct mu_error err = {0};
+        json_auto_t *all = crt_variables_parse(cases[i][0] + 1, cases[i][1],
+                                               "vultr,VULTR_API_KEY", &err);
+        assert_int_equal(all != NULL, cases[i][0][0] == '+');
+        assert_null(strstr(err.text, "=SECRET"));
+    }
+}
+
+static void settings_cannot_leave_the_folder_of_an_order(void **state)
+{
+    static const char *const cases[][2] = {{"a@b.org", "https://ca.test:1/dir"},
+                                           {"../a@b.org", NULL},
+                                           {"..", NULL},
+                                           {"a@b.org", "https://../dir"},
+                                           {"a@b.org", "http://ca.test/dir"},
+                                           {"a@b.org", "https://me@ca.test/"}};
+    (void)state;
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        json_auto_t *body =
+            json_pack("{s:s,s:s*}", "email", cases[i][0], "directory", cases[i][1]);
+        assert_int_equal(crt_authority_fault(body) == NULL, i == 0);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(crashes_and_impatient_users_stay_within_the_limits),
+        cmocka_unit_test(many_names_stay_within_the_limit_of_the_account),
+        cmocka_unit_test(wrong_names_hold_up_no_order_and_no_renewal),
+        cmocka_unit_test(the_wait_doubles_and_silence_allows_one_order_an_hour),
+        cmocka_unit_test(an_unused_certificate_stays_until_it_expires),
+        cmocka_unit_test(a_certificate_of_the_test_ca_is_replaced_at_once),
+        cmocka_unit_test(only_possible_names_are_ordered),
+        cmocka_unit_test(only_known_or_allowed_variables_pass),
+        cmocka_unit_test(settings_cannot_leave_the_folder_of_an_order),
+    };
+    return cmocka_run_group_tests(tests, NULL, end);
+}
