@@ -13,6 +13,7 @@
 #include "api/secrets/delivery.h"
 #include "api/secrets/peers.h"
 #include "common/alloc.h"
+#include "common/traffic/gateway_keys.h"
 
 #define KEY "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f"
 /* "tiger" as shop/db, from Python's package `cryptography`. Stored values must open for
@@ -164,14 +165,31 @@ fake_run(void *instance, const char *task, const char *agent, const struct mu_ap
     return leader.load_status;
 }
 
+static int fake_key(void *instance,
+                    const char *agent,
+                    const char *name,
+                    const char *version,
+                    struct mu_buf *out,
+                    struct mu_error *err)
+{
+    (void)instance;
+    return strcmp(agent, "a1") == 0
+               ? mu_buf_puts(out, "tiger")
+               : mu_fail(err, MU_E_NOT_FOUND, "%s %s", name, version);
+}
+
 static const void *
 fake_interface(const struct mu_host *h, const char *name, void **out_instance)
 {
     static const struct mu_jobs_interface jobs = {.struct_size = sizeof(jobs),
                                                   .find_task = fake_run};
+    static const struct plug_key_keeper_calls keeper = {sizeof(keeper), fake_key};
     (void)h;
-    assert_string_equal(name, "jobs");
     *out_instance = NULL;
+    if (strcmp(name, PLUG_KEY_KEEPER_INTERFACE) == 0) {
+        return &keeper;
+    }
+    assert_string_equal(name, "jobs");
     return leader.lacks_jobs ? NULL : &jobs;
 }
 
@@ -254,6 +272,9 @@ static void an_agent_gets_only_the_values_of_its_own_tasks(void **state)
         {"a1", leader.ticket[0], "pod.instance-" UUID "1.main", db, 200},
         {"a1", leader.ticket[1], "web." UUID "1", db, 202},
         {"a2", leader.ticket[1], "web." UUID "1", db, 409},
+        {"a1", leader.ticket[0], "", "\"a.org\":\"1\"", 200},
+        {"a1", leader.ticket[1], "", "\"a.org\":\"1\"", 202},
+        {"a2", leader.ticket[1], "", "\"a.org\":\"1\"", 409},
         {"x", leader.ticket[0], "web." UUID "1", db, 503},
         {"a1", leader.ticket[0], "web." UUID "2", db, 409},
         {"a1", leader.ticket[0], "web." UUID "3", db, 409},

@@ -221,6 +221,9 @@ static const void *fake_find(const struct mu_host *h, const char *name, void **o
                                                 store_damage,  NULL};
     (void)h;
     *out = NULL;
+    if (strcmp(name, "https") == 0) {
+        return w.https;
+    }
     return strcmp(name, MU_STORE_INTERFACE) == 0 ? &calls : NULL;
 }
 
@@ -358,6 +361,11 @@ static int fake_query(
                                         .recovered = true,
                                         .elected_ms = w.elected_ms});
         return 1;
+    case MU_Q_FLAGS:
+        for (const struct mu_flag_row *f = w.flags; f != NULL && f->name != NULL; f++) {
+            cb(arg, f);
+        }
+        return 0;
     case MU_Q_PROCESS:
         cb(arg, &(struct mu_process_row){
                     .ip = "10.0.1.1", .master_port = 5050, .marathon_port = 8080});

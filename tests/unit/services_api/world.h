@@ -39,7 +39,9 @@ struct world {
     const char *member, *ip; /* of the next tasks; NULL: none, and Docker's first */
     const char *version;     /* of the agents */
     struct svl_leader leader;
-    void (*between_steps)(void); /* runs once, where a long answer could pause */
+    const void *https;               /* that interface */
+    const struct mu_flag_row *flags; /* the last has no name */
+    void (*between_steps)(void);     /* runs once, where a long answer could pause */
     struct mu_stream hosts[WORLD_HOSTS];
     enum world_agent agents[WORLD_AGENTS];
     bool has_releases;       /* all apps, until world_end_release() */
