@@ -57,6 +57,8 @@ static const char *const metric_helps[][2] = {
      "When the first certificate that no other replaces ends, in seconds since 1970."},
     {"traffic/gateway/connections_open", "Connections of the gateway's clients."},
     {"traffic/gateway/connections_limit", "Connections that the gateway takes at once."},
+    {"traffic/gateway/*/answers_total", "Answers that the gateway has made itself."},
+    {"traffic/gateway/log_lines_lost_total", "Lines that the access log lacks."},
     {"traffic/haproxy/starts_total", "Times that this agent has started HAProxy."},
     {"traffic/haproxy/reloads_total",
      "Reloads of HAProxy for new ports, certificates or many new services."},

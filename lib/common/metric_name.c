@@ -34,6 +34,7 @@ static const char *const patterns[] = {
     "traffic/apps/{app*}/errors_total",
     "traffic/apps/{app*}/connections_total",
     "traffic/apps/{app*}/connections_open",
+    "traffic/gateway/{reason}/answers_total",
     /* Prometheus keeps the label `job` for itself. */
     "job/{job_id}/last_success_timestamp_seconds",
     "job/{job_id}/last_failure_timestamp_seconds",

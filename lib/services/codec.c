@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "common/json_members.h"
+#include "common/traffic/networks.h"
 #include "services/reach.h"
 
 static const char *const line_types[] = {
@@ -294,21 +295,66 @@ static uint32_t get_word(const json_t *o,
 
 /* ---- services ---- */
 
-static void encode_door(struct mu_jw *w, const struct svc_door *d)
+/* An older host would serve such a door wrongly, or to all clients. */
+static bool must_hide(const struct svc_port *p, const struct svc_door *d)
+{
+    return p->sends_proxy || (p->is_http2 && d->kind != SVC_INNER) || d->strips_path ||
+           d->redirect_to != NULL || d->allowed.count > 0 ||
+           (d->kind == SVC_ROUTE && svc_has_guarded_route(p));
+}
+
+/* An older host skips the kind "site". */
+static void encode_door(struct mu_jw *w, const struct svc_door *d, bool is_hidden)
 {
     mu_jw_object_begin(w);
-    mu_jw_kv_string(w, "kind", door_kinds[d->kind]);
+    mu_jw_kv_string(w, "kind", is_hidden ? "site" : door_kinds[d->kind]);
+    plug_kv_optional(w, "site", is_hidden ? door_kinds[d->kind] : NULL);
     put_number(w, "port", d->port);
     plug_kv_optional(w, "host", d->host);
     plug_kv_optional(w, "path", d->path);
     put_flag(w, "https", d->wants_https);
     put_texts(w, "groups", &d->groups);
+    put_flag(w, "prefers_https", d->prefers_https);
+    put_flag(w, "strip", d->strips_path);
+    plug_kv_optional(w, "redirect_to", d->redirect_to);
+    put_number(w, "timeout", d->timeout_s);
+    put_texts(w, "allowed", &d->allowed);
     mu_jw_object_end(w);
+}
+
+/* Without a route, an older host would give the requests to a shorter path or a wildcard.
+ * So it finds the hidden routes at a last port, which has no instances. */
+static void encode_dead_end(struct mu_jw *w, const struct svc_service *s)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < s->port_count; i++) {
+        for (size_t k = 0; k < s->ports[i].door_count; k++) {
+            const struct svc_door *d = &s->ports[i].doors[k];
+            if (d->kind != SVC_ROUTE || !must_hide(&s->ports[i], d)) {
+                continue;
+            }
+            if (count++ == 0) {
+                mu_jw_object_begin(w);
+                mu_jw_kv_string(w, "id", "closed/");
+                put_flag(w, "dead_end", true);
+                put_flag(w, "http", true);
+                plug_kv_array(w, "doors");
+            }
+            const struct svc_door bare = {
+                .kind = SVC_ROUTE, .host = d->host, .path = d->path, .groups = d->groups};
+            encode_door(w, &bare, false);
+        }
+    }
+    if (count > 0) {
+        mu_jw_array_end(w);
+        mu_jw_object_end(w);
+    }
 }
 
 static void decode_door(const json_t *o, struct svc_port *p, const char **bad)
 {
-    uint32_t kind = get_word(o, "kind", door_kinds, MU_COUNT_OF(door_kinds), 0, bad);
+    const char *key = get_member(o, "site") != NULL ? "site" : "kind";
+    uint32_t kind = get_word(o, key, door_kinds, MU_COUNT_OF(door_kinds), 0, bad);
     if (kind == 0) {
         return;
     }
@@ -320,6 +366,13 @@ static void decode_door(const json_t *o, struct svc_port *p, const char **bad)
     d->path = copy_text(o, "path", svc_is_path, bad);
     d->wants_https = get_flag(o, "https", bad);
     copy_texts(o, "groups", svc_is_id, &d->groups, bad);
+    d->prefers_https = get_flag(o, "prefers_https", bad);
+    d->strips_path = get_flag(o, "strip", bad);
+    d->redirect_to = copy_text(o, "redirect_to", svc_is_name, bad);
+    d->timeout_s =
+        (uint32_t)as_number(get_member(o, "timeout"), "timeout", INT32_MAX / 1000, bad);
+    copy_texts(o, "allowed", plug_is_network, &d->allowed, bad);
+    require(bad, "allowed", d->allowed.count <= PLUG_NETWORKS_MAX);
 }
 
 static void encode_udp_ports(struct mu_jw *w, const struct svc_service *s)
@@ -373,13 +426,16 @@ void svc_encode_service(struct mu_buf *out, const struct svc_service *s, uint64_
         put_flag(&w, "http", p->is_http);
         put_flag(&w, "sticky", p->is_sticky);
         put_flag(&w, "tcp_inside", p->is_tcp_inside);
+        put_flag(&w, "http2", p->is_http2);
+        put_flag(&w, "proxy", p->sends_proxy);
         plug_kv_array(&w, "doors");
         for (size_t d = 0; d < capped(p->door_count); d++) {
-            encode_door(&w, &p->doors[d]);
+            encode_door(&w, &p->doors[d], must_hide(p, &p->doors[d]));
         }
         mu_jw_array_end(&w);
         mu_jw_object_end(&w);
     }
+    encode_dead_end(&w, s);
     mu_jw_array_end(&w);
     end_line(&w);
 }
@@ -400,6 +456,10 @@ static struct svc_service *decode_service(const json_t *o, const char **bad)
     decode_udp_ports(o, s, bad);
     const json_t *ports = get_list(o, "ports", bad);
     s->port_count = json_array_size(ports);
+    if (s->port_count > 0 &&
+        get_flag(json_array_get(ports, s->port_count - 1), "dead_end", bad)) {
+        s->port_count--;
+    }
     s->ports = mu_xcalloc(s->port_count, sizeof(*s->ports));
     struct mu_map ids = {0};
     for (size_t k = 0; k < s->port_count; k++) {
@@ -410,6 +470,8 @@ static struct svc_service *decode_service(const json_t *o, const char **bad)
         p->is_http = get_flag(port, "http", bad);
         p->is_sticky = get_flag(port, "sticky", bad);
         p->is_tcp_inside = get_flag(port, "tcp_inside", bad);
+        p->is_http2 = get_flag(port, "http2", bad);
+        p->sends_proxy = get_flag(port, "proxy", bad);
         const json_t *doors = get_list(port, "doors", bad);
         p->doors = mu_xcalloc(json_array_size(doors), sizeof(*p->doors));
         for (size_t d = 0; d < json_array_size(doors); d++) {

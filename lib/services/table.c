@@ -7,16 +7,51 @@
 
 /* ---- services ---- */
 
+struct svc_door svc_door_copy(const struct svc_door *d)
+{
+    struct svc_door c = *d;
+    c.host = mu_xstrdup(d->host);
+    c.path = mu_xstrdup(d->path);
+    c.redirect_to = mu_xstrdup(d->redirect_to);
+    c.groups = c.allowed = (struct mu_strings){0};
+    mu_strings_copy(&c.groups, &d->groups);
+    mu_strings_copy(&c.allowed, &d->allowed);
+    return c;
+}
+
+void svc_door_release(struct svc_door *d)
+{
+    free(d->host);
+    free(d->path);
+    free(d->redirect_to);
+    mu_strings_release(&d->groups);
+    mu_strings_release(&d->allowed);
+}
+
+bool svc_has_guarded_route(const struct svc_port *p)
+{
+    bool has = false;
+    for (size_t k = 0; !has && k < p->door_count; k++) {
+        has = p->doors[k].kind == SVC_ROUTE && p->doors[k].allowed.count > 0;
+    }
+    return has;
+}
+
 static bool same_port(const struct svc_port *a, const struct svc_port *b)
 {
     bool is_same = plug_same_text(a->id, b->id) && a->is_http == b->is_http &&
                    a->is_sticky == b->is_sticky && a->is_tcp_inside == b->is_tcp_inside &&
+                   a->is_http2 == b->is_http2 && a->sends_proxy == b->sends_proxy &&
                    a->door_count == b->door_count;
     for (size_t k = 0; is_same && k < a->door_count; k++) {
         const struct svc_door *x = &a->doors[k], *y = &b->doors[k];
         is_same = x->kind == y->kind && x->port == y->port &&
                   plug_same_text(x->host, y->host) && plug_same_text(x->path, y->path) &&
                   x->wants_https == y->wants_https &&
+                  x->prefers_https == y->prefers_https &&
+                  x->strips_path == y->strips_path && x->timeout_s == y->timeout_s &&
+                  plug_same_text(x->redirect_to, y->redirect_to) &&
+                  mu_strings_equal(&x->allowed, &y->allowed) &&
                   mu_strings_equal(&x->groups, &y->groups);
     }
     return is_same;
@@ -70,11 +105,7 @@ struct svc_service *svc_service_clone(const struct svc_service *s)
         to->id = mu_xstrdup(from->id);
         to->doors = mu_xcalloc(from->door_count, sizeof(*to->doors));
         for (size_t d = 0; d < from->door_count; d++) {
-            to->doors[d] = from->doors[d];
-            to->doors[d].host = mu_xstrdup(from->doors[d].host);
-            to->doors[d].path = mu_xstrdup(from->doors[d].path);
-            to->doors[d].groups = (struct mu_strings){0};
-            mu_strings_copy(&to->doors[d].groups, &from->doors[d].groups);
+            to->doors[d] = svc_door_copy(&from->doors[d]);
         }
     }
     return c;
@@ -88,9 +119,7 @@ void svc_service_destroy(struct svc_service *s)
     for (size_t k = 0; k < s->port_count; k++) {
         struct svc_port *p = &s->ports[k];
         for (size_t d = 0; d < p->door_count; d++) {
-            free(p->doors[d].host);
-            free(p->doors[d].path);
-            mu_strings_release(&p->doors[d].groups);
+            svc_door_release(&p->doors[d]);
         }
         free(p->doors);
         free(p->id);

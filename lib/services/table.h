@@ -42,15 +42,28 @@ struct svc_door {
     /* Only for doors from marathon-lb's labels. A gateway serves such a door if its
      * --gateway_groups has one of these groups, or "*". */
     struct mu_strings groups;
+    /* The rest comes from `expose`. */
+    bool prefers_https; /* as wants_https, once the name has a certificate */
+    bool strips_path;
+    char *redirect_to;         /* the host name to which all requests are sent on */
+    uint32_t timeout_s;        /* 0: the usual one */
+    struct mu_strings allowed; /* networks of clients; none: all */
 };
+struct svc_door svc_door_copy(const struct svc_door *d);
+void svc_door_release(struct svc_door *d);
+
 struct svc_port {
     char *id;                /* unique in the service: the port's name, or its index */
     bool is_http, is_sticky; /* is_http: each request is balanced, not each connection */
     /* The port is HTTP only for the gateways. Its inner doors pass on any bytes. */
     bool is_tcp_inside;
+    bool is_http2, sends_proxy; /* the instances expect HTTP/2, or the PROXY protocol */
     struct svc_door *doors;
     size_t door_count;
 };
+/* Whether one of the port's routes admits only some clients. The other routes must then
+ * pass no request that the instance could take for that one. */
+bool svc_has_guarded_route(const struct svc_port *p);
 static inline bool svc_is_http_inside(const struct svc_port *p)
 {
     return p->is_http && !p->is_tcp_inside;

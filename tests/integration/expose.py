@@ -15,7 +15,7 @@ POD = {"scaling": {"kind": "fixed", "instances": 0},
 
 
 def public(number):
-    return [{"port": "http", "public": number}]
+    return [{"port": "http", "public": number, "allowFrom": ["10.0.0.0/8"]}]
 
 
 def exposed(c, name):
@@ -67,6 +67,7 @@ def a_claim_belongs_to_one_app(c):
     for method, path, body, wanted in (
             ("PUT", "/v2/apps/h/b", {"expose": public(83)}, "/h/a and /h/b both claim the public port 83"),
             ("POST", "/v2/pods", {"id": "/h/p", **POD, "expose": [{**route[0], "path": "/api/"}]}, "/h/a and /h/p both claim shop.example.org/api"),
+            ("PUT", "/v2/apps/h/a", {"expose": [{"host": "a.example.org", "redirectFrom": ["b.example.org", "shop.example.org"]}]}, "/h/b and /h/a both claim shop.example.org"),
             ("PUT", "/v2/groups/h", both(public(84), public(84)), "/h/a and /h/b both claim the public port 84")):
         check(wanted in refusal(c, method, path, body), wanted)
     c.accepted("PUT", "/v2/groups/h", both(None, public(83)))

@@ -63,6 +63,8 @@ test('volume_copies', own_network, args: [python.full_path(), meson.current_sour
 if dep_cmocka.found() and 'api_traffic' in plugin_parts
     proxy_driver = executable('proxy_driver', 'proxy_driver.c', include_directories: include_directories('../../plugins/api/traffic'),
         link_with: plugin_parts['api_traffic'], dependencies: [test_dep, dep_services, dep_common])
+    test('sites', own_network, args: [python.full_path(), meson.current_source_dir() / 'sites.py'], suite: 'integration', timeout: 300,
+        env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'], depends: proxy_driver)
     test('proxy', own_network, args: [python.full_path(), meson.current_source_dir() / 'proxy.py'], suite: 'integration', timeout: 300,
         env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'], depends: proxy_driver)
     test('proxy_https', own_network, args: [python.full_path(), meson.current_source_dir() / 'proxy_https.py'], suite: 'integration', timeout: 300,

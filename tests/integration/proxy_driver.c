@@ -2,6 +2,7 @@
  *
  *     proxy_driver HAPROXY DIR CERTIFICATES GROUPS inner|gateway|both GATEWAY_IP
  *
+ * The variables EDGE_TRUSTED, EDGE_PROXY and EDGE_LOG stand for the gateway's flags.
  * The lines of the table come on the input. A line with a number asks for a mark, and the
  * first end of a snapshot begins the work. The line "metrics" prints those, and "end"
  * ends HAProxy too. Each event is a line of the output. The file DIR/../keys/VERSION has
@@ -9,6 +10,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -189,6 +191,13 @@ int main(int argc, char **argv)
     }
     main_dir = argv[2];
     mu_auto_free char *ca_file = plug_format("%s/../ca/ca.pem", main_dir);
+    /* NOLINTBEGIN(concurrency-mt-unsafe): there is no other thread yet */
+    const struct hap_edge edge = {.trusted = getenv("EDGE_TRUSTED"),
+                                  .expects_proxy = getenv("EDGE_PROXY") != NULL,
+                                  .header_bytes = 65536,
+                                  .log_path = getenv("EDGE_LOG"),
+                                  .log_bytes = 65536};
+    /* NOLINTEND(concurrency-mt-unsafe) */
     const struct hap_options options = {.program = argv[1],
                                         .dir = argv[2],
                                         .inner_ip =
@@ -196,6 +205,7 @@ int main(int argc, char **argv)
                                         .inner_port = 7000,
                                         .gateway_ip = argv[5][0] != 'i' ? argv[6] : NULL,
                                         .ca_file = ca_file,
+                                        .edge = edge,
                                         .http_port = 7080,
                                         .https_port = 7443,
                                         .certificates_dir = argv[3],

@@ -70,6 +70,7 @@ TABLE = USERS + [  # the next rows have the user "nobody:"
     # claim_hosts and claim_ports
     ({"expose": [{"port": "web", "host": "a.team.example"}]}, OK, OK),
     ({"expose": [{"port": "web", "host": "other.example"}]}, "claim_hosts", "claim_hosts"),
+    ({"expose": [{"port": "web", "host": "a.team.example", "redirectFrom": ["other.example"]}]}, "claim_hosts", "claim_hosts"),
     ({"expose": [{"port": "web", "public": 443}]}, "claim_ports", "claim_ports"),
     ({"labels": {TRAEFIK: "Host(`other.example`)"}}, "claim_hosts", "claim_hosts"),
     (parameters(f"label={TRAEFIK}=Host(`a.team.example`)", "label=plain", "publish=80", "p=8000-8001:80-81/udp", "p=[::1]::80"), OK, None),

@@ -63,6 +63,24 @@ def web(**more):
             "healthChecks": [{"protocol": "COMMAND", "command": {"value": "true"}, "delaySeconds": 0, "intervalSeconds": 2, "timeoutSeconds": 1, "maxConsecutiveFailures": 0}], **more}
 
 
+SITE = {"id": "/site", "cmd": "true", "instances": 0, "portDefinitions": [{}, {}, {}], "labels": {"HAPROXY_0_VHOST": "around.test"}, "expose": [
+    {"port": 0, "host": "a.test", "https": "redirect", "redirectFrom": ["www.a.test"]},
+    {"port": 0, "host": "a.test", "path": "/admin", "public": 81, "allowFrom": ["10.0.0.0/8", "::1"], "stripPath": True, "timeoutSeconds": 9},
+    {"port": 1, "public": 82, "protocol": "http2"}, {"port": 2, "public": 83, "protocol": "tcp", "proxyProtocol": True}]}
+
+
+def an_older_gateway_keeps_a_site_closed(c, host):
+    ports = wait(lambda: host.table.get("/site"), "the stored site is in the table")["ports"]
+    route, limits = {"kind": "site", "site": "route", "host": "a.test"}, {"allowed": ["10.0.0.0/8", "::1"], "timeout": 9}
+    check([d for d in ports[0]["doors"] if d["kind"] != "inner"] == [
+        {**route, "prefers_https": True}, {"kind": "site", "site": "public", "port": 81, **limits}, {**route, "path": "/admin", "strip": True, **limits},
+        {**route, "host": "www.a.test", "redirect_to": "a.test"}] and ports[1]["http2"] and ports[2]["proxy"], "the doors have all members", ports)
+    check([p["id"] for p in ports for d in p["doors"] if d["kind"] in ("route", "public")] == ["closed/"] * 3, "an older gateway finds no way to an instance", ports)
+    problems = str(c.get("/muster/services?app=/site"))
+    check("gate is too old" in problems and "around allowFrom" in problems, "the user is told", problems)
+    c.accepted("DELETE", "/v2/apps/site")
+
+
 def the_table_follows_definitions_kills_and_a_new_leader():
     with Cluster(two_processes=True, docker="", flags=["--drain_connections_timeout=10mins"]) as c:
         c.accepted("POST", "/v2/apps", web(instances=2, expose=[{"port": "http", "as": 80, "public": 8000}]))
@@ -86,6 +104,9 @@ def the_table_follows_definitions_kills_and_a_new_leader():
         wait(lambda: host.doors("/web") == [("inner", 80), ("public", 8000)], "the old version's ports are back")
         c.wait_quiet()
 
+        c.accepted("POST", "/v2/apps", SITE)
+        c.wait_quiet()
+
         # The agent is settled only after its tasks were named, so a host never drops them.
         master, agent = c.processes
         before = {i["id"] for i in host.instances("up")}
@@ -99,6 +120,7 @@ def the_table_follows_definitions_kills_and_a_new_leader():
         earlier = host.lines[:[line["type"] for line in host.lines].index("settled")]
         check({line["id"] for line in earlier if line["type"] == "instance"} == before, "all instances come before their agent is settled", host.lines)
         check(not [line for line in host.lines if line.get("state") == "down"], "no instance was down meanwhile", host.lines)
+        an_older_gateway_keeps_a_site_closed(c, host)
 
         def withdrawals(outcome):
             return request(c.port, "GET", "/metrics/snapshot")[2][f"services/withdrawals/{outcome}"]

@@ -4,9 +4,11 @@
 #include "common/alloc.h"
 #include "common/app_network.h"
 #include "common/app_ports.h"
+#include "common/files.h"
 #include "common/traffic/labels.h"
 #include "common/traffic/protocol.h"
 #include "common/traffic/public_ports.h"
+#include "common/traffic/site.h"
 #include "services/codec.h"
 
 enum { PROBLEMS_MAX = 32 };
@@ -120,9 +122,7 @@ char *svl_door_text(const struct svc_door *d)
 void svl_door_remove(struct svc_port *p, size_t index)
 {
     struct svc_door *d = &p->doors[index];
-    free(d->host);
-    free(d->path);
-    mu_strings_release(&d->groups);
+    svc_door_release(d);
     memmove(d, d + 1, (--p->door_count - index) * sizeof(*d));
 }
 
@@ -137,12 +137,7 @@ static void add_door(struct draft *d, struct svc_port *p, const struct svc_door 
     } else if (owner == NULL) {
         (void)mu_map_add(&d->taken, text, p);
         p->doors = mu_xrealloc_array(p->doors, p->door_count + 1, sizeof(*p->doors));
-        struct svc_door *door = &p->doors[p->door_count++];
-        *door = (struct svc_door){.kind = wish->kind,
-                                  .port = wish->port,
-                                  .host = plug_strdup(wish->host),
-                                  .path = plug_strdup(wish->path)};
-        mu_strings_copy(&door->groups, &wish->groups);
+        p->doors[p->door_count++] = svc_door_copy(wish);
     } else if (owner != p) {
         svl_problem(d->problems,
                     "Port %s does not get %s, because port %s has it. Choose another "
@@ -152,8 +147,50 @@ static void add_door(struct draft *d, struct svc_port *p, const struct svc_door 
     free(text);
 }
 
-static void add_exposed(struct draft *d, const struct mu_exposed *e)
+static void add_outer_doors(struct draft *d, struct svc_port *p, size_t entry)
 {
+    const struct mu_exposed *e = &d->app->exposed[entry];
+    const char *seconds = plug_site_get(d->app, entry, "timeoutSeconds");
+    const char *allowed = plug_site_get(d->app, entry, "allowFrom");
+    struct svc_door wish = {.timeout_s =
+                                seconds != NULL ? (uint32_t)plug_scan_u64(&seconds) : 0};
+    char network[PLUG_HOST_MAX + 1];
+    for (size_t n = 0; plug_site_item(allowed, n, network); n++) {
+        mu_strings_add(&wish.allowed, network);
+    }
+    if (e->public_port != 0) {
+        wish.kind = plug_is_on_loopback(d->app, e) ? SVC_LOOPBACK : SVC_PUBLIC;
+        wish.port = e->public_port;
+        add_door(d, p, &wish);
+    }
+    if (e->host != NULL) {
+        wish.kind = SVC_ROUTE;
+        wish.port = 0;
+        wish.host = e->host;
+        wish.path = e->path;
+        wish.prefers_https = plug_site_https(d->app, entry) == PLUG_HTTPS_REDIRECT;
+        wish.strips_path = plug_site_get(d->app, entry, "stripPath") != NULL;
+        add_door(d, p, &wish);
+    }
+    mu_strings_release(&wish.allowed);
+}
+
+static void add_redirects(struct draft *d, size_t entry)
+{
+    const struct mu_exposed *e = &d->app->exposed[entry];
+    int index = plug_exposed_port(d->app, e);
+    struct svc_port *p = index >= 0 && index < SVL_PORTS_MAX ? d->ports[index] : NULL;
+    char name[PLUG_HOST_MAX + 1];
+    const struct svc_door wish = {
+        .kind = SVC_ROUTE, .host = name, .path = e->path, .redirect_to = e->host};
+    for (size_t n = 1; p != NULL && plug_site_name(d->app, entry, n, name); n++) {
+        add_door(d, p, &wish);
+    }
+}
+
+static void add_exposed(struct draft *d, size_t entry)
+{
+    const struct mu_exposed *e = &d->app->exposed[entry];
     int index = plug_exposed_port(d->app, e);
     struct svc_port *p = index >= 0 && index < SVL_PORTS_MAX ? d->ports[index] : NULL;
     if (p == NULL) {
@@ -167,14 +204,11 @@ static void add_exposed(struct draft *d, const struct mu_exposed *e)
         d->has_inner[index] = true;
         add_door(d, p, &(struct svc_door){.kind = SVC_INNER, .port = e->as});
     }
-    if (e->public_port != 0) {
-        uint32_t kind = plug_is_on_loopback(d->app, e) ? SVC_LOOPBACK : SVC_PUBLIC;
-        add_door(d, p, &(struct svc_door){.kind = kind, .port = e->public_port});
+    if (e->protocol != NULL && strcmp(e->protocol, "http2") == 0) {
+        p->is_http2 = p->is_tcp_inside = true;
     }
-    if (e->host != NULL) {
-        add_door(d, p,
-                 &(struct svc_door){.kind = SVC_ROUTE, .host = e->host, .path = e->path});
-    }
+    p->sends_proxy |= plug_site_get(d->app, entry, "proxyProtocol") != NULL;
+    add_outer_doors(d, p, entry);
 }
 
 /* 0: the port has no fixed number. */
@@ -235,6 +269,15 @@ static void add_default_door(struct draft *d, size_t index)
 static void add_labelled(struct draft *d, size_t index, const struct plug_lb_port *lb)
 {
     struct svc_port *p = d->ports[index];
+    for (size_t k = 0; k < p->door_count; k++) {
+        if (p->doors[k].allowed.count > 0) {
+            svl_problem(d->problems,
+                        "The HAPROXY labels give port %s no address, because that would "
+                        "be a way around allowFrom. Remove them.",
+                        p->id);
+            return;
+        }
+    }
     if (lb->has_mode && lb->is_http != p->is_http) {
         svl_problem(d->problems,
                     "HAPROXY_%zu_MODE has no effect, because expose gives port %s "
@@ -281,7 +324,7 @@ static void apply_switches(struct draft *d, size_t index, const struct plug_lb_p
                     "no host name.",
                     index);
     }
-    if (p != NULL && p->is_http) {
+    if (p != NULL && p->is_http && !p->is_http2) {
         p->is_sticky = lb->is_sticky;
     } else if (lb->is_sticky) {
         struct svl_port_id id;
@@ -344,7 +387,7 @@ struct svc_service *svl_service_of(const struct mu_app *app, struct mu_strings *
     /* The order is the precedence: expose, the defaults, the labels. */
     for (size_t i = 0; i < app->exposed_count; i++) {
         if (!plug_exposes_udp(&app->exposed[i])) {
-            add_exposed(&d, &app->exposed[i]);
+            add_exposed(&d, i);
         }
     }
     for (size_t i = 0; i < count; i++) {
@@ -354,6 +397,10 @@ struct svc_service *svl_service_of(const struct mu_app *app, struct mu_strings *
         if (svl_port_has_udp(app, i)) {
             add_udp_port(&d, s, i);
         }
+    }
+    /* These come late, so that SVL_DOORS_MAX never drops a route with `allowFrom`. */
+    for (size_t i = 0; i < app->exposed_count; i++) {
+        add_redirects(&d, i);
     }
     add_membership(app, s);
     read_labels(&d, count);

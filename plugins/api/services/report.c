@@ -24,7 +24,7 @@ struct gateway {
     char *name, *address; /* address: what a client types */
     char *groups;
     uint16_t http_port, https_port;
-    bool carries_udp;
+    bool carries_udp, knows_sites;
 };
 
 /* The instances of the service that is being written. */
@@ -56,6 +56,7 @@ struct report {
     bool is_brief, wants_problems; /* ?view= */
     size_t host_count, hosts_written;
     bool has_names;         /* some host has */
+    bool has_older_names;   /* such a host does not know sites */
     struct mu_map problems; /* a service's id -> struct mu_pairs: host and text */
 };
 
@@ -108,7 +109,8 @@ static void note_gateway(struct report *r, const struct svl_peer *p)
     r->gateways[r->gateway_count++] = (struct gateway){
         plug_strdup(name),      plug_strdup(has_ip ? p->gateway_ip : name),
         plug_strdup(p->groups), p->http_port,
-        p->https_port,          carries_udp};
+        p->https_port,          carries_udp,
+        p->takes_sites};
 }
 
 /* Return whether the host has a problem of its own. */
@@ -211,6 +213,7 @@ static void write_hosts(struct report *r)
         const struct svl_peer *p = e->value;
         write_host(r, e->key, p);
         r->has_names = r->has_names || p->has_names;
+        r->has_older_names |= p->has_names && !p->takes_sites;
         if (p->is_gateway) {
             note_gateway(r, p);
         }
@@ -313,6 +316,30 @@ static const struct svc_door *unserved_door(const struct report *r, const char *
         }
     }
     return NULL;
+}
+
+/* Name a host that is too old for the service's `expose`, or return NULL. */
+static const char *outdated_host(const struct report *r, const char *id)
+{
+    const struct svc_service *s = mu_map_get(&r->leader->catalog.table.services, id);
+    bool is_site = false, sends_proxy = false;
+    for (size_t i = 0; s != NULL && i < s->port_count; i++) {
+        const struct svc_port *p = &s->ports[i];
+        sends_proxy |= p->sends_proxy;
+        for (size_t k = 0; k < p->door_count; k++) {
+            const struct svc_door *d = &p->doors[k];
+            is_site |=
+                d->kind != SVC_INNER &&
+                (p->sends_proxy || p->is_http2 || d->prefers_https || d->strips_path ||
+                 d->redirect_to != NULL || d->timeout_s != 0 || d->allowed.count > 0);
+        }
+    }
+    for (size_t i = 0; is_site && i < r->gateway_count; i++) {
+        if (!r->gateways[i].knows_sites) {
+            return r->gateways[i].name;
+        }
+    }
+    return sends_proxy && r->has_older_names ? "a host with --services" : NULL;
 }
 
 static bool lacks_udp_gateway(const struct report *r, const char *id)
@@ -662,6 +689,15 @@ static void write_problems(struct report *r,
         free(text);
         free(door);
     }
+    const char *outdated = outdated_host(r, id);
+    if (outdated != NULL) {
+        mu_auto_free char *text =
+            plug_format("The agent of %s is too old for this expose. It keeps addresses "
+                        "with allowFrom, stripPath, redirectFrom, proxyProtocol or http2 "
+                        "closed, and ignores https and timeoutSeconds. Upgrade it.",
+                        outdated);
+        write_problem(r, text, NULL);
+    }
     if (lacks_udp_gateway(r, id)) {
         write_problem(r,
                       "No gateway serves its public UDP ports. Start an agent of the "
@@ -815,7 +851,7 @@ static void select_service(struct report *r, const char *id, bool has_own_proble
         (r->ids.count < BRIEF_PROBLEMS &&
          ((has_own_problem && tells_of_definitions(r)) ||
           mu_map_get(&r->problems, id) != NULL || unserved_door(r, id) != NULL ||
-          lacks_udp_gateway(r, id)))) {
+          lacks_udp_gateway(r, id) || outdated_host(r, id) != NULL))) {
         mu_strings_add(&r->ids, id);
     }
 }

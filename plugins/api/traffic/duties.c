@@ -533,6 +533,7 @@ static void start_hap(struct trf_duties *d)
                                         .certificates_dir = s->certificates_dir,
                                         .groups = s->groups,
                                         .ca_file = ca_file,
+                                        .edge = s->edge,
                                         .keeper = keeper_of_port,
                                         .keeper_arg = d};
     struct mu_error err;

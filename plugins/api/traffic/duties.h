@@ -6,6 +6,7 @@
 
 #include <muster/kind/api.h>
 
+#include "haproxy/edge.h"
 #include "netlink.h"
 #include "private/leases.h"
 
@@ -19,6 +20,7 @@ struct trf_settings {
     struct trf_range range;
     const char *gateway_ip, *groups, *certificates_dir;
     uint16_t http_port, https_port, private_port;
+    struct hap_edge edge;
 };
 
 struct trf_duties;

@@ -5,6 +5,7 @@
 
 #include "addresses.h"
 #include "common/alloc.h"
+#include "common/traffic/networks.h"
 #include "duties.h"
 #include "services/codec.h"
 
@@ -46,6 +47,18 @@ static const struct mu_flag traffic_flags[] = {
     {"gateway_groups", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "GROUP,...",
      "Also serve the apps whose label HAPROXY_GROUP names one of these groups, as "
      "marathon-lb does. * stands for all groups."},
+    {"gateway_trusted_proxies", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "NETWORK,...",
+     "The balancers and CDNs in front of the gateway, such as 10.0.0.0/24. Their "
+     "forwarding headers name the client and its scheme."},
+    {"gateway_proxy_protocol", MU_FLAG_BOOL, MU_FLAG_GLOBAL_NAME, "false", NULL,
+     "Each connection from --gateway_trusted_proxies begins with the PROXY protocol."},
+    {"gateway_header_limit", MU_FLAG_BYTES, MU_FLAG_GLOBAL_NAME, "64KB", "SIZE",
+     "The gateway passes requests and answers with this many bytes of headers, from 8KB "
+     "to 256KB. A busy connection takes twice as much memory."},
+    {"gateway_access_log", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "FILE",
+     "Write a line of JSON for each request of the gateway to this file."},
+    {"gateway_access_log_limit", MU_FLAG_BYTES, MU_FLAG_GLOBAL_NAME, "100MB", "SIZE",
+     "The most that the access log and its older half, FILE.1, take together."},
     /* The masters' plugin has this flag too. */
     {"private_network", MU_FLAG_BOOL, MU_FLAG_GLOBAL_NAME, "true", NULL,
      "Take part in the cluster's private network. It changes nothing on a host until an "
@@ -67,6 +80,39 @@ static int read_port(const struct mu_flags *flags,
     }
     *out = (uint16_t)port;
     return 0;
+}
+
+static int
+read_edge(const struct mu_flags *flags, struct hap_edge *e, struct mu_error *err)
+{
+    uint64_t header_bytes = mu_flags_bytes(flags, "gateway_header_limit");
+    *e =
+        (struct hap_edge){.trusted = mu_flags_string(flags, "gateway_trusted_proxies"),
+                          .expects_proxy = mu_flags_bool(flags, "gateway_proxy_protocol"),
+                          .header_bytes = (uint32_t)header_bytes,
+                          .log_path = mu_flags_string(flags, "gateway_access_log"),
+                          .log_bytes = mu_flags_bytes(flags, "gateway_access_log_limit")};
+    mu_auto_free char *list = plug_strdup(e->trusted);
+    for (char *rest = list, *item; (item = strsep(&rest, ",")) != NULL;) {
+        if (!plug_is_network(item)) {
+            return mu_fail(err, MU_E_INVALID,
+                           "--gateway_trusted_proxies must be addresses or networks such "
+                           "as 10.0.0.0/24 with commas between them, and '%.60s' is none",
+                           item);
+        }
+    }
+    const char *fault = NULL;
+    if (e->expects_proxy && e->trusted == NULL) {
+        fault = "--gateway_proxy_protocol needs --gateway_trusted_proxies";
+    } else if (header_bytes < 8 << 10 || header_bytes > 256 << 10) {
+        fault = "--gateway_header_limit must be from 8KB to 256KB";
+    } else if (e->log_bytes < 64 << 10) {
+        fault = "--gateway_access_log_limit must be at least 64KB";
+    } else if (e->log_path == NULL &&
+               mu_flags_is_set(flags, "gateway_access_log_limit")) {
+        fault = "--gateway_access_log_limit needs --gateway_access_log";
+    }
+    return fault != NULL ? mu_fail(err, MU_E_INVALID, "%s", fault) : 0;
 }
 
 static int
@@ -102,7 +148,7 @@ read_settings(const struct mu_flags *flags, struct trf_settings *s, struct mu_er
         return mu_fail(err, MU_E_INVALID,
                        "--gateway_http_port and --gateway_https_port must differ");
     }
-    return rc;
+    return rc < 0 ? rc : read_edge(flags, &s->edge, err);
 }
 
 static int traffic_create(const struct mu_host *host,

@@ -65,7 +65,7 @@ struct trf_program {
 
     struct watched_fd *exit_watch, *output;
     size_t open_watches;
-    char line[512], last_line[512];
+    char line[4096], last_line[512];
     size_t line_len;
     struct mu_timer *start_timer, *look_timer, *kill_timer, *close_timer;
 
@@ -366,16 +366,18 @@ static void pass_line(struct trf_program *p)
         return;
     }
     p->line_len = 0;
-    memcpy(p->last_line, p->line, sizeof(p->line));
+    if (p->line[0] != '{') { /* a line of an access log explains no crash */
+        (void)snprintf(p->last_line, sizeof(p->last_line), "%.511s", p->line);
+    }
     if (p->events.output != NULL) {
-        p->events.output(p->arg, p->last_line);
+        p->events.output(p->arg, p->line);
     } else {
         p->host->log(p->host, MU_INFO, "output of a program", "program=%s text=%s",
-                     p->name, p->last_line);
+                     p->name, p->line);
     }
 }
 
-/* Reads at most what the pipe holds, so that a program cannot keep the loop busy. */
+/* Reads at most 64 KiB, so that a program cannot keep the loop busy. */
 static void read_output(struct trf_program *p)
 {
     char data[4096];
@@ -408,6 +410,9 @@ static int open_output(const struct trf_program *p)
     mu_auto_free char *path = plug_format("%s/%s.out", p->dir, p->name);
     (void)mkfifo(path, 0600); /* it may exist */
     int fd = open(path, O_RDWR | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
+    if (fd >= 0) {
+        (void)fcntl(fd, F_SETPIPE_SZ, 1024 * 1024); /* or else it keeps its size */
+    }
     return fd < 0 ? -errno : fd;
 }
 

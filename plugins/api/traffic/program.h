@@ -3,7 +3,7 @@
  *
  * The program runs in the foreground, in a session of its own. DIR/NAME.pid has its pid
  * and start time. What it prints goes through the pipe DIR/NAME.out into the agent's log.
- * While no agent reads that pipe, it keeps 64 KiB, and further writes fail with EAGAIN.
+ * While no agent reads that pipe, it keeps 1 MiB, and further writes fail with EAGAIN.
  * Loop thread only. No callback runs inside a call of this module. */
 #ifndef TRF_PROGRAM_H
 #define TRF_PROGRAM_H

@@ -341,6 +341,23 @@ static void the_extra_member_has_the_form_of_marathons_api_for_older_masters(voi
     mu_buf_release(&out);
 }
 
+static void an_older_master_finds_no_address_of_a_guarded_app(void **state)
+{
+    (void)state;
+    struct mu_app *a = mu_app_create();
+    mu_text_set(&a->id, "/a");
+    *mu_app_add_exposed(a) =
+        (struct mu_exposed){.as = 1, .public_port = 2, .host = mu_xstrdup("h")};
+    mu_pairs_add(&a->exposed_options, "0", "{\"allowFrom\":[\"::1\"]}");
+    MU_AUTO_BUF(out, MU_REGISTRY_VALUE_MAX);
+    struct mu_jw w;
+    mu_jw_init(&w, &out);
+    app_encode(&w, a);
+    assert_non_null(
+        strstr(mu_buf_str(&out), "\"exposed\":[{\"index\":0,\"as\":1,\"public\":0}]"));
+    mu_app_unref(a);
+}
+
 static void an_unknown_registry_key_or_an_empty_app_record_is_refused(void **state)
 {
     (void)state;
@@ -361,6 +378,7 @@ int main(void)
             the_record_of_an_app_with_volumes_has_no_id_so_older_masters_skip_it),
         cmocka_unit_test(
             the_extra_member_has_the_form_of_marathons_api_for_older_masters),
+        cmocka_unit_test(an_older_master_finds_no_address_of_a_guarded_app),
         cmocka_unit_test(an_unknown_registry_key_or_an_empty_app_record_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

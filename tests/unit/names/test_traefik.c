@@ -41,7 +41,10 @@ static char *translate(const char *labels, struct mu_strings *problems)
     for (char *rest = text, *label;
          (label = strsep(&rest, "|")) != NULL && *label != 0;) {
         mu_auto_free char *key = mu_xasprintf("traefik.%s", strsep(&label, "="));
-        mu_pairs_add(&app.labels, key, label);
+        bool is_site =
+            strcmp(key, "traefik.SITE") == 0; /* stands for more members of `expose` */
+        mu_pairs_add(is_site ? &app.exposed_options : &app.labels, is_site ? "0" : key,
+                     label);
     }
     struct traefik_config config;
     struct mu_buf out = {.max = 65536};
@@ -53,6 +56,7 @@ static char *translate(const char *labels, struct mu_strings *problems)
     assert_true(traefik_config_finish(&config, &out));
     traefik_part_destroy(part);
     mu_pairs_release(&app.labels);
+    mu_pairs_release(&app.exposed_options);
     json_t *json = json_loads(out.data, JSON_REJECT_DUPLICATES, NULL);
     assert_non_null(json);
     json_decref(json);
@@ -74,6 +78,7 @@ static void labels_become_members_or_problems(void **state)
              "'shop_web__port.1'}},'services':{'shop_web__port.0':{'loadBalancer':{'"
              "servers':[{"
              "'url':'http://10.0.0.1:31000'}]}},'shop_web__port.1':"},
+        {"SITE={\"allowFrom\":[\"::1\"]}", "{}"},
         {"enable=true", "shop_web__expose.0"},
         {"Enable=False|" RULE, "{}"},
         {"enable=no|" RULE, "{}", "traefik.enable"},

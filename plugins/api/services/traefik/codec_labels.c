@@ -11,6 +11,7 @@
 #include "base/alloc.h"
 #include "base/parse.h"
 #include "common/app_ports.h"
+#include "common/traffic/site.h"
 
 #define LABEL_PREFIX "traefik."
 #define NAME_LIMIT 100
@@ -207,6 +208,19 @@ static bool read_labels(struct translation *t)
 }
 
 /* ---- `expose` ---- */
+
+/* Traefik would serve such an app wrongly, or to all clients. */
+static bool needs_gateway(const struct mu_app *app)
+{
+    bool needs = false;
+    for (size_t k = 0; !needs && k < app->exposed_count; k++) {
+        const char *protocol = app->exposed[k].protocol;
+        needs = plug_site_get(app, k, "allowFrom") != NULL ||
+                plug_site_get(app, k, "stripPath") != NULL ||
+                (protocol != NULL && strcmp(protocol, "http2") == 0);
+    }
+    return needs;
+}
 
 /* The names have a dot, which those from labels cannot have. */
 static void read_route(struct translation *t, size_t index)
@@ -488,7 +502,8 @@ static void translate(struct translation *t)
     for (size_t s = 0; s < TRAEFIK_SECTIONS; s++) {
         labelled += json_object_size(t->sections[TRAEFIK_HTTP][s]);
     }
-    for (size_t k = 0; labelled == 0 && k < t->app->exposed_count; k++) {
+    bool has_routes = labelled == 0 && !needs_gateway(t->app);
+    for (size_t k = 0; has_routes && k < t->app->exposed_count; k++) {
         read_route(t, k);
     }
     for (t->protocol = TRAEFIK_HTTP; t->protocol < TRAEFIK_PROTOCOLS; t->protocol++) {

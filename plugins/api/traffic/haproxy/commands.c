@@ -7,6 +7,7 @@
 #include "common/alloc.h"
 #include "config.h"
 #include "requests.h"
+#include "site_value.h"
 
 /* HAProxy checks a new server a second after its addition, if the check is enabled by
  * then. Every host would connect to every new instance. */
@@ -123,8 +124,9 @@ static void switch_on(struct hap_model *m, struct hap_server *s, struct hap_batc
     if (s->presence == HAP_ABSENT) {
         s->number = ++s->pool->last_server_number;
         s->tally = (struct hap_server_tally){0};
-        command(b, "add server %s/%s %s id %" PRIu32 " " HAP_SERVER_OPTIONS, backend.text,
-                s->name, s->name, s->number)
+        command(b, "add server %s/%s %s id %" PRIu32 " " HAP_SERVER_OPTIONS "%s",
+                backend.text, s->name, s->name, s->number,
+                hap_kind_options(s->pool->live_kind))
             ->answer = "New server registered";
         s->sweeps_left = SWEEPS_BEFORE_CHECK;
     }
@@ -139,7 +141,7 @@ static void switch_on(struct hap_model *m, struct hap_server *s, struct hap_batc
 static void write_deletion(struct hap_server *s, struct hap_batch *b)
 {
     /* The counters go with the server. */
-    if (s->pool->live_kind != HAP_TCP) {
+    if (!hap_is_tcp(s->pool->live_kind)) {
         if (!b->has_notes) {
             command(b, HAP_NOTES_COMMAND)->answer = NULL;
         }
@@ -172,12 +174,30 @@ write_door_change(struct hap_model *m, struct hap_door *d, struct hap_batch *b)
         hap_drop_unused_door(m, d);
         return;
     }
-    struct hap_word value = hap_door_value(c, c->pool->number, c->pool->live_kind);
-    if (d->live_value == NULL || strcmp(d->live_value, value.text) != 0) {
+    mu_auto_free char *value = hap_door_value(c, c->pool->number, c->pool->live_kind);
+    if (d->live_value == NULL || strcmp(d->live_value, value) != 0) {
         command(b, "%s map " HAP_MAP " %s %s", d->live_value == NULL ? "add" : "set",
-                d->key, value.text);
+                d->key, value);
         free(d->live_value);
-        d->live_value = plug_strdup(value.text);
+        d->live_value = plug_strdup(value);
+    }
+}
+
+/* A guarded route comes first and goes last, or an open route above it would get its
+ * requests for a moment. */
+static void write_door_changes(struct hap_model *m, struct hap_batch *b)
+{
+    for (int turn = 0; turn < 3; turn++) {
+        mu_list_each_safe (struct hap_door, d, &m->changed_doors, changed) {
+            const struct hap_claim *c = hap_door_winner(d);
+            int own = c != NULL && hap_site_is_guarded(c->site) ? 0
+                      : hap_site_is_guarded(d->live_value)      ? 2
+                                                                : 1;
+            if (own == turn) {
+                mu_list_remove(&d->changed);
+                write_door_change(m, d, b);
+            }
+        }
     }
 }
 
@@ -217,10 +237,7 @@ void hap_write_changes(struct hap_model *m, bool is_sweep, struct hap_batch *b)
             switch_on(m, s, b);
         }
     }
-    mu_list_each_safe (struct hap_door, d, &m->changed_doors, changed) {
-        mu_list_remove(&d->changed);
-        write_door_change(m, d, b);
-    }
+    write_door_changes(m, b);
     mu_list_each_safe (struct hap_server, s, &m->changed_servers, changed) {
         mu_list_remove(&s->changed);
         if (!hap_server_is_wanted(s) && s->presence == HAP_ON) {
@@ -291,8 +308,11 @@ static void forget_all(struct hap_model *m)
 void hap_forget_worker(struct hap_model *m)
 {
     struct hap_batch none = {0};
-    if (m->backends.count > 0 || m->spares[HAP_TCP].count > 0 ||
-        m->spares[HAP_HTTP].count > 0 || m->spares[HAP_STICKY].count > 0) {
+    size_t known = m->backends.count;
+    for (size_t kind = HAP_TCP; kind < HAP_KINDS; kind++) {
+        known += m->spares[kind].count;
+    }
+    if (known > 0) {
         forget_all(m);
     }
     hap_write_changes(m, false, &none);

@@ -7,10 +7,12 @@
 
 #include "base/hash.h"
 #include "common/alloc.h"
+#include "own_answers.h"
 #include "requests.h"
+#include "site_rules.h"
 
 #define SPARES_MIN 32u
-#define STICKY_SPARES 4u
+#define RARE_SPARES 4u /* of the other kinds than plain TCP and HTTP */
 
 /* HAProxy refuses at once when a backend has no server. The action "bridge" waits for one
  * until the gap is ten seconds old. A backend that has never had a server has no gap.
@@ -32,11 +34,9 @@ const char hap_script[] =
 #define IS_GAP "{ var(txn.to),field(1,:),nbsrv eq 0 }"
 #define IS_UNKNOWN "!{ var(txn.to) -m found }"
 #define IS_UPLOAD "{ var(txn.upload) -m found }"
-#define HOST "req.hdr(host),field(1,:/),rtrim(.),lower"
+#define HOST HAP_HOST
 #define CHALLENGES "/.well-known/acme-challenge/"
 #define SITE(kind) HOST ",regsub(^," kind "),map_str(" HAP_SITES_MAP ")"
-/* Visitors of this host name may be sent to HTTPS. */
-#define HAP_IS_HTTPS_READY "is_https_ready"
 
 /* Servers do not agree on how to read a path. They do agree on a plain target: none of
  * its segments is empty, begins with a dot, or has one of % ; \ # in it. */
@@ -87,19 +87,12 @@ static const char http_defaults[] =
     "    retry-on conn-failure empty-response\n"
     "    http-request disable-l7-retry unless { method GET HEAD OPTIONS }\n";
 
-static const char forwarding_rules[] =
-    "    http-request del-header x-forwarded- -m beg\n"
-    "    http-request del-header forwarded\n"
-    "    http-request del-header x-real-ip\n"
-    "    http-request add-header X-Forwarded-Port %[dst_port]\n"
-    "    http-request add-header X-Forwarded-Proto %[fe_name,field(1,.)]\n";
-
 /* "retries" counts refusals and hang-ups together. But these rules run once for each
  * connection that has taken the request, and before HAProxy decides on a repeat. The
  * first connection passes, and the second must bring an answer. Each backend has a copy,
  * because HAProxy skips the rules of "defaults" when it has waited for one. */
 static const char one_repeat[] =
-    "    tcp-response inspect-delay 5m\n"
+    "    tcp-response inspect-delay 24d\n" /* "timeout server" ends the wait */
     "    tcp-response content accept if !{ var(txn.sent) -m found }"
     " { int(1),set-var(txn.sent) -m found } || { status gt 0 }\n"
     ".if feature(LUA)\n    tcp-response content lua.give_up\n"
@@ -141,7 +134,20 @@ static void write_global(const struct hap_frame *f, struct mu_buf *out)
                             "    chroot .\n    uid %" PRIu32 "\n    gid %" PRIu32 "\n",
                             f->uid, f->gid);
     }
+    if (f->is_gateway) {
+        const char *trusted = f->edge.trusted != NULL ? f->edge.trusted : "";
+        (void)mu_buf_printf(out,
+                            "    tune.bufsize %" PRIu32 "\n    tune.maxrewrite 2048\n"
+                            /* In HTTP/2, each cookie is a header. */
+                            "    tune.http.maxhdr 256\n# Trusted proxies: %016" PRIx64
+                            "\n",
+                            f->buffer_bytes, mu_hash64(0, trusted, strlen(trusted)));
+    }
     (void)mu_buf_printf(out, "defaults tcp\n%s    balance leastconn\n", common_defaults);
+    if (f->is_gateway) {
+        hap_write_pages(out);
+        hap_write_answer_tables(out);
+    }
 }
 
 static void write_port_rules(uint32_t role, struct mu_buf *out)
@@ -151,10 +157,16 @@ static void write_port_rules(uint32_t role, struct mu_buf *out)
         "    tcp-request inspect-delay 15s\n"
         "    tcp-request content set-var-fmt(txn.key) %s:%%[dst_port]\n"
         "    tcp-request content set-var(txn.to) var(txn.key),map_str(" HAP_MAP
-        ",-:tcp)\n"
+        ",-:tcp)\n",
+        role == HAP_INNER ? "inner:%[dst]" : "public");
+    if (role == HAP_PUBLIC) {
+        hap_write_public_site(out);
+    }
+    (void)mu_buf_printf(
+        out,
         ".if feature(LUA)\n    tcp-request content lua.bridge if " IS_GAP "\n.endif\n"
         "    use_backend %s.next.tcp if { stopping } { var(txn.to) -m end :tcp }\n",
-        role == HAP_INNER ? "inner:%[dst]" : "public", hap_frontend_names[role]);
+        hap_frontend_names[role]);
 }
 
 /* Unless the variable `to` is set, look for the route of the exact host name, or of its
@@ -180,12 +192,9 @@ static void write_odd_path_rules(struct mu_buf *out)
                                             "path-strip-dot", "path-merge-slashes"};
     static const char differ[] =
         "{ var(txn.lenient) -m found } !{ var(txn.to),strcmp(txn.lenient) eq 0 }";
-    static const char refuse[] =
-        "    http-request return status 400 content-type text/plain"
-        " string \"Servers read this path in different ways.\\n\" if";
     (void)mu_buf_puts(out, "    http-request set-var(txn.odd) int(1) if !" IS_PLAIN "\n");
-    (void)mu_buf_printf(out, "%s %s\n", refuse,
-                        IS_ODD " !" HAS_KNOWN_FORM " || " IS_ODD " " CLIMBS);
+    hap_write_refusal(out, HAP_UNCLEAR,
+                      IS_ODD " !" HAS_KNOWN_FORM " || " IS_ODD " " CLIMBS);
     (void)mu_buf_puts(out, "    http-request set-var(txn.path) " LENIENT_PATH
                            " if " IS_ODD "\n");
     write_lookup(out, "txn.lenient", false, "var(txn.path)", IS_ODD);
@@ -197,7 +206,23 @@ static void write_odd_path_rules(struct mu_buf *out)
     (void)mu_buf_printf(out, "    http-request unset-var(txn.to) if %s\n", differ);
     write_lookup(out, "txn.to", false, "path", IS_ODD);
     write_lookup(out, "txn.to", true, "path", IS_ODD);
-    (void)mu_buf_printf(out, "%s %s\n", refuse, differ);
+    hap_write_refusal(out, HAP_UNCLEAR, differ);
+}
+
+/* Some servers ignore the case of a path, or blanks at its end, or find another name in
+ * an odd Host. So an open route could lead to the pages behind a guarded one. */
+static void write_strict_rules(struct mu_buf *out)
+{
+    static const char folded[] = "var(txn.path),lower,field(1,!),field(1,\\ )";
+    (void)mu_buf_puts(out, "    http-request set-var(txn.path) path if " HAP_IS_STRICT
+                           " !" IS_ODD "\n");
+    write_lookup(out, "txn.folded", false, folded, HAP_IS_STRICT_AND_LOWER);
+    write_lookup(out, "txn.folded", true, folded, HAP_IS_STRICT_AND_LOWER);
+    hap_write_refusal(
+        out, HAP_UNCLEAR,
+        "{ var(txn.folded) -m found } !{ var(txn.to),strcmp(txn.folded) eq 0 }"
+        " || " HAP_IS_STRICT " { req.hdr_cnt(host) gt 1 }"
+        " || " HAP_IS_STRICT " !{ req.fhdr(host) -m reg -i '^[a-z0-9._-]+(:[0-9]+)?$' }");
 }
 
 /* These rules come before all routes, so no app can take their requests. */
@@ -207,12 +232,14 @@ static void write_site_rules(const struct hap_frame *f,
                              struct mu_buf *out)
 {
     /* RFC 8555, section 8.3. A CDN may bring the CA's request over HTTPS. */
-    (void)mu_buf_puts(out, "    http-request return status 200 content-type text/plain"
-                           " lf-string \"%[path,field(4,/)].%[" SITE(
-                               "acme:") "]\""
-                                        " if { path_beg " CHALLENGES
-                                        " } { path_reg '^" CHALLENGES "[A-Za-z0-9_-]+$' }"
-                                        " { " SITE("acme:") " -m found }\n");
+    static const char is_challenge[] =
+        "{ path_beg " CHALLENGES " } { path_reg '^" CHALLENGES "[A-Za-z0-9_-]+$' }"
+        " { " SITE("acme:") " -m found }";
+    hap_write_count(out, "http-request", HAP_CHALLENGE, is_challenge);
+    (void)mu_buf_printf(out,
+                        "    http-request return status 200 content-type text/plain"
+                        " lf-string \"%%[path,field(4,/)].%%[%s]\" if %s\n",
+                        SITE("acme:"), is_challenge);
     (void)mu_buf_puts(
         out, "    acl " HAP_IS_HTTPS_READY
              " " SITE("ready:") " -m found\n"
@@ -224,11 +251,13 @@ static void write_site_rules(const struct hap_frame *f,
     }
     (void)mu_buf_printf(out, "    acl is_console " HOST " -m str -- %s\n", f->console);
     if (role == HAP_PLAIN) {
+        /* A trusted proxy may have ended TLS. */
+        static const char when[] = "is_console !{ var(txn.outer) -m str https }";
+        hap_write_count(out, "http-request", HAP_REDIRECT, when);
         (void)mu_buf_printf(out,
                             "    http-request redirect location https://%s%s%%[pathq] "
-                            "code 308 if is_console\n",
-                            f->console, https_port);
-        return;
+                            "code 308 if %s\n",
+                            f->console, https_port, when);
     }
     (void)mu_buf_puts(out, "    http-request set-var(txn.to) str(console) if is_console\n"
                            ".if feature(LUA)\n    http-request lua.bridge if { "
@@ -238,16 +267,16 @@ static void write_site_rules(const struct hap_frame *f,
 
 static void write_web_rules(const struct hap_frame *f, uint32_t role, struct mu_buf *out)
 {
-    /* Nearly all requests need none of the rules behind this one. */
-    static const char shortcut[] =
-        "    http-request allow if { var(txn.to),nbsrv gt 0 } " IS_PLAIN
-        " || { stopping }\n";
     char port[8] = "";
     if (f->https_port != 443 && f->https_port != 0) {
         (void)snprintf(port, sizeof(port), ":%u", f->https_port);
     }
     (void)mu_buf_puts(out, "    mode http\n");
     write_site_rules(f, role, port, out);
+    /* Nearly all requests need none of the rules behind this one. */
+    mu_auto_free char *shortcut = plug_format(
+        "    http-request allow if { var(txn.to)%s,nbsrv gt 0 } %s || { stopping }\n",
+        role == HAP_TLS && f->edge.trusted == NULL ? ",field(1,:)" : "", IS_PLAIN);
     (void)mu_buf_puts(
         out, "    http-request set-var-fmt(txn.key) route:%[" HOST "]%[path]/\n"
              "    http-request set-var(txn.to) var(txn.key),map_beg(" HAP_MAP ")\n");
@@ -255,17 +284,9 @@ static void write_web_rules(const struct hap_frame *f, uint32_t role, struct mu_
     write_lookup(out, "txn.to", true, "path", "");
     (void)mu_buf_puts(out, shortcut);
     write_odd_path_rules(out);
-    (void)mu_buf_puts(
-        out, "    http-request return status 404 content-type text/plain"
-             " string \"No app has this host name and path.\\n\" if " IS_UNKNOWN "\n");
-    /* After a 301, browsers repeat every request as a GET. */
-    for (int i = 0; role == HAP_PLAIN && i < 2; i++) {
-        (void)mu_buf_printf(
-            out,
-            "    http-request redirect location https://%%[" HOST
-            "]%s%%[pathq] code %s if { var(txn.to) -m end :redirect }%s\n",
-            port, i == 0 ? "301" : "308", i == 0 ? " METH_GET" : "");
-    }
+    hap_write_refusal(out, HAP_NO_ROUTE, IS_UNKNOWN);
+    write_strict_rules(out);
+    hap_write_web_site(&f->edge, f->https_port, out);
     (void)mu_buf_puts(out, ".if feature(LUA)\n    http-request lua.bridge if " IS_GAP
                            "\n.endif\n");
 }
@@ -280,12 +301,23 @@ static void write_relays(uint32_t role, struct mu_buf *out)
         "backend %s.next from tcp\n"
         "    mode http\n"
         "    option httpclose\n"
+        /* The current worker knows the time limit, and logs the request. */
+        "    timeout server 24d\n"
+        "    http-request set-log-level silent\n"
         /* At a shutdown there is no current worker. Clients repeat a request when a
          * kept-alive connection closes without an answer, but not after a 503. */
         "    errorfile 503 /dev/null\n"
         "    http-response set-header connection close if !{ status 101 }\n"
         "    server next unix@%s.sock send-proxy-v2\n",
         name, name);
+    if (role != HAP_INNER) { /* HTTP/1 would lose the status of a call without data */
+        (void)mu_buf_printf(out,
+                            "backend %s.next.grpc from tcp\n"
+                            "    mode http\n    timeout server 24d\n"
+                            "    http-request set-log-level silent\n"
+                            "    server next unix@%s.sock send-proxy-v2 proto h2\n",
+                            name, name);
+    }
     if (role == HAP_INNER || role == HAP_PUBLIC) {
         (void)mu_buf_printf(
             out,
@@ -315,10 +347,20 @@ static void write_frontend(const struct hap_frame *f, uint32_t role, struct mu_b
                 role == HAP_TLS && !f->has_default_certificate ? " strict-sni" : "");
         }
     }
+    if (role != HAP_INNER) {
+        hap_write_arrival(&f->edge, role != HAP_PUBLIC, out);
+    }
     if (role == HAP_INNER || role == HAP_PUBLIC) {
         write_port_rules(role, out);
     } else {
         write_web_rules(f, role, out);
+    }
+    if (role != HAP_INNER) {
+        (void)mu_buf_printf(
+            out,
+            "    use_backend %s.next.grpc if { stopping } { fc_http_major 2 }"
+            " { req.hdr(content-type) -m beg application/grpc }\n",
+            name);
     }
     (void)mu_buf_printf(out,
                         "    use_backend %s.next if { stopping }\n"
@@ -358,9 +400,11 @@ write_http_defaults(const struct hap_frame *f, uint32_t kind, struct mu_buf *out
     write_note_rules(out);
     /* An app may pass on what the gateway has told it, so inner requests keep theirs. */
     if (f->is_gateway) {
-        (void)mu_buf_printf(out, "%s%s",
-                            f->has_inner ? "    http-request allow if { fe_id 1 }\n" : "",
-                            forwarding_rules);
+        (void)mu_buf_puts(out,
+                          f->has_inner ? "    http-request allow if { fe_id 1 }\n" : "");
+        hap_write_departure(&f->edge, out);
+        hap_write_pages(out);
+        hap_write_failure_counts(out);
     }
 }
 
@@ -390,8 +434,9 @@ uint64_t hap_write_frame(const struct hap_frame *f, struct mu_buf *out_config)
 
 static void write_backend(uint32_t number, size_t kind, struct mu_buf *out)
 {
+    size_t base = kind == HAP_HTTP2 ? HAP_HTTP : kind == HAP_PROXIED ? HAP_TCP : kind;
     (void)mu_buf_printf(out, "backend b%" PRIu32 " from %s\n%s", number,
-                        hap_kind_names[kind], kind != HAP_TCP ? one_repeat : "");
+                        hap_kind_names[base], base != HAP_TCP ? one_repeat : "");
 }
 
 static void write_pool(const struct hap_pool *p,
@@ -403,8 +448,8 @@ static void write_pool(const struct hap_pool *p,
     write_backend(number, kind, config);
     mu_map_foreach (e, &p->servers) {
         if (hap_server_is_wanted(e->value)) {
-            (void)mu_buf_printf(config, "    server %s %s " HAP_SERVER_OPTIONS "\n",
-                                e->key, e->key);
+            (void)mu_buf_printf(config, "    server %s %s " HAP_SERVER_OPTIONS "%s\n",
+                                e->key, e->key, hap_kind_options(kind));
         }
     }
     (void)mu_buf_printf(map, "pool:%s b%" PRIu32 ":%s\n", p->key, number,
@@ -416,8 +461,8 @@ static void write_pool(const struct hap_pool *p,
     for (size_t i = 0; p->service != NULL && i < p->service->claim_count; i++) {
         const struct hap_claim *c = &p->service->claims[i];
         if (c->pool == p && hap_door_winner(c->door) == c) {
-            (void)mu_buf_printf(map, "%s %s\n", c->door->key,
-                                hap_door_value(c, number, kind).text);
+            mu_auto_free char *value = hap_door_value(c, number, kind);
+            (void)mu_buf_printf(map, "%s %s\n", c->door->key, value);
         }
     }
 }
@@ -451,7 +496,7 @@ void hap_write_table(const struct hap_model *m,
     for (size_t kind = HAP_TCP; kind < HAP_KINDS; kind++) {
         size_t count =
             counts[kind] / 4 +
-            (size_t)f->spares_factor * (kind == HAP_STICKY ? STICKY_SPARES : SPARES_MIN);
+            (size_t)f->spares_factor * (kind >= HAP_STICKY ? RARE_SPARES : SPARES_MIN);
         for (size_t i = 0; i < count; i++) {
             write_backend(++last, kind, out_config);
             (void)mu_buf_printf(out_map, "spare:b%" PRIu32 " %s\n", last,

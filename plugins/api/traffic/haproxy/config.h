@@ -1,4 +1,4 @@
-/* Writes HAProxy's configuration and its map. Users' text is only in keys of the map,
+/* Writes HAProxy's configuration and its map. Users' text is only in the map,
  * which model.c has checked. All paths are relative to HAProxy's directory. No I/O.
  *
  * The frame is the part that only a reload can change. The map also has keys that no
@@ -14,6 +14,7 @@
 
 #include <muster/buf.h>
 
+#include "edge.h"
 #include "model.h"
 
 #define HAP_PROGRAM "haproxy"
@@ -49,6 +50,8 @@ struct hap_frame {
     bool is_apart;          /* in HAP_GATEWAY_DIR */
     uint32_t spares_factor; /* no part of the frame's hash */
     uint16_t https_port;
+    struct hap_edge edge;
+    uint32_t buffer_bytes; /* of a gateway */
     uint32_t connections_max, threads;
     uint32_t uid, gid; /* 0: HAProxy stays who it is */
     uint64_t inputs;   /* a hash of the program and the certificates */

@@ -10,6 +10,7 @@
 
 #include <muster/host.h>
 
+#include "edge.h"
 #include "services/codec.h"
 
 struct hap;
@@ -28,6 +29,7 @@ struct hap_options {
     const char *certificates_dir;   /* NULL: none */
     const char *ca_file;            /* verifies the masters; NULL: none */
     const char *groups;             /* --gateway_groups, with commas; NULL: none */
+    struct hap_edge edge;
     /* Return for whom this host keeps the port, such as "a master", or NULL if it may be
      * a public port. is_label: marathon-lb's labels ask for it. May be NULL. */
     const char *(*keeper)(void *arg, uint16_t port, bool is_label);

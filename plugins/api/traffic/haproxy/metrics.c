@@ -33,9 +33,9 @@ static void add_growth(const struct mu_host *host,
 static void count_pool(const struct mu_host *host, struct hap_pool *p, char *const *f)
 {
     const char *id = p->service->id;
-    uint64_t errors = p->live_kind != HAP_TCP ? hap_number(f[STAT_5XX])
-                                              : hap_number(f[STAT_CONNECT_ERRORS]) +
-                                                    hap_number(f[STAT_RESPONSE_ERRORS]);
+    uint64_t errors = !hap_is_tcp(p->live_kind) ? hap_number(f[STAT_5XX])
+                                                : hap_number(f[STAT_CONNECT_ERRORS]) +
+                                                      hap_number(f[STAT_RESPONSE_ERRORS]);
     add_growth(host, id, "requests", hap_number(f[STAT_REQUESTS]), &p->counted.requests);
     add_growth(host, id, "errors", errors, &p->counted.errors);
     add_growth(host, id, "connections", hap_number(f[STAT_CONNECTS]),

@@ -5,11 +5,14 @@
 #include <inttypes.h>
 
 #include "common/alloc.h"
+#include "common/routes.h"
 #include "common/texts.h"
+#include "site_value.h"
 
 #define KEY_MAX 8192 /* half of the longest command that HAProxy reads */
 
-const char *const hap_kind_names[HAP_KINDS] = {"", "tcp", "http", "sticky"};
+const char *const hap_kind_names[HAP_KINDS] = {"",       "tcp",   "http",
+                                               "sticky", "http2", "proxied"};
 
 static void enlist(struct mu_list *list, struct mu_list *node)
 {
@@ -35,6 +38,9 @@ void hap_model_init(struct hap_model *m, uint64_t seed)
 
 static void free_service(struct hap_service *s)
 {
+    for (size_t i = 0; i < s->claim_count; i++) {
+        free(s->claims[i].site);
+    }
     free(s->claims);
     free(s->fault);
     free(s->reported);
@@ -185,13 +191,17 @@ struct hap_word hap_backend_name(uint32_t number)
     return w;
 }
 
-struct hap_word hap_door_value(const struct hap_claim *c, uint32_t number, uint32_t kind)
+char *hap_door_value(const struct hap_claim *c, uint32_t number, uint32_t kind)
 {
-    struct hap_word w;
-    const char *how = kind == HAP_TCP ? ":tcp" : "";
-    (void)snprintf(w.text, sizeof(w.text), "b%" PRIu32 "%s", number,
-                   c->wants_https ? ":redirect" : how);
-    return w;
+    const char *how = c->wants_https     ? ":redirect"
+                      : c->prefers_https ? ":secure"
+                      : hap_is_tcp(kind) ? ":tcp"
+                                         : "";
+    /* Until the reload, a client could send a PROXY header of its own. */
+    if (c->pool->kind == HAP_PROXIED && kind != HAP_PROXIED) {
+        return plug_strdup("-:tcp");
+    }
+    return plug_format("%sb%" PRIu32 "%s", c->site != NULL ? c->site : "", number, how);
 }
 
 /* ---- names from the table's texts ---- */
@@ -263,6 +273,9 @@ static bool put_door_key(struct mu_buf *out,
                          const struct svc_door *d,
                          const char *address)
 {
+    if (d->strips_path && (d->path == NULL || !plug_is_route_path(d->path))) {
+        return false;
+    }
     switch ((enum svc_door_kind)d->kind) {
     case SVC_INNER:
         return mu_buf_puts(out, "inner:") == 0 && put_address(out, address, d->port);
@@ -346,6 +359,7 @@ static void add_claim(struct hap_model *m, struct hap_claim *c)
 static void remove_claim(struct hap_model *m, struct hap_claim *c)
 {
     mu_list_remove(&c->link);
+    free(c->site);
     m->are_ports_changed |= c->is_loopback;
     enlist(&m->changed_doors, &c->door->changed);
     review_claimants(m, c->door);
@@ -383,12 +397,17 @@ static void claim_doors(struct hap_model *m,
         }
         serve_pool(m, p, s);
         bool is_http = m->is_gateway ? port->is_http : svc_is_http_inside(port);
-        p->kind = !is_http ? HAP_TCP : port->is_sticky ? HAP_STICKY : HAP_HTTP;
+        p->kind = !is_http          ? (port->sends_proxy ? HAP_PROXIED : HAP_TCP)
+                  : port->is_http2  ? HAP_HTTP2
+                  : port->is_sticky ? HAP_STICKY
+                                    : HAP_HTTP;
         struct hap_claim *c = &s->claims[s->claim_count++];
         *c = (struct hap_claim){.door = hap_touch_door(m, mu_buf_str(&key)),
                                 .pool = p,
                                 .service = s,
                                 .wants_https = d->kind == SVC_ROUTE && d->wants_https,
+                                .prefers_https = d->kind == SVC_ROUTE && d->prefers_https,
+                                .site = hap_site_value(port, d),
                                 .has_groups = d->groups.count > 0,
                                 .is_loopback = d->kind == SVC_LOOPBACK};
         c->door->public_port = d->kind == SVC_PUBLIC || c->is_loopback ? d->port : 0;

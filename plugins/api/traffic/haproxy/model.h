@@ -12,8 +12,27 @@
 
 #define HAP_MAP "table.map"
 
-enum hap_kind { HAP_NO_KIND = 0, HAP_TCP, HAP_HTTP, HAP_STICKY, HAP_KINDS };
+enum hap_kind {
+    HAP_NO_KIND = 0,
+    HAP_TCP,
+    HAP_HTTP,
+    HAP_STICKY,
+    HAP_HTTP2,
+    HAP_PROXIED,
+    HAP_KINDS
+};
 extern const char *const hap_kind_names[HAP_KINDS];
+
+static inline bool hap_is_tcp(uint32_t kind)
+{
+    return kind == HAP_TCP || kind == HAP_PROXIED;
+}
+
+/* What the servers of such a backend need beside the usual options. */
+static inline const char *hap_kind_options(uint32_t kind)
+{
+    return kind == HAP_HTTP2 ? " proto h2" : kind == HAP_PROXIED ? " send-proxy-v2" : "";
+}
 
 struct hap_totals {
     uint64_t requests, errors, connections;
@@ -63,7 +82,8 @@ struct hap_claim {
     struct hap_door *door;
     struct hap_pool *pool;
     struct hap_service *service;
-    bool wants_https, has_groups, is_loopback;
+    bool wants_https, prefers_https, has_groups, is_loopback;
+    char *site; /* see site_value.h; NULL: none */
     struct mu_list link;
 };
 struct hap_door {
@@ -154,7 +174,8 @@ struct hap_word {
     char text[32];
 };
 struct hap_word hap_backend_name(uint32_t number);
-/* The map's value for a door: the backend, perhaps with ":tcp" or ":redirect". */
-struct hap_word hap_door_value(const struct hap_claim *c, uint32_t number, uint32_t kind);
+/* The map's value for a door: its `site`, the backend, and perhaps ":tcp", ":redirect" or
+ * ":secure". The caller frees it. */
+char *hap_door_value(const struct hap_claim *c, uint32_t number, uint32_t kind);
 
 #endif

@@ -8,11 +8,13 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "access_log.h"
 #include "answers.h"
 #include "base/hash.h"
 #include "common/alloc.h"
 #include "metrics.h"
 #include "netlink.h"
+#include "own_answers.h"
 #include "program.h"
 #include "requests.h"
 #include "setup.h"
@@ -65,6 +67,8 @@ struct hap_process {
     struct hap_model model;
     struct hap_setup setup;
     struct hap_metrics metrics;
+    struct hap_answer_counts own_answers;
+    struct hap_access_log log;
     struct trf_program *program;
     const struct hap_process *giver;
     const char *title; /* the subject of a sentence */
@@ -196,9 +200,10 @@ static void report_host_problem(struct hap_process *h)
         (void)mu_buf_printf(&text,
                             "%s has reached its limit of %" PRIu32 " connections, so "
                             "further clients wait. Spread them over more hosts, or give "
-                            "the agent at least 50,000 open files. ",
+                            "the agent at least 50,000 open files and the host 3 GB. ",
                             h->title, h->setup.frame.connections_max);
     }
+    hap_log_problem(&h->log, &text);
     (void)mu_buf_puts(&text, h->failure != NULL ? h->failure : "");
     (void)mu_buf_puts(&text, mu_buf_str(&h->setup.problems));
     hap_certificates_problems(&h->setup.certificates, &text);
@@ -363,6 +368,7 @@ static void take_new_worker(struct hap_process *h, const struct hap_processes *f
     mu_map_foreach (e, &h->model.pools) {
         ((struct hap_pool *)e->value)->counted = (struct hap_totals){0};
     }
+    h->own_answers = (struct hap_answer_counts){0};
     hap_requests_reset(&h->model);
     hap_https_forget_worker(&h->setup.https, false);
     /* An earlier agent has reported the counts of a worker that it left behind. */
@@ -471,6 +477,7 @@ static bool take_answer(struct hap_process *h, char *answer)
         h->frontends_hash = first != NULL ? mu_hash64(0, first, strlen(first)) : 0;
         if (first != NULL) {
             count_clients(h, hap_count_open(first));
+            hap_count_answers(&h->own_answers, h->host, answer);
         }
         return first != NULL;
     case STAGE_BACKENDS:
@@ -714,7 +721,9 @@ static void run_stage(struct hap_process *h)
                          (may_need_reload(h) && wait_for_reload_ms(h) == 0);
         h->wants_stats &= !h->skips_old;
         if (h->is_tick || h->wants_stats) {
-            ask_worker(h, HAP_FRONTENDS_COMMAND "\n");
+            mu_auto_free char *lines =
+                hap_frontend_commands(h->wants_stats && h->model.is_gateway);
+            ask_worker(h, lines);
         }
         break;
     case STAGE_BACKENDS:
@@ -894,6 +903,7 @@ static void on_hap_tick(void *arg)
     h->ticker = h->host->timer_start(h->host, HAP_TICK_MS, on_hap_tick, h);
     h->ticks++;
     h->is_tick_due = true;
+    hap_log_flush(&h->log);
     /* The copies must not change under a HAProxy that reads them. */
     if (!h->is_loading) {
         scan_certificates(h);
@@ -981,6 +991,9 @@ static void on_haproxy_ended(void *arg, const char *why)
 static void on_haproxy_output(void *arg, const char *line)
 {
     struct hap_process *h = arg;
+    if (hap_log_take(&h->log, line)) {
+        return;
+    }
     const char *text = strstr(line, ") : ");
     bool is_alert = hap_is_real_alert(line);
     bool is_of_health = strstr(line, " is DOWN, reason") != NULL ||
@@ -1039,6 +1052,7 @@ int hap_process_open(const struct mu_host *host,
         return rc;
     }
     h->host = host;
+    h->log = (struct hap_access_log){.host = host, .edge = h->setup.frame.edge};
     h->events = *events;
     h->arg = arg;
     hap_model_init(&h->model, host->random(host));
@@ -1151,6 +1165,7 @@ static void maybe_hap_closed(struct hap_process *h)
     void *arg = h->closed_arg;
     hap_model_release(&h->model);
     hap_setup_release(&h->setup);
+    hap_log_flush(&h->log);
     hap_metrics_release(&h->metrics);
     hap_batch_release(&h->batch);
     mu_map_release(&h->facts.listeners);

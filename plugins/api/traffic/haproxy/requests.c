@@ -48,7 +48,7 @@ void hap_requests_ask(const struct hap_model *m, bool of_releases, struct mu_buf
     }
     mu_map_foreach (e, &m->backends) {
         const struct hap_pool *p = e->value;
-        if (p->live_kind != HAP_TCP &&
+        if (!hap_is_tcp(p->live_kind) &&
             (of_releases ? p->service != NULL && p->service->has_release
                          : p->tally.is_due)) {
             (void)mu_buf_printf(out, "%sshow stat %s 6 -1\n",

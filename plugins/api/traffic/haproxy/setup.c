@@ -16,9 +16,13 @@
 #include "common/alloc.h"
 #include "common/files.h"
 #include "services/codec.h"
+#include "site_rules.h"
 
 #define CONFIG_BYTES_MAX ((size_t)256 * 1024 * 1024)
 #define CONNECTIONS_MAX 20000u
+#define BUFFER_SPARE_BYTES                                                               \
+    8192u /* for the first line, our headers and HAProxy's index                         \
+           */
 #define THREADS_MAX 8
 #define RESTART_MS 15000u
 
@@ -30,6 +34,10 @@ static void choose_limits(struct hap_frame *f)
     rlim_t pairs = files.rlim_max / 5 * 2;  /* a fifth stays for all else */
     int count =
         sched_getaffinity(0, sizeof(cpus), &cpus) == 0 ? CPU_COUNT(&cpus) : THREADS_MAX;
+    f->buffer_bytes = f->edge.header_bytes + BUFFER_SPARE_BYTES;
+    /* A client that reads slowly fills two buffers, and an idle one has none. */
+    uint64_t affordable = uv_get_total_memory() / 2 / f->buffer_bytes;
+    pairs = f->is_gateway && affordable > 0 && affordable < pairs ? affordable : pairs;
     f->connections_max = pairs < CONNECTIONS_MAX ? (uint32_t)pairs : CONNECTIONS_MAX;
     f->threads = (uint32_t)(count < THREADS_MAX ? count : THREADS_MAX);
 }
@@ -61,6 +69,7 @@ int hap_setup_init(struct hap_setup *s, const struct hap_options *o, struct mu_e
     s->frame.has_inner = o->inner_ip != NULL;
     s->frame.is_gateway = o->gateway_ip != NULL;
     s->frame.spares_factor = 1;
+    s->frame.edge = s->frame.is_gateway ? o->edge : (struct hap_edge){0};
     s->options.program = plug_strdup(o->program);
     s->options.dir = plug_strdup(o->dir);
     s->options.inner_ip = plug_strdup(o->inner_ip);
@@ -404,7 +413,13 @@ int hap_setup_write(struct hap_setup *s, const struct hap_model *m, struct mu_er
     hap_write_table(m, &s->frame, s->frame_hash, &s->config, &map);
     hap_console_write_backend(&s->https.console, &s->config);
     hap_https_write(&s->https, m->has_https, &s->certificate_list, &sites);
+    const char *networks = s->frame.edge.trusted;
+    mu_auto_free char *trusted = plug_format("%s\n", networks != NULL ? networks : "");
+    for (char *comma = trusted; (comma = strchr(comma, ',')) != NULL;) {
+        *comma = '\n';
+    }
     const char *const files[][3] = {
+        {HAP_TRUSTED ".new", HAP_TRUSTED, trusted},
         {HAP_SCRIPT ".new", HAP_SCRIPT, hap_script},
         {HAP_CERTIFICATES ".new", HAP_CERTIFICATES, mu_buf_str(&s->certificate_list)},
         {HAP_SITES_MAP ".new", HAP_SITES_MAP, mu_buf_str(&sites)},

@@ -1,0 +1,133 @@
+/* See own_answers.h. */
+#include "own_answers.h"
+
+#include "answers.h"
+#include "common/alloc.h"
+#include "metrics.h"
+
+static const struct {
+    const char *name, *status, *text;
+} own_answers[HAP_REASONS] = {
+    [HAP_BAD_REQUEST] =
+        {"bad_request", "400",
+         "The request is not valid, or its headers or cookies are too large."},
+    [HAP_SLOW_CLIENT] = {"slow_client", "408", "The request has not arrived in time."},
+    [HAP_INTERNAL_ERROR] = {"internal_error", "500",
+                            "The gateway has failed. The headers may be too large."},
+    [HAP_BAD_ANSWER] =
+        {"bad_answer", "502",
+         "The app has given no valid answer, or its headers are too large."},
+    [HAP_NO_INSTANCE] = {"no_instance", "503", "No instance of the app is available."},
+    [HAP_SLOW_ANSWER] = {"slow_answer", "504", "The app has not answered in time."},
+    [HAP_UNCLEAR] = {"unclear_address", "400",
+                     "Servers read this address in different ways."},
+    [HAP_NOT_ALLOWED] = {"not_allowed", "403", "Your network may not use this address."},
+    [HAP_NO_ROUTE] = {"no_route", "404", "No app has this host name and path."},
+    [HAP_REDIRECT] = {.name = "redirect"},
+    [HAP_CHALLENGE] = {.name = "challenge"},
+};
+
+/* For a request whose head it cannot read, HAProxy has only its built-in page. */
+void hap_write_pages(struct mu_buf *out)
+{
+    for (size_t i = 0; i < HAP_PAGES; i++) {
+        (void)mu_buf_printf(out,
+                            "    http-error status %s content-type text/plain string "
+                            "\"%s\\n\" hdr cache-control no-cache\n",
+                            own_answers[i].status, own_answers[i].text);
+    }
+}
+
+/* Only the client's address can be the key without tracking each request. A table keeps
+ * its first character, so it has at most 17 entries. Each reason has a table, because
+ * src_inc_gpc(), which takes an index, crashes HAProxy 2.6. */
+void hap_write_answer_tables(struct mu_buf *out)
+{
+    for (size_t i = 0; i < HAP_REASONS; i++) {
+        (void)mu_buf_printf(
+            out,
+            "backend %s from tcp\n    stick-table type string len 1 size 32 store gpc0\n",
+            own_answers[i].name);
+    }
+}
+
+void hap_write_count(struct mu_buf *out,
+                     const char *stage,
+                     enum hap_reason reason,
+                     const char *when)
+{
+    (void)mu_buf_printf(out, "    %s set-var(txn.count) src_inc_gpc0(%s) if %s\n", stage,
+                        own_answers[reason].name, when);
+}
+
+/* Each answer of an instance sets txn.took. */
+void hap_write_failure_counts(struct mu_buf *out)
+{
+    for (enum hap_reason i = HAP_SLOW_CLIENT; i < HAP_PAGES; i++) {
+        mu_auto_free char *when = plug_format("{ status %s } !{ var(txn.took) -m found }",
+                                              own_answers[i].status);
+        hap_write_count(out, "http-after-response", i, when);
+    }
+}
+
+void hap_write_refusal(struct mu_buf *out, enum hap_reason reason, const char *when)
+{
+    hap_write_count(out, "http-request", reason, when);
+    (void)mu_buf_printf(out,
+                        "    http-request return status %s content-type text/plain "
+                        "string \"%s\\n\" if %s\n",
+                        own_answers[reason].status, own_answers[reason].text, when);
+}
+
+static void
+raise_counter(const struct mu_host *host, const char *name, uint64_t now, uint64_t *last)
+{
+    host->counter_add(host, name, (double)(now > *last ? now - *last : 0));
+    *last = now;
+}
+
+char *hap_frontend_commands(bool with_answers)
+{
+    MU_AUTO_BUF(lines, 4096);
+    (void)mu_buf_puts(&lines, HAP_FRONTENDS_COMMAND "\n");
+    for (size_t i = 0; with_answers && i < HAP_REASONS; i++) {
+        (void)mu_buf_printf(&lines, "show table %s\n", own_answers[i].name);
+    }
+    (void)mu_buf_puts(&lines, with_answers ? HAP_FRONTENDS_COMMAND "\nshow info\n" : "");
+    return mu_buf_take(&lines);
+}
+
+void hap_count_answers(struct hap_answer_counts *last,
+                       const struct mu_host *host,
+                       char *answers)
+{
+    enum { REQUEST_ERRORS = 12, FIELDS };
+    uint64_t sums[HAP_REASONS] = {0};
+    /* A line is "0x55d0: key=1 use=0 exp=0 gpc0=7". */
+    for (size_t i = 0; i < HAP_REASONS; i++) {
+        const char *at = hap_next_answer(&answers);
+        while (at != NULL && (at = strstr(at, " gpc0=")) != NULL) {
+            at += strlen(" gpc0=");
+            sums[i] += hap_number(at);
+        }
+    }
+    char *frontends = hap_next_answer(&answers);
+    const char *lost = strstr(answers, "\nDroppedLogs: ");
+    if (frontends == NULL || lost == NULL) {
+        return;
+    }
+    /* No rule runs for a request that HAProxy cannot read. */
+    for (char *line; (line = hap_next_line(&frontends)) != NULL;) {
+        char *f[FIELDS];
+        if (hap_split(line, ',', f, FIELDS) == FIELDS) {
+            sums[HAP_BAD_REQUEST] += hap_number(f[REQUEST_ERRORS]);
+        }
+    }
+    for (size_t i = 0; i < HAP_REASONS; i++) {
+        mu_auto_free char *name =
+            plug_format("traffic/gateway/%s/answers_total", own_answers[i].name);
+        raise_counter(host, name, sums[i], &last->answers[i]);
+    }
+    raise_counter(host, "traffic/gateway/log_lines_lost_total",
+                  hap_number(strchr(lost, ' ') + 1), &last->lost_lines);
+}

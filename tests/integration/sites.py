@@ -1,0 +1,208 @@
+"""What the gateway does for sites, with a real HAProxy under the driver of proxy.py. A client chooses its address on the loopback."""
+import http.client
+import json
+import os
+import pathlib
+import socket
+import subprocess
+import sys
+import tempfile
+from concurrent.futures import ThreadPoolExecutor
+
+import grpc
+
+import cluster
+from cluster import check, wait
+from proxy import HAPROXY, INNER, PLAIN, TLS, Proxy, Server, ask, instance, make_certificate, public, route, service, wait_for_port
+
+OFFICE, STRANGER, BALANCER = "127.0.0.9", "127.0.0.16", "127.0.1.1"
+NETWORKS = ["127.0.0.8/29", "192.0.2.128/25", "2001:db8:8000::/33"]
+WEB_PORT, TCP_PORT = ("127.0.0.1", 7001), ("127.0.0.1", 7002)
+
+
+def gateway(*lines, flags=(), **more):
+    p = Proxy(*lines, **{"duties": "gateway", **more})
+    p.prefix = ["env", *flags]
+    return p
+
+
+def speaking(line, **members):
+    line["ports"][0].update(members)
+    return line
+
+
+def visit(source, host, path="/", *headers, at=PLAIN, first="", method="GET"):
+    """Returns None if the gateway hangs up."""
+    try:
+        with socket.create_connection(at, 60, (source, 0)) as s:
+            s.sendall("\r\n".join([f"{first}{method} {path} HTTP/1.1", f"Host: {host}", *headers, "", ""]).encode("latin-1"))
+            r = http.client.HTTPResponse(s)
+            r.begin()
+            r.body = r.read()
+    except ConnectionError:
+        return None
+    r.seen = json.loads(r.body) if r.status == 200 else {}
+    check(r.status < 400 or (r.status == 400 or r.getheader("Content-Type") == "text/plain") and b"127." not in r.body, "the page is plain", r.status, r.body)
+    return r
+
+
+def guarded(web):
+    return (service("/web", route("a.test"), route("a.test", "/Docs"), route("a.test", "/admin", allowed=NETWORKS), route("staff.test", allowed=NETWORKS),
+                    route("www.a.test", redirect_to="a.test"), route("safe.test", prefers_https=True), route("rpc.test", "/safe", prefers_https=True), route("label.test", https=True),
+                    {**public(7001), "allowed": NETWORKS}), instance("/web", web),
+            service("/tcp", {**public(7002), "allowed": NETWORKS}, is_http=False), instance("/tcp", web))
+
+
+def own_answers_are_counted(p):
+    p.apply(service("/slow", route("slow.test", timeout=1), route("crash.test")), instance("/slow", Server()), service("/empty", route("empty.test")))
+    rows = {"no_route": (404, "other.test", "/"), "not_allowed": (403, "staff.test", "/"), "redirect": (301, "www.a.test", "/"), "unclear_address": (400, "a.test", "/../x"),
+            "bad_request": (400, "a.test", "/", "Bad header"), "no_instance": (503, "empty.test", "/"), "slow_answer": (504, "slow.test", "/slow"), "bad_answer": (502, "crash.test", "/crash")}
+    check(ask(PLAIN, "a.test", "/say/0/" + b"HTTP/1.1 503 Own\r\n\r\n".hex()).status == 503, "the app's own 503 does not count")
+    socket.create_connection(PLAIN).close()
+    for reason, (status, *request) in rows.items():
+        check(visit(STRANGER, *request).status == status, "the gateway answers", reason)
+    wait(lambda: all(p.metric(f"gateway/{reason}/answers_total") > 0 for reason in rows), "each reason is counted", every=0.5)
+    check(all(p.metric(f"gateway/{reason}/answers_total") == 1 for reason in rows), "and only once", p.said["metric"])
+
+
+def only_allowed_networks_get_in(p):
+    for source, status in ("127.0.0.7", 403), ("127.0.0.8", 200), ("127.0.0.15", 200), (STRANGER, 403):
+        for at in PLAIN, WEB_PORT:
+            check(visit(source, "a.test", "/admin/x", f"X-Forwarded-For: {OFFICE}", at=at).status == status, "the network decides", source, at)
+        check((visit(source, "", at=TCP_PORT) is None) == (status == 403), "also for TCP", source)
+    for path in "//admin", "/%61dmin", "/./admin", "/x/../admin", "/admin;x", "/admin%2fx", "/Admin", "/%41DMIN/x", "/admin%20", "/admin%09", "/admin?x", "http://a.test/admin":
+        check(visit(STRANGER, "a.test", path).status in (400, 403), "no spelling gets round", path)
+    for host in "STAFF.test.:80", "staff.test, a.test", "a.test:@staff.test", "staff.test\r\nHost: a.test":
+        check(visit(STRANGER, host).status in (400, 403), "no Host gets round", host)
+    for path in "/", "/Admins", "/Docs/A%20b", "/a%20b":
+        check(visit(STRANGER, "a.test", path).status == 200, "the rest is open", path)
+    many = [f"2001:db8::{k:x}:0/125" for k in range(31)]
+    for last, status in ("::/0", 403), ("0.0.0.0/0", 503), (STRANGER, 503):
+        p.apply(service("/empty", route("empty.test", allowed=[*many, last])))
+        check(visit(STRANGER, "empty.test").status == status, "the longest list changes at once", last)
+
+
+def names_and_paths_are_changed(p, web):
+    p.apply(service("/api", route("b.test", "/v1.0/api", strip=True)), instance("/api", web))
+    for path, wanted in ("", "/"), ("?q=/v1.0/api", "/?q=/v1.0/api"), ("/v1.0/api/a:b%2F", "/v1.0/api/a:b%2F"), ("//x.test/", "/x.test/"):
+        for prefix in "/v1.0/api", "/v1.0//%61pi":
+            seen = visit(STRANGER, "b.test", prefix + path, "X-Forwarded-Prefix: /x").seen
+            check((seen.get("target"), seen.get("x-forwarded-prefix")) == (wanted, "/v1.0/api"), "the prefix is removed once", prefix, path, seen)
+    check([visit(STRANGER, "b.test", path).status for path in ("/v1.0/api../x", "/v1.0/api/../x")] == [404, 400], "no dots are left over")
+    for method, port, status in ("GET", "", 301), ("POST", ":7080", 308):
+        r = visit(STRANGER, "www.a.test" + port, "/x?y", "X-Forwarded-Proto: https", method=method)
+        check((r.status, r.getheader("Location")) == (status, f"http://a.test{port}/x?y"), "the other name redirects", r.getheaders())
+    check(visit(STRANGER, "safe.test", "/", "X-Forwarded-Proto: http").status == 200, "no redirect leads to a missing certificate")
+    wait(lambda: visit(STRANGER, "rpc.test", "/safe?x").getheader("Location") == "https://rpc.test:7443/safe?x", "a name with a certificate redirects")
+
+
+def large_headers_pass():
+    cookies = [f"Cookie: c{k}={'x' * 4082}" for k in range(16)]
+    for version, url in ("--http1.1", "http://127.0.0.1:7080/mirror"), ("--http2", "https://127.0.0.1:7443/mirror"):
+        sent = cookies if version == "--http1.1" else cookies[:15]  # curl sends no more
+        said = subprocess.run(["curl", "-ski", "--noproxy", "*", version, "-HHost: a.test", *("-H" + c for c in sent), url], capture_output=True, text=True, timeout=60).stdout
+        check(said.count("set-cookie: ") == len(sent), "64 kB pass in both directions", version, said[:200])
+
+
+def grpc_reaches_an_instance(p):
+    server = grpc.server(ThreadPoolExecutor(2), [grpc.method_handlers_generic_handler("t.T", {
+        "Echo": grpc.stream_stream_rpc_method_handler(lambda requests, _: requests),
+        "Fail": grpc.unary_unary_rpc_method_handler(lambda _, context: context.abort(grpc.StatusCode.NOT_FOUND, "none"))})])
+    port = server.add_insecure_port("127.0.0.1:0")
+    server.start()
+
+    def publish(*doors):
+        p.apply(speaking(service("/rpc", route("rpc.test"), {"kind": "inner", "port": 7000}, public(7001), *doors), http2=True, tcp_inside=True), instance("/rpc", port))
+
+    def call(channel):
+        messages = [b"a", b"b" * 200000]
+        check(list(channel.stream_stream("/t.T/Echo")(iter(messages), timeout=60)) == messages, "a stream passes")
+        check(channel.unary_unary("/t.T/Fail").future(b"", timeout=60).code() == grpc.StatusCode.NOT_FOUND, "and a status")
+    publish()
+    options = [("grpc.enable_http_proxy", 0), ("grpc.default_authority", "rpc.test"), ("grpc.ssl_target_name_override", "rpc.test")]
+    channels = [grpc.secure_channel("ipv4:%s:%d" % TLS, grpc.ssl_channel_credentials((p.certificates / "a.crt").read_bytes()), options),
+                *(grpc.insecure_channel("ipv4:%s:%d" % at, options) for at in (PLAIN, INNER, WEB_PORT))]
+    for channel in channels:
+        call(channel)
+    check(p.metric("haproxy/reloads_total") == 0, "nothing has needed a reload so far")
+    kept = [http.client.HTTPConnection(*PLAIN, timeout=60, source_address=(source, 0)) for source in (OFFICE, STRANGER, STRANGER)]
+    check([ask(None, "a.test", connection=c).status for c in kept] == [200] * 3, "clients stay connected")
+    publish(public(7003))
+    wait_for_port(7003)
+    p.apply()
+    check([ask(None, "staff.test", connection=c).status for c in kept[:2]] == [200, 403] and ask(None, "b.test", "/v1.0/api/x", connection=kept[2]).seen["target"] == "/x",
+          "an old worker passes on the client and the whole path")
+    for channel in channels:
+        call(channel)
+        channel.close()
+    server.stop(0).wait()
+
+
+def a_site_gets_what_expose_asks_for():
+    web = Server()
+    p = gateway(*guarded(web), duties="both")
+    make_certificate("rpc.test", p.certificates / "a.crt", p.certificates / "a.key")
+    with p:
+        own_answers_are_counted(p)
+        only_allowed_networks_get_in(p)
+        names_and_paths_are_changed(p, web)
+        large_headers_pass()
+        grpc_reaches_an_instance(p)
+
+
+def the_log_is_json_and_has_a_limit(p, log):
+    def entries():
+        return [json.loads(line) for line in log.read_text().split("\n")[:-1]] if log.exists() else []
+    visit(STRANGER, "a.test", "/", "Bad header")
+    visit(BALANCER, "a.test", '/"a\\?secret', "X-Forwarded-For: 192.0.2.1", 'User-Agent: "\\\t' + "\xff" * 900, method="POST")
+    e = wait(lambda: [e for e in entries() if e["path"] == '/"a\\'], "the request is logged without its query")[0]
+    check((e["client"], e["peer"], e["method"], e["host"], e["status"], e["agent"][:4]) == ("192.0.2.1", BALANCER, "POST", "a.test", 200, '"\\\t\xff'), "with its facts", e)
+    p.stop()
+    for _ in range(80):
+        visit(STRANGER, "other.test", "/" + '"' * 900, "User-Agent: " + "\xff" * 900)
+    p.start()
+    older = log.with_suffix(".1")
+    wait(older.exists, "the next agent writes what has waited")
+    check(all(json.loads(line) for line in older.read_text().splitlines()) and older.stat().st_size <= 32768, "each half keeps its limit")
+
+
+def trusted_proxies_name_the_client_and_the_scheme():
+    with tempfile.TemporaryDirectory() as folder, gateway(*guarded(Server()), flags=["EDGE_TRUSTED=127.0.1.0/24,198.51.100.1", f"EDGE_LOG={folder}/log"]) as p:
+        for chain, status in (("192.0.2.200", 200), ("192.0.2.127", 403), ("192.0.2.200, 192.0.2.1", 403), ("192.0.2.1, 192.0.2.200, 198.51.100.1", 200), ("192.0.2.200, unknown", 403),
+                              ("192.0.2.200\r\nX-Forwarded-For: 192.0.2.1", 403), ("192.0.2.200:555", 200), ("::ffff:192.0.2.200", 200), ("2001:db8:ffff::1", 200),
+                              ("2001:db8:7fff::1", 403), ("c000:2c8::", 403), ("listed", 403), ("", 403)):
+            for at in PLAIN, WEB_PORT:
+                check(visit(BALANCER, "staff.test", "/", f"X-Forwarded-For: {chain}", at=at).status == status, "the last untrusted address is the client", chain, at)
+        told = "X-Forwarded-For: 192.0.2.200", "X-Forwarded-Proto: https", "X-Forwarded-Host: h", "X-Real-IP: x"
+        for source, wanted in (BALANCER, [f"192.0.2.200,{BALANCER}", "https", "443", "h", "192.0.2.200"]), (STRANGER, [STRANGER, "http", "7080", None, None]):
+            seen = visit(source, "a.test", "/", *told).seen
+            check([*(seen.get("x-forwarded-" + k) for k in ("for", "proto", "port", "host")), seen.get("x-real-ip")] == wanted, "only a proxy's headers count", seen)
+        check(visit(STRANGER, "staff.test", "/", *told).status == 403 and visit(OFFICE, "", at=TCP_PORT), "others are who they are")
+        for source, host, scheme, wanted in ((BALANCER, "safe.test", "https", None), (BALANCER, "label.test", "https", None), (BALANCER, "safe.test", "http", "https://safe.test/"),
+                                             (BALANCER, "www.a.test", "https", "https://a.test/"), (STRANGER, "label.test", "https", "https://label.test:7443/")):
+            check(visit(source, host, "/", f"X-Forwarded-Proto: {scheme}").getheader("Location") == wanted, "the real scheme decides", source, host, scheme)
+        the_log_is_json_and_has_a_limit(p, pathlib.Path(folder, "log"))
+
+
+def the_proxy_protocol_comes_in_and_goes_on():
+    def header(client, port=25):
+        return f"PROXY TCP4 {client} 198.51.100.9 4000 {port}\r\n"
+    with gateway(*guarded(Server()), flags=[f"EDGE_TRUSTED={BALANCER}", "EDGE_PROXY=1"]) as p, socket.create_server(("127.0.0.1", 0)) as mail:
+        for at in PLAIN, WEB_PORT:
+            check(visit(BALANCER, "staff.test", at=at, first=header("192.0.2.200")).seen.get("x-forwarded-for") == "192.0.2.200", "the header names the client", at)
+            check(visit(BALANCER, "staff.test", "/", f"X-Forwarded-For: {OFFICE}", at=at, first=header("192.0.2.1")).status == 403, "who is no proxy", at)
+            check(visit(STRANGER, "staff.test", at=at, first=header(OFFICE)).status == 400 and visit(OFFICE, "staff.test", at=at).status == 200, "others come without it", at)
+        check(visit(BALANCER, "label.test", first=header(OFFICE, 443)).seen.get("x-forwarded-proto") == "https", "the balancer has ended TLS")
+        p.apply(speaking(service("/mail", public(7002), is_http=False), proxy=True), instance("/mail", mail.getsockname()[1]), {"type": "service_gone", "id": "/tcp"})
+        mail.settimeout(60)
+        with socket.create_connection(TCP_PORT, 60, (BALANCER, 0)) as s:
+            s.sendall(header("192.0.2.1").encode())
+            got = mail.accept()[0].recv(28, socket.MSG_WAITALL)
+        check(got[:13] == b"\r\n\r\n\0\r\nQUIT\n\x21" and got[16:20] == socket.inet_aton("192.0.2.1"), "the instance learns the client", got)
+
+
+if __name__ == "__main__":
+    if os.geteuid() != 0 or b"with-own-network" not in pathlib.Path("/proc/1/cmdline").read_bytes() or not HAPROXY:
+        print("skipped: this test needs HAProxy, and a network namespace of its own")
+        sys.exit(77)
+    cluster.main(a_site_gets_what_expose_asks_for, trusted_proxies_name_the_client_and_the_scheme, the_proxy_protocol_comes_in_and_goes_on)
