@@ -285,6 +285,8 @@ if 'election_zk' in plugin_targets and 'registry_zk' in plugin_targets
         suite: 'integration', timeout: 600, priority: 1, env: ha_env, depends: [muster, muster_container, all_plugins])
     test('services_story', find_program('with-dockerd'), args: [zookeeper, '1', python.full_path(), meson.current_source_dir() / 'services_story.py'],
         suite: 'integration', timeout: 600, priority: 1, env: ha_env, depends: [muster, muster_container, all_plugins])
+    test('https_story', zookeeper, args: ['1', python.full_path(), meson.current_source_dir() / 'https_story.py'],
+        suite: 'integration', timeout: 600, env: ha_env, depends: [muster, muster_container, all_plugins])
     test('private_tunnel', zookeeper, args: ['1', python.full_path(), meson.current_source_dir() / 'private_tunnel.py'],
         suite: 'integration', timeout: 600, env: ha_env, depends: [muster, muster_container, all_plugins])
     test('published_ports', zookeeper, args: ['1', python.full_path(), meson.current_source_dir() / 'published_ports.py'],

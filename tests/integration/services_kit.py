@@ -88,9 +88,12 @@ class ThreeHosts(HaCluster):
     def service(self, app_id):
         return self.get(f"/muster/services?app={app_id}")["services"][0]
 
+    def urls(self):
+        return ",".join(f"{m.ip}:{m.api}" for m in self.masters)
+
     def muster(self, *words, status=0, given=""):
         """Returns the output. If a failure is expected, that includes the errors."""
-        env = {**os.environ, "MUSTER_URL": ",".join(f"{m.ip}:{m.api}" for m in self.masters)}
+        env = {**os.environ, "MUSTER_URL": self.urls()}
         done = subprocess.run([cluster.MUSTER, *words], input=given, capture_output=True, text=True, timeout=180, env=env)
         check(done.returncode == status, f"muster {words} exits with {status}", done.returncode, done.stdout, done.stderr)
         return done.stdout + (done.stderr if status else "")
