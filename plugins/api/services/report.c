@@ -429,7 +429,9 @@ static void
 write_route(struct report *r, const struct svc_port *p, const struct svc_door *d)
 {
     const struct gateway *g = first_gateway(r, d);
-    bool is_tls = d->wants_https || (g != NULL && g->http_port == 0);
+    const struct svc_node *site = svc_table_get_site(&r->leader->catalog.table, d->host);
+    bool is_tls = d->wants_https || (site != NULL && site->is_everywhere) ||
+                  (g != NULL && g->http_port == 0);
     uint16_t port = g == NULL ? 0 : is_tls ? g->https_port : g->http_port;
     const char *path = d->path != NULL ? d->path : "";
     char suffix[8] = "";
