@@ -12,7 +12,7 @@ from cluster import check, main, wait
 from ha_log_kit import log_cluster, wait_votes
 from services_kit import PATIENT, SMALL
 
-PUBLIC = 8000
+PUBLIC = {"/shop/web": 8000, "/blog": 8001}
 VALUE = "value-of-a-variable"
 NGINX = """cat > nginx.conf <<END
 daemon off; master_process off; pid nginx.pid; events {}
@@ -22,10 +22,10 @@ END
 exec /usr/sbin/nginx -e stderr -p "$PWD" -c nginx.conf"""
 
 
-def web(status):
-    return json.dumps({**SMALL, "id": "/shop/web", "cmd": NGINX, "instances": 2, "env": {"STATUS": str(status), "TOKEN": f"{VALUE}-{status}"},
+def site(name, status, **more):
+    return json.dumps({**SMALL, "id": name, "cmd": NGINX, "instances": 2, "env": {"STATUS": str(status), "TOKEN": f"{VALUE}-{status}"},
                        "portDefinitions": [{"name": "http"}], "healthChecks": [{"protocol": "HTTP", "path": "/health", **PATIENT}],
-                       "expose": [{"port": "http", "public": PUBLIC, "protocol": "http"}], **({"release": {"canary": 1, "watchSeconds": 600}} if status != 200 else {})})
+                       "expose": [{"port": "http", "public": PUBLIC[name], "protocol": "http"}], **more})
 
 
 def muster(c, user, *words, status=0, given=""):
@@ -35,18 +35,19 @@ def muster(c, user, *words, status=0, given=""):
     return done.stdout
 
 
-def visit():
+def visit(name="/shop/web"):
     try:
-        return cluster.request(PUBLIC, "GET", "/")[0]
+        return cluster.request(PUBLIC[name], "GET", "/")[0]
     except OSError:
         return 0
 
 
 def a_bad_release_rolls_back(c):
-    muster(c, "ops", "apply", "-", given=web(200))
+    muster(c, "ops", "apply", "-f", "-", given=site("/shop/web", 200))
     wait(lambda: visit() == 200, "the gateway serves the app", every=0.1)
     old = {t["id"] for t in c.running("shop/web")}
-    applying = concurrent.futures.ThreadPoolExecutor().submit(muster, c, "pipeline", "apply", "-", status=1, given=web(500))
+    bad = site("/shop/web", 500, release={"canary": 1, "watchSeconds": 600})
+    applying = concurrent.futures.ThreadPoolExecutor().submit(muster, c, "pipeline", "apply", "-f", "-", status=1, given=bad)
     # One failed request is too little for a verdict, so the next leader has to find it.
     wait(lambda: visit() == 500, "the canary fails a request", every=0.1)
     leader = c.wait_leader()
@@ -57,7 +58,7 @@ def a_bad_release_rolls_back(c):
     c.wait_quiet()
     check({t["id"] for t in c.running("shop/web")} == old and {visit() for _ in range(10)} == {200}, "the old instances serve all requests")
     wait(lambda: c.get("/muster/apps")["apps"][0]["status"] == "running", "the app is green again")
-    leader.start()
+    wait_votes(leader.start())
 
 
 def people_are_told(c, *receivers):
@@ -65,6 +66,14 @@ def people_are_told(c, *receivers):
         told = wait(lambda: [text for text in receiver.texts() if "by pipeline has failed" in text], "the receiver hears of the release")
         check(len(told) == 1 and all(word in told[0] for word in ("/shop/web", "requests failed", "muster ")), "one message has the reason and a command", told)
         check(VALUE not in str(receiver.texts()), "no message has the value of a variable")
+
+
+def a_healthy_app_that_fails_requests_is_not_green(c, hook):
+    muster(c, "ops", "apply", "-f", "-", given=site("/blog", 500, instances=1))
+    wait(lambda: visit("/blog") and "/blog is failing requests" in str(hook.texts()), "the symptom becomes an alert", 120, every=0.1)
+    said = muster(c, "ops", "status") + muster(c, "ops", "app", "list")
+    check(len(re.findall(r"/blog .*failing.* requests failed", said)) == 2, "the status and the list show the symptom", said)
+    check('muster_app_failing_requests{app="/blog"} 1' in c.get("/metrics/prometheus", c.wait_leader()), "a metric shows it")
 
 
 def the_history_has_it_all(c):
@@ -80,8 +89,9 @@ def the_history_has_it_all(c):
 
 
 def the_story():
-    with files(users="ops secret\npipeline secret\n", key=os.urandom(32).hex()) as f, signed_in("ops", "secret"):
-        flags = [f"--credentials={f['users']}", f"--secrets_key={f['key']}", "--authenticate_http_readonly", "--authenticate_http_readwrite", *QUICK]
+    with files(users="ops secret\npipeline secret\n", master="ops secret", key=os.urandom(32).hex()) as f, signed_in("ops", "secret"):
+        flags = [f"--credentials={f['users']}", f"--credential=file://{f['master']}", f"--secrets_key={f['key']}",
+                 "--authenticate_http_readonly", "--authenticate_http_readwrite", *QUICK]
         with log_cluster(flags=flags, agent_flags=["--gateway"]) as c, Webhook() as hook, Mail(c.dir) as mail:
             for master in c.masters:
                 wait_votes(master)
@@ -89,6 +99,7 @@ def the_story():
                 muster(c, "ops", "alert", "add", name, *receiver.options(c.dir))
             a_bad_release_rolls_back(c)
             people_are_told(c, hook, mail)
+            a_healthy_app_that_fails_requests_is_not_green(c, hook)
             the_history_has_it_all(c)
             wait(lambda: c.get("/muster/stats?app=/shop/web")["totals"]["errors"] >= 5, "the graphs count the errors", every=0.2)
             for node in c.nodes:
