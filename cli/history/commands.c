@@ -36,7 +36,7 @@ static int ask_history(struct cli_session *s, const char *path, json_t **out)
 /* The time that lies `duration` back, or 0 for NULL. */
 static long long time_before(const char *duration)
 {
-    uint64_t ms, now_ms = (uint64_t)rt_clock_wall_ms();
+    uint64_t ms = 0, now_ms = (uint64_t)rt_clock_wall_ms();
     bool has_start =
         duration != NULL && mu_duration_parse(duration, &ms, NULL) == 0 && ms < now_ms;
     return has_start ? (long long)(now_ms - ms) : 0;
