@@ -18,8 +18,9 @@ MU_EXTERN_C_BEGIN
  * seconds, and every second while an app has instances of several versions. */
 struct mu_request_count {
     const char *app_id;
-    /* Of the instance, which may have ended. Both are NULL for the requests that the proxy
-     * itself answered with 503, because the app had no instance up. Those are all bad. */
+    /* Of the instance, which may have ended. Both are NULL for the requests that the
+     * proxy itself answered with 503, because the app had no instance up. Those are all
+     * bad. */
     const char *task_id, *agent_id;
     /* `bad` and `slow` are parts of `requests`. Bad: a status of 500 or more, or no valid
      * answer. */
