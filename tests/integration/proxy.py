@@ -408,10 +408,15 @@ def each_request_is_counted_once_for_its_instance():
             "timed": ((1, 0, 1), f"POST {say(200, 0.1)}", whole), "timed-upload": ((1, 0, 0), f"POST {say(200, 0.1)}", half),
             "patient": ((1, 0, 0), f"GET {say(200, 1.1)}"), "stalled": (None, "POST /say/1.5/", half),
             "junk": (None, "POST /slow", "Transfer-Encoding: chunked\r\n\r\nzz\r\n"), "inner": ((1, 1, 1), f"GET {say(500, 1.5)}")}
-    table = [*(line for name in (*rows, "socket", "pair") for line in app(name, 20 if "timed" in name else 600000)), *app("calm", release=False), app("none")[0],
+    table = [*(line for name in (*rows, "socket", "pair", "timed-h2") for line in app(name, 20 if "timed" in name else 600000)), *app("calm", release=False), app("none")[0],
              service("/tcp", public(7001), is_http=False), instance("/tcp", b), {**service("/inner", {"kind": "inner", "port": 7000}), "release": True}]
-    with Proxy(*table) as p, ThreadPoolExecutor(len(rows)) as pool:
+    p = Proxy(*table)
+    make_certificate("a.test", p.certificates / "a.crt", p.certificates / "a.key")
+    with p, ThreadPoolExecutor(len(rows)) as pool:
         wait_for_port(7001)
+        for upload in [], ["-XPOST"]:  # the second one has no length
+            subprocess.run(["curl", "-sk", "--noproxy", "*", "--http2", "-HHost: timed-h2", *upload, f"https://127.0.0.1:7443{say(200, 0.1)}"], timeout=60)
+        counted("timed-h2", 2, 0, 1)
         list(pool.map(lambda name: send(name, *rows[name][1:]), rows))
         p.apply(instance("/pair", dead))  # a start would check it, and take it out
         check([ask(PLAIN, name).status for name in ("none", "pair", "pair", "pair", "calm")] == [503, 200, 200, 200, 200], "a refusal is hidden from the client")

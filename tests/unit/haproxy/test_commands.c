@@ -9,6 +9,7 @@
 #include "api/traffic/haproxy/answers.h"
 #include "api/traffic/haproxy/commands.h"
 #include "api/traffic/haproxy/config.h"
+#include "api/traffic/haproxy/requests.h"
 #include "common/alloc.h"
 
 #define PROMPT "\n> "
@@ -139,6 +140,59 @@ static void new_servers_are_enabled_before_old_ones_are_disabled(void **state)
     assert_string_equal(commands_of(b),
                         ADD("b1", "10.0.0.2:80") REMOVE("b1", "10.0.0.1:80"));
     assert_false(b->m.lacks_backends);
+}
+
+static void on_requests(void *arg, const struct svc_line *line)
+{
+    if (strcmp(line->id, "two") == 0) {
+        (void)mu_buf_printf(arg, "%d/%d ", (int)line->bad, (int)line->requests);
+    }
+}
+
+static void show_server(struct bench *b, int host, int open, int answers, int timeouts)
+{
+    mu_auto_free char *line = plug_format(
+        "b1,10.0.0.%d:80,,,%d,,,,,,,,,,%d,,,,,,,,,,,,,,,,,,,,,,,,,,%d,,,,,,,,,,,,\n",
+        host, open, timeouts, answers);
+    hap_requests_take(&b->m, line);
+}
+
+/* Each second, "two" gets two requests that stay open. After 13 seconds all time out. */
+static void requests_hang_only_if_other_instances_answer(void **state)
+{
+    static const struct {
+        int others, slow, uploads; /* each second */
+        int own;                   /* answers in six seconds */
+        uint32_t slow_ms;
+        const char *said;
+    } rows[] = {{2, .said = "20/20 2/2 2/2 2/2 "},
+                {0, .said = "26/26 "},
+                {2, .slow = 2, .said = "26/26 "},
+                {2, .uploads = 2, .said = "26/26 "},
+                {2, .slow_ms = 12000, .said = "24/24 2/2 "},
+                {2, .own = 1, .said = "0/1 0/1 26/26 "}};
+    struct bench *b = *state;
+    move(b, "two", "10.0.0.2", 0, SVC_UP);
+    struct hap_pool *pool = mu_map_get(&b->m.backends, "b1");
+    b->m.counted = on_requests;
+    b->m.counted_arg = &b->said;
+    for (size_t i = 0; i < PLUG_COUNT_OF(rows); i++) {
+        hap_requests_reset(&b->m);
+        mu_buf_clear(&b->said);
+        pool->live_slow_ms = rows[i].slow_ms;
+        for (int s = 1; s <= 13; s++) {
+            mu_auto_free char *notes =
+                plug_format("# table:\n0x1: key=b1 use=%d gpc0=0\n"
+                            "0x2: key=b1/10.0.0.1:80/slow use=0 gpc0=%d\n",
+                            s * rows[i].uploads, s * rows[i].slow);
+            b->m.now_ms += 1000;
+            hap_requests_take(&b->m, notes);
+            show_server(b, 1, 0, s * rows[i].others, 0);
+            show_server(b, 2, s * 2, s / 6 * rows[i].own, 0);
+        }
+        show_server(b, 2, 0, 0, 26);
+        assert_string_equal(mu_buf_str(&b->said), rows[i].said);
+    }
 }
 
 static void an_address_stays_while_any_instance_has_it(void **state)
@@ -274,6 +328,7 @@ int main(void)
         BENCH(new_servers_are_enabled_before_old_ones_are_disabled),
         BENCH(an_address_stays_while_any_instance_has_it),
         BENCH(only_proof_from_all_workers_ends_a_drain),
+        BENCH(requests_hang_only_if_other_instances_answer),
         BENCH(a_wrong_or_missing_answer_is_an_error),
         BENCH(a_backend_serves_only_one_service_ever),
         BENCH(a_bad_value_becomes_a_problem_and_no_command),

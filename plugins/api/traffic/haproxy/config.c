@@ -295,7 +295,7 @@ static void write_note_rules(struct mu_buf *out)
         "    http-request set-var(txn.body) req.body_len\n"
         "    http-request set-var(txn.upload) date(0,ms)"
         " if { req.body_size,sub(txn.body) gt 0 } || { hdr_cnt(transfer-encoding) gt 0 "
-        "}\n"
+        "} || !METH_GET { req.ver 2.0 } { hdr_cnt(content-length) eq 0 }\n"
         "    http-request track-sc1 be_name table " HAP_NOTES " if " IS_UPLOAD "\n"
         "    http-after-response set-var(txn.body) sc1_inc_gpc0 if { status 502 504 }"
         " !{ var(txn.took) -m found } { date(0,ms),sub(txn.upload) ge 1000 }\n"

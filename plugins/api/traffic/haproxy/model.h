@@ -23,11 +23,15 @@ struct hap_totals {
 struct hap_pool_tally {
     uint64_t sessions, unconnected; /* the worker's counters at the last look */
     uint64_t refused, stalled;      /* not yet set off against other counters */
+    uint64_t prompt, uploads;       /* answers that were not slow; open uploads */
     bool was_open, is_due;
 };
 struct hap_server_tally {
     uint64_t answers, errors, broken, retried, moved, refused; /* at the last look */
     uint64_t slow, upgrades, unsupported; /* noted, and not yet reported */
+    /* Open requests: from before the last answer, counted as bad, and the rest. */
+    uint64_t older, hung, waiting;
+    uint64_t silent_ms, prompt; /* the time and the pool's count when the wait began */
     bool is_mixed; /* another instance has had the address since the last look */
 };
 
@@ -111,6 +115,7 @@ struct hap_model {
     /* For requests.c. The owner sets all but `notes`. */
     void (*counted)(void *arg, const struct svc_line *line);
     void *counted_arg;
+    uint64_t now_ms;
     bool drops_counts;   /* the growth may be old, or reported by an earlier agent */
     struct mu_map notes; /* a key of the stick table -> uint64_t: its last value */
 };

@@ -447,6 +447,7 @@ static bool take_requests(struct hap_process *h, char *answers)
 static bool take_answer(struct hap_process *h, char *answer)
 {
     char *first = NULL;
+    h->model.now_ms = time_of(h);
     h->model.drops_counts = time_of(h) >= h->fresh_until_ms;
     switch ((enum hap_stage)h->stage) {
     case STAGE_FIND:

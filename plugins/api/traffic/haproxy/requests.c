@@ -8,6 +8,7 @@
 enum request_column {
     COLUMN_BACKEND = 0,
     COLUMN_SERVER = 1,
+    COLUMN_OPEN = 4,
     COLUMN_ECON = 13,
     COLUMN_ERESP = 14,
     COLUMN_WRETR = 15,
@@ -19,6 +20,13 @@ enum request_column {
     COLUMN_COUNT
 };
 
+enum { HANG_MS = 10000, HANG_REQUESTS = 5 };
+
+static uint64_t smaller(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
 static uint64_t growth_of(uint64_t now, uint64_t *last)
 {
     uint64_t growth = now > *last ? now - *last : 0;
@@ -29,7 +37,7 @@ static uint64_t growth_of(uint64_t now, uint64_t *last)
 /* Take up to `most` from the stock, and return how much that was. */
 static uint64_t draw(uint64_t *stock, uint64_t most)
 {
-    uint64_t drawn = *stock < most ? *stock : most;
+    uint64_t drawn = smaller(*stock, most);
     *stock -= drawn;
     return drawn;
 }
@@ -60,7 +68,7 @@ void hap_requests_ask(const struct hap_model *m, bool of_releases, struct mu_buf
 /* ---- the stick table ---- */
 
 /* The key is BACKEND for stalled uploads, or BACKEND/SERVER/ and "slow" or a status. */
-static void add_note(const struct hap_model *m, char *key, uint64_t count)
+static void add_note(const struct hap_model *m, char *key, uint64_t count, uint64_t users)
 {
     char *f[3];
     size_t parts = hap_split(key, '/', f, 3);
@@ -68,6 +76,7 @@ static void add_note(const struct hap_model *m, char *key, uint64_t count)
     struct hap_server *s = p != NULL && parts == 3 ? mu_map_get(&p->servers, f[1]) : NULL;
     if (p != NULL && parts == 1) {
         p->tally.stalled += count;
+        p->tally.uploads = users;
     } else if (s != NULL) {
         *(strcmp(f[2], "slow") == 0  ? &s->tally.slow
           : strcmp(f[2], "101") == 0 ? &s->tally.upgrades
@@ -81,8 +90,8 @@ static void take_notes(struct hap_model *m, char *answer)
     struct mu_map notes = {0};
     for (char *line; (line = hap_next_line(&answer)) != NULL;) {
         char *key = strstr(line, " key=");
-        const char *value = strstr(line, " gpc0=");
-        if (key == NULL || value == NULL) {
+        const char *value = strstr(line, " gpc0="), *use = strstr(line, " use=");
+        if (key == NULL || value == NULL || use == NULL) {
             continue;
         }
         uint64_t now = hap_number(value + strlen(" gpc0="));
@@ -93,7 +102,7 @@ static void take_notes(struct hap_model *m, char *answer)
         uint64_t growth = now >= *last ? now - *last : now; /* or it had expired */
         *last = now;
         free(mu_map_put(&notes, key, last));
-        add_note(m, key, m->drops_counts ? 0 : growth);
+        add_note(m, key, m->drops_counts ? 0 : growth, hap_number(use + strlen(" use=")));
     }
     hap_drop_notes(m);
     m->notes = notes;
@@ -107,6 +116,38 @@ static void report_count(const struct hap_model *m, struct svc_line line)
         line.type = SVC_LINE_REQUESTS;
         m->counted(m->counted_arg, &line);
     }
+}
+
+/* Returns how many more open requests hang. Their timeout would come long after a
+ * canary's promotion. Long polls also wait, so the other servers must show that answers
+ * are due. */
+static uint64_t count_hung(const struct hap_model *m,
+                           struct hap_server *s,
+                           uint64_t open,
+                           bool has_answered)
+{
+    struct hap_server_tally *t = &s->tally;
+    const struct hap_pool *p = s->pool;
+    t->hung = draw(&open, t->hung);
+    t->older = draw(&open, has_answered ? open : t->older);
+    (void)draw(&open, p->tally.uploads);
+    uint64_t count = smaller(t->waiting, open), others = p->servers.count - 1;
+    t->waiting = open;
+    if (has_answered || count + t->hung == 0 || others == 0) {
+        t->silent_ms = m->now_ms;
+        t->prompt = p->tally.prompt;
+        return 0;
+    }
+    count = smaller(count, (p->tally.prompt - t->prompt) / others);
+    uint64_t silence_ms = m->now_ms - t->silent_ms;
+    if (silence_ms < HANG_MS || silence_ms < p->live_slow_ms ||
+        count + t->hung < HANG_REQUESTS) {
+        return 0;
+    }
+    t->prompt += count * others;
+    t->waiting -= count;
+    t->hung += count;
+    return count;
 }
 
 /* A request counts when its outcome is known. The number of sessions would also have
@@ -136,12 +177,20 @@ static void count_server(const struct hap_model *m, struct hap_server *s, char *
     s->pool->tally.refused += refused;
 
     uint64_t failed = broken + refused + (retried > moved ? retried : moved);
+    uint64_t slow = draw(&t->slow, answers);
+    s->pool->tally.prompt += answers - slow;
+    answers += draw(&t->upgrades, UINT64_MAX);
+    bool has_answered = answers > 0;
+
+    /* The end of a request that has hung does not count again. */
+    failed -= draw(&t->hung, failed);
+    answers -= draw(&slow, draw(&t->hung, slow));
+    failed += count_hung(m, s, hap_number(f[COLUMN_OPEN]), has_answered);
     const struct svc_line line = {.id = s->instance_id,
                                   .agent_id = s->agent_id,
-                                  .requests =
-                                      answers + failed + draw(&t->upgrades, UINT64_MAX),
-                                  .bad = errors + failed,
-                                  .slow = draw(&t->slow, answers)};
+                                  .requests = answers + failed,
+                                  .bad = smaller(errors, answers) + failed,
+                                  .slow = slow};
     if (s->instance_id != NULL && !t->is_mixed) {
         report_count(m, line);
     }
