@@ -99,12 +99,37 @@ static void a_verdict_fails_a_release_but_not_its_rollback(void **state)
     }
 }
 
+static void no_verdict_fails_the_return_to_a_good_version(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *cmd;
+        uint32_t verdict;
+        int status;
+    } steps[] = {{"good", MU_VERDICT_NO_WORSE, 0},
+                 {"next", MU_VERDICT_NO_WORSE, 0},
+                 {"new", MU_VERDICT_WORSE, 0},
+                 {"new", MU_VERDICT_WORSE, 0},
+                 {"good", MU_VERDICT_WORSE, MU_E_UNSUPPORTED}};
+    struct world w;
+    open_with_old(&w);
+    for (size_t i = 0; i < MU_COUNT_OF(steps); i++) {
+        deploy(&w, version("/a", steps[i].cmd, 1));
+        assert_int_equal(judge(&w, view_deployment(&w).id, steps[i].verdict, 50),
+                         steps[i].status);
+        world_advance(&w, DEADLINE_MS);
+    }
+    assert_int_equal(count(&w, "good"), 3);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_author_is_stored_with_the_change),
         cmocka_unit_test(evidence_prolongs_the_watch_and_is_stored_with_the_promotion),
         cmocka_unit_test(a_verdict_fails_a_release_but_not_its_rollback),
+        cmocka_unit_test(no_verdict_fails_the_return_to_a_good_version),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

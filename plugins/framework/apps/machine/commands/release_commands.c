@@ -244,13 +244,29 @@ propose_output(const struct scheduler *s, struct proposal *p, struct mu_error *e
     return mu_fail(err, MU_E_NOT_FOUND, "No release has failed because of this task.");
 }
 
+/* A person who goes back has a reason to leave the newer version, even if that answers
+ * better. A restart, or a second try of a version that was worse, is no such return. */
+static bool returns_to_good_version(const struct sched_app *a)
+{
+    const struct mu_app *back = release_of(a)->back;
+    for (size_t i = a->versions.count - 1; back != NULL && i-- > 0;) {
+        enum mu_release result = releases_result(a, i);
+        if (a->versions.v[i]->instances > 0 && app_same_task(a->versions.v[i], a->def)) {
+            return (result == MU_RELEASE_SUCCEEDED || result == MU_RELEASE_UNKNOWN) &&
+                   a->releases.v[i].evidence.v.verdict != MU_VERDICT_WORSE &&
+                   !app_same_task(back, a->def);
+        }
+    }
+    return false;
+}
+
 static int fail_by_evidence(struct scheduler *s,
                             struct sched_app *a,
                             const struct mu_strings *ids,
                             struct mu_error *err)
 {
     if (a->deployment == NULL || strcmp(a->deployment->id.s, ids->v[0]) != 0 ||
-        release_of(a) == NULL) {
+        release_of(a) == NULL || returns_to_good_version(a)) {
         return mu_fail(err, MU_E_UNSUPPORTED, "%s has no release that can fail.", a->id);
     }
     struct mu_task_id id;
