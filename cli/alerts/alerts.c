@@ -54,6 +54,12 @@ static int ask_receiver(struct cli_session *s,
         cli_say(s, "The receiver %s %s.", name,
                 rest[0] != '\0' ? "has taken a test message" : "is removed");
     }
+    size_t i;
+    json_t *id;
+    json_array_foreach (json_object_get(answer, "unmatched"), i, id) {
+        cli_hint(s, "Warning: no app or pod matches '%s' of --apps yet.",
+                 json_string_value(id));
+    }
     return status;
 }
 

@@ -35,11 +35,21 @@ class Receiver:
                 words.append(f"--{key}={value}")
         return words
 
+    def certify(self, folder):
+        """Return a server's context with a new certificate, which the settings trust."""
+        cert, key = folder / f"receiver-{self.port}.pem", folder / f"receiver-{self.port}.key"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=receiver", "-addext",
+                        "subjectAltName=IP:127.0.0.1", "-out", cert, "-keyout", key], check=True, capture_output=True)
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(cert, key)
+        self.settings["trust"] = cert.read_text()
+        return context
+
 
 class Webhook(Receiver):
     """It answers with `status`, or hangs if that is None. `calls` has the path of each request, and `taken` the headers and text of those that got 200."""
 
-    def __init__(self, kind="webhook", status=200):
+    def __init__(self, kind="webhook", status=200, tls_folder=None, port=0):
         self.status, self.calls, self.taken, self.ended = status, [], [], threading.Event()
         hook = self
 
@@ -63,9 +73,11 @@ class Webhook(Receiver):
             def log_message(self, *_):
                 pass
 
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", port), Handler)
         self.port = self.server.server_port
-        self.settings = {"kind": kind, "url": f"http://127.0.0.1:{self.port}/{SECRET}"}
+        self.settings = {"kind": kind, "url": f"{'https' if tls_folder else 'http'}://127.0.0.1:{self.port}/{SECRET}"}
+        if tls_folder:
+            self.server.socket = self.certify(tls_folder).wrap_socket(self.server.socket, server_side=True)
 
     def __enter__(self):
         threading.Thread(target=self.server.serve_forever, args=(0.1,), daemon=True).start()
@@ -91,13 +103,9 @@ class Mail(Receiver):
         self.settings = {"kind": "mail", "url": f"{'smtps' if tls == 'smtps' else 'smtp'}://127.0.0.1:{self.port}", "from": "muster@example.com", "to": "ops@example.com"}
         rules = {"auth_require_tls": False}
         if tls:
-            cert, key = folder / f"mail-{self.port}.pem", folder / f"mail-{self.port}.key"
-            subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=mail", "-addext",
-                            "subjectAltName=IP:127.0.0.1", "-out", cert, "-keyout", key], check=True, capture_output=True)
-            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-            context.load_cert_chain(cert, key)
+            context = self.certify(folder)
             rules = {**rules, "ssl_context": context} if tls == "smtps" else {"tls_context": context, "require_starttls": True, "auth_required": True}
-            self.settings.update(user="muster", password=SECRET, trust=cert.read_text())
+            self.settings.update(user="muster", password=SECRET)
         self.server = Controller(self, "127.0.0.1", self.port, server_hostname="mail", ready_timeout=60, authenticator=self.log_in, **rules)
 
     def log_in(self, server, session, envelope, mechanism, data):

@@ -28,14 +28,17 @@ def refuse_bad_receivers(c, hook, mail):
                                     (hook, {"apps": "shop"}, "'apps'"), (hook, {"to": "a@example.com"}, "neither"), (mail, {"password": None}, "'user'"),
                                     (mail, {"to": "a@example.com\r\nBcc: b@example.com"}, "plain addresses")):
         says(c, "alert add bad", text, *receiver.options(c.dir, **changes), fails=True)
-    with Mail(c.dir, None) as plain, Mail(c.dir, "smtps") as smtps, Webhook(status=307) as moved:
+    with Mail(c.dir, None) as plain, Mail(c.dir, "smtps") as smtps, Webhook(status=307) as moved, Webhook(tls_folder=c.dir) as https:
         for receiver, changes, text in ((plain, {"user": "muster", "password": SECRET}, "offers no TLS"), (mail, {"trust": None}, "not trusted"),
-                                        (mail, {"password": "wrong"}, "refuses the login"), (moved, {}, "307"), (plain, {}, ""), (smtps, {}, "")):
+                                        (mail, {"password": "wrong"}, "refuses the login"), (moved, {}, "307"), (plain, {}, ""), (smtps, {}, ""),
+                                        (https, {"password": SECRET, "trust": None}, "not trusted"), (https, {"url": f"https://localhost:{https.port}"}, "not trusted"),
+                                        (https, {"password": SECRET}, ""), (https, {"user": "a", "password": "b"}, "")):
             says(c, "alert add trial", "", *receiver.options(c.dir, **changes))
             says(c, "alert test trial", text, fails=text != "")
         says(c, "alert remove trial", "removed")
         check(not plain.logins and "/moved" not in moved.calls, "no password goes in the clear, and no redirect is followed")
         check(plain.mails and smtps.mails and smtps.logins, "both tests have arrived")
+        check([head["Authorization"] for head, _ in https.taken] == [f"Bearer {SECRET}", "Basic YTpi"], "only a trusted server gets the login", https.taken)
     says(c, "alert test trial", "no receiver", fails=True)
 
 
@@ -50,6 +53,9 @@ def receivers_hear_of_problems_and_of_their_ends():
         for name, receiver, *more in ("hanging", hanging), ("hook", hook), ("shop", shop, "--apps=/shop"), ("pulse", pulse), ("mail", mail, "--to=dev@example.com"):
             says(c, f"alert add {name}", "added", *receiver.options(c.dir), *more)
         c.accepted("POST", "/v2/apps", {"id": "/blog", "cmd": "sleep 600", "cpus": 100, "instances": 0})
+        says(c, "alert add typo --apps=/blog,/blo", "matches '/blo'", *pulse.options(c.dir, kind="ntfy"))
+        check(c.ask("PUT", "/muster/alerts/receivers/typo", {**pulse.settings, "kind": "ntfy", "apps": "/blog,/"})[2]["unmatched"] == [], "a match gets no warning")
+        says(c, "alert remove typo")
         says(c, "alert mute blog --for=2h", "muted until")
         says(c, "alert mute no/such", "no app or pod '/no/such'", fails=True)
         c.accepted("PUT", "/v2/apps/blog", {"instances": 1})

@@ -1,6 +1,7 @@
 /* See routes.h. No answer repeats a value of a receiver's secret settings. */
 #include "routes.h"
 
+#include "common/no_work.h"
 #include "common/texts.h"
 #include "common/viewer.h"
 
@@ -170,6 +171,30 @@ static const char *fault_of(json_t *body)
     return NULL;
 }
 
+static void drop_matched(void *arg, const void *row)
+{
+    const char *app = ((const struct mu_app_row *)row)->app->id;
+    for (size_t i = json_array_size(arg); i-- > 0;) {
+        if (al_covers(json_string_value(json_array_get(arg, i)), app)) {
+            (void)json_array_remove(arg, i);
+        }
+    }
+}
+
+/* Such an entry is no error, because a receiver may be older than its apps. */
+static json_t *unmatched_of(const struct mu_core *core, const char *apps)
+{
+    json_t *ids = json_array();
+    for (; *apps != '\0'; apps += *apps == ',') {
+        size_t len = strcspn(apps, ",");
+        (void)json_array_append_new(ids, json_stringn(apps, len));
+        apps += len;
+    }
+    (void)core->query(core, MU_Q_APPS, NULL, drop_matched, ids);
+    (void)core->query(core, MU_Q_PODS, NULL, drop_matched, ids);
+    return ids;
+}
+
 static void
 on_put(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
@@ -214,7 +239,9 @@ on_put(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
     free(r->sealed);
     r->sealed = sealed;
     r->due_ms = r->failures = 0;
-    answer_when_stored(a, x, json_pack("{s:s}", exists ? "replaced" : "added", name));
+    answer_when_stored(a, x,
+                       json_pack("{s:s,s:o}", exists ? "replaced" : "added", name,
+                                 "unmatched", unmatched_of(a->core, apps)));
 }
 
 static void on_delete_or_test(void *arg,
@@ -242,11 +269,6 @@ static void on_delete_or_test(void *arg,
 
 /* ---- mutes ---- */
 
-static void ignore_row(void *arg, const void *row)
-{
-    (void)arg, (void)row;
-}
-
 /* A group cannot be muted, because the rules may give its apps to different people. */
 static void
 on_mute(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
@@ -261,8 +283,9 @@ on_mute(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     mu_auto_free char *id = mu_xasprintf("/%s", req->params[0]);
     json_auto_t *body = req->body_len <= BODY_MAX ? json_loads(req->body, 0, NULL) : NULL;
     int64_t seconds = plug_number(body, "seconds");
-    int found = a->core->query(a->core, MU_Q_APPS, id, ignore_row, NULL);
-    found = found != 0 ? found : a->core->query(a->core, MU_Q_PODS, id, ignore_row, NULL);
+    int found = a->core->query(a->core, MU_Q_APPS, id, plug_ignore_row, NULL);
+    found = found != 0 ? found
+                       : a->core->query(a->core, MU_Q_PODS, id, plug_ignore_row, NULL);
     if (!h->may(h, req->principal, MU_ACTION_CHANGE_APPS, id)) {
         plug_refuse(h, x, 403, "You may not change this app: --acls does not allow it.");
     } else if (mutes &&

@@ -130,7 +130,7 @@ bool al_is_heartbeat(const struct al_receiver *r)
     return strcmp(r->kind, "heartbeat") == 0;
 }
 
-static bool covers(const char *list, const char *app)
+bool al_covers(const char *list, const char *app)
 {
     for (const char *id = list; *id != '\0'; id += *id == ',') {
         size_t len = strcspn(id, ",");
@@ -149,7 +149,7 @@ static uint32_t audience(const struct al_book *b, const char *app)
     for (unsigned slot = 0; slot < AL_RECEIVERS_MAX; slot++) {
         const struct al_receiver *r = &b->receivers[slot];
         if (r->name != NULL && !al_is_heartbeat(r) &&
-            (app == NULL || covers(r->apps, app))) {
+            (app == NULL || al_covers(r->apps, app))) {
             set |= 1u << slot;
         }
     }

@@ -94,6 +94,7 @@ void al_event_once(struct al_book *b, const struct mu_finding *f);
 /* All such events up to this time have been reported. */
 void al_raise_floor(struct al_book *b, int64_t wall_ms);
 
+bool al_covers(const char *list, const char *app); /* list: `apps` of a receiver */
 bool al_is_heartbeat(const struct al_receiver *r);
 bool al_has_listeners(const struct al_book *b); /* receivers other than heartbeats */
 void al_receiver_remove(struct al_book *b, unsigned slot);
