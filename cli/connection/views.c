@@ -65,7 +65,8 @@ static void keep_group(json_t *rows, const char *group)
 int cli_view_apps(struct cli_session *s, const char *group, json_t **out)
 {
     json_t *answer;
-    int status = get_own(s, "/muster/apps", &answer);
+    /* Without a query, the command line gets no symptoms. */
+    int status = get_own(s, "/muster/apps?group=/", &answer);
     json_t *rows = NULL;
     if (answer != NULL) {
         rows = take_member(answer, "apps");

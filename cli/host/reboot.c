@@ -214,14 +214,6 @@ static bool has_unchecked(const json_t *app)
                cli_integer(app, "running");
 }
 
-/* The reboot of one host may cause symptoms, which must not hold up the next one. */
-static bool is_now(const json_t *app, const char *status)
-{
-    return cli_is(app,
-                  json_object_get(app, "status_now") != NULL ? "status_now" : "status",
-                  status);
-}
-
 static int look_at_apps(struct reboot *r)
 {
     json_t *answer, *app;
@@ -231,12 +223,13 @@ static int look_at_apps(struct reboot *r)
     json_array_foreach (apps, i, app) {
         bool is_well = cli_is(app, "status", "suspended") ||
                        cli_is(app, "status", "finished") ||
-                       (is_now(app, "running") && !has_unchecked(app));
+                       (cli_is(app, "status", "running") && !has_unchecked(app));
         if (!is_well && !cli_has(&r->s->args, CLI_FORCE)) {
-            return wait_for(
-                r, "healthy apps (--force does not).\n%s is %s. %s", cli_text(app, "id"),
-                is_now(app, "running") ? "not yet healthy" : cli_text(app, "status"),
-                cli_text(app, "why"));
+            return wait_for(r, "healthy apps (--force does not).\n%s is %s. %s",
+                            cli_text(app, "id"),
+                            cli_is(app, "status", "running") ? "not yet healthy"
+                                                             : cli_text(app, "status"),
+                            cli_text(app, "why"));
         }
     }
     json_decref(r->apps_before);
@@ -271,7 +264,7 @@ static bool is_leaving(const struct reboot *r, const json_t *task, const json_t 
     return app == NULL || cli_is(task, "state", "killing") ||
            cli_integer(app, "staged") > 0 || has_unchecked(app) ||
            cli_integer(app, "running") > cli_integer(before, "running") ||
-           (is_now(app, "failing") && !is_now(before, "failing"));
+           (cli_is(app, "status", "failing") && !cli_is(before, "status", "failing"));
 }
 
 /* ---- the steps for one host ---- */

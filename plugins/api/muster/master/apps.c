@@ -204,6 +204,14 @@ void mst_on_apps(void *arg, struct mu_http_exchange *x, const struct mu_http_req
         mst_survey_destroy(&l->survey);
         return;
     }
+    /* `muster node reboot` of any build waits while this list has a failing app. The
+     * reboot of one host may cause symptoms, which must not hold up the next one. */
+    const char *client =
+        mu_http_header_get(req->headers, req->header_count, "User-Agent");
+    if (client != NULL && strncmp(client, "muster/", strlen("muster/")) == 0 &&
+        req->query[0] == '\0') {
+        l->survey.cluster.tallies = NULL;
+    }
     if (l->group[0] == '\0') {
         /* The root group contains all apps. */
         memcpy(l->group, "/", 2);
