@@ -197,6 +197,10 @@ def the_history_names_authors_and_outlives_the_master(c):
     c.cluster.accepted("POST", "/v1/jobs", {"id": "team-a.job", "run": {"cmd": "exit 4", "cpus": 0.1, "mem": 32, "disk": 0}})
     c.cluster.accepted("POST", "/v1/jobs/team-a.job/runs")
     wait(lambda: "status 4" in str(texts("eva", "app=team-a/job&kind=task")), "the history has the end of the job's task")
+    for name, value in ("whole", "open-sesame"), ("cut", "open-sesame/" * 99):
+        c.cluster.accepted("POST", "/v2/apps", app(f"/team-a/{name}", cmd=None, args=["/" + value], env={"A": "open", "B": value}, backoffSeconds=300))
+        reason = wait(lambda: texts("eva", f"app=team-a/{name}&kind=task"), "the launch fails")[0]
+        check("****" in reason and "sesame" not in reason, "a reason hides the values of variables", reason)
     master = c.cluster.processes[0]
     master.kill()
     master.start()

@@ -14,14 +14,26 @@ enum { VALUE_MIN = 4, BODY_MAX = 16 * 1024 };
 /* ---- ended tasks ---- */
 
 /* An error of a launch may quote the definition. Short values stay, or a variable with
- * the value 1 would hide an exit status. */
-static void hide_values(char *text, const struct mu_pairs *env)
+ * the value 1 would hide an exit status. The stars go into a copy of the text, because
+ * one value may be a part of another. */
+static void hide_values(const char *text, const struct mu_pairs *env, char *copy)
 {
+    /* Three dots follow a quotation that was cut, perhaps inside a value. */
+    size_t len = strlen(text), cut = len;
+    while (cut > 0 && strncmp(text + cut, "...", 3) != 0) {
+        cut--;
+    }
     for (size_t i = 0; i < env->count; i++) {
-        size_t len = strlen(env->v[i].value);
-        for (char *at = text; len >= VALUE_MIN && (at = strstr(at, env->v[i].value));
-             at += len) {
-            memset(at, '*', len);
+        const char *value = env->v[i].value;
+        size_t n = strnlen(value, len + 1);
+        for (const char *at = text; n >= VALUE_MIN && (at = strstr(at, value)); at += n) {
+            memset(copy + (at - text), '*', n);
+        }
+        for (n = n < cut ? n : cut; n >= VALUE_MIN; n--) {
+            if (memcmp(text + cut - n, value, n) == 0) {
+                memset(copy + cut - n, '*', n);
+                break;
+            }
         }
     }
 }
@@ -66,11 +78,11 @@ void hst_task_event(struct hst *h, const struct mu_event *ev)
         record_end(h, &e, MU_TASK_KILLED, "it has failed its health check");
         return;
     }
-    mu_auto_free char *message =
-        mu_xstrdup(plug_app_has_executor(t->app) ? "" : ev->text);
-    hide_values(message, &t->app->env);
+    const char *text = plug_app_has_executor(t->app) ? "" : ev->text;
+    mu_auto_free char *message = mu_xstrdup(text);
+    hide_values(text, &t->app->env, message);
     for (size_t i = 0; t->app->pod != NULL && i < t->app->pod->container_count; i++) {
-        hide_values(message, &t->app->pod->containers[i].command.env);
+        hide_values(text, &t->app->pod->containers[i].command.env, message);
     }
     record_end(h, &e, t->state, message);
 }
@@ -92,7 +104,7 @@ static void record_run(struct hst *h, const struct mu_task_status *s)
     mu_auto_free char *message = mu_xstrdup(info != NULL ? s->message : s->reason);
     e.app = plug_app_of_task(e.task, &path) ? path.s : NULL;
     if (info != NULL) {
-        hide_values(message, &info->command.env);
+        hide_values(s->message, &info->command.env, message);
         e.model = plug_like_of_task(info);
     }
     record_end(h, &e, s->state, message);
