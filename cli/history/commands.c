@@ -150,6 +150,11 @@ static int show_stats(struct cli_session *s, const char *kind, const char *name)
 {
     const char *since =
         cli_has(&s->args, CLI_STATS_SINCE) ? cli_value(&s->args, CLI_STATS_SINCE) : "1h";
+    uint64_t ms;
+    if (mu_duration_parse(since, &ms, NULL) < 0 || ms > UINT64_C(30) * 86400000) {
+        cli_error(s, "--since=%s is too long: the graphs reach back 30d.", since);
+        return CLI_USAGE;
+    }
     mu_auto_free char *encoded = cli_encode(name);
     mu_auto_free char *path = mu_xasprintf("/muster/stats?%s=%s&since_ms=%lld", kind,
                                            encoded, time_before(since));

@@ -190,6 +190,8 @@ def a_stuck_release_is_rolled_back_and_stays_in_the_history():
         check([e["app"] for e in newest["entries"]] == ["/big"] and newest["more"], "a deleted app keeps its history", newest)
         check("no such entries" in user.out("history", "--user=a&b"), "--user selects entries")
         check("need --ended" in user.error("task", "list", "--since=1h", code=2), "--since is not ignored")
+        check("30d" in user.error("app", "stats", "big", "--since=90d", code=2), "nor is a time that the graphs do not have")
+        check("no valid value: user" in user.error("history", "--user=", code=1), "nor an empty user")
         check("no app /nothing" in user.error("app", "stats", "nothing", code=4), "an unknown app has no graphs")
         Page("history.md", "how-to").run("muster history", before='muster() { set -- "${@/web/shop/api}"; command muster "${@/host1/127.0.0.1}"; }',
                                          MUSTER_URL=user.env["MUSTER_URL"])

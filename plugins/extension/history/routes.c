@@ -93,8 +93,8 @@ static struct question *begin_question(struct hst *h,
     for (size_t i = 0; i < MU_COUNT_OF(names); i++) {
         char text[MU_APP_ID_MAX];
         int len = mu_http_query_get(req->query, names[i], 0, text, sizeof(text));
-        if (len != MU_E_NOT_FOUND && len != 0 &&
-            (len < 0 || !read_parameter(q->in, names[i], text))) {
+        if (len != MU_E_NOT_FOUND &&
+            (len <= 0 || !read_parameter(q->in, names[i], text))) {
             refuse_question(q, 400, "This parameter has no valid value: ", names[i]);
             return NULL;
         }
