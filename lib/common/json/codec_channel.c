@@ -4,7 +4,7 @@
 #include "common/alloc.h"
 #include "common/http_wire.h"
 
-enum { CHANNEL_BYTES_MAX = 1024 * 1024, ANSWER_LINE_MAX = 64 * 1024 };
+enum { CHANNEL_BYTES_MAX = 1024 * 1024, ANSWER_LINE_MAX = 64 * 1024, PIECE_BYTES = 4096 };
 
 struct plug_channel {
     const struct mu_host *host;
@@ -39,13 +39,26 @@ static void on_channel_silent(void *arg)
     break_off(arg, "the agent has not answered in time", "");
 }
 
+static void on_channel_rested(void *arg)
+{
+    struct plug_channel *c = arg;
+    c->timer = c->host->timer_start(c->host, c->silence_ms, on_channel_silent, c);
+    if (c->stream != NULL) {
+        c->host->stream_pause(c->stream, false);
+    }
+}
+
 static void on_channel_data(void *arg, const char *data, size_t len)
 {
     struct plug_channel *c = arg;
     struct mu_buf *body = &c->answer.body;
     enum plug_answer_step step = PLUG_ANSWER_HEAD;
     c->host->timer_cancel(c->host, c->timer);
-    c->timer = c->host->timer_start(c->host, c->silence_ms, on_channel_silent, c);
+    c->timer = c->host->timer_start(c->host, 0, on_channel_rested, c);
+    /* Without a pause, one turn of the loop would parse megabytes from each agent. */
+    if (len >= PIECE_BYTES) {
+        c->host->stream_pause(c->stream, true);
+    }
     while (c->cb != NULL && step == PLUG_ANSWER_HEAD) {
         step = plug_answer_read(&c->answer, &data, &len);
     }

@@ -107,7 +107,8 @@ static void answer_query(struct lg_query *q)
         mu_buf_init(&body, LG_ANSWER_BYTES);
         (void)mu_buf_printf(&body, "{%s,\"lines\":[", text);
         for (size_t i = q->lines.all.count; i-- > 0;) {
-            (void)mu_buf_printf(&body, "%s%s", q->lines.all.v[i].json, i > 0 ? "," : "");
+            (void)mu_buf_puts(&body, q->lines.all.v[i].json);
+            (void)mu_buf_puts(&body, i > 0 ? "," : "");
         }
         (void)mu_buf_puts(&body, "]}");
         q->v.host->http_reply(q->x, mu_buf_ok(&body) ? 200 : 502, headers, 2, body.data,
