@@ -202,7 +202,7 @@ def marathons_http_credentials_flag_protects_both_ports():
                 status, headers, _ = request(port, "GET", "/muster/status", headers={"Authorization": ""})
                 check(status == 401, "a request without credentials gets 401", port, status)
             check(headers.get("WWW-Authenticate") == 'Basic realm="Our cluster"', "WWW-Authenticate has the realm of --http_realm", headers)
-            check(request(c.port, "GET", "/muster/history-rows", headers={"Authorization": ""})[0] == 403, "the masters' route is no way around the sign-in")
+            check(request(c.port, "GET", "/muster/history-rows", headers={"Authorization": ""})[0] == 401, "the masters' route is no way around the sign-in")
 
 
 def a_session_survives_a_restart_of_the_master():

@@ -38,6 +38,8 @@ def the_leader_names_an_idle_standby_with_a_full_disk():
         fill(c, node)
         wait_reported(c, node)
         check(request(node.port, "POST", "/api/v1/log/full-disk?address=%3Cb%3E:1")[0] == 400, "a report needs a real address")
+        c.wait_write()
+        wait(lambda: f":{node.port} cannot grow" in str(problems(c)), "the status names its history too")
         wait_well(c, node)
 
 

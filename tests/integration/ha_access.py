@@ -2,8 +2,8 @@
 
 Run under with-zookeeper 3."""
 from access import basic, files, signed_in
-from cluster import check, main, request
-from ha_cluster import NATIVE, wait_identities
+from cluster import check, main, request, wait
+from ha_cluster import NATIVE, HaCluster, wait_identities
 from ha_log_kit import begin, log_cluster, wait_votes
 
 CLOSED = ["--authenticate_agents", "--authenticate_http_readonly", "--authenticate_http_readwrite"]
@@ -48,5 +48,18 @@ def authentication_is_turned_on_host_by_host():
             check(status == 200 and request(c.leader().api, "GET", "/v2/apps", headers=basic("ops", "x"))[0] == 401, "the new leader accepts only the right password", value)
 
 
+def the_history_is_copied_only_with_a_password():
+    with files(ops="ops o-secret") as f, signed_in("ops", "o-secret"), HaCluster(masters=2, agents=0, docker="", flags=["--http_credentials=ops:o-secret"]) as c:
+        leader, standby = c.leader(), c.standbys()[0]
+        for node in leader, standby:
+            check(request(node.port, "GET", "/muster/history-rows", headers={"Authorization": ""})[0] == 401, "the address of a master is not enough")
+        wait(lambda: "refuses to give it a copy" in str(c.try_ask("GET", "/muster/status")), "the status names the refusal")
+        standby.stop()
+        standby.args.append(f"--credential={f['ops']}")
+        standby.start()
+        wait(lambda: c.named_leader(standby), "the standby is back")
+        wait(lambda: f":{leader.port} has begun to lead" in str(request(standby.port, "GET", "/muster/history-rows")), "it copies with --credential")
+
+
 if __name__ == "__main__":
-    main(authentication_is_turned_on_host_by_host)
+    main(authentication_is_turned_on_host_by_host, the_history_is_copied_only_with_a_password)

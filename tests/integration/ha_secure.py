@@ -75,8 +75,13 @@ def main():
         wait(lambda: secure.port_answers(ports[1], c.ca), "the second master answers")
         status, leader = old_client(c, "GET", "/v2/leader")
         check(status == 200 and leader["leader"].endswith(f":{ports[2]}"), "the first master leads", leader)
+        # Only the first master has made the entry about its election.
+        elected = f":{ports[0]} has begun to lead"
+        member = json.loads((c.dir / "config/secure/member.json").read_text())["credentials"][0]
+        wait(lambda: elected in secure.ask(ports[1], "/muster/history-rows", c.ca, (member["principal"], member["secret"]))[1], "the standby copies the history")
         processes[0].kill()
         wait(lambda: running(c) == first, "the new leader shows the same task")
+        wait(lambda: elected in str(old_client(c, "GET", "/muster/timeline")), "the history outlives its leader")
         check(set(first) <= set(scale(c, 3)), "the first task keeps running beside the new tasks")
         check(set(scale(c, 1)) == set(first), "scaling down leaves the first task")
         processes[0] = master(0)

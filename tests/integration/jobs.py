@@ -295,6 +295,8 @@ def output_has_the_rules_of_the_job_and_of_its_app(c):
         for target in outcome, path:
             shown = request(c.api, "GET", target, headers=basic("ann", "ann-secret"))[2]
             check(("private" in str(shown)) == may_read, "ann reads only her own output", job_id, target, shown)
+    check("private" not in str(request(c.api, "GET", "/muster/logs?app=/team-a/spy", headers=basic("ann", "ann-secret"))[2]), "a search is no way to a hidden run")
+    check(request(c.port, "GET", "/muster/history-rows", headers=basic("ann", "ann-secret"))[0] == 403, "only administrators copy the history")
 
 
 def sentences_hide_parents_and_quotas(c):

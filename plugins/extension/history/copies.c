@@ -6,8 +6,8 @@
 
 #include "base/parse.h"
 #include "common/alloc.h"
-#include "common/hops.h"
 #include "common/texts.h"
+#include "common/viewer.h"
 
 #define ROWS_PATH "/muster/history-rows"
 #define TROUBLE_HEADER "X-Muster-History-Fault"
@@ -17,7 +17,7 @@ enum { TICK_MS = 2000, SELDOM_MS = 20000, PAGE_MAX = 64 << 20 };
 struct hst_peer {
     struct hst_peer *next;
     struct hst *h;
-    char *address, *ip, *trouble;
+    char *address, *trouble;
     struct mu_http_call *call;
     uint64_t due_ms;
     bool is_listed, is_busy, has_refused;
@@ -47,9 +47,7 @@ static void on_page(void *arg, const struct mu_http_answer *a)
     const struct mu_host *host = p->h->host;
     bool has_refused = a->status == 401 || a->status == 403;
     if (has_refused && !p->has_refused) {
-        host->log(host, MU_WARN,
-                  "cannot copy the history: check --credential, --authenticate_agents "
-                  "and --acls",
+        host->log(host, MU_WARN, "another master refuses a copy of its history",
                   "master=%s status=%d", p->address, a->status);
     }
     p->has_refused = has_refused;
@@ -57,6 +55,7 @@ static void on_page(void *arg, const struct mu_http_answer *a)
     p->is_busy = a->status == 200;
     mu_text_set(&p->trouble,
                 mu_http_header_get(a->headers, a->header_count, TROUBLE_HEADER));
+    p->due_ms = p->trouble != NULL ? 0 : p->due_ms; /* to notice the fault's end soon */
     if (a->status == 200) {
         hst_submit(&p->h->worker, hst_db_import,
                    json_pack("{s:o,s:o}", "peer", plug_string(p->address), "page",
@@ -96,8 +95,9 @@ static void on_member(void *arg, const void *data)
     const struct mu_member_row *row = data;
     const struct mu_member *m = row->member;
     const char *ip = m->ip != NULL && m->ip[0] != '\0' ? m->ip : m->hostname;
+    /* The leader asks the standbys, and they ask the leader. */
     if (ip == NULL || row->state == MU_MEMBER_AWAY ||
-        (h->is_leading && row->state == MU_MEMBER_LEADS)) {
+        h->is_leading == (row->state == MU_MEMBER_LEADS)) {
         return;
     }
     mu_auto_free char *address =
@@ -111,16 +111,12 @@ static void on_member(void *arg, const void *data)
     }
     if (p == NULL) {
         p = PLUG_NEW(struct hst_peer);
-        *p = (struct hst_peer){.next = h->peers,
-                               .h = h,
-                               .address = mu_steal(&address),
-                               .ip = mu_xstrdup(ip)};
+        *p = (struct hst_peer){.next = h->peers, .h = h, .address = mu_steal(&address)};
         h->peers = p;
     }
     uint64_t now_ms = h->host->now_ms(h->host);
     p->is_listed = true;
-    if (!p->is_busy && now_ms >= p->due_ms &&
-        (h->is_leading || row->state == MU_MEMBER_LEADS)) {
+    if (!p->is_busy && now_ms >= p->due_ms) {
         p->due_ms = h->is_leading ? now_ms + SELDOM_MS : 0;
         fetch_rows(p);
     }
@@ -155,19 +151,39 @@ void hst_copies_release(struct hst *h)
     for (struct hst_peer *p; (p = h->peers) != NULL; free(p)) {
         h->peers = p->next;
         free(p->address);
-        free(p->ip);
         free(p->trouble);
     }
 }
 
-void hst_copies_problems(const struct hst *h, mu_problem_cb cb, void *arg)
+/* A phrase about a fault of this master's history, or "". */
+static const char *own_trouble(const struct hst *h)
 {
     for (const struct hst_peer *p = h->peers; p != NULL; p = p->next) {
-        if (p->is_listed && p->trouble != NULL) {
-            mu_auto_free char *text =
-                plug_format("the history of the master %s %s", p->address, p->trouble);
-            cb(arg, text, false);
+        if (p->is_listed && p->has_refused && h->worker.trouble[0] == '\0') {
+            return "is incomplete, because another master refuses to give it a copy. "
+                   "Give all masters the same --credential, of an administrator, or use "
+                   "--authenticate_agents";
         }
+    }
+    return h->worker.trouble;
+}
+
+static void
+tell_trouble(const char *master, const char *trouble, mu_problem_cb cb, void *arg)
+{
+    if (trouble != NULL && trouble[0] != '\0') {
+        mu_auto_free char *text =
+            plug_format("the history of the master %s %s", master, trouble);
+        cb(arg, text, false);
+    }
+}
+
+void hst_copies_problems(void *instance, mu_problem_cb cb, void *arg)
+{
+    const struct hst *h = instance;
+    tell_trouble(h->host->master_address(h->host), own_trouble(h), cb, arg);
+    for (const struct hst_peer *p = h->peers; p != NULL; p = p->next) {
+        tell_trouble(p->address, p->is_listed ? p->trouble : NULL, cb, arg);
     }
 }
 
@@ -181,34 +197,11 @@ struct visit {
 static void on_exported(void *arg, json_t *out)
 {
     mu_auto_free struct visit *v = arg;
-    const char *page = plug_text(out, "page"), *trouble = v->h->worker.trouble;
+    const char *page = plug_text(out, "page"), *trouble = own_trouble(v->h);
     const struct mu_http_header headers[] = {{"Content-Type", "application/json"},
                                              {TROUBLE_HEADER, trouble}};
     v->h->host->http_reply(v->x, out != NULL ? 200 : 503, headers,
                            trouble[0] != '\0' ? 2 : 1, page, strlen(page));
-}
-
-static void note_closed(void *arg, const void *row)
-{
-    const struct mu_flag_row *f = row;
-    *(bool *)arg |= strcmp(f->name, "http_credentials") == 0 ||
-                    (strcmp(f->name, "authenticate_http_readonly") == 0 &&
-                     strcmp(f->value, "false") != 0);
-}
-
-/* Without --authenticate_agents, the core lets everybody use the routes of masters. That
- * must not be a way around the readers' sign-in. */
-static bool is_stranger(const struct hst *h, const struct mu_http_request *req)
-{
-    char ip[64];
-    bool is_closed = false, is_known = req->principal != NULL;
-    plug_hops_peer_ip(req->peer, ip, sizeof(ip));
-    for (const struct hst_peer *p = h->peers; p != NULL; p = p->next) {
-        is_known = is_known || (p->is_listed && strcmp(p->ip, ip) == 0);
-    }
-    return !is_known &&
-           h->core->query(h->core, MU_Q_FLAGS, NULL, note_closed, &is_closed) > 0 &&
-           is_closed;
 }
 
 static void
@@ -220,8 +213,10 @@ on_rows(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
         plug_refuse(v.h->host, x, 503, "This master is stopping.");
         return;
     }
-    if (is_stranger(v.h, req)) {
-        plug_refuse(v.h->host, x, 403, "This route serves only the other masters.");
+    struct plug_viewer viewer;
+    plug_viewer_init(&viewer, v.h->host, v.h->core, req);
+    if (!v.h->members_sign_in && !plug_is_administrator(&viewer)) {
+        plug_refuse(v.h->host, x, 403, "Only an administrator may copy the history.");
         return;
     }
     json_t *in = json_object();
@@ -236,10 +231,22 @@ on_rows(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     hst_submit(&v.h->worker, hst_db_export, in, on_exported, plug_copy(&v, sizeof(v)));
 }
 
+static void note_sign_in(void *arg, const void *row)
+{
+    const struct mu_flag_row *f = row;
+    *(bool *)arg |=
+        strcmp(f->name, "authenticate_agents") == 0 && strcmp(f->value, "true") == 0;
+}
+
 int hst_copies_start(struct hst *h, struct mu_error *err)
 {
+    /* Without --authenticate_agents, the routes of masters need no sign-in. Then a master
+     * asks as a reader, so that this route gives nobody more than the timeline does. */
+    (void)h->core->query(h->core, MU_Q_FLAGS, NULL, note_sign_in, &h->members_sign_in);
+    enum mu_action action =
+        h->members_sign_in ? MU_ACTION_REGISTER_MASTERS : MU_ACTION_VIEW_APPS;
     const struct mu_http_route route = {.struct_size = sizeof(route),
-                                        .action = MU_ACTION_REGISTER_MASTERS,
+                                        .action = action,
                                         .listener = "master",
                                         .method = "GET",
                                         .pattern = ROWS_PATH,

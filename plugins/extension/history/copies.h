@@ -11,7 +11,7 @@ int hst_copies_start(struct hst *h, struct mu_error *err);
 /* Call this when is_leading or is_started has changed. */
 void hst_copies_reset(struct hst *h);
 void hst_copies_release(struct hst *h);
-/* The faults of the other masters. */
-void hst_copies_problems(const struct hst *h, mu_problem_cb cb, void *arg);
+/* The faults of this master and of those that it asks. */
+void hst_copies_problems(void *instance, mu_problem_cb cb, void *arg);
 
 #endif

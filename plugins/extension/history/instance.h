@@ -38,6 +38,7 @@ struct hst {
     /* copies.c */
     struct hst_peer *peers;
     struct mu_timer *copy_timer;
+    bool members_sign_in;
 };
 
 /* NULL: this leader does not know the agent. */

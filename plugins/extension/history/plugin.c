@@ -45,18 +45,6 @@ static void on_scheduler_event(void *arg, const struct mu_event *ev)
     hst_versions_event(arg, ev);
 }
 
-static void each_problem(void *instance, mu_problem_cb cb, void *arg)
-{
-    const struct hst *h = instance;
-    if (h->worker.trouble[0] != '\0') {
-        mu_auto_free char *text =
-            plug_format("the history of the master %s %s",
-                        h->host->master_address(h->host), h->worker.trouble);
-        cb(arg, text, false);
-    }
-    hst_copies_problems(h, cb, arg);
-}
-
 static int history_create(const struct mu_host *host,
                           const struct mu_flags *values,
                           void **out_instance,
@@ -132,7 +120,7 @@ static void history_destroy(void *instance)
 
 static const struct mu_api_ops history_ops = {sizeof(history_ops), history_attach};
 static const struct mu_problem_calls problem_calls = {
-    .struct_size = sizeof(problem_calls), .each = each_problem};
+    .struct_size = sizeof(problem_calls), .each = hst_copies_problems};
 static const struct mu_notice_calls notice_calls = {sizeof(notice_calls), hst_on_notice};
 static const struct mu_interface history_offers[] = {
     {MU_PROBLEMS_INTERFACE, &problem_calls}, {MU_HISTORY_INTERFACE, &notice_calls}, {0}};
