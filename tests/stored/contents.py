@@ -48,6 +48,7 @@ EXPOSED = {"id": "/exposed", "cmd": "true", "instances": 0, "portDefinitions": [
            "expose": [{"port": "http", "as": 80, "public": 8000, "host": "shop.example.org", "path": "/api"}, {"port": 1, "protocol": "tcp"}]}
 FILED = {"id": "/filed", "cmd": "exec ./start", "cpus": 0.1, "mem": 32, "backoffSeconds": 3600,
          "files": [{"path": "start", "mode": "0755", "text": "#!/bin/sh\n# Grüße, in a text that is too long for a report\nexec sleep 100000\n"}, {"path": "a/b", "base64": "AP8K"}]}
+RECEIVER_PORT = 8099
 SECRETS_KEY = "5ec2e75" * 9 + "0"
 VAULT = {"id": "/vault", "cmd": "echo $PASSWORD $(cat password note); exec sleep 100000", "instances": 0, "cpus": 0.1, "mem": 32,
          "env": {"PASSWORD": {"secret": "db"}}, "secrets": {"db": {"source": "/vault/db"}},
@@ -118,6 +119,12 @@ def releases(port, name):
 def pinned(port):
     app = get(port, "/muster/apps/pinned")
     return {"images": app["images"], "expose": app["definition"]["expose"], "versions": [v["images"] for v in get(port, "/muster/versions/pinned")["versions"]]}
+
+
+def watched(port):
+    app = get(port, "/muster/apps/watched")
+    return {"release": app["definition"]["release"], "author": get(port, "/muster/deployments/" + app["deployment"]["id"])["author"],
+            "versions": [[v["author"], {k: v["traffic"][k] for k in ("verdict", "new", "old")} if "traffic" in v else None] for v in get(port, "/muster/versions/watched")["versions"]]}
 
 
 def jobs(port):

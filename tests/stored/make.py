@@ -2,11 +2,12 @@
 """Let one version of Muster store data, and keep it as a set for the tests:
 
     tests/stored/make.py MUSTER DIRECTORY [--newer] [--volumes] [--files] [--linux] [--roles] [--shared] [--releases] [--nested] [--expose] [--texts] [--secrets]
-        [--paused] [--before] [--jobs] [--digests]
+        [--paused] [--before] [--jobs] [--digests] [--watched]
 
 MUSTER is an executable that was built from the commit that DIRECTORY is named after. --newer: also use features that commit 9420823 lacks.
 --volumes: also a pod, persistent volumes and the settings of operators, which commit 5b289aa lacks.
 --digests: with --files, also an app with the digest of its image and with `host` beside the protocol tcp, which commit 22b7807b lacks.
+--watched: with --secrets, also authors, `release.traffic` with evidence, a receiver with a waiting alert, and a mute, which commit 9e3874f1 lacks.
 --paused: with --releases, also a release that has failed and is paused, which commit 4861f558 lacks.
 --jobs: with --files, also jobs with a schedule and a history, and an active run that borrows a volume, which commit ec4d940d lacks.
 --before: with --releases, also a release that waits for its second job, and a version that owes its job, which commit ec4d940d lacks.
@@ -38,10 +39,11 @@ import cluster  # noqa: E402
 import registry  # noqa: E402
 import sharing  # noqa: E402
 import task_containers  # noqa: E402
+from access import basic  # noqa: E402
 from cluster import Process, wait  # noqa: E402
 from contents import (AGENT_FLAGS, BROKEN, CHECKED, CLOCK, CONFINED, CONFINED_POD, EMPTY_GROUP, EXPOSED, FILED, JOBS, KEYED, LEDGER, MASTER_PORTS, POD, RESIDENT_POD,  # noqa: E402
-                      SECRETIVE, SECRETS_KEY, SETTINGS, SHOP, SUBSCRIBER, TEAM, TOO_BIG, VAULT, accepted, agents, containers, get, is_up, jobs, pods_and_settings, read, releases,
-                      pinned, shared_volumes)
+                      RECEIVER_PORT, SECRETIVE, SECRETS_KEY, SETTINGS, SHOP, SUBSCRIBER, TEAM, TOO_BIG, VAULT, accepted, agents, containers, get, is_up, jobs, pods_and_settings, read,
+                      releases, pinned, shared_volumes, watched)
 from zookeepers import ZooKeepers  # noqa: E402
 
 HOME = pathlib.Path("/srv/muster")  # in a mount namespace of our own
@@ -198,6 +200,17 @@ def pin_image(out, api):
     write_lines(out / "pinned.json", pinned(api))
 
 
+def watch(out, api):
+    """Nothing listens at the receiver's port, so the news of the failed release waits."""
+    accepted(api, "PUT", "/muster/alerts/receivers/team", {"kind": "webhook", "url": f"http://127.0.0.1:{RECEIVER_PORT}/sealed", "apps": "/watched"})
+    accepted(api, "POST", "/v2/apps", {"id": "/watched", "cmd": "true", "cpus": 0.1, "mem": 32, "instances": 0})
+    accepted(api, "PUT", "/v2/apps/watched", {"cmd": "sleep 1; exit 1", "instances": 1,
+                                              "release": {"onFailure": "pause", "traffic": {"action": "warn", "minRequests": 7, "slowMs": 250}}})
+    wait(lambda: get(api, "/muster/alerts")["receivers"][0]["waiting"], "the alert waits")
+    accepted(api, "PUT", "/muster/alerts/mutes/clock", {"seconds": 3600})
+    write_lines(out / "watched.json", watched(api))
+
+
 def run_jobs(out, api):
     for job in JOBS:
         accepted(api, "PUT", f"/muster/jobs/{job['id']}", job)
@@ -227,7 +240,10 @@ def make_one(out, newer):
     """A master alone with its log, and an agent. Both are stopped cleanly, with SIGTERM."""
     flags = ["--quorum=1", "--registry=replicated_log"]
     key = [f"--secrets_key={HOME}/secrets.key"] if "--secrets" in sys.argv else []
-    m, a = master("one", 0, flags + key), agent("agent", "127.0.0.1:5050")
+    (HOME / "users").write_text("ann secret\n")
+    users = [f"--credentials={HOME}/users", "--authenticate_http_readwrite"] if "--watched" in sys.argv else []
+    cluster.HEADERS = basic("ann", "secret") if users else {}
+    m, a = master("one", 0, flags + key + users), agent("agent", "127.0.0.1:5050")
     wait(lambda: is_up(8080), "the master leads")
     fill(8080, newer)
     if "--nested" in sys.argv:
@@ -242,6 +258,8 @@ def make_one(out, newer):
         run_jobs(out, 8080)
     if "--digests" in sys.argv:
         pin_image(out, 8080)
+    if users:
+        watch(out, 8080)
     expect(out, 8080, 5050, flags)
     a.stop()
     m.stop()

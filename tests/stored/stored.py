@@ -12,9 +12,10 @@ import tempfile
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "integration"))
 import cluster  # noqa: E402
+from alert_kit import Webhook  # noqa: E402
 from cluster import Process, check, request, wait  # noqa: E402
 from contents import (AGENT_FLAGS, MASTER_PORTS, SECRETS_KEY, accepted, agents, containers, differences, get, is_up, jobs, pinned, pods_and_settings, read,  # noqa: E402
-                      releases, shared_volumes)
+                      releases, shared_volumes, watched, RECEIVER_PORT)
 from zookeepers import ZooKeepers  # noqa: E402
 
 SETS = sorted(p.parent for p in HERE.glob("*/one"))
@@ -206,6 +207,18 @@ def a_task_gets_the_stored_value_that_its_app_pins(stored):
              "the task has the older value, and its files")
 
 
+def authors_and_evidence_stay_and_a_waiting_alert_is_sent(stored):
+    with host(stored / "one") as h, Webhook(port=RECEIVER_PORT) as hook:
+        h.copy("master")
+        (h.dir / "key").write_text(SECRETS_KEY)
+        h.master("master", 0, f"--secrets_key={h.dir}/key")
+        h.wait_up()
+        wrong = list(differences(json.loads((h.stored / "watched.json").read_text()), watched(MASTER_PORTS[0][1])))
+        check(not wrong, "the master reports all data of watched.json unchanged", *wrong)
+        alert = wait(hook.alerts, "the receiver gets the alert")[0]
+        check(hook.calls[0] == "/sealed" and "/watched by ann has failed" in alert["text"], "the URL and the alert are as before", hook.calls, alert)
+
+
 def jobs_keep_their_runs_and_a_retry_borrows_the_volume_again(stored):
     api = MASTER_PORTS[0][1]
     with host(stored / "one") as h:
@@ -277,7 +290,9 @@ def tests():
         of_containers = (an_agent_knows_its_terminals_and_nested_containers,) if (stored / "one/containers.json").exists() else ()
         of_secrets = (a_task_gets_the_stored_value_that_its_app_pins,) if (stored / "one/secrets.json").exists() else ()
         of_jobs = (jobs_keep_their_runs_and_a_retry_borrows_the_volume_again,) if (stored / "one/jobs.json").exists() else ()
-        for test in (a_single_master_reads_and_changes_the_old_log, an_agent_keeps_its_id_and_replaces_the_old_tasks, *of_containers, *of_secrets, *of_jobs, *of_registries):
+        of_alerts = (authors_and_evidence_stay_and_a_waiting_alert_is_sent,) if (stored / "one/watched.json").exists() else ()
+        for test in (a_single_master_reads_and_changes_the_old_log, an_agent_keeps_its_id_and_replaces_the_old_tasks, *of_containers, *of_secrets, *of_jobs, *of_alerts,
+                     *of_registries):
             def run(test=test, stored=stored):
                 test(stored)
             run.__name__ = f"{test.__name__}_of_{stored.name}"
