@@ -2,7 +2,9 @@
  *
  * The core's views are read twice. The first pass counts, and collects one sentence for
  * each problem. The second pass writes the masters and the registries. A survey of
- * findings makes only the first pass. */
+ * findings makes only the first pass. It repeats every few seconds, so it takes a step
+ * for each app. Its facts may then be some turns apart, which the wait of an alert
+ * covers. */
 #include "master/status.h"
 
 #include <ctype.h>
@@ -41,10 +43,13 @@ struct status_survey {
     struct mst_survey survey;
     double unusable_files, masters_without_key; /* two metrics */
     struct mst_exempt *exempt;
+    int read_status; /* negative: the apps could not be read */
     /* Only for a survey of findings: */
     struct mst_findings findings;
+    struct mu_strings app_ids;
+    size_t next_app;
     const struct mu_map_entry *next;
-    int read_status, status;
+    int status;
     mu_finding_cb cb;
     void (*done)(void *arg, int status);
     void *arg;
@@ -54,6 +59,7 @@ struct summary {
     struct plug_viewer viewer;
     struct mu_jw w; /* writes the problems, unless there are `findings` */
     struct mst_findings *findings;
+    struct mu_strings *postponed; /* gets the ids of the apps; NULL: judge them at once */
     struct mst_cluster *cluster;
     uint32_t apps, wanted, running, deployments, tasks;
     struct trouble by_status[MST_SUSPENDED + 1];
@@ -166,6 +172,11 @@ static void on_app(void *arg, const void *row)
 {
     struct summary *s = arg;
     const struct mu_app_row *r = row;
+    s->has_backups = s->has_backups || r->app->backup_json != NULL;
+    if (s->postponed != NULL) {
+        mu_strings_add(s->postponed, r->app->id);
+        return;
+    }
     struct mst_app_facts facts;
     struct mu_buf why;
     mu_buf_init(&why, 16384);
@@ -186,7 +197,6 @@ static void on_app(void *arg, const void *row)
     }
     mu_buf_release(&why);
     s->apps++;
-    s->has_backups = s->has_backups || r->app->backup_json != NULL;
     s->wanted += r->app->holds_only || status == MST_FINISHED ? 0 : r->app->instances;
     s->running += r->running;
 }
@@ -494,9 +504,9 @@ static int read_summary(struct summary *s, const struct status_survey *metrics)
     node_problems(s);
     /* While the app scheduler loads, there are no apps to report. on_scheduler() has
      * already reported the loading as a problem. */
-    int rc = mst_cluster_complete(s->cluster);
-    if (rc == 0) {
-        (void)plug_view(v, MU_Q_APPS, NULL, on_app, s);
+    int rc = metrics->read_status;
+    rc = rc < 0 ? rc : plug_view(v, MU_Q_APPS, NULL, on_app, s);
+    if (rc >= 0) {
         (void)plug_view(v, MU_Q_PODS, NULL, on_app, s);
         if (s->has_backups &&
             (store == NULL ||
@@ -518,7 +528,8 @@ static int read_summary(struct summary *s, const struct status_survey *metrics)
     mst_exempt_put_problem(metrics->exempt, &text);
     problem(s, ABOUT("run_tasks"), mu_buf_str(&text));
     mu_buf_release(&text);
-    return rc == MU_E_UNSUPPORTED ? 0 : rc; /* this master has no app scheduler */
+    /* MU_E_UNSUPPORTED: this master has no app scheduler. */
+    return rc > 0 || rc == MU_E_UNSUPPORTED ? 0 : rc;
 }
 
 static enum mst_progress pass_finding(struct mst_survey *survey)
@@ -534,15 +545,32 @@ static enum mst_progress pass_finding(struct mst_survey *survey)
     return MST_GOES_ON;
 }
 
+static enum mst_progress judge_next_app(struct mst_survey *survey)
+{
+    struct status_survey *s = (struct status_survey *)survey;
+    if (s->next_app == s->app_ids.count) {
+        s->next = s->findings.by_key.first;
+        survey->answer = pass_finding;
+        return MST_GOES_ON;
+    }
+    const struct plug_viewer *v = &survey->cluster.viewer;
+    struct summary one = {.cluster = &survey->cluster, .findings = &s->findings};
+    const char *id = s->app_ids.v[s->next_app++];
+    int rc = plug_view(v, MU_Q_APPS, id, on_app, &one);
+    rc = rc != 0 ? rc : plug_view(v, MU_Q_PODS, id, on_app, &one);
+    s->read_status = rc < 0 ? rc : s->read_status;
+    return MST_GOES_ON;
+}
+
 static enum mst_progress collect_findings(struct mst_survey *survey)
 {
     struct status_survey *s = (struct status_survey *)survey;
     struct summary all = {.viewer = survey->cluster.viewer,
                           .cluster = &survey->cluster,
-                          .findings = &s->findings};
+                          .findings = &s->findings,
+                          .postponed = &s->app_ids};
     s->read_status = read_summary(&all, s);
-    s->next = s->findings.by_key.first;
-    survey->answer = pass_finding;
+    survey->answer = judge_next_app;
     return MST_GOES_ON;
 }
 
@@ -599,11 +627,20 @@ static enum mst_progress answer(struct mst_survey *survey)
     return MST_ANSWERED;
 }
 
+static enum mst_progress read_queue(struct mst_survey *survey)
+{
+    ((struct status_survey *)survey)->read_status =
+        mst_cluster_complete(&survey->cluster);
+    survey->answer = collect_findings;
+    /* A client gets the queue and the apps of one moment. */
+    return survey->x != NULL ? answer(survey) : MST_GOES_ON;
+}
+
 /* Each job has metrics, so reading them is a step of its own. */
 static enum mst_progress read_metrics(struct mst_survey *survey)
 {
     survey->m->host->metrics_each(survey->m->host, on_metric, survey);
-    survey->answer = survey->x != NULL ? answer : collect_findings;
+    survey->answer = read_queue;
     return MST_GOES_ON;
 }
 
@@ -612,6 +649,7 @@ static void release_status(struct mst_survey *survey)
     struct status_survey *s = (struct status_survey *)survey;
     mst_exempt_destroy(s->exempt);
     mst_findings_release(&s->findings);
+    mu_strings_release(&s->app_ids);
     if (s->done != NULL) {
         s->done(s->arg, s->status);
     }
