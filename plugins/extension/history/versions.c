@@ -87,17 +87,22 @@ record_change(struct hst *h, const struct version *v, const struct version *old)
                    v->number > 1 ? "changed" : "created");
         return;
     }
-    json_auto_t *before = mrt_comparable_create(old->app);
-    json_auto_t *after = mrt_comparable_create(a);
+    bool is_rollback =
+        old->rollback_id != NULL && plug_same_text(old->rollback_id, v->made_by);
+    bool is_scaled =
+        a->instances != old->app->instances && a->last_config_ms != a->version_ms;
+    /* A comparison as JSON is slow, and one request can scale thousands of apps. */
+    bool needs_names = is_rollback || !is_scaled || !mu_app_same_config(a, old->app);
+    json_auto_t *before = needs_names ? mrt_comparable_create(old->app) : NULL;
+    json_auto_t *after = needs_names ? mrt_comparable_create(a) : NULL;
     bool is_compared = before != NULL && after != NULL;
     if (is_compared) {
         mrt_differences_each(before, after, on_difference, &m);
     }
-    if (old->rollback_id != NULL && plug_same_text(old->rollback_id, v->made_by)) {
+    if (is_rollback) {
         hst_record(&h->worker, &e, "%s was rolled back%s%s.", a->id,
                    old->is_automatic ? " automatically" : "", m.text);
-    } else if (a->instances != old->app->instances &&
-               a->last_config_ms != a->version_ms && m.count <= 1) {
+    } else if (is_scaled && m.count <= 1) {
         hst_record(&h->worker, &e, "%s was scaled from %u to %u.", a->id,
                    old->app->instances, a->instances);
     } else {
