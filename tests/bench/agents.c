@@ -248,7 +248,6 @@ static void send_usage(void *arg)
     struct mu_msg m;
     mu_msg_init(&m, MU_MSG_USAGE);
     m.agent_id = a->info.id;
-    mu_msg_add_usage(&m, NULL, NULL, &sample);
     for (size_t i = 0; i < a->tasks.count; i++) {
         const struct mu_task_status *s = &a->tasks.v[i].status;
         mu_msg_add_usage(&m, s->task_id.s, s->framework_id.s, &sample);

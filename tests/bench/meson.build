@@ -15,6 +15,7 @@ bench_feeds = executable('feeds', 'feeds.c', include_directories: test_inc, c_ar
 bench_needs = [bench_agents, bench_feeds, muster, muster_container, bench_allocator, bench_checks, bench_journal, bench_launch, bench_machines]
 bench_needs += executable('bench_history', 'bench_history.c', include_directories: test_inc,
     link_with: [plugin_parts['extension_history'], mu_base], dependencies: plugin_list['extension_history']['deps'])
+bench_needs += get_variable('test_judge_rule', []) # it needs cmocka
 # The programs of `scripts/bench log`, for Muster, etcd and ZooKeeper. ZooKeeper is measured through its own client library, if installed.
 # That library has no pkg-config file. THREADED chooses the declarations of its multi-threaded form.
 dep_zookeeper = declare_dependency(compile_args: '-DTHREADED', dependencies: lib_zookeeper)

@@ -5,6 +5,7 @@
 
 A client asks for one app again and again, and the benchmark records its longest wait."""
 import collections
+import contextlib
 import http.client
 import os
 import pathlib
@@ -28,6 +29,7 @@ APPS = 1000
 # The time until all tasks run, the master's processor time in that period, the master's peak memory, the longest wait of the client,
 # and the processor time of the longest turn of the master's loop since its start. That is None for a master without this metric.
 Story = collections.namedtuple("Story", "seconds processor_seconds memory_mb longest_wait_seconds longest_turn_seconds")
+Master = collections.namedtuple("Master", "pid port api are_registered")
 
 
 class Client:
@@ -128,26 +130,33 @@ def widen_ports():
         pathlib.Path("/proc/sys/net/ipv4/ip_local_port_range").write_text("10000 65535")
 
 
-def story(agents=10000, tasks=1000000, limit=1800):
-    """Start a master and its agents, and 1,000 apps with `tasks` tasks in total. Fails after `limit` seconds."""
+@contextlib.contextmanager
+def simulated(agents, flags=(), agents_flag="--forget"):
+    """Start a master and its simulated agents, and yield a Master."""
     widen_ports()
     port, marathon_port = cluster.free_ports(2)
     program = os.path.join(os.environ["MUSTER_BENCH_BUILD"], "tests/bench/agents")
     with tempfile.TemporaryDirectory(prefix="muster-it-") as work:
-        master = cluster.Process(["master", "--ip=127.0.0.1", f"--port={port}", f"--marathon_port={marathon_port}", "--registry=in_memory"],
+        master = cluster.Process(["master", "--ip=127.0.0.1", f"--port={port}", f"--marathon_port={marathon_port}", "--registry=in_memory", *flags],
                                  pathlib.Path(work, "log")).start()
         said = pathlib.Path(work, "agents")
-        simulated = None
+        crowd = None
         try:
             cluster.wait(lambda: running(marathon_port) == 0, "the master answers", 60)
             with said.open("w") as out:
-                simulated = subprocess.Popen([program, f"--count={agents}", f"--master=127.0.0.1:{port}", "--forget"], stdout=out)
-            return run(master.popen.pid, port, marathon_port, tasks, lambda: said.read_text().startswith("all"), limit)
+                crowd = subprocess.Popen([program, f"--count={agents}", f"--master=127.0.0.1:{port}", agents_flag], stdout=out)
+            yield Master(master.popen.pid, port, marathon_port, lambda: said.read_text().startswith("all"))
         finally:
-            if simulated is not None:
-                simulated.kill()  # the agents store nothing, and a clean stop would disconnect them one by one
-                simulated.wait()
+            if crowd is not None:
+                crowd.kill()  # the agents store nothing, and a clean stop would disconnect them one by one
+                crowd.wait()
             master.kill()
+
+
+def story(agents=10000, tasks=1000000, limit=1800):
+    """Start a master and its agents, and 1,000 apps with `tasks` tasks in total. Fails after `limit` seconds."""
+    with simulated(agents) as master:
+        return run(master.pid, master.port, master.api, tasks, master.are_registered, limit)
 
 
 def main():

@@ -8,9 +8,6 @@ import ssl
 import subprocess
 import threading
 
-from aiosmtpd.controller import Controller
-from aiosmtpd.smtp import AuthResult
-
 from cluster import free_ports
 
 QUICK = ["--alerts_interval=200ms", "--alerts_pending=1secs", "--alerts_resolve=1secs", "--alerts_batch=200ms", "--alerts_retry=50ms", "--alerts_heartbeat=1secs",
@@ -99,6 +96,7 @@ class Mail(Receiver):
     """`tls` is "starttls", "smtps" or None. With STARTTLS it demands the login, and otherwise it only offers one."""
 
     def __init__(self, folder, tls="starttls"):
+        from aiosmtpd.controller import Controller  # the benchmarks use Webhook with any Python
         self.mails, self.recipients, self.logins, self.port = [], set(), [], free_ports(1)[0]
         self.settings = {"kind": "mail", "url": f"{'smtps' if tls == 'smtps' else 'smtp'}://127.0.0.1:{self.port}", "from": "muster@example.com", "to": "ops@example.com"}
         rules = {"auth_require_tls": False}
@@ -109,6 +107,7 @@ class Mail(Receiver):
         self.server = Controller(self, "127.0.0.1", self.port, server_hostname="mail", ready_timeout=60, authenticator=self.log_in, **rules)
 
     def log_in(self, server, session, envelope, mechanism, data):
+        from aiosmtpd.smtp import AuthResult
         self.logins.append(data.login)
         return AuthResult(success=(data.login, data.password) == (b"muster", SECRET.encode()), handled=False)
 
