@@ -3,16 +3,26 @@
 
 #include <muster/time.h>
 
+#include "common/json_members.h"
+
 enum { FORMAT = 1 };
 #define ITEM "{s:i,s:s,s:s,s:s,s:s,s:s,s:I,s:I,s:I,s:I,s:I}"
 
-static json_t *encode_item(const struct al_item *a)
+static void encode_item(struct mu_jw *w, const struct al_item *a)
 {
-    return json_pack(ITEM, "state", (int)a->state, "key", a->key, "text", a->text,
-                     "command", a->command, "app", a->app, "cause", a->cause, "since",
-                     (json_int_t)a->since_wall_ms, "until", (json_int_t)a->until_wall_ms,
-                     "to", (json_int_t)a->receivers, "explained",
-                     (json_int_t)a->explained, "bad", (json_int_t)a->bad_ms);
+    mu_jw_object_begin(w);
+    mu_jw_kv_int(w, "state", a->state);
+    mu_jw_kv_string(w, "key", a->key);
+    mu_jw_kv_string(w, "text", a->text);
+    mu_jw_kv_string(w, "command", a->command);
+    mu_jw_kv_string(w, "app", a->app);
+    mu_jw_kv_string(w, "cause", a->cause);
+    mu_jw_kv_int(w, "since", a->since_wall_ms);
+    mu_jw_kv_int(w, "until", a->until_wall_ms);
+    mu_jw_kv_int(w, "to", a->receivers);
+    mu_jw_kv_int(w, "explained", a->explained);
+    mu_jw_kv_int(w, "bad", (int64_t)a->bad_ms);
+    mu_jw_object_end(w);
 }
 
 static bool
@@ -40,6 +50,45 @@ decode_items(struct al_book *b, const json_t *rows, bool is_news, uint32_t known
     return true;
 }
 
+/* A tree of jansson for a full book would make a long turn of the loop. */
+static char *encode_state(const struct al_book *b)
+{
+    MU_AUTO_BUF(out, (size_t)AL_BYTES_MAX * 100); /* far more than the book can hold */
+    struct mu_jw w;
+    mu_jw_init(&w, &out);
+    mu_jw_object_begin(&w);
+    mu_jw_kv_int(&w, "format", FORMAT);
+    mu_jw_kv_int(&w, "floor", b->floor_wall_ms);
+    plug_kv_array(&w, "slots");
+    for (unsigned slot = 0; slot < AL_RECEIVERS_MAX; slot++) {
+        mu_jw_object_begin(&w);
+        mu_jw_kv_int(&w, "id", b->receivers[slot].id);
+        mu_jw_kv_int(&w, "dropped", b->receivers[slot].dropped);
+        mu_jw_object_end(&w);
+    }
+    mu_jw_array_end(&w);
+    plug_kv_array(&w, "alerts");
+    mu_map_foreach (e, &b->alerts) {
+        encode_item(&w, e->value);
+    }
+    mu_jw_array_end(&w);
+    plug_kv_array(&w, "news");
+    for (size_t i = 0; i < b->news.count; i++) {
+        encode_item(&w, b->news.v[i]);
+    }
+    mu_jw_array_end(&w);
+    plug_kv_array(&w, "told");
+    for (size_t i = 0; i < b->told.count; i++) {
+        mu_jw_object_begin(&w);
+        mu_jw_kv_int(&w, "hash", b->told.v[i].hash);
+        mu_jw_kv_int(&w, "at", b->told.v[i].wall_ms);
+        mu_jw_object_end(&w);
+    }
+    mu_jw_array_end(&w);
+    mu_jw_object_end(&w);
+    return mu_buf_take(&out);
+}
+
 static void append(json_t *object, const char *key, json_t *row)
 {
     (void)json_array_append_new(json_object_get(object, key), row);
@@ -49,35 +98,19 @@ void al_book_encode(const struct al_book *b, char **out_settings, char **out_sta
 {
     json_auto_t *settings =
         json_pack("{s:i,s:[],s:[]}", "format", FORMAT, "slots", "mutes");
-    json_auto_t *state =
-        json_pack("{s:i,s:I,s:[],s:[],s:[],s:[]}", "format", FORMAT, "floor",
-                  (json_int_t)b->floor_wall_ms, "slots", "alerts", "news", "told");
     for (unsigned slot = 0; slot < AL_RECEIVERS_MAX; slot++) {
         const struct al_receiver *r = &b->receivers[slot];
         append(settings, "slots",
                json_pack("{s:I,s:s*,s:s*,s:s*,s:s*}", "id", (json_int_t)r->id, "name",
                          r->name, "kind", r->kind, "apps", r->apps, "sealed", r->sealed));
-        append(state, "slots",
-               json_pack("{s:I,s:I}", "id", (json_int_t)r->id, "dropped",
-                         (json_int_t)r->dropped));
     }
     for (size_t i = 0; i < b->mutes.count; i++) {
         const struct al_mark *m = &b->mutes.v[i];
         append(settings, "mutes",
                json_pack("{s:s,s:I}", "app", m->app, "until", (json_int_t)m->wall_ms));
     }
-    mu_map_foreach (e, &b->alerts) {
-        append(state, "alerts", encode_item(e->value));
-    }
-    for (size_t i = 0; i < b->news.count; i++) {
-        append(state, "news", encode_item(b->news.v[i]));
-    }
-    for (size_t i = 0; i < b->told.count; i++) {
-        json_int_t hash = b->told.v[i].hash, at = b->told.v[i].wall_ms;
-        append(state, "told", json_pack("{s:I,s:I}", "hash", hash, "at", at));
-    }
     *out_settings = json_dumps(settings, JSON_COMPACT);
-    *out_state = json_dumps(state, JSON_COMPACT);
+    *out_state = encode_state(b);
 }
 
 bool al_book_decode(struct al_book *b, const char *settings, const char *state)
