@@ -36,7 +36,7 @@ static int ask_history(struct cli_session *s, const char *path, json_t **out)
 /* The time that lies `duration` back, or 0 for NULL. */
 static long long time_before(const char *duration)
 {
-    uint64_t ms, now_ms = (uint64_t)rt_clock_wall_ms();
+    uint64_t ms = 0, now_ms = (uint64_t)rt_clock_wall_ms();
     bool has_start =
         duration != NULL && mu_duration_parse(duration, &ms, NULL) == 0 && ms < now_ms;
     return has_start ? (long long)(now_ms - ms) : 0;
@@ -150,6 +150,11 @@ static int show_stats(struct cli_session *s, const char *kind, const char *name)
 {
     const char *since =
         cli_has(&s->args, CLI_STATS_SINCE) ? cli_value(&s->args, CLI_STATS_SINCE) : "1h";
+    uint64_t ms;
+    if (mu_duration_parse(since, &ms, NULL) < 0 || ms > UINT64_C(30) * 86400000) {
+        cli_error(s, "--since=%s is too long: the graphs reach back 30d.", since);
+        return CLI_USAGE;
+    }
     mu_auto_free char *encoded = cli_encode(name);
     mu_auto_free char *path = mu_xasprintf("/muster/stats?%s=%s&since_ms=%lld", kind,
                                            encoded, time_before(since));
