@@ -71,6 +71,7 @@ def certificates_come_and_go():
         check([f.stat().st_mode & 0o777 for f in (keys, keys / "a.test")] == [0o700, 0o600], "only root reads the keys")
 
         sites = site("a.test", "4"), site("b.test", "5"), site("*.w.test", "2"), ALL
+        p.apply()
         p.stop()
         p.start(*web, *sites)
         reports(p, "b.test", "5")
