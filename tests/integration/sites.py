@@ -1,4 +1,5 @@
 """What the gateway does for sites, with a real HAProxy under the driver of proxy.py. A client chooses its address on the loopback."""
+import contextlib
 import http.client
 import json
 import os
@@ -151,11 +152,12 @@ def a_site_gets_what_expose_asks_for():
 
 
 def the_log_is_json_and_has_a_limit(p, log):
-    def entries():
-        return [json.loads(line) for line in log.read_text().split("\n")[:-1]] if log.exists() else []
-    visit(STRANGER, "a.test", "/", "Bad header")
-    visit(BALANCER, "a.test", '/"a\\?secret', "X-Forwarded-For: 192.0.2.1", 'User-Agent: "\\\t' + "\xff" * 900, method="POST")
-    e = wait(lambda: [e for e in entries() if e["path"] == '/"a\\'], "the request is logged without its query")[0]
+    def logged():  # HAProxy may drop a line
+        visit(STRANGER, "a.test", "/", "Bad header")
+        visit(BALANCER, "a.test", '/"a\\?secret', "X-Forwarded-For: 192.0.2.1", 'User-Agent: "\\\t' + "\xff" * 900, method="POST")
+        with contextlib.suppress(FileNotFoundError):
+            return [e for e in map(json.loads, log.read_text().split("\n")[:-1]) if e["path"] == '/"a\\']
+    e = wait(logged, "the request is logged without its query", every=0.3)[0]
     check((e["client"], e["peer"], e["method"], e["host"], e["status"], e["agent"][:4]) == ("192.0.2.1", BALANCER, "POST", "a.test", 200, '"\\\t\xff'), "with its facts", e)
     p.stop()
     for _ in range(80):
@@ -163,7 +165,8 @@ def the_log_is_json_and_has_a_limit(p, log):
     p.start()
     older = log.with_suffix(".1")
     wait(older.exists, "the next agent writes what has waited")
-    check(all(json.loads(line) for line in older.read_text().splitlines()) and older.stat().st_size <= 32768, "each half keeps its limit")
+    lines = older.read_bytes()
+    check(all(map(json.loads, lines.splitlines())) and len(lines) <= 32768, "each half keeps its limit")
 
 
 def trusted_proxies_name_the_client_and_the_scheme():
@@ -197,8 +200,11 @@ def the_proxy_protocol_comes_in_and_goes_on():
         mail.settimeout(60)
         with socket.create_connection(TCP_PORT, 60, (BALANCER, 0)) as s:
             s.sendall(header("192.0.2.1").encode())
-            got = mail.accept()[0].recv(28, socket.MSG_WAITALL)
-        check(got[:13] == b"\r\n\r\n\0\r\nQUIT\n\x21" and got[16:20] == socket.inet_aton("192.0.2.1"), "the instance learns the client", got)
+
+            def names_client():  # a health check may come first
+                with mail.accept()[0] as c, contextlib.suppress(ConnectionError):
+                    return c.recv(20) == b"\r\n\r\n\0\r\nQUIT\n\x21\x11\0\x0c" + socket.inet_aton("192.0.2.1")
+            wait(names_client, "the instance learns the client")
 
 
 if __name__ == "__main__":

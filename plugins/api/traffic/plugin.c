@@ -54,7 +54,7 @@ static const struct mu_flag traffic_flags[] = {
      "Each connection from --gateway_trusted_proxies begins with the PROXY protocol."},
     {"gateway_header_limit", MU_FLAG_BYTES, MU_FLAG_GLOBAL_NAME, "64KB", "SIZE",
      "The gateway passes requests and answers with this many bytes of headers, from 8KB "
-     "to 256KB. A busy connection takes twice as much memory."},
+     "to 256KB. A busy connection takes up to five times as much memory."},
     {"gateway_access_log", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "FILE",
      "Write a line of JSON for each request of the gateway to this file."},
     {"gateway_access_log_limit", MU_FLAG_BYTES, MU_FLAG_GLOBAL_NAME, "100MB", "SIZE",

@@ -8,6 +8,7 @@
 #include "common/files.h"
 #include "common/hops.h"
 #include "common/texts.h"
+#include "own_answers.h"
 
 #define CA_COPY "masters-ca.pem"
 enum { CA_BYTES_MAX = 1024 * 1024 };
@@ -70,6 +71,8 @@ void hap_console_write_backend(const struct hap_console *c, struct mu_buf *out_c
         "    http-request del-header via\n"
         "    http-request del-header " PLUG_PASSED_BY "\n"
         "    http-request set-header X-Forwarded-For %[src]\n"
+        "    http-request set-header X-Forwarded-For %[var(txn.client)]"
+        " if { var(txn.client),ipmask(32,128) -m found }\n"
         /* Wrong passwords of visitors must not lock this host's agent out. */
         "    http-request set-header X-Muster-Visitor 1\n"
         /* A master that has ceased to lead names its successor. */
@@ -77,9 +80,11 @@ void hap_console_write_backend(const struct hap_console *c, struct mu_buf *out_c
         "status 300:399 }\n"
         "    http-response del-header x-marathon-leader\n"
         "    http-response del-header via\n"
+        "    http-response set-var(txn.took) int(0)\n"
         /* The address may be old, and its master may have returned without a sign-in. */
         "    option httpchk GET /v2/leader\n"
         "    http-check expect status 401\n");
+    hap_write_failure_counts(out_config);
     if (hap_console_is_open(c)) {
         /* No `crt`: visitors do not get this host's certificate. */
         (void)mu_buf_printf(out_config,

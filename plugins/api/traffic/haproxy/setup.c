@@ -35,8 +35,8 @@ static void choose_limits(struct hap_frame *f)
     int count =
         sched_getaffinity(0, sizeof(cpus), &cpus) == 0 ? CPU_COUNT(&cpus) : THREADS_MAX;
     f->buffer_bytes = f->edge.header_bytes + BUFFER_SPARE_BYTES;
-    /* A client that reads slowly fills two buffers, and an idle one has none. */
-    uint64_t affordable = uv_get_total_memory() / 2 / f->buffer_bytes;
+    /* A client that reads slowly fills four buffers, and an idle one has none. */
+    uint64_t affordable = uv_get_total_memory() / 4 / f->buffer_bytes;
     pairs = f->is_gateway && affordable > 0 && affordable < pairs ? affordable : pairs;
     f->connections_max = pairs < CONNECTIONS_MAX ? (uint32_t)pairs : CONNECTIONS_MAX;
     f->threads = (uint32_t)(count < THREADS_MAX ? count : THREADS_MAX);
