@@ -44,6 +44,11 @@ static const char *const good_lines[] = {
     "'ports':[{'id':'http','http':true,'sticky':true,'doors':[{'kind':'inner','port':80},"
     "{'kind':'public','port':8000,'groups':['a','*']},"
     "{'kind':'route','host':'*.example.org','path':'/api','https':true}]}]}\n",
+    "{'type':'service','id':'/a','ports':[{'id':'0','http':true,'http2':true,"
+    "'doors':[{'kind':'site','site':'route','host':'a','path':'/b','prefers_https':true,"
+    "'strip':true,'redirect_to':'c','timeout':9,'allowed':['::1']}]},"
+    "{'id':'closed/','dead_end':true,'http':true,"
+    "'doors':[{'kind':'route','host':'a','path':'/b'}]}]}\n",
     "{'type':'instance','id':'f/t','state':'leaving','agent':'S1','agent_ip':'10.0.0.1',"
     "'service':'/shop/db','task':'t','task_name':'a\\nb','discovery_name':'d',"
     "'framework_name':'m','container_ip':'fd00::2','endpoints':[{'service':'/shop/db',"
