@@ -57,7 +57,8 @@ def guarded(web):
 def own_answers_are_counted(p):
     p.apply(service("/slow", route("slow.test", timeout=1), route("crash.test")), instance("/slow", Server()), service("/empty", route("empty.test")))
     rows = {"no_route": (404, "other.test", "/"), "not_allowed": (403, "staff.test", "/"), "redirect": (301, "www.a.test", "/"), "unclear_address": (400, "a.test", "/../x"),
-            "bad_request": (400, "a.test", "/", "Bad header"), "no_instance": (503, "empty.test", "/"), "slow_answer": (504, "slow.test", "/slow"), "bad_answer": (502, "crash.test", "/crash")}
+            "bad_request": (400, "a.test", "/", "Bad header"), "no_instance": (503, "empty.test", "/"), "slow_answer": (504, "slow.test", "/slow"),
+            "bad_answer": (502, "crash.test", "/crash")}
     check(ask(PLAIN, "a.test", "/say/0/" + b"HTTP/1.1 503 Own\r\n\r\n".hex()).status == 503, "the app's own 503 does not count")
     socket.create_connection(PLAIN).close()
     for reason, (status, *request) in rows.items():
