@@ -12,6 +12,8 @@ enum {
     FAILURES_MAX = 4,
     FAILURES_WINDOW = HOUR + 1,
     ORDERS_MAX = 250,
+    ORDERS_OF_FAILING_MAX = 150,
+    RENEWALS_RESERVE = 40,
     ORDERS_WINDOW = 3 * HOUR + 1,
     WEEK_MS = (7 * 24 * 60 + 15) * 60 * 1000,
     CHECKS_AT_ONCE = 6,
@@ -84,6 +86,19 @@ int64_t crt_left_ms(const json_t *certificate, int part)
     return until_ms - (until_ms - plug_number(certificate, "from")) / part;
 }
 
+/* A leader whose clock was far ahead must not hold a name back until that day. */
+static int64_t credible_ms(const struct crt_book *b, int64_t at_ms)
+{
+    return at_ms - b->now_ms > WEEK_MS ? 0 : at_ms;
+}
+
+const char *crt_version_for_gateways(const struct crt_book *b, const json_t *certificate)
+{
+    return plug_number(certificate, "until") > b->now_ms
+               ? plug_text(certificate, "version")
+               : NULL;
+}
+
 /* When the window has room for another attempt. Those with `except` do not count. */
 static int64_t room_ms(const struct crt_book *b,
                        const struct crt_name *n,
@@ -94,7 +109,7 @@ static int64_t room_ms(const struct crt_book *b,
     for (size_t i = n->attempts.count; i-- > 0;) {
         const struct crt_attempt *a = &n->attempts.v[i];
         if (a->authority == b->authority && a->outcome != except && --most == 0) {
-            return a->at_ms + window_ms;
+            return credible_ms(b, a->at_ms) + window_ms;
         }
     }
     return 0;
@@ -109,7 +124,8 @@ crt_next_ms(const struct crt_book *b, const struct crt_name *n, const char **out
     int64_t week_ms = room_ms(b, n, CRT_REFUSED, b->per_week, WEEK_MS);
     int64_t hour_ms =
         room_ms(b, n, CRT_ISSUED, FAILURES_MAX, FAILURES_WINDOW * b->retry_ms);
-    int64_t wish_ms = later_of(need_ms, later_of(n->due_ms, n->check_ms));
+    int64_t wish_ms = later_of(
+        need_ms, later_of(credible_ms(b, n->due_ms), credible_ms(b, n->check_ms)));
     int64_t limit_ms = later_of(week_ms, hour_ms);
     *out_limit =
         n->phase != CRT_IDLE || limit_ms <= later_of(wish_ms, b->now_ms) ? NULL
@@ -259,6 +275,15 @@ static void begin_check(struct crt_book *b,
     }
 }
 
+/* Names that fail leave orders for the others, and new names leave some for renewals. */
+static int orders_max(const struct crt_name *n)
+{
+    if (n->certificate != NULL && n->failures < FAILURES_MAX) {
+        return ORDERS_MAX + RENEWALS_RESERVE;
+    }
+    return n->failures > 0 || n->is_unsure ? ORDERS_OF_FAILING_MAX : ORDERS_MAX;
+}
+
 static void advance(struct crt_book *b,
                     struct crt_name *n,
                     struct crt_load *load,
@@ -271,9 +296,7 @@ static void advance(struct crt_book *b,
     }
     if (n->phase == CRT_CHECKED && !is_due) {
         n->phase = CRT_IDLE;
-    } else if (n->phase == CRT_CHECKED &&
-               load->orders >= ORDERS_MAX - (n->failures > 0 || n->is_unsure ? 100 : 0)) {
-        /* Names that fail must leave orders for the others. */
+    } else if (n->phase == CRT_CHECKED && load->orders >= orders_max(n)) {
         crt_checked(b, n, CRT_WRONG, "the cluster has made too many orders in 3 hours");
     } else if (n->phase == CRT_CHECKED && is_lane_free(load, n)) {
         MU_VEC_PUSH(&n->attempts,
@@ -315,9 +338,9 @@ void crt_step(struct crt_book *b, const struct crt_effects *effects)
         struct crt_name *n = e->value;
         load.checks += n->phase == CRT_CHECKING;
         for (size_t i = 0; i < n->attempts.count; i++) {
-            load.orders +=
-                n->attempts.v[i].authority == b->authority &&
-                b->now_ms - n->attempts.v[i].at_ms <= ORDERS_WINDOW * b->retry_ms;
+            load.orders += n->attempts.v[i].authority == b->authority &&
+                           b->now_ms - credible_ms(b, n->attempts.v[i].at_ms) <=
+                               ORDERS_WINDOW * b->retry_ms;
         }
         if (n->phase >= CRT_STORING) {
             MU_VEC_PUSH(&load.busy, n);

@@ -87,6 +87,9 @@ bool crt_is_blank(const struct crt_name *n);
 json_t *crt_served(const struct crt_book *b, const struct crt_name *n);
 /* The time at which 1/part of the lifetime is left. 0 for NULL. */
 int64_t crt_left_ms(const json_t *certificate, int part);
+/* NULL lets the gateways keep what they have. So the expired certificate of an old backup
+ * replaces no good one. */
+const char *crt_version_for_gateways(const struct crt_book *b, const json_t *certificate);
 /* When the next try begins. *out_limit names the limit that holds it back, or is NULL. */
 int64_t
 crt_next_ms(const struct crt_book *b, const struct crt_name *n, const char **out_limit);

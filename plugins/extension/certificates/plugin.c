@@ -36,7 +36,7 @@ static bool each_name(void *instance, plug_https_name_cb cb, void *arg)
         const json_t *certificate = json_object_get(entry, "certificate");
         cb(arg, &(struct plug_https_name){
                     name, json_string_value(json_object_get(entry, "thumbprint")),
-                    json_string_value(json_object_get(certificate, "version")),
+                    crt_version_for_gateways(&c->book, certificate),
                     json_is_true(json_object_get(entry, "console"))});
     }
     return c->published != NULL;

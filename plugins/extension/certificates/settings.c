@@ -71,6 +71,20 @@ static const struct {
     {"route53", "AWS_", "ACCESS_KEY_ID,SECRET_ACCESS_KEY,REGION,HOSTED_ZONE_ID,TTL"},
 };
 
+/* Remove the blanks and the quotes that a file for a shell has around a word. */
+static char *bare(char *text)
+{
+    text += strspn(text, " \t");
+    size_t len = strlen(text);
+    while (len > 0 && strchr(" \t\r", text[len - 1]) != NULL) {
+        len--;
+    }
+    bool is_quoted =
+        len >= 2 && strchr("\"'", text[0]) != NULL && text[len - 1] == text[0];
+    text[len - is_quoted] = '\0';
+    return text + is_quoted;
+}
+
 json_t *crt_variables_parse(const char *provider,
                             const char *lines,
                             const char *allowed,
@@ -96,12 +110,12 @@ json_t *crt_variables_parse(const char *provider,
     mu_auto_free char *copy = mu_xstrdup(lines);
     char *rest = copy;
     for (int number = 1; rest != NULL; number++) {
-        char *value = strsep(&rest, "\n");
-        value[strcspn(value, "\r")] = '\0';
+        char *value = bare(strsep(&rest, "\n"));
         if (value[0] == '\0' || value[0] == '#') {
             continue;
         }
-        const char *name = strsep(&value, "=");
+        value += strncmp(value, "export ", 7) == 0 ? 7 : 0;
+        const char *name = bare(strsep(&value, "="));
         if (value == NULL || !consists_of(name, CAPITALS) ||
             !(has_word(mu_buf_str(&known), name) || has_word(allowed, name))) {
             /* The line may be a bare password, so the text does not repeat it. */
@@ -111,7 +125,7 @@ json_t *crt_variables_parse(const char *provider,
                           number, mu_buf_str(&known), known.len > 0 ? " or " : "");
             return NULL;
         }
-        (void)json_object_set_new(variables, name, json_string(value));
+        (void)json_object_set_new(variables, name, json_string(bare(value)));
     }
     return json_incref(variables);
 }
@@ -165,6 +179,11 @@ void crt_settings_apply(const json_t *settings, json_t *wanted, struct crt_book 
         n->is_impossible = n->obstacle != NULL;
         if (needs && !n->is_impossible && n->name[0] == '*' && zone == NULL) {
             n->obstacle = "a wildcard needs a DNS provider: see 'muster help https dns'";
+        } else if (needs && !n->is_impossible && b->is_staging &&
+                   crt_is_from(n->certificate, "ordered") &&
+                   plug_number(n->certificate, "until") > b->now_ms) {
+            n->obstacle = "browsers would not trust the new certificate: run 'muster "
+                          "https enable' without --staging";
         } else if (needs && !n->is_impossible && crt_is_blank(n) &&
                    ++count > CRT_NAMES_MAX) {
             n->obstacle = "a cluster has certificates for at most 500 names";

@@ -331,6 +331,57 @@ static void settings_cannot_leave_the_folder_of_an_order(void **state)
     }
 }
 
+static void new_names_leave_orders_for_renewals(void **state)
+{
+    (void)state;
+    begin(1, NAMES);
+    crt_set(&w.book, name_at(0), certificate_from("ordered"));
+    pass(6 * DAY - HOUR);
+    assert_int_equal(w.orders, 250);
+    pass(2 * HOUR);
+    assert_int_equal(orders_within(0, DAY), 1);
+}
+
+static void a_clock_that_was_far_ahead_holds_up_no_order(void **state)
+{
+    (void)state;
+    begin(1, 1);
+    w.sites[0] = REFUSED;
+    w.skew_ms = 365 * DAY;
+    for (int i = 0; i < 4; i++) {
+        pass(HOUR);
+    }
+    elect();
+    pass(HOUR);
+    assert_int_equal(w.orders, 5);
+}
+
+static void no_worse_certificate_replaces_a_trusted_one(void **state)
+{
+    (void)state;
+    begin(1, 1);
+    pass(0);
+    (void)json_object_set_new(json_object_get(w.settings, "authority"), "directory",
+                              json_string(CRT_STAGING));
+    elect();
+    pass(8 * DAY);
+    assert_int_equal(w.orders, 1);
+    assert_non_null(crt_version_for_gateways(&w.book, name_at(0)->certificate));
+    w.book.now_ms += 2 * DAY;
+    assert_null(crt_version_for_gateways(&w.book, name_at(0)->certificate));
+}
+
+static void a_file_for_a_shell_gives_the_bare_value(void **state)
+{
+    (void)state;
+    static const char *const cases[] = {"DESEC_TOKEN=a'b \r\n \n", " DESEC_TOKEN = a'b",
+                                        "export DESEC_TOKEN=\"a'b\""};
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        json_auto_t *all = crt_variables_parse("desec", cases[i], "", NULL);
+        assert_string_equal(plug_text(all, "DESEC_TOKEN"), "a'b");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -343,6 +394,10 @@ int main(void)
         cmocka_unit_test(only_possible_names_are_ordered),
         cmocka_unit_test(only_known_or_allowed_variables_pass),
         cmocka_unit_test(settings_cannot_leave_the_folder_of_an_order),
+        cmocka_unit_test(new_names_leave_orders_for_renewals),
+        cmocka_unit_test(a_clock_that_was_far_ahead_holds_up_no_order),
+        cmocka_unit_test(no_worse_certificate_replaces_a_trusted_one),
+        cmocka_unit_test(a_file_for_a_shell_gives_the_bare_value),
     };
     return cmocka_run_group_tests(tests, NULL, end);
 }
