@@ -83,13 +83,22 @@ def a_zone_gives_a_wildcard(c, port):
     check(not Other.records, "the TXT record is removed")
 
 
-def an_own_certificate_wins(c, ca):
+def an_own_certificate_wins(c, ca, hook):
     subprocess.run(["openssl", "req", "-x509", "-key", ca.dir / "key.pem", "-subj", "/CN=own", "-addext", "subjectAltName=DNS:*.example.org", "-out", c.dir / "own"], check=True)
     key, chain = (ca.dir / "key.pem").read_text(), (c.dir / "own").read_text()
     for name, pem, text in ("a.example.org", chain, "its key"), ("a.example.org", ca.root.read_text() + key, "does not belong"), ("example.org", chain + key, "not for this name"):
         says(c, f"certificate set {name} -", text, pem, fails=True)
+    in_the_way = next(c.dir.glob("work/**/traffic/https")) / "nowhere.example.org"
+    in_the_way.mkdir()
     says(c, "certificate set *.example.org -", given=key + chain)
-    row(c, "nowhere.example.org", "source", "own")
+    version = row(c, "nowhere.example.org", "source", "own")["version"]
+    wait(lambda: "cannot write the certificate" in str(hook.texts()), "the fault of a gateway has an alert")
+    in_the_way.rmdir()
+    for name, pem in ("joined", key.strip() + chain), ("indented", (key + chain).replace("\n", "\n\n  ")), ("explained", "Modulus:\n" * 3000 + key + chain):
+        says(c, f"certificate set {name}.example.org -", given=pem)
+        row(c, f"{name}.example.org", "version", version)
+    weak = subprocess.run(["openssl", "x509", "-in", c.dir / "own", "-sha1", "-CA", ca.trust, "-CAkey", ca.dir / "key.pem"], check=True, capture_output=True, text=True)
+    says(c, "certificate set a.example.org -", "SHA-1", weak.stdout + key, fails=True)
     says(c, "certificate remove *.example.org")
     row(c, "nowhere.example.org", "state", "failing")
 
@@ -125,7 +134,7 @@ def names_get_a_certificate_or_a_reason():
         says(c, "https console admin.example.org", "sign in", fails=True)
         says(c, "https console good.example.org", "an app has it", fails=True)
         a_zone_gives_a_wildcard(c, port)
-        an_own_certificate_wins(c, ca)
+        an_own_certificate_wins(c, ca, hook)
         a_backup_has_everything(c, ca, https_port)
 
 

@@ -6,11 +6,13 @@
 #include "common/traffic/console.h"
 #include "views.h"
 
-enum { BODY_MAX = 16 * 1024, ZONES_MAX = 32, RUNS_MAX = 64 };
+enum { BODY_MAX = 16 * 1024, PEM_BODY_MAX = 64 * 1024, ZONES_MAX = 32, RUNS_MAX = 64 };
 
 static json_t *body_of(const struct mu_http_request *req)
 {
-    return req->body_len <= BODY_MAX
+    /* A file of `openssl x509 -text` has more comments than PEM. */
+    bool has_pem = strncmp(req->path, "/muster/certificates/", 21) == 0;
+    return req->body_len <= (has_pem ? PEM_BODY_MAX : BODY_MAX)
                ? json_loads(req->body_len > 0 ? req->body : "{}", 0, NULL)
                : NULL;
 }
@@ -281,7 +283,7 @@ on_own(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
         confirm(c, x, json_sprintf("Your certificate of %s is removed.", name));
     } else if (json_unpack(body, "{s:s!}", "pem", &pem) < 0) {
         plug_refuse(c->host, x, 400,
-                    "The body must be JSON of at most 16 KB, with the text 'pem'.");
+                    "The body must be JSON of at most 64 KB, with the text 'pem'.");
     } else {
         crt_run(c, "inspect", json_pack("{s:s,s:s}", "name", name, "pem", pem), x, NULL,
                 on_inspected);

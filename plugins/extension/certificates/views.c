@@ -94,6 +94,28 @@ json_t *crt_list(const struct certificates *c, const char *principal)
                      json_object_get(shown, "console"), "certificates", rows);
 }
 
+struct crt_gateway_search {
+    const struct mu_problem_reader *reader;
+    const char *name;
+    struct mu_map told; /* one fault of a gateway concerns all names */
+};
+
+/* The gateway's older copy would expire while the name counts as valid. */
+static void tell_of_gateway(void *arg, const struct plug_gateway *g)
+{
+    struct crt_gateway_search *s = arg;
+    if (g->why_not == NULL || mu_map_put(&s->told, g->hostname, s) != NULL) {
+        return;
+    }
+    mu_auto_free char *key = mu_xasprintf("certificates/gateway/%s", g->hostname);
+    mu_auto_free char *text =
+        mu_xasprintf("the gateway %s has a problem with the certificate of %s: %s",
+                     g->hostname, s->name, g->why_not);
+    const struct mu_finding f = {
+        .key = key, .text = text, .command = "muster certificate list"};
+    s->reader->tell(s->reader->arg, &f, NULL);
+}
+
 void crt_each_problem(void *instance, const struct mu_problem_reader *reader)
 {
     const struct certificates *c = instance;
@@ -101,8 +123,14 @@ void crt_each_problem(void *instance, const struct mu_problem_reader *reader)
         return;
     }
     bool sees_all = reader->is_survey || crt_is_administrator(c, reader->principal);
+    struct crt_gateway_search search = {.reader = reader};
     mu_map_foreach (e, &c->book.names) {
         json_auto_t *row = row_of(c, e->value, reader->principal, sees_all);
+        if (c->gateways != NULL && json_object_get(row, "version") != NULL &&
+            json_object_get(c->published, e->key) != NULL) {
+            search.name = e->key;
+            c->gateways->each(c->services, e->key, tell_of_gateway, &search);
+        }
         if (!json_is_true(json_object_get(row, "alarming"))) {
             continue;
         }
@@ -120,6 +148,7 @@ void crt_each_problem(void *instance, const struct mu_problem_reader *reader)
             .app_id = json_string_value(json_array_get(json_object_get(row, "apps"), 0))};
         reader->tell(reader->arg, &f, NULL);
     }
+    mu_map_release(&search.told);
     if (c->store_failure.code < 0) {
         mu_auto_free char *text =
             mu_xasprintf("certificates wait for the registry: %s", c->store_failure.text);

@@ -21,14 +21,38 @@ static json_t *text_of(BIO *bio)
     return json_stringn(data, (size_t)len);
 }
 
+/* OpenSSL skips a block in silence if it does not begin a line. But people indent blocks,
+ * and join files that lack their last newline. */
+static BIO *open_text(const char *pem)
+{
+    BIO *in = BIO_new(BIO_s_mem());
+    while (*(pem += strspn(pem, " \t\r\n")) != '\0') {
+        size_t len = strcspn(pem, "\r\n");
+        const char *next = memmem(pem + 1, len - 1, "-----BEGIN", 10);
+        len = next != NULL && pem[0] != '#' ? (size_t)(next - pem) : len;
+        (void)BIO_printf(in, "%.*s\n", (int)len, pem);
+        pem += len;
+    }
+    return in;
+}
+
+/* HAProxy refuses a chain with MD5 or SHA-1. The signature of a root does not count. */
+static bool is_weak(X509 *one)
+{
+    int bits = 0;
+    return (X509_get_extension_flags(one) & EXFLAG_SS) == 0 &&
+           X509_get_signature_info(one, NULL, NULL, &bits, NULL) == 1 && bits < 112;
+}
+
 /* Return the first certificate of the text. Copy all of them to `out`. */
-static X509 *read_chain(const char *pem, BIO *out)
+static X509 *read_chain(const char *pem, BIO *out, bool *out_is_weak)
 {
     char no_password[] = "";
-    BIO *in = BIO_new_mem_buf(pem, -1);
+    BIO *in = open_text(pem);
     X509 *first = NULL;
     for (X509 *one; (one = PEM_read_bio_X509(in, NULL, NULL, no_password)) != NULL;) {
         (void)PEM_write_bio_X509(out, one);
+        *out_is_weak |= is_weak(one);
         X509_free(first != NULL ? one : NULL);
         first = first != NULL ? first : one;
     }
@@ -57,7 +81,7 @@ static json_t *thumbprint_of(const unsigned char *point)
 
 static json_t *make_account(const json_t *input, BIO *out)
 {
-    X509 *trusted = read_chain(plug_text(input, "trust"), out);
+    X509 *trusted = read_chain(plug_text(input, "trust"), out, &(bool){false});
     json_t *answer = trusted == NULL && json_object_get(input, "trust") != NULL
                          ? CRT_FAILURE("'trust' must be certificates as PEM")
                          : crt_lego_lack(input);
@@ -85,8 +109,9 @@ static json_int_t wall_ms_of(const ASN1_TIME *when)
 static json_t *inspect(const char *name, const char *pem, BIO *out)
 {
     char no_password[] = "";
-    X509 *leaf = read_chain(pem, out);
-    BIO *in = BIO_new_mem_buf(pem, -1);
+    bool has_weak = false;
+    X509 *leaf = read_chain(pem, out, &has_weak);
+    BIO *in = open_text(pem);
     EVP_PKEY *key = PEM_read_bio_PrivateKey(in, NULL, NULL, no_password);
     const char *fault =
         leaf == NULL || key == NULL ? "the PEM text must have the certificate, its "
@@ -96,6 +121,7 @@ static json_t *inspect(const char *name, const char *pem, BIO *out)
         : X509_check_host(leaf, name, 0, 0, NULL) != 1
             ? "the certificate is not for this name"
         : EVP_PKEY_get_security_bits(key) < 112 ? "the key is too short"
+        : has_weak ? "a certificate is signed with SHA-1 or MD5"
         : PEM_write_bio_PrivateKey(out, key, NULL, NULL, 0, NULL, NULL) != 1 ||
                 BIO_pending(out) > PEM_MAX
             ? "chain and key have more than 15,000 bytes"
