@@ -72,12 +72,14 @@ def only_allowed_networks_get_in(p):
         for at in PLAIN, WEB_PORT:
             check(visit(source, "a.test", "/admin/x", f"X-Forwarded-For: {OFFICE}", at=at).status == status, "the network decides", source, at)
         check((visit(source, "", at=TCP_PORT) is None) == (status == 403), "also for TCP", source)
-    for path in "//admin", "/%61dmin", "/./admin", "/x/../admin", "/admin;x", "/admin%2fx", "/Admin", "/%41DMIN/x", "/admin%20", "/admin%09", "/admin?x", "http://a.test/admin":
+    for path in "//admin", "/%61dmin", "/./admin", "/x/../admin", "/admin;x", "/admin%2fx", "/Admin", "/%41DMIN/x", "/admin%20", "/admin%09", "/admin?x", "//x/admin", "/\\x/admin", "http://a.test/admin":
         check(visit(STRANGER, "a.test", path).status in (400, 403), "no spelling gets round", path)
     for host in "STAFF.test.:80", "staff.test, a.test", "a.test:@staff.test", "staff.test\r\nHost: a.test":
         check(visit(STRANGER, host).status in (400, 403), "no Host gets round", host)
     for path in "/", "/Admins", "/Docs/A%20b", "/a%20b":
         check(visit(STRANGER, "a.test", path).status == 200, "the rest is open", path)
+    for offers, status in (["h2c"], 200), (["echo, H2C", "echo"], 200), (["echo"], 101):
+        check(visit(STRANGER, "a.test", "/", "Connection: upgrade", *(f"Upgrade: {o}" for o in offers)).status == status, "no tunnel carries further requests", offers)
     many = [f"2001:db8::{k:x}:0/125" for k in range(31)]
     for last, status in ("::/0", 403), ("0.0.0.0/0", 503), (STRANGER, 503):
         p.apply(service("/empty", route("empty.test", allowed=[*many, last])))
@@ -174,7 +176,8 @@ def trusted_proxies_name_the_client_and_the_scheme():
     with tempfile.TemporaryDirectory() as folder, gateway(*guarded(Server()), flags=["EDGE_TRUSTED=127.0.1.0/24,198.51.100.1", f"EDGE_LOG={folder}/log"]) as p:
         for chain, status in (("192.0.2.200", 200), ("192.0.2.127", 403), ("192.0.2.200, 192.0.2.1", 403), ("192.0.2.1, 192.0.2.200, 198.51.100.1", 200), ("192.0.2.200, unknown", 403),
                               ("192.0.2.200\r\nX-Forwarded-For: 192.0.2.1", 403), ("192.0.2.200:555", 200), ("::ffff:192.0.2.200", 200), ("2001:db8:ffff::1", 200),
-                              ("2001:db8:7fff::1", 403), ("c000:2c8::", 403), ("listed", 403), ("", 403)):
+                              ("2001:db8:7fff::1", 403), ("c000:2c8::", 403), ("listed", 403), ("", 403), ('192.0.2.200", 192.0.2.1', 403), ('"a,"b", 192.0.2.200', 200),
+                              ('192.0.2.200, 127.0.1.1"' + "\xff," * 30000 + "192.0.2.1", 403)):
             for at in PLAIN, WEB_PORT:
                 check(visit(BALANCER, "staff.test", "/", f"X-Forwarded-For: {chain}", at=at).status == status, "the last untrusted address is the client", chain, at)
         told = "X-Forwarded-For: 192.0.2.200", "X-Forwarded-Proto: https", "X-Forwarded-Host: h", "X-Real-IP: x"

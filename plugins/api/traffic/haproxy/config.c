@@ -210,7 +210,8 @@ static void write_odd_path_rules(struct mu_buf *out)
 }
 
 /* Some servers ignore the case of a path, or blanks at its end, or find another name in
- * an odd Host. So an open route could lead to the pages behind a guarded one. */
+ * an odd Host or in "//name/path". So an open route could lead to the pages behind a
+ * guarded one. */
 static void write_strict_rules(struct mu_buf *out)
 {
     static const char folded[] = "var(txn.path),lower,field(1,!),field(1,\\ )";
@@ -221,8 +222,12 @@ static void write_strict_rules(struct mu_buf *out)
     hap_write_refusal(
         out, HAP_UNCLEAR,
         "{ var(txn.folded) -m found } !{ var(txn.to),strcmp(txn.folded) eq 0 }"
+        " || " HAP_IS_STRICT " { path_beg // '/\\' }"
         " || " HAP_IS_STRICT " { req.hdr_cnt(host) gt 1 }"
         " || " HAP_IS_STRICT " !{ req.fhdr(host) -m reg -i '^[a-z0-9._-]+(:[0-9]+)?$' }");
+    /* After such an upgrade, further requests would pass unseen. */
+    (void)mu_buf_puts(out, "    http-request del-header upgrade if " HAP_IS_STRICT
+                           " { req.fhdr(upgrade) -m sub -i h2 http tls }\n");
 }
 
 /* These rules come before all routes, so no app can take their requests. */

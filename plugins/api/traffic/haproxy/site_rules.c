@@ -48,6 +48,12 @@ static void write_origin(const struct hap_edge *e, const char *when, struct mu_b
     if (e->trusted == NULL) {
         return;
     }
+    /* HAProxy sees no comma behind an open quote, so a client could hide the entry that
+     * its proxy appends. No proxy writes a quote. */
+    (void)mu_buf_printf(out,
+                        "    http-request replace-header x-forwarded-for"
+                        " '^.*\"[^,]*(.*)' 'unknown\\1' if %s " IS_TRUSTED "\n",
+                        when);
     /* Each proxy appends its client. Anybody can have written the entries before that. */
     for (int hop = 1; hop <= PROXIES_MAX; hop++) {
         (void)mu_buf_printf(
