@@ -238,10 +238,11 @@ static int look_at_certificates(void *arg)
         }
         if (is_ours && !cli_is(row, "state", "unused")) {
             (void)json_array_append(l->rows, row);
-            waits = waits || (cli_is(row, "reason", "") &&
-                              (cli_is(row, "expires", "") ||
-                               serving_gateways(row, true) <
-                                   json_array_size(json_object_get(row, "gateways"))));
+            waits = waits || cli_is(row, "state", "ordering") ||
+                    (cli_is(row, "reason", "") &&
+                     (cli_is(row, "expires", "") ||
+                      serving_gateways(row, true) <
+                          json_array_size(json_object_get(row, "gateways"))));
         }
     }
     if (!waits || cli_has(&s->args, CLI_DETACH) ||

@@ -47,7 +47,7 @@ def says(c, words, text="", given="", fails=False):
 
 def row(c, name, member, text):
     def found():
-        rows = c.get("/muster/certificates")["certificates"] if c.ask("GET", "/muster/certificates")[0] == 200 else []
+        rows = c.get("/muster/certificates")["certificates"]
         return next((r for r in rows if r["name"] == name and text in str(r.get(member))), None)
     return wait(found, f"the {member} of {name} has '{text}'", 120, every=0.3)
 
@@ -57,11 +57,13 @@ def each_wrong_name_has_its_reason(c, ca, hook):
         if address:
             ca.point(name, address)
     expose = [{"port": 0, "host": name} for name, *_ in (*WRONG, ["good.example.org"])]
-    app = json.dumps({"id": "/web", "cmd": "sleep 600", "instances": 0, "portDefinitions": [{"port": 0}], "expose": expose})
-    check("certificate" not in says(c, "apply -f -", given=app), "without HTTPS, a release says nothing of it")
+    # The good name makes the account alone, because pebble refuses one of two equal accounts that come at the same moment.
+    first, app = (json.dumps({"id": "/web", "cmd": "sleep 600", "instances": 0, "portDefinitions": [{"port": 0}], "expose": part}) for part in (expose[-1:], expose))
+    check("certificate" not in says(c, "apply -f -", given=first), "without HTTPS, a release says nothing of it")
     says(c, "alert add hook " + " ".join(hook.options(c.dir)))
     says(c, " ".join(ca.enable), "enabled")
     row(c, "good.example.org", "gateways", "'serves': True")
+    says(c, "apply -f - --detach", given=app)
     row(c, "closed.example.org", "reason", "the CA cannot connect")
     for name, _, reason, orders in WRONG:
         row(c, name, "reason", reason)
