@@ -163,7 +163,7 @@ void crt_settings_apply(const json_t *settings, json_t *wanted, struct crt_book 
     }
     mu_map_foreach (e, &b->names) {
         struct crt_name *n = e->value;
-        const char *zone = n->name;
+        const char *zone = e->key;
         while (zone != NULL &&
                json_object_get(json_object_get(settings, "zones"), zone) == NULL) {
             zone = strchr(zone, '.') != NULL ? strchr(zone, '.') + 1 : NULL;

@@ -19,6 +19,38 @@ static json_t *time_json(int64_t wall_ms)
     return wall_ms != 0 ? json_string(text) : NULL;
 }
 
+static const char *
+state_of(int64_t until_ms, int64_t now_ms, bool fails, bool is_ordering, bool is_due)
+{
+    if (until_ms != 0 && until_ms <= now_ms) {
+        return "expired";
+    }
+    if (fails && !is_ordering) {
+        return "failing";
+    }
+    if (until_ms == 0) {
+        return is_ordering ? "ordering" : "checking";
+    }
+    return is_ordering || is_due ? "renewing" : "valid";
+}
+
+static json_t *visible_apps(const struct certificates *c,
+                            const struct crt_name *n,
+                            const char *principal,
+                            bool sees_all)
+{
+    const json_t *id;
+    json_t *apps = json_array();
+    size_t i;
+    json_array_foreach (json_object_get(c->wanted, n->name), i, id) {
+        if (sees_all || c->host->may(c->host, principal, MU_ACTION_VIEW_APPS,
+                                     json_string_value(id))) {
+            (void)json_array_append_new(apps, json_deep_copy(id));
+        }
+    }
+    return apps;
+}
+
 /* Return NULL if the name is hidden, or if there is nothing to say. */
 static json_t *row_of(const struct certificates *c,
                       const struct crt_name *n,
@@ -27,17 +59,10 @@ static json_t *row_of(const struct certificates *c,
 {
     const struct crt_book *b = &c->book;
     /* Show a certificate only when it is stored. */
-    const json_t *entry = json_object_get(c->published, n->name), *id;
+    const json_t *entry = json_object_get(c->published, n->name);
     const json_t *served =
         entry != NULL ? json_object_get(entry, "certificate") : n->certificate;
-    json_auto_t *apps = json_array();
-    size_t i;
-    json_array_foreach (json_object_get(c->wanted, n->name), i, id) {
-        if (sees_all || c->host->may(c->host, principal, MU_ACTION_VIEW_APPS,
-                                     json_string_value(id))) {
-            (void)json_array_append_new(apps, json_deep_copy(id));
-        }
-    }
+    json_auto_t *apps = visible_apps(c, n, principal, sees_all);
     bool is_used = n->may_order || n->obstacle != NULL || entry != NULL;
     if ((!sees_all && json_array_size(apps) == 0) || (!is_used && served == NULL)) {
         return NULL;
@@ -54,14 +79,11 @@ static json_t *row_of(const struct certificates *c,
     json_t *reason = why != NULL && limit != NULL
                          ? json_sprintf("%s; %s", why, limit)
                          : json_string(why != NULL ? why : limit);
-    const char *state = !is_used                                  ? "unused"
-                        : n->is_impossible                        ? "impossible"
-                        : served != NULL && until_ms <= b->now_ms ? "expired"
-                        : reason != NULL && !is_ordering          ? "failing"
-                        : served == NULL ? (is_ordering ? "ordering" : "checking")
-                        : is_ordering || (n->may_order && next_ms <= b->now_ms)
-                            ? "renewing"
-                            : "valid";
+    const char *state = !is_used ? "unused"
+                        : n->is_impossible
+                            ? "impossible"
+                            : state_of(until_ms, b->now_ms, reason != NULL, is_ordering,
+                                       n->may_order && next_ms <= b->now_ms);
     bool is_alarming = is_used && !n->is_impossible && reason != NULL &&
                        crt_left_ms(served, 6) <= b->now_ms;
     return json_pack("{s:s,s:s,s:b,s:O,s:o*,s:s*,s:O*,s:O*,s:o*,s:o*}", "name", n->name,

@@ -9,7 +9,7 @@
 static json_t *ask_cloudflare(const char *method, const char *path, const char *body)
 {
     MU_AUTO_BUF(text, 1 << 20);
-    const char *base = getenv("CLOUDFLARE_BASE_URL");
+    const char *base = crt_variable("CLOUDFLARE_BASE_URL");
     mu_auto_free char *url = mu_xasprintf(
         "%s/zones%s", base != NULL ? base : "https://api.cloudflare.com/client/v4", path);
     char type[] = "Content-Type: application/json";
@@ -21,7 +21,7 @@ static json_t *ask_cloudflare(const char *method, const char *path, const char *
     (void)curl_easy_setopt(curl, CURLOPT_HTTPHEADER, &headers);
     (void)curl_easy_setopt(curl, CURLOPT_HTTPAUTH, (long)CURLAUTH_BEARER);
     (void)curl_easy_setopt(curl, CURLOPT_XOAUTH2_BEARER,
-                           getenv("CLOUDFLARE_DNS_API_TOKEN"));
+                           crt_variable("CLOUDFLARE_DNS_API_TOKEN"));
     (void)curl_easy_setopt(curl, CURLOPT_TIMEOUT, 60L);
     (void)curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, crt_collect);
     (void)curl_easy_setopt(curl, CURLOPT_WRITEDATA, &text);

@@ -20,7 +20,7 @@ enum { ORDER_SECONDS = 600, FILE_MAX = 1024 * 1024, QUOTE_MAX = 600, LIST_MAX = 
 
 static char *find_lego(const json_t *input)
 {
-    const char *name = plug_text(input, "lego"), *path = getenv("PATH");
+    const char *name = plug_text(input, "lego"), *path = crt_variable("PATH");
     mu_auto_free char *all = mu_xstrdup(name[0] == '/' ? ""
                                         : path != NULL ? path
                                                        : "/usr/bin");
@@ -48,6 +48,7 @@ json_t *crt_lego_lack(const json_t *input)
 static void sweep(void)
 {
     glob_t found = {0};
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): an order has one thread */
     (void)glob(FOLDER "*/accounts", 0, NULL, &found); /* or the list is empty */
     for (size_t i = 0; i < found.gl_pathc; i++) {
         char *path = found.gl_pathv[i];
@@ -126,7 +127,7 @@ static void exec_lego(const json_t *input, const char *folder)
         add_pair(&env, name, json_string_value(value));
     }
     for (size_t i = 0; i < MU_COUNT_OF(inherited); i++) {
-        add_pair(&env, inherited[i], getenv(inherited[i]));
+        add_pair(&env, inherited[i], crt_variable(inherited[i]));
     }
     /* lego must not find the credentials of the master's user or machine. */
     add_pair(&env, "HOME", folder);
@@ -172,7 +173,7 @@ static int run_lego(const json_t *input, const char *folder, const sigset_t *sig
     pid_t parent = getpid(), pid = fork();
     if (pid == 0) {
         if (setpgid(0, 0) < 0 || prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 ||
-            getppid() != parent || sigprocmask(SIG_UNBLOCK, signals, NULL) < 0) {
+            getppid() != parent || pthread_sigmask(SIG_UNBLOCK, signals, NULL) != 0) {
             _exit(127);
         }
         exec_lego(input, folder);
@@ -283,7 +284,7 @@ json_t *crt_order(const json_t *input)
     (void)sigemptyset(&signals);
     (void)sigaddset(&signals, SIGTERM);
     (void)sigaddset(&signals, SIGCHLD);
-    (void)sigprocmask(SIG_BLOCK, &signals, NULL);
+    (void)pthread_sigmask(SIG_BLOCK, &signals, NULL);
     (void)sigaction(SIGCHLD, &(struct sigaction){.sa_flags = SA_NOCLDSTOP}, NULL);
     char folder[] = FOLDER "XXXXXX";
     int fd = mkdtemp(folder) != NULL ? open(folder, O_DIRECTORY | O_CLOEXEC) : -1;

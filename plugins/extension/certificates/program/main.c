@@ -160,7 +160,7 @@ static json_t *order(const json_t *input, BIO *out)
 
 int main(int argc, char **argv)
 {
-    if (argc == 4 && getenv("EXEC_PATH") != NULL) {
+    if (argc == 4 && crt_variable("EXEC_PATH") != NULL) {
         return crt_cloudflare(strcmp(argv[1], "present") == 0, argv[2], argv[3]);
     }
     (void)prctl(PR_SET_PDEATHSIG, SIGTERM); /* an order ends with its leader */

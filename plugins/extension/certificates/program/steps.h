@@ -17,6 +17,11 @@ json_t *crt_lego_lack(const json_t *input);
 /* Add or remove a TXT record at Cloudflare. Returns an exit status. */
 int crt_cloudflare(bool adds, const char *record, const char *value);
 
+static inline const char *crt_variable(const char *name)
+{
+    return getenv(name); /* NOLINT(concurrency-mt-unsafe): nothing sets a variable */
+}
+
 /* For libcurl: append to a struct mu_buf. */
 static inline size_t crt_collect(char *data, size_t size, size_t count, void *arg)
 {
