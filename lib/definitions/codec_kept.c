@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include <muster/json_writer.h>
+#include <muster/kind/registry.h>
 
 #include "definitions/json/codec_value.h"
 
@@ -18,7 +19,12 @@ void mrt_keep(const struct mrt_at *at,
     json_t *o = *extra_json == NULL ? json_object() : json_loads(*extra_json, 0, NULL);
     for (size_t i = 0; names[i] != NULL; i++) {
         json_t *v = mrt_get(at, body, names[i]);
-        if (v != NULL) {
+        /* No registry takes a larger value. Refuse it here, because later steps parse the
+         * text again while the request's own tree is still in memory. */
+        if (v != NULL && json_dumpb(v, NULL, 0, JSON_COMPACT | JSON_ENCODE_ANY) >
+                             (size_t)MU_REGISTRY_VALUE_MAX) {
+            mrt_refuse(at, names[i], "is over the limit of 1048576 bytes (1 MiB)");
+        } else if (v != NULL) {
             (void)json_object_set(o, names[i], v);
         }
     }
