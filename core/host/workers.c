@@ -6,7 +6,9 @@
  */
 #include "host/workers.h"
 
+#include <malloc.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 
 #include <uv.h>
 
@@ -130,6 +132,11 @@ static void on_news(uv_async_t *news)
 
 int workers_open(uv_loop_t *loop, struct workers **out)
 {
+    /* glibc would reserve 64 MiB of a limited address space for each thread's heap. */
+    struct rlimit space;
+    if (getrlimit(RLIMIT_AS, &space) == 0 && space.rlim_cur != RLIM_INFINITY) {
+        (void)mallopt(M_ARENA_MAX, 1); /* NOLINT(concurrency-mt-unsafe): no thread yet */
+    }
     struct workers *w = MU_NEW(struct workers);
     int rc = uv_async_init(loop, &w->news, on_news);
     if (rc < 0) {
