@@ -512,7 +512,7 @@ def events_are_printed_live():
 def output_is_followed_until_the_task_ends():
     with Cluster(docker="", two_processes=True) as c:
         user = User(c)
-        user.run("run", "--name=web", "--mem=32", f"echo one; printf '\\033[2Jtwo\\n'; trap 'echo end; exit' TERM; {SLEEP}")
+        user.run("run", "--name=web", "--mem=32", f"trap 'echo end; exit' TERM; echo one; printf '\\033[2Jtwo\\n'; {SLEEP}")
         task = c.running("web")[0]["id"]
         wait(lambda: user.out("task", "logs", task) == "one\n\x1b[2Jtwo\n", "a pipe gets the output as it is")
         with user.terminal("task", "logs", task) as t:
@@ -522,7 +522,7 @@ def output_is_followed_until_the_task_ends():
         follower = subprocess.Popen([cluster.MUSTER, "task", "logs", "-f", "--tail=1", task], stdout=subprocess.PIPE, text=True, env=user.env)
         check("two" in follower.stdout.readline(), "task logs --tail=1 begins with the last line")
         user.run("app", "scale", "web", "2")
-        lines = wait(lambda: (lambda text: text if text.count("| one") == 2 else None)(user.out("app", "logs", "web")), "both tasks have written")
+        lines = wait(lambda: (lambda text: text if text.count("| one") == text.count("two") == 2 else None)(user.out("app", "logs", "web")), "both tasks have written")
         check(len({line.split(" | ")[0] for line in lines.splitlines()}) == 2, "each line of app logs names its task", lines)
         user.run("app", "delete", "web")
         check(follower.stdout.read() == "end\n" and follower.wait(60) == 0, "task logs -f ends with the task")

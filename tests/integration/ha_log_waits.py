@@ -29,7 +29,7 @@ def health(node):
 
 def registry(node):
     """Return the state of this master's own replicas from /registry. Standbys also answer this request."""
-    status, _, value = request(node.port, "GET", "/registry", timeout=5, host=node.ip)
+    status, _, value = request(node.port, "GET", "/registry", host=node.ip)
     check(status == 200, f"/registry of {node.name}", status, value)
     return value["registry"]
 

@@ -141,17 +141,20 @@ def a_run_counts_for_the_quota_of_its_group(c):
 
 
 def the_time_limit_holds_while_the_agent_is_frozen(c):
-    mark, tidied = f"{c.dir.name}-overdue", c.dir / "tidied"
-    path = start(c, "overdue", f"trap 'sleep 0.2; touch {tidied}; exit 0' TERM; sleep 1000 & wait; echo {mark}", timeLimitSeconds=2, taskKillGracePeriodSeconds=20)
-    running(c, path)
-    agent = c.processes[1].popen
-    agent.send_signal(signal.SIGSTOP)
-    try:
-        wait(lambda: not cluster.processes_with(mark), "the task ends without its agent", 30)
-    finally:
-        agent.send_signal(signal.SIGCONT)
-    run = ended(c, path, "FAILED")
-    check("time limit" in run["reason"], "the history names the limit", run)
+    mark, trapped, tidied = f"{c.dir.name}-overdue", c.dir / "trapped", c.dir / "tidied"
+    for seconds in 2, 8, 32:  # on a busy machine, the signal can come before the shell has its trap
+        path = start(c, "overdue", f"trap 'sleep 0.2; touch {tidied}; exit 0' TERM; touch {trapped}; sleep 1000 & wait; echo {mark}", timeLimitSeconds=seconds, taskKillGracePeriodSeconds=20)
+        running(c, path)
+        agent = c.processes[1].popen
+        agent.send_signal(signal.SIGSTOP)
+        try:
+            wait(lambda: not cluster.processes_with(mark), "the task ends without its agent")
+        finally:
+            agent.send_signal(signal.SIGCONT)
+        run = ended(c, path, "FAILED")
+        check("time limit" in run["reason"], "the history names the limit", run)
+        if trapped.exists():
+            break
     check(tidied.exists(), "the task has had its grace period")
 
 

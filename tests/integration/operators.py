@@ -98,9 +98,9 @@ def docker_stop_timeout_is_the_grace_period_of_docker_tasks():
     marker = "ignores-sigterm-7"
     with Cluster(["--docker_stop_timeout=6secs"]) as c:
         c.accepted("POST", "/v2/apps", {"id": "slow", "cpus": 0.1, "mem": 32, "container": {"type": "DOCKER", "docker": {"image": "busybox"}},
-                                        "cmd": f"trap '' TERM; : {marker}; while :; do sleep 0.1; done"})
-        c.wait_running("slow", 1, 60)
-        wait(lambda: cluster.processes_with(marker), "the task's process runs")
+                                        "cmd": f"trap '' TERM; echo {marker}; while :; do sleep 0.1; done"})
+        task = c.wait_running("slow", 1, 60)[0]["id"]
+        wait(lambda: marker in c.read_sandbox(task, "stdout"), "the task has its trap")
         begin = time.monotonic()
         c.accepted("DELETE", "/v2/apps/slow")
         wait(lambda: not cluster.processes_with(marker), "the task is killed")
