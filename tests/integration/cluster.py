@@ -23,6 +23,7 @@ MUSTER = os.environ.get("MUSTER_TEST_BINARY", "build/muster")
 # `muster local` would change the machine's routes and rules, and take its port 80. A test in a network of its own gives --services or --gateway.
 os.environ.update(MUSTER_SERVICES="false", MUSTER_GATEWAY="false")
 DOCKER_SOCKET = os.environ.get("MUSTER_TEST_DOCKER_SOCKET")
+IS_SHORT = bool(os.environ.get("TEST_SHORT"))  # tests/README.md says what the short form leaves out
 STORY = {  # an app definition for the Marathon of 2014, unchanged
     "container": {"image": "docker:///libmesos/ubuntu", "options": []},
     "id": "ubuntu", "instances": "1", "cpus": ".3", "mem": "200", "uris": [],
@@ -350,6 +351,11 @@ def docker_containers(running_only=True):
 def use_cheaper_programs():
     """Later processes find the wrappers of restic and containerd that save processor time."""
     os.environ["PATH"] = f"{pathlib.Path(__file__).resolve().with_name('cheaper')}:{os.environ['PATH']}"
+
+
+def if_long(*items):
+    """These tests or cases, or none in the short form."""
+    return () if IS_SHORT else items
 
 
 def if_docker(test):

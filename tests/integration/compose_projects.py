@@ -1,6 +1,6 @@
 """The projects in projects/ run from their unchanged files on three hosts, and keep their data through a release. Run under with-dockerd and with-zookeeper 1.
 
-With COMPOSE_PEER=/path/to/docker-compose, that program runs them instead. CI runs `orders`. `blog` also needs the packages mariadb-server, php-fpm
+With COMPOSE_PEER=/path/to/docker-compose, that program runs them instead. The long form runs `orders`. `blog` also needs the packages mariadb-server, php-fpm
 and php-mysql, and `metrics` needs prometheus and prometheus-node-exporter."""
 import contextlib
 import glob

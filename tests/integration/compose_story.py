@@ -170,6 +170,7 @@ def an_older_project_moves(c, git):
     c.muster("diff", *words)
     check(not any(task.get("ports") for name in ("front", "back", "store") for task in c.tasks(f"older/{name}")), "no task has a host port")
     check(request(8002, "GET", "/", host=c.agents[2].ip)[2].strip() == first, "the volume has its data")
+    c.accepted("DELETE", "/v2/groups/older?force=true")  # its health checks would cost much processor time
 
 
 def images_tell_their_facts(c, git):
@@ -187,6 +188,7 @@ def images_tell_their_facts(c, git):
     wait(lambda: c.get("/muster/apps/facts/once")["status"] == "finished", "a service without a rule to restart finishes")
     (git / "facts.yaml").write_text(FACTS.replace("image: told", "image: 127.0.0.1:1/none"))
     check("No host can tell" in c.muster("apply", *words, status=1) and c.app("facts/told")["version"] == app["version"], "an unknown image stops apply")
+    c.accepted("DELETE", "/v2/groups/facts?force=true")
 
 
 def compose():

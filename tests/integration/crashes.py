@@ -126,7 +126,7 @@ def clean_up(c):
 
 
 if __name__ == "__main__":
-    ROUNDS = int(sys.argv[1]) if len(sys.argv) > 1 else 100
+    ROUNDS = int(sys.argv[1]) if len(sys.argv) > 1 else 30 if cluster.IS_SHORT else 100
     SEED = int(sys.argv[2]) if len(sys.argv) > 2 else random.SystemRandom().randrange(1 << 32)
     sys.argv = sys.argv[:1]
 

@@ -14,7 +14,7 @@ import sys
 import both_servers
 from both_kit import KINDS, Both, output, owned
 from both_table import IMAGES, TASKS, Differs, layers
-from cluster import DOCKER_SOCKET, MUSTER, Failed, check, main
+from cluster import DOCKER_SOCKET, MUSTER, Failed, check, if_long, main
 from registry import entry, tar_of
 
 PAGE = pathlib.Path(__file__).parents[2] / "docs/reference/docker-and-native.md"
@@ -97,7 +97,7 @@ def the_manual_lists_the_allowed_differences(_):
 
 
 TESTS = [the_manual_lists_the_allowed_differences, small_tasks_find_the_same, both_servers.nginx_finishes_a_slow_request_and_keeps_the_upload,
-         both_servers.postgresql_shuts_down_cleanly_and_keeps_its_rows, both_servers.java_fits_its_heap_to_the_limit_and_runs_its_shutdown_hook]
+         *if_long(both_servers.postgresql_shuts_down_cleanly_and_keeps_its_rows, both_servers.java_fits_its_heap_to_the_limit_and_runs_its_shutdown_hook)]
 
 if __name__ == "__main__":
     if not (DOCKER_SOCKET and both_servers.IS_INSTALLED and os.path.exists("/usr/lib/cni/bridge") and shutil.which("skopeo") and shutil.which("umoci")):

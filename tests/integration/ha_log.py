@@ -50,7 +50,7 @@ def a_rolling_restart_loses_nothing():
 def no_change_is_lost_when_all_masters_die_at_once():
     with log_cluster() as c:
         want, writes = begin(c), Writes(c)
-        for _ in range(2):
+        for _ in range(1 if cluster.IS_SHORT else 2):
             writes.more()
             for m in c.masters:
                 m.kill()

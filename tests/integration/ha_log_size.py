@@ -135,5 +135,5 @@ def the_log_shrinks_from_five_masters_to_three():
 
 
 if __name__ == "__main__":
-    cluster.main(the_log_grows_from_three_masters_to_five, the_log_grows_from_one_master_to_three, the_log_shrinks_from_five_masters_to_three,
+    cluster.main(*cluster.if_long(the_log_grows_from_three_masters_to_five), the_log_grows_from_one_master_to_three, the_log_shrinks_from_five_masters_to_three,
                  a_master_without_zookeeper_gets_two_more_as_the_manual_says)

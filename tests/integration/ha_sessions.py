@@ -138,7 +138,7 @@ def a_frozen_zookeeper_server_causes_no_failover():
         want = begin(c)
         leader = c.wait_leader()
         elected = c.state(leader)["elected_time"]
-        for _ in range(3):
+        for _ in range(1 if cluster.IS_SHORT else 3):
             frozen = wait(lambda: follower_of(c, leader), "the leader is connected to a ZooKeeper follower", every=0.5)
             c.zk.freeze(frozen)
             end = time.monotonic() + SESSION_TIMEOUT_S
@@ -310,7 +310,7 @@ def a_dns_server_that_stops_answering_causes_no_failover():
                 time.sleep(16)  # longer than a session, and longer than a DNS look-up with its retries
                 leads_on(c, leader, elected)
                 asked = names.asked
-                for _ in c.zk.numbers():
+                for _ in range(1 if cluster.IS_SHORT else 3):
                     # Kill only a ZooKeeper follower. If ZooKeeper's leader died, the election of its successor could take longer than the session timeout.
                     server = wait(lambda: follower_of(c, leader), "the leader is connected to a ZooKeeper follower", every=0.5)
                     c.zk.kill(server)

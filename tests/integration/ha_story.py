@@ -137,7 +137,7 @@ def the_loss_of_one_zookeeper_server_causes_no_failover():
     with story_cluster(flags=[LONG_SESSION]) as c:
         want = begin(c)
         leader = c.wait_leader()
-        for n in c.zk.numbers():
+        for n in [wait(c.zk.leader, "a ZooKeeper server leads")] if cluster.IS_SHORT else c.zk.numbers():
             c.zk.kill(n)
             took = c.wait_write()
             print(f"     server {n} killed ({'leader' if c.zk.was_leader(n) else 'follower'}): a write after {took:.2f} s")

@@ -5,6 +5,7 @@ import contextlib
 import gzip
 import json
 import pathlib
+import re
 import tempfile
 import urllib.parse
 
@@ -47,6 +48,9 @@ class Master(contextlib.ExitStack):
         except OSError as error:
             status, answer = 0, error
         check(status == want and text in str(answer), f"{path} answers {want} to {body[:100]!r}", status, str(answer)[:500], self.process.log.read_text()[-1000:])
+        # The master survives some failed allocations, so a right answer alone does not show that the request fits.
+        peak = int(re.search(r"VmPeak:\s+(\d+)", pathlib.Path(f"/proc/{self.process.popen.pid}/status").read_text())[1]) >> 10
+        check(HAS_SANITIZER or peak < 500, f"{body[:300]!r} leaves some of the 512 MiB free", peak)
 
 
 def many(item, count):
@@ -103,7 +107,7 @@ def the_largest_calls_of_a_framework_fit():
     def reconcile(count):
         return "RECONCILE", {"tasks": [{"task_id": i} for i in ids(count)]}
     with Master() as m:
-        for (kind, members), want in ((reconcile(TASKS + 1), 400), (accept(TASKS + 1), 400), (reconcile(TASKS), 202), (accept(TASKS), 202)):
+        for (kind, members), want in ((reconcile(TASKS + 1), 400), (accept(TASKS + 1), 400), *cluster.if_long((reconcile(TASKS), 202)), (accept(TASKS), 202)):
             s = v1_scheduler.Scheduler(f"127.0.0.1:{m.port}")
             s.read = lambda answer, events: events.put(json.loads(answer.read(int(answer.readline()))))  # only SUBSCRIBED
             s.subscribe()
@@ -125,19 +129,20 @@ def the_largest_definitions_fit():
 
         def apps(members, count):
             return '"apps":[%s]' % numbered('{"id":"%%s","cmd":"x",%s}' % members, count)
-        group(422, "error.path.missing", '"apps":[%s]' % many("{}", OBJECTS - SPARE))
-        group(422, "error.path.missing", '"pods":[%s]' % numbered('{"id":"%%s","containers":[%s]}' % many("{}", 64), OBJECTS // 67))
-        group(422, too_large, apps('"ports":[]', 200000))
-        group(422, "over the limit of 1048576", apps('"ports":[]', 35000))
-        group(422, too_large, '"groups":[%s]' % numbered('{"id":"%s"}', OBJECTS - SPARE))
-        group(201, "", '"groups":[%s]' % numbered('{"id":"%s"}', 40000))
+        if not cluster.IS_SHORT:
+            group(422, "error.path.missing", '"apps":[%s]' % many("{}", OBJECTS - SPARE))
+            group(422, "error.path.missing", '"pods":[%s]' % numbered('{"id":"%%s","containers":[%s]}' % many("{}", 64), OBJECTS // 67))
+            group(422, too_large, apps('"ports":[]', 200000))
+            group(422, "over the limit of 1048576", apps('"ports":[]', 35000))
+            group(422, too_large, '"groups":[%s]' % numbered('{"id":"%s"}', OBJECTS - SPARE))
+            group(201, "", '"groups":[%s]' % numbered('{"id":"%s"}', 40000))
+            group(201, "", '"dependencies":[%s],%s' % (many('"/a"', 600), apps('"ports":[]', 1000)))
+            group(422, too_large, apps('"dependencies":[%s]' % many('"b"', VALUES - SPARE), 1))
+            group(422, too_large, apps('"healthChecks":[%s]' % many("{}", 64), 2400))
+            group(201, "", apps('"uris":[%s]' % many('"a"', 1000), 480))
+            group(422, too_large, apps('"uris":[%s]' % many('"a"', VALUES - SPARE), 1))
         group(422, too_large, '"dependencies":[%s],%s' % (many('"/a"', 10000), apps('"ports":[]', 10000)))
-        group(201, "", '"dependencies":[%s],%s' % (many('"/a"', 600), apps('"ports":[]', 1000)))
-        group(422, too_large, apps('"dependencies":[%s]' % many('"b"', VALUES - SPARE), 1))
-        group(422, too_large, apps('"healthChecks":[%s]' % many("{}", 64), 2400))
         group(201, "", apps('"healthChecks":[%s]' % many("{}", 64), 700))
-        group(201, "", apps('"uris":[%s]' % many('"a"', 1000), 480))
-        group(422, too_large, apps('"uris":[%s]' % many('"a"', VALUES - SPARE), 1))
         group(422, "over the limit of 1048576", apps('"tty":' + largest_tree(), 1))
 
 
@@ -150,6 +155,8 @@ def the_largest_reports_of_an_agent_fit():
         for member, items, text in (("roles", many('""', AGENT_VALUES - 100), "opens with"), ("statuses", many("{}", AGENT_VALUES // 25 - 10), "opens with"),
                                     ("offer_ids", many('"a"', AGENT_VALUES - 100), "refused"), ("checks", many("0", AGENT_VALUES - 100), "refused")):
             report(text, padded % (member, items, "x" * (AGENT_BYTES - len(items) - 100)))
+            if cluster.IS_SHORT:
+                return
         report("opens with", *['{"type":"PONG"}'] * (AGENT_VALUES // 26))
         report("refused", '{"a":[%s,' % many("[]", AGENT_VALUES - 100))
 

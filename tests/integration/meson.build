@@ -40,7 +40,7 @@ foreach name, target : plugin_targets
     all_plugins += target
 endforeach
 foreach script, timeout_s : {'story': 600, 'examples': 300, 'checks': 300, 'definitions': 600, 'refusals': 600, 'operators': 300, 'muster_api': 600, 'access': 300, 'visibility': 300, 'task_usage': 300, 'dashboards': 120, 'volumes': 300, 'restrictions': 300, 'jobs_beside': 300, 'lost_masters': 300, 'crashes': 900, 'remote_story': 300}
-    script_args = [python.full_path(), meson.current_source_dir() / script + '.py'] + (script == 'crashes' ? ['100'] : [])
+    script_args = [python.full_path(), meson.current_source_dir() / script + '.py']
     test(script, find_program('with-dockerd'), args: script_args, suite: 'integration', timeout: timeout_s, priority: script in long_tests ? 1 : 0,
         env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],
         depends: [muster, muster_container, all_plugins])

@@ -60,7 +60,7 @@ def a_good_release_succeeds(c, fails_over):
     check(len(c.muster("apply", "-f", folder).splitlines()) == 1, "the same files change nothing")
 
 
-def rolls_back(c, folder, fails_over, *texts, crashes=0, then=lambda: None):
+def rolls_back(c, folder, fails_over, *texts, crashes=0, then=lambda flows: None):
     """Returns the names of the versions that have answered requests."""
     old, before = instances(c), c.get("/v2/apps/shop/web?embed=app.muster")["app"]["files"]
     with no_request_fails(c, crashes) as flows:
@@ -68,7 +68,7 @@ def rolls_back(c, folder, fails_over, *texts, crashes=0, then=lambda: None):
             if fails_over:
                 wait(lambda: instances(c) - old or command.done(), "the canary starts")
                 c.fail_over()
-            then()
+            then(flows)
         c.wait_quiet()
         answers = flows()
     check(instances(c) == old, "the old instances have run all the time", old, instances(c))
@@ -85,9 +85,13 @@ def an_unhealthy_release_rolls_back(c, fails_over):
 
 
 def a_release_that_crashes_after_ten_seconds_rolls_back(c, fails_over):
-    command = f"{PREPARE}timeout -s KILL 10 {NGINX}; echo the pool is $((6 * 7)) short >&2; exit 3"
+    def let_it_crash(flows):
+        wait(lambda: "crash" in names(flows()), "the canary has its share of the requests")
+        gate.touch()
+    gate = c.dir / f"crash{fails_over:d}"
+    command = f"{PREPARE}{NGINX} & sleep 10; until [ -e {gate} ]; do sleep 0.1; done; kill -KILL $!; echo the pool is $((6 * 7)) short >&2; exit 3"
     folder = write(c, "crash", release={"watchSeconds": 120}, cmd=command)
-    check("crash" in rolls_back(c, folder, fails_over, "status 3", "the pool is 42 short", crashes=1), "the canary has had its share of the requests")
+    rolls_back(c, folder, fails_over, "status 3", "the pool is 42 short", crashes=1, then=let_it_crash)
 
 
 def a_release_without_its_image_rolls_back(c, fails_over):
@@ -107,7 +111,7 @@ def a_release_without_its_image_rolls_back(c, fails_over):
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Empty) as registry:
         image = f"127.0.0.1:{registry.server_port}/shop/web:missing"
         folder = write(c, "missing", container={"type": "DOCKER", "docker": {"image": image}}, constraints=[])
-        rolls_back(c, folder, fails_over, image, then=threading.Thread(target=registry.serve_forever, daemon=True).start)
+        rolls_back(c, folder, fails_over, image, then=lambda _: threading.Thread(target=registry.serve_forever, daemon=True).start())
         registry.shutdown()
 
 
@@ -131,7 +135,7 @@ def releases():
     with ThreeHosts() as c:
         c.muster("apply", "-f", write(c, "first"))
         c.wait_hosts()
-        for fails_over in False, True:
+        for fails_over in *cluster.if_long(False), True:
             a_good_release_succeeds(c, fails_over)
             an_unhealthy_release_rolls_back(c, fails_over)
             a_release_that_crashes_after_ten_seconds_rolls_back(c, fails_over)

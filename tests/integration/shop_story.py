@@ -57,9 +57,10 @@ class Customer(threading.Thread):
     def __init__(self, ip):
         super().__init__(daemon=True)
         self.ip, self.over, self.orders, self.failures, self.answer = ip, threading.Event(), [], [], ""
+        self.pause = 0.1
 
     def run(self):
-        while not self.over.wait(0.1):
+        while not self.over.wait(self.pause):
             order = f"{self.ip}-{len(self.orders) + len(self.failures)}"
             try:
                 status, _, self.answer = cluster.request(8000, "POST", f"/?{order}", host=self.ip)
@@ -172,7 +173,11 @@ def the_story(reader):
 
     def runs(job):
         return (ask(reader, standby, f"/muster/jobs/shop.{job}/runs") or {}).get("runs", [])
-    wait(lambda: any(run["status"] == "SUCCESS" and run["finishedAt"] > killed for run in runs("dump")), "the new leader runs the schedule", 180, every=0.5)
+    if cluster.IS_SHORT:
+        wait(lambda: runs("migrate"), "another master leads", every=0.5)
+        for one in customers:
+            one.pause = 0.5
+    wait(lambda: any(run["status"] == "SUCCESS" and run["finishedAt"] > killed for run in runs("dump")), "the new leader runs the schedule", 180, every=2)
     reader.shell("git checkout -q shop.yaml && muster apply -f .")
     wait(lambda: all(run["finishedAt"] for run in runs("dump")), "no dump runs", every=0.2)
     scheduled = runs("dump")

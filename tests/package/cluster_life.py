@@ -112,7 +112,7 @@ def wait_until_whole(host, masters):
             return True
         return (ask(host, "status") or {}).get("problems") != []
     try:
-        wait(lambda: not unmet(), "the cluster is whole", 240, every=1)
+        wait(lambda: not unmet(), "the cluster is whole", 240, every=2)
     except cluster.Failed as failure:
         raise cluster.Failed(f"{failure}\n{host.attempt('set +e; muster status; muster master list; muster node list; muster app list')[1]}") from None
 
@@ -188,7 +188,7 @@ class Client(threading.Thread):
             self.failures += [f"{what}: {fault}"] if fault else []
             boot, self.unanswered = boot_before or self.host.init(), []
             self.answers += 1
-            time.sleep(0.1 if IS_SHORT else 0.005)
+            time.sleep(0.2 if IS_SHORT else 0.005)
 
 
 @contextlib.contextmanager
@@ -235,16 +235,19 @@ def type_the_readme(hosts):
 
 
 def reboot_each(hosts, laptop):
-    boots = [host.init() for host in hosts]
+    boots = {host.name: host.init() for host in hosts}
     with no_request_fails(hosts, "the reboots", has_private=True) as count_answers:
         first = leader(laptop)
+        others = [name for name in boots if name != first.name]
+        if IS_SHORT:
+            others = ["host2" if "host2" in others else "host3"]  # host2 has the database
         with step(f"a plain reboot of the leader, {first}"):
             first.reboot()
             wait_until_whole(laptop, hosts)
         with step("muster node reboot"):
-            laptop.run("muster node reboot " + " ".join(host.name for host in hosts if host.name != first.name), 600)
+            laptop.run("muster node reboot " + " ".join(others), 600)
             wait_until_whole(laptop, hosts)
-        check(all(host.init() != boot for host, boot in zip(hosts, boots)), "each host has booted")
+        check(all(Machine(name).init() != boots[name] for name in (first.name, *others)), "each host has booted")
         while not IS_SHORT:
             with step("muster node reboot of all hosts, on one of them"):
                 boot = hosts[0].init()

@@ -407,6 +407,13 @@ const tests: Tests<Cluster> = [
   }],
 ];
 
+/* Variants and large sizes, which the short form leaves out. No other test builds on them. */
+const ONLY_LONG = [
+  "a host shows what is offered", "a new image changes nothing else in a MESOS", "an app whose image is removed", "a terminal takes a paste",
+  "the output shows where a part is missing", "the squares in the picture", "the first deployment has one step", "a dialog notices",
+  "the form sets volumes", "the list of 10,000 jobs",
+];
+
 function testTexts(): number {
   let failed = 0;
   for (const [name, test] of texts) {
@@ -435,6 +442,7 @@ async function testPage<C extends Cluster>(cluster: C, all: Tests<C>): Promise<n
   try {
     await cluster.start();
     for (const [name, test] of all) {
+      if (process.env.TEST_SHORT && ONLY_LONG.some((start) => name.startsWith(start))) continue;
       try {
         await test({ cluster, page });
         assert.deepEqual(complaints.splice(0), [], "the browser reported errors");
