@@ -17,6 +17,7 @@ enum {
     ORDERS_WINDOW = 3 * HOUR + 1,
     WEEK_MS = (7 * 24 * 60 + 15) * 60 * 1000,
     CHECKS_AT_ONCE = 6,
+    ORDERS_AT_ONCE = 4,
 };
 
 static int64_t later_of(int64_t a, int64_t b)
@@ -206,6 +207,7 @@ void crt_ordered(struct crt_book *b,
 
 struct crt_load {
     int checks, orders;
+    bool has_account; /* the first order makes it, and so runs alone */
     MU_VEC(const struct crt_name *) busy;
 };
 
@@ -214,14 +216,15 @@ static bool is_doubtful(const struct crt_name *n)
     return n->reason != NULL;
 }
 
-/* One order runs in each lane: each DNS zone, the names that will probably fail, and the
- * rest. A wildcard and its parent use the same TXT record. */
+/* The lanes are each DNS zone, the names that will probably fail, and the rest. A zone
+ * has one order at a time, because a wildcard and its parent use the same TXT record. */
 static bool is_lane_free(const struct crt_load *load, const struct crt_name *n)
 {
+    int room = n->zone == NULL && load->has_account ? ORDERS_AT_ONCE : 1;
     for (size_t i = 0; i < load->busy.count; i++) {
         const struct crt_name *o = load->busy.v[i];
         if (plug_same_text(o->zone, n->zone) &&
-            (n->zone != NULL || is_doubtful(o) == is_doubtful(n))) {
+            (n->zone != NULL || is_doubtful(o) == is_doubtful(n)) && --room == 0) {
             return false;
         }
     }
@@ -337,6 +340,8 @@ void crt_step(struct crt_book *b, const struct crt_effects *effects)
     mu_map_foreach_safe (e, &b->names) {
         struct crt_name *n = e->value;
         load.checks += n->phase == CRT_CHECKING;
+        load.has_account |=
+            crt_is_from(n->certificate, b->is_staging ? "staging" : "ordered");
         for (size_t i = 0; i < n->attempts.count; i++) {
             load.orders += n->attempts.v[i].authority == b->authority &&
                            b->now_ms - credible_ms(b, n->attempts.v[i].at_ms) <=

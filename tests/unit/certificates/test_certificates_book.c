@@ -382,6 +382,17 @@ static void a_file_for_a_shell_gives_the_bare_value(void **state)
     }
 }
 
+static void a_hanging_order_does_not_close_its_lane(void **state)
+{
+    (void)state;
+    begin(1, 7);
+    for (int i = 1; i < 7; i++) {
+        w.sites[i] = HANGING;
+    }
+    pass(0);
+    assert_int_equal(w.orders, 1 + 4);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -398,6 +409,7 @@ int main(void)
         cmocka_unit_test(a_clock_that_was_far_ahead_holds_up_no_order),
         cmocka_unit_test(no_worse_certificate_replaces_a_trusted_one),
         cmocka_unit_test(a_file_for_a_shell_gives_the_bare_value),
+        cmocka_unit_test(a_hanging_order_does_not_close_its_lane),
     };
     return cmocka_run_group_tests(tests, NULL, end);
 }
