@@ -42,6 +42,10 @@ add_file_member(struct cli_session *s, json_t *body, const char *member, const c
     struct mu_error err;
     if (cli_text_read(path, &text, &err) < 0) {
         cli_error(s, "%s.", err.text);
+        if (strcmp(member, "pem") == 0) {
+            cli_hint(s, "The file must be PEM. 'openssl pkcs12 -nodes -in FILE' converts "
+                        "a .pfx file.");
+        }
         return false;
     }
     size_t len = strlen(text);

@@ -99,6 +99,7 @@ def an_own_certificate_wins(c, ca, hook):
     for name, pem in ("joined", key.strip() + chain), ("indented", (key + chain).replace("\n", "\n\n  ")), ("explained", "Modulus:\n" * 3000 + key + chain):
         says(c, f"certificate set {name}.example.org -", given=pem)
         row(c, f"{name}.example.org", "version", version)
+    says(c, "certificate set a.example.org -", "undamaged", key + chain + chain[1:], fails=True)
     weak = subprocess.run(["openssl", "x509", "-in", c.dir / "own", "-sha1", "-CA", ca.trust, "-CAkey", ca.dir / "key.pem"], check=True, capture_output=True, text=True)
     says(c, "certificate set a.example.org -", "SHA-1", weak.stdout + key, fails=True)
     says(c, "certificate remove *.example.org")

@@ -12,6 +12,8 @@
 #include "base/base64.h"
 #include "steps.h"
 
+#define END_LINE "-----END " PEM_STRING_X509 "-----"
+
 enum { PEM_MAX = 15000, COORDINATE = 32 }; /* HAProxy takes a PEM in one command */
 
 static json_t *text_of(BIO *bio)
@@ -50,14 +52,19 @@ static X509 *read_chain(const char *pem, BIO *out, bool *out_is_weak)
     char no_password[] = "";
     BIO *in = open_text(pem);
     X509 *first = NULL;
+    int skipped = 0; /* blocks whose first line is damaged */
+    for (const char *at = pem; (at = strstr(at, END_LINE)) != NULL; at++) {
+        skipped++;
+    }
     for (X509 *one; (one = PEM_read_bio_X509(in, NULL, NULL, no_password)) != NULL;) {
         (void)PEM_write_bio_X509(out, one);
         *out_is_weak |= is_weak(one);
+        skipped--;
         X509_free(first != NULL ? one : NULL);
         first = first != NULL ? first : one;
     }
     BIO_free(in);
-    if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE) {
+    if (skipped > 0 || ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE) {
         X509_free(mu_steal(&first));
     }
     return first;
@@ -105,6 +112,22 @@ static json_int_t wall_ms_of(const ASN1_TIME *when)
     return ASN1_TIME_to_tm(when, &parts) == 1 ? (json_int_t)timegm(&parts) * 1000 : 0;
 }
 
+/* Return a fault, or NULL. */
+static const char *add_key(const char *name, X509 *leaf, EVP_PKEY *key, BIO *out)
+{
+    return leaf == NULL || key == NULL ? "the PEM text must have the certificate, its "
+                                         "undamaged chain, and its key without a password"
+           : X509_check_private_key(leaf, key) != 1
+               ? "the key does not belong to the first certificate"
+           : X509_check_host(leaf, name, 0, 0, NULL) != 1
+               ? "the certificate is not for this name"
+           : EVP_PKEY_get_security_bits(key) < 112 ? "the key is too short"
+           : PEM_write_bio_PrivateKey(out, key, NULL, NULL, 0, NULL, NULL) != 1 ||
+                   BIO_pending(out) > PEM_MAX
+               ? "chain and key have more than 15,000 bytes"
+               : NULL;
+}
+
 /* The answer's PEM is written anew, so that no other text reaches HAProxy. */
 static json_t *inspect(const char *name, const char *pem, BIO *out)
 {
@@ -113,19 +136,8 @@ static json_t *inspect(const char *name, const char *pem, BIO *out)
     X509 *leaf = read_chain(pem, out, &has_weak);
     BIO *in = open_text(pem);
     EVP_PKEY *key = PEM_read_bio_PrivateKey(in, NULL, NULL, no_password);
-    const char *fault =
-        leaf == NULL || key == NULL ? "the PEM text must have the certificate, its "
-                                      "chain, and its key without a password"
-        : X509_check_private_key(leaf, key) != 1
-            ? "the key does not belong to the first certificate"
-        : X509_check_host(leaf, name, 0, 0, NULL) != 1
-            ? "the certificate is not for this name"
-        : EVP_PKEY_get_security_bits(key) < 112 ? "the key is too short"
-        : has_weak ? "a certificate is signed with SHA-1 or MD5"
-        : PEM_write_bio_PrivateKey(out, key, NULL, NULL, 0, NULL, NULL) != 1 ||
-                BIO_pending(out) > PEM_MAX
-            ? "chain and key have more than 15,000 bytes"
-            : NULL;
+    const char *fault = has_weak ? "a certificate is signed with SHA-1 or MD5"
+                                 : add_key(name, leaf, key, out);
     json_t *answer = NULL;
     if (fault == NULL) {
         MU_AUTO_BUF(version, 64);
