@@ -989,15 +989,15 @@ static void findings_name_the_lost_host_as_the_cause_of_its_echoes(void **state)
 {
     (void)state;
     enum event { DISCONNECTED, UNREACHABLE, CHANGED_LATER, ONLY_MASTER, ELECTION, STOP };
-    const char *const all = "host/h1< registry<host/h1 app/team-a/web<host/h1 "
-                            "app/team-b/web<host/h1 orphans< done";
+    const char *const all = "host/h1< registry<host/h1 orphans< app/team-a/web<host/h1 "
+                            "app/team-b/web<host/h1 done";
     const char *const cases[] = {
         [DISCONNECTED] = all,
         [UNREACHABLE] = all,
-        [CHANGED_LATER] = "host/h1< registry<host/h1 app/team-a/web<host/h1 "
-                          "app/team-b/web< orphans< done",
+        [CHANGED_LATER] = "host/h1< registry<host/h1 orphans< app/team-a/web<host/h1 "
+                          "app/team-b/web< done",
         [ONLY_MASTER] =
-            "host/m1< registry<host/m1 app/team-a/web< app/team-b/web< orphans< done",
+            "host/m1< registry<host/m1 orphans< app/team-a/web< app/team-b/web< done",
         [ELECTION] = "cut",
         [STOP] = "cut"};
     for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
