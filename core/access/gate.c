@@ -27,6 +27,7 @@
 #include "base/base64.h"
 #include "base/check.h"
 #include "base/vec.h"
+#include "common/traffic/visitors.h"
 #include "credentials/credentials.h"
 #include "credentials/digest.h"
 #include "http/http_share.h"
@@ -290,16 +291,26 @@ sign_in(struct access_gate *g, const char *peer, const char *name, const char *p
     return 0;
 }
 
-struct access_peer access_peer_of(const struct mu_http_request *r)
+struct access_peer access_peer_of(const struct access_gate *g,
+                                  const struct mu_http_request *r)
 {
     struct access_peer peer;
-    char address[SENDER_ADDRESS_MAX];
-    if (mu_http_header_get(r->headers, r->header_count, "X-Muster-Visitor") == NULL) {
-        (void)snprintf(peer.s, sizeof(peer.s), "%s", r->peer);
-    } else {
-        http_share_address(r->peer, address);
-        (void)snprintf(peer.s, sizeof(peer.s), "visitor@%s:0", address);
+    (void)snprintf(peer.s, sizeof(peer.s), "%s", r->peer);
+    const char *pass =
+        mu_http_header_get(r->headers, r->header_count, PLUG_VISITOR_HEADER);
+    if (pass == NULL) {
+        return peer;
     }
+    void *instance;
+    const struct plug_visitor_calls *calls =
+        g->cfg.host->find_interface(g->cfg.host, PLUG_VISITORS_INTERFACE, &instance);
+    const char *ip = mu_http_header_get(r->headers, r->header_count, "X-Forwarded-For");
+    if (ip != NULL && calls != NULL && calls->is_pass(instance, pass)) {
+        (void)snprintf(peer.s, sizeof(peer.s), "[%.45s]:0", ip);
+    }
+    char address[SENDER_ADDRESS_MAX];
+    http_share_address(peer.s, address);
+    (void)snprintf(peer.s, sizeof(peer.s), "visitor@%s:0", address);
     return peer;
 }
 
@@ -317,11 +328,11 @@ static int authenticate(struct access_gate *g, const struct mu_http_request *r)
                        "the Authorization header must use the scheme Basic or Bearer");
         break;
     case SENDER_PASSWORD:
-        status = sign_in(g, access_peer_of(r).s, mu_buf_str(&s.text), s.password);
+        status = sign_in(g, access_peer_of(g, r).s, mu_buf_str(&s.text), s.password);
         break;
     case SENDER_TOKEN:
     case SENDER_SESSION:
-        status = check_token(g, access_peer_of(r).s, &s);
+        status = check_token(g, access_peer_of(g, r).s, &s);
         break;
     }
     if (s.text.data != NULL) {

@@ -133,11 +133,12 @@ struct sender {
 /* Fill *out. The caller releases out->text. */
 void sender_read(const struct mu_http_request *request, struct sender *out);
 
-/* The peer whose failed sign-ins are counted. A gateway's visitors have a count of their
+/* The peer whose failed sign-ins are counted. A gateway's visitors have counts of their
  * own, so they cannot lock out the agent and the master of its host. */
 struct access_peer {
     char s[96];
 };
-struct access_peer access_peer_of(const struct mu_http_request *r);
+struct access_peer access_peer_of(const struct access_gate *g,
+                                  const struct mu_http_request *r);
 
 #endif

@@ -63,8 +63,8 @@ static void sign_in(const struct sessions *s,
     MU_AUTO_BUF(cookie, 2 * TOKEN_TEXT_MAX);
     struct mu_error err;
     int64_t seconds = 0;
-    int status = access_gate_sign_in(s->gate, access_peer_of(r).s, name, password,
-                                     &session, &seconds, &err);
+    int status = access_gate_sign_in(s->gate, access_peer_of(s->gate, r).s, name,
+                                     password, &session, &seconds, &err);
     if (status < 0) {
         answer(s, x, status == MU_E_LIMIT ? 429 : 403, "message", err.text, NULL);
     } else {

@@ -666,6 +666,8 @@ void svc_encode_node(struct mu_buf *out, const struct svc_node *n, uint64_t numb
     put_flag(&w, "everywhere", n->is_everywhere);
     if (n->kind == SVC_PEER) {
         encode_peer(&w, n);
+    } else if (n->is_console) {
+        plug_kv_optional(&w, "pass", n->key);
     }
     end_line(&w);
 }
@@ -687,6 +689,7 @@ static struct svc_node *decode_node(const json_t *o, const char **bad)
     } else if (n->kind == SVC_SITE) {
         n->thumbprint = copy_text(o, "thumbprint", svc_is_word, bad);
         n->version = copy_text(o, "version", svc_is_word, bad);
+        n->key = copy_text(o, "pass", svc_is_word, bad);
         n->is_console = get_flag(o, "console", bad);
         n->is_everywhere = get_flag(o, "everywhere", bad);
         require(bad, "name", n->name != NULL && svc_is_host(n->name));

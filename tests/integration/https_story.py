@@ -19,11 +19,11 @@ def curl(c, agent, url, *words):
     return subprocess.run(["curl", "-s", "--noproxy", "*", "--max-time", "60", "--cacert", c.ca.root, "--connect-to", f"::{agent.ip}:", *words, url], capture_output=True, text=True).stdout
 
 
-def visit(c, path, method="GET", body=None, **headers):
+def visit(c, path, method="GET", body=None, source=None, **headers):
     """Ask the console through the first gateway, which has the address of the masters and of this test."""
     def answer():
         connection = http.client.HTTPConnection(CONSOLE)
-        connection.sock = c.visitor.wrap_socket(socket.create_connection((c.agents[0].ip, 443), 60), server_hostname=CONSOLE)
+        connection.sock = c.visitor.wrap_socket(socket.create_connection((c.agents[0].ip, 443), 60, source), server_hostname=CONSOLE)
         connection.request(method, path, body and json.dumps(body), {"Origin": f"https://{CONSOLE}", "Content-Type": "application/json", "X-Requested-With": "test", **headers})
         found = connection.getresponse()
         return found.status not in (302, 502, 503) and found
@@ -105,6 +105,14 @@ def visitors_lock_no_host_out(c):
     guesses = iter(range(10000))
     wait(lambda: visit(c, "/muster/session", "POST", {"principal": USER, "secret": str(next(guesses))}).status == 429, "wrong passwords are slowed down")
     check(c.ask("GET", "/v2/apps")[0] == 200, "the gateway's own address still signs in")
+
+    def guess(**headers):
+        return {"Authorization": "Basic " + base64.b64encode(f"eve:{next(guesses)}".encode()).decode(), **headers}
+    for k in range(2, 12):
+        check(visit(c, "/v2/apps", source=(f"127.0.0.{k}", 0), **guess()).status == 401, "no visitor waits for another's mistakes")
+    leader = c.wait_leader()
+    wait(lambda: cluster.request(leader.api, "GET", "/v2/apps", None, guess(**{"X-Muster-Visitor": "0" * 32, "X-Forwarded-For": f"2001:db8:{next(guesses)}::"}), host=leader.ip)[0] == 429,
+         "only a gateway can name a visitor")
 
 
 def a_gateway_reboots_without_masters(c):

@@ -128,7 +128,7 @@ def master(authority):
 
 def the_console_leads_only_to_a_verified_master_with_a_sign_in():
     def console(server):
-        return site("c.w.test", "1", console=True, ip="127.0.0.1", port=server.server_port)
+        return site("c.w.test", "1", console=True, ip="127.0.0.1", port=server.server_port, **{"pass": str(server.server_port)})
     p = Proxy(service("/web", route("*.w.test"), route("c.w.test", "/v2")), instance("/web", Server()), duties="gateway")
     ca = Authority(p.root / "ca")
     first, second, stranger = master(ca), master(ca), master(Authority(p.root / "stranger"))
@@ -142,9 +142,20 @@ def the_console_leads_only_to_a_verified_master_with_a_sign_in():
         ca.ca.write_text(good)
         headers = {"X-Forwarded-For": "10.1.1.1", "X-Forwarded-Host": "x", "X-Muster-Passed-By": "x"}
         seen = wait(lambda: (r := ask_securely("c.w.test", "/v2/apps", headers=headers)).port == first.server_port and r.seen, "the master answers")
-        check({k: v for k, v in seen.items() if k.startswith("x-")} == {"x-forwarded-for": "127.0.0.1", "x-muster-visitor": "1"}, "a visitor claims nothing", seen)
+        check({k: v for k, v in seen.items() if k.startswith("x-")} == {"x-forwarded-for": "127.0.0.1", "x-muster-visitor": str(first.server_port)}, "a visitor claims nothing", seen)
         check(ask(PLAIN, "c.w.test", "/v2/apps").headers["Location"] == "https://c.w.test:7443/v2/apps", "plain requests are redirected")
         wait(lambda: ask_securely("c.w.test", "/away").headers["Location"] == "/v2/events?a=b", "no redirect names a master")
+        with contextlib.ExitStack() as held:
+            def send(path):
+                s = held.enter_context(CLIENT.wrap_socket(socket.create_connection(TLS, 60, ("127.0.0.9", 0)), server_hostname="c.w.test"))
+                s.sendall(f"GET {path} HTTP/1.1\r\nHost: c.w.test\r\n\r\n".encode())
+                return s
+            wait(lambda: [send("/slow") for _ in range(20)] and send("/").recv(12) == b"HTTP/1.1 429", "one visitor cannot take all connections")
+            wait(lambda: ask_securely("c.w.test").status == 200, "the others get in")
+            first.may_answer.set()
+        with contextlib.closing(http.client.HTTPConnection(*TLS)) as kept:
+            kept.sock = CLIENT.wrap_socket(socket.create_connection(TLS, 60), server_hostname="c.w.test")
+            check(all(ask(TLS, "c.w.test", connection=kept).status != 429 for _ in range(110) if kept.sock), "finished requests do not count")
         worker = p.worker(".")
         p.apply(console(second))
         wait(lambda: ask_securely("c.w.test").port == second.server_port and "/v2/leader" in second.paths, "the next leader answers, and is checked")

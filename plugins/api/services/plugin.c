@@ -10,6 +10,7 @@
 #include "common/list.h"
 #include "common/to_leader.h"
 #include "common/traffic/gateway_keys.h"
+#include "common/traffic/visitors.h"
 #include "leader.h"
 #include "private/answers.h"
 #include "private/why.h"
@@ -357,6 +358,12 @@ static int open_key(void *instance,
     return svl_sites_open(&l->catalog, l->feed, agent_id, name, version, out, err);
 }
 
+static bool is_visitor_pass(void *instance, const char *text)
+{
+    const struct svl_leader *l = &((const struct services *)instance)->leader;
+    return l->feed != NULL && svl_sites_is_pass(&l->catalog, text);
+}
+
 static void listen_to_sites(struct svl_leader *l, mu_cb cb)
 {
     void *instance;
@@ -519,7 +526,10 @@ static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NUL
 static const struct plug_gateway_calls gateway_calls = {sizeof(gateway_calls),
                                                         each_gateway};
 static const struct plug_key_keeper_calls keeper_calls = {sizeof(keeper_calls), open_key};
+static const struct plug_visitor_calls visitor_calls = {sizeof(visitor_calls),
+                                                        is_visitor_pass};
 static const struct mu_interface services_interfaces[] = {
+    {PLUG_VISITORS_INTERFACE, &visitor_calls},
     {PLUG_GATEWAYS_INTERFACE, &gateway_calls},
     {PLUG_KEY_KEEPER_INTERFACE, &keeper_calls},
     {MU_REQUEST_COUNTS_INTERFACE, &count_calls},

@@ -1,6 +1,9 @@
 /* See sites.h. */
 #include "sites.h"
 
+#include <inttypes.h>
+#include <sys/random.h>
+
 #include "apps.h"
 #include "common/alloc.h"
 #include "common/texts.h"
@@ -56,6 +59,40 @@ static void place_console(const struct svl_catalog *c, struct svc_node *n)
     }
 }
 
+static void find_agents_sign_in(void *arg, const void *data)
+{
+    const struct mu_flag_row *row = data;
+    *(bool *)arg |=
+        strcmp(row->name, "authenticate_agents") == 0 && strcmp(row->value, "true") == 0;
+}
+
+/* Returns NULL if anybody may read the table, because with the pass of
+ * common/traffic/visitors.h, a guesser of passwords need not wait. */
+static char *make_pass(const struct svl_catalog *c)
+{
+    bool is_secret = false;
+    uint64_t bits[2];
+    (void)c->core->query(c->core, MU_Q_FLAGS, NULL, find_agents_sign_in, &is_secret);
+    return is_secret && getrandom(bits, sizeof(bits), 0) == (ssize_t)sizeof(bits)
+               ? plug_format("%016" PRIx64 "%016" PRIx64, bits[0], bits[1])
+               : NULL;
+}
+
+bool svl_sites_is_pass(const struct svl_catalog *c, const char *text)
+{
+    mu_map_foreach (e, &c->sites) {
+        const struct svc_node *n = mu_map_get(&c->table.nodes, e->key);
+        if (n->key != NULL && strlen(n->key) == strlen(text)) {
+            int difference = 0; /* the time must not tell where they differ */
+            for (size_t i = 0; text[i] != '\0'; i++) {
+                difference |= text[i] ^ n->key[i];
+            }
+            return difference == 0;
+        }
+    }
+    return false;
+}
+
 static void on_https_name(void *arg, const struct plug_https_name *name)
 {
     struct site_reader *r = arg;
@@ -73,6 +110,8 @@ static void on_https_name(void *arg, const struct plug_https_name *name)
     r->has_console_changed |= n->is_console != (old != NULL && old->is_console);
     if (n->is_console) {
         place_console(r->c, n);
+        n->key =
+            old != NULL && old->key != NULL ? plug_strdup(old->key) : make_pass(r->c);
     }
     (void)mu_map_put(&r->ids, n->id, r->c);
     svc_table_put_node(&r->c->table, n);

@@ -122,6 +122,11 @@ static void the_console_needs_tls_and_a_sign_in(void **state)
         know("a.org");
         assert_int_equal(site_at_host()->port, i == 0 ? 8080 : 0);
     }
+    assert_null(site_at_host()->key);
+    flags[3] = (struct mu_flag_row){"authenticate_agents", "true"};
+    know("a.org");
+    assert_true(svl_sites_is_pass(&w.leader.catalog, site_at_host()->key));
+    assert_false(svl_sites_is_pass(&w.leader.catalog, ""));
     w.flags = NULL;
 }
 

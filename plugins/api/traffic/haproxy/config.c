@@ -231,10 +231,7 @@ static void write_strict_rules(struct mu_buf *out)
 }
 
 /* These rules come before all routes, so no app can take their requests. */
-static void write_site_rules(const struct hap_frame *f,
-                             uint32_t role,
-                             const char *https_port,
-                             struct mu_buf *out)
+static void write_site_rules(const struct hap_frame *f, uint32_t role, struct mu_buf *out)
 {
     /* RFC 8555, section 8.3. A CDN may bring the CA's request over HTTPS. */
     static const char is_challenge[] =
@@ -259,10 +256,11 @@ static void write_site_rules(const struct hap_frame *f,
         /* A trusted proxy may have ended TLS. */
         static const char when[] = "is_console !{ var(txn.outer) -m str https }";
         hap_write_count(out, "http-request", HAP_REDIRECT, when);
+        hap_write_https_port(&f->edge, f->https_port, out);
         (void)mu_buf_printf(out,
-                            "    http-request redirect location https://%s%s%%[pathq] "
-                            "code 308 if %s\n",
-                            f->console, https_port, when);
+                            "    http-request redirect location https://%s"
+                            "%%[var(txn.port)]%%[pathq] code 308 if %s\n",
+                            f->console, when);
     }
     (void)mu_buf_puts(out, "    http-request set-var(txn.to) str(console) if is_console\n"
                            ".if feature(LUA)\n    http-request lua.bridge if { "
@@ -272,12 +270,8 @@ static void write_site_rules(const struct hap_frame *f,
 
 static void write_web_rules(const struct hap_frame *f, uint32_t role, struct mu_buf *out)
 {
-    char port[8] = "";
-    if (f->https_port != 443 && f->https_port != 0) {
-        (void)snprintf(port, sizeof(port), ":%u", f->https_port);
-    }
     (void)mu_buf_puts(out, "    mode http\n");
-    write_site_rules(f, role, port, out);
+    write_site_rules(f, role, out);
     /* Nearly all requests need none of the rules behind this one. */
     mu_auto_free char *shortcut = plug_format(
         "    http-request allow if { var(txn.to)%s,nbsrv gt 0 } %s || { stopping }\n",

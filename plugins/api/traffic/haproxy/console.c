@@ -8,6 +8,8 @@
 #include "common/files.h"
 #include "common/hops.h"
 #include "common/texts.h"
+#include "common/traffic/visitors.h"
+#include "config.h"
 #include "own_answers.h"
 
 #define CA_COPY "masters-ca.pem"
@@ -21,6 +23,7 @@ bool hap_console_follow(struct hap_console *c,
     bool had_address = c->address != NULL;
     if (was_it || is_it) {
         mu_text_set(&c->name, is_it ? name : NULL);
+        mu_text_set(&c->pass, is_it ? site->key : NULL);
         free(c->address);
         c->address = is_it && site->ip != NULL && site->port != 0
                          ? plug_format("%s:%u", site->ip, site->port)
@@ -73,8 +76,11 @@ void hap_console_write_backend(const struct hap_console *c, struct mu_buf *out_c
         "    http-request set-header X-Forwarded-For %[src]\n"
         "    http-request set-header X-Forwarded-For %[var(txn.client)]"
         " if { var(txn.client),ipmask(32,128) -m found }\n"
-        /* Wrong passwords of visitors must not lock this host's agent out. */
-        "    http-request set-header X-Muster-Visitor 1\n"
+        /* A visitor's wrong passwords and slow requests must lock nobody else out. */
+        "    http-request set-header " PLUG_VISITOR_HEADER
+        " %[str(pass),map_str(" HAP_SITES_MAP ",1)]\n"
+        "    stick-table type ipv6 size 10k expire 10s store conn_cur\n"
+        "    http-request track-sc2 req.hdr_ip(x-forwarded-for)\n"
         /* A master that has ceased to lead names its successor. */
         "    http-response replace-header location ^(https?:)?//[^/]*/*(.*) /\\2 if { "
         "status 300:399 }\n"
@@ -85,6 +91,7 @@ void hap_console_write_backend(const struct hap_console *c, struct mu_buf *out_c
         "    option httpchk GET /v2/leader\n"
         "    http-check expect status 401\n");
     hap_write_failure_counts(out_config);
+    hap_write_refusal(out_config, HAP_TOO_MANY, "{ sc2_conn_cur gt 100 }");
     if (hap_console_is_open(c)) {
         /* No `crt`: visitors do not get this host's certificate. */
         (void)mu_buf_printf(out_config,
@@ -107,6 +114,7 @@ void hap_console_release(struct hap_console *c)
 {
     free(c->ca_path);
     free(c->name);
+    free(c->pass);
     free(c->address);
     *c = (struct hap_console){0};
 }

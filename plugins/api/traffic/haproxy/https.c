@@ -232,6 +232,7 @@ static void make_entries(const struct hap_https *h,
 {
     put_entry(out, "tls", "", has_tls ? "1" : NULL);
     put_entry(out, "console", "", h->console.address);
+    put_entry(out, "pass", "", h->console.pass);
     mu_map_foreach (e, &h->files->names) {
         put_entry(out, "ready:", e->key, has_tls ? "1" : NULL);
     }

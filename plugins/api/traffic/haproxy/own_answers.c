@@ -23,6 +23,7 @@ static const struct {
                      "Servers read this address in different ways."},
     [HAP_NOT_ALLOWED] = {"not_allowed", "403", "Your network may not use this address."},
     [HAP_NO_ROUTE] = {"no_route", "404", "No app has this host name and path."},
+    [HAP_TOO_MANY] = {"too_many", "429", "Your address has too many open requests."},
     [HAP_REDIRECT] = {.name = "redirect"},
     [HAP_CHALLENGE] = {.name = "challenge"},
 };

@@ -17,6 +17,7 @@ enum hap_reason {
     HAP_UNCLEAR = HAP_PAGES,
     HAP_NOT_ALLOWED,
     HAP_NO_ROUTE,
+    HAP_TOO_MANY,
     HAP_REDIRECT,
     HAP_CHALLENGE,
     HAP_REASONS

@@ -131,6 +131,17 @@ static void write_redirect(struct mu_buf *out, const char *origin, const char *w
         origin, when, origin, when);
 }
 
+/* The clients of a balancer do not use the gateway's port. */
+void hap_write_https_port(const struct hap_edge *e, uint16_t port, struct mu_buf *out)
+{
+    if (port != 443 && port != 0 && !e->expects_proxy) {
+        (void)mu_buf_printf(out,
+                            "    http-request set-var(txn.port) str(:%u) if !{ "
+                            "var(txn.outer) -m found }\n",
+                            port);
+    }
+}
+
 void hap_write_web_site(const struct hap_edge *e, uint16_t https_port, struct mu_buf *out)
 {
     write_unpacking("http-request", out);
@@ -142,13 +153,7 @@ void hap_write_web_site(const struct hap_edge *e, uint16_t https_port, struct mu
                    "%[var(txn.scheme)]://%[var(txn.site),field(3,:)]"
                    "%[req.hdr(host),regsub(\"^[^:]*(:[0-9]+$|).*\",\\1)]",
                    IS_SITE " !{ var(txn.site),field(3,:) -m str -- - }");
-    /* The clients of a balancer do not use the gateway's port. */
-    if (https_port != 443 && https_port != 0 && !e->expects_proxy) {
-        (void)mu_buf_printf(out,
-                            "    http-request set-var(txn.port) str(:%u) if !{ "
-                            "var(txn.outer) -m found }\n",
-                            https_port);
-    }
+    hap_write_https_port(e, https_port, out);
     (void)mu_buf_puts(out,
                       "    http-request set-var(txn.insecure) int(1) if { var(txn.to) -m "
                       "end :redirect }"

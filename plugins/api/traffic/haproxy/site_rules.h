@@ -22,6 +22,8 @@ void hap_write_public_site(struct mu_buf *out);
 void hap_write_web_site(const struct hap_edge *e,
                         uint16_t https_port,
                         struct mu_buf *out);
+/* Set txn.port to what follows the host name in a redirect to HTTPS. */
+void hap_write_https_port(const struct hap_edge *e, uint16_t port, struct mu_buf *out);
 /* The last rules of the HTTP backends. */
 void hap_write_departure(const struct hap_edge *e, struct mu_buf *out);
 
