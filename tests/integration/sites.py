@@ -72,7 +72,8 @@ def only_allowed_networks_get_in(p):
         for at in PLAIN, WEB_PORT:
             check(visit(source, "a.test", "/admin/x", f"X-Forwarded-For: {OFFICE}", at=at).status == status, "the network decides", source, at)
         check((visit(source, "", at=TCP_PORT) is None) == (status == 403), "also for TCP", source)
-    for path in "//admin", "/%61dmin", "/./admin", "/x/../admin", "/admin;x", "/admin%2fx", "/Admin", "/%41DMIN/x", "/admin%20", "/admin%09", "/admin?x", "//x/admin", "/\\x/admin", "http://a.test/admin":
+    for path in ("//admin", "/%61dmin", "/./admin", "/x/../admin", "/admin;x", "/admin%2fx", "/Admin", "/%41DMIN/x", "/admin%20", "/admin%09",
+                 "/admin?x", "//x/admin", "/\\x/admin", "http://a.test/admin"):
         check(visit(STRANGER, "a.test", path).status in (400, 403), "no spelling gets round", path)
     for host in "STAFF.test.:80", "staff.test, a.test", "a.test:@staff.test", "staff.test\r\nHost: a.test":
         check(visit(STRANGER, host).status in (400, 403), "no Host gets round", host)
