@@ -18,6 +18,7 @@
 #include <strings.h>
 
 #include <muster/notices.h>
+#include <muster/visitors.h>
 
 #include "access/acls.h"
 #include "access/rate_limits.h"
@@ -27,7 +28,6 @@
 #include "base/base64.h"
 #include "base/check.h"
 #include "base/vec.h"
-#include "common/traffic/visitors.h"
 #include "credentials/credentials.h"
 #include "credentials/digest.h"
 #include "http/http_share.h"
@@ -296,14 +296,13 @@ struct access_peer access_peer_of(const struct access_gate *g,
 {
     struct access_peer peer;
     (void)snprintf(peer.s, sizeof(peer.s), "%s", r->peer);
-    const char *pass =
-        mu_http_header_get(r->headers, r->header_count, PLUG_VISITOR_HEADER);
+    const char *pass = mu_http_header_get(r->headers, r->header_count, MU_VISITOR_HEADER);
     if (pass == NULL) {
         return peer;
     }
     void *instance;
-    const struct plug_visitor_calls *calls =
-        g->cfg.host->find_interface(g->cfg.host, PLUG_VISITORS_INTERFACE, &instance);
+    const struct mu_visitor_calls *calls =
+        g->cfg.host->find_interface(g->cfg.host, MU_VISITORS_INTERFACE, &instance);
     const char *ip = mu_http_header_get(r->headers, r->header_count, "X-Forwarded-For");
     if (ip != NULL && calls != NULL && calls->is_pass(instance, pass)) {
         (void)snprintf(peer.s, sizeof(peer.s), "[%.45s]:0", ip);

@@ -5,12 +5,12 @@
 #include <muster/network.h>
 #include <muster/plugin.h>
 #include <muster/problems.h>
+#include <muster/visitors.h>
 
 #include "common/alloc.h"
 #include "common/list.h"
 #include "common/to_leader.h"
 #include "common/traffic/gateway_keys.h"
-#include "common/traffic/visitors.h"
 #include "leader.h"
 #include "private/answers.h"
 #include "private/why.h"
@@ -526,10 +526,10 @@ static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NUL
 static const struct plug_gateway_calls gateway_calls = {sizeof(gateway_calls),
                                                         each_gateway};
 static const struct plug_key_keeper_calls keeper_calls = {sizeof(keeper_calls), open_key};
-static const struct plug_visitor_calls visitor_calls = {sizeof(visitor_calls),
-                                                        is_visitor_pass};
+static const struct mu_visitor_calls visitor_calls = {sizeof(visitor_calls),
+                                                      is_visitor_pass};
 static const struct mu_interface services_interfaces[] = {
-    {PLUG_VISITORS_INTERFACE, &visitor_calls},
+    {MU_VISITORS_INTERFACE, &visitor_calls},
     {PLUG_GATEWAYS_INTERFACE, &gateway_calls},
     {PLUG_KEY_KEEPER_INTERFACE, &keeper_calls},
     {MU_REQUEST_COUNTS_INTERFACE, &count_calls},

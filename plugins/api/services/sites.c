@@ -67,7 +67,7 @@ static void find_agents_sign_in(void *arg, const void *data)
 }
 
 /* Returns NULL if anybody may read the table, because with the pass of
- * common/traffic/visitors.h, a guesser of passwords need not wait. */
+ * muster/visitors.h, a guesser of passwords need not wait. */
 static char *make_pass(const struct svl_catalog *c)
 {
     bool is_secret = false;

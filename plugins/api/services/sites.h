@@ -23,7 +23,7 @@ int svl_sites_open(const struct svl_catalog *c,
                    const char *version,
                    struct mu_buf *out,
                    struct mu_error *err);
-/* See common/traffic/visitors.h. */
+/* See muster/visitors.h. */
 bool svl_sites_is_pass(const struct svl_catalog *c, const char *text);
 
 #endif

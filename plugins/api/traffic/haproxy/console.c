@@ -3,12 +3,13 @@
 
 #include <fcntl.h>
 
+#include <muster/visitors.h>
+
 #include "base/hash.h"
 #include "common/alloc.h"
 #include "common/files.h"
 #include "common/hops.h"
 #include "common/texts.h"
-#include "common/traffic/visitors.h"
 #include "config.h"
 #include "own_answers.h"
 
@@ -77,7 +78,7 @@ void hap_console_write_backend(const struct hap_console *c, struct mu_buf *out_c
         "    http-request set-header X-Forwarded-For %[var(txn.client)]"
         " if { var(txn.client),ipmask(32,128) -m found }\n"
         /* A visitor's wrong passwords and slow requests must lock nobody else out. */
-        "    http-request set-header " PLUG_VISITOR_HEADER
+        "    http-request set-header " MU_VISITOR_HEADER
         " %[str(pass),map_str(" HAP_SITES_MAP ",1)]\n"
         "    stick-table type ipv6 size 10k expire 10s store conn_cur\n"
         "    http-request track-sc2 req.hdr_ip(x-forwarded-for)\n"

@@ -14,7 +14,7 @@ struct hap_console {
     uint64_t ca_hash;
     char *name;    /* NULL: there is no console */
     char *address; /* "IP:PORT"; NULL: the leader takes no visitors */
-    char *pass;    /* of common/traffic/visitors.h, or NULL */
+    char *pass;    /* of muster/visitors.h, or NULL */
 };
 
 static inline bool hap_console_is_open(const struct hap_console *c)
