@@ -1,7 +1,6 @@
 /* See process.h. The work goes in rounds of fixed stages, with one question to HAProxy at
  * a time. A stage that has nothing to ask is skipped. A bad answer ends the round, and
- * the next one asks anew which workers there are. Only a whole round confirms anything.
- */
+ * the next one asks anew for the workers. Only a whole round confirms anything. */
 #include "process.h"
 
 #include <inttypes.h>
