@@ -199,7 +199,7 @@ static void report_host_problem(struct hap_process *h)
         (void)mu_buf_printf(&text,
                             "%s has reached its limit of %" PRIu32 " connections, so "
                             "further clients wait. Spread them over more hosts, or give "
-                            "the agent at least 50,000 open files and the host 6 GB. ",
+                            "the agent at least 50,000 open files. ",
                             h->title, h->setup.frame.connections_max);
     }
     hap_log_problem(&h->log, &text);

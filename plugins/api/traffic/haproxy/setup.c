@@ -20,9 +20,8 @@
 
 #define CONFIG_BYTES_MAX ((size_t)256 * 1024 * 1024)
 #define CONNECTIONS_MAX 20000u
-#define BUFFER_SPARE_BYTES                                                               \
-    8192u /* for the first line, our headers and HAProxy's index                         \
-           */
+/* For the first line, our headers and HAProxy's index. */
+#define BUFFER_SPARE_BYTES 8192u
 #define THREADS_MAX 8
 #define RESTART_MS 15000u
 
@@ -35,9 +34,6 @@ static void choose_limits(struct hap_frame *f)
     int count =
         sched_getaffinity(0, sizeof(cpus), &cpus) == 0 ? CPU_COUNT(&cpus) : THREADS_MAX;
     f->buffer_bytes = f->edge.header_bytes + BUFFER_SPARE_BYTES;
-    /* A client that reads slowly fills four buffers, and an idle one has none. */
-    uint64_t affordable = uv_get_total_memory() / 4 / f->buffer_bytes;
-    pairs = f->is_gateway && affordable > 0 && affordable < pairs ? affordable : pairs;
     f->connections_max = pairs < CONNECTIONS_MAX ? (uint32_t)pairs : CONNECTIONS_MAX;
     f->threads = (uint32_t)(count < THREADS_MAX ? count : THREADS_MAX);
 }
