@@ -13,6 +13,7 @@ from services import BY_HAND, result_of, start_wrk
 from services_kit import WEB
 
 NAMES = [SHOP, *(f"new{n}.example.org" for n in range(3))]
+ALIKE = "global\n  tune.bufsize 73728\n" + BY_HAND + "  retry-on conn-failure empty-response\n"
 
 
 def start_load(c, name, agent, port, kind, connections, seconds, *more):
@@ -56,9 +57,9 @@ def failed_requests(table, c, quick):
               f"{rounds * len(NAMES)} renewals, {len(failovers)} failovers, {c.reloads() - reloads:.0f} reloads; half of the clients use keep-alive")
 
 
-def throughput(table, c, quick):
+def throughput(table, c, quick, peer, text):
     agent, config = c.agents[1], c.dir / "by-hand.cfg"
-    config.write_text(BY_HAND.replace(":8002", f":8002 ssl crt {c.dir}/{agent.name}/traffic/https/{SHOP} alpn h2,http/1.1") +
+    config.write_text(text.replace(":8002", f":8002 ssl crt {c.dir}/{agent.name}/traffic/https/{SHOP} alpn h2,http/1.1") +
                       "".join(f"  server s{n} {t['host']}:{t['ports'][0]}\n" for n, t in enumerate(c.tasks("shop/web"))))
     # The kernel shares the processors among sessions, and the gateway has its own.
     by_hand = subprocess.Popen([*agent.prefix, "haproxy", "-db", "-f", config], start_new_session=True)
@@ -72,7 +73,7 @@ def throughput(table, c, quick):
                     cluster.check(count > 0 and failures == 0, "all requests succeed", port, count, failures)
                     found.append(rate)
             bare, rate = map(statistics.median, rates.values())
-            table.row(f"HTTPS requests through a host name ({kind})", f"{rate:,.0f}/s, {100 * rate / bare:.0f} %", "> 90 %", f"configured by hand: {bare:,.0f}/s")
+            table.row(f"HTTPS requests through a host name ({kind})", f"{rate:,.0f}/s, {100 * rate / bare:.0f} %", "> 90 %", f"{peer}: {bare:,.0f}/s")
     finally:
         by_hand.kill()
         by_hand.wait()
@@ -82,5 +83,6 @@ def run(table, quick):
     with HttpsHosts() as c:
         c.muster(*c.ca.enable)
         time_to_certificate(table, c)
-        throughput(table, c, quick)
+        throughput(table, c, quick, "by hand, with HAProxy's defaults", BY_HAND)
+        throughput(table, c, quick, "by hand, with 64 kB of headers and repeats", ALIKE)
         failed_requests(table, c, quick)

@@ -118,10 +118,12 @@ static int spawn_program(const char *path,
                          int out_fd,
                          int errors_fd)
 {
+    /* glibc would return HAProxy's large buffers to the kernel between two requests. */
+    const char *envp[6] = {("PATH=" SYSTEM_PATH), "MALLOC_TRIM_THRESHOLD_=16777216",
+                           "MALLOC_MMAP_THRESHOLD_=524288"};
+    size_t count = 3;
     /* The agent's own variables may hold secrets. The sanitizers' settings do not. */
-    const char *envp[4] = {"PATH=" SYSTEM_PATH};
-    size_t count = 1;
-    for (char **v = environ; *v != NULL && count < 3; v++) {
+    for (char **v = environ; *v != NULL && count < 5; v++) {
         if (strncmp(*v, "ASAN_OPTIONS=", 13) == 0 ||
             strncmp(*v, "UBSAN_OPTIONS=", 14) == 0) {
             envp[count++] = *v;
