@@ -85,7 +85,7 @@ def many_tasks(table, rounds, tasks=100000):
                 stories[is_on].append(story)
                 turns[is_on].append(story.longest_turn_seconds)
                 if number == 0:
-                    shares[is_on], turn = rest(master, 20 if is_on else 5)  # the agents report every 15 s
+                    shares[is_on], turn = rest(master, 20)  # the agents report every 15 s
                     turns[is_on].append(turn)
                     wait(lambda: "mem_used" in get(master.api, "/muster/apps")["apps"][0], "the simulated agents report their usage", every=1)
     for what, member in (f"the start of {tasks:,} tasks, extensions on / off", "seconds"), ("the master's processor time for it, on / off", "processor_seconds"):
