@@ -73,9 +73,8 @@ bool plug_metric_parse(const char *name, struct plug_metric_name *out)
 {
     /* Only names with these prefixes can match a pattern. */
     if (strncmp(name, "master/frameworks/", 18) != 0 &&
-        strncmp(name, "frameworks/", 11) != 0 &&
-        strncmp(name, "traffic/", 8) != 0 && strncmp(name, "job/", 4) != 0 &&
-        strncmp(name, "allocator/mesos/", 16) != 0) {
+        strncmp(name, "frameworks/", 11) != 0 && strncmp(name, "traffic/", 8) != 0 &&
+        strncmp(name, "job/", 4) != 0 && strncmp(name, "allocator/mesos/", 16) != 0) {
         return false;
     }
     for (size_t i = 0; i < PLUG_COUNT_OF(patterns); i++) {
