@@ -128,8 +128,14 @@ def a_download_that_is_broken_off_leaves_nothing_open():
         own = f"/proc/{c.processes[0].popen.pid}"
         places = [None]
 
+        def target(n):
+            try:
+                return os.readlink(f"{own}/fd/{n}")
+            except FileNotFoundError:  # closed since the listing
+                return None
+
         def open_files():
-            return [n for n in os.listdir(f"{own}/fd") if os.path.realpath(f"{own}/fd/{n}") == path]
+            return [n for n in os.listdir(f"{own}/fd") if target(n) == path]
 
         def position(n):
             try:
