@@ -129,7 +129,7 @@ def a_crash_loop_shows_until_a_new_version_runs(c):
     check(b'"failing"' not in raw(c.api, "/muster/apps", {"User-Agent": "muster/0.3.0"})[2], "a reboot does not wait for the symptom")
     check(b"crashing" in subprocess.check_output([cluster.MUSTER, "app", "list", f"--url=http://127.0.0.1:{c.api}"], timeout=60), "the command line shows it")
     check(b'muster_app_crashing{app="/shaky"} 1' in raw(c.api, "/metrics/prometheus")[2], "a metric shows it")
-    wait(lambda: len({name for path in c.dir.rglob("plugins.log") for name in re.findall(rb"shaky[.\w-]* has failed on", path.read_bytes())}) == 3, "the crashes are stored")
+    wait(lambda: len({name for path in cluster.files_below(c.dir, "plugins.log") for name in re.findall(rb"shaky[.\w-]* has failed on", path.read_bytes())}) == 3, "the crashes are stored")
     c.processes[0].kill()
     c.processes[0].start()
     c.wait_ready()

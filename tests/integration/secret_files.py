@@ -53,7 +53,7 @@ def post_pod(c, image):
 
 def check_hidden(c, copies):
     """Only the copies have the secret, and only the agent's user can reach them."""
-    have = [p for p in files_below(c.dir) if p.is_file() and not p.is_symlink() and MARK in p.read_bytes()]
+    have = [p for p in files_below(c.dir) if p.is_file() and not p.is_symlink() and MARK in read(p)]
     check(len(have) == 4 * len(TASKS) and all(p.parent.parent == copies for p in have), "no journal, log or sandbox has the secret", have)
     in_memory = {line.split()[1] for line in mounts_below(copies) if line.split()[2] == "tmpfs"}
     check(in_memory == {str(p.parent) for p in have}, "the copies are not on the disk", in_memory)
