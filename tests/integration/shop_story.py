@@ -107,15 +107,16 @@ def ask(reader, host, path):
 
 
 def set_up(reader):
+    """The tutorial begins with a cluster. These hosts have no systemd, so they get theirs as own-zookeeper.md says."""
     first, *others = reader.three
-    init, _, invitations = reader.block("muster init").partition("systemctl restart muster-master\n")
-    first.shell(init)
+    how = Page("own-zookeeper.md")
+    first.shell("muster init")
     first.restart("master")
     wait(lambda: ask(reader, first, "/v2/apps"), "the first master answers", every=0.1)
-    for host, join in zip(others, re.findall(r"muster master join .*", first.shell(invitations)), strict=True):
-        host.shell(join)
+    for host in others:
+        host.shell(re.search(r"muster master join .*", first.shell(f"muster master token {host.name}"))[0])
     for host in reader.three:
-        host.shell(reader.block("quorum=2"))
+        host.shell(how.block("quorum=2") + how.block("agent.conf"))
         host.restart("master")
         host.restart("agent")
     wait(lambda: [h["connected"] for h in (ask(reader, first, "/muster/services") or {}).get("hosts", [])] == [True] * 3, "three agents have joined", every=0.2)

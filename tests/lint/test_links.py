@@ -8,7 +8,7 @@ import tempfile
 
 import links
 
-TREE = {"docs/README.md": "[a](how-to/a.md) [b](b.md)\n", "docs/how-to/a.md": "# A\n", "docs/b.md": "# The `--zk` flag, twice\n## Use\n## Use\n```\n# comment\n```\n"}
+TREE = {"docs/README.md": "[a](how-to/a.md)\n1. [b](b.md)\n", "docs/how-to/a.md": "# A\n", "docs/b.md": "# The `--zk` flag, twice\n## Use\n## Use\n```\n# comment\n```\n"}
 CASES = [
     ("link", "docs/how-to/a.md", "[b](b.md)", "[b](../b.md), [site](https://example.org/b.md), `a[0](x)`"),
     ("link", "docs/how-to/a.md", "![a\npicture](gone.png)", "```\n![a picture](gone.png)\n```"),
@@ -18,6 +18,9 @@ CASES = [
     ("anchor", "README.md", "[b](docs/b.md#comment)", "# Here\n[up](#here)"),
     ("page-name", "docs/how-to/a.md", "See `b.md`.", "See [`b.md`](../b.md)."),
     ("index", "docs/README.md", "[b](b.md)", TREE["docs/README.md"]),
+    ("length", "docs/how-to/a.md", "a " * 18993, "a " * 18992),
+    ("length", "docs/b.md", "b " * 5001, "b " * 5000),
+    ("length", "docs/README.md", TREE["docs/README.md"] * 6, TREE["docs/README.md"] * 5),
 ]
 
 
