@@ -324,6 +324,8 @@ def a_master_takes_each_project_and_its_conversion_alike():
                     muster(project, "apply", url, "--detach", "--force", *form, *arguments)
                     muster(folder, "diff", url, "-f", "converted.yaml")
                     c.accepted("DELETE", f"/v2/groups/{json.loads((project / 'answer.json').read_text())['name']}?force=true")
+            (folder / "first.yaml").write_text(Page("three-hosts.md").block("x-muster").replace("build: .", "image: nginx"))
+            muster(folder, "diff", url, "-f", "first.yaml", "--name", "first", code=7)
             page.run("muster convert", cwd=folder)
             muster(folder, "diff", url, "-f", "own.yaml", "--name", "own", code=7)
             said = muster(folder, "apply", url, "--detach", "--force", "--network=private", "-f", "compose.yaml", "--name", "shop")
