@@ -8,10 +8,13 @@
  *   4. May the principal perform the action on at least one object? If not, 403. The
  *      handler then checks the permission for each object.
  *
+ * An authenticator (authenticator.h) answers 2 and 4 for its own tokens.
+ *
  * Two kinds of requests skip these steps: requests of custom executors, and requests that
  * the leading master sends on a channel (see `leader` below). */
 #include "access/gate.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -32,8 +35,12 @@
 #include "credentials/digest.h"
 #include "http/http_share.h"
 
-/* A session lasts a long working day. After that, the user must sign in again. */
-#define SESSION_SECONDS (12 * 3600)
+/* This goes before the `sub` of a JSON web token that looks like a principal of another
+ * source. The rules of --acls apply to the name without it. */
+#define OF_JWT "jwt:"
+
+/* So many passwords from one address can wait for the authenticator. */
+#define FORMS_PER_ADDRESS 4
 
 /* No endpoint has a longer path. */
 #define ENDPOINT_MAX 256
@@ -64,6 +71,9 @@ struct access_gate {
     const void *executor_key; /* NULL: executors cannot sign in here */
     size_t executor_key_len;
     struct throttle *throttle;
+    const struct mu_authenticator_calls *people; /* see people_of() */
+    void *people_instance;
+    MU_VEC(struct form *) forms;
     struct mu_buf principal; /* of the request that is being checked */
     char text[320];
     char challenge[160];
@@ -81,6 +91,46 @@ struct attempt {
     struct digest digest;
     uint64_t now_ms;
 };
+
+/* A name and a password of the web page, which the authenticator checks. */
+struct form {
+    struct access_gate *g;
+    struct attempt attempt;
+    mu_session_cb cb;
+    void *arg;
+};
+
+static bool begins(const char *text, const char *prefix)
+{
+    return text != NULL && strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+static bool is_of_people(const char *principal)
+{
+    return begins(principal, MU_PRINCIPAL_USER) || begins(principal, MU_PRINCIPAL_TOKEN);
+}
+
+static const char *name_in_rules(const char *principal)
+{
+    return begins(principal, OF_JWT) ? principal + strlen(OF_JWT) : principal;
+}
+
+bool access_gate_is_closed(const struct access_gate *g)
+{
+    const bool *must = g->cfg.must_sign_in;
+    return must[ACCESS_READ] && must[ACCESS_CHANGE] && must[ACCESS_MEMBERS] &&
+           g->cfg.users[0] != NULL;
+}
+
+/* Return the authenticator, or NULL. The gate is older than the plugins. */
+static const struct mu_authenticator_calls *people_of(struct access_gate *g)
+{
+    const struct mu_host *h = g->cfg.host;
+    if (g->people == NULL && access_gate_is_closed(g) && h->find_interface != NULL) {
+        g->people = h->find_interface(h, MU_AUTHENTICATOR_INTERFACE, &g->people_instance);
+    }
+    return g->people;
+}
 
 static uint64_t ticket_of(const struct digest *d)
 {
@@ -131,6 +181,7 @@ void access_gate_destroy(struct access_gate *g)
             free(g->passes.v[i].principal);
         }
         MU_VEC_RELEASE(&g->passes);
+        MU_VEC_RELEASE(&g->forms);
         throttle_destroy(g->throttle);
         mu_buf_release(&g->principal);
         free(g);
@@ -259,7 +310,9 @@ static int check_token(struct access_gate *g, const char *peer, const struct sen
                        "the token has no principal (claim 'sub')");
     } else if (s->form == SENDER_TOKEN ? check_bearer(g, &t, &is_forged)
                                        : check_session(g, &t, &is_forged)) {
-        (void)mu_buf_puts(&g->principal, name);
+        bool is_taken =
+            is_of_people(name) || begins(name, OF_JWT) || begins(name, leader);
+        (void)mu_buf_printf(&g->principal, "%s%s", is_taken ? OF_JWT : "", name);
         status = 0;
     } else {
         (void)snprintf(g->text, sizeof(g->text), "the %s is wrong or has expired",
@@ -313,11 +366,73 @@ struct access_peer access_peer_of(const struct access_gate *g,
     return peer;
 }
 
-static int authenticate(struct access_gate *g, const struct mu_http_request *r)
+/* Return the sender's token if it is one for the authenticator, or else NULL. */
+static const char *own_token(struct access_gate *g, const struct sender *s)
 {
-    struct sender s;
+    const char *text = s->form == SENDER_PASSWORD ? s->password : mu_buf_str(&s->text);
+    bool is_one = s->form != SENDER_MALFORMED && begins(text, MU_TOKEN_PREFIX) &&
+                  strlen(text) >= 64;
+    return is_one && people_of(g) != NULL ? text : NULL;
+}
+
+/* Nobody can guess so long a secret, so a right one never waits. Wrong ones have counts
+ * of their own, and cannot lock out the passwords of their address. */
+static int
+identify(struct access_gate *g, const struct mu_http_request *r, const struct sender *s)
+{
+    struct mu_identity who = {0};
+    struct mu_error err;
+    int rc = g->people->identify(g->people_instance, own_token(g, s), &who, &err);
+    g->ticket = who.ticket;
+    if (rc < 0) { /* a password of --credentials may look like a token */
+        who.principal = s->form == SENDER_PASSWORD
+                            ? check_password(g, s->text.data, s->password)
+                            : NULL;
+    }
+    if (who.principal != NULL) {
+        (void)mu_buf_puts(&g->principal, who.principal);
+        return 0;
+    }
+    (void)snprintf(g->text, sizeof(g->text), "%s", err.text);
+    if (rc == -EAGAIN) {
+        return 503;
+    }
+    struct attempt a;
+    begin_attempt(g, access_peer_of(g, r).s, MU_PRINCIPAL_TOKEN, own_token(g, s), &a);
+    size_t len = strnlen(a.address, sizeof(a.address) - sizeof("/token"));
+    memcpy(a.address + len, "/token", sizeof("/token"));
+    if (is_throttled(g, &a)) {
+        return 429;
+    }
+    count_failure(g, &a);
+    return 401;
+}
+
+static void sender_release(struct sender *s)
+{
+    if (s->text.data != NULL) {
+        explicit_bzero(s->text.data, s->text.len);
+    }
+    mu_buf_release(&s->text);
+}
+
+/* Returns 0, the HTTP status, or -EAGAIN if it has kept `holdable`. */
+static int authenticate(struct access_gate *g,
+                        const struct mu_http_request *r,
+                        struct mu_http_exchange *holdable)
+{
+    __attribute__((cleanup(sender_release))) struct sender s;
     int status = 401;
     sender_read(r, &s);
+    if (own_token(g, &s) != NULL && strcmp(r->listener, "agent") != 0) {
+        status = identify(g, r, &s);
+        if (status != 503 || holdable == NULL) {
+            return status;
+        }
+        g->people->learn(g->people_instance, own_token(g, &s), http_exchange_check_again,
+                         holdable);
+        return -EAGAIN;
+    }
     switch (s.form) {
     case SENDER_NONE:
         (void)snprintf(g->text, sizeof(g->text), "please sign in");
@@ -334,10 +449,6 @@ static int authenticate(struct access_gate *g, const struct mu_http_request *r)
         status = check_token(g, access_peer_of(g, r).s, &s);
         break;
     }
-    if (s.text.data != NULL) {
-        explicit_bzero(s.text.data, s.text.len);
-    }
-    mu_buf_release(&s.text);
     return status;
 }
 
@@ -404,6 +515,19 @@ static bool is_allowed(struct access_gate *g, const struct http_visit *v, const 
 {
     char endpoint[ENDPOINT_MAX];
     const struct permissions *p = &g->cfg.permissions;
+    if (is_of_people(who)) {
+        bool is_path = v->action == MU_ACTION_GET_ENDPOINTS;
+        const char *path = is_path ? endpoint_of(v->request->path, endpoint) : NULL;
+        if (g->people->may(g->people_instance, who, v->action, path, !is_path)) {
+            return true;
+        }
+        (void)snprintf(g->text, sizeof(g->text),
+                       "you may not do this: the role of %.100s does not allow it. See "
+                       "'muster whoami'",
+                       who);
+        return false;
+    }
+    who = name_in_rules(who);
     /* The master itself checks the rules for the roles of a framework, and answers as
      * Mesos does. If a framework need not sign in, the master takes the principal from
      * the framework's call. */
@@ -501,10 +625,10 @@ static bool on_check(void *arg,
         return true;
     }
     if (g->cfg.must_sign_in[permissions_realm(v->action)]) {
-        int status = authenticate(g, v->request);
+        int status = authenticate(g, v->request, v->holdable);
         if (status != 0) {
             *out_refusal = (struct http_refusal){
-                .status = status,
+                .status = status > 0 ? status : 0,
                 .text = g->text,
                 .challenge = status == 401 ? make_challenge(g, v) : NULL,
                 .retry_after = status == 429 ? g->retry_after : NULL};
@@ -512,7 +636,7 @@ static bool on_check(void *arg,
         }
         who = mu_buf_str(&g->principal);
     }
-    if (is_over_rate(g, v, who)) {
+    if (is_over_rate(g, v, name_in_rules(who))) {
         *out_refusal = (struct http_refusal){
             .status = 429, .text = g->text, .retry_after = g->retry_after};
         return false;
@@ -583,8 +707,9 @@ static bool is_valid(const struct access_gate *g, const char *name, uint64_t tic
     return is_found;
 }
 
-static bool has_password(const struct access_gate *g, const char *name)
+static bool has_password(void *arg, const char *name)
 {
+    const struct access_gate *g = arg;
     return ticket_in(g->cfg.users[0], name) != 0 || ticket_in(g->cfg.users[1], name) != 0;
 }
 
@@ -593,16 +718,17 @@ static bool must_end(void *arg, const struct http_admission *a)
     const struct access_gate *g = arg;
     enum access_realm realm = permissions_realm(a->action);
     const char *who = a->principal;
-    /* Only the leader's channels and the executors have a colon in their names. The files
-     * say nothing about them. */
-    if (realm == ACCESS_OPEN || (who != NULL && strchr(who, ':') != NULL)) {
+    /* The files say nothing about these principals. */
+    if (realm == ACCESS_OPEN || is_of_people(who) || begins(who, leader) ||
+        begins(who, MU_PRINCIPAL_EXECUTOR)) {
         return false;
     }
+    who = name_in_rules(who);
     bool is_revoked = who != NULL && !is_valid(g, who, a->ticket);
     if (realm == ACCESS_MEMBERS) {
         /* An agent or master signs in again with each message of its link. So its link
          * lasts only if it has the new password, and then nothing is interrupted. */
-        is_revoked = is_revoked && !has_password(g, who);
+        is_revoked = is_revoked && !has_password(arg, who);
     }
     /* A stream has asked for the rights only at its start. But the master asks at each
      * call of an agent or framework, and a framework may lose its tasks with its link. */
@@ -632,6 +758,21 @@ void access_gate_change(struct access_gate *g,
         g->changed_cb(g->changed_arg);
     }
 }
+
+static bool has_lost_token(void *arg, const struct http_admission *a)
+{
+    const struct access_gate *g = arg;
+    return is_of_people(a->principal) &&
+           !g->people->is_valid(g->people_instance, a->ticket);
+}
+
+static void recheck(void *arg)
+{
+    http_server_end_admitted(((struct access_gate *)arg)->cfg.http, has_lost_token, arg);
+}
+
+const struct mu_gate_calls access_gate_calls = {sizeof(access_gate_calls), recheck,
+                                                has_password};
 
 void access_gate_watch(struct access_gate *g, mu_cb cb, void *arg)
 {
@@ -687,32 +828,91 @@ bool access_gate_may(void *arg,
                      enum mu_action action,
                      const char *object)
 {
-    const struct access_gate *g = arg;
-    static const char executor[] = MU_PRINCIPAL_EXECUTOR;
+    struct access_gate *g = arg;
     /* The rules of --acls give no permissions to an executor. An executor may use only
      * its own container, and the operator API enforces this restriction. */
-    if (principal != NULL && strncmp(principal, executor, sizeof(executor) - 1) == 0) {
+    if (begins(principal, MU_PRINCIPAL_EXECUTOR)) {
         return false;
+    }
+    if (is_of_people(principal)) {
+        return people_of(g) != NULL &&
+               g->people->may(g->people_instance, principal, action, object, false);
     }
     /* Compare the text, because the caller may pass a copy of `leader`. */
     return (principal != NULL && strcmp(principal, leader) == 0) ||
-           permissions_may(&g->cfg.permissions, principal, action, object);
+           action == MU_ACTION_REACH_HOSTS || action == MU_ACTION_VIEW_VARIABLES ||
+           permissions_may(&g->cfg.permissions, name_in_rules(principal), action, object);
 }
 
 /* ---- for the web page and other protocols ---- */
 
-int access_gate_sign_in(struct access_gate *g,
-                        const char *peer,
-                        const char *name,
-                        const char *password,
-                        struct mu_buf *out,
-                        int64_t *out_seconds,
-                        struct mu_error *err)
+static void on_form_checked(void *arg, int status, const char *text)
 {
+    mu_auto_free struct form *f = arg;
+    struct access_gate *g = f->g;
+    size_t at = 0;
+    while (g->forms.v[at] != f) {
+        at++;
+    }
+    MU_VEC_REMOVE_SWAP(&g->forms, at);
+    if (status == 0) {
+        throttle_passed(g->throttle, f->attempt.address, f->attempt.name);
+    } else {
+        /* Every failure counts, because it tells that the files lack this password. A
+         * repetition counts too, because it costs a slow hash. */
+        uint64_t other = g->cfg.host->random(g->cfg.host);
+        memcpy(f->attempt.digest.bytes, &other, sizeof(other));
+        f->attempt.now_ms = g->cfg.host->now_ms(g->cfg.host);
+        count_failure(g, &f->attempt);
+    }
+    f->cb(f->arg, status,
+          status == MU_E_INVALID ? "the name or the password is wrong" : text);
+}
+
+void access_gate_sign_out(struct access_gate *g,
+                          const struct mu_http_request *r,
+                          mu_session_cb cb,
+                          void *arg)
+{
+    __attribute__((cleanup(sender_release))) struct sender s;
+    sender_read(r, &s);
+    if (own_token(g, &s) != NULL) {
+        g->people->sign_out(g->people_instance, own_token(g, &s), cb, arg);
+    } else {
+        cb(arg, 0, "");
+    }
+}
+
+void access_gate_sign_in(struct access_gate *g,
+                         const char *peer,
+                         const char *name,
+                         const char *password,
+                         mu_session_cb cb,
+                         void *arg)
+{
+    struct form f = {.g = g, .cb = cb, .arg = arg};
+    size_t waiting = 0;
+    begin_attempt(g, peer, name, password, &f.attempt);
+    for (size_t i = 0; i < g->forms.count; i++) {
+        waiting += strcmp(g->forms.v[i]->attempt.address, f.attempt.address) == 0;
+    }
+    if (waiting >= FORMS_PER_ADDRESS) {
+        cb(arg, MU_E_LIMIT, "too many attempts to sign in at once, try again");
+        return;
+    }
+    /* All wrong passwords take this way, so the time does not tell who has an account. */
+    if (people_of(g) != NULL && !is_throttled(g, &f.attempt) &&
+        check_password(g, name, password) == NULL) {
+        struct form *kept = mu_xmemdup(&f, sizeof(f));
+        MU_VEC_PUSH(&g->forms, kept);
+        g->people->sign_in(g->people_instance, name, password, on_form_checked, kept);
+        return;
+    }
     mu_buf_clear(&g->principal);
     int status = sign_in(g, peer, name, password);
     if (status != 0) {
-        return mu_fail(err, status == 429 ? MU_E_LIMIT : MU_E_INVALID, "%s", g->text);
+        cb(arg, status == 429 ? MU_E_LIMIT : MU_E_INVALID, g->text);
+        return;
     }
     struct digest key;
     const char *known = NULL;
@@ -726,10 +926,10 @@ int access_gate_sign_in(struct access_gate *g,
     int64_t now = now_seconds(g);
     const struct token_claims claims = {.principal = g->principal.data,
                                         .issued_at = now,
-                                        .expires_at = now + SESSION_SECONDS};
-    token_append(out, &claims, key.bytes, DIGEST_SIZE);
-    *out_seconds = SESSION_SECONDS;
-    return 0;
+                                        .expires_at = now + MU_SESSION_SECONDS};
+    MU_AUTO_BUF(session, TOKEN_TEXT_MAX);
+    token_append(&session, &claims, key.bytes, DIGEST_SIZE);
+    cb(arg, 0, mu_buf_str(&session));
 }
 
 bool access_gate_must_sign_in(const struct access_gate *g, enum access_realm realm)
@@ -797,7 +997,7 @@ const char *access_gate_sender(struct access_gate *g,
                                const struct mu_http_request *request)
 {
     mu_buf_clear(&g->principal);
-    return authenticate(g, request) == 0 ? mu_buf_str(&g->principal) : NULL;
+    return authenticate(g, request, NULL) == 0 ? mu_buf_str(&g->principal) : NULL;
 }
 
 void access_authorization_append(struct mu_buf *out,
@@ -842,7 +1042,7 @@ static void read_password(const char *encoded, struct sender *out)
 /* Find the session in "a=1; muster_session=TOKEN; b=2". */
 static void read_cookie(const char *cookies, struct sender *out)
 {
-    static const char name[] = SENDER_COOKIE "=";
+    static const char name[] = MU_SESSION_COOKIE "=";
     while (cookies != NULL && *cookies != '\0') {
         cookies += strspn(cookies, "; ");
         size_t len = strcspn(cookies, ";");

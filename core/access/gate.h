@@ -7,6 +7,7 @@
 #ifndef MU_ACCESS_GATE_H
 #define MU_ACCESS_GATE_H
 
+#include <muster/authenticator.h>
 #include <muster/buf.h>
 #include <muster/host.h>
 #include <muster/http.h>
@@ -29,6 +30,7 @@ struct access_gate_config {
     bool must_sign_in[ACCESS_REALM_COUNT];
     const char *marathon_realm; /* --http_realm */
     struct rate_limits *rates;  /* --rate_limits; NULL: none */
+    struct http_server *http;   /* for access_gate_calls */
 };
 
 /* The config is copied, but the data that it points to must stay valid until the gate is
@@ -59,26 +61,30 @@ bool access_gate_may(void *arg,
                      enum mu_action action,
                      const char *object);
 
-/* Sign in with a name and a password, for the web page. On success, append a session
- * token to out, as the value for the cookie SENDER_COOKIE. *out_seconds is the lifetime
- * of the session. Returns 0, MU_E_INVALID (wrong name or password) or MU_E_LIMIT (too
- * many attempts). */
-MU_NODISCARD int access_gate_sign_in(struct access_gate *g,
-                                     const char *peer,
-                                     const char *name,
-                                     const char *password,
-                                     struct mu_buf *out,
-                                     int64_t *out_seconds,
-                                     struct mu_error *err);
+/* For the web page. cb runs once, perhaps inside the call. `name` must be valid until
+ * then. */
+void access_gate_sign_in(struct access_gate *g,
+                         const char *peer,
+                         const char *name,
+                         const char *password,
+                         mu_session_cb cb,
+                         void *arg);
+void access_gate_sign_out(struct access_gate *g,
+                          const struct mu_http_request *r,
+                          mu_session_cb cb,
+                          void *arg);
+
+/* Return whether people, agents and masters must all sign in. Only then can roles keep
+ * anybody out. */
+bool access_gate_is_closed(const struct access_gate *g);
+extern const struct mu_gate_calls access_gate_calls; /* its instance is the gate */
 
 /* The next six functions are for protocols that do not sign in with HTTP.
  * access_gate_must_sign_in() and access_gate_has_passwords() accept NULL for g. */
 bool access_gate_must_sign_in(const struct access_gate *g, enum access_realm realm);
 bool access_gate_has_passwords(const struct access_gate *g);
 /* Sign in with CRAM-MD5. answer is the name, a blank, and the proof for this challenge.
- * *out_principal lives as long as the gate. The errors are those of
- * access_gate_sign_in().
- */
+ * *out_principal lives as long as the gate. Errors: MU_E_INVALID, MU_E_LIMIT. */
 MU_NODISCARD int access_gate_check_answer(struct access_gate *g,
                                           const char *peer,
                                           const char *challenge,
@@ -120,8 +126,6 @@ enum sender_form {
 };
 
 enum { SENDER_ADDRESS_MAX = 64 };
-
-#define SENDER_COOKIE "muster_session" /* holds the session of the web page */
 
 struct sender {
     enum sender_form form;

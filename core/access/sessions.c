@@ -48,28 +48,32 @@ static void write_cookie(struct mu_buf *out,
     const char *origin = mu_http_header_get(r->headers, r->header_count, "Origin");
     bool is_secure = origin != NULL && strncasecmp(origin, "https:", 6) == 0;
     (void)mu_buf_printf(out,
-                        SENDER_COOKIE "=%s; Path=/; Max-Age=%" PRId64
-                                      "; HttpOnly; SameSite=Strict%s",
+                        MU_SESSION_COOKIE "=%s; Path=/; Max-Age=%" PRId64
+                                          "; HttpOnly; SameSite=Strict%s",
                         session, seconds, is_secure ? "; Secure" : "");
 }
 
-static void sign_in(const struct sessions *s,
-                    struct mu_http_exchange *x,
-                    const struct mu_http_request *r,
-                    const char *name,
-                    const char *password)
+struct visit {
+    const struct sessions *s;
+    struct mu_http_exchange *x;
+    char *name; /* NULL: the person signs out */
+};
+
+static void on_decided(void *arg, int status, const char *text)
 {
-    MU_AUTO_BUF(session, TOKEN_TEXT_MAX);
+    mu_auto_free struct visit *v = arg;
+    mu_auto_free char *name = v->name;
+    const struct mu_http_request *r = v->s->host->http_request_of(v->x);
     MU_AUTO_BUF(cookie, 2 * TOKEN_TEXT_MAX);
-    struct mu_error err;
-    int64_t seconds = 0;
-    int status = access_gate_sign_in(s->gate, access_peer_of(s->gate, r).s, name,
-                                     password, &session, &seconds, &err);
     if (status < 0) {
-        answer(s, x, status == MU_E_LIMIT ? 429 : 403, "message", err.text, NULL);
+        status = status == MU_E_INVALID ? 403 : status == MU_E_LIMIT ? 429 : 503;
+        answer(v->s, v->x, status, "message", text, NULL);
+    } else if (name != NULL) {
+        write_cookie(&cookie, r, text, MU_SESSION_SECONDS);
+        answer(v->s, v->x, 200, "principal", name, mu_buf_str(&cookie));
     } else {
-        write_cookie(&cookie, r, mu_buf_str(&session), seconds);
-        answer(s, x, 200, "principal", name, mu_buf_str(&cookie));
+        write_cookie(&cookie, r, "", 0);
+        answer(v->s, v->x, 200, "message", "You have signed out.", mu_buf_str(&cookie));
     }
 }
 
@@ -85,15 +89,16 @@ on_post(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r)
                "The body must be {\"principal\": ..., \"secret\": ...}.", NULL);
         return;
     }
-    sign_in(s, x, r, name, password);
+    const struct visit v = {s, x, mu_xstrdup(name)};
+    access_gate_sign_in(s->gate, access_peer_of(s->gate, r).s, v.name, password,
+                        on_decided, mu_xmemdup(&v, sizeof(v)));
 }
 
 static void
 on_delete(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r)
 {
-    MU_AUTO_BUF(cookie, 1024);
-    write_cookie(&cookie, r, "", 0);
-    answer(arg, x, 200, "message", "You have signed out.", mu_buf_str(&cookie));
+    const struct visit v = {arg, x, NULL};
+    access_gate_sign_out(v.s->gate, r, on_decided, mu_xmemdup(&v, sizeof(v)));
 }
 
 /* Answer with the principal that has signed in. If reading needs no sign-in, the gate has

@@ -603,13 +603,14 @@ static bool refuse_foreign(struct http_conn *c)
 
 /* Let the gate (http_gate.h) check the sender and its permission. Returns whether the
  * request was refused. */
-static bool refuse_visitor(struct http_conn *c)
+static bool refuse_visitor(struct http_conn *c, bool may_hold)
 {
     const struct http_gate *gate = &c->server->gate;
     if (gate->check == NULL) {
         return false;
     }
     struct http_visit visit = visit_of(c);
+    visit.holdable = may_hold ? &c->x : NULL;
     const char *principal = NULL;
     struct http_refusal no = {0};
     if (gate->check(gate->arg, &visit, &principal, &no)) {
@@ -625,8 +626,33 @@ static bool refuse_visitor(struct http_conn *c)
     const struct mu_http_header retry = {"Retry-After", no.retry_after};
     const struct mu_http_header challenge = {"WWW-Authenticate", no.challenge};
     const struct mu_http_header *more = retry.value != NULL ? &retry : &challenge;
-    answer_error(c, no.status, no.text, more->value != NULL ? more : NULL);
+    if (no.status != 0) {
+        answer_error(c, no.status, no.text, more->value != NULL ? more : NULL);
+    }
     return true;
+}
+
+static void admit(struct http_conn *c,
+                  enum http_route_result found,
+                  const struct http_route_match *m,
+                  bool may_hold)
+{
+    const char *why;
+    if (refuse_visitor(c, may_hold)) {
+        return;
+    }
+    /* Decompress the body only after the cheap checks have passed. */
+    bool is_small = found == HTTP_ROUTE_FOUND && m->target.body == HTTP_BODY_OPEN;
+    int refused = http_parse_take_body(c, is_small, &why);
+    if (refused != 0) {
+        answer_error(c, refused, why, NULL);
+    } else if (found == HTTP_ROUTE_FOUND) {
+        call_handler(c, m);
+    } else if (found == HTTP_ROUTE_NO_METHOD) {
+        answer_no_method(c, m);
+    } else {
+        answer_error(c, 404, NULL, NULL);
+    }
 }
 
 static void dispatch(struct http_conn *c)
@@ -675,21 +701,24 @@ static void dispatch(struct http_conn *c)
     }
     c->x.action =
         found == HTTP_ROUTE_FOUND ? m.target.action : http_gate_default_action(r->method);
-    if (refuse_visitor(c)) {
+    admit(c, found, &m, true);
+}
+
+void http_exchange_check_again(void *exchange)
+{
+    struct http_conn *c = conn_of(exchange);
+    const struct http_listener *l = c->listener;
+    const struct mu_http_request *r = &c->x.request;
+    struct http_route_match m;
+    if (c->state == CONN_CLOSED || c->server->stopping) {
+        answer_error(c, 503, "the request has not been handled", NULL);
         return;
     }
-    /* Decompress the body only after the cheap checks have passed. */
-    bool is_small = found == HTTP_ROUTE_FOUND && m.target.body == HTTP_BODY_OPEN;
-    int refused = http_parse_take_body(c, is_small, &why);
-    if (refused != 0) {
-        answer_error(c, refused, why, NULL);
-    } else if (found == HTTP_ROUTE_FOUND) {
-        call_handler(c, &m);
-    } else if (found == HTTP_ROUTE_NO_METHOD) {
-        answer_no_method(c, &m);
-    } else {
-        answer_error(c, 404, NULL, NULL);
+    if (l->guard != NULL) {
+        l->guard(l->guard_arg);
     }
+    admit(c, http_router_match(l->router, r->method, r->path, strlen(r->path), &m), &m,
+          false);
 }
 
 const struct mu_http_request *http_exchange_request(const struct mu_http_exchange *x)

@@ -22,12 +22,15 @@ struct http_visit {
     /* The request came through a connection that this process opened itself, to its
      * master. See http_server_adopt(). */
     bool is_adopted;
+    /* NULL, or the exchange that check() may keep: it then refuses with the status 0, and
+     * calls http_exchange_check_again() once. */
+    struct mu_http_exchange *holdable;
 };
 
 /* Why a request is refused. text is one phrase for users. text must stay valid until the
  * next call of check(). */
 struct http_refusal {
-    int status; /* 401, 403 or 429 */
+    int status; /* 401, 403, 429 or 503 */
     const char *text;
     const char *challenge;   /* the header WWW-Authenticate; NULL: none */
     const char *retry_after; /* the header Retry-After; NULL: none */
@@ -59,6 +62,8 @@ struct http_admission {
 void http_server_end_admitted(struct http_server *s,
                               bool (*must_end)(void *arg, const struct http_admission *a),
                               void *arg);
+
+void http_exchange_check_again(void *exchange);
 
 /* The gate is copied. NULL: none. */
 void http_server_set_gate(struct http_server *s, const struct http_gate *gate);

@@ -372,6 +372,7 @@ static struct access_gate_config make_config(const struct access_setup *s)
         .marathon_realm =
             can_lead(s) ? mu_flags_string(s->options->flags, "http_realm") : "",
         .rates = s->now.rates,
+        .http = s->http,
     };
     if (own_credential(s) != NULL) {
         cfg.permissions.member = credentials_principal(own_credential(s), 0);
@@ -400,7 +401,10 @@ static int set_gate(struct access_setup *s, struct mu_error *err)
     s->gate = access_gate_create(&cfg);
     struct http_gate functions = access_gate_functions(s->gate);
     http_server_set_gate(s->http, &functions);
-    return 0;
+    return access_gate_is_closed(s->gate)
+               ? rt_host_offer(s->host, MU_GATE_INTERFACE, &access_gate_calls, s->gate,
+                               err)
+               : 0;
 }
 
 static int start_sessions(struct access_setup *s, struct mu_error *err)

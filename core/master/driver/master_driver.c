@@ -739,13 +739,7 @@ static void on_failed(void *arg, const char *text)
 static bool may(void *arg, const char *principal, uint32_t action, const char *object)
 {
     const struct master_driver *r = arg;
-    /* Without --authenticate_http_frameworks, a framework chooses its principal itself.
-     * The HTTP server's access control uses internal principals that may do everything.
-     * Their names contain a colon, which no user's name can contain. So treat a principal
-     * with a colon as anonymous, or a framework could claim these rights. */
-    bool is_name = principal != NULL && strchr(principal, ':') == NULL;
-    return r->host->may(r->host, is_name ? principal : NULL, (enum mu_action)action,
-                        object);
+    return r->host->may(r->host, principal, (enum mu_action)action, object);
 }
 
 /* ---- life ---- */

@@ -14,6 +14,9 @@ bool master_may(const struct master *m,
                 const struct master_framework *f,
                 enum mu_action action,
                 const char *object);
+/* Without --authenticate_http_frameworks, a framework chooses its principal itself. Names
+ * with a colon belong to the gate and to authenticators, so they count as anonymous. */
+const char *master_framework_principal(const char *claimed);
 /* Like master_may(), for the principal of an operator or of a framework that is not
  * subscribed yet. */
 bool master_may_as(const struct master *m,

@@ -251,6 +251,12 @@ static void after_five_wrong_passwords_a_client_has_to_wait(void **state)
     close_gate(&f);
 }
 
+static void keep_session(void *arg, int status, const char *text)
+{
+    mu_buf_clear(arg);
+    (void)mu_buf_puts(arg, status == MU_E_INVALID ? "wrong" : text);
+}
+
 static void bearer_tokens_and_session_cookies_are_accepted(void **state)
 {
     (void)state;
@@ -266,17 +272,13 @@ static void bearer_tokens_and_session_cookies_are_accepted(void **state)
     assert_string_equal(a.principal, "robot");
 
     struct mu_buf session;
-    struct mu_error err;
-    int64_t seconds = 0;
+    int seconds = MU_SESSION_SECONDS;
     mu_buf_init(&session, 5000);
-    assert_int_equal(access_gate_sign_in(f.gate, "10.0.0.2:1", "reader", "1234", &session,
-                                         &seconds, &err),
-                     MU_E_INVALID);
-    assert_int_equal(access_gate_sign_in(f.gate, "10.0.0.2:1", "reader", "abcd", &session,
-                                         &seconds, &err),
-                     0);
+    access_gate_sign_in(f.gate, "10.0.0.2:1", "reader", "1234", keep_session, &session);
+    assert_string_equal(session.data, "wrong");
+    access_gate_sign_in(f.gate, "10.0.0.2:1", "reader", "abcd", keep_session, &session);
     mu_buf_clear(&value);
-    (void)mu_buf_printf(&value, "a=1; " SENDER_COOKIE "=%s; b=2", session.data);
+    (void)mu_buf_printf(&value, "a=1; " MU_SESSION_COOKIE "=%s; b=2", session.data);
     a = ask(&f, MU_ACTION_READ, "Cookie", value.data);
     assert_int_equal(a.status, 0);
     assert_string_equal(a.principal, "reader");

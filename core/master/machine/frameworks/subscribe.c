@@ -77,8 +77,8 @@ static int check_permission(const struct master *m,
                        "--root_submissions set");
     }
     for (size_t i = 0; i < roles.count && !is_own; i++) {
-        if (!master_may_as(m, info->principal, MU_ACTION_REGISTER_FRAMEWORKS,
-                           roles.v[i])) {
+        if (!master_may_as(m, master_framework_principal(info->principal),
+                           MU_ACTION_REGISTER_FRAMEWORKS, roles.v[i])) {
             return mu_fail(err, -EACCES,
                            "Not authorized to register framework in role '%s'",
                            roles.v[i]);
