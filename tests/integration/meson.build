@@ -247,6 +247,7 @@ ha_runs = [ # name, script, arguments, beside an engine
     ['agent_channels', 'channels', [], false],
     ['ha_streams', 'ha_streams', [], false],
     ['ha_access', 'ha_access', [], false],
+    ['people', 'people', [], false],
     ['ha_tls', 'ha_tls', [], false],
     ['ha_secure', 'ha_secure', [], true],
     ['ha_reach', 'ha_reach', [], false],

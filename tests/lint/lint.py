@@ -121,6 +121,7 @@ ARROWS = {
     "plugins/extension/judge": "base common",
     "plugins/extension/logs": "base common jansson.h",
     "plugins/extension/masters": "base common join zk",
+    "plugins/extension/people": "base common credentials",
     "plugins/extension/store": "locked base backup common",
 
     "plugins/framework/apps/machine": f"{PURE} launch jobs",

@@ -1,0 +1,372 @@
+/* See peers.h. */
+#include "peers.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+enum {
+    BELIEVE_MS = 500,
+    RETRY_MS = 50,
+    WAIT_MS = 10 * 1000, /* for a leader */
+    /* An admitted request outlasts an election, but not a long time without a leader. */
+    OUTLAST_MS = 30 * 1000,
+    /* After this time, another master may lead. A password can wait in a queue. */
+    TOKEN_TIMEOUT_MS = 2000,
+    TIMEOUT_MS = 20 * 1000,
+    QUESTIONS_MAX = 256,
+    GUEST_QUESTIONS_MAX = 32,
+    GUESTS_MAX = 4096,
+    WAITERS_MAX = 1024,
+};
+
+struct ppl_question {
+    struct people *p;
+    struct mu_http_call *call;
+    mu_session_cb cb;
+    void *arg;
+};
+
+static void on_answer(void *arg, const struct mu_http_answer *a)
+{
+    mu_auto_free struct ppl_question *q = arg;
+    struct people *p = q->p;
+    size_t at = 0;
+    while (p->questions.v[at] != q) {
+        at++;
+    }
+    MU_VEC_REMOVE_SWAP(&p->questions, at);
+    json_auto_t *body = a->status == 200 ? json_loads(a->body, 0, NULL) : NULL;
+    int status;
+    const char *text;
+    if (json_unpack(body, "{s:i,s:s}", "status", &status, "text", &text) == 0 &&
+        status <= 0) {
+        q->cb(q->arg, status, text);
+    } else if (a->status == 403 || a->status == 404 || a->status == 409) {
+        q->cb(q->arg, MU_E_UNSUPPORTED,
+              "is of an older version, or has other flags for signing in. Upgrade all "
+              "masters, and give them the same flags");
+    } else {
+        q->cb(q->arg, MU_E_UNAVAILABLE,
+              a->status < 0 ? a->error_text : mu_http_status_text(a->status));
+    }
+    plug_jobs_end(&p->jobs);
+}
+
+static char *url_of(const struct mu_member *m)
+{
+    const char *host = m->ip != NULL && m->ip[0] != '\0' ? m->ip : m->hostname;
+    return host == NULL ? NULL
+                        : mu_xasprintf(strchr(host, ':') != NULL ? "http://[%s]:%u%s"
+                                                                 : "http://%s:%u%s",
+                                       host, m->port, PPL_PEER_PATH);
+}
+
+static void
+ask(struct people *p, const char *url, json_t *question, mu_session_cb cb, void *arg)
+{
+    static const struct mu_http_header type = {"Content-Type", "application/json"};
+    mu_auto_free char *body = json_dumps(question, JSON_COMPACT);
+    struct ppl_question *q = MU_NEW(struct ppl_question);
+    *q = (struct ppl_question){.p = p, .cb = cb, .arg = arg};
+    const struct mu_http_ask request = {
+        .struct_size = sizeof(request),
+        .method = "POST",
+        .url = url,
+        .headers = &type,
+        .header_count = 1,
+        .body = body,
+        .body_len = body != NULL ? strlen(body) : 0,
+        .timeout_ms = ppl_has(question, "ask", "token") ? TOKEN_TIMEOUT_MS : TIMEOUT_MS,
+        .on_done = on_answer,
+        .arg = q,
+        .bits = MU_HTTP_TO_MEMBER | MU_HTTP_AS_MEMBER};
+    struct mu_error err;
+    json_decref(question);
+    int rc = p->store == NULL
+                 ? mu_fail(&err, MU_E_UNAVAILABLE, "this master stops, or has --no-store")
+             : url == NULL
+                 ? mu_fail(&err, MU_E_UNAVAILABLE, "no master leads at the moment")
+             : p->questions.count >= QUESTIONS_MAX
+                 ? mu_fail(&err, MU_E_LIMIT, "too many people sign in at once")
+                 : p->host->http_request(p->host, &request, &q->call, &err);
+    if (rc < 0) {
+        free(q);
+        cb(arg, MU_E_UNAVAILABLE, err.text);
+        return;
+    }
+    MU_VEC_PUSH(&p->questions, q);
+    plug_jobs_begin(&p->jobs);
+}
+
+static void on_master(void *arg, const void *row)
+{
+    const struct mu_master_row *r = row;
+    *(char **)arg = r->leader != NULL ? url_of(r->leader) : NULL;
+}
+
+/* A leader without its book asks itself, and so gets the reason. */
+void ppl_ask_leader(struct people *p, json_t *question, mu_session_cb cb, void *arg)
+{
+    mu_auto_free char *url = NULL;
+    if (p->store != NULL) {
+        (void)p->core->query(p->core, MU_Q_MASTER, NULL, on_master, &url);
+    }
+    ask(p, url, question, cb, arg);
+}
+
+/* ---- older masters ---- */
+
+struct probe {
+    struct ppl_call *c;
+    mu_cb cb;
+    char *url;
+    char id[64], name[300];
+};
+
+static void on_member(void *arg, const void *row)
+{
+    const struct mu_member_row *r = row;
+    struct probe *probe = arg;
+    const struct mu_member *m = r->member;
+    if (probe->url != NULL || r->state != MU_MEMBER_STANDS_BY) {
+        return;
+    }
+    (void)snprintf(probe->id, sizeof(probe->id), "%s", m->id);
+    (void)snprintf(probe->name, sizeof(probe->name), "%s:%u", m->hostname, m->port);
+    probe->url =
+        json_object_get(probe->c->p->able_masters, probe->id) == NULL ? url_of(m) : NULL;
+}
+
+static void on_probed(void *arg, int status, const char *text)
+{
+    mu_auto_free struct probe *probe = arg;
+    if (status == 0) {
+        (void)json_object_set_new_nocheck(probe->c->p->able_masters, probe->id,
+                                          json_true());
+        ppl_check_masters(probe->c, probe->cb);
+    } else if (status == MU_E_UNSUPPORTED) {
+        ppl_answer_no(probe->c, 409,
+                      "Users and tokens need all masters. The master %s %s.", probe->name,
+                      text);
+    } else {
+        ppl_answer_no(probe->c, 503,
+                      "The master %s does not say whether it knows users and tokens: %s. "
+                      "Try again.",
+                      probe->name, text);
+    }
+}
+
+/* A version number would not tell of --no-people. A master's id lasts until it stops. */
+void ppl_check_masters(struct ppl_call *c, mu_cb cb)
+{
+    struct probe probe = {.c = c, .cb = cb};
+    (void)c->p->core->query(c->p->core, MU_Q_MASTERS, NULL, on_member, &probe);
+    mu_auto_free char *url = mu_steal(&probe.url);
+    if (url == NULL) {
+        cb(c);
+    } else {
+        ask(c->p, url, json_pack("{s:s}", "ask", "hello"), on_probed,
+            mu_xmemdup(&probe, sizeof(probe)));
+    }
+}
+
+/* ---- guests ---- */
+
+/* p->guests has them by the hashes of their tokens. p->known has those with facts, the
+ * newest last. */
+struct guest {
+    struct people *p;
+    const char *key;
+    char *token;
+    json_t *facts; /* of ppl_vouch() */
+    struct mu_error refusal;
+    uint64_t asked_ms, told_ms, open_ms, give_up_ms;
+    bool is_asking, is_told_now;
+    MU_VEC(struct ppl_waiter) waiters;
+};
+
+int ppl_vouch(struct people *p, const char *token, char **out_text)
+{
+    struct mu_identity who;
+    struct mu_error err;
+    int rc = ppl_identify(p, token, &who, &err);
+    if (rc < 0) {
+        *out_text = mu_xstrdup(err.text);
+        return rc;
+    }
+    struct ppl_grant g = ppl_grant_of(p, who.principal);
+    json_auto_t *facts =
+        json_pack("{s:s,s:I,s:o,s:o*}", "principal", who.principal, "ticket",
+                  (json_int_t)who.ticket, "own", ppl_row(g.own), "maker",
+                  g.maker != NULL ? ppl_row(g.maker) : NULL);
+    *out_text = json_dumps(facts, JSON_COMPACT);
+    return 0;
+}
+
+static uint64_t now_of(const struct people *p)
+{
+    return p->host->now_ms(p->host);
+}
+
+int ppl_guest_identify(struct people *p,
+                       const char *token,
+                       struct mu_identity *out,
+                       struct mu_error *err)
+{
+    struct guest *g = mu_map_get(&p->guests, ppl_sha256(token).s);
+    if (g == NULL || !(g->is_told_now || now_of(p) < g->told_ms + BELIEVE_MS)) {
+        return mu_fail(err, -EAGAIN, "only the leader can check a token%s%s",
+                       g != NULL && g->refusal.code == MU_E_UNSUPPORTED ? ", and it "
+                                                                        : ": ",
+                       g != NULL ? g->refusal.text : "this master cannot ask it now");
+    }
+    if (g->facts == NULL) {
+        return mu_fail(err, MU_E_INVALID, "%s", g->refusal.text);
+    }
+    g->open_ms = now_of(p);
+    *out = (struct mu_identity){plug_text(g->facts, "principal"),
+                                (uint64_t)plug_number(g->facts, "ticket")};
+    return 0;
+}
+
+bool ppl_guest_is_valid(struct people *p, uint64_t ticket)
+{
+    mu_map_foreach (e, &p->known) {
+        struct guest *g = e->value;
+        if ((uint64_t)plug_number(g->facts, "ticket") == ticket &&
+            now_of(p) < g->told_ms + OUTLAST_MS) {
+            g->open_ms = now_of(p);
+            return true;
+        }
+    }
+    return false;
+}
+
+struct ppl_grant ppl_guest_grant(const struct people *p, const char *principal)
+{
+    for (const struct mu_map_entry *e = p->known.last; e != NULL; e = e->prev) {
+        const json_t *facts = ((const struct guest *)e->value)->facts;
+        if (ppl_has(facts, "principal", principal)) {
+            return (struct ppl_grant){json_object_get(facts, "own"),
+                                      json_object_get(facts, "maker")};
+        }
+    }
+    return (struct ppl_grant){0};
+}
+
+static void release_waiters(struct guest *g)
+{
+    for (size_t i = 0; i < g->waiters.count; i++) {
+        g->waiters.v[i].cb(g->waiters.v[i].arg);
+    }
+    MU_VEC_RELEASE(&g->waiters);
+}
+
+static void on_retry(void *arg)
+{
+    ((struct people *)arg)->retry = NULL;
+    ppl_guests_settle(arg);
+}
+
+static void settle_later(struct people *p)
+{
+    if (p->retry == NULL && p->store != NULL && p->guests.count > 0) {
+        p->retry = p->host->timer_start(p->host, RETRY_MS, on_retry, p);
+    }
+}
+
+static void on_vouched(void *arg, int status, const char *text)
+{
+    struct guest *g = arg;
+    struct people *p = g->p;
+    g->is_asking = false;
+    (void)mu_fail(&g->refusal, status < 0 ? status : -EAGAIN, "%s",
+                  status < 0 ? text : "it has not answered");
+    if (status == 0 || status == MU_E_INVALID) {
+        (void)mu_map_remove(&p->known, g->key);
+        json_decref(g->facts);
+        g->facts = status == 0 ? json_loads(text, 0, NULL) : NULL;
+        if (g->facts != NULL) {
+            (void)mu_map_put(&p->known, g->key, g);
+        }
+        /* A revocation may have followed the question at once. */
+        g->told_ms = g->asked_ms;
+        g->is_told_now = true;
+    }
+    if (g->is_told_now || status == MU_E_UNSUPPORTED) {
+        release_waiters(g);
+    }
+    g->is_told_now = false;
+}
+
+static void ask_about(struct guest *g)
+{
+    /* A flood of wrong tokens must not keep the known ones waiting. */
+    if (!g->is_asking &&
+        (g->facts != NULL || g->p->questions.count < GUEST_QUESTIONS_MAX)) {
+        g->is_asking = true;
+        g->asked_ms = now_of(g->p);
+        ppl_ask_leader(
+            g->p, json_pack("{s:s,s:o}", "ask", "token", "secret", plug_string(g->token)),
+            on_vouched, g);
+    }
+}
+
+void ppl_guest_learn(void *instance, const char *token, mu_cb cb, void *arg)
+{
+    struct people *p = instance;
+    struct ppl_hex key = ppl_sha256(token);
+    struct guest *g = mu_map_get(&p->guests, key.s);
+    if (p->store == NULL ||
+        (g != NULL ? g->waiters.count >= WAITERS_MAX : p->guests.count >= GUESTS_MAX)) {
+        cb(arg);
+        return;
+    }
+    if (g == NULL) {
+        g = MU_NEW(struct guest);
+        *g = (struct guest){p, mu_map_add(&p->guests, key.s, g), mu_xstrndup(token, 100),
+                            .refusal = {-EAGAIN, "it has not answered"}};
+    }
+    if (g->waiters.count == 0) {
+        g->give_up_ms = now_of(p) + WAIT_MS;
+    }
+    MU_VEC_PUSH(&g->waiters, ((struct ppl_waiter){cb, arg}));
+    ask_about(g);
+    settle_later(p);
+}
+
+void ppl_guests_settle(void *arg)
+{
+    struct people *p = arg;
+    bool needs_none = p->store == NULL || ppl_check_lead(p, NULL) == 0;
+    mu_map_foreach_safe (e, &p->guests) {
+        struct guest *g = e->value;
+        uint64_t now_ms = now_of(p);
+        if (needs_none || now_ms >= g->give_up_ms) {
+            release_waiters(g);
+        }
+        bool is_kept =
+            !needs_none && g->facts != NULL && now_ms < g->told_ms + OUTLAST_MS;
+        if (g->waiters.count > 0 ||
+            (is_kept && g->open_ms > g->told_ms && now_ms >= g->asked_ms + BELIEVE_MS)) {
+            ask_about(g);
+        } else if (!is_kept && !g->is_asking) {
+            (void)mu_map_remove(&p->known, g->key);
+            (void)mu_map_remove(&p->guests, g->key);
+            json_decref(g->facts);
+            explicit_bzero(g->token, strlen(g->token));
+            free(g->token);
+            free(g);
+        }
+    }
+    settle_later(p);
+}
+
+void ppl_peers_stop(struct people *p)
+{
+    p->host->timer_cancel(p->host, mu_steal(&p->retry));
+    for (size_t i = 0; i < p->questions.count; i++) {
+        p->host->http_cancel(p->questions.v[i]->call);
+    }
+    ppl_guests_settle(p);
+}

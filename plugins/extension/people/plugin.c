@@ -1,0 +1,262 @@
+/* The extension `people` keeps users and tokens. See README.md. */
+#include <muster/kind/extension.h>
+#include <muster/problems.h>
+
+#include "credentials/digest.h"
+#include "peers.h"
+#include "routes.h"
+#include "sign_in.h"
+
+enum { TICK_MS = 250, PROBLEMS_MAX = 20 };
+
+/* ---- the authenticator: the leader reads its book, and a standby asks the leader ----
+ */
+
+static int
+identify(void *instance, const char *token, struct mu_identity *out, struct mu_error *err)
+{
+    struct people *p = instance;
+    if (p->calls == NULL) {
+        return mu_fail(err, MU_E_INVALID, "tokens need the store of plugins");
+    }
+    int rc = ppl_check_lead(p, NULL) == 0 ? ppl_identify(p, token, out, err)
+                                          : ppl_guest_identify(p, token, out, err);
+    p->has_open = p->has_open || rc == 0;
+    return rc;
+}
+
+static bool record_allows(const json_t *record,
+                          enum mu_action action,
+                          const char *object,
+                          bool is_any)
+{
+    struct ppl_rights rights = ppl_rights_of(record);
+    return ppl_rights_allow(&rights, action, object, is_any);
+}
+
+static bool may(void *instance,
+                const char *principal,
+                enum mu_action action,
+                const char *object,
+                bool is_any)
+{
+    struct people *p = instance;
+    struct ppl_grant g =
+        p->is_loaded ? (struct ppl_grant){0} : ppl_guest_grant(p, principal);
+    g = g.own != NULL ? g : ppl_grant_of(p, principal);
+    return record_allows(g.own, action, object, is_any) &&
+           (g.maker == NULL || record_allows(g.maker, action, object, is_any));
+}
+
+static bool is_valid(void *instance, uint64_t ticket)
+{
+    struct people *p = instance;
+    p->has_open = true;
+    return (!p->is_loaded && ppl_guest_is_valid(p, ticket)) || ppl_is_valid(p, ticket);
+}
+
+struct passed_on {
+    mu_session_cb cb;
+    void *arg;
+    bool signs_in;
+};
+
+static void on_leader_answer(void *arg, int status, const char *text)
+{
+    mu_auto_free struct passed_on *q = arg;
+    mu_auto_free char *whole =
+        mu_xasprintf("%s%s", status == MU_E_UNSUPPORTED ? "the leader " : "", text);
+    q->cb(q->arg, status == MU_E_UNSUPPORTED && q->signs_in ? MU_E_INVALID : status,
+          whole);
+}
+
+static void pass_on(
+    struct people *p, const char *name, const char *secret, mu_session_cb cb, void *arg)
+{
+    const struct passed_on q = {cb, arg, name != NULL};
+    /* One byte more than the limits keeps a long text wrong, and the question small. */
+    ppl_ask_leader(
+        p,
+        json_pack("{s:s,s:o*,s:o}", "ask", q.signs_in ? "sign-in" : "sign-out", "name",
+                  name != NULL ? plug_stringn(name, strnlen(name, PPL_NAME_MAX + 1))
+                               : NULL,
+                  "secret", plug_stringn(secret, strnlen(secret, PPL_PASSWORD_MAX + 1))),
+        on_leader_answer, mu_xmemdup(&q, sizeof(q)));
+}
+
+static void sign_in(
+    void *instance, const char *name, const char *password, mu_session_cb cb, void *arg)
+{
+    struct people *p = instance;
+    if (p->calls == NULL) {
+        cb(arg, MU_E_INVALID, "");
+    } else if (ppl_check_lead(p, NULL) == 0) {
+        ppl_sign_in(p, name, password, cb, arg);
+    } else {
+        pass_on(p, name, password, cb, arg);
+    }
+}
+
+static void sign_out(void *instance, const char *token, mu_session_cb cb, void *arg)
+{
+    if (ppl_check_lead(instance, NULL) == 0) {
+        ppl_sign_out(instance, token, cb, arg);
+    } else {
+        pass_on(instance, NULL, token, cb, arg);
+    }
+}
+
+/* Tokens also end by the clock, and by changes of the files of their makers. */
+static void on_tick(void *arg)
+{
+    struct people *p = arg;
+    p->timer = p->host->timer_start(p->host, TICK_MS, on_tick, p);
+    ppl_tick(p);
+    if (p->has_open) {
+        p->has_open = false;
+        p->gate->recheck(p->gate_instance);
+    }
+}
+
+static void each_problem(void *instance, const struct mu_problem_reader *reader)
+{
+    struct people *p = instance;
+    if (!p->is_loaded) {
+        return;
+    }
+    if (p->book.is_suspended) {
+        reader->tell(reader->arg,
+                     &(struct mu_finding){"tokens", PPL_IS_SUSPENDED,
+                                          .command = "muster token list"},
+                     NULL);
+    }
+    bool sees_all = reader->is_survey || ppl_is_admin(p, reader->principal);
+    size_t count = 0;
+    const char *id;
+    const json_t *t;
+    json_object_foreach (p->book.shelves[PPL_TOKENS], id, t) {
+        if (ppl_is_pipeline(t) &&
+            (sees_all ||
+             (reader->principal != NULL && ppl_has(t, "maker", reader->principal))) &&
+            ppl_state(p, t) == PPL_EXPIRING &&
+            (reader->is_survey || count++ < PROBLEMS_MAX)) {
+            json_auto_t *row = ppl_row(t);
+            mu_auto_free char *key = mu_xasprintf("token/%s", id);
+            mu_auto_free char *text =
+                mu_xasprintf("the token '%s' of %s ends on %.10s. Make a new one, and "
+                             "then run 'muster token revoke %s'",
+                             plug_text(t, "name"), plug_text(t, "maker"),
+                             plug_text(row, "expires"), id);
+            reader->tell(reader->arg,
+                         &(struct mu_finding){key, text, .command = "muster token list"},
+                         NULL);
+        }
+    }
+}
+
+/* ---- life ---- */
+
+static int people_create(const struct mu_host *host,
+                         const struct mu_flags *values,
+                         void **out_instance,
+                         struct mu_error *err)
+{
+    (void)values;
+    (void)err;
+    struct people *p = *out_instance = MU_NEW(struct people);
+    p->host = p->jobs.host = host;
+    p->hasher.jobs = &p->jobs;
+    p->makers = json_object();
+    p->uses = json_object();
+    p->approvals = json_object();
+    p->able_masters = json_object();
+    mu_map_init(&p->guests, host->random(host));
+    return 0;
+}
+
+static void people_attach(void *instance, uint32_t roles, const struct mu_core *core)
+{
+    struct people *p = instance;
+    (void)roles;
+    p->core = core;
+    p->to_leader = plug_to_leader_json(p->host, core);
+}
+
+static int people_start(void *instance, struct mu_error *err)
+{
+    struct people *p = instance;
+    const struct mu_host *h = p->host;
+    const struct mu_store_user user = {sizeof(user), MU_STORE_BYTES_MAX, ppl_on_loaded,
+                                       ppl_on_lost, p};
+    void *store;
+    p->calls = h->find_interface(h, MU_STORE_INTERFACE, &store);
+    p->gate = h->find_interface(h, MU_GATE_INTERFACE, &p->gate_instance);
+    int rc = ppl_routes_add(p, err);
+    if (rc < 0 || p->calls == NULL || p->gate == NULL) {
+        return rc;
+    }
+    rc = digest_start(err);
+    rc = rc < 0 ? rc : p->calls->open(store, h, &user, &p->store, err);
+    p->timer = rc == 0 ? h->timer_start(h, TICK_MS, on_tick, p) : NULL;
+    return rc;
+}
+
+static void people_stop(void *instance, mu_cb stopped_cb, void *arg)
+{
+    struct people *p = instance;
+    p->host->timer_cancel(p->host, mu_steal(&p->timer));
+    plug_to_leader_stop(&p->to_leader);
+    p->is_loaded = false;
+    p->hasher.is_stopping = true;
+    if (p->calls != NULL) {
+        p->calls->close(mu_steal(&p->store));
+    }
+    ppl_peers_stop(p);
+    plug_jobs_wait(&p->jobs, stopped_cb, arg);
+}
+
+static void people_destroy(void *instance)
+{
+    struct people *p = instance;
+    ppl_guests_settle(p); /* frees the guests whose questions were cancelled */
+    mu_map_release(&p->guests);
+    mu_map_release(&p->known);
+    ppl_book_release(&p->book);
+    json_decref(p->makers);
+    json_decref(p->uses);
+    json_decref(p->approvals);
+    json_decref(p->able_masters);
+    free(p->turns.v);
+    free(p->questions.v);
+    free(p->hasher.queue.v);
+    free(p->routes);
+    free(p);
+}
+
+static const struct mu_api_ops people_ops = {sizeof(people_ops), people_attach};
+static const struct mu_authenticator_calls authenticator = {
+    sizeof(authenticator), identify, ppl_guest_learn, may, is_valid, sign_in, sign_out};
+static const struct mu_people_calls people_calls = {sizeof(people_calls),
+                                                    ppl_start_session};
+static const struct mu_problem_calls problem_calls = {
+    .struct_size = sizeof(problem_calls), .each_for = each_problem};
+static const struct mu_interface people_offers[] = {
+    {MU_AUTHENTICATOR_INTERFACE, &authenticator},
+    {MU_PEOPLE_INTERFACE, &people_calls},
+    {MU_PROBLEMS_INTERFACE, &problem_calls},
+    {0}};
+
+MU_PLUGIN_DEFINE(extension_people) = {
+    MU_PLUGIN_HEAD,
+    .kind = MU_KIND_EXTENSION,
+    .name = "people",
+    .version = MU_PLUGIN_VERSION,
+    .summary = "users with roles, and tokens for pipelines",
+    .ops = &people_ops,
+    .create = people_create,
+    .start = people_start,
+    .stop = people_stop,
+    .destroy = people_destroy,
+    .interfaces = people_offers,
+    .roles = MU_ROLE_MASTER,
+};
