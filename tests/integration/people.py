@@ -50,7 +50,7 @@ def is_refused(c, who, why="wrong"):
 
 
 def events(c, who):
-    return [stream(node.api, "/v2/events", {"Accept": "text/event-stream", **who}) for node in c.masters]
+    return [stream(c.leader().api, "/v2/events", {"Accept": "text/event-stream", **who})]
 
 
 def a_master_without_the_extension_stops_additions(c, leader, standby):

@@ -1,6 +1,7 @@
 subdir('base')
 subdir('access')
 subdir('alerts')
+subdir('people')
 subdir('certificates')
 subdir('backups')
 subdir('common')
