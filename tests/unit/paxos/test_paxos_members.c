@@ -668,9 +668,34 @@ leader_is_elected_with_a_new_member_when_the_old_members_are_gone(void **state)
     kit_release(&k);
 }
 
+/* WRITE goes only to members. A new replica learns who leads from COMMITTED. */
+static void a_replica_joins_while_a_write_is_always_under_way(void **state)
+{
+    (void)state;
+    struct kit k;
+    kit_init_voting(&k, 3, 2);
+    kit_must_lead(&k, 0, 1);
+    kit_crash(&k, 2);
+    kit_wipe(&k, 2);
+    kit_start(&k, 2);
+    kit_hold(&k, 1, 0, PAXOS_MSG_WROTE);
+    kit_drop(&k, KIT_ANY, 2, PAXOS_MSG_SNAPSHOT);
+    kit_append(&k, 0, "x", "1");
+    kit_connect_all(&k);
+    for (int turn = 0; !kit_votes(&k, 2); turn++) {
+        assert_true(turn < 200);
+        k.rules.count -= turn == 60; /* the copy of the map has taken 12 s */
+        kit_append(&k, 0, "x", "1");
+        kit_pass(&k, 200);
+        (void)kit_deliver(&k, 1, 0, PAXOS_MSG_WROTE);
+    }
+    kit_release(&k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_replica_joins_while_a_write_is_always_under_way),
         cmocka_unit_test(new_replica_replaces_an_unreachable_member),
         cmocka_unit_test(unreachable_member_is_replaced_only_after_ten_seconds),
         cmocka_unit_test(

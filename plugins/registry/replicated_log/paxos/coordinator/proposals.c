@@ -49,9 +49,9 @@ static void propose(struct paxos *p, struct paxos_value *value, const uint64_t *
         p->last_batch.epoch = co->epoch;
         p->last_batch.position = position;
     }
-    /* Each WRITE contains the committed position, so it replaces a COMMITTED message. */
+    /* Each WRITE contains the committed position, so it replaces a COMMITTED message.
+     * The regular one stays due, because only members get a WRITE. */
     co->told_committed = p->committed;
-    co->told_ms = p->now_ms;
     for (uint32_t i = 0; i < p->members.count; i++) {
         send_write(p, p->members.v[i].id, position);
     }
