@@ -355,28 +355,64 @@ static void begin_a_transfer(struct kit *k, struct paxos_message *out_next)
     assert_true(kit_take(k, 2, 0, PAXOS_MSG_FETCH, out_next));
 }
 
-/* Receivers of version 0.1.0 ignore the id of a snapshot. */
-static void a_snapshot_stays_while_a_new_one_would_have_its_position(void **state)
+/* Replica 2 acts as version 0.1.0 does: it neither asks for ids nor sees them. */
+static void fetch_without_id(struct kit *k, uint32_t part, struct paxos_message *out)
+{
+    kit_say(k, 2, 0,
+            &(struct paxos_message){.type = PAXOS_MSG_FETCH,
+                                    .position = 2,
+                                    .committed = part > 0 ? kit_view(k, 0).committed : 0,
+                                    .part = part});
+    kit_run(k);
+    assert_true(kit_take(k, 0, 2, PAXOS_MSG_SNAPSHOT, out));
+}
+
+static void parts_for_a_receiver_without_ids_fit_across_a_restart(void **state)
 {
     (void)state;
     struct kit k;
-    struct paxos_message next;
-    begin_a_transfer(&k, &next);
-    const struct paxos *sender = k.nodes[0].p;
-    uint64_t id = sender->out.id;
-    k.nodes[2].p->tick_ms = UINT64_MAX;
-    kit_pass(&k, 32000);
-    kit_say(&k, 1, 0,
-            &(struct paxos_message){.type = PAXOS_MSG_FETCH,
-                                    .position = sender->committed + 1,
-                                    .committed = 1});
-    kit_run(&k);
-    assert_int_equal(sender->out.position, next.committed);
-    assert_int_equal(sender->out.id, id);
-    kit_append(&k, 0, "k1", "later");
-    kit_pass(&k, 32000);
-    assert_int_equal(sender->out.position, 0);
-    paxos_message_release(&next);
+    struct paxos_message m;
+    struct rlog_state got = {0};
+    begin_a_transfer(&k, &m);
+    paxos_message_release(&m);
+    kit_drop(&k, 2, KIT_ANY, PAXOS_MSG_FETCH);
+    kit_pass(&k, 2000); /* the sender stores its position */
+    for (uint32_t part = 0, parts = 1; part < parts; part++) {
+        if (part == 2) {
+            kit_crash(&k, 0);
+            kit_start(&k, 0);
+            kit_connect_all(&k);
+            fetch_without_id(&k, part, &m); /* the receiver ignores a second part 0 */
+            paxos_message_release(&m);
+        }
+        fetch_without_id(&k, part, &m);
+        parts = part == 0 ? m.parts : parts;
+        assert_int_equal(m.part, part);
+        const struct paxos_value *v = m.records[0].value;
+        assert_int_equal(rlog_state_replay(&got, v->bytes, v->len, NULL), 0);
+        paxos_message_release(&m);
+    }
+    assert_int_equal(got.map.count, k.nodes[0].p->state.map.count);
+    rlog_state_release(&got);
+    kit_release(&k);
+}
+
+/* Otherwise the parts stay in memory, and the next fetch asks for the rest of them. */
+static void parts_are_dropped_if_values_overtake_them(void **state)
+{
+    (void)state;
+    struct kit k;
+    struct paxos_message m;
+    begin_a_transfer(&k, &m);
+    paxos_message_release(&m);
+    m = (struct paxos_message){.type = PAXOS_MSG_VALUES};
+    for (size_t i = 0; i < k.chosen.count; i++) {
+        paxos_message_add(&m, i + 1, &m.ballot, k.chosen.v[i]);
+    }
+    kit_say(&k, 0, 2, &m);
+    kit_pass(&k, 7000);
+    kit_assert_same(&k, 0, 2);
+    assert_int_equal(k.nodes[2].p->in.state.map.count, 0);
     kit_release(&k);
 }
 
@@ -387,8 +423,6 @@ static void parts_of_two_snapshots_of_one_position_are_not_mixed(void **state)
     struct kit k;
     struct paxos_message next;
     begin_a_transfer(&k, &next);
-    /* The sender loses its snapshot, as it does when it restarts. */
-    k.nodes[0].p->out.began_at = k.nodes[0].p->out.position;
     /* Replica 2 is suspended until the sender has freed the snapshot and made another. */
     uint64_t tick_ms = k.nodes[2].p->tick_ms;
     k.nodes[2].p->tick_ms = UINT64_MAX;
@@ -396,7 +430,7 @@ static void parts_of_two_snapshots_of_one_position_are_not_mixed(void **state)
     kit_say(&k, 1, 0, &(struct paxos_message){.type = PAXOS_MSG_FETCH, .position = 1});
     kit_run(&k);
     assert_int_equal(k.nodes[0].p->out.position, next.committed);
-    /* The sender begins again, for receivers that ignore the id of a snapshot. */
+    /* The sender begins again, so that the receiver need not wait for a time-out. */
     struct paxos_message first;
     kit_say(&k, 2, 0,
             &(struct paxos_message){.type = PAXOS_MSG_FETCH,
@@ -426,7 +460,9 @@ static void snapshot_for_another_replica_ends_when_the_map_is_replaced(void **st
     kit_append(&k, 0, "b", "1");
     kit_pass(&k, 2000);
     k.nodes[2].holds_work = true;
-    kit_say(&k, 1, 2, &(struct paxos_message){.type = PAXOS_MSG_FETCH, .position = 1});
+    kit_say(&k, 1, 2,
+            &(struct paxos_message){
+                .type = PAXOS_MSG_FETCH, .ballot.replica = 1, .position = 1});
     assert_non_null(k.nodes[2].p->out.snapshot.copy);
     kit_isolate(&k, 2);
     for (int i = 0; i < 15; i++) {
@@ -457,7 +493,8 @@ int main(void)
         cmocka_unit_test(replica_stops_if_its_disk_cannot_store_a_received_map),
         cmocka_unit_test(snapshot_contains_the_changes_between_its_steps),
         cmocka_unit_test(parts_of_two_snapshots_of_one_position_are_not_mixed),
-        cmocka_unit_test(a_snapshot_stays_while_a_new_one_would_have_its_position),
+        cmocka_unit_test(parts_for_a_receiver_without_ids_fit_across_a_restart),
+        cmocka_unit_test(parts_are_dropped_if_values_overtake_them),
         cmocka_unit_test(snapshot_for_another_replica_ends_when_the_map_is_replaced),
         cmocka_unit_test(leader_that_is_far_behind_gets_the_map_first),
     };

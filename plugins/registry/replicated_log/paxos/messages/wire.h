@@ -43,7 +43,8 @@ enum paxos_message_type {
     /* ballot, committed */
     PAXOS_MSG_COMMITTED,
     /* position (the first position that the sender lacks). A request that continues a
-     * snapshot also has committed (the snapshot's position) and part (the next part). */
+     * snapshot also has committed (the snapshot's position) and part (the next part).
+     * ballot.replica is 0 if the sender may ignore the id of a snapshot. */
     PAXOS_MSG_FETCH,
     /* position, committed, records (chosen values, without gaps) */
     PAXOS_MSG_VALUES,

@@ -19,6 +19,7 @@ static void ask(struct paxos *p)
     bool in_parts = p->in.parts != 0;
     struct paxos_message m = {
         .type = PAXOS_MSG_FETCH,
+        .ballot = {.replica = p->id},
         .position = p->fetch.position,
         .committed = in_parts ? p->in.position : 0,
         .part = in_parts ? p->in.next : 0,
@@ -64,6 +65,7 @@ static bool has_caught_up(const struct paxos *p)
 void fetch_go_on(struct paxos *p)
 {
     if (has_caught_up(p)) {
+        fetch_forget_map(p); /* values may have overtaken a snapshot */
         p->fetch.active = false;
         p->fetch.to = 0;
     } else {
@@ -80,11 +82,8 @@ void fetch_tick(struct paxos *p)
         p->now_ms - p->fetch.asked_ms < (is_coming ? PART_WAIT_MS : PAXOS_RESEND_MS)) {
         return;
     }
-    if (has_caught_up(p)) {
-        p->fetch.active = false;
-        return;
-    }
-    if (p->members.count == 0) { /* without a map, join.c chooses the peer to ask */
+    /* Without a map, join.c chooses the peer to ask. */
+    if (has_caught_up(p) || p->members.count == 0) {
         fetch_forget_map(p);
         p->fetch.active = false;
         return;
@@ -159,14 +158,6 @@ void serve_go_on(struct paxos *p)
     }
 }
 
-/* Would a new snapshot have the same position as this one, but other parts? A receiver of
- * version 0.1.0 knows a snapshot only by its position, and could mix the two. */
-static bool is_irreplaceable(const struct paxos *p)
-{
-    return p->out.position != 0 && p->out.position == p->committed &&
-           p->out.began_at != p->out.position;
-}
-
 /* Answer with one part of a snapshot. m->position is the first position that the receiver
  * does not have. m->committed and m->part identify the snapshot and the part that the
  * receiver asks for. m->committed 0 asks for a new snapshot.
@@ -180,23 +171,28 @@ static void serve_part(struct paxos *p, uint64_t to, const struct paxos_message 
     if (peer == NULL) {
         return;
     }
-    /* A receiver of an older version would mix the parts of two snapshots. */
-    if (m->committed != 0 && m->committed == p->out.position &&
+    /* A receiver that ignores ids mixes all snapshots of one position. That is harmless
+     * if no value was chosen while they were made, because their parts are then equal. */
+    bool checks_id = m->ballot.replica != 0;
+    bool is_usable = checks_id || p->out.began_at == p->out.position;
+    if (is_usable && m->committed != 0 && m->committed == p->out.position &&
         peer->snapshot_id == p->out.id && m->part < p->out.snapshot.entries.count) {
         send_part(p, peer, m->part);
         return;
     }
-    if (is_irreplaceable(p) ||
-        (p->out.position >= m->position && p->out.position + 1 >= p->kept.first)) {
+    if (is_usable && p->out.position >= m->position &&
+        p->out.position + 1 >= p->kept.first) {
         send_part(p, peer, 0);
         return;
     }
     peer->awaits_snapshot = true;
-    if (p->out.snapshot.copy == NULL) {
+    if (p->out.snapshot.copy == NULL || !checks_id) {
         p->out.position = 0;
         p->out.began_at = p->committed;
         snapshot_begin(p, &p->out.snapshot);
-        serve_go_on(p);
+        do {
+            serve_go_on(p);
+        } while (!checks_id && p->out.snapshot.copy != NULL);
     }
 }
 
@@ -218,8 +214,7 @@ void serve_on_fetch(struct paxos *p, uint64_t from, const struct paxos_message *
 
 void serve_tick(struct paxos *p)
 {
-    if (p->out.position != 0 && p->now_ms - p->out.used_ms > OUT_IDLE_MS &&
-        !is_irreplaceable(p)) {
+    if (p->out.position != 0 && p->now_ms - p->out.used_ms > OUT_IDLE_MS) {
         snapshot_drop(p, &p->out.snapshot);
         p->out.position = 0;
     }
