@@ -423,6 +423,8 @@ int journal_file_rewrite(struct journal_file *f,
     }
     f->missing = 0;
     f->put_back += was_missing;
+    /* The file is one group. Without a seal, damage in it would pass for a torn tail. */
+    journal_file_seal(f);
     return 0;
 }
 
@@ -556,7 +558,8 @@ static int journal_file_scan(int fd,
 }
 
 /* Cut off everything after good_end, and sync the file. The replayed records may have
- * been only in the page cache, if the process that wrote them was killed. */
+ * been only in the page cache, if the process that wrote them was killed. The same holds
+ * for the rename of a rewrite. */
 static int settle(struct journal_file *f, const struct journal_scan *scan)
 {
     f->id = scan->id;
@@ -571,6 +574,7 @@ static int settle(struct journal_file *f, const struct journal_scan *scan)
         return last_errno();
     }
     int rc = sync_data(f->fd);
+    rc = rc < 0 ? rc : sync_directory_of(f->path);
     if (rc < 0) {
         return rc;
     }
@@ -733,8 +737,6 @@ int journal_replace(const char *path,
         rc = replace(&f, aside, records, count);
         if (rc < 0) {
             (void)mu_fail(err, rc, "replace '%s': %s", path, mu_strerror(rc));
-        } else {
-            journal_file_seal(&f);
         }
         journal_file_close(&f);
     }

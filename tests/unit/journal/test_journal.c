@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -312,6 +313,51 @@ static void rewrite_shrinks_the_file_and_leaves_no_temporary_file(void **state)
     records_release(&r);
 }
 
+/* As a torn tail, the damage would leave a part of the owner's state. */
+static void damage_in_a_rewrite_is_noticed_after_a_crash(void **state)
+{
+    struct fixture *f = *state;
+    struct mu_journal *j = kit_open(f->th, f->path, NULL);
+    const struct mu_slice snapshot[] = {{"a", 1}, {"b", 1}};
+    struct acks a = {.count = 0};
+    assert_int_equal(journal_rewrite(j, snapshot, 2, acks_add, &a), 0);
+    acks_wait(f->th, &a, 1);
+    size_t len;
+    mu_auto_free uint8_t *bytes = kit_read_file(f->path, &len);
+    kit_close(f->th, j);
+    bytes[JOURNAL_HEADER_BYTES + 2 * JOURNAL_FRAME_BYTES + 1] ^= 1;
+    kit_write_file(f->path, bytes, len);
+    struct records r = {0};
+    struct mu_error err;
+    int rc = journal_open(f->th->loop, f->path, records_add, &r, &j, &err);
+    if (rc == 0) {
+        kit_close(f->th, j);
+    }
+    records_release(&r);
+    assert_int_equal(rc, MU_E_CORRUPT);
+}
+
+static atomic_uint directory_syncs;
+
+int real_fsync(int fd) __asm__("__real_fsync");
+int counting_fsync(int fd) __asm__("__wrap_fsync");
+int counting_fsync(int fd)
+{
+    struct stat st;
+    directory_syncs += fstat(fd, &st) == 0 && S_ISDIR(st.st_mode);
+    return real_fsync(fd);
+}
+
+/* The last writer may have died between a rename and its sync. */
+static void opening_makes_the_name_of_the_file_durable(void **state)
+{
+    struct fixture *f = *state;
+    kit_close(f->th, kit_open(f->th, f->path, NULL));
+    directory_syncs = 0;
+    kit_close(f->th, kit_open(f->th, f->path, NULL));
+    assert_true(directory_syncs > 0);
+}
+
 static void assert_locked(struct fixture *f)
 {
     struct records r = {0};
@@ -543,6 +589,10 @@ int main(void)
             callbacks_run_in_call_order_and_the_close_callback_runs_last, setup,
             teardown),
         cmocka_unit_test_setup_teardown(callback_may_append_and_close, setup, teardown),
+        cmocka_unit_test_setup_teardown(damage_in_a_rewrite_is_noticed_after_a_crash,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(opening_makes_the_name_of_the_file_durable, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(
             rewrite_shrinks_the_file_and_leaves_no_temporary_file, setup, teardown),
         cmocka_unit_test_setup_teardown(second_opener_is_refused_also_after_a_rewrite,
