@@ -160,6 +160,9 @@ static int check_masters(struct recovery *r)
                   voters);
         cli_hint(r->s, "Use 'muster master remove HOST', or 'muster master join "
                        "--replace=HOST' on a new host. Both keep every change.");
+        /* A master with a seat has no vote in a log until it has copied that log. */
+        cli_hint(r->s, "If the log has no quorum all the same, stop the masters that do "
+                       "not vote in it, and add them to --lose.");
         return CLI_FAILED;
     }
     return status;

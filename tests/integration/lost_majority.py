@@ -121,6 +121,7 @@ def a_managed_cluster_recovers_and_grows_again():
         lose(h3)
         refused(h1, "--yes --lose=host2,host3", "host2 is not lost")
         refused(h1, "--yes --lose=host3", "is a quorum")
+        refused(h1, "--yes --lose=host3", "stop the masters that do not vote")
         h1.run("""echo '{"id": "last", "cmd": "true", "instances": 0}' | muster app create -""")
         lose(h2)
         wait(lambda: (lambda said: "No master leads" in said and said.count("answers, but") == 1)(h1.run("muster master list")), "the list names the survivor")

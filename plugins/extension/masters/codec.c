@@ -114,7 +114,15 @@ bool masters_decode_log(const struct mu_registry_row *row,
         json_unpack(j, "{s:i, s:b, s:o}", "quorum", &quorum, "votes", &votes, "members",
                     &replicas) < 0) {
         /* The replica is out of use, or another registry has this store. */
-        return strcmp(row->plugin, "replicated_log") != 0;
+        bool is_log = strcmp(row->plugin, "replicated_log") == 0;
+        if (is_log && f->log_count < MEMBERSHIP_LOGS_MAX) {
+            /* The log still needs its quorum, so go by what the others report. */
+            f->logs[f->log_count++] =
+                (struct membership_log){.quorum = f->server_count / 2 + 1,
+                                        .connected = f->up,
+                                        .voters = f->votes & ~self};
+        }
+        return !is_log;
     }
     struct membership_log *log = &f->logs[f->log_count++];
     /* The row lists this master only if it is a member. */

@@ -28,8 +28,8 @@ MU_NODISCARD int masters_decode_admission(const struct mu_http_request *req,
                                           uint32_t *out_id,
                                           struct mu_error *err);
 
-/* Add the log that the row describes to the facts, whose member `up` must be set. Return
- * true if this master votes in the log. */
+/* Add the log that the row describes to the facts, which must have the reports and the
+ * servers. Return true if this master votes in the log. */
 bool masters_decode_log(const struct mu_registry_row *row,
                         const struct plug_seats *seats,
                         master_set self,

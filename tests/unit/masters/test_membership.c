@@ -17,6 +17,7 @@
 #include "base/prng.h"
 #include "join/authority.h"
 #include "lib/stride.h"
+#include "masters/codec.h"
 #include "masters/membership.h"
 
 enum { HOSTS = 16, SEEDS = 340, LOGS = 4, TICKS_MAX = 1500, NOBODY = -1 };
@@ -577,11 +578,28 @@ static void many_parts_fail_at_once(void **state)
     }
 }
 
+/* The leader works without a damaged log of jobs. The other two are its last quorum. */
+static void a_log_that_the_leader_cannot_open_keeps_its_quorum(void **state)
+{
+    (void)state;
+    struct membership_facts f = {
+        .up = 7, .follows = 7, .votes = 7, .servers = 7, .server_count = 3};
+    const struct plug_seats seats = {0};
+    struct mu_registry_row row = {.plugin = "zk", .details = "{}", .details_len = 2};
+    assert_true(masters_decode_log(&row, &seats, BIT(0), &f));
+    assert_int_equal(membership_margin(&f, BIT(1)), 0);
+    row.plugin = "replicated_log";
+    assert_false(masters_decode_log(&row, &seats, BIT(0), &f));
+    assert_int_equal(membership_margin(&f, BIT(1)), -1);
+    assert_int_equal(membership_margin(&f, BIT(0)), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_part_fails_at_each_tick),
         cmocka_unit_test(many_parts_fail_at_once),
+        cmocka_unit_test(a_log_that_the_leader_cannot_open_keeps_its_quorum),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
