@@ -42,6 +42,7 @@
 
 #define HEAL_MIN_MS 1000u
 #define HEAL_MAX_MS 10000u
+#define NEWS_MS 10000u
 #define USED_PREFIX "used_stores/"
 
 struct registry_store {
@@ -76,6 +77,7 @@ struct registry_store {
     void *warden_arg;
     struct question *kept; /* a recovery that the warden holds back */
     bool is_restored;
+    struct mu_timer *news; /* deletes REGISTRY_STORE_RESTORED */
     bool is_optional;
     char *damage;    /* see registry_store_damage() */
     size_t commits;  /* of this generation, that the registry has not answered */
@@ -100,6 +102,7 @@ struct question {
     struct registry_store *store;
     uint64_t generation, token, epoch;
     bool is_recover;
+    bool ends_news;              /* the commit deletes REGISTRY_STORE_RESTORED */
     bool is_wardens;             /* the warden gets the answer, or the entries */
     struct mu_list link;         /* in `held` */
     struct registry_store *ward; /* the commit notes that this store is used */
@@ -174,6 +177,13 @@ static void tell_warden(const struct registry_store *s, enum registry_store_stat
 
 static void on_noted(struct registry_store *s, int status, const char *text);
 static void release_held(struct registry_store *s);
+static void on_news_over(void *arg);
+
+static void end_news_in(struct registry_store *s, uint64_t delay_ms)
+{
+    s->host->timer_cancel(s->host, s->news);
+    s->news = s->host->timer_start(s->host, delay_ms, on_news_over, s);
+}
 
 static void answer(struct question *q, int status, const char *text)
 {
@@ -186,13 +196,23 @@ static void answer(struct question *q, int status, const char *text)
             if (s->is_optional && is_damage(status)) {
                 s->damage = mu_xstrdup(text != NULL ? text : mu_strerror(status));
             }
+            if (status == 0 && s->is_restored) {
+                end_news_in(s, NEWS_MS);
+            }
             tell_warden(s, status == 0 ? REGISTRY_STORE_OPEN : REGISTRY_STORE_CLOSED);
             s->events->recovered(s->arg, status, text);
         } else if (q->ward != NULL) {
             on_noted(q->ward, status, text);
         } else if (q->is_wardens) {
             s->warden->done(s->warden_arg, status, text);
+        } else if (q->ends_news) {
+            if (status < 0) {
+                end_news_in(s, NEWS_MS);
+            }
         } else {
+            if (status == 0 && s->news != NULL) {
+                end_news_in(s, 0);
+            }
             s->events->committed(s->arg, q->token, status, text);
         }
     }
@@ -220,9 +240,13 @@ static bool has_prefix(const char *key, const char *prefix)
     return prefix != NULL && strncmp(key, prefix, strlen(prefix)) == 0;
 }
 
-/* Return true if the key is a witness's note. */
-static bool take_note(const struct registry_store *s, const char *key)
+/* Return true if the key is a witness's note, or that of a restore. */
+static bool take_note(struct registry_store *s, const char *key)
 {
+    if (strcmp(key, REGISTRY_STORE_RESTORED) == 0) {
+        s->is_restored = true;
+        return true;
+    }
     if (!s->is_witness || !has_prefix(key, USED_PREFIX)) {
         return false;
     }
@@ -389,6 +413,7 @@ static void next_generation(struct registry_store *s)
     s->commits = 0;
     s->is_reading = false;
     s->is_restored = false;
+    s->host->timer_cancel(s->host, mu_steal(&s->news));
     s->has_entries = s->needs_note = false;
     for (struct registry_store *ward = s->wards; ward != NULL; ward = ward->next_ward) {
         ward->is_noted = false;
@@ -1024,11 +1049,20 @@ void registry_store_release(struct registry_store *s, int status, const char *te
     answer(mu_steal(&s->kept), status, text);
 }
 
-void registry_store_reload(struct registry_store *s, bool is_restored)
+void registry_store_reload(struct registry_store *s)
 {
     MU_PRE(s->kept != NULL);
     registry_store_recover(s, s->epoch);
-    s->is_restored = is_restored;
+}
+
+static void on_news_over(void *arg)
+{
+    struct registry_store *s = arg;
+    struct question *q = question_create(s, false, 0);
+    q->ends_news = true;
+    s->news = NULL;
+    commit_or_hold(q, &(struct mu_registry_op){.key = REGISTRY_STORE_RESTORED}, 1);
+    ask_witness(s);
 }
 
 /* ---- the witness ---- */

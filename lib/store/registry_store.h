@@ -85,7 +85,11 @@ void registry_store_drop(struct registry_store *s);
 void registry_store_stop(struct registry_store *s, mu_cb cb, void *arg);
 void registry_store_destroy(struct registry_store *s);
 const char *registry_store_name(const struct registry_store *s);
-/* True if the entries of this leadership come from a backup that was just restored. */
+/* True if the entries of this leadership come from a backup that was just restored. The
+ * last commit of a restore writes this key, so that the news outlives a leader that dies
+ * before it has reacted. The store hides the key, and deletes it after the owner's first
+ * commit or after some seconds. */
+#define REGISTRY_STORE_RESTORED "!restored"
 bool registry_store_is_restored(const struct registry_store *s);
 
 /* ---- for the warden (backup/warden.h), the second user of a store ---- */
@@ -119,6 +123,6 @@ void registry_store_write(struct registry_store *s,
 /* Answer the recovery that the owner waits for. It gets no entries. */
 void registry_store_release(struct registry_store *s, int status, const char *text);
 /* Repeat the recovery that the owner waits for. */
-void registry_store_reload(struct registry_store *s, bool is_restored);
+void registry_store_reload(struct registry_store *s);
 
 #endif

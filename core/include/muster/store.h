@@ -27,7 +27,7 @@ struct mu_store_user {
      * MU_STORE_BYTES_MAX. A part that is stored with more counts as damaged. */
     uint32_t max_bytes;
     /* This process leads, and has the entries. is_restored: this leadership has just
-     * taken them from a backup. If it ends at once, the next one does not say so. */
+     * taken them from a backup. If it ends at once, the next one may say so again. */
     void (*loaded)(void *arg, bool is_restored);
     /* Forget the entries. All commits have had their callbacks. */
     void (*lost)(void *arg);

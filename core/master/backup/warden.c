@@ -142,7 +142,7 @@ static bool take_difference(struct staging_change *c, struct mu_registry_op *out
 }
 
 /* Put the next commit into c->batch. Return false if the change is complete. */
-static bool staging_change_next(struct staging_change *c)
+static bool staging_change_next(struct staging_change *c, bool is_restore)
 {
     struct mu_registry_op op = {0};
     size_t bytes = 0;
@@ -159,6 +159,10 @@ static bool staging_change_next(struct staging_change *c)
         while (take_own(&c->own, &op)) {
             const struct mu_registry_op removal = {.key = op.key};
             MU_VEC_PUSH(&c->batch, removal);
+        }
+        if (is_restore && c->batch.count > 0) {
+            const struct mu_registry_op news = {REGISTRY_STORE_RESTORED, "{}", 2};
+            MU_VEC_PUSH(&c->batch, news);
         }
     }
     return c->batch.count > 0;
@@ -473,6 +477,23 @@ static void finish_save(struct warden *k)
     mu_buf_release(&file);
 }
 
+static int
+check_stores(const struct warden *k, const struct backup_file *file, struct mu_error *err)
+{
+    const char *names[WARDEN_STORES_MAX];
+    for (size_t i = 0; i < k->count; i++) {
+        names[i] = k->sides[i].name;
+    }
+    const char *other = backup_file_find_other(file, names, k->count);
+    if (other != NULL) {
+        return mu_fail(err, MU_E_UNSUPPORTED,
+                       "it holds the store '%.40s', which no framework here has. Add its "
+                       "framework to --frameworks",
+                       other);
+    }
+    return 0;
+}
+
 int warden_restore(struct warden *k,
                    struct mu_slice file,
                    bool may_replace,
@@ -493,22 +514,17 @@ int warden_restore(struct warden *k,
                        "it holds the state of masters, and 'muster scheduler' has only "
                        "apps. Use 'muster export' and 'muster import'");
     }
-    const char *names[WARDEN_STORES_MAX];
     for (size_t i = 0; i < k->count; i++) {
-        names[i] = k->sides[i].name;
-        if (is_absent(k, &k->sides[i]) && backup_file_get(&content, names[i]).len > 0) {
+        const char *name = k->sides[i].name;
+        if (is_absent(k, &k->sides[i]) && backup_file_get(&content, name).len > 0) {
             return mu_fail(err, MU_E_UNAVAILABLE,
                            "it holds the store '%s', which is not loaded yet, and "
                            "'muster status' says why",
-                           names[i]);
+                           name);
         }
     }
-    const char *other = backup_file_find_other(&content, names, k->count);
-    if (other != NULL) {
-        return mu_fail(err, MU_E_UNSUPPORTED,
-                       "it holds the store '%.40s', which no framework here has. Add its "
-                       "framework to --frameworks",
-                       other);
+    if (check_stores(k, &content, err) < 0) {
+        return MU_E_UNSUPPORTED;
     }
     /* Such a master would finish the restore without that store. */
     if (backup_file_get(&content, BACKUP_PLUGINS).len > 0 &&
@@ -581,7 +597,7 @@ static void fail(struct warden *k, const char *text)
 
 static void change_more(struct warden *k)
 {
-    if (k->status == 0 && staging_change_next(&k->change)) {
+    if (k->status == 0 && staging_change_next(&k->change, k->is_restore)) {
         write_to(k->changed, k->change.batch.v, k->change.batch.count);
         return;
     }
@@ -595,7 +611,7 @@ static void change_more(struct warden *k)
                      k->is_restore ? "backup restored"
                                    : "deleted the remains of an abandoned restore",
                      "store=%s", k->changed->name);
-        registry_store_reload(k->changed->store, k->is_restore);
+        registry_store_reload(k->changed->store);
     } else if (status != MU_E_NOT_LEADER) {
         registry_store_release(k->changed->store, status, error.text);
     }
@@ -611,7 +627,8 @@ static void begin_change(struct warden *k, struct side *s)
                       staging_read(entries_of(home), &k->staged);
     if (!mu_buf_ok(&s->entries) || (is_decided && check_damage(k, &err) < 0) ||
         (is_decided &&
-         backup_file_decode(mu_buf_str(&k->staged), k->staged.len, &file, &err) < 0)) {
+         backup_file_decode(mu_buf_str(&k->staged), k->staged.len, &file, &err) < 0) ||
+        check_stores(k, &file, &err) < 0) {
         mu_auto_free char *text = mu_xasprintf(
             "the restore of a backup has begun, and cannot be finished: %s", err.text);
         fail(k, text);

@@ -61,7 +61,8 @@ struct world {
     bool is_dead;     /* calls that are under way store nothing */
     int commit_error; /* of all commits */
     int recover_error;
-    bool are_jobs_silent; /* their store is never recovered */
+    bool is_clock_stopped; /* timers with a delay never fire */
+    bool are_jobs_silent;  /* their store is never recovered */
     struct owner owners[STORES];
     struct warden *warden;
     struct warden_config cfg;
@@ -85,10 +86,11 @@ timer_start(const struct mu_host *h, uint64_t delay_ms, mu_cb cb, void *arg)
 {
     struct world *w = h->impl;
     struct mu_timer *t = MU_NEW(struct mu_timer);
-    (void)delay_ms;
     *t = (struct mu_timer){.cb = cb, .arg = arg};
     mu_list_init(&t->link);
-    mu_list_append(&w->timers, &t->link);
+    if (delay_ms == 0 || !w->is_clock_stopped) {
+        mu_list_append(&w->timers, &t->link);
+    }
     return t;
 }
 
@@ -713,9 +715,14 @@ static void kill_two_leaders_everywhere(bool has_jobs)
             begin(w);
             second_was_busy = run_some(w, second);
             check_owners(w, is_new);
+            bool was_told = w->owners[BACKUP_MASTER].is_loaded;
             die(w);
             begin(w);
             run(w);
+            /* One leader learns of the restore, and the news does not last for ever. */
+            bool is_told = registry_store_is_restored(w->owners[BACKUP_MASTER].store);
+            assert_true(was_told || is_told == is_new);
+            assert_true(second_was_busy || !is_told);
             assert_true(w->owners[0].is_loaded && w->owners[1].is_loaded);
             assert_int_equal(w->owners[JOBS].is_loaded, has_jobs);
             check_owners(w, is_new);
@@ -732,6 +739,57 @@ static void a_restore_is_all_or_nothing_wherever_two_leaders_die(void **state)
     (void)state;
     kill_two_leaders_everywhere(false);
     kill_two_leaders_everywhere(true);
+}
+
+static void a_restore_is_news_until_the_owner_has_stored_something(void **state)
+{
+    (void)state;
+    struct mu_buf file = new_file(3);
+    struct world *w = world_with_old_state();
+    w->is_clock_stopped = true;
+    begin(w);
+    run(w);
+    restore(w, &file, true);
+    run(w);
+    for (int leader = 0; leader < 3; leader++) {
+        die(w);
+        w->commit_error = 0;
+        begin(w);
+        run(w);
+        assert_int_equal(registry_store_is_restored(w->owners[BACKUP_MASTER].store),
+                         leader < 2);
+        w->commit_error = leader == 0 ? -ENOSPC : 0;
+        commit(w, BACKUP_MASTER, "agents/1", 0);
+        run(w);
+    }
+    world_destroy(w);
+    mu_buf_release(&file);
+}
+
+static void a_leader_that_lacks_a_store_leaves_the_restore_to_another(void **state)
+{
+    (void)state;
+    struct mu_buf file = new_file_with(3, true);
+    struct world *w = world_with_old_state();
+    add_jobs(w, "old", 'o');
+    begin(w);
+    run(w);
+    restore(w, &file, true);
+    run(w);
+    die(w);
+    w->store_count = BACKUP_STORES;
+    w->cfg.stores[JOBS] = NULL;
+    begin(w);
+    run(w);
+    bool has_said = w->failure != NULL && strstr(w->failure, "'jobs'") != NULL;
+    die(w);
+    w->store_count = STORES;
+    begin(w);
+    run(w);
+    assert_string_equal(seen(w, JOBS), "new=n ");
+    assert_true(has_said);
+    world_destroy(w);
+    mu_buf_release(&file);
 }
 
 static void another_store_changes_the_file_only_if_it_has_entries(void **state)
@@ -1045,6 +1103,8 @@ int main(void)
         cmocka_unit_test(a_failed_save_leaves_no_leader_that_cannot_write),
         cmocka_unit_test(a_restore_is_all_or_nothing_wherever_two_leaders_die),
         cmocka_unit_test(a_restore_replaces_state_only_if_it_may),
+        cmocka_unit_test(a_restore_is_news_until_the_owner_has_stored_something),
+        cmocka_unit_test(a_leader_that_lacks_a_store_leaves_the_restore_to_another),
         cmocka_unit_test(another_store_changes_the_file_only_if_it_has_entries),
         cmocka_unit_test(a_failed_staging_harms_no_save_and_no_later_restore),
         cmocka_unit_test(a_store_that_was_never_written_holds_nothing_up),
