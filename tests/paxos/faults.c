@@ -124,8 +124,8 @@ static void lose_disk(struct world *w, size_t k, bool is_replaced)
     n->lost_id = id;
     if (is_replaced) { /* a machine with another address takes its place */
         static const char *const places[] = {"a", "b", "c", "d"};
-        (void)snprintf(n->address, sizeof(n->address), "%s%zu:5050",
-                       places[world_rand(w, 0, 3)], (size_t)w->last_id);
+        (void)snprintf(n->address, sizeof(n->address), "%s%zu:505%zu",
+                       places[world_rand(w, 0, 3)], (size_t)w->last_id, k);
     }
 }
 
