@@ -13,7 +13,6 @@
 #include "cli/commands/events.h"
 #include "cli/commands/exec.h"
 #include "cli/commands/files.h"
-#include "cli/commands/login.h"
 #include "cli/commands/logs.h"
 #include "cli/commands/network.h"
 #include "cli/commands/orphans.h"
@@ -36,6 +35,9 @@
 #include "cli/masters/list.h"
 #include "cli/masters/recover.h"
 #include "cli/masters/targets.h"
+#include "cli/people/accounts.h"
+#include "cli/people/clusters.h"
+#include "cli/people/login.h"
 #include "cli/volumes/backups.h"
 #include "cli/volumes/copy.h"
 #include "cli/volumes/operations.h"
@@ -1009,20 +1011,7 @@ static const struct cli_command table[] = {
      .first = CLI_SHELL,
      .has_program = true,
      .run = NULL},
-    {.name = "login",
-     .arguments = "URL [USER]",
-     .summary = "sign in to a secure cluster, for all later commands",
-     .text = "URL names any master. Shows the fingerprint of the cluster's CA, asks for "
-             "the password of USER (default: admin) or reads it from standard input, and "
-             "stores both with the addresses of all masters in ~/.config/muster. With "
-             "--ca=FILE, the command trusts that file.",
-     .options = CLI_BIT(CLI_CA_SHA256),
-     .least = 1,
-     .most = 2,
-     .first = CLI_TEXT,
-     .rest = CLI_TEXT,
-     .is_local = true,
-     .run = cli_login},
+#include "cli/people/rows.inc"
     {.name = "init",
      .arguments = "[NAME...]",
      .summary = "make this host the first master of a secure cluster",

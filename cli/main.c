@@ -2,6 +2,7 @@
  * `muster app list`, and leaves all other command lines to daemon.c. */
 #include <errno.h>
 #include <locale.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -243,9 +244,21 @@ static int run_command(struct cli_session *s, int argc, const char *const *argv)
     return status;
 }
 
+/* Builders, git and the variables of a Compose file must not see the token. */
+static char *take_token(void)
+{
+    /* NOLINTBEGIN(concurrency-mt-unsafe): there is one thread */
+    const char *text = getenv("MUSTER_TOKEN");
+    char *token =
+        text != NULL && text[0] != '\0' ? mu_xstrndup(text, strcspn(text, "\r\n")) : NULL;
+    (void)unsetenv("MUSTER_TOKEN"); /* the name is valid */
+    /* NOLINTEND(concurrency-mt-unsafe) */
+    return token;
+}
+
 static int run(int argc, const char *const *argv)
 {
-    struct cli_session s = {0};
+    struct cli_session s = {.token = take_token()};
     /* The width of characters comes from the locale. The user's locale may lack UTF-8, so
      * always use C.UTF-8.
      * NOLINTNEXTLINE(concurrency-mt-unsafe): there is one thread */
@@ -274,6 +287,8 @@ static int run(int argc, const char *const *argv)
         cli_error(&s, "The output could not be written.");
         status = CLI_FAILED;
     }
+    free(s.token);
+    free(s.profile_key);
     return status;
 }
 

@@ -261,6 +261,21 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_CA_SHA256] =
         {"ca-sha256", 0, "HASH", CLI_TEXT,
          "Trust the cluster's CA if it has this fingerprint, and do not ask."},
+    [CLI_AS_CLUSTER] = {"as", 0, "CLUSTER", CLI_TEXT,
+                        "The cluster's name for 'muster use'. Default: the host in URL."},
+    [CLI_ROLE] = {"role", 0, "ROLE", CLI_TEXT, "viewer, deployer, operator or admin."},
+    [CLI_ROLE_APPS] =
+        {"apps", 0, "GROUP,...", CLI_TEXT,
+         "The groups in which the role holds, or / for all. Not for admin."},
+    [CLI_ROLE_HOSTS] =
+        {"hosts", 0, "NAME,...", CLI_TEXT,
+         "The host names that those apps may take, such as *.example.org."},
+    [CLI_ROLE_PORTS] = {"ports", 0, "RANGE,...", CLI_TEXT,
+                        "The public ports that those apps may take, such as 8000-8099."},
+    [CLI_RESET] = {"reset", 0, NULL, CLI_NOTHING,
+                   "End the password and the sessions, and print a new link."},
+    [CLI_EXPIRES] = {"expires", 0, "TIME", CLI_DURATION,
+                     "How long the token works, up to 366d. Default: 90d."},
     [CLI_GONE] = {"gone", 0, NULL, CLI_NOTHING,
                   "The host will never come back. Forget its agent when the host has no "
                   "tasks left."},

@@ -133,6 +133,13 @@ enum cli_option {
     CLI_SAVE_ID,
     CLI_ALL_GONE,
     CLI_CA_SHA256,
+    CLI_AS_CLUSTER,
+    CLI_ROLE,
+    CLI_ROLE_APPS,
+    CLI_ROLE_HOSTS,
+    CLI_ROLE_PORTS,
+    CLI_RESET,
+    CLI_EXPIRES,
     CLI_OPTION_COUNT
 };
 

@@ -40,6 +40,8 @@ struct cli_session {
     struct cli_arguments args;
     struct cli_client *client;
     const char *url_source; /* "--url" or "MUSTER_URL"; NULL: the default address */
+    char *token;            /* from MUSTER_TOKEN, or NULL */
+    char *profile_key;      /* says which profile cli_connect() has read */
     struct cli_interrupt interrupt;
     struct cli_screen out, err;
     bool wants_json;

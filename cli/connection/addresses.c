@@ -138,22 +138,14 @@ char *cli_encode_app(const char *id)
     return encode(id, "/");
 }
 
-void cli_addresses_sign_in(struct cli_addresses *a,
-                           const char *user,
-                           const char *password)
+void cli_address_sign_in(struct cli_address *a, const char *user, const char *password)
 {
-    static const char https[] = "https://";
     mu_auto_free char *name = cli_encode(user);
     mu_auto_free char *secret = cli_encode(password);
-    for (size_t i = 0; i < a->items.count; i++) {
-        struct cli_address *item = &a->items.v[i];
-        size_t n = sizeof(https) - 1;
-        if (strncmp(item->url, https, n) == 0 && strcmp(item->url, item->shown) == 0) {
-            free(item->url);
-            item->url = mu_xasprintf("%s%s:%s@%s", https, name, secret, item->shown + n);
-            item->is_signed_in = true;
-        }
-    }
+    size_t n = strcspn(a->shown, ":") + strlen("://");
+    free(a->url);
+    a->url = mu_xasprintf("%.*s%s:%s@%s", (int)n, a->shown, name, secret, a->shown + n);
+    a->is_signed_in = true;
 }
 
 void cli_addresses_release(struct cli_addresses *a)

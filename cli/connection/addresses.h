@@ -13,7 +13,7 @@ struct cli_address {
     char *shown; /* the URL without the user and the password */
     /* The host is this machine, so no proxy can reach it. */
     bool is_loopback;
-    bool is_signed_in; /* `url` has the password of cli_addresses_sign_in() */
+    bool is_signed_in; /* requests carry a secret of the profile */
 };
 
 struct cli_addresses {
@@ -26,11 +26,8 @@ struct cli_addresses {
  * password. The caller releases `out` in any case. */
 MU_NODISCARD int
 cli_addresses_parse(const char *text, struct cli_addresses *out, struct mu_error *err);
-/* Add a user and a password to each address that begins with https:// and has no
- * credentials yet. Over http, anyone on the network path could read the password. */
-void cli_addresses_sign_in(struct cli_addresses *a,
-                           const char *user,
-                           const char *password);
+/* Add a user and a password to the address. */
+void cli_address_sign_in(struct cli_address *a, const char *user, const char *password);
 void cli_addresses_release(struct cli_addresses *a);
 
 /* Percent-encode a string for a URL. The caller frees the result. */

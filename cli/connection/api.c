@@ -196,10 +196,13 @@ int cli_reply_explain(struct cli_session *s, const struct cli_reply *r)
         cli_error(s, "%s answers with status %ld, and does not seem to be a master.",
                   cli_client_shown_url(s->client), r->status);
     }
-    if (r->status == 401) {
-        cli_hint(s,
-                 "Sign in with 'muster login MASTER', or run the command as root on a "
-                 "master. A script can use MUSTER_URL=https://USER:PASSWORD@HOST:8080.");
+    if (r->status == 401 && s->token != NULL) {
+        cli_hint(s, "MUSTER_TOKEN is wrong, expired, revoked or suspended. 'muster token "
+                    "list' tells its maker which.");
+    } else if (r->status == 401) {
+        cli_hint(s, "Sign in with 'muster login MASTER', or run the command as root on a "
+                    "master. A script can use MUSTER_TOKEN, or "
+                    "MUSTER_URL=https://USER:PASSWORD@HOST:8080.");
     }
     print_details(s, json_object_get(r->json, "details"));
     /* A standby answers 502, 503 or 504 if it gets no answer from a leader. */

@@ -41,12 +41,47 @@ struct cli_client {
     bool is_hasty;  /* SILENCE_MS counts */
     struct cli_interrupt *interrupt;
     CURL *easy;
-    char *ca; /* CA file for the masters; NULL: the system's CAs */
+    char *ca;         /* CA file for the masters; NULL: the system's CAs */
+    bool is_ca_alone; /* secrets go to no server of the system's CAs */
+    char *session;
     struct curl_slist *headers, *binary_headers;
     long timeout_ms, ready_ms;
     MU_VEC(char *) warnings; /* of all answers, each once */
     size_t warnings_taken;
 };
+
+/* Decide which address gets which secret. Over http, anyone on the path could read it. */
+static int
+add_secret(struct cli_address *a, const struct cli_profile *p, struct mu_error *err)
+{
+    bool has_tls = strncmp(a->url, "https://", 8) == 0;
+    bool has_password = strcmp(a->url, a->shown) != 0;
+    if (p->is_token_given && has_password) {
+        return mu_fail(
+            err, MU_E_INVALID,
+            "the address has a password, and MUSTER_TOKEN is set; give only one");
+    }
+    if (p->is_token_given && !has_tls && !a->is_loopback) {
+        return mu_fail(
+            err, MU_E_INVALID,
+            "MUSTER_TOKEN is not sent to %s without TLS; write https://HOST:8080",
+            a->shown);
+    }
+    if (!p->is_token_given && (!has_tls || has_password)) {
+        return 0;
+    }
+    /* Two clusters can have one authority, above all a public one. */
+    bool is_own = cli_profile_has_address(p, a->shown);
+    if (p->token != NULL && (p->is_token_given || is_own)) {
+        cli_address_sign_in(a, "token", p->token);
+    } else if (p->user != NULL && p->password != NULL &&
+               (p->ca != NULL || (is_own && p->cluster != NULL))) {
+        cli_address_sign_in(a, p->user, p->password);
+    }
+    /* A login sends its secrets in bodies. */
+    a->is_signed_in = a->is_signed_in || (is_own && p->cluster != NULL);
+    return 0;
+}
 
 int cli_client_create(const char *urls,
                       const struct cli_profile *profile,
@@ -59,18 +94,20 @@ int cli_client_create(const char *urls,
     c->timeout_ms = TIMEOUT_MS;
     c->ready_ms = READY_MS;
     int status = cli_addresses_parse(urls, &c->addresses, err);
+    for (size_t i = 0; status == 0 && profile != NULL && i < c->addresses.items.count;
+         i++) {
+        status = add_secret(&c->addresses.items.v[i], profile, err);
+    }
     if (status < 0) {
         cli_client_destroy(c);
         return status;
     }
     if (profile != NULL && profile->ca != NULL) {
         c->ca = mu_xstrdup(profile->ca);
-    }
-    /* Send the password only to servers whose certificates are signed by the cluster's
-     * own authority. */
-    if (profile != NULL && c->ca != NULL && profile->user != NULL &&
-        profile->password != NULL) {
-        cli_addresses_sign_in(&c->addresses, profile->user, profile->password);
+        /* MUSTER_TOKEN may be for a console, about which the profile's authority says
+         * nothing. */
+        c->is_ca_alone = !profile->is_token_given || profile->has_other_ca ||
+                         cli_profile_has_address(profile, c->addresses.items.v[0].shown);
     }
     status = curl_library_start(err);
     if (status < 0) {
@@ -97,6 +134,7 @@ void cli_client_destroy(struct cli_client *c)
     }
     cli_addresses_release(&c->addresses);
     free(c->ca);
+    free(c->session);
     for (size_t i = 0; i < c->warnings.count; i++) {
         free(c->warnings.v[i]);
     }
@@ -128,6 +166,16 @@ const char *cli_client_shown_url(const struct cli_client *c)
     return c->addresses.items.v[c->current].shown;
 }
 
+const char *cli_client_ca(const struct cli_client *c)
+{
+    return c->ca;
+}
+
+const char *cli_client_session(const struct cli_client *c)
+{
+    return c->session != NULL ? c->session : "";
+}
+
 bool cli_client_has_moved(const struct cli_client *c)
 {
     return c->current != 0;
@@ -147,7 +195,7 @@ void cli_client_prepare(const struct cli_client *c, CURL *easy, const char *path
         CLI_SET_OPTION(easy, CURLOPT_CAINFO, c->ca);
     }
     /* Otherwise libcurl also trusts the public authorities of the system. */
-    if (a->is_signed_in) {
+    if (a->is_signed_in && c->is_ca_alone) {
         CLI_SET_OPTION(easy, CURLOPT_CAPATH, NULL);
     }
 /* By default, libcurl would also follow a redirect to FTP. The older options are
@@ -194,13 +242,21 @@ void cli_refusal_complete(struct cli_refusal *r, long status, const char *messag
     }
 }
 
-/* Keep the text of a master's warning. libcurl passes one whole line, without a NUL. */
+/* Keep a master's warning or cookie. libcurl passes one whole line, without a NUL. */
 static size_t on_header(char *line, size_t size, size_t count, void *arg)
 {
     static const char prefix[] = "Warning: 299 muster \"";
+    static const char cookie[] = "Set-Cookie:", name[] = "muster_session=";
     struct cli_client *c = arg;
     size_t len = size * count, skipped = strlen(prefix);
     cli_refusal_read(&c->refusal, line, len);
+    const char *value = memmem(line, len, name, strlen(name));
+    if (value != NULL && strncasecmp(line, cookie, strlen(cookie)) == 0) {
+        value += strlen(name);
+        free(c->session);
+        c->session = mu_xstrndup(value, len - (size_t)(value - line));
+        c->session[strcspn(c->session, ";\r\n")] = '\0';
+    }
     if (len <= skipped || strncasecmp(line, prefix, skipped) != 0) {
         return len;
     }

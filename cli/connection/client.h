@@ -94,6 +94,10 @@ int cli_client_peek(struct cli_client *c,
 
 /* The address that answered last, for messages. */
 const char *cli_client_shown_url(const struct cli_client *c);
+/* The file of the authority that the client trusts. NULL: those of the system. */
+const char *cli_client_ca(const struct cli_client *c);
+/* The last session that a master has set as a cookie, or "". */
+const char *cli_client_session(const struct cli_client *c);
 /* True if that is not the first address. */
 bool cli_client_has_moved(const struct cli_client *c);
 /* Point `easy` at `path` on the address that answered last. Also set all options that do

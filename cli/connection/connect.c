@@ -10,6 +10,7 @@
 
 #include "base/alloc.h"
 #include "cli/command.h"
+#include "cli/connection/addresses.h"
 #include "cli/connection/client.h"
 #include "cli/connection/host_config.h"
 #include "cli/connection/profile.h"
@@ -61,6 +62,28 @@ ask_host(struct cli_session *s, const char *usual, struct cli_profile *profile)
     return urls;
 }
 
+static char *key_of_profile(const struct cli_profile *p)
+{
+    return mu_xasprintf("%s %s", p->url != NULL ? p->url : "",
+                        p->ca != NULL ? p->ca : "");
+}
+
+/* MUSTER_TOKEN replaces the profile's secrets. The authority of a login must not vouch
+ * for another cluster. */
+static void use_given_token(struct cli_profile *p, const char *token, const char *urls)
+{
+    struct cli_addresses given = {0};
+    free(p->token);
+    p->token = mu_xstrdup(token);
+    p->is_token_given = true;
+    if (p->is_of_user && !p->has_other_ca && p->url != NULL &&
+        cli_addresses_parse(urls, &given, NULL) == 0 &&
+        !cli_profile_has_address(p, given.items.v[0].shown)) {
+        free(mu_steal(&p->ca));
+    }
+    cli_addresses_release(&given);
+}
+
 int cli_connect(struct cli_session *s, const char *url, const char *ca)
 {
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): the commands for users have one thread */
@@ -93,9 +116,13 @@ int cli_connect(struct cli_session *s, const char *url, const char *ca)
         cli_profile_release(&profile);
         return CLI_USAGE;
     }
+    free(s->profile_key);
+    s->profile_key = key_of_profile(&profile);
     if (ca != NULL) {
-        free(profile.ca);
-        profile.ca = mu_xstrdup(ca);
+        cli_profile_set_ca(&profile, ca);
+    }
+    if (s->token != NULL) {
+        use_given_token(&profile, s->token, url);
     }
     /* A server on the default port comes first. It may be `muster local` or an app
      * scheduler, about which the files of the services say nothing. */
@@ -152,8 +179,10 @@ static void remember_masters(struct cli_session *s, const struct cli_profile *p)
     struct mu_error err;
     bool is_due = cli_client_has_moved(s->client) || !cli_profile_has_fresh_masters(p) ||
                   strcmp(s->command->name, "status") == 0;
-    if (!is_due || p->url == NULL || p->ca == NULL || p->has_other_ca ||
-        cli_has(&s->args, CLI_CA) || access(p->dir, W_OK) < 0 ||
+    /* `muster use` may have chosen another cluster while this command ran. */
+    mu_auto_free char *key = key_of_profile(p);
+    if (!is_due || strcmp(key, s->profile_key) != 0 || p->url == NULL || p->ca == NULL ||
+        p->has_other_ca || cli_has(&s->args, CLI_CA) || access(p->dir, W_OK) < 0 ||
         strncmp(cli_client_shown_url(s->client), "https://", 8) != 0) {
         return;
     }

@@ -10,6 +10,7 @@
 #include <jansson.h>
 
 #include "base/alloc.h"
+#include "cli/connection/addresses.h"
 #include "cli/connection/host_config.h"
 #include "join/secure_dir.h"
 #include "system/clock.h"
@@ -49,6 +50,8 @@ static bool read_file(struct cli_profile *out, int *status, struct mu_error *err
         out->ca = copy_member(file, "ca");
         out->user = copy_member(file, "user");
         out->password = copy_member(file, "password");
+        out->token = copy_member(file, "token");
+        out->cluster = copy_member(file, "cluster");
     }
     json_decref(file);
     return true;
@@ -84,28 +87,67 @@ static char *path_of_masters(const struct cli_profile *p)
     return mu_xasprintf("%s/known-masters", p->dir);
 }
 
+static void read_known_masters(struct cli_profile *p)
+{
+    mu_auto_free char *path = path_of_masters(p);
+    p->masters = p->url != NULL ? cli_host_read_masters(path, p->url) : NULL;
+}
+
+int cli_profile_read_own(struct cli_profile *out, struct mu_error *err)
+{
+    *out = (struct cli_profile){.dir = cli_profile_own_dir()};
+    int status = 0;
+    out->is_of_user = read_file(out, &status, err);
+    read_known_masters(out);
+    return status;
+}
+
 int cli_profile_read(struct cli_profile *out, struct mu_error *err)
 {
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): the commands for users have one thread */
     const char *ca = getenv("MUSTER_CA");
-    *out = (struct cli_profile){.dir = cli_profile_own_dir()};
-    int status = 0;
-    out->is_of_user = read_file(out, &status, err);
+    int status = cli_profile_read_own(out, err);
     if (!out->is_of_user) {
         free(out->dir);
         out->dir = cli_host_path("/etc/muster");
         if (!read_file(out, &status, err)) {
             read_secure_dir(out);
         }
+        read_known_masters(out);
     }
-    mu_auto_free char *masters = path_of_masters(out);
-    out->masters = out->url != NULL ? cli_host_read_masters(masters, out->url) : NULL;
     if (ca != NULL && ca[0] != '\0') {
-        free(out->ca);
-        out->ca = mu_xstrdup(ca);
-        out->has_other_ca = true;
+        cli_profile_set_ca(out, ca);
     }
     return status;
+}
+
+void cli_profile_set_ca(struct cli_profile *p, const char *path)
+{
+    mu_auto_free char *own = NULL;
+    mu_auto_free char *other = NULL;
+    if (p->token != NULL &&
+        (p->ca == NULL || file_read_text(p->ca, FILE_MAX, &own, NULL) < 0 ||
+         file_read_text(path, FILE_MAX, &other, NULL) < 0 || strcmp(own, other) != 0)) {
+        free(mu_steal(&p->token));
+    }
+    free(p->ca);
+    p->ca = mu_xstrdup(path);
+    p->has_other_ca = true;
+}
+
+bool cli_profile_has_address(const struct cli_profile *p, const char *url)
+{
+    mu_auto_free char *all = mu_xasprintf("%s,%s", p->url != NULL ? p->url : "",
+                                          p->masters != NULL ? p->masters : "");
+    mu_auto_free char *with_port = mu_xasprintf("%s:443", url);
+    struct cli_addresses own = {0};
+    bool is_valid = cli_addresses_parse(all, &own, NULL) == 0, has = false;
+    for (size_t i = 0; is_valid && !has && i < own.items.count; i++) {
+        has = strcmp(own.items.v[i].shown, url) == 0 ||
+              strcmp(own.items.v[i].shown, with_port) == 0;
+    }
+    cli_addresses_release(&own);
+    return has;
 }
 
 int cli_profile_write_masters(const struct cli_profile *p,
@@ -130,6 +172,8 @@ void cli_profile_release(struct cli_profile *p)
     free(p->ca);
     free(p->user);
     free(p->password);
+    free(p->token);
+    free(p->cluster);
     free(p->masters);
     free(p->dir);
     *p = (struct cli_profile){0};

@@ -6,6 +6,10 @@
  *
  *   {"url": "https://m1:8080", "ca": FILE, "user": NAME, "password": TEXT}
  *
+ * `muster login` adds "cluster", the name for `muster use`. For a user of `muster user
+ * add`, it stores "token" in place of "password". For a server with a public certificate,
+ * it stores no "ca".
+ *
  * A master without that file gets the same from its folder `secure`. The environment
  * variable MUSTER_CA replaces "ca".
  *
@@ -21,16 +25,23 @@
 
 /* NULL stands for a member that is not there. */
 struct cli_profile {
-    char *url, *ca, *user, *password;
-    char *masters;     /* from known-masters, with commas between them */
-    char *dir;         /* of the file */
-    bool has_other_ca; /* the file has not named `ca` */
-    bool is_of_user;   /* the user's own file, which may be for any cluster */
+    char *url, *ca, *user, *password, *token, *cluster;
+    char *masters;       /* from known-masters, with commas between them */
+    char *dir;           /* of the file */
+    bool has_other_ca;   /* the file has not named `ca` */
+    bool is_token_given; /* `token` is from MUSTER_TOKEN, and so for any address */
+    bool is_of_user;     /* the user's own file, which may be for any cluster */
 };
 
 /* MU_E_INVALID: a file is malformed. Without a file, all members are NULL. The caller
  * releases `out` in any case. */
 MU_NODISCARD int cli_profile_read(struct cli_profile *out, struct mu_error *err);
+/* Read only the user's own file, and ignore MUSTER_CA. */
+MU_NODISCARD int cli_profile_read_own(struct cli_profile *out, struct mu_error *err);
+/* Trust another file. A stored token is dropped, unless the file has the same CA. */
+void cli_profile_set_ca(struct cli_profile *p, const char *path);
+/* True if `url` is the profile's address or one of its known masters. */
+bool cli_profile_has_address(const struct cli_profile *p, const char *url);
 void cli_profile_release(struct cli_profile *p);
 /* The folder of the user's own file. The caller frees it. */
 char *cli_profile_own_dir(void);

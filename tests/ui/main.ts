@@ -10,6 +10,7 @@ import { Cluster, until } from "./cluster";
 import { historyTests } from "./history";
 import { jobTests } from "./jobs";
 import { Masters, PASSWORD } from "./masters";
+import { peopleTests } from "./people";
 import { Proxy } from "./proxy";
 import { releaseTests } from "./releases";
 import { ClosedCluster, signIn, signInTests, useTerminal } from "./signin";
@@ -510,7 +511,7 @@ async function testFailover(): Promise<number> {
 }
 
 async function testAll(): Promise<number> {
-  return testTexts() + (await testPage(new Cluster(), [...tests, ...changeTests, ...historyTests, ...releaseTests, ...volumeTests, ...jobTests])) + (await testPage(new ClosedCluster(), signInTests));
+  return testTexts() + (await testPage(new Cluster(), [...tests, ...changeTests, ...historyTests, ...releaseTests, ...volumeTests, ...jobTests])) + (await testPage(new ClosedCluster(), [...signInTests, ...peopleTests]));
 }
 
 (process.argv[2] === "failover" ? testFailover() : testAll()).then(

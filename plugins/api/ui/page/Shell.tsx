@@ -1,6 +1,7 @@
 /* The frame around every screen: navigation, search, and notices about the connection. */
 import { type KeyboardEvent, type ReactNode, useCallback, useEffect, useRef, useState } from "react";
 import { refusal } from "./data/feed";
+import { useRole } from "./data/people";
 import { useAnswer, useLostSince, useShared } from "./data/store";
 import type { Status as ClusterStatus } from "./data/types";
 import { SHORTCUTS, useShortcuts } from "./keys";
@@ -108,6 +109,7 @@ export function Shell({ children }: { children: ReactNode }) {
   const [isHelp, setHelp] = useState(false);
   const showHelp = useCallback(() => setHelp(true), []);
   const isLost = useLostSince() > 0;
+  const hasSecrets = useRole("deployer");
   useShortcuts(showHelp);
   return (
     <>
@@ -115,7 +117,7 @@ export function Shell({ children }: { children: ReactNode }) {
       <header>
         <Link className="brand" to="/apps" aria-label="Muster: all apps"><Logo /><span>Muster</span></Link>
         <nav aria-label="Main">
-          {TABS.map(([to, name, where]) => (
+          {TABS.filter(([to]) => hasSecrets || to !== "/secrets").map(([to, name, where]) => (
             <Link key={to} to={to} className={where.test(tab) ? "on" : ""} aria-current={where.test(tab) ? "page" : undefined}>
               {name}
               {to === "/deployments" && (status?.deployments ?? 0) > 0 && <b aria-label={`${status?.deployments} running`}>{status?.deployments}</b>}

@@ -1,16 +1,16 @@
 /* The sign-in form, and the name of the user who is signed in. Requests that need a
  * session wait while the form is open, and continue after the user has signed in. */
 import { type FormEvent, useEffect, useLayoutEffect, useRef, useState } from "react";
-import { ask, askOnce, Failed, send } from "./data/http";
-import { endWaiting, person, waiting } from "./data/session";
+import { ask, askOnce, Failed, postOnce, send } from "./data/http";
+import { useMe } from "./data/people";
+import { endWaiting, person, SESSION, typedName, waiting } from "./data/session";
 import { useShared } from "./data/store";
 import { afterFrame } from "./frame";
 import { Logo } from "./parts/basics";
 import { Menu } from "./parts/menu";
 import { say } from "./parts/toast";
+import { go } from "./router";
 import { sentence } from "./text/format";
-
-const SESSION = "/muster/session";
 
 interface Session {
   principal: string | null;
@@ -39,7 +39,7 @@ function goOnAs(name: string): void {
 }
 
 async function signIn(principal: string, secret: string): Promise<void> {
-  await askOnce(SESSION, { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify({ principal, secret }) });
+  await postOnce(SESSION, { principal, secret });
   const name = await findPerson(principal);
   if (name === null) throw new Failed(401, "Your browser does not keep the session. Allow cookies for this address.");
   goOnAs(name);
@@ -99,7 +99,7 @@ function Form({ canCancel }: { canCancel: boolean }) {
         {known !== null && <p>Your session has ended. After you sign in, you return to where you were.</p>}
         <label className="field">
           User
-          <input name="username" type="text" autoComplete="username" autoCapitalize="none" spellCheck={false} required defaultValue={known ?? ""} />
+          <input name="username" type="text" autoComplete="username" autoCapitalize="none" spellCheck={false} required defaultValue={typedName(known ?? "")} />
         </label>
         <label className="field">
           Password
@@ -124,6 +124,7 @@ export function SignIn() {
 
 export function Person() {
   const name = useShared(person);
+  const me = useMe();
   useEffect(
     () =>
       afterFrame(() => {
@@ -133,5 +134,9 @@ export function Person() {
       }),
     [],
   );
-  return name === null ? null : <Menu label={`Signed in as ${name}`} items={[{ text: "Sign out", act: () => void signOut() }]}><span className="person">{name}</span></Menu>;
+  const items = [
+    ...(me?.may_manage_users || me?.may_make_tokens ? [{ text: me.may_manage_users ? "Users and tokens" : "Tokens", act: () => go("/people") }] : []),
+    { text: "Sign out", act: () => void signOut() },
+  ];
+  return name === null ? null : <Menu label={`Signed in as ${typedName(name)}`} items={items}><span className="person">{typedName(name)}</span>{me?.role && <span className="muted wide">{me.role}</span>}</Menu>;
 }

@@ -6,7 +6,8 @@ import { APPS } from "./data/apps";
 import { waiting } from "./data/session";
 import { readEarly } from "./data/store";
 import { Notice } from "./parts/basics";
-import { usePlace } from "./router";
+import { For } from "./parts/role";
+import { go, usePlace } from "./router";
 import { App } from "./screens/app/App";
 import { Apps } from "./screens/apps/Apps";
 import { Cluster } from "./screens/Cluster";
@@ -17,6 +18,9 @@ import { Frameworks } from "./screens/Frameworks";
 import { Job } from "./screens/jobs/Job";
 import { Jobs } from "./screens/jobs/Jobs";
 import { Node } from "./screens/Node";
+import { Approve } from "./screens/people/Approve";
+import { People } from "./screens/people/People";
+import { Welcome } from "./screens/people/Welcome";
 import { Secrets } from "./screens/secrets/Secrets";
 import { Task } from "./screens/Task";
 import { Volumes } from "./screens/Volumes";
@@ -43,6 +47,8 @@ class Guard extends Component<{ children: ReactNode }, { error: Error | null }> 
   }
 }
 
+const ONLY_READS = <Notice tone="off" title="Your role does not change apps." />;
+
 function screenOf(path: string): [string, ReactNode] {
   const [, kind, ...rest] = path.split("/");
   const tail = rest.join("/");
@@ -51,9 +57,9 @@ function screenOf(path: string): [string, ReactNode] {
     case "apps":
       return tail === "" ? ["Apps", <Apps />] : [nameOf(id), <App key={id} id={id} />];
     case "create":
-      return ["Create app", <Create />];
+      return ["Create app", <For least="deployer" otherwise={ONLY_READS}><Create /></For>];
     case "edit":
-      return [`Edit ${nameOf(id)}`, <Edit key={id} id={id} />];
+      return [`Edit ${nameOf(id)}`, <For least="deployer" otherwise={ONLY_READS}><Edit key={id} id={id} /></For>];
     case "tasks":
       return [tail, <Task key={tail} id={tail} />];
     case "jobs":
@@ -62,6 +68,10 @@ function screenOf(path: string): [string, ReactNode] {
       return ["Deployments", <Deployments />];
     case "secrets":
       return ["Secrets", <Secrets />];
+    case "people":
+      return ["Users and tokens", <People />];
+    case "login":
+      return ["Sign in a terminal", <Approve />];
     case "cluster":
       return ["Cluster", <Cluster />];
     case "nodes":
@@ -102,7 +112,11 @@ async function firstApps(): Promise<void> {
   ]);
 }
 
+/* The commands print these two addresses. A fragment reaches no log of a server or a proxy. */
+const [, entry, invitation = ""] = location.hash.split("/");
+if (entry === "login") go("/login", true);
+
 const root = createRoot(document.getElementById("page") as HTMLElement);
 /* Without flushSync(), React would draw in a later browser task, after less urgent
  * work. */
-void firstApps().then(() => flushSync(() => root.render(<Page />)));
+void firstApps().then(() => flushSync(() => root.render(entry === "welcome" ? <Welcome invitation={invitation} /> : <Page />)));

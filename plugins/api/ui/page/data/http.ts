@@ -96,6 +96,11 @@ export async function askOnce(path: string, init: RequestInit = {}, timeoutMs = 
   return answer;
 }
 
+/* A POST that needs no session. */
+export async function postOnce<T>(path: string, body: unknown): Promise<T> {
+  return (await askOnce(path, { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) })).json() as Promise<T>;
+}
+
 /* Like askOnce(), but after a 401, wait until the user has signed in and then repeat the
  * request. */
 export async function ask(path: string, init: RequestInit = {}, timeoutMs?: number): Promise<Response> {

@@ -4,6 +4,13 @@
  * password nor the session. */
 import { Shared } from "./shared";
 
+export const SESSION = "/muster/session";
+export const ME = "/muster/people/me";
+
+/* The principal of an invited user is "user:NAME". A name of --credentials has no prefix. */
+export const typedName = (principal: string): string => principal.replace(/^user:/, "");
+export const isUser = (principal: string | null): boolean => principal !== null && principal !== typedName(principal);
+
 interface Waiting {
   isChange: boolean;
   goOn: (isSignedIn: boolean) => void;

@@ -6,6 +6,7 @@ import { keepFresh, type Outcome } from "./feed";
 import { STATS, TIMELINE, withStart } from "./history";
 import { ask, Failed } from "./http";
 import { JOBS } from "./jobs";
+import { ME } from "./session";
 import { Shared } from "./shared";
 import type { AppList } from "./types";
 
@@ -82,7 +83,7 @@ async function readData(path: string, e: Entry): Promise<unknown> {
 /* Return true if the master sends news (see feed.ts) for every important change of this
  * answer. The page can poll such an answer rarely. */
 function isCalm(path: string, data: unknown): boolean {
-  return path === APPS ? areCalm(data as AppList) : path === "/muster/status";
+  return path === APPS ? areCalm(data as AppList) : path === "/muster/status" || path === ME;
 }
 
 async function read(path: string, e: Entry): Promise<Outcome> {
@@ -93,8 +94,8 @@ async function read(path: string, e: Entry): Promise<Outcome> {
     return isCalm(path, data) ? "calm" : "moving";
   } catch (error) {
     const failed = error instanceof Failed ? error : new Failed(0, `The answer is not valid: ${String(error)}`);
-    /* A new leader answers everything else before it has its table of services, its backups and its certificates. */
-    if (failed.status === 503 && [SERVICES, BACKUPS, CERTIFICATES].some((start) => path.startsWith(start))) return "moving";
+    /* A new leader answers everything else before it has its table of services, its backups, its certificates and its users. */
+    if (failed.status === 503 && [SERVICES, BACKUPS, CERTIFICATES, ME].some((start) => path.startsWith(start))) return "moving";
     /* It also answers before it has loaded the jobs, and while its history is damaged. Their screens say so. */
     if (failed.status === 503 && [JOBS, STATS, TIMELINE].some((start) => path.startsWith(start))) {
       publish(e, { data: e.answer.data, error: failed });

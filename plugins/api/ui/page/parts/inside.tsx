@@ -1,6 +1,7 @@
 /* Tabs that show the inside of tasks: their output, and the files and a shell of one task. */
 import { useState } from "react";
 import type { Origin } from "../data/output";
+import { useRole } from "../data/people";
 import type { TaskRow } from "../data/types";
 import { Files } from "./files";
 import { Output } from "./output";
@@ -27,9 +28,10 @@ interface Props {
 export function Inside({ task, together, origin, isTall = false, onTab }: Props) {
   const [chosen, setTab] = useState<Tab>("output");
   const tab = together === undefined ? chosen : "output";
+  const has = { output: true, files: useRole("deployer"), shell: useRole("operator") && task.state === "running" };
   const bar = (
     <span role="tablist" aria-label="Inside the task">
-      {TABS.filter(([name]) => name !== "shell" || task.state === "running").map(([name, text]) => (
+      {TABS.filter(([name]) => has[name]).map(([name, text]) => (
         <button key={name} type="button" role="tab" aria-selected={tab === name} onClick={() => { setTab(name); onTab?.(name); }}>{text}</button>
       ))}
     </span>

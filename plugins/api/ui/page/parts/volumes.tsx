@@ -7,6 +7,7 @@ import { Link, toApp, toNode, toTask } from "../router";
 import { count, exactMoment, sentence, shortTask, size } from "../text/format";
 import { Age, Status, type Tone } from "./basics";
 import { ChangeDialog, TypeToConfirm } from "./dialog";
+import { For } from "./role";
 
 const WORDS: Record<string, [Tone, string, string]> = {
   used: ["good", "In use", ""],
@@ -118,8 +119,8 @@ export function VolumeTable({ volumes, without }: { volumes: Volume[]; without?:
                     <State volume={v} />
                     {backups && v.instance !== undefined && v.state !== "kept" && v.state !== "releasing" && <Backup volume={v} all={backups} />}
                   </div>
-                  {v.state === "kept" && v.app !== undefined && <button type="button" onClick={() => setQuestion([Restore, v])}>Restore</button>}
-                  {(v.state === "kept" || v.state === "idle" || v.state === "dropped") && <button type="button" onClick={() => setQuestion([Destroy, v])}>Destroy</button>}
+                  {v.state === "kept" && v.app !== undefined && <For least="operator"><button type="button" onClick={() => setQuestion([Restore, v])}>Restore</button></For>}
+                  {(v.state === "kept" || v.state === "idle" || v.state === "dropped") && <For least="operator"><button type="button" onClick={() => setQuestion([Destroy, v])}>Destroy</button></For>}
                 </div>
               </td>
               {without !== "app" && <td className="wide">{app(v)}</td>}

@@ -7,6 +7,7 @@ import type { Amounts, Master, Node, NodeList, ServiceList, Status as ClusterSta
 import { Age, Empty, Loading, Meter, Notice, Status, type Tone } from "../parts/basics";
 import { Certificates } from "../parts/certificates";
 import { ChangeDialog, TypeToConfirm } from "../parts/dialog";
+import { For } from "../parts/role";
 import { Link, toApp, toNode } from "../router";
 import { count, cpusText, number, sentence, size, sizeOf } from "../text/format";
 import { servingMaster } from "../text/masters";
@@ -170,7 +171,7 @@ function Unreachable({ unreachable = [], unreachable_count = 0 }: NodeList) {
               <Status tone="bad"><b>{n.hostname}</b></Status>
               <div className="why">unreachable{n.unreachable_since && <> for <Age at={n.unreachable_since} /></>}</div>
             </div>
-            <button type="button" onClick={() => setAsked(n)}>Remove</button>
+            <For least="admin"><button type="button" onClick={() => setAsked(n)}>Remove</button></For>
           </div>
         ))}
       </div>

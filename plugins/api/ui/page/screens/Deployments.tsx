@@ -9,6 +9,7 @@ import { ChangeDialog } from "../parts/dialog";
 import { EndedDeployments, HistoryCard, useHistory } from "../parts/history";
 import { WithRuns } from "../parts/jobs";
 import { DeploymentButtons, Evidence, FailureOf, useOutcome } from "../parts/releases";
+import { For } from "../parts/role";
 import { Steps } from "../parts/steps";
 import { Link, toApp } from "../router";
 import { count, exactMoment } from "../text/format";
@@ -90,8 +91,8 @@ function Running({ row, apps, asksPhase, onStop }: { row: Row; apps: AppRow[]; a
         <span className="muted">began <Age at={row.version} suffix=" ago" />{outcome?.author && `, by ${outcome.author}`}</span>
         <span className="grow" />
         <div className="together">
-          <DeploymentButtons deployment={deployment} />
-          <button type="button" onClick={onStop}>Stop</button>
+          <For least="deployer"><DeploymentButtons deployment={deployment} /></For>
+          <For least="deployer"><button type="button" onClick={onStop}>Stop</button></For>
         </div>
       </div>
       {phase !== undefined && <p className={failed === undefined ? "phase" : "phase grave"}>{phase}</p>}

@@ -8,6 +8,7 @@ import { VOLUMES } from "../data/volumes";
 import { Age, Empty, Loading, Notice, Status, type Tone } from "../parts/basics";
 import { ChangeDialog } from "../parts/dialog";
 import { HistoryCard } from "../parts/history";
+import { For } from "../parts/role";
 import { StatsCard } from "../parts/stats";
 import { TaskTable } from "../parts/tasks";
 import { VolumeTable } from "../parts/volumes";
@@ -39,7 +40,7 @@ function Actions({ node }: { node: NodeRow }) {
   const Question = node.deactivated ? Reactivate : Drain;
   return (
     <div className="actions">
-      <button type="button" onClick={() => setAsking(true)}>{node.deactivated ? "Reactivate" : "Drain"}</button>
+      <For least="admin"><button type="button" onClick={() => setAsking(true)}>{node.deactivated ? "Reactivate" : "Drain"}</button></For>
       {isAsking && <Question node={node} onClose={() => setAsking(false)} />}
     </div>
   );

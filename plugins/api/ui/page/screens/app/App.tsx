@@ -13,6 +13,7 @@ import { AppStatusMark } from "../../parts/instances";
 import { Inside } from "../../parts/inside";
 import { WithRuns } from "../../parts/jobs";
 import { DeploymentButtons, Evidence, FailedInstance, useOutcome } from "../../parts/releases";
+import { For } from "../../parts/role";
 import { StatsCard } from "../../parts/stats";
 import { Steps } from "../../parts/steps";
 import { TaskTable } from "../../parts/tasks";
@@ -172,7 +173,7 @@ export function App({ id }: { id: string }) {
     return error.status === 404 ? (
       <>
         <Empty title={`There is no app ${id}`}>
-          <p>Somebody may have deleted it. <Link to="/apps">Show all apps</Link> or <Link to={`/create?id=${encodeURIComponent(id)}`}>create it</Link>.</p>
+          <p>Somebody may have deleted it. <Link to="/apps">Show all apps</Link><For least="deployer" group={id}> or <Link to={`/create?id=${encodeURIComponent(id)}`}>create it</Link></For>.</p>
         </Empty>
         <div className="stack">
           <Volumes id={id} />

@@ -5,6 +5,7 @@ import type { AppPage, AppRow } from "../../data/types";
 import { DeleteDialog } from "../../parts/deletion";
 import { ChangeDialog } from "../../parts/dialog";
 import { Menu } from "../../parts/menu";
+import { For } from "../../parts/role";
 import { say } from "../../parts/toast";
 import { go, Link, toApp } from "../../router";
 import { count, nameOf } from "../../text/format";
@@ -92,7 +93,7 @@ export function Actions({ app }: { app: AppPage }) {
       <button type="button" disabled={isRefused || (first === "suspend" && app.instances === 0)} onClick={() => setQuestion(first)}>{firstText}</button>
       <button type="button" disabled={isRefused} onClick={() => setQuestion("restart")}>Restart</button>
       {isRefused ? <button type="button" disabled>Edit</button> : <Link className="button" to={`/edit${toApp(app.id).slice("/apps".length)}`}>Edit</Link>}
-      <Menu label="More actions" items={more}>More</Menu>
+      <For least="deployer"><Menu label="More actions" items={more}>More</Menu></For>
       {question !== null && dialogOf(question, app, () => setQuestion(null))}
     </div>
   );

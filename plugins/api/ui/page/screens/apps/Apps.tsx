@@ -5,6 +5,7 @@ import { useAnswer } from "../../data/store";
 import type { AppList, AppRow, Node } from "../../data/types";
 import { Empty, Loading, Notice } from "../../parts/basics";
 import { wordOf } from "../../parts/instances";
+import { For } from "../../parts/role";
 import { onArrow, useMedia, usePart } from "../../parts/window";
 import { go, Link, toNode, usePlace } from "../../router";
 import { count, nameOf, whole } from "../../text/format";
@@ -119,11 +120,11 @@ function NoApps() {
   return (
     <Empty title="No apps yet">
       <p>An app is a program or a container image that Muster keeps running on your hosts.</p>
-      <p>
-        <Link className="button first" to="/create">Create app</Link>
-      </p>
-      <p>Or from a terminal:</p>
-      <pre>{example()}</pre>
+      <For least="deployer">
+        <p><Link className="button first" to="/create">Create app</Link></p>
+        <p>Or from a terminal:</p>
+        <pre>{example()}</pre>
+      </For>
     </Empty>
   );
 }
@@ -157,8 +158,8 @@ export function Apps() {
           {apps.length > 0 && <p>{sumUpApps(inGroup)}</p>}
         </div>
         <span className="grow" />
-        {filter.group !== "" && <GroupActions group={filter.group} apps={inGroup} />}
-        {apps.length > 0 && <Link className="button first" to={filter.group === "" ? "/create" : `/create?id=${encodeURIComponent(`${filter.group}/`)}`}>Create app</Link>}
+        {filter.group !== "" && <For least="deployer" group={filter.group}><GroupActions group={filter.group} apps={inGroup} /></For>}
+        {apps.length > 0 && <For least="deployer"><Link className="button first" to={filter.group === "" ? "/create" : `/create?id=${encodeURIComponent(`${filter.group}/`)}`}>Create app</Link></For>}
       </div>
       {apps.length > 0 && <Chips apps={inGroup} filter={filter} />}
       <FoundHosts words={words} />

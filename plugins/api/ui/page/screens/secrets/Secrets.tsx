@@ -5,6 +5,7 @@ import { useAnswer } from "../../data/store";
 import type { Secret, SecretList } from "../../data/types";
 import { Age, Breakable, Empty, Loading, Notice, Status } from "../../parts/basics";
 import { ChangeDialog, TypeToConfirm } from "../../parts/dialog";
+import { For } from "../../parts/role";
 import { Link, toApp, toJob } from "../../router";
 import { count, whole } from "../../text/format";
 import { SetSecret } from "./SetSecret";
@@ -70,7 +71,7 @@ export function Secrets() {
           {secrets.length > 0 && <p>{count(secrets.length, "secret")}. A value is never shown again.</p>}
         </div>
         <span className="grow" />
-        <button type="button" className="first" onClick={() => setSetting("")}>Add secret</button>
+        <For least="deployer"><button type="button" className="first" onClick={() => setSetting("")}>Add secret</button></For>
       </div>
       {(problems.length > 0 || data.key === undefined) && (
         <Notice tone="bad" title={data.key === undefined ? "No secret can be set, because the leading master has no key." : "The key for secrets needs attention."}>
@@ -96,8 +97,8 @@ export function Secrets() {
                   <td className="flexible wide"><Users secret={secret} /></td>
                   <td className="wide num"><Age at={secret.set} suffix=" ago" /></td>
                   <td className="num">
-                    <button type="button" className="quiet" aria-label={`Set ${secret.name}`} onClick={() => setSetting(secret.name)}>Set</button>
-                    <button type="button" className="quiet" aria-label={`Delete ${secret.name}`} onClick={() => setDeleting(secret)}>Delete</button>
+                    <For least="deployer"><button type="button" className="quiet" aria-label={`Set ${secret.name}`} onClick={() => setSetting(secret.name)}>Set</button></For>
+                    <For least="deployer"><button type="button" className="quiet" aria-label={`Delete ${secret.name}`} onClick={() => setDeleting(secret)}>Delete</button></For>
                   </td>
                 </tr>
               ))}
