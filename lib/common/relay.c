@@ -309,7 +309,12 @@ static int write_head(const struct plug_relay *r,
     (void)mu_buf_printf(out, "%s %s%s%s HTTP/1.1\r\n", req->method, path,
                         query[0] != '\0' ? "?" : "", query);
     for (size_t i = 0; i < h.count; i++) {
-        (void)mu_buf_printf(out, "%s: %s\r\n", h.v[i].name, h.v[i].value);
+        /* A less trusted target could sign in as the client with these. */
+        if (r->all->answer_head == NULL ||
+            (strcasecmp(h.v[i].name, "Authorization") != 0 &&
+             strcasecmp(h.v[i].name, "Cookie") != 0)) {
+            (void)mu_buf_printf(out, "%s: %s\r\n", h.v[i].name, h.v[i].value);
+        }
     }
     if (accept != NULL) { /* the target may compress: we only copy its answer */
         (void)mu_buf_printf(out, "Accept-Encoding: %s\r\n", accept);

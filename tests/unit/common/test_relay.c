@@ -291,6 +291,24 @@ static void the_lines_of_answer_head_are_added_to_each_answer(void **state)
     }
 }
 
+static void a_less_trusted_target_gets_no_password_or_cookie(void **state)
+{
+    static const struct mu_http_header headers[] = {{"authorization", "Bearer mine"},
+                                                    {"Cookie", "a=mine"}};
+    (void)state;
+    for (int is_trusted = 0; is_trusted < 2; is_trusted++) {
+        struct rig r;
+        open_rig(&r);
+        r.relays.answer_head = is_trusted ? NULL : GUARD;
+        ask(&r, headers, MU_COUNT_OF(headers));
+        char *got = hear_all(r.target);
+        assert_int_equal(strstr(got, "mine") != NULL, is_trusted);
+        free(got);
+        relay_kit_end_stream(r.target, 0, "end");
+        close_rig(&r);
+    }
+}
+
 static void an_answer_that_would_bypass_answer_head_gives_502(void **state)
 {
     static const char *const answers[] = {
@@ -360,6 +378,7 @@ int main(void)
         cmocka_unit_test(stop_ends_every_relay),
         cmocka_unit_test(all_bytes_pass_in_order_at_any_speed),
         cmocka_unit_test(the_lines_of_answer_head_are_added_to_each_answer),
+        cmocka_unit_test(a_less_trusted_target_gets_no_password_or_cookie),
         cmocka_unit_test(an_answer_that_would_bypass_answer_head_gives_502),
         cmocka_unit_test(a_requested_protocol_upgrade_passes_although_answer_head_is_set),
         cmocka_unit_test(path_after_removes_the_first_segments_of_a_path),
