@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "alloc.h"
@@ -21,13 +22,30 @@ static bool is_below(const char *path, const char *directory)
     return strncmp(path, directory, n) == 0 && (path[n] == '\0' || path[n] == '/');
 }
 
+int plug_open_no_device(int dir, const char *path, int flags)
+{
+    char link[64];
+    struct stat st;
+    int place = openat(dir, path, O_PATH | O_CLOEXEC | (flags & O_NOFOLLOW));
+    if (place < 0) {
+        return -1;
+    }
+    (void)snprintf(link, sizeof(link), "/proc/self/fd/%d", place);
+    bool is_device = fstat(place, &st) < 0 || S_ISCHR(st.st_mode) || S_ISBLK(st.st_mode);
+    int fd = is_device ? -1 : open(link, (flags & ~O_NOFOLLOW) | O_CLOEXEC);
+    int err = is_device ? EACCES : errno;
+    close(place);
+    errno = err;
+    return fd;
+}
+
 /* A task can replace a part of its sandbox by a symbolic link after realpath() has
  * resolved the path. So after opening the file, check that its path is still `real`. */
 static int open_real(const char *real, int flags)
 {
     char link[64];
     char opened[PATH_MAX];
-    int fd = open(real, flags | O_RDONLY | O_CLOEXEC);
+    int fd = plug_open_no_device(AT_FDCWD, real, flags | O_RDONLY);
     if (fd < 0) {
         return -errno;
     }

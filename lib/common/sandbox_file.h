@@ -22,4 +22,8 @@ int plug_open_below(const char *directory, const char *path, int flags);
  * negative errno code. */
 int64_t plug_read_names(int fd, size_t most, struct mu_strings *names);
 
+/* Like openat(), but a device gives EACCES. Root in a Docker container can make device
+ * files, and some devices act when they are opened, such as a watchdog. */
+int plug_open_no_device(int dir, const char *path, int flags);
+
 #endif

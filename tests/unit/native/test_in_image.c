@@ -168,9 +168,13 @@ static void user_that_the_task_names_is_looked_up_on_the_host(void **state)
 {
     assert_int_equal(chmod(((struct kit *)*state)->work_dir, 0755), 0);
     /* The image's setuid programs must not give the task root's rights. */
-    struct mu_task_info *t = task("id -u; grep nosuid /proc/mounts | grep -c ' / '");
+    struct mu_task_info *t =
+        task("id -u; grep nosuid /proc/mounts | grep -c ' / '; "
+             "grep nosuid,nodev /proc/mounts | grep -c -e ' /rw .* rw' -e ' /ro .* ro'");
+    (void)mu_volumes_add(&t->container.volumes, "/rw", "data", false);
+    (void)mu_volumes_add(&t->container.volumes, "/ro", "data", true);
     t->command.user = mu_xstrdup("nobody");
-    assert_string_equal(output_of(*state, t), "65534\n1\n");
+    assert_string_equal(output_of(*state, t), "65534\n1\n2\n");
 }
 
 static void volumes_appear_in_the_image(void **state)

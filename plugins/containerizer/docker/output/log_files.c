@@ -13,6 +13,7 @@
 
 #include "common/alloc.h"
 #include "common/output_limit.h"
+#include "common/sandbox_file.h"
 #include "settings/values.h"
 #include "text.h"
 
@@ -140,7 +141,7 @@ static int open_stream(int dir, int stream, struct stat *out_st, struct mu_error
      * out of the sandbox. O_NONBLOCK keeps open() from waiting if the file is a named
      * pipe. */
     int flags = O_WRONLY | O_APPEND | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
-    int fd = openat(dir, names[stream], flags);
+    int fd = plug_open_no_device(dir, names[stream], flags);
 
     if (fd < 0 && errno == ENOENT) {
         fd = openat(dir, names[stream], flags | O_CREAT | O_EXCL, 0644);

@@ -298,10 +298,39 @@ static int seal(const char *path)
     return rc < 0 ? rc : plug_writable_mounts_below(path, on_submount, NULL);
 }
 
+/* Like a bind mount, but setuid programs and device files have no effect. Root in a
+ * Docker container can leave both in a volume. Kernels before 5.12 need the remount by
+ * path. */
+static int bind_tamed(const char *from, const char *to, const char *path)
+{
+    enum {
+        COPY = 1,
+        FROM_FD = 0x4,
+        TO_LINK = 0x10
+    }; /* of open_tree() and move_mount() */
+    const uint64_t attributes[4] = {MS_NOSUID | MS_NODEV}; /* see seal() */
+    int tree = (int)syscall(SYS_open_tree, AT_FDCWD, from, COPY | O_CLOEXEC | ALL_BELOW);
+    bool is_done =
+        tree >= 0 &&
+        syscall(MOUNT_SETATTR, tree, "", AT_EMPTY_PATH, attributes, sizeof(attributes)) ==
+            0 &&
+        syscall(SYS_move_mount, tree, "", AT_FDCWD, to, FROM_FD | TO_LINK) == 0;
+    plug_close(tree);
+    struct statvfs st;
+    if (is_done || statvfs(from, &st) < 0 ||
+        mount(from, to, NULL, MS_BIND | MS_REC, NULL) < 0) {
+        return is_done ? 0 : -1;
+    }
+    unsigned long flags =
+        kept_flags(from) | ((st.f_flag & ST_RDONLY) != 0 ? MS_RDONLY : 0);
+    return mount(NULL, path, NULL, MS_REMOUNT | MS_BIND | MS_NOSUID | MS_NODEV | flags,
+                 NULL);
+}
+
 /* Bind the source to the target. The paths go through /proc/self/fd, so that the kernel
  * does not resolve the original paths again. They may have changed since they were
  * opened. */
-static int bind_fds(int source, int target, const struct nat_volume *v)
+static int bind_fds(int source, int target, const struct nat_volume *v, bool is_tamed)
 {
     char from[48];
     char to[48];
@@ -309,7 +338,12 @@ static int bind_fds(int source, int target, const struct nat_volume *v)
     snprintf(from, sizeof(from), "/proc/self/fd/%d", source);
     snprintf(to, sizeof(to), "/proc/self/fd/%d", target);
     ssize_t len = readlink(to, path, sizeof(path) - 1);
-    if (len < 0 || mount(from, to, NULL, MS_BIND | MS_REC, NULL) < 0) {
+    if (len < 0) {
+        return -errno;
+    }
+    path[len] = '\0';
+    if ((is_tamed ? bind_tamed(from, to, path)
+                  : mount(from, to, NULL, MS_BIND | MS_REC, NULL)) < 0) {
         return -errno;
     }
     if (!v->read_only) {
@@ -317,7 +351,6 @@ static int bind_fds(int source, int target, const struct nat_volume *v)
     }
     /* The descriptor `target` still refers to the directory that the new mount covers. So
      * remount by path, which leads to the mount itself. */
-    path[len] = '\0';
     return seal(path);
 }
 
@@ -339,7 +372,10 @@ static int bind_volume(const struct nat_spec *spec,
     if (target < 0) {
         rc = volume_fault(fault, v, errno, "container path");
     } else {
-        rc = bind_fds(source, target, v);
+        bool is_for_devices = !S_ISDIR(st.st_mode) || strcmp(v->host, "/dev") == 0 ||
+                              strncmp(v->host, "/dev/", 5) == 0;
+        rc = bind_fds(source, target, v,
+                      (spec->flags & NAT_NO_SETUID) != 0 && !is_for_devices);
         close(target);
         if (rc < 0) {
             rc = volume_fault(fault, v, -rc, "bind mount");
