@@ -12,6 +12,7 @@
 #include "common/app_of_task.h"
 #include "common/docker_options.h"
 #include "common/metric_name.h"
+#include "common/rights/walls.h"
 
 void plug_viewer_init(struct plug_viewer *v,
                       const struct mu_host *host,
@@ -29,7 +30,7 @@ void plug_viewer_init_person(struct plug_viewer *v,
     *v = (struct plug_viewer){.host = host, .core = core, .principal = principal};
     v->sees_apps = plug_may(v, MU_ACTION_VIEW_APPS, NULL);
     v->sees_all = v->sees_apps && plug_may(v, MU_ACTION_VIEW_FRAMEWORKS, NULL) &&
-                  plug_may(v, MU_ACTION_VIEW_TASKS, NULL);
+                  plug_may(v, MU_ACTION_VIEW_TASKS, NULL) && !plug_is_walled(v);
     v->sees_reasons = v->sees_all && plug_may(v, MU_ACTION_VIEW_QUOTAS, NULL);
 }
 
@@ -116,7 +117,8 @@ static bool sees_framework(struct filter *f, const char *id)
         mu_text_set(&f->framework_user, NULL);
         (void)f->v->core->query(f->v->core, MU_Q_FRAMEWORKS, id, take_user,
                                 &f->framework_user);
-        f->framework.may = plug_may(f->v, MU_ACTION_VIEW_FRAMEWORKS, f->framework_user);
+        f->framework.may = plug_may(f->v, MU_ACTION_VIEW_FRAMEWORKS, f->framework_user) &&
+                           plug_wall_admits_framework(f->v, id);
         mu_text_set(&f->framework.object, id);
     }
     return f->framework.may;
@@ -166,6 +168,7 @@ bool plug_sees_task(const struct plug_viewer *v,
 {
     struct filter f = {.v = v};
     bool is_visible = plug_may(v, MU_ACTION_VIEW_FRAMEWORKS, framework_user) &&
+                      plug_wall_admits_framework(v, t->framework_id.s) &&
                       sees_task(&f, t, framework_user);
     filter_release(&f);
     return is_visible;
@@ -244,7 +247,8 @@ bool plug_may_with_task(const struct plug_viewer *v,
                         const struct mu_task_row *t)
 {
     struct filter f = {.v = v};
-    if (!may_with_app(v, action, t->info)) {
+    if (!may_with_app(v, action, t->info) ||
+        (is_change_of_task(action) && !plug_wall_admits_shell(v, t->info))) {
         return false;
     }
     if (plug_may(v, action, NULL)) {
@@ -428,7 +432,10 @@ static void on_framework(void *arg, const void *row)
 {
     const struct filter *f = arg;
     const struct mu_framework_row *r = row;
-    show(arg, plug_may(f->v, MU_ACTION_VIEW_FRAMEWORKS, r->user), row);
+    show(arg,
+         plug_may(f->v, MU_ACTION_VIEW_FRAMEWORKS, r->user) &&
+             plug_wall_admits_framework(f->v, r->id),
+         row);
 }
 
 /* ---- reservations ---- */
@@ -445,10 +452,12 @@ static bool sees_resource(struct filter *f, const struct mu_resource *r)
     bool is_visible =
         strcmp(role, "*") == 0 || ask(f, &f->role, MU_ACTION_VIEW_ROLES, role);
     free(role);
-    if (is_visible && owner != NULL) {
+    /* A role has no rights to the roles of resources, but to the volumes of its apps. */
+    if (owner != NULL && (is_visible || plug_is_walled(f->v))) {
         owner += sizeof(label) - 1;
         char *id = plug_copy(owner, strcspn(owner, ", "));
-        is_visible = sees_app_of(f, id);
+        struct plug_app_id app;
+        is_visible = plug_app_of_task(id, &app) ? sees_app(f, app.s) : is_visible;
         free(id);
     }
     return is_visible;
@@ -677,7 +686,7 @@ static mu_row_cb decider_of(const struct plug_viewer *v, uint32_t type, bool *ou
         return on_local_usage;
     /* The callback URLs receive the events of all apps. */
     case MU_Q_CALLBACKS:
-        *out_is_open = v->sees_apps;
+        *out_is_open = v->sees_apps && !plug_is_walled(v);
         return NULL;
     case MU_Q_FLAGS:
         *out_is_open = plug_may(v, MU_ACTION_VIEW_FLAGS, NULL);
@@ -787,6 +796,10 @@ void plug_view_event(const struct plug_viewer *v,
                      void *arg)
 {
     struct filter f = {.v = v};
+    PLUG_AUTO_APP *app = ev->app != NULL ? plug_app_shown(v, ev->app) : NULL;
+    struct mu_event shown = *ev;
+    shown.app = app;
+    ev = app != ev->app ? &shown : ev;
     if (v->sees_apps) {
         cb(arg, ev);
     } else if (ev->deployment != NULL) {
@@ -870,7 +883,8 @@ void plug_view_metrics(const struct plug_viewer *v,
 {
     struct metric_filter m = {.f = {.v = v},
                               .sees_frameworks =
-                                  plug_may(v, MU_ACTION_VIEW_FRAMEWORKS, NULL),
+                                  plug_may(v, MU_ACTION_VIEW_FRAMEWORKS, NULL) &&
+                                  !plug_is_walled(v),
                               .cb = cb,
                               .arg = arg};
     if (m.sees_frameworks && v->sees_apps && plug_may(v, MU_ACTION_VIEW_ROLES, NULL)) {

@@ -59,6 +59,8 @@ struct job {
     /* Only for run_once() of <muster/jobs.h>: the agent of the run. time_limit_ms then
      * also limits its wait, and nobody can start another run. */
     char *agent_id;
+    /* Its author may not reach the hosts, so only harmless runs start. */
+    bool is_walled;
     /* The scheduler sets the next two members. */
     bool is_once; /* `muster job run` has made the job, and it goes with its history */
     int64_t version_ms;
@@ -74,7 +76,7 @@ struct job *job_clone(const struct job *j);
 void job_schedule_copy(struct job_schedule *dst, const struct job_schedule *src);
 void job_schedule_release(struct job_schedule *s);
 bool job_schedule_same(const struct job_schedule *a, const struct job_schedule *b);
-/* True if the jobs differ at most in version_ms. */
+/* True if the jobs differ at most in version_ms and is_walled. */
 bool job_same(const struct job *a, const struct job *b);
 
 /* Write the place of a job in the tree of groups: "/shop/backup" for "shop.backup". Rules

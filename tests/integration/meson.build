@@ -156,6 +156,9 @@ endforeach
 test('users', find_program('with-dockerd'), args: [python.full_path(), meson.current_source_dir() / 'users.py'], suite: 'integration', timeout: 300,
     env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'], depends: [muster, muster_container, all_plugins])
 
+test('roles', find_program('with-dockerd'), args: [python.full_path(), meson.current_source_dir() / 'roles.py'], suite: 'integration', timeout: 600,
+    env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'], depends: [muster, muster_container, all_plugins])
+
 test('rights', find_program('with-dockerd'), args: [python.full_path(), meson.current_source_dir() / 'rights.py'], suite: 'integration', timeout: 300,
     env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'], depends: [muster, muster_container, all_plugins])
 

@@ -8,6 +8,7 @@
 #include "common/app_borrows.h"
 #include "common/app_secrets.h"
 #include "common/rights/user_rights.h"
+#include "common/rights/walls.h"
 #include "common/traffic/labels.h"
 
 bool plug_job_is_like(const struct plug_job_row *job, const struct mu_app *app)
@@ -135,12 +136,14 @@ static void on_job_claim(void *arg, const struct plug_claim *claim)
         (void)mu_buf_printf(
             c->out,
             "You may not claim %s %s%s%s, which a Docker parameter of the "
-            "job '%s' asks for. An administrator can allow it with a rule "
-            "for '%s' in --acls.",
+            "job '%s' asks for. An administrator can allow it with %s.",
             claim->object != NULL ? "the" : "every",
             claim->is_port ? "public port" : "host", claim->object != NULL ? " " : "",
             claim->object != NULL ? claim->object : "", c->job_id,
-            claim->is_port ? "claim_ports" : "claim_hosts");
+            plug_remedy(c->v,
+                        claim->is_port ? "a rule for 'claim_ports' in --acls"
+                                       : "a rule for 'claim_hosts' in --acls",
+                        "the role admin"));
         c->status = 403;
     }
 }
@@ -183,8 +186,9 @@ static int check_job_secrets(const struct plug_viewer *v,
             (void)mu_buf_printf(
                 out,
                 "You may not use the secret '%.200s', which the job '%s' would get. An "
-                "administrator can allow it with a rule for 'use_secrets' in --acls.",
-                named.v[i], job->id);
+                "administrator can allow it with %s.",
+                named.v[i], job->id,
+                plug_remedy(v, "a rule for 'use_secrets' in --acls", "your --apps"));
             rc = 403;
         }
     }

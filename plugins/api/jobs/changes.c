@@ -211,9 +211,11 @@ void jap_store(const struct jap_request *rq,
     (void)snprintf(version, sizeof(version), "%" PRId64,
                    stored != NULL ? stored->version_ms : 0);
     mu_pairs_add(&expected, job->id, version);
+    job = jap_job_signed(&rq->viewer, job);
     const struct job_command cmd = {
         .type = JOB_CMD_PUT, .jobs = &job, .job_count = 1, .expected = &expected};
     submit_job_command(rq, &cmd, job, warnings, done);
+    job_unref(job);
     mu_pairs_release(&expected);
 }
 
@@ -246,6 +248,7 @@ void jap_start(const struct jap_request *rq,
     struct jap_found found;
     if (once != NULL) {
         (void)jap_look_up(rq->api, once->id, &found); /* the first run finds none */
+        once = jap_job_signed(&rq->viewer, once);
     } else if (!jap_find_to_change(rq, &found)) {
         return;
     }
@@ -258,6 +261,7 @@ void jap_start(const struct jap_request *rq,
     if (may_have_job(rq, job, found.row.job)) {
         submit_job_command(rq, &cmd, job, once != NULL ? warnings : NULL, done);
     }
+    job_unref(once);
     jap_found_release(&found);
 }
 

@@ -10,6 +10,7 @@
 #include "definitions/jobs/codec_job.h"
 #include "definitions/jobs/codec_schedule.h"
 #include "own_rows.h"
+#include "rights.h"
 
 /* "2019-03-30T22:55:00.000+0000", or null. */
 static void write_metronome_time(struct mu_jw *w, const char *key, int64_t wall_ms)
@@ -187,7 +188,7 @@ void jap_metronome_write_job(struct mu_jw *w,
     const struct jap *api = rq->api;
     const char *id = row->job->id;
     mu_jw_object_begin(w);
-    mrt_job_write(w, row->job, false);
+    jap_write_definition(w, &rq->viewer, row->job, false);
     mu_jw_key(w, "schedules");
     jap_metronome_write_schedules(w, api, row->job);
     if ((embeds & JAP_ACTIVE_RUNS) != 0) {

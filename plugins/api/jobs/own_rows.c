@@ -229,7 +229,7 @@ void jap_write_job(struct mu_jw *w,
     struct run_writer last = {.w = w, .rq = rq};
     mu_jw_kv_string(w, "id", job->id);
     plug_kv_object(w, "definition");
-    mrt_job_write(w, job, true);
+    jap_write_definition(w, &rq->viewer, job, true);
     mu_jw_object_end(w);
     write_moment(w, "version", job->version_ms);
     mu_jw_kv_bool(w, "once", job->is_once);

@@ -9,7 +9,9 @@
 #include "common/images/rights.h"
 #include "common/older/words.h"
 #include "common/rights/job_rights.h"
+#include "common/rights/walls.h"
 #include "common/texts.h"
+#include "definitions/jobs/codec_job.h"
 
 static bool may_change_path(const struct plug_viewer *v, const char *path)
 {
@@ -154,11 +156,32 @@ int jap_job_refusal(const struct plug_viewer *v,
         (stored != NULL && job_same(job, stored))) {
         return rc;
     }
+    if (plug_is_walled(v)) {
+        return plug_wall_job_refusal(v, &row, had != NULL ? had->task : NULL, out);
+    }
     /* An app can name only a job that is stored. */
     rc = stored != NULL && job->like == NULL && job->task->image == NULL
              ? check_releases(v, &row, had, releases, out)
              : check_own_user(v, job, out);
     return rc != 0 ? rc : plug_job_versions_refusal(v, &row, had, out);
+}
+
+struct job *jap_job_signed(const struct plug_viewer *v, const struct job *job)
+{
+    struct job *copy = job_clone(job);
+    copy->is_walled |= plug_is_walled(v);
+    return copy;
+}
+
+void jap_write_definition(struct mu_jw *w,
+                          const struct plug_viewer *v,
+                          const struct job *job,
+                          bool has_schedules)
+{
+    PLUG_AUTO_APP *task = plug_app_shown(v, job->task);
+    struct job shown = *job; /* borrows all members */
+    shown.task = task;
+    mrt_job_write(w, &shown, has_schedules);
 }
 
 /* ---- sentences ---- */

@@ -30,7 +30,14 @@ int jap_job_refusal(const struct plug_viewer *v,
                     bool is_dry_run,
                     struct jap_releases *releases,
                     struct mu_buf *out);
+/* Return the copy of `job` that the scheduler gets from this person. */
+struct job *jap_job_signed(const struct plug_viewer *v, const struct job *job);
 
+/* Write the members of the job, as the person may read them. */
+void jap_write_definition(struct mu_jw *w,
+                          const struct plug_viewer *v,
+                          const struct job *job,
+                          bool has_schedules);
 /* What the person may read of row->waits_for. */
 const char *jap_visible_wait(const struct plug_viewer *v, const struct job_row *row);
 /* What the person may read of `text`, which is a sentence of the run. The caller frees

@@ -10,6 +10,7 @@
 #include "common/hops.h"
 #include "common/json_members.h"
 #include "common/no_work.h"
+#include "common/rights/walls.h"
 #include "common/secret_names.h"
 #include "common/texts.h"
 #include "jobs.h"
@@ -324,6 +325,9 @@ static struct change *begin_change(struct sec_routes *r,
             known += *options[i].value || strcmp(text, "false") == 0;
         }
     }
+    struct plug_viewer viewer;
+    MU_AUTO_BUF(why, 4096);
+    plug_viewer_init(&viewer, r->host, r->core, req);
     if (!plug_secret_name(req->params[0], &c.name)) {
         sec_refuse(r->host, x, 400, PLUG_SECRET_NAME_RULE);
     } else if (known != given) {
@@ -332,11 +336,18 @@ static struct change *begin_change(struct sec_routes *r,
                                  : "The parameters are force, dryRun, roll and newKey, "
                                    "and each is true or false.");
     } else if (!may_for_change(&c, MU_ACTION_SET_SECRETS, c.name.s)) {
-        sec_refuse(r->host, x, 403,
-                   "You may not set or delete the secret '%s'. An administrator can "
-                   "allow it with a rule for 'set_secrets' in --acls.",
-                   c.name.s);
+        sec_refuse(
+            r->host, x, 403,
+            "You may not set or delete the secret '%s'. An administrator can "
+            "allow it with %s.",
+            c.name.s,
+            plug_remedy(&viewer, "a rule for 'set_secrets' in --acls", "your --apps"));
     } else {
+        int status = plug_wall_secret_refusal(&viewer, c.name.s, &why);
+        if (status != 0) {
+            sec_refuse(r->host, x, status, "%s", mu_buf_str(&why));
+            return NULL;
+        }
         mu_buf_init(&c.sealed, SEC_SEALED_MAX);
         plug_jobs_begin(&r->changes);
         return plug_copy(&c, sizeof(c));

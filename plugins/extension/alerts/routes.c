@@ -33,7 +33,8 @@ static bool admit(struct alerts *a, struct mu_http_exchange *x, mu_http_handler_
     plug_viewer_init(&viewer, a->host, a->core, a->host->http_request_of(x));
     if (!plug_is_administrator(&viewer)) {
         plug_refuse(a->host, x, 403,
-                    "Receivers are only for administrators: --acls does not allow it.");
+                    "Receivers are only for administrators: your role or --acls does not "
+                    "allow it.");
         return false;
     }
     return true;
@@ -287,7 +288,9 @@ on_mute(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     found = found != 0 ? found
                        : a->core->query(a->core, MU_Q_PODS, id, plug_ignore_row, NULL);
     if (!h->may(h, req->principal, MU_ACTION_CHANGE_APPS, id)) {
-        plug_refuse(h, x, 403, "You may not change this app: --acls does not allow it.");
+        plug_refuse(
+            h, x, 403,
+            "You may not change this app: your role or --acls does not allow it.");
     } else if (mutes &&
                (json_object_size(body) != 1 || seconds < 1 || seconds > MUTE_MAX_S)) {
         plug_refuse(h, x, 400,

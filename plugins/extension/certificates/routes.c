@@ -30,7 +30,8 @@ static bool admit(struct certificates *c,
     crt_settle(c);
     if (changes && !crt_is_administrator(c, h->http_request_of(x)->principal)) {
         plug_refuse(h, x, 403,
-                    "Only administrators change certificates: --acls does not allow it.");
+                    "Only administrators change certificates: your role or --acls does "
+                    "not allow it.");
     } else if (c->calls == NULL) {
         plug_refuse(h, x, 501, "Certificates need the store. Remove --no-store.");
     } else if (c->settings == NULL || (c->is_used && c->wanted == NULL)) {

@@ -11,6 +11,7 @@
 #include "common/app_secrets.h"
 #include "common/home_keys.h"
 #include "common/images/pins.h"
+#include "common/rights/harmless.h"
 #include "common/secret_names.h"
 #include "like.h"
 #include "records/job_json.h"
@@ -339,6 +340,19 @@ static bool find_role(struct resolution *r)
 
 /* ---- the whole ---- */
 
+/* The app that the job is like may have changed since the job's author was checked. */
+static bool stays_behind_walls(struct resolution *r)
+{
+    MU_AUTO_BUF(why, 1024);
+    if (r->job->is_walled && r->model != NULL &&
+        (!plug_is_harmless(r->model, &why) || !plug_is_harmless(r->changed, &why))) {
+        r->out->waits_for = mu_xasprintf("The run waits, because the author of its job "
+                                         "may not reach hosts. Like %s, it %s",
+                                         r->model->id, mu_buf_str(&why));
+    }
+    return r->out->waits_for == NULL;
+}
+
 /* The registry would refuse the commit, which ends the leadership. */
 static bool fits_record(struct resolution *r)
 {
@@ -362,9 +376,9 @@ void resolve_launch(const struct mu_core *core,
         (void)snprintf(out->agent_id.s, sizeof(out->agent_id.s), "%s", job->agent_id);
     }
     pin_own_image(&r, release);
-    if (find_model(&r, release) && apply_like(&r) && find_borrowed(&r) &&
-        may_use_volumes(&r) && pin_secrets(&r, release) && find_role(&r) &&
-        fits_record(&r)) {
+    if (find_model(&r, release) && apply_like(&r) && stays_behind_walls(&r) &&
+        find_borrowed(&r) && may_use_volumes(&r) && pin_secrets(&r, release) &&
+        find_role(&r) && fits_record(&r)) {
         out->app = mu_app_ref(r.changed != NULL ? r.changed : job->task);
     }
     mu_app_unref(r.changed);

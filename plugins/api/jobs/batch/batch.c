@@ -11,6 +11,7 @@
 #include "batch/codec_job_batch.h"
 #include "changes.h"
 #include "common/app_secrets.h"
+#include "common/rights/walls.h"
 #include "definitions/changes/codec_shown.h"
 #include "rights.h"
 
@@ -239,6 +240,7 @@ static void submit_batch(struct jap_batch *b)
         jap_item_version(item, version);
         mu_pairs_add(&expected, item->id, version);
         if (item->given != NULL) {
+            item->given->is_walled = plug_is_walled(&b->rq.viewer);
             MU_VEC_PUSH(&jobs, item->given);
         } else {
             MU_VEC_PUSH(&ids, item->id);

@@ -6,6 +6,7 @@
 
 #include "common/alloc.h"
 #include "common/no_work.h"
+#include "common/rights/walls.h"
 #include "endpoints/lookup.h"
 #include "marathon.h"
 #include "requests/answer.h"
@@ -108,7 +109,8 @@ static void on_page_app(void *arg, const void *row)
     struct mu_jw w;
     mrt_pages_separate(p);
     mu_jw_init(&w, &p->pieces.out);
-    mrt_app_write(&w, r->app, &parts);
+    PLUG_AUTO_APP *shown = plug_app_shown(&p->viewer, r->app);
+    mrt_app_write(&w, shown, &parts);
 }
 
 /* The app's JSON is written except for its tasks. Move the text that must follow the
@@ -192,7 +194,7 @@ static void on_pod_begun(void *arg, const void *row)
 {
     struct mrt_pages *p = arg;
     mu_app_unref(p->app);
-    p->app = mu_app_ref(((const struct mu_app_row *)row)->app);
+    p->app = plug_app_shown(&p->viewer, ((const struct mu_app_row *)row)->app);
     mrt_pages_separate(p);
     mu_jw_init(&p->w, &p->pieces.out);
     mrt_pod_status_begin(&p->w, p->app, (p->embed & MRT_EMBED_OWN) != 0, &p->tally);

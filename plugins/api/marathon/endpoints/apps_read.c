@@ -8,6 +8,7 @@
 #include <muster/time.h>
 
 #include "common/json_members.h"
+#include "common/rights/walls.h"
 #include "endpoints/app_view.h"
 #include "endpoints/lookup.h"
 #include "endpoints/selector.h"
@@ -179,7 +180,8 @@ void mrt_app_version(struct mrt_request *rq)
         /* Marathon sends this definition without the object {"app": ...} around it. */
         const struct mrt_app_parts parts = {.own_members =
                                                 mrt_wants_own_members(rq->http)};
-        mrt_app_write(&w, app, &parts);
+        PLUG_AUTO_APP *shown = plug_app_shown(&rq->viewer, app);
+        mrt_app_write(&w, shown, &parts);
         mrt_answer(rq->m, rq->x, 200, &body);
         mu_buf_release(&body);
     }

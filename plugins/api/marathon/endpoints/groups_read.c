@@ -16,6 +16,7 @@
 #include <muster/time.h>
 
 #include "common/alloc.h"
+#include "common/rights/walls.h"
 #include "endpoints/app_view.h"
 #include "endpoints/lookup.h"
 #include "marathon.h"
@@ -153,10 +154,11 @@ static void add_definition(struct tree *t, const struct mu_app *app, const char 
     mu_buf_puts(&text, comma);
     mu_jw_init(&w, &text);
     bool own_members = (t->pages->embed & MRT_EMBED_OWN) != 0;
+    PLUG_AUTO_APP *shown = plug_app_shown(&t->pages->viewer, app);
     if (app->pod != NULL) {
-        mrt_pod_write(&w, app, own_members);
+        mrt_pod_write(&w, shown, own_members);
     } else {
-        mrt_app_write(&w, app, &(struct mrt_app_parts){.own_members = own_members});
+        mrt_app_write(&w, shown, &(struct mrt_app_parts){.own_members = own_members});
     }
     mrt_pages_add_text(t->pages, mu_buf_str(&text));
     mu_buf_release(&text);

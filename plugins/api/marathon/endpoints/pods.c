@@ -8,6 +8,7 @@
 #include <muster/json_writer.h>
 #include <muster/time.h>
 
+#include "common/rights/walls.h"
 #include "definitions/app_id.h"
 #include "definitions/codec_request.h"
 #include "definitions/json/problems.h"
@@ -383,7 +384,9 @@ static void answer_one(const struct mrt_request *rq, mu_row_cb write)
 static void on_pod(void *arg, const void *row)
 {
     struct reader *r = arg;
-    mrt_pod_write(&r->w, ((const struct mu_app_row *)row)->app, r->own_members);
+    PLUG_AUTO_APP *shown =
+        plug_app_shown(r->viewer, ((const struct mu_app_row *)row)->app);
+    mrt_pod_write(&r->w, shown, r->own_members);
 }
 
 void mrt_pods_list(struct mrt_request *rq)
@@ -451,7 +454,8 @@ static void on_searched(void *arg, const void *row)
     struct version_search *s = arg;
     const struct mu_app *pod = ((const struct mu_app_row *)row)->app;
     if (pod->version_ms == s->version_ms && !s->is_found) {
-        mrt_pod_write(&s->r.w, pod, s->r.own_members);
+        PLUG_AUTO_APP *shown = plug_app_shown(s->r.viewer, pod);
+        mrt_pod_write(&s->r.w, shown, s->r.own_members);
         s->is_found = true;
     }
 }

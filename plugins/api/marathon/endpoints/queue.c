@@ -5,6 +5,7 @@
 #include <muster/json_writer.h>
 
 #include "common/json_members.h"
+#include "common/rights/walls.h"
 #include "definitions/json/members.h"
 #include "marathon.h"
 #include "requests/answer.h"
@@ -16,6 +17,7 @@
 enum { BODY_MAX = 256 * 1024 * 1024, REASONS_MAX = 16 * 1024 };
 
 struct list {
+    const struct plug_viewer *viewer;
     struct mu_jw w;
     bool with_waiting, with_offers, with_pods, with_own_members;
     /* A cache for reasons_format(): the JSON text of the reasons that it formatted last,
@@ -112,12 +114,13 @@ static void on_entry(void *arg, const void *row)
     if (l->with_waiting) {
         mu_jw_kv_string(w, "waitingFor", q->waiting_for);
     }
+    PLUG_AUTO_APP *shown = plug_app_shown(l->viewer, q->app);
     if (q->app->pod != NULL) {
         mu_jw_key(w, "pod");
-        mrt_pod_write(w, q->app, l->with_own_members);
+        mrt_pod_write(w, shown, l->with_own_members);
     } else {
         mu_jw_key(w, "app");
-        mrt_app_write(w, q->app,
+        mrt_app_write(w, shown,
                       &(struct mrt_app_parts){.own_members = l->with_own_members});
     }
     mu_jw_object_end(w);
@@ -127,6 +130,7 @@ void mrt_queue_list(struct mrt_request *rq)
 {
     struct mu_buf body;
     struct list l = {
+        .viewer = &rq->viewer,
         .with_waiting = mrt_query_has(rq->http, "embed", "waitingFor"),
         .with_offers = mrt_query_has(rq->http, "embed", "lastUnusedOffers"),
         .with_pods = mrt_query_has(rq->http, "embed", "pods"),

@@ -6,6 +6,7 @@
 
 #include <muster/json_writer.h>
 
+#include "common/rights/walls.h"
 #include "definitions/codec_request.h"
 #include "definitions/json/problems.h"
 #include "endpoints/app_view.h"
@@ -23,7 +24,8 @@ static void on_app(void *arg, const void *row)
 {
     struct mrt_pages *p = arg;
     const struct mu_app_row *r = row;
-    struct mu_app *flat = mu_app_clone(r->app);
+    PLUG_AUTO_APP *shown = plug_app_shown(&p->viewer, r->app);
+    struct mu_app *flat = mu_app_clone(shown);
     struct mu_jw w;
     /* The API of 2014 has ids without a slash at the front. */
     mu_text_set(&flat->id, r->app->id + 1);

@@ -24,6 +24,7 @@
 
 #include "common/alloc.h"
 #include "common/list.h"
+#include "common/rights/walls.h"
 #include "events/event_json.h"
 #include "marathon.h"
 #include "requests/answer.h"
@@ -163,7 +164,7 @@ static void deliver(struct mrt *m, struct event *e)
         if (s->ended || !wants(s, e)) {
             continue;
         }
-        if (s->viewer.sees_apps) {
+        if (s->viewer.sees_apps && !plug_is_walled(&s->viewer)) {
             send_frame(s, frame_of(e, s->light));
         } else {
             deliver_part(s, e);

@@ -8,6 +8,7 @@
 #include "common/alloc.h"
 #include "common/hops.h"
 #include "common/json_members.h"
+#include "common/rights/walls.h"
 #include "definitions/json/members.h"
 #include "events/callbacks.h"
 #include "events/streams.h"
@@ -33,7 +34,7 @@ void mrt_subscriptions_list(struct mrt_request *rq)
     const struct mu_strings *endpoints = mrt_callbacks_endpoints(m);
     /* Each URL gets the events of all apps. So only a user who may see all apps may see
      * the URLs. */
-    bool sees_urls = rq->viewer.sees_apps;
+    bool sees_urls = rq->viewer.sees_apps && !plug_is_walled(&rq->viewer);
     if (endpoints == NULL) {
         mrt_answer_message(m, rq->x, 400, "%s", off_text);
         return;

@@ -5,8 +5,10 @@
 #include "common/alloc.h"
 #include "common/app_ports.h"
 #include "common/list.h"
+#include "common/rights/walls.h"
 #include "common/traffic/labels.h"
 #include "requests/name_rights.h"
+#include "requests/task_users.h"
 
 struct claim_check {
     const struct plug_viewer *v;
@@ -42,7 +44,7 @@ claim_check_begin(struct claim_check *c, const struct plug_viewer *v, struct mu_
 {
     bool may_have_ports = plug_may(v, MU_ACTION_CLAIM_PORTS, NULL);
     if (may_have_ports && plug_may(v, MU_ACTION_CLAIM_HOSTS, NULL) &&
-        plug_may(v, MU_ACTION_CHANGE_APPS, NULL)) {
+        plug_may(v, MU_ACTION_CHANGE_APPS, NULL) && !plug_is_walled(v)) {
         return false;
     }
     *c = (struct claim_check){.v = v,
@@ -130,15 +132,16 @@ static void check_name(struct claim_check *c, const char *alias, const char *mem
         c->status == 0 ? mrt_name_obstacle(c->v, c->app->id, alias) : NULL;
     if (id != NULL) {
         c->status = 403;
-        (void)mu_buf_printf(c->out,
-                            "You may not claim the name%s%s, which '%s' of the %s '%s' "
-                            "asks for. It belongs to "
-                            "those who may change '%s'. Choose another, or ask an "
-                            "administrator for a rule for "
-                            "'change_apps' in --acls.",
-                            alias != NULL ? " " : "", alias != NULL ? alias : "",
-                            strlen(member) <= 200 ? member : "labels",
-                            c->app->pod != NULL ? "pod" : "app", c->app->id, id);
+        (void)mu_buf_printf(
+            c->out,
+            "You may not claim the name%s%s, which '%s' of the %s '%s' "
+            "asks for. It belongs to "
+            "those who may change '%s'. Choose another, or ask an "
+            "administrator for %s.",
+            alias != NULL ? " " : "", alias != NULL ? alias : "",
+            strlen(member) <= 200 ? member : "labels",
+            c->app->pod != NULL ? "pod" : "app", c->app->id, id,
+            plug_remedy(c->v, "a rule for 'change_apps' in --acls", "more --apps"));
     }
 }
 
@@ -152,6 +155,8 @@ static void on_new_claim(void *arg, const struct plug_claim *claim)
     free(key);
     if (!is_kept && claim->alias != NULL) {
         check_name(c, claim->alias, claim->member);
+        /* A role has the names of its groups without --hosts. Compose needs them. */
+        is_kept = plug_is_walled(c->v);
     }
     bool is_chosen =
         claim->is_port && claim->object != NULL && strcmp(claim->object, "0") == 0;
@@ -176,15 +181,16 @@ static void on_new_claim(void *arg, const struct plug_claim *claim)
     }
     (void)mu_buf_printf(
         c->out,
-        ", which '%s' of the %s '%s' asks for. %sAn administrator can allow it with a "
-        "rule for '%s' in --acls.",
+        ", which '%s' of the %s '%s' asks for. %sAn administrator can allow it with %s.",
         strlen(claim->member) <= 200 ? claim->member : "labels",
         c->app->pod != NULL ? "pod" : "app", c->app->id,
         is_chosen ? "Name a service port that you may claim. "
         : claim->object == NULL && !claim->is_port
             ? "A rule with Host() in each alternative needs only those hosts. "
             : "",
-        claim->is_port ? "claim_ports" : "claim_hosts");
+        claim->is_port
+            ? plug_remedy(c->v, "a rule for 'claim_ports' in --acls", "your --ports")
+            : plug_remedy(c->v, "a rule for 'claim_hosts' in --acls", "your --hosts"));
 }
 
 static void check_definition(struct claim_check *c, const struct mu_app *app)
@@ -262,6 +268,7 @@ int mrt_undo_claims_refusal(const struct plug_viewer *v,
         (void)v->core->query(v->core, MU_Q_POD_VERSIONS, s.app_ids.v[i],
                              on_earlier_version, &s);
         if (s.before != NULL) {
+            c.status = mrt_wall_refusal(v, s.before, out);
             check_definition(&c, s.before);
         }
         mu_app_unref(s.before);

@@ -12,6 +12,7 @@
 #include "common/app_secrets.h"
 #include "common/images/rights.h"
 #include "common/rights/job_rights.h"
+#include "common/rights/walls.h"
 #include "definitions/app_id.h"
 #include "requests/claim_rights.h"
 #include "requests/task_users.h"
@@ -128,9 +129,9 @@ static int check_secrets(const struct plug_viewer *v,
                 (void)mu_buf_printf(
                     out,
                     "You may not use the secret '%.200s', which the %s '%s' "
-                    "names. An administrator can allow it with a rule for "
-                    "'use_secrets' in --acls.",
-                    named.v[k], app->pod != NULL ? "pod" : "app", app->id);
+                    "names. An administrator can allow it with %s.",
+                    named.v[k], app->pod != NULL ? "pod" : "app", app->id,
+                    plug_remedy(v, "a rule for 'use_secrets' in --acls", "your --apps"));
                 rc = 403;
             }
         }
@@ -188,8 +189,9 @@ static int check_role(const struct plug_viewer *v, const char *role, struct mu_b
     (void)mu_buf_printf(
         out,
         "You may not use the role '%.200s'. An administrator can allow it "
-        "with a rule for 'register_frameworks' in --acls.",
-        role);
+        "with %s.",
+        role,
+        plug_remedy(v, "a rule for 'register_frameworks' in --acls", "the role admin"));
     return 403;
 }
 
@@ -354,7 +356,7 @@ static int check_objects(const struct plug_viewer *v,
                          const struct mu_command_request *cmd,
                          struct mu_buf *out_text)
 {
-    if (v->sees_apps && plug_may(v, MU_ACTION_CHANGE_APPS, NULL)) {
+    if (v->sees_apps && plug_may(v, MU_ACTION_CHANGE_APPS, NULL) && !plug_is_walled(v)) {
         return 0;
     }
     switch ((enum mu_command_type)cmd->type) {
@@ -371,7 +373,7 @@ static int check_objects(const struct plug_viewer *v,
         return check_queued(v, cmd->ids[0], out_text);
     case MU_CMD_CALLBACK_ADD:
     case MU_CMD_CALLBACK_REMOVE:
-        if (!v->sees_apps) {
+        if (!v->sees_apps || plug_is_walled(v)) {
             (void)mu_buf_puts(out_text, "A callback URL gets the events of all apps, and "
                                         "you may not see all of them.");
             return 403;
@@ -429,6 +431,9 @@ int mrt_refusal(const struct plug_viewer *v,
     int rc = check_objects(v, cmd, out_text);
     bool defines_apps =
         cmd->type == MU_CMD_APPS_PUT || cmd->type == MU_CMD_APP_VERSIONS_ADD;
+    for (size_t i = 0; rc == 0 && defines_apps && i < cmd->app_count; i++) {
+        rc = mrt_wall_refusal(v, cmd->apps[i], out_text);
+    }
     rc = rc == 0 && defines_apps
              ? mrt_users_refusal(v, cmd->apps, cmd->app_count, out_text)
              : rc;

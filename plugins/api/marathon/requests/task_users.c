@@ -6,6 +6,7 @@
 #include "common/docker_options.h"
 #include "common/rights/job_rights.h"
 #include "common/rights/user_rights.h"
+#include "common/rights/walls.h"
 #include "common/texts.h"
 #include "definitions/changes/codec_differences.h"
 
@@ -60,6 +61,18 @@ static bool is_stored_version(const struct mu_core *core, const struct mu_app *a
     struct version_search s = {.given = app};
     (void)core->query(core, MU_Q_APP_VERSIONS, app->id, on_stored_version, &s);
     return s.is_found;
+}
+
+int mrt_wall_refusal(const struct plug_viewer *v,
+                     const struct mu_app *app,
+                     struct mu_buf *out)
+{
+    struct version_search s = {.given = app};
+    if (plug_is_walled(v)) {
+        (void)v->core->query(v->core, app->pod != NULL ? MU_Q_PODS : MU_Q_APPS, app->id,
+                             on_stored_version, &s);
+    }
+    return s.is_found ? 0 : plug_wall_app_refusal(v, app, out);
 }
 
 /* ---- jobs that are like an app ---- */

@@ -15,5 +15,10 @@ int mrt_users_refusal(const struct plug_viewer *v,
                       const struct mu_app *const *apps,
                       size_t count,
                       struct mu_buf *out);
+/* The same for a role's limits (common/rights/walls.h). Scaling an app, or sending it
+ * unchanged, is exempt. */
+int mrt_wall_refusal(const struct plug_viewer *v,
+                     const struct mu_app *app,
+                     struct mu_buf *out);
 
 #endif

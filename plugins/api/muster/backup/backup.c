@@ -242,7 +242,7 @@ static bool admit(struct mst *m, struct mu_http_exchange *x, mu_http_handler_cb 
     if (!plug_is_administrator(&viewer)) {
         mst_refuse(m, x, 403,
                    "A backup holds all apps and their passwords, so it is only for "
-                   "administrators: --acls does not allow it.");
+                   "administrators: your role or --acls does not allow it.");
         return false;
     }
     if (m->is_stopping) {

@@ -10,6 +10,7 @@
 #include "common/images/facts.h"
 #include "common/images/pushed.h"
 #include "common/refusal.h"
+#include "common/rights/walls.h"
 #include "definitions/app_id.h"
 #include "master/agents.h"
 #include "master/leader.h"
@@ -45,8 +46,13 @@ read_facts_wish(struct mst *m, struct mu_http_exchange *x, struct facts_wish *ou
         return NULL;
     }
     if (!plug_may(&viewer, MU_ACTION_CHANGE_APPS, out->app)) {
-        mst_refuse(m, x, 403, "You may not change %s: --acls does not allow it.",
+        mst_refuse(m, x, 403,
+                   "You may not change %s: your role or --acls does not allow it.",
                    out->app);
+        return NULL;
+    }
+    if (!plug_wall_admits_image(&viewer, out->image)) {
+        mst_refuse(m, x, 403, "Your role may not use an image of another group.");
         return NULL;
     }
     /* An agent checks this too, because people can ask it directly. */

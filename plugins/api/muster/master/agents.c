@@ -5,7 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/app_of_task.h"
 #include "common/refusal.h"
+#include "common/rights/walls.h"
 #include "common/task_place.h"
 #include "master/leader.h"
 #include "requests/answers.h"
@@ -102,6 +104,27 @@ static enum mu_action action_of(const char *what)
     return MU_ACTION_RUN_IN_CONTAINERS;
 }
 
+/* A sandbox may hold copies of the app's files and variables. */
+static bool
+may_read_file(const struct plug_viewer *v, const char *task_id, const char *query)
+{
+    struct plug_app_id app;
+    char path[8];
+    return plug_sees_variables(v, plug_app_of_task(task_id, &app) ? app.s : NULL) ||
+           (mu_http_query_get(query, "path", 0, path, sizeof(path)) > 0 &&
+            (strcmp(path, "stdout") == 0 || strcmp(path, "stderr") == 0));
+}
+
+static bool
+may_read_forgotten(const struct plug_viewer *v, const char *task_id, const char *query)
+{
+    char framework[MU_ID_MAX];
+    return mst_may_read_old_run(v, task_id) &&
+           (mu_http_query_get(query, "framework", 0, framework, sizeof(framework)) > 0
+                ? plug_wall_admits_framework(v, framework)
+                : !plug_is_walled(v));
+}
+
 /* Decide on a request about one task, and store the task's agent in `out`. `what` is the
  * part of the path after the task id, such as "output" or "exec". */
 static enum plug_permission may_ask_task(const struct plug_viewer *v,
@@ -111,19 +134,26 @@ static enum plug_permission may_ask_task(const struct plug_viewer *v,
                                          struct plug_task_place *out)
 {
     enum plug_permission p = plug_task_place(v, task_id, action_of(what), out);
+    if (p == PLUG_ALLOWED && strcmp(what, "file") == 0 &&
+        !may_read_file(v, task_id, query)) {
+        return PLUG_FORBIDDEN;
+    }
     /* The permission does not hold for another framework's sandbox with the same id. */
     char framework[MU_ID_MAX];
     bool is_other =
         mu_http_query_get(query, "framework", 0, framework, sizeof(framework)) > 0 &&
         strcmp(framework, out->framework_id.s) != 0;
-    return is_other && !mst_may_read_old_run(v, task_id) ? PLUG_UNKNOWN : p;
+    return is_other && !may_read_forgotten(v, task_id, query) ? PLUG_UNKNOWN : p;
 }
 
 /* ---- everything else on an agent ---- */
 
 static bool may_with_all(const struct plug_viewer *v, enum mu_action action)
 {
-    return v->sees_all && plug_may(v, action, NULL);
+    /* Prometheus signs in as a viewer of all apps. */
+    bool is_scraper =
+        action == MU_ACTION_GET_ENDPOINTS && v->sees_apps && plug_is_walled(v);
+    return (v->sees_all || is_scraper) && plug_may(v, action, NULL);
 }
 
 /* Return true if the user has all the permissions below for every task of the agent. */
@@ -214,7 +244,7 @@ static enum plug_permission may_ask_agent(const struct plug_viewer *v,
     if (slash != NULL && (size_t)(slash - task) < sizeof(task_id)) {
         struct plug_task_place place;
         (void)snprintf(task_id, sizeof(task_id), "%.*s", (int)(slash - task), task);
-        if (strcmp(slash + 1, "output") == 0 && mst_may_read_old_run(v, task_id)) {
+        if (strcmp(slash + 1, "output") == 0 && may_read_forgotten(v, task_id, query)) {
             return PLUG_ALLOWED;
         }
         enum plug_permission p = may_ask_task(v, query, task_id, slash + 1, &place);

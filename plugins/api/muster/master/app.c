@@ -11,6 +11,7 @@
 #include "common/alloc.h"
 #include "common/app_of_task.h"
 #include "common/json_members.h"
+#include "common/rights/walls.h"
 #include "definitions/changes/codec_differences.h"
 #include "definitions/codec_warnings.h"
 #include "master/app_row.h"
@@ -338,7 +339,8 @@ static void on_app(void *arg, const void *row)
     mu_jw_kv_int(w, "version_number", r->number);
     mst_write_may_change(w, &wr->survey.cluster.viewer, r->app->id);
     plug_kv_object(w, "definition");
-    mrt_whole_write(w, r->app);
+    PLUG_AUTO_APP *shown = plug_app_shown(&wr->survey.cluster.viewer, r->app);
+    mrt_whole_write(w, shown);
     mu_jw_object_end(w);
     mst_write_images(w, r->app);
     plug_kv_array(w, "warnings");

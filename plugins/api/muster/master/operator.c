@@ -21,7 +21,8 @@ static void on_answer(void *arg, const struct mu_operator_answer *a)
     struct mst *m = o->m;
     if (a->status == 403) {
         /* Mesos says only "Not authorized". */
-        mst_refuse(m, o->x, 403, "You may not do this: --acls does not allow it.");
+        mst_refuse(m, o->x, 403,
+                   "You may not do this: your role or --acls does not allow it.");
     } else if (a->status < 200 || a->status > 299) {
         mst_refuse(m, o->x, a->status, "%.*s", (int)(a->len < 2000 ? a->len : 2000),
                    a->body);

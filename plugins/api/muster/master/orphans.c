@@ -150,7 +150,8 @@ void mst_on_orphan_delete(void *arg,
         return;
     }
     if (!p.may) {
-        mst_refuse(m, x, 403, "You may not change this app: --acls does not allow it.");
+        mst_refuse(m, x, 403,
+                   "You may not change this app: your role or --acls does not allow it.");
         return;
     }
     struct mu_command_request command = {

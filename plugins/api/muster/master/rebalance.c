@@ -44,7 +44,7 @@ may_rebalance(struct mst *m, struct mu_http_exchange *x, const struct plug_viewe
     if (!may) {
         mst_refuse(m, x, 403,
                    "Rebalancing needs the rights to see everything and to change all "
-                   "apps: --acls does not allow that.");
+                   "apps: your role or --acls does not allow that.");
     }
     return may;
 }

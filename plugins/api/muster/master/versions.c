@@ -10,6 +10,7 @@
 #include "common/images/pins.h"
 #include "common/json_members.h"
 #include "common/no_work.h"
+#include "common/rights/walls.h"
 #include "definitions/changes/codec_differences.h"
 #include "master/leader.h"
 #include "releases/digests.h"
@@ -38,9 +39,10 @@ static void keep_version(void *arg, const void *row)
     struct versions *all = arg;
     const struct mu_app_row *r = row;
     size_t i = --all->missing;
-    all->v[i] = (struct kept_version){mu_app_ref(r->app),
+    struct mu_app *shown = plug_app_shown(all->viewer, r->app);
+    all->v[i] = (struct kept_version){shown,
                                       r->number,
-                                      mrt_configuration_create(r->app),
+                                      mrt_configuration_create(shown),
                                       mu_xstrdup(r->author),
                                       r->evidence != NULL,
                                       r->evidence != NULL ? *r->evidence

@@ -353,9 +353,9 @@ void mst_on_promote(void *arg,
     } else if (!p.is_visible) {
         mst_refuse(m, x, 404, "No deployment '%.64s' runs.", p.id);
     } else if (p.is_forbidden) {
-        mst_refuse(
-            m, x, 403,
-            "You may not change all apps of this deployment: --acls does not allow it.");
+        mst_refuse(m, x, 403,
+                   "You may not change all apps of this deployment: your role or --acls "
+                   "does not allow it.");
     } else {
         struct mu_command_request command = {
             .type = MU_CMD_DEPLOYMENT_PROMOTE, .ids = &p.id, .id_count = 1};

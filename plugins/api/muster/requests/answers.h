@@ -47,7 +47,8 @@ void mst_refuse_as(struct mst *m,
 #define mst_refuse(m, x, status, ...) mst_refuse_as(m, x, status, NULL, __VA_ARGS__)
 /* The text of a 403 for a user who may see the task, but may not access its files or its
  * container. */
-#define MST_TASK_FORBIDDEN "You may not do this with the task: --acls does not allow it."
+#define MST_TASK_FORBIDDEN                                                               \
+    "You may not do this with the task: your role or --acls does not allow it."
 /* The text of a 500 for an answer, or a part of it, that overflows its buffer. */
 #define MST_TOO_LONG "The answer is too long."
 /* Answer with the HTTP error that matches this error code of core->query(). -E2BIG means

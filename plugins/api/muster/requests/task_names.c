@@ -153,5 +153,5 @@ bool mst_may_read_old_run(const struct plug_viewer *v, const char *task_id)
 {
     struct plug_app_id app;
     return plug_app_of_task(task_id, &app) && plug_may_read_forgotten(v, app.s) &&
-           (v->sees_all || !plug_is_task_of_run(task_id));
+           (v->sees_apps || !plug_is_task_of_run(task_id));
 }

@@ -9,6 +9,7 @@
 #include "common/app_of_task.h"
 #include "common/no_work.h"
 #include "common/retention.h"
+#include "common/rights/walls.h"
 #include "master/scheduler_id.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
@@ -126,6 +127,9 @@ static void on_volume(void *arg, const void *data)
         (strcmp(row->framework_id, r->scheduler.s) == 0 ||
          plug_view(r->viewer, MU_Q_ORPHANS, row->home_id, plug_ignore_row, NULL) > 0) &&
         plug_app_of_task(row->home_id, &app);
+    if (!is_kept && !is_ours && plug_is_walled(r->viewer)) {
+        return;
+    }
     struct mst_volume *v = add(r->all, row->id, row->container_path);
     v->state = is_kept ? MST_KEPT : is_ours ? MST_UNKNOWN : MST_OTHER;
     v->app_id = plug_strdup(is_ours ? app.s : row->app_id);
@@ -265,10 +269,17 @@ bool mst_may_change(struct mst *m,
                plug_may(viewer, MU_ACTION_CHANGE_APPS, app_id);
     if (!may) {
         mst_refuse(m, x, 403,
-                   "You may not change the volumes of %.1024s: --acls does not allow it.",
+                   "You may not change the volumes of %.1024s: your role or --acls does "
+                   "not allow it.",
                    app_id);
+        return false;
     }
-    return may;
+    MU_AUTO_BUF(why, 4096);
+    int status = app_id != NULL ? plug_wall_data_refusal(viewer, app_id, &why) : 0;
+    if (status != 0) {
+        mst_refuse(m, x, status, "%s", mu_buf_str(&why));
+    }
+    return status == 0;
 }
 
 struct pending {

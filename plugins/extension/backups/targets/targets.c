@@ -199,7 +199,7 @@ admit(struct bk_env *env, struct mu_http_exchange *x, mu_http_handler_cb again)
     if (!plug_is_administrator(&viewer)) {
         bk_refuse(env, x, 403,
                   "A target gets all apps and their secrets, so targets are only for "
-                  "administrators: --acls does not allow it.");
+                  "administrators: your role or --acls does not allow it.");
         return false;
     }
     if (env->targets->sealing == NULL) {

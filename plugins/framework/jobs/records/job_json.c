@@ -107,6 +107,7 @@ static void definition_encode(struct mu_jw *w, const struct job *j)
     mu_jw_opt_true(w, "like_volumes", j->has_like_volumes);
     mu_jw_opt_text(w, "agent", j->agent_id);
     mu_jw_opt_true(w, "once", j->is_once);
+    mu_jw_opt_true(w, "walled", j->is_walled);
 }
 
 static struct job *
@@ -132,6 +133,7 @@ definition_decode(struct mu_jr *r, const struct mu_jv *o, const struct jobs_reco
     j->has_like_volumes = mu_jr_bool(r, o, "like_volumes");
     j->agent_id = mu_jr_strdup(r, o, "agent");
     j->is_once = mu_jr_bool(r, o, "once");
+    j->is_walled = mu_jr_bool(r, o, "walled");
     return j;
 }
 

@@ -1,0 +1,432 @@
+/* See walls.h. */
+#include "common/rights/walls.h"
+
+#include <muster/authenticator.h>
+
+#include "common/alloc.h"
+#include "common/app_borrows.h"
+#include "common/app_of_task.h"
+#include "common/app_secrets.h"
+#include "common/docker_options.h"
+#include "common/images/pins.h"
+#include "common/no_work.h"
+#include "common/rights/harmless.h"
+#include "common/rights/job_rights.h"
+#include "common/secret_names.h"
+#include "common/task_key.h"
+#include "common/texts.h"
+
+#define HIDDEN_VALUE "(hidden)"
+
+/* Only an authenticator refuses its actions, and only to its own principals. */
+static bool
+role_refuses(const struct plug_viewer *v, enum mu_action action, const char *object)
+{
+    return v->principal != NULL &&
+           (strncmp(v->principal, MU_PRINCIPAL_USER, strlen(MU_PRINCIPAL_USER)) == 0 ||
+            strncmp(v->principal, MU_PRINCIPAL_TOKEN, strlen(MU_PRINCIPAL_TOKEN)) == 0) &&
+           !plug_may(v, action, object);
+}
+
+bool plug_is_walled(const struct plug_viewer *v)
+{
+    return role_refuses(v, MU_ACTION_REACH_HOSTS, NULL);
+}
+
+const char *
+plug_remedy(const struct plug_viewer *v, const char *for_acls, const char *for_role)
+{
+    return plug_is_walled(v) ? for_role : for_acls;
+}
+
+/* ---- looking things up ---- */
+
+struct flag_match {
+    const char *name, *value;
+    bool is_found;
+};
+
+static void on_matched_flag(void *arg, const void *row)
+{
+    struct flag_match *m = arg;
+    const struct mu_flag_row *flag = row;
+    m->is_found |=
+        strcmp(flag->name, m->name) == 0 && plug_same_text(flag->value, m->value);
+}
+
+static bool
+has_flag_value(const struct mu_core *core, const char *name, const char *value)
+{
+    struct flag_match m = {name, value, false};
+    (void)core->query(core, MU_Q_FLAGS, NULL, on_matched_flag, &m);
+    return m.is_found;
+}
+
+static void on_present_app(void *arg, const void *row)
+{
+    *(struct mu_app **)arg = mu_app_ref(((const struct mu_app_row *)row)->app);
+}
+
+static struct mu_app *present_app(const struct mu_core *core, const char *id)
+{
+    struct mu_app *app = NULL;
+    if (core->query(core, MU_Q_APPS, id, on_present_app, &app) <= 0) {
+        (void)core->query(core, MU_Q_PODS, id, on_present_app, &app);
+    }
+    return app;
+}
+
+/* ---- stored definitions that a change would steer ---- */
+
+struct steering {
+    const struct plug_viewer *v;
+    /* What changes. Each may be NULL. */
+    const char *app_id, *secret;
+    const struct mu_app *next; /* the coming definition of app_id */
+    struct mu_buf *out;
+    int status;
+};
+
+static bool is_steered(const struct steering *s, const struct mu_app *app)
+{
+    if (s->secret == NULL) {
+        return plug_borrows_from(app, s->app_id, NULL);
+    }
+    struct mu_strings sources = {0};
+    struct plug_secret_name name;
+    bool is = false;
+    plug_app_secrets(app, PLUG_SECRETS_NAMED, &sources);
+    for (size_t i = 0; i < sources.count && !is; i++) {
+        is = plug_secret_name(sources.v[i], &name) && strcmp(name.s, s->secret) == 0;
+    }
+    mu_strings_release(&sources);
+    return is;
+}
+
+static void judge_steered(struct steering *s,
+                          const struct mu_app *app,
+                          const struct mu_app *like,
+                          const char *job_id)
+{
+    MU_AUTO_BUF(why, 1024);
+    if (s->status != 0 || (like != NULL ? plug_is_harmless_like(app, like, &why)
+                                        : plug_is_harmless(app, &why))) {
+        return;
+    }
+    s->status = 403;
+    (void)mu_buf_printf(s->out,
+                        "Only an administrator may change '%s' or use its data, because "
+                        "that could reach a host",
+                        s->secret != NULL ? s->secret : s->app_id);
+    if (plug_may(s->v, MU_ACTION_VIEW_APPS, app->id)) {
+        (void)mu_buf_printf(s->out, ": the stored %s '%s' %s",
+                            job_id != NULL ? "job" : "definition of",
+                            job_id != NULL ? job_id : app->id, mu_buf_str(&why));
+    } else {
+        (void)mu_buf_puts(s->out, " through another group.");
+    }
+}
+
+static void on_steered_app(void *arg, const void *row)
+{
+    const struct mu_app *app = ((const struct mu_app_row *)row)->app;
+    if (is_steered(arg, app)) {
+        judge_steered(arg, app, NULL, NULL);
+    }
+}
+
+static void on_steered_job(void *arg, const void *row)
+{
+    struct steering *s = arg;
+    const struct plug_job_row *job = row;
+    if (s->next != NULL && plug_job_is_like(job, s->next)) {
+        judge_steered(s, job->task, s->next, job->id);
+        return;
+    }
+    PLUG_AUTO_APP *like = job->like != NULL ? present_app(s->v->core, job->like) : NULL;
+    if (is_steered(s, job->task) ||
+        (like != NULL && (plug_same_text(like->id, s->app_id) || is_steered(s, like)))) {
+        judge_steered(s, job->task, like, job->id);
+    }
+}
+
+static int steering_refusal(struct steering *s)
+{
+    const struct mu_core *core = s->v->core;
+    PLUG_AUTO_APP *stored = s->app_id != NULL ? present_app(core, s->app_id) : NULL;
+    if (stored != NULL) {
+        judge_steered(s, stored, NULL, NULL);
+    }
+    /* Most apps have nothing to lend, which saves the walk. */
+    int apps = s->next != NULL && s->next->disk_count == 0
+                   ? core->query(core, MU_Q_APPS, s->app_id, plug_ignore_row, NULL)
+                   : core->query(core, MU_Q_APPS, NULL, on_steered_app, s);
+    if (s->secret != NULL) {
+        (void)core->query(core, MU_Q_PODS, NULL, on_steered_app, s);
+    }
+    int jobs = core->query(core, PLUG_Q_JOB, NULL, on_steered_job, s);
+    if (s->status == 0 &&
+        (apps == MU_E_UNAVAILABLE || (jobs < 0 && jobs != MU_E_UNSUPPORTED))) {
+        (void)mu_buf_puts(s->out,
+                          "The leader has not loaded the apps and jobs. Try again.");
+        return 503;
+    }
+    return s->status;
+}
+
+int plug_wall_data_refusal(const struct plug_viewer *v,
+                           const char *app_id,
+                           struct mu_buf *out)
+{
+    struct steering s = {.v = v, .app_id = app_id, .out = out};
+    return plug_is_walled(v) ? steering_refusal(&s) : 0;
+}
+
+int plug_wall_secret_refusal(const struct plug_viewer *v,
+                             const char *name,
+                             struct mu_buf *out)
+{
+    struct steering s = {.v = v, .secret = name, .out = out};
+    return plug_is_walled(v) ? steering_refusal(&s) : 0;
+}
+
+/* ---- new definitions ---- */
+
+bool plug_wall_admits_image(const struct plug_viewer *v, const char *name)
+{
+    if (name == NULL || !plug_is_walled(v)) {
+        return true;
+    }
+    if (!plug_image_is_pushed(name)) {
+        return !plug_image_is_disguised(name);
+    }
+    name += strlen(PLUG_PUSHED_HOST);
+    mu_auto_free char *app_id = plug_copy(name, strcspn(name, ":@"));
+    return plug_may(v, MU_ACTION_VIEW_APPS, app_id);
+}
+
+static bool has_host_port(const struct mu_app *app, uint16_t port)
+{
+    bool has = false;
+    for (size_t i = 0; i < app->mapping_count; i++) {
+        has |= app->mappings[i].host_port == port;
+    }
+    return has;
+}
+
+/* These members reach other groups, and not the host. A definition keeps what it has. */
+static bool stays_in_group(const struct plug_viewer *v,
+                           const struct mu_app *app,
+                           const struct mu_app *had,
+                           struct mu_buf *why)
+{
+    static const struct mu_app nothing;
+    had = had != NULL ? had : &nothing;
+    if (app->network_mode == MU_APP_NET_BRIDGE &&
+        has_flag_value(v->core, "isolate_groups", "true")) {
+        (void)mu_buf_puts(why,
+                          "is on a bridge, which --isolate_groups cannot divide. Set "
+                          "'networks' to [{\"mode\": \"container\", \"name\": "
+                          "\"muster\"}], or apply with --network=private.");
+    }
+    for (size_t i = 0; why->len == 0 && i < app->dependencies.count; i++) {
+        const char *id = app->dependencies.v[i];
+        if (!plug_may(v, MU_ACTION_VIEW_APPS, id) &&
+            !plug_is_listed(&had->dependencies, id)) {
+            (void)mu_buf_printf(why, "has '%s' in 'dependencies'. Name only your apps.",
+                                id);
+        }
+    }
+    for (size_t i = 0; why->len == 0 && i < plug_image_count(app); i++) {
+        const char *name = plug_image_at(app, i).name;
+        if (!plug_wall_admits_image(v, name) &&
+            (i >= plug_image_count(had) ||
+             !plug_same_text(name, plug_image_at(had, i).name))) {
+            (void)mu_buf_puts(why, "has an 'image' of another group. Push your own.");
+        }
+    }
+    for (size_t i = 0; why->len == 0 && i < app->mapping_count; i++) {
+        uint16_t port = app->mappings[i].host_port;
+        mu_auto_free char *text = plug_format("%u", (unsigned)port);
+        if (port != 0 && !plug_may(v, MU_ACTION_CLAIM_PORTS, text) &&
+            !has_host_port(had, port)) {
+            (void)mu_buf_printf(
+                why, "has the 'hostPort' %s, which your --ports lack. Write 0.", text);
+        }
+    }
+    return why->len == 0;
+}
+
+static int
+refuse_for_role(const char *kind, const char *id, struct mu_buf *why, struct mu_buf *out)
+{
+    (void)mu_buf_printf(out,
+                        "Your role may not reach hosts or other groups. The %s '%s' %s",
+                        kind, id, mu_buf_str(why));
+    return 403;
+}
+
+static int
+lenders_refusal(const struct plug_viewer *v, const struct mu_app *app, struct mu_buf *out)
+{
+    /* This comes first, so that the answer tells nothing about hidden lenders. */
+    int status = plug_borrow_refusal(v, app, out);
+    for (size_t i = 0; status == 0 && i < app->borrows.count; i++) {
+        const struct plug_borrow b = plug_borrow_at(app, i);
+        status = plug_wall_data_refusal(v, b.lender, out);
+    }
+    return status;
+}
+
+int plug_wall_app_refusal(const struct plug_viewer *v,
+                          const struct mu_app *app,
+                          struct mu_buf *out)
+{
+    if (!plug_is_walled(v)) {
+        return 0;
+    }
+    MU_AUTO_BUF(why, 1024);
+    PLUG_AUTO_APP *had = present_app(v->core, app->id);
+    /* Advice is of no use if the app belongs to the administrators. */
+    if ((had == NULL || plug_is_harmless(had, NULL)) &&
+        (!plug_is_harmless(app, &why) || !stays_in_group(v, app, had, &why))) {
+        return refuse_for_role(app->pod != NULL ? "pod" : "app", app->id, &why, out);
+    }
+    int status = steering_refusal(
+        &(struct steering){.v = v, .app_id = app->id, .next = app, .out = out});
+    return status != 0 ? status : lenders_refusal(v, app, out);
+}
+
+int plug_wall_job_refusal(const struct plug_viewer *v,
+                          const struct plug_job_row *job,
+                          const struct mu_app *had,
+                          struct mu_buf *out)
+{
+    if (!plug_is_walled(v)) {
+        return 0;
+    }
+    MU_AUTO_BUF(why, 1024);
+    PLUG_AUTO_APP *like = job->like != NULL ? present_app(v->core, job->like) : NULL;
+    /* The app may change later, so the job scheduler judges each run again. */
+    bool ok = job->like != NULL ? plug_is_harmless_like(job->task, like, &why)
+                                : plug_is_harmless(job->task, &why);
+    if (!ok || !stays_in_group(v, job->task, had, &why)) {
+        return refuse_for_role("job", job->id, &why, out);
+    }
+    int status = like != NULL ? plug_wall_data_refusal(v, like->id, out) : 0;
+    status = status != 0 || like == NULL ? status : lenders_refusal(v, like, out);
+    return status != 0 ? status : lenders_refusal(v, job->task, out);
+}
+
+/* ---- tasks and frameworks ---- */
+
+static void on_entered_task(void *arg, const void *row)
+{
+    const struct mu_app *app = ((const struct mu_app_task_row *)row)->app;
+    if (app != NULL && *(struct mu_app **)arg == NULL) {
+        *(struct mu_app **)arg = mu_app_ref(app);
+    }
+}
+
+bool plug_wall_admits_shell(const struct plug_viewer *v, const struct mu_task_info *t)
+{
+    if (!plug_is_walled(v)) {
+        return true;
+    }
+    MU_AUTO_BUF(why, 4096);
+    if (plug_is_task_of_run(t->id.s)) {
+        const char *like = plug_like_of_task(t);
+        /* The task does not say whose volumes it has, unless they are that app's. */
+        return plug_run_is_harmless(t) &&
+               (like != NULL ? plug_wall_data_refusal(v, like, &why) == 0
+                             : t->borrowed_volumes.count == 0);
+    }
+    /* The task's own version counts, because the app may have lost a member since. */
+    PLUG_AUTO_APP *app = NULL;
+    struct plug_task_key key;
+    (void)v->core->query(v->core,
+                         plug_container_of_task(t->id.s) != NULL ? MU_Q_POD_INSTANCES
+                                                                 : MU_Q_APP_TASKS,
+                         plug_task_key(t->id.s, &key), on_entered_task, &app);
+    return app != NULL && plug_is_harmless(app, NULL) &&
+           plug_wall_data_refusal(v, app->id, &why) == 0 &&
+           lenders_refusal(v, app, &why) == 0;
+}
+
+struct own_framework {
+    const struct mu_core *core;
+    const char *id;
+    bool is_own;
+};
+
+static void on_own_scheduler(void *arg, const void *row)
+{
+    struct own_framework *s = arg;
+    s->is_own =
+        plug_same_text(((const struct mu_scheduler_row *)row)->framework_id, s->id);
+}
+
+/* Another framework with that name gives away only its own tasks. */
+static void on_own_framework(void *arg, const void *row)
+{
+    struct own_framework *s = arg;
+    const struct mu_framework_row *f = row;
+    s->is_own |=
+        strcmp(f->id, s->id) == 0 &&
+        (f->is_former || has_flag_value(s->core, "jobs_framework_name", f->name));
+}
+
+bool plug_wall_admits_framework(const struct plug_viewer *v, const char *id)
+{
+    struct own_framework s = {v->core, id, !plug_is_walled(v)};
+    if (!s.is_own) {
+        (void)v->core->query(v->core, MU_Q_SCHEDULER, NULL, on_own_scheduler, &s);
+    }
+    if (!s.is_own) {
+        (void)v->core->query(v->core, MU_Q_FRAMEWORKS, id, on_own_framework, &s);
+    }
+    return s.is_own;
+}
+
+/* ---- variables ---- */
+
+bool plug_sees_variables(const struct plug_viewer *v, const char *app_id)
+{
+    return !role_refuses(v, MU_ACTION_VIEW_VARIABLES, app_id);
+}
+
+/* `keys` is a list as in docker_options.h. NULL: all. */
+static void hide_pair_values(struct mu_pairs *pairs, const char *keys)
+{
+    struct mu_pairs shown = {0};
+    for (size_t i = 0; i < pairs->count; i++) {
+        const struct mu_pair *p = &pairs->v[i];
+        mu_pairs_add(&shown, p->key,
+                     keys == NULL || plug_option_is_in(keys, p->key) ? HIDDEN_VALUE
+                                                                     : p->value);
+    }
+    mu_pairs_release(pairs);
+    *pairs = shown;
+}
+
+struct mu_app *plug_app_shown(const struct plug_viewer *v, const struct mu_app *app)
+{
+    if (plug_sees_variables(v, app->id)) {
+        return mu_app_ref(app);
+    }
+    struct mu_app *shown = mu_app_clone(app);
+    hide_pair_values(&shown->env, NULL);
+    hide_pair_values(&shown->parameters, " env e ");
+    for (size_t i = 0; shown->pod != NULL && i < shown->pod->container_count; i++) {
+        hide_pair_values(&shown->pod->containers[i].command.env, NULL);
+    }
+    mu_files_release(&shown->files);
+    for (size_t i = 0; i < app->files.count; i++) {
+        const struct mu_task_file *f = &app->files.v[i];
+        bool is_name = f->kind == MU_FILE_SECRET;
+        mu_files_add(&shown->files, is_name ? f->kind : MU_FILE_TEXT, f->path,
+                     is_name ? f->source : HIDDEN_VALUE)
+            ->mode = f->mode;
+    }
+    return shown;
+}
