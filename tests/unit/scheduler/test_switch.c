@@ -292,6 +292,36 @@ static void a_moved_home_goes_with_its_old_host_and_is_no_loss(void **state)
     world_close(&w);
 }
 
+/* Kept data expires, so the two copies must not both be kept. */
+static void the_old_home_stays_until_the_new_one_has_room(void **state)
+{
+    (void)state;
+    for (int end = 0; end < 3; end++) {
+        struct world w;
+        size_t at = begin(&w, APP);
+        uint64_t quiet = quieten(&w);
+        w.offer_nothing = end > 0;
+        assert_ok(&w, switch_to(&w, 1 - at, quiet));
+        if (end > 0) {
+            fake_drain(&w, 1 - at);
+            w.offer_nothing = false;
+            world_crash(&w);
+            world_advance(&w, 30 * MINUTE_MS);
+            assert_int_equal(count_volumes(&w), 1);
+            assert_int_equal(w.volumes_kept, 0);
+            const struct seen h = home(&w);
+            if (end == 1) {
+                fake_reactivate(&w, 1 - at);
+            } else {
+                wipe(&w, h.id);
+            }
+            world_advance(&w, 10 * MINUTE_MS);
+        }
+        assert_int_equal(w.volumes_kept, 1);
+        world_close(&w);
+    }
+}
+
 static void nothing_starts_while_a_switch_is_being_stored(void **state)
 {
     (void)state;
@@ -517,6 +547,7 @@ int main(void)
         cmocka_unit_test(jobs_and_unreachable_hosts_are_waited_for),
         cmocka_unit_test(a_switch_ends_in_one_real_home_wherever_the_leader_dies),
         cmocka_unit_test(a_moved_home_goes_with_its_old_host_and_is_no_loss),
+        cmocka_unit_test(the_old_home_stays_until_the_new_one_has_room),
         cmocka_unit_test(nothing_starts_while_a_switch_is_being_stored),
         cmocka_unit_test(a_home_with_backups_gets_a_number_and_keeps_it),
         cmocka_unit_test(a_place_counts_the_replaced_home_as_free),

@@ -363,6 +363,21 @@ follow_agent(const struct scheduler *s, struct sched_home *h, const struct mu_of
     }
 }
 
+/* The data of a switched home without room is a kept volume, which can expire. So the
+ * replaced home must not become one too. On the same agent, it must make the room. */
+static bool awaits_successor(const struct scheduler *s, const struct sched_home *old)
+{
+    for (const struct sched_home *h = homes_first(s, old->app_id);
+         h != NULL && s->homes.may_restore; h = homes_next(s, h)) {
+        if (h->is_switched && h->number == old->number && h->state != HOME_GIVEN_UP &&
+            !h->is_lost && mu_resources_empty(&h->resources) &&
+            strcmp(h->agent_id.s, old->agent_id.s) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool homes_clear_offer(struct scheduler *s, const struct mu_offer *o)
 {
     if (s->homes.given_up == 0) {
@@ -382,6 +397,9 @@ bool homes_clear_offer(struct scheduler *s, const struct mu_offer *o)
                 age_ms >= GONE_AFTER_MS) {
                 on_missing(s, h);
             }
+            continue;
+        }
+        if (h->keeps_data && awaits_successor(s, h)) {
             continue;
         }
         bool has_volumes = home_volume_is_in(&o->resources, h->id.s);

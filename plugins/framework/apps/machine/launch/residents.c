@@ -84,6 +84,7 @@ static enum resident_answer make_restored(struct scheduler *s,
     if (matched) {
         home_move(s, h, HOME_PLANNED);
         make_home(h, o, &m);
+        s->demand.new_work |= h->is_switched; /* the replaced home can go */
     } else {
         out->reason = m.result.reason;
         out->missed_port = m.result.missed_port;
