@@ -136,6 +136,7 @@ struct svl_catalog {
     uint64_t (*change)(void *arg); /* the number of the table's latest change */
     enum svl_place (*place)(void *arg, const struct svl_agent *a, const char *ip);
     bool isolates_groups;
+    uint32_t private_first, private_size; /* see svl_vips_spare() */
     void *arg;
 
     struct mu_reader *agent_reader; /* NULL: all agents have been read */

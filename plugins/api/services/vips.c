@@ -1,6 +1,8 @@
 /* See vips.h. */
 #include "vips.h"
 
+#include <arpa/inet.h>
+
 #include "common/alloc.h"
 #include "counts.h"
 #include "doors.h"
@@ -28,6 +30,10 @@ static const char *refusal_of(const struct svl_catalog *c, const struct svl_vip 
     if (!svc_is_virtual_ip(v->host)) {
         return "A loopback, link-local or multicast address cannot be a VIP. Choose an "
                "address that no network uses.";
+    }
+    if (ntohl(inet_addr(v->host)) - c->private_first < c->private_size) {
+        return "This address is in the masters' --private_range, so it cannot be a VIP. "
+               "Choose an address that no network uses.";
     }
     return svl_count_get(&c->own_ips, v->host) == 0
                ? NULL
@@ -144,5 +150,16 @@ void svl_vips_check(struct svl_catalog *c, const char *ip)
     struct svl_vip *v = find_vip(c, ip, &id);
     if (v != NULL) {
         publish_vip(c, v);
+    }
+}
+
+void svl_vips_spare(struct svl_catalog *c, uint32_t first, uint32_t size)
+{
+    if (c->private_first != first || c->private_size != size) {
+        c->private_first = first;
+        c->private_size = size;
+        mu_map_foreach (e, &c->vips) {
+            publish_vip(c, e->value);
+        }
     }
 }

@@ -21,5 +21,7 @@ struct svl_vip_use *svl_vips_use(struct svl_catalog *c,
 void svl_vips_drop(struct svl_catalog *c, struct svl_vip_uses *uses);
 /* c->own_ips has gained or lost this address. */
 void svl_vips_check(struct svl_catalog *c, const char *ip);
+/* The private network uses `size` addresses from `first`, so no VIP may have them. */
+void svl_vips_spare(struct svl_catalog *c, uint32_t first, uint32_t size);
 
 #endif

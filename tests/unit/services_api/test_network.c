@@ -402,6 +402,30 @@ static void a_vip_is_no_way_around_the_rules(void **state)
     assert_string_equal(world_instance(COPY, "F/" DB), "up 0=10.56.1.2:80");
 }
 
+static void a_vip_takes_no_address_of_a_network_in_use(void **state)
+{
+    (void)state;
+    static const char id[] = SVC_VIP_PREFIX "10.56.1.2";
+    start("10.56.0.0/23", 0);
+    join(2);
+    world_put("{'id':'/lab/app','portDefinitions':[{'port':0,"
+              "'labels':{'VIP_0':'10.56.1.2:5432'}}]}");
+    run(1000);
+    assert_non_null(mu_map_get(&w.hosts[2].copy.table.services, id));
+    join(1);
+    run(1000);
+    assert_null(mu_map_get(&COPY->services, id));
+    assert_has(world_report("app=/lab/app"), "--private_range");
+}
+
+static void isolation_without_the_network_is_a_problem(void **state)
+{
+    (void)state;
+    NETWORK->is_enabled = false;
+    NETWORK->isolates_groups = true;
+    assert_has(problems(), "--isolate_groups closes nothing");
+}
+
 /* ---- explanations ---- */
 
 static void on_changed(void *arg, const char *agent_id)
@@ -718,6 +742,8 @@ int main(void)
         WORLD_TEST(the_range_changes_only_without_tasks),
         WORLD_TEST(an_instance_is_a_member_in_its_hosts_block),
         WORLD_TEST(a_vip_is_no_way_around_the_rules),
+        WORLD_TEST(a_vip_takes_no_address_of_a_network_in_use),
+        WORLD_TEST(isolation_without_the_network_is_a_problem),
         WORLD_TEST(a_scheduler_learns_why_a_host_is_unfit),
         WORLD_TEST(a_closed_port_blocks_only_its_own_host),
         WORLD_TEST(why_names_the_rule_and_the_way_out),

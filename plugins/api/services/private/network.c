@@ -5,6 +5,7 @@
 
 #include "../catalog.h"
 #include "../nodes.h"
+#include "../vips.h"
 #include "common/alloc.h"
 #include "common/no_work.h"
 #include "common/texts.h"
@@ -94,6 +95,10 @@ static bool has_shrunk(const struct svc_node *old, const struct svc_node *now)
 
 static void publish_peers(struct prl_network *n)
 {
+    if (n->is_in_use) {
+        svl_vips_spare(n->catalog, n->blocks.range.first,
+                       1u << (32 - n->blocks.range.bits));
+    }
     mu_map_foreach (e, &n->blocks.changed) {
         const struct svc_node *old = prl_network_peer(n, e->key);
         struct svc_node *peer = prl_blocks_peer(&n->blocks, e->key);

@@ -409,6 +409,10 @@ static void add_host_problems(const struct prl_network *n, struct mu_strings *ou
 
 void prl_host_problems(const struct prl_network *n, struct mu_strings *out)
 {
+    if (n->isolates_groups && !n->is_enabled) {
+        mu_strings_add(out, "--isolate_groups closes nothing, because the leader has "
+                            "--no-private_network. Remove one of these flags");
+    }
     if (n->feed == NULL || !n->is_enabled) {
         return;
     }
