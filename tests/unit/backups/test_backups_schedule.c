@@ -6,8 +6,11 @@
 
 #include <cmocka.h>
 
+#include <muster/jobs.h>
+
 #include "cron/cron.h"
 #include "leader/schedule.h"
+#include "leader/trial.h"
 
 #define MINUTE_MS ((json_int_t)60000)
 /* Three o'clock in Berlin, and five o'clock there on the first Sunday. */
@@ -105,11 +108,67 @@ static void homes_with_one_number_do_not_put_off_the_due_time(void **state)
     cron_zones_destroy(l.zones);
 }
 
+static int expect_network(void *instance,
+                          const struct mu_once_order *order,
+                          struct mu_once **out,
+                          struct mu_error *err)
+{
+    (void)instance, (void)out, (void)err;
+    const struct mu_app *app = mock_ptr_type(const struct mu_app *);
+    assert_int_equal(order->task->network_mode, app->network_mode);
+    assert_int_equal(order->task->network_names.count, app->network_names.count);
+    assert_int_equal(order->task->is_private, app->is_private);
+    assert_int_equal(order->like->is_private, app->is_private);
+    assert_int_equal(order->task->segments.count, app->segments.count);
+    return MU_E_UNAVAILABLE;
+}
+
+static void cancel_nothing(struct mu_once *run)
+{
+    (void)run;
+}
+
+static const void *find_jobs(const struct mu_host *host, const char *name, void **out)
+{
+    static const struct mu_jobs_interface jobs = {.struct_size = sizeof(jobs),
+                                                  .run_once = expect_network,
+                                                  .cancel_once = cancel_nothing};
+    (void)host, (void)name;
+    *out = NULL;
+    return &jobs;
+}
+
+static void a_native_check_reaches_no_more_than_its_app(void **state)
+{
+    (void)state;
+    static const uint32_t modes[] = {MU_APP_NET_HOST, MU_APP_NET_BRIDGE,
+                                     MU_APP_NET_CONTAINER};
+    struct bk_env env = {.host = &(struct mu_host){.find_interface = find_jobs}};
+    json_auto_t *directories = json_pack("{s:s}", "data", "/copy");
+    for (size_t i = 0; i < 3; i++) {
+        struct mu_app *app = mu_app_create();
+        mu_text_set(&app->id, "/shop/db");
+        mu_text_set(&mu_app_add_disk(app)->container_path, "data");
+        app->network_mode = modes[i];
+        app->is_private = modes[i] == MU_APP_NET_CONTAINER;
+        if (app->is_private) {
+            mu_strings_add(&app->network_names, "muster");
+            mu_pairs_add(&app->segments, "back", "internal");
+        }
+        will_return(expect_network, app);
+        const struct bk_trial_order order = {
+            .app = app, .directories = directories, .cmd = "true"};
+        assert_null(bk_trial_begin(&env, &order, NULL, NULL, NULL));
+        mu_app_unref(app);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_ledger_decides_what_is_due),
         cmocka_unit_test(homes_with_one_number_do_not_put_off_the_due_time),
+        cmocka_unit_test(a_native_check_reaches_no_more_than_its_app),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -48,6 +48,7 @@ static struct mu_app *make_trial_model(const struct mu_app *app)
     m->version_ms = app->version_ms;
     m->has_container = app->has_container;
     m->container_type = app->container_type;
+    m->is_private = app->is_private;
     m->force_pull = app->force_pull;
     m->mem_milli = app->mem_milli;
     m->limits = app->limits;
@@ -98,6 +99,12 @@ static struct mu_app *make_trial_task(const struct bk_trial_order *order,
     task->mem_milli = 0; /* as much as the app */
     if (user->has_container && user->container_type == MU_CONTAINER_DOCKER) {
         task->network_mode = MU_APP_NET_NONE;
+    } else {
+        /* A native container must have a network. The host's reaches all closed apps. */
+        task->network_mode = user->network_mode;
+        task->is_private = user->is_private;
+        mu_strings_copy(&task->network_names, &user->network_names);
+        mu_pairs_copy(&task->segments, &user->segments);
     }
     for (size_t i = 0; user == order->app && i < user->disk_count; i++) {
         const char *path = user->disks[i].container_path;
