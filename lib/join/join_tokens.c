@@ -62,6 +62,7 @@ int join_token_make(const char *dir,
         mu_xasprintf("%s %" PRId64 " %s %s\n", hidden, now + JOIN_TOKEN_VALID_S,
                      invitation->is_master ? "master" : "agent", invitation->host);
     status = file_write_text(path, text, 0600, err);
+    status = status < 0 ? status : file_sync_parent(path, err);
     if (status == 0) {
         (void)snprintf(out, JOIN_TOKEN_TEXT_SIZE, "%s.%s.%s", id, secret, fingerprint);
     }
@@ -93,6 +94,18 @@ int join_token_make_claim(char **out, struct mu_error *err)
     return status;
 }
 
+static int refuse_token(int status, struct mu_error *err)
+{
+    return status == -ENOENT
+               ? mu_fail(err, MU_E_NOT_FOUND,
+                         "the token is not valid: a token works once, within a "
+                         "day, and only with the master that issued it")
+               : mu_fail(err, status,
+                         "the master cannot use the token's file: %s; check its "
+                         "disk, and the folder 'tokens' in its --secure_dir",
+                         mu_strerror(status));
+}
+
 int join_token_claim(const char *dir,
                      const char *text,
                      const char *claim,
@@ -101,11 +114,9 @@ int join_token_claim(const char *dir,
                      struct join_invitation *out,
                      struct mu_error *err)
 {
-    static const char refusal[] = "the token is not valid: a token works once, within a "
-                                  "day, and only with the master that issued it";
     if (join_token_fingerprint(text) == NULL ||
         (claim != NULL && !has_digits(claim, SECRET_LEN, '\0'))) {
-        return mu_fail(err, MU_E_NOT_FOUND, "%s", refusal);
+        return refuse_token(-ENOENT, err);
     }
     int status = digest_start(err);
     if (status < 0) {
@@ -121,8 +132,9 @@ int join_token_claim(const char *dir,
     digest_text(text + ID_LEN + 1, hidden);
     const char *found = claimed != NULL && access(claimed, F_OK) == 0 ? claimed : path;
     char *record = NULL;
-    if (file_read_text(found, FILE_MAX, &record, NULL) < 0) {
-        return mu_fail(err, MU_E_NOT_FOUND, "%s", refusal);
+    status = file_read_text(found, FILE_MAX, &record, NULL);
+    if (status < 0) {
+        return refuse_token(status, err);
     }
     /* The record is "DIGEST EXPIRY ROLE HOST". Only digests are compared, so the duration
      * of the comparison reveals nothing about the secret. */
@@ -138,10 +150,15 @@ int join_token_claim(const char *dir,
         is_right = false;
     }
     /* Of several requests at a time, only one can delete or rename the file. */
-    if (!is_right ||
-        (!is_check && (claimed != NULL ? rename(found, claimed) : unlink(found)) < 0)) {
+    status = is_right ? 0 : -ENOENT;
+    if (is_right && !is_check) {
+        status = (claimed != NULL ? rename(found, claimed) : unlink(found)) < 0
+                     ? -errno
+                     : file_sync_parent(path, NULL);
+    }
+    if (status < 0) {
         free(record);
-        return mu_fail(err, MU_E_NOT_FOUND, "%s", refusal);
+        return refuse_token(status, err);
     }
     *out = (struct join_invitation){
         .host = mu_xstrdup(rest),

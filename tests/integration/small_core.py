@@ -142,7 +142,9 @@ def a_host_that_joins_learns_where_the_masters_are():
             token = json.loads(output(cluster.MUSTER, "agent", "token", "worker", "--json", f"--dir={folder}"))["token"]
             master = Process([*flags, flag], f"{folder}/master.log").start()
             try:
-                status, _, value = wait(lambda: join({"token": token, "key": key}), "the master answers")
+                status, _, value = wait(lambda: join({"token": token, "key": "damaged"}), "the master answers")
+                check(status == (400 if wanted else 404), "a join that fails leaves the token for the next try", status, value)
+                status, _, value = join({"token": token, "key": key})
                 check(status == 200 and value["master"] == wanted if wanted else status == 404, f"the answer with {flag}", status, value)
             finally:
                 master.kill()

@@ -139,12 +139,16 @@ on_post(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
         return;
     }
     struct join_invitation who = {0};
-    json_t *reply = NULL;
+    json_auto_t *reply = NULL;
     int64_t now = h->wall_ms(h) / 1000;
     int status = join_token_claim(s->tokens, token, claim, true, now, &who, &err);
     /* A command that sends no claim would set up a master that knows no other one. */
     bool is_too_old = who.is_master && claim == NULL && roster_dir_is_managed(s->dir);
-    if (status == 0 && !is_check && !is_too_old) {
+    /* A join that fails must leave its token for the next try. */
+    int signing = status == 0 && !is_check && !is_too_old
+                      ? sign(s, &who, req->peer, key, &reply, &err)
+                      : 0;
+    if (reply != NULL) {
         free(mu_steal(&who.host));
         status = join_token_claim(s->tokens, token, claim, false, now, &who, &err);
     }
@@ -158,14 +162,14 @@ on_post(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
         refuse(s, x, 409,
                "this host's Muster is too old to be a master of a cluster that 'muster "
                "init --start' has made; upgrade it, and use the same token again");
-    } else if ((status = sign(s, &who, req->peer, key, &reply, &err)) < 0) {
+    } else if (signing < 0) {
         h->log(h, MU_ERROR, "a host could not join", "host=%s peer=%s error=%s", who.host,
                req->peer, err.text);
-        refuse(s, x, status == MU_E_INVALID ? 400 : 500, err.text);
+        refuse(s, x, signing == MU_E_INVALID ? 400 : 500, err.text);
     } else {
         h->log(h, MU_INFO, "a host has joined the cluster", "host=%s role=%s peer=%s",
                who.host, who.is_master ? "master" : "agent", req->peer);
-        answer(s, x, 200, reply);
+        answer(s, x, 200, mu_steal(&reply));
     }
     free(who.host);
 }

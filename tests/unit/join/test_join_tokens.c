@@ -1,5 +1,6 @@
 /* A join token lets a host join the cluster. It works once, for one host, and expires
  * after a day. */
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -172,6 +173,39 @@ static void malformed_tokens_are_refused(void **state)
     kit_close(k);
 }
 
+static int folder_syncs;
+
+/* This replaces the function of the C library. */
+int fsync(int fd)
+{
+    struct stat st;
+    folder_syncs += fstat(fd, &st) == 0 && S_ISDIR(st.st_mode);
+    return 0;
+}
+
+static void a_power_cut_neither_loses_nor_revives_a_token(void **state)
+{
+    (void)state;
+    folder_syncs = 0;
+    struct kit *k = kit_open();
+    assert_int_equal(folder_syncs, 1);
+    assert_int_equal(take(k, k->token, NOW), 0);
+    assert_int_equal(folder_syncs, 2);
+    kit_close(k);
+}
+
+static void a_fault_of_the_disk_is_not_blamed_on_the_token(void **state)
+{
+    (void)state;
+    struct kit *k = kit_open();
+    mu_auto_free char *path = mu_xasprintf("%s/%.12s", k->dir, k->token);
+    assert_int_equal(unlink(path), 0);
+    assert_int_equal(mkdir(path, 0700), 0);
+    assert_int_equal(take(k, k->token, NOW), -EISDIR);
+    assert_int_equal(rmdir(path), 0);
+    kit_close(k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -182,6 +216,8 @@ int main(void)
         cmocka_unit_test(a_token_expires_after_a_day),
         cmocka_unit_test(a_wrong_secret_does_not_use_up_the_token),
         cmocka_unit_test(malformed_tokens_are_refused),
+        cmocka_unit_test(a_power_cut_neither_loses_nor_revives_a_token),
+        cmocka_unit_test(a_fault_of_the_disk_is_not_blamed_on_the_token),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
