@@ -170,8 +170,13 @@ static bool require_one(struct cli_session *s, const json_t *rows)
 {
     const char *instance = cli_text(json_array_get(rows, 0), "instance");
     for (size_t i = 1; i < json_array_size(rows); i++) {
-        if (instance[0] == '\0' ||
-            !cli_is(json_array_get(rows, i), "instance", instance)) {
+        const json_t *row = json_array_get(rows, i);
+        /* A move or a restore that fails can leave an older copy of the same volume. */
+        bool is_copy = false;
+        for (size_t k = 0; k < i && cli_is(row, "state", "kept"); k++) {
+            is_copy |= cli_is(json_array_get(rows, k), "path", cli_text(row, "path"));
+        }
+        if (instance[0] == '\0' || is_copy || !cli_is(row, "instance", instance)) {
             cli_error(s,
                       "'%s' can mean several volumes. Name one by its id, or use --node.",
                       s->args.words.v[0]);

@@ -118,6 +118,26 @@ def the_manual_brings_a_deleted_database_back():
         check(not cluster.paths(c.dir, "agent/kept/*"), "`volume delete` keeps nothing")
 
 
+def the_copy_of_a_failed_move_is_not_taken_for_the_data():
+    with Cluster(docker="", two_processes=True) as c:
+        both, folder = ("data", "wal"), c.dir / "agent/kept"
+        deploy(c, app("/db", "old", both), ["old", "old"])
+        c.accepted("DELETE", "/v2/apps/db")
+        kept = wait_kept(c, 2)
+        c.processes[1].kill()
+        for v in kept:
+            record, stale = json.loads((folder / f"{v['id']}.json").read_text()), f"stale-{v['path']}"
+            (folder / f"{stale}.json").write_text(json.dumps({**record, "id": stale, "kept": record["kept"] - 3600000}))
+            (folder / stale).mkdir()
+        c.processes[1].start()
+        c.wait_ready()
+        wait_kept(c, 4)
+        deploy(c, app("/db", "new", both), ["new", "new"])
+        check("several volumes" in muster(c, "volume", "restore", "db", code=USAGE), "the user must choose a copy")
+        muster(c, "volume", "restore", kept[0]["id"])
+        sees(c, "db", ["old", "new", "old", "new"])
+
+
 def every_kind_of_deletion_keeps_the_data():
     with Cluster(docker="") as c:
         for group in "ab":
@@ -283,4 +303,4 @@ if __name__ == "__main__":
     cluster.main(the_manual_brings_a_deleted_database_back, every_kind_of_deletion_keeps_the_data, a_volume_of_an_operator_is_listed_and_destroyed_at_once,
                  the_data_goes_when_its_time_is_over, a_deletion_warns_if_nothing_is_kept, a_separate_scheduler_says_that_it_keeps_nothing,
                  a_mount_disk_hides_its_kept_data_and_gives_up_the_oldest, the_data_stays_on_a_disk_that_is_mounted_at_volumes, old_sandboxes_go_before_kept_volumes,
-                 a_restore_needs_the_right_to_both_apps_and_one_instance_to_replace)
+                 a_restore_needs_the_right_to_both_apps_and_one_instance_to_replace, the_copy_of_a_failed_move_is_not_taken_for_the_data)

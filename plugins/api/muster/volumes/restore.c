@@ -2,6 +2,7 @@
  * volumes of the named volume's instance. */
 #include "volumes/restore.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/alloc.h"
@@ -23,13 +24,27 @@ struct restore {
 };
 
 /* A volume of the same instance that the app does not name stays kept. */
-static bool goes_along(const struct restore *r, const struct mst_volume *v)
+static bool is_of_instance(const struct restore *r, const struct mst_volume *v)
 {
     const struct mst_volume *k = r->kept;
     return v == k || (v->state == MST_KEPT && v->home_id != NULL && k->home_id != NULL &&
                       strcmp(v->home_id, k->home_id) == 0 &&
                       strcmp(v->agent_id, k->agent_id) == 0 &&
                       plug_disk_at(r->app, v->path) != NULL);
+}
+
+/* A move or a restore that fails can leave another copy of the instance's volumes. Those
+ * of one copy were kept at about the same time. */
+static bool goes_along(const struct restore *r, const struct mst_volume *v)
+{
+    bool goes = is_of_instance(r, v);
+    for (size_t i = 0; goes && i < r->all.count; i++) {
+        const struct mst_volume *other = &r->all.v[i];
+        goes = !is_of_instance(r, other) || strcmp(other->path, v->path) != 0 ||
+               llabs(other->kept_ms - r->kept->kept_ms) >=
+                   llabs(v->kept_ms - r->kept->kept_ms);
+    }
+    return goes;
 }
 
 static void take_app(void *arg, const void *row)
