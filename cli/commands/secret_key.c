@@ -3,10 +3,8 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
@@ -112,41 +110,15 @@ static int import_keys(const char *dir,
     for (size_t i = 0; i < given->count; i++) {
         is_related = is_related || strstr(mu_buf_str(&has), given->v[i].digits) != NULL;
     }
-    int status = is_related ? 0 : secrets_key_write(own, given->v, true, err);
+    int status = is_related ? 0 : secrets_key_write(own, given->v->digits, true, err);
     for (size_t i = 0; status == 0 && given->count > 1 && i < given->count; i++) {
         struct secrets_key_id id = {""};
         status = secrets_key_identify(&given->v[i], &id, err);
         mu_auto_free char *path = mu_xasprintf("%s.%s", own, id.s);
-        status = status < 0 ? status : secrets_key_write(path, &given->v[i], true, err);
+        status =
+            status < 0 ? status : secrets_key_write(path, given->v[i].digits, true, err);
     }
     return status < 0 ? status : secrets_key_read(own, out_present, err);
-}
-
-/* Like secrets_key_write(), for several keys. */
-static int write_keys(const char *file, const char *keys, struct mu_error *err)
-{
-    int fd = open(file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (fd < 0 && errno == EEXIST) {
-        mu_auto_free char *old = NULL;
-        struct stat st;
-        bool is_same = stat(file, &st) == 0 && S_ISREG(st.st_mode) &&
-                       file_read_text(file, strlen(keys) + 1, &old, NULL) == 0 &&
-                       strncmp(old, keys, strlen(keys) - 1) == 0;
-        return is_same
-                   ? 0
-                   : mu_fail(err, MU_E_EXISTS,
-                             "'%s' exists and does not hold these keys; name a new file",
-                             file);
-    }
-    int status = fd < 0 || dprintf(fd, "%s", keys) < 0 || fsync(fd) < 0 ? -errno : 0;
-    if (fd >= 0) {
-        (void)close(fd); /* fsync has reported errors */
-    }
-    if (fd >= 0 && status < 0) {
-        (void)unlink(file); /* report the earlier error */
-    }
-    return status < 0 ? mu_fail(err, status, "file '%s': %s", file, mu_strerror(status))
-                      : file_sync_parent(file, err);
 }
 
 static int
@@ -184,9 +156,10 @@ static int export_key(struct cli_session *s, const char *file)
         }
         return CLI_DONE;
     }
-    status = status < 0                      ? status
-             : keys.len > sizeof(key.digits) ? write_keys(file, keys.data, &err)
-                                             : secrets_key_write(file, &key, false, &err);
+    if (status == 0) {
+        mu_auto_free char *lines = mu_xstrndup(keys.data, keys.len - 1);
+        status = secrets_key_write(file, lines, false, &err);
+    }
     return status < 0 ? cli_local_report(s, status, &err) : describe_key(s, &key, file);
 }
 

@@ -52,18 +52,21 @@ int secrets_key_read(const char *path, struct secrets_key *out, struct mu_error 
 }
 
 int secrets_key_write(const char *path,
-                      const struct secrets_key *key,
+                      const char *keys,
                       bool is_for_master,
                       struct mu_error *err)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0 && errno == EEXIST) {
+        mu_auto_free char *text = NULL;
         struct secrets_key old;
         struct stat st;
         /* Reading a pipe or a terminal would wait. */
-        bool is_same = stat(path, &st) == 0 && S_ISREG(st.st_mode) &&
-                       secrets_key_read(path, &old, NULL) == 0 &&
-                       strcmp(old.digits, key->digits) == 0;
+        bool is_same =
+            stat(path, &st) == 0 && S_ISREG(st.st_mode) &&
+            file_read_text(path, KEY_FILE_MAX + strlen(keys), &text, NULL) == 0 &&
+            strcmp(secrets_key_parse(text, &old, NULL) == 0 ? old.digits : text, keys) ==
+                0;
         return is_same ? 0
                        : mu_fail(err, MU_E_EXISTS,
                                  "'%s' exists and does not hold this key; move it away "
@@ -73,7 +76,7 @@ int secrets_key_write(const char *path,
     int status = fd < 0          ? -errno
                  : is_for_master ? file_take_owner_of_folder(fd, path)
                                  : 0;
-    if (status == 0 && (dprintf(fd, "%s\n", key->digits) < 0 || fsync(fd) < 0)) {
+    if (status == 0 && (dprintf(fd, "%s\n", keys) < 0 || fsync(fd) < 0)) {
         status = -errno;
     }
     if (fd >= 0) {
@@ -98,7 +101,7 @@ int secrets_key_provide(const char *path, struct mu_error *err)
         return mu_fail(err, -EIO, "no random numbers");
     }
     write_key_digits(bytes, sizeof(bytes), key.digits);
-    int status = secrets_key_write(path, &key, true, err);
+    int status = secrets_key_write(path, key.digits, true, err);
     return status < 0 ? status : 1;
 }
 

@@ -24,9 +24,10 @@ MU_NODISCARD int
 secrets_key_read(const char *path, struct secrets_key *out, struct mu_error *err);
 /* Create the file with the mode 0600. If root calls this and `is_for_master` is true, the
  * folder's owner gets the file, since the package runs the master as that user. Succeeds
- * if the file holds this key already. Errors: errno codes, MU_E_EXISTS. */
+ * if the file holds these keys already. `keys` has the digits of each, with newlines
+ * between them. Errors: errno codes, MU_E_EXISTS. */
 MU_NODISCARD int secrets_key_write(const char *path,
-                                   const struct secrets_key *key,
+                                   const char *keys,
                                    bool is_for_master,
                                    struct mu_error *err);
 /* Make a random key for a master, unless the file exists. Returns 1 if it made one. */

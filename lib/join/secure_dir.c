@@ -138,7 +138,7 @@ static int take_key(const char *dir, const json_t *files, struct mu_error *err)
         return 0;
     }
     int status = secrets_key_parse(text, &key, err);
-    return status < 0 ? status : secrets_key_write(path, &key, true, err);
+    return status < 0 ? status : secrets_key_write(path, key.digits, true, err);
 }
 
 /* ---- the first master ---- */
