@@ -5,6 +5,7 @@ import json
 import os
 import signal
 import subprocess
+import urllib.parse
 from unittest import mock
 
 import cluster
@@ -135,6 +136,8 @@ def a_move_outlives_each_part(c):
     source = wait_rows(c, "db")
     path = until_it_stops(c, "move")
     check(c.ask("POST", OPERATIONS, {"kind": "restore", "app": "/db"})[0] == 409, "a restore must wait for the move")
+    status, _, answer = c.ask("POST", f"/muster/volumes/{urllib.parse.quote(volume_of(c, '/db')[1].name)}/files", b"")
+    check(status == 409 and "A move" in answer["message"], "no file is written that the last copy could miss", status, answer)
     c.accepted("DELETE", path)
     end(c, path, "cancelled")
     open_gate(c)

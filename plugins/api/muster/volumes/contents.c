@@ -4,12 +4,33 @@
 #include <errno.h>
 
 #include "common/alloc.h"
+#include "common/home_keys.h"
 #include "common/local_volume.h"
 #include "common/os/volume_files.h"
 #include "master/agents.h"
 #include "master/leader.h"
 #include "requests/arguments.h"
 #include "volumes/inventory.h"
+
+struct hold_search {
+    const char *home_id;
+    bool is_held;
+};
+
+static void on_held_home(void *arg, const void *row)
+{
+    struct hold_search *s = arg;
+    const struct mu_home_row *h = row;
+    s->is_held |= !h->is_lost && strcmp(h->id, s->home_id) == 0;
+}
+
+/* Such a volume looks idle, but a write could come after the last copy, and be lost. */
+static bool is_held(const struct mst *m, const struct mst_volume *v)
+{
+    struct hold_search s = {v->home_id, false};
+    (void)m->core->query(m->core, MU_Q_HOMES, PLUG_HOMES_HELD, on_held_home, &s);
+    return s.is_held;
+}
 
 void mst_on_volume_files(void *arg,
                          struct mu_http_exchange *x,
@@ -25,6 +46,10 @@ void mst_on_volume_files(void *arg,
     const struct mst_volume *v = mst_inventory_find(m, x, &viewer, req->params[0], &all);
     if (v != NULL && (v->state >= MST_RESTORING || strcmp(v->id, req->params[0]) != 0)) {
         mst_refuse(m, x, 409, "Only the volume of an existing app has this route.");
+    } else if (v != NULL && is_held(m, v)) {
+        mst_refuse(m, x, 409,
+                   "A move, a restore or a backup has stopped the instance. Try again "
+                   "when 'muster volume backups' shows its end.");
     } else if (v != NULL && mst_may_change(m, x, &viewer, v->app_id)) {
         mst_pass_to_agent(m, x, v->agent_id, NULL);
     }
