@@ -796,10 +796,13 @@ void plug_view_event(const struct plug_viewer *v,
                      void *arg)
 {
     struct filter f = {.v = v};
-    PLUG_AUTO_APP *app = ev->app != NULL ? plug_app_shown(v, ev->app) : NULL;
-    struct mu_event shown = *ev;
-    shown.app = app;
-    ev = app != ev->app ? &shown : ev;
+    PLUG_AUTO_APP *app = NULL;
+    struct mu_event shown;
+    if (ev->app != NULL && !plug_sees_variables(v, ev->app->id)) {
+        shown = *ev;
+        shown.app = app = plug_app_shown(v, ev->app);
+        ev = &shown;
+    }
     if (v->sees_apps) {
         cb(arg, ev);
     } else if (ev->deployment != NULL) {
