@@ -146,7 +146,7 @@ json_t *ppl_invite(struct people *p, json_t *user)
                                                  "stamp", ppl_random(16).s, "invitation",
                                                  "hash", ppl_sha256(secret).s, "era",
                                                  ppl_era(&p->book), "expires",
-                                                 (json_int_t)(ppl_now(p) + PPL_DAY_MS)));
+                                                 (json_int_t)ppl_now(p) + PPL_DAY_MS));
     return json_sprintf("/#/welcome/%s", secret);
 }
 
@@ -297,7 +297,7 @@ void ppl_approve(struct ppl_call *c)
         (void)json_object_set_new(p->approvals, code,
                                   json_pack("{s:s,s:s,s:I}", "name", name, "stamp",
                                             plug_text(user, "stamp"), "expires",
-                                            (json_int_t)(ppl_now(p) + APPROVAL_MS)));
+                                            (json_int_t)ppl_now(p) + APPROVAL_MS));
         ppl_answer(c, 200, json_pack("{s:s}", "name", name));
     }
 }
