@@ -383,6 +383,11 @@ static size_t look_at_page(struct cli_logs *l, const char *app, size_t offset)
         if (end > offset && (int64_t)end < cli_integer(json, "count")) {
             next = end;
         }
+        if (answer.status == 401) { /* the token has ended, so no task will ever come */
+            const struct cli_reply r = {.status = answer.status, .json = json};
+            l->status = cli_reply_explain(l->s, &r);
+            l->app = NULL;
+        }
         json_decref(json);
     }
     mu_buf_release(&answer.body);

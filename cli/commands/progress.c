@@ -130,6 +130,13 @@ static bool has_failed(struct follow *f)
     return result;
 }
 
+static int report_signed_out(struct follow *f)
+{
+    cli_status_line_clear(&f->status);
+    cli_error(f->s, "The master has stopped accepting this token or password.");
+    return CLI_FAILED;
+}
+
 /* The deployment is over or paused. An older master does not know how it has ended. */
 static int look_at_outcome(struct follow *f)
 {
@@ -144,6 +151,9 @@ static int look_at_outcome(struct follow *f)
     mu_buf_release(&answer.body);
     if (status < 0 || answer.status >= 500) {
         return status == -ECANCELED ? CLI_INTERRUPTED : CLI_LOOK_NO_ANSWER;
+    }
+    if (answer.status == 401) {
+        return report_signed_out(f);
     }
     const json_t *failure = json_object_get(f->outcome, "failure");
     if (failure != NULL && f->failed_ms == 0) {
@@ -167,7 +177,9 @@ static int look_at_deployment(void *arg)
     json_t *all = status == 0 && answer.status == 200
                       ? json_loadb(mu_buf_str(&answer.body), answer.body.len, 0, NULL)
                       : NULL;
-    if (json_is_array(all)) {
+    if (status == 0 && answer.status == 401) {
+        result = report_signed_out(f);
+    } else if (json_is_array(all)) {
         /* The list has only running deployments. So a deployment that is missing has
          * ended. */
         const json_t *own = cli_find(all, "id", f->deployment);

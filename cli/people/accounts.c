@@ -135,7 +135,9 @@ static void print_accounts(struct cli_session *s,
             for (size_t n = 0; columns[k].title[n] != '\0'; n++) {
                 member[n] = (char)tolower((unsigned char)columns[k].title[n]);
             }
-            const char *text = cli_text(row, member);
+            /* No command takes the id of a user. */
+            bool is_hidden = strcmp(member, "id") == 0 && cli_is(row, "maker", "");
+            const char *text = is_hidden ? "" : cli_text(row, member);
             bool is_day = strcmp(member, "expires") == 0 || strcmp(member, "used") == 0;
             bool warns = strcmp(member, "state") == 0 && strcmp(text, "active") != 0;
             cli_table_addf(&t, warns ? CLI_YELLOW : CLI_PLAIN, "%.*s",
@@ -257,7 +259,9 @@ int cli_token_resume(struct cli_session *s)
     json_auto_t *body = json_object();
     json_auto_t *answer = ask_people(s, "POST", "tokens", "resume", body, &status);
     if (answer != NULL) {
-        cli_say(s, "No user or token is suspended.");
+        cli_say(s, json_is_true(json_object_get(answer, "resumed"))
+                       ? "Tokens and passwords work again. People must sign in again."
+                       : "No user or token is suspended.");
     }
     return status;
 }

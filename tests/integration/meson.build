@@ -48,7 +48,7 @@ endforeach
 
 # These tests need no engine. `command_line` tests the commands for users, and `scheduler` runs beside a mock of a Mesos master.
 foreach script : ['alerts', 'app_executors', 'applying', 'callbacks_tls', 'certificate_orders', 'command_line', 'compose', 'compose_volumes', 'confinement', 'draining', 'dead_hosts', 'executors', 'expose', 'external', 'fetching', 'first_app', 'framework_plugins', 'frameworks', 'image_store', 'job_commands', 'jobs', 'migration_faults', 'native_images', 'operator_api', 'operator_events', 'pods', 'releases', 'resize', 'scheduler',
-                  'placement', 'plugin_store', 'protocol_plugins', 'reloading', 'services_feed', 'small_core', 'traefik', 'traffic_host', 'updating', 'v0_access', 'v0_drivers', 'v0_executors', 'v0_executors_secure', 'v0_framework_messages', 'views']
+                  'placement', 'plugin_store', 'protocol_plugins', 'reloading', 'services_feed', 'signing_in', 'small_core', 'traefik', 'traffic_host', 'updating', 'v0_access', 'v0_drivers', 'v0_executors', 'v0_executors_secure', 'v0_framework_messages', 'views']
     test(script, own_network, args: [python.full_path(), meson.current_source_dir() / script + '.py'], suite: 'integration', timeout: 300,
         env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],
         depends: [muster, muster_container, all_plugins])

@@ -63,5 +63,9 @@ export const peopleTests: [string, (w: { cluster: ClosedCluster; page: Page }) =
       await page.getByRole("log").getByText("good morning").waitFor();
       await until(`the offers to a ${role}`, async () => (await Promise.all(offers.map((one) => one.count()))).join("") === counts);
     }
+    await page.goto(`${cluster.url}/ui/create`);
+    await page.getByText("Your role needs an image.").waitFor();
+    await page.getByLabel("Image", { exact: true }).fill("web");
+    assert.equal(await page.getByLabel("Network", { exact: true }).inputValue(), "muster");
   }],
 ];

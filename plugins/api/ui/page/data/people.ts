@@ -28,8 +28,8 @@ export interface Me extends Partial<Rights> {
 export interface Account extends Rights {
   name: string;
   state: "invited" | "active" | "expiring" | "expired" | "revoked" | "suspended";
-  /* Only tokens have these. */
   id?: string;
+  /* Only tokens have these. */
   maker?: string;
   expires?: string;
   used?: string;

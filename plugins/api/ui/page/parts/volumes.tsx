@@ -120,7 +120,7 @@ export function VolumeTable({ volumes, without }: { volumes: Volume[]; without?:
                     {backups && v.instance !== undefined && v.state !== "kept" && v.state !== "releasing" && <Backup volume={v} all={backups} />}
                   </div>
                   {v.state === "kept" && v.app !== undefined && <For least="operator"><button type="button" onClick={() => setQuestion([Restore, v])}>Restore</button></For>}
-                  {(v.state === "kept" || v.state === "idle" || v.state === "dropped") && <For least="operator"><button type="button" onClick={() => setQuestion([Destroy, v])}>Destroy</button></For>}
+                  {(v.state === "kept" || v.state === "idle" || v.state === "dropped") && <For least="deployer"><button type="button" onClick={() => setQuestion([Destroy, v])}>Destroy</button></For>}
                 </div>
               </td>
               {without !== "app" && <td className="wide">{app(v)}</td>}

@@ -201,7 +201,7 @@ export function Cluster() {
         <span className="grow" />
         <div className="actions">
           <Link className="button" to="/volumes">Volumes</Link>
-          <Link className="button" to="/frameworks">Frameworks</Link>
+          <For least="admin"><Link className="button" to="/frameworks">Frameworks</Link></For>
         </div>
       </div>
       {problems.length > 0 && (

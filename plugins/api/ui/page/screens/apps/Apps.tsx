@@ -122,6 +122,8 @@ function NoApps() {
       <p>An app is a program or a container image that Muster keeps running on your hosts.</p>
       <For least="deployer">
         <p><Link className="button first" to="/create">Create app</Link></p>
+      </For>
+      <For least="admin">
         <p>Or from a terminal:</p>
         <pre>{example()}</pre>
       </For>

@@ -1,6 +1,7 @@
 /* The members of a definition that most apps use, as a form. The JSON editor beside the
  * form has all members. */
 import { useState } from "react";
+import { useRole } from "../../data/people";
 import type { Definition } from "../../data/types";
 import { isObject, RELEASE_DEFAULTS } from "../../text/differences";
 import { Choice, type FormProps, NumberField, PairsField, TextField } from "./fields";
@@ -14,7 +15,10 @@ interface Props extends FormProps {
 const MODES: [string, string][] = [
   ["host", "the host's own"],
   ["container/bridge", "a bridge, with mapped ports"],
+  ["muster", "the private network"],
 ];
+
+const withNetwork = (definition: Definition, mode: string) => withMember(definition, "networks", [mode === "muster" ? { mode: "container", name: mode } : { mode }]);
 
 const TYPES: [string, string][] = [
   ["DOCKER", "the host's Docker engine"],
@@ -22,18 +26,20 @@ const TYPES: [string, string][] = [
 ];
 
 function Image(p: FormProps) {
-  const networks = member(p.definition, "networks") as { mode?: string }[] | undefined;
-  const mode = networks?.[0]?.mode ?? "host";
+  const networks = member(p.definition, "networks") as { mode?: string; name?: string }[] | undefined;
+  const mode = networks?.[0]?.name === "muster" ? "muster" : networks?.[0]?.mode ?? "host";
+  const mayUseHost = useRole("admin");
+  const onImage = (next: Definition) => p.onChange(afterImageChange(mayUseHost || networks !== undefined ? next : withNetwork(next, "muster")));
   const hasImage = typeof member(p.definition, "container.docker.image") === "string";
   /* Without an image, the server accepts only a MESOS container that has no `docker`. */
   const needsImage = !hasImage && isSet(p.definition.container) && (member(p.definition, "container.type") !== "MESOS" || isSet(member(p.definition, "container.docker")));
-  const hint = needsImage ? 'The container has settings that need an image. To run the command directly on a host, remove "container" from the JSON.' : "Leave it empty to run the command directly on a host.";
+  const hint = !mayUseHost ? "Your role needs an image." : needsImage ? 'The container has settings that need an image. To run the command directly on a host, remove "container" from the JSON.' : "Leave it empty to run the command directly on a host.";
   return (
     <>
-      <TextField {...p} onChange={(next) => p.onChange(afterImageChange(next))} path="container.docker.image" label="Image" placeholder="nginx:1.25" hint={hint} />
+      <TextField {...p} onChange={onImage} path="container.docker.image" label="Image" placeholder="nginx:1.25" hint={hint} />
       {hasImage && (
         <div className="row two-fields">
-          <Choice label="Network" value={mode} choices={MODES} onChange={(next) => p.onChange(withMember(p.definition, "networks", [{ mode: next }]))} />
+          <Choice label="Network" value={mode} choices={MODES.slice(mayUseHost ? 0 : 1)} onChange={(next) => p.onChange(withNetwork(p.definition, next))} />
           <Choice label="Runs in" value={member(p.definition, "container.type") ?? "DOCKER"} choices={TYPES} onChange={(next) => p.onChange(withMember(p.definition, "container.type", next))} />
         </div>
       )}

@@ -29,16 +29,16 @@ function Accounts({ kind, all, actions }: { kind: string; all: Account[]; action
         </thead>
         <tbody>
           {all.map((one) => (
-            <tr key={one.id ?? one.name}>
+            <tr key={`${one.name} ${one.id}`}>
               <td className="flexible">
                 <span className="name">{one.name}</span>
-                {one.id && <div className="why">{one.id}, by {one.maker}</div>}
+                {one.maker && <div className="why">{one.id}, by {one.maker}</div>}
                 <div className="narrow why"><RightsOf one={one} /></div>
               </td>
               <td className="flexible wide"><RightsOf one={one} /></td>
               <td className="flexible">
                 <Status tone={TONES[one.state]}>{one.state}</Status>
-                {one.id && <div className="why">{!hasEnded(one) && <Age at={one.expires} isAhead suffix=" left, " />}{one.used ? <>used <Age at={one.used} suffix=" ago" /></> : "not used"}</div>}
+                {one.maker && <div className="why">{!hasEnded(one) && <Age at={one.expires} isAhead suffix=" left, " />}{one.used ? <>used <Age at={one.used} suffix=" ago" /></> : "not used"}</div>}
               </td>
               <td className="num">
                 {!hasEnded(one) && Object.entries(actions).map(([verb, act]) => <button key={verb} type="button" className="quiet" aria-label={`${verb} ${one.name}`} onClick={() => act(one)}>{verb}</button>)}
