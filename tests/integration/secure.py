@@ -116,25 +116,35 @@ def only_members_read_the_feed_of_services(m1, worker, ca):
     check(statuses == [401, 403, 400, 400], "a user's password does not open the feed", statuses)
 
 
-def prometheus_reads_all_metrics_as_the_manual_says(root, task):
+def the_token_of_a_pipeline_works_as_the_manual_says(root, m1, ca):
+    """No host has Docker, so the project has no instances."""
+    page, runner = Page("release-from-git.md"), root / "runner"
+    runner.mkdir()
+    token = page.run("token create", "exec 2>/dev/null", **m1.env).strip()
+    project = Page("three-hosts.md").block("x-muster").replace("build: .", "image: nginx").replace("replicas: 2", "replicas: 0")
+    (runner / "compose.yaml").write_text(project)
+    page.run("--name shop", cwd=runner, XDG_CONFIG_HOME=str(runner), MUSTER_TOKEN=token, MUSTER_URL="https://localhost:8080", MUSTER_CA=str(ca))
+    wait(lambda: "token:" in m1.run("history", "shop"), "the history names the token", every=0.2)
+    m1.run("token", "revoke", "ci")
+
+
+def prometheus_reads_all_metrics_as_the_manual_says(root, m1, task):
     page, desk = Page("monitoring.md"), root / "desk"
     desk.mkdir()
-    stand_ins = 'ssh() { sh -c "${2//\\/etc\\/muster/$ROOT/m1/config}"; }\nmktemp() { echo "$ROOT/desk"; }\n'
-    page.run("put rules", stand_ins + Page("passwords.md").block('MASTERS="'), ROOT=str(root))
+    page.run("token create", f'cp() {{ command cp "{m1.dir}/config${{1#/etc/muster}}" "$2"; }}', cwd=desk, **m1.env)
     settings = dict(re.findall(r"(\w+): ([\w/$.-]+)", page.block("basic_auth")))
     check(settings["scheme"] == "https", "Prometheus uses TLS", settings)
     user = (settings["username"], (desk / settings["password_file"]).read_text().strip())
 
     def as_prometheus(path, *more):
         return ask(5050, path, desk / settings["ca_file"], user, *more)
-    wait(lambda: (root / "m1/master.log").read_text().count("the changed file is in use") >= 2, "the master has the new user and its rules")
     status, text = as_prometheus(settings["metrics_path"])
     check(status == 200 and 'muster_app_instances{app="/clock"} 1' in text, "Prometheus gets the master's metrics", status, text[:1000])
     node = json.loads(as_prometheus("/muster/nodes")[1])["nodes"][0]
     status, text = as_prometheus(settings["replacement"].replace("$1", node["hostname"]))
     check(status == 200 and "slave_tasks_running 1" in text, "Prometheus gets the metrics of an agent by its host's name", status, text[:1000])
     check(as_prometheus(settings["replacement"].replace("$1", "no-such-host"))[0] == 404, "an unknown host has no metrics")
-    for asked in (["/v2/apps", "POST", '{"id": "/x", "cmd": "true"}'], ["/weights", "PUT", '[{"role": "a", "weight": 2}]'], [f"/muster/tasks/{task}/output"],
+    for asked in (["/v2/apps", "POST", '{"id": "/x", "cmd": "true"}'], ["/weights", "PUT", '[{"role": "a", "weight": 2}]'],
                   [f"/muster/tasks/{task}/exec?arg=id"], [f"/muster/nodes/{node['hostname']}/agent/flags"], ["/muster/backup"]):
         check(as_prometheus(*asked)[0] == 403, f"Prometheus may not ask for {asked}", as_prometheus(*asked))
 
@@ -263,7 +273,8 @@ def main():
         requests_without_a_valid_password_are_refused(ca)
         task = json.loads(m1.run("task", "list", "--json"))["tasks"][0]["id"]
         agent_cannot_control_the_cluster(worker, ca, task)
-        prometheus_reads_all_metrics_as_the_manual_says(root, task)
+        prometheus_reads_all_metrics_as_the_manual_says(root, m1, task)
+        the_token_of_a_pipeline_works_as_the_manual_says(root, m1, ca)
         m1.run("app", "delete", "clock")
         wait(lambda: json.loads(m1.run("task", "list", "--json")) in ([], {"tasks": []}), "the task has ended")
     except BaseException:
