@@ -120,7 +120,7 @@ def the_token_of_a_pipeline_works_as_the_manual_says(root, m1, ca):
     """No host has Docker, so the project has no instances."""
     page, runner = Page("release-from-git.md"), root / "runner"
     runner.mkdir()
-    token = page.run("token create", "exec 2>/dev/null", **m1.env).strip()
+    token = page.run("token create", "exec 2>/dev/null", XDG_CONFIG_HOME=m1.env["XDG_CONFIG_HOME"]).strip()
     project = Page("three-hosts.md").block("x-muster").replace("build: .", "image: nginx").replace("replicas: 2", "replicas: 0")
     (runner / "compose.yaml").write_text(project)
     page.run("--name shop", cwd=runner, XDG_CONFIG_HOME=str(runner), MUSTER_TOKEN=token, MUSTER_URL="https://localhost:8080", MUSTER_CA=str(ca))
@@ -131,7 +131,7 @@ def the_token_of_a_pipeline_works_as_the_manual_says(root, m1, ca):
 def prometheus_reads_all_metrics_as_the_manual_says(root, m1, task):
     page, desk = Page("monitoring.md"), root / "desk"
     desk.mkdir()
-    page.run("token create", f'cp() {{ command cp "{m1.dir}/config${{1#/etc/muster}}" "$2"; }}', cwd=desk, **m1.env)
+    page.run("token create", f'cp() {{ command cp "{m1.dir}/config${{1#/etc/muster}}" "$2"; }}', cwd=desk, XDG_CONFIG_HOME=m1.env["XDG_CONFIG_HOME"])
     settings = dict(re.findall(r"(\w+): ([\w/$.-]+)", page.block("basic_auth")))
     check(settings["scheme"] == "https", "Prometheus uses TLS", settings)
     user = (settings["username"], (desk / settings["password_file"]).read_text().strip())
