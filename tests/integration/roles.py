@@ -100,7 +100,6 @@ def fill_cluster():
     THINGS["stranger"] = other.subscribe()["subscribed"]["framework_id"]["value"]
     other.launch(STRANGER)
     other.state(STRANGER, "TASK_RUNNING")
-    other.step_back()  # it would keep the offers
     THINGS["%"] = {"node": C.get("/muster/nodes")["nodes"][0]["id"], "framework": C.get("/v2/info")["frameworkId"], "digest": DIGEST}
 
 
@@ -291,6 +290,8 @@ def each_role_reads_its_group_and_is_refused_the_rest():
                                                               for what in ("output", f"output?framework={THINGS['stranger']}", "files", "exec?arg=id")):
         for who in TOKENS:
             try_route(wrong, who, C.api, ("GET", path), (200, 426) if who == "admin" else (403, 404))
+    # The other framework keeps the offers, and the next tests need them.
+    C.accepted("POST", "/muster/operator", {"type": "TEARDOWN", "teardown": {"framework_id": {"value": THINGS["stranger"]}}}, want=(200, 202))
     check(not wrong, "each answer is as its row says\n" + "\n".join(dict.fromkeys(wrong)))
     check(stored() == before, "nothing has changed")
     check("sesame" in expect("deployer", "GET", "/v2/apps/shop/web"), "a deployer reads variables")
