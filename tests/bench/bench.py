@@ -20,7 +20,7 @@ SECTIONS = ("journal", "log", "native", "allocator", "checks", "engine", "failov
 # These run only if they are named. "scale" includes the three behind it, and repeats rows of SECTIONS.
 LARGE = {"compose": "compose_builds", "volumes": "volume_times", "scale": "scale", "many_tasks": "scale.many_tasks", "more_agents": "scale.more_agents", "large_failover": "large_failover",
          "million_failover": "large_failover.with_a_million", "tunnel": "network.between_hosts", "watching": "watching", "https": "https",
-         "tokens": "tokens"}
+         "tokens": "tokens", "waits": "waits", "shop": "waits.shop"}
 SECOND_PARTS = {"services": ["large_table"], "network": ["network.between_hosts", "network.one_change"]}  # they need another wrapper
 WRAPPERS = {  # sections that need a server: the wrapper that starts the server, and the message to print if the wrapper fails
     "engine": (["with-dockerd"], "no Docker engine can be started here (needs root and docker.io)"),
@@ -30,8 +30,8 @@ WRAPPERS = {  # sections that need a server: the wrapper that starts the server,
     "large_table": (["with-own-network"], "no network can be made here (needs root)"),  # a part of "services"
 }
 WRAPPERS["network"] = (["with-dockerd", INTEGRATION / "with-zookeeper", "1"], "no hosts can be made here (needs root, docker.io and zookeeper)")
-WRAPPERS["https"] = WRAPPERS["network.between_hosts"] = WRAPPERS["services"]
-WRAPPERS["compose_builds"] = WRAPPERS["engine"]
+WRAPPERS["https"] = WRAPPERS["waits.shop"] = WRAPPERS["network.between_hosts"] = WRAPPERS["services"]
+WRAPPERS["compose_builds"] = WRAPPERS["waits"] = WRAPPERS["engine"]
 WRAPPERS["large_failover"] = WRAPPERS["failover"]
 WRAPPERS["tokens"] = WRAPPERS["jobs"]
 WRAPPERS["nomad"] = WRAPPERS["watching"] = WRAPPERS["volume_times"] = WRAPPERS["network.one_change"] = WRAPPERS["scale.many_tasks"] = WRAPPERS["large_table"]

@@ -214,7 +214,7 @@ def the_story(reader):
     print(f"     {len(saved)} orders")
 
 
-def the_shop_stays_open():
+def the_shop_stays_open(story=the_story):
     with tempfile.TemporaryDirectory(prefix="muster-shop-", ignore_cleanup_errors=True) as root, contextlib.ExitStack() as undo:
         networks = hosts.make(3)
         ca = undo.enter_context(Authority(address=hosts.BASE))
@@ -226,7 +226,7 @@ def the_shop_stays_open():
         hosts.run("mount", "-t", "tmpfs", "none", "/srv")
         undo.callback(tear_down, root, three)
         try:
-            the_story(Reader(three))
+            story(Reader(three))
         except BaseException:
             secure.print_logs(pathlib.Path(root))
             raise
