@@ -59,7 +59,7 @@ def receivers_hear_of_problems_and_of_their_ends():
         says(c, "alert mute blog --for=2h", "muted until")
         says(c, "alert mute no/such", "no app or pod '/no/such'", fails=True)
         c.accepted("PUT", "/v2/apps/blog", {"instances": 1})
-        c.accepted("POST", "/v2/apps", {"id": "/shop/web", "cmd": "echo PRIVATE; exit 3", "cpus": 0.1, "release": {"watchSeconds": 600}})
+        c.accepted("POST", "/v2/apps", {"id": "/shop/web", "cmd": "echo PRIVATE; exit 3", "cpus": 0.1, "release": {}, "healthChecks": [{"command": {"value": "false"}}]})
         wait(lambda: states("release/shop/web") and "release 1 of /shop/web has failed" in str(mail.texts()), "the failed release is sent")
         check(mail.recipients == {"ops@example.com", "dev@example.com"} and mail.mails[0]["Subject"].startswith("[prod] Problem: "), "the mail's head", mail.mails[0].items())
         wait(lambda: "'shop' gets no alerts" in str(c.get("/muster/status")["problems"]), "a failing receiver is a problem")

@@ -101,9 +101,9 @@ static void only_its_own_faults_fail_a_release(void **state)
         struct world w;
         open_with_old(&w);
         deploy(&w, version("/a", "new", i % 2));
-        world_advance(&w, WATCH_MS);
+        world_advance(&w, WATCH_MS - 1);
         end_one(&w, "new", cases[i / 2].state);
-        world_advance(&w, WATCH_MS);
+        world_advance(&w, WATCH_MS - 1);
         assert_story(&w, "/a",
                      cases[i / 2].fails ? "old succeeded, new failed, old succeeded"
                                         : "new running, old succeeded");
@@ -457,7 +457,7 @@ static void a_cancelled_release_goes_back_without_another_release(void **state)
     open_with_old(&w);
     deploy(&w, by_hand(version("/a", "old", 1)));
     put_both(&w, version("/a", "new", 0), dependent("b-new", 1), NULL);
-    world_advance(&w, WATCH_MS + 3000);
+    world_advance(&w, WATCH_MS + 500);
     assert_non_null(task_with(&w, "b-new"));
     cancel(&w);
     world_advance(&w, 3000);
@@ -465,13 +465,60 @@ static void a_cancelled_release_goes_back_without_another_release(void **state)
     world_close(&w);
 }
 
-static void a_new_leader_does_not_watch_finished_steps_again(void **state)
+static void first_versions_are_not_watched(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    put_both(&w, version("/a", "new", 1), dependent("b-new", 1), NULL);
+    world_advance(&w, 3000);
+    assert_story(&w, "/b", "b-new succeeded");
+    world_close(&w);
+}
+
+static void the_watches_of_all_steps_overlap(void **state)
 {
     (void)state;
     struct world w;
     open_with_both(&w);
     put_both(&w, version("/a", "new", 0), dependent("b-new", 1), NULL);
-    world_advance(&w, WATCH_MS + 3000);
+    world_advance(&w, WATCH_MS + 1500);
+    assert_false(view_deployment(&w).found);
+    assert_story(&w, "/b", "b-new succeeded, b-old succeeded");
+    world_close(&w);
+}
+
+static void a_watch_that_outlasts_the_last_step_can_roll_all_back(void **state)
+{
+    (void)state;
+    for (int crashes = 0; crashes < 2; crashes++) {
+        struct world w;
+        open_with_both(&w);
+        struct mu_app *b = dependent("b-new", 1);
+        b->release.watch_ms = 0;
+        put_both(&w, version("/a", "new", 0), b, NULL);
+        world_advance(&w, 4000);
+        if (crashes) {
+            world_crash(&w);
+        }
+        world_advance(&w, 4000);
+        assert_null(task_with(&w, "b-old"));
+        assert_has(view_deployment(&w).waiting_for, "/a: 3 of 3 running, watched for");
+        end_one(&w, "new", MU_TASK_FAILED);
+        world_advance(&w, 5000);
+        assert_story(&w, "/a", "old succeeded, new failed, old succeeded");
+        assert_true(task_with(&w, "b-old") != NULL && task_with(&w, "b-new") == NULL);
+        world_close(&w);
+    }
+}
+
+static void a_new_leader_needs_one_watch_for_all_steps(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_both(&w);
+    put_both(&w, version("/a", "new", 0), dependent("b-new", 1), NULL);
+    world_advance(&w, 3000);
     world_crash(&w);
     world_advance(&w, WATCH_MS + 3000);
     assert_story(&w, "/b", "b-new succeeded, b-old succeeded");
@@ -484,7 +531,7 @@ static void a_fix_of_a_dependency_is_not_failed_by_what_it_mends(void **state)
     struct world w;
     open_with_both(&w);
     put_both(&w, version("/a", "new", 0), pausing(dependent("b-new", 2)), NULL);
-    world_advance(&w, WATCH_MS + 3000);
+    world_advance(&w, WATCH_MS + 500);
     end_one(&w, "b-new", MU_TASK_FAILED);
     put_both(&w, version("/a", "fix", 0), pausing(dependent("b-new", 2)), NULL);
     end_one(&w, "b-new", MU_TASK_FAILED);
@@ -1040,7 +1087,10 @@ int main(void)
         cmocka_unit_test(a_fix_replaces_a_waiting_release_and_inherits_its_way_back),
         cmocka_unit_test(a_rollback_launches_nothing_of_the_version_that_it_leaves),
         cmocka_unit_test(a_cancelled_release_goes_back_without_another_release),
-        cmocka_unit_test(a_new_leader_does_not_watch_finished_steps_again),
+        cmocka_unit_test(first_versions_are_not_watched),
+        cmocka_unit_test(the_watches_of_all_steps_overlap),
+        cmocka_unit_test(a_watch_that_outlasts_the_last_step_can_roll_all_back),
+        cmocka_unit_test(a_new_leader_needs_one_watch_for_all_steps),
         cmocka_unit_test(a_fix_of_a_dependency_is_not_failed_by_what_it_mends),
         cmocka_unit_test(only_force_ends_a_failed_deployment_that_deletes_volumes),
         cmocka_unit_test(a_version_that_serves_is_the_way_back_although_it_was_stopped),

@@ -115,11 +115,11 @@ static bool waits(const struct scheduler *s, const struct deployment *d)
     const struct mu_deployment_step *step = &d->plan.steps[d->current - 1];
     for (size_t i = 0; i < step->count; i++) {
         const struct sched_app *a = app_get(s, step->actions[i].app_id);
-        if (a != NULL && !goal_is_reached(a)) {
+        if (a != NULL && a->deployment == d && !goal_ends_step(a)) {
             return true;
         }
     }
-    return false;
+    return release_find_watched(d) != NULL;
 }
 
 static int check_deployments(const struct scheduler *s, struct mu_error *err)

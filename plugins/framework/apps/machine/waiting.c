@@ -503,6 +503,20 @@ void waiting_put_app(const struct scheduler *s,
     }
 }
 
+static const struct sched_app *first_awaited_app(const struct scheduler *s,
+                                                 const struct deployment *d)
+{
+    const struct mu_deployment_step *step = &d->plan.steps[d->current - 1];
+    for (size_t i = 0; i < step->count; i++) {
+        const struct sched_app *a = app_get(s, step->actions[i].app_id);
+        if (a != NULL && a->deployment == d && !goal_ends_step(a)) {
+            return a;
+        }
+    }
+    const char *id = release_find_watched(d);
+    return id != NULL ? app_get(s, id) : NULL;
+}
+
 void waiting_put_deployment(const struct scheduler *s,
                             const struct deployment *d,
                             uint64_t now_ms,
@@ -527,21 +541,16 @@ void waiting_put_deployment(const struct scheduler *s,
             id, id + 1, id + 1);
         return;
     }
-    const struct mu_deployment_step *step = &d->plan.steps[d->current - 1];
-    for (size_t i = 0; i < step->count; i++) {
-        const struct sched_app *a = app_get(s, step->actions[i].app_id);
-        if (a != NULL && a->deployment == d && !goal_is_reached(a)) {
-            /* Describe only the first app that waits, because a step may have thousands
-             * of apps. */
-            waiting_put_app(s, a, now_ms, out);
-            struct goal g;
-            goal_of(a, &g);
-            row->awaited_app = a->id;
-            row->has_canaries = g.canaries > 0;
-            row->wait = release_awaited_job(a) != NULL ? MU_WAIT_JOB
-                        : a->launch.want > 0           ? MU_WAIT_LAUNCH
-                                                       : MU_WAIT_INSTANCES;
-            return;
-        }
+    /* Describe only one app, because a step may have thousands of apps. */
+    const struct sched_app *a = first_awaited_app(s, d);
+    if (a != NULL) {
+        waiting_put_app(s, a, now_ms, out);
+        struct goal g;
+        goal_of(a, &g);
+        row->awaited_app = a->id;
+        row->has_canaries = g.canaries > 0;
+        row->wait = release_awaited_job(a) != NULL ? MU_WAIT_JOB
+                    : a->launch.want > 0           ? MU_WAIT_LAUNCH
+                                                   : MU_WAIT_INSTANCES;
     }
 }

@@ -41,6 +41,7 @@ struct deployment {
     /* A kill left fewer healthy instances than the app demands. This must never happen,
      * so scheduler_check() fails if the flag is set. */
     bool broke_min_health;
+    bool only_creates; /* all its apps are new */
     struct release_state release;
     struct mu_list link;  /* in scheduler.deployments */
     struct mu_list dirty; /* in scheduler.dirty_deployments */

@@ -170,6 +170,12 @@ bool goal_is_reached(const struct sched_app *a)
     return (a->deployment == NULL || release_has_passed(a)) && goal_has_its_instances(a);
 }
 
+bool goal_ends_step(const struct sched_app *a)
+{
+    return (release_has_passed(a) || release_watch_may_overlap(a)) &&
+           goal_has_its_instances(a);
+}
+
 bool goal_has_its_instances(const struct sched_app *a)
 {
     struct goal g;

@@ -37,5 +37,7 @@ void goal_of(const struct sched_app *a, struct goal *out);
 bool goal_is_reached(const struct sched_app *a);
 /* The same, but a release may still be watching the instances. */
 bool goal_has_its_instances(const struct sched_app *a);
+/* May the app's deployment leave the current step, as far as this app is concerned? */
+bool goal_ends_step(const struct sched_app *a);
 
 #endif

@@ -82,6 +82,10 @@ void deployment_plan(struct scheduler *s, struct deployment *d)
     free(has_old);
     d->states = mu_xcalloc(d->change_count, sizeof(*d->states));
     index_steps(d);
+    d->only_creates = true;
+    for (size_t i = 0; i < d->change_count; i++) {
+        d->only_creates = d->only_creates && d->changes[i].from == NULL;
+    }
 }
 
 static void set_restart(struct scheduler *s, struct sched_app *a, int64_t restart_ms)
@@ -172,12 +176,12 @@ static bool step_is_done(const struct scheduler *s, struct deployment *d)
     for (size_t n = 0; n < step->count; n++) {
         size_t i = (d->awaited + n) % step->count;
         const struct sched_app *a = app_get(s, step->actions[i].app_id);
-        if (a != NULL && a->deployment == d && !goal_is_reached(a)) {
+        if (a != NULL && a->deployment == d && !goal_ends_step(a)) {
             d->awaited = i;
             return false;
         }
     }
-    return true;
+    return release_find_watched(d) == NULL;
 }
 
 static void enter_step(struct scheduler *s, struct deployment *d)

@@ -103,6 +103,7 @@ static uint64_t ask_registry(struct scheduler *s)
 
 /* All instances that the watch is about are up. Returns when to look again. */
 static uint64_t watch_instances(struct scheduler *s,
+                                const struct deployment *d,
                                 const struct scheduler_change *c,
                                 struct release_watch *w)
 {
@@ -111,7 +112,9 @@ static uint64_t watch_instances(struct scheduler *s,
         w->up_ms = s->now.mono_ms;
     }
     uint64_t end_ms = release_watch_end_ms(c->to, w);
-    if (s->now.mono_ms < end_ms) {
+    /* First versions are not watched, because there is nothing to go back to. But beside
+     * other changes, a new app may be an old one with another name. */
+    if (!d->only_creates && s->now.mono_ms < end_ms) {
         return end_ms;
     }
     if (release_canaries(c) == 0) {
@@ -150,6 +153,27 @@ static uint64_t keep_deadline(struct scheduler *s,
     return MU_NEVER_MS;
 }
 
+/* Are all instances there that the watch is about? */
+static bool can_be_watched(const struct sched_app *a, const struct scheduler_change *c)
+{
+    const uint32_t *n = a->tally.n[0];
+    struct goal g;
+    goal_of(a, &g);
+    if (release_canaries(c) > 0) {
+        return n[CLASS_UP] >= release_canaries(c);
+    }
+    /* The count of an app with `everyHost` includes hosts that are updated later. */
+    if (slots_are_wanted(g.def)) {
+        return g.mode == GOAL_KEEP ? n[CLASS_SICK] == 0 : goal_has_its_instances(a);
+    }
+    /* The watch begins when all new instances get traffic. The restart itself waits until
+     * they have settled, and until the old ones have ended. */
+    if (g.mode == GOAL_RESTART) {
+        return n[CLASS_UP] + n[CLASS_FRESH] >= g.count;
+    }
+    return n[CLASS_UP] >= g.count && goal_has_its_instances(a);
+}
+
 static uint64_t judge_app(struct scheduler *s, struct sched_app *a)
 {
     const struct scheduler_change *c = release_of(a);
@@ -158,7 +182,7 @@ static uint64_t judge_app(struct scheduler *s, struct sched_app *a)
         return MU_NEVER_MS;
     }
     struct release_watch *w = &d->states[a->change].watch;
-    if (d->release.halt != HALT_NONE || d->states[a->change].step != d->current ||
+    if (d->release.halt != HALT_NONE || d->states[a->change].step > d->current ||
         goal_is_reached(a)) {
         *w = (struct release_watch){.has_passed = w->has_passed};
         return d->release.halt == HALT_FAILING && release_is_culprit(a) ? ask_registry(s)
@@ -168,15 +192,17 @@ static uint64_t judge_app(struct scheduler *s, struct sched_app *a)
     if (release_next_job(c) != NULL) {
         return keep_deadline(s, a, c, w);
     }
-    struct goal g;
-    goal_of(a, &g);
-    uint32_t up = a->tally.n[0][CLASS_UP], canaries = release_canaries(c);
-    /* The count of an app with `everyHost` includes hosts that are updated later. */
-    bool has_all = up >= g.count || slots_are_wanted(g.def);
-    bool is_up = canaries > 0 ? up >= canaries : has_all && goal_has_its_instances(a);
     /* Without a master, the scheduler would not hear of a failure. */
-    return is_up && s->link == LINK_SUBSCRIBED ? watch_instances(s, c, w)
-                                               : keep_deadline(s, a, c, w);
+    if (release_has_passed(a) || !can_be_watched(a, c) || s->link != LINK_SUBSCRIBED) {
+        return keep_deadline(s, a, c, w);
+    }
+    uint64_t again_ms = watch_instances(s, d, c, w);
+    /* Old instances may outlast the watch, and then the deadline applies again. */
+    if (w->has_passed && !goal_is_reached(a)) {
+        note_progress(s, a, w);
+        return keep_deadline(s, a, c, w);
+    }
+    return again_ms;
 }
 
 void release_judge(struct scheduler *s, struct sched_app *a)

@@ -87,27 +87,54 @@ bool release_holds(const struct sched_app *a)
     return st->step == d->current && (is_halted || release_canaries(c) > 0);
 }
 
+static bool owes_watch(const struct deployment *d, size_t change)
+{
+    const struct scheduler_change *c = &d->changes[change];
+    const struct change_state *st = &d->states[change];
+    /* Canaries were watched before their promotion, so no second watch follows. */
+    return c->is_release && st->step > 0 && st->step <= d->current && !c->is_promoted &&
+           !st->watch.has_passed;
+}
+
 bool release_has_passed(const struct sched_app *a)
 {
+    return !release_is_culprit(a) && !release_holds(a) &&
+           !owes_watch(a->deployment, a->change);
+}
+
+bool release_watch_may_overlap(const struct sched_app *a)
+{
     const struct deployment *d = a->deployment;
-    const struct scheduler_change *c = &d->changes[a->change];
-    const struct change_state *st = &d->states[a->change];
-    if (release_is_culprit(a) || release_holds(a)) {
-        return false;
+    return d->current < d->plan.step_count &&
+           d->states[a->change].watch.phase == MU_PHASE_WATCHING && !release_holds(a);
+}
+
+const char *release_find_watched(const struct deployment *d)
+{
+    for (size_t i = 0; d->current == d->plan.step_count && i < d->change_count; i++) {
+        if (d->states[i].step < d->current && owes_watch(d, i)) {
+            return d->changes[i].app_id;
+        }
     }
-    /* Canaries were watched before their promotion, so no second watch follows. */
-    return !c->is_release || st->step != d->current || c->is_promoted ||
-           st->watch.has_passed;
+    return NULL;
 }
 
 enum mu_release_phase release_phase(const struct deployment *d)
 {
     uint32_t phase = d->release.halt == HALT_PAUSED ? MU_PHASE_PAUSED : MU_PHASE_ROLLING;
+    uint32_t of_step = phase;
+    bool is_step_judged = false;
     /* A deployment without steps has no states. */
     for (size_t i = 0; d->states != NULL && i < d->change_count; i++) {
-        phase = d->states[i].watch.phase > phase ? d->states[i].watch.phase : phase;
+        const struct release_watch *w = &d->states[i].watch;
+        phase = w->phase > phase ? w->phase : phase;
+        if (d->states[i].step == d->current && w->has_begun) {
+            of_step = w->phase > of_step ? w->phase : of_step;
+            is_step_judged = true;
+        }
     }
-    return (enum mu_release_phase)phase;
+    /* The watch of an earlier step must not hide that canaries are starting. */
+    return (enum mu_release_phase)(is_step_judged ? of_step : phase);
 }
 
 uint64_t release_watch_end_ms(const struct mu_app *def, const struct release_watch *w)

@@ -68,8 +68,12 @@ const char *release_awaited_job(const struct sched_app *a);
 bool release_is_culprit(const struct sched_app *a);
 /* Must the old version keep its capacity, although the app's step has begun? */
 bool release_holds(const struct sched_app *a);
-/* May the deployment leave the app's step, as far as the release is concerned? */
+/* Has the release nothing to wait for at present? Its watch can outlast its step. */
 bool release_has_passed(const struct sched_app *a);
+/* May the deployment go on to its next step while the app is watched? */
+bool release_watch_may_overlap(const struct sched_app *a);
+/* In the last step: the id of an app of an earlier step that has not passed, or NULL. */
+const char *release_find_watched(const struct deployment *d);
 enum mu_release_phase release_phase(const struct deployment *d);
 /* When the watch that has begun at w->up_ms ends. */
 uint64_t release_watch_end_ms(const struct mu_app *def, const struct release_watch *w);

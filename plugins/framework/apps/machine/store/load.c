@@ -360,8 +360,9 @@ static bool has_task_of(const struct sched_app *a, int64_t version_ms)
     return false;
 }
 
-/* A task with the deployment's version proves that its step has begun. So the releases of
- * the earlier steps have passed their watches. */
+/* A task with the deployment's version proves that its step has begun. So the first
+ * versions of the earlier steps have passed. Other watches may have outlasted their
+ * steps, and begin again, unless the deployment is paused and a person decides. */
 static void skip_passed_watches(const struct scheduler *s, struct deployment *d)
 {
     size_t begun = 0;
@@ -372,7 +373,9 @@ static void skip_passed_watches(const struct scheduler *s, struct deployment *d)
         }
     }
     for (size_t i = 0; i < d->change_count; i++) {
-        d->states[i].watch.has_passed = d->states[i].step < begun;
+        d->states[i].watch.has_passed =
+            d->states[i].step < begun &&
+            (d->only_creates || d->release.halt == HALT_PAUSED);
     }
 }
 
