@@ -562,9 +562,9 @@ json_t *cli_find_deployment(const json_t *all, const char *app)
 /* ---- waiting ---- */
 
 enum {
-    /* The pause between two polls doubles from the first value to the second. A native
-     * task starts in milliseconds, so the first pause is short. A long change needs few
-     * polls. */
+    /* The pause between two polls is a share of the time so far, within two limits. So
+     * the polling adds little to a short change, and a long change needs few polls. */
+    PAUSE_SHARE = 50,
     FIRST_PAUSE_MS = 30,
     LONGEST_PAUSE_MS = 500,
     /* A failover takes seconds at most. After this time without an answer, give up. */
@@ -586,8 +586,8 @@ int cli_wait(struct cli_status_line *line, int (*look)(void *arg), void *arg)
 {
     uint64_t timeout_ms = timeout_of(line->s);
     uint64_t answered_ms = line->began_ms;
-    uint64_t pause_ms = FIRST_PAUSE_MS;
     for (;;) {
+        uint64_t asked_ms = rt_clock_now_ms();
         int result = look(arg);
         uint64_t now_ms = rt_clock_now_ms();
         if (result >= 0) {
@@ -605,10 +605,13 @@ int cli_wait(struct cli_status_line *line, int (*look)(void *arg), void *arg)
             return CLI_TIMED_OUT;
         }
         uint64_t rest_ms = timeout_ms - spent_ms;
+        /* A master that answers slowly, or not at all, is asked less often. */
+        uint64_t pause_ms = FIRST_PAUSE_MS + spent_ms / PAUSE_SHARE +
+                            2 * (now_ms - asked_ms) + (now_ms - answered_ms);
+        pause_ms = pause_ms < LONGEST_PAUSE_MS ? pause_ms : LONGEST_PAUSE_MS;
         if (cli_interrupt_wait(&line->s->interrupt,
                                rest_ms < pause_ms ? rest_ms : pause_ms)) {
             return CLI_INTERRUPTED;
         }
-        pause_ms = pause_ms * 2 < LONGEST_PAUSE_MS ? pause_ms * 2 : LONGEST_PAUSE_MS;
     }
 }
