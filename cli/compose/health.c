@@ -4,9 +4,11 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/alloc.h"
 #include "cli/compose/ports.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
+#include "common/early_commands.h"
 
 /* The image's HEALTHCHECK, or NULL. The bridge form ignores it, also for built images. */
 static const json_t *image_check(const struct cmp_apps *all, const struct cmp_app *a)
@@ -64,6 +66,42 @@ command_check(const struct cmp_node *check, const json_t *image, const json_t *t
                      interval < 5 ? interval : 5);
 }
 
+/* This may miss a change, but it must not see one that leaves the tasks running. */
+static bool gets_new_program(const struct cmp_app *a, const json_t *stored)
+{
+    const json_t *docker =
+        json_object_get(json_object_get(stored, "container"), "docker");
+    const json_t *args = json_object_get(a->json, "args");
+    const char *name;
+    json_t *value;
+    bool has_new_value = false;
+    json_object_foreach (json_object_get(a->json, "env"), name, value) {
+        const json_t *old = json_object_get(json_object_get(stored, "env"), name);
+        has_new_value = has_new_value || (old != NULL && !json_equal(old, value));
+    }
+    /* `x-muster` is merged later, and may replace each of these members. */
+    const struct cmp_node *own = cmp_get(a->service, "x-muster");
+    return (has_new_value && cmp_member(own, "env") == NULL) ||
+           (json_array_size(args) > 0 && cmp_member(own, "args") == NULL &&
+            !json_equal(args, json_object_get(stored, "args"))) ||
+           (cmp_member(own, "container") == NULL &&
+            !cli_is(docker, "image", cli_text(a->docker, "image")));
+}
+
+/* Without a delay, the agent probes a starting instance early and often. Another delay is
+ * another task, so a service keeps its stored one until it gets a new program. */
+static void drop_delay(const struct cmp_apps *all, const struct cmp_app *a, json_t *check)
+{
+    const json_t *app = cli_find(json_object_get(all->stored, "apps"), "id", a->id);
+    const json_t *old = json_array_get(json_object_get(app, "healthChecks"), 0);
+    mu_auto_free char *command = json_dumps(json_object_get(check, "command"), 0);
+    if (command != NULL && plug_command_may_run_early(command) &&
+        (cli_integer(old, "delaySeconds") != cli_integer(check, "delaySeconds") ||
+         gets_new_program(a, app))) {
+        cmp_json_set(check, "delaySeconds", json_integer(0));
+    }
+}
+
 /* While nobody can describe the image, the service keeps the command that it has. */
 static bool keep_stored_check(const struct cmp_apps *all, struct cmp_app *a)
 {
@@ -94,7 +132,9 @@ void cmp_health_write(struct cmp_apps *all, struct cmp_app *a)
         (cmp_first(own) != NULL && strcmp(own->first->text, "NONE") == 0)) {
         cmp_app_parameter(a, "no-healthcheck", "true");
     } else if (runs_command(test)) {
-        cmp_json_add(a->json, "healthChecks", command_check(check, image, test));
+        json_t *made = command_check(check, image, test);
+        drop_delay(all, a, made);
+        cmp_json_add(a->json, "healthChecks", made);
     } else if (keep_stored_check(all, a)) {
         return;
     } else if (check != NULL) {

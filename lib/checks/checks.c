@@ -15,6 +15,20 @@
  * offset in the interval is later. */
 #define SOON_MS 5000u
 
+enum {
+    /* The pause before an extra run grows with the task's age, in three stages. */
+    EXTRA_FIRST_PAUSE_MS = 20,
+    EXTRA_PAUSE_MS = 200,
+    EXTRA_LATE_MS = 60 * 1000,
+    EXTRA_LATE_PAUSE_MS = 2000,
+    EXTRA_END_MS = 300 * 1000,
+    /* Each extra run takes some time from a budget, which may be overdrawn by the burst.
+     */
+    EXTRA_CONNECTION_MS = 5,
+    EXTRA_COMMAND_MS = 100,
+    EXTRA_BURST_MS = 1000
+};
+
 void checks_plan_init(struct check_plan *p, uint64_t seed)
 {
     *p = (struct check_plan){0};
@@ -120,6 +134,45 @@ static bool is_over(const struct task_checks *c, size_t i)
     return c->list.v[i].purpose == MU_CHECK_READINESS && c->results.v[i].is_good;
 }
 
+static uint64_t clamp_ms(uint64_t ms, uint64_t least, uint64_t most)
+{
+    return ms < least ? least : ms > most ? most : ms;
+}
+
+/* Plan the regular run at x->slot_ms, or an extra run before it. took_ms is the time of
+ * the run that has just ended: a slow check gets longer pauses, and costs more. */
+static void plan_run(struct check *x, uint64_t now_ms, uint64_t took_ms)
+{
+    const struct task_checks *c = x->of;
+    const struct mu_check *m = &c->list.v[checks_index(x)];
+    bool is_command = m->protocol == MU_CHECK_COMMAND;
+    uint64_t *spent_ms =
+        is_command ? &c->plan->commands_spent_ms : &c->plan->connections_spent_ms;
+    uint64_t age_ms = c->age_ms + (now_ms - c->started_ms);
+    uint64_t pause_ms = age_ms < EXTRA_LATE_MS
+                            ? clamp_ms(age_ms / 4, EXTRA_FIRST_PAUSE_MS, EXTRA_PAUSE_MS)
+                            : EXTRA_LATE_PAUSE_MS;
+    uint64_t at_ms = now_ms + (pause_ms > took_ms ? pause_ms : took_ms);
+    if (*spent_ms > at_ms + EXTRA_BURST_MS) {
+        at_ms = *spent_ms - EXTRA_BURST_MS;
+    }
+    x->is_extra = c->wants_extra_runs && m->delay_ms == 0 &&
+                  m->purpose != MU_CHECK_GENERAL && age_ms < EXTRA_END_MS &&
+                  c->results.v[checks_index(x)].first_success_ms == 0 &&
+                  at_ms < x->slot_ms;
+    if (x->is_extra) {
+        /* Connections that hang must not fill the places of the regular runs. */
+        uint64_t cost_ms =
+            is_command ? clamp_ms(took_ms, EXTRA_COMMAND_MS, EXTRA_BURST_MS)
+                       : clamp_ms(took_ms / 32, EXTRA_CONNECTION_MS, EXTRA_BURST_MS);
+        *spent_ms = (*spent_ms > now_ms ? *spent_ms : now_ms) + cost_ms;
+    }
+    mu_heap_push(&c->plan->due, &x->due,
+                 x->is_extra           ? at_ms
+                 : x->slot_ms > now_ms ? x->slot_ms
+                                       : now_ms);
+}
+
 void checks_start(struct task_checks *c,
                   struct check_plan *p,
                   uint64_t now_ms,
@@ -131,7 +184,8 @@ void checks_start(struct task_checks *c,
     c->age_ms = age_ms;
     for (size_t i = 0; i < c->list.count; i++) {
         if (!is_over(c, i)) {
-            mu_heap_push(&p->due, &c->v[i].due, now_ms + first_wait(c, &c->v[i]));
+            c->v[i].slot_ms = now_ms + first_wait(c, &c->v[i]);
+            plan_run(&c->v[i], now_ms, 0);
         }
     }
 }
@@ -160,12 +214,11 @@ struct check *checks_take_due(struct check_plan *p, uint64_t now_ms)
         return NULL;
     }
     struct check *x = mu_container_of(mu_heap_pop(&p->due), struct check, due);
-    x->slot_ms = x->due.key;
     x->token = ++p->last_token;
     return x;
 }
 
-static void plan_next(struct check *x, uint64_t now_ms)
+static void advance_slot(struct check *x, uint64_t now_ms)
 {
     uint64_t interval = interval_of(&x->of->list.v[checks_index(x)]);
     uint64_t at = x->slot_ms + (x->early_ms != 0 ? x->early_ms : interval);
@@ -173,7 +226,7 @@ static void plan_next(struct check *x, uint64_t now_ms)
     if (at <= now_ms) { /* skip the missed runs, but keep the offset in the interval */
         at += ((now_ms - at) / interval + 1) * interval;
     }
-    mu_heap_push(&x->of->plan->due, &x->due, at);
+    x->slot_ms = at;
 }
 
 /* ---- outcomes ---- */
@@ -304,9 +357,11 @@ enum check_news checks_probed(struct task_checks *c,
     const struct mu_check *m = &c->list.v[i];
     enum check_news news = CHECK_NOTHING_NEW;
     bool is_ignored = !is_good(m, o) && is_in_grace(c, i, now.mono_ms);
-    if (!says_nothing(m, o) && is_ignored) {
+    struct check *x = &c->v[i];
+    bool counts = x->is_extra ? is_good(m, o) : !says_nothing(m, o);
+    if (counts && is_ignored) {
         news = note_ignored(&c->results.v[i], cause_of(m, probe, o));
-    } else if (!says_nothing(m, o)) {
+    } else if (counts) {
         struct check_health before = checks_health(c);
         struct mu_check_result old = c->results.v[i]; /* its strings may be freed below */
         write_result(&c->results.v[i], m, probe, o, now.wall_ms);
@@ -314,9 +369,12 @@ enum check_news checks_probed(struct task_checks *c,
                    ? CHECK_HEALTH
                    : news_of(m, &old, &c->results.v[i]);
     }
-    c->v[i].token = 0;
+    x->token = 0;
+    if (!x->is_extra) {
+        advance_slot(x, now.mono_ms);
+    }
     if (!is_over(c, i)) {
-        plan_next(&c->v[i], now.mono_ms);
+        plan_run(x, now.mono_ms, now.mono_ms - x->due.key);
     }
     return news;
 }

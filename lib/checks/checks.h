@@ -7,7 +7,10 @@
  *
  * A check runs once in each interval. Its offset within the interval is random, which
  * spreads out the checks of tasks that have started together. Two runs of one check never
- * overlap. If a run takes longer than the interval, the missed runs are skipped. */
+ * overlap. If a run takes longer than the interval, the missed runs are skipped.
+ *
+ * A health or readiness check without a delay can get extra runs until its first success.
+ * Only their successes count, and they do not move the regular runs. */
 #ifndef MU_CHECKS_CHECKS_H
 #define MU_CHECKS_CHECKS_H
 
@@ -20,17 +23,20 @@ struct check_plan {
     struct mu_heap due; /* struct check, sorted by the time of the next run */
     struct mu_prng prng;
     uint64_t last_token;
+    /* Until when the extra runs have used up their budget. */
+    uint64_t commands_spent_ms, connections_spent_ms;
 };
 
 /* The schedule of one check. */
 struct check {
     struct mu_heap_node due; /* in the plan, except while the check runs */
     struct task_checks *of;
-    uint64_t slot_ms; /* when the newest run was due */
+    uint64_t slot_ms; /* when the current or next regular run is due */
     uint64_t token;   /* of the current run; 0: the check does not run */
     /* The first run can be earlier than the check's regular offset in the interval.
      * early_ms is the difference, or 0 if the run is at the regular offset. */
     uint64_t early_ms;
+    bool is_extra; /* the current or next run */
 };
 
 struct task_checks {
@@ -41,6 +47,7 @@ struct task_checks {
     struct check *v;                 /* one schedule for each check, in the same order */
     /* When the checks were started, and how long the task had run by then. */
     uint64_t started_ms, age_ms;
+    bool wants_extra_runs; /* the caller sets it before checks_start() */
 };
 
 /* The result of all health checks of a task together. */

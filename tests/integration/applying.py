@@ -264,7 +264,7 @@ def the_how_to_works(c):
 
     r.write("deploy/shop.yaml", page.block("id: /shop").replace("exec python3", "exit 3; python3"))
     r.run("apply -f deploy", 1, "status 3")
-    r.write("new.yaml", f"{{id: /broken, cmd: exit 3, {SMALL}, release: {{}}}}")
+    r.write("new.yaml", f"{{id: /broken, cmd: exit 3, {SMALL}, release: {{}}, healthChecks: [{{command: {{value: exit 1}}}}]}}")
     r.run("apply -f new.yaml", 1)
     r.run("apply -f new.yaml", 1)
     r.write("idle.yaml", "{id: /idle, cmd: x, instances: 0}")
@@ -394,6 +394,38 @@ def a_job_is_pruned_after_its_app_has_changed(c):
         c.accepted("PUT", "/v2/apps/outside?force=true", {"release": None})
 
 
+def checks_lose_a_delay_that_nobody_has_written(c):
+    r = Repository(c, "delays")
+
+    def delays(app):
+        return [one["delaySeconds"] for one in c.app(app)["healthChecks"]]
+
+    def apply(definition):
+        r.write("d.json", json.dumps(definition))
+        r.run("apply -f d.json", 0)
+        r.run("diff -f d.json", 0)
+
+    usual = {"command": {"value": "true"}}
+    app = {"id": "/delays", "cmd": "a", "instances": 0, "healthChecks": [usual, {**usual, "delaySeconds": 15}, {**usual, "gracePeriodSeconds": 5}, {"command": {"value": "pg_isready"}}]}
+    c.accepted("POST", "/v2/apps", app)
+    wait(lambda: not c.app("delays")["deployments"], "the app is made")
+    apply({**app, "backoffSeconds": 7})
+    check(delays("delays") == [15] * 4, "an app keeps Marathon's delay while its tasks stay", delays("delays"))
+    apply({**app, "cmd": "b"})
+    check(delays("delays") == [0, 15, 15, 15], "a new program loses it, unless it is written or needed", delays("delays"))
+    apply({"id": "/delays-pod", "scaling": {"kind": "fixed", "instances": 0}, "containers": [
+        {"name": "c", "resources": {"cpus": 0.1, "mem": 32}, "exec": {"command": {"shell": "a"}}, "healthCheck": {"exec": {"command": {"shell": "true"}}}}]})
+    check(c.get("/v2/pods/delays-pod")["containers"][0]["healthCheck"]["delaySeconds"] == 0, "a new pod has no delay")
+
+    web = {"image": "a", "scale": 0, "command": "a b", "environment": {"A": "b"}, "healthcheck": {"test": "true"}}
+    apply({"name": "early", "services": {"web": web}})
+    c.accepted("PUT", "/v2/apps/early/web", {"healthChecks": [{**c.app("early/web")["healthChecks"][0], "delaySeconds": 5}]})  # as version 0.2.0 has it
+    wait(lambda: not c.app("early/web")["deployments"], "the service is changed")
+    r.run("diff -f d.json", 0)
+    apply({"name": "early", "services": {"web": {**web, "image": "b"}}})
+    check(delays("early/web") == [0], "a service loses its delay with its next image", delays("early/web"))
+
+
 def files_are_applied():
     with tempfile.NamedTemporaryFile("w") as key, Cluster([f"--secrets_key={key.name}"], docker="") as c:
         print("ab" * 32, file=key, flush=True)
@@ -401,7 +433,7 @@ def files_are_applied():
                      a_running_deployment_is_followed_or_in_the_way, files_of_a_folder_are_sent_and_compared, the_how_to_works,
                      the_diff_says_what_would_not_fit, pins_and_numbers_of_hosts_are_no_change,
                      a_compose_project_loses_no_service_and_no_secret, a_prune_that_is_cancelled_has_failed, jobs_are_applied_like_apps,
-                     a_job_is_pruned_after_its_app_has_changed):
+                     a_job_is_pruned_after_its_app_has_changed, checks_lose_a_delay_that_nobody_has_written):
             part(c)
 
 

@@ -18,6 +18,8 @@ void agent_probes_begin(struct agent *a, struct task *t)
         /* Use wall time, because the task may have started before this process. The age
          * is negative if the clock was set back. */
         int64_t age_ms = a->now.wall_ms - t->running_wall_ms;
+        /* Frameworks that use Mesos' API expect one attempt in each interval. */
+        t->checks.wants_extra_runs = (t->framework.capabilities & MU_CAP_MESOS) == 0;
         checks_start(&t->checks, &a->plan, a->now.mono_ms,
                      age_ms > 0 ? (uint64_t)age_ms : 0);
     }

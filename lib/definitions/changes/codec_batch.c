@@ -101,6 +101,21 @@ take_notes(struct mrt_notes *to, const char *path, const struct mrt_notes *from)
     }
 }
 
+static uint64_t find_unwritten_delays(const json_t *body, bool is_pod)
+{
+    const json_t *list = json_object_get(body, is_pod ? "containers" : "healthChecks");
+    uint64_t bits = 0;
+    for (size_t n = 0; n < json_array_size(list) && n < MRT_BATCH_DELAYS; n++) {
+        const json_t *e = json_array_get(list, n);
+        const json_t *check = is_pod ? json_object_get(e, "healthCheck") : e;
+        const json_t *delay = json_object_get(check, "delaySeconds");
+        if (json_is_object(check) && (delay == NULL || json_is_null(delay))) {
+            bits |= UINT64_C(1) << n;
+        }
+    }
+    return bits;
+}
+
 /* A callback for struct mrt_group_source, which also reads the outermost apps. */
 static struct mu_app *read_definition(void *arg,
                                       const struct mrt_at *outer,
@@ -144,7 +159,8 @@ static struct mu_app *read_definition(void *arg,
         mu_pairs_add(&app->secret_versions, r->wishes.v[i].key, r->wishes.v[i].value);
     }
     b->apps = plug_grow(b->apps, b->app_count, &b->app_cap, sizeof(*b->apps));
-    b->apps[b->app_count++] = (struct mrt_batch_app){mu_app_ref(app), path};
+    b->apps[b->app_count++] = (struct mrt_batch_app){mu_app_ref(app), path,
+                                                     find_unwritten_delays(body, is_pod)};
     return app;
 }
 

@@ -7,10 +7,14 @@
 
 #include "definitions/codec_request.h"
 
+enum { MRT_BATCH_DELAYS = 64 };
+
 /* All paths begin at the body: "/definitions(2)/apps(0)". */
 struct mrt_batch_app {
     struct mu_app *app; /* an app or a pod */
     char *path;
+    /* Bit n: health check n of an app, or that of container n, lacks `delaySeconds`. */
+    uint64_t unwritten_delays;
 };
 struct mrt_batch_group {
     char *id, *path; /* path: of the outermost group around it */

@@ -2,6 +2,7 @@
 marathon_sources = files(
     'apply/apply.c',
     'apply/codec_report.c',
+    'apply/delays.c',
     'apply/plan.c',
     'endpoints/app_view.c',
     'endpoints/apps_read.c',

@@ -451,6 +451,71 @@ static void an_unchanged_check_keeps_its_result_in_a_new_list_of_checks(void **s
     assert_string_equal(checks.results.v[1].cause, "connection refused");
 }
 
+/* ---- extra runs ---- */
+
+static void start_eagerly(struct mu_checks *list)
+{
+    checks_set(&checks, list);
+    mu_checks_release(list);
+    checks.wants_extra_runs = true;
+    checks_start(&checks, &plan, now.mono_ms, 0);
+}
+
+/* Let all probes fail for this time, and count them. */
+static unsigned fail_for(uint64_t ms)
+{
+    unsigned count = 0;
+    for (uint64_t end_ms = now.mono_ms + ms; checks_deadline_ms(&plan) < end_ms;
+         count++) {
+        struct mu_probe p = next_attempt();
+        (void)answer(&p, 'b');
+    }
+    return count;
+}
+
+static void extra_runs_find_the_first_success_and_count_no_failure(void **state)
+{
+    (void)state;
+    struct mu_checks list = {0};
+    add(&list, MU_CHECK_HEALTH, MU_CHECK_HTTP)->interval_ms = 5000;
+    start_eagerly(&list);
+    assert_in_range(fail_for(20000), 100, 120);
+    assert_int_equal(checks.results.v[0].failures, 4);
+    assert_true(checks_deadline_ms(&plan) <= now.mono_ms + 200);
+    struct mu_probe p = next_attempt();
+    assert_int_equal(answer(&p, 'g'), CHECK_HEALTH);
+    assert_in_range(fail_for(20000), 3, 4);
+}
+
+static void checks_with_a_delay_and_general_checks_get_no_extra_runs(void **state)
+{
+    (void)state;
+    struct mu_checks list = {0};
+    add(&list, MU_CHECK_HEALTH, MU_CHECK_COMMAND)->delay_ms = 1000;
+    add(&list, MU_CHECK_HEALTH, MU_CHECK_HTTP)->delay_ms = 15000;
+    (void)add(&list, MU_CHECK_GENERAL, MU_CHECK_HTTP);
+    start_eagerly(&list);
+    assert_in_range(fail_for(10000), 3, 6);
+}
+
+static void extra_runs_have_a_budget_and_an_end(void **state)
+{
+    for (int is_command = 0; is_command < 2; is_command++) {
+        struct mu_checks list = {0};
+        for (int i = 0; i < 100; i++) {
+            add(&list, MU_CHECK_HEALTH, is_command ? MU_CHECK_COMMAND : MU_CHECK_TCP)
+                ->interval_ms = 5000;
+        }
+        start_eagerly(&list);
+        unsigned each_second = is_command ? 10 : 200, extra = fail_for(10000) - 200;
+        assert_in_range(extra, 9 * each_second, 12 * each_second);
+        (void)fail_for(300000);
+        assert_in_range(fail_for(10000), 198, 200);
+        (void)teardown(state);
+        (void)setup(state);
+    }
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -467,6 +532,9 @@ int main(void)
         TEST(a_check_continues_with_its_results_after_a_restart),
         TEST(a_probe_outcome_is_ignored_after_the_checks_were_stopped),
         TEST(an_unchanged_check_keeps_its_result_in_a_new_list_of_checks),
+        TEST(extra_runs_find_the_first_success_and_count_no_failure),
+        TEST(checks_with_a_delay_and_general_checks_get_no_extra_runs),
+        TEST(extra_runs_have_a_budget_and_an_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

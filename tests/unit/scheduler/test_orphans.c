@@ -334,7 +334,9 @@ static void an_adopted_task_keeps_its_health(void **state)
     put_ok(&w, rich_app());
     assert_int_equal(fake_check_all(&w, "/rich", true), 2);
     replace_registry(&w, NULL);
-    put_ok(&w, rich_app());
+    struct mu_app *again = rich_app();
+    again->checks.v[0].delay_ms = 15000; /* this is no reason to replace a task */
+    put_ok(&w, again);
     assert_untouched(&w);
     assert_int_equal(view_app(&w, "/rich").healthy, 2);
     assert_false(view_deployment(&w).found);

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "apply/delays.h"
 #include "common/alloc.h"
 #include "common/app_secrets.h"
 #include "common/list.h"
@@ -18,8 +19,17 @@ static struct mrt_item *add_item(struct mrt_plan *p, const char *id, enum mrt_fa
     return &p->items[p->item_count++];
 }
 
+static void skip_row(void *arg, const void *row)
+{
+    (void)arg;
+    (void)row;
+}
+
 static int find_given(struct mrt_plan *p, const struct plug_viewer *v)
 {
+    /* Only `muster scheduler` lacks this view. */
+    bool has_own_master =
+        v->core->query(v->core, MU_Q_RETENTION, "", skip_row, NULL) != MU_E_UNSUPPORTED;
     int rc = 0;
     for (size_t i = 0; i < p->batch.app_count && rc == 0; i++) {
         const struct mu_app *app = p->batch.apps[i].app;
@@ -27,6 +37,10 @@ static int find_given(struct mrt_plan *p, const struct plug_viewer *v)
         rc = mrt_find_app(v, app->id, &item->stored);
         if (rc == 0 && item->stored == NULL) {
             rc = mrt_find_pod(v, app->id, &item->stored);
+        }
+        /* Mesos makes no early attempts. Its second one would come an interval later. */
+        if (has_own_master) {
+            mrt_delays_choose(&p->batch.apps[i], item->stored);
         }
     }
     return rc;

@@ -326,6 +326,20 @@ static bool has_wanted_pins(const struct mu_pairs *has, const struct mu_pairs *w
     return true;
 }
 
+/* A delay matters only at a task's start. And `muster apply` chooses it by the stored
+ * app, which is lost. */
+static bool same_checks(const struct mu_checks *a, const struct mu_checks *b)
+{
+    bool is_same = a->count == b->count;
+    for (size_t i = 0; is_same && i < a->count; i++) {
+        struct mu_check x = a->v[i];
+        x.delay_ms = b->v[i].delay_ms;
+        is_same = mu_checks_equal(&(struct mu_checks){.v = &x, .count = 1},
+                                  &(struct mu_checks){.v = &b->v[i], .count = 1});
+    }
+    return is_same;
+}
+
 /* a runs, and b is wanted. The variables hold the amounts of the resources, so these need
  * no comparison. */
 static bool same_task(const struct mu_task_info *a, const struct mu_task_info *b)
@@ -341,7 +355,7 @@ static bool same_task(const struct mu_task_info *a, const struct mu_task_info *b
     return same_executor && same_command(&a->command, &b->command) &&
            same_container(&a->container, &b->container) &&
            mu_pairs_equal(&a->labels, &b->labels) && same_grace(a, b) &&
-           mu_checks_equal(&a->checks, &b->checks) &&
+           same_checks(&a->checks, &b->checks) &&
            mu_pairs_equal(&a->secret_env, &b->secret_env) &&
            same_files(&a->files, &b->files) &&
            has_wanted_pins(&a->secret_versions, &b->secret_versions) &&
