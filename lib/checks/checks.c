@@ -370,7 +370,8 @@ enum check_news checks_probed(struct task_checks *c,
                    : news_of(m, &old, &c->results.v[i]);
     }
     x->token = 0;
-    if (!x->is_extra) {
+    /* The success of an extra run replaces a regular one that is early or overdue. */
+    if (!x->is_extra || (counts && (x->early_ms != 0 || x->slot_ms <= now.mono_ms))) {
         advance_slot(x, now.mono_ms);
     }
     if (!is_over(c, i)) {

@@ -10,7 +10,7 @@
  * overlap. If a run takes longer than the interval, the missed runs are skipped.
  *
  * A health or readiness check without a delay can get extra runs until its first success.
- * Only their successes count, and they do not move the regular runs. */
+ * Only their successes count, and the regular runs keep their offset. */
 #ifndef MU_CHECKS_CHECKS_H
 #define MU_CHECKS_CHECKS_H
 

@@ -114,19 +114,19 @@ def ready_to_traffic(table, c, rounds):
                 "healthChecks": [{"protocol": "MESOS_HTTP"}], "expose": [{"port": "http", "public": port}]}
 
     def compose_file(port, script):
-        return {"services": {"web": {**server(port, script), "healthcheck": CHECK}}}
-    for first_port, kind, make in (8500, "Muster's own file", own_file), (8600, "a Compose file", compose_file):
-        waits = []
-        for n in range(rounds):
-            port = first_port + n
-            folder = c.dir / f"ready{port}"
-            folder.mkdir()
-            (folder / "app.yaml").write_text(json.dumps(make(port, f"sleep {0.5 + 1.37 * n:.2f}; cat /proc/uptime")))
+        return {"services": {"web": {**server(port, script), "healthcheck": CHECK, "x-muster": {"release": {"watchSeconds": 0}}}}}
+    for port, kind, make in (8500, "Muster's own file", own_file), (8600, "a Compose file", compose_file):
+        waits, seen, folder = [], None, c.dir / f"ready{port}"
+        folder.mkdir()
+        for n in range(rounds + 1):
+            (folder / "app.yaml").write_text(json.dumps(make(port, f"sleep {0.67 * n:.2f}; cat /proc/uptime")))
             command(folder, MUSTER, "apply", "--detach", "-f", "app.yaml")
-            ready = float(cluster.wait(lambda: page(port), "the instance gets traffic", 120, every=0.02).split()[0])
+            seen = cluster.wait(lambda: (text := page(port)) != seen and text, "the new instance gets traffic", 120, every=0.02)
             with open("/proc/uptime") as uptime:
-                waits.append(float(uptime.read().split()[0]) - ready)
-            delete_group(c, folder.name)
+                waits.append(float(uptime.read().split()[0]) - float(seen.split()[0]))
+            cluster.wait(lambda: not c.get("/v2/deployments"), "the old instance ends", 120, every=0.1)
+        delete_group(c, folder.name)
+        del waits[0]  # the first version also waits for the reload that opens its public port
         table.row(f"ready until traffic, default check of {kind}", f"{statistics.median(waits):.2f} s", "< 0.5 s", f"the longest of {rounds}: {max(waits):.2f} s")
 
 

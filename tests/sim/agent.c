@@ -764,6 +764,8 @@ void sim_agent_start(struct sim *s, size_t i)
         .default_kill_grace_ms = 3000,
         .max_completed_tasks = 50,
         .gc_delay_ms = 3600000,
+        /* They add many events, so only the first range of releases has them. */
+        .omits_extra_checks = s->seed / 1000 != SIM_RELEASE_SEEDS / 1000,
         .executor_registration_ms = 60000,
         .executor_reregistration_ms = 2000,
         .executor_shutdown_ms = 5000,

@@ -55,7 +55,8 @@ struct agent_config {
      * disk falls to this value, all sandboxes of ended tasks are removed. In
      * millionths. */
     uint32_t gc_disk_headroom_ppm;
-    uint64_t disk_watch_ms; /* how often the disk is measured; 0: never */
+    bool omits_extra_checks; /* see checks/checks.h */
+    uint64_t disk_watch_ms;  /* how often the disk is measured; 0: never */
     /* Three time limits for custom executors. The first is the time to subscribe after
      * the start of the container, usually 60000. The second is the time to subscribe
      * after a restart of the agent, usually 2000. The third is the time from the event

@@ -19,7 +19,8 @@ void agent_probes_begin(struct agent *a, struct task *t)
          * is negative if the clock was set back. */
         int64_t age_ms = a->now.wall_ms - t->running_wall_ms;
         /* Frameworks that use Mesos' API expect one attempt in each interval. */
-        t->checks.wants_extra_runs = (t->framework.capabilities & MU_CAP_MESOS) == 0;
+        t->checks.wants_extra_runs =
+            !a->cfg.omits_extra_checks && (t->framework.capabilities & MU_CAP_MESOS) == 0;
         checks_start(&t->checks, &a->plan, a->now.mono_ms,
                      age_ms > 0 ? (uint64_t)age_ms : 0);
     }

@@ -28,6 +28,7 @@ static struct mu_check *add_check(uint32_t purpose)
     m->port = 31000;
     m->interval_ms = 10000;
     m->timeout_ms = 5000;
+    m->delay_ms = 1; /* so that there are no extra runs, and each attempt counts */
     return m;
 }
 
@@ -124,6 +125,22 @@ a_master_without_support_for_checks_gets_only_updates_with_a_uuid(void **state)
     size_t told = world_count_sent(&w, MU_MSG_STATUS_UPDATE);
     attempt(&bad);
     assert_int_equal(world_count_sent(&w, MU_MSG_STATUS_UPDATE), told);
+}
+
+static void a_check_without_a_delay_is_tried_early_and_in_silence(void **state)
+{
+    (void)state;
+    add_check(MU_CHECK_HEALTH)->delay_ms = 0;
+    world_run(&w, "t", SMALL);
+    world_settle(&w);
+    world_pass(&w, 50);
+    assert_int_equal(w.probes.count, 1);
+    attempt(&bad);
+    assert_false(last()->statuses[0].has_healthy);
+    world_pass(&w, 50);
+    assert_int_equal(w.probes.count, 1);
+    attempt(&good);
+    assert_true(last()->statuses[0].healthy);
 }
 
 static void checks_end_with_the_kill(void **state)
@@ -417,6 +434,7 @@ int main(void)
         T(a_health_change_has_a_uuid_and_further_failures_are_sent_without_one),
         T(a_readiness_check_is_reported_and_stops_when_it_succeeds),
         T(a_master_without_support_for_checks_gets_only_updates_with_a_uuid),
+        T(a_check_without_a_delay_is_tried_early_and_in_silence),
         T(checks_end_with_the_kill),
         T(checks_end_with_the_task),
         T(a_probe_uses_the_address_that_a_client_of_the_task_would_use),
