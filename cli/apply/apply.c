@@ -858,6 +858,9 @@ int cli_apply(struct cli_session *s)
                  "after a rollback. To get the old ones back, apply the older checkout.");
     }
     status = status != CLI_DONE ? status : cli_gateways_confirm(s, a.sources.stack.group);
+    if (status == CLI_DONE && a.sources.stack.group == NULL) {
+        cli_gateways_await(s, a.diff);
+    }
     if (status == CLI_DONE) {
         cli_certificates_report(s, json_object_get(a.diff, "apps"));
     }

@@ -8,6 +8,7 @@
 #include "cli/commands/progress.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
+#include "cli/connection/client.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/output/status_line.h"
@@ -253,4 +254,49 @@ int cli_gateways_confirm(struct cli_session *s, const json_t *group)
         cli_reply_release(&l.reply);
     }
     return status == CLI_DONE && is_closed ? CLI_FAILED : status;
+}
+
+/* The release has succeeded, so a master that does not answer is no error. */
+static int look_for_late_gateway(void *arg)
+{
+    struct cli_status_line *line = arg;
+    struct cli_answer answer = {0};
+    struct mu_error err;
+    int rc =
+        cli_client_peek(line->s->client, "/muster/services?view=hosts", &answer, &err);
+    json_auto_t *json =
+        rc == 0 ? json_loadb(mu_buf_str(&answer.body), answer.body.len, 0, NULL) : NULL;
+    mu_buf_release(&answer.body);
+    size_t i;
+    const json_t *host;
+    json_array_foreach (json_object_get(json, "hosts"), i, host) {
+        if (json_is_true(json_object_get(host, "gateway")) &&
+            json_is_false(json_object_get(host, "up_to_date")) &&
+            rt_clock_now_ms() - line->began_ms < HOSTS_PATIENCE_MS) {
+            if (line->s->err.is_terminal) {
+                cli_status_line_show(line, "Waiting for the gateways");
+            }
+            return CLI_LOOK_AGAIN;
+        }
+    }
+    return CLI_DONE;
+}
+
+void cli_gateways_await(struct cli_session *s, const json_t *diff)
+{
+    size_t i, k;
+    const json_t *app, *change;
+    bool exposes = false;
+    json_array_foreach (json_object_get(diff, "apps"), i, app) {
+        json_array_foreach (json_object_get(app, "changes"), k, change) {
+            exposes = exposes || strncmp(cli_text(change, "member"), "expose", 6) == 0;
+        }
+    }
+    if (exposes && !cli_has(&s->args, CLI_DETACH)) {
+        struct cli_status_line line;
+        cli_status_line_begin(&line, s, "The published ports");
+        (void)cli_wait(&line, look_for_late_gateway, &line); /* the result stands */
+        cli_status_line_clear(&line);
+        cli_status_line_release(&line);
+    }
 }
