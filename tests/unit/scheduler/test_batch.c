@@ -83,6 +83,38 @@ static void a_kill_of_too_many_tasks_is_refused_and_kills_none(void **state)
     world_close(&w);
 }
 
+static void a_large_kill_is_answered_after_its_last_part(void **state)
+{
+    (void)state;
+    enum { COUNT = SCHED_STORE_PART_MAX + 1 };
+    const int second_commits[] = {0, -EIO};
+    for (size_t k = 0; k < COUNT_OF(second_commits); k++) {
+        struct world w;
+        run_small_tasks(&w, COUNT);
+        mu_auto_free const char **ids = mu_xcalloc(COUNT, sizeof(*ids));
+        for (size_t i = 0; i < COUNT; i++) {
+            ids[i] = fake_nth(&w, "/a", i);
+        }
+        const struct mu_command_request kill = {.struct_size = sizeof(kill),
+                                                .type = MU_CMD_TASKS_KILL,
+                                                .ids = ids,
+                                                .id_count = COUNT};
+        uint64_t c = world_command(&w, &kill);
+        world_commit_one(&w, 0);
+        assert_false(world_reply(&w, c)->seen);
+        assert_int_equal(w.kills, 0);
+        world_commit_one(&w, second_commits[k]);
+        world_advance(&w, second_commits[k] == 0 ? 100 : 1100);
+        if (second_commits[k] == 0) {
+            assert_ok(&w, c);
+        } else {
+            assert_non_null(strstr(world_reply(&w, c)->text, "after 2000 of 2001 tasks"));
+        }
+        assert_int_equal(w.kills, second_commits[k] == 0 ? COUNT : COUNT - 1);
+        world_close(&w);
+    }
+}
+
 /* Delete "/db". The commit with the number `failing` fails. The leader dies as soon as
  * the end of the deployment is durable. Returns the number of commits. */
 static size_t delete_homes(size_t failing)
@@ -296,6 +328,7 @@ int main(void)
         cmocka_unit_test(an_app_with_more_tasks_than_fit_into_a_commit_is_deleted),
         cmocka_unit_test(commits_get_smaller_until_the_registry_accepts_them),
         cmocka_unit_test(a_kill_of_too_many_tasks_is_refused_and_kills_none),
+        cmocka_unit_test(a_large_kill_is_answered_after_its_last_part),
         cmocka_unit_test(
             homes_are_given_up_before_the_deployment_ends_even_if_a_commit_fails),
         cmocka_unit_test(a_repeated_end_of_a_task_is_stored_and_acknowledged_once),

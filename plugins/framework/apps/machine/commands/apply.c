@@ -23,6 +23,7 @@
 #include "machine/states.h"
 #include "machine/tasks/kills.h"
 #include "machine/tasks/tasks.h"
+#include "machine/timers.h"
 
 static struct mu_event *
 emit_request(struct scheduler *s, uint32_t type, const struct proposal *p)
@@ -137,6 +138,26 @@ static void cancel_deployments(struct scheduler *s, const struct proposal *p)
     }
 }
 
+/* The client of a large kill waits for its last part. Tasks that end and are replaced
+ * would slow the other parts down, so the KILLs wait while parts keep coming. */
+static void apply_kills(struct scheduler *s, const struct proposal *p)
+{
+    enum { NEXT_PART_MS = 1000 };
+    if (p->ids_left > 0) {
+        s->kills_left = 0;
+    }
+    for (size_t i = 0; i < p->kills.count; i++) {
+        struct sched_task *t = task_get(s, p->kills.v[i].s);
+        if (t != NULL) {
+            task_kill(s, t, true);
+        }
+    }
+    if (p->ids_left > 0 || p->command->ids_done > 0) {
+        timer_set(s, &s->unsent_kills.timer,
+                  later_ms(s->now.mono_ms, p->ids_left > 0 ? NEXT_PART_MS : 1));
+    }
+}
+
 void proposal_apply(struct scheduler *s, struct proposal *p)
 {
     size_t first_effect = s->out->count;
@@ -157,12 +178,7 @@ void proposal_apply(struct scheduler *s, struct proposal *p)
     if (p->restored.home != NULL) {
         restore_apply(s, p);
     }
-    for (size_t i = 0; i < p->kills.count; i++) {
-        struct sched_task *t = task_get(s, p->kills.v[i].s);
-        if (t != NULL) {
-            task_kill(s, t, true);
-        }
-    }
+    apply_kills(s, p);
     if (p->changes_tree) {
         apply_tree(s, p);
     }
@@ -183,7 +199,9 @@ void proposal_apply(struct scheduler *s, struct proposal *p)
     }
     /* The answer needs p->deployment, so send it before begin_deployment() removes the
      * deployment from p. */
-    reply_done(s, p);
+    if (p->ids_left == 0) {
+        reply_done(s, p);
+    }
     if (p->changes_tree) {
         begin_deployment(s, p);
     }

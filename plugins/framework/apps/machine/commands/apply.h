@@ -5,7 +5,7 @@
 struct proposal;
 struct scheduler;
 
-/* Apply p, send the events, and answer the command. */
+/* Apply p, send the events, and answer the command unless parts of it are left. */
 void proposal_apply(struct scheduler *s, struct proposal *p);
 
 #endif

@@ -284,6 +284,17 @@ static size_t count_kills(const struct proposal *p)
     return scales ? p->deployment->victims.count : p->kills.count;
 }
 
+/* The rest of a large kill comes before all other commands of users. */
+static void queue_rest(struct scheduler *s, struct proposal *p)
+{
+    struct queued_command *c = mu_steal(&p->command);
+    for (; c->ids_done < c->ids.count - p->ids_left; c->ids_done++) {
+        mu_text_set(&c->ids.v[c->ids_done], NULL);
+    }
+    mu_list_prepend(&s->commands.waiting, &c->link);
+    s->commands.count++;
+}
+
 void proposal_committed(struct scheduler *s,
                         struct proposal *p,
                         int status,
@@ -296,16 +307,25 @@ void proposal_committed(struct scheduler *s,
     }
     if (status >= 0) {
         proposal_apply(s, p);
+        if (p->ids_left > 0) {
+            queue_rest(s, p);
+        }
     } else {
         mark_cancelled(s, p, false);
         /* The commit failed, so the homes are not given up after all. Ask for offers
          * again, because the scheduler may have declined offers that contain these homes
          * during the commit. */
         s->demand.new_work = s->demand.new_work || p->given_up.count > 0;
-        /* A command is one commit, so that it is applied completely or not at all. */
+        /* Each command but a large kill is one commit, so that it is applied completely
+         * or not at all. */
+        mu_auto_free char *what =
+            p->command->ids_done == 0
+                ? mu_xstrdup("the change")
+                : mu_xasprintf("the rest of the kill, after %zu of %zu tasks",
+                               p->command->ids_done, p->command->ids.count);
         bool has_too_many_kills = status == -E2BIG && count_kills(p) > 1;
         mu_auto_free char *why =
-            mu_xasprintf("the registry could not store the change: %s%s", text,
+            mu_xasprintf("the registry could not store %s: %s%s", what, text,
                          has_too_many_kills ? "; kill fewer tasks with one request" : "");
         reply_error(s, p->command->token,
                     status == -E2BIG ? MU_E_LIMIT : MU_E_UNAVAILABLE, why);

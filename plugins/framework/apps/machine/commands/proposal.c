@@ -35,7 +35,9 @@ void proposal_free(struct proposal *p)
     if (p == NULL) {
         return;
     }
-    queued_command_free(p->command);
+    if (p->command != NULL) {
+        queued_command_free(p->command);
+    }
     deployment_free(p->deployment);
     mu_map_release(&p->given);
     mu_map_release(&p->enforce_lists);

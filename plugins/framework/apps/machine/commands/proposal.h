@@ -20,6 +20,7 @@ struct queued_command {  /* a copy of the request */
         size_t count, cap;
     } apps;
     struct mu_strings ids, groups, gone_groups, enforcing_groups, lenient_groups;
+    size_t ids_done; /* by the stored parts of a large kill; these ids are NULL */
     struct mu_pairs expected;
     bool force, scale, create_only, dry_run, wipe;
     uint64_t hold_ms, quiet;
@@ -81,6 +82,7 @@ struct proposal {
         struct mu_task_id *v;
         size_t count, cap;
     } kills;                          /* tasks to kill without a deployment */
+    size_t ids_left;                  /* for later parts of a large kill */
     struct mu_strings given_up;       /* keys of the homes whose volumes are removed */
     bool wipes;                       /* the data of these homes is not kept */
     char *doomed_home, *doomed_path;  /* a dropped volume that goes; NULL: none */

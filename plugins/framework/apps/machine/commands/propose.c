@@ -32,6 +32,7 @@
 #include "machine/machine.h"
 #include "machine/secrets/setting.h"
 #include "machine/states.h"
+#include "machine/store/commits.h"
 #include "machine/tasks/tasks.h"
 
 /* ---- older versions ---- */
@@ -205,7 +206,13 @@ static void propose_kill(struct scheduler *s, struct proposal *p, struct outcome
     if (p->wipes && p->command->ids.count == 1 && resident_propose_deletion(s, p, o)) {
         return;
     }
-    for (size_t i = 0; i < p->command->ids.count; i++) {
+    /* A large kill is stored in parts, so that no step takes long. A wipe is not, because
+     * the check of a later part could refuse it. */
+    size_t open = p->command->ids.count - p->command->ids_done;
+    if (!p->wipes && open > SCHED_STORE_PART_MAX) {
+        p->ids_left = open - SCHED_STORE_PART_MAX;
+    }
+    for (size_t i = p->command->ids_done; i < p->command->ids.count - p->ids_left; i++) {
         const struct sched_task *t = task_get(s, p->command->ids.v[i]);
         if (p->command->wipe) {
             const struct sched_home *h =

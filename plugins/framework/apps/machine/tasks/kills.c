@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/alloc.h"
 #include "base/sm.h"
 #include "common/app_executor.h"
 #include "machine/apps/apps.h"
@@ -196,7 +197,9 @@ void kills_on_timer(struct scheduler *s)
 {
     struct unsent_kills *u = &s->unsent_kills;
     for (uint32_t n = 0; n < kills_per_step(s) && u->next < u->ids.count; n++) {
-        struct sched_task *t = task_get(s, u->ids.v[u->next++]);
+        mu_auto_free char *id = mu_steal(&u->ids.v[u->next]);
+        struct sched_task *t = task_get(s, id);
+        u->next++;
         if (t != NULL && t->phase == TASK_LAUNCHED && t->kill == KILL_STORED) {
             kills_send_stored(s, t);
             task_touch(s, t);
