@@ -127,6 +127,18 @@ def wrong_requests_are_refused_and_store_nothing():
         check("message" in expect(status, method, path, body), "the refusal has a message")
 
 
+def a_request_that_takes_several_slices_is_whole():
+    def actions(**body):
+        return [(row["id"], row["action"]) for row in expect(200, "POST", "/muster/jobs", body)["jobs"]]
+    ids = [f"sliced.{number:03}" for number in range(300)]
+    jobs = [job(job_id) for job_id in ids]
+    expect(422, "POST", "/muster/jobs", {"jobs": [*jobs, job("Wrong")]})
+    check(actions(jobs=jobs[::-1]) == [(job_id, "create") for job_id in ids], "all are new")
+    check(actions(jobs=[job(ids[-1], "other"), *jobs[:-1]]) == [*((job_id, "none") for job_id in ids[:-1]), (ids[-1], "update")], "one changes")
+    check(actions(jobs=[], delete=ids) == [(job_id, "delete") for job_id in ids], "all go")
+    check(C.processes[0].log.read_text().count("action=delete job=sliced.") == len(ids), "the log has each change once")
+
+
 def a_long_list_comes_in_parts_and_is_complete():
     ids = [f"many.{number:03}" for number in range(30)]
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
@@ -249,7 +261,7 @@ def an_id_in_the_body_that_differs_gets_a_warning():
 
 ROWS = [pages_of_an_allowed_origin_can_use_the_routes, an_id_in_the_body_that_differs_gets_a_warning,
         only_the_first_failure_in_a_row_is_urgent,
-        a_job_has_metrics_until_it_is_deleted,
+        a_job_has_metrics_until_it_is_deleted, a_request_that_takes_several_slices_is_whole,
         a_job_for_one_run_starts_once_and_keeps_its_exit_status, the_job_of_the_reference_has_its_next_times, wrong_requests_are_refused_and_store_nothing,
         a_long_list_comes_in_parts_and_is_complete, metronome_stores_jobs_and_schedules, concurrent_changes_of_a_job_and_its_schedule_lose_nothing,
         metronome_starts_and_stops_runs_and_keeps_their_history, metronomes_port_tells_about_the_server,

@@ -30,6 +30,7 @@ struct jap {
     struct plug_to_leader to_leader;
     struct plug_pieces *long_answers;
     struct plug_jobs unfinished; /* requests that wait for the scheduler */
+    bool has_paused_batch;       /* between two slices of its decoding */
     bool is_stopping;
 };
 

@@ -51,6 +51,7 @@ struct jobs_driver {
     struct launch_network network;
     struct resolve_cache cache; /* empty between two steps */
     MU_VEC(struct link_input) inputs;
+    size_t inputs_done;          /* these are released */
     struct jobs_effects effects; /* not carried out yet */
     struct mu_list commands, watches;
     struct mu_timer *turn, *deadline;
@@ -261,27 +262,50 @@ static void on_deadline(void *arg)
 
 static void drop_inputs(struct jobs_driver *d)
 {
-    for (size_t i = 0; i < d->inputs.count; i++) {
+    for (size_t i = d->inputs_done; i < d->inputs.count; i++) {
         mu_msg_release(&d->inputs.v[i].msg);
     }
     MU_VEC_RELEASE(&d->inputs);
+    d->inputs_done = 0;
+}
+
+static void turn_later(struct jobs_driver *d);
+
+static void keep_other_inputs(struct jobs_driver *d)
+{
+    size_t left = d->inputs.count - d->inputs_done;
+    if (left == 0) {
+        drop_inputs(d);
+        return;
+    }
+    if (left <= d->inputs_done) {
+        memcpy(d->inputs.v, d->inputs.v + d->inputs_done, left * sizeof(*d->inputs.v));
+        d->inputs.count = left;
+        d->inputs_done = 0;
+    }
+    turn_later(d);
 }
 
 static void on_turn(void *arg)
 {
     struct jobs_driver *d = arg;
     d->turn = NULL;
+    d->host->begin_work(d->host, "messages to the job scheduler");
     /* Only effects lead to new inputs, so the list stays as it is during this loop. */
-    for (size_t i = 0; i < d->inputs.count; i++) {
-        const struct link_input *in = &d->inputs.v[i];
+    while (d->inputs_done < d->inputs.count) {
+        struct link_input *in = &d->inputs.v[d->inputs_done++];
         if (in->msg.type == MU_MSG_UPDATE && in->msg.status_count > 0 &&
             mu_task_state_is_terminal(in->msg.statuses[0].state)) {
             const struct mu_notice n = {sizeof(n), "task", "", .ended = in->msg.statuses};
             mu_notice_tell(d->host, &n);
         }
         feed_machine(d, (struct jobs_event){.type = in->type, .msg = &in->msg});
+        mu_msg_release(&in->msg);
+        if (!d->host->has_time(d->host)) {
+            break;
+        }
     }
-    drop_inputs(d);
+    keep_other_inputs(d);
     settle_effects(d);
 }
 

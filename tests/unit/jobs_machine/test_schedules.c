@@ -557,8 +557,8 @@ static void many_children_start_in_several_steps(void **state)
                                                      .source = MU_SOURCE_EXECUTOR});
     step_once(w, (struct jobs_event){.type = JOBS_EV_MESSAGE, .msg = &msg});
     mu_msg_release(&msg);
-    assert_int_equal(count_runs(w, "c499"), 1);
-    assert_int_equal(count_runs(w, "c500"), 0);
+    assert_int_equal(count_runs(w, "c249"), 1);
+    assert_int_equal(count_runs(w, "c250"), 0);
     assert_int_equal(jobs_machine_check(w->m, &err), 0);
     assert_true(jobs_machine_deadline_ms(w->m) <= w->now.mono_ms);
     pass_time(w, 1);
@@ -585,7 +585,7 @@ static void put_many_for_each_minute(struct world *w, size_t count)
 
 static void many_due_jobs_leave_runs_for_later_offers(void **state)
 {
-    enum { JOBS = 1100, AGENTS = 64 };
+    enum { JOBS = 850, AGENTS = 64 };
     struct world *w = *state;
     struct mu_msg msg = {.type = MU_MSG_OFFERS};
     put_many_for_each_minute(w, JOBS);
@@ -601,10 +601,10 @@ static void many_due_jobs_leave_runs_for_later_offers(void **state)
     }
     step(w, (struct jobs_event){.type = JOBS_EV_MESSAGE, .msg = &msg});
     mu_msg_release(&msg);
-    assert_int_equal(w->tasks.count, AGENTS * 16);
-    assert_int_equal(w->last[MU_MSG_ACCEPT].task_count, 16);
+    assert_int_equal(w->tasks.count, AGENTS * 12);
+    assert_int_equal(w->last[MU_MSG_ACCEPT].task_count, 12);
     assert_int_equal(w->last[MU_MSG_ACCEPT].refuse_ms, 0);
-    assert_int_equal(offer(w, 100), JOBS - AGENTS * 16);
+    assert_int_equal(offer(w, 100), JOBS - AGENTS * 12);
 }
 
 static void many_due_jobs_share_commits_of_a_bounded_size(void **state)

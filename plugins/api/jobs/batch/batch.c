@@ -25,6 +25,7 @@ static void destroy_batch(struct jap_batch *b)
         free(item->path);
         job_unref(item->given);
         job_unref(item->stored);
+        job_unref(item->compared);
         mu_strings_release(&item->warnings);
     }
     MU_VEC_RELEASE(&b->items);
@@ -105,15 +106,35 @@ static void plan_stored_job(void *arg, const struct job_row *row)
     }
 }
 
+static enum jap_fate fate_of(const struct job *given, const struct job *stored)
+{
+    return stored == NULL || stored->is_once       ? JAP_CREATED
+           : jap_jobs_look_the_same(stored, given) ? JAP_STAYS
+                                                   : JAP_UPDATED;
+}
+
+/* The plan is made in one step. Comparing is its dearest part, so that is done ahead. */
+static void compare_ahead(void *arg, const struct job_row *row)
+{
+    struct jap_item *item = arg;
+    item->compared = job_ref(row->job);
+    item->fate = fate_of(item->given, row->job);
+}
+
 static int make_job_plan(struct jap_batch *b)
 {
     const struct jap *api = b->rq.api;
-    int rc = api->calls->jobs(api->scheduler, NULL, SIZE_MAX, plan_stored_job, b);
+    bool has_others = b->groups.count + b->deleted.count > 0;
+    int rc = api->calls->jobs(api->scheduler, NULL, has_others ? SIZE_MAX : 0,
+                              plan_stored_job, b);
     for (size_t i = 0; i < b->given_count; i++) {
         struct jap_item *item = &b->items.v[i];
-        item->fate = item->stored == NULL || item->stored->is_once       ? JAP_CREATED
-                     : jap_jobs_look_the_same(item->stored, item->given) ? JAP_STAYS
-                                                                         : JAP_UPDATED;
+        if (!has_others) { /* rc has each error but that of a new job */
+            (void)api->calls->job(api->scheduler, item->id, plan_stored_job, b);
+        }
+        if (item->stored == NULL || item->stored != item->compared) {
+            item->fate = fate_of(item->given, item->stored);
+        }
         if (plug_texts_have(&b->deleted, item->id)) {
             mrt_batch_add_fault(&b->refusal, item->path, "/id",
                                 "This job is also in 'delete'.");
@@ -204,23 +225,35 @@ static void refuse_batch_result(struct jap_batch *b, const struct job_result *r)
     }
 }
 
+static void conclude_batch(void *arg)
+{
+    struct jap_batch *b = arg;
+    struct jap *api = b->rq.api;
+    while (b->audited < b->items.count && !b->is_dry) {
+        const struct jap_item *item = &b->items.v[b->audited++];
+        if (jap_item_changes(item)) {
+            jap_audit(&b->rq, item->given != NULL ? "store" : "delete", item->id, NULL);
+        }
+        if (!api->host->has_time(api->host)) {
+            plug_jobs_later(&api->unfinished, conclude_batch, b);
+            return;
+        }
+    }
+    answer_batch(b);
+    destroy_batch(b);
+}
+
 static void on_batch_result(void *arg, const struct job_result *r)
 {
     struct jap_batch *b = arg;
+    struct jap *api = b->rq.api;
     if (r->status < 0) {
         refuse_batch_result(b, r);
+        destroy_batch(b);
     } else {
-        for (size_t i = 0; i < b->items.count && !b->is_dry; i++) {
-            const struct jap_item *item = &b->items.v[i];
-            if (jap_item_changes(item)) {
-                jap_audit(&b->rq, item->given != NULL ? "store" : "delete", item->id,
-                          NULL);
-            }
-        }
-        answer_batch(b);
+        conclude_batch(b);
     }
-    plug_jobs_end(&b->rq.api->unfinished);
-    destroy_batch(b);
+    plug_jobs_end(&api->unfinished);
 }
 
 /* Takes b. */
@@ -287,6 +320,41 @@ static bool check_batch(struct jap_batch *b)
     return stale == NULL;
 }
 
+static void on_decoding_turn(void *arg);
+
+/* Takes b. A parsed body takes much memory, so only one batch at a time may pause. */
+static void continue_batch(struct jap_batch *b)
+{
+    struct jap *api = b->rq.api;
+    while (b->body != NULL) {
+        size_t at = b->items.count;
+        if (!jap_batch_decode_next(b)) {
+            mrt_body_free(mu_steal(&b->body));
+        } else if (at < b->items.count) {
+            /* The plan meets any error again. */
+            (void)api->calls->job(api->scheduler, b->items.v[at].id, compare_ahead,
+                                  &b->items.v[at]);
+        }
+        if (!api->has_paused_batch && !api->host->has_time(api->host)) {
+            api->has_paused_batch = true;
+            plug_jobs_later(&api->unfinished, on_decoding_turn, b);
+            return;
+        }
+    }
+    if (check_batch(b)) {
+        submit_batch(b);
+    } else {
+        destroy_batch(b);
+    }
+}
+
+static void on_decoding_turn(void *arg)
+{
+    struct jap_batch *b = arg;
+    b->rq.api->has_paused_batch = false;
+    continue_batch(b);
+}
+
 void jap_batch_handle(struct jap_request *rq)
 {
     const char *query = rq->http->query;
@@ -302,11 +370,7 @@ void jap_batch_handle(struct jap_request *rq)
     }
     struct jap_batch *b = MU_NEW(struct jap_batch);
     *b = (struct jap_batch){.rq = *rq, .is_dry = strcmp(query, "dryRun=true") == 0};
-    jap_batch_decode(body, b);
-    mrt_body_free(body);
-    if (check_batch(b)) {
-        submit_batch(b);
-    } else {
-        destroy_batch(b);
-    }
+    b->body = body;
+    jap_batch_decode(b);
+    continue_batch(b);
 }

@@ -148,11 +148,11 @@ read_named_groups(const struct mrt_at *at, const json_t *root, struct mu_strings
     plug_texts_sort(out);
 }
 
-void jap_batch_decode(const struct mrt_body *body, struct jap_batch *b)
+void jap_batch_decode(struct jap_batch *b)
 {
     struct mrt_problems p = {0};
     const struct mrt_at at = {&p, ""};
-    const json_t *root = body->root, *jobs = NULL;
+    const json_t *root = b->body->root, *jobs = NULL;
     if (mrt_require_object(&at, root) && mrt_require_member(&at, root, "jobs")) {
         jobs = mrt_read_array(&at, root, "jobs");
         read_named_groups(&at, root, &b->groups);
@@ -171,12 +171,20 @@ void jap_batch_decode(const struct mrt_body *body, struct jap_batch *b)
         mrt_refuse(&at, "jobs",
                    "One change can have at most 5,000 jobs. Apply them in parts.");
     }
-    size_t count = mrt_problems_any(&p) ? 0 : json_array_size(jobs), spent_bytes = 0;
+    b->listed = mrt_problems_any(&p) ? 0 : json_array_size(jobs);
     take_job_problems(b, "", &p);
-    for (size_t i = 0; i < count && spent_bytes <= MRT_SPENT_MAX; i++) {
-        read_batch_job(b, json_array_get(jobs, i), i, &spent_bytes);
+}
+
+bool jap_batch_decode_next(struct jap_batch *b)
+{
+    if (b->decoded == b->listed || b->spent_bytes > MRT_SPENT_MAX) {
+        sort_given_jobs(b);
+        return false;
     }
-    sort_given_jobs(b);
+    const json_t *jobs = json_object_get(b->body->root, "jobs");
+    read_batch_job(b, json_array_get(jobs, b->decoded), b->decoded, &b->spent_bytes);
+    b->decoded++;
+    return true;
 }
 
 /* ---- comparing ---- */

@@ -19,6 +19,7 @@ struct jap_item {
     char *id;
     enum jap_fate fate;
     struct job *given, *stored; /* NULL: none */
+    struct job *compared;       /* the stored job that `fate` refers to; NULL: none */
     size_t active_count;
     /* The next three describe `given`: its place in the body, and sentences about it. */
     size_t index;
@@ -37,10 +38,16 @@ struct jap_batch {
     struct mu_pairs expected;
     bool has_expected, is_dry, prunes, forces, warns_of_all;
     struct mrt_batch refusal; /* has only faults */
+    /* The progress of the slices. */
+    struct mrt_body *body; /* NULL: decoded */
+    size_t listed, decoded, spent_bytes, audited;
 };
 
-/* Fill b from the body. b->rq must be set. */
-void jap_batch_decode(const struct mrt_body *body, struct jap_batch *b);
+/* Fill b from b->body, except for the jobs. b->rq must be set. */
+void jap_batch_decode(struct jap_batch *b);
+/* Add the next job to the items, or its faults to the refusal. If no job is left, sort
+ * the items and return false. */
+bool jap_batch_decode_next(struct jap_batch *b);
 /* True if users cannot tell the definitions apart. job_same() also sees the order of the
  * variables. */
 bool jap_jobs_look_the_same(const struct job *a, const struct job *b);

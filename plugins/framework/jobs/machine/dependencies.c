@@ -6,7 +6,7 @@
 #include "machine/waiting.h"
 
 /* A job may have thousands of children. The rest starts in the next steps. */
-#define STARTS_PER_STEP 500u
+#define STARTS_PER_STEP 250u
 
 void jobs_dependencies_link(struct jobs_machine *m, struct jobs_entry *e)
 {

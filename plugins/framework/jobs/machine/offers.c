@@ -19,7 +19,7 @@
 #define TASKS_PER_OFFER 200u
 /* The offers of a message share this number. That bounds the work of a step, and leaves
  * runs for the agents that the master offers next. */
-#define TASKS_PER_MESSAGE 1024u
+#define TASKS_PER_MESSAGE 768u
 #define NS_PER_MS 1000000
 
 struct open_offer {

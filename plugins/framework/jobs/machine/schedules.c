@@ -17,7 +17,7 @@
 #define READ_AGAIN_MS 60000
 /* A step does this much work. Counting a missed time is one unit. */
 #define WORK_PER_STEP 20000u
-#define WORK_PER_JOB 40u
+#define WORK_PER_JOB 80u
 #define COUNTED_MAX 100000u
 /* See should_hear_first(). */
 #define HEARING_MS 15000u
