@@ -19,6 +19,7 @@ import ratios  # noqa: E402
 SECTIONS = ("journal", "log", "native", "allocator", "checks", "engine", "failover", "services", "network", "jobs", "ui", "views", "routes", "large_changes", "request_growth", "nomad")
 # These run only if they are named. "scale" includes the three behind it, and repeats rows of SECTIONS.
 LARGE = {"compose": "compose_builds", "volumes": "volume_times", "scale": "scale", "many_tasks": "scale.many_tasks", "more_agents": "scale.more_agents", "large_failover": "large_failover",
+         "gateway": "services.gateway", "job_turns": "jobs.turns", "idle": "native.idle_memory",
          "million_failover": "large_failover.with_a_million", "tunnel": "network.between_hosts", "watching": "watching", "https": "https",
          "tokens": "tokens", "waits": "waits", "shop": "waits.shop"}
 SECOND_PARTS = {"services": ["large_table"], "network": ["network.between_hosts", "network.one_change"]}  # they need another wrapper

@@ -9,11 +9,10 @@ from concurrent.futures import ThreadPoolExecutor
 import cluster
 import meter
 from https_kit import SHOP, HttpsHosts
-from services import BY_HAND, result_of, start_wrk
+from services import ALIKE, BY_HAND, result_of, start_wrk
 from services_kit import WEB
 
 NAMES = [SHOP, *(f"new{n}.example.org" for n in range(3))]
-ALIKE = "global\n  tune.bufsize 73728\n" + BY_HAND + "  retry-on conn-failure empty-response\n"
 
 
 def start_load(c, name, agent, port, kind, connections, seconds, *more):

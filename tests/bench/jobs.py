@@ -5,6 +5,7 @@ import collections
 import contextlib
 import datetime
 import os
+import re
 import subprocess
 import time
 
@@ -15,6 +16,7 @@ import meter
 import views
 
 BATCH = 1000
+LONG_TURN_MS = 2
 HISTORY = 10  # what each of 10,000 jobs keeps
 IDLE_SECONDS = 16  # the scheduler looks at the clock every 15 s
 
@@ -73,9 +75,11 @@ class Cost:
     """What a block costs a master."""
 
     def __init__(self, master):
-        self.pid, self.waits = master.popen.pid, views.Waits(master.port, "/version", 0.01)
+        self.pid, self.log, self.waits = master.popen.pid, master.log, views.Waits(master.port, "/version", 0.01)
+        time.sleep(LONG_TURN_MS / 10)  # after a line, the master does not log shorter turns for this long
 
     def __enter__(self):
+        self.logged = self.log.stat().st_size
         self.began, self.used = time.monotonic(), meter.processor_seconds(self.pid)
         self.waits.__enter__()
         return self
@@ -84,9 +88,10 @@ class Cost:
         self.waits.__exit__(*how)
         self.seconds, self.used = time.monotonic() - self.began, meter.processor_seconds(self.pid) - self.used
         self.memory_mb = meter.memory(self.pid)["Rss"] / 1000
+        self.turn_ms = max(map(int, re.findall(rb"long turn of the event loop.*processor_ms=(\d+)", self.log.read_bytes()[self.logged:])), default=0)
 
     def __str__(self):
-        return f"leader: {self.used:.2f} s of processor time, {self.memory_mb:.0f} MB; another client waited {self.waits.longest * 1000:.0f} ms at most"
+        return f"leader: {self.used:.2f} s of processor time, {self.memory_mb:.0f} MB, longest turn {self.turn_ms} ms; another client waited {self.waits.longest * 1000:.0f} ms at most"
 
 
 class Many(ha_cluster.HaCluster):
@@ -157,11 +162,12 @@ def scrape(table, c):
 
 
 def all_due(table, c, storing_seconds):
-    due = minute_after(2 * storing_seconds + 2)
-    c.store(**daily_at(due))
+    due = minute_after(3 * storing_seconds + 3)
+    cost = c.store(**daily_at(due))
+    table.row(f"change {len(c.names)} jobs, {BATCH} in each request ({c.registry[0]})", f"{cost.seconds:.2f} s", "", str(cost))
     leader = c.wait_leader()
     cluster.check(time.time() < due, "the jobs are stored before their due time")
-    sleep_until(due - 0.1)
+    sleep_until(due - 0.4)
     elected = c.elections()
     with Cost(leader) as cost:
         c.wait_finished(len(c.names))
@@ -194,7 +200,9 @@ def failover(table, count, history):
         c.check_runs(history)
         old = c.wait_leader()
         with contextlib.ExitStack() as stack:
-            costs = {m: stack.enter_context(Cost(m)) for m in c.standbys()}
+            costs = {m: Cost(m) for m in c.standbys()}
+            for cost in costs.values():
+                stack.enter_context(cost)
             old.kill()
             cluster.wait(lambda: c.try_ask("GET", "/muster/jobs/first")[0] == 200, "the jobs are loaded", 120)
         cost = costs[c.wait_leader()]
@@ -204,8 +212,13 @@ def failover(table, count, history):
 
 
 def run(table, quick):
-    count = 1000 if quick else 10_000
     single_runs(table, quick)
-    for registry in "in_memory", "zk":
+    turns(table, quick, ("in_memory", "zk"))
+
+
+def turns(table, quick, registries=("in_memory",)):
+    os.environ["MUSTER_LONG_TURN"] = f"{LONG_TURN_MS}ms"
+    count = 1000 if quick else 10_000
+    for registry in registries:
         many_jobs(table, registry, count)
     failover(table, count, 2 if quick else HISTORY)

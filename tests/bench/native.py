@@ -177,12 +177,12 @@ def supervisor_memory(table, c, events):
     c.wait_gone("/pss")
 
 
-def idle_memory(table):
+def idle_memory(table, _quick=False):
     with cluster.Cluster(docker="") as c:
         local = meter.memory(c.processes[0].popen.pid)
     with cluster.Cluster(docker="", two_processes=True) as c:
         master, agent = (meter.memory(p.popen.pid) for p in c.processes)
-    for name, kb, goal in (("master", master, "< 8 MB"), ("agent", agent, "< 8 MB"), ("local", local, "")):
+    for name, kb, goal in (("master", master, "< 8 MB"), ("agent", agent, "< 8 MB"), ("local", local, "PSS < 12 MB")):
         table.row(f"RSS of an idle muster {name}", f"{kb['Rss'] / 1024:.1f} MB", goal, f"PSS {kb['Pss'] / 1024:.1f} MB")
 
 

@@ -35,6 +35,7 @@ listen web
   bind :8002
   balance roundrobin
 """
+ALIKE = "global\n  tune.bufsize 73728\n" + BY_HAND + "  retry-on conn-failure empty-response\n"
 
 
 def start_wrk(url, connections, seconds, *more):
@@ -99,31 +100,44 @@ def time_to_traffic(table, c, quick):
     table.row("an instance is healthy, until it has answered on all hosts", meter.middle(times), "< 100 ms")
 
 
-def throughput(table, c, quick):
+def throughput(table, c, rounds, kinds, peer="configured by hand", text=BY_HAND):
     agent, config = c.agents[1], c.dir / "by-hand.cfg"
-    config.write_text(BY_HAND + "".join(f"  server s{n} {t['host']}:{t['ports'][0]}\n" for n, t in enumerate(c.tasks("shop/web"))))
-    by_hand = subprocess.Popen([*agent.prefix, "haproxy", "-db", "-f", config])
+    config.write_text(text + "".join(f"  server s{n} {t['host']}:{t['ports'][0]}\n" for n, t in enumerate(c.tasks("shop/web"))))
+    # The kernel shares the processors among sessions, and the gateway has its own.
+    by_hand = subprocess.Popen([*agent.prefix, "haproxy", "-db", "-f", config], start_new_session=True)
     try:
         cluster.wait(lambda: subprocess.run(["curl", "-sf", f"http://{agent.ip}:8002/"], capture_output=True).returncode == 0, "the other HAProxy answers")
-        for kind in "keep-alive", "close":
+        for kind in kinds:
             rates = {8002: [], 8000: [], 80: []}
-            for _ in range(1 if quick else 7):
+            for _ in range(rounds):
                 for port, found in rates.items():
                     found.append(result_of(start_wrk(f"http://{agent.ip}:{port}/", 16, 2, "-H", "Host: shop.example.org", "-H", f"Connection: {kind}"))[2])
             bare = statistics.median(rates[8002])
             for port, way in (8000, "a public port"), (80, "a host name"):
                 rate = statistics.median(rates[port])
-                table.row(f"requests through {way} ({kind})", f"{rate:,.0f}/s, {100 * rate / bare:.0f} %", "> 90 %", f"configured by hand: {bare:,.0f}/s")
+                table.row(f"requests through {way} ({kind})", f"{rate:,.0f}/s, {100 * rate / bare:.0f} %", "> 95 %" if kind == "keep-alive" else "> 90 %", f"{peer}: {bare:,.0f}/s")
     finally:
         by_hand.kill()
         by_hand.wait()
 
 
-def run(table, quick):
+@contextlib.contextmanager
+def shop():
     with ThreeHosts() as c:
         c.accepted("POST", "/v2/apps", {**WEB, "constraints": [["hostname", "GROUP_BY"]]})
         c.wait_quiet()
         c.wait_hosts()
-        throughput(table, c, quick)
+        yield c
+
+
+def gateway(table, quick):
+    with shop() as c:
+        throughput(table, c, 1 if quick else 3, ["keep-alive"])
+        throughput(table, c, 1 if quick else 3, ["keep-alive"], "by hand, with 64 kB of headers and repeats", ALIKE)
+
+
+def run(table, quick):
+    with shop() as c:
+        throughput(table, c, 1 if quick else 7, ["keep-alive", "close"])
         failed_requests(table, c, quick)
         time_to_traffic(table, c, quick)
