@@ -20,7 +20,8 @@ if cc.get_id() == 'gcc'
 else
     warnings += ['-Wcomma', '-Wconditional-uninitialized', '-Wmissing-variable-declarations']
 endif
-add_project_arguments(cc.get_supported_arguments(warnings), language: 'c')
+# One question to the compiler is usually enough.
+add_project_arguments(cc.has_multi_arguments(warnings) ? warnings : cc.get_supported_arguments(warnings), language: 'c')
 add_project_arguments('-D_GNU_SOURCE', '-DMUSTER_VERSION="@0@"'.format(meson.project_version()), language: 'c')
 if get_option('optimization') not in ['0', 'g'] and get_option('b_sanitize') == 'none'
     add_project_arguments(cc.get_supported_arguments('-D_FORTIFY_SOURCE=2', '-fstack-protector-strong', '-fstack-clash-protection'), language: 'c')
@@ -33,11 +34,16 @@ if get_option('fuzz')
 endif
 # Without tests, which link single object files, the longer lists of sources are compiled in groups. That takes much less time.
 is_batched = not get_option('tests') and not get_option('fuzz')
-batch = [import('python').find_installation(), files('scripts/batch-sources'), meson.project_build_root() / 'batches']
+batch = [import('python').find_installation(), '-IS', files('scripts/batch-sources'), meson.project_build_root() / 'batches']
 if is_batched
     add_project_arguments('-pipe', '-iquote', meson.project_source_root(), '-fmacro-prefix-map=' + meson.project_source_root() + '/=', language: 'c')
     if get_option('debug') and get_option('optimization') == '2'
         add_project_arguments('-g1', language: 'c') # enough for backtraces with lines; full debug information takes a seventh longer
+    endif
+    # Otherwise each plugin gets whole groups of a static library, and they take memory. The package of scripts/test needs none of this.
+    if get_option('debug') or get_option('optimization') != '0'
+        add_project_arguments('-ffunction-sections', '-fdata-sections', language: 'c')
+        add_project_link_arguments('-Wl,--gc-sections', language: 'c')
     endif
 endif
 # --exclude-libs hides the symbols of static libraries, so that a plugin exports only its descriptor.
