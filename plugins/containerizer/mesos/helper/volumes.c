@@ -119,7 +119,7 @@ find_owner(const char *sandbox, const char *path, char *dir, size_t size)
 {
     static const char shared[] = "../../";
     static const char tasks[] = "/tasks";
-    snprintf(dir, size, "%s", sandbox);
+    (void)snprintf(dir, size, "%s", sandbox);
     char *name = strrchr(dir, '/');
     if (strncmp(path, shared, strlen(shared)) != 0 || name == NULL) {
         return path;
@@ -168,7 +168,7 @@ static void make_on_host(const char *path, char *part, size_t size)
 {
     for (size_t len = 1; len < size && path[len - 1] != '\0'; len++) {
         if (path[len] == '/' || path[len] == '\0') {
-            snprintf(part, size, "%.*s", (int)len, path);
+            (void)snprintf(part, size, "%.*s", (int)len, path);
             (void)mkdir(part, 0755); /* the caller reports a path that is still missing */
         }
     }
@@ -335,8 +335,8 @@ static int bind_fds(int source, int target, const struct nat_volume *v, bool is_
     char from[48];
     char to[48];
     char path[PATH_MAX];
-    snprintf(from, sizeof(from), "/proc/self/fd/%d", source);
-    snprintf(to, sizeof(to), "/proc/self/fd/%d", target);
+    (void)snprintf(from, sizeof(from), "/proc/self/fd/%d", source);
+    (void)snprintf(to, sizeof(to), "/proc/self/fd/%d", target);
     ssize_t len = readlink(to, path, sizeof(path) - 1);
     if (len < 0) {
         return -errno;
@@ -403,7 +403,7 @@ static int link_volume(const struct nat_spec *spec,
     close(source);
     char target[PATH_MAX];
     bool is_relative = v->host[0] != '/';
-    snprintf(target, sizeof(target), "%s/%s", spec->sandbox, v->host);
+    (void)snprintf(target, sizeof(target), "%s/%s", spec->sandbox, v->host);
     char last[NAME_MAX + 1];
     int parent = walk_to(spec, spec->sandbox, v->container, last, sizeof(last));
     int rc = parent < 0 || last[0] == '\0' ||
