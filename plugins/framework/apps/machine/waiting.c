@@ -407,7 +407,7 @@ void waiting_put_launch(const struct scheduler *s,
 static void
 put_pending(const struct scheduler *s, const struct sched_app *a, struct mu_buf *out)
 {
-    if (!plug_images_are_pending(a->def) || a->def->instances == 0) {
+    if (a->def == NULL || !plug_images_are_pending(a->def) || a->def->instances == 0) {
         return;
     }
     (void)mu_buf_puts(out, ", and ");
