@@ -164,6 +164,9 @@ def an_app_that_reaches_the_host_stays_the_administrators():
     volume = urllib.parse.quote(next(v["id"] for v in C.get("/muster/volumes")["volumes"] if "mighty" in v["id"]), safe="")
     for who in "operator", "operator of all":
         expect(who, "PUT", path, {"cmd": "true"}, "'hostPath'")
+        expect(who, "DELETE", path, None, "'hostPath'")
+        expect(who, "PUT", "/v2/groups/shop?dryRun=true", {"apps": []}, "'hostPath'")
+        expect(who, "POST", "/muster/backups/operations", {"kind": "restore", "app": "/shop/mighty"}, "'hostPath'")
         expect(who, "PUT", "/muster/secrets/shop/might", b"y", "'hostPath'")
         expect(who, "POST", f"/muster/volumes/{volume}/files", None, "'hostPath'")
         expect(who, "GET", f"/muster/tasks/{task}/exec?arg=id", None, "your role")
@@ -179,21 +182,47 @@ def an_app_that_reaches_the_host_stays_the_administrators():
     expect("deployer", "DELETE", "/v2/apps/shop/tamed?force=true")
 
 
+def what_an_administrator_lends_stays_in_its_definition():
+    theirs, path = {"files": [{"path": "key", "secret": "blog/key"}]}, "/v2/apps/shop/lent?force=true"
+    C.accepted("PUT", path, app("/shop/lent", **theirs))
+    expect("deployer", "PUT", path, {"files": []}, "blog/key")
+    expect("deployer", "DELETE", path, None, "blog/key")
+    deployment = C.accepted("PUT", path, {"files": [], "instances": 1, "mem": 99999})["deploymentId"]
+    expect("deployer", "DELETE", f"/v2/deployments/{deployment}", None, "blog/key")
+    for more, refusal in (theirs, "blog/key"), ({"borrows": members.BORROWS[0][0]}, "/blog/web"):
+        C.accepted("PUT", "/muster/jobs/shop.dump", job("shop.dump", docker=None, like="/shop/lent", **more))
+        expect("deployer", "PUT", path, {"cmd": "true"}, refusal)
+        expect("deployer", "PUT", "/muster/jobs/shop.dump", job("shop.dump"), refusal)
+    run = C.accepted("POST", "/muster/jobs/shop.dump/runs")["id"]
+    task = wait(lambda: [t["id"] for t in C.get(f"/muster/jobs/shop.dump/runs/{run}")["tasks"] if t["startedAt"]], "the run has started")[0]
+    C.accepted("PUT", "/muster/jobs/shop.dump", job("shop.dump"))
+    expect("operator", "GET", f"/muster/tasks/{task}/exec?arg=id", None, "your role")
+    check(ask("operator of all", "GET", f"/muster/tasks/{task}/exec?arg=id")[0] == 426, "an operator of both groups has a shell")
+    expect("deployer", "DELETE", "/v1/jobs/shop.dump?stopCurrentJobRuns=true")
+    expect("deployer", "DELETE", path)
+
+
 def a_job_does_not_reach_the_host_through_its_app():
     native = with_members(app("/shop/model"), members.MESOS)
     expect("deployer", "PUT", "/muster/jobs/shop.early", job("shop.early", docker=None, like="/shop/model", user="root"))
     expect("deployer", "POST", "/v2/apps", native, "shop.early")
+    C.accepted("PUT", "/muster/jobs/shop.older", job("shop.older", docker=None, like="/shop/model", user="root"))
+    expect("deployer", "POST", "/muster/jobs/shop.older/runs")
+    expect("deployer", "PUT", "/muster/jobs/shop.older", job("shop.older"))
     C.accepted("POST", "/v2/apps", native)
+    wait(lambda: "may not reach hosts" in str(C.get("/muster/jobs/shop.older")), "a run of the replaced definition is judged too")
     C.accepted("PUT", "/muster/jobs/shop.hook", job("shop.hook", docker=None, volumes=members.mount(str(C.dir / "folder"))))
     expect("deployer", "POST", "/v2/apps", app("/shop/hooked", release={"before": ["hook"]}), "'hostPath'")
+    expect("deployer", "PUT", "/muster/jobs/shop.hook", job("shop.hook"), "'hostPath'")
     C.processes[0].stop()
-    C.processes[0].args.append("--isolate_groups")
+    C.processes[0].args += ["--isolate_groups", "--no-private_network"]
     C.processes[0].start()
     C.wait_ready()
     wait(lambda: ask("deployer", "GET", "/muster/jobs")[0] == 200, "the leader has loaded tokens and jobs")
     expect("deployer", "POST", "/muster/jobs/shop.early/runs")
     wait(lambda: "may not reach hosts" in str(C.get("/muster/jobs/shop.early")), "the run is judged at its start")
     expect("deployer", "POST", "/v2/apps", app("/shop/bridged"), "--isolate_groups")
+    expect("deployer", "POST", "/v2/apps", app("/shop/named", networks=[{"mode": "container", "name": "muster"}]), "--no-private_network")
 
 
 def a_deployer_applies_a_compose_project():
@@ -346,8 +375,8 @@ if __name__ == "__main__":
             try:
                 cluster.main(every_member_of_the_schema_is_classified, a_deployer_gets_only_harmless_members, every_route_has_a_row,
                              each_role_reads_its_group_and_is_refused_the_rest, events_have_no_values_for_viewers, an_app_that_reaches_the_host_stays_the_administrators,
-                             a_deployer_applies_a_compose_project, each_role_makes_its_changes, a_job_does_not_reach_the_host_through_its_app,
-                             the_last_routes_end_only_what_the_role_has)
+                             a_deployer_applies_a_compose_project, each_role_makes_its_changes, what_an_administrator_lends_stays_in_its_definition,
+                             a_job_does_not_reach_the_host_through_its_app, the_last_routes_end_only_what_the_role_has)
             except SystemExit as end:
                 if end.code:  # the cluster then prints its log
                     raise

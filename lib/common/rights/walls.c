@@ -5,6 +5,7 @@
 
 #include "common/alloc.h"
 #include "common/app_borrows.h"
+#include "common/app_network.h"
 #include "common/app_of_task.h"
 #include "common/app_secrets.h"
 #include "common/docker_options.h"
@@ -103,27 +104,53 @@ static bool is_steered(const struct steering *s, const struct mu_app *app)
     return is;
 }
 
+/* An administrator may have given a definition the secrets or volumes of other groups. */
+static bool
+has_only_own(const struct plug_viewer *v, const struct mu_app *app, struct mu_buf *why)
+{
+    struct mu_strings sources = {0};
+    plug_app_secrets(app, PLUG_SECRETS_NAMED, &sources);
+    for (size_t i = 0; why->len == 0 && i < sources.count; i++) {
+        if (!plug_may(v, MU_ACTION_USE_SECRETS, sources.v[i])) {
+            (void)mu_buf_printf(why, "has the secret '%.200s', which your --apps lack.",
+                                sources.v[i]);
+        }
+    }
+    mu_strings_release(&sources);
+    for (size_t i = 0; why->len == 0 && i < app->borrows.count; i++) {
+        const struct plug_borrow b = plug_borrow_at(app, i);
+        if (!plug_may(v, MU_ACTION_CHANGE_APPS, b.lender)) {
+            (void)mu_buf_printf(why, "borrows from '%s', which you may not change.",
+                                b.lender);
+        }
+    }
+    return why->len == 0;
+}
+
 static void judge_steered(struct steering *s,
                           const struct mu_app *app,
                           const struct mu_app *like,
                           const char *job_id)
 {
     MU_AUTO_BUF(why, 1024);
-    if (s->status != 0 || (like != NULL ? plug_is_harmless_like(app, like, &why)
-                                        : plug_is_harmless(app, &why))) {
+    /* Another group may use this group's data or secrets without locking it out. */
+    bool sets_program = plug_same_text((like != NULL ? like : app)->id, s->app_id);
+    if (s->status != 0 || ((like != NULL ? plug_is_harmless_like(app, like, &why)
+                                         : plug_is_harmless(app, &why)) &&
+                           (!sets_program || has_only_own(s->v, app, &why)))) {
         return;
     }
     s->status = 403;
     (void)mu_buf_printf(s->out,
                         "Only an administrator may change '%s' or use its data, because "
-                        "that could reach a host",
+                        "that could reach a host or another group",
                         s->secret != NULL ? s->secret : s->app_id);
     if (plug_may(s->v, MU_ACTION_VIEW_APPS, app->id)) {
         (void)mu_buf_printf(s->out, ": the stored %s '%s' %s",
                             job_id != NULL ? "job" : "definition of",
                             job_id != NULL ? job_id : app->id, mu_buf_str(&why));
     } else {
-        (void)mu_buf_puts(s->out, " through another group.");
+        (void)mu_buf_puts(s->out, ", through a definition that you may not see.");
     }
 }
 
@@ -214,7 +241,8 @@ static bool has_host_port(const struct mu_app *app, uint16_t port)
     return has;
 }
 
-/* These members reach other groups, and not the host. A definition keeps what it has. */
+/* These members reach other groups, and not the host. A definition keeps the
+ * dependencies, images and ports that it has. */
 static bool stays_in_group(const struct plug_viewer *v,
                            const struct mu_app *app,
                            const struct mu_app *had,
@@ -228,6 +256,12 @@ static bool stays_in_group(const struct plug_viewer *v,
                           "is on a bridge, which --isolate_groups cannot divide. Set "
                           "'networks' to [{\"mode\": \"container\", \"name\": "
                           "\"muster\"}], or apply with --network=private.");
+    }
+    /* The name then means an ordinary network, and jobs like the app get the host's. */
+    if (plug_names_private_network(app) &&
+        has_flag_value(v->core, "private_network", "false")) {
+        (void)mu_buf_puts(why, "is in the network 'muster', but the masters have "
+                               "--no-private_network. Use the mode container/bridge.");
     }
     for (size_t i = 0; why->len == 0 && i < app->dependencies.count; i++) {
         const char *id = app->dependencies.v[i];
@@ -254,7 +288,7 @@ static bool stays_in_group(const struct plug_viewer *v,
                 why, "has the 'hostPort' %s, which your --ports lack. Write 0.", text);
         }
     }
-    return why->len == 0;
+    return has_only_own(v, app, why);
 }
 
 static int
@@ -299,18 +333,28 @@ int plug_wall_app_refusal(const struct plug_viewer *v,
 
 int plug_wall_job_refusal(const struct plug_viewer *v,
                           const struct plug_job_row *job,
-                          const struct mu_app *had,
+                          const struct plug_job_row *had,
                           struct mu_buf *out)
 {
     if (!plug_is_walled(v)) {
         return 0;
     }
     MU_AUTO_BUF(why, 1024);
+    /* Active runs keep the stored definition, which no later check would see. */
+    if (had != NULL && (!(had->like != NULL ? plug_is_harmless_like(had->task, NULL, &why)
+                                            : plug_is_harmless(had->task, &why)) ||
+                        !has_only_own(v, had->task, &why))) {
+        (void)mu_buf_printf(out,
+                            "Only an administrator may change the job '%s', but you may "
+                            "delete it. Its stored definition %s",
+                            job->id, mu_buf_str(&why));
+        return 403;
+    }
     PLUG_AUTO_APP *like = job->like != NULL ? present_app(v->core, job->like) : NULL;
     /* The app may change later, so the job scheduler judges each run again. */
     bool ok = job->like != NULL ? plug_is_harmless_like(job->task, like, &why)
                                 : plug_is_harmless(job->task, &why);
-    if (!ok || !stays_in_group(v, job->task, had, &why)) {
+    if (!ok || !stays_in_group(v, job->task, had != NULL ? had->task : NULL, &why)) {
         return refuse_for_role("job", job->id, &why, out);
     }
     int status = like != NULL ? plug_wall_data_refusal(v, like->id, out) : 0;
@@ -328,6 +372,37 @@ static void on_entered_task(void *arg, const void *row)
     }
 }
 
+struct lender_search {
+    const char *volume_id;
+    char *app_id;
+};
+
+static void on_lending_home(void *arg, const void *row)
+{
+    struct lender_search *s = arg;
+    const struct mu_home_row *h = row;
+    for (size_t i = 0; i < h->volume_count; i++) {
+        if (plug_same_text(h->volumes[i].persistence_id, s->volume_id)) {
+            mu_text_set(&s->app_id, h->app_id);
+        }
+    }
+}
+
+static bool may_write_borrowed(const struct plug_viewer *v,
+                               const struct mu_task_info *t,
+                               struct mu_buf *why)
+{
+    bool may = true;
+    for (size_t i = 0; may && i < t->borrowed_volumes.count; i++) {
+        struct lender_search s = {.volume_id = t->borrowed_volumes.v[i].value};
+        (void)v->core->query(v->core, MU_Q_HOMES, NULL, on_lending_home, &s);
+        may = s.app_id != NULL && plug_may(v, MU_ACTION_CHANGE_APPS, s.app_id) &&
+              plug_wall_data_refusal(v, s.app_id, why) == 0;
+        free(s.app_id);
+    }
+    return may;
+}
+
 bool plug_wall_admits_shell(const struct plug_viewer *v, const struct mu_task_info *t)
 {
     if (!plug_is_walled(v)) {
@@ -336,10 +411,8 @@ bool plug_wall_admits_shell(const struct plug_viewer *v, const struct mu_task_in
     MU_AUTO_BUF(why, 4096);
     if (plug_is_task_of_run(t->id.s)) {
         const char *like = plug_like_of_task(t);
-        /* The task does not say whose volumes it has, unless they are that app's. */
-        return plug_run_is_harmless(t) &&
-               (like != NULL ? plug_wall_data_refusal(v, like, &why) == 0
-                             : t->borrowed_volumes.count == 0);
+        return plug_run_is_harmless(t) && may_write_borrowed(v, t, &why) &&
+               (like == NULL || plug_wall_data_refusal(v, like, &why) == 0);
     }
     /* The task's own version counts, because the app may have lost a member since. */
     PLUG_AUTO_APP *app = NULL;

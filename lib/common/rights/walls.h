@@ -21,12 +21,12 @@ plug_remedy(const struct plug_viewer *v, const char *for_acls, const char *for_r
 int plug_wall_app_refusal(const struct plug_viewer *v,
                           const struct mu_app *app,
                           struct mu_buf *out);
-/* For a new or changed job. `had` is the stored job's task, or NULL. */
+/* For a new or changed job. `had` is the stored job, or NULL. */
 int plug_wall_job_refusal(const struct plug_viewer *v,
                           const struct plug_job_row *job,
-                          const struct mu_app *had,
+                          const struct plug_job_row *had,
                           struct mu_buf *out);
-/* For a change of the data in an app's volumes. */
+/* For a change of the data in an app's volumes, and for its deletion. */
 int plug_wall_data_refusal(const struct plug_viewer *v,
                            const char *app_id,
                            struct mu_buf *out);

@@ -157,7 +157,7 @@ int jap_job_refusal(const struct plug_viewer *v,
         return rc;
     }
     if (plug_is_walled(v)) {
-        return plug_wall_job_refusal(v, &row, had != NULL ? had->task : NULL, out);
+        return plug_wall_job_refusal(v, &row, had, out);
     }
     /* An app can name only a job that is stored. */
     rc = stored != NULL && job->like == NULL && job->task->image == NULL

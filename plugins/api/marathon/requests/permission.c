@@ -446,6 +446,12 @@ int mrt_refusal(const struct plug_viewer *v,
     if (rc == 0 && cmd->type == MU_CMD_DEPLOYMENT_STOP && !cmd->force) {
         return mrt_undo_claims_refusal(v, cmd->ids[0], out_text);
     }
+    /* A deletion can be undone, and until then nothing guards the app's secrets and data.
+     */
+    bool deletes = cmd->type == MU_CMD_APPS_PUT || cmd->type == MU_CMD_APP_DELETE;
+    for (size_t i = 0; rc == 0 && deletes && i < cmd->id_count; i++) {
+        rc = plug_wall_data_refusal(v, cmd->ids[i], out_text);
+    }
     rc = rc == 0 && defines_apps ? check_lenders(v, cmd, out_text) : rc;
     return rc == 0 && defines_apps ? check_secrets(v, cmd, out_text) : rc;
 }

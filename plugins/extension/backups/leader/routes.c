@@ -4,6 +4,7 @@
 #include <muster/time.h>
 
 #include "common/alloc.h"
+#include "common/rights/walls.h"
 #include "leader/operations.h"
 #include "leader/schedule.h"
 #include "targets/targets.h"
@@ -34,8 +35,18 @@ static bool may_order(const struct call *c, const json_t *wish, const char *app)
                               : NULL;
     if (lacking != NULL) {
         bk_refuse(c->env, c->x, 403, "You need the right %s for %s.", lacking, app);
+        return false;
     }
-    return lacking == NULL;
+    /* A backup may hold what the group wrote before the app got its way to the host. */
+    struct plug_viewer viewer;
+    MU_AUTO_BUF(why, 4096);
+    plug_viewer_init_person(&viewer, c->env->host, c->env->core, c->principal);
+    int status =
+        bk_is(wish, "kind", "restore") ? plug_wall_data_refusal(&viewer, app, &why) : 0;
+    if (status != 0) {
+        bk_refuse(c->env, c->x, status, "%s", mu_buf_str(&why));
+    }
+    return status == 0;
 }
 
 static void set_app(struct call *c, const char *id)

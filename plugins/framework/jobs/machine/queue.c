@@ -84,7 +84,10 @@ static void resolve_launch(struct jobs_machine *m, struct jobs_live *l)
         l->launch.app = mu_app_ref(l->def->task);
         return;
     }
-    lookups->resolve(lookups->arg, l->def, l->release, &l->launch);
+    /* A change of the job's app is checked only against the job's newest definition. */
+    struct job def = *l->def; /* borrows all members */
+    def.is_walled |= l->run->entry->def->is_walled;
+    lookups->resolve(lookups->arg, &def, l->release, &l->launch);
 }
 
 void jobs_queue_look_up(struct jobs_machine *m, struct jobs_live *l)
