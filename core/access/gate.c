@@ -249,8 +249,10 @@ static void count_failure(struct access_gate *g, const struct attempt *a)
 {
     const struct mu_host *h = g->cfg.host;
     if (throttle_failed(g->throttle, a->address, a->name, &a->digest, a->now_ms)) {
-        h->log(h, MU_WARN, "sign-in refused", "principal=%.100s from=%s", a->name,
-               a->address);
+        /* People give a token as the name by mistake. Log no more than its id. */
+        const char *token = strstr(a->name, MU_TOKEN_PREFIX);
+        h->log(h, MU_WARN, "sign-in refused", "principal=%.*s from=%s",
+               token != NULL && strlen(token) >= 64 ? 11 : 100, a->name, a->address);
     }
 }
 
@@ -402,7 +404,9 @@ identify(struct access_gate *g, const struct mu_http_request *r, const struct se
     size_t len = strnlen(a.address, sizeof(a.address) - sizeof("/token"));
     memcpy(a.address + len, "/token", sizeof("/token"));
     if (is_throttled(g, &a)) {
-        return 429;
+        /* Keep the reason. The page shows its form only after a 401. */
+        (void)snprintf(g->text, sizeof(g->text), "%s", err.text);
+        return s->form == SENDER_SESSION ? 401 : 429;
     }
     count_failure(g, &a);
     return 401;

@@ -50,7 +50,7 @@ def is_refused(c, who, why="wrong"):
 
 
 def events(c, who):
-    return [stream(c.leader().api, "/v2/events", {"Accept": "text/event-stream", **who})]
+    return [stream(c.wait_leader().api, "/v2/events", {"Accept": "text/event-stream", **who})]
 
 
 def a_master_without_the_extension_stops_additions(c, leader, standby):
@@ -175,6 +175,9 @@ def guesses_lock_nobody_out(c, leader, standby):
     with concurrent.futures.ThreadPoolExecutor(50) as pool:
         statuses = set(pool.map(lambda i: request(standby.api, "GET", "/v2/apps", headers=bearer(f"{known_id}{i:064}"))[0], range(100)))
     check(429 in statuses and 200 not in statuses, "a guesser of tokens is told to wait", statuses)
+    cookie = {"Cookie": f"muster_session={known_id}{'f' * 64}"}
+    check(send(standby.api, "GET", "/muster/session", None, cookie)[0] == 401, "a page at the guesser's address gets to its form")
+    check(b"revoked" in send(standby.api, "GET", "/v2/apps", None, c.revoked)[1], "a pipeline there learns the reason")
     works(c, c.kept)
     works(c, {})
 
@@ -191,13 +194,20 @@ def tokens_outlast_a_failover(c, leader, standby):
 
 def a_restore_brings_no_right_back(c, leader, standby):
     late = token(leader.api, "late", "admin")
+    check(send(leader.api, "GET", "/v2/apps", None, basic(late, ""), "127.0.0.6")[0] == 401, "a token is no name")
+    wait(lambda: b"127.0.0.6" in leader.log.read_bytes(), "the log has that attempt")
+    token(leader.api, "stolen", "viewer", user(leader.api, "dora", "admin"), **SHOP)
     ann = bearer(session(leader.api, "ann"))
     link = invitation(expect(201, leader.api, "POST", "/muster/users", {"name": "cleo", "role": "admin"}))
     file = wait(lambda: (answer := send(leader.port, "GET", "/muster/backup", None, cluster.HEADERS))[0] == 200 and answer[1], "a backup")
     check(hashlib.sha256(late.encode()).hexdigest().encode() in file and b"$y$" in file, "the backup has hashes")
     everything = file + b"".join(node.log.read_bytes() for node in c.nodes)
     check(not any(secret.encode() in everything for secret in (late[12:], PASSWORD, link["invitation"])), "no backup or log has a secret")
-    expect(200, leader.api, "DELETE", "/muster/tokens/late")
+    for _ in range(2):
+        expect(200, leader.api, "DELETE", "/muster/tokens/late")
+    check("muster token list" in str(expect(200, leader.api, "PATCH", "/muster/users/dora", {"reset": True})["notes"]), "a reset tells of the tokens that stay")
+    wait(lambda: b"dora was reset" in leader.log.read_bytes(), "the log has the reset")
+    check(leader.log.read_bytes().count(f"{late[3:11]} was revoked".encode()) == 1, "a second revocation changes nothing")
     expect(200, leader.api, "DELETE", "/muster/users/ben")
     expect(200, leader.port, "POST", "/muster/backup?replace=true", file)
     is_refused(c, c.kept, "suspended")
@@ -214,7 +224,8 @@ def a_restore_brings_no_right_back(c, leader, standby):
     is_refused(c, bearer(late))
     is_refused(c, ann)
     expect(403, port, "POST", "/muster/people/welcome", link, STRANGER)
-    expect(403, port, "POST", "/muster/session", {"principal": "ben", "secret": PASSWORD})
+    for name in "ben", "dora":
+        expect(403, port, "POST", "/muster/session", {"principal": name, "secret": PASSWORD})
     works(c, bearer(session(port, "ann")))
 
 
@@ -223,6 +234,21 @@ def a_token_ends_with_the_rights_of_its_maker_in_the_files(c, leader, standby):
     c.files["acls"].write_text(json.dumps({**ACLS, "view_flags": [{"principals": {"type": "ANY"}, "flags": {"type": "NONE"}}]}))
     only_these_end(ended, [])
     is_refused(c, c.kept, "no administrator")
+
+
+def a_standby_stops_with_held_requests(leader, standby):
+    leader.freeze()
+    clients = [http.client.HTTPConnection("127.0.0.1", standby.api, timeout=60) for _ in range(12)]
+    for i, client in enumerate(clients):
+        client.request(("GET", "POST", "DELETE")[i % 3], "/muster/session", json.dumps({"principal": "ann", "secret": PASSWORD}), bearer("mu_" + "2" * 73))
+    for client in clients[::2]:
+        client.close()
+    expect(200, standby.port, "GET", "/metrics/snapshot")
+    check(standby.stop() == 0, "the standby stops in order")
+    for client in clients:
+        client.close()
+    leader.resume()
+    check(leader.stop() == 0, "the leader stops in order")
 
 
 def users_and_tokens():
@@ -237,9 +263,10 @@ def users_and_tokens():
                          a_restore_brings_no_right_back, a_token_ends_with_the_rights_of_its_maker_in_the_files):
                 leader = c.wait_ready()
                 wait_loaded(leader.api)
-                step(c, leader, c.standbys()[0])
+                standby = next(node for node in c.masters if node is not leader)
+                step(c, leader, standby)
                 print(f"     {step.__name__}", flush=True)
-            check([node.stop() for node in c.masters] == [0, 0], "the masters stop in order")
+            a_standby_stops_with_held_requests(leader, standby)
 
 
 if __name__ == "__main__":

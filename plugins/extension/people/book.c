@@ -68,6 +68,19 @@ void ppl_bury(json_t *change, const json_t *record, int64_t until_ms)
             json_pack("{s:I}", "expires", (json_int_t)until_ms));
 }
 
+void ppl_bury_password(json_t *change, const json_t *user, int64_t until_ms)
+{
+    ppl_put(change, PPL_GONE, plug_text(user, "stamp"),
+            json_pack("{s:I}", "expires", (json_int_t)until_ms));
+}
+
+const char *ppl_password_of(const struct ppl_book *b, const json_t *user)
+{
+    return json_object_get(b->shelves[PPL_GONE], plug_text(user, "stamp")) == NULL
+               ? plug_text(user, "hash")
+               : "";
+}
+
 static bool is_buried(const struct ppl_book *b, const json_t *record)
 {
     return json_object_get(b->shelves[PPL_GONE], plug_text(record, "id")) != NULL;

@@ -29,6 +29,9 @@ bool ppl_book_set(struct ppl_book *b, const char *key, json_t *record);
 void ppl_put(json_t *change, enum ppl_shelf shelf, const char *name, json_t *record);
 /* Make sure that no restore brings this user or token back. */
 void ppl_bury(json_t *change, const json_t *record, int64_t until_ms);
+void ppl_bury_password(json_t *change, const json_t *user, int64_t until_ms);
+/* Return the hash of the user's password, or "". */
+const char *ppl_password_of(const struct ppl_book *b, const json_t *user);
 /* Mark the change as newer than all backups. A new era ends the suspension, all sessions
  * and all invitations. */
 void ppl_seal(const struct ppl_book *b,

@@ -55,6 +55,8 @@ struct people {
     struct ppl_hex code_key;
     struct mu_map guests, known; /* peers.c */
     MU_VEC(struct ppl_question *) questions;
+    size_t token_questions; /* so many of them are about guests */
+    bool has_backlog;       /* an unknown guest waits for its question */
     json_t *able_masters;
     struct mu_timer *retry;
     struct ppl_route *routes; /* routes.c */

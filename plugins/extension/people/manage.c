@@ -5,6 +5,7 @@
 #include "sign_in.h"
 
 enum { USERS_MAX = 1000, TOKENS_MAX = 10000, OWN_TOKENS_MAX = 100, DAY_S = 24 * 3600 };
+#define BURIED_MS (3660 * PPL_DAY_MS)
 
 bool ppl_may_manage_users(const struct people *p, const char *principal)
 {
@@ -96,9 +97,9 @@ static json_t *user_row(const struct people *p, const json_t *user)
 {
     json_t *row = ppl_row(user);
     ppl_set(row, "state",
-            p->book.is_suspended        ? "suspended"
-            : ppl_has(user, "hash", "") ? "invited"
-                                        : "active");
+            p->book.is_suspended                         ? "suspended"
+            : ppl_password_of(&p->book, user)[0] == '\0' ? "invited"
+                                                         : "active");
     return row;
 }
 
@@ -115,11 +116,31 @@ void ppl_list_users(struct ppl_call *c)
     ppl_answer(c, 200, json_pack("{s:o}", "users", rows));
 }
 
+/* A thief of the password may have made a token, and a reset does not end that. */
+static void note_tokens(struct people *p, const json_t *user, json_t *notes)
+{
+    const char *id;
+    const json_t *t;
+    json_object_foreach (p->book.shelves[PPL_TOKENS], id, t) {
+        if (ppl_is_pipeline(t) && ppl_has(t, "owner", plug_text(user, "id")) &&
+            ppl_state(p, t) != PPL_REVOKED && ppl_state(p, t) != PPL_EXPIRED) {
+            (void)json_array_append_new(
+                notes, json_string("The user's tokens for pipelines stay valid. If the "
+                                   "password was stolen, check 'muster token list'."));
+            return;
+        }
+    }
+}
+
 static void store_user(struct ppl_call *c, json_t *user, bool is_new)
 {
     bool invites = is_new || json_is_true(json_object_get(c->body, "reset"));
-    json_t *link = invites ? ppl_invite(c->p, user) : NULL;
     json_t *change = json_object(), *notes = notes_on(c->p, user);
+    if (invites && !is_new) {
+        ppl_bury_password(change, user, ppl_now(c->p) + BURIED_MS);
+        note_tokens(c->p, user, notes);
+    }
+    json_t *link = invites ? ppl_invite(c->p, user) : NULL;
     const char *name = plug_text(user, "name");
     if (invites && c->p->book.is_suspended) {
         json_decref(mu_steal(&link));
@@ -183,7 +204,7 @@ void ppl_remove_user(struct ppl_call *c)
         const char *name = plug_text(user, "name");
         json_t *change = json_object();
         ppl_put(change, PPL_USERS, name, NULL);
-        ppl_bury(change, user, ppl_now(c->p) + 3660 * PPL_DAY_MS);
+        ppl_bury(change, user, ppl_now(c->p) + BURIED_MS);
         ppl_answer_stored(c, change, 200, json_pack("{s:s}", "removed", name),
                           mu_xasprintf("The user %s was removed.", name));
     }
@@ -302,15 +323,16 @@ void ppl_revoke_token(struct ppl_call *c)
         ppl_answer_no(
             c, 409, "%zu tokens have the name '%s'. Give an id from 'muster token list'.",
             count, wanted);
+    } else if (ppl_has(found, "hash", "")) {
+        ppl_answer(c, 200, json_pack("{s:o}", "token", token_row(c->p, found)));
     } else {
         /* Without the hash, the change is smaller than the record. So it fits a full
          * store. */
         json_t *change = json_object(), *token = json_copy(found);
         mu_auto_free char *name = full_name(token);
-        if (json_object_del(token, "hash") == 0) {
-            ppl_bury(change, token, plug_number(token, "expires"));
-            (void)json_object_set_new(token, "expires", json_integer(ppl_now(c->p)));
-        }
+        (void)json_object_del(token, "hash");
+        ppl_bury(change, token, plug_number(token, "expires"));
+        (void)json_object_set_new(token, "expires", json_integer(ppl_now(c->p)));
         ppl_put(change, PPL_TOKENS, plug_text(token, "id"), token);
         ppl_answer_stored(c, change, 200,
                           json_pack("{s:o}", "token", token_row(c->p, token)),

@@ -13,7 +13,7 @@ enum {
     /* After this time, another master may lead. A password can wait in a queue. */
     TOKEN_TIMEOUT_MS = 2000,
     TIMEOUT_MS = 20 * 1000,
-    QUESTIONS_MAX = 256,
+    QUESTIONS_MAX = 256, /* about tokens, and as many others */
     GUEST_QUESTIONS_MAX = 32,
     GUESTS_MAX = 4096,
     WAITERS_MAX = 1024,
@@ -24,6 +24,7 @@ struct ppl_question {
     struct mu_http_call *call;
     mu_session_cb cb;
     void *arg;
+    bool is_about_token;
 };
 
 static void on_answer(void *arg, const struct mu_http_answer *a)
@@ -35,6 +36,7 @@ static void on_answer(void *arg, const struct mu_http_answer *a)
         at++;
     }
     MU_VEC_REMOVE_SWAP(&p->questions, at);
+    p->token_questions -= q->is_about_token;
     json_auto_t *body = a->status == 200 ? json_loads(a->body, 0, NULL) : NULL;
     int status;
     const char *text;
@@ -68,25 +70,29 @@ ask(struct people *p, const char *url, json_t *question, mu_session_cb cb, void 
     mu_auto_free char *body = json_dumps(question, JSON_COMPACT);
     struct ppl_question *q = MU_NEW(struct ppl_question);
     *q = (struct ppl_question){.p = p, .cb = cb, .arg = arg};
-    const struct mu_http_ask request = {
-        .struct_size = sizeof(request),
-        .method = "POST",
-        .url = url,
-        .headers = &type,
-        .header_count = 1,
-        .body = body,
-        .body_len = body != NULL ? strlen(body) : 0,
-        .timeout_ms = ppl_has(question, "ask", "token") ? TOKEN_TIMEOUT_MS : TIMEOUT_MS,
-        .on_done = on_answer,
-        .arg = q,
-        .bits = MU_HTTP_TO_MEMBER | MU_HTTP_AS_MEMBER};
+    q->is_about_token = ppl_has(question, "ask", "token");
+    /* Strangers can sign in and out, and must not use up the questions about tokens. */
+    size_t alike =
+        q->is_about_token ? p->token_questions : p->questions.count - p->token_questions;
+    const struct mu_http_ask request = {.struct_size = sizeof(request),
+                                        .method = "POST",
+                                        .url = url,
+                                        .headers = &type,
+                                        .header_count = 1,
+                                        .body = body,
+                                        .body_len = body != NULL ? strlen(body) : 0,
+                                        .timeout_ms = q->is_about_token ? TOKEN_TIMEOUT_MS
+                                                                        : TIMEOUT_MS,
+                                        .on_done = on_answer,
+                                        .arg = q,
+                                        .bits = MU_HTTP_TO_MEMBER | MU_HTTP_AS_MEMBER};
     struct mu_error err;
     json_decref(question);
     int rc = p->store == NULL
                  ? mu_fail(&err, MU_E_UNAVAILABLE, "this master stops, or has --no-store")
              : url == NULL
                  ? mu_fail(&err, MU_E_UNAVAILABLE, "no master leads at the moment")
-             : p->questions.count >= QUESTIONS_MAX
+             : alike >= QUESTIONS_MAX
                  ? mu_fail(&err, MU_E_LIMIT, "too many people sign in at once")
                  : p->host->http_request(p->host, &request, &q->call, &err);
     if (rc < 0) {
@@ -95,6 +101,7 @@ ask(struct people *p, const char *url, json_t *question, mu_session_cb cb, void 
         return;
     }
     MU_VEC_PUSH(&p->questions, q);
+    p->token_questions += q->is_about_token;
     plug_jobs_begin(&p->jobs);
 }
 
@@ -183,6 +190,7 @@ struct guest {
     uint64_t asked_ms, told_ms, open_ms, give_up_ms;
     bool is_asking, is_told_now;
     MU_VEC(struct ppl_waiter) waiters;
+    size_t timely; /* so many waiters came in time to believe the next answer */
 };
 
 int ppl_vouch(struct people *p, const char *token, char **out_text)
@@ -254,12 +262,14 @@ struct ppl_grant ppl_guest_grant(const struct people *p, const char *principal)
     return (struct ppl_grant){0};
 }
 
-static void release_waiters(struct guest *g)
+static void release_waiters(struct guest *g, size_t count)
 {
-    for (size_t i = 0; i < g->waiters.count; i++) {
-        g->waiters.v[i].cb(g->waiters.v[i].arg);
+    g->timely = 0;
+    while (count-- > 0) {
+        struct ppl_waiter w = g->waiters.v[0];
+        MU_VEC_REMOVE(&g->waiters, 0);
+        w.cb(w.arg);
     }
-    MU_VEC_RELEASE(&g->waiters);
 }
 
 static void on_retry(void *arg)
@@ -294,16 +304,24 @@ static void on_vouched(void *arg, int status, const char *text)
         g->is_told_now = true;
     }
     if (g->is_told_now || status == MU_E_UNSUPPORTED) {
-        release_waiters(g);
+        release_waiters(g, status == 0 ? g->timely : g->waiters.count);
+        g->give_up_ms = now_of(p) + WAIT_MS;
     }
     g->is_told_now = false;
 }
 
 static void ask_about(struct guest *g)
 {
-    /* A flood of wrong tokens must not keep the known ones waiting. */
-    if (!g->is_asking &&
-        (g->facts != NULL || g->p->questions.count < GUEST_QUESTIONS_MAX)) {
+    /* A flood of wrong tokens must not keep the known ones waiting, or pass a new one
+     * that waits. */
+    if (g->is_asking) {
+        g->timely =
+            now_of(g->p) < g->asked_ms + BELIEVE_MS ? g->waiters.count : g->timely;
+    } else if (g->facts == NULL &&
+               (g->p->has_backlog || g->p->token_questions >= GUEST_QUESTIONS_MAX)) {
+        g->p->has_backlog = true;
+    } else {
+        g->timely = g->waiters.count;
         g->is_asking = true;
         g->asked_ms = now_of(g->p);
         ppl_ask_leader(
@@ -339,11 +357,12 @@ void ppl_guests_settle(void *arg)
 {
     struct people *p = arg;
     bool needs_none = p->store == NULL || ppl_check_lead(p, NULL) == 0;
+    p->has_backlog = false;
     mu_map_foreach_safe (e, &p->guests) {
         struct guest *g = e->value;
         uint64_t now_ms = now_of(p);
         if (needs_none || now_ms >= g->give_up_ms) {
-            release_waiters(g);
+            release_waiters(g, g->waiters.count);
         }
         bool is_kept =
             !needs_none && g->facts != NULL && now_ms < g->told_ms + OUTLAST_MS;
@@ -356,6 +375,7 @@ void ppl_guests_settle(void *arg)
             json_decref(g->facts);
             explicit_bzero(g->token, strlen(g->token));
             free(g->token);
+            free(g->waiters.v);
             free(g);
         }
     }

@@ -91,7 +91,7 @@ static void on_password_hashed(void *arg, const char *hash)
     struct visit *v = arg;
     if (hash == NULL) {
         finish(v, MU_E_LIMIT, "too many people sign in at once, try again");
-    } else if (!ppl_is_same(hash, plug_text(v->user, "hash"))) {
+    } else if (!ppl_is_same(hash, ppl_password_of(&v->p->book, v->user))) {
         finish(v, MU_E_INVALID, "");
     } else {
         ppl_take_turn(v->p, open_session, v);
