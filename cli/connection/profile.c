@@ -125,10 +125,12 @@ void cli_profile_set_ca(struct cli_profile *p, const char *path)
 {
     mu_auto_free char *own = NULL;
     mu_auto_free char *other = NULL;
-    if (p->token != NULL &&
+    /* Another authority vouches for another cluster. Only a login sets `cluster`. */
+    if ((p->token != NULL || p->cluster != NULL) &&
         (p->ca == NULL || file_read_text(p->ca, FILE_MAX, &own, NULL) < 0 ||
          file_read_text(path, FILE_MAX, &other, NULL) < 0 || strcmp(own, other) != 0)) {
         free(mu_steal(&p->token));
+        free(mu_steal(&p->password));
     }
     free(p->ca);
     p->ca = mu_xstrdup(path);

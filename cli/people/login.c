@@ -304,9 +304,11 @@ confirm_authority(struct cli_session *s, const char *address, struct cli_profile
     char digits[AUTHORITY_FINGERPRINT_SIZE];
     struct mu_error err;
     mu_auto_free char *ca = NULL;
+    mu_auto_free char *first = NULL;
     int rc = ca_file != NULL ? file_read_text(ca_file, TEXT_MAX, &ca, &err)
                              : fetch_authority(address, &ca, &err);
-    if (rc < 0 || authority_fingerprint(ca, digits, &err) < 0) {
+    if (rc < 0 || authority_first_cert(ca, &first, &err) < 0 ||
+        authority_fingerprint(ca, digits, &err) < 0) {
         int status = fail(s, &err);
         cli_hint(s,
                  "The cluster's CA comes from a master's port 5050, or from --ca=FILE.");
@@ -317,10 +319,14 @@ confirm_authority(struct cli_session *s, const char *address, struct cli_profile
         return CLI_FAILED;
     }
     p->url = mu_xasprintf("https://%s", address);
+    /* A fingerprint covers only the first certificate of a file. `ca` may lack the last
+     * line break. */
+    bool is_one = cli_has(&s->args, CLI_CA_SHA256) || strstr(first, ca) != NULL;
     /* Each CA has a file of its own, so other profiles keep their CAs. */
-    p->ca = mu_xasprintf("%s/ca-%.16s.pem", p->dir, digits);
+    p->ca = is_one ? mu_xasprintf("%s/ca-%.16s.pem", p->dir, digits)
+                   : mu_xasprintf("%s/ca-%.16s-%s.pem", p->dir, digits, address);
     return file_make_dirs(p->dir, 0700, &err) < 0 ||
-                   file_write_text(p->ca, ca, 0600, &err) < 0
+                   file_write_text(p->ca, is_one ? first : ca, 0600, &err) < 0
                ? fail(s, &err)
                : CLI_DONE;
 }

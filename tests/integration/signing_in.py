@@ -79,6 +79,12 @@ def keep_clusters_apart(c, other, ann, ca, password):
     ann.says("whoami --ca=more.pem", "muster login", 1)
     ann.says(f"login {url_of(other)} admin --ca={ca}", "muster use prod", typed=password)
     ann.says("whoami", f"admin at {url_of(other)}")
+    ann.says("whoami --ca=more.pem", "muster login", 1)
+    stored = pathlib.Path(json.loads(ann.profile.read_text())["ca"])
+    for pin in "", "--ca-sha256=" + hashlib.sha256(ssl.PEM_cert_to_DER_cert(ca.read_text())).hexdigest():
+        ann.says(f"login {url_of(other)} admin --ca=more.pem {pin}", typed=password)
+        check(stored.read_text() == ca.read_text(), "a file with more CAs leaves the CA of other logins alone")
+    check(json.loads(ann.profile.read_text())["ca"] == str(stored), "a fingerprint confirms only one CA")
     ann.says("use prod", "prod (current)")
     ann.says("whoami", f"user:ann at {url_of(c)}")
     check(str(other.api) not in ann.profile.with_name("known-masters").read_text(), "each cluster has its own masters")

@@ -22,7 +22,7 @@ export function Approve() {
     <form className="card dialog sign-in alone" onSubmit={submit}>
       <h2>Sign in a terminal</h2>
       <Notice title="Type only a code from your own terminal.">
-        <p>If somebody has sent you a code, stop. That person could act as {typedName(name)} for 30 days.</p>
+        <p>If somebody has sent you a code, stop. That person could act as {typedName(name)}, and make tokens.</p>
       </Notice>
       <label className="field">
         <span>The code that <code>muster login</code> shows</span>
