@@ -127,7 +127,8 @@ bool ppl_is_pipeline(const json_t *token)
     return ppl_has(token, "kind", "pipeline");
 }
 
-enum ppl_state ppl_state_of(const struct ppl_book *b, const json_t *token, int64_t now_ms)
+enum ppl_token_state
+ppl_state_of(const struct ppl_book *b, const json_t *token, int64_t now_ms)
 {
     const json_t *user = ppl_user_of(b, plug_text(token, "maker"));
     /* The id keeps the tokens of a removed user away from a new one with that name. */

@@ -20,7 +20,13 @@ struct ppl_book {
     bool is_suspended; /* the records come from a backup, and may be outdated */
 };
 
-enum ppl_state { PPL_ACTIVE, PPL_EXPIRING, PPL_EXPIRED, PPL_REVOKED, PPL_SUSPENDED };
+enum ppl_token_state {
+    PPL_ACTIVE,
+    PPL_EXPIRING,
+    PPL_EXPIRED,
+    PPL_REVOKED,
+    PPL_SUSPENDED
+};
 
 void ppl_book_release(struct ppl_book *b);
 /* Returns false if this version has no such record. */
@@ -50,7 +56,7 @@ json_t *ppl_token(const struct ppl_book *b, const char *id);
 bool ppl_has(const json_t *record, const char *member, const char *text);
 void ppl_set(json_t *record, const char *member, const char *text);
 bool ppl_is_pipeline(const json_t *token);
-enum ppl_state
+enum ppl_token_state
 ppl_state_of(const struct ppl_book *b, const json_t *token, int64_t now_ms);
 struct ppl_rights ppl_rights_of(const json_t *record);
 /* What an answer may show of a record. */

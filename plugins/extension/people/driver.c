@@ -203,9 +203,9 @@ bool ppl_is_admin(const struct people *p, const char *principal)
     return may;
 }
 
-enum ppl_state ppl_state(struct people *p, const json_t *token)
+enum ppl_token_state ppl_state(struct people *p, const json_t *token)
 {
-    enum ppl_state state = ppl_state_of(&p->book, token, ppl_now(p));
+    enum ppl_token_state state = ppl_state_of(&p->book, token, ppl_now(p));
     const char *maker = plug_text(token, "maker");
     if (state > PPL_EXPIRING || !ppl_has(token, "owner", "")) {
         return state;
@@ -246,7 +246,7 @@ int ppl_identify(struct people *p,
                  struct mu_error *err)
 {
     const json_t *t = ppl_find(p, token);
-    enum ppl_state state = ppl_state(p, t);
+    enum ppl_token_state state = ppl_state(p, t);
     /* Only the holder of the right secret learns more than that it is wrong. */
     if (state > PPL_EXPIRING) {
         return mu_fail(err, MU_E_INVALID, "%s",

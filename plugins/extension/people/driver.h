@@ -91,7 +91,7 @@ char *ppl_mint(struct people *p, json_t *change, json_t *record, int64_t lifetim
 
 bool ppl_is_admin(const struct people *p, const char *principal);
 /* Like ppl_state_of(), but it also asks about a maker of --credentials. */
-enum ppl_state ppl_state(struct people *p, const json_t *token);
+enum ppl_token_state ppl_state(struct people *p, const json_t *token);
 /* Return the record of a token in any state, or NULL. */
 json_t *ppl_find(const struct people *p, const char *token);
 int ppl_identify(struct people *p,

@@ -311,7 +311,7 @@ void ppl_revoke_token(struct ppl_call *c)
             break;
         }
         if (ppl_has(t, "name", wanted)) {
-            enum ppl_state state = ppl_state(c->p, t);
+            enum ppl_token_state state = ppl_state(c->p, t);
             bool is_over = state == PPL_REVOKED || state == PPL_EXPIRED;
             found = is_over && found != NULL ? found : t;
             count += !is_over;

@@ -36,7 +36,7 @@ static void a_token_warns_ends_and_is_forgotten(void **state)
 {
     static const struct {
         int day;
-        enum ppl_state state;
+        enum ppl_token_state state;
     } rows[] = {{0, PPL_ACTIVE},   {76, PPL_ACTIVE},  {77, PPL_EXPIRING},
                 {90, PPL_EXPIRED}, {97, PPL_EXPIRED}, {98, PPL_REVOKED}};
     (void)state;
@@ -88,7 +88,7 @@ static void run_seed(uint64_t seed)
     for (int step = 0; step < 30; step++) {
         struct ppl_book b = {0};
         load(&b, store);
-        enum ppl_state now = ppl_state_of(&b, ppl_token(&b, "0a"), 0);
+        enum ppl_token_state now = ppl_state_of(&b, ppl_token(&b, "0a"), 0);
         assert_false(is_revoked && now == PPL_ACTIVE);
         json_auto_t *change = json_object();
         char serial[16];
