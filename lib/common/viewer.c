@@ -46,11 +46,6 @@ void plug_viewer_init_all(struct plug_viewer *v,
                               .sees_reasons = true};
 }
 
-bool plug_may(const struct plug_viewer *v, enum mu_action action, const char *object)
-{
-    return v->is_process || v->host->may(v->host, v->principal, action, object);
-}
-
 bool plug_is_administrator(const struct plug_viewer *v)
 {
     return v->sees_all && plug_may(v, MU_ACTION_CHANGE, NULL) &&

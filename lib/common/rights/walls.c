@@ -1,8 +1,6 @@
 /* See walls.h. */
 #include "common/rights/walls.h"
 
-#include <muster/authenticator.h>
-
 #include "common/alloc.h"
 #include "common/app_borrows.h"
 #include "common/app_network.h"
@@ -18,27 +16,6 @@
 #include "common/texts.h"
 
 #define HIDDEN_VALUE "(hidden)"
-
-/* Only an authenticator refuses its actions, and only to its own principals. */
-static bool
-role_refuses(const struct plug_viewer *v, enum mu_action action, const char *object)
-{
-    return v->principal != NULL &&
-           (strncmp(v->principal, MU_PRINCIPAL_USER, strlen(MU_PRINCIPAL_USER)) == 0 ||
-            strncmp(v->principal, MU_PRINCIPAL_TOKEN, strlen(MU_PRINCIPAL_TOKEN)) == 0) &&
-           !plug_may(v, action, object);
-}
-
-bool plug_is_walled(const struct plug_viewer *v)
-{
-    return role_refuses(v, MU_ACTION_REACH_HOSTS, NULL);
-}
-
-const char *
-plug_remedy(const struct plug_viewer *v, const char *for_acls, const char *for_role)
-{
-    return plug_is_walled(v) ? for_role : for_acls;
-}
 
 /* ---- looking things up ---- */
 
@@ -462,11 +439,6 @@ bool plug_wall_admits_framework(const struct plug_viewer *v, const char *id)
 }
 
 /* ---- variables ---- */
-
-bool plug_sees_variables(const struct plug_viewer *v, const char *app_id)
-{
-    return !role_refuses(v, MU_ACTION_VIEW_VARIABLES, app_id);
-}
 
 /* `keys` is a list as in docker_options.h. NULL: all. */
 static void hide_pair_values(struct mu_pairs *pairs, const char *keys)
