@@ -869,8 +869,7 @@ static void on_form_checked(void *arg, int status, const char *text)
         f->attempt.now_ms = g->cfg.host->now_ms(g->cfg.host);
         count_failure(g, &f->attempt);
     }
-    f->cb(f->arg, status,
-          status == MU_E_INVALID ? "the name or the password is wrong" : text);
+    f->cb(f->arg, status, text[0] == '\0' ? "the name or the password is wrong" : text);
 }
 
 void access_gate_sign_out(struct access_gate *g,

@@ -65,7 +65,12 @@ static void on_leader_answer(void *arg, int status, const char *text)
 {
     mu_auto_free struct passed_on *q = arg;
     mu_auto_free char *whole =
-        mu_xasprintf("%s%s", status == MU_E_UNSUPPORTED ? "the leader " : "", text);
+        mu_xasprintf("%s%s",
+                     status != MU_E_UNSUPPORTED ? ""
+                     : q->signs_in ? "the name or the password is wrong. Only names of "
+                                     "--credentials work now, because the leader "
+                                   : "the leader ",
+                     text);
     q->cb(q->arg, status == MU_E_UNSUPPORTED && q->signs_in ? MU_E_INVALID : status,
           whole);
 }
