@@ -46,16 +46,6 @@ void plug_viewer_init_all(struct plug_viewer *v,
                               .sees_reasons = true};
 }
 
-bool plug_is_administrator(const struct plug_viewer *v)
-{
-    return v->sees_all && plug_may(v, MU_ACTION_CHANGE, NULL) &&
-           plug_may(v, MU_ACTION_CHANGE_APPS, NULL) &&
-           plug_may(v, MU_ACTION_RUN_TASKS, NULL) &&
-           plug_may(v, MU_ACTION_USE_SECRETS, NULL) &&
-           plug_may(v, MU_ACTION_CLAIM_HOSTS, NULL) &&
-           plug_may(v, MU_ACTION_CLAIM_PORTS, NULL);
-}
-
 /* ---- cached permission checks ---- */
 
 struct last_answer {

@@ -36,3 +36,13 @@ bool plug_sees_variables(const struct plug_viewer *v, const char *app_id)
 {
     return !role_refuses(v, MU_ACTION_VIEW_VARIABLES, app_id);
 }
+
+bool plug_is_administrator(const struct plug_viewer *v)
+{
+    return v->sees_all && plug_may(v, MU_ACTION_CHANGE, NULL) &&
+           plug_may(v, MU_ACTION_CHANGE_APPS, NULL) &&
+           plug_may(v, MU_ACTION_RUN_TASKS, NULL) &&
+           plug_may(v, MU_ACTION_USE_SECRETS, NULL) &&
+           plug_may(v, MU_ACTION_CLAIM_HOSTS, NULL) &&
+           plug_may(v, MU_ACTION_CLAIM_PORTS, NULL);
+}
