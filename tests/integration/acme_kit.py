@@ -14,10 +14,11 @@ from cluster import free_ports, wait
 class Authority:
     """Names have no address until point(). `prefix` runs a command in the network that has `address`. The CA refuses the names `blocked`."""
 
-    def __init__(self, http_port=80, address="127.0.0.1", prefix=(), lifetime_seconds=90 * 86400, blocked=()):
+    def __init__(self, http_port=80, address="127.0.0.1", prefix=(), lifetime_seconds=90 * 86400, blocked=(), dns_port=None):
         self.address, self.prefix = address, list(prefix)
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="muster-acme-"))
         acme, self.management, resolver, self.zone = (f"{address}:{port}" for port in free_ports(4))
+        resolver = f"{address}:{dns_port}" if dns_port else resolver
         self.directory = f"https://{acme}/dir"
         self.trust, self.root = self.dir / "trust.pem", self.dir / "root.pem"  # of the CA's API, and of what it issues
         self.hold = self.dir / "hold"  # while this file exists, an order does not end, although the CA has answered

@@ -46,7 +46,7 @@ class Receiver:
 class Webhook(Receiver):
     """It answers with `status`, or hangs if that is None. `calls` has the path of each request, and `taken` the headers and text of those that got 200."""
 
-    def __init__(self, kind="webhook", status=200, tls_folder=None, port=0):
+    def __init__(self, kind="webhook", status=200, tls_folder=None, port=0, address="127.0.0.1"):
         self.status, self.calls, self.taken, self.ended = status, [], [], threading.Event()
         hook = self
 
@@ -70,9 +70,9 @@ class Webhook(Receiver):
             def log_message(self, *_):
                 pass
 
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", port), Handler)
+        self.server = http.server.ThreadingHTTPServer((address, port), Handler)
         self.port = self.server.server_port
-        self.settings = {"kind": kind, "url": f"{'https' if tls_folder else 'http'}://127.0.0.1:{self.port}/{SECRET}"}
+        self.settings = {"kind": kind, "url": f"{'https' if tls_folder else 'http'}://{address}:{self.port}/{SECRET}"}
         if tls_folder:
             self.server.socket = self.certify(tls_folder).wrap_socket(self.server.socket, server_side=True)
 

@@ -278,6 +278,7 @@ if 'election_zk' in plugin_targets and 'registry_zk' in plugin_targets
     test('story_of_2014', python, args: files('story_of_2014.py'), suite: 'integration', timeout: 1200, priority: 1, env: ['PYTHONDONTWRITEBYTECODE=1'])
     # So does this one. Its long form also builds the package of a release, once.
     test('cluster_life', python, args: files('../package/cluster_life.py'), suite: 'integration', timeout: 1800, priority: 1, env: ['PYTHONDONTWRITEBYTECODE=1'])
+    test('first_year', python, args: files('../package/first_year.py'), suite: 'integration', timeout: 1800, priority: 1, env: ['PYTHONDONTWRITEBYTECODE=1'])
     test('own_zookeeper', python, args: files('../package/own_zookeeper.py'), suite: 'integration', timeout: 900, env: ['PYTHONDONTWRITEBYTECODE=1'])
     foreach script : ['full_disk', 'lost_majority', 'lost_zookeeper', 'zk_access', 'zk_ensemble']
         test(script, find_program('with-zookeeper'), args: ['1', python.full_path(), meson.current_source_dir() / script + '.py'],

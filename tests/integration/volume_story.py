@@ -26,18 +26,18 @@ def follow(s, text, **variables):
 
 
 @contextlib.contextmanager
-def sftp_server(folder):
+def sftp_server(folder, address="127.0.0.1"):
     folder.mkdir()
     os.makedirs("/run/sshd", exist_ok=True)
     for name in "host-key", "backup-key":
         run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", folder / name)
     run("sed", "-i", r"s/$/\r/", folder / "backup-key")  # as Windows saves it
-    (folder / "config").write_text(f"ListenAddress 127.0.0.1:2222\nHostKey {folder}/host-key\nAuthorizedKeysFile {folder}/backup-key.pub\nStrictModes no\nPidFile none\n"
+    (folder / "config").write_text(f"ListenAddress {address}:2222\nHostKey {folder}/host-key\nAuthorizedKeysFile {folder}/backup-key.pub\nStrictModes no\nPidFile none\n"
                                    "KexAlgorithms curve25519-sha256\nSubsystem sftp internal-sftp\nForceCommand internal-sftp\n")
 
     def listens():
         with socket.socket() as probe:
-            return probe.connect_ex(("127.0.0.1", 2222)) == 0
+            return probe.connect_ex((address, 2222)) == 0
     with subprocess.Popen(["/usr/sbin/sshd", "-D", "-f", folder / "config", "-E", folder / "sshd.log"]) as server:
         try:
             wait(listens, "sshd listens")

@@ -34,6 +34,13 @@ PRIVATE = {**{key: value for key, value in WEB.items() if key != "portDefinition
 PACKAGE = "/run/muster.deb"
 
 
+def provide_package():
+    if "MUSTER_TEST_PACKAGE" in os.environ:
+        shutil.copy(os.environ["MUSTER_TEST_PACKAGE"], PACKAGE)
+    else:
+        shutil.move(call(ROOT / "scripts/package", "/run").strip(), PACKAGE)
+
+
 @functools.cache
 def released_package():
     def make(path):
@@ -429,10 +436,7 @@ def the_rules_for_ufw_work_with_all_networks_of_tasks():
 
 if __name__ == "__main__":
     machines.isolate()
-    if "MUSTER_TEST_PACKAGE" in os.environ:
-        shutil.copy(os.environ["MUSTER_TEST_PACKAGE"], PACKAGE)
-    else:
-        shutil.move(call(ROOT / "scripts/package", "/run").strip(), PACKAGE)
+    provide_package()
     long_tests = [one_master_grows_to_five_and_recovers_from_a_lost_majority, a_cluster_of_the_release_is_upgraded_and_gets_three_masters,
                   the_rules_for_nftables_work_with_all_networks_of_tasks, the_rules_for_ufw_work_with_all_networks_of_tasks]
     cluster.main(three_hosts_survive_reboots_a_power_cut_and_a_lost_master, *([] if IS_SHORT else long_tests))

@@ -75,17 +75,17 @@ def cached(name, make):
     return path
 
 
-def base_system():
+def base_system(packages):
     """An archive of Debian without Muster. It comes from the mirrors that this machine uses."""
     def make(path):
         sources = call("apt-get", "indextargets", "--format", "deb $(REPO_URI) $(RELEASE) main", "Origin: Debian", "Component: main").splitlines()
         sources = sorted({line for line in sources if " bookworm" in line})
         check(sources, "apt knows a mirror of Debian 12. Run apt-get update")
         # Without apt's lists, apt does not ask for the packages that Muster recommends. mmdebstrap deletes them.
-        call("unshare", "--mount", "mmdebstrap", "--variant=apt", "--format=tar", f"--include={','.join(PACKAGES)}",
+        call("unshare", "--mount", "mmdebstrap", "--variant=apt", "--format=tar", f"--include={','.join(packages)}",
              f'--customize-hook=systemctl --root="$1" disable {" ".join(DISABLED)}',
              '--customize-hook=rm -rf "$1"/usr/share/doc/* "$1"/usr/share/locale/* "$1"/etc/resolv.conf', "bookworm", path, *sources)
-    return cached(f"debian-12-{hashlib.sha256(repr((PACKAGES, DISABLED)).encode()).hexdigest()[:8]}.tar", make)
+    return cached(f"debian-12-{hashlib.sha256(repr((packages, DISABLED)).encode()).hexdigest()[:8]}.tar", make)
 
 
 def own_groups():
@@ -101,19 +101,19 @@ def is_isolated():
     return "MUSTER_TEST_GROUPS" in os.environ
 
 
-def isolate():
+def isolate(*more_packages):
     """Start this program again in namespaces of its own, and return only there, with the bridge in place."""
     if is_isolated():
         call("mount", "-t", "tmpfs", "-o", "size=16g,mode=755", "tmpfs", "/run")
         (WORK / "base").mkdir(parents=True)
-        call("tar", "-C", WORK / "base", "-xf", base_system())
+        call("tar", "-C", WORK / "base", "-xf", base_system([*PACKAGES, *more_packages]))
         call("ip", "link", "add", "br0", "address", "02:00:00:00:00:01", "up", "type", "bridge")
         call("ip", "address", "add", f"{VISITOR}/16", "dev", "br0")
         return
     if os.geteuid() != 0 or not all(shutil.which(program) for program in ("mmdebstrap", "systemd-nspawn")):
         print("the hosts need root, and the packages mmdebstrap and systemd-container", file=sys.stderr)
         sys.exit(1 if "docker" in os.environ.get("MU_REQUIRE", "").split(",") else 77)
-    base_system()
+    base_system([*PACKAGES, *more_packages])
     name = f"muster-hosts-{uuid.uuid4().hex[:8]}"  # the same in both hierarchies, because systemd-nspawn copies the path from one to the other
     groups = [str(group / name) for group in own_groups()]
     # Control groups outlive all namespaces. This shell deletes them when its input ends, which also happens when the test is killed.
@@ -138,9 +138,11 @@ class Machine:
     def create(self):
         """Boot with a new, empty disk. An earlier host of this name is lost."""
         self.destroy()
-        for name in "root", "changes", "work":
+        for name in "root", "changes", "work", "docker":
             (self.folder / name).mkdir(parents=True)
         call("mount", "-t", "overlay", "-o", f"lowerdir={WORK}/base,upperdir={self.folder}/changes,workdir={self.folder}/work", "overlay", self.root)
+        # On an overlay, Docker would copy the whole image for each container.
+        call("mount", "--bind", "--mkdir", self.folder / "docker", self.path("/var/lib/docker"))
         # As after Debian's installer, the host's own name is 127.0.1.1, and ifupdown takes the address away at a shutdown.
         names = {"localhost": "127.0.0.1", **ADDRESSES, self.name: "127.0.1.1"}
         self.write("/etc/hosts", "".join(f"{address} {name}\n" for name, address in names.items()))
@@ -153,7 +155,7 @@ class Machine:
     def destroy(self):
         if self.folder.exists():
             self.cut_power()
-            call("umount", self.root)
+            call("umount", "--recursive", self.root)
             shutil.rmtree(self.folder)
 
     def path(self, path):

@@ -1,0 +1,3 @@
+FROM registry.example.org/python
+WORKDIR /app
+COPY . .
