@@ -531,6 +531,32 @@ static void an_instance_ends_on_a_drained_host_and_returns(void **state)
     world_close(&w);
 }
 
+static void a_drain_stops_an_instance_after_the_other_apps_have_moved(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    for (size_t i = 1; i < WORLD_AGENTS; i++) {
+        fake_drain(&w, i);
+    }
+    struct mu_app *a = resident_app(1);
+    a->upgrade.min_health_ppm = 0;
+    put_ok(&w, a);
+    put_ok(&w, make_app("/web", 1));
+    fake_drain(&w, 0);
+    world_run(&w);
+    world_advance(&w, MINUTE_MS);
+    assert_int_equal(w.kills, 0);
+    assert_non_null(strstr(view_task(&w, fake_nth(&w, "/db", 0)).waiting_for,
+                           "the other tasks of its host to move"));
+    fake_reactivate(&w, 1);
+    world_run(&w);
+    world_advance(&w, 10000);
+    assert_int_equal(fake_task(&w, fake_nth(&w, "/web", 0))->agent, 1);
+    assert_int_equal(fake_count(&w, "/db", false, NULL), 0);
+    world_close(&w);
+}
+
 /* No task runs on the agent when it is marked as gone, so no status update notifies the
  * scheduler. */
 static void volumes_are_lost_with_an_agent_that_is_gone(void **state)
@@ -693,6 +719,7 @@ int main(void)
         cmocka_unit_test(a_volume_in_an_offer_after_suppress_leaves_no_record),
         cmocka_unit_test(an_upgrade_ends_the_old_task_first_and_keeps_the_volume),
         cmocka_unit_test(an_instance_ends_on_a_drained_host_and_returns),
+        cmocka_unit_test(a_drain_stops_an_instance_after_the_other_apps_have_moved),
         cmocka_unit_test(volumes_are_lost_with_an_agent_that_is_gone),
         cmocka_unit_test(a_drained_instance_reports_that_minimum_health_keeps_it_running),
         cmocka_unit_test(a_drain_does_not_stop_the_only_instance),

@@ -25,7 +25,7 @@ static void kill(struct scheduler *s, struct sched_app *a, uint32_t idle, uint32
     for (struct mu_omap_entry *e = a->tasks.first; e != NULL && idle + up > 0;
          e = e->next) {
         struct sched_task *t = e->value;
-        if (!t->is_counted || !t->is_leaving) {
+        if (!t->is_counted || !t->is_leaving || agents_must_outlast_others(t)) {
             continue;
         }
         if (idle > 0 && is_idle(t)) {

@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "domain/texts.h"
+#include "machine/apps/apps.h"
 #include "machine/machine.h"
 #include "machine/tasks/tasks.h"
 
@@ -70,4 +71,38 @@ void agents_remove_task(struct scheduler *s, struct sched_task *t)
     }
     (void)mu_map_remove(&s->agents, a->id.s);
     free(a);
+}
+
+static bool is_bound_to_agent(const struct sched_task *t)
+{
+    return t->def->disk_count + t->def->borrows.count > 0;
+}
+
+/* Instances of apps with `everyHost` do not move, and end last of all. */
+static bool has_moving_tasks(const struct sched_agent *a)
+{
+    mu_list_each (const struct sched_task, t, &a->tasks, on_agent) {
+        if (t->is_counted && t->is_leaving && !is_bound_to_agent(t) &&
+            t->app->slots.def == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool agents_must_outlast_others(const struct sched_task *t)
+{
+    return is_bound_to_agent(t) && has_moving_tasks(t->agent);
+}
+
+void agents_task_has_left(struct scheduler *s, const struct sched_task *t)
+{
+    if (is_bound_to_agent(t) || has_moving_tasks(t->agent)) {
+        return;
+    }
+    mu_list_each (const struct sched_task, other, &t->agent->tasks, on_agent) {
+        if (other->is_counted) {
+            app_mark_dirty(s, other->app);
+        }
+    }
 }

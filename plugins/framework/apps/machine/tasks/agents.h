@@ -37,4 +37,10 @@ void agents_add_task(struct scheduler *s,
                      const struct mu_pairs *attributes);
 void agents_remove_task(struct scheduler *s, struct sched_task *t);
 
+/* A task with persistent volumes leaves its agent after the tasks that can move. Their
+ * replacements may need it to start, and it stays down until the agent takes tasks. */
+bool agents_must_outlast_others(const struct sched_task *t);
+/* A leaving task has ended. Mark the apps that have waited for it. */
+void agents_task_has_left(struct scheduler *s, const struct sched_task *t);
+
 #endif

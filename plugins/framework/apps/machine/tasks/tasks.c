@@ -298,6 +298,9 @@ void task_end(struct scheduler *s, struct sched_task *t, uint32_t state)
     /* Without this task, a constraint may allow an agent that was refused earlier. */
     queue_places_changed(s, t->app);
     task_touch(s, t);
+    if (t->is_leaving) {
+        agents_task_has_left(s, t);
+    }
     /* Instances of apps with `everyHost` wait for the other tasks to leave. */
     for (const struct mu_omap_entry *e = s->hosts.apps.first; e != NULL && t->is_leaving;
          e = e->next) {
