@@ -236,8 +236,8 @@ static int remove_row(struct cli_session *s, json_t *list, const json_t *row)
                 host);
         say_summary(s, r.list);
         cli_say(s,
-                "Its agent and its tasks stay. To move them away: muster node drain %s "
-                "--gone",
+                "If it still has an agent, that keeps its tasks. To move them away: "
+                "muster node drain %s --move-volumes --gone",
                 host);
         cli_say(s,
                 "Its disk keeps a copy of the cluster's state in /var/lib/muster/master, "
