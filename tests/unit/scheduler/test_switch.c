@@ -170,6 +170,41 @@ static void assert_waits(struct world *w, const char *app, const char *part)
     assert_says(q.waiting_for, part);
 }
 
+static void the_new_host_fetches_the_app_while_the_instance_runs(void **state)
+{
+    (void)state;
+    static const struct {
+        uint32_t answer;
+        int status;
+    } cases[] = {{MU_TASK_FAILED, MU_E_CONFLICT},
+                 {MU_TASK_FINISHED, 0},
+                 {MU_TASK_DROPPED, 0},
+                 {MU_TASK_STAGING, -EINPROGRESS}};
+    struct world w;
+    const char *target = w.agents[1 - begin(&w, APP)].id.s;
+    struct mu_app *a = db(APP);
+    (void)mu_uris_add(&a->fetch, "http://example.org/db.tar");
+    w.prepared_state = MU_TASK_FINISHED;
+    put_ok(&w, a);
+    world_advance(&w, MINUTE_MS);
+    const struct seen h = home(&w);
+    const char *ids[] = {"/db", target, h.id};
+    const struct mu_command_request c = {
+        .type = MU_CMD_HOME_PLACE, .ids = ids, .id_count = 3, .hold_ms = 1};
+    w.kills = 0;
+    w.prepared_text = "its words";
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        w.prepared_state = cases[i].answer;
+        assert_int_equal(world_reply(&w, submit(&w, c))->status, -EINPROGRESS);
+        assert_string_equal(w.last_prepare.agent_id.s, target);
+        const struct world_reply *r = world_reply(&w, submit(&w, c));
+        assert_int_equal(r->status, cases[i].status);
+        assert_says(r->text, r->status < 0 ? "its words" : "");
+    }
+    assert_int_equal(w.kills, 0);
+    world_close(&w);
+}
+
 static void a_hold_stops_all_users_until_it_ends_or_lapses(void **state)
 {
     (void)state;
@@ -543,6 +578,7 @@ static void volumes_that_turn_up_again_stop_a_restore(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_new_host_fetches_the_app_while_the_instance_runs),
         cmocka_unit_test(a_hold_stops_all_users_until_it_ends_or_lapses),
         cmocka_unit_test(jobs_and_unreachable_hosts_are_waited_for),
         cmocka_unit_test(a_switch_ends_in_one_real_home_wherever_the_leader_dies),

@@ -1,6 +1,8 @@
 /* See actions.h. */
 #include "leader/actions.h"
 
+#include <errno.h>
+
 #include "common/alloc.h"
 #include "common/json/codec_channel.h"
 #include "common/retention.h"
@@ -259,6 +261,10 @@ static void on_command_done(void *arg, const struct mu_command_result *result)
     }
     if (*o->machine.at == BK_PLACE && result->status == 0) {
         take_place(o, result);
+    } else if (*o->machine.at == BK_FETCH && result->status == -EINPROGRESS) {
+        /* This wakes nobody, so the next regular look asks again. */
+        bk_set(o->facts, "note", bk_string(result->text));
+        bk_machine_answer(&o->machine, BK_NOT_YET);
     } else if (o->machine.plan == BK_TRIAL) {
         place_trial(o);
     } else {
@@ -289,8 +295,9 @@ static void submit_command(struct bk_operation *o, enum bk_action action)
     struct mu_strings ids = {0};
     struct mu_error err;
     mu_strings_add(&ids, bk_text(r, "app"));
-    if (action == BK_PLACE) {
+    if (action == BK_PLACE || action == BK_FETCH) {
         c.type = MU_CMD_HOME_PLACE;
+        c.hold_ms = action == BK_FETCH ? BK_HOLD_MS : 0;
         mu_strings_add(&ids, bk_text(r, "target"));
         mu_strings_add(&ids, home);
     } else if (action == BK_SWITCH) {

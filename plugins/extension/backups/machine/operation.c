@@ -14,7 +14,7 @@ static const enum bk_action plans[][13] = {
     [BK_TRIAL] = {BK_PLACE, BK_STORE, BK_DOWNLOAD, BK_CHECK},
     [BK_RESTORE] = {BK_PLACE, BK_STORE, BK_DOWNLOAD, BK_ADOPT, BK_STORE, BK_HOLD,
                     BK_AWAIT_QUIET, BK_SWITCH},
-    [BK_MOVE] = {BK_PLACE, BK_STORE, BK_RECEIVE, BK_COPY, BK_PLACE, BK_HOLD,
+    [BK_MOVE] = {BK_PLACE, BK_STORE, BK_FETCH, BK_RECEIVE, BK_COPY, BK_PLACE, BK_HOLD,
                  BK_AWAIT_QUIET, BK_COPY_STOPPED, BK_ADOPT, BK_STORE, BK_SWITCH},
 };
 static const enum bk_action starting[] = {BK_AWAIT_START, BK_NOTHING};
@@ -147,7 +147,9 @@ void bk_machine_answer(struct bk_machine *m, enum bk_answer answer)
     /* Holds and scratch also end by themselves, and the next backup prunes again. */
     bool is_optional = at == BK_RELEASE || at == BK_CLEAN_SOURCE ||
                        at == BK_CLEAN_TARGET || at == BK_PRUNE;
-    if (answer == BK_UNSURE && !is_optional) {
+    if (answer == BK_NOT_YET) {
+        m->is_busy = false;
+    } else if (answer == BK_UNSURE && !is_optional) {
         /* The leadership is ending. The next view tells what has happened. */
         bk_machine_init(m, m->plan, m->attempts);
     } else if (answer == BK_FAILED && !is_optional) {

@@ -33,6 +33,7 @@ enum bk_action {
     BK_CHECK, /* run the app's own check */
     /* Commands for the app scheduler. */
     BK_PLACE,
+    BK_FETCH, /* the new host gets the app's image and downloads */
     BK_HOLD,
     BK_RENEW,
     BK_RELEASE,
@@ -67,7 +68,8 @@ enum bk_fault {
     BK_NOT_STARTED, /* the switch has happened */
 };
 
-enum bk_answer { BK_SUCCEEDED, BK_FAILED, BK_UNSURE };
+/* After BK_NOT_YET, the machine returns the same action again. */
+enum bk_answer { BK_SUCCEEDED, BK_FAILED, BK_UNSURE, BK_NOT_YET };
 
 enum {
     BK_HOLD_MS = 30 * 1000, /* a hold that is not renewed ends after this time */

@@ -3,6 +3,7 @@
  * timers. */
 #include "machine/deployments/ahead.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -283,6 +284,17 @@ static void hand_over(struct scheduler *s,
     preparation_free(s, p);
 }
 
+static void
+keep_preparing(struct scheduler *s, struct preparation *p, const struct mu_app *def)
+{
+    p->is_wanted = true;
+    if (s->now.mono_ms >= p->send_ms) {
+        p->state = PREPARATION_ASKED;
+        p->send_ms = next_repeat_ms(s);
+        send_prepare(s, p, def, KEEP_MS);
+    }
+}
+
 static uint32_t count_running(const struct tally *t)
 {
     return tally_both(t, CLASS_FRESH) + tally_both(t, CLASS_SETTLING) +
@@ -326,14 +338,48 @@ bool ahead_may_stop(struct scheduler *s, const struct sched_task *t, uint32_t he
     if (has_successor && (p == NULL || p->state == PREPARATION_PAUSED)) {
         return false;
     }
-    p = p != NULL ? p : preparation_add(s, t, &id, &g);
-    p->is_wanted = true;
-    if (s->now.mono_ms >= p->send_ms) {
-        p->state = PREPARATION_ASKED;
-        p->send_ms = next_repeat_ms(s);
-        send_prepare(s, p, g.def, KEEP_MS);
-    }
+    keep_preparing(s, p != NULL ? p : preparation_add(s, t, &id, &g), g.def);
     return false;
+}
+
+int ahead_fetch_for_move(struct scheduler *s,
+                         const struct sched_task *t,
+                         const struct known_host *h,
+                         struct mu_buf *why)
+{
+    struct goal g;
+    goal_of(t->app, &g);
+    /* A restart has its own preparation for t, with the same id. */
+    if (g.def == NULL || g.mode == GOAL_RESTART || t->kill != KILL_NONE ||
+        plug_images_are_pending(g.def) || !ahead_info_is_needed(NULL, g.def) ||
+        ahead_info_needs_stored_secret(g.def)) {
+        return 0;
+    }
+    struct mu_task_id id;
+    ahead_info_id(g.def, t->id, &id);
+    struct preparation *p = mu_omap_get(&s->ahead.preparations, id.s);
+    if (p != NULL && strcmp(p->agent_id.s, h->all.agent_id.s) != 0) {
+        send_prepare(s, p, NULL, 0);
+        preparation_free(s, mu_steal(&p));
+    }
+    if (p == NULL) {
+        p = preparation_add(s, t, &id, &g);
+        p->agent_id = h->all.agent_id;
+        mu_text_set(&p->host, h->all.hostname);
+    }
+    if (p->state == PREPARATION_DONE || p->state == PREPARATION_SKIPPED) {
+        hand_over(s, p, t, g.def);
+        return 0;
+    }
+    if (p->failure != NULL) {
+        (void)mu_buf_printf(why, "%s cannot fetch the app: %s", p->host, p->failure);
+        preparation_free(s, p);
+        return MU_E_CONFLICT;
+    }
+    keep_preparing(s, p, g.def);
+    (void)mu_buf_printf(why, "the app runs while %s is %s", p->host,
+                        p->doing != NULL ? p->doing : "fetching its image or files");
+    return -EINPROGRESS;
 }
 
 /* Return the old task that waits for p, or NULL. A preparation outlives its task and its

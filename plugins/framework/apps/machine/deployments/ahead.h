@@ -41,6 +41,13 @@ struct ahead {
  * time, or else the preparation is cancelled. `held` is the number of the app's tasks for
  * which the caller has just got false. */
 bool ahead_may_stop(struct scheduler *s, const struct sched_task *t, uint32_t held);
+/* The volumes of t are to move to h. Returns 0 if its successor need not fetch anything
+ * there. Otherwise `why` explains the error: MU_E_CONFLICT if the fetching has failed, or
+ * -EINPROGRESS, and then the caller must ask again within a second. */
+MU_NODISCARD int ahead_fetch_for_move(struct scheduler *s,
+                                      const struct sched_task *t,
+                                      const struct known_host *h,
+                                      struct mu_buf *why);
 /* Does h take tasks, and can it run def? h may be NULL. */
 bool ahead_can_use(const struct scheduler *s,
                    const struct known_host *h,

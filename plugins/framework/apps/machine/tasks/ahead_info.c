@@ -40,7 +40,7 @@ static struct fetched_part part_at(const struct mu_app *def, size_t i)
 
 static bool uses_image_of(const struct mu_app *def, const struct fetched_part *part)
 {
-    for (size_t i = 0; i < plug_image_count(def); i++) {
+    for (size_t i = 0; def != NULL && i < plug_image_count(def); i++) {
         const struct fetched_part own = part_at(def, i);
         /* Each containerizer has its own store of images. */
         if (own.type == part->type && texts_equal(own.image.name, part->image.name) &&

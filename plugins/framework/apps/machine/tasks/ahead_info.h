@@ -6,7 +6,8 @@
 #include "domain/message.h"
 #include "launch/env.h"
 
-/* Would a launch of def fetch anything on a host where an instance of old runs? */
+/* Would a launch of def fetch anything on a host where an instance of old runs? With old
+ * NULL: on a new host? */
 bool ahead_info_is_needed(const struct mu_app *old, const struct mu_app *def);
 /* The id of the preparation for the task that replaces old_id. It has the form of a
  * task's id, and is the same on all masters. */
