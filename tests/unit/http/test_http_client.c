@@ -33,7 +33,8 @@ struct got {
 static struct cx *cx_open(void)
 {
     struct cx *cx = MU_NEW(struct cx);
-    cx->f = fx_open(NULL);
+    /* On a busy machine, many handshakes in one thread outlast the default. */
+    cx->f = fx_open(&(struct http_server_config){.header_timeout_ms = FX_WAIT_MS});
     assert_int_equal(http_client_create(cx->f->loop, test_tls(), &cx->client, NULL), 0);
     return cx;
 }
