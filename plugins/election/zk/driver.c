@@ -34,6 +34,7 @@ struct zke {
     const struct mu_host *host;
     struct zks_url url;
     uint64_t timeout_ms;
+    uint64_t raised_offset; /* the highest that this leadership has written */
     const struct mu_election_events *events;
     void *arg;
     mu_members_cb members_cb; /* NULL: the core does not watch the members */
@@ -260,6 +261,7 @@ static void apply(struct zke *e, const struct zke_action *a)
 {
     switch ((enum zke_action_type)a->type) {
     case ZKE_TELL_ELECTED:
+        e->raised_offset = 0;
         e->events->elected(e->arg, a->epoch);
         if (e->marathon != NULL) {
             zke_marathon_on_elected(e->marathon, a->epoch);
@@ -758,7 +760,11 @@ static int zke_raise_epoch(void *instance, uint64_t epoch, struct mu_error *err)
                        ", so the registry is probably damaged",
                        epoch);
     }
-    zke_offset_write(e->host, e->session, e->url.path, own, offset);
+    /* Each store asks for its own epoch, and a later one must not lower the offset. */
+    if (offset > e->raised_offset) {
+        e->raised_offset = offset;
+        zke_offset_write(e->host, e->session, e->url.path, own, offset);
+    }
     return 0;
 }
 
