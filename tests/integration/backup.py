@@ -251,6 +251,9 @@ def the_registry_is_changed_and_changed_back():
             set_flags(first, *flags)
             first.start()
             check(app_ids(c) == [], f"the master starts with {flags}")
+            # The registry is empty until it has the framework's id. The empty group is stored after that.
+            wait(lambda: c.get("/v2/info").get("frameworkId"), "the app scheduler has subscribed")
+            c.accepted("POST", "/v2/groups", {"id": f"/g{os.urandom(4).hex()}"})
             first.stop()
         set_flags(first, other_path + "3", "--empty_registry=restore")
         first.start()
