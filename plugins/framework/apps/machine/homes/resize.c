@@ -205,7 +205,9 @@ void resize_settle(struct scheduler *s, struct sched_app *a, const struct goal *
 
 bool resize_may_stop(const struct sched_task *t)
 {
-    return t->home == NULL || !t->home->resize.must_wait;
+    /* A host that is drained offers nothing, so the drain and the restart would wait for
+     * each other. */
+    return t->home == NULL || !t->home->resize.must_wait || t->is_leaving;
 }
 
 void resize_put_waiting(const struct scheduler *s, const char *app_id, struct mu_buf *out)
