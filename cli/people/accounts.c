@@ -120,6 +120,21 @@ static char *find_outer_addresses(struct cli_session *s, const char **out_ca)
 }
 
 /* Each column shows the member that has its title, in lower case. */
+static void add_account_cell(struct cli_table *t, const json_t *row, const char *title)
+{
+    char member[16] = "";
+    for (size_t n = 0; title[n] != '\0'; n++) {
+        member[n] = (char)tolower((unsigned char)title[n]);
+    }
+    /* No command takes the id of a user. */
+    bool is_hidden = strcmp(member, "id") == 0 && cli_is(row, "maker", "");
+    const char *text = is_hidden ? "" : cli_text(row, member);
+    bool is_day = strcmp(member, "expires") == 0 || strcmp(member, "used") == 0;
+    bool warns = strcmp(member, "state") == 0 && strcmp(text, "active") != 0;
+    cli_table_addf(t, warns ? CLI_YELLOW : CLI_PLAIN, "%.*s",
+                   (int)(is_day ? strcspn(text, "T") : strlen(text)), text);
+}
+
 static void print_accounts(struct cli_session *s,
                            const json_t *rows,
                            const struct cli_column *columns,
@@ -131,17 +146,7 @@ static void print_accounts(struct cli_session *s,
     cli_table_init(&t, columns, count);
     json_array_foreach (rows, i, row) {
         for (size_t k = 0; k < count; k++) {
-            char member[16] = "";
-            for (size_t n = 0; columns[k].title[n] != '\0'; n++) {
-                member[n] = (char)tolower((unsigned char)columns[k].title[n]);
-            }
-            /* No command takes the id of a user. */
-            bool is_hidden = strcmp(member, "id") == 0 && cli_is(row, "maker", "");
-            const char *text = is_hidden ? "" : cli_text(row, member);
-            bool is_day = strcmp(member, "expires") == 0 || strcmp(member, "used") == 0;
-            bool warns = strcmp(member, "state") == 0 && strcmp(text, "active") != 0;
-            cli_table_addf(&t, warns ? CLI_YELLOW : CLI_PLAIN, "%.*s",
-                           (int)(is_day ? strcspn(text, "T") : strlen(text)), text);
+            add_account_cell(&t, row, columns[k].title);
         }
     }
     cli_print_table(s, &t);

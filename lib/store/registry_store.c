@@ -185,22 +185,28 @@ static void end_news_in(struct registry_store *s, uint64_t delay_ms)
     s->news = s->host->timer_start(s->host, delay_ms, on_news_over, s);
 }
 
+static void answer_recovery(const struct question *q, int status, const char *text)
+{
+    struct registry_store *s = q->store;
+    s->writing = status == 0 ? s->generation : 0;
+    s->epoch = q->epoch;
+    if (s->is_optional && is_damage(status)) {
+        s->damage = mu_xstrdup(text != NULL ? text : mu_strerror(status));
+    }
+    if (status == 0 && s->is_restored) {
+        end_news_in(s, NEWS_MS);
+    }
+    tell_warden(s, status == 0 ? REGISTRY_STORE_OPEN : REGISTRY_STORE_CLOSED);
+    s->events->recovered(s->arg, status, text);
+}
+
 static void answer(struct question *q, int status, const char *text)
 {
     struct registry_store *s = q->store;
     /* Drop an answer that belongs to an earlier leadership. */
     if (q->generation == s->generation) {
         if (q->is_recover) {
-            s->writing = status == 0 ? s->generation : 0;
-            s->epoch = q->epoch;
-            if (s->is_optional && is_damage(status)) {
-                s->damage = mu_xstrdup(text != NULL ? text : mu_strerror(status));
-            }
-            if (status == 0 && s->is_restored) {
-                end_news_in(s, NEWS_MS);
-            }
-            tell_warden(s, status == 0 ? REGISTRY_STORE_OPEN : REGISTRY_STORE_CLOSED);
-            s->events->recovered(s->arg, status, text);
+            answer_recovery(q, status, text);
         } else if (q->ward != NULL) {
             on_noted(q->ward, status, text);
         } else if (q->is_wardens) {
