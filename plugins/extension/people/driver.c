@@ -29,6 +29,7 @@ void ppl_on_loaded(void *arg, bool is_restored)
     struct people *p = arg;
     (void)is_restored; /* the book knows, also if this leader dies at once */
     ppl_book_release(&p->book);
+    p->last_asker[0] = '\0';
     p->is_loaded = true;
     int rc = p->calls->list(p->store, "", on_entry, p, NULL);
     if (!p->is_loaded) {
@@ -86,6 +87,7 @@ static void on_committed(void *arg, int status, const char *text)
     const char *key;
     json_t *record;
     json_auto_t *change = p->change;
+    p->last_asker[0] = '\0';
     if (status == 0) {
         json_object_foreach (change, key, record) {
             (void)ppl_book_set(&p->book, key, record); /* this version has made it */
@@ -161,6 +163,7 @@ void ppl_tick(struct people *p)
 {
     uint64_t now_ms = p->host->now_ms(p->host);
     (void)json_object_clear(p->makers);
+    p->last_asker[0] = '\0';
     if (!p->is_loaded && now_ms >= p->forget_ms) {
         ppl_book_release(&p->book);
     } else if (p->is_loaded && now_ms >= p->tidy_ms) {

@@ -50,6 +50,10 @@ struct people {
     json_t *makers; /* the latest results of ppl_is_admin() for names of --credentials */
     json_t *uses;   /* times by the ids of tokens, until they are stored */
     char principal[128];
+    /* A request asks may() many times. These are the rights of its principal and of the
+     * maker. They point into the book, so each change and each tick empties the name. */
+    char last_asker[128];
+    struct ppl_rights last_rights[2];
 
     json_t *approvals; /* sign_in.c */
     struct ppl_hex code_key;

@@ -1,4 +1,6 @@
 /* The extension `people` keeps users and tokens. See README.md. */
+#include <stdio.h>
+
 #include <muster/kind/extension.h>
 #include <muster/problems.h>
 
@@ -25,15 +27,6 @@ identify(void *instance, const char *token, struct mu_identity *out, struct mu_e
     return rc;
 }
 
-static bool record_allows(const json_t *record,
-                          enum mu_action action,
-                          const char *object,
-                          bool is_any)
-{
-    struct ppl_rights rights = ppl_rights_of(record);
-    return ppl_rights_allow(&rights, action, object, is_any);
-}
-
 static bool may(void *instance,
                 const char *principal,
                 enum mu_action action,
@@ -41,11 +34,17 @@ static bool may(void *instance,
                 bool is_any)
 {
     struct people *p = instance;
-    struct ppl_grant g =
-        p->is_loaded ? (struct ppl_grant){0} : ppl_guest_grant(p, principal);
-    g = g.own != NULL ? g : ppl_grant_of(p, principal);
-    return record_allows(g.own, action, object, is_any) &&
-           (g.maker == NULL || record_allows(g.maker, action, object, is_any));
+    if (!p->is_loaded || p->last_asker[0] == '\0' ||
+        strcmp(p->last_asker, principal) != 0) {
+        struct ppl_grant g =
+            p->is_loaded ? (struct ppl_grant){0} : ppl_guest_grant(p, principal);
+        g = g.own != NULL ? g : ppl_grant_of(p, principal);
+        p->last_rights[0] = ppl_rights_of(g.own);
+        p->last_rights[1] = ppl_rights_of(g.maker != NULL ? g.maker : g.own);
+        (void)snprintf(p->last_asker, sizeof(p->last_asker), "%s", principal);
+    }
+    return ppl_rights_allow(&p->last_rights[0], action, object, is_any) &&
+           ppl_rights_allow(&p->last_rights[1], action, object, is_any);
 }
 
 static bool is_valid(void *instance, uint64_t ticket)
