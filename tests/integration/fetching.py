@@ -245,7 +245,7 @@ def names_and_archives_are_as_their_authors_expect():
     broken = {"/cut.tgz": tar_of("x" * 99, "gz")[:-40], "/wrong.gz": gzip.compress(b"x")[:-8] + bytes(8) + b"garbage", "/page.zip": b"<html>", "/locked.zip": bytes(encrypted)}
     c = Cluster(docker="")
     # Now and then, a line of gzip lands between tar's name and its warning. With this tar, that is always so.
-    (c.dir / "tar").write_text(f'#!/bin/sh\necho "tar: " >&2\nexec {shutil.which("tar")} "$@"\n')
+    (c.dir / "tar").write_text(f'#!/bin/sh\necho "tar: " >&2\necho "/bin/tar: " >&2\nexec {shutil.which("tar")} "$@"\n')
     (c.dir / "tar").chmod(0o755)
     c.processes[0].prefix = ("env", f"PATH={c.dir}:{os.environ['PATH']}", "TAR_OPTIONS=--exclude=*", "sh", "-c", 'umask 077; exec "$@"', "sh")
     with serving({**{row[0].split("#")[0]: row[1] for row in rows}, **broken}) as server, c:

@@ -98,8 +98,8 @@ static bool is_harmless(const char *line)
         }
     }
     /* tar writes its name and its warning separately, and gzip's line can come between.
-     */
-    return strcmp(line, "tar: ") == 0;
+     * The name is a path if a script has started tar. */
+    return strcmp(line, "tar: ") == 0 || name_ends_with(line, "/tar: ");
 }
 
 /* Keep a line, unless `out` has one already. ARCHIVE_PATH would tell users nothing. */
