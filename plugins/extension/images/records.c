@@ -432,12 +432,15 @@ void img_records_problems(struct img_records *r, const struct mu_problem_reader 
     }
     f.key = "images/copies";
     f.cause = MU_A_LOST_MASTER;
+    struct mu_strings told = {0}; /* several names may have one digest */
     for (struct mu_map_entry *e = r->by_name.first; e != NULL && left > 0; e = e->next) {
         const struct img_record *record = e->value;
         size_t count = record->runs ? img_copies_count(r->copies, &record->image) : 0;
-        if (!record->runs || count >= r->copies->masters) {
+        if (!record->runs || count >= r->copies->masters ||
+            plug_is_listed(&told, record->image.manifest)) {
             continue;
         }
+        mu_strings_add(&told, record->image.manifest);
         mu_buf_clear(&text);
         (void)mu_buf_printf(
             &text, "the image " IMG_SHA "%.12s is in use, and on %zu of %zu masters",
@@ -450,6 +453,7 @@ void img_records_problems(struct img_records *r, const struct mu_problem_reader 
         reader->tell(reader->arg, &f, NULL);
         left--;
     }
+    mu_strings_release(&told);
     mu_buf_release(&text);
     walk_release(&w);
 }
