@@ -90,7 +90,7 @@ def an_own_certificate_wins(c, ca, hook):
     key, chain = (ca.dir / "key.pem").read_text(), (c.dir / "own").read_text()
     for name, pem, text in ("a.example.org", chain, "its key"), ("a.example.org", ca.root.read_text() + key, "does not belong"), ("example.org", chain + key, "not for this name"):
         says(c, f"certificate set {name} -", text, pem, fails=True)
-    in_the_way = next(c.dir.glob("work/**/traffic/https")) / "nowhere.example.org"
+    in_the_way = c.dir / "work/traffic/https/nowhere.example.org"
     in_the_way.mkdir()
     says(c, "certificate set *.example.org -", given=key + chain)
     version = row(c, "nowhere.example.org", "source", "own")["version"]

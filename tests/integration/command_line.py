@@ -569,7 +569,7 @@ def output_is_searched(c, user, task):
     restart(agent, "--no-logs")
     wait(lambda: "--no-logs" in user.error("app", "logs", "web", "--grep=x", code=1), "a host that cannot search is named")
     # Make the first line three hours old, while the agent notes nothing.
-    stdout = next(c.dir.glob(f"agent/slaves/**/{member}/stdout"))
+    stdout = next(path for path in cluster.files_below(c.dir / "agent/slaves", "stdout") if path.match(f"{member}/stdout"))
     wait(stdout.read_text, "the first line is in the file")
     os.utime(stdout, (0, stdout.stat().st_mtime - 3 * 3600))
     shutil.rmtree(c.dir / "agent/output-times", ignore_errors=True)

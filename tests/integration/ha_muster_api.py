@@ -37,7 +37,7 @@ def each_master_answers_for_the_leader():
         check(answer.readline() == b"last\n", "the followed output shows the effect of the program")
         connection.close()
         node = c.get(f"/muster/tasks/{task}")["node"]
-        stderr = next(c.dir.glob(f"**/executors/{task}/runs/*/stderr"))
+        stderr = next(path for path in cluster.files_below(c.dir, "stderr") if path.match(f"executors/{task}/runs/*/stderr"))
         stderr.unlink()
         stderr.mkdir()
         for method, path, body, code in (("GET", "/v2/none", None, "no-route"), ("POST", "/v2/apps", "{", "not-readable"),
