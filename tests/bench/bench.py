@@ -91,11 +91,15 @@ def main(arguments):
           + (" (the machine is busy: compare the ratios, not the rates)" if five > 1 else ""), flush=True)
     table, pairs = meter.Table(), []
     for section in wanted:
+        before = meter.machine_ticks()
         for name in [LARGE.get(section, section), *SECOND_PARTS.get(section, [])]:
             if other:
                 pairs.append(measure_both(table, name, quick, other))
             else:
                 measure(table, name, quick)
+        ticks, stolen = (now - then for now, then in zip(meter.machine_ticks(), before))
+        if stolen > ticks / 20:
+            table.line(f"The hypervisor took {100 * stolen / ticks:.0f} % of the processor time during '{section}'. Measure it again later.")
     if other:
         ratios.show(table, pairs)
 

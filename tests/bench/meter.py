@@ -109,8 +109,14 @@ def processor_seconds_of_ended(pid):
 
 
 def processor_ns(pid):
-    """Processor time of a process in nanoseconds, for short work. Threads that have ended do not count."""
-    return sum(int(path.read_text().split()[0]) for path in pathlib.Path(f"/proc/{pid}/task").glob("*/schedstat"))
+    """Processor time of a process in nanoseconds, for short work."""
+    return time.clock_gettime_ns(~pid << 3 | 2)  # the clock that clock_getcpuclockid() gives on Linux
+
+
+def machine_ticks():
+    """(all, stolen). A hypervisor steals the time in which it runs other guests."""
+    ticks = [int(word) for word in pathlib.Path("/proc/stat").read_text().split()[1:9]]
+    return sum(ticks), ticks[7]
 
 
 def memory(pid):
