@@ -173,8 +173,10 @@ def blocks_are_stored_until_their_host_is_removed():
         master, agent = c.processes
         agent.kill()
         master.kill()
+        master.args.remove("--isolate_groups")
         master.start()
         host = join(c)
+        wait(lambda: c.get("/muster/network")["isolate_groups"], "the groups stay closed without the flag")
         check(host.table[peer]["blocks"] == blocks, "the next leader has the block without its host", host.table)
         status = request(c.port, "POST", "/api/v1", {"type": "MARK_AGENT_GONE", "mark_agent_gone": {"agent_id": {"value": agent_id}}})[0]
         check(status == 200, "the host is removed", status)

@@ -14,6 +14,7 @@
 #include "common/secret_names.h"
 #include "common/task_key.h"
 #include "common/texts.h"
+#include "common/traffic/isolation.h"
 
 #define HIDDEN_VALUE "(hidden)"
 
@@ -227,8 +228,7 @@ static bool stays_in_group(const struct plug_viewer *v,
 {
     static const struct mu_app nothing;
     had = had != NULL ? had : &nothing;
-    if (app->network_mode == MU_APP_NET_BRIDGE &&
-        has_flag_value(v->core, "isolate_groups", "true")) {
+    if (app->network_mode == MU_APP_NET_BRIDGE && plug_isolates_groups(v->host)) {
         (void)mu_buf_puts(why,
                           "is on a bridge, which --isolate_groups cannot divide. Set "
                           "'networks' to [{\"mode\": \"container\", \"name\": "

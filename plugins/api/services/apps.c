@@ -443,6 +443,20 @@ void svl_apps_settle(struct svl_catalog *c)
     mu_map_release(&c->unsettled);
 }
 
+void svl_apps_isolate(struct svl_catalog *c, bool isolates_groups)
+{
+    if (c->isolates_groups == isolates_groups) {
+        return;
+    }
+    c->isolates_groups = isolates_groups;
+    mu_map_foreach (e, &c->apps) {
+        struct svl_app *a = e->value;
+        a->has_new_ports = true; /* see svl_vips_exclude() */
+        svl_apps_unsettle(c, a);
+    }
+    svl_apps_settle(c);
+}
+
 void svl_apps_release(struct svl_catalog *c)
 {
     while (c->apps.first != NULL) {

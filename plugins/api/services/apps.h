@@ -24,6 +24,8 @@ void svl_apps_leave(struct svl_catalog *c, struct svl_task *t);
 /* Bring the services of c->unsettled into the table. The functions above only fill that
  * map. */
 void svl_apps_settle(struct svl_catalog *c);
+/* Set c->isolates_groups. If that is a change, publish all apps again. */
+void svl_apps_isolate(struct svl_catalog *c, bool isolates_groups);
 /* All tasks must have left. */
 void svl_apps_release(struct svl_catalog *c);
 

@@ -11,6 +11,7 @@
 #include "common/list.h"
 #include "common/to_leader.h"
 #include "common/traffic/gateway_keys.h"
+#include "common/traffic/isolation.h"
 #include "leader.h"
 #include "private/answers.h"
 #include "private/why.h"
@@ -70,7 +71,7 @@ static const struct mu_flag services_flags[] = {
      "the hosts use may overlap it. It changes only while none of its tasks runs."},
     {"isolate_groups", MU_FLAG_BOOL, MU_FLAG_GLOBAL_NAME, "false", NULL,
      "Close each app of the private network to other groups, unless its reachableFrom "
-     "names them."},
+     "names them. That lasts until a master with --no-isolate_groups leads."},
     {0},
 };
 
@@ -332,6 +333,11 @@ static void each_problem(void *instance, const struct mu_problem_reader *reader)
     mu_strings_release(&texts);
 }
 
+static bool isolates_groups(void *instance)
+{
+    return ((const struct services *)instance)->leader.network.isolates_groups;
+}
+
 static void on_listen(void *instance, mu_request_count_cb cb, void *arg)
 {
     svl_requests_listen(&((struct services *)instance)->leader.listeners, cb, arg);
@@ -422,10 +428,11 @@ static int services_create(const struct mu_host *host,
         return mu_wrap(err, MU_E_INVALID, "--private_range");
     }
     struct services *s = PLUG_NEW(struct services);
-    s->leader.network =
-        (struct prl_network){.is_enabled = mu_flags_bool(values, "private_network"),
-                             .isolates_groups = mu_flags_bool(values, "isolate_groups"),
-                             .flag_range = range};
+    s->leader.network = (struct prl_network){
+        .is_enabled = mu_flags_bool(values, "private_network"),
+        .isolates_groups = mu_flags_bool(values, "isolate_groups"),
+        .has_isolation_flag = mu_flags_is_set(values, "isolate_groups"),
+        .flag_range = range};
     s->leader.host = host;
     s->leader.drain_ms = drain_ms;
     *out_instance = s;
@@ -528,7 +535,10 @@ static const struct plug_gateway_calls gateway_calls = {sizeof(gateway_calls),
 static const struct plug_key_keeper_calls keeper_calls = {sizeof(keeper_calls), open_key};
 static const struct mu_visitor_calls visitor_calls = {sizeof(visitor_calls),
                                                       is_visitor_pass};
+static const struct plug_isolation_calls isolation_calls = {sizeof(isolation_calls),
+                                                            isolates_groups};
 static const struct mu_interface services_interfaces[] = {
+    {PLUG_ISOLATION_INTERFACE, &isolation_calls},
     {MU_VISITORS_INTERFACE, &visitor_calls},
     {PLUG_GATEWAYS_INTERFACE, &gateway_calls},
     {PLUG_KEY_KEEPER_INTERFACE, &keeper_calls},

@@ -2,6 +2,7 @@
 #include "manage.h"
 
 #include "common/texts.h"
+#include "common/traffic/isolation.h"
 #include "sign_in.h"
 
 enum { USERS_MAX = 1000, TOKENS_MAX = 10000, OWN_TOKENS_MAX = 100, DAY_S = 24 * 3600 };
@@ -59,23 +60,13 @@ static bool take_rights(struct ppl_call *c, json_t *record)
     return fault == NULL;
 }
 
-static void on_flag(void *arg, const void *row)
-{
-    const struct mu_flag_row *r = row;
-    if (strcmp(r->name, "isolate_groups") == 0) {
-        *(bool *)arg = plug_same_text(r->value, "true");
-    }
-}
-
 static json_t *notes_on(const struct people *p, const json_t *record)
 {
     struct ppl_rights r = ppl_rights_of(record);
-    bool is_isolated = false;
-    (void)p->core->query(p->core, MU_Q_FLAGS, NULL, on_flag, &is_isolated);
     bool is_limited = ppl_rights_allow(&r, MU_ACTION_CHANGE_APPS, NULL, true) &&
                       !ppl_rights_allow(&r, MU_ACTION_CHANGE_APPS, NULL, false);
     return json_pack("[s*]",
-                     is_limited && !is_isolated
+                     is_limited && !plug_isolates_groups(p->host)
                          ? "The tasks of these groups can reach the ports of other "
                            "groups. To prevent that, give the masters --isolate_groups."
                          : NULL);

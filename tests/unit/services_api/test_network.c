@@ -426,6 +426,37 @@ static void isolation_without_the_network_is_a_problem(void **state)
     assert_has(problems(), "--isolate_groups closes nothing");
 }
 
+static void groups_stay_closed_until_a_leader_is_told_to_open_them(void **state)
+{
+    (void)state;
+    static const struct {
+        bool has_flag, value, is_closed;
+    } leaders[] = {{true, true, true},
+                   {false, false, true},
+                   {true, false, false},
+                   {false, false, false}};
+    start("10.56.0.0/23", 1);
+    world_put(VIP_APP "}");
+    w.member = "/shop/db open";
+    w.ip = "10.56.1.2";
+    for (size_t i = 0; i < PLUG_COUNT_OF(leaders); i++) {
+        world_fail_over();
+        NETWORK->has_isolation_flag = leaders[i].has_flag;
+        NETWORK->isolates_groups = leaders[i].value;
+        join(1);
+        world_task("F", DB, 1, VIP_PORT, MU_FIT);
+        run(1000); /* the table has the app before the store is loaded */
+        world_store_load(false);
+        run(1000);
+        const struct svc_service *s = mu_map_get(&COPY->services, "/shop/db");
+        assert_int_equal(s->is_closed, leaders[i].is_closed);
+        assert_int_equal(strstr(world_instance(COPY, "F/" DB), "80=") == NULL,
+                         s->is_closed);
+        assert_int_equal(strstr(problems(), "stay closed") != NULL,
+                         leaders[i].value != s->is_closed);
+    }
+}
+
 /* ---- explanations ---- */
 
 static void on_changed(void *arg, const char *agent_id)
@@ -744,6 +775,7 @@ int main(void)
         WORLD_TEST(a_vip_is_no_way_around_the_rules),
         WORLD_TEST(a_vip_takes_no_address_of_a_network_in_use),
         WORLD_TEST(isolation_without_the_network_is_a_problem),
+        WORLD_TEST(groups_stay_closed_until_a_leader_is_told_to_open_them),
         WORLD_TEST(a_scheduler_learns_why_a_host_is_unfit),
         WORLD_TEST(a_closed_port_blocks_only_its_own_host),
         WORLD_TEST(why_names_the_rule_and_the_way_out),

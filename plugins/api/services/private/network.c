@@ -3,6 +3,7 @@
 
 #include <arpa/inet.h>
 
+#include "../apps.h"
 #include "../catalog.h"
 #include "../nodes.h"
 #include "../vips.h"
@@ -12,6 +13,7 @@
 
 /* The keys in the store. That of a holder is the id of its node. */
 #define RANGE_KEY "range"
+#define ISOLATED_KEY "isolated"
 
 enum {
     STORE_WAIT_MS = 5000,
@@ -419,6 +421,38 @@ static void commit_blocks(struct prl_network *n)
     mu_pairs_release(&entries);
 }
 
+static void on_isolation_stored(void *arg, int status, const char *text)
+{
+    struct prl_network *n = arg;
+    n->is_storing_isolation = false;
+    if (status < 0) {
+        n->host->log(n->host, MU_WARN,
+                     "--isolate_groups is not stored for the next leader", "error=%s",
+                     text);
+    }
+}
+
+/* A failover to a master that lacks the flag must not open the groups. */
+static void settle_isolation(struct prl_network *n)
+{
+    struct mu_slice value;
+    struct mu_error err;
+    int stored = n->is_loaded ? n->store->get(n->part, ISOLATED_KEY, &value, &err) : -1;
+    if (stored < 0 || (stored > 0) == n->isolates_groups || n->is_storing_isolation) {
+        return;
+    }
+    if (!n->has_isolation_flag) {
+        n->isolates_groups = stored > 0;
+        return;
+    }
+    const struct mu_registry_op op = {ISOLATED_KEY, stored > 0 ? NULL : "1",
+                                      stored > 0 ? 0 : 1};
+    n->is_storing_isolation = true;
+    if (n->store->commit(n->part, &op, 1, on_isolation_stored, n, &err) < 0) {
+        on_isolation_stored(n, err.code, err.text);
+    }
+}
+
 /* A store without the range is new or lost. Then the hosts must speak first. */
 static bool may_grant(const struct prl_network *n)
 {
@@ -429,6 +463,7 @@ static bool may_grant(const struct prl_network *n)
 
 void prl_network_settle(struct prl_network *n)
 {
+    svl_apps_isolate(n->catalog, n->isolates_groups);
     if (n->is_enabled && n->is_loaded && !n->has_read && !n->is_committing) {
         read_store(n);
     }
@@ -474,6 +509,7 @@ static bool may_change_range(const struct prl_network *n)
 
 void prl_network_tick(struct prl_network *n)
 {
+    settle_isolation(n); /* a commit may have failed */
     if (may_change_range(n)) {
         n->host->log(n->host, MU_INFO, "changing the range of the private network",
                      "range=%s", prl_format_range(n->flag_range).s);
@@ -539,6 +575,7 @@ static void on_loaded(void *arg, bool is_restored)
     struct prl_network *n = arg;
     n->is_loaded = true;
     n->is_restored = is_restored;
+    settle_isolation(n);
     if (n->feed != NULL) {
         n->has_work(n->arg);
     }

@@ -39,12 +39,14 @@ struct prl_network {
     const struct mu_map *expected, *awaited;
     void (*has_work)(void *arg); /* call prl_network_settle() in the next turn */
     void *arg;
-    bool is_enabled, isolates_groups;
+    bool is_enabled;
+    /* Without the flag in either form, the stored choice replaces isolates_groups. */
+    bool isolates_groups, has_isolation_flag;
     struct prl_range flag_range;
 
     const struct mu_store_calls *store; /* NULL: --no-store */
     struct mu_store *part;
-    bool is_loaded, is_restored, is_committing;
+    bool is_loaded, is_restored, is_committing, is_storing_isolation;
 
     /* The rest is zero while the network is closed. */
     struct svl_feed *feed;

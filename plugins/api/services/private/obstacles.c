@@ -410,8 +410,13 @@ static void add_host_problems(const struct prl_network *n, struct mu_strings *ou
 void prl_host_problems(const struct prl_network *n, struct mu_strings *out)
 {
     if (n->isolates_groups && !n->is_enabled) {
-        mu_strings_add(out, "--isolate_groups closes nothing, because the leader has "
-                            "--no-private_network. Remove one of these flags");
+        mu_strings_add(out,
+                       "--isolate_groups closes nothing, because the leader has "
+                       "--no-private_network. Remove that, or give --no-isolate_groups");
+    } else if (n->isolates_groups && !n->has_isolation_flag && n->is_loaded) {
+        mu_strings_add(out, "the groups stay closed to each other, because an earlier "
+                            "leader had --isolate_groups. Give all masters that flag, or "
+                            "--no-isolate_groups to open the groups");
     }
     if (n->feed == NULL || !n->is_enabled) {
         return;
