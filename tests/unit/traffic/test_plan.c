@@ -176,6 +176,26 @@ static void a_peer_has_a_key_and_a_block_of_its_own(void **state)
     }
 }
 
+static void a_barred_host_drops_the_keys_that_the_table_lacks(void **state)
+{
+    (void)state;
+    struct svc_table table = {0};
+    struct prv_circumstances c = {
+        .table = &table, .own_id = "peer:own", .is_overdue = true};
+    const struct prv_holdings h = holdings("1");
+    struct prv_plan plan = {0};
+    prv_plan_make(&plan, &h, &c);
+    assert_true(plan.keeps_old_peers); /* the leader is of an older version */
+    put_range(&table, "10.56.0.0");
+    prv_plan_make(&plan, &h, &c);
+    assert_false(plan.keeps_old_peers);
+    c.is_overdue = false;
+    prv_plan_make(&plan, &h, &c);
+    assert_true(plan.keeps_old_peers);
+    prv_plan_release(&plan);
+    svc_table_release(&table);
+}
+
 static void a_master_in_the_range_is_noticed_before_the_first_block(void **state)
 {
     (void)state;
@@ -197,6 +217,7 @@ int main(void)
         cmocka_unit_test(the_blocks_follow_the_table_and_the_leases),
         cmocka_unit_test(the_blocks_are_read_as_they_were_stored),
         cmocka_unit_test(a_peer_has_a_key_and_a_block_of_its_own),
+        cmocka_unit_test(a_barred_host_drops_the_keys_that_the_table_lacks),
         cmocka_unit_test(a_master_in_the_range_is_noticed_before_the_first_block),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

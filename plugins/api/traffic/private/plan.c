@@ -172,7 +172,10 @@ void prv_plan_make(struct prv_plan *plan,
     plan->held = *h;
     plan->peers = plug_alloc_array(h->count > 0 ? c->table->nodes.count : 0,
                                    sizeof(struct svc_node *));
-    plan->keeps_old_peers = h->count > 0 && own == NULL;
+    /* A leader that has the network and still leaves this host out has barred it. The
+     * keys of removed hosts must go here too. */
+    bool is_barred = c->is_overdue && prv_range_of(c->table).prefix_bits != 0;
+    plan->keeps_old_peers = h->count > 0 && own == NULL && !is_barred;
     if (own != NULL && own->key != NULL) {
         (void)mu_map_put(&keys, own->key, plan);
     }

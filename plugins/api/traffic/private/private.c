@@ -503,7 +503,9 @@ static void make_plan(struct prv_network *n, uint64_t now_ms)
     }
     store_holdings(n);
     settle_ownership(n);
+    bool kept_old_peers = c->plan.keeps_old_peers;
     prv_plan_make(&c->plan, &n->held, &now);
+    n->has_news |= kept_old_peers && !c->plan.keeps_old_peers; /* time alone does that */
     (void)n->core->query(n->core, MU_Q_LOCAL_AGENT, NULL, on_own_row, n); /* one row */
     mu_text_set(&c->own_ip, n->report.ip);
     c->may_change = n->is_owner;
