@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 #include <sys/stat.h>
@@ -51,16 +52,40 @@ int secrets_key_read(const char *path, struct secrets_key *out, struct mu_error 
     return status;
 }
 
+/* The file gets its name when it is whole, because nothing would replace an empty one. */
+static int create_key_file(const char *path, const char *keys, bool is_for_master)
+{
+    mu_auto_free char *fresh = mu_xasprintf("%s.new-XXXXXX", path);
+    int fd = mkostemp(fresh, O_CLOEXEC);
+    if (fd < 0) {
+        return -errno;
+    }
+    int status = is_for_master ? file_take_owner_of_folder(fd, path) : 0;
+    if (status == 0 && (dprintf(fd, "%s\n", keys) < 0 || fsync(fd) < 0)) {
+        status = -errno;
+    }
+    (void)close(fd); /* fsync has reported errors */
+    /* link() replaces no file. A key may also be exported to FAT, which has no links. */
+    if (status == 0 && link(fresh, path) < 0 &&
+        (errno == EEXIST || rename(fresh, path) < 0)) {
+        status = -errno;
+    }
+    (void)unlink(fresh); /* it may have been renamed */
+    return status;
+}
+
 int secrets_key_write(const char *path,
                       const char *keys,
                       bool is_for_master,
                       struct mu_error *err)
 {
-    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (fd < 0 && errno == EEXIST) {
+    struct stat st;
+    int status = lstat(path, &st) == 0 ? -EEXIST
+                 : errno != ENOENT     ? -errno
+                                       : create_key_file(path, keys, is_for_master);
+    if (status == -EEXIST) {
         mu_auto_free char *text = NULL;
         struct secrets_key old;
-        struct stat st;
         /* Reading a pipe or a terminal would wait. */
         bool is_same =
             stat(path, &st) == 0 && S_ISREG(st.st_mode) &&
@@ -72,18 +97,6 @@ int secrets_key_write(const char *path,
                                  "'%s' exists and does not hold this key; move it away "
                                  "first, and keep it if secrets or backups need it",
                                  path);
-    }
-    int status = fd < 0          ? -errno
-                 : is_for_master ? file_take_owner_of_folder(fd, path)
-                                 : 0;
-    if (status == 0 && (dprintf(fd, "%s\n", keys) < 0 || fsync(fd) < 0)) {
-        status = -errno;
-    }
-    if (fd >= 0) {
-        (void)close(fd); /* fsync has reported errors */
-    }
-    if (fd >= 0 && status < 0) {
-        (void)unlink(path); /* report the earlier error */
     }
     return status < 0 ? mu_fail(err, status, "file '%s': %s", path, mu_strerror(status))
                       : file_sync_parent(path, err);

@@ -652,6 +652,8 @@ def secrets_are_typed_or_piped_and_released():
         check(f"need the key {key}" in user.out("backup", "save", backup), "a backup names the key that muster local has made")
         check("key" not in user.error("backup", "restore", backup, code=5), "the right key needs no warning")
         (work / "secure/secrets.key").unlink()
+        died = subprocess.run(["prlimit", "--fsize=0", "--core=0", cluster.MUSTER, "secret", "key", "create", f"--dir={work}"], capture_output=True)
+        check(died.returncode < 0 and not (work / "secure/secrets.key").exists(), "a command that dies while it writes leaves no key", died)
         other = user.json("secret", "key", "create", f"--dir={work}")["key"]
         check(f"need the key {key}, but the master has the key {other}" in user.error("backup", "restore", backup, code=5), "a restore warns of another key")
         check("--new-key" in user.error("secret", "set", "shop/db", stdin="new", code=5), "another key is not used by accident")
