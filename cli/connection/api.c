@@ -212,6 +212,30 @@ int cli_reply_explain(struct cli_session *s, const struct cli_reply *r)
                               : CLI_FAILED;
 }
 
+json_t *cli_ask_plugin(struct cli_session *s,
+                       const char *method,
+                       const char *path,
+                       const json_t *body,
+                       const char *if_off,
+                       int *out_status)
+{
+    struct cli_reply r;
+    json_t *answer = NULL;
+    *out_status = cli_ask(s, method, path, body, &r);
+    if (*out_status == CLI_DONE && cli_reply_has_no_route(&r)) {
+        cli_error(s, "%s", if_off);
+        *out_status = CLI_FAILED;
+    } else if (*out_status == CLI_DONE && !cli_reply_is_good(&r)) {
+        *out_status = cli_reply_explain(s, &r);
+    } else if (*out_status == CLI_DONE && s->wants_json) {
+        cli_print_json(s, json_incref(r.json));
+    } else if (*out_status == CLI_DONE) {
+        answer = json_incref(r.json);
+    }
+    cli_reply_release(&r);
+    return answer;
+}
+
 int cli_get(struct cli_session *s, const char *path, json_t **out)
 {
     struct cli_reply r;

@@ -65,6 +65,16 @@ bool cli_reply_has_no_route(const struct cli_reply *r);
 /* Print what the master says about a request that it refused. Returns the exit status. */
 int cli_reply_explain(struct cli_session *s, const struct cli_reply *r);
 
+/* Ask a plugin that may be off, and print a refusal or the answer for --json. if_off is
+ * the error for a master without the path. Returns the answer if it is still to be
+ * printed for a person, and else NULL. */
+json_t *cli_ask_plugin(struct cli_session *s,
+                       const char *method,
+                       const char *path,
+                       const json_t *body,
+                       const char *if_off,
+                       int *out_status);
+
 /* True if the master shall refuse a definition with an unknown member. A person at a
  * terminal can correct the mistake at once. A script that has always sent this member
  * must keep working, so it only gets the warning. */

@@ -11,28 +11,15 @@
 #include "cli/session.h"
 #include "system/clock.h"
 
-/* Return the answer if it is still to be printed for a person, and else NULL. */
 static json_t *ask_https(struct cli_session *s,
                          const char *method,
                          const char *path,
                          const json_t *body,
                          int *out_status)
 {
-    struct cli_reply r;
-    json_t *answer = NULL;
-    *out_status = cli_ask(s, method, path, body, &r);
-    if (*out_status == CLI_DONE && cli_reply_has_no_route(&r)) {
-        cli_error(s, "The master has --no-certificates, or is too old for certificates.");
-        *out_status = CLI_FAILED;
-    } else if (*out_status == CLI_DONE && !cli_reply_is_good(&r)) {
-        *out_status = cli_reply_explain(s, &r);
-    } else if (*out_status == CLI_DONE && s->wants_json) {
-        cli_print_json(s, json_incref(r.json));
-    } else if (*out_status == CLI_DONE) {
-        answer = json_incref(r.json);
-    }
-    cli_reply_release(&r);
-    return answer;
+    return cli_ask_plugin(
+        s, method, path, body,
+        "The master has --no-certificates, or is too old for certificates.", out_status);
 }
 
 static bool

@@ -26,22 +26,12 @@ static json_t *ask_people(struct cli_session *s,
     mu_auto_free char *segment = cli_encode(name != NULL ? name : "");
     mu_auto_free char *path =
         mu_xasprintf("/muster/%s%s%s", kind, name != NULL ? "/" : "", segment);
-    struct cli_reply r;
-    json_t *answer = NULL, *note;
+    json_t *answer = cli_ask_plugin(s, method, path, body,
+                                    "This master has no users and tokens: it is too old, "
+                                    "or its extension people is off.",
+                                    out_status);
+    json_t *note;
     size_t i;
-    *out_status = cli_ask(s, method, path, body, &r);
-    if (*out_status == CLI_DONE && cli_reply_has_no_route(&r)) {
-        cli_error(s, "This master has no users and tokens: it is too old, or its "
-                     "extension people is off.");
-        *out_status = CLI_FAILED;
-    } else if (*out_status == CLI_DONE && !cli_reply_is_good(&r)) {
-        *out_status = cli_reply_explain(s, &r);
-    } else if (*out_status == CLI_DONE && s->wants_json) {
-        cli_print_json(s, json_incref(r.json));
-    } else if (*out_status == CLI_DONE) {
-        answer = json_incref(r.json);
-    }
-    cli_reply_release(&r);
     json_array_foreach (json_object_get(answer, "notes"), i, note) {
         cli_hint(s, "%s", json_is_string(note) ? json_string_value(note) : "");
     }
