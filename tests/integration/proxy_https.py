@@ -1,5 +1,6 @@
 """The cluster's certificates and its console in a real HAProxy. As in proxy.py, the test plays the leader."""
 import base64
+import concurrent.futures
 import contextlib
 import http.client
 import os
@@ -94,6 +95,23 @@ def certificates_come_and_go():
         wait(lambda: served("a.test") is None and os.listdir(keys) == ["b.test"], "names go when the leader has loaded its own")
 
 
+def a_new_gateway_opens_its_port_with_the_keys():
+    def connect():
+        with contextlib.suppress(ConnectionRefusedError):
+            return socket.create_connection(TLS, 60)
+
+    def first_visit():
+        with CLIENT.wrap_socket(wait(connect, "the port opens", every=0.001), server_hostname="a.test") as s:
+            return s.getpeercert(True)
+    p = Proxy(site("bad.test", "2"), site("lost.test", "missing"), site("a.test", "1"), ALL, duties="gateway")
+    der = offer(p, "a.test", "1")
+    offer(p, "bad.test", "2", has_wrong_key=True)
+    first = concurrent.futures.ThreadPoolExecutor().submit(first_visit)
+    with p:
+        check(first.result() == der, "the first client gets the certificate")
+        reports(p, "bad.test", "- its HAProxy refuses")
+
+
 def the_https_port_stays_with_its_user():
     server = Server()
     with Proxy(service("/web", route("a.test"), public(TLS[1])), instance("/web", server), duties="gateway") as p:
@@ -173,4 +191,4 @@ if __name__ == "__main__":
     if os.geteuid() != 0 or b"with-own-network" not in pathlib.Path("/proc/1/cmdline").read_bytes() or not HAPROXY:
         print("skipped: this test needs HAProxy, and a network namespace of its own")
         sys.exit(77)
-    cluster.main(certificates_come_and_go, the_https_port_stays_with_its_user, the_console_leads_only_to_a_verified_master_with_a_sign_in)
+    cluster.main(certificates_come_and_go, a_new_gateway_opens_its_port_with_the_keys, the_https_port_stays_with_its_user, the_console_leads_only_to_a_verified_master_with_a_sign_in)

@@ -22,6 +22,7 @@ enum {
     KEY_FILE_MAX = 15200, /* a command must fit into HAProxy's smallest buffer */
     SITE_TEXTS_MAX = 64 * 1024 * 1024,
     FETCH_PAUSE_TICKS = 3,
+    AWAIT_TICKS = 10,
     REFUSAL_PAUSE_TICKS = 60
 };
 
@@ -36,6 +37,7 @@ struct hap_site {
     char *sent; /* the version that the worker was last given */
     void *request;
     unsigned pause_ticks;
+    unsigned await_ticks; /* above 0: the HTTPS port waits for `request` */
     char *failure, *reported;
 };
 
@@ -98,8 +100,17 @@ static const struct plug_key_fetcher_calls *find_fetcher(const struct hap_https 
     return h->host->find_interface(h->host, PLUG_KEY_FETCHER_INTERFACE, out_instance);
 }
 
+static void stop_awaiting(struct hap_site *s)
+{
+    if (s->await_ticks > 0) {
+        s->await_ticks = 0;
+        s->owner->model->are_ports_changed |= --s->owner->awaited_count == 0;
+    }
+}
+
 static void drop_fresh(struct hap_site *s)
 {
+    stop_awaiting(s);
     if (s->request != NULL) {
         void *instance;
         const struct plug_key_fetcher_calls *fetcher = find_fetcher(s->owner, &instance);
@@ -168,6 +179,11 @@ on_key_fetched(void *arg, int status, const char *why, const struct mu_pairs *va
                   "it cannot fetch the certificate",
                   status < 0 ? why : "chain and key have more than 15,000 bytes");
     }
+    /* No good file is at stake. If HAProxy refuses this one, it counts as damaged. */
+    if (s->await_ticks > 0 && s->fresh != NULL) {
+        store_fresh(s);
+    }
+    stop_awaiting(s);
     s->owner->has_work = true;
     s->owner->wake(s->owner->wake_arg);
 }
@@ -182,6 +198,24 @@ static void fetch_key(struct hap_site *s)
     } else {
         s->request = fetcher->ask(instance, s->name, s->node->version, on_key_fetched, s);
     }
+}
+
+bool hap_https_await_keys(struct hap_https *h)
+{
+    /* The names that have a key must not wait for the others. */
+    if (hap_https_has_keys(h)) {
+        return h->awaited_count > 0;
+    }
+    mu_map_foreach (e, &h->sites) {
+        struct hap_site *s = e->value;
+        if (s->node != NULL && s->node->version != NULL && s->request == NULL &&
+            s->fresh == NULL && s->failure == NULL && !is_own_file(s)) {
+            fetch_key(s);
+            s->await_ticks = s->request != NULL ? AWAIT_TICKS : 0;
+            h->awaited_count += s->request != NULL;
+        }
+    }
+    return h->awaited_count > 0;
 }
 
 /* ---- what the worker should have ---- */
@@ -275,7 +309,7 @@ static const char *obstacle_of_site(const struct hap_site *s)
     if (!h->knows_worker) {
         return "its HAProxy does not run";
     }
-    if (!h->model->are_ports_changed && !h->model->has_https) {
+    if (!h->model->are_ports_changed && !h->model->has_https && h->awaited_count == 0) {
         return "its HTTPS port is not open. Take it from the app or program that has it, "
                "or change --gateway_https_port";
     }
@@ -525,6 +559,11 @@ void hap_https_tick(struct hap_https *h)
     mu_map_foreach (e, &h->sites) {
         struct hap_site *s = e->value;
         h->has_work |= s->pause_ticks > 0 && --s->pause_ticks == 0;
+        if (s->await_ticks > 1) {
+            s->await_ticks--;
+        } else {
+            stop_awaiting(s);
+        }
         if (h->files->all.count > 0 && s->stored != NULL) {
             (void)mu_buf_printf(&names, "%s ", s->name);
         }

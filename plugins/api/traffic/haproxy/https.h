@@ -31,7 +31,8 @@ struct hap_https {
     bool has_work;     /* call hap_https_ask() */
     bool needs_reload; /* no command can make the change */
     struct mu_map sites;
-    struct mu_map live; /* the worker's map */
+    size_t awaited_count; /* the HTTPS port waits for so many of them */
+    struct mu_map live;   /* the worker's map */
     bool knows_worker, must_sweep;
     bool is_changing;      /* the last question was not the one for the map */
     struct hap_site *sent; /* that question had its certificate */
@@ -57,6 +58,9 @@ void hap_https_write(const struct hap_https *h,
                      struct mu_buf *out_list,
                      struct mu_buf *out_map);
 bool hap_https_has_keys(const struct hap_https *h);
+/* Call this before the HTTPS port opens. A gateway without keys fetches them. Returns
+ * true while the port should wait for that. are_ports_changed tells of the end. */
+bool hap_https_await_keys(struct hap_https *h);
 /* As hap_certificates_blame(). */
 bool hap_https_blame(struct hap_https *h, const char *alert);
 void hap_https_release(struct hap_https *h);

@@ -290,8 +290,15 @@ static void add_gateway_listeners(struct hap_setup *s,
     bool has_http =
         plain != 0 &&
         add_own_listener(s, facts, (struct hap_listener){HAP_PLAIN, ip, plain});
+    size_t held_count = s->held_count;
     bool has_https =
         tls != 0 && add_own_listener(s, facts, (struct hap_listener){HAP_TLS, ip, tls});
+    /* A client tries the next gateway after a refusal, but not after a bad handshake.
+     * Only a port that the worker lacks is held. */
+    if (s->held_count > held_count && hap_https_await_keys(&s->https)) {
+        s->frame.listener_count--;
+        has_https = false;
+    }
     hap_model_set_web(m, has_http, has_https);
     mu_map_foreach (e, &m->doors) {
         struct hap_door *d = e->value;
