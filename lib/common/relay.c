@@ -12,6 +12,7 @@
 
 #include "common/alloc.h"
 #include "common/hops.h"
+#include "common/relay_veto.h"
 
 #define ANSWER_MS 60000u
 #define STATUS_LINE_MAX 1024u
@@ -22,6 +23,7 @@ struct plug_relay {
     struct plug_relays *all;
     struct plug_relay *next, *before;
     const struct plug_relay_end *events;
+    plug_relay_veto_cb veto;
     void *arg;
     struct mu_http_exchange *x; /* NULL: the client has gone, or `client` is set */
     struct mu_stream *client, *target;
@@ -202,6 +204,11 @@ static size_t pass_status_line(struct plug_relay *r, const char *data, size_t le
         return len;
     }
     if (end_of_line != NULL) {
+        const char *objection = r->veto != NULL ? r->veto(r->arg, r->x) : NULL;
+        if (objection != NULL) {
+            plug_relay_refuse(r, 409, objection);
+            return len;
+        }
         take_client(r);
         copy(r, r->target, r->client, r->status_line.data, r->status_line.len);
         if (!upgrades) { /* answer_head protects web pages; an upgrade is no page */
@@ -287,6 +294,11 @@ struct plug_relay *plug_relay_begin(struct plug_relays *all,
     all->count++;
     all->host->http_on_close(x, on_client_gone, r);
     return r;
+}
+
+void plug_relay_set_veto(struct plug_relay *r, plug_relay_veto_cb cb)
+{
+    r->veto = cb;
 }
 
 static const char *header(const struct mu_http_request *req, const char *name)

@@ -9,6 +9,7 @@
 #include <muster/kind/api.h>
 
 #include "base/alloc.h"
+#include "common/home_keys.h"
 #include "common/task_key.h"
 #include "http/http_router.h"
 #include "lib/part_reader.h"
@@ -20,6 +21,7 @@
 #include "master/survey.h"
 #include "routes.h"
 #include "unit/common/team_rules.h"
+#include "volumes/contents.h"
 
 #define UUID ".550e8400-e29b-11d4-a716-446655440000"
 #define TASKS 4
@@ -42,6 +44,8 @@ struct mu_http_exchange {
     void *closed_arg;
 };
 
+enum home_state { IS_FREE, IS_HELD, IS_REPLACED, IS_UNKNOWN };
+
 struct world {
     struct mu_host host;
     struct mu_core core;
@@ -61,6 +65,7 @@ struct world {
     int64_t elected_ms;
     uint32_t lost_view; /* the view that has the agent h1, which is away */
     size_t walks;       /* over the tasks of all apps */
+    enum home_state home;
 };
 
 /* ---- host ---- */
@@ -1026,6 +1031,81 @@ static void findings_name_the_lost_host_as_the_cause_of_its_echoes(void **state)
     }
 }
 
+static int query_home(
+    const struct mu_core *c, uint32_t type, const char *key, mu_row_cb cb, void *arg)
+{
+    const struct world *w = c->impl;
+    if (type != MU_Q_HOMES) {
+        return core_query(c, type, key, cb, arg);
+    }
+    if (w->home == IS_UNKNOWN) {
+        return MU_E_NOT_LEADER;
+    }
+    if (key != NULL && strcmp(key, PLUG_HOMES_HELD) == 0 && w->home != IS_HELD) {
+        return 0;
+    }
+    const struct mu_local_volume v = {.container_path = "data",
+                                      .persistence_id =
+                                          w->home == IS_REPLACED ? "new" : "old"};
+    cb(arg, &(struct mu_home_row){.id = "home",
+                                  .app_id = "/team-a/web",
+                                  .agent_id = "S0",
+                                  .host = "h1",
+                                  .volumes = &v,
+                                  .volume_count = 1,
+                                  .restore = &(struct mu_pairs){0}});
+    return 1;
+}
+
+static int connect_silently(const struct mu_core *c,
+                            const char *agent_id,
+                            const struct mu_stream_events *events,
+                            void *arg,
+                            struct mu_stream **out,
+                            struct mu_error *err)
+{
+    (void)c, (void)agent_id, (void)events, (void)arg, (void)err;
+    *out = NULL;
+    return 0;
+}
+
+static int drop_bytes(struct mu_stream *s, const void *data, size_t len)
+{
+    (void)s, (void)data, (void)len;
+    return 0;
+}
+
+static void a_write_that_a_move_has_overtaken_is_not_acknowledged(void **state)
+{
+    (void)state;
+    static const char answer[] = "HTTP/1.1 200 OK\r\n\r\n";
+    struct world *w = open_world(MU_ROLE_MASTER);
+    w->core.query = query_home;
+    w->core.agent_connect = connect_silently;
+    w->host.stream_write = drop_bytes;
+    for (enum home_state later = IS_HELD; later <= IS_UNKNOWN; later++) {
+        struct mu_http_exchange x = {.req = {.struct_size = sizeof(x.req),
+                                             .method = "POST",
+                                             .path = "/",
+                                             .query = "",
+                                             .body = "",
+                                             .listener = "master",
+                                             .peer = "client:1",
+                                             .principal = "ann",
+                                             .params = (const char *[]){"old"}},
+                                     .body.max = 1024};
+        w->home = IS_FREE;
+        mst_on_volume_files(&w->m, &x, &x.req);
+        assert_int_equal(x.status, 0);
+        w->home = later;
+        plug_relay_target.data(w->m.relays.first, answer, strlen(answer));
+        assert_int_equal(x.status, 409);
+        assert_non_null(strstr(mu_buf_str(&x.body), "overtaken"));
+        mu_buf_release(&x.body);
+    }
+    close_world(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1042,6 +1122,7 @@ int main(void)
         cmocka_unit_test(an_app_that_is_too_large_gives_500_instead_of_truncated_json),
         cmocka_unit_test(too_many_problems_give_500_instead_of_truncated_json),
         cmocka_unit_test(status_shows_the_host_and_the_problem_of_a_deactivated_agent),
+        cmocka_unit_test(a_write_that_a_move_has_overtaken_is_not_acknowledged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -16,7 +16,8 @@
 static void
 on_refused(void *arg, struct mu_http_exchange *x, int status, const char *text)
 {
-    mst_refuse(arg, x, status, "The agent has not answered: %s.", text);
+    mst_refuse(arg, x, status, "%s%s.",
+               status == 409 ? "" : "The agent has not answered: ", text);
 }
 
 static const struct plug_relay_end relay_end = {.refused = on_refused};
@@ -40,12 +41,22 @@ void mst_pass_to_agent(struct mst *m,
                        const char *agent_id,
                        const char *path)
 {
+    mst_pass_with_veto(m, x, agent_id, path, NULL);
+}
+
+void mst_pass_with_veto(struct mst *m,
+                        struct mu_http_exchange *x,
+                        const char *agent_id,
+                        const char *path,
+                        plug_relay_veto_cb veto)
+{
     struct mu_stream *target;
     struct mu_error err = {.text = "no reason given"};
     /* This address may change until all plugins have started, so mst_agents_init() cannot
      * set it. */
     m->relays.self = m->host->master_address(m->host);
     struct plug_relay *r = plug_relay_begin(&m->relays, x, &relay_end, m);
+    plug_relay_set_veto(r, veto);
     int rc =
         m->core->agent_connect(m->core, agent_id, &plug_relay_target, r, &target, &err);
     if (rc < 0) {

@@ -5,6 +5,7 @@
 #ifndef MST_AGENTS_H
 #define MST_AGENTS_H
 
+#include "common/relay_veto.h"
 #include "instance.h"
 
 void mst_agents_init(struct mst *m);
@@ -14,6 +15,12 @@ void mst_pass_to_agent(struct mst *m,
                        struct mu_http_exchange *x,
                        const char *agent_id,
                        const char *path);
+/* The same. veto gets m, and its text is a sentence without the full stop. */
+void mst_pass_with_veto(struct mst *m,
+                        struct mu_http_exchange *x,
+                        const char *agent_id,
+                        const char *path,
+                        plug_relay_veto_cb veto);
 void mst_on_task_rest(void *arg,
                       struct mu_http_exchange *x,
                       const struct mu_http_request *req);

@@ -12,24 +12,44 @@
 #include "requests/arguments.h"
 #include "volumes/inventory.h"
 
-struct hold_search {
-    const char *home_id;
-    bool is_held;
+struct home_search {
+    const char *volume_id;
+    bool is_found, is_lost;
 };
 
-static void on_held_home(void *arg, const void *row)
+static void on_searched_home(void *arg, const void *row)
 {
-    struct hold_search *s = arg;
+    struct home_search *s = arg;
     const struct mu_home_row *h = row;
-    s->is_held |= !h->is_lost && strcmp(h->id, s->home_id) == 0;
+    for (size_t i = 0; i < h->volume_count; i++) {
+        if (strcmp(h->volumes[i].persistence_id, s->volume_id) == 0) {
+            s->is_found = true;
+            s->is_lost = h->is_lost;
+        }
+    }
 }
 
 /* Such a volume looks idle, but a write could come after the last copy, and be lost. */
-static bool is_held(const struct mst *m, const struct mst_volume *v)
+static bool is_held(const struct mst *m, const char *volume_id)
 {
-    struct hold_search s = {v->home_id, false};
-    (void)m->core->query(m->core, MU_Q_HOMES, PLUG_HOMES_HELD, on_held_home, &s);
-    return s.is_held;
+    struct home_search s = {.volume_id = volume_id};
+    (void)m->core->query(m->core, MU_Q_HOMES, PLUG_HOMES_HELD, on_searched_home, &s);
+    return s.is_found && !s.is_lost;
+}
+
+/* The agent has carried out the orders. If the app still has the volume and nothing holds
+ * it, the last copy of any move is yet to begin. A deposed leader finds no home. */
+static const char *veto_late_answer(void *arg, struct mu_http_exchange *x)
+{
+    const struct mst *m = arg;
+    struct home_search s = {.volume_id = m->host->http_request_of(x)->params[0]};
+    if (!is_held(m, s.volume_id)) {
+        (void)m->core->query(m->core, MU_Q_HOMES, NULL, on_searched_home, &s);
+    }
+    return s.is_found
+               ? NULL
+               : "A move, a restore, a backup, a deletion or a failover has overtaken "
+                 "the request, so the app may lack its changes. Try again";
 }
 
 void mst_on_volume_files(void *arg,
@@ -46,12 +66,12 @@ void mst_on_volume_files(void *arg,
     const struct mst_volume *v = mst_inventory_find(m, x, &viewer, req->params[0], &all);
     if (v != NULL && (v->state >= MST_RESTORING || strcmp(v->id, req->params[0]) != 0)) {
         mst_refuse(m, x, 409, "Only the volume of an existing app has this route.");
-    } else if (v != NULL && is_held(m, v)) {
+    } else if (v != NULL && is_held(m, v->id)) {
         mst_refuse(m, x, 409,
                    "A move, a restore or a backup has stopped the instance. Try again "
                    "when 'muster volume backups' shows its end.");
     } else if (v != NULL && mst_may_change(m, x, &viewer, v->app_id)) {
-        mst_pass_to_agent(m, x, v->agent_id, NULL);
+        mst_pass_with_veto(m, x, v->agent_id, NULL, veto_late_answer);
     }
     mst_inventory_release(&all);
 }
