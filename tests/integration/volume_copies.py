@@ -187,6 +187,34 @@ def a_failure_has_a_reason():
         w.copy("no progress", silenceMs=500)
 
 
+def copies_under_way_share_the_room():
+    with tempfile.TemporaryDirectory() as top:
+        first, second, download = Work(top), Work(top), Work(top)
+        for w in second, download:
+            w.scratch = first.scratch.with_name(w.top.name)
+            w.to = w.scratch / "volumes/data"
+        first.replace_rsync(f"touch {top}/began; sleep 600")
+        download.replace_rsync("echo '%s'" % json.dumps([{"id": "abcd", "tags": [f"/data/1:{4 * MB}", f"bytes={4 * MB}"]}]))
+        shell(top, f"mkdir -p cluster/config; mv {download.top}/rsync {download.top}/restic; head -c 4M /dev/urandom | tee {first.volume}/f >{second.volume}/f")
+        shell(first.top, "mount -t tmpfs -o size=8m none disk")
+        try:
+            step = first.begin()
+            wait(pathlib.Path(top, "began").exists, "the first copy begins")
+            second.copy("under way need 4 MB")
+            result = download.begin("download", snapshot="abcd", repository={"url": top, "name": "r"}).result()
+            check("under way need 4 MB" in result["reason"], "a download is refused too", result)
+            # Bytes that have arrived count once, and the claim of a step ends with it.
+            (first.to / "f").write_bytes(bytes(3 * MB))
+            os.truncate(second.volume / "f", 3 * MB)
+            second.copy()
+            step.line.close()
+            step.popen.wait()
+            shutil.copy(first.volume / "f", second.volume)
+            second.copy()
+        finally:
+            shell(first.top, "umount -l disk")
+
+
 def freeze_and_end(top, user, is_frozen, how):
     w = Work(top)
     w.replace_rsync(f"echo $PPID >{w.top}/new; mv {w.top}/new {w.top}/pid; until [ -e {w.top}/go ]; do sleep 0.02; done")
@@ -245,4 +273,5 @@ if __name__ == "__main__":
     if os.geteuid() != 0:
         print("skipped: this test needs root")
         sys.exit(77)
-    cluster.main(the_last_pass_is_exact, a_stalled_write_is_not_missed, an_agent_without_root_copies_its_own_files, no_link_leads_out, a_failure_has_a_reason, every_freeze_ends)
+    cluster.main(the_last_pass_is_exact, a_stalled_write_is_not_missed, an_agent_without_root_copies_its_own_files, no_link_leads_out, a_failure_has_a_reason,
+                 copies_under_way_share_the_room, every_freeze_ends)

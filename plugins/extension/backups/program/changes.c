@@ -200,8 +200,6 @@ int changes_prepare(const struct changes *c,
 {
     struct walk w = {.from = from, .peer = peer, .known = c->same};
     int rc = walk_tree(to, NULL, &w, err);
-    rc = rc < 0 ? rc
-                : scratch_check_room(to, c->disk_bytes - MIN(c->disk_bytes, w.disk_bytes),
-                                     err);
+    rc = rc < 0 ? rc : scratch_claim_room(to, w.disk_bytes, c->disk_bytes, err);
     return rc < 0 ? rc : walk_tree(to, visit_copy, &w, err);
 }

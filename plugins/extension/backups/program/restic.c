@@ -278,7 +278,7 @@ static int restore_beside(struct step *s,
     }
     bytes = MIN(bytes, size_of(snapshot, has_holes ? "disk=" : "bytes="));
     rc = rc < 0 ? rc : scratch_make_dir(stage, s->err);
-    rc = rc < 0 ? rc : scratch_check_room(stage, bytes, s->err);
+    rc = rc < 0 ? rc : scratch_claim_room(stage, 0, bytes, s->err);
     child_note(NULL, "restores the backup %.8s", id);
     /* restic checks the hash of each piece that it reads. Without a lock, this also works
      * with a target that is full or read-only. */

@@ -1,9 +1,12 @@
 /* See scratch.h. */
 #include "program/scratch.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fts.h>
 #include <inttypes.h>
+#include <sys/file.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -13,6 +16,12 @@
 #include "common/files.h"
 #include "common/os/tree.h"
 #include "parts.h"
+
+/* The process does one step. A master's step has no scratch. */
+static const char *own_scratch;
+/* The file `claim` in the scratch has "BYTES DIRECTORY", and counts while it is locked.
+ */
+static int own_claim = -1;
 
 static char *parent_of(const char *path)
 {
@@ -76,6 +85,7 @@ int scratch_make(const json_t *order, struct mu_error *err)
 {
     const char *scratch = bk_text(order, "scratch");
     const json_t *places = json_object_get(order, "places");
+    own_scratch = scratch;
     int rc = places != NULL ? scratch_remove(scratch, err) : 0;
     rc = rc < 0 ? rc : scratch_make_dir(scratch, err);
     for (size_t i = 0; rc == 0 && i < json_array_size(places); i++) {
@@ -112,6 +122,99 @@ int scratch_check_room(const char *dir, uint64_t bytes, struct mu_error *err)
                          "from the disk of '%s'",
                          dir)
                : 0;
+}
+
+static uint64_t bytes_below(char *dir)
+{
+    uint64_t bytes = 0;
+    FTS *walk = fts_open((char *[]){dir, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
+    for (const FTSENT *e; walk != NULL && (e = fts_read(walk)) != NULL;) {
+        if (e->fts_info == FTS_F) {
+            bytes +=
+                (uint64_t)e->fts_statp->st_blocks * 512 / MAX(e->fts_statp->st_nlink, 1);
+        }
+    }
+    if (walk != NULL) {
+        (void)fts_close(walk); /* it has only read */
+    }
+    return bytes;
+}
+
+/* Add up the claims on this disk. is_exact: leave out the bytes that have arrived. */
+static uint64_t claimed_bytes(DIR *works, dev_t disk, bool is_exact)
+{
+    uint64_t sum = 0;
+    rewinddir(works);
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): the program has one thread */
+    for (const struct dirent *e; (e = readdir(works)) != NULL;) {
+        char text[PATH_MAX + 32] = "";
+        mu_auto_free char *path = mu_xasprintf("%s/claim", e->d_name);
+        int fd = openat(dirfd(works), path, O_RDONLY | O_CLOEXEC);
+        if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) < 0) {
+            (void)plug_read_fd(fd, text, sizeof(text) - 1);
+        }
+        plug_close(fd);
+        struct stat st;
+        char *blank = strchr(text, ' ');
+        if (blank != NULL && stat(blank + 1, &st) == 0 && st.st_dev == disk) {
+            uint64_t bytes = plug_scan_u64(&(const char *){text});
+            uint64_t arrived = is_exact ? bytes_below(blank + 1) : 0;
+            sum += bytes - MIN(bytes, arrived);
+        }
+    }
+    return sum;
+}
+
+static int check_claims(DIR *works, const char *dir, uint64_t bytes, struct mu_error *err)
+{
+    struct stat st;
+    /* Two steps must not both take the last room. The lock ends with `works`. */
+    if (flock(dirfd(works), LOCK_EX) < 0 || stat(dir, &st) < 0) {
+        return child_errno(err, "measure", dir);
+    }
+    /* The exact sum walks through other copies, so only a tight disk pays for it. */
+    uint64_t others = claimed_bytes(works, st.st_dev, false);
+    if (scratch_check_room(dir, bytes + others, NULL) == 0) {
+        return 0;
+    }
+    others = claimed_bytes(works, st.st_dev, true);
+    return scratch_check_room(dir, bytes + others, NULL) == 0
+               ? 0
+               : mu_fail(err, -ENOSPC,
+                         "the disk is too full: the copy needs %" PRIu64
+                         " MB more, and other copies that are under way need %" PRIu64
+                         " MB. Try again after them, or make room on the disk of '%s'",
+                         bytes >> 20, others >> 20, dir);
+}
+
+int scratch_claim_room(const char *dir,
+                       uint64_t present_bytes,
+                       uint64_t final_bytes,
+                       struct mu_error *err)
+{
+    plug_close(own_claim);
+    own_claim = -1;
+    uint64_t bytes = final_bytes - MIN(final_bytes, present_bytes);
+    int rc = scratch_check_room(dir, bytes, err);
+    if (rc < 0 || own_scratch == NULL) {
+        return rc;
+    }
+    mu_auto_free char *parent = parent_of(own_scratch),
+                      *path = mu_xasprintf("%s/claim", own_scratch);
+    DIR *works = opendir(parent);
+    if (works == NULL) {
+        return child_errno(err, "read", parent);
+    }
+    rc = check_claims(works, dir, bytes, err);
+    if (rc == 0) {
+        own_claim = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+        rc = own_claim < 0 || flock(own_claim, LOCK_SH) < 0 ||
+                     dprintf(own_claim, "%" PRIu64 " %s", final_bytes, dir) < 0
+                 ? child_errno(err, "write", path)
+                 : 0;
+    }
+    (void)closedir(works);
+    return rc;
 }
 
 int scratch_sync(const char *dir, struct mu_error *err)
