@@ -8,7 +8,9 @@
 
 #include <muster/jobs.h>
 
+#include "common/alloc.h"
 #include "cron/cron.h"
+#include "leader/operations.h"
 #include "leader/schedule.h"
 #include "leader/trial.h"
 
@@ -163,12 +165,109 @@ static void a_native_check_reaches_no_more_than_its_app(void **state)
     }
 }
 
+/* The pending timer and commit. */
+static struct {
+    mu_cb look;
+    mu_registry_done_cb done;
+    void *done_arg;
+} pending;
+
+static struct mu_timer *
+note_timer(const struct mu_host *host, uint64_t ms, mu_cb cb, void *arg)
+{
+    (void)host, (void)ms;
+    pending.look = cb;
+    return arg;
+}
+
+static void cancel_timer(const struct mu_host *host, struct mu_timer *timer)
+{
+    (void)host, (void)timer;
+}
+
+static uint64_t one_ms(const struct mu_host *host)
+{
+    (void)host;
+    return 1;
+}
+
+static void
+drop_line(const struct mu_host *host, int level, const char *text, const char *fmt, ...)
+{
+    (void)host, (void)level, (void)text, (void)fmt;
+}
+
+static void drop_gauge(const struct mu_host *host, const char *name, double value)
+{
+    (void)host, (void)name, (void)value;
+}
+
+static int query_nothing(
+    const struct mu_core *c, uint32_t type, const char *key, mu_row_cb cb, void *arg)
+{
+    (void)c, (void)type, (void)key, (void)cb, (void)arg;
+    return 0;
+}
+
+static int note_commit(struct mu_store *s,
+                       const struct mu_registry_op *ops,
+                       size_t count,
+                       mu_registry_done_cb cb,
+                       void *arg,
+                       struct mu_error *err)
+{
+    (void)s, (void)count, (void)err;
+    assert_non_null(strstr(ops->value, "\"state\":\"failed\""));
+    assert_null(pending.done_arg);
+    pending.done = cb;
+    pending.done_arg = arg;
+    return 0;
+}
+
+static void expect_shown(struct bk_env *env, const char *key, const char *text)
+{
+    for (int i = 0; i < 10; i++) {
+        pending.look(env);
+    }
+    json_auto_t *all = bk_operations_list(env);
+    assert_int_equal(json_array_size(all), 1);
+    assert_string_equal(bk_text(json_array_get(all, 0), key), text);
+}
+
+static void an_end_is_shown_only_when_it_is_stored(void **state)
+{
+    (void)state;
+    json_auto_t *ended = json_array();
+    json_auto_t *record = json_pack("{s:s,s:s,s:s,s:s}", "id", "1", "kind", "restore",
+                                    "app", "/db", "instance", "gone");
+    struct bk_leader l = {.ended = ended};
+    struct bk_env env = {.host = &(struct mu_host){.wall_ms = one_day,
+                                                   .now_ms = one_ms,
+                                                   .log = drop_line,
+                                                   .gauge_set = drop_gauge,
+                                                   .timer_start = note_timer,
+                                                   .timer_cancel = cancel_timer},
+                         .core = &(struct mu_core){.query = query_nothing},
+                         .calls = &(struct mu_store_calls){.commit = note_commit},
+                         .leader = &l};
+    mu_list_init(&l.operations);
+    bk_operations_add(&env, record, true);
+    expect_shown(&env, "reason", "");
+    pending.done(mu_steal(&pending.done_arg), MU_E_LIMIT, "it is full");
+    expect_shown(&env, "note", "its result cannot be stored: it is full");
+    expect_shown(&env, "reason", "");
+    pending.done(mu_steal(&pending.done_arg), 0, NULL);
+    expect_shown(&env, "state", "failed");
+    assert_int_equal(l.operation_count, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_ledger_decides_what_is_due),
         cmocka_unit_test(homes_with_one_number_do_not_put_off_the_due_time),
         cmocka_unit_test(a_native_check_reaches_no_more_than_its_app),
+        cmocka_unit_test(an_end_is_shown_only_when_it_is_stored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -209,6 +209,30 @@ static void store_operation(struct bk_operation *o, const json_t *homes)
     }
 }
 
+static void on_end_stored(void *arg, int status, const char *text)
+{
+    struct bk_operation *o = take_caller(arg);
+    if (o != NULL && status == 0) {
+        o->is_end_stored = true;
+        o->wake(o->env);
+    } else if (o != NULL) {
+        /* This wakes nobody, so the next regular look tries again. */
+        bk_set(o->facts, "note",
+               json_sprintf("its result cannot be stored: %s",
+                            text != NULL ? text : mu_strerror(status)));
+    }
+}
+
+void bk_action_store_end(struct bk_operation *o)
+{
+    struct mu_error err;
+    int rc = bk_record_store(o->env, BK_OPERATIONS, o->end, on_end_stored, await_call(o),
+                             &err);
+    if (rc < 0) {
+        on_end_stored(o->awaited, rc, err.text);
+    }
+}
+
 static void set_target(struct bk_operation *o, const json_t *agent)
 {
     bk_set(o->record, "target", bk_share(agent, "id"));

@@ -11,6 +11,10 @@ struct bk_operation {
     void (*wake)(struct bk_env *env); /* the machine has got an answer */
     struct bk_machine machine;
     json_t *record;
+    /* After BK_END: the record with the result. Clients see it only when it is stored,
+     * because the next leader would repeat a restore that they have seen fail. */
+    json_t *end;
+    bool is_end_stored;
     /* The facts of this attempt, which are not stored: the app's `policy`, its `home`,
      * the `volumes` of the steps, a move's `ticket`, and the steps' results. */
     json_t *facts;
@@ -24,6 +28,7 @@ struct bk_operation {
 /* Lend the operation's home from the result of bk_homes(), or return NULL. */
 json_t *bk_home_of(const struct bk_operation *o, const json_t *homes);
 void bk_action_do(struct bk_operation *o, enum bk_action action, const json_t *homes);
+void bk_action_store_end(struct bk_operation *o);
 /* Abandon the action that is under way. */
 void bk_action_drop(struct bk_operation *o);
 

@@ -184,7 +184,7 @@ static void note_backup(struct bk_operation *o, json_t *result)
                                 : bk_number(o->ledger, "failures") + 1));
         return;
     }
-    bk_set(result, "pauseMs", bk_share(o->record, "pauseMs"));
+    bk_set(result, "pauseMs", bk_share(o->end, "pauseMs"));
     bk_set(result, "pruning",
            trial != NULL && !bk_flag(trial, "ok")
                ? json_string("the last trial has failed")
@@ -208,7 +208,7 @@ static bool tries_newest(const struct bk_operation *o)
 
 static void note_result(struct bk_operation *o, const json_t *homes)
 {
-    const json_t *r = o->record;
+    const json_t *r = o->end;
     bool is_ok = o->machine.fault == BK_NO_FAULT;
     json_auto_t *result =
         json_pack("{s:b,s:o,s:o*}", "ok", is_ok, "time", bk_share(r, "ended"), "reason",
@@ -233,8 +233,9 @@ static void note_result(struct bk_operation *o, const json_t *homes)
     bk_ledger_store(o->env, o->ledger);
 }
 
-/* Call this before the ledger has the result. Only the first failure in a row is urgent:
- * a fault that lasts becomes a finding (schedule.c). A lost host has its own alert. */
+/* For a backup or a trial, call this before the ledger has the result. Only the first
+ * failure in a row is urgent: a fault that lasts becomes a finding (schedule.c). A lost
+ * host has its own alert. */
 static void tell_end(const struct bk_operation *o)
 {
     bool is_trial = o->machine.plan == BK_TRIAL, is_routine = o->machine.plan <= BK_TRIAL;
@@ -264,6 +265,7 @@ static void free_operation(struct bk_operation *o)
     mu_list_remove(&o->link);
     o->env->leader->operation_count--;
     json_decref(o->record);
+    json_decref(o->end);
     json_decref(o->facts);
     json_decref(o->ledger);
     free(o);
@@ -271,10 +273,10 @@ static void free_operation(struct bk_operation *o)
 
 static void end_operation(struct bk_operation *o, const json_t *homes)
 {
-    struct bk_env *env = o->env;
-    const struct mu_host *host = env->host;
+    const struct mu_host *host = o->env->host;
     const char *reason = fault_text(o);
-    json_t *r = o->record;
+    json_t *r = o->end = json_copy(o->record);
+    bk_set(o->record, "ending", json_true());
     bk_set(r, "state", json_string(reason == NULL ? "done" : "failed"));
     bk_set(r, "reason", json_string(reason));
     bk_set(r, "note", reason == NULL ? bk_share(r, "remark") : NULL);
@@ -287,15 +289,30 @@ static void end_operation(struct bk_operation *o, const json_t *homes)
                              : "an operation on volumes has failed",
               "id=%s kind=%s app=%s reason=%s", bk_text(r, "id"), bk_text(r, "kind"),
               bk_text(r, "app"), bk_text(r, "reason"));
-    tell_end(o);
+    /* The ledger's result is true even if the next leader repeats the operation. */
+    if (o->machine.plan <= BK_TRIAL) {
+        tell_end(o);
+    }
     if (o->ledger != NULL) {
         note_result(o, homes);
     }
     bk_set(r, "earlier", NULL);
-    (void)bk_record_store(env, BK_OPERATIONS, r, NULL, NULL, NULL);
-    bk_operations_add(env, r, false);
-    free_operation(o);
-    bk_operations_wake(env);
+    bk_action_drop(o);
+    bk_action_store_end(o);
+}
+
+static void settle_end(struct bk_operation *o)
+{
+    if (o->is_end_stored) {
+        if (o->machine.plan > BK_TRIAL) {
+            tell_end(o);
+        }
+        bk_operations_add(o->env, o->end, false);
+        bk_operations_wake(o->env);
+        free_operation(o);
+    } else if (o->awaited == NULL) {
+        bk_action_store_end(o);
+    }
 }
 
 /* ---- the queue ---- */
@@ -325,6 +342,10 @@ static void show_state(struct bk_operation *o)
 /* Return true if an app is down. Each answer wakes the queue, so one action is enough. */
 static bool step_operation(struct bk_operation *o)
 {
+    if (o->end != NULL) {
+        settle_end(o);
+        return false;
+    }
     json_auto_t *homes = bk_homes(o->env, bk_text(o->record, "app"));
     if (homes == NULL) {
         return false;

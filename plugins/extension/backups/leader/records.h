@@ -8,7 +8,8 @@
  * An operation's record adds the agents `source` and `target`, the `work` of its scratch,
  * its `attempts`, why it was `cancelled`, and the homes that are `earlier` than its
  * switch. It also has the backup that a person has `named`, and whether the instance of a
- * restore was `lost` at the request. Loop thread. */
+ * restore was `lost` at the request. It is `ending` while its result is being stored.
+ * Loop thread. */
 #ifndef BACKUPS_LEADER_RECORDS_H
 #define BACKUPS_LEADER_RECORDS_H
 

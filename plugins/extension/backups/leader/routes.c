@@ -211,6 +211,9 @@ on_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_request
         bk_refuse(arg, x, 404, "There is no operation '%.64s'.", req->params[0]);
     } else if (strcmp(req->method, "GET") == 0 || bk_number(r, "ended") != 0) {
         bk_reply(arg, x, 200, public_part(r));
+    } else if (bk_flag(r, "ending")) {
+        /* A write of this record would replace the one with the result. */
+        bk_refuse(arg, x, 503, "The operation is storing its result. Try again.");
     } else if (may_order(&c, r, bk_text(r, "app"))) {
         json_auto_t *one = json_pack("[O]", r);
         bk_set(r, "cancelled", json_string("it was cancelled"));
