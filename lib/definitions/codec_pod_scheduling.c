@@ -105,6 +105,10 @@ decode_placement(const struct mrt_at *at, const json_t *scheduling, struct mu_ap
      * member out. */
     if (json_array_size(mrt_read_array(&in, o, "acceptedResourceRoles")) > 0) {
         mrt_roles_decode(&in, o, app);
+    } else {
+        mrt_drop(
+            &in, o, "role",
+            "has no effect without 'acceptedResourceRoles'. Use the pod's own 'role'.");
     }
 }
 
