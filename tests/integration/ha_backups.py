@@ -108,6 +108,7 @@ def trials_guard_the_older_backups(c):
     check(has_problem(c, "the last backup of /db has failed"), "the status names the failure")
     wait(lambda: {"The trial restore of /db has failed.", "The backup of /db has failed."} <= {e["text"] for e in c.get("/muster/timeline?kind=backup")["entries"] if e["bad"]},
          "both failures are urgent notices")
+    wait(lambda: any(e["text"].startswith("The trial restore's check db.") for e in c.get("/muster/timeline?kind=task")["entries"]), "a check does not look like the app")
     set_backup(c, method="command", cmd="cp data/rows data/dump", path="data/dump", schedule="* * * * *")
     return proven
 

@@ -7,6 +7,7 @@
 #include "common/alloc.h"
 #include "common/app_executor.h"
 #include "common/app_of_task.h"
+#include "common/local_volume.h"
 #include "definitions/changes/hiding.h"
 
 enum { VALUE_MIN = 4, BODY_MAX = 16 * 1024 };
@@ -38,8 +39,11 @@ static void hide_values(const char *text, const struct mu_pairs *env, char *copy
     }
 }
 
-static void
-record_end(struct hst *h, struct hst_entry *e, uint32_t state, const char *message)
+static void record_end(struct hst *h,
+                       struct hst_entry *e,
+                       const char *title,
+                       uint32_t state,
+                       const char *message)
 {
     struct plug_task_name name;
     mu_auto_free char *reason = mrt_text_hidden(message);
@@ -51,7 +55,7 @@ record_end(struct hst *h, struct hst_entry *e, uint32_t state, const char *messa
     e->key = e->task;
     e->state = mu_task_state_name(state);
     e->is_bad = e->is_bad || (state != MU_TASK_KILLED && state != MU_TASK_FINISHED);
-    hst_record(&h->worker, e, "%s %s on %s%s%s.", plug_task_name(e->task, &name),
+    hst_record(&h->worker, e, "%s%s %s on %s%s%s.", title, plug_task_name(e->task, &name),
                state == MU_TASK_KILLED                             ? "was stopped"
                : state == MU_TASK_FINISHED                         ? "has finished"
                : state == MU_TASK_FAILED || state == MU_TASK_ERROR ? "has failed"
@@ -75,7 +79,7 @@ void hst_task_event(struct hst *h, const struct mu_event *ev)
                           .is_bad = is_unhealthy || ev->has_crashed};
     /* A check or a custom executor may print a secret, so their words are left out. */
     if (is_unhealthy) {
-        record_end(h, &e, MU_TASK_KILLED, "it has failed its health check");
+        record_end(h, &e, "", MU_TASK_KILLED, "it has failed its health check");
         return;
     }
     const char *text = plug_app_has_executor(t->app) ? "" : ev->text;
@@ -84,7 +88,7 @@ void hst_task_event(struct hst *h, const struct mu_event *ev)
     for (size_t i = 0; t->app->pod != NULL && i < t->app->pod->container_count; i++) {
         hide_values(text, &t->app->pod->containers[i].command.env, message);
     }
-    record_end(h, &e, t->state, message);
+    record_end(h, &e, "", t->state, message);
 }
 
 static void keep_info(void *arg, const void *row)
@@ -107,7 +111,8 @@ static void record_run(struct hst *h, const struct mu_task_status *s)
         hide_values(s->message, &info->command.env, message);
         e.model = plug_like_of_task(info);
     }
-    record_end(h, &e, s->state, message);
+    bool is_trial = info != NULL && mu_pairs_get(&info->labels, PLUG_LABEL_TRIAL) != NULL;
+    record_end(h, &e, is_trial ? "The trial restore's check " : "", s->state, message);
     mu_task_info_unref(info);
 }
 

@@ -5,6 +5,7 @@
 
 #include "common/alloc.h"
 #include "common/app_borrows.h"
+#include "common/local_volume.h"
 
 struct bk_trial {
     const struct mu_jobs_interface *jobs;
@@ -94,6 +95,7 @@ static struct mu_app *make_trial_task(const struct bk_trial_order *order,
     struct mu_app *task = mu_app_create();
     mu_text_set(&task->id, order->app->id);
     mu_text_set(&task->cmd, order->cmd);
+    mu_pairs_add(&task->labels, PLUG_LABEL_TRIAL, "true");
     /* A check may be slower than the app, and then finds room on more hosts. */
     task->cpus_milli = user->cpus_milli < 500 ? user->cpus_milli : 500;
     task->mem_milli = 0; /* as much as the app */
