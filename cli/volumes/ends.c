@@ -71,7 +71,7 @@ static int send_orders(struct cli_end *e, struct cli_entries *out)
     }
     if (e->folder == NULL) {
         e->status = post_orders(e);
-    } else if (vf_run(e->folder, mu_buf_str(&e->orders), e->orders.len, &e->answer,
+    } else if (vf_run(e->folder, mu_buf_str(&e->orders), e->orders.len, NULL, &e->answer,
                       &e->err) < 0) {
         e->status = CLI_FAILED;
         if (e->s != NULL) {

@@ -77,6 +77,7 @@ struct vf_place {
     int top, dir;
     char name[NAME_MAX + 1]; /* in `dir`. "." for the top directory */
     struct mu_buf *out;
+    const atomic_bool *is_abandoned;
 };
 
 static void vf_close(const int *fd)
@@ -167,6 +168,11 @@ static int vf_walk(struct vf_place *p, const char *path, bool makes)
         if (is_new && next >= 0) {
             (void)vf_set_owner(p, next, "", (struct vf_entry){.uid = -1, .gid = -1});
             (void)fchmod(next, 0755); /* the directory is usable without it */
+            int rc = vf_result(fsync(p->dir));
+            if (rc < 0) {
+                vf_close(&next);
+                return rc;
+            }
         }
         vf_close(&p->dir);
         p->dir = next;
@@ -174,7 +180,8 @@ static int vf_walk(struct vf_place *p, const char *path, bool makes)
     return p->dir < 0 ? p->dir : 0;
 }
 
-static int vf_hash_file(int dir, const char *name, uint64_t *out)
+static int
+vf_hash_file(const struct vf_place *p, int dir, const char *name, uint64_t *out)
 {
     enum { BLOCK = 1 << 16 };
     struct stat st;
@@ -183,6 +190,10 @@ static int vf_hash_file(int dir, const char *name, uint64_t *out)
     ssize_t len = 0;
     *out = VF_FILE;
     while (fd >= 0 && (len = read(fd, block, BLOCK)) > 0) {
+        /* A file with terabytes of holes would keep all other users waiting for hours. */
+        if (p->is_abandoned != NULL && atomic_load(p->is_abandoned)) {
+            return -ECANCELED;
+        }
         *out = mu_siphash(*out, 0, block, (size_t)len);
     }
     return fd < 0 ? fd : vf_result(len);
@@ -201,8 +212,12 @@ static struct vf_entry vf_entry_of(const struct stat *st)
                              .time_s = st->st_mtime};
 }
 
-static int
-vf_look(int dir, const char *name, bool hashes, char *target, struct vf_entry *out)
+static int vf_look(const struct vf_place *p,
+                   int dir,
+                   const char *name,
+                   bool hashes,
+                   char *target,
+                   struct vf_entry *out)
 {
     struct stat st;
     uint64_t hash = 0;
@@ -224,7 +239,7 @@ vf_look(int dir, const char *name, bool hashes, char *target, struct vf_entry *o
     } else if (!hashes) {
         return 0;
     } else {
-        rc = vf_hash_file(dir, name, &hash);
+        rc = vf_hash_file(p, dir, name, &hash);
     }
     (void)snprintf(out->hash, sizeof(out->hash), "%016" PRIx64, hash);
     return rc;
@@ -260,7 +275,7 @@ static int vf_on_listed(struct vf_place *p, int dir, const char *name)
 {
     char target[PATH_MAX];
     struct vf_entry e;
-    int rc = vf_look(dir, name, false, target, &e);
+    int rc = vf_look(p, dir, name, false, target, &e);
     e.path = name;
     vf_encode(&e, p->out);
     return rc;
@@ -291,7 +306,7 @@ static int vf_check_was(const struct vf_place *p, const struct vf_entry *order)
     if (strcmp(order->was, VF_ANY) == 0) {
         return 0;
     }
-    int rc = vf_look(p->dir, p->name, true, target, &now);
+    int rc = vf_look(p, p->dir, p->name, true, target, &now);
     return rc == 0 && strcmp(now.hash, order->was) != 0 ? -ESTALE : rc;
 }
 
@@ -369,6 +384,7 @@ static int vf_make_directory(struct vf_place *p, const struct vf_entry *e)
     VF_AUTO_FD int fd = vf_open_directory(p->dir, p->name);
     int rc = fd < 0 ? fd : vf_set_owner(p, fd, "", *e);
     rc = rc < 0 ? rc : vf_result(fchmod(fd, (mode_t)e->mode & 07777));
+    rc = rc < 0 ? rc : vf_result(fsync(fd));
     return rc < 0 ? rc : vf_result(fsync(p->dir));
 }
 
@@ -381,6 +397,7 @@ static int vf_remove(const struct vf_place *p, const struct vf_entry *e)
     int rc = vf_check_was(p, e);
     rc = rc < 0 ? rc : vf_result(unlinkat(p->dir, p->name, 0));
     rc = rc == -EISDIR ? vf_result(unlinkat(p->dir, p->name, AT_REMOVEDIR)) : rc;
+    rc = rc < 0 ? rc : vf_result(fsync(p->dir));
     return rc == -ENOTEMPTY || rc == -ENOENT ? 0 : rc;
 }
 
@@ -414,7 +431,7 @@ static int vf_carry_out(struct vf_place *p, const struct vf_entry *order)
     if (order->kind == VF_STAT) {
         struct vf_entry e = {.kind = VF_OTHER};
         vf_set_hash(e.hash, rc == -ENOTDIR ? VF_BLOCKED : VF_ABSENT);
-        rc = rc == 0 ? vf_look(p->dir, p->name, order->size == 0, target, &e) : rc;
+        rc = rc == 0 ? vf_look(p, p->dir, p->name, order->size == 0, target, &e) : rc;
         e.path = order->path;
         vf_encode(&e, p->out);
         return rc == -ENOENT || rc == -ENOTDIR ? 0 : rc;
@@ -452,6 +469,7 @@ static const char *vf_reason(int rc)
 int vf_run(const char *directory,
            const char *orders,
            size_t len,
+           const atomic_bool *is_abandoned,
            struct mu_buf *out,
            struct mu_error *err)
 {
@@ -462,7 +480,7 @@ int vf_run(const char *directory,
     }
     for (const char *at = orders; at < orders + len;) {
         struct vf_entry order;
-        struct vf_place p = {.top = top, .out = out};
+        struct vf_place p = {.top = top, .out = out, .is_abandoned = is_abandoned};
         if (!vf_decode(&at, orders + len, &order)) {
             return mu_fail(err, -EINVAL, "an order is malformed");
         }

@@ -7,6 +7,8 @@
 #ifndef PLUG_VOLUME_FILES_H
 #define PLUG_VOLUME_FILES_H
 
+#include <stdatomic.h>
+
 #include <muster/buf.h>
 #include <muster/error.h>
 
@@ -55,10 +57,12 @@ void vf_encode(const struct vf_entry *e, struct mu_buf *out);
 /* Decode the entry at *io_at, and move past it. Returns false at the end, and for bad
  * bytes. The bytes must be followed by a NUL byte. */
 bool vf_decode(const char **io_at, const char *end, struct vf_entry *out);
-/* Carry out the orders up to the first that fails. -ESTALE: `was` does not match. */
+/* Carry out the orders up to the first that fails. -ESTALE: `was` does not match. Another
+ * thread may set *is_abandoned, which fails a hash with -ECANCELED. It may be NULL. */
 MU_NODISCARD int vf_run(const char *directory,
                         const char *orders,
                         size_t len,
+                        const atomic_bool *is_abandoned,
                         struct mu_buf *out,
                         struct mu_error *err);
 

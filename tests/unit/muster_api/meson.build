@@ -10,6 +10,10 @@ test('muster_api_access',
     executable('unit_muster_api_access', 'test_access.c', include_directories: muster_api_inc,
         link_with: [muster_api_lib, plug_volume_files, mu_runtime, mu_base], dependencies: [dep_cmocka, dep_common, dep_marathon_definitions, dep_m], c_args: test_args),
     suite: 'unit', timeout: 60)
+test('muster_api_volume_files',
+    executable('unit_muster_api_volume_files', 'test_volume_files.c', include_directories: muster_api_inc, link_args: '-Wl,--wrap=fsync',
+        link_with: [plug_volume_files, mu_base], dependencies: [dep_cmocka, dep_common], c_args: test_args),
+    suite: 'unit', timeout: 60)
 foreach name : ['frames', 'ledger', 'output', 'rollback', 'verdict', 'words']
     test('muster_api_' + name,
         executable('unit_muster_api_' + name, 'test_' + name + '.c', include_directories: muster_api_inc,

@@ -81,6 +81,7 @@ void mst_on_volume_files(void *arg,
 struct file_job {
     struct mst *m;
     struct mu_http_exchange *x; /* NULL: the client has left */
+    atomic_bool is_abandoned;   /* the same, for the worker */
     char *directory, *orders;
     size_t len;
     struct mu_buf answer;
@@ -126,12 +127,15 @@ static void on_local_task(void *arg, const void *row)
 static void run_orders(void *arg)
 {
     struct file_job *j = arg;
-    j->status = vf_run(j->directory, j->orders, j->len, &j->answer, &j->err);
+    j->status =
+        vf_run(j->directory, j->orders, j->len, &j->is_abandoned, &j->answer, &j->err);
 }
 
 static void on_client_left(void *arg)
 {
-    ((struct file_job *)arg)->x = NULL;
+    struct file_job *j = arg;
+    j->x = NULL;
+    atomic_store(&j->is_abandoned, true);
 }
 
 static void on_orders_done(void *arg)
