@@ -11,11 +11,13 @@ import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "integration"))
+import accounts  # noqa: E402
 import cluster  # noqa: E402
 from alert_kit import Webhook  # noqa: E402
 from cluster import Process, check, request, wait  # noqa: E402
 from contents import (AGENT_FLAGS, MASTER_PORTS, SECRETS_KEY, accepted, agents, containers, differences, get, is_up, jobs, pinned, pods_and_settings, read,  # noqa: E402
                       releases, shared_volumes, watched, RECEIVER_PORT)
+from people_kit import bearer, expect, session  # noqa: E402
 from zookeepers import ZooKeepers  # noqa: E402
 
 SETS = sorted(p.parent for p in HERE.glob("*/one"))
@@ -283,6 +285,21 @@ def a_master_reads_and_changes_the_old_zk_registry(stored):
         opens_changes_and_opens_again(h, restart)
 
 
+def users_tokens_and_certificates_stay():
+    parts = sorted(HERE.glob("*/accounts"))
+    check(parts, "a set has accounts")
+    for part in parts:
+        with host(part) as h:
+            h.copy("master")
+            h.master("master", 0, *accounts.flags(h.dir))
+            wrong = list(differences(h.expected["rows"], accounts.read()))
+            check(not wrong, "the lists are unchanged", *wrong)
+            for who in h.expected["session"], bearer(h.expected["kept"]), bearer(session(8080, "ann")):
+                expect(200, 8080, "GET", "/muster/people/me", by=who)
+            expect(401, 8080, "GET", "/muster/people/me", by=bearer(h.expected["revoked"]))
+            wait(lambda: request(8080, "GET", "/muster/network", headers=accounts.ADMIN)[2].get("isolate_groups"), "the groups are closed")
+
+
 def tests():
     for stored in SETS:
         of_registries = (master_and_agent_start_with_torn_journals, three_masters_read_and_change_the_old_log,
@@ -300,4 +317,4 @@ def tests():
 
 
 check(SETS, "there are stored sets")
-cluster.main(*tests())
+cluster.main(*tests(), users_tokens_and_certificates_stay)
