@@ -132,14 +132,64 @@ static int check_survivor(struct recovery *r, const json_t *row)
     return CLI_DONE;
 }
 
-static int check_masters(struct recovery *r)
+static bool may_vote(const json_t *row)
+{
+    return cli_is(row, "seat", "voting") || cli_is(row, "seat", "leaving");
+}
+
+/* A leaving master may have lost its vote already. So the seats can lack a majority
+ * although ZooKeeper serves this master. */
+static bool zookeeper_has_quorum(const struct recovery *r)
 {
     size_t i, voters = 0, left = 0;
     json_t *row;
     json_array_foreach (r->rows, i, row) {
-        bool votes = cli_is(row, "seat", "voting") || cli_is(row, "seat", "leaving");
-        voters += votes;
-        left += votes && !is_lost(row);
+        voters += may_vote(row);
+        left += may_vote(row) && !is_lost(row);
+    }
+    json_auto_t *list = cli_units_ask(r->host, "/muster/masters");
+    mu_auto_free char *id = mu_xasprintf("%u", r->self);
+    row = cli_master_find(json_object_get(list, "masters"), id);
+    return 2 * left > voters || cli_is(row, "state", "voting") ||
+           cli_is(row, "state", "spare");
+}
+
+/* A master with a seat has no vote in a log until it has copied that log. The seat counts
+ * only if the replica cannot tell, because a repair may then save all changes. */
+static bool votes_in(const struct recovery *r, const json_t *row, const char *name)
+{
+    json_auto_t *answer = cli_master_peek(r->host, row, "/registry");
+    const json_t *log = json_object_get(json_object_get(answer, "registry"), name);
+    const json_t *votes = json_object_get(log, "votes");
+    return votes == NULL || cli_is(log, "role", "failed") ? may_vote(row)
+                                                          : json_is_true(votes);
+}
+
+static bool logs_have_quorums(const struct recovery *r)
+{
+    json_auto_t *ours = cli_units_ask(r->host, "/registry");
+    const char *name;
+    json_t *log, *row;
+    json_object_foreach (json_object_get(ours, "registry"), name, log) {
+        int left = 0, quorum = (int)cli_integer(log, "quorum");
+        size_t i;
+        json_array_foreach (r->rows, i, row) {
+            left += !is_lost(row) && votes_in(r, row, name);
+        }
+        if (left < quorum) {
+            cli_hint(r->s, "The log '%s' needs %d vote%s, and has %d left.", name, quorum,
+                     quorum == 1 ? "" : "s", left);
+            return false;
+        }
+    }
+    return true;
+}
+
+static int check_masters(struct recovery *r)
+{
+    size_t i;
+    json_t *row;
+    json_array_foreach (r->rows, i, row) {
         if (is_lost(row) && listens(row)) {
             cli_error(r->s, "%s is not lost: it answers at %s, port %d.",
                       cli_text(row, "host"), cli_text(row, "address"),
@@ -147,20 +197,19 @@ static int check_masters(struct recovery *r)
             return CLI_FAILED;
         }
     }
+    bool has_quorum = zookeeper_has_quorum(r) && logs_have_quorums(r);
     int status = CLI_DONE;
     json_array_foreach (r->rows, i, row) {
         /* While a quorum is left, positions move, so comparing them would mislead. */
         if (status == CLI_DONE && row != r->own && !is_lost(row) &&
-            (2 * left <= voters || !listens(row))) {
+            (!has_quorum || !listens(row))) {
             status = check_survivor(r, row);
         }
     }
-    if (status == CLI_DONE && 2 * left > voters) {
-        cli_error(r->s, "%zu of %zu voting masters are left, which is a quorum.", left,
-                  voters);
+    if (status == CLI_DONE && has_quorum) {
+        cli_error(r->s, "There is a quorum among the masters that are left.");
         cli_hint(r->s, "Use 'muster master remove HOST', or 'muster master join "
                        "--replace=HOST' on a new host. Both keep every change.");
-        /* A master with a seat has no vote in a log until it has copied that log. */
         cli_hint(r->s, "If the log has no quorum all the same, stop the masters that do "
                        "not vote in it, and add them to --lose.");
         return CLI_FAILED;

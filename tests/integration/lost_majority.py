@@ -103,6 +103,24 @@ def lose(host):
     host.run("systemctl stop muster-master; systemctl stop muster-zookeeper")
 
 
+def votes_count_and_not_seats(h1, h2):
+    """host3 is lost. In the end, host2 is lost too."""
+    path = h1.secure / "masters/roster.json"
+    saved = path.read_text()
+    roster = json.loads(saved)
+    roster["members"].append({**roster["members"][2], "id": roster["next_id"], "host": "former", "seat": "leaving"})
+    path.write_text(json.dumps({**roster, "next_id": roster["next_id"] + 1}))
+    wait(lambda: "is a quorum" in h1.run("muster master recover --lose=host3,former", code=1), "the seat of a former voter does not count")
+    path.write_text(saved)
+
+    logs = h2.root / "master/replicated_log"
+    h2.run(f"systemctl stop muster-master; mv {logs} {logs}.saved; systemctl start muster-master")
+    wait(lambda: all(part in said for said in [h1.run("muster master recover --lose=host3", code=1)] for part in ("needs 2 votes, and has 1 left", "Use --yes")),
+         "the seat of a master without the log does not count")
+    lose(h2)
+    h2.run(f"rm -r {logs}; mv {logs}.saved {logs}")
+
+
 def a_managed_cluster_recovers_and_grows_again():
     """The agents of the lost masters keep running, so that their tasks can show that nothing restarts."""
     with fake_systemd.site() as site:
@@ -123,7 +141,7 @@ def a_managed_cluster_recovers_and_grows_again():
         refused(h1, "--yes --lose=host3", "is a quorum")
         refused(h1, "--yes --lose=host3", "stop the masters that do not vote")
         h1.run("""echo '{"id": "last", "cmd": "true", "instances": 0}' | muster app create -""")
-        lose(h2)
+        votes_count_and_not_seats(h1, h2)
         wait(lambda: (lambda said: "No master leads" in said and said.count("answers, but") == 1)(h1.run("muster master list")), "the list names the survivor")
         refused(h1, "--yes --lose=host2", "host3 does not answer either")
         refused(h1, "--lose=host2,host3", "Use --yes")
