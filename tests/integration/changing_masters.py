@@ -140,6 +140,8 @@ def the_only_copy_of_an_image_stays(h1, h2):
     blob.mkdir()
     check(image.missing(ask), "the leader has lost the manifest")
     ha_images.expect(ask("DELETE", "/muster/masters/host2"), 409, "only copy of an image")
+    row = {"host": "host9", "address": "10.78.0.9", "port": 5050, "certificate": (h1.secure / "ca.pem").read_text(), "replaces": "host2"}
+    ha_images.expect(ask("POST", "/muster/masters", row), 409, "only copy of an image")
     ha_images.expect(ask("DELETE", f"/muster/images?name={image.name}"), 200)
 
 

@@ -453,6 +453,24 @@ int membership_remove(const struct membership_facts *f,
     return 1;
 }
 
+static master_set bound_to_leave(const struct roster *r)
+{
+    master_set set = membership_seated(r, ROSTER_LEAVING);
+    for (size_t i = 0; i < r->count; i++) {
+        const struct roster_member *old = roster_get(r, r->members[i].replaces);
+        set |= old != NULL && r->members[i].seat != ROSTER_LEAVING ? BIT(old - r->members)
+                                                                   : 0;
+    }
+    return set;
+}
+
+master_set membership_dismissed(const struct roster *r, const struct roster *next)
+{
+    return (bound_to_leave(next) & ~bound_to_leave(r)) |
+           (membership_seated(next, ROSTER_LEAVING) &
+            ~membership_seated(r, ROSTER_LEAVING));
+}
+
 /* ---- problems ---- */
 
 void membership_problems(const struct membership_facts *f,

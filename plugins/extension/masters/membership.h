@@ -67,6 +67,9 @@ MU_NODISCARD int membership_remove(const struct membership_facts *f,
                                    const char *name,
                                    struct roster *out_next,
                                    struct mu_error *err);
+/* The masters of r whose removal or replacement begins with `next`, which is the result
+ * of one of these two functions. */
+master_set membership_dismissed(const struct roster *r, const struct roster *next);
 
 master_set membership_seated(const struct roster *r, enum roster_seat seat);
 /* How many more voters may fail if the masters `without` stop. The result is negative if

@@ -138,24 +138,22 @@ on_roster(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r
 
 /* ---- changing ---- */
 
-/* Refuse a roster in which a master that has the only copy of an image begins to leave.
- */
+/* Refuse to remove or replace a master that has the only copy of an image. */
 static int
 check_images(const struct masters *m, const struct roster *next, struct mu_error *err)
 {
+    master_set dismissed = membership_dismissed(&m->roster, next);
     void *instance;
     const struct plug_pushed_calls *images = plug_pushed_find(m->host, &instance);
     for (size_t i = 0; images != NULL && i < m->roster.count; i++) {
-        const struct roster_member *was = &m->roster.members[i],
-                                   *is = roster_get(next, was->id);
-        const char *image = was->seat != ROSTER_LEAVING && is->seat == ROSTER_LEAVING
+        const char *image = (dismissed >> i & 1)
                                 ? images->only_copy(instance, m->seats.v[i].address)
                                 : NULL;
         if (image != NULL) {
             return mu_fail(err, MU_E_CONFLICT,
                            "%s has the only copy of an image. Wait for a second copy, or "
                            "push again or delete %s",
-                           was->host, image);
+                           m->roster.members[i].host, image);
         }
     }
     return 1;
@@ -174,7 +172,7 @@ static bool try_change(struct masters *m, struct mu_http_exchange *x)
     int status = is_removal
                      ? membership_remove(&f, req->params[0], &next, &err)
                      : masters_decode_admission(req, &f, &next, &admitted.id, &err);
-    if (status > 0 && is_removal && (status = check_images(m, &next, &err)) < 0) {
+    if (status > 0 && (status = check_images(m, &next, &err)) < 0) {
         roster_release(&next);
     }
     if (status > 0) {

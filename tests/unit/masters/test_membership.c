@@ -594,12 +594,29 @@ static void a_log_that_the_leader_cannot_open_keeps_its_quorum(void **state)
     assert_int_equal(membership_margin(&f, BIT(0)), 0);
 }
 
+static void a_replaced_voter_is_dismissed_although_it_keeps_its_seat(void **state)
+{
+    (void)state;
+    const struct roster before = {
+        .count = 2,
+        .members = {{.id = 1, .seat = ROSTER_VOTING}, {.id = 2, .seat = ROSTER_VOTING}}};
+    struct roster joined = before;
+    joined.members[joined.count++] = (struct roster_member){.id = 3, .replaces = 2};
+    assert_int_equal(membership_dismissed(&before, &joined), BIT(1));
+    for (size_t i = 0; i < joined.count; i++) {
+        struct roster removed = joined;
+        removed.members[i].seat = ROSTER_LEAVING;
+        assert_int_equal(membership_dismissed(&joined, &removed), BIT(i));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_part_fails_at_each_tick),
         cmocka_unit_test(many_parts_fail_at_once),
         cmocka_unit_test(a_log_that_the_leader_cannot_open_keeps_its_quorum),
+        cmocka_unit_test(a_replaced_voter_is_dismissed_although_it_keeps_its_seat),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
