@@ -406,6 +406,10 @@ static void the_next_epoch_is_above_a_raised_one(void **state)
     uint64_t rival = s->epoch + (UINT64_C(1) << 40);
     assert_true(s->ops->raise_epoch(kit.instance, UINT64_MAX, &err) < 0);
     assert_int_equal(s->ops->raise_epoch(kit.instance, rival, &err), 0);
+    /* Each store asks for its own epoch. The highest one counts, in any order. */
+    rival += UINT64_C(1) << 40;
+    assert_int_equal(s->ops->raise_epoch(kit.instance, rival, &err), 0);
+    assert_int_equal(s->ops->raise_epoch(kit.instance, s->epoch + 1, &err), 0);
     withdraw(s);
     contend_ok(s, "a");
     wait_elected(s);
