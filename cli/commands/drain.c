@@ -485,10 +485,16 @@ int cli_node_remove(struct cli_session *s)
         return status;
     }
     if (is_connected(node)) {
-        cli_error(s, "%s is not dead: its agent is connected.",
+        cli_error(s, "%s does not count as dead: its agent is connected.",
                   cli_text(node, "hostname"));
-        cli_hint(s, "To move its tasks away and remove it: muster node drain %s --gone",
-                 s->args.words.v[0]);
+        cli_hint(
+            s,
+            "If it has just lost its power or network, the leader still waits for "
+            "its answer to pings, by default for 75 seconds. Repeat the command then.");
+        cli_hint(
+            s,
+            "If it runs, move its tasks away and remove it: muster node drain %s --gone",
+            s->args.words.v[0]);
         status = CLI_FAILED;
     } else {
         status = remove_node(s, node);
