@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include <muster/task.h>
@@ -254,6 +255,29 @@ static int ask_for_offer(struct join *j, struct mu_error *err)
     return has_roster ? take_roster(j, j->offer, err) : status;
 }
 
+static bool is_replaced(const struct join *j, const struct roster_member *m)
+{
+    mu_auto_free char *id = mu_xasprintf("%u", m->id);
+    return j->replaced != NULL &&
+           (strcasecmp(m->host, j->replaced) == 0 ||
+            strcasecmp(m->address, j->replaced) == 0 || strcmp(id, j->replaced) == 0);
+}
+
+/* A master that has joined asks for no row, so a new --replace would have no effect. */
+static void check_late_replace(const struct join *j, const struct roster_member *own)
+{
+    for (size_t i = 0; own != NULL && i < j->roster.count; i++) {
+        const struct roster_member *m = &j->roster.members[i];
+        if (is_replaced(j, m) && m != own && m->id != own->replaces &&
+            m->seat != ROSTER_LEAVING) {
+            cli_local_lack(j->h,
+                           "--replace is for a new master. Use 'muster master remove "
+                           "%s', and a spare takes the vote.",
+                           m->host);
+        }
+    }
+}
+
 static void check_rows(const struct join *j)
 {
     const struct roster_member *own = own_row(j);
@@ -265,12 +289,10 @@ static void check_rows(const struct join *j)
     }
     for (size_t i = 0; i < j->roster.count && own == NULL; i++) {
         const struct roster_member *m = &j->roster.members[i];
-        mu_auto_free char *id = mu_xasprintf("%u", m->id);
-        if (j->replaced != NULL &&
-            (strcmp(m->host, j->replaced) == 0 || strcmp(m->address, j->replaced) == 0 ||
-             strcmp(id, j->replaced) == 0)) {
+        if (is_replaced(j, m)) {
             has_replaced = true;
-        } else if (strcmp(m->host, j->host) == 0 || strcmp(m->address, j->address) == 0) {
+        } else if (strcasecmp(m->host, j->host) == 0 ||
+                   strcmp(m->address, j->address) == 0) {
             cli_local_lack(j->h,
                            "The master %s at %s has this name or address. If this host "
                            "takes its place, add --replace=%s.",
@@ -493,6 +515,7 @@ static int join_and_start(struct join *j)
                                           cli_local_has(h, "masters/settings")));
     if (has_entered) {
         cli_hint(h->s, "This host has joined already, and needs no token.");
+        check_late_replace(j, own);
     } else if (status < 0) {
         return cli_local_report(h->s, status, &err);
     } else {

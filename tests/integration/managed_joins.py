@@ -128,6 +128,7 @@ def an_agent_becomes_a_master(h1, h2, h3, join):
     interrupt(h2, join, calls=["start muster-master", "restart muster-agent"])
     text = h2.run(from_manual("several-masters.md", "muster master join URL", join))
     check("spare master" in text and "protects nothing yet" in text and "master list" not in text and h2.enabled() == BOTH, "the second master is a spare", text)
+    check("muster master remove host1" in h2.run(join + " --replace=HOST1", code=1), "a master that has joined does not ignore --replace")
 
 
 def states(master):
