@@ -2,10 +2,12 @@
 runs alone, and a master has several addresses.
 
 Run under with-zookeeper 3."""
+import contextlib
 import json
 import os
 import re
 import shutil
+import socket
 import time
 
 import cluster
@@ -171,6 +173,18 @@ def a_single_master_with_zookeeper_keeps_its_log_over_restarts():
         c.wait_ready()
         check(c.app("a") is not None, "the single master still serves the app with --quorum=2")
         wait(lambda: logged(node, "the log has 1 member, but --quorum=2 needs 3"), "the master logs that --quorum=2 needs more members", 60)
+        a_peer_that_never_answers_is_asked_again(node)
+
+
+def a_peer_that_never_answers_is_asked_again(node):
+    with socket.create_server(("127.0.0.1", 0)) as peer, contextlib.ExitStack() as held:
+        node.kill()
+        node.args.append(f"--log_peers=127.0.0.1:{node.port},127.0.0.1:{peer.getsockname()[1]}")
+        node.start()
+        peer.settimeout(60)
+        asked = 0
+        while asked < 2:
+            asked += b"/log/apps?" in held.enter_context(peer.accept()[0]).recv(4096)
 
 
 def two_masters_with_quorum_1_warn_of_separate_logs():

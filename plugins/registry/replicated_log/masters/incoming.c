@@ -86,7 +86,7 @@ static void on_silence(void *arg)
     d->links->host->http_cancel(d->call); /* on_done() follows and connects again */
 }
 
-/* Data has arrived. Restart the timer that detects a silent stream. */
+/* Restart the timer that detects a silent stream. */
 static void await_sign(struct rlog_incoming *d)
 {
     const struct mu_host *host = d->links->host;
@@ -285,6 +285,8 @@ static void call(struct rlog_incoming *d)
         l->host->log(l->host, MU_WARN, "another master's log cannot be asked",
                      "log=%s address=%s error=%s", l->name, d->address, err.text);
         d->timer = l->host->timer_start(l->host, PAUSE_MAX_MS, on_pause_over, d);
+    } else {
+        await_sign(d); /* the host may die after its kernel has accepted the request */
     }
 }
 
