@@ -19,6 +19,7 @@
 #include "cli/fields.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
+#include "cli/volumes/backups.h"
 #include "cli/volumes/operations.h"
 #include "system/clock.h"
 
@@ -355,8 +356,7 @@ static bool say_losses(struct cli_session *s, const char *id)
         json_array_foreach (json_object_get(r.json, "volumes"), i, volume) {
             /* A move leaves a copy behind, which no instance needs. */
             bool is_copy =
-                cli_has(&s->args, CLI_MOVE_VOLUMES) &&
-                (cli_is(volume, "state", "kept") || cli_is(volume, "state", "releasing"));
+                cli_has(&s->args, CLI_MOVE_VOLUMES) && cli_volume_is_given_up(volume);
             if (!is_copy && cli_is(volume, "node", id) &&
                 cli_text(volume, "app")[0] != '\0') {
                 cli_hint(s, "%s has the volume '%s' on this host.",

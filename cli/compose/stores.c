@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
+#include "cli/volumes/backups.h"
 
 enum { STORE_USUAL_MB = 1024, STORE_WORDS_MAX = 40 };
 
@@ -92,8 +93,8 @@ json_t *cmp_stored_volume(const json_t *app, const char *path)
 
 bool cmp_is_home_of(const json_t *row, const char *id)
 {
-    return cli_is(row, "app", id) && !cli_is(row, "state", "kept") &&
-           !cli_is(row, "state", "releasing") && !cli_is(row, "state", "unknown");
+    return cli_is(row, "app", id) && !cli_volume_is_given_up(row) &&
+           !cli_is(row, "state", "unknown");
 }
 
 const json_t *

@@ -68,6 +68,11 @@ static json_t *peek_at_backups(struct cli_session *s)
     return json_incref(json_object_get(all, "instances"));
 }
 
+bool cli_volume_is_given_up(const json_t *row)
+{
+    return cli_is(row, "state", "kept") || cli_is(row, "state", "releasing");
+}
+
 void cli_backups_annotate(struct cli_session *s, json_t *volumes)
 {
     json_auto_t *instances = json_array_size(volumes) > 0 ? peek_at_backups(s) : NULL;
@@ -75,8 +80,7 @@ void cli_backups_annotate(struct cli_session *s, json_t *volumes)
     json_t *row;
     json_array_foreach (volumes, i, row) {
         const char *id = cli_text(row, "instance");
-        if (instances == NULL || id[0] == '\0' || cli_is(row, "state", "kept") ||
-            cli_is(row, "state", "releasing")) {
+        if (instances == NULL || id[0] == '\0' || cli_volume_is_given_up(row)) {
             continue;
         }
         json_t *one = cli_find(instances, "instance", id);

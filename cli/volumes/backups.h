@@ -21,6 +21,8 @@ bool cli_operation_runs(const json_t *operation);
 /* "The move of /db to host2", with the state if it runs. The caller frees the text. */
 char *cli_operation_text(const json_t *operation);
 
+/* True for a row of GET /muster/volumes that its instance has given up. */
+bool cli_volume_is_given_up(const json_t *row);
 /* Give the rows of GET /muster/volumes that belong to an instance the member `backup`,
  * which is null if nothing saves the volume. Does nothing if the master cannot tell. */
 void cli_backups_annotate(struct cli_session *s, json_t *volumes);

@@ -135,9 +135,9 @@ static int follow_operations(struct cli_status_line *line, json_t *all, bool wai
 /* Return true for a row of GET /muster/volumes with the true data of an instance. */
 static bool is_of_instance(const json_t *row)
 {
-    return cli_text(row, "instance")[0] != '\0' && !cli_is(row, "state", "kept") &&
-           !cli_is(row, "state", "releasing") && !cli_is(row, "state", "unknown") &&
-           !cli_is(row, "state", "other") && !cli_is(row, "state", "dropped");
+    return cli_text(row, "instance")[0] != '\0' && !cli_volume_is_given_up(row) &&
+           !cli_is(row, "state", "unknown") && !cli_is(row, "state", "other") &&
+           !cli_is(row, "state", "dropped");
 }
 
 int cli_volume_operate(struct cli_session *s)
