@@ -847,6 +847,9 @@ void registry_store_commit(struct registry_store *s,
                            size_t count,
                            uint64_t token)
 {
+    if (s->warden != NULL && !s->warden->commit(s->warden_arg, ops, count)) {
+        return;
+    }
     commit_or_hold(question_create(s, false, token), ops, count);
     ask_witness(s);
 }

@@ -109,6 +109,9 @@ struct registry_store_warden {
     void (*entry)(void *arg, const char *key, const void *value, size_t len);
     void (*state)(void *arg, enum registry_store_state state);
     void (*done)(void *arg, int status, const char *text); /* a read or a write */
+    /* The owner commits. If this returns false, the commit is neither stored nor
+     * answered, so the warden must end the leadership. */
+    bool (*commit)(void *arg, const struct mu_registry_op *ops, size_t count);
 };
 
 void registry_store_set_warden(struct registry_store *s,

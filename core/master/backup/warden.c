@@ -25,7 +25,7 @@
  *   each other store:  !restore                            "look at the home first"
  *   the home:          !restore                            the number of pieces
  *
- * The last commit decides. Before it, the keys are garbage, which the next leader
+ * The last commit decides. Before it, the keys are garbage, which this leader or the next
  * deletes. After it, each new leader carries the restore out before it uses a store, and
  * last in the home. The last commit in each store deletes its '!' keys. So a leader may
  * die at any point, and the next one goes on. */
@@ -50,6 +50,7 @@ struct staging_change {
 /* Such a batch fits into one request of ZooKeeper, and takes a few milliseconds. */
 #define BATCH_BYTES STAGING_PIECE_BYTES
 #define BATCH_OPS 1000u
+#define SWEEP_AGAIN_MS 10000u
 #define SAVE_BYTES_AT_ONCE ((size_t)128 * 1024)
 
 /* Get the write with this number, beginning with 0. */
@@ -183,6 +184,7 @@ enum phase {
     STAGING,
     DECIDING, /* the last write of the staging is under way */
     CHANGING, /* a store gets the entries of a staged file, or loses its garbage */
+    SWEEPING, /* one key of a failed staging is deleted */
     FAILED,   /* the process ends */
     PHASES
 };
@@ -190,12 +192,14 @@ enum phase {
 #define TO MU_SM_TO
 static const struct mu_sm_state phases[PHASES] = {
     [IDLE] = {"idle", MU_SM_INITIAL,
-              TO(SAVING) | TO(COMPARING) | TO(STAGING) | TO(CHANGING) | TO(FAILED)},
+              TO(SAVING) | TO(COMPARING) | TO(STAGING) | TO(CHANGING) | TO(SWEEPING) |
+                  TO(FAILED)},
     [SAVING] = {"saving", 0, TO(IDLE)},
     [COMPARING] = {"comparing", 0, TO(STAGING) | TO(IDLE)},
     [STAGING] = {"staging", 0, TO(DECIDING) | TO(IDLE)},
     [DECIDING] = {"deciding", 0, TO(IDLE)},
     [CHANGING] = {"changing", 0, TO(IDLE)},
+    [SWEEPING] = {"sweeping", 0, TO(IDLE)},
     [FAILED] = {"failed", MU_SM_FINAL, 0},
 };
 static const struct mu_sm phase_sm = {"warden", phases, PHASES};
@@ -211,6 +215,7 @@ struct side {
     bool is_searched;      /* in this leadership */
     char *found;           /* the result of that search */
     struct mu_buf entries; /* of a read, or of a store that is STAGED */
+    size_t garbage;        /* keys that undecided stagings of this leader have written */
 };
 
 struct warden {
@@ -222,6 +227,7 @@ struct warden {
     size_t count;
     enum phase phase;
     struct mu_timer *turn;
+    struct mu_timer *rest;  /* after a deletion of garbage has failed */
     struct side *searched;  /* NULL: no search is running */
     bool waits_for_restore; /* an empty store is held back */
     /* The first error in this phase. After MU_E_NOT_LEADER, no answer follows. */
@@ -233,11 +239,12 @@ struct warden {
     int64_t began_ms;
     struct mu_slice file;
     size_t writes;
+    bool may_replace;
     /* SAVING, after the stores are read. `content` points into them and into `others`. */
     struct backup_file content;
     struct mu_buf others, saved;
     uint32_t crc;
-    /* CHANGING */
+    /* CHANGING. SWEEPING uses only the first. */
     struct side *changed;
     struct mu_buf staged;
     struct staging_change change;
@@ -353,6 +360,7 @@ static void on_state(void *arg, enum registry_store_state state)
         note_error(k, MU_E_NOT_LEADER, "the leadership has ended");
         s->is_busy = false;
         s->is_searched = false;
+        s->garbage = 0;
         k->waits_for_restore = false;
         forget(&s->entries);
     } else if (s->is_left_out && state != REGISTRY_STORE_EMPTY && k->phase != CHANGING) {
@@ -369,7 +377,23 @@ static void on_done(void *arg, int status, const char *text)
     step_later(s->warden);
 }
 
-static const struct registry_store_warden store_events = {on_entry, on_state, on_done};
+/* The comparison does not see later commits, and the restore would undo them. Once the
+ * last write is under way, the restore cannot give way any more. */
+static bool on_commit(void *arg, const struct mu_registry_op *ops, size_t count)
+{
+    const struct side *s = arg;
+    struct warden *k = s->warden;
+    bool gives_way = !k->may_replace && (k->phase == COMPARING || k->phase == STAGING);
+    for (size_t i = 0; gives_way && i < count; i++) {
+        if (ops[i].value != NULL && backup_is_setting(s->name, ops[i].key)) {
+            note_error(k, MU_E_EXISTS, "the cluster has apps or settings");
+        }
+    }
+    return k->may_replace || k->phase != DECIDING;
+}
+
+static const struct registry_store_warden store_events = {on_entry, on_state, on_done,
+                                                          on_commit};
 
 /* ---- requests ---- */
 
@@ -383,6 +407,7 @@ static void answer(struct warden *k, int status, const char *text, struct mu_buf
     mu_buf_release(&k->others);
     mu_buf_release(&k->saved);
     move(k, IDLE);
+    step_later(k); /* garbage may be left, or the next leadership may have begun */
     k->cb(k->cb_arg, status, text, file);
 }
 
@@ -539,6 +564,7 @@ int warden_restore(struct warden *k,
     }
     k->file = file;
     k->writes = 0;
+    k->may_replace = may_replace;
     move(k, may_replace ? STAGING : COMPARING);
     if (may_replace) {
         step_later(k);
@@ -554,10 +580,49 @@ static void stage_more(struct warden *k)
     do {
         staging_write_get(k->file.data, k->file.len, k->count, k->writes++, &w);
     } while (k->sides[w.store].is_left_out);
+    struct side *s = &k->sides[w.store];
+    size_t keys = w.store == 0 ? k->writes : 1;
+    s->garbage = keys > s->garbage ? keys : s->garbage;
     if (w.is_last) {
         move(k, DECIDING);
+        for (size_t i = 0; i < k->count; i++) {
+            k->sides[i].garbage = 0; /* the next leader needs these keys */
+        }
     }
-    write_to(&k->sides[w.store], &w.op, 1);
+    write_to(s, &w.op, 1);
+}
+
+/* A leader may last for months, and the pieces may be what has filled its registry. */
+static void sweep(struct warden *k)
+{
+    for (size_t i = 0; i < k->count && k->phase == IDLE && k->rest == NULL; i++) {
+        if (k->sides[i].garbage > 0) {
+            char piece[32];
+            k->changed = &k->sides[i];
+            (void)snprintf(piece, sizeof(piece), PIECE_KEY, k->changed->garbage - 1);
+            move(k, SWEEPING);
+            write_to(k->changed, &(struct mu_registry_op){.key = i == 0 ? piece : MARK},
+                     1);
+        }
+    }
+}
+
+static void on_rested(void *arg)
+{
+    struct warden *k = arg;
+    k->rest = NULL;
+    step_later(k);
+}
+
+static void finish_sweep(struct warden *k)
+{
+    if (k->status == 0) {
+        k->changed->garbage--;
+    } else if (k->changed->garbage > 0) {
+        k->rest = k->host->timer_start(k->host, SWEEP_AGAIN_MS, on_rested, k);
+    }
+    move(k, IDLE);
+    step_later(k);
 }
 
 static void finish_comparison(struct warden *k)
@@ -755,13 +820,17 @@ static void step(struct warden *k)
     if (k->status < 0 &&
         (k->phase == SAVING || k->phase == COMPARING || k->phase == STAGING)) {
         const struct mu_error error = k->error;
-        answer(k, MU_E_UNAVAILABLE, error.text, NULL);
-        step_later(k); /* the next leadership may have begun */
+        answer(k, k->status == MU_E_EXISTS ? MU_E_EXISTS : MU_E_UNAVAILABLE, error.text,
+               NULL);
         return;
     }
     switch (k->phase) {
     case IDLE:
         settle_stores(k);
+        sweep(k);
+        break;
+    case SWEEPING:
+        finish_sweep(k);
         break;
     case SAVING:
         finish_save(k);
@@ -774,7 +843,6 @@ static void step(struct warden *k)
         break;
     case DECIDING:
         finish_restore(k);
-        step_later(k);
         break;
     case CHANGING:
         change_more(k);
@@ -856,6 +924,7 @@ void warden_destroy(struct warden *k)
         return;
     }
     k->host->timer_cancel(k->host, k->turn);
+    k->host->timer_cancel(k->host, k->rest);
     for (size_t i = 0; i < k->count; i++) {
         mu_buf_release(&k->sides[i].entries);
         free(k->sides[i].found);

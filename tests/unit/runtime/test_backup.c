@@ -856,10 +856,42 @@ static void a_restore_replaces_state_only_if_it_may(void **state)
     mu_buf_release(&file);
 }
 
-static void a_failed_staging_harms_no_save_and_no_later_restore(void **state)
+static void a_restore_that_may_not_replace_undoes_no_acknowledged_change(void **state)
 {
     (void)state;
-    struct mu_buf large = new_file(STAGING_PIECE_BYTES), small = new_file(3);
+    struct mu_buf file = new_file(STAGING_PIECE_BYTES);
+    size_t outcomes[2] = {0};
+    bool is_late = false;
+    for (size_t i = 0; !is_late; i++) {
+        bool is_app = i % 2 == 0;
+        struct world *w = world_create();
+        begin(w);
+        run(w);
+        restore(w, &file, false);
+        (void)run_some(w, i / 2);
+        is_late = w->is_answered;
+        if (!is_late) {
+            commit(w, BACKUP_APPS, is_app ? "apps/mine" : "framework", 0);
+        }
+        run(w);
+        bool must_stay = is_app && w->owners[BACKUP_APPS].committed == 1;
+        assert_int_equal(w->status, must_stay ? MU_E_EXISTS : 0);
+        assert_true(!must_stay || w->disks[0].pairs.count + w->disks[1].pairs.count == 1);
+        die(w);
+        begin(w);
+        run(w);
+        assert_string_equal(seen(w, BACKUP_APPS), must_stay ? "apps/mine=x " : NEW_APPS);
+        outcomes[must_stay] += is_app && !is_late;
+        world_destroy(w);
+    }
+    assert_true(outcomes[false] > 0 && outcomes[true] > 10);
+    mu_buf_release(&file);
+}
+
+/* The disk has space again, but three pieces of the file are still on it. */
+static struct world *world_after_a_failed_staging(void)
+{
+    struct mu_buf large = new_file(STAGING_PIECE_BYTES);
     struct world *w = world_with_old_state();
     begin(w);
     run(w);
@@ -868,9 +900,34 @@ static void a_failed_staging_harms_no_save_and_no_later_restore(void **state)
         (void)run_some(w, 1);
     }
     w->commit_error = -ENOSPC;
-    run(w);
+    while (!w->is_answered) {
+        (void)run_some(w, 1);
+    }
     assert_true(w->status == MU_E_UNAVAILABLE && w->abdications == 0);
     w->commit_error = 0;
+    mu_buf_release(&large);
+    return w;
+}
+
+static void a_leader_deletes_the_pieces_of_its_failed_staging(void **state)
+{
+    (void)state;
+    struct world *w = world_after_a_failed_staging();
+    run(w);
+    assert_int_equal(w->disks[BACKUP_APPS].pairs.count, 4);
+    world_destroy(w);
+}
+
+static void a_failed_staging_harms_no_save_and_no_later_restore(void **state)
+{
+    (void)state;
+    struct mu_buf small = new_file(3);
+    struct world *w = world_after_a_failed_staging();
+    /* The first deletion finds the store under repair, and is not repeated. */
+    w->is_clock_stopped = true;
+    run(w);
+    assert_int_equal(w->disks[BACKUP_APPS].pairs.count, 4 + 3);
+    w->is_clock_stopped = false;
     save(w);
     run(w);
     assert_true(w->status == 0 && w->file.len < 1000);
@@ -892,7 +949,6 @@ static void a_failed_staging_harms_no_save_and_no_later_restore(void **state)
     assert_string_equal(seen(w, BACKUP_APPS), NEW_APPS);
     assert_true(registry_store_is_restored(w->owners[BACKUP_MASTER].store));
     world_destroy(w);
-    mu_buf_release(&large);
     mu_buf_release(&small);
 }
 
@@ -1106,6 +1162,8 @@ int main(void)
         cmocka_unit_test(a_restore_is_news_until_the_owner_has_stored_something),
         cmocka_unit_test(a_leader_that_lacks_a_store_leaves_the_restore_to_another),
         cmocka_unit_test(another_store_changes_the_file_only_if_it_has_entries),
+        cmocka_unit_test(a_restore_that_may_not_replace_undoes_no_acknowledged_change),
+        cmocka_unit_test(a_leader_deletes_the_pieces_of_its_failed_staging),
         cmocka_unit_test(a_failed_staging_harms_no_save_and_no_later_restore),
         cmocka_unit_test(a_store_that_was_never_written_holds_nothing_up),
         cmocka_unit_test(a_written_store_is_never_left_out_wherever_its_writer_dies),
