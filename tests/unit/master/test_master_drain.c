@@ -542,6 +542,32 @@ static void a_drain_with_a_lease_kills_nothing_and_ends_by_itself(void **state)
     kit_destroy(&k);
 }
 
+static void a_drain_from_a_backup_removes_no_host(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 4; i++) {
+        bool is_restored = i % 2 != 0;
+        struct kit k;
+        kit_create(&k, NULL);
+        kit_elect(&k, 1);
+        struct master_record r = {.state = MASTER_AGENT_ADMITTED,
+                                  .drain = {.deactivated = true,
+                                            .state = i < 2 ? MU_DRAINING : MU_DRAINED,
+                                            .mark_gone = true}};
+        agent_info(&r.agent, S0, "host1");
+        kit_step(&k, &(struct master_event){.type = MASTER_EV_ENTRY, .record = &r});
+        mu_agent_info_release(&r.agent);
+        kit_step(&k, &(struct master_event){.type = MASTER_EV_RECOVERED,
+                                            .is_restored = is_restored});
+        struct mu_msg msg;
+        reregister_msg(&msg, S0, "host1");
+        uint64_t agent = kit_link(&k);
+        kit_message(&k, agent, &msg);
+        assert_int_equal(kit_count(&k, agent, MU_MSG_SHUTDOWN), !is_restored);
+        kit_destroy(&k);
+    }
+}
+
 static void an_overdue_drain_from_a_backup_kills_nothing(void **state)
 {
     (void)state;
@@ -652,6 +678,7 @@ int main(void)
         cmocka_unit_test(at_the_deadline_the_master_kills_the_tasks_that_have_not_moved),
         cmocka_unit_test(a_cancelled_drain_has_no_deadline),
         cmocka_unit_test(a_drain_with_a_lease_kills_nothing_and_ends_by_itself),
+        cmocka_unit_test(a_drain_from_a_backup_removes_no_host),
         cmocka_unit_test(an_overdue_drain_from_a_backup_kills_nothing),
         cmocka_unit_test(a_drain_shuts_down_an_executor_without_tasks_and_waits_for_it),
     };

@@ -64,13 +64,15 @@ void master_drains_on_restored(struct master *m)
 {
     mu_map_foreach (e, &m->leadership->agents) {
         struct master_agent *a = e->value;
-        if (a->state == AGENT_GONE || a->drain.state != MU_DRAINING ||
-            a->drain.deadline_ms == 0 || a->drain.deadline_ms > m->now.wall_ms) {
+        bool is_late = a->drain.state == MU_DRAINING && a->drain.deadline_ms != 0 &&
+                       a->drain.deadline_ms <= m->now.wall_ms;
+        if (a->state == AGENT_GONE || !(is_late || a->drain.mark_gone)) {
             continue;
         }
         master_log(m, MU_WARN,
-                   "the backup has a drain whose deadline has passed. The host keeps its "
-                   "tasks, and gets no new ones until 'muster node undrain': host=%s",
+                   "the backup has a drain %s. The host keeps its tasks, and gets no "
+                   "new ones until 'muster node undrain': host=%s",
+                   is_late ? "whose deadline has passed" : "that would remove its host",
                    a->info.hostname);
         /* Do not wait for the registry, because the agent may return before it answers.
          */

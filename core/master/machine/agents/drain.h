@@ -44,7 +44,8 @@ void master_drain_lease(struct master *m, struct master_agent *a, uint64_t lease
  * has marked. */
 void master_drains_settle(struct master *m);
 /* The registry was restored from a backup. End the drains that are past their deadline,
- * because their hosts may have been in use again for a long time. */
+ * because their hosts may have been in use again for a long time. Also end those that
+ * mark their agent as gone, which would give up the volumes there. */
 void master_drains_on_restored(struct master *m);
 
 #endif
