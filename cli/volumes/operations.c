@@ -42,6 +42,16 @@ static void tell_operation_end(struct cli_session *s, const json_t *o)
     if (cli_text(o, "note")[0] != '\0') {
         cli_hint(s, "Note: %s", cli_text(o, "note"));
     }
+    if (cli_is(o, "cluster", "saving") || cli_is(o, "cluster", "failed")) {
+        cli_hint(s,
+                 "Warning: the target does not have the cluster's present state yet, "
+                 "which 'muster backup recover' needs. See 'muster backup target list'.");
+    }
+}
+
+static bool is_awaited(const json_t *o)
+{
+    return cli_operation_runs(o) || cli_is(o, "cluster", "saving");
 }
 
 /* Read one operation again. Returns like a callback of cli_wait(). */
@@ -77,17 +87,18 @@ static int look_at_operations(void *arg)
     mu_auto_free char *lines = mu_xstrdup("");
     size_t running = 0;
     for (size_t i = 0; i < json_array_size(f->all); i++) {
-        int result = cli_operation_runs(json_array_get(f->all, i))
-                         ? refresh_operation(f, i)
-                         : CLI_LOOK_AGAIN;
+        int result = is_awaited(json_array_get(f->all, i)) ? refresh_operation(f, i)
+                                                           : CLI_LOOK_AGAIN;
         if (result != CLI_LOOK_AGAIN) {
             return result;
         }
         const json_t *o = json_array_get(f->all, i);
-        if (cli_operation_runs(o) && running++ < SHOWN_MAX) {
+        if (is_awaited(o) && running++ < SHOWN_MAX) {
             mu_auto_free char *text = cli_operation_text(o);
             mu_auto_free char *before = lines;
-            lines = mu_xasprintf("%s%s\n", before, text);
+            lines = mu_xasprintf(
+                "%s%s%s\n", before, text,
+                cli_operation_runs(o) ? "" : ": the leader saves the cluster's state");
         }
     }
     if (running > 0) {

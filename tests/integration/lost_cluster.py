@@ -154,8 +154,12 @@ def fill(old, url):
     wait(lambda: "rows: sesame" in old.run("muster app logs shop/db", code=None), "the app has written")
     old.run("muster secret key rotate")
     says(old, "! muster backup target remove offsite", "/shop/db names")
-    old.run("muster volume backup shop/db")
-    wait(lambda: not old.ask("backup target list")["targets"][0]["saving"], "the cluster is saved after the volume", every=0.5)
+    (scratch := old.root / "master/backup_targets").rename(scratch.with_name("aside"))
+    scratch.touch()
+    says(old, "muster volume backup shop/db", "does not have the cluster's present state")
+    scratch.unlink()
+    [backup] = old.ask("volume backup shop/db")["operations"]
+    check(old.ask("backup target list")["targets"][0]["saved"] >= backup["ended"], "the command has waited for the save of the cluster", backup)
     check(old.run(f"grep -srlF -D skip {password} {old.root} || true") == "", "no log and no stored file has the password")
 
 
@@ -189,8 +193,9 @@ def everything_comes_back_from_the_target():
         moved.rename("unmounted")
         moved.mkdir()
         says(empty, f"! muster backup target add offsite {moved}", "backups are missing")
-        empty.run("systemctl restart muster-master")
-        wait(lambda: "must be mounted" in empty.run("muster status", code=None), "the status names the failed save", every=0.5)
+        empty.run(f"mkdir second; muster backup target add another {site.dir}/second; systemctl restart muster-master")
+        said = wait(lambda: "was not saved" in (text := empty.run("muster status", code=None)) and text, "the status names a failed save", every=0.5)
+        check("must be mounted" in said and "another backup" not in said, "the saves to two targets take turns", said)
 
 
 if __name__ == "__main__":

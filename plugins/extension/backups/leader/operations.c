@@ -193,7 +193,8 @@ static void note_backup(struct bk_operation *o, json_t *result)
     bk_set(o->ledger, "failures", NULL);
     bk_set(o->ledger, "instance", bk_share(o->record, "instance"));
     bk_set(o->ledger, "since", bk_share(o->facts, "began"));
-    bk_target_save_soon(o->env, bk_text(json_object_get(o->facts, "policy"), "to"));
+    bk_target_save_soon(o->env, bk_text(json_object_get(o->facts, "policy"), "to"),
+                        o->machine.is_fresh);
 }
 
 /* A person who looks for a good backup tries older ones. That says nothing about the

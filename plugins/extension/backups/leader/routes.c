@@ -198,6 +198,20 @@ reply_when_stored(const struct call *c, const json_t *records, int status, json_
     on_receipt(r, 0, NULL);
 }
 
+/* A lost cluster can use a backup only if its target also has the app and its secrets. */
+static const char *save_after(const struct bk_env *env, const json_t *operation)
+{
+    if (!bk_is(operation, "kind", "backup") || !bk_is(operation, "state", "done")) {
+        return NULL;
+    }
+    json_auto_t *homes = bk_homes(env, bk_text(operation, "app"));
+    json_auto_t *policy = bk_policy(env, bk_text(operation, "app"));
+    /* A new leader saves as soon as it has loaded the apps. */
+    return homes == NULL ? "saving"
+                         : bk_target_save_since(env, bk_text(policy, "to"),
+                                                bk_number(operation, "ended"));
+}
+
 static void
 on_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
@@ -210,7 +224,9 @@ on_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_request
     if (r == NULL || !is_listed(&c, r)) {
         bk_refuse(arg, x, 404, "There is no operation '%.64s'.", req->params[0]);
     } else if (strcmp(req->method, "GET") == 0 || bk_number(r, "ended") != 0) {
-        bk_reply(arg, x, 200, public_part(r));
+        json_t *out = public_part(r);
+        bk_set(out, "cluster", json_string(save_after(arg, r)));
+        bk_reply(arg, x, 200, out);
     } else if (bk_flag(r, "ending")) {
         /* A write of this record would replace the one with the result. */
         bk_refuse(arg, x, 503, "The operation is storing its result. Try again.");

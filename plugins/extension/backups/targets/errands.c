@@ -133,7 +133,8 @@ static void prepare_on_worker(void *arg)
 static void on_state(void *arg, int status, const char *text, struct mu_buf *file)
 {
     struct bk_errand *e = arg;
-    const struct bk_targets *t = e->env->targets;
+    struct bk_targets *t = e->env->targets;
+    t->is_reading = false;
     if (status < 0) {
         (void)mu_fail(&e->error, status, "%s", text);
     } else {
@@ -168,6 +169,8 @@ void bk_errand_begin(const struct bk_errand *what)
     if (e->error.code < 0 || !is_step(e, "save") ||
         env->core->backup_save(env->core, on_state, e, &e->error) < 0) {
         plug_jobs_work(&env->jobs, prepare_on_worker, on_prepared, e);
+    } else {
+        env->targets->is_reading = true;
     }
 }
 

@@ -15,9 +15,11 @@
 struct bk_targets {
     const struct plug_sealing_calls *sealing; /* NULL: no plugin `secrets` */
     void *sealer;
-    size_t commits; /* without an answer */
+    size_t commits;  /* without an answer */
+    bool is_reading; /* a save reads the state, which only one can do at a time */
     /* For each target: name -> {due, rest, opened (monotonic times), saved, since (times
-     * of the wall clock), failure, pruning (phrases)} */
+     * of the wall clock), failure, pruning (phrases), awaited (1: a person waits, so
+     * `rest` does not count)} */
     json_t *states;
     struct bk_errand *errands;
     struct mu_timer *timer;

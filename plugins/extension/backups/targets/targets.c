@@ -86,9 +86,29 @@ static void save_by(json_t *state, int64_t due_ms)
     }
 }
 
-void bk_target_save_soon(struct bk_env *env, const char *target)
+void bk_target_save_soon(struct bk_env *env, const char *target, bool is_awaited)
 {
-    save_by(state_of(env, target), now_of(env) + SOON_MS);
+    save_by(state_of(env, target), now_of(env) + (is_awaited ? 0 : SOON_MS));
+    if (is_awaited) {
+        set_number(state_of(env, target), "awaited", 1);
+    }
+}
+
+static bool is_saving(const struct bk_env *env, const char *name)
+{
+    return bk_number(state_of(env, name), "due") <= now_of(env) + SOON_MS ||
+           bk_errand_exists(env, "save", name);
+}
+
+const char *
+bk_target_save_since(const struct bk_env *env, const char *target, int64_t wall_ms)
+{
+    const json_t *state = state_of(env, target);
+    return state == NULL                          ? NULL
+           : bk_number(state, "saved") >= wall_ms ? "saved"
+           : is_saving(env, target)               ? "saving"
+           : bk_text(state, "failure")[0] != '\0' ? "failed"
+                                                  : NULL;
 }
 
 static void on_saved(struct bk_errand *e)
@@ -125,6 +145,7 @@ static void save(struct bk_env *env, const char *name, json_t *state)
     }
     json_int_t wall_ms = env->host->wall_ms(env->host);
     set_number(state, "due", now_of(env) + DAY_MS - (wall_ms - NIGHT_MS) % DAY_MS);
+    set_number(state, "awaited", 0);
     struct bk_errand e = {.env = env, .done = on_saved};
     (void)snprintf(e.name, sizeof(e.name), "%s", name);
     e.open = bk_record_open(env, name, &e.error);
@@ -146,8 +167,9 @@ static void on_tick(void *arg)
                               : NULL;
     json_object_foreach (states, name, state) {
         if (env->is_loaded && bk_number(state, "due") <= now_of(env) &&
-            bk_number(state, "rest") <= now_of(env) &&
-            !bk_errand_exists(env, "save", name)) {
+            (bk_number(state, "rest") <= now_of(env) ||
+             bk_number(state, "awaited") != 0) &&
+            !env->targets->is_reading && !bk_errand_exists(env, "save", name)) {
             save(env, name, state);
         } else if (bk_number(state, "opened") + REST_MS <= now_of(env)) {
             /* This notices a new key of the secrets. */
@@ -220,10 +242,7 @@ static json_t *describe(const struct bk_env *env, const char *name)
     return json_pack("{s:s, s:s, s:s, s:o, s:s*, s:b, s:s*}", "name", name, "url",
                      bk_text(record, "url"), "hostKey", bk_text(record, "hostKey"),
                      "apps", apps, "saved", bk_number(state, "saved") != 0 ? saved : NULL,
-                     "saving",
-                     bk_number(state, "due") <= now_of(env) + SOON_MS ||
-                         bk_errand_exists(env, "save", name),
-                     "problem", problem);
+                     "saving", is_saving(env, name), "problem", problem);
 }
 
 static void

@@ -15,6 +15,10 @@ json_t *bk_target_repository(struct bk_env *env,
                              const char *name,
                              struct mu_error *err);
 /* Save the cluster's state there soon, because a volume's backup needs its app. */
-void bk_target_save_soon(struct bk_env *env, const char *target);
+void bk_target_save_soon(struct bk_env *env, const char *target, bool is_awaited);
+/* Does the target have the cluster's state of that moment, or a later one? Returns
+ * "saved", "saving" or "failed", or NULL if that is not known. */
+const char *
+bk_target_save_since(const struct bk_env *env, const char *target, int64_t wall_ms);
 
 #endif
