@@ -259,6 +259,27 @@ class Cluster:
 
 # ---- finding what a test has left behind on the host ----
 
+def words_of(process):
+    """The command line and the environment in this folder of /proc. Both are empty for a moment while the process changes its program."""
+    def layout():  # the size of its memory, and where its code and its stack begin
+        fields = (process / "stat").read_bytes().rpartition(b")")[2].split()
+        return [int(fields[n]) for n in (20, 23, 25)]
+    before, end = None, time.monotonic() + 10
+    while True:
+        line = (process / "cmdline").read_bytes()
+        try:
+            words = line, (process / "environ").read_bytes()
+        except PermissionError:
+            return line, b""
+        if all(words):
+            return words
+        size, code, stack = layout()
+        if size == 0 or (code != 0 and (code, stack) == before) or time.monotonic() > end:
+            return words
+        before = code, stack
+        time.sleep(0 if code else 0.001)
+
+
 def processes_with(text):
     """Process ids whose command line or environment has text (a marker that a test puts into its app)."""
     found = []
@@ -266,7 +287,7 @@ def processes_with(text):
         if not entry.name.isdigit() or int(entry.name) == os.getpid():
             continue
         try:
-            if text.encode() in (entry / "cmdline").read_bytes() or text.encode() in (entry / "environ").read_bytes():
+            if any(text.encode() in part for part in words_of(entry)):
                 found.append(int(entry.name))
         except OSError:
             pass

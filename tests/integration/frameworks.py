@@ -6,7 +6,7 @@ import subprocess
 import sys
 import tempfile
 
-from cluster import MUSTER, Cluster, check, request, wait
+from cluster import MUSTER, Cluster, check, request, wait, words_of
 from v1_scheduler import Refused, Scheduler, scalar, task
 
 
@@ -198,7 +198,7 @@ def masters_failover(c, s):
     master, agent = c.processes
     pid = listed(c.port, "good", "tasks")["statuses"][-1]["container_status"]["executor_pid"]
     command = subprocess.run(["pgrep", "-P", str(pid)], capture_output=True, text=True).stdout.split()[0]
-    check(b"MESOS_TASK_ID=good" in pathlib.Path(f"/proc/{command}/environ").read_bytes(), "executor_pid is the parent of the task's command", pid)
+    check(b"MESOS_TASK_ID=good" in words_of(pathlib.Path(f"/proc/{command}"))[1], "executor_pid is the parent of the task's command", pid)
     master.kill()
     s.ended()
     agent.kill()

@@ -53,7 +53,7 @@ def tasks_with(marker):
     found = set()
     for pid in cluster.processes_with(marker):
         try:
-            environment = pathlib.Path(f"/proc/{pid}/environ").read_bytes().split(b"\0")
+            environment = cluster.words_of(pathlib.Path(f"/proc/{pid}"))[1].split(b"\0")
         except OSError:
             continue
         found.update(entry for entry in environment if entry.startswith(b"MESOS_TASK_ID="))
