@@ -109,8 +109,11 @@ def processor_seconds_of_ended(pid):
 
 
 def processor_ns(pid):
-    """Processor time of a process in nanoseconds, for short work."""
-    return time.clock_gettime_ns(~pid << 3 | 2)  # the clock that clock_getcpuclockid() gives on Linux
+    """Processor time of a process in nanoseconds, for short work. It is 0 for a process that has ended."""
+    try:
+        return time.clock_gettime_ns(~pid << 3 | 2)  # the clock that clock_getcpuclockid() gives on Linux
+    except OSError:
+        return 0
 
 
 def machine_ticks():
