@@ -25,6 +25,7 @@
  *   0.10 the digests of images; the kind extension; named interfaces; the store of
  *        plugins; codes beside the sentences of rows; salvage() of registries;
  *        network.h; `backup` of apps; holds, places and switches of homes
+ *   0.11 the typed values of flags
  */
 #ifndef MU_ABI_H
 #define MU_ABI_H
@@ -34,7 +35,7 @@
 #include <stdint.h>
 
 #define MU_ABI_MAJOR 0
-#define MU_ABI_MINOR 10
+#define MU_ABI_MINOR 11
 #define MU_PLUGIN_MAGIC 0x4d555354u /* "MUST" */
 
 /* Exports a symbol from libmuster.so or from a plugin. All other symbols are hidden. */
