@@ -155,6 +155,7 @@ struct due_times {
 
 static void find_due_times(const struct jap *api,
                            const struct job_schedule *s,
+                           int64_t first_ms,
                            unsigned max,
                            struct due_times *out)
 {
@@ -167,6 +168,7 @@ static void find_due_times(const struct jap *api,
     int64_t at = cron_zone_get(api->zones, s->timezone, &out->zone, NULL) == 0
                      ? api->host->wall_ms(api->host)
                      : 0;
+    at = at != 0 && first_ms > at ? first_ms - 1 : at;
     while (at != 0 && out->count < max && out->count < NEXT_TIMES_MAX) {
         at = cron_next(line, out->zone, at);
         out->ms[out->count] = at;
@@ -178,7 +180,7 @@ static void find_due_times(const struct jap *api,
 int64_t jap_next_time(const struct jap *api, const struct job_schedule *s)
 {
     struct due_times due;
-    find_due_times(api, s, 1, &due);
+    find_due_times(api, s, 0, 1, &due);
     return due.ms[0];
 }
 
@@ -196,10 +198,11 @@ static void write_local_time(struct mu_jw *w, const struct cron_zone *zone, int6
 void jap_write_times(struct mu_jw *w,
                      const struct jap *api,
                      const struct job *job,
+                     int64_t first_ms,
                      unsigned next_count)
 {
     struct due_times due;
-    find_due_times(api, &job->schedule, next_count, &due);
+    find_due_times(api, &job->schedule, first_ms, next_count, &due);
     plug_kv_array(w, "next");
     for (unsigned i = 0; i < due.count && job->schedule.is_enabled; i++) {
         write_local_time(w, due.zone, due.ms[i]);
@@ -233,7 +236,7 @@ void jap_write_job(struct mu_jw *w,
     mu_jw_object_end(w);
     write_moment(w, "version", job->version_ms);
     mu_jw_kv_bool(w, "once", job->is_once);
-    jap_write_times(w, rq->api, job, next_count);
+    jap_write_times(w, rq->api, job, row->next_ms, next_count);
     mu_jw_kv_string(w, "waitsFor", jap_visible_wait(&rq->viewer, row));
     write_wait_kind(w, row->waits_for, row->wait);
     jap_write_runs(w, rq, "activeRuns", job->id, 0);

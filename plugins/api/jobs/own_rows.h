@@ -23,10 +23,11 @@ void jap_write_runs(struct mu_jw *w,
                     const char *key,
                     const char *job_id,
                     size_t history_max);
-/* Write `next` and `notes`, which need only the definition. */
+/* Write `next` and `notes`. No time is before first_ms, which may be 0. */
 void jap_write_times(struct mu_jw *w,
                      const struct jap *api,
                      const struct job *job,
+                     int64_t first_ms,
                      unsigned next_count);
 
 /* The next due time, even if the schedule is disabled. 0: none. */

@@ -114,6 +114,34 @@ static void a_jump_of_the_clock_is_noticed_and_repeats_nothing(void **state)
     assert_string_equal(run_at(w, "a", 0).id, "20260601150100sched");
 }
 
+static void a_clock_that_was_far_ahead_stops_no_schedule(void **state)
+{
+    struct world *w = *state;
+    const int64_t ahead_ms = NOON_MS + (int64_t)3 * 24 * 60 * MINUTE;
+    assert_int_equal(put(w, job_every_minute("a", JOB_ALLOW)), 0);
+    w->now.wall_ms = ahead_ms;
+    pass_time(w, 15 * SECOND);
+    run_to_end(w, MU_TASK_FINISHED);
+
+    w->now.wall_ms = 60 * MINUTE; /* a clock that was reset starts nothing */
+    pass_time(w, 2 * MINUTE);
+    assert_int_equal(count_runs(w, "a"), 2);
+
+    /* The missed row of the jump has the usual id of 12:01. */
+    w->now.wall_ms = NOON_MS + 20 * SECOND;
+    pass_time(w, 20 * SECOND);
+    fail_over(w, 0);
+    pass_time(w, 30 * SECOND);
+    assert_int_equal(count_runs(w, "a"), 3);
+    assert_has(run_at(w, "a", 0).id, "20260601120100");
+    assert_string_not_equal(run_at(w, "a", 0).id, "20260601120100sched");
+    run_to_end(w, MU_TASK_FINISHED);
+
+    w->now.wall_ms = ahead_ms;
+    pass_time(w, 15 * SECOND);
+    assert_has(run_at(w, "a", 0).reason, "has had its run");
+}
+
 static void a_schedule_begins_at_its_change(void **state)
 {
     struct world *w = *state;
@@ -634,6 +662,7 @@ int run_schedule_tests(void)
         WORLD_TEST(a_run_is_created_at_its_due_time),
         WORLD_TEST(a_failover_at_any_commit_runs_a_due_time_once),
         WORLD_TEST(after_an_outage_the_newest_time_runs_if_it_is_in_time),
+        WORLD_TEST(a_clock_that_was_far_ahead_stops_no_schedule),
         WORLD_TEST(a_jump_of_the_clock_is_noticed_and_repeats_nothing),
         WORLD_TEST(a_schedule_begins_at_its_change),
         WORLD_TEST(the_numbers_of_a_quota_are_stored_apart_from_the_reason),

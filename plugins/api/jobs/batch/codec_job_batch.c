@@ -260,7 +260,7 @@ static void write_batch_item(struct mu_jw *w,
         mrt_shown_write(w, shown, before, after, is_new);
         if (is_new ||
             !job_schedule_same(&item->stored->schedule, &item->given->schedule)) {
-            jap_write_times(w, b->rq.api, item->given, 1);
+            jap_write_times(w, b->rq.api, item->given, 0, 1);
         }
     }
     mu_jw_object_end(w);

@@ -75,7 +75,9 @@ static size_t check_runs(struct census *c, const struct mu_list *runs, bool are_
         require(c, r->rec.order > order && r->rec.order <= c->m->order,
                 "runs are in order");
         require(c, are_active == (r->live != NULL), "ended runs are in the history");
-        require(c, r->rec.due_ms <= r->entry->state.last_due_ms,
+        require(c,
+                r->rec.due_ms <= r->entry->state.last_due_ms ||
+                    r->rec.due_ms <= r->entry->state.rewound_from_ms,
                 "no run is due after its job's last due time");
         require(c, r->rec.state != JOB_RUN_MISSED || r->rec.attempts == 0,
                 "a missed run has no attempt");

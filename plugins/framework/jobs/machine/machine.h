@@ -110,6 +110,9 @@ struct jobs_state_record {
     /* Each due time up to this one has a run or a missed row, or lies before the
      * schedule's last change. */
     int64_t last_due_ms;
+    /* The highest last_due_ms that was given up, because a clock had been far ahead.
+     * Times up to this one may have a row before they are due. 0: none. */
+    int64_t rewound_from_ms;
     uint64_t success_count, failure_count, missed_count;
     int64_t last_success_ms, last_failure_ms;
     /* The members named `order` are values of one counter of the machine, which no clock

@@ -58,6 +58,17 @@ void jobs_run_make_id(struct jobs_machine *m,
     } while (jobs_run_find(e, out) != NULL);
 }
 
+void jobs_run_make_due_id(struct jobs_machine *m,
+                          const struct jobs_entry *e,
+                          int64_t due_ms,
+                          char out[JOB_RUN_ID_LEN + 1])
+{
+    jobs_run_make_id(m, e, due_ms, JOBS_DUE_SUFFIX, out);
+    if (due_ms <= e->state.rewound_from_ms && jobs_run_find(e, out) != NULL) {
+        jobs_run_make_id(m, e, due_ms, NULL, out);
+    }
+}
+
 /* ---- the tables ---- */
 
 void jobs_run_set_expiry(struct jobs_machine *m, struct jobs_entry *e)
@@ -292,7 +303,7 @@ void jobs_run_miss(struct jobs_machine *m,
             .created_ms = m->now.wall_ms,
             .reason = mu_xstrdup(reason),
         };
-        jobs_run_make_id(m, e, rec.due_ms, JOBS_DUE_SUFFIX, id);
+        jobs_run_make_due_id(m, e, rec.due_ms, id);
         r = jobs_run_add(m, e, id, &rec, NULL);
     }
     r->rec.missed_count += count;

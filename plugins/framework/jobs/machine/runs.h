@@ -15,6 +15,12 @@ void jobs_run_make_id(struct jobs_machine *m,
                       int64_t wall_ms,
                       const char *suffix,
                       char out[JOB_RUN_ID_LEN + 1]);
+/* The id for a due time. It has JOBS_DUE_SUFFIX, unless a wrong clock has used that id.
+ */
+void jobs_run_make_due_id(struct jobs_machine *m,
+                          const struct jobs_entry *e,
+                          int64_t due_ms,
+                          char out[JOB_RUN_ID_LEN + 1]);
 /* Add a run to the tables, as the newest one. The content of rec moves into it. `def` is
  * NULL for a run that has ended. This neither stores nor starts anything. */
 struct jobs_run *jobs_run_add(struct jobs_machine *m,

@@ -22,6 +22,9 @@
 /* See should_hear_first(). */
 #define HEARING_MS 15000u
 #define HEARING_PAUSE_MS 100
+/* See rewind_schedules(). A clock before 2026 has been reset, and is not believed. */
+#define FAR_AHEAD_MS (INT64_C(24) * 3600 * 1000)
+#define CREDIBLE_WALL_MS INT64_C(1767225600000)
 
 /* The due times after the job's last one, up to now. */
 struct passed {
@@ -38,6 +41,9 @@ static void await_next(struct jobs_machine *m, struct jobs_entry *e)
 {
     e->next_wall_ms = cron_next(e->line, e->zone, e->state.last_due_ms);
     wake_at(m, e, e->next_wall_ms);
+    if (e->state.last_due_ms > m->latest_due_ms) {
+        m->latest_due_ms = e->state.last_due_ms;
+    }
 }
 
 void jobs_schedule_close(struct jobs_machine *m, struct jobs_entry *e)
@@ -111,7 +117,7 @@ static void start_due(struct jobs_machine *m, struct jobs_entry *e, int64_t due_
 {
     char id[JOB_RUN_ID_LEN + 1];
     uint32_t overlap = e->def->schedule.overlap;
-    jobs_run_make_id(m, e, due_ms, JOBS_DUE_SUFFIX, id);
+    jobs_run_make_due_id(m, e, due_ms, id);
     if (overlap == JOB_REPLACE && e->active_count > 0) {
         mu_auto_free char *reason = mu_xasprintf("Run %s has replaced this run.", id);
         mu_list_each_safe (struct jobs_run, r, &e->active, link) {
@@ -173,6 +179,19 @@ static char *explain_miss(const struct jobs_machine *m,
                                      : "Afterwards, startingDeadlineSeconds had passed.");
 }
 
+static bool has_run_for(const struct jobs_entry *e, int64_t due_ms)
+{
+    const struct mu_list *lists[] = {&e->active, &e->history};
+    for (size_t i = 0; i < MU_COUNT_OF(lists); i++) {
+        mu_list_each (const struct jobs_run, r, lists[i], link) {
+            if (r->rec.due_ms == due_ms && r->rec.state != JOB_RUN_MISSED) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static void account_for(struct jobs_machine *m, struct jobs_entry *e, struct passed p)
 {
     bool is_unknown = m->is_restored && p.newest_ms <= m->loaded_at.wall_ms;
@@ -183,7 +202,11 @@ static void account_for(struct jobs_machine *m, struct jobs_entry *e, struct pas
         const int64_t span[] = {p.first_ms, starts ? p.before_newest_ms : p.newest_ms};
         jobs_run_miss(m, e, span, missed, reason);
     }
-    if (starts) {
+    if (starts && p.newest_ms <= e->state.rewound_from_ms &&
+        has_run_for(e, p.newest_ms)) {
+        miss_one(m, e, p.newest_ms,
+                 "This time has had its run before the leader's clock was set back.");
+    } else if (starts) {
         start_due(m, e, p.newest_ms);
     }
     await_next(m, e);
@@ -227,8 +250,39 @@ static void read_zone_again(struct jobs_machine *m, struct jobs_entry *e)
     }
 }
 
+/* A clock that was far ahead has left due times in the future. To wait for them would
+ * stop the schedules for as long. */
+static void rewind_schedules(struct jobs_machine *m)
+{
+    int64_t limit_ms = m->now.wall_ms + FAR_AHEAD_MS;
+    if (m->latest_due_ms <= limit_ms || m->now.wall_ms < CREDIBLE_WALL_MS ||
+        m->store_fault != NULL) {
+        return;
+    }
+    m->latest_due_ms = limit_ms;
+    mu_omap_foreach (at, &m->entries) {
+        struct jobs_entry *e = at->value;
+        if (e->line == NULL || e->state.last_due_ms <= limit_ms) {
+            continue;
+        }
+        jobs_emit_log(m, MU_WARN,
+                      "the clock was far ahead, so a schedule goes on from now: job=%s",
+                      e->id);
+        if (e->state.last_due_ms > e->state.rewound_from_ms) {
+            e->state.rewound_from_ms = e->state.last_due_ms;
+        }
+        /* The clock may have been right since the machine has last looked at it. */
+        e->state.last_due_ms = m->now.wall_ms - LOOK_AT_CLOCK_MS;
+        e->missed_wall_ms = 0;
+        jobs_store_cut(m);
+        jobs_store_state(m, e);
+        await_next(m, e);
+    }
+}
+
 void jobs_schedules_settle(struct jobs_machine *m)
 {
+    rewind_schedules(m);
     for (uint64_t work = 0; work < WORK_PER_STEP && m->now.wall_ms > 0 &&
                             first_due_wall_ms(m) <= (uint64_t)m->now.wall_ms;
          work += WORK_PER_JOB) {

@@ -2,7 +2,8 @@
  *
  * Each job stores its last due time in the same commit as the run or the row for it, and
  * only later times are ever due. So neither a failover nor a clock that jumps back
- * repeats one. */
+ * repeats one. But if that time is more than a day ahead, the schedule goes on from now,
+ * and leaves out only the times that have a run in the history. */
 #ifndef MU_JOBS_MACHINE_SCHEDULES_H
 #define MU_JOBS_MACHINE_SCHEDULES_H
 

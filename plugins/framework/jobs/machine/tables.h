@@ -147,6 +147,7 @@ struct jobs_machine {
 
     struct mu_omap entries; /* id -> struct jobs_entry */
     size_t once_count, active_count;
+    int64_t latest_due_ms;   /* no open schedule has a later state.last_due_ms */
     struct mu_heap due;      /* entries, by wall time */
     struct mu_heap expiries; /* entries with is_once that have no active run */
     struct mu_heap timers;   /* struct jobs_live */

@@ -143,6 +143,7 @@ static void job_state_encode(struct mu_jw *w, const struct jobs_state_record *s)
 {
     mu_jw_opt_int(w, "version", s->version_ms);
     mu_jw_opt_int(w, "last_due", s->last_due_ms);
+    mu_jw_opt_int(w, "rewound_from", s->rewound_from_ms);
     mu_jw_opt_uint(w, "successes", s->success_count);
     mu_jw_opt_uint(w, "failures", s->failure_count);
     mu_jw_opt_uint(w, "missed", s->missed_count);
@@ -158,6 +159,7 @@ job_state_decode(struct mu_jr *r, const struct mu_jv *o, struct jobs_state_recor
 {
     s->version_ms = mu_jr_int(r, o, "version");
     s->last_due_ms = mu_jr_int(r, o, "last_due");
+    s->rewound_from_ms = mu_jr_int(r, o, "rewound_from");
     s->success_count = count_decode(r, o, "successes");
     s->failure_count = count_decode(r, o, "failures");
     s->missed_count = count_decode(r, o, "missed");
