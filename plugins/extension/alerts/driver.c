@@ -14,8 +14,6 @@
 enum {
     TICK_MS = 1000,
     RESEAL_MS = 10 * 1000,
-    /* The time of a failed release may be from the clock of another master. */
-    SKEW_MS = 5 * 60 * 1000,
     ORDER_MAX = 2 * 1024 * 1024,
 };
 
@@ -247,7 +245,7 @@ static void on_app(void *arg, const void *row)
 {
     struct alerts *a = arg;
     const struct mu_app_row *r = row;
-    int64_t floor_ms = a->book.floor_wall_ms;
+    int64_t floor_ms = al_floor(&a->book);
     if ((r->number > 1 && r->app->version_ms > floor_ms) ||
         (r->release_failure != NULL && r->release_failure->wall_ms > floor_ms)) {
         uint32_t view = r->app->pod != NULL ? MU_Q_POD_VERSIONS : MU_Q_APP_VERSIONS;
@@ -288,7 +286,7 @@ static void on_tick(void *arg)
         a->survey_ms = b->now_ms + a->interval_ms;
         if (a->core->query(a->core, MU_Q_APPS, NULL, on_app, a) >= 0 &&
             a->core->query(a->core, MU_Q_PODS, NULL, on_app, a) >= 0) {
-            al_raise_floor(b, b->wall_ms - SKEW_MS);
+            al_raise_floor(b, b->wall_ms - AL_SKEW_MS);
         }
         if (!a->is_surveying && a->findings != NULL) {
             a->is_surveying =

@@ -325,11 +325,12 @@ static void add_entries(struct hst_db *db, const json_t *entries, bool is_copy)
     size_t i;
     json_t *e;
     json_array_foreach (entries, i, e) {
-        /* Each new leader sees all hosts connect, which is no news. */
+        /* Each new leader sees all hosts connect, which is no news. An entry from
+         * a clock that was ahead does not count as the latest. */
         if (!is_copy && strcmp(plug_text(e, "kind"), "host") == 0 &&
             run(db, e,
                 "SELECT state = :state FROM entries WHERE kind = 'host' AND host = :host"
-                " ORDER BY at DESC, seq DESC LIMIT 1")) {
+                " AND at <= :at + 60000 ORDER BY at DESC, seq DESC LIMIT 1")) {
             continue;
         }
         put(e, "seq", ++db->seq);

@@ -6,6 +6,8 @@
 #include "common/alloc.h"
 
 enum { GATHER_MS = 100, RETRY_MS = 2000, TEXT_MAX = 1000 };
+/* Quick changes get versions that are this far ahead of a right clock, at most. */
+enum { AHEAD_MS = 1000 };
 
 struct hst_job {
     struct hst_job *next;
@@ -172,13 +174,16 @@ void hst_record(struct hst_worker *w, const struct hst_entry *e, const char *fmt
     (void)vsnprintf(text, sizeof(text), fmt, args);
     va_end(args);
     (void)snprintf(key, sizeof(key), "%" PRIx64, w->host->random(w->host));
+    /* Versions only grow, so they stay in the future after a clock that was ahead. */
+    int64_t now_ms = w->host->wall_ms(w->host);
+    int64_t at_ms = e->at_ms != 0 && e->at_ms <= now_ms + AHEAD_MS ? e->at_ms : now_ms;
     w->entries = w->entries != NULL ? w->entries : json_array();
     json_array_append_new(
         w->entries,
         json_pack("{s:I,s:i,s:o,s:o,s:o,s:o*,s:o*,s:o*,s:o*,s:o*,s:o*,s:o*,s:o*}", "at",
-                  (json_int_t)(e->at_ms != 0 ? e->at_ms : w->host->wall_ms(w->host)),
-                  "bad", e->is_bad, "key", plug_string(e->key != NULL ? e->key : key),
-                  "kind", plug_string(e->kind), "text", plug_string(text), "app",
+                  (json_int_t)at_ms, "bad", e->is_bad, "key",
+                  plug_string(e->key != NULL ? e->key : key), "kind",
+                  plug_string(e->kind), "text", plug_string(text), "app",
                   text_or_none(e->app), "user", text_or_none(e->user), "host",
                   text_or_none(e->host), "task", text_or_none(e->task), "state",
                   text_or_none(e->state), "model", text_or_none(e->model), "version",

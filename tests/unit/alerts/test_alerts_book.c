@@ -370,6 +370,16 @@ static void a_restore_repeats_nothing(void **state)
            !al_book_decode(&w.b, NULL, "{"));
 }
 
+static void a_clock_that_was_ahead_hides_no_failed_release(void **state)
+{
+    (void)state;
+    begin(0);
+    al_raise_floor(&w.b, w.b.wall_ms + INT64_C(365) * 24 * 3600 * 1000);
+    w.events[w.event_count++] = w.b.wall_ms;
+    run(10 * MINUTE);
+    EXPECT(w.ears[ALL].messages == 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -382,6 +392,7 @@ int main(void)
         cmocka_unit_test(messages_are_limited_and_wait_for_no_other_receiver),
         cmocka_unit_test(the_heartbeat_stops_with_the_registry),
         cmocka_unit_test(a_flood_fits_into_the_store_and_is_counted),
+        cmocka_unit_test(a_clock_that_was_ahead_hides_no_failed_release),
         cmocka_unit_test(a_restore_repeats_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, end);

@@ -347,11 +347,17 @@ void al_event(struct al_book *b, const struct mu_finding *f)
     }
 }
 
+int64_t al_floor(const struct al_book *b)
+{
+    bool is_ahead = b->floor_wall_ms > b->wall_ms + AL_SKEW_MS;
+    return is_ahead ? b->wall_ms - AL_SKEW_MS : b->floor_wall_ms;
+}
+
 void al_raise_floor(struct al_book *b, int64_t wall_ms)
 {
     b->floor_wall_ms = wall_ms > b->floor_wall_ms ? wall_ms : b->floor_wall_ms;
     for (size_t i = b->told.count; i-- > 0;) {
-        if (b->told.v[i].wall_ms <= b->floor_wall_ms) {
+        if (b->told.v[i].wall_ms <= al_floor(b)) {
             MU_VEC_REMOVE(&b->told, i);
         }
     }
@@ -360,7 +366,9 @@ void al_raise_floor(struct al_book *b, int64_t wall_ms)
 void al_event_once(struct al_book *b, const struct mu_finding *f)
 {
     const struct al_told t = {mu_crc32c(0, f->key, strlen(f->key)), f->since_ms};
-    bool is_told = t.wall_ms <= b->floor_wall_ms;
+    bool is_recent = t.wall_ms > al_floor(b) && t.wall_ms <= b->wall_ms;
+    bool is_told =
+        t.wall_ms <= b->floor_wall_ms && (!is_recent || b->told.count >= TOLD_MAX);
     for (size_t i = 0; !is_told && i < b->told.count; i++) {
         is_told = b->told.v[i].hash == t.hash && b->told.v[i].wall_ms == t.wall_ms;
     }

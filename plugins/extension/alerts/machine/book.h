@@ -93,6 +93,11 @@ void al_event(struct al_book *b, const struct mu_finding *f);
 void al_event_once(struct al_book *b, const struct mu_finding *f);
 /* All such events up to this time have been reported. */
 void al_raise_floor(struct al_book *b, int64_t wall_ms);
+/* The time of a failed release may be from the clock of another master. */
+enum { AL_SKEW_MS = 5 * 60 * 1000 };
+/* No event up to this time is news. It is the floor, unless a clock that was ahead has
+ * left the floor in the future, where it would hide all failures. */
+int64_t al_floor(const struct al_book *b);
 
 bool al_covers(const char *list, const char *app); /* list: `apps` of a receiver */
 bool al_is_heartbeat(const struct al_receiver *r);
