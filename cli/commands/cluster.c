@@ -176,8 +176,11 @@ int cli_status(struct cli_session *s)
         return status;
     }
     if (json_is_object(json_object_get(answer, "leader"))) {
-        cli_add_service_problems(s, json_object_get(answer, "problems"));
-        cli_add_job_problems(s, json_object_get(answer, "problems"));
+        /* A leader before 0.4.0 leaves these problems to its clients. */
+        if (!json_is_true(json_object_get(answer, "problems_complete"))) {
+            cli_add_service_problems(s, json_object_get(answer, "problems"));
+            cli_add_job_problems(s, json_object_get(answer, "problems"));
+        }
         cli_add_advice(s, answer);
     }
     if (s->wants_json) {

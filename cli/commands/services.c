@@ -177,8 +177,12 @@ static json_t *peek_at(struct cli_session *s, const char *path)
 void cli_add_advice(struct cli_session *s, json_t *status)
 {
     json_auto_t *json = peek_at(s, "/muster/network?view=advice");
-    if (json_array_size(json_object_get(json, "advice")) > 0) {
-        (void)json_object_set(status, "advice", json_object_get(json, "advice"));
+    json_t *more = json_object_get(json, "advice");
+    json_t *advice = json_object_get(status, "advice");
+    if (advice != NULL) {
+        (void)json_array_extend(advice, more); /* fails if the network has none */
+    } else if (json_array_size(more) > 0) {
+        (void)json_object_set(status, "advice", more);
     }
 }
 

@@ -13,5 +13,6 @@ jobs_api_sources = files(
     'request.c',
     'rights.c',
     'routes.c',
+    'troubles.c',
 )
 plugin_list += {'api_jobs': {'sources': jobs_api_sources, 'locked': true, 'deps': [dep_common, dep_job_definitions, declare_dependency(include_directories: '.')]}}

@@ -5,6 +5,7 @@
 #include "common/pieces.h"
 #include "cron/cron.h"
 #include "routes.h"
+#include "troubles.h"
 
 static const struct mu_flag jobs_api_flags[] = {
     {"metronome_port", MU_FLAG_INT, MU_FLAG_GLOBAL_NAME, NULL, "PORT",
@@ -85,6 +86,10 @@ static void jobs_api_destroy(void *instance)
 
 static const struct mu_locked_api_ops jobs_api_ops = {
     .api = {.struct_size = sizeof(jobs_api_ops), .attach = jobs_api_attach}};
+static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NULL,
+                                                      jap_each_problem};
+static const struct mu_interface jobs_api_offers[] = {
+    {MU_PROBLEMS_INTERFACE, &problem_calls}, {0}};
 
 MU_PLUGIN_DEFINE(api_jobs) = {
     MU_LOCKED_HEAD,
@@ -98,4 +103,5 @@ MU_PLUGIN_DEFINE(api_jobs) = {
     .start = jobs_api_start,
     .stop = jobs_api_stop,
     .destroy = jobs_api_destroy,
+    .interfaces = jobs_api_offers,
 };

@@ -321,8 +321,33 @@ on_watch(void *instance, void (*cb)(void *arg, const char *agent_id), void *arg)
     }
 }
 
+static void note_exposed(void *arg, const void *row)
+{
+    *(bool *)arg |= ((const struct mu_app_row *)row)->app->exposed_count > 0;
+}
+
+/* The leader sleeps while no host routes traffic. The only problem is then an `expose`
+ * without a gateway, so other clusters need no table. */
+static void tell_of_services(struct services *s, const struct mu_problem_reader *reader)
+{
+    struct svl_leader *l = &s->leader;
+    bool has_exposed = false;
+    if (s->is_stopping) {
+        return;
+    }
+    if (l->feed == NULL && svl_leader_is_worth_waking(l)) {
+        /* Only a master that leads gets rows. */
+        (void)l->core->query(l->core, MU_Q_APPS, NULL, note_exposed, &has_exposed);
+        (void)l->core->query(l->core, MU_Q_PODS, NULL, note_exposed, &has_exposed);
+    }
+    if (has_exposed ? svl_leader_wake(l) : l->is_open) {
+        svl_report_problems(l, reader);
+    }
+}
+
 static void each_problem(void *instance, const struct mu_problem_reader *reader)
 {
+    tell_of_services(instance, reader);
     struct mu_strings texts = {0};
     prl_problems(&((const struct services *)instance)->leader.network, &texts);
     for (size_t i = 0; i < texts.count; i++) {

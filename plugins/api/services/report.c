@@ -7,6 +7,7 @@
 #include "common/json_members.h"
 #include "common/leadership.h"
 #include "common/list.h"
+#include "common/problem_keys.h"
 #include "common/task_key.h"
 #include "common/traffic/names.h"
 #include "common/viewer.h"
@@ -16,6 +17,11 @@
 enum { INSTANCES_AT_ONCE = 64, ANSWERS_MAX = 64, ANSWER_PIECE_MAX = 256 * 1024 * 1024 };
 /* The longest lists of a brief answer. */
 enum { BRIEF_GATEWAYS = 3, BRIEF_PROBLEMS = 20, BRIEF_INSTANCES = 200 };
+enum { STATUS_PROBLEMS_MAX = 10 };
+
+static const char silent_text[] =
+    "It does not confirm changes of services, so it may send traffic "
+    "to instances that have ended. Its agent's log says why.";
 
 static const struct mu_http_header json_header[] = {{"Content-Type", "application/json"}};
 
@@ -58,6 +64,9 @@ struct report {
     bool has_names;         /* some host has */
     bool has_older_names;   /* such a host does not know sites */
     struct mu_map problems; /* a service's id -> struct mu_pairs: host and text */
+    /* Not NULL: the problems go to this reader, and nothing is written. */
+    const struct mu_problem_reader *reader;
+    size_t told;
 };
 
 void svl_refuse(const struct mu_host *host,
@@ -86,6 +95,30 @@ static void write_made(struct mu_jw *w, const char *key, char *text)
 static char *format_place(const char *host, uint16_t port)
 {
     return plug_format(strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, port);
+}
+
+/* Either `service` or `host` may be NULL. */
+static void
+tell_reader(struct report *r, const char *service, const char *host, const char *text)
+{
+    if (!r->reader->is_survey && r->told++ >= STATUS_PROBLEMS_MAX) {
+        return;
+    }
+    const char *subject = service != NULL ? service : host;
+    mu_auto_free char *key =
+        plug_format(PLUG_KEY_SERVICES "%s/%s", service != NULL ? "of" : "on",
+                    subject + (subject[0] == '/'));
+    mu_auto_free char *sentence = service != NULL && host != NULL
+                                      ? plug_format("%s on %s: %s", service, host, text)
+                                      : plug_format("%s: %s", subject, text);
+    mu_auto_free char *cause = service == NULL ? plug_format("host/%s", host) : NULL;
+    const struct mu_finding f = {.key = key,
+                                 .text = sentence,
+                                 .command = "muster service list",
+                                 .app_id = service != NULL && service[0] == '/' ? service
+                                                                                : NULL,
+                                 .cause = cause};
+    r->reader->tell(r->reader->arg, &f, NULL);
 }
 
 /* ---- hosts ---- */
@@ -192,8 +225,7 @@ static void write_host(struct report *r, const char *agent_id, const struct svl_
     }
     plug_kv_array(w, "problems");
     if (p != NULL && is_silent) {
-        mu_jw_string(w, "It does not confirm changes of services, so it may send traffic "
-                        "to instances that have ended. Its agent's log says why.");
+        mu_jw_string(w, silent_text);
     }
     for (struct mu_map_entry *e = p != NULL ? p->problems.first : NULL; e != NULL;
          e = e->next) {
@@ -206,12 +238,38 @@ static void write_host(struct report *r, const char *agent_id, const struct svl_
     mu_jw_object_end(w);
 }
 
-static void write_hosts(struct report *r)
+static void tell_of_host(struct report *r, const char *agent_id, const struct svl_peer *p)
 {
-    plug_kv_array(&r->w, "hosts");
+    const char *name = host_name(r, agent_id);
+    r->host_count++;
+    if (p == NULL) {
+        tell_reader(
+            r, NULL, name,
+            "It gets no changes of services from the leader. Its agent's log says why.");
+        return;
+    }
+    if (svcw_is_silent(r->leader->withdrawal, agent_id)) {
+        tell_reader(r, NULL, name, silent_text);
+    }
+    if (!note_problems(r, p)) {
+        return;
+    }
+    mu_map_foreach (e, &p->problems) {
+        const struct svl_host_problem *problem = e->value;
+        if (problem->service == NULL) {
+            tell_reader(r, NULL, name, problem->text);
+        }
+    }
+}
+
+/* p is NULL for a host that should have a feed, and has none. */
+typedef void (*host_cb)(struct report *r, const char *agent_id, const struct svl_peer *p);
+
+static void visit_hosts(struct report *r, host_cb visit)
+{
     mu_map_foreach (e, svl_feed_peers(r->leader->feed)) {
         const struct svl_peer *p = e->value;
-        write_host(r, e->key, p);
+        visit(r, e->key, p);
         r->has_names = r->has_names || p->has_names;
         r->has_older_names |= p->has_names && !p->takes_sites;
         if (p->is_gateway) {
@@ -220,9 +278,15 @@ static void write_hosts(struct report *r)
     }
     mu_map_foreach (e, &r->leader->expected) {
         if (mu_map_get(&r->leader->awaited, e->key) == NULL) {
-            write_host(r, e->key, NULL);
+            visit(r, e->key, NULL);
         }
     }
+}
+
+static void write_hosts(struct report *r)
+{
+    plug_kv_array(&r->w, "hosts");
+    visit_hosts(r, write_host);
     mu_jw_array_end(&r->w);
     plug_kv_uint(&r->w, "host_count", r->host_count);
     plug_kv_uint(&r->w, "gateway_count", r->gateway_count);
@@ -644,7 +708,10 @@ static void write_problem(struct report *r, const char *text, const char *host)
         size_t len = strcspn(text, " ,");
         len -= len > 1 && text[len - 1] == '.'; /* no id ends with a dot */
         const struct svl_app *a = mu_map_get_len(&r->leader->catalog.apps, text, len);
-        if (a != NULL && !sees_app(r, a)) {
+        /* A receiver of alerts may be limited to one app. */
+        bool is_alert = r->reader != NULL && r->reader->is_survey;
+        if (a != NULL &&
+            (is_alert ? strcmp(a->id, r->listing.service) != 0 : !sees_app(r, a))) {
             (void)mu_buf_puts(&shown, "another app");
         } else {
             len += len == 0;
@@ -652,10 +719,14 @@ static void write_problem(struct report *r, const char *text, const char *host)
         }
         text += len;
     }
-    mu_jw_object_begin(&r->w);
-    mu_jw_kv_string(&r->w, "text", mu_buf_str(&shown));
-    plug_kv_optional(&r->w, "host", host);
-    mu_jw_object_end(&r->w);
+    if (r->reader != NULL) {
+        tell_reader(r, r->listing.service, host, mu_buf_str(&shown));
+    } else {
+        mu_jw_object_begin(&r->w);
+        mu_jw_kv_string(&r->w, "text", mu_buf_str(&shown));
+        plug_kv_optional(&r->w, "host", host);
+        mu_jw_object_end(&r->w);
+    }
     mu_buf_release(&shown);
 }
 
@@ -671,7 +742,6 @@ static void write_problems(struct report *r,
                            const struct svl_vip *v)
 {
     const struct svc_door *unserved = unserved_door(r, id);
-    plug_kv_array(&r->w, "problems");
     for (size_t i = 0; a != NULL && tells_of_definitions(r) && i < a->problems.count;
          i++) {
         write_problem(r, a->problems.v[i], NULL);
@@ -710,7 +780,6 @@ static void write_problems(struct report *r,
     for (size_t i = 0; reported != NULL && i < reported->count; i++) {
         write_problem(r, reported->v[i].value, reported->v[i].key);
     }
-    mu_jw_array_end(&r->w);
 }
 
 static void end_service(struct listing *l)
@@ -788,7 +857,9 @@ static void write_service(struct report *r,
     struct mu_jw *w = &r->w;
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "id", id);
+    plug_kv_array(w, "problems");
     write_problems(r, id, a, v);
+    mu_jw_array_end(w);
     if (r->wants_problems) {
         mu_jw_object_end(w);
         return;
@@ -850,7 +921,7 @@ static int write_next_service(struct plug_pieces *p)
 static void select_service(struct report *r, const char *id, bool has_own_problem)
 {
     if (!r->wants_problems ||
-        (r->ids.count < BRIEF_PROBLEMS &&
+        ((r->ids.count < BRIEF_PROBLEMS || r->reader != NULL) &&
          ((has_own_problem && tells_of_definitions(r)) ||
           mu_map_get(&r->problems, id) != NULL || unserved_door(r, id) != NULL ||
           lacks_udp_gateway(r, id) || outdated_host(r, id) != NULL))) {
@@ -890,9 +961,8 @@ static void select_services(struct report *r, const char *app_id)
     }
 }
 
-static void destroy_report(struct plug_pieces *p)
+static void release_report(struct report *r)
 {
-    struct report *r = (struct report *)p;
     for (size_t i = 0; i < r->gateway_count; i++) {
         free(r->gateways[i].name);
         free(r->gateways[i].address);
@@ -908,8 +978,38 @@ static void destroy_report(struct plug_pieces *p)
     }
     mu_map_release(&r->problems);
     mu_strings_release(&r->ids);
+}
+
+static void destroy_report(struct plug_pieces *p)
+{
+    release_report((struct report *)p);
     plug_pieces_release(p);
-    free(r);
+    free(p);
+}
+
+void svl_report_problems(struct svl_leader *l, const struct mu_problem_reader *reader)
+{
+    struct report r = {
+        .leader = l, .is_brief = true, .wants_problems = true, .reader = reader};
+    plug_viewer_init_all(&r.viewer, l->host, l->core);
+    if (!reader->is_survey) {
+        plug_viewer_init_person(&r.viewer, l->host, l->core, reader->principal);
+    }
+    visit_hosts(&r, tell_of_host);
+    select_services(&r, NULL);
+    for (size_t i = 0; i < r.ids.count; i++) {
+        const char *id = r.ids.v[i];
+        r.listing.service = id;
+        write_problems(&r, id, mu_map_get(&l->catalog.apps, id),
+                       mu_map_get(&l->catalog.vips, id));
+    }
+    if (r.told > STATUS_PROBLEMS_MAX) {
+        const struct mu_finding more = {.key = PLUG_KEY_SERVICES,
+                                        .text =
+                                            "'muster service list' shows more problems."};
+        reader->tell(reader->arg, &more, NULL);
+    }
+    release_report(&r);
 }
 
 void svl_report(struct svl_leader *l,

@@ -4,6 +4,8 @@
 #ifndef SVL_REPORT_H
 #define SVL_REPORT_H
 
+#include <muster/problems.h>
+
 #include "common/pieces.h"
 #include "leader.h"
 
@@ -12,6 +14,8 @@ void svl_report(struct svl_leader *l,
                 struct plug_pieces **answers,
                 struct mu_http_exchange *x,
                 const struct mu_http_request *req);
+/* Tell the problems of ?view=problems to the status. The leader's table must be open. */
+void svl_report_problems(struct svl_leader *l, const struct mu_problem_reader *reader);
 /* Answer with {"message": text}. */
 void svl_refuse(const struct mu_host *host,
                 struct mu_http_exchange *x,

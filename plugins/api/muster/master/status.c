@@ -18,6 +18,7 @@
 #include "common/alloc.h"
 #include "common/home_keys.h"
 #include "common/json_members.h"
+#include "common/problem_keys.h"
 #include "common/seats.h"
 #include "master/exempt.h"
 #include "master/leader.h"
@@ -65,6 +66,10 @@ struct summary {
     struct trouble by_status[MST_SUSPENDED + 1];
     bool has_backups;            /* an app has the member `backup` */
     struct mst_array named_apps; /* the apps that the problems name */
+    struct mu_strings advice;
+    /* The problems of services and jobs. They come last, because they are often effects.
+     */
+    struct mu_strings late;
 };
 
 static void report(struct summary *s, const struct mu_finding *f, enum mst_loss loss)
@@ -262,10 +267,26 @@ static void on_plugin_problem(void *arg, const char *text, bool is_blocking)
     problem(arg, ABOUT(key), text);
 }
 
+static bool key_begins(const struct mu_finding *f, const char *prefix)
+{
+    return strncmp(f->key, prefix, strlen(prefix)) == 0;
+}
+
 static void on_plugin_finding(void *arg, const struct mu_finding *f, const char *quote)
 {
     struct summary *s = arg;
-    if (quote != NULL && s->findings == NULL) {
+    bool is_of_service = key_begins(f, PLUG_KEY_SERVICES);
+    if (key_begins(f, PLUG_KEY_ADVICE)) {
+        if (s->findings == NULL) {
+            mu_strings_add(&s->advice, f->text);
+        }
+    } else if (s->findings == NULL &&
+               (is_of_service || key_begins(f, PLUG_KEY_LAST_RUN))) {
+        mu_strings_add(&s->late, f->text);
+        if (is_of_service && f->app_id != NULL) {
+            mu_jw_string(&s->named_apps.w, f->app_id);
+        }
+    } else if (quote != NULL && s->findings == NULL) {
         mu_auto_free char *end = plug_format(": %s", quote);
         problem(s, *f, end);
     } else {
@@ -574,6 +595,26 @@ static enum mst_progress collect_findings(struct mst_survey *survey)
     return MST_GOES_ON;
 }
 
+/* A command before 0.4.0 adds the problems of services and jobs by itself. */
+static bool is_older_command(const struct mu_http_request *req)
+{
+    static const char start[] = "muster/0.";
+    const char *client =
+        mu_http_header_get(req->headers, req->header_count, "User-Agent");
+    if (client == NULL || strncmp(client, start, strlen(start)) != 0) {
+        return false;
+    }
+    const char *minor = client + strlen(start);
+    return minor[0] >= '0' && minor[0] <= '3' && minor[1] == '.';
+}
+
+static void write_sentences(struct mu_jw *w, const struct mu_strings *texts)
+{
+    for (size_t i = 0; i < texts->count; i++) {
+        mu_jw_string(w, texts->v[i]);
+    }
+}
+
 static enum mst_progress answer(struct mst_survey *survey)
 {
     struct mst *m = survey->m;
@@ -591,6 +632,10 @@ static enum mst_progress answer(struct mst_survey *survey)
      * buffer of their own, because the counts come first in the answer. */
     mu_jw_array_begin(&s.w);
     (void)read_summary(&s, (const struct status_survey *)survey); /* a problem says why */
+    bool is_complete = !is_older_command(m->host->http_request_of(x));
+    if (is_complete) {
+        write_sentences(&s.w, &s.late);
+    }
     mu_jw_array_end(&s.w);
     mst_object_begin(&o);
     (void)plug_view(&s.viewer, MU_Q_PROCESS, NULL, on_process, &o.w);
@@ -611,6 +656,12 @@ static enum mst_progress answer(struct mst_survey *survey)
     mst_exempt_write(((const struct status_survey *)survey)->exempt, &o.w);
     mst_array_write(&s.named_apps, &o.w, "problem_apps");
     mst_array_drop(&s.named_apps);
+    if (s.advice.count > 0) {
+        plug_kv_array(&o.w, "advice");
+        write_sentences(&o.w, &s.advice);
+        mu_jw_array_end(&o.w);
+    }
+    mu_jw_kv_bool(&o.w, "problems_complete", is_complete);
     mu_jw_key(&o.w, "problems");
     mu_jw_raw(&o.w, problems.data, problems.len);
     if (mu_buf_ok(&problems)) {
@@ -624,6 +675,8 @@ static enum mst_progress answer(struct mst_survey *survey)
         mu_buf_release(&s.by_status[i].names);
     }
     mu_buf_release(&problems);
+    mu_strings_release(&s.advice);
+    mu_strings_release(&s.late);
     return MST_ANSWERED;
 }
 

@@ -15,6 +15,7 @@ export interface Status {
   tasks: number;
   problems: string[];
   problem_apps?: string[];
+  problems_complete?: boolean;
 }
 
 export interface Master {

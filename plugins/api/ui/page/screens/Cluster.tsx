@@ -184,7 +184,8 @@ function Unreachable({ unreachable = [], unreachable_count = 0 }: NodeList) {
 export function Cluster() {
   const { data: status } = useAnswer<ClusterStatus>("/muster/status");
   const { data, error } = useAnswer<NodeList>("/muster/nodes");
-  const { data: services } = useAnswer<ServiceList>(`${SERVICES}?view=problems`);
+  /* A leader before 0.4.0 leaves the problems of services to its clients. */
+  const { data: services } = useAnswer<ServiceList>(status === undefined || status.problems_complete ? null : `${SERVICES}?view=problems`);
   if (data === undefined) {
     return error === undefined ? <Loading /> : <Notice tone="bad" title="The cluster cannot be shown."><p>{error.message}</p></Notice>;
   }

@@ -1,0 +1,12 @@
+/* Prefixes of the keys of problems (<muster/problems.h>) that /muster/status treats in a
+ * special way. */
+#ifndef PLUG_PROBLEM_KEYS_H
+#define PLUG_PROBLEM_KEYS_H
+
+/* The text is about no fault. It goes to the member `advice`, and makes no alert. */
+#define PLUG_KEY_ADVICE "advice/"
+/* Commands before 0.4.0 make these two kinds by themselves, so they do not get them. */
+#define PLUG_KEY_LAST_RUN "last-run/"
+#define PLUG_KEY_SERVICES "services/"
+
+#endif
