@@ -417,8 +417,11 @@ static void a_silent_server_times_out(void **state)
     (void)state;
     struct cx *cx = cx_open();
     struct got g = {0};
-    /* On a busy machine, the time may be over before the server has the request. */
-    for (uint32_t timeout_ms = 30; cx->f->calls == 0; timeout_ms *= 2) {
+    /* On a busy machine, the time may be over before the request is sent. The server
+     * may meanwhile have got that of the round before. */
+    for (uint32_t timeout_ms = 30; cx->f->calls == 0 || g.status == -EHOSTUNREACH;
+         timeout_ms *= 2) {
+        assert_true(timeout_ms < FX_WAIT_MS);
         mu_buf_release(&g.body);
         got_init(&g, cx);
         struct mu_http_ask ask = ask_of(&g, "GET", url(cx, "/hold"));

@@ -1,9 +1,8 @@
 /* Handlers take over the connections of their requests. */
 #include <errno.h>
+#include <netinet/in.h>
 #include <stdio.h>
 #include <sys/socket.h>
-
-#include <linux/filter.h>
 
 #include "base/alloc.h"
 #include "http/http_handover.h"
@@ -329,11 +328,10 @@ static void a_stream_times_out_if_the_host_of_the_client_is_gone(void **state)
     struct taker *t = open_taker(&(struct http_server_config){.send_timeout_ms = 50});
     int fd = take(t);
     expect_switch(t, fd);
-    /* From now on, the client's kernel drops all packets, as if its host were gone. */
-    struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
-    const struct sock_fprog program = {.len = 1, .filter = &drop};
-    assert_int_equal(
-        setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program)), 0);
+    /* From now on, the client's kernel drops all packets, as if its host were gone. None
+     * has so high a TTL. A socket filter would need root on some kernels. */
+    const int ttl = 255;
+    assert_int_equal(setsockopt(fd, IPPROTO_IP, IP_MINTTL, &ttl, sizeof(ttl)), 0);
     write_too_much(t);
     fx_until(t->f, &t->user.closed, 1);
     assert_int_equal(t->user.status, -ETIMEDOUT);

@@ -288,7 +288,7 @@ static void a_failed_depose_is_tried_again(void **state)
     leader_deaf(x);
     close(fd);
     wait_for_depose(x, 3);
-    assert_string_equal(leader_watch_state(x->w), "deposed");
+    wait_for_state(x, "deposed"); /* the next attempt may have begun */
     leader_watch_set(x->w, NULL); /* the election knows that the leader is gone */
     assert_string_equal(leader_watch_state(x->w), "idle");
     assert_int_equal(rt_host_timer_count(x->th->rt), 0);
