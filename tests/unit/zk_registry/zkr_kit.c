@@ -33,6 +33,12 @@ static const struct mu_registry_ops *ops_of(void)
 /* Values are compared by length and hash, because there are many big ones. */
 static char *text_of(const void *value, size_t len)
 {
+    /* The big ones repeat one byte. memcmp() proves that far sooner than the loop ends.
+     */
+    const unsigned char *bytes = value;
+    if (len > 0 && memcmp(bytes, bytes + 1, len - 1) == 0) {
+        return mu_xasprintf("%zu*%d", len, bytes[0]);
+    }
     uint64_t h = 14695981039346656037u, word = 0;
     for (size_t i = 0; i < len; i += sizeof(word)) {
         memcpy(&word, (const char *)value + i,
